@@ -69,9 +69,10 @@ static void on_tls_reload(const struct err *err, void *arg)
 {
     (void)arg;
     if (err == NULL)
-        log_info("certificates reloaded");
+        log_info("reloaded the uplink certificates");
     else
-        log_error("certificates not reloaded, the old ones stay", KV("err", err->text));
+        log_error("failed to reload the uplink certificates; the previous ones remain in use",
+                  KV("err", err->text));
 }
 
 /* Sets up TLS for the uplink and reads the identity of this edge from its certificate. Fails if the
@@ -95,7 +96,7 @@ static int open_uplink(struct daemon *d, struct settings *s, const struct federa
 
     if (r == 0 && (id.kind != IDENTITY_EDGE || !str_eq_c(f->site, id.site)))
         r = err_set(err, -EINVAL,
-                    "%s: site is " STR_FMT ", but %s is not an edge's certificate of that site",
+                    "%s: site is \"" STR_FMT "\", but %s is not an edge certificate for that site",
                     s->federation_file, STR_ARG(f->site), files.cert_file);
     if (r == 0)
         r = tls_client_new(daemon_loop(d), &files, &tls, err, on_tls_reload, NULL);
@@ -103,7 +104,7 @@ static int open_uplink(struct daemon *d, struct settings *s, const struct federa
         (void)snprintf(s->node, sizeof(s->node), "%s", id.node);
         (void)snprintf(s->group, sizeof(s->group), "%s", id.group);
         daemon_set_uplink_tls(d, tls, trust_domain);
-        log_info("federation", KV("site", (const char *)id.site),
+        log_info("federation enabled", KV("site", (const char *)id.site),
                  KV("node", (const char *)id.node));
     }
     arena_free(a);
@@ -122,10 +123,11 @@ static int check_restart_only(struct settings *s, const struct federation_config
         if (s->restart_only[i] == NULL)
             s->restart_only[i] = xstrndup(value.n > 0 ? value.p : "", value.n);
         else if (!str_eq_c(value, s->restart_only[i]))
-            return err_set(
-                err, -EINVAL,
-                "%s: %s has changed from \"%s\" to \"" STR_FMT "\", which needs a restart",
-                s->federation_file, restart_only[i].name, s->restart_only[i], STR_ARG(value));
+            return err_set(err, -EINVAL,
+                           "%s: %s has changed from \"%s\" to \"" STR_FMT
+                           "\"; restart the edge to apply this change",
+                           s->federation_file, restart_only[i].name, s->restart_only[i],
+                           STR_ARG(value));
     }
     return 0;
 }
@@ -380,7 +382,7 @@ static int read_feature(struct settings *s, struct str word)
         return 0;
     if (s->matchers != MATCHER_FALLBACK)
         return usage_error(
-            "--enable-feature: classic-mode and utf8-strict-mode exclude each other");
+            "--enable-feature: classic-mode and utf8-strict-mode are mutually exclusive");
     s->matchers = str_eq_c(word, "classic-mode") ? MATCHER_CLASSIC : MATCHER_UTF8;
     return 0;
 }
@@ -418,7 +420,8 @@ static int check_flags(struct settings *s)
             return usage_error("--%s must be positive", positive[i].flag);
     }
     if (s->federation_file[0] != '\0' && s->heartbeats_file[0] != '\0')
-        return usage_error("--heartbeats.config: the federation file has heartbeats and snitch");
+        return usage_error("--heartbeats.config cannot be used with --federation.config (set "
+                           "\"heartbeats\" and \"snitch\" in the federation file instead)");
     if (cluster_settings_check(&s->cluster, &err) < 0 ||
         daemon_settings_check(&s->daemon, &err) < 0)
         return usage_error("%s", err.text);
@@ -430,74 +433,87 @@ static struct settings settings;
 
 static const struct option_row rows[] = {
     {"config.file", OPTION_TEXT, &settings.config_file, "alertmanager.yml",
-     "Alertmanager's configuration file."},
+     "Path to the Alertmanager configuration file."},
     {"federation.config", OPTION_TEXT, &settings.federation_file, "",
-     "The federation's configuration file; without it this is a plain Alertmanager."},
+     "Path to the federation file, which connects this edge to the global nodes. Without it, the "
+     "edge runs as a standalone Alertmanager."},
     {"heartbeats.config", OPTION_TEXT, &settings.heartbeats_file, "",
-     "Without a federation file: a file with its `heartbeats` and `snitch`."},
+     "Path to a file that configures heartbeat monitors (heartbeats) and a dead man's switch "
+     "(snitch). Cannot be used with --federation.config."},
     DAEMON_OPTIONS(&settings.daemon, ":9093"),
     {"web.systemd-socket", OPTION_BOOL, &settings.daemon.systemd_socket, NULL,
-     "Serve the sockets that systemd hands over, instead of --web.listen-address."},
+     "Use systemd socket activation instead of --web.listen-address."},
     {"web.get-concurrency", OPTION_NUMBER, &settings.daemon.get_concurrency, "0",
-     "GET requests served at a time; zero or less: as many as processors, at least 8."},
+     "Maximum number of GET requests processed concurrently. If zero or negative, the limit is the "
+     "number of CPUs or 8, whichever is larger."},
     {"web.timeout", OPTION_SECONDS, &settings.daemon.web_timeout_ms, "0",
-     "Time for a request to be answered; zero or less: no limit."},
+     "Timeout for HTTP requests. If zero or negative, there is no timeout."},
     {"web.cors.allow-writes", OPTION_BOOL, &settings.daemon.cors_allow_writes, NULL,
-     "Let pages of other sites change things, as Alertmanager does."},
+     "Allow cross-origin write requests from any website, as Alertmanager does."},
     {"data.retention", OPTION_DURATION, &settings.retention_ms, "120h",
-     "How long to keep notification log entries and ended silences."},
+     "How long to keep notification log entries and expired silences."},
     {"data.maintenance-interval", OPTION_DURATION, &settings.maintenance_ms, "15m",
-     "Interval between sweeps of expired data."},
+     "Interval between cleanups of expired data."},
     {"silences.max-silences", OPTION_NUMBER, &settings.silences_max, "0",
-     "Silences kept at most, ended ones included; zero or less: no limit of its own."},
+     "Maximum number of silences, including expired ones. If zero or negative, only the built-in "
+     "limit of 200,000 applies."},
     {"silences.max-silence-size-bytes", OPTION_NUMBER, &settings.silence_bytes_max, "0",
-     "Size of a silence at most; zero or less: no limit of its own."},
+     "Maximum size of a silence in bytes. If zero or negative, only the built-in limit of 1 MiB "
+     "applies."},
     {"silences.max-per-silence-bytes", OPTION_NUMBER, &settings.silence_bytes_max, NULL,
-     "The same, as Prometheus Operator writes it."},
+     "Alias for --silences.max-silence-size-bytes, used by Prometheus Operator."},
     {"log.silences", OPTION_BOOL, &settings.log_silences, NULL,
-     "Log each silence that is created, changed or ended."},
+     "Log a message whenever a silence is created, updated or expired."},
     {"history.retention", OPTION_DURATION, &settings.daemon.history_retention_ms, "720h",
-     "How long to remember what happened to alerts; 0: not at all."},
+     "How long to keep the alert history. Set to 0 to disable the history."},
     {"history.max-bytes", OPTION_SIZE, &settings.daemon.history_bytes_max, "1GiB",
-     "Size of that history, whose oldest part is forgotten then."},
+     "Maximum size of the alert history. When the limit is reached, the oldest entries are "
+     "deleted."},
     {"alerts.gc-interval", OPTION_DURATION, &settings.gc_ms, "30m",
-     "Interval between sweeps of resolved alerts."},
+     "Interval between cleanups of resolved alerts."},
     {"alerts.keep-muted-resolved", OPTION_BOOL, &settings.keep_muted_resolved, NULL,
-     "Tell the end of an alert that was muted at that time once it is so no longer. "
-     "Alertmanager forgets it."},
+     "If an alert resolves while it is suppressed, send the resolved notification when the "
+     "suppression ends. By default it is not sent, as in Alertmanager."},
     {"alerts.per-alertname-limit", OPTION_NUMBER, &settings.alertname_limit, "0",
-     "Alerts of one alertname kept at most; zero or less: no limit."},
+     "Maximum number of firing alerts with the same alertname. If zero or negative, there is no "
+     "limit."},
     {"alerts.max", OPTION_NUMBER, &settings.alerts_max, "2000000",
-     "Alerts kept at most; a request beyond is answered 503."},
+     "Maximum number of alerts to store. Requests that would exceed the limit are rejected with "
+     "HTTP 503."},
     {"dispatch.maintenance-interval", OPTION_DURATION, &settings.dispatch_maintenance_ms, "30s",
-     "Taken for compatibility: groups that are empty go at once."},
+     "Accepted for compatibility with Alertmanager. Has no effect, because empty groups are "
+     "removed immediately."},
     {"dispatch.start-delay", OPTION_DURATION, &settings.start_delay_ms, "0s",
-     "After the start, wait so long before the first notification."},
+     "Time to wait after startup before sending the first notification."},
     {"auto-gomemlimit", OPTION_BOOL, &settings.auto_memory, NULL,
-     "Accepted for compatibility. It has no effect."},
+     "Accepted for compatibility with Alertmanager. Has no effect."},
     {"auto-gomemlimit.refresh-interval", OPTION_DURATION, &settings.memory_refresh_ms, "0s",
-     "Accepted for compatibility. It has no effect."},
+     "Accepted for compatibility with Alertmanager. Has no effect."},
     {"auto-gomemlimit.ratio", OPTION_FLOAT, &settings.memory_ratio, "0.9",
-     "Taken for compatibility: there is no garbage collector to be told."},
-    CLUSTER_OPTIONS(&settings.cluster, "0.0.0.0:9094", "a new one at every start",
-                    "Wait between members before a notification is sent.",
-                    "Wait at most so long for the cluster to settle before notifying; a lone "
-                    "member does not wait."),
+     "Accepted for compatibility with Alertmanager. Has no effect."},
+    CLUSTER_OPTIONS(
+        &settings.cluster, "0.0.0.0:9094", "a random name generated at startup",
+        "Time to wait for each preceding peer to send a notification before this edge sends it.",
+        "Maximum time to wait for the cluster to settle before sending notifications. An edge "
+        "without peers does not wait."),
     {"cluster.share-inhibitions", OPTION_BOOL, &settings.share_inhibitions, "true",
-     "Let alerts that only one member knows inhibit on every edge of the cluster."},
+     "Share inhibiting alerts with peers, so that an alert received by one edge inhibits alerts on "
+     "every edge in the cluster."},
     {"enable-feature", OPTION_TEXT, &settings.features, "",
-     "Comma-separated: alert-names-in-metrics, receiver-name-in-metrics, "
-     "group-key-in-metrics, classic-mode, utf8-strict-mode, auto-gomemlimit, event-recorder."},
+     "Comma-separated list of features to enable. Valid options: alert-names-in-metrics, "
+     "receiver-name-in-metrics, group-key-in-metrics, classic-mode, utf8-strict-mode, "
+     "auto-gomemlimit, event-recorder."},
 };
 
 int main(int argc, char **argv)
 {
-    const struct option_program options = {.name = "tocsin-edge",
-                                           .commit = tocsin_commit,
-                                           .summary =
-                                               "Alertmanager for one datacenter of a federation.",
-                                           .rows = rows,
-                                           .rows_n = ARRAY_SIZE(rows)};
+    const struct option_program options = {
+        .name = "tocsin-edge",
+        .commit = tocsin_commit,
+        .summary = "Alertmanager replacement that runs in each datacenter and forwards critical "
+                   "alerts to the global nodes.",
+        .rows = rows,
+        .rows_n = ARRAY_SIZE(rows)};
     const struct daemon_program program = {.name = "tocsin-edge",
                                            .user_agent = "Alertmanager/" ALERTMANAGER_VERSION,
                                            .arg = &settings,

@@ -226,12 +226,12 @@ static void restore_row(struct edge *e, const struct row_op *row, struct now now
     else if (row->kind >= EDGE_ROW_NODE)
         uplink_restore(e->uplink, row, now); /* The uplink ignores kinds that it does not know. */
     else
-        r = err_set(&err, -1, "nobody knows this kind of row");
+        r = err_set(&err, -1, "unknown record type");
     if (r == 0)
         return;
     e->count.rows_bad++;
-    OUT_LOG(out, LOG_ERROR, "edge", "a row of the store cannot be used", KV("kind", row->kind),
-            KV("err", (const char *)err.text));
+    OUT_LOG(out, LOG_ERROR, "edge", "failed to load a database record; skipping it",
+            KV("kind", row->kind), KV("err", (const char *)err.text));
 }
 
 /* Gives senders time to repeat their alerts after the edge was stopped or suspended. */
@@ -359,7 +359,7 @@ static void detect_suspension(struct edge *e, struct now now, struct out *out)
         now.mono_ms - e->wake_mono_ms < SUSPENDED_MS)
         return;
     OUT_LOG(out, LOG_WARN, "edge",
-            "this process stood still: alerts have time to be repeated before they end",
+            "process was paused; giving senders time to resend their alerts before they expire",
             KV("late_ms", now.mono_ms - e->wake_mono_ms));
     begin_grace_period(e, now);
 }

@@ -41,15 +41,15 @@ void import_files(struct daemon *d, struct engine *e, const char *storage_path)
         if (!edge_wants_import(e, file) || access(path, F_OK) < 0)
             continue;
         if (daemon_store_regressed(d)) {
-            log_warn("an Alertmanager's file is taken over at the next start, after the store "
-                     "has been resynced",
+            log_warn("postponing the import of an Alertmanager data file until the next start, "
+                     "because the database is recovering from data loss",
                      KV("file", (const char *)path));
             continue;
         }
         if (file_read(path, IMPORT_FILE_BYTES_MAX, &content, &err) < 0)
-            log_error("an Alertmanager's file cannot be read, going on without it; the next start "
-                      "tries again",
-                      KV("err", (const char *)err.text));
+            log_error(
+                "cannot read an Alertmanager data file; skipping the import until the next start",
+                KV("err", (const char *)err.text));
         else
             submit_file(d, file, buf_str(&content));
     }

@@ -4,16 +4,21 @@
 #include "edge/core/node/node.h"
 
 const struct alarm_kind alarm_kinds[ALARM_KINDS] = {
-    [ALARM_UPLINK_DOWN] = {STR_INIT("TocsinUplinkDown"), STR_INIT("critical"),
-                           STR_INIT("No global node, or not the one that pages for this site, "
-                                    "takes critical alerts from here: they are notified at this "
-                                    "site, and perhaps nobody escalates them.")},
+    [ALARM_UPLINK_DOWN] =
+        {STR_INIT("TocsinUplinkDown"), STR_INIT("critical"),
+         STR_INIT(
+             "This edge cannot forward critical alerts to a global node that can page for this "
+             "site. Local receivers are still notified, but the alerts might not be escalated.")},
     [ALARM_SPOOL_FULL] = {STR_INIT("TocsinSpoolFull"), STR_INIT("critical"),
-                          STR_INIT("The spool is full: new critical alerts are notified here "
-                                   "only.")},
-    [ALARM_STORE_FAILING] = {STR_INIT("TocsinStoreFailing"), STR_INIT("critical"),
-                             STR_INIT("The store fails: alerts are notified and forwarded from "
-                                      "memory and would not survive a restart.")},
+                          STR_INIT(
+                              "The spool is full, so new critical alerts are not forwarded to the "
+                              "global tier. Only this site's receivers are notified. Restore the "
+                              "connection to the global nodes or increase spool.max_bytes.")},
+    [ALARM_STORE_FAILING] =
+        {STR_INIT("TocsinStoreFailing"), STR_INIT("critical"),
+         STR_INIT(
+             "This edge cannot write to its database. It still sends notifications and forwards "
+             "alerts, but unsaved data will be lost if it restarts. Check the disk.")},
     [ALARM_PEERS_MISSING] = {STR_INIT("TocsinPeersMissing"), STR_INIT("warning"), STR_INIT(""),
                              true},
     [ALARM_CLOCK] = {STR_INIT("TocsinClockWrong"), STR_INIT("warning"), STR_INIT(""), true,
@@ -21,11 +26,13 @@ const struct alarm_kind alarm_kinds[ALARM_KINDS] = {
     [ALARM_RECEIVER] = {STR_INIT("TocsinReceiverFailing"), STR_INIT("warning"), STR_INIT(""), false,
                         STR_INIT("receiver")},
     [ALARM_WEB_CONFIG] = {STR_INIT("TocsinWebConfigRejected"), STR_INIT("warning"),
-                          STR_INIT("The new --web.config.file would turn off authentication, so "
-                                   "the previous file and its users stay active. Keep at least "
-                                   "one user, or restart the edge to apply the change.")},
+                          STR_INIT(
+                              "The new --web.config.file would disable authentication, so the "
+                              "previous configuration and its users remain active. Keep at least "
+                              "one user in the file, or restart the edge to apply the change.")},
     [ALARM_ALERTS_REJECTED] = {STR_INIT("TocsinAlertsRejected"), STR_INIT("warning"),
-                               STR_INIT("No sender's alerts are being rejected.")},
+                               STR_INIT(
+                                   "This edge is no longer rejecting alerts from any sender.")},
     [ALARM_CERTIFICATE] = {STR_INIT("TocsinCertificateExpiring"), STR_INIT(""), STR_INIT("")},
 };
 

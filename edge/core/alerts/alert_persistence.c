@@ -345,7 +345,8 @@ static int restore(struct edge *e, uint64_t fp, struct alert_row *row, struct ar
 
     row->in.fp = labels_fingerprint(row->in.labels);
     if (row->in.fp != fp)
-        return err_set(err, -EINVAL, "the key is not the labels' fingerprint");
+        return err_set(err, -EINVAL,
+                       "the record key does not match the fingerprint of the alert's labels");
     /* Cap the end time, because a later one would take precedence over the end times that senders
      * post from now on. */
     if (row->firing)
@@ -353,7 +354,7 @@ static int restore(struct edge *e, uint64_t fp, struct alert_row *row, struct ar
     row->in.starts_wall_ms = min_i64(row->in.starts_wall_ms, row->in.ends_wall_ms);
     r = alerts_restore(edge_alerts(e), &row->in, row->firing, left, now, &a);
     if (r < 0)
-        return err_set(err, r, "the alert cannot be taken in");
+        return err_set(err, r, "cannot add the alert to the alert table");
     a->repeated = row->repeated;
     a->extended = row->extended && row->firing;
     a->overdue = row->firing && left == 0;
@@ -376,7 +377,7 @@ int edge_restore_alert(struct edge *e, struct str key, struct str value, struct 
     int r = alert_row_read(value, scratch, &row, err);
 
     if (r == 0 && !str_to_hex_u64(key, &fp))
-        r = err_set(err, -EINVAL, "the key is not the labels' fingerprint");
+        r = err_set(err, -EINVAL, "the record key is not a valid alert fingerprint");
     if (r == 0)
         r = restore(e, fp, &row, scratch, now, &a, err);
     if (a != NULL)
@@ -426,7 +427,7 @@ int edge_restore_alert_log(struct edge *e, struct str key, struct str value, str
     int rc;
 
     if (!alert_log_number(key, &number))
-        return err_set(err, -EINVAL, "the key is no block's");
+        return err_set(err, -EINVAL, "the record key is not a valid alert log block number");
     if (rows->next == 0)
         rows->next = number + 1;
     rows->first = number;
@@ -447,9 +448,10 @@ void edge_alert_rows_metrics(const struct edge *e, struct metrics *m)
     const struct edge_alert_rows *rows = edge_alert_rows_state(e);
 
     metrics_gauge(m, "tocsin_alert_log_blocks",
-                  "Rows of the store that hold the alerts which are not forwarded.",
+                  "Number of database blocks in the alert log, which stores the alerts that are "
+                  "not forwarded.",
                   (int64_t)(rows->next - rows->first));
     metrics_counter(m, "tocsin_alert_log_rewrites_total",
-                    "Times that these rows were written anew, without what was out of date.",
+                    "Total number of times the alert log was compacted to remove obsolete entries.",
                     rows->rewrite.times);
 }

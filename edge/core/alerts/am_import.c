@@ -73,7 +73,7 @@ enum import_result edge_import_silence(struct edge *e, const struct silence *s, 
     case SILENCE_GONE:
         return IMPORT_EXPIRED;
     case SILENCE_FULL:
-        (void)err_set(err, -ENOSPC, "there are %d silences already", SILENCES_MAX);
+        (void)err_set(err, -ENOSPC, "too many silences (maximum %d)", SILENCES_MAX);
         break;
     case SILENCE_INVALID:
         break;
@@ -105,7 +105,8 @@ enum import_result edge_import_entry(struct edge *e, const struct nflog_record *
     nflog_add_key(&key, r->group_key, r->receiver, arena_str(scratch, r->integration).p, r->index);
     merged = nflog_merge(edge_nflog(e), buf_str(&key), &sent, now, out);
     if (merged == NFLOG_FULL)
-        (void)err_set(err, -ENOSPC, "the notification log is full: what it says may be told twice");
+        (void)err_set(err, -ENOSPC,
+                      "the notification log is full, so this notification may be sent again");
     return results[merged];
 }
 
@@ -131,7 +132,8 @@ static bool import_next_record(struct edge *e, enum import_file file, struct imp
     if (step == IMPORT_END)
         return false;
     if (++edge_import_state(e)->count[file][result] <= BAD_LOGGED_MAX && result == IMPORT_INVALID)
-        OUT_LOG(out, LOG_WARN, "import", "a record of an Alertmanager's file cannot be used",
+        OUT_LOG(out, LOG_WARN, "import",
+                "failed to import a record from an Alertmanager data file; skipping it",
                 KV("file", file_names[file]), KV("err", (const char *)err.text));
     return true;
 }
@@ -159,7 +161,7 @@ static void finish(struct edge *e, enum import_file file, size_t bytes, struct n
     buf_clear(&b);
     put_row(e, file, out);
     OUT_LOG(out, count[IMPORT_INVALID] > 0 ? LOG_WARN : LOG_INFO, "import",
-            "taken over from an Alertmanager", KV("file", file_names[file]), KV("bytes", bytes),
+            "imported an Alertmanager data file", KV("file", file_names[file]), KV("bytes", bytes),
             KV("taken", count[IMPORT_MERGED]), KV("known", count[IMPORT_KNOWN]),
             KV("expired", count[IMPORT_EXPIRED]), KV("invalid", count[IMPORT_INVALID]));
 }
@@ -197,7 +199,8 @@ void edge_import_put_rows(struct edge *e, struct out *out)
 void edge_import_metrics(const struct edge *e, struct metrics *m)
 {
     metrics_family(m, "tocsin_import_records_total", "counter",
-                   "Records in the files of an Alertmanager that were read at the start.");
+                   "Total number of records read from Alertmanager data files at startup, by file "
+                   "and result.");
     for (unsigned i = 0; i < IMPORT_FILES; i++) {
         for (unsigned k = 0; k < IMPORT_RESULTS; k++)
             metrics_u64(m, "tocsin_import_records_total",

@@ -88,19 +88,19 @@ static int read_members(struct json_reader *r, struct arena *a, struct alert_row
     struct str key;
 
     if (json_reader_kind(r) != JSON_OBJECT)
-        return err_set(err, -EINVAL, "not an object");
+        return err_set(err, -EINVAL, "expected a JSON object");
     for (json_reader_open(r); json_reader_key(r, &key);) {
         if (!read_member(r, key, a, row))
             return err_set(err, -EINVAL, "%s",
-                           r->fault != NULL ? r->fault : "a member of another kind");
+                           r->fault != NULL ? r->fault : "a JSON field has the wrong type");
     }
     if (r->fault == NULL && json_reader_has_more(r))
-        json_reader_fail(r, "data behind the object");
+        json_reader_fail(r, "unexpected data after the JSON object");
     if (r->fault != NULL)
         return err_set(err, -EINVAL, "%s", r->fault);
     if (row->in.labels.n == 0 || row->in.starts_wall_ms == WALL_ABSENT ||
         row->in.ends_wall_ms == WALL_ABSENT)
-        return err_set(err, -EINVAL, "no labels, no start or no end");
+        return err_set(err, -EINVAL, "the alert is missing its labels, start time or end time");
     return 0;
 }
 
@@ -113,7 +113,7 @@ int alert_row_read(struct str value, struct arena *a, struct alert_row *ret, str
     int result;
 
     if (!utf8_valid(value))
-        return err_set(err, -EILSEQ, "not UTF-8");
+        return err_set(err, -EILSEQ, "invalid UTF-8");
     json_reader_init(&r, value, false);
     result = read_members(&r, a, &row, err);
     json_reader_clear(&r);

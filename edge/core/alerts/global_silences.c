@@ -22,12 +22,13 @@ static void merge_local(struct edge *e, const struct silence *s, struct now now,
         s = silence_set_find(edge_silence_set(e), s->id);
         edge_alert_hooks(e)->on_org_silence(e, s);
         OUT_LOG(out, edge_options(e)->log_silences ? LOG_INFO : LOG_DEBUG, COMPONENT,
-                "silence taken from a global node", KV("id", s->id),
+                "applied a silence from a global node", KV("id", s->id),
                 KV("created_by", s->created_by));
         break;
     case SILENCE_INVALID:
     case SILENCE_FULL:
-        OUT_LOG(out, LOG_WARN, COMPONENT, "a global node's silence is not in force here",
+        OUT_LOG(out, LOG_WARN, COMPONENT,
+                "cannot apply a silence from a global node; it has no effect on this edge",
                 KV("id", s->id), KV("created_by", s->created_by),
                 KV("err", err.text[0] != '\0' ? err.text : "too many silences"));
         break;
@@ -117,7 +118,7 @@ static void apply_or_log(struct edge *e, struct str name, struct str body, struc
     struct err err;
 
     if (str_starts(name, STR(MIRROR_PREFIX)) && apply_silence(e, body, now, out, &err) < 0)
-        OUT_LOG(out, LOG_WARN, COMPONENT, "a global node's silence is not understood",
+        OUT_LOG(out, LOG_WARN, COMPONENT, "cannot parse a silence from a global node; ignoring it",
                 KV("id", str_sub(name, strlen(MIRROR_PREFIX), name.n)), KV("err", err.text));
 }
 

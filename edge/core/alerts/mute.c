@@ -181,7 +181,7 @@ int edge_mute_restore(struct edge *e, struct str key, struct str value, struct n
     silence_set_prefetch(mute->silences, key);
     r = silence_row_parse(value, scratch, &s, err);
     if (r == 0 && !str_eq(s.id, key))
-        r = err_set(err, -EINVAL, "the key is not the silence's id");
+        r = err_set(err, -EINVAL, "the record key does not match the silence ID");
     if (r == 0) {
         enum silence_merge merged = silence_set_merge(mute->silences, &s, now, err);
 
@@ -560,25 +560,30 @@ void edge_mute_metrics(const struct edge *e, struct metrics *m, struct now now)
     for (size_t i = 0; i < ARRAY_SIZE(s.by_state); i++)
         stored += (int64_t)s.by_state[i];
     metrics_gauge(m, "alertmanager_silences_state_size", "Number of silences stored.", stored);
-    metrics_gauge(m, "alertmanager_silences_matcher_index_size",
-                  "Number of silences whose matchers are compiled: all of them.", stored);
+    metrics_gauge(
+        m, "alertmanager_silences_matcher_index_size",
+        "Number of silences with compiled matchers. Always equal to the number of stored silences.",
+        stored);
     metrics_counter(m, "alertmanager_silences_queries_total",
                     "How many silence queries were received.", mute->queries);
     metrics_gauge(m, "alertmanager_inhibition_rules", "Number of configured inhibition rules.",
                   (int64_t)edge_config(e)->am->inhibit_rules_n);
     metrics_gauge(m, "tocsin_silences_unkeyed",
-                  "Matcher sets of silences that every alert has to be compared with.",
+                  "Number of silence matcher sets that cannot be indexed and must be checked "
+                  "against every alert.",
                   (int64_t)s.unkeyed);
-    metrics_gauge(
-        m, "tocsin_inhibition_sources",
-        "Firing alerts as sources of inhibition rules, one for each rule; those that other "
-        "members tell of are among them.",
-        (int64_t)ih.sources);
+    metrics_gauge(m, "tocsin_inhibition_sources",
+                  "Number of firing alerts that match the source matchers of an inhibition rule, "
+                  "counted once per rule. Includes alerts shared by peers.",
+                  (int64_t)ih.sources);
     metrics_gauge(m, "tocsin_inhibition_rules_unkeyed",
-                  "Target sides of inhibition rules that every alert has to be compared with.",
+                  "Number of inhibition rules whose target matchers cannot be indexed and must be "
+                  "checked against every alert.",
                   (int64_t)ih.unkeyed);
     metrics_counter(m, "tocsin_inhibition_sources_refused_total",
-                    "Alerts that inhibit nothing because there are too many sources.", ih.rejected);
+                    "Total number of alerts that could not inhibit other alerts because the limit "
+                    "on inhibiting alerts was reached.",
+                    ih.rejected);
 }
 
 uint64_t edge_mute_digest(const struct edge *e)

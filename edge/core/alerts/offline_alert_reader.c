@@ -18,7 +18,7 @@ static int read_own(struct stored_alerts *s, struct str key, struct str value, s
     int r = alert_row_read(value, scratch, &row, err);
 
     if (r == 0 && !str_to_hex_u64(key, &fp))
-        r = err_set(err, -EINVAL, "the key is no fingerprint");
+        r = err_set(err, -EINVAL, "the record key is not a valid alert fingerprint");
     if (r == 0) {
         *VEC_PUSH(&s->states) = (struct own_state){row.in.starts_wall_ms, row.firing};
         id_map_add(&s->own, fp, s->states.n);

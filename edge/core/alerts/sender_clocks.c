@@ -45,15 +45,19 @@ enum finding { FINE, EXPIRED_RECENTLY, EXPIRED_LONG_AGO, EXTENDED, STARTS_IN_FUT
 static const struct {
     const char *message, *cause;
 } findings[] = {
-    [EXPIRED_RECENTLY] = {"an alert arrived already expired; it is treated as resolved",
-                          "the sender resolves an alert that this edge did not see firing, or its "
-                          "clock is behind"},
-    [EXPIRED_LONG_AGO] = {"an alert arrived already expired; it is treated as resolved",
-                          "the sender's clock is behind, or it writes local time as UTC"},
-    [EXTENDED] = {"an alert arrived already expired; it fires while Prometheus repeats it",
-                  "the clock of this Prometheus is behind, or its notification queue is delayed"},
-    [STARTS_IN_FUTURE] = {"an alert starts in the future; it fires now, but will resolve late",
-                          "the clock of this Prometheus is ahead"},
+    [EXPIRED_RECENTLY] =
+        {"received an alert whose end time is in the past; treating it as resolved",
+         "the sender resolved an alert that this edge never received as firing, or the sender's "
+         "clock is behind"},
+    [EXPIRED_LONG_AGO] =
+        {"received an alert whose end time is in the past; treating it as resolved",
+         "the sender's clock is behind, or the sender reports local time as UTC"},
+    [EXTENDED] = {"received an alert whose end time is in the past; treating it as firing as long "
+                  "as Prometheus keeps resending it",
+                  "the Prometheus server's clock is behind, or its notification queue is delayed"},
+    [STARTS_IN_FUTURE] =
+        {"received an alert whose start time is in the future; it fires now but will resolve late",
+         "the Prometheus server's clock is ahead"},
 };
 
 static enum finding examine(const struct alert_input *in, const struct alert *a, struct now now)
@@ -110,7 +114,8 @@ void edge_senders_metrics(const struct edge *e, struct metrics *m, struct now no
     int64_t wrong_n = 0, worst_ms = 0;
 
     metrics_family(m, "tocsin_alerts_received_expired_total", "counter",
-                   "Alerts that arrived already expired and did not resolve a known alert.");
+                   "Total number of alerts that arrived with an end time in the past and did not "
+                   "resolve a known alert.");
     for (const struct sender *s = senders->table.v; s < senders->table.v + senders->table.n; s++) {
         struct metric_label labels[] = {{"address", str_from(s->address)},
                                         {"sender", str_from(s->host)}};
@@ -124,9 +129,11 @@ void edge_senders_metrics(const struct edge *e, struct metrics *m, struct now no
         }
     }
     metrics_gauge(m, "tocsin_senders_clock_wrong",
-                  "Prometheus servers whose alerts start in the future or fire already expired.",
+                  "Number of Prometheus servers whose clock appears to be wrong, because their "
+                  "firing alerts start in the future or arrive already expired.",
                   wrong_n);
     metrics_gauge(m, "tocsin_senders_clock_ahead_seconds",
-                  "A lower bound for the clock offset of the worst of them; negative if behind.",
+                  "Lower bound of the largest clock offset among the Prometheus servers that send "
+                  "alerts, in seconds. Negative if that clock is behind.",
                   worst_ms / MS_PER_S);
 }

@@ -162,12 +162,12 @@ static void log_backlog(struct edge *e, struct now now, struct out *out)
 
     if (l->behind && !l->logged && now.mono_ms >= l->log_mono_ms) {
         OUT_LOG(out, LOG_WARN, "store",
-                "the store is behind: rows that nobody waits for are written later",
+                "database writes are falling behind; postponing non-urgent writes",
                 KV("unconfirmed_bytes", l->queue.bytes), KV("rows", rows_waiting(e)));
         l->logged = true;
         l->log_mono_ms = now.mono_ms + LOG_EVERY_MS;
     } else if (l->logged && !l->behind && !l->rows_lost && rows_waiting(e) == 0) {
-        OUT_LOG(out, LOG_INFO, "store", "the store has caught up", KV("times", l->times));
+        OUT_LOG(out, LOG_INFO, "store", "database writes have caught up", KV("times", l->times));
         l->logged = false;
     }
 }
@@ -201,16 +201,17 @@ void store_backlog_metrics(const struct edge *e, struct metrics *m)
                 {"notification_log", nflog_unwritten(edge_nflog(e))},
                 {"silences", edge_mute_unwritten(e)}};
 
-    metrics_family(m, "tocsin_rows_late", "gauge",
-                   "Rows that nobody waits for and that are written when the store has room.");
+    metrics_family(
+        m, "tocsin_rows_late", "gauge",
+        "Number of non-urgent database writes that are postponed until the write queue has room.");
     for (size_t i = 0; i < ARRAY_SIZE(rows); i++)
         metrics_u64(m, "tocsin_rows_late", &(struct metric_label){"kind", str_from(rows[i].kind)},
                     1, rows[i].n);
     metrics_gauge(m, "tocsin_store_unconfirmed_bytes",
-                  "Of rows given to the store and not yet reported durable.",
+                  "Number of bytes queued for writing to the database but not yet committed.",
                   (int64_t)backlog->queue.bytes);
     metrics_counter(m, "tocsin_store_behind_total",
-                    "Times that more than a quarter of the store's queue was taken.",
+                    "Total number of times the database write queue became more than 25% full.",
                     backlog->times);
     edge_alert_rows_metrics(e, m);
 }

@@ -275,7 +275,8 @@ void edge_alert_changed(struct edge *e, struct alert *a, enum alert_change chang
     edge_mute_alert(e, a, out_arena(out));
     mark_refreshed(e, a, now, out_arena(out));
     if (groups_insert(edge_groups(e), edge_config(e)->am->root, a, now, out_arena(out)) < 0)
-        OUT_LOG(out, LOG_ERROR, "group", "too many groups: an alert is not grouped everywhere",
+        OUT_LOG(out, LOG_ERROR, "group",
+                "alert group limit reached; some receivers will not be notified of an alert",
                 KV("groups", groups_count(edge_groups(e))));
     forward(e, a, change, admitted, now, out);
     /* if `forwarded` changed, the row has already been written together with the spool row */
@@ -478,7 +479,7 @@ static void drain_unsent_resolves(struct regroup *ctx, struct now now)
             owes_resolve(e, u->group_key, r->receiver, alert_xxh64(u->alert, ctx->scratch)) &&
             groups_drain(edge_groups(e), r, u->group_key, u->group_labels, u->alert, now) < 0)
             OUT_LOG(ctx->out, LOG_ERROR, "group",
-                    "too many groups: a resolved notification is lost",
+                    "alert group limit reached; dropping a resolved notification",
                     KV("group_key", u->group_key));
         arena_reset(ctx->scratch);
     }
@@ -515,7 +516,8 @@ void edge_regroup(struct edge *e, struct now now, struct out *out)
          a = a->fp == UINT64_MAX ? NULL : alerts_from(edge_alerts(e), a->fp + 1)) {
         if (groups_regroup(edge_groups(e), root, a,
                            (struct group_wanted){.ask = is_wanted, .arg = &ctx}, now, scratch) < 0)
-            OUT_LOG(out, LOG_ERROR, "group", "too many groups: an alert is not grouped everywhere",
+            OUT_LOG(out, LOG_ERROR, "group",
+                    "alert group limit reached; some receivers will not be notified of an alert",
                     KV("groups", groups_count(edge_groups(e))));
         if (edge_is_started(e))
             forward(e, a, ALERT_REFRESH, forward_admits(e, 1, out), now, out);

@@ -263,7 +263,7 @@ int alert_log_read(struct alert_log_reader *r, struct str block, alert_log_on_al
     struct arena *scratch;
 
     if (bytes_number(&b.in) != VERSION)
-        return err_set(err, -EINVAL, "a block of alerts of another version");
+        return err_set(err, -EINVAL, "the alert log block has an unsupported format version");
     b.arena = arena_new(0);
     scratch = arena_new(0);
     while (bytes_left(&b.in) > 0 && !b.in.broken)
@@ -280,7 +280,7 @@ int alert_log_read(struct alert_log_reader *r, struct str block, alert_log_on_al
     VEC_CLEAR(&b.records);
     arena_free(b.arena);
     arena_free(scratch);
-    return b.in.broken ? err_set(err, -EINVAL, "a block of alerts is malformed") : 0;
+    return b.in.broken ? err_set(err, -EINVAL, "the alert log block is malformed") : 0;
 }
 
 void alert_log_reader_clear(struct alert_log_reader *r)

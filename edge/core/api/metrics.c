@@ -78,12 +78,14 @@ static void program_metrics(const struct edge *e, struct metrics *m)
                                    {"version", edge_options(e)->version}};
 
     metrics_family(m, "alertmanager_build_info", "gauge",
-                   "The version of the Alertmanager that this stands for.");
+                   "A metric with a constant value of 1, labeled with the Alertmanager version "
+                   "that this edge is compatible with.");
     metrics_u64(m, "alertmanager_build_info", build, ARRAY_SIZE(build), 1);
-    metrics_family(m, "tocsin_build_info", "gauge", "The version of this program.");
+    metrics_family(m, "tocsin_build_info", "gauge",
+                   "A metric with a constant value of 1, labeled with the tocsin version.");
     metrics_u64(m, "tocsin_build_info", ONE("version", edge_options(e)->program_version), 1);
     metrics_gauge(m, "alertmanager_config_hash",
-                  "Hash of the running configuration file; equal files have equal hashes.",
+                  "Hash of the currently loaded Alertmanager configuration file.",
                   (int64_t)edge_config(e)->am_md5);
     metrics_gauge(m, "alertmanager_receivers", "Number of configured receivers.",
                   (int64_t)metrics->receivers);
@@ -162,15 +164,17 @@ static void alert_metrics(const struct edge *e, struct metrics *m, struct arena 
     metrics_family(m, "alertmanager_alerts_invalid_total", "counter",
                    "The total number of received alerts that were invalid.");
     metrics_u64(m, "alertmanager_alerts_invalid_total", ONE("version", STR("v2")), posts.invalid);
-    metrics_gauge(m, "alertmanager_alerts_per_alert_limit",
-                  "Alerts of one alertname kept at most; 0: no limit.",
-                  max_i64(edge_options(e)->alertname_limit, 0));
+    metrics_gauge(
+        m, "alertmanager_alerts_per_alert_limit",
+        "Maximum number of firing alerts with the same alertname, or 0 if there is no limit.",
+        max_i64(edge_options(e)->alertname_limit, 0));
     alert_limit_metrics(edge_alert_limit(e), m);
-    metrics_gauge(m, "alertmanager_dispatcher_aggregation_groups", "Number of active groups.",
+    metrics_gauge(m, "alertmanager_dispatcher_aggregation_groups", "Number of active alert groups.",
                   (int64_t)groups_count(edge_groups(e)));
-    metrics_counter(m, "alertmanager_dispatcher_aggregation_group_limit_reached_total",
-                    "Groups that were not made because there were too many.",
-                    groups_rejected(edge_groups(e)));
+    metrics_counter(
+        m, "alertmanager_dispatcher_aggregation_group_limit_reached_total",
+        "Total number of alert groups that were not created because the group limit was reached.",
+        groups_rejected(edge_groups(e)));
 }
 
 static void own_metrics(const struct edge *e, struct metrics *m)
@@ -180,24 +184,33 @@ static void own_metrics(const struct edge *e, struct metrics *m)
     struct transition_counts transitions = edge_transition_counts(e);
     struct suppression_counts suppression = edge_suppress_counts(e);
 
-    metrics_gauge(m, "tocsin_alerts_stored", "Alerts in the table, resolved ones included.",
+    metrics_gauge(m, "tocsin_alerts_stored", "Number of stored alerts, including resolved alerts.",
                   (int64_t)s.count);
-    metrics_gauge(m, "tocsin_alerts_max", "Bound of the alert table.", (int64_t)s.max);
-    metrics_gauge(m, "tocsin_alerts_text_bytes", "Memory of the alerts' texts.",
+    metrics_gauge(m, "tocsin_alerts_max",
+                  "Maximum number of alerts that can be stored (--alerts.max).", (int64_t)s.max);
+    metrics_gauge(m, "tocsin_alerts_text_bytes",
+                  "Memory used by alert labels, annotations and other text, in bytes.",
                   (int64_t)s.text_bytes);
-    metrics_gauge(m, "tocsin_alerts_index_bytes", "Memory of the index by label.",
-                  (int64_t)s.index_bytes);
-    metrics_counter(m, "tocsin_alerts_collisions_total",
-                    "Alerts refused because another one has the same fingerprint.", s.collisions);
-    metrics_counter(m, "tocsin_alerts_timed_out_total",
-                    "Alerts that resolved because their source fell silent.",
-                    transitions.alerts_timed_out);
-    metrics_counter(m, "tocsin_alerts_resolved_total", "Alerts that their source resolved.",
+    metrics_gauge(m, "tocsin_alerts_index_bytes",
+                  "Memory used by the label index of alerts, in bytes.", (int64_t)s.index_bytes);
+    metrics_counter(
+        m, "tocsin_alerts_collisions_total",
+        "Total number of alerts rejected because a different alert has the same fingerprint.",
+        s.collisions);
+    metrics_counter(
+        m, "tocsin_alerts_timed_out_total",
+        "Total number of alerts that resolved because their sender stopped resending them.",
+        transitions.alerts_timed_out);
+    metrics_counter(m, "tocsin_alerts_resolved_total",
+                    "Total number of alerts that were explicitly resolved by their sender.",
                     transitions.alerts_resolved);
-    metrics_counter(m, "tocsin_alerts_cut_total",
-                    "Received alerts whose texts were too long and were cut.",
-                    posts.alerts_truncated);
-    metrics_family(m, "tocsin_posts_refused_total", "counter", "Posts of alerts answered 503.");
+    metrics_counter(
+        m, "tocsin_alerts_cut_total",
+        "Total number of received alerts in which text was truncated because it was too long.",
+        posts.alerts_truncated);
+    metrics_family(
+        m, "tocsin_posts_refused_total", "counter",
+        "Total number of requests to post alerts that were rejected with HTTP 503, by reason.");
     metrics_u64(m, "tocsin_posts_refused_total", ONE("reason", STR("alerts_max")),
                 posts.posts_rejected_full);
     metrics_u64(m, "tocsin_posts_refused_total", ONE("reason", STR("spool_full")),
@@ -212,26 +225,35 @@ static void own_metrics(const struct edge *e, struct metrics *m)
     metrics_counter(m, "alertmanager_nflog_maintenance_total",
                     "How many maintenances were executed for the notification log.",
                     edge_counts(e)->nflog_sweeps);
-    metrics_gauge(m, "tocsin_notification_log_entries", "Entries of the notification log.",
+    metrics_gauge(m, "tocsin_notification_log_entries",
+                  "Number of entries in the notification log.",
                   (int64_t)nflog_count(edge_nflog(e)));
     metrics_counter(m, "tocsin_notification_log_left_out_dropped_total",
-                    "Alerts told as firing and then left out, beyond the bound of an entry.",
+                    "Total number of alerts that were dropped from a full notification log entry "
+                    "while still awaiting a resolved notification.",
                     nflog_left_out_dropped(edge_nflog(e)));
     metrics_counter(m, "tocsin_notification_log_too_large_total",
-                    "Entries of the notification log that were too large to be stored.",
+                    "Total number of notification log entries that were too large to store.",
                     nflog_too_large(edge_nflog(e)));
-    metrics_counter(m, "tocsin_bad_rows_total", "Rows of the store that could not be used.",
+    metrics_counter(m, "tocsin_bad_rows_total",
+                    "Total number of database records that could not be loaded.",
                     edge_counts(e)->rows_bad);
     if (edge_config(e)->federation != NULL) {
-        metrics_counter(m, "tocsin_episodes_opened_total", "Episodes opened for forwarding.",
-                        transitions.forwarded_opened);
-        metrics_counter(m, "tocsin_episodes_resolved_total", "Forwarded episodes that resolved.",
+        metrics_counter(
+            m, "tocsin_episodes_opened_total",
+            "Total number of firing alerts that this edge started forwarding to the global tier.",
+            transitions.forwarded_opened);
+        metrics_counter(m, "tocsin_episodes_resolved_total",
+                        "Total number of forwarded alerts that resolved.",
                         transitions.forwarded_resolved);
         metrics_counter(m, "tocsin_episodes_suppressed_total",
-                        "Times that a forwarded alert was told to be suppressed.",
+                        "Total number of times a forwarded alert was reported to the global tier "
+                        "as suppressed.",
                         suppression.suppressed);
         metrics_counter(m, "tocsin_episodes_unsuppressed_total",
-                        "Times that it was told to be so no longer.", suppression.unsuppressed);
+                        "Total number of times a forwarded alert was reported to the global tier "
+                        "as no longer suppressed.",
+                        suppression.unsuppressed);
     }
 }
 

@@ -173,10 +173,13 @@ static bool admit_alertname(struct edge *e, struct str from, const struct alert_
         alerts_find(edge_alerts(e), in->fp) != NULL || edge_forwards(e, in->labels))
         return true;
     refused = alert_limit_reject(edge_alert_limit(e), name);
-    record_rejected_alert(from, in, STR("too many of its alertname"), out);
+    record_rejected_alert(
+        from, in, STR("too many alerts with the same alertname (--alerts.per-alertname-limit)"),
+        out);
     /* Log only when the count is a power of two, because this can last a long time. */
     if ((refused & (refused - 1)) == 0)
-        OUT_LOG(out, LOG_WARN, "alerts", "an alert was refused: too many of its alertname",
+        OUT_LOG(out, LOG_WARN, "alerts",
+                "dropped an alert because its alertname has reached --alerts.per-alertname-limit",
                 KV("alertname", name), KV("refused", refused));
     return false;
 }
@@ -189,9 +192,9 @@ static void record_already_resolved(struct str from, const struct alert_input *i
     int64_t ms = max_i64(now.wall_ms - in->ends_wall_ms, 0);
     struct buf b CLEARED = BUF_EMPTY;
 
-    buf_add_str(&b, STR("it had ended "));
+    buf_add_str(&b, STR("the alert was already resolved when it arrived (its end time was "));
     duration_add(&b, ms < MS_PER_S ? ms : ms / MS_PER_S * MS_PER_S);
-    buf_add_str(&b, STR(" before it came, by its sender's clock"));
+    buf_add_str(&b, STR(" in the past)"));
     record_rejected_alert(from, in, buf_str(&b), out);
 }
 
@@ -213,10 +216,10 @@ static uint64_t apply_post(struct edge *e, const struct engine_request *r,
             continue;
         if (alerts_put(edge_alerts(e), &post->v[i], now, &a, &change) < 0) {
             OUT_LOG(out, LOG_ERROR, "alerts",
-                    "an alert was refused: another one has the same fingerprint",
+                    "dropped an alert because a different alert has the same fingerprint",
                     KV("fingerprint", post->v[i].fp));
-            record_rejected_alert(from, &post->v[i], STR("another one has the same fingerprint"),
-                                  out);
+            record_rejected_alert(from, &post->v[i],
+                                  STR("a different alert has the same fingerprint"), out);
             continue;
         }
         if (a->version == 1 && !a->firing)
@@ -258,7 +261,10 @@ static void answer_post(struct edge *e, const struct engine_request *r, uint64_t
          wait != out_txn(out))) {
         /* The transaction that the response depends on has already failed. */
         edge_routes_state(e)->count.posts_rejected_store++;
-        reject_post(r, "\"not durable: the store is failing\"", out);
+        reject_post(r,
+                    "\"the alerts were processed but not saved because database writes are "
+                    "failing; retry the request\"",
+                    out);
         return;
     }
     deferred_reply(edge_deferred_replies(e), out, wait, &reply);
@@ -273,7 +279,7 @@ static void count_truncated(struct edge *e, size_t cut, struct out *out)
 
     routes->count.alerts_truncated += cut;
     if ((before ^ routes->count.alerts_truncated) > before)
-        OUT_LOG(out, LOG_WARN, "alerts", "texts of alerts were too long, and were cut",
+        OUT_LOG(out, LOG_WARN, "alerts", "truncated alert text that exceeded the maximum length",
                 KV("alerts", routes->count.alerts_truncated));
 }
 
@@ -308,13 +314,15 @@ static void post_alerts(struct edge *e, const struct engine_request *r, struct n
     count = count_post(e, &post, now);
     if (!alerts_has_room(edge_alerts(e), count.unknown)) {
         routes->count.posts_rejected_full++;
-        reject_post(r, "\"too many alerts\"", out);
+        reject_post(r, "\"too many alerts; the edge has reached its --alerts.max limit\"", out);
         return;
     }
     if (count.episodes + count.ended > 0 &&
         edge_store_queue_is_full(e, FORWARDED_BYTES(r->body.n), now)) {
         routes->count.posts_rejected_queue++;
-        reject_post(r, "\"not taken in: the store is behind\"", out);
+        reject_post(
+            r, "\"the alerts were rejected because the database write queue is full; retry later\"",
+            out);
         return;
     }
     /* A full spool must not prevent local notifications. The alerts are applied anyway, and the 503
@@ -323,7 +331,10 @@ static void post_alerts(struct edge *e, const struct engine_request *r, struct n
     wait = apply_post(e, r, &post, admitted, now, out);
     if (!admitted) {
         routes->count.posts_rejected_spool++;
-        reject_post(r, "\"notified here, but not forwarded: the spool is full\"", out);
+        reject_post(r,
+                    "\"the alerts were accepted for local notification but not forwarded to the "
+                    "global tier because the spool is full; retry later\"",
+                    out);
     } else {
         answer_post(e, r, wait, &post, out);
     }
@@ -437,12 +448,12 @@ static void reply_ready(const struct edge *e, const struct engine_request *r, st
     struct str here = STR_EMPTY;
 
     if (missing > 0)
-        here = arena_fmt(out_arena(out), "%zu of %zu expected edges are here", expected - missing,
-                         expected);
+        here = arena_fmt(out_arena(out), "%zu of %zu expected edges are in the cluster",
+                         expected - missing, expected);
     if (edge_is_stopping(e))
         reply_text(out, r, 503, "stopping\n");
     else if (!edge_cluster_ready(e) && edge_cluster_found_no_peers(e))
-        reply_text(out, r, 200, "OK, looking for peers: notifications wait\n");
+        reply_text(out, r, 200, "OK, still looking for peers (notifications are delayed)\n");
     else if (!edge_cluster_ready(e))
         reply_text(out, r, 503,
                    arena_fmt(out_arena(out), "waiting for the cluster to settle%s" STR_FMT "\n",
@@ -489,7 +500,8 @@ static void reply_preflight(struct edge *e, const struct engine_request *r, stru
         now.mono_ms >= routes->log_cors_mono_ms) {
         routes->log_cors_mono_ms = now.mono_ms + MS_PER_H;
         OUT_LOG(out, LOG_WARN, "web",
-                "a page of another site may not change anything; --web.cors.allow-writes lets it",
+                "rejected a cross-origin write request; use --web.cors.origin or "
+                "--web.cors.allow-writes to allow it",
                 KV("origin", str_sub(r->origin, 0, ORIGIN_SHOWN_BYTES)));
     }
     cors_reply_preflight(r, edge_options(e)->external_url, writes, out);

@@ -51,7 +51,9 @@ static void reply_when_stored(struct edge *e, const struct engine_request *r, st
                 edge_mute_unwritten(e) > 0; /* Rejected silences have not all been rewritten yet. */
 
     if (wait != out_txn(out) && (lost || (edge_store_is_failing(e) && due))) {
-        edge_reply_busy(out, r, "\"not durable: the store is failing\"");
+        edge_reply_busy(out, r,
+                        "\"the change could not be saved because database writes are failing; "
+                        "retry the request\"");
         return;
     }
     deferred_reply(edge_deferred_replies(e), out, wait, &reply);
@@ -180,7 +182,7 @@ static void get_silences(struct edge *e, const struct engine_request *r, enum ma
     size_t n;
 
     if (HASH_COUNT(edge_silences_state(e)->listings) >= API_LISTINGS_MAX) {
-        edge_reply_busy(out, r, "\"too many lists at the same time\"");
+        edge_reply_busy(out, r, "\"too many concurrent list requests; retry later\"");
         return;
     }
     if (api_params_matchers(&q, "filter", mode, a, &filter, &err) < 0) {
@@ -253,7 +255,8 @@ static void withdraw(struct edge *e, struct str id, struct now now, struct out *
     if (silence_set_expire(edge_silence_set(e), id, now, &s) < 0 || s == NULL)
         return;
     silence_changed(e, s, "expired", STR_EMPTY, out);
-    OUT_LOG(out, LOG_WARN, "silence", "silence expired: it could not be stored", KV("id", id));
+    OUT_LOG(out, LOG_WARN, "silence",
+            "expired a new silence because it could not be saved to the database", KV("id", id));
 }
 
 void edge_silences_stored(struct edge *e, uint64_t txn, enum store_result result, struct now now,
@@ -301,7 +304,9 @@ static void post_silence(struct edge *e, const struct engine_request *r, struct 
     }
     if (edge_store_is_failing(e) ||
         edge_store_queue_is_full(e, SILENCE_ROW_BYTES(r->body.n), now)) {
-        edge_reply_busy(out, r, "\"not done: the store is failing or behind\"");
+        edge_reply_busy(out, r,
+                        "\"cannot save the silence because the database is failing or overloaded; "
+                        "retry later\"");
         return;
     }
     rc =
@@ -333,7 +338,9 @@ static void delete_silence(struct edge *e, const struct engine_request *r, struc
     const struct silence *s;
 
     if (edge_store_queue_is_full(e, SILENCE_ROW_BYTES(0), now)) {
-        edge_reply_busy(out, r, "\"not done: the store is behind\"");
+        edge_reply_busy(
+            out, r,
+            "\"cannot expire the silence because the database write queue is full; retry later\"");
         return;
     }
     if (silence_set_expire(edge_silence_set(e), id, now, &s) < 0) {

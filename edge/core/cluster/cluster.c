@@ -73,8 +73,8 @@ static void on_event(struct edge *e, const struct gossip_event *ev, struct out *
         break;
     case GOSSIP_PROCESS_PAUSED:
         OUT_LOG(out, LOG_WARN, "cluster",
-                "this process stood still for seconds: it looks what the others know before it "
-                "notifies");
+                "process was paused for several seconds; syncing with peers before sending "
+                "notifications");
         break;
     default: /* cluster_next_event has already logged the other events */
         break;
@@ -117,7 +117,7 @@ static void log_if_settled(struct edge *e, struct out *out)
     if (!cluster_has_settled(&cluster->base))
         return;
     set_had_peers(e, gossip_present(g) > 1, out);
-    OUT_LOG(out, LOG_INFO, "cluster", "the cluster has settled, notifications go out",
+    OUT_LOG(out, LOG_INFO, "cluster", "cluster has settled; sending notifications",
             KV("members", gossip_present(g)), KV("position", gossip_position(g)));
 }
 
@@ -291,14 +291,17 @@ static void by_channel(struct metrics *m, const char *name, const char *label,
 
 static void channel_metrics(const struct edge_cluster *cluster, struct metrics *m)
 {
-    metrics_counter(m, "alertmanager_silences_gossip_messages_propagated_total",
-                    "Messages about silences that were passed on.",
-                    cluster->count.relayed[CLUSTER_SILENCES]);
+    metrics_counter(
+        m, "alertmanager_silences_gossip_messages_propagated_total",
+        "Total number of gossip messages about silences that were relayed to other peers.",
+        cluster->count.relayed[CLUSTER_SILENCES]);
     metrics_counter(m, "alertmanager_nflog_gossip_messages_propagated_total",
-                    "Messages about notifications that were passed on.",
+                    "Total number of gossip messages about notification log entries that were "
+                    "relayed to other peers.",
                     cluster->count.relayed[CLUSTER_NFLOG]);
     metrics_family(m, "tocsin_gossip_records_total", "counter",
-                   "Records that peers sent, by what became of them.");
+                   "Total number of silences and notification log entries received from peers, by "
+                   "channel and result.");
     for (unsigned c = 0; c < CLUSTER_CHANNELS; c++)
         for (unsigned i = 0; i < IMPORT_RESULTS; i++)
             metrics_u64(m, "tocsin_gossip_records_total",
@@ -306,24 +309,32 @@ static void channel_metrics(const struct edge_cluster *cluster, struct metrics *
                                                 {"result", edge_import_result_name(i)}},
                         2, cluster->count.records[c][i]);
     by_channel(m, "tocsin_gossip_changes_total", "channel", cluster->count.sent,
-               "Changes that we told: our own, and what a full exchange brought.");
+               "Total number of changes broadcast to peers, including changes learned from a full "
+               "state sync.");
     by_channel(m, "tocsin_gossip_changes_in_bulk_total", "channel", cluster->count.in_bulk,
-               "Those of them that were told in long messages, for there were many.");
+               "Total number of changes that were broadcast in bulk messages because the gossip "
+               "queue was long.");
     by_channel(m, "tocsin_gossip_changes_dropped_total", "channel", cluster->count.unsent,
-               "Our own changes that found no room in a queue; the next full exchange has them.");
+               "Total number of local changes that were not broadcast because the gossip queue was "
+               "full. The next full state sync includes them.");
     by_channel(m, "tocsin_gossip_state_left_out_total", "channel", cluster->count.left_out,
-               "Records that found no room in a full exchange; silences have it first.");
-    by_channel(m, "alertmanager_oversized_gossip_message_sent_total", "key",
-               cluster->count.long_sent,
-               "Messages that went over streams, being too long for a packet.");
+               "Total number of records omitted from a full state sync because of its size limit. "
+               "Silences take priority over notification log entries.");
+    by_channel(
+        m, "alertmanager_oversized_gossip_message_sent_total", "key", cluster->count.long_sent,
+        "Total number of gossip messages sent over TCP because they were too large for a packet.");
     by_channel(m, "alertmanager_oversized_gossip_message_dropped_total", "key",
-               cluster->count.long_dropped, "Those that found no room in the queue.");
+               cluster->count.long_dropped,
+               "Total number of oversized gossip messages dropped because the queue was full.");
     by_channel(m, "alertmanager_oversized_gossip_message_failure_total", "key",
-               cluster->count.long_failed, "Those that did not reach a member.");
-    metrics_counter(m, "tocsin_gossip_bad_parts_total", "Messages of peers that could not be read.",
+               cluster->count.long_failed,
+               "Total number of oversized gossip messages that could not be delivered to a peer.");
+    metrics_counter(m, "tocsin_gossip_bad_parts_total",
+                    "Total number of messages from peers that could not be parsed.",
                     cluster->count.bad_parts);
     metrics_counter(m, "tocsin_gossip_unknown_parts_total",
-                    "Parts for channels that are not known here.", cluster->count.unknown_parts);
+                    "Total number of gossip messages received for an unknown channel.",
+                    cluster->count.unknown_parts);
 }
 
 void edge_cluster_metrics(const struct edge *e, struct metrics *m, struct arena *a)

@@ -23,7 +23,7 @@ static void bad_part(struct edge *e, const struct err *err, struct out *out)
     uint64_t n = ++edge_cluster_state(e)->count.bad_parts;
 
     if ((n & (n - 1)) == 0)
-        OUT_LOG(out, LOG_WARN, "cluster", "a message of a peer cannot be read",
+        OUT_LOG(out, LOG_WARN, "cluster", "cannot parse a message from a peer; ignoring it",
                 KV("err", (const char *)err->text), KV("times", n));
 }
 

@@ -26,9 +26,9 @@ static void check_labels(struct pb_reader *r, size_t at, struct labels l)
 {
     for (size_t i = 0; i < l.n; i++) {
         if (l.v[i].name.n == 0 || l.v[i].value.n == 0)
-            pb_fail(r, at, "an empty label");
+            pb_fail(r, at, "empty label name or value");
         else if (i > 0 && str_cmp(l.v[i - 1].name, l.v[i].name) >= 0)
-            pb_fail(r, at, "labels out of order");
+            pb_fail(r, at, "labels are not sorted or not unique");
     }
 }
 
@@ -51,7 +51,7 @@ static void read_labels(struct pb_reader *outer, const struct pb_field *f, struc
     struct pb_field text;
 
     if (n == 0 || n % 2 != 0 || f->bytes.n > SOURCE_BYTES_MAX) {
-        pb_fail(outer, f->at, "no label set");
+        pb_fail(outer, f->at, "invalid label set");
         return;
     }
     v = ARENA_ARRAY(a, struct label, n / 2);
@@ -68,7 +68,7 @@ static void read_labels(struct pb_reader *outer, const struct pb_field *f, struc
 static void read_ended(struct pb_reader *r, const struct pb_field *f, struct sources_message *ret)
 {
     if (f->bytes.n % SOURCE_FP_BYTES != 0 || f->bytes.n / SOURCE_FP_BYTES > SOURCES_MAX)
-        pb_fail(r, f->at, "no list of fingerprints");
+        pb_fail(r, f->at, "invalid fingerprint list");
     ret->ended = f->bytes;
 }
 
@@ -120,12 +120,12 @@ int sources_message_read(struct str bytes, struct arena *a, struct sources_messa
 
     *ret = (struct sources_message){.peer = STR_EMPTY, .ended = STR_EMPTY};
     if (begun > SOURCES_MAX)
-        pb_fail(&r, 0, "too many sources");
+        pb_fail(&r, 0, "too many inhibiting alerts");
     else
         ret->begun = ARENA_ARRAY(a, struct labels, begun);
     while (pb_next(&r, &f))
         read_field(&r, &f, a, ret);
-    return pb_result(&fault, "message about inhibition sources", err);
+    return pb_result(&fault, "inhibition message", err);
 }
 
 /* ---- writing ---- */

@@ -103,10 +103,11 @@ static void drop_with_reason(struct edge *e, struct source_origin *o, enum sourc
 
     edge_cluster_state(e)->sources->count.dropped[why] += n;
     if (n > 0)
-        OUT_LOG(out, LOG_WARN, "cluster",
-                "sources of inhibition end with the member that told them",
-                KV("peer", str_from(o->name)), KV("sources", (uint64_t)n),
-                KV("reason", why == SOURCES_GONE ? "gone" : "lease"));
+        OUT_LOG(
+            out, LOG_WARN, "cluster",
+            "removed the inhibiting alerts shared by a peer that has left or stopped responding",
+            KV("peer", str_from(o->name)), KV("sources", (uint64_t)n),
+            KV("reason", why == SOURCES_GONE ? "gone" : "lease"));
 }
 
 /* Rejects all sources of a peer that exceeds a limit. Keeping an arbitrary subset would make
@@ -119,7 +120,7 @@ static void reject_peer(struct edge *e, struct source_origin *o, size_t n, struc
     s->count.rejected += n + drop_all(e, o);
     o->ask_ms = cluster->base.now.mono_ms + SOURCES_REJECT_MS;
     OUT_LOG(out, LOG_ERROR, "cluster",
-            "too many sources of inhibition: those of a member are not taken",
+            "too many inhibiting alerts; ignoring all inhibiting alerts shared by this peer",
             KV("peer", str_from(o->name)), KV("held_of_others", (uint64_t)s->held_n));
 }
 

@@ -205,7 +205,7 @@ static void log_unsent(struct edge_sources *s, struct out *out)
         return;
     s->count.unsent_logged = s->count.unsent;
     OUT_LOG(out, LOG_ERROR, "cluster",
-            "too many sources of inhibition: the newest are not told to the other members",
+            "too many inhibiting alerts; the newest ones are not shared with peers",
             KV("told", (uint64_t)HASH_CNT(hh, s->sent)), KV("untold_so_far", s->count.unsent));
 }
 
@@ -338,32 +338,37 @@ void edge_cluster_sources_metrics(const struct edge_cluster *cluster, struct met
     if (s == NULL)
         return;
     metrics_family(m, name, "gauge",
-                   "Sources of inhibition: those of ours that the other members are told of (out), "
-                   "and those that they have told of (in).");
+                   "Number of inhibiting alerts currently shared with peers (out) or received from "
+                   "peers (in).");
     by_direction(m, name, HASH_CNT(hh, s->sent), s->held_n);
     name = "tocsin_gossip_sources_total";
-    metrics_family(m, name, "counter", "Sources that were told or heard of, by what was said.");
+    metrics_family(m, name, "counter",
+                   "Total number of updates about inhibiting alerts exchanged with peers, by type "
+                   "of change and direction.");
     by_change_and_direction(m, name, "begun", "out", s->count.begun_out);
     by_change_and_direction(m, name, "begun", "in", s->count.begun_in);
     by_change_and_direction(m, name, "ended", "out", s->count.ended_out);
     by_change_and_direction(m, name, "ended", "in", s->count.ended_in);
     name = "tocsin_gossip_sources_exchanges_total";
-    metrics_family(m, name, "counter", "Whole sets of sources that a member was told at once.");
+    metrics_family(m, name, "counter",
+                   "Total number of times the complete set of inhibiting alerts was sent to (out) "
+                   "or received from (in) a peer.");
     by_direction(m, name, s->count.full_sets_out, s->count.full_sets_in);
     name = "tocsin_gossip_sources_refused_total";
     metrics_family(m, name, "counter",
-                   "Sources beyond the bounds: ours that are not told (out), and others' that are "
-                   "not taken (in).");
+                   "Total number of inhibiting alerts that were not shared (out) or not accepted "
+                   "(in) because a limit was exceeded.");
     by_direction(m, name, s->count.unsent, s->count.rejected);
     name = "tocsin_gossip_sources_dropped_total";
     metrics_family(m, name, "counter",
-                   "Other members' sources that ended with the member, or with its lease.");
+                   "Total number of inhibiting alerts from peers that were removed because the "
+                   "peer left or stopped renewing them.");
     metrics_u64(m, name, &(struct metric_label){"reason", STR("gone")}, 1,
                 s->count.dropped[SOURCES_GONE]);
     metrics_u64(m, name, &(struct metric_label){"reason", STR("lease")}, 1,
                 s->count.dropped[SOURCES_LEASE]);
     metrics_counter(m, "tocsin_gossip_sources_ignored_total",
-                    "Messages about sources that nobody has asked for, that are too late, or of "
-                    "whoever is no member.",
+                    "Total number of inhibition messages ignored because they were unsolicited, "
+                    "outdated or not from a cluster member.",
                     s->count.ignored);
 }

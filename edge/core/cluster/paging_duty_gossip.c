@@ -108,8 +108,8 @@ static int read_duty(struct str data, struct received_duty *ret, struct err *err
     while (pb_next(&r, &f))
         read_field(&r, &f, ret);
     if (fault.why == NULL && (!identity_name_valid(ret->edge) || !identity_name_valid(ret->node)))
-        pb_fail(&r, 0, "no names of nodes");
-    return pb_result(&fault, "word about paging duty", err);
+        pb_fail(&r, 0, "invalid edge or global node name");
+    return pb_result(&fault, "paging duty message", err);
 }
 
 /* Returns whether a message is newer than the last one from this peer, and records it if so.
@@ -215,7 +215,7 @@ static void log_granter(struct edge *e, const struct edge_duty *d, struct out *o
         return;
     /* both buffers hold IDENTITY_NAME_MAX + 1 bytes */
     memcpy(m->logged, granter, strlen(granter) + 1);
-    OUT_LOG(out, LOG_INFO, "duty", "an edge grants paging duty for this site",
+    OUT_LOG(out, LOG_INFO, "duty", "an edge has assigned paging duty for this site",
             KV("edge", str_from(m->logged)), KV("node", str_from(d->granted)),
             KV("self", (bool)(strcmp(m->logged, d->self) == 0)));
 }
@@ -237,7 +237,8 @@ void edge_cluster_run_duty(struct edge *e, struct out *out)
     if (d->splits > m->duty.splits_logged) {
         m->duty.splits_logged = d->splits;
         OUT_LOG(out, LOG_WARN, "duty",
-                "edges of this site have granted different nodes: pages may have been doubled",
+                "edges at this site assigned paging duty to different global nodes; duplicate "
+                "pages may have been sent",
                 KV("node", str_from(d->granted)), KV("cause", STR("dc_split")));
     }
     log_granter(e, d, out);
@@ -249,9 +250,12 @@ void edge_cluster_duty_metrics(const struct edge *e, struct metrics *m)
     const char *name = "tocsin_gossip_duty_total";
 
     metrics_family(m, name, "counter",
-                   "Words of the site's edges about who grants paging duty, by direction.");
+                   "Total number of paging duty messages exchanged with the other edges at this "
+                   "site, by direction.");
     metrics_u64(m, name, &(struct metric_label){"direction", STR("out")}, 1, s->sent);
     metrics_u64(m, name, &(struct metric_label){"direction", STR("in")}, 1, s->received);
     metrics_counter(m, "tocsin_gossip_duty_ignored_total",
-                    "Those that came too late, of another site, or of no live member.", s->ignored);
+                    "Total number of paging duty messages ignored because they were outdated, for "
+                    "another site or not from a live peer.",
+                    s->ignored);
 }

@@ -288,8 +288,8 @@ void edge_cluster_run_turns(struct edge *e, struct now now, struct out *out)
 void edge_cluster_turns_metrics(const struct edge_cluster *cluster, struct metrics *m)
 {
     metrics_family(m, "tocsin_gossip_turns_total", "counter",
-                   "Announcements of attempts to tell a group, and of alerts that ended before "
-                   "they were told, by direction.");
+                   "Total number of announcements exchanged with peers about notification attempts "
+                   "and about alerts that resolved before a notification was sent.");
     for (unsigned i = 0; i < TURN_EVENTS; i++) {
         struct metric_label labels[] = {{"news", event_texts[i]}, {"direction", STR("out")}};
 
@@ -298,6 +298,7 @@ void edge_cluster_turns_metrics(const struct edge_cluster *cluster, struct metri
         metrics_u64(m, "tocsin_gossip_turns_total", labels, 2, cluster->count.turns_received[i]);
     }
     metrics_counter(m, "tocsin_gossip_asked_total",
-                    "Alertmanagers asked what they have told, before we stood in for them.",
+                    "Total number of times this edge requested the notification log of an "
+                    "Alertmanager peer before sending a notification in its place.",
                     cluster->count.asked);
 }

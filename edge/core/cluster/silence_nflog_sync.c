@@ -269,7 +269,7 @@ void edge_cluster_log_left_out(struct edge *e, struct out *out)
     /* Log only when the count is a power of two, because this recurs with every exchange. */
     if ((n & (n - 1)) == 0)
         OUT_LOG(out, LOG_WARN, "cluster",
-                "all that is known here is too long for an exchange: a part was left out",
+                "cluster state is too large for a full state sync; some records were omitted",
                 KV("silences", v[CLUSTER_SILENCES]), KV("notifications", v[CLUSTER_NFLOG]),
                 KV("times", n));
     memset(cluster->left_out, 0, sizeof(cluster->left_out));
@@ -326,7 +326,7 @@ static void log_bad(struct edge *e, enum cluster_channel c, const struct err *er
     /* Log only when the count is a power of two, because the record may arrive with every
      * exchange. */
     if ((n & (n - 1)) == 0)
-        OUT_LOG(out, LOG_WARN, "cluster", "a record of a peer cannot be used",
+        OUT_LOG(out, LOG_WARN, "cluster", "cannot apply a record from a peer; ignoring it",
                 KV("channel", channel_keys[c]), KV("err", (const char *)err->text), KV("times", n));
 }
 

@@ -65,7 +65,9 @@ void edge_alarm_raise(struct edge *e, struct labels labels, struct str summary, 
     struct alert *a;
 
     if (alerts_put(edge_alerts(e), &in, now, &a, &change) < 0) {
-        OUT_LOG(out, LOG_ERROR, "alarm", "no room for an alarm", KV("alarm", summary));
+        OUT_LOG(out, LOG_ERROR, "alarm",
+                "cannot raise an alarm because the alert limit has been reached",
+                KV("alarm", summary));
         return;
     }
     edge_alert_changed(e, a, change, admitted, now, out);
@@ -74,7 +76,7 @@ void edge_alarm_raise(struct edge *e, struct labels labels, struct str summary, 
             !firing ? LOG_INFO
             : warns ? LOG_WARN
                     : LOG_ERROR,
-            "alarm", firing ? "alarm" : "alarm is over",
+            "alarm", firing ? "alarm firing" : "alarm resolved",
             KV("alertname", labels_get(labels, STR("alertname"))), KV("alarm", summary));
 }
 
@@ -117,7 +119,8 @@ void edge_alarms_resolve_renamed(struct edge *e, const struct federation_config 
          a = a->fp == UINT64_MAX ? NULL : alerts_from(edge_alerts(e), a->fp + 1)) {
         if (is_raised(a) && !edge_is_alarm_of(e, f, a))
             set_alarm(e, labels_copy(arena, alert_labels(a, arena)),
-                      STR("This edge, or its site, has another name now."), false, now, out);
+                      STR("This alarm no longer applies because the edge or its site was renamed."),
+                      false, now, out);
     }
 }
 
@@ -160,15 +163,16 @@ void edge_alarm_peers(struct edge *e, size_t missing, bool due, bool renew, stru
 {
     struct labels labels = alarm_labels(e, ALARM_PEERS_MISSING, STR_EMPTY, NULL, out_arena(out));
     bool firing = is_firing(e, labels), wanted = missing > 0 && (due || firing);
-    struct str summary = STR("Every expected edge of this site is in the cluster.");
+    struct str summary = STR("All expected edges at this site are in the cluster.");
 
     if (wanted == firing && !(wanted && renew))
         return;
     if (wanted)
-        summary = arena_fmt(out_arena(out),
-                            "%zu of the %zu edges expected at this site are not in this one's "
-                            "cluster: fewer stand in for each other.",
-                            missing, edge_config(e)->federation->peers.expected);
+        summary = arena_fmt(
+            out_arena(out),
+            "The cluster is missing %zu of the %zu edges expected at this site, which reduces "
+            "redundancy. Check that all edges are running and can reach each other.",
+            missing, edge_config(e)->federation->peers.expected);
     set_alarm(e, labels, summary, wanted, now, out);
 }
 
@@ -231,7 +235,7 @@ void edge_alarm_resolve_clocks(struct edge *e, const struct str *wrong, size_t n
 
     for (size_t i = 0; i < raised_n; i++) {
         if (!contains_name(wrong, n, labels_get(raised[i], STR("clock"))))
-            set_alarm(e, raised[i], STR("The clock is right."), false, now, out);
+            set_alarm(e, raised[i], STR("The clock is correct again."), false, now, out);
     }
 }
 
@@ -254,7 +258,8 @@ void edge_alarm_resolve_receivers(struct edge *e, edge_alarm_fails fails, struct
 
     for (size_t i = 0; i < raised_n; i++) {
         if (!fails(e, labels_get(raised[i], STR("receiver")), now))
-            set_alarm(e, raised[i], STR("The receiver accepts again, or is not asked any more."),
+            set_alarm(e, raised[i],
+                      STR("The receiver is accepting notifications again, or is no longer in use."),
                       false, now, out);
     }
 }
@@ -274,21 +279,23 @@ static struct str certificate_summary(const struct edge *e, struct str what, int
         file = str_eq_c(what, "certificate") ? f->uplink.cert_file
                : str_eq_c(what, "ca")        ? f->uplink.ca_file
                                              : f->uplink.crl_file;
-    return arena_fmt(a,
-                     "The uplink's " STR_FMT " " STR_FMT " of " STR_FMT "/" STR_FMT
-                     " ends at " STR_FMT " " STR_FMT " UTC. Renew it: %s no global node can be "
-                     "reached.",
-                     STR_ARG(what), STR_ARG(file), STR_ARG(f != NULL ? f->site : STR_EMPTY),
-                     STR_ARG(edge_options(e)->node), STR_ARG(str_sub(at, 0, 10)),
-                     STR_ARG(str_sub(at, 11, 16)),
-                     str_eq_c(what, "crl") ? "a week later" : "from then on");
+    return arena_fmt(
+        a,
+        "The uplink %s " STR_FMT " on edge " STR_FMT "/" STR_FMT " expires on " STR_FMT
+        " at " STR_FMT " UTC. Renew it, or the edge will be unable to reach the global nodes %s.",
+        str_eq_c(what, "certificate") ? "certificate"
+        : str_eq_c(what, "ca")        ? "CA certificate"
+                                      : "revocation list (CRL)",
+        STR_ARG(file), STR_ARG(f != NULL ? f->site : STR_EMPTY), STR_ARG(edge_options(e)->node),
+        STR_ARG(str_sub(at, 0, 10)), STR_ARG(str_sub(at, 11, 16)),
+        str_eq_c(what, "crl") ? "one week after it expires" : "once it expires");
 }
 
 static void set_certificate(struct edge *e, struct str what, int64_t ends_wall_ms, struct now now,
                             struct out *out)
 {
     struct arena *a = out_arena(out);
-    struct str summary = STR("renewed");
+    struct str summary = STR("The certificate or revocation list has been renewed.");
     size_t reached = 0; /* number of thresholds reached; the alarm uses bands[reached - 1] */
 
     if (ends_wall_ms != TIME_NEVER) {

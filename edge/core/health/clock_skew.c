@@ -115,11 +115,11 @@ static struct str summary(struct arena *a, struct str whose, int64_t ahead_ms)
 {
     int64_t s = llabs(ahead_ms) / MS_PER_S;
 
-    return arena_fmt(a,
-                     "The clock of " STR_FMT " is %ld h %ld min %ld s %s. Check the time "
-                     "synchronization on that machine.",
-                     STR_ARG(whose), s / 3600, s / 60 % 60, s % 60,
-                     ahead_ms > 0 ? "ahead" : "behind");
+    return arena_fmt(
+        a,
+        "The clock on " STR_FMT
+        " is %ld h %ld min %ld s %s. Check time synchronization (NTP) on that machine.",
+        STR_ARG(whose), s / 3600, s / 60 % 60, s % 60, ahead_ms > 0 ? "ahead" : "behind");
 }
 
 static void compare(struct edge *e, struct now now, struct out *out)
@@ -136,7 +136,7 @@ static void compare(struct edge *e, struct now now, struct out *out)
         alerts_clock_forward(edge_alerts(e),
                              (struct now){.mono_ms = now.mono_ms, .wall_ms = now.wall_ms + ahead});
     if (clocks->corrected_ms != 0) {
-        struct str us = arena_fmt(a, "this edge, " STR_FMT ",", STR_ARG(edge_options(e)->node));
+        struct str us = arena_fmt(a, "this edge (" STR_FMT ")", STR_ARG(edge_options(e)->node));
 
         wrong[wrong_n++] = edge_options(e)->node;
         edge_alarm_clock(e, edge_options(e)->node, summary(a, us, -clocks->corrected_ms), now, out);
@@ -175,6 +175,7 @@ int64_t edge_clocks_run(struct edge *e, struct now now, struct out *out)
 void edge_clocks_metrics(const struct edge *e, struct metrics *m)
 {
     metrics_gauge(m, "tocsin_clock_corrected_seconds",
-                  "By how much most clocks are ahead of this machine's, which does not count then.",
+                  "Correction applied to the system clock, in seconds, when it disagrees with the "
+                  "majority of the other nodes. Positive if the system clock is behind.",
                   edge_clocks_state(e)->corrected_ms / MS_PER_S);
 }

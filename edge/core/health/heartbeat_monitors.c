@@ -58,11 +58,11 @@ static struct str summary(const struct monitor_rule *r, struct arena *a)
     struct buf b;
 
     buf_init(&b, 0);
-    buf_add_fmt(&b, "Heartbeat " STR_FMT ": no alert that matches ", STR_ARG(r->name));
+    buf_add_fmt(&b, "Heartbeat " STR_FMT " is missing: no alert matching ", STR_ARG(r->name));
     matchers_add_text(&b, &r->matchers);
-    buf_add_str(&b, STR(" has come for "));
+    buf_add_str(&b, STR(" has been received for "));
     duration_add(&b, r->every_ms);
-    buf_add_str(&b, STR(". What sends it, or the way from there to this site's edges, is down."));
+    buf_add_str(&b, STR(". Check that the sender is running and can reach this site's edges."));
     text = arena_str(a, buf_str(&b));
     buf_clear(&b);
     return text;
@@ -98,8 +98,8 @@ static void resolve_orphaned(struct edge *e, struct now now, struct out *out)
             continue;
         labels = labels_copy(arena, alert_labels(a, arena));
         if (!is_expected(e, labels, arena))
-            edge_alarm_raise(e, labels, STR("This heartbeat is not expected any more."), false,
-                             false, now, out);
+            edge_alarm_raise(e, labels, STR("This heartbeat monitor was removed or reconfigured."),
+                             false, false, now, out);
     }
 }
 

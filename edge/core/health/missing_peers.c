@@ -36,7 +36,8 @@ void edge_peers_config(struct edge *e, struct out *out)
     edge_cluster_expect(e, expected);
     if (expected > 1 && edge_options(e)->cluster.name.n == 0)
         OUT_LOG(out, LOG_WARN, "cluster",
-                "peers are expected, but this edge is in no cluster: see --cluster.listen-address",
+                "peers.expected is set but clustering is disabled; set --cluster.listen-address to "
+                "enable it",
                 KV("expected", expected));
 }
 
@@ -47,10 +48,10 @@ static void log_missing(struct edge *e, struct out *out)
 
     p->logged = p->missing;
     if (p->missing > 0)
-        OUT_LOG(out, LOG_WARN, "cluster", "expected edges of this site are missing",
+        OUT_LOG(out, LOG_WARN, "cluster", "some expected edges are missing from the cluster",
                 KV("missing", p->missing), KV("expected", expected));
     else
-        OUT_LOG(out, LOG_INFO, "cluster", "all expected edges of this site are here",
+        OUT_LOG(out, LOG_INFO, "cluster", "all expected edges are in the cluster",
                 KV("expected", expected));
 }
 
@@ -87,8 +88,9 @@ void edge_peers_metrics(const struct edge *e, struct metrics *m)
     if (expected == 0)
         return;
     metrics_gauge(m, "tocsin_cluster_peers_expected",
-                  "Edges that this site is to have, by the federation file.", (int64_t)expected);
+                  "Number of edges expected at this site (peers.expected in the federation file).",
+                  (int64_t)expected);
     metrics_gauge(m, "tocsin_cluster_peers_missing",
-                  "Of those, how many are not in this edge's cluster.",
+                  "Number of expected edges that are missing from the cluster.",
                   (int64_t)edge_peers_missing(e));
 }

@@ -65,9 +65,9 @@ static bool is_failing(const struct edge *e, struct str entry, struct now now)
 static struct str summary(const struct outage *o, struct now now, struct arena *a)
 {
     return arena_fmt(a,
-                     "Receiver " STR_FMT
-                     " has accepted nothing for %lld min, in %llu attempts: its "
-                     "team does not hear of alerts there. Last error: %s",
+                     "Notifications to receiver " STR_FMT
+                     " have been failing for %lld min (%llu attempts), so it is not receiving "
+                     "alerts. Last error: %s",
                      STR_ARG(o->entry), (long long)((now.mono_ms - o->first_mono_ms) / MS_PER_MIN),
                      (unsigned long long)o->n, o->error);
 }

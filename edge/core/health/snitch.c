@@ -26,11 +26,11 @@ static const char *health_problem(const struct edge *e, struct now now)
     if (edge_is_stopping(e))
         return "stopping";
     if (edge_store_is_failing(e) || edge_health(e)->store_failing)
-        return "the store fails";
+        return "database writes are failing";
     if (notifier_all_receivers_down(edge_notifier(e)))
-        return "no receiver accepts anything";
+        return "all receivers are failing";
     if (edge_config(e)->federation != NULL && uplink_is_down(edge_uplink(e), now))
-        return "no global node takes critical alerts";
+        return "critical alerts cannot be forwarded to the global tier";
     return NULL;
 }
 

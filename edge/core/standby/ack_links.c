@@ -89,7 +89,8 @@ static void handle_incident_request(struct edge *e, struct standby *s,
     } else if (status == ACK_LINK_EXPIRED) {
         reject(s, r, 403, ACK_LINK_ERROR_EXPIRED, out);
     } else if (i == NULL) {
-        reject(s, r, 404, "nothing of this fires here any more", out);
+        reject(s, r, 404,
+               "this incident has no firing alerts on this edge; it may already be resolved", out);
     } else {
         by_link.who = (struct principal){.kind = PRINCIPAL_USER, .user = user};
         by_link.path = arena_fmt(out_arena(out), INCIDENTS "%s" STR_FMT,

@@ -276,16 +276,19 @@ void standby_followups_yield(struct edge *e, struct standby_followups *t,
 
 void standby_followups_metrics(const struct standby_followups *t, struct metrics *m)
 {
-    metrics_family(m, "tocsin_standby_told_total", "counter",
-                   "Messages that those whom this edge has paged have got since, by what has "
-                   "become of it.");
+    metrics_family(
+        m, "tocsin_standby_told_total", "counter",
+        "Total number of follow-up notifications sent to recipients of standby pages, by event.");
     for (enum notice_event e = NOTICE_ACKNOWLEDGED; e <= NOTICE_REOPENED; e++)
         metrics_u64(m, "tocsin_standby_told_total",
                     &(struct metric_label){"event", str_from(notice_event_name(e))}, 1,
                     t->count.sent[e]);
     metrics_counter(m, "tocsin_standby_not_told_total",
-                    "Such messages that were refused, or that nobody took within an hour.",
+                    "Total number of standby follow-up notifications that were rejected or could "
+                    "not be delivered within an hour.",
                     t->outbox.counts.given_up);
     metrics_counter(m, "tocsin_standby_forgotten_total",
-                    "Pages beyond the number that an edge remembers.", t->count.forgotten);
+                    "Total number of standby pages that get no follow-up notifications because the "
+                    "limit on tracked pages was reached.",
+                    t->count.forgotten);
 }

@@ -36,13 +36,13 @@ static void on_finished(void *e, struct outbox_message *m, enum attempt_state re
 
     if (result == ATTEMPT_ACCEPTED) {
         t->count.sent[p->event]++;
-        OUT_LOG(out, LOG_INFO, COMPONENT, "those who were paged have been told",
+        OUT_LOG(out, LOG_INFO, COMPONENT, "follow-up notification sent",
                 KV("incident", (const char *)p->r.shown_id),
                 KV("target", (const char *)p->r.receiver), KV("what", notice_event_name(p->event)),
                 KV("possible_duplicate", m->duplicate_cause));
     } else {
-        attempt_log_lost(&t->outbox.attempts, &m->attempt,
-                         "message to those who were paged given up", now, out);
+        attempt_log_lost(&t->outbox.attempts, &m->attempt, "giving up on a follow-up notification",
+                         now, out);
     }
     complete_followup(t, p, out);
 }

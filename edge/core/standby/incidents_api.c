@@ -65,14 +65,15 @@ static struct str idle_reason(const struct edge *e, const struct standby *s, str
     int64_t begins_ms = expected_start_mono(e, s, now);
 
     if (edge_config(e)->federation->standby.steps_n == 0)
-        return STR("this edge escalates nothing: it has no standby.steps");
+        return STR("this edge does not escalate incidents because standby.steps is not configured");
     if (s->global_responds)
-        return STR("this site is paged by a global node: ask that one");
+        return STR("this site is not on standby; use a global node to manage its incidents");
     if (begins_ms == TIME_NEVER)
-        return STR("no global node answers; this edge escalates once it has looked for the others");
+        return STR("no global node is reachable; this edge will go on standby after it has checked "
+                   "with its peers");
     return arena_fmt(a,
-                     "this edge does not stand by yet: no global node answers, and one may page "
-                     "for this site until " STR_FMT,
+                     "this edge is not on standby yet; no global node is reachable, but one may "
+                     "still have paging duty for this site until " STR_FMT,
                      STR_ARG(time_rfc3339_ms(a, now.wall_ms + begins_ms - now.mono_ms)));
 }
 
@@ -102,7 +103,7 @@ static void reply_not_found(const struct edge *e, const struct standby *s,
     struct buf b;
 
     if (begins_ms == TIME_NEVER) {
-        out_reply_error(out, r->id, 404, "no such incident at this edge%s" STR_FMT,
+        out_reply_error(out, r->id, 404, "incident not found on this edge%s" STR_FMT,
                         s->on ? "" : ": ", STR_ARG(s->on ? STR_EMPTY : idle_reason(e, s, now, a)));
         return;
     }
@@ -354,8 +355,10 @@ static bool read_comment(const struct engine_request *r, size_t min, size_t max,
     if (ok)
         *ret = arena_str(out_arena(out), comment);
     else
-        out_reply_error(out, r->id, 400, "the body is no object with a comment of %zu to %zu bytes",
-                        min, max);
+        out_reply_error(
+            out, r->id, 400,
+            "the request body must be a JSON object with a \"comment\" of %zu to %zu bytes", min,
+            max);
     json_object_put(o);
     return ok;
 }
@@ -399,8 +402,8 @@ static void apply_ack(struct edge *e, struct standby *s, struct standby_incident
     s->review_mono_ms = now.mono_ms;
     standby_drop_pages(e, s, i, out);
     standby_incident_changed(s, i, out);
-    OUT_LOG(out, LOG_INFO, "standby", "acknowledged", KV("incident", standby_display_id(i)),
-            KV("user", user));
+    OUT_LOG(out, LOG_INFO, "standby", "incident acknowledged",
+            KV("incident", standby_display_id(i)), KV("user", user));
 }
 
 /* Returns whether the request may change an incident, and responds with 403 if not. The user must
@@ -416,7 +419,8 @@ static bool authorize_action(const struct edge *e, const struct engine_request *
     if (r->who.kind == PRINCIPAL_USER && r->who.user.n > 0)
         return true;
     out_reply_error(out, r->id, 403,
-                    "an edge takes acknowledgements and notes of users of its web.config only");
+                    "to acknowledge an incident or add a note on this edge, log in as a user from "
+                    "its --web.config.file");
     return false;
 }
 
@@ -450,7 +454,8 @@ static void handle_action(struct edge *e, struct standby *s, struct standby_inci
     if (!authorize_action(e, r, out) || !read_comment(r, verb->min, verb->max, &comment, out))
         return;
     if (!s->on) {
-        out_reply_error(out, r->id, 409, "this site is paged by a global node: ask that one");
+        out_reply_error(out, r->id, 409,
+                        "this site is not on standby; use a global node to manage its incidents");
         return;
     }
     if (edge_store_is_failing(e)) {
@@ -490,8 +495,8 @@ bool standby_request(struct edge *e, struct standby *s, const struct engine_requ
     action = find_verb(r, verb);
     if (verb.n == 0 ? !get : action == NULL)
         out_reply_error(out, r->id, 405,
-                        "an edge takes acknowledgements and notes, by the incident's id: all else "
-                        "needs a global node");
+                        "an edge can only show, acknowledge and add notes to incidents by ID; use "
+                        "a global node for other actions");
     else if (i == NULL)
         reply_not_found(e, s, r, now, out);
     else if (get)

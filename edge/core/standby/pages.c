@@ -241,7 +241,7 @@ static void on_accepted(struct edge *e, struct standby *s, struct standby_page *
 {
     struct standby_incident *i = p->incident;
 
-    OUT_LOG(out, LOG_INFO, COMPONENT, "paged", KV("incident", (const char *)i->r.id),
+    OUT_LOG(out, LOG_INFO, COMPONENT, "page sent", KV("incident", (const char *)i->r.id),
             KV("target", p->receiver->name), KV("step", i->r.steps),
             KV("possible_duplicate", p->outgoing.duplicate_cause));
     standby_page_log_add_accepted(s, i, p->receiver->name, &p->outgoing.attempt, now);
@@ -263,7 +263,7 @@ static void on_rejected(struct standby *s, struct standby_page *p, struct now no
 {
     struct standby_incident *i = p->incident;
 
-    attempt_log_lost(&s->pages.attempts, &p->outgoing.attempt, "page given up", now, out);
+    attempt_log_lost(&s->pages.attempts, &p->outgoing.attempt, "giving up on a page", now, out);
     standby_page_log_add(s, i, p->receiver->name, true, now);
     standby_store_incident(i, out);
     free_page(s, p, out);

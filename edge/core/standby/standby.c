@@ -51,7 +51,10 @@ struct standby_incident *standby_add_incident(struct standby *s, struct str id, 
 
     if (HASH_COUNT(s->by_id) >= STANDBY_INCIDENTS_MAX && !str_eq_c(id, OVERFLOW_ID)) {
         i = standby_find(s, STR(OVERFLOW_ID));
-        return i != NULL ? i : standby_add_incident(s, STR(OVERFLOW_ID), STR("more alerts"));
+        return i != NULL ? i
+                         : standby_add_incident(
+                               s, STR(OVERFLOW_ID),
+                               STR("Additional alerts (standby incident limit reached)"));
     }
     i = xcalloc(1, sizeof(*i));
     memcpy(i->r.id, id.p, id.n);
@@ -308,7 +311,8 @@ static void enter_standby(struct edge *e, struct standby *s, struct now now, str
     }
     s->handback_mono_ms = 0;
     OUT_LOG(out, LOG_WARN, COMPONENT,
-            "no global node can page for this site: its edges escalate by standby.steps",
+            "entering standby because no global node can page for this site; escalating according "
+            "to standby.steps",
             KV("site", edge_config(e)->federation->site));
 }
 
@@ -326,7 +330,7 @@ static void leave_standby(struct edge *e, struct standby *s, struct now now, str
     standby_global_state_free(s->global_state);
     s->global_state = NULL;
     standby_overflow_clear(s);
-    OUT_LOG(out, LOG_INFO, COMPONENT, "the edges of this site no longer escalate",
+    OUT_LOG(out, LOG_INFO, COMPONENT, "leaving standby; this edge has stopped escalating incidents",
             KV("site", edge_config(e)->federation->site),
             KV("incidents", (uint64_t)HASH_COUNT(s->by_id)));
 }
@@ -433,27 +437,41 @@ bool standby_delivered(struct standby *s, const struct engine_delivery *d, struc
 void standby_metrics(const struct standby *s, struct metrics *m)
 {
     metrics_gauge(m, "tocsin_standby_active",
-                  "Whether the site's edges escalate, as no global node can.", s->on);
-    metrics_gauge(m, "tocsin_standby_incidents", "Incidents that they escalate.",
+                  "Whether the site is on standby, which means that its edges send pages because "
+                  "no global node can.",
+                  s->on);
+    metrics_gauge(m, "tocsin_standby_incidents",
+                  "Number of standby incidents tracked by this edge.",
                   (int64_t)HASH_COUNT(s->by_id));
-    metrics_counter(m, "tocsin_standby_acks_total", "Acknowledgements that this edge has taken.",
+    metrics_counter(m, "tocsin_standby_acks_total",
+                    "Total number of acknowledgements accepted by this edge while on standby.",
                     s->count.acks);
-    metrics_counter(m, "tocsin_standby_notes_total", "Notes that this edge has taken.",
+    metrics_counter(m, "tocsin_standby_notes_total",
+                    "Total number of incident notes accepted by this edge while on standby.",
                     s->count.notes);
     metrics_counter(m, "tocsin_standby_unsigned_total",
-                    "Messages of edges that the site's key has not signed, ignored.",
+                    "Total number of standby messages from other edges that were ignored because "
+                    "they were not signed with the site key.",
                     s->count.forged);
     metrics_counter(m, "tocsin_standby_links_refused_total",
-                    "Requests by links in pages whose key does not hold.", s->count.links_rejected);
-    metrics_counter(m, "tocsin_standby_begun_total", "Times that this has begun.", s->count.begun);
-    metrics_counter(m, "tocsin_standby_steps_total", "Steps that this edge has taken.",
+                    "Total number of rejected requests made through acknowledgement links, for "
+                    "example because the link was invalid or expired.",
+                    s->count.links_rejected);
+    metrics_counter(m, "tocsin_standby_begun_total",
+                    "Total number of times this edge entered standby.", s->count.begun);
+    metrics_counter(m, "tocsin_standby_steps_total",
+                    "Total number of escalation steps started by this edge while on standby.",
                     s->count.steps);
-    metrics_counter(m, "tocsin_standby_takeovers_total",
-                    "Steps of other edges whose pages left from here.", s->count.takeovers);
-    metrics_counter(m, "tocsin_standby_pages_total", "Pages that a receiver has accepted.",
+    metrics_counter(
+        m, "tocsin_standby_takeovers_total",
+        "Total number of standby escalation steps that this edge took over from another edge.",
+        s->count.takeovers);
+    metrics_counter(m, "tocsin_standby_pages_total",
+                    "Total number of standby pages accepted by a receiver.",
                     s->pages.counts.accepted);
     metrics_counter(m, "tocsin_standby_pages_refused_total",
-                    "Pages that a receiver has refused for good.", s->pages.counts.given_up);
+                    "Total number of standby pages permanently rejected by a receiver.",
+                    s->pages.counts.given_up);
     standby_followups_metrics(s->followups, m);
 }
 

@@ -197,7 +197,8 @@ static void apply_repair(struct uplink *u, struct uplink_node *n, struct repair 
     r->suspects = (struct fps){0};
     u->count.refreshed += r->refresh.n;
     u->count.denied += denied;
-    OUT_LOG(out, LOG_WARN, "uplink", "global node sees other firing alerts than this edge",
+    OUT_LOG(out, LOG_WARN, "uplink",
+            "firing alerts differ between this edge and a global node; resynchronizing",
             KV("node", n->name), KV("said_again", (uint64_t)r->refresh.n),
             KV("denied", (uint64_t)denied), KV("suspects", (uint64_t)n->suspects.n),
             KV("over", (uint64_t)r->overruled));

@@ -148,7 +148,9 @@ static void apply_position(struct uplink *u, struct uplink_node *n, const struct
     bool was_known = n->known;
 
     if (p->epoch > local_epoch) {
-        uplink_raise_epoch(u, p->epoch, "a newer epoch was seen there", now, out);
+        uplink_raise_epoch(u, p->epoch,
+                           "the global node has newer data from this edge than the local database",
+                           now, out);
         return;
     }
     if (sent->epoch != local_epoch)
@@ -157,12 +159,14 @@ static void apply_position(struct uplink *u, struct uplink_node *n, const struct
         *p = (struct position){.epoch = local_epoch, .taken = p->taken};
     most = max_seq(p->taken, max_seq(p->cursor, p->window_to));
     if (most > spool_high(u->spool) || (!n->known && !exact && most > spool_start_high(u->spool))) {
-        uplink_raise_epoch(u, p->epoch, "rows known there are missing here", now, out);
+        uplink_raise_epoch(
+            u, p->epoch, "the global node has alert updates that are missing from the local spool",
+            now, out);
         return;
     }
     if (!n->known || exact || (sent->epoch == local_epoch && p->cursor < sent->cursor)) {
         if (n->known && p->cursor < n->cursor) {
-            OUT_LOG(out, LOG_WARN, "uplink", "global node has lost rows, sending them again",
+            OUT_LOG(out, LOG_WARN, "uplink", "global node has lost alert updates; resending them",
                     KV("node", n->name), KV("cursor", p->cursor), KV("was", n->cursor));
             /* The node may have lost incident positions and acknowledgements too, so resend all
              * mirrors before granting it paging duty. */
@@ -422,7 +426,8 @@ static void handle_need_base(struct uplink *u, struct uplink_node *n, struct cha
     struct position p;
 
     n->count.need_base++;
-    OUT_LOG(out, LOG_WARN, "uplink", "global node wants rows from another place",
+    OUT_LOG(out, LOG_WARN, "uplink",
+            "global node expects a different position in the spool; resuming from there",
             KV("node", n->name), KV("ours", n->cursor));
     if (!parse_position(o, 0, &p)) {
         u->count.bad_answers++;
@@ -449,7 +454,8 @@ static void handle_fenced(struct uplink *u, struct uplink_node *n, struct json_o
         return;
     }
     if (epoch >= spool_epoch(u->spool))
-        uplink_raise_epoch(u, epoch, "fenced by a global node", now, out);
+        uplink_raise_epoch(
+            u, epoch, "the global node rejected this edge's alert updates as outdated", now, out);
 }
 
 /* Skips a row that the node has rejected, so that it does not block the others. The node is sent a
@@ -568,9 +574,10 @@ static void handle_rejection(struct uplink *u, struct uplink_node *n, struct cha
     } else {
         channel_hold(c, UPLINK_HOLD_MS, now);
     }
-    OUT_LOG(out, is_error ? LOG_ERROR : LOG_WARN, "uplink", "global node refuses a batch",
-            KV("node", n->name), KV("status", d->status), KV("error", error), KV("detail", detail),
-            KV("seq", seq), KV("to", sent->high));
+    OUT_LOG(out, is_error ? LOG_ERROR : LOG_WARN, "uplink",
+            "global node rejected a batch of alert updates", KV("node", n->name),
+            KV("status", d->status), KV("error", error), KV("detail", detail), KV("seq", seq),
+            KV("to", sent->high));
 }
 
 static void handle_success(struct uplink *u, struct uplink_node *n, struct channel *c,

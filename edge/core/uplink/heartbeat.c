@@ -214,8 +214,9 @@ void heartbeat_delivered(struct uplink *u, struct uplink_node *n, const struct c
         c->next_ms = sent->sent_ms + interval - rand_between(&u->rand, 0, interval / 10);
     } else {
         if (d->outcome == SEND_ANSWERED && c->fails == 0)
-            OUT_LOG(out, LOG_WARN, "uplink", "global node refuses a heartbeat", KV("node", n->name),
-                    KV("status", d->status), KV("error", d->body));
+            OUT_LOG(out, LOG_WARN, "uplink",
+                    "global node rejected a heartbeat or sent an invalid response",
+                    KV("node", n->name), KV("status", d->status), KV("error", d->body));
         c->fails++;
         c->next_ms = now.mono_ms + UPLINK_RETRY_HEARTBEAT_MS + rand_between(&u->rand, 0, 200);
         n->count.heartbeats_failed++;

@@ -44,27 +44,40 @@ static uint64_t value_holder(const struct uplink *u, size_t i, struct now now)
 }
 
 static const struct node_value node_values[] = {
-    {"tocsin_uplink_reachable", "gauge", "Whether the newest request was answered.",
-     value_reachable},
-    {"tocsin_uplink_cursor", "gauge", "Rows up to here are durable at the node.", value_cursor},
-    {"tocsin_uplink_duty_holder", "gauge", "Whether the node may hold this site's paging duty.",
-     value_holder},
-    {"tocsin_uplink_batches_total", "counter", "Batches sent.", value_batches},
-    {"tocsin_uplink_rows_total", "counter", "Rows sent, repeated ones included.", value_rows},
-    {"tocsin_uplink_receipts_total", "counter", "Answers that moved the cursor.", value_receipts},
-    {"tocsin_uplink_heartbeats_failed_total", "counter", "Heartbeats without a good answer.",
-     value_heartbeats_failed},
-    {"tocsin_uplink_grants_total", "counter", "Heartbeats that granted paging duty.", value_grants},
-    {"tocsin_uplink_digests_total", "counter", "Digests sent.", value_digests},
+    {"tocsin_uplink_reachable", "gauge",
+     "Whether the global node responded to the most recent request.", value_reachable},
+    {"tocsin_uplink_cursor", "gauge",
+     "Sequence number up to which the global node has stored all alert updates from this edge.",
+     value_cursor},
+    {"tocsin_uplink_duty_holder", "gauge",
+     "Whether the global node currently has the paging duty lease for this site.", value_holder},
+    {"tocsin_uplink_batches_total", "counter",
+     "Total number of batches of alert updates sent to the global node.", value_batches},
+    {"tocsin_uplink_rows_total", "counter",
+     "Total number of alert updates sent to the global node, including retries.", value_rows},
+    {"tocsin_uplink_receipts_total", "counter",
+     "Total number of responses in which the global node confirmed new alert updates.",
+     value_receipts},
+    {"tocsin_uplink_heartbeats_failed_total", "counter",
+     "Total number of failed heartbeats to the global node.", value_heartbeats_failed},
+    {"tocsin_uplink_grants_total", "counter",
+     "Total number of heartbeats that assigned or renewed paging duty.", value_grants},
+    {"tocsin_uplink_digests_total", "counter",
+     "Total number of consistency checks (digests of the firing alerts) sent to the global node.",
+     value_digests},
     {"tocsin_uplink_digest_mismatches_total", "counter",
-     "Digests that found other firing alerts at the node.", value_mismatches},
+     "Total number of consistency checks in which the global node's firing alerts differed from "
+     "this edge's.",
+     value_mismatches},
 };
 
 static void rejection_metrics(const struct uplink *u, struct metrics *m)
 {
     static const char name[] = "tocsin_uplink_refusals_total";
 
-    metrics_family(m, name, "counter", "Batches that the node refused, by cause.");
+    metrics_family(
+        m, name, "counter",
+        "Total number of batches of alert updates rejected by the global node, by cause.");
     for (size_t i = 0; i < u->nodes_n; i++) {
         const struct uplink_node *n = u->nodes[i];
         const struct {
@@ -93,23 +106,38 @@ static void spool_metrics(const struct uplink *u, struct metrics *m, struct now 
     int64_t age =
         s.oldest_pending_mono_ms == TIME_NEVER ? 0 : now.mono_ms - s.oldest_pending_mono_ms;
 
-    metrics_gauge(m, "tocsin_spool_pending_rows", "Rows that some global node lacks.",
-                  (int64_t)s.pending);
-    metrics_gauge(m, "tocsin_spool_rows", "Rows kept, the newest of firing alerts included.",
-                  (int64_t)s.rows);
-    metrics_gauge(m, "tocsin_spool_bytes", "Memory of the rows kept.", (int64_t)s.bytes);
-    metrics_gauge(m, "tocsin_spool_max_bytes", "Bound of tocsin_spool_bytes.",
+    metrics_gauge(
+        m, "tocsin_spool_pending_rows",
+        "Number of alert updates in the spool that at least one global node has not yet confirmed.",
+        (int64_t)s.pending);
+    metrics_gauge(
+        m, "tocsin_spool_rows",
+        "Number of alert updates in the spool, including the latest update of each firing alert.",
+        (int64_t)s.rows);
+    metrics_gauge(m, "tocsin_spool_bytes",
+                  "Memory used by the alert updates in the spool, in bytes.", (int64_t)s.bytes);
+    metrics_gauge(m, "tocsin_spool_max_bytes",
+                  "Maximum size of the spool in bytes (spool.max_bytes).",
                   (int64_t)(s.bytes_max < INT64_MAX ? s.bytes_max : INT64_MAX));
-    metrics_gauge(m, "tocsin_spool_firing", "Forwarded alerts that fire.", (int64_t)s.firing);
+    metrics_gauge(m, "tocsin_spool_firing", "Number of forwarded alerts that are firing.",
+                  (int64_t)s.firing);
     metrics_family(m, "tocsin_spool_oldest_pending_seconds", "gauge",
-                   "Age of the oldest pending row.");
+                   "Age of the oldest pending alert update in the spool, in seconds.");
     metrics_milli(m, "tocsin_spool_oldest_pending_seconds", NULL, 0, age);
-    metrics_counter(m, "tocsin_spool_accepted_total", "Rows taken in.", s.accepted);
+    metrics_counter(m, "tocsin_spool_accepted_total",
+                    "Total number of alert updates added to the spool.", s.accepted);
     metrics_counter(m, "tocsin_spool_coalesced_total",
-                    "Pending rows replaced by a newer one of their episode.", s.coalesced);
-    metrics_counter(m, "tocsin_spool_freed_total", "Rows that every global node has.", s.freed);
-    metrics_counter(m, "tocsin_spool_damaged_total", "Rows that could not be read back.",
-                    s.damaged);
+                    "Total number of pending alert updates that were replaced by a newer update of "
+                    "the same alert.",
+                    s.coalesced);
+    metrics_counter(m, "tocsin_spool_freed_total",
+                    "Total number of alert updates released from the spool, normally because all "
+                    "global nodes have confirmed them.",
+                    s.freed);
+    metrics_counter(
+        m, "tocsin_spool_damaged_total",
+        "Total number of alert updates in the spool that could not be loaded from the database.",
+        s.damaged);
 }
 
 void uplink_metrics(const struct uplink *u, struct metrics *m, struct now now)
@@ -127,35 +155,53 @@ void uplink_metrics(const struct uplink *u, struct metrics *m, struct now now)
         }
     }
     rejection_metrics(u, m);
-    metrics_gauge(m, "tocsin_uplink_down", "Whether no global node takes what is critical.",
+    metrics_gauge(m, "tocsin_uplink_down",
+                  "Whether this edge is unable to forward critical alerts to the global tier.",
                   uplink_is_down(u, now));
-    metrics_counter(m, "tocsin_uplink_epochs_raised_total", "Times the stream began anew.",
-                    u->count.epochs_raised);
+    metrics_counter(
+        m, "tocsin_uplink_epochs_raised_total",
+        "Total number of times this edge started a full resynchronization with the global nodes.",
+        u->count.epochs_raised);
     metrics_counter(m, "tocsin_uplink_refreshed_total",
-                    "Rows said again because a digest lacked them.", u->count.refreshed);
+                    "Total number of alert updates resent because a consistency check found them "
+                    "missing on a global node.",
+                    u->count.refreshed);
     metrics_counter(m, "tocsin_uplink_denied_total",
-                    "Firing alerts of a digest that this edge knew nothing of.", u->count.denied);
+                    "Total number of alerts that this edge resolved on the global nodes because a "
+                    "consistency check showed them firing there but not here.",
+                    u->count.denied);
     metrics_gauge(m, "tocsin_uplink_grants_duty",
-                  "Whether this edge is the one that grants paging duty for its site.",
+                  "Whether this edge is responsible for assigning paging duty for its site.",
                   !edge_duty_grant_is_urgent(&u->duty, now.mono_ms) && u->duty.granter[0] == '\0');
     metrics_counter(m, "tocsin_uplink_duty_splits_total",
-                    "Times another edge of the site was found to have granted another node "
-                    "(dc_split).",
+                    "Total number of times another edge at this site had assigned paging duty to a "
+                    "different global node (dc_split).",
                     u->duty.splits);
-    metrics_counter(m, "tocsin_uplink_bad_answers_total", "Answers that could not be read.",
+    metrics_counter(m, "tocsin_uplink_bad_answers_total",
+                    "Total number of responses from global nodes that could not be parsed.",
                     u->count.bad_answers);
     metrics_counter(m, "tocsin_spool_freed_early_total",
-                    "Rows given up because the spool was full although some node lacked them.",
+                    "Total number of alert updates dropped from a full spool before all global "
+                    "nodes had confirmed them.",
                     u->count.freed_early);
     spool_metrics(u, m, now);
-    metrics_gauge(m, "tocsin_mirrors_registers", "Positions of incidents carried.",
-                  (int64_t)mirrors.registers);
-    metrics_counter(m, "tocsin_mirrors_taken_total", "Registers taken over.", mirrors.taken);
-    metrics_counter(m, "tocsin_mirrors_refused_total", "Registers that could not be read.",
+    metrics_gauge(
+        m, "tocsin_mirrors_registers",
+        "Number of replicated state records that this edge stores to relay between global nodes.",
+        (int64_t)mirrors.registers);
+    metrics_counter(
+        m, "tocsin_mirrors_taken_total",
+        "Total number of new or updated replicated state records received from global nodes.",
+        mirrors.taken);
+    metrics_counter(m, "tocsin_mirrors_refused_total",
+                    "Total number of replicated state records that could not be parsed.",
                     mirrors.refused);
-    metrics_counter(m, "tocsin_mirrors_left_out_total",
-                    "Registers that a global node refuses, and does not get.",
-                    u->count.mirrors_left_out);
-    metrics_counter(m, "tocsin_mirrors_dropped_total", "Registers dropped at the bound.",
-                    mirrors.dropped);
+    metrics_counter(
+        m, "tocsin_mirrors_left_out_total",
+        "Total number of replicated state records skipped because a global node rejected them.",
+        u->count.mirrors_left_out);
+    metrics_counter(
+        m, "tocsin_mirrors_dropped_total",
+        "Total number of replicated state records evicted because the limit was reached.",
+        mirrors.dropped);
 }

@@ -179,9 +179,9 @@ static void handle_rejected_journal(struct uplink *u, struct uplink_node *n,
         return;
     left_out = ++u->count.mirrors_left_out;
     if ((left_out & (left_out - 1)) == 0) /* log only when the count is a power of two */
-        OUT_LOG(out, LOG_ERROR, "uplink", "global node refuses a mirror, which is left out",
-                KV("node", n->name), KV("status", d->status), KV("error", d->body),
-                KV("times", left_out));
+        OUT_LOG(out, LOG_ERROR, "uplink",
+                "global node rejected a replicated state record; skipping it", KV("node", n->name),
+                KV("status", d->status), KV("error", d->body), KV("times", left_out));
 }
 
 static bool is_receipt(struct uplink *u, const struct uplink_node *n,

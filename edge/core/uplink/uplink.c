@@ -171,7 +171,8 @@ void uplink_start(struct uplink *u, const struct engine_start *start, struct now
     u->clean_start = start->clean && !lost && !start->fresh;
     u->lost = lost;
     if (lost)
-        OUT_LOG(out, LOG_WARN, "uplink", "the store has lost rows, raising the epoch",
+        OUT_LOG(out, LOG_WARN, "uplink",
+                "database has lost alert updates; resynchronizing with the global nodes",
                 KV("damaged", spool_stats(u->spool).damaged));
     spool_start(u->spool, start, now, out);
     edge_mirrors_start(u->mirrors, out);
@@ -299,7 +300,8 @@ void uplink_send(struct uplink *u, struct uplink_node *n, enum channel_kind kind
 static void note_bad_answer(struct uplink *u, const struct uplink_node *n, struct out *out)
 {
     u->count.bad_answers++;
-    OUT_LOG(out, LOG_WARN, "uplink", "an answer is not a JSON object", KV("node", n->name));
+    OUT_LOG(out, LOG_WARN, "uplink", "invalid response from a global node: expected a JSON object",
+            KV("node", n->name));
 }
 
 struct json_object *uplink_answer(struct uplink *u, const struct uplink_node *n, struct str body,
@@ -338,7 +340,8 @@ void uplink_raise_epoch(struct uplink *u, uint64_t above, const char *cause, str
     spool_raise_epoch(u->spool, above, now, out);
     u->mark_high = 0;
     u->count.epochs_raised++;
-    OUT_LOG(out, LOG_WARN, "uplink", "epoch raised, everything that fires is said again",
+    OUT_LOG(out, LOG_WARN, "uplink",
+            "resynchronizing with the global nodes; resending all firing alerts",
             KV("epoch", spool_epoch(u->spool)), KV("cause", cause),
             KV("rows", spool_high(u->spool)));
     for (size_t i = 0; i < u->nodes_n; i++)
@@ -366,7 +369,7 @@ static void restart_poll(struct uplink_node *n, struct now now, struct out *out)
 static void node_answered(struct uplink_node *n, struct now now, struct out *out)
 {
     if (!n->reachable) {
-        OUT_LOG(out, LOG_INFO, "uplink", "global node answers", KV("node", n->name),
+        OUT_LOG(out, LOG_INFO, "uplink", "global node is reachable", KV("node", n->name),
                 KV("silent_ms", now.mono_ms - n->last_answer_ms));
         n->was_down = now.mono_ms - n->last_answer_ms > UPLINK_BACKLOG_MS;
         for (size_t k = 0; k < CHANNELS; k++) {
@@ -408,8 +411,8 @@ static void node_failed(struct uplink_node *n, struct str why, struct now now, s
     if (is_same_cause(was, n->last_error) && now.mono_ms < n->error_logged_ms + UPLINK_ERROR_LOG_MS)
         return;
     n->error_logged_ms = now.mono_ms;
-    OUT_LOG(out, LOG_WARN, "uplink", "global node does not answer", KV("node", n->name),
-            KV("url", n->url), KV("error", n->last_error));
+    OUT_LOG(out, LOG_WARN, "uplink", "request to a global node failed; will retry",
+            KV("node", n->name), KV("url", n->url), KV("error", n->last_error));
 }
 
 /* Adapts the body size limit to the speed of the link, because a body that cannot be transferred
@@ -438,8 +441,8 @@ static void check_heartbeat_status(struct uplink_node *n, const struct engine_de
         n->last_error[0] = '\0';
     else
         node_failed(n,
-                    arena_fmt(out_arena(out), "status %d to a heartbeat: " STR_FMT, d->status,
-                              STR_ARG(str_sub(d->body, 0, 160))),
+                    arena_fmt(out_arena(out), "heartbeat failed with HTTP status %d: " STR_FMT,
+                              d->status, STR_ARG(str_sub(d->body, 0, 160))),
                     now, out);
 }
 
@@ -511,7 +514,9 @@ bool uplink_delivered(struct uplink *u, const struct engine_delivery *d, struct 
 static void finish_duty_write(struct uplink *u, bool stored, struct out *out)
 {
     if (!stored)
-        OUT_LOG(out, LOG_WARN, "uplink", "granting duty although its row is not stored",
+        OUT_LOG(out, LOG_WARN, "uplink",
+                "failed to save the paging duty assignment to the database; assigning paging duty "
+                "anyway",
                 KV("node", u->duty.persisted));
     u->duty_txn = 0;
     edge_duty_persisted(&u->duty);
@@ -579,7 +584,8 @@ void uplink_make_room(struct uplink *u, struct out *out)
     spool_free_to(u->spool, uplink_custody_cursor(u), out);
     freed = spool_stats(u->spool).freed - freed;
     u->count.freed_early += freed;
-    OUT_LOG(out, LOG_WARN, "uplink", "the spool is full, giving up rows that some node lacks",
+    OUT_LOG(out, LOG_WARN, "uplink",
+            "spool is full; dropping alert updates that some global nodes have not received",
             KV("rows", freed));
 }
 
@@ -623,7 +629,8 @@ static void choose_holder(struct uplink *u, struct now now, struct out *out)
                                                 u->standby.is_sending(now, u->standby.arg)));
         behind = lanes_left_behind(u, u->nodes[i], now);
         if (behind && !d->left_behind)
-            OUT_LOG(out, LOG_WARN, "uplink", "global node takes no rows, duty is for another one",
+            OUT_LOG(out, LOG_WARN, "uplink",
+                    "global node is not accepting alerts; moving paging duty to another node",
                     KV("node", d->name), KV("cursor", u->nodes[i]->cursor),
                     KV("high", spool_high(u->spool)));
         d->left_behind = behind;
