@@ -132,7 +132,7 @@ static void on_restore(struct global *g, const struct row_op *row, struct out *o
     if (ok)
         return;
     g->context.rows_damaged++;
-    OUT_LOG(out, LOG_ERROR, "restore", "a row of the store is not understood and left out",
+    OUT_LOG(out, LOG_ERROR, "restore", "failed to load a database record; skipping it",
             KV("kind", row->kind), KV("key", row->key));
 }
 
@@ -179,7 +179,7 @@ static void on_start(struct global *g, const struct engine_start *start, struct 
     job_heartbeats_start(g);
     global_cluster_start(g, start, out);
     record_config(g, "start", out);
-    OUT_LOG(out, LOG_INFO, "global", "started", KV("node", g->context.name),
+    OUT_LOG(out, LOG_INFO, "global", "global node started", KV("node", g->context.name),
             KV("members", member_count(g)), KV("streams", stream_count(g)),
             KV("mirrors", mirror_count(g)));
 }

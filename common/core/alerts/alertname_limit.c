@@ -108,7 +108,9 @@ void alert_limit_metrics(const struct alert_limit *l, struct metrics *m)
 {
     static const char name[] = "alertmanager_alerts_limited_total";
 
-    metrics_family(m, name, "counter", "Alerts refused because too many of their alertname fire.");
+    metrics_family(m, name, "counter",
+                   "Total number of alerts dropped because the limit of firing alerts per "
+                   "alertname was reached.");
     if (l == NULL || !l->named) {
         metrics_u64(m, name, NULL, 0, l != NULL ? l->rejected : 0);
         return;

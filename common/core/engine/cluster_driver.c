@@ -29,27 +29,30 @@ static void log_address(const struct gossip_event *ev, enum log_level level, con
 static void on_join(struct cluster *m, const struct gossip_event *ev, struct out *out)
 {
     if (ev->kind == GOSSIP_JOIN_NAME_CONFLICT) {
-        log_address(ev, LOG_WARN, "a peer knows our name at another address, will join it again",
-                    out);
+        log_address(
+            ev, LOG_WARN,
+            "a peer has this node's name registered at a different address; will retry joining",
+            out);
         return;
     }
     if (ev->kind == GOSSIP_JOIN_OK) {
         m->join_failed_logged = false;
-        OUT_LOG(out, LOG_INFO, "cluster", "joined",
+        OUT_LOG(out, LOG_INFO, "cluster", "joined the cluster through a peer",
                 KV("address", gossip_address_text(&ev->address, out_arena(out))));
         return;
     }
     log_address(ev, m->join_failed_logged ? LOG_DEBUG : LOG_WARN,
-                "a peer could not be joined, will try again", out);
+                "failed to join a peer; will retry", out);
     m->join_failed_logged = true;
 }
 
 static void on_conflict(const struct gossip_event *ev, struct out *out)
 {
     if (ev->peer.self)
-        log_peer(ev, LOG_ERROR, "another member uses our name: set --cluster.peer-name", out);
+        log_peer(ev, LOG_ERROR,
+                 "another peer is using this node's name; set a unique --cluster.peer-name", out);
     else
-        log_peer(ev, LOG_WARN, "two members use one name", out);
+        log_peer(ev, LOG_WARN, "two peers are using the same name", out);
 }
 
 static void on_only_tcp(struct cluster *m, const struct gossip_event *ev, struct out *out)
@@ -58,34 +61,38 @@ static void on_only_tcp(struct cluster *m, const struct gossip_event *ev, struct
 
     /* Log only at powers of two, because the problem may persist for a long time. */
     if ((n & (n - 1)) == 0)
-        log_peer(ev, LOG_WARN, "a member answers over TCP, but not over UDP", out);
+        log_peer(ev, LOG_WARN,
+                 "peer responds over TCP but not over UDP; check that the firewall allows UDP on "
+                 "the cluster port",
+                 out);
 }
 
 static void on_event(struct cluster *m, const struct gossip_event *ev, struct out *out)
 {
     switch (ev->kind) {
     case GOSSIP_JOINED:
-        log_peer(ev, LOG_INFO, "a member has joined", out);
+        log_peer(ev, LOG_INFO, "peer joined the cluster", out);
         break;
     case GOSSIP_GONE:
         if (!ev->peer.self)
-            log_peer(ev, ev->peer.state == GOSSIP_LEFT ? LOG_INFO : LOG_WARN, "a member is gone",
-                     out);
+            log_peer(ev, ev->peer.state == GOSSIP_LEFT ? LOG_INFO : LOG_WARN,
+                     "peer left the cluster or failed", out);
         break;
     case GOSSIP_SUSPECTED:
-        log_peer(ev, LOG_INFO, "a member is suspected", out);
+        log_peer(ev, LOG_INFO, "peer is not responding and may have failed", out);
         break;
     case GOSSIP_REFUTED:
-        log_peer(ev, LOG_INFO, "a member that was suspected is alive", out);
+        log_peer(ev, LOG_INFO, "suspected peer is responding again", out);
         break;
     case GOSSIP_UPDATED:
-        log_peer(ev, LOG_INFO, "a member has changed", out);
+        log_peer(ev, LOG_INFO, "peer metadata changed", out);
         break;
     case GOSSIP_CONFLICT:
         on_conflict(ev, out);
         break;
     case GOSSIP_ACCUSED:
-        OUT_LOG(out, LOG_WARN, "cluster", "we were taken for dead and have refuted it",
+        OUT_LOG(out, LOG_WARN, "cluster",
+                "refuted an incorrect report from a peer about this node's state",
                 KV("claim", ev->text));
         break;
     case GOSSIP_JOIN_OK:
@@ -94,7 +101,7 @@ static void on_event(struct cluster *m, const struct gossip_event *ev, struct ou
         on_join(m, ev, out);
         break;
     case GOSSIP_UNDELIVERED:
-        log_address(ev, LOG_DEBUG, "a message did not reach a member", out);
+        log_address(ev, LOG_DEBUG, "failed to deliver a message to a peer", out);
         break;
     case GOSSIP_LEFT_DONE:
         m->left = true;
@@ -106,7 +113,7 @@ static void on_event(struct cluster *m, const struct gossip_event *ev, struct ou
         on_only_tcp(m, ev, out);
         break;
     case GOSSIP_REJECTED:
-        log_address(ev, LOG_WARN, "something from a peer was not taken", out);
+        log_address(ev, LOG_WARN, "rejected a gossip message or connection from a peer", out);
         break;
     case GOSSIP_MESSAGE:
     case GOSSIP_STATE:
@@ -238,11 +245,12 @@ void cluster_metrics(const struct cluster *m, struct metrics *metrics, struct ar
 {
     bool enabled = m->gossip != NULL;
 
-    metrics_gauge(metrics, "alertmanager_cluster_enabled", "Whether clustering is on.", enabled);
+    metrics_gauge(metrics, "alertmanager_cluster_enabled", "Whether clustering is enabled.",
+                  enabled);
     if (!enabled)
         return;
     gossip_metrics(metrics, m->gossip, m->discovery, a);
-    metrics_gauge(metrics, "tocsin_gossip_settled", "Whether the cluster has settled.",
+    metrics_gauge(metrics, "tocsin_gossip_settled", "Whether cluster membership has settled.",
                   cluster_settled(m));
 }
 
@@ -285,7 +293,8 @@ bool cluster_start(struct cluster *m, const struct cluster_options *options, str
 
     o.timing.user_mult = o.timing.gossip_nodes = fan_out(options->peers_n);
     if (gossip_options_check(&o, &err) < 0) {
-        OUT_LOG(out, LOG_ERROR, "cluster", "no cluster", KV("err", (const char *)err.text));
+        OUT_LOG(out, LOG_ERROR, "cluster", "invalid cluster settings; clustering is disabled",
+                KV("err", (const char *)err.text));
         return false;
     }
     m->gossip = gossip_new(&o, now);

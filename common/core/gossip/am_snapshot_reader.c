@@ -29,8 +29,9 @@ static enum import_step next_record(struct import *im, struct str *ret, size_t *
     if (im->at == im->records.n)
         return IMPORT_END;
     if (!pb_next_delimited(&r, RECORD_BYTES_MAX, &f)) {
-        (void)err_set(err, -EINVAL, "at byte %zu: %s: the remaining %zu bytes cannot be read",
-                      fault.at, fault.why, im->records.n - im->at);
+        (void)err_set(err, -EINVAL,
+                      "invalid data at byte %zu: %s; skipping the remaining %zu bytes", fault.at,
+                      fault.why, im->records.n - im->at);
         im->at = im->records.n;
         return IMPORT_BAD;
     }

@@ -32,7 +32,7 @@ struct broadcasts {
     uint64_t dropped;
 };
 
-static_assert(CLASSES <= 64, "a tier's lists are marked in one word");
+static_assert(CLASSES <= 64, "the size classes of a tier must fit in a 64-bit mask");
 
 struct broadcasts *broadcasts_new(size_t max)
 {

@@ -274,19 +274,24 @@ int gossip_options_check(const struct gossip_options *o, struct err *err)
     struct gossip_address a;
 
     if (o->name.n == 0 || o->name.n > WIRE_NAME_MAX || !utf8_valid(o->name))
-        return err_set(err, -EINVAL, "the peer name must be 1 to %d bytes of UTF-8", WIRE_NAME_MAX);
+        return err_set(err, -EINVAL, "the peer name must be valid UTF-8 and 1 to %d bytes long",
+                       WIRE_NAME_MAX);
     for (size_t i = 0; i < o->name.n; i++)
         if ((uint8_t)o->name.p[i] < 0x20 || o->name.p[i] == 0x7f)
-            return err_set(err, -EINVAL, "the peer name must not have control characters");
+            return err_set(err, -EINVAL, "the peer name must not contain control characters");
     if (!address_read(&a, address_bytes(&o->address), o->address.port))
-        return err_set(err, -EINVAL, "the advertised address is none that others can reach");
+        return err_set(err, -EINVAL,
+                       "the advertised address is not one that peers can connect to; set "
+                       "--cluster.advertise-address");
     if (o->meta.n > WIRE_META_MAX)
-        return err_set(err, -EINVAL, "the node's meta must not exceed %d bytes", WIRE_META_MAX);
+        return err_set(err, -EINVAL, "the node metadata is too long (maximum %d bytes)",
+                       WIRE_META_MAX);
     if (o->label.n > WIRE_LABEL_MAX)
-        return err_set(err, -EINVAL, "the cluster label must not exceed %d bytes", WIRE_LABEL_MAX);
+        return err_set(err, -EINVAL, "the cluster label is too long (maximum %d bytes)",
+                       WIRE_LABEL_MAX);
     if (o->timing.suspicion_mult > 10 || o->timing.retransmit_mult > 16 ||
         o->timing.indirect_checks > 16 || o->timing.gossip_nodes > 64)
-        return err_set(err, -EINVAL, "a multiplier of the gossip is too large");
+        return err_set(err, -EINVAL, "a gossip multiplier or fan-out setting is too large");
     return 0;
 }
 
@@ -593,7 +598,7 @@ static void handle_message(struct gossip *g, struct now now, const struct gossip
         e->bytes = arena_str(out->arena, m->user);
         break;
     default:
-        reject_input(g, now, GOSSIP_MALFORMED, from, "a message out of place", out);
+        reject_input(g, now, GOSSIP_MALFORMED, from, "unexpected message type in a packet", out);
     }
 }
 
@@ -609,7 +614,7 @@ void gossip_packet(struct gossip *g, struct now now, const struct gossip_address
         return;
     }
     if (p.truncated)
-        reject_input(g, now, GOSSIP_MALFORMED, from, "a compound that is cut off", out);
+        reject_input(g, now, GOSSIP_MALFORMED, from, "truncated compound message", out);
     for (size_t i = 0; i < p.n; i++) {
         struct wire_message m;
 

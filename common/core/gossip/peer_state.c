@@ -184,7 +184,7 @@ static void alive_self(struct gossip *g, const struct wire_alive *a, struct goss
     if (a->incarnation == s->incarnation && str_eq(a->meta, s->meta) &&
         memcmp(a->versions.p, s->versions, WIRE_VERSIONS) == 0)
         return;
-    refute(g, a->incarnation, "somebody says other things of us", out);
+    refute(g, a->incarnation, "different metadata or protocol versions for this node", out);
 }
 
 void peer_alive(struct gossip *g, struct now now, const struct wire_alive *a,
@@ -197,7 +197,7 @@ void peer_alive(struct gossip *g, struct now now, const struct wire_alive *a,
     if (g->leaving && m == g->self)
         return;
     if (!name_ok(a->node) || !address_read(&address, a->address, a->port)) {
-        reject_input(g, now, GOSSIP_BAD_NODE, NULL, NULL, out);
+        reject_input(g, now, GOSSIP_BAD_NODE, NULL, "invalid peer name or address", out);
         return;
     }
     if (!versions_ok(g, a->versions)) {
@@ -326,7 +326,7 @@ const char *merge_error(const struct gossip *g, const struct wire_record *record
         const uint8_t *v = (const uint8_t *)records[i].versions.p;
 
         if (records[i].versions.n != WIRE_VERSIONS)
-            return "a node record without its six versions";
+            return "a node record has an invalid protocol version list";
         if (records[i].state == GOSSIP_ALIVE) {
             narrow(&protocol, v);
             narrow(&delegate, v + 3);
@@ -342,12 +342,12 @@ const char *merge_error(const struct gossip *g, const struct wire_record *record
         const uint8_t *v = (const uint8_t *)records[i].versions.p;
 
         if (!within(&protocol, v) || !within(&delegate, v + 3))
-            return "a node record speaks a version that not all understand";
+            return "a remote node uses a protocol version that some cluster members do not support";
     }
     for (size_t i = 0; i < g->n; i++)
         if (!within(&protocol, g->list[i]->m.versions) ||
             !within(&delegate, g->list[i]->m.versions + 3))
-            return "a node there does not understand what is spoken here";
+            return "a known node uses a protocol version that some cluster members do not support";
     return NULL;
 }
 
@@ -377,7 +377,7 @@ static void merge_record(struct gossip *g, struct now now, const struct wire_rec
         peer_suspect(g, now, &d, out);
         break;
     default:
-        reject_input(g, now, GOSSIP_MALFORMED, NULL, "a node record in no known state", out);
+        reject_input(g, now, GOSSIP_MALFORMED, NULL, "a node record has an unknown state", out);
     }
 }
 

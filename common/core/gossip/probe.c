@@ -313,8 +313,8 @@ void probe_indirect(struct gossip *g, struct now now, const struct gossip_addres
     if (m == NULL ||
         !address_read(&target, p->target, p->port != 0 ? p->port : g->self->m.address.port) ||
         !gossip_address_eq(&target, &m->m.address) || HASH_COUNT(g->relays) >= RELAYS_MAX) {
-        reject_input(g, now, GOSSIP_NOT_A_PEER, from, "asked to probe a stranger, or too many",
-                     out);
+        reject_input(g, now, GOSSIP_NOT_A_PEER, from,
+                     "indirect probe request for an unknown peer, or too many such requests", out);
         return;
     }
     r = xcalloc(1, sizeof(*r));

@@ -152,7 +152,7 @@ static void write_state(struct gossip *g, struct now now, const struct conn *s, 
         g->options.local_state(&state, peer != NULL ? &peer->m : NULL, g->options.arg);
     if (state.overflow) { /* A truncated state would be useless, so send none. */
         buf_reset(&state);
-        reject_input(g, now, GOSSIP_MALFORMED, &s->address, "our own state is too long to be sent",
+        reject_input(g, now, GOSSIP_MALFORMED, &s->address, "the local state is too large to send",
                      out);
     }
     head.user_state = (uint32_t)state.n;
@@ -231,7 +231,7 @@ void conn_due(struct gossip *g, struct now now, struct conn *s, struct gossip_ou
         return;
     }
     reject_input(g, now, GOSSIP_TIMED_OUT, &s->address, NULL, out);
-    report_failure(g, s, STR("no answer in time"), out);
+    report_failure(g, s, STR("timed out waiting for a response"), out);
     /* If the message was written, close cleanly, because a paused peer may still read it. */
     conn_finish(g, s, s->send.written ? GOSSIP_CONN_CLOSE : GOSSIP_CONN_DROP, out);
     oversize_next(g, now, out);
@@ -248,7 +248,7 @@ void gossip_conn_closed(struct gossip *g, struct now now, uint64_t id, struct st
     if (s->purpose == CONN_SEND && !sent && !s->send.is_retry)
         schedule_retry(g, now, s);
     else if (!sent)
-        report_failure(g, s, why.n > 0 ? why : STR("closed by the other side"), out);
+        report_failure(g, s, why.n > 0 ? why : STR("connection closed by peer"), out);
     if (s->purpose == CONN_PROBE)
         probe_refused(g, now, id);
     conn_free(g, s);
@@ -342,7 +342,8 @@ static void handle_request(struct gossip *g, struct now now, struct conn *s,
         write_message(g, s, &ack, out);
         break;
     default:
-        reject_input(g, now, GOSSIP_MALFORMED, &s->address, "an answer that nobody asked for", out);
+        reject_input(g, now, GOSSIP_MALFORMED, &s->address, "received an unsolicited response",
+                     out);
     }
 }
 
@@ -354,8 +355,9 @@ static void handle_reply(struct gossip *g, struct now now, struct conn *s,
     } else if (m->type == WIRE_ACK && s->purpose == CONN_PROBE) {
         probe_tcp_ack(g, m->small.ack.seq);
     } else {
-        reject_input(g, now, GOSSIP_MALFORMED, &s->address, "another answer than asked for", out);
-        report_failure(g, s, m->type == WIRE_ERR ? m->small.err.text : STR("another answer"), out);
+        reject_input(g, now, GOSSIP_MALFORMED, &s->address, "unexpected response type", out);
+        report_failure(
+            g, s, m->type == WIRE_ERR ? m->small.err.text : STR("unexpected response type"), out);
     }
 }
 
@@ -381,7 +383,7 @@ void gossip_conn_bytes(struct gossip *g, struct now now, uint64_t id, struct str
         return;
     g->stats.conns_in.bytes += bytes.n;
     if (bytes.n + s->reader.in.n > KIB(64) && bytes_buffered(g) + bytes.n > CONN_BUFFERED_MAX) {
-        abort_on_error(g, now, s, "too much is on its way", out);
+        abort_on_error(g, now, s, "too much incoming gossip data is buffered", out);
         return;
     }
     done = conn_reader_add(&s->reader, bytes, &why);

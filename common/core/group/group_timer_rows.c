@@ -128,7 +128,8 @@ int groups_restore(struct groups *g, struct str key, struct str value, struct er
     if (r < 0)
         return r;
     if (read_key(key, &id) < 0 || due < 0 || delay < 0)
-        return err_set(err, -EINVAL, "no group's key, or no time");
+        return err_set(err, -EINVAL,
+                       "the alert group record has an invalid key or no valid due time");
     HASH_FIND(hh, g->restored, &id, sizeof(id), t);
     if (t == NULL) {
         t = xcalloc(1, sizeof(*t));

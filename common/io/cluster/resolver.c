@@ -117,7 +117,8 @@ static void log_failures(struct resolver *r, const struct lookup *l)
 {
     r->stats.failures += l->failed;
     if (l->failed > 0 && !r->failed_logged)
-        log_warn("a peer's name was not found, will try again", KV("err", (const char *)l->error));
+        log_warn("failed to resolve a peer's host name; will retry",
+                 KV("err", (const char *)l->error));
     r->failed_logged = l->failed > 0;
 }
 
@@ -163,7 +164,7 @@ void resolver_look_up(struct resolver *r)
     if (pthread_create(&thread, &detached, run, l) == 0) {
         r->running = l;
     } else {
-        log_warn("no thread to look up the peers' names");
+        log_warn("failed to start a thread to resolve peer host names");
         lookup_free(l);
     }
     (void)pthread_attr_destroy(&detached);

@@ -95,7 +95,7 @@ int transport_bind(const char *address, bool udp, struct transport_sockets *ret,
     if (address_split(address, &t, err) < 0)
         return err->code;
     if (!str_to_u64(str_from(t.port), &port))
-        return err_set(err, -EINVAL, "address \"%s\" has no port", address);
+        return err_set(err, -EINVAL, "address \"%s\" has no valid port number", address);
     rc = getaddrinfo(t.host[0] != '\0' ? t.host : NULL, t.port, &hints, &found);
     if (rc != 0)
         return err_set(err, -EINVAL, "%s: %s", address, gai_strerror(rc));

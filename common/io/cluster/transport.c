@@ -158,8 +158,9 @@ static void log_throttled(struct transport *t, const char *msg, const char *why)
 static void log_rejected(const struct conn *c, const char *why)
 {
     log_throttled(c->t,
-                  c->incoming ? "a peer's connection is not let in"
-                              : "a peer does not let us in, or is not who it should be",
+                  c->incoming
+                      ? "incoming TLS connection from a peer failed or was rejected"
+                      : "TLS connection to a peer failed; check the certificates on both nodes",
                   why);
 }
 
@@ -364,7 +365,7 @@ static void on_connected(struct conn *c)
     if (t->o.tls != NULL) {
         t->stats.tls_streams_out++;
         if (!write_frame(c, TLS_FRAME_STREAM, STR_EMPTY)) {
-            conn_ended(c, "no memory");
+            conn_ended(c, "out of memory");
             return;
         }
     }
@@ -410,11 +411,12 @@ static void on_change(struct bufferevent *bev, short what, void *arg)
         log_rejected(c, why);
     else if ((what & BEV_EVENT_EOF) != 0)
         (void)snprintf(why, sizeof(why), "%s",
-                       queued_bytes(c) == 0 ? "" : "closed before it was read");
+                       queued_bytes(c) == 0 ? "" : "connection closed before all data was sent");
     else if ((what & BEV_EVENT_TIMEOUT) != 0)
         (void)snprintf(why, sizeof(why), "timed out");
     else
-        (void)snprintf(why, sizeof(why), "%s", error != 0 ? strerrordesc_np(error) : "broken");
+        (void)snprintf(why, sizeof(why), "%s",
+                       error != 0 ? strerrordesc_np(error) : "connection lost");
     conn_ended(c, why);
 }
 
@@ -567,7 +569,7 @@ static struct conn *dial(struct transport *t, const struct gossip_address *to, i
     if (t->o.tls != NULL) {
         bev = transport_tls_dial(t->o.tls, base, fd, to, &err);
         if (bev == NULL)
-            log_throttled(t, "TLS to a peer is not possible", err.text);
+            log_throttled(t, "cannot set up a TLS connection to a peer", err.text);
         return conn_new(t, bev, false);
     }
     bev = bufferevent_socket_new(base, fd, BEV_OPT_CLOSE_ON_FREE);
@@ -813,7 +815,7 @@ int transport_new(struct loop *loop, const struct transport_options *options,
     loop_timer_init(&t->failed, loop, on_failed, t);
     if (!listen_on(t)) {
         transport_free(t);
-        return err_set(err, -ENOMEM, "no event for the mesh's sockets");
+        return err_set(err, -ENOMEM, "cannot register the cluster sockets with the event loop");
     }
     *ret = t;
     return 0;

@@ -60,7 +60,7 @@ static int parse(struct str text, struct str base_dir, struct arena *a,
         return r;
     config_load(&l, top, &transport_tls_section, &raw);
     if (raw.server == NULL || raw.server->kind != YAML_MAP)
-        error_list_add(m, top->line, "tls_server_config is missing");
+        error_list_add(m, top->line, "tls_server_config is required and must be a map");
     else
         web_file_tls_load(raw.server, base_dir, a, ret_server, m);
     if (raw.client != NULL && raw.client->kind != YAML_MAP)
@@ -101,7 +101,7 @@ int transport_tls_new(struct loop *loop, const char *file, struct transport_tls 
     t->loop = loop;
     r = file_read(file, FILE_BYTES_MAX, &text, err);
     if (r == 0 && parse(buf_str(&text), directory_of(file), a, &server, &client, m) < 0)
-        r = err_set(err, -EINVAL, "%s cannot be used", file);
+        r = err_set(err, -EINVAL, "invalid cluster TLS configuration in %s", file);
     if (r == 0)
         r = tls_server_new(loop, &server, &t->server, err);
     if (r == 0) {
@@ -198,7 +198,7 @@ struct bufferevent *transport_tls_dial(struct transport_tls *t, struct event_bas
     }
     bev = wrap(base, fd, new_ssl(t->client, to), BUFFEREVENT_SSL_CONNECTING);
     if (bev == NULL)
-        err_set(err, -EPROTO, "TLS cannot be set up");
+        err_set(err, -EPROTO, "failed to initialize the TLS connection");
     return bev;
 }
 
@@ -241,7 +241,8 @@ void transport_tls_error_text(struct bufferevent *bev, char *ret, size_t ret_n)
     ERR_clear_error();
     ret[0] = '\0';
     if (verified != X509_V_OK && SSL_get_verify_mode(ssl) != SSL_VERIFY_NONE)
-        (void)snprintf(ret, ret_n, "the certificate: %s", X509_verify_cert_error_string(verified));
+        (void)snprintf(ret, ret_n, "certificate verification failed: %s",
+                       X509_verify_cert_error_string(verified));
     else if (code != 0)
-        (void)snprintf(ret, ret_n, "TLS: %s", why != NULL ? why : "failed");
+        (void)snprintf(ret, ret_n, "TLS error: %s", why != NULL ? why : "unknown error");
 }

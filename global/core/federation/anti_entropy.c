@@ -17,12 +17,13 @@ static int read_buckets(const struct json_view *o, uint64_t ret[DIGEST_BUCKETS],
     if (JSON_GET(o, err, INTO_ARRAY("buckets", &v)) < 0)
         return -EINVAL;
     if (v == NULL || v->n != DIGEST_BUCKETS)
-        return err_set(err, -EINVAL, "buckets: not %d", DIGEST_BUCKETS);
+        return err_set(err, -EINVAL, "buckets: must be an array of %d elements", DIGEST_BUCKETS);
     for (size_t i = 0; i < DIGEST_BUCKETS; i++) {
         const struct json_view *sum = &v->v[i];
 
         if (!json_view_is(sum, JSON_STRING) || !str_to_hex_u64(sum->text, &ret[i]))
-            return err_set(err, -EINVAL, "buckets: not 16 hexadecimal digits");
+            return err_set(err, -EINVAL,
+                           "buckets: each element must be a string of 16 hexadecimal digits");
     }
     return 0;
 }

@@ -29,43 +29,64 @@ static void ingest_metrics(const struct global *g, struct metrics *m)
 {
     const struct federation_counts *c = node_federation_counts(g);
 
-    metrics_counter(m, NAME("batches_total"), "Batches taken in.", c->batches);
-    metrics_family(m, NAME("rows_total"), "counter", "Rows of batches by what became of them.");
+    metrics_counter(m, NAME("batches_total"),
+                    "Total number of batches of alert updates accepted from edges.", c->batches);
+    metrics_family(m, NAME("rows_total"), "counter",
+                   "Total number of alert updates received from edges, by result.");
     write_labeled(m, NAME("rows_total"), "result", "applied", c->rows_applied);
     write_labeled(m, NAME("rows_total"), "result", "duplicate", c->rows_duplicate);
-    metrics_counter(m, NAME("voids_total"), "Void ranges taken in.", c->voids);
+    metrics_counter(m, NAME("voids_total"),
+                    "Total number of skipped sequence number ranges reported by edges, for example "
+                    "for superseded alert updates.",
+                    c->voids);
     metrics_family(m, NAME("refused_total"), "counter",
-                   "Requests, echoes and mirrors refused, by cause.");
+                   "Total number of rejected requests, paging duty assignments and replicated "
+                   "state records, by cause.");
     for (enum rejection_cause why = 0; why < REJECTION_CAUSES; why++)
         write_labeled(m, NAME("refused_total"), "cause", rejection_name(why),
                       rejection_count(g, why));
-    metrics_counter(m, NAME("texts_cut_total"), "Labels and annotations cut to their bound.",
-                    c->strings_truncated);
+    metrics_counter(
+        m, NAME("texts_cut_total"),
+        "Total number of labels and annotations that were truncated because they were too long.",
+        c->strings_truncated);
     metrics_counter(m, NAME("site_overwritten_total"),
-                    "Rows whose site label was not the certificate's.", c->site_overwritten);
+                    "Total number of alert updates whose site label was overwritten because it did "
+                    "not match the edge's certificate.",
+                    c->site_overwritten);
 }
 
 static void mirror_metrics(const struct global *g, struct metrics *m)
 {
     const struct federation_counts *c = node_federation_counts(g);
 
-    metrics_family(m, NAME("digests_total"), "counter", "Digests compared, by result.");
+    metrics_family(m, NAME("digests_total"), "counter",
+                   "Total number of consistency checks (digests of the firing alerts) received "
+                   "from edges, by result.");
     write_labeled(m, NAME("digests_total"), "result", "match", c->digests_matched);
     write_labeled(m, NAME("digests_total"), "result", "differ", c->digests_differed);
     write_labeled(m, NAME("digests_total"), "result", "later", c->digests_deferred);
     mirrors_metrics(g, m);
-    metrics_counter(m, NAME("journals_total"), "Journal requests taken in.", c->journals);
-    metrics_counter(m, NAME("directive_polls_total"), "Directive polls.", c->polls);
+    metrics_counter(
+        m, NAME("journals_total"),
+        "Total number of requests in which an edge delivered replicated state or standby records.",
+        c->journals);
+    metrics_counter(m, NAME("directive_polls_total"),
+                    "Total number of requests in which an edge polled for replicated state.",
+                    c->polls);
 }
 
 void federation_metrics(const struct global *g, struct metrics *m)
 {
     ingest_metrics(g, m);
-    metrics_counter(m, NAME("heartbeats_total"), "Heartbeats answered.",
+    metrics_counter(m, NAME("heartbeats_total"),
+                    "Total number of heartbeats from edges that this node responded to.",
                     node_federation_counts(g)->heartbeats);
-    metrics_counter(m, NAME("grants_total"), "Echoes that granted paging duty.",
+    metrics_counter(m, NAME("grants_total"),
+                    "Total number of heartbeats in which an edge assigned or renewed paging duty "
+                    "for this node.",
                     node_federation_counts(g)->grants);
-    metrics_gauge(m, NAME("duty_streams"), "Streams that grant paging duty to this node.",
+    metrics_gauge(m, NAME("duty_streams"),
+                  "Number of edges that currently assign paging duty to this node.",
                   (int64_t)duty_count(g));
     mirror_metrics(g, m);
 }

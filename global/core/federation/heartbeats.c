@@ -68,7 +68,7 @@ static int read_peers(const struct json_view *o, struct now now, struct heartbea
         if (h->peers_n == STREAM_PEERS_MAX)
             break;
         if (!json_view_is(it, JSON_OBJECT))
-            return err_set(err, -EINVAL, "globals: not an array of objects");
+            return err_set(err, -EINVAL, "globals: must be an array of objects");
         if (JSON_GET(it, err, INTO("name", &name), INTO("heard_ms", &heard)) < 0)
             return -EINVAL;
         if (!identity_name_valid(name) || heard < 0 || heard > HEARD_MAX_MS)

@@ -77,10 +77,10 @@ static int read_header(const struct json_view *o, struct batch *b, struct err *e
         return -EINVAL;
     b->live = str_eq_c(lane, "live");
     if (!b->live && !str_eq_c(lane, "backlog"))
-        return err_set(err, -EINVAL, "lane: neither live nor backlog");
+        return err_set(err, -EINVAL, "lane: must be \"live\" or \"backlog\"");
     if (b->epoch == 0 || b->epoch > INT64_MAX || b->from == 0 || b->from > b->to ||
         b->to > INT64_MAX)
-        return err_set(err, -EINVAL, "epoch, from or to out of range");
+        return err_set(err, -EINVAL, "\"epoch\", \"from\" or \"to\" is out of range");
     return 0;
 }
 
@@ -109,7 +109,7 @@ static int read_row(const struct json_view *o, struct str site, struct arena *a,
     uint64_t seq = 0;
 
     if (!json_view_is(o, JSON_OBJECT))
-        return err_set(err, -EINVAL, "rows: not an array of objects");
+        return err_set(err, -EINVAL, "rows: must be an array of objects");
     if (JSON_GET(o, err, INTO("kind", &kind), INTO("seq", &seq)) < 0)
         return -EINVAL;
     row->kind = find_kind(kind);
@@ -123,7 +123,7 @@ static int read_row(const struct json_view *o, struct str site, struct arena *a,
         member_row_read(o, site, a, &row->state, &b->limits, err) < 0)
         return -EINVAL;
     if (!str_to_hex_u64(fp, &row->fp))
-        return err_set(err, -EINVAL, "fp: not 16 hexadecimal digits");
+        return err_set(err, -EINVAL, "fp: must be 16 hexadecimal digits");
     row->state.epoch = b->epoch;
     b->rows_n++;
     return 0;
@@ -139,7 +139,7 @@ static int read_rows(const struct json_view *o, struct str site, struct arena *a
         return -EINVAL;
     n = json_view_count(rows);
     if (n > BATCH_ROWS_MAX)
-        return err_set(err, -EINVAL, "more than %d rows", BATCH_ROWS_MAX);
+        return err_set(err, -EINVAL, "rows: too many elements (maximum %d)", BATCH_ROWS_MAX);
     b->rows = ARENA_ARRAY(a, struct batch_row, n + 1);
     for (size_t i = 0; i < n; i++) {
         if (read_row(&rows->v[i], site, a, b, err) < 0)
@@ -157,16 +157,16 @@ static int read_voids(const struct json_view *o, struct arena *a, struct batch *
         return -EINVAL;
     n = json_view_count(voids);
     if (n > BATCH_VOIDS_MAX)
-        return err_set(err, -EINVAL, "more than %d voids", BATCH_VOIDS_MAX);
+        return err_set(err, -EINVAL, "voids: too many elements (maximum %d)", BATCH_VOIDS_MAX);
     b->voids = arena_alloc_array(a, n + 1, sizeof(*b->voids));
     for (size_t i = 0; i < n; i++) {
         const struct json_view *v = &voids->v[i];
 
         if (!json_view_is(v, JSON_ARRAY) || v->n != 2)
-            return err_set(err, -EINVAL, "voids: not pairs");
+            return err_set(err, -EINVAL, "voids: each element must be an array of two numbers");
         for (size_t j = 0; j < 2; j++) {
             if (!json_view_u64(&v->v[j], &b->voids[i][j]) || b->voids[i][j] == 0)
-                return err_set(err, -EINVAL, "voids: not pairs of sequence numbers");
+                return err_set(err, -EINVAL, "voids: sequence numbers must be positive integers");
         }
     }
     b->voids_n = n;
@@ -188,10 +188,16 @@ static int check_coverage(const struct batch *b, struct err *err)
                    b->voids[v][1] <= b->to) {
             next = b->voids[v++][1] + 1;
         } else {
-            return err_set(err, -EINVAL, "rows and voids do not cover from..to: %lu", next);
+            return err_set(err, -EINVAL,
+                           "\"rows\" and \"voids\" must cover the range between \"from\" and "
+                           "\"to\" in order; expected sequence number %lu",
+                           next);
         }
     }
-    return next == b->to + 1 ? 0 : err_set(err, -EINVAL, "rows and voids end before `to`");
+    return next == b->to + 1
+               ? 0
+               : err_set(err, -EINVAL,
+                         "\"rows\" and \"voids\" must end at the sequence number given in \"to\"");
 }
 
 static int read_batch(const struct json_view *o, struct str site, struct arena *a, struct batch *b,

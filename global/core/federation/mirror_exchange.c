@@ -255,14 +255,16 @@ void directives_request(struct global *g, const struct engine_request *r, struct
     bool same_epoch, names_kinds;
 
     if (!read_poll(r->query, &uuid, &epoch, &since, &names_kinds)) {
-        global_reject(g, out, r, REJECTED_BAD_REQUEST, 400, "epoch and since are numbers");
+        global_reject(g, out, r, REJECTED_BAD_REQUEST, 400,
+                      "the \"epoch\" and \"since\" parameters must be numbers");
         return;
     }
     s = stream_open(g, r, uuid, out);
     if (s == NULL)
         return;
     if (!mirrors_check_reported_version(g, epoch, since, out)) {
-        global_reject(g, out, r, REJECTED_BAD_REQUEST, 400, "no epoch of this node");
+        global_reject(g, out, r, REJECTED_BAD_REQUEST, 400,
+                      "the \"epoch\" parameter is too high to be valid for this node");
         return;
     }
     node_federation_counts(g)->polls++;
@@ -294,7 +296,8 @@ static int read_journal(const struct global *g, const struct json_view *o, struc
         return -EINVAL;
     n = json_view_count(v);
     if (n > JOURNAL_MIRRORS_MAX)
-        return err_set(err, -EINVAL, "more than %d mirrors", JOURNAL_MIRRORS_MAX);
+        return err_set(err, -EINVAL, "mirrors: too many elements (maximum %d)",
+                       JOURNAL_MIRRORS_MAX);
     *ret = ARENA_ARRAY(a, struct mirror_wire, n + 1);
     for (size_t i = 0; i < n; i++) {
         if (mirror_read(&v->v[i], &(*ret)[i], err) < 0 ||

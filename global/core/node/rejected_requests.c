@@ -68,9 +68,9 @@ void global_count_rejection(struct global *g, struct out *out, const struct engi
                                          .site = str_from(id->site),
                                          .node = str_from(id->node),
                                          .cause = str_from(rejection_name(why))});
-    OUT_LOG(out, is_routine(why) ? LOG_DEBUG : LOG_WARN, "federation", "refused",
-            KV("cause", rejection_name(why)), KV("site", id->site), KV("node", id->node),
-            KV("path", r->path));
+    OUT_LOG(out, is_routine(why) ? LOG_DEBUG : LOG_WARN, "federation",
+            "rejected all or part of a request", KV("cause", rejection_name(why)),
+            KV("site", id->site), KV("node", id->node), KV("path", r->path));
 }
 
 void global_reject(struct global *g, struct out *out, const struct engine_request *r,

@@ -114,7 +114,8 @@ static void check_gone_nodes(struct global *g, struct out *out)
         n->gone = gone;
         if (gone)
             OUT_LOG(out, LOG_WARN, "cluster",
-                    "a global node is gone: neither we nor any edge hears it", KV("node", name));
+                    "global node is unreachable from this node and from all edges",
+                    KV("node", name));
         node_events(g)->on_node_gone(g);
     }
 }
@@ -164,7 +165,7 @@ static void reject_message(struct global *g, enum cluster_rejection why, const c
 
     /* The error may repeat often, so log it only when the count is a power of two. */
     if ((n & (n - 1)) == 0)
-        OUT_LOG(out, LOG_WARN, "cluster", "a word of a global node is refused",
+        OUT_LOG(out, LOG_WARN, "cluster", "rejected a cluster message from a global node",
                 KV("cause", rejection_names[why]), KV("err", text), KV("times", n));
 }
 
@@ -173,7 +174,8 @@ static void dispatch_message(struct global *g, const struct cluster_message *w, 
     struct cluster_node *n = sender_node(g, w);
 
     if (n == NULL) {
-        reject_message(g, CLUSTER_REJECTED_FULL, "too many nodes, or one that has our name", out);
+        reject_message(g, CLUSTER_REJECTED_FULL,
+                       "too many global nodes, or another node is using this node's name", out);
         return;
     }
     switch (w->kind) {
@@ -202,7 +204,9 @@ static void receive_mirrors_part(struct global *g, struct str data, struct out *
     bool readable = cluster_message_read(data, &w, &err) >= 0;
 
     if (readable && !cluster_message_authentic(g, &w))
-        reject_message(g, CLUSTER_REJECTED_MAC, "not sealed by our cluster.secret_file", out);
+        reject_message(
+            g, CLUSTER_REJECTED_MAC,
+            "invalid signature; check that all global nodes use the same cluster.secret_file", out);
     else if (!readable || cluster_message_read_mirrors(data, a, &w, &err) < 0)
         reject_message(g, CLUSTER_REJECTED_MALFORMED, err.text, out);
     else
@@ -237,7 +241,7 @@ static void process_events(struct global *g, struct out *out)
         if (ev.kind == GOSSIP_JOINED || ev.kind == GOSSIP_GONE)
             node_cluster(g)->check_mono_ms = node_now(g).mono_ms;
         if (ev.kind == GOSSIP_PROCESS_PAUSED)
-            OUT_LOG(out, LOG_WARN, "cluster", "this process stood still for seconds");
+            OUT_LOG(out, LOG_WARN, "cluster", "process was paused for several seconds");
     }
 }
 
@@ -265,7 +269,7 @@ void global_cluster_run(struct global *g, struct out *out)
         cluster_leave(m);
     process_events(g, out);
     if (cluster_has_settled(m))
-        OUT_LOG(out, LOG_INFO, "cluster", "the cluster has settled",
+        OUT_LOG(out, LOG_INFO, "cluster", "cluster has settled",
                 KV("members", gossip_present(m->gossip)));
     check_gone_nodes(g, out);
 }
@@ -345,26 +349,34 @@ void global_cluster_metrics(const struct global *g, struct metrics *m)
     arena_free(a);
     if (cluster->base.gossip == NULL)
         return;
-    metrics_family(m, name, "counter", "Words about mirrors among global nodes.");
+    metrics_family(m, name, "counter",
+                   "Total number of replication messages exchanged directly with other global "
+                   "nodes, by direction.");
     write_labeled(m, name, "direction", "out", cluster->count.messages_out);
     write_labeled(m, name, "direction", "in", cluster->count.messages_in);
     name = "tocsin_global_mesh_questions_total";
-    metrics_family(m, name, "counter", "Questions for mirrors that a node has missed.");
+    metrics_family(
+        m, name, "counter",
+        "Total number of requests between global nodes for missed replicated state, by direction.");
     write_labeled(m, name, "direction", "out", cluster->count.requests_out);
     write_labeled(m, name, "direction", "in", cluster->count.requests_in);
     name = "tocsin_global_mesh_mirrors_total";
     metrics_family(m, name, "counter",
-                   "Mirrors told over the mesh (out), and those that it brought first (in).");
+                   "Total number of replicated state records sent directly to other global nodes "
+                   "(out), or first received directly from them (in).");
     write_labeled(m, name, "direction", "out", cluster->count.mirrors_sent);
     write_labeled(m, name, "direction", "in", cluster->count.mirrors_accepted);
     name = "tocsin_global_mesh_refused_total";
     metrics_family(m, name, "counter",
-                   "Words and mirrors of the mesh that were refused, by cause.");
+                   "Total number of replication messages and records from other global nodes that "
+                   "were rejected, by cause.");
     for (enum cluster_rejection why = 0; why < CLUSTER_REJECTIONS; why++)
         write_labeled(m, name, "cause", rejection_names[why], cluster->count.rejected[why]);
     metrics_counter(m, "tocsin_global_mesh_untold_total",
-                    "Words that found no room in the queue of gossip; they are said again.",
+                    "Total number of replication messages that were not sent because the gossip "
+                    "queue was full. They are retried later.",
                     cluster->count.unsent);
     metrics_counter(m, "tocsin_gossip_unknown_parts_total",
-                    "Parts for channels that are not known here.", cluster->count.unknown_parts);
+                    "Total number of gossip messages received for an unknown channel.",
+                    cluster->count.unknown_parts);
 }

@@ -139,12 +139,14 @@ int cluster_message_read(struct str data, struct cluster_message *ret, struct er
         else
             read_field(&r, &f, &w);
     }
-    if (pb_result(&fault, "word", err) < 0)
+    if (pb_result(&fault, "cluster message", err) < 0)
         return -EINVAL;
     if (!identity_name_valid(w.node) || w.peer.n == 0)
-        return err_set(err, -EINVAL, "nobody speaks");
+        return err_set(err, -EINVAL, "the message has a missing or invalid sender name");
     if (w.mirrors_n > CLUSTER_MESSAGE_MIRRORS_MAX)
-        return err_set(err, -EINVAL, "more than %d mirrors", CLUSTER_MESSAGE_MIRRORS_MAX);
+        return err_set(err, -EINVAL,
+                       "the message has too many replicated state records (maximum %d)",
+                       CLUSTER_MESSAGE_MIRRORS_MAX);
     *ret = w;
     return 0;
 }
@@ -176,5 +178,5 @@ int cluster_message_read_mirrors(struct str data, struct arena *a, struct cluste
         n++;
     }
     w->mirrors = v;
-    return pb_result(&fault, "mirror", err);
+    return pb_result(&fault, "replicated state record", err);
 }

@@ -24,22 +24,24 @@ static int check_body(struct str body, struct err *err)
     bool is_object, is_json;
 
     if (body.n > MIRROR_BODY_MAX || !utf8_valid(body))
-        return err_set(err, -EINVAL, "mirrors: body is too long or no JSON");
+        return err_set(err, -EINVAL, "mirrors: body is too long or is not valid UTF-8");
     json_reader_init(&r, body, false);
     is_object = json_reader_kind(&r) == JSON_OBJECT;
     json_reader_skip(&r);
     is_json = !json_reader_has_more(&r) && r.fault == NULL;
     json_reader_clear(&r);
     if (!is_json)
-        return err_set(err, -EINVAL, "mirrors: body is too long or no JSON");
-    return is_object ? 0 : err_set(err, -EINVAL, "mirrors: body is not an object");
+        return err_set(err, -EINVAL, "mirrors: body is not valid JSON");
+    return is_object ? 0 : err_set(err, -EINVAL, "mirrors: body must be a JSON object");
 }
 
 static int check_header(const struct mirror_wire *w, struct err *err)
 {
     if (!incident_name_valid(w->incident) || !identity_name_valid(w->origin) || w->epoch == 0 ||
         w->ver == 0 || w->mac.n != MIRROR_MAC_HEX)
-        return err_set(err, -EINVAL, "mirrors: a field is out of bounds");
+        return err_set(err, -EINVAL,
+                       "mirrors: \"incident\", \"origin\", \"epoch\", \"ver\" or \"mac\" is "
+                       "missing or invalid");
     return 0;
 }
 
@@ -54,7 +56,7 @@ int mirror_read(const struct json_view *o, struct mirror_wire *ret, struct err *
         .incident = STR_EMPTY, .origin = STR_EMPTY, .body = STR_EMPTY, .mac = STR_EMPTY};
 
     if (!json_view_is(o, JSON_OBJECT))
-        return err_set(err, -EINVAL, "mirrors: not an array of objects");
+        return err_set(err, -EINVAL, "mirrors: must be an array of objects");
     if (JSON_GET(o, err, INTO("incident", &w.incident), INTO("origin", &w.origin),
                  INTO("epoch", &w.epoch), INTO("ver", &w.ver), INTO("body", &w.body),
                  INTO("mac", &w.mac)) < 0)

@@ -771,14 +771,19 @@ void mirrors_metrics(const struct global *g, struct metrics *m)
 {
     const struct mirrors *t = node_mirrors(g);
 
-    metrics_gauge(m, "tocsin_global_mirrors", "Directive registers kept, of all nodes.",
+    metrics_gauge(m, "tocsin_global_mirrors",
+                  "Number of replicated state records stored on this node, including its own.",
                   (int64_t)t->n);
     metrics_counter(m, "tocsin_global_mirrors_dropped_total",
-                    "Registers of other nodes that made room at the bound.", t->counts.dropped);
+                    "Total number of replicated state records from other nodes that were evicted "
+                    "because the limit was reached.",
+                    t->counts.dropped);
     metrics_counter(m, "tocsin_global_mirrors_set_total",
-                    "Versions given to registers of this node.", t->counts.set);
-    metrics_family(m, "tocsin_global_mirrors_received_total", "counter",
-                   "Mirrors of other nodes, by result.");
+                    "Total number of replicated state updates published by this node.",
+                    t->counts.set);
+    metrics_family(
+        m, "tocsin_global_mirrors_received_total", "counter",
+        "Total number of replicated state records received from other global nodes, by result.");
     metrics_u64(m, "tocsin_global_mirrors_received_total",
                 &(struct metric_label){"result", STR("new")}, 1, t->counts.received);
     metrics_u64(m, "tocsin_global_mirrors_received_total",

@@ -153,8 +153,9 @@ static void compare_clocks(struct global *g, struct out *out)
     if (ahead != node_clocks(g)->corrected_ms &&
         (ahead == 0 || llabs(ahead - node_clocks(g)->corrected_ms) >= CLOCKS_AGREE_MS)) {
         OUT_LOG(out, LOG_WARN, "clocks",
-                ahead == 0 ? "this machine's clock is right again"
-                           : "this machine's clock is wrong: the time is what most others say",
+                ahead == 0
+                    ? "system clock is correct again"
+                    : "system clock disagrees with most other nodes; using their time instead",
                 KV("ahead_ms", -ahead), KV("agree", most), KV("of", all.n + 1));
         store_correction(g, ahead, out);
         node_clocks(g)->corrected_ms = ahead;
@@ -183,7 +184,8 @@ int64_t clocks_run(struct global *g, struct out *out)
 void clocks_metrics(const struct global *g, struct metrics *m)
 {
     metrics_family(m, "tocsin_global_edge_clock_ahead_seconds", "gauge",
-                   "By how much an edge's clock is ahead of this machine's.");
+                   "Offset of the edge's clock from this node's system clock, in seconds. Positive "
+                   "if the edge is ahead.");
     for (const struct stream *s = stream_first(g); s != NULL; s = stream_next(s)) {
         struct metric_label labels[] = {{"node", str_from(s->node)},
                                         {"site", str_from(s->site->name)}};
@@ -193,6 +195,7 @@ void clocks_metrics(const struct global *g, struct metrics *m)
                         s->clock_ahead_ms / MS_PER_S);
     }
     metrics_gauge(m, "tocsin_clock_corrected_seconds",
-                  "By how much most clocks are ahead of this machine's, which does not count then.",
+                  "Correction applied to the system clock, in seconds, when it disagrees with the "
+                  "majority of the other nodes. Positive if the system clock is behind.",
                   node_clocks(g)->corrected_ms / MS_PER_S);
 }

@@ -11,7 +11,8 @@ static struct stream *open_named_stream(struct global *g, const struct engine_re
     int64_t v = 0;
 
     if (!json_view_is(body, JSON_OBJECT) || JSON_GET(body, NULL, INTO("v", &v)) < 0 || v != 1) {
-        global_reject(g, out, r, REJECTED_BAD_REQUEST, 400, "not an object with \"v\": 1");
+        global_reject(g, out, r, REJECTED_BAD_REQUEST, 400,
+                      "the request body must be a JSON object with \"v\": 1");
         return NULL;
     }
     if (JSON_GET(body, &err, INTO("stream", &uuid)) < 0) {

@@ -141,7 +141,8 @@ static void report_duty_change(struct global *g, struct site *site, struct out *
         memcpy(site->duty_from, site->other_holder, sizeof(site->duty_from));
         site->other_holder[0] = '\0';
     }
-    OUT_LOG(out, LOG_INFO, "duty", duty ? "duty taken" : "duty ended", KV("site", site->name));
+    OUT_LOG(out, LOG_INFO, "duty", duty ? "paging duty acquired" : "paging duty ended",
+            KV("site", site->name));
     node_events(g)->on_duty_change(g, site, out);
 }
 

@@ -80,7 +80,7 @@ static int read_labels(const struct json_view *o, const char *key, struct arena 
     v = arena_alloc_raw(a, json_view_count(map) * sizeof(*v));
     JSON_VIEW_EACH (map, it) {
         if (it->kind != JSON_STRING)
-            return err_set(err, -EINVAL, "%s: not a map of strings", key);
+            return err_set(err, -EINVAL, "%s: must be an object with string values", key);
         v[n++] =
             (struct label){.name = cut(a, it->key, MEMBER_NAME_MAX, limits), .value = it->text};
     }
@@ -106,7 +106,7 @@ static int read_state(const struct json_view *o, bool *ret_firing, struct err *e
     if (JSON_GET(o, err, INTO("state", &state)) < 0)
         return -EINVAL;
     if (!str_eq_c(state, "firing") && !str_eq_c(state, "resolved"))
-        return err_set(err, -EINVAL, "state: neither firing nor resolved");
+        return err_set(err, -EINVAL, "state: must be \"firing\" or \"resolved\"");
     *ret_firing = str_eq_c(state, "firing");
     return 0;
 }
@@ -132,7 +132,7 @@ int member_row_read(const struct json_view *o, struct str site, struct arena *ar
         read_labels(o, "annotations", arena, annotation_limits, limits, &s.annotations, err) < 0)
         return -EINVAL;
     if (s.seq == 0 || s.episode == 0)
-        return err_set(err, -EINVAL, "seq and episode count from 1");
+        return err_set(err, -EINVAL, "\"seq\" and \"episode\" must be at least 1");
     s.labels = with_site(arena, s.labels, site, limits);
     s.reason = cut(arena, s.reason, MEMBER_REASON_MAX, limits);
     s.suppressed = cut(arena, s.suppressed, MEMBER_REASON_MAX, limits);

@@ -62,7 +62,7 @@ static void site_changed(struct global *g, struct site *site, bool silent, struc
                                          .site = str_from(site->name),
                                          .cause = silent ? STR("silent") : STR("heard")});
     OUT_LOG(out, silent ? LOG_WARN : LOG_INFO, "sites",
-            silent ? "site is silent" : "site is heard again", KV("site", site->name));
+            silent ? "site is unreachable" : "site is reachable again", KV("site", site->name));
     if (silent)
         members_review_site(g, site, out);
     node_events(g)->on_site(g, site, silent, out);

@@ -194,8 +194,8 @@ static struct stream *bind_stream(struct global *g, const struct engine_request 
     }
     site = site_make(g, str_from(id->site));
     s = stream_make(g, uuid, site, str_from(id->group), str_from(id->node));
-    OUT_LOG(out, LOG_INFO, "federation", "new stream", KV("site", site->name), KV("node", s->node),
-            KV("stream", s->uuid));
+    OUT_LOG(out, LOG_INFO, "federation", "registered a new edge", KV("site", site->name),
+            KV("node", s->node), KV("stream", s->uuid));
     stream_changed(g, s, out);
     return s;
 }
@@ -208,7 +208,8 @@ struct stream *stream_open(struct global *g, const struct engine_request *r, str
 
     ANALYZER_ASSUME(id != NULL);
     if (!uuid_valid(uuid)) {
-        global_reject(g, out, r, REJECTED_BAD_REQUEST, 400, "no stream named");
+        global_reject(g, out, r, REJECTED_BAD_REQUEST, 400,
+                      "\"stream\" is missing or is not a valid UUID");
         return NULL;
     }
     s = stream_find(g, uuid);

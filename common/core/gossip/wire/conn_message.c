@@ -38,7 +38,7 @@ static struct str bytes_of(const struct conn_reader *r)
  * cannot grow, so that case is an error. */
 static int need_more_input(const struct conn_reader *r, const char **why)
 {
-    return r->is_expanded ? reject(why, "the message ends too early") : NEED_MORE;
+    return r->is_expanded ? reject(why, "truncated message") : NEED_MORE;
 }
 
 /* Advances past the map that `m` read at r->at. If reading failed, either waits for more input or
@@ -52,7 +52,7 @@ static int advance_past_map(struct conn_reader *r, const struct msgpack *m, cons
     if (!m->more)
         return reject(why, m->why);
     if (m->bytes.n > CONN_PIECE_MAX)
-        return reject(why, "a map too long");
+        return reject(why, "MessagePack map is too large");
     return need_more_input(r, why);
 }
 
@@ -81,7 +81,7 @@ static int read_label(struct conn_reader *r, const char **why)
     }
     if (!str_eq(found, r->label)) {
         r->foreign = true;
-        return reject(why, "the label of another cluster");
+        return reject(why, "the cluster label does not match; check --cluster.label");
     }
     r->stage = CONN_AT_TYPE;
     return STEP_DONE;
@@ -93,18 +93,18 @@ static int expand(struct conn_reader *r, const char **why)
     struct wire_compress c;
 
     if (m.bytes.n > CONN_COMPRESSED_MAX + CONN_PIECE_MAX)
-        return reject(why, "a compressed message too long");
+        return reject(why, "compressed message is too large");
     if (!msgpack_skip(&m) && m.more)
         return NEED_MORE;
     wire_read_compress(&whole, &c);
     if (whole.why != NULL)
         return reject(why, whole.why);
     if (c.algorithm != 0)
-        return reject(why, "compressed in an unknown way");
+        return reject(why, "unknown compression algorithm");
     if (lzw_expand(c.bytes, &r->expanded, why) < 0)
         return -EINVAL;
     if (r->expanded.n == 0)
-        return reject(why, "compressed nothing");
+        return reject(why, "compressed message is empty");
     buf_clear(&r->in);
     r->is_expanded = true;
     r->at = 0;
@@ -121,7 +121,7 @@ static int read_type(struct conn_reader *r, const char **why)
     switch ((uint8_t)all.p[r->at]) {
     case WIRE_COMPRESS:
         if (r->is_expanded)
-            return reject(why, "compressed twice");
+            return reject(why, "nested compression is not allowed");
         r->at++;
         if (expand(r, why) == STEP_DONE)
             return STEP_DONE;
@@ -137,9 +137,9 @@ static int read_type(struct conn_reader *r, const char **why)
         r->head_read = true;
         return STEP_DONE;
     case WIRE_ENCRYPT:
-        return reject(why, "the other side encrypts, which this one does not");
+        return reject(why, "the peer uses memberlist encryption, which is not supported");
     default:
-        return reject(why, "a message of unknown type, or out of place");
+        return reject(why, "unknown or unexpected message type");
     }
 }
 
@@ -156,7 +156,7 @@ static int read_push_pull_head(struct conn_reader *r, const char **why)
     if (head.nodes > CONN_NODES_MAX)
         return reject(why, "too many node records");
     if (head.user_state > CONN_USER_STATE_MAX)
-        return reject(why, "too much user state");
+        return reject(why, "state payload is too large");
     r->records = head.nodes;
     r->rest = head.user_state;
     r->stage = CONN_AT_RECORDS;
@@ -174,7 +174,7 @@ static int read_user_head(struct conn_reader *r, const char **why)
     if (step != STEP_DONE)
         return step;
     if (head.size > CONN_USER_MESSAGE_MAX)
-        return reject(why, "a user message too long");
+        return reject(why, "message payload is too large");
     r->rest = head.size;
     r->stage = CONN_AT_REST;
     return STEP_DONE;
@@ -235,7 +235,7 @@ int conn_reader_add(struct conn_reader *r, struct str bytes, const char **why)
         return 1;
     buf_add_str(&r->in, bytes);
     if (r->in.overflow)
-        return reject(why, "a message too long");
+        return reject(why, "message is too large");
     while (r->stage != CONN_COMPLETE) {
         int step = steps[r->stage](r, why);
 

@@ -50,7 +50,7 @@ static int expand(struct expander *e, uint32_t code, struct buf *out, const char
     size_t at, n;
 
     if (code > e->high || (code == e->high && e->last == NONE)) {
-        *why = "LZW: a code that stands for nothing yet";
+        *why = "LZW: invalid code";
         return -EINVAL;
     }
     at = e->last_at;
@@ -62,7 +62,7 @@ static int expand(struct expander *e, uint32_t code, struct buf *out, const char
         n = e->table[code].n;
     }
     if (n > out->max - out->n) {
-        *why = "LZW: expands to more than is allowed";
+        *why = "LZW: decompressed data is too large";
         return -EINVAL;
     }
     buf_reserve(out, n);
@@ -117,6 +117,6 @@ int lzw_expand(struct str in, struct buf *out, const char **why)
                 return r;
         }
     }
-    *why = "LZW: the bytes end before the end code";
+    *why = "LZW: unexpected end of data";
     return -EINVAL;
 }

@@ -24,7 +24,7 @@ struct layout {
 #define LAYOUT(fields, type, name) \
     { \
         .v = (fields), .n = ARRAY_SIZE(fields), .size = sizeof(type), \
-        .type_error = name ": a field of the wrong kind or size" \
+        .type_error = name ": a field has the wrong type or size" \
     }
 #define AT(type, member) offsetof(struct type, member)
 
@@ -164,14 +164,14 @@ static void read_map(struct msgpack *m, const struct layout *layout, void *ret)
     if (!msgpack_next(m, &map))
         return;
     if (map.kind != MSGPACK_MAP || map.number > WIRE_PAIRS_MAX) {
-        msgpack_fail(m, "not a map, or too many pairs");
+        msgpack_fail(m, "expected a map, or the map has too many entries");
         return;
     }
     for (uint64_t i = 0; i < map.number && msgpack_next(m, &v); i++) {
         const struct field *f;
 
         if (v.kind != MSGPACK_RAW || v.raw.n > WIRE_KEY_MAX) {
-            msgpack_fail(m, "a key that is no text, or too long");
+            msgpack_fail(m, "map key is not a string or is too long");
             return;
         }
         f = find_field(layout, v.raw);
@@ -197,7 +197,7 @@ int wire_read(struct str bytes, struct wire_message *ret, const char **why)
 
     *ret = (struct wire_message){0};
     if (bytes.n == 0) {
-        *why = "an empty message";
+        *why = "empty message";
         return -EINVAL;
     }
     type = (uint8_t)bytes.p[0];
@@ -207,7 +207,7 @@ int wire_read(struct str bytes, struct wire_message *ret, const char **why)
         return 0;
     }
     if (type >= ARRAY_SIZE(layouts) || layouts[type].n == 0) {
-        *why = "a message of unknown type, or out of place";
+        *why = "unknown or unexpected message type";
         return -EINVAL;
     }
     read_map(&m, &layouts[type], body_of(ret));

@@ -21,7 +21,7 @@ static const char *consume(struct msgpack *m, size_t n)
     if (m->why != NULL)
         return NULL;
     if (n > m->bytes.n - m->at) {
-        m->why = "the bytes end within a value";
+        m->why = "truncated MessagePack value";
         m->more = true;
         return NULL;
     }
@@ -107,7 +107,7 @@ static void read_long(struct msgpack *m, uint8_t head, struct msgpack_value *v)
         v->number = consume_number(m, (head & 1) != 0 ? 4 : 2);
         break;
     default:
-        msgpack_fail(m, "a form that MessagePack's old specification lacks");
+        msgpack_fail(m, "unsupported MessagePack type");
     }
 }
 
@@ -153,7 +153,7 @@ bool msgpack_skip(struct msgpack *m)
             depth--;
         }
         if (++m->skipped > MSGPACK_ELEMENTS_MAX) {
-            msgpack_fail(m, "too many values to skip");
+            msgpack_fail(m, "too many unknown MessagePack values");
             return false;
         }
         if (!msgpack_next(m, &v))
@@ -162,7 +162,7 @@ bool msgpack_skip(struct msgpack *m)
         if (v.kind != MSGPACK_ARRAY && v.kind != MSGPACK_MAP)
             continue;
         if (depth == MSGPACK_DEPTH_MAX) {
-            msgpack_fail(m, "values nested too deep");
+            msgpack_fail(m, "MessagePack values are nested too deeply");
             return false;
         }
         left[++depth] = v.kind == MSGPACK_MAP ? 2 * v.number : v.number;

@@ -121,11 +121,11 @@ static void read_mesh(struct decoder *g, struct pb_reader *r)
         }
     }
     if (!has_entry)
-        pb_fail(r, r->base, "no entry in it");
+        pb_fail(r, r->base, "missing entry field");
     else if (!g->has_receiver)
-        pb_fail(r, r->base, "no receiver in it");
+        pb_fail(r, r->base, "missing receiver");
     else if (g->e.group_key.n == 0)
-        pb_fail(r, r->base, "no group key in it");
+        pb_fail(r, r->base, "missing group key");
 }
 
 static void put_precise_time(struct buf *b, uint32_t number, struct pb_time t)
@@ -166,7 +166,7 @@ int nflog_record_read(struct str record, size_t base, struct arena *a, struct nf
     buf_init(&g.entry_rest, NFLOG_RECORD_BYTES_MAX);
     buf_init(&g.mesh_rest, NFLOG_RECORD_BYTES_MAX);
     if (record.n > NFLOG_RECORD_BYTES_MAX)
-        pb_fail(&r, base, "a message longer than is taken");
+        pb_fail(&r, base, "record is too large");
     read_mesh(&g, &r);
     rc = pb_result(&fault, "notification log entry", err);
     if (rc == 0) {

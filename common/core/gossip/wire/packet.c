@@ -32,14 +32,14 @@ static int strip_label(struct str *rest, struct str label, struct packet *ret, c
         size_t n = rest->n > 1 ? (uint8_t)rest->p[1] : 0;
 
         if (n == 0 || rest->n < 2 + n)
-            return reject(why, "a label that is empty or cut off");
+            return reject(why, "the cluster label is empty or truncated");
         found = str_sub(*rest, 2, 2 + n);
         *rest = str_sub(*rest, 2 + n, rest->n);
     }
     if (str_eq(found, label))
         return 0;
     ret->foreign = true;
-    return reject(why, "the label of another cluster");
+    return reject(why, "the cluster label does not match; check --cluster.label");
 }
 
 static int strip_crc(struct str *rest, struct packet *ret, const char **why)
@@ -47,7 +47,7 @@ static int strip_crc(struct str *rest, struct packet *ret, const char **why)
     if (type_of(*rest) != WIRE_CRC || rest->n < 5)
         return 0;
     if (crc32_ieee(0, rest->p + 5, rest->n - 5) != load_u32be(rest->p + 1))
-        return reject(why, "the CRC does not agree");
+        return reject(why, "checksum mismatch");
     *rest = str_sub(*rest, 5, rest->n);
     ret->checked = true;
     return 0;
@@ -65,7 +65,7 @@ static int decompress(struct str *rest, struct arena *a, struct packet *ret, con
     if (r < 0)
         return r;
     if (m.compress.algorithm != 0)
-        return reject(why, "compressed in an unknown way");
+        return reject(why, "unknown compression algorithm");
     r = lzw_expand(m.compress.bytes, &plain, why);
     if (r == 0)
         *rest = arena_str(a, buf_str(&plain));
@@ -79,7 +79,7 @@ static int split_compound(struct str rest, struct packet *ret, const char **why)
     size_t n = rest.n > 1 ? (uint8_t)rest.p[1] : 0, at = 2 + 2 * n;
 
     if (n == 0 || rest.n < at)
-        return reject(why, "a compound without its table");
+        return reject(why, "compound message has a missing or truncated header");
     ret->compound = true;
     for (size_t i = 0; i < n; i++) {
         size_t size = (size_t)(uint8_t)rest.p[2 + 2 * i] << 8 | (uint8_t)rest.p[3 + 2 * i];
@@ -111,12 +111,12 @@ int packet_read(struct str datagram, struct str label, struct arena *a, struct p
     ret->n = 0;
     ret->checked = ret->expanded = ret->compound = ret->truncated = ret->foreign = false;
     if (datagram.n > PACKET_BYTES_MAX)
-        return reject(why, "a datagram too long");
+        return reject(why, "packet is too large");
     if ((r = strip_label(&rest, label, ret, why)) < 0 || (r = strip_crc(&rest, ret, why)) < 0 ||
         (r = decompress(&rest, a, ret, why)) < 0)
         return r;
     if (rest.n == 0)
-        return reject(why, "an empty datagram");
+        return reject(why, "empty packet");
     if (type_of(rest) == WIRE_COMPOUND) {
         r = split_compound(rest, ret, why);
         if (r < 0)
@@ -126,7 +126,7 @@ int packet_read(struct str datagram, struct str label, struct arena *a, struct p
     }
     for (size_t i = 0; i < ret->n; i++)
         if (is_envelope(ret->v[i]))
-            return reject(why, "an envelope within another, out of order");
+            return reject(why, "invalid nesting of compound, compressed or labeled messages");
     return 0;
 }
 

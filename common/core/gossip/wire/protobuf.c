@@ -27,7 +27,7 @@ int pb_result(const struct pb_error *fault, const char *what, struct err *err)
 {
     if (fault->why == NULL)
         return 0;
-    return err_set(err, -EINVAL, "%s: at byte %zu: %s", what, fault->at, fault->why);
+    return err_set(err, -EINVAL, "invalid %s at byte %zu: %s", what, fault->at, fault->why);
 }
 
 /* Reads the varint at r->at. An error is reported at the offset where the varint starts. */
@@ -40,7 +40,7 @@ static uint64_t read_varint(struct pb_reader *r)
         uint8_t byte;
 
         if (r->at == r->bytes.n) {
-            pb_fail(r, begin, "the message ends within a number");
+            pb_fail(r, begin, "truncated varint");
             return 0;
         }
         byte = (uint8_t)r->bytes.p[r->at++];
@@ -50,7 +50,7 @@ static uint64_t read_varint(struct pb_reader *r)
         if (byte < 0x80)
             return v;
     }
-    pb_fail(r, begin, "a number of more than 64 bits");
+    pb_fail(r, begin, "varint overflows 64 bits");
     return 0;
 }
 
@@ -59,7 +59,7 @@ static uint64_t read_fixed(struct pb_reader *r, size_t n)
     uint64_t v = 0;
 
     if (r->bytes.n - r->at < n) {
-        pb_fail(r, r->base + r->at, "the message ends within a number");
+        pb_fail(r, r->base + r->at, "truncated fixed-size integer");
         return 0;
     }
     for (size_t i = 0; i < n; i++)
@@ -76,9 +76,9 @@ static void read_bytes(struct pb_reader *r, size_t max_bytes, struct pb_field *f
     if (r->fault->why != NULL)
         return;
     if (n > max_bytes) {
-        pb_fail(r, begin, "a message longer than is taken");
+        pb_fail(r, begin, "message is too large");
     } else if (n > r->bytes.n - r->at) {
-        pb_fail(r, begin, "a length beyond the end of the message");
+        pb_fail(r, begin, "field length exceeds the remaining data");
     } else {
         f->bytes = str_sub(r->bytes, r->at, r->at + n);
         f->bytes_at = r->base + r->at;
@@ -102,7 +102,7 @@ static void read_value(struct pb_reader *r, unsigned type, struct pb_field *f)
         read_bytes(r, SIZE_MAX, f);
         break;
     default:
-        pb_fail(r, f->at, "a field of a type that is not taken");
+        pb_fail(r, f->at, "unsupported wire type");
     }
 }
 
@@ -116,7 +116,7 @@ bool pb_next(struct pb_reader *r, struct pb_field *ret)
         return false;
     tag = read_varint(r);
     if (r->fault->why == NULL && (tag >> 3 == 0 || tag >> 3 > FIELD_NUMBER_MAX))
-        pb_fail(r, f.at, "no field has this number");
+        pb_fail(r, f.at, "invalid field number");
     if (r->fault->why == NULL) {
         f.number = (uint32_t)(tag >> 3);
         f.type = (enum pb_type)(tag & 7);
@@ -149,7 +149,7 @@ bool pb_get_text(struct pb_reader *r, const struct pb_field *f, struct str *ret)
     if (f->type != PB_BYTES)
         return false;
     if (!utf8_valid(f->bytes))
-        pb_fail(r, f->bytes_at, "text that is no UTF-8");
+        pb_fail(r, f->bytes_at, "string is not valid UTF-8");
     *ret = f->bytes;
     return true;
 }
@@ -195,7 +195,7 @@ bool pb_get_u64s(struct pb_reader *r, const struct pb_field *f, size_t max, stru
         u64s_add(list, v, a);
     }
     if (f->type == PB_VARINT || packed.at < packed.bytes.n)
-        pb_fail(r, f->at, "a longer list than is taken");
+        pb_fail(r, f->at, "list has too many elements");
     return true;
 }
 

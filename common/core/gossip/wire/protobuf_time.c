@@ -20,7 +20,7 @@ bool pb_get_time(struct pb_reader *r, const struct pb_field *f, struct pb_time *
     }
     if ((int64_t)seconds < PB_TIME_YEAR_1_S || (int64_t)seconds > SECONDS_MAX ||
         nanos >= NANOS_PER_S)
-        pb_fail(r, f->at, "a time that is none");
+        pb_fail(r, f->at, "timestamp is out of range");
     else
         *ret = (struct pb_time){.seconds = (int64_t)seconds, .nanos = (int32_t)nanos};
     return true;

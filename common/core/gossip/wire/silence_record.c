@@ -65,9 +65,9 @@ static void read_matcher(struct decoder *g, struct pb_reader *parent, const stru
             (void)pb_get_text(&r, &f, &m.value);
     }
     if (type >= ARRAY_SIZE(ops))
-        pb_fail(&r, field->at, "an unknown type of matcher");
+        pb_fail(&r, field->at, "unknown matcher type");
     else if (set->n >= SILENCE_MATCHERS_MAX)
-        pb_fail(&r, field->at, "more matchers than are taken");
+        pb_fail(&r, field->at, "too many matchers");
     else
         m.op = ops[type];
     if (r.fault->why == NULL)
@@ -82,7 +82,7 @@ static void read_set(struct decoder *g, struct pb_reader *parent, const struct p
 
     g->has_sets = true;
     if (g->s.sets_n == SILENCE_SETS_MAX) {
-        pb_fail(&r, field->at, "more matcher sets than are taken");
+        pb_fail(&r, field->at, "too many matcher sets");
         return;
     }
     if (g->s.sets == NULL)
@@ -93,7 +93,7 @@ static void read_set(struct decoder *g, struct pb_reader *parent, const struct p
             continue;
         read_matcher(g, &r, &f, set);
         if (++g->matchers_n > SILENCE_MATCHERS_MAX)
-            pb_fail(&r, f.at, "more matchers than are taken");
+            pb_fail(&r, f.at, "too many matchers");
     }
 }
 
@@ -133,9 +133,9 @@ static void read_annotation(struct decoder *g, struct pb_reader *parent,
     }
     /* The name becomes a JSON key in the database row, where NUL is not supported. */
     if (str_find_char(l.name, '\0') < l.name.n)
-        pb_fail(&r, field->at, "an annotation's name with a NUL byte");
+        pb_fail(&r, field->at, "annotation name contains a NUL byte");
     if (g->annotations_n == SILENCE_RECORD_ANNOTATIONS_MAX)
-        pb_fail(&r, field->at, "more annotations than are taken");
+        pb_fail(&r, field->at, "too many annotations");
     if (r.fault->why != NULL)
         return;
     if (g->annotations_n == g->annotations_cap) {
@@ -216,7 +216,7 @@ static void read_mesh(struct decoder *g, struct pb_reader *r)
         }
     }
     if (!has_silence)
-        pb_fail(r, r->base, "no silence in it");
+        pb_fail(r, r->base, "missing silence field");
 }
 
 /* Converts a timestamp to milliseconds. Go's zero time becomes WALL_ABSENT. */
@@ -272,7 +272,7 @@ int silence_record_read(struct str record, size_t base, struct arena *a, struct 
     buf_init(&g.silence_rest, SILENCE_RECORD_BYTES_MAX);
     buf_init(&g.mesh_rest, SILENCE_RECORD_BYTES_MAX);
     if (record.n > SILENCE_RECORD_BYTES_MAX)
-        pb_fail(&r, base, "a message longer than is taken");
+        pb_fail(&r, base, "record is too large");
     read_mesh(&g, &r);
     rc = pb_result(&fault, "silence", err);
     if (rc == 0) {

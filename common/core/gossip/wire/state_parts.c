@@ -23,7 +23,7 @@ int part_read(struct str bytes, struct part *ret, struct err *err)
     struct pb_error fault = {0};
     struct pb_reader r = pb_reader(bytes, 0, &fault);
     struct part p = read_part(&r);
-    int rc = pb_result(&fault, "part", err);
+    int rc = pb_result(&fault, "gossip message", err);
 
     if (rc == 0)
         *ret = p;
@@ -64,7 +64,7 @@ bool full_state_next(struct full_state *f, struct part *ret)
 
 int full_state_result(const struct full_state *f, struct err *err)
 {
-    return pb_result(&f->fault, "full state", err);
+    return pb_result(&f->fault, "full state message", err);
 }
 
 void full_state_add(struct buf *b, struct str key, struct str data)

@@ -34,7 +34,7 @@ int64_t tls_frame_read(struct str bytes, struct tls_frame *ret, struct err *err)
         return 0;
     n = read_length(bytes.p);
     if (n == 0 || n > TLS_FRAME_BYTES_MAX)
-        return err_set(err, -EINVAL, "a frame of %u bytes", n);
+        return err_set(err, -EINVAL, "invalid frame length: %u bytes", n);
     if (bytes.n - LENGTH_BYTES < n)
         return 0;
     r = pb_reader(str_sub(bytes, LENGTH_BYTES, LENGTH_BYTES + n), LENGTH_BYTES, &fault);
@@ -51,7 +51,7 @@ int64_t tls_frame_read(struct str bytes, struct tls_frame *ret, struct err *err)
     if (pb_result(&fault, "frame", err) < 0)
         return err->code;
     if (!str_eq_c(version, VERSION) || kind > TLS_FRAME_PACKET)
-        return err_set(err, -EINVAL, "a frame of another version or kind");
+        return err_set(err, -EINVAL, "unsupported frame version or type");
     f.kind = (enum tls_frame_kind)kind;
     *ret = f;
     return LENGTH_BYTES + (int64_t)n;
