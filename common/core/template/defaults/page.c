@@ -22,40 +22,43 @@
     "{{ $why := reReplaceAll \":.*\" \"\" .Incident.Reason }}" \
     "{{ $again := \"\" }}{{ $sentence := \"\" }}" \
     "{{ if ne .Status \"firing\" }}{{ if eq $why \"fires_again\" }}" \
-        "{{ $sentence = \"That was over, and it fires again: it has a new incident.\" }}{{ end }}" \
+        "{{ $sentence = \"This incident was resolved, but the problem has returned and a new " \
+        "incident is open.\" }}{{ end }}" \
     "{{ else if eq $why \"new_alerts\" }}{{ $again = \"new alerts\" }}" \
-        "{{ $sentence = \"There are new alerts since it was acknowledged.\" }}" \
-    "{{ else if eq $why \"reopened\" }}{{ $again = \"again\" }}" \
-        "{{ $sentence = \"It was over, and fires again: the acknowledgement has ended.\" }}" \
-    "{{ else if eq $why \"firing_again\" }}{{ $again = \"again\" }}" \
-        "{{ $sentence = \"It was resolved and is firing again.\" }}" \
+        "{{ $sentence = \"New alerts have fired since this incident was acknowledged.\" }}" \
+    "{{ else if eq $why \"reopened\" }}{{ $again = \"reopened\" }}" \
+        "{{ $sentence = \"This incident was reopened and must be acknowledged again.\" }}" \
+    "{{ else if eq $why \"firing_again\" }}{{ $again = \"firing again\" }}" \
+        "{{ $sentence = \"This incident was resolved but is firing again.\" }}" \
         "{{ with .Incident.By }}" \
             "{{ $sentence = printf \"%s It is still acknowledged by %s.\" $sentence . }}{{ end }}" \
-    "{{ else if eq $why \"ack_ended\" }}{{ $again = \"ack ended\" }}" \
+    "{{ else if eq $why \"ack_ended\" }}{{ $again = \"unacknowledged\" }}" \
         "{{ $sentence = \"The acknowledgement timed out or was removed.\" }}" \
-    "{{ else if eq $why \"shift_change\" }}{{ $again = \"your shift\" }}" \
+    "{{ else if eq $why \"shift_change\" }}{{ $again = \"shift change\" }}" \
         "{{ $sentence = \"You are now on call, and this incident is unacknowledged.\" }}" \
-    "{{ else if eq $why \"owner\" }}{{ $again = \"new owner\" }}" \
-        "{{ $sentence = printf \"It belongs to %s now.\" .Incident.Team }}" \
-    "{{ else if eq $why \"responder\" }}{{ $again = \"help wanted\" }}" \
-        "{{ $sentence = \"Somebody has asked for you.\" }}" \
-    "{{ else if eq $why \"given\" }}{{ $again = \"yours now\" }}" \
-        "{{ $sentence = \"It has been given to you.\" }}" \
+    "{{ else if eq $why \"owner\" }}{{ $again = \"reassigned\" }}" \
+        "{{ $sentence = printf \"This incident was reassigned to %s.\" .Incident.Team }}" \
+    "{{ else if eq $why \"responder\" }}{{ $again = \"help requested\" }}" \
+        "{{ $sentence = \"You were added as a responder.\" }}" \
+    "{{ else if eq $why \"given\" }}{{ $again = \"assigned to you\" }}" \
+        "{{ $sentence = \"This incident was reassigned to you.\" }}" \
     "{{ else if eq $why \"severity\" }}{{ $again = printf \"now %s\" .Incident.Severity }}" \
-        "{{ $sentence = \"It has become more severe.\" }}" \
+        "{{ $sentence = \"The severity has increased.\" }}" \
     "{{ else if eq $why \"threshold\" }}{{ $again = \"more sites\" }}" \
-        "{{ $sentence = printf \"It has spread to %d sites.\" (len .Incident.Sites) }}" \
+        "{{ $sentence = printf \"This incident now affects %d sites.\" (len .Incident.Sites) }}" \
     "{{ else }}" \
         "{{ if gt .Incident.Round 1 }}{{ $again = printf \"round %d\" .Incident.Round }}" \
         "{{ else if gt .Incident.Step 1 }}{{ $again = printf \"step %d\" .Incident.Step }}" \
-        "{{ else if .Incident.Phase }}{{ $again = \"no answer\" }}{{ end }}" \
+        "{{ else if .Incident.Phase }}{{ $again = \"escalated\" }}{{ end }}" \
         "{{ if eq $why \"standby\" }}" \
-            "{{ $sentence = \"The datacenter pages itself, as it reaches no global node.\" }}" \
+            "{{ $sentence = \"Sent directly by the site because it cannot reach a global " \
+            "node.\" }}" \
         "{{ else if not (eq $why \"step\" \"\") }}" \
             "{{ $sentence = printf \"Reason: %s.\" .Incident.Reason }}" \
         "{{ else if .Incident.Phase }}" \
-            "{{ $sentence = printf \"Nobody of %s has acknowledged it.\" .Incident.Team }}" \
-        "{{ else if $again }}{{ $sentence = \"It is not acknowledged.\" }}{{ end }}" \
+            "{{ $sentence = printf \"Team %s has not acknowledged this incident.\" " \
+            ".Incident.Team }}" \
+        "{{ else if $again }}{{ $sentence = \"This incident is unacknowledged.\" }}{{ end }}" \
     "{{ end }}" \
     "{{ if eq .PossibleDuplicate \"site_silent\" }}" \
         "{{ $sentence = trimSpace (printf \"The site is unreachable. %s\" $sentence) }}{{ end }}"
@@ -66,10 +69,10 @@
     PAGE_REASON "{{ $room := 24 }}" \
     "{{ if eq .Status \"acknowledged\" }}Acknowledged" BY \
     "{{ else if eq .Status \"reassigned\" }}Reassigned to " TRUNCATED(".Incident.Team", "12") BY \
-    "{{ else if eq .Status \"replaced\" }}Paged again: " \
+    "{{ else if eq .Status \"replaced\" }}Replaced by a new page: " \
     "{{ else if ne .Status \"firing\" }}" \
-        "{{ if eq $why \"fires_again\" }}Fires again: " \
-        "{{ else if .Incident.By }}Closed" BY "{{ else }}Over: {{ end }}" \
+        "{{ if eq $why \"fires_again\" }}Firing again: " \
+        "{{ else if .Incident.By }}Resolved" BY "{{ else }}Resolved: {{ end }}" \
     "{{ else if $again }}" \
         "{{ with .Incident.Team }}" TRUNCATED(".", "12") ", {{ end }}{{ $again }}: " \
     "{{ else }}{{ $room = 30 }}" \
@@ -89,19 +92,27 @@
     "{{ if gt (len .Incident.Sites) 8 }} and {{ len (slice .Incident.Sites 8) }} more{{ end }}"
 #define SINCE "{{ .Incident.OpenedAt | date \"2 Jan 15:04 MST\" }}"
 #define STEP \
-    "{{ .Incident.Step }}{{ if gt .Incident.Round 1 }} of round {{ .Incident.Round }}{{ end }}"
+    "{{ .Incident.Step }}{{ if gt .Incident.Round 1 }}, round {{ .Incident.Round }}{{ end }}"
 #define DURATION \
     "{{ (.Incident.EndedAt.Sub .Incident.OpenedAt).Truncate 1000000000 | humanizeDuration }}"
+/* Describes the cause in `.`, which is a value of .PossibleDuplicate. */
+#define DUPLICATE_CAUSE \
+    "{{ if eq . \"ambiguous_send\" }}delivery was retried" \
+    "{{ else if eq . \"restart\" }}node restarted" \
+    "{{ else if eq . \"takeover\" }}failover" \
+    "{{ else if eq . \"dc_split\" }}network partition" \
+    "{{ else if eq . \"site_silent\" }}site unreachable" \
+    "{{ else }}{{ . }}{{ end }}"
 #define INCIDENT_NAME \
-    "incident {{ printf \"%.8s\" .Incident.ID }}" \
-    "{{ with .PossibleDuplicate }}, perhaps sent before: {{ . }}{{ end }}"
+    "Incident {{ printf \"%.8s\" .Incident.ID }}" \
+    "{{ with .PossibleDuplicate }} (possible duplicate: " DUPLICATE_CAUSE "){{ end }}"
 
 #define FACTS \
-    "{{ .Incident.Severity }} since " CALL("__tocsin_since") \
-    "{{ if gt (len .Incident.Sites) 2 }} at " CALL("__tocsin_sites") "{{ end }}" \
-    "{{ if and (eq .Status \"firing\") .Incident.Step }}, step " CALL("__tocsin_step") "{{ end }}" \
-    "{{ if .Incident.EndedAt.After .Incident.OpenedAt }}, over after " CALL("__tocsin_took") \
-    "{{ end }}, " CALL("__tocsin_name")
+    "Severity: {{ .Incident.Severity }}. Started " CALL("__tocsin_since") ". " \
+    "{{ if gt (len .Incident.Sites) 2 }}Sites: " CALL("__tocsin_sites") ". {{ end }}" \
+    "{{ if and (eq .Status \"firing\") .Incident.Step }}Step " CALL("__tocsin_step") ". {{ end }}" \
+    "{{ if .Incident.EndedAt.After .Incident.OpenedAt }}Resolved after " CALL("__tocsin_took") \
+    ". {{ end }}" CALL("__tocsin_name") "."
 
 /* ---- alerts ---- */
 
@@ -200,7 +211,7 @@ static const char mail[] =
     "<table style=\"" FONT "font-size: 13px; border-collapse: collapse;\">\n"
     "{{ range .CommonLabels.SortedPairs }}" ROW("{{ .Name }}", "{{ .Value }}") "{{ end }}"
     "{{ range $i, $alert := .Alerts }}{{ if lt $i 10 }}"
-        "{{ with $alert.Labels.Remove $.CommonLabels.Names }}" ROW("alert", "{{ . }}") "{{ end }}"
+        "{{ with $alert.Labels.Remove $.CommonLabels.Names }}" ROW("Alert", "{{ . }}") "{{ end }}"
     "{{ end }}{{ end }}"
     "</table>\n</body>\n</html>\n";
 
