@@ -71,7 +71,7 @@ int standby_record_read(struct json_object *o, enum standby_reader reader, struc
     struct str title = STR_EMPTY;
 
     if (!json_object_is_type(o, json_type_object))
-        return err_set(err, -EINVAL, "standby: not an array of objects");
+        return err_set(err, -EINVAL, "invalid standby record: expected a JSON object");
     for (const struct json_field *f = fields; f < fields + ARRAY_SIZE(fields); f++) {
         if ((at_edge || !is_for_edges_only(f)) && json_get_fields(o, f, 1, &r, err) < 0)
             return -EINVAL;
@@ -86,7 +86,7 @@ int standby_record_read(struct json_object *o, enum standby_reader reader, struc
         r.ack.timeout_ms = clamp_i64(r.ack.timeout_ms, 0, STANDBY_TIMEOUT_MAX_MS);
     }
     if (!is_valid(&r, at_edge, standby_record_notes(o) != NULL))
-        return err_set(err, -EINVAL, "standby: a field is out of bounds");
+        return err_set(err, -EINVAL, "invalid standby record: a field is missing or out of range");
     *ret = r;
     if (ret_title != NULL)
         *ret_title = title;

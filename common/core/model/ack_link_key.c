@@ -7,7 +7,7 @@
 #define HOURS_BYTES 4
 #define INCIDENT_ID_DIGITS 24 /* Length of an incident ID in hexadecimal digits. */
 
-_Static_assert(SIGN_SEED_BYTES == SHA256_BYTES, "the HMAC is the seed");
+_Static_assert(SIGN_SEED_BYTES == SHA256_BYTES, "the HMAC must be the size of a signing seed");
 
 /* Derives the signing seed from the secret. The fixed label keeps the seed distinct from other keys
  * derived from the same secret. */
@@ -94,5 +94,5 @@ bool ack_link_allows_path(struct str path, struct str prefix)
 
 struct str ack_link_comment(struct arena *a, struct str comment)
 {
-    return comment.n > 0 ? arena_fmt(a, STR_FMT " (by link)", STR_ARG(comment)) : STR("by link");
+    return comment.n > 0 ? arena_fmt(a, STR_FMT " (via link)", STR_ARG(comment)) : STR("via link");
 }

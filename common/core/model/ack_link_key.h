@@ -37,11 +37,12 @@ enum ack_link_status ack_link_check(struct arena *a, struct str secret, struct s
 
 /* Error messages shown to the person who opened the link. */
 #define ACK_LINK_ERROR_INVALID \
-    "this link is not for this incident, or a part of it is missing: open it from the page once " \
-    "more, or log in"
+    "this link is incomplete or belongs to another incident; open it again from the " \
+    "notification, or log in"
 #define ACK_LINK_ERROR_RATE_LIMITED \
-    "too many wrong links have been tried from your address: try again in a minute, or log in"
-#define ACK_LINK_ERROR_EXPIRED "this link has expired: open that of a newer page, or log in"
+    "too many requests with invalid links from your IP address; try again in a minute, or log in"
+#define ACK_LINK_ERROR_EXPIRED \
+    "this link has expired; use the link in a more recent notification, or log in"
 
 /* Returns `comment` with a note that the action was taken through a link. */
 struct str ack_link_comment(struct arena *a, struct str comment);

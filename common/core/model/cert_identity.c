@@ -74,18 +74,18 @@ static int path_parse(struct str path, struct identity *id, struct err *err)
         group = part[3];
     } else {
         return err_set(err, -EINVAL,
-                       "path is none of /site/SITE/edge/NODE, /site/SITE/group/TEAM/edge/NODE, "
-                       "/global/NODE and /user/NAME");
+                       "the URI path must be /site/SITE/edge/NODE, "
+                       "/site/SITE/group/TEAM/edge/NODE, /global/NODE or /user/NAME");
     }
     node = part[n - 1];
     if (id->kind == IDENTITY_EDGE) {
         if (!identity_name_valid(site) || !identity_name_valid(group))
-            return err_set(err, -EINVAL, "site and group must match [a-z0-9-]{1,63}");
+            return err_set(err, -EINVAL, "the site and group names must match [a-z0-9-]{1,63}");
         name_set(id->site, site);
         name_set(id->group, group);
     }
     if (!identity_name_valid(node))
-        return err_set(err, -EINVAL, "node must match [a-z0-9-]{1,63}");
+        return err_set(err, -EINVAL, "the node or user name must match [a-z0-9-]{1,63}");
     name_set(id->node, node);
     return 0;
 }
@@ -98,16 +98,16 @@ int identity_parse(struct str uri, struct str trust_domain, struct identity *ret
     int r;
 
     if (uri.n > IDENTITY_URI_MAX)
-        return err_set(err, -EINVAL, "URI is longer than %d bytes", IDENTITY_URI_MAX);
+        return err_set(err, -EINVAL, "the URI is too long (maximum %d bytes)", IDENTITY_URI_MAX);
     if (!str_starts(uri, SCHEME))
-        return err_set(err, -EINVAL, "URI does not start with spiffe://");
+        return err_set(err, -EINVAL, "the URI must start with spiffe://");
     rest = str_sub(uri, SCHEME.n, uri.n);
     slash = str_find_char(rest, '/');
     domain = str_sub(rest, 0, slash);
     if (!trust_domain_valid(domain))
-        return err_set(err, -EINVAL, "trust domain must match [a-z0-9._-]{1,255}");
+        return err_set(err, -EINVAL, "the trust domain must match [a-z0-9._-]{1,255}");
     if (!str_eq(domain, trust_domain))
-        return err_set(err, -EPERM, "trust domain is \"" STR_FMT "\", not \"" STR_FMT "\"",
+        return err_set(err, -EPERM, "wrong trust domain \"" STR_FMT "\" (expected \"" STR_FMT "\")",
                        STR_ARG(domain), STR_ARG(trust_domain));
     r = path_parse(str_sub(rest, slash + 1, rest.n), &id, err);
     if (r < 0)

@@ -12,7 +12,7 @@ int labels_read_json(struct json_object *o, struct arena *a, struct labels *ret,
     json_object_object_foreach(o, name, value)
     {
         if (!json_object_is_type(value, json_type_string))
-            return err_set(err, -EINVAL, "\"%s\" is no text", name);
+            return err_set(err, -EINVAL, "the value of \"%s\" must be a string", name);
         v[n++] = (struct label){.name = str_from(name), .value = json_str(value)};
     }
     *ret = (struct labels){.v = v, .n = labels_sort_all(v, n)};

@@ -145,7 +145,7 @@ struct str matchers_contradiction(const struct matchers *m, struct arena *a)
         for (size_t k = 0; k < i; k++) {
             if (str_eq(m->v[i].name, m->v[k].name) &&
                 matcher_contradicts(&m->v[k], &forms[k], &m->v[i], &forms[i]))
-                return arena_fmt(a, "no alert has both " STR_FMT " and " STR_FMT,
+                return arena_fmt(a, "no alert can match both " STR_FMT " and " STR_FMT,
                                  STR_ARG(format_matcher(&m->v[k], a)),
                                  STR_ARG(format_matcher(&m->v[i], a)));
         }

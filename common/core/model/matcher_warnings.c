@@ -17,11 +17,12 @@ static bool warn_about_literal(struct buf *b, const struct matcher *m)
         return false;
     add_matcher(b, m, m->op, m->value);
     if (matcher_is_quoted_twice(m))
-        buf_add_str(b, STR(" has quotes in the value itself"));
+        buf_add_str(b, STR(" has extra quotes that are treated as part of the value"));
     else
-        buf_add_str(b, STR(" compares with this very text"));
+        buf_add_str(b, STR(" compares the value literally, not as a pattern"));
     if (matcher_add_suggestion(&suggestion, m))
-        buf_add_fmt(b, "; %swrite " STR_FMT, matcher_is_quoted_twice(m) ? "" : "for an expression ",
+        buf_add_fmt(b, "; %swrite " STR_FMT,
+                    matcher_is_quoted_twice(m) ? "" : "to use a regular expression, ",
                     STR_ARG(buf_str(&suggestion)));
     return true;
 }
@@ -34,7 +35,7 @@ bool matcher_add_warning(struct buf *b, const struct matcher *m)
         odd = confusable_name(m->value);
     if (odd != NULL) {
         add_matcher(b, m, m->op, m->value);
-        buf_add_fmt(b, " has %s in it: type it anew", odd);
+        buf_add_fmt(b, " contains %s; remove or retype that character", odd);
         return true;
     }
     return warn_about_literal(b, m);

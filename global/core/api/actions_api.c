@@ -39,8 +39,10 @@ static bool read_comment(const struct global *g, const struct engine_request *r,
     if (ok)
         copy_str(ret->text, sizeof(ret->text), link_comment(g, comment, out));
     else
-        out_reply_error(out, r->id, 400, "the body is no object with a comment of %zu to %d bytes",
-                        min, ACTION_TEXT_MAX);
+        out_reply_error(
+            out, r->id, 400,
+            "the request body must be a JSON object with a \"comment\" of %zu to %d bytes", min,
+            ACTION_TEXT_MAX);
     json_object_put(o);
     return ok;
 }
@@ -93,17 +95,18 @@ void action_post_escalate(struct global *g, const struct engine_request *r, stru
     if (!read_comment(g, r, 0, &d, out))
         return;
     if (i->resolved)
-        out_reply_error(out, r->id, 409, "the incident is resolved");
+        out_reply_error(out, r->id, 409, "the incident is already resolved");
     else if (incident_suppressed(g, i))
         out_reply_error(out, r->id, 409,
-                        "its alerts are silenced, inhibited or muted: nobody is paged");
+                        "cannot escalate the incident because all of its alerts are silenced, "
+                        "inhibited or muted");
     else if (is_exhausted && !incident_has_ack(i))
-        out_reply_error(out, r->id, 409,
-                        "the escalation policy has no more steps; page a user, a schedule or a "
-                        "team instead");
+        out_reply_error(
+            out, r->id, 409,
+            "the escalation policy has no more steps; page a user, a schedule or a team instead");
     else if (pending_write_may_begin(g, r, out) && apply_and_respond(g, r, i, &d, out) &&
              incident_has_ack(i)) {
-        incident_revoke_acks(g, i, r->who.user, "the next step is due", out);
+        incident_revoke_acks(g, i, r->who.user, "the incident was escalated", out);
         if (is_exhausted)
             escalate_restart(g, i, r->who.user);
     }
@@ -132,12 +135,15 @@ static bool read_target(const struct global *g, const struct engine_request *r,
     }
     json_object_put(o);
     if (!ok || given != 1) {
-        out_reply_error(out, r->id, 400, "the body names a user, a schedule or a team");
+        out_reply_error(
+            out, r->id, 400,
+            "the request body must specify exactly one of \"user\", \"schedule\" or \"team\"");
         return false;
     }
     if (targets_exist(node_config(g), ret->target_kind, str_from(ret->name)))
         return true;
-    out_reply_error(out, r->id, 400, "no %s %s in global.yml", ret->target_kind, ret->name);
+    out_reply_error(out, r->id, 400, "%s \"%s\" is not defined in global.yml", ret->target_kind,
+                    ret->name);
     return false;
 }
 
@@ -150,12 +156,13 @@ void action_post_responder(struct global *g, const struct engine_request *r, str
         return;
     responder_prepare(g, i, &d);
     if (i->resolved)
-        out_reply_error(out, r->id, 409, "the incident is resolved");
+        out_reply_error(out, r->id, 409, "the incident is already resolved");
     else if (incident_suppressed(g, i))
         out_reply_error(out, r->id, 409,
-                        "its alerts are silenced, inhibited or muted: nobody is paged");
+                        "cannot add a responder because all of the incident's alerts are silenced, "
+                        "inhibited or muted");
     else if (!targets_bind_request(g, i, d.target_kind, str_from(d.name), NULL, false))
-        out_reply_error(out, r->id, 409, "%s %s has nobody on call", d.target_kind, d.name);
+        out_reply_error(out, r->id, 409, "no one is on call for %s %s", d.target_kind, d.name);
     else if (pending_write_may_begin(g, r, out))
         (void)apply_and_respond(g, r, i, &d, out);
 }
@@ -174,7 +181,9 @@ static bool may_reassign(const struct global *g, const struct engine_request *r,
         (to != NULL ? login_is_authorized(node_config(g), r->who.user, to)
                     : str_eq_c(r->who.user, d->name)))
         return true;
-    out_reply_error(out, r->id, 403, STR_FMT " is no member of %s, nor of a team above it",
+    out_reply_error(out, r->id, 403,
+                    "permission denied: " STR_FMT
+                    " is not a member of team %s or any of its parent teams",
                     STR_ARG(r->who.user), i->team_name);
     return false;
 }
@@ -187,7 +196,7 @@ static void reassign(struct global *g, const struct engine_request *r, struct in
     if (!apply_and_respond(g, r, i, d, out))
         return;
     if (incident_has_ack(i))
-        incident_revoke_acks(g, i, r->who.user, "somebody else has it now", out);
+        incident_revoke_acks(g, i, r->who.user, "the incident was reassigned", out);
     if (to_team)
         owner_reassign_to_team(g, i, str_from(d->name), out);
     else
@@ -203,9 +212,10 @@ void action_post_reassign(struct global *g, const struct engine_request *r, stru
     if (!read_comment(g, r, 0, &d, out) || !read_target(g, r, &d, out))
         return;
     if (strcmp(d.target_kind, "schedule") == 0)
-        out_reply_error(out, r->id, 400, "an incident is a team's or a user's, not a schedule's");
+        out_reply_error(out, r->id, 400,
+                        "an incident can be reassigned to a team or a user, but not to a schedule");
     else if (i->resolved)
-        out_reply_error(out, r->id, 409, "the incident is resolved");
+        out_reply_error(out, r->id, 409, "the incident is already resolved");
     else if (may_reassign(g, r, i, &d, out) && pending_write_may_begin(g, r, out)) {
         if (strcmp(d.target_kind, "user") == 0) {
             responder_prepare(g, i, &d);

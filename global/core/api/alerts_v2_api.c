@@ -206,7 +206,9 @@ void alerts_list(struct global *g, const struct engine_request *r, struct out *o
     struct listing *l;
 
     if (node_alerts_api(g)->listings_n >= LISTINGS_MAX) {
-        out_reply_error(out, r->id, 503, "%d lists are being written already", LISTINGS_MAX);
+        out_reply_error(out, r->id, 503,
+                        "too many concurrent requests to list alerts (maximum %d); try again later",
+                        LISTINGS_MAX);
         return;
     }
     l = xcalloc(1, sizeof(*l));

@@ -223,7 +223,8 @@ static int read_matchers(struct json_object *list, struct arena *a, struct match
 {
     JSON_EACH (list, it) {
         if (!json_object_is_type(it.o, json_type_string))
-            return err_set(err, -EINVAL, "matchers are texts such as alertname=\"DiskFull\"");
+            return err_set(err, -EINVAL,
+                           "each matcher must be a string, such as alertname=\"DiskFull\"");
         if (matchers_parse_filter(json_str(it.o), MATCHER_FALLBACK, a, ret, err) < 0)
             return err->code;
     }
@@ -238,13 +239,19 @@ static void run_bulk_action(struct global *g, const struct engine_request *r,
     size_t n = find_incidents(g, w, matchers, v);
 
     if (n == 0 && w->team.n > 0 && global_config_find_team(node_config(g), w->team) == NULL)
-        out_reply_error(out, r->id, 400, "no team " STR_FMT " in global.yml", STR_ARG(w->team));
+        out_reply_error(out, r->id, 400, "team \"" STR_FMT "\" is not defined in global.yml",
+                        STR_ARG(w->team));
     else if (n > w->most)
-        out_reply_error(out, r->id, 409, "%zu incidents match, more than %lu", n, w->most);
+        out_reply_error(out, r->id, 409,
+                        "%zu incidents match, which exceeds the limit of %lu; narrow the selection "
+                        "or raise \"most\"",
+                        n, w->most);
     else if (w->dry_run || n == 0)
         reply_incident_list(g, v, n, r->id, out);
     else if (node_bulk_actions(g)->n >= BULK_REQUESTS_MAX)
-        out_reply_error(out, r->id, 503, "%d such requests are under way", BULK_REQUESTS_MAX);
+        out_reply_error(out, r->id, 503,
+                        "too many concurrent bulk requests (maximum %d); try again later",
+                        BULK_REQUESTS_MAX);
     else
         send_internal_requests(g, r, w, v, n, out);
 }
@@ -265,8 +272,8 @@ static int reject_unknown_fields(struct json_object *o, struct err *err)
             is_known |= strcmp(key, known[n]) == 0;
         if (!is_known)
             return err_set(err, -EINVAL,
-                           "unknown field \"%.40s\": select incidents with matchers, team, site or "
-                           "only",
+                           "unknown field \"%.40s\"; select incidents with \"matchers\", \"team\", "
+                           "\"site\" or \"only\"",
                            key);
     }
     return 0;
@@ -288,15 +295,17 @@ static int parse_params(struct json_object *o, struct bulk_params *ret, struct a
         return rc;
     if (!ret->dry_run && json_find_nocase(ret->with, "dry_run") != NULL)
         return err_set(err, -EINVAL,
-                       "\"dry_run\" has no effect in \"with\": move it to the top level");
+                       "\"dry_run\" has no effect inside \"with\"; move it to the top level");
     if (find_verb(ret->act) == NULL)
-        return err_set(err, -EINVAL,
-                       "act is ack, unack, resolve, note, escalate, responders or reassign");
+        return err_set(
+            err, -EINVAL,
+            "\"act\" must be one of ack, unack, resolve, note, escalate, responders or reassign");
     if (ret->most == 0 || ret->most > BULK_INCIDENTS_MAX)
-        return err_set(err, -EINVAL, "most is a number from 1 to %d", BULK_INCIDENTS_MAX);
+        return err_set(err, -EINVAL, "\"most\" must be a number from 1 to %d", BULK_INCIDENTS_MAX);
     rc = read_matchers(ret->matchers, a, matchers, err);
     if (rc == 0 && matchers->n == 0 && ret->team.n == 0 && ret->site.n == 0)
-        return err_set(err, -EINVAL, "matchers, team or site must say which incidents");
+        return err_set(err, -EINVAL,
+                       "no incidents were selected; specify \"matchers\", \"team\" or \"site\"");
     return rc;
 }
 

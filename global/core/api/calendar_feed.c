@@ -83,7 +83,7 @@ void calendar_schedule_url(struct global *g, const struct engine_request *r, str
     if (subject.schedule != NULL)
         reply_feed_url(g, r, subject, out);
     else
-        out_reply_error(out, r->id, 404, "no schedule " STR_FMT " in global.yml",
+        out_reply_error(out, r->id, 404, "schedule \"" STR_FMT "\" is not defined in global.yml",
                         STR_ARG(str_sub(name, 0, 100)));
 }
 
@@ -95,7 +95,7 @@ void calendar_user_url(struct global *g, const struct engine_request *r, struct 
     if (subject.person != NULL)
         reply_feed_url(g, r, subject, out);
     else
-        out_reply_error(out, r->id, 404, "no user " STR_FMT " in global.yml",
+        out_reply_error(out, r->id, 404, "user \"" STR_FMT "\" is not defined in global.yml",
                         STR_ARG(str_sub(name, 0, 100)));
 }
 
@@ -169,12 +169,12 @@ static void add_event(struct writer *w, const struct schedule *s, int64_t from_m
     ics_add_time(&w->b, "DTSTART", from_ms);
     ics_add_time(&w->b, "DTEND", shift->until_wall_ms);
     ics_add_text(&w->b, "SUMMARY",
-                 w->only != NULL ? arena_fmt(w->arena, "on call: " STR_FMT, STR_ARG(s->name))
+                 w->only != NULL ? arena_fmt(w->arena, "On call: " STR_FMT, STR_ARG(s->name))
                                  : arena_fmt(w->arena, STR_FMT " (" STR_FMT ")", STR_ARG(who),
                                              STR_ARG(s->name)));
     if (changes.by != NULL && shift->planned != NULL)
         ics_add_text(&w->b, "DESCRIPTION",
-                     arena_fmt(w->arena, "instead of " STR_FMT "%s%s",
+                     arena_fmt(w->arena, "Covering for " STR_FMT "%s%s",
                                STR_ARG(shift->planned->user.name),
                                changes.by->comment[0] != '\0' ? ": " : "", changes.by->comment));
     ics_add(&w->b, "TRANSP", STR("TRANSPARENT"));
@@ -270,8 +270,8 @@ static struct str write_calendar(const struct global *g, struct subject subject,
     ics_add(&w.b, "BEGIN", STR("VCALENDAR"));
     ics_add(&w.b, "VERSION", STR("2.0"));
     ics_add(&w.b, "PRODID", STR("-//tocsin//on call//EN"));
-    ics_add_text(&w.b, "NAME", arena_fmt(a, "on call: " STR_FMT, STR_ARG(name)));
-    ics_add_text(&w.b, "X-WR-CALNAME", arena_fmt(a, "on call: " STR_FMT, STR_ARG(name)));
+    ics_add_text(&w.b, "NAME", arena_fmt(a, "On call: " STR_FMT, STR_ARG(name)));
+    ics_add_text(&w.b, "X-WR-CALNAME", arena_fmt(a, "On call: " STR_FMT, STR_ARG(name)));
     ics_add(&w.b, "REFRESH-INTERVAL;VALUE=DURATION", STR("PT1H"));
     ics_add(&w.b, "X-PUBLISHED-TTL", STR("PT1H"));
     for (size_t i = 0; i < node_config(g)->schedules_n; i++)
@@ -322,9 +322,9 @@ void calendar_get(struct global *g, const struct engine_request *r, struct out *
         return;
     }
     if (!node_context(g)->started || !find_subject(g, r, a, &subject)) {
-        out_reply_error(out, r->id, 404,
-                        "no such calendar; tocsinctl schedule calendar shows its "
-                        "present address");
+        out_reply_error(
+            out, r->id, 404,
+            "calendar not found; run \"tocsinctl schedule calendar\" to get the current URL");
         return;
     }
     body = write_calendar(g, subject, a);

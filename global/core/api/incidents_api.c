@@ -62,11 +62,12 @@ void incidents_list(struct global *g, const struct engine_request *r, struct out
 
     if (state.n > 0 && !str_eq_c(state, "triggered") && !str_eq_c(state, "acknowledged") &&
         !str_eq_c(state, "resolved") && !str_eq_c(state, "open")) {
-        out_reply_error(out, r->id, 400, "state is triggered, acknowledged, resolved or open");
+        out_reply_error(out, r->id, 400,
+                        "\"state\" must be one of triggered, acknowledged, resolved or open");
         return;
     }
     if (limit_text.n > 0 && (!str_to_u64(limit_text, &limit) || limit == 0 || limit > LIST_MAX)) {
-        out_reply_error(out, r->id, 400, "limit is a number from 1 to %d", LIST_MAX);
+        out_reply_error(out, r->id, 400, "\"limit\" must be a number from 1 to %d", LIST_MAX);
         return;
     }
     body_begin(&b);
@@ -122,7 +123,9 @@ static void reply_misdirected(struct global *g, const struct engine_request *r, 
     struct body b;
 
     body_begin(&b);
-    json_put_str(&b.w, "error", STR("another node pages for this incident"));
+    json_put_str(&b.w, "error",
+                 STR("another global node has paging duty for this incident; send the request to "
+                     "that node"));
     json_put_str(&b.w, "node", paging_node);
     json_put_str(&b.w, "url", node_url(g, paging_node));
     body_reply(&b, out, r->id, status);
@@ -143,12 +146,14 @@ bool incident_request_parse(const struct engine_request *r, struct incident_requ
         (o != NULL && !json_object_is_type(o, json_type_object)) ||
         (o != NULL && (json_get_str(o, "comment", &comment, &err) < 0 ||
                        json_get_bool(o, "force", &ret->force, &err) < 0))) {
-        out_reply_error(out, r->id, 400, "the body is no object with comment and force: %s",
+        out_reply_error(out, r->id, 400,
+                        "the request body must be a JSON object with optional \"comment\" and "
+                        "\"force\" fields: %s",
                         err.text);
         ok = false;
     }
     if (ok && comment.n > COMMENT_MAX) {
-        out_reply_error(out, r->id, 400, "comment is longer than %d bytes", COMMENT_MAX);
+        out_reply_error(out, r->id, 400, "the comment is too long (maximum %d bytes)", COMMENT_MAX);
         ok = false;
     }
     ret->comment = arena_str(out_arena(out), comment);
@@ -183,7 +188,7 @@ void incident_post_ack(struct global *g, const struct engine_request *r, struct 
     enum pager who = escalate_pager(g, i, &paging_node);
 
     if (i->resolved) {
-        out_reply_error(out, r->id, 409, "the incident is resolved");
+        out_reply_error(out, r->id, 409, "the incident is already resolved");
         return;
     }
     /* In a cluster, any node accepts the acknowledgement and forwards it to the paging node.
@@ -224,7 +229,9 @@ void incident_post_unack(struct global *g, const struct engine_request *r, struc
     if (!check_paging_node_reachable(g, r, i, out))
         return;
     if (!incident_acked(i) || i->resolved) {
-        out_reply_error(out, r->id, 409, "the incident is %s", incident_state(i));
+        out_reply_error(out, r->id, 409,
+                        "cannot unacknowledge the incident because its state is %s",
+                        incident_state(i));
         return;
     }
     if (!pending_write_may_begin(g, r, out))
@@ -242,13 +249,14 @@ void incident_post_resolve(struct global *g, const struct engine_request *r, str
     if (!check_paging_node_reachable(g, r, i, out))
         return;
     if (i->resolved) {
-        out_reply_error(out, r->id, 409, "the incident is resolved");
+        out_reply_error(out, r->id, 409, "the incident is already resolved");
         return;
     }
     TAILQ_FOREACH (m, &i->members, incident_link) {
         if (member_holds_open(g, m) && !member_stale(m) && !a->force) {
             out_reply_error(out, r->id, 409,
-                            "an alert at site " STR_FMT " still fires; force resolves all the same",
+                            "an alert is still firing at site " STR_FMT
+                            "; use the force option to resolve the incident anyway",
                             STR_ARG(member_site(m)));
             return;
         }

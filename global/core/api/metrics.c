@@ -34,13 +34,16 @@ static void add_labeled(struct metrics *m, const char *name, const char *label, 
  * and need to name the site. */
 static void site_metrics(const struct global *g, struct metrics *m)
 {
-    metrics_gauge(m, NAME("sites"), "Sites heard of.", (int64_t)site_count(g));
-    metrics_gauge(m, NAME("silent_sites"), "Sites without a live stream.",
+    metrics_gauge(m, NAME("sites"), "Number of sites known to this node.", (int64_t)site_count(g));
+    metrics_gauge(m, NAME("silent_sites"), "Number of sites that are unreachable.",
                   (int64_t)site_silent_count(g));
-    metrics_family(m, NAME("site_silent"), "gauge", "Whether no edge of the site is heard.");
+    metrics_family(
+        m, NAME("site_silent"), "gauge",
+        "Whether the site is unreachable (1) or at least one of its edges is reachable (0).");
     for (const struct site *s = site_first(g); s != NULL; s = site_next(s))
         add_labeled(m, NAME("site_silent"), "site", s->name, s->silent);
-    metrics_family(m, NAME("site_duty"), "gauge", "Whether a global node pages for the site.");
+    metrics_family(m, NAME("site_duty"), "gauge",
+                   "Whether a global node has paging duty for the site.");
     for (const struct site *s = site_first(g); s != NULL; s = site_next(s)) {
         struct metric_label labels[] = {{"site", str_from(s->name)}, {"holder", duty_holder(g, s)}};
 
@@ -72,23 +75,31 @@ void global_metrics(const struct global *g, struct buf *b)
         live += !s->silent && s->last_heard_mono_ms >= 0;
         firing += s->firing_n;
     }
-    metrics_family(&m, NAME("streams"), "gauge", "Streams of edges, by state.");
+    metrics_family(&m, NAME("streams"), "gauge", "Number of edges known to this node, by state.");
     add_labeled(&m, NAME("streams"), "state", "live", live);
     add_labeled(&m, NAME("streams"), "state", "silent", stream_count(g) - live);
-    metrics_counter(&m, NAME("streams_forgotten_total"), "Old streams that made room.",
+    metrics_counter(&m, NAME("streams_forgotten_total"),
+                    "Total number of inactive edges that were evicted to stay within the limit.",
                     stream_evicted_count(g));
     site_metrics(g, &m);
-    metrics_family(&m, NAME("members"), "gauge", "Member registers, by state.");
+    metrics_family(&m, NAME("members"), "gauge",
+                   "Number of alerts known to this node, by state. An alert counts once for each "
+                   "edge that reports it.");
     add_labeled(&m, NAME("members"), "state", "firing", firing);
     add_labeled(&m, NAME("members"), "state", "resolved", member_count(g) - firing);
-    metrics_gauge(&m, NAME("members_max"), "Bound of the member registers.",
+    metrics_gauge(&m, NAME("members_max"),
+                  "Maximum number of alerts that this node keeps (--alerts.max).",
                   (int64_t)node_context(g)->limits.members_max);
     federation_metrics(g, &m);
-    metrics_gauge(&m, NAME("replies_waiting"), "Replies and sends that wait for the disk.",
-                  (int64_t)deferred_count(node_context(g)->deferred));
-    metrics_counter(&m, NAME("store_failures_total"), "Transactions reported as failed.",
+    metrics_gauge(
+        &m, NAME("replies_waiting"),
+        "Number of responses and outgoing requests that are waiting for a database commit.",
+        (int64_t)deferred_count(node_context(g)->deferred));
+    metrics_counter(&m, NAME("store_failures_total"),
+                    "Total number of database transactions that failed.",
                     node_context(g)->store_failures);
-    metrics_counter(&m, NAME("store_rows_damaged_total"), "Rows left out at the start.",
+    metrics_counter(&m, NAME("store_rows_damaged_total"),
+                    "Total number of corrupt database records that were skipped at startup.",
                     node_context(g)->rows_damaged);
     global_cluster_metrics(g, &m);
     clocks_metrics(g, &m);

@@ -44,20 +44,19 @@ static void serve_web_asset(struct global *g UNUSED, const struct engine_request
     if (asset != NULL)
         web_asset_reply(asset, r, out);
     else
-        out_reply_error(out, r->id, 404, "no such path: " STR_FMT, STR_ARG(r->path));
+        out_reply_error(out, r->id, 404, "path not found: " STR_FMT, STR_ARG(r->path));
 }
 
 static void reply_unauthorized(const struct engine_request *r, struct out *out)
 {
-    out_reply(
-        out,
-        &(struct engine_reply){
-            .request_id = r->id,
-            .status = 401,
-            .content_type = "application/json",
-            .headers = {{.name = "WWW-Authenticate", .value = STR_INIT("Basic realm=\"tocsin\"")}},
-            .body =
-                STR("{\"error\":\"credentials are needed: basic auth or a client certificate\"}")});
+    out_reply(out,
+              &(struct engine_reply){.request_id = r->id,
+                                     .status = 401,
+                                     .content_type = "application/json",
+                                     .headers = {{.name = "WWW-Authenticate",
+                                                  .value = STR_INIT("Basic realm=\"tocsin\"")}},
+                                     .body = STR("{\"error\":\"authentication required; use basic "
+                                                 "authentication or a client certificate\"}")});
 }
 
 /* Rejects a client that authenticated with a machine certificate. Such a certificate is valid on
@@ -67,7 +66,7 @@ static void reject_machine_cert(struct global *g, const struct engine_request *r
 {
     global_count_rejection(g, out, r, REJECTED_IDENTITY);
     out_reply_error(out, r->id, 403,
-                    "the client certificate is no person's: its URI SAN must be "
+                    "this API requires a user certificate, with a URI SAN of the form "
                     "spiffe://TRUST-DOMAIN/user/NAME");
 }
 
@@ -173,8 +172,9 @@ static void reject_method(const struct engine_request *r, struct str allow, stru
                                  .content_type = "application/json",
                                  .headers = {{.name = "Allow", .value = allow}}};
 
-    reply.body = arena_fmt(out_arena(out), "{\"error\":\"method " STR_FMT " is not allowed here\"}",
-                           STR_ARG(r->method));
+    reply.body =
+        arena_fmt(out_arena(out), "{\"error\":\"method " STR_FMT " is not allowed for this path\"}",
+                  STR_ARG(r->method));
     out_reply(out, &reply);
 }
 
@@ -186,7 +186,7 @@ static void dispatch_incident_request(struct global *g, const struct engine_requ
     struct incident_request a = {.comment = STR_EMPTY};
 
     if (i == NULL)
-        out_reply_error(out, r->id, 404, "no incident " STR_FMT, STR_ARG(id));
+        out_reply_error(out, r->id, 404, "incident " STR_FMT " not found", STR_ARG(id));
     else if (e->on_action != NULL)
         e->on_action(g, r, i, out);
     else if (!post || incident_request_parse(r, &a, out))
@@ -213,10 +213,14 @@ void global_api_request(struct global *g, const struct engine_request *r, struct
     else if (e == NULL && allow.n > 0)
         reject_method(r, allow, out);
     else if (e == NULL)
-        out_reply_error(out, r->id, 404, "no such path: " STR_FMT, STR_ARG(r->path));
+        out_reply_error(out, r->id, 404, "path not found: " STR_FMT, STR_ARG(r->path));
     else if (!is_public && !str_eq_c(r->method, "GET") && !r->origin_allowed &&
              !same_origin(g, r->origin))
-        out_reply_error(out, r->id, 403, "not from another origin: " STR_FMT, STR_ARG(r->origin));
+        out_reply_error(
+            out, r->id, 403,
+            "cross-origin request from " STR_FMT
+            " rejected; if that is this node's public URL, set --web.external-url to it",
+            STR_ARG(r->origin));
     else if (e->on_incident != NULL || e->on_action != NULL)
         dispatch_incident_request(g, r, e, id, out);
     else

@@ -140,9 +140,9 @@ static int read_time(const struct global *g, const struct schedule *s, const cha
         return 0;
     } else if (time_parse(text, &ms, NULL) < 0 || ms <= 0) {
         return err_set(err, -EINVAL,
-                       "%s is a time such as 2026-01-05T09:00:00+01:00, or 2026-01-05 09:00 or "
-                       "09:00 by %s clock",
-                       name, s != NULL ? "the schedule's" : "UTC's");
+                       "\"%s\" must be a time such as 2026-01-05T09:00:00+01:00, 2026-01-05 09:00 "
+                       "or 09:00 (times without an offset are in %s)",
+                       name, s != NULL ? "the schedule's time zone" : "UTC");
     }
     *ret = ms;
     return 0;
@@ -259,7 +259,8 @@ void on_call_list(struct global *g, const struct engine_request *r, struct out *
     if (!read_query_time(g, r, NULL, "at", &at, out))
         return;
     if (name.n > 0 && team == NULL) {
-        out_reply_error(out, r->id, 404, "no team " STR_FMT, STR_ARG(str_sub(name, 0, 100)));
+        out_reply_error(out, r->id, 404, "team \"" STR_FMT "\" is not defined in global.yml",
+                        STR_ARG(str_sub(name, 0, 100)));
         return;
     }
     json_begin(&w, &b);
@@ -320,7 +321,7 @@ static const struct schedule *find_schedule(const struct global *g, const struct
     const struct schedule *s = global_config_find_schedule(node_config(g), name);
 
     if (s == NULL)
-        out_reply_error(out, r->id, 404, "no schedule " STR_FMT " in global.yml",
+        out_reply_error(out, r->id, 404, "schedule \"" STR_FMT "\" is not defined in global.yml",
                         STR_ARG(str_sub(name, 0, 100)));
     return s;
 }
@@ -382,7 +383,8 @@ void schedule_show(struct global *g, const struct engine_request *r, struct out 
     bounded = until != 0;
     until = bounded ? until : from + RANGE_DEFAULT_MS;
     if (until <= from || until - from > RANGE_MAX_MS) {
-        out_reply_error(out, r->id, 400, "until must come after from, by 366 days at most");
+        out_reply_error(out, r->id, 400,
+                        "\"until\" must be after \"from\", and no more than 366 days later");
         return;
     }
     json_begin(&w, &b);
@@ -442,8 +444,8 @@ static bool check_permission(const struct global *g, const struct engine_request
     if (may_change(g, s, r->who.user))
         return true;
     out_reply_error(out, r->id, 403,
-                    STR_FMT " is not on the schedule " STR_FMT
-                            ", nor a member of a team that it serves",
+                    "permission denied: " STR_FMT " is not on schedule " STR_FMT
+                    " and is not a member of a team that uses it",
                     STR_ARG(r->who.user), STR_ARG(s->name));
     return false;
 }
@@ -511,10 +513,12 @@ static int set_no_effect_error(const struct override *o, struct err *err)
 {
     if (o->swap)
         return err_set(err, -EINVAL,
-                       "it would change nothing: %s and %s have swapped already, or neither is on "
-                       "call then",
+                       "the override would have no effect because %s and %s have already swapped "
+                       "shifts, or neither is on call during that period",
                        o->instead_of, o->user);
-    return err_set(err, -EINVAL, "it would change nothing: %s is not on call then", o->instead_of);
+    return err_set(err, -EINVAL,
+                   "the override would have no effect because %s is not on call during that period",
+                   o->instead_of);
 }
 
 static int check_users(const struct global *g, const struct override_params *w, struct err *err)
@@ -522,16 +526,18 @@ static int check_users(const struct global *g, const struct override_params *w, 
     const struct str *names[] = {&w->user, &w->instead_of};
 
     if (w->user.n == 0)
-        return err_set(err, -EINVAL, "user is missing: who takes over");
+        return err_set(err, -EINVAL,
+                       "\"user\" is required; set it to the user who will be on call");
     for (size_t i = 0; i < ARRAY_SIZE(names); i++) {
         if (names[i]->n > 0 && global_config_find_user(node_config(g), *names[i]) == NULL)
-            return err_set(err, -EINVAL, "no user " STR_FMT " in global.yml",
+            return err_set(err, -EINVAL, "user \"" STR_FMT "\" is not defined in global.yml",
                            STR_ARG(str_sub(*names[i], 0, 100)));
     }
     if (str_eq(w->user, w->instead_of))
-        return err_set(err, -EINVAL, "user and instead_of are the same");
+        return err_set(err, -EINVAL, "\"user\" and \"instead_of\" must be different users");
     if (w->swap && w->instead_of.n == 0)
-        return err_set(err, -EINVAL, "a swap needs instead_of: the other user");
+        return err_set(err, -EINVAL,
+                       "a swap requires \"instead_of\"; set it to the user to swap shifts with");
     return 0;
 }
 
@@ -546,18 +552,19 @@ static int read_times(const struct global *g, const struct schedule *s,
         (w->duration.n > 0 && duration_parse(w->duration, &duration_ms, err) < 0))
         return err->code;
     if ((w->until.n > 0) == (w->duration.n > 0))
-        return err_set(err, -EINVAL, "either until or for must say when it ends");
+        return err_set(err, -EINVAL,
+                       "specify the end of the override with exactly one of \"until\" or \"for\"");
     if (w->duration.n > 0)
         o->ends_wall_ms = o->starts_wall_ms + min_i64(duration_ms, 2 * OVERRIDE_MS_MAX);
     if (o->ends_wall_ms <= o->starts_wall_ms)
-        return err_set(err, -EINVAL, "it would end before it begins");
+        return err_set(err, -EINVAL, "the override must end after it starts");
     if (o->ends_wall_ms <= now)
-        return err_set(err, -EINVAL, "it would be over already: it ends in the past");
+        return err_set(err, -EINVAL, "the override must end in the future");
     o->starts_wall_ms = max_i64(o->starts_wall_ms, now);
     if (o->ends_wall_ms - now > OVERRIDE_MS_MAX)
         return err_set(err, -EINVAL,
-                       "it would end in more than a year: for so long, change the schedule itself "
-                       "in global.yml");
+                       "the override must end within a year; for a longer change, edit the "
+                       "schedule in global.yml");
     return 0;
 }
 
@@ -578,7 +585,8 @@ static int read_override(const struct global *g, const struct engine_request *r,
     if (rc == 0)
         rc = read_times(g, s, &w, o, err);
     if (rc == 0 && w.comment.n >= sizeof(o->comment))
-        rc = err_set(err, -EINVAL, "comment is longer than %zu bytes", sizeof(o->comment) - 1);
+        rc = err_set(err, -EINVAL, "the comment is too long (maximum %zu bytes)",
+                     sizeof(o->comment) - 1);
     if (rc == 0) {
         copy_str(o->schedule, sizeof(o->schedule), s->name);
         copy_str(o->user, sizeof(o->user), w.user);
@@ -656,7 +664,7 @@ void override_post(struct global *g, const struct engine_request *r, struct out 
     before = overrides_of(g, s, out_arena(out));
     exists = o.n > 0;
     if (!exists && !override_create(g, &o, out)) {
-        out_reply_error(out, r->id, 409, "there are %d overrides already", OVERRIDES_MAX);
+        out_reply_error(out, r->id, 409, "too many schedule overrides (maximum %d)", OVERRIDES_MAX);
         return;
     }
     if (!exists)
@@ -672,7 +680,7 @@ void override_delete(struct global *g, const struct engine_request *r, struct ou
     const struct schedule *s;
 
     if (o == NULL || o->cancelled || o->ended) {
-        out_reply_error(out, r->id, 404, "no override " STR_FMT " that is in force or to come",
+        out_reply_error(out, r->id, 404, "no active or upcoming override has the ID " STR_FMT,
                         STR_ARG(str_sub(id, 0, 100)));
         return;
     }

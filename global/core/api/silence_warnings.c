@@ -47,8 +47,8 @@ static struct str unknown_site_warning(const struct global *g, const struct matc
             return STR_EMPTY;
     }
     if (site_first(g) == NULL)
-        return STR("no site has been heard yet");
-    return arena_fmt(a, "there is no such site; there are " STR_FMT,
+        return STR("no site has connected to this global node yet");
+    return arena_fmt(a, "the silence does not match any known site (known sites: " STR_FMT ")",
                      STR_ARG(format_known_sites(g, a)));
 }
 
@@ -70,8 +70,9 @@ static struct str alertname_warning(const struct global *g, const struct matcher
 {
     if (m->op != MATCH_EQ || site_find(g, m->value) == NULL)
         return STR_EMPTY;
-    return arena_fmt(a, STR_FMT " is a site: is site=\"" STR_FMT "\" meant?", STR_ARG(m->value),
-                     STR_ARG(m->value));
+    return arena_fmt(
+        a, STR_FMT " is the name of a site, not an alert; did you mean site=\"" STR_FMT "\"?",
+        STR_ARG(m->value), STR_ARG(m->value));
 }
 
 static struct str unknown_label_warning(const struct global *g, const struct matcher *m,
@@ -84,9 +85,9 @@ static struct str unknown_label_warning(const struct global *g, const struct mat
     /* The matcher also matches alerts that lack the label. */
     if (matcher_matches(m, (struct labels){0}))
         return arena_fmt(
-            a, "no alert has had a label " STR_FMT " so far, so " STR_FMT " holds for every one",
+            a, "no known alert has the label " STR_FMT ", so " STR_FMT " matches every alert",
             STR_ARG(m->name), STR_ARG(format_matcher(m, a)));
-    return arena_fmt(a, "no alert has had a label " STR_FMT " so far", STR_ARG(m->name));
+    return arena_fmt(a, "no known alert has the label " STR_FMT, STR_ARG(m->name));
 }
 
 /* Returns whether the matchers select tocsin's own alerts. The site and label checks skip such
@@ -108,8 +109,8 @@ static struct str unreachable_site_warning(const struct global *g, const struct 
     for (const struct member *x = member_first(g); x != NULL; x = member_next(x)) {
         if (member_stale(x) && x->stream->site->silent && matchers_match(m, x->s.labels))
             return arena_fmt(a,
-                             STR_FMT " is cut off: its edges hear of this when it is back, and "
-                                     "may page until then",
+                             "site " STR_FMT " is unreachable, so its edges may continue to page "
+                             "until they reconnect and receive this silence",
                              STR_ARG(member_site(x)));
     }
     return STR_EMPTY;

@@ -117,7 +117,9 @@ static struct str validation_error(const struct global *g, const struct silence 
         return str_from(message);
     if (silence_repeat_check(s, &node_context(g)->zones, &err) < 0)
         return arena_str(a, str_from(err.text));
-    return global_silence_too_large(s) ? STR("silence too large") : STR_EMPTY;
+    return global_silence_too_large(s)
+               ? STR("the silence is too large; shorten the comment or use fewer matchers")
+               : STR_EMPTY;
 }
 
 static bool has_any_team(const struct global *g, struct str login, struct arena *a)
@@ -155,12 +157,17 @@ static struct str permission_error(const struct global *g, const struct silence 
     size_t n;
 
     if (!has_any_team(g, s->created_by, a))
-        return arena_fmt(a, STR_FMT " belongs to no team: see `members` of the teams in global.yml",
-                         STR_ARG(s->created_by));
+        return arena_fmt(
+            a,
+            "permission denied: " STR_FMT
+            " is not a member of any team; add the user to a team's \"members\" in global.yml",
+            STR_ARG(s->created_by));
     if (old != NULL && !may_change(g, s->created_by, old, a))
-        return arena_fmt(a,
-                         "the silence is of " STR_FMT ", who speaks for more teams: make another",
-                         STR_ARG(old->created_by));
+        return arena_fmt(
+            a,
+            "you cannot edit this silence by " STR_FMT
+            " because it covers teams that you are not a member of; create a new silence instead",
+            STR_ARG(old->created_by));
     if (!silence_scope(node_config(g), silence_teams(node_config(g), s, a), &s->sets[0], a, &sets,
                        &n) ||
         n > 0)
@@ -168,7 +175,9 @@ static struct str permission_error(const struct global *g, const struct silence 
     if (silence_scope(node_config(g), login_authorized_teams(node_config(g), s->created_by, a),
                       &s->sets[0], a, &sets, &n) &&
         n == 0)
-        return arena_fmt(a, "only alerts of other teams than those of " STR_FMT " can match",
+        return arena_fmt(a,
+                         "you can only silence your own teams' alerts, and these matchers select "
+                         "only alerts of teams that " STR_FMT " is not a member of",
                          STR_ARG(s->created_by));
     return STR("this silence was created for other teams and cannot be extended to more teams; "
                "create a new silence");
@@ -248,11 +257,11 @@ static struct str collect_warnings(const struct global *g, const struct silence 
 
     if (global_silence_applies_at_edges(g, s))
         return warning;
-    return join_warnings(
-        warning,
-        STR("it keeps pages back, but not what the edges send: what its matchers "
-            "and your teams have in common is too much to say without naming teams"),
-        a);
+    return join_warnings(warning,
+                         STR("this silence stops pages from the global tier but not notifications "
+                             "from the edges, because it is too complex to convert into matchers "
+                             "for the edges; use more specific matchers"),
+                         a);
 }
 
 /* Handles an edit that removes the recurrence annotations from a silence, which happens with
@@ -286,11 +295,14 @@ static struct str store_next_occurrence(struct global *g, struct silence *next, 
 
     silence_clear(next);
     if (rc < 0)
-        return arena_fmt(a, "it does not come back: %s", err.text);
+        return arena_fmt(a, "the next occurrence of the silence could not be scheduled: %s",
+                         err.text);
     log_change(&change, out);
     global_silences_changed(g, change.silence, true, out);
     return arena_fmt(
-        a, "only this time has changed; it comes back as it was at " STR_FMT,
+        a,
+        "only the current occurrence was changed; the silence repeats with its original settings "
+        "at " STR_FMT,
         STR_ARG(zone_rfc3339(a, labels_get(change.silence->annotations, STR(REPEAT_ZONE)),
                              change.silence->starts_wall_ms,
                              zones_of_templates(&node_context(g)->zones))));

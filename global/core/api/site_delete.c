@@ -34,17 +34,20 @@ void site_delete(struct global *g, const struct engine_request *r, struct out *o
     struct site *site = site_find(g, name);
 
     if (site == NULL) {
-        out_reply_error(out, r->id, 404, "no site " STR_FMT, STR_ARG(str_sub(name, 0, 63)));
+        out_reply_error(out, r->id, 404, "site \"" STR_FMT "\" not found",
+                        STR_ARG(str_sub(name, 0, 63)));
         return;
     }
     if (!login_is_authorized(node_config(g), r->who.user, node_config(g)->root)) {
-        out_reply_error(out, r->id, 403, STR_FMT " is no member of the team " TEAM_ROOT,
+        out_reply_error(out, r->id, 403,
+                        "permission denied: " STR_FMT " is not a member of team " TEAM_ROOT,
                         STR_ARG(r->who.user));
         return;
     }
     if (!site->silent) {
         out_reply_error(out, r->id, 409,
-                        "edges of %s are heard: stop them, and wait until the site is silent",
+                        "site %s is still connected; stop its edges and wait until the site is "
+                        "reported as unreachable",
                         site->name);
         return;
     }

@@ -105,10 +105,11 @@ void health_show(struct global *g, const struct engine_request *r, struct out *o
     bool ok = str_starts(r->path, STR("/-/healthy")) ||
               (node_context(g)->started && !node_context(g)->stopping && !node_context(g)->failing);
 
-    out_reply(out,
-              &(struct engine_reply){
-                  .request_id = r->id,
-                  .status = ok ? 200 : 503,
-                  .content_type = "text/plain; charset=utf-8",
-                  .body = ok ? STR("OK") : STR("not ready: the store fails or we are stopping\n")});
+    out_reply(
+        out, &(struct engine_reply){.request_id = r->id,
+                                    .status = ok ? 200 : 503,
+                                    .content_type = "text/plain; charset=utf-8",
+                                    .body = ok ? STR("OK")
+                                               : STR("not ready: the node is starting, shutting "
+                                                     "down or unable to write to its database\n")});
 }

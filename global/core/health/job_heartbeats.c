@@ -143,7 +143,8 @@ void job_heartbeats_post(struct global *g, const struct engine_request *r, struc
         name.n--;
     m = monitors_find(node_job_heartbeats(g), name);
     if (m == NULL || m->rule == NULL) {
-        out_reply_error(out, r->id, 404, "no heartbeat " STR_FMT " in global.yml",
+        out_reply_error(out, r->id, 404,
+                        "heartbeat monitor \"" STR_FMT "\" is not defined in global.yml",
                         STR_ARG(str_sub(name, 0, 100)));
         return;
     }

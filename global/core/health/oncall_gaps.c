@@ -221,28 +221,27 @@ static struct str summary_of(const struct global *g, const struct gap_scan *l,
                              const struct found *f, struct arena *a)
 {
     struct str zone = f->s->time_zone;
-    bool begun = f->first.from_ms <= node_now(g).wall_ms;
-    struct str from = begun ? STR("now")
-                            : arena_fmt(a, "from " STR_FMT,
-                                        STR_ARG(zone_format_readable(a, zone, f->first.from_ms,
-                                                                     &node_context(g)->zones)));
-    struct str until = f->first.until_ms < l->until_ms
-                           ? arena_fmt(a, "%s " STR_FMT, begun ? ", until" : " to",
-                                       STR_ARG(zone_format_readable(a, zone, f->first.until_ms,
-                                                                    &node_context(g)->zones)))
-                           : STR(" on");
-    struct str more =
-        f->more > 0 ? arena_fmt(a, ", and %zu times more that day", f->more) : STR_EMPTY;
-    struct str also = STR_EMPTY;
+    struct str from =
+        f->first.from_ms <= node_now(g).wall_ms
+            ? STR("now")
+            : zone_format_readable(a, zone, f->first.from_ms, &node_context(g)->zones);
+    struct str until = STR("onward"), more = STR_EMPTY, also = STR_EMPTY;
 
+    if (f->first.until_ms < l->until_ms)
+        until = arena_fmt(
+            a, "until " STR_FMT,
+            STR_ARG(zone_format_readable(a, zone, f->first.until_ms, &node_context(g)->zones)));
+    if (f->more > 0)
+        more = arena_fmt(a, ", and during %zu more period%s that day", f->more,
+                         f->more == 1 ? "" : "s");
     if (f->others > 0)
-        also = arena_fmt(a, "; the same holds for " STR_FMT " and %zu other teams",
-                         STR_ARG(f->also->name), f->others);
+        also = arena_fmt(a, " This also affects team " STR_FMT " and %zu other team%s.",
+                         STR_ARG(f->also->name), f->others, f->others == 1 ? "" : "s");
     else if (f->also != NULL)
-        also = arena_fmt(a, "; the same holds for " STR_FMT, STR_ARG(f->also->name));
+        also = arena_fmt(a, " This also affects team " STR_FMT ".", STR_ARG(f->also->name));
     return arena_fmt(a,
-                     "nobody is on call for " STR_FMT " " STR_FMT STR_FMT STR_FMT
-                     ": somebody has to take over (schedule " STR_FMT ")" STR_FMT,
+                     "No one is on call for team " STR_FMT " from " STR_FMT " " STR_FMT STR_FMT
+                     ". Add an override to schedule " STR_FMT " to fill the gap." STR_FMT,
                      STR_ARG(f->team->name), STR_ARG(from), STR_ARG(until), STR_ARG(more),
                      STR_ARG(f->s->name), STR_ARG(also));
 }
@@ -357,8 +356,8 @@ int64_t oncall_gaps_run(struct global *g, struct out *out)
         return node_now(g).mono_ms;
     if (l->dropped > 0)
         OUT_LOG(out, LOG_ERROR, "schedule",
-                "too many hours without anybody on call: not all are told", KV("told", l->found.n),
-                KV("left_out", l->dropped));
+                "too many gaps in on-call coverage; some will not be reported",
+                KV("told", l->found.n), KV("left_out", l->dropped));
     u->scan_mono_ms = node_now(g).mono_ms + max_i64(MS_PER_S, l->rescan_ms - node_now(g).wall_ms);
     end_scan(g);
     return u->scan_mono_ms;
@@ -366,7 +365,8 @@ int64_t oncall_gaps_run(struct global *g, struct out *out)
 
 void oncall_gaps_metrics(const struct global *g, struct metrics *m)
 {
-    metrics_gauge(m, "tocsin_global_nobody_on_call",
-                  "Days, of all teams, with an hour for which nobody is on call; told a day ahead.",
-                  (int64_t)node_oncall_gaps(g)->reported.n);
+    metrics_gauge(
+        m, "tocsin_global_nobody_on_call",
+        "Number of days with a current or upcoming gap in on-call coverage, summed over all teams.",
+        (int64_t)node_oncall_gaps(g)->reported.n);
 }

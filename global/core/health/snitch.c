@@ -37,11 +37,11 @@ static const char *unhealthy_reason(const struct global *g)
     if (node_context(g)->stopping)
         return "stopping";
     if (node_context(g)->failing || node_context(g)->health.store_failing)
-        return "the store fails";
+        return "database writes are failing";
     if (pages_all_integrations_down(g))
-        return "no receiver accepts anything";
+        return "all receivers are failing";
     if (any_site_lacks_duty_holder(g))
-        return "no global node may page for a site";
+        return "at least one site has no global node with paging duty";
     return NULL;
 }
 

@@ -27,13 +27,16 @@ void incident_on_site(struct global *g, struct site *site, bool silent, struct o
     struct str open = silent ? standby_describe_open_incidents(g, site, a) : STR_EMPTY;
     struct system_alert alert = {
         .labels = {v, ARRAY_SIZE(v)},
-        .summary = arena_fmt(a, "no edge of site %s has been heard by %s%s" STR_FMT, site->name,
-                             node_name(g), open.n > 0 ? "; open there: " : "", STR_ARG(open)),
+        .summary = arena_fmt(a,
+                             "Site %s is unreachable: none of its edges is in contact with global "
+                             "node %s.%s" STR_FMT,
+                             site->name, node_name(g),
+                             open.n > 0 ? " Open incidents at the site: " : "", STR_ARG(open)),
         .resolved = !silent};
     struct incident *i = incident_update_system(
         g, arena_fmt(a, "TocsinSiteSilent\xff%s", site->name), &alert, STR("site-silent"),
         arena_fmt(a, "TocsinSiteSilent %s", site->name),
-        TAILQ_EMPTY(&site->streams) ? "the site was retired" : "the site is back", out);
+        TAILQ_EMPTY(&site->streams) ? "the site was retired" : "the site is reachable again", out);
 
     if (silent && i != NULL && !i->resolved)
         (void)incident_add_site(i, str_from(site->name));
@@ -65,16 +68,18 @@ void incident_on_silent_node(struct global *g, struct str node, bool silent, str
     struct label v[] = {{STR_INIT("alertname"), STR_INIT("TocsinNodeSilent")},
                         {STR_INIT("global"), node},
                         {STR_INIT("severity"), STR_INIT("warning")}};
-    struct system_alert alert = {
-        .labels = {v, ARRAY_SIZE(v)},
-        .summary = arena_fmt(a, "neither %s nor any edge hears global node " STR_FMT, node_name(g),
-                             STR_ARG(node)),
-        .resolved = !silent};
+    struct system_alert alert = {.labels = {v, ARRAY_SIZE(v)},
+                                 .summary = arena_fmt(a,
+                                                      "Global node " STR_FMT
+                                                      " is unreachable from %s and from all edges.",
+                                                      STR_ARG(node), node_name(g)),
+                                 .resolved = !silent};
 
     if (silent || was_reported(g, key))
-        (void)incident_update_system(g, key, &alert, STR("node-silent"),
-                                     arena_fmt(a, "TocsinNodeSilent " STR_FMT, STR_ARG(node)),
-                                     "the node is back, or not expected any more", out);
+        (void)incident_update_system(
+            g, key, &alert, STR("node-silent"),
+            arena_fmt(a, "TocsinNodeSilent " STR_FMT, STR_ARG(node)),
+            "the node is reachable again or was removed from the configuration", out);
 }
 
 /* ---- clocks ---- */
@@ -83,8 +88,8 @@ static struct str clock_summary(struct arena *a, struct str clock, int64_t ahead
 {
     int64_t s = llabs(ahead_ms) / MS_PER_S;
 
-    return arena_fmt(a, "the clock of " STR_FMT " is %ld h %ld min %ld s %s", STR_ARG(clock),
-                     s / 3600, s / 60 % 60, s % 60, ahead_ms > 0 ? "ahead" : "behind");
+    return arena_fmt(a, "The clock on " STR_FMT " is %ldh %ldm %lds %s.", STR_ARG(clock), s / 3600,
+                     s / 60 % 60, s % 60, ahead_ms > 0 ? "ahead" : "behind");
 }
 
 void incident_on_clock(struct global *g, struct str site, struct str node, bool wrong,
@@ -108,7 +113,7 @@ void incident_on_clock(struct global *g, struct str site, struct str node, bool 
         return; /* The clock was never reported as wrong, so there is nothing to resolve. */
     (void)incident_update_system(g, key, &alert, STR("clock-wrong"),
                                  arena_fmt(a, "TocsinClockWrong " STR_FMT, STR_ARG(clock)),
-                                 "the clock is right", out);
+                                 "the clock is correct again", out);
 }
 
 /* ---- heartbeats ---- */
@@ -131,7 +136,9 @@ static struct str heartbeat_summary(const struct monitor *m, struct arena *a)
     struct buf every CLEARED = BUF_EMPTY;
 
     duration_add(&every, m->every_ms);
-    return arena_fmt(a, "heartbeat %s has not come for " STR_FMT ": the job has not run, or failed",
+    return arena_fmt(a,
+                     "No heartbeat has been received from %s for " STR_FMT
+                     ". The job may have failed or not run.",
                      m->name, STR_ARG(buf_str(&every)));
 }
 
@@ -145,7 +152,9 @@ void incident_on_heartbeat(struct global *g, const struct monitor *m, struct out
     (void)incident_update_system(
         g, arena_fmt(a, MONITOR_ALERTNAME "\xff%s", m->name), &alert, STR("heartbeat-missing"),
         arena_fmt(a, MONITOR_ALERTNAME " %s", m->name),
-        m->rule != NULL ? "the heartbeat is back" : "it is not expected any more", out);
+        m->rule != NULL ? "a heartbeat was received"
+                        : "the heartbeat monitor was removed from the configuration",
+        out);
 }
 
 /* ---- schedules ---- */
@@ -165,7 +174,7 @@ void incident_on_oncall_gap(struct global *g, struct str team, const char *day, 
         g, arena_fmt(a, ONCALL_GAP_ALERTNAME "\xff" STR_FMT "\xff%s", STR_ARG(team), day), &alert,
         STR("nobody-on-call"),
         arena_fmt(a, ONCALL_GAP_ALERTNAME " " STR_FMT " %s", STR_ARG(team), day),
-        "somebody is on call then, or the hour has passed", out);
+        "the gap in on-call coverage was filled or has passed", out);
 }
 
 /* ---- phones ---- */
@@ -179,15 +188,15 @@ void incident_on_opt_out(struct global *g, const struct opt_out *o, bool active,
     struct system_alert alert = {
         .labels = {v, ARRAY_SIZE(v)},
         .summary = arena_fmt(a,
-                             "%s replied STOP, so Twilio sends no text messages to that phone, "
-                             "including pages. Reply START from the phone to receive them again.",
+                             "%s replied STOP, so Twilio will not deliver pages or other text "
+                             "messages to that phone. Reply START from the phone to opt back in.",
                              o->name),
         .resolved = !active};
 
     (void)incident_update_system(
         g, arena_fmt(a, OPT_OUT_ALERTNAME "\xff%s\xff%u", o->name, o->checksum), &alert,
         STR("contact-unreachable"), arena_fmt(a, OPT_OUT_ALERTNAME " %s", o->name),
-        "the phone receives text messages again, or its number was removed", out);
+        "the recipient opted back in, or the phone number was removed", out);
 }
 
 /* ---- full tables ---- */
@@ -201,14 +210,16 @@ void incident_on_table_full(struct global *g, const char *what, bool full, struc
                         {STR_INIT("what"), str_from(what)}};
     struct system_alert alert = {
         .labels = {v, ARRAY_SIZE(v)},
-        .summary = arena_fmt(a, "global node %s has no room for more %s: edges wait with theirs",
+        .summary = arena_fmt(a,
+                             "Global node %s is rejecting alert updates because its %s table is "
+                             "full. The edges keep the updates in their spools and retry.",
                              node_name(g), what),
         .resolved = !full};
 
     (void)incident_update_system(g, arena_fmt(a, "TocsinTableFull\xff%s\xff%s", node_name(g), what),
                                  &alert, STR("table-full"),
                                  arena_fmt(a, "TocsinTableFull %s %s", node_name(g), what),
-                                 "nobody was refused for a while", out);
+                                 "the node is accepting alert updates again", out);
 }
 
 /* ---- certificates ---- */
@@ -242,16 +253,17 @@ static const struct band *band_of(int64_t left_ms)
 static struct str certificate_summary(const struct global *g, const char *what, int64_t left_ms,
                                       struct arena *a)
 {
+    bool is_cert = strcmp(what, "certificate") == 0, is_crl = strcmp(what, "crl") == 0;
+    const char *name = is_cert ? "certificate" : is_crl ? "revocation list" : "CA certificate";
     struct str at =
         left_ms == TIME_NEVER ? STR_EMPTY : time_rfc3339_ms(a, node_now(g).wall_ms + left_ms);
 
     return arena_fmt(a,
-                     "the %s of global node %s (--federation.%s-file) %s at " STR_FMT " " STR_FMT
-                     " UTC: %s edges cannot connect",
-                     what, node_name(g), strcmp(what, "certificate") == 0 ? "cert" : what,
-                     left_ms <= 0 ? "has ended" : "ends", STR_ARG(str_sub(at, 0, 10)),
-                     STR_ARG(str_sub(at, 11, 16)),
-                     strcmp(what, "crl") == 0 ? "a week later" : "from then on");
+                     "The %s of global node %s (--federation.%s-file) %s on " STR_FMT " at " STR_FMT
+                     " UTC. Renew it, because edges cannot connect once it has %s.",
+                     name, node_name(g), is_cert ? "cert" : what,
+                     left_ms <= 0 ? "expired" : "expires", STR_ARG(str_sub(at, 0, 10)),
+                     STR_ARG(str_sub(at, 11, 16)), is_crl ? "been expired for a week" : "expired");
 }
 
 static void update_band_incident(struct global *g, const char *what, const struct band *band,
@@ -273,7 +285,9 @@ static void update_band_incident(struct global *g, const char *what, const struc
         &alert, STR("certificate-expiring"),
         arena_fmt(a, "TocsinCertificateExpiring %s %s " STR_FMT, node_name(g), what,
                   STR_ARG(band->within)),
-        now == NULL ? "renewed" : "told anew, as it ends within another time", out);
+        now == NULL ? "the file was renewed"
+                    : "replaced by another incident because the time until expiry has changed",
+        out);
 }
 
 static void check_certificate(struct global *g, const char *what, int64_t ends_wall_ms,
@@ -293,9 +307,9 @@ static void check_web_config(struct global *g, struct out *out)
                         {STR_INIT("severity"), STR_INIT("warning")}};
     struct system_alert alert = {
         .labels = {v, ARRAY_SIZE(v)},
-        .summary = STR("The new --web.config.file has no logins, so the previous file and its "
-                       "users stay active. Keep at least one user, or restart the node to apply "
-                       "the change."),
+        .summary = STR("The new --web.config.file was rejected because it would disable "
+                       "authentication. The previous file is still in effect. Keep at least one "
+                       "user, or restart the node to apply the change."),
         .resolved = !node_context(g)->health.authentication_removed};
 
     (void)incident_update_system(g, arena_fmt(a, "TocsinWebConfigRejected\xff%s", node_name(g)),

@@ -185,7 +185,7 @@ bool action_record(struct global *g, struct incident *i, struct incident_action 
     state_of(g)->counts[kind_of(d)]++;
     event = action_timeline_entry(d, out_arena(out));
     timeline_add(g, i, &event, max_i64(d->at_wall_ms, i->timeline.order_ms + 1), out);
-    OUT_LOG(out, LOG_INFO, "incident", "somebody has acted", KV("incident", incident_id(i)),
+    OUT_LOG(out, LOG_INFO, "incident", "incident action recorded", KV("incident", incident_id(i)),
             KV("what", d->what), KV("by", d->by));
     incident_changed(g, i);
     return true;
@@ -375,7 +375,8 @@ bool action_is_stored(const struct global *g, const struct incident *i, struct s
 void actions_metrics(const struct global *g, struct metrics *m)
 {
     metrics_family(m, "tocsin_global_acts_total", "counter",
-                   "What people did to incidents at this node, besides acks and resolves.");
+                   "Total number of notes, manual escalations, responder requests and "
+                   "reassignments accepted by this node, by type.");
     for (enum incident_action_kind k = 0; k < ACTION_KINDS; k++)
         metrics_u64(m, "tocsin_global_acts_total",
                     &(struct metric_label){"what", str_from(action_kind_name(k))}, 1,

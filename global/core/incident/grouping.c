@@ -32,7 +32,7 @@ struct subject subject_of(const struct global *g, const struct member *m, struct
     if (subject.title.n == 0)
         subject.title = labels_get(m->s.labels, STR("service"));
     if (subject.title.n == 0)
-        subject.title = STR("alert without a name");
+        subject.title = STR("Unnamed alert");
     buf_init(&b, 0);
     add_key_part(&b, subject.team->name);
     add_key_part(&b, rule->name);

@@ -17,7 +17,7 @@ void incident_force_resolve(struct global *g, struct incident *i, struct str use
     if (!i->resolved)
         lifecycle_resolve(g, i, "resolved",
                           comment.n > 0 ? arena_fmt(out_arena(out), STR_FMT, STR_ARG(comment)).p
-                                        : "by hand",
+                                        : "resolved manually",
                           user, out);
     incident_changed(g, i);
 }
@@ -62,8 +62,9 @@ void incident_adopt_forced_alerts(struct global *g, struct incident *i, struct i
     TAILQ_FOREACH (m, &earlier->holding, holding_link)
         all_forced = all_forced && forced_alerts_contain(i, m);
     if (all_forced && !earlier->resolved)
-        lifecycle_resolve(g, earlier, "superseded", "a later generation was resolved by force",
-                          STR_EMPTY, out);
+        lifecycle_resolve(g, earlier, "superseded",
+                          "a later occurrence of the incident was resolved manually", STR_EMPTY,
+                          out);
     TAILQ_FOREACH_SAFE (m, &earlier->members, incident_link, next) {
         if (!member_holds_open(g, m) || !forced_alerts_contain(i, m))
             continue;
@@ -79,7 +80,7 @@ void incident_undo_force_resolve(struct global *g, struct incident *i, struct ou
     incident_changed(g, i);
     if (i->resolved && dedup_get(g, str_from(i->dedup_key))->last == i) {
         lifecycle_reopen(g, i, out);
-        incident_resolve_if_idle(g, i, "members resolved", out);
+        incident_resolve_if_idle(g, i, "all alerts are resolved", out);
         return;
     }
     /* The next generation already exists, so move all firing alerts to it. */

@@ -250,8 +250,10 @@ static void replace_with_next_generation(struct global *g, struct incident *old,
 
     if (generation_is_unused(g, old))
         return; /* The generation is unused, so `old` can serve as the new incident. */
-    lifecycle_resolve(g, old, "superseded", "it was over for long before it fired again", STR_EMPTY,
-                      out);
+    lifecycle_resolve(
+        g, old, "superseded",
+        "the alerts had been resolved for longer than reopen_window when they fired again",
+        STR_EMPTY, out);
     old->resolved_mono_ms -= node_config(g)->reopen_window_ms;
     i = incident_for(g, dedup_get(g, subject.key), &subject, out);
     move_firing_members(g, i, old, out);
@@ -285,7 +287,7 @@ void lifecycle_join(struct global *g, struct member *m, struct out *out)
         if (old != NULL) {
             incident_remove_member(m);
             incident_changed(g, old);
-            incident_resolve_if_idle(g, old, "members went over to another incident", out);
+            incident_resolve_if_idle(g, old, "all alerts moved to another incident", out);
         }
         add_member(g, i, m, out);
     }
@@ -307,7 +309,7 @@ struct incident *incident_for_resolved_member(struct global *g, struct member *m
     incident_record_end(g, i, m);
     member_put(m, out);
     incident_changed(g, i);
-    incident_resolve_if_idle(g, i, "it was over before its site was back", out);
+    incident_resolve_if_idle(g, i, "the alerts resolved before the site reconnected", out);
     return i;
 }
 
@@ -333,7 +335,10 @@ static void review_end(struct global *g, struct member *m, enum member_change ch
         review_pause(g, m->incident, out);
     }
     incident_resolve_if_idle(g, m->incident,
-                             change == MEMBER_RELEASED ? "released" : "members resolved", out);
+                             change == MEMBER_RELEASED
+                                 ? "no reachable edge reports the alerts as firing"
+                                 : "all alerts are resolved",
+                             out);
 }
 
 void incident_on_past_end(struct global *g, struct member *m, int64_t ended_wall_ms,
@@ -403,7 +408,8 @@ void incident_follow_generation(struct global *g, struct dedup *d, struct out *o
         d->mirror_generation <= old->generation)
         return;
     node_lifecycle(g)->counts.superseded++;
-    lifecycle_resolve(g, old, "superseded", "a later generation is open", STR_EMPTY, out);
+    lifecycle_resolve(g, old, "superseded", "a later occurrence of the incident is open", STR_EMPTY,
+                      out);
     subject = subject_of_incident(old);
     i = open_incident(g, d, &subject, out);
     if (old->system != NULL) {

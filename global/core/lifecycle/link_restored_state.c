@@ -79,7 +79,7 @@ void incident_start(struct global *g, struct out *out)
         } else {
             bool changed;
 
-            incident_resolve_if_idle(g, i, "members resolved", out);
+            incident_resolve_if_idle(g, i, "all alerts are resolved", out);
             changed = i->dirty;
             incident_changed(g, i);
             i->as_restored = !changed;

@@ -67,11 +67,12 @@ static void set_owner(struct global *g, struct incident *i, uint64_t n, struct s
                       struct str by, unsigned lap, struct out *out)
 {
     if (!str_eq_c(team, i->team_name))
-        incident_add_entry_once(g, i, out, "owner", team,
-                                arena_fmt(out_arena(out), "%s before, by %s " STR_FMT, i->team_name,
-                                          lap > 0 ? "hand at" : "the configuration of",
-                                          STR_ARG(by)),
-                                arena_fmt(out_arena(out), "%lu/" STR_FMT, n, STR_ARG(by)));
+        incident_add_entry_once(
+            g, i, out, "owner", team,
+            arena_fmt(out_arena(out), "previously owned by %s, %s node " STR_FMT, i->team_name,
+                      lap > 0 ? "reassigned manually on" : "moved by a configuration change on",
+                      STR_ARG(by)),
+            arena_fmt(out_arena(out), "%lu/" STR_FMT, n, STR_ARG(by)));
     free(i->team_name);
     i->team_name = xstrndup(team.p, team.n);
     i->owner.n = n;
@@ -220,19 +221,20 @@ struct str owner_reason(const struct global *g, const struct incident *i, struct
     struct buf b;
 
     if (is_manually_assigned(g, i))
-        return STR("somebody has given it to them");
+        return STR("the incident was reassigned manually");
     if (owner != NULL && owner != current)
         return arena_fmt(a,
-                         "%s: its alerts are " STR_FMT
-                         "'s by this node's configuration, which not all global nodes have yet",
-                         current != NULL ? "was the owner" : "no such team any more",
+                         "%s; this node's configuration assigns the alerts to team " STR_FMT
+                         ", but not all global nodes have that configuration yet",
+                         current != NULL ? "the team owned the alerts previously"
+                                         : "the team no longer exists",
                          STR_ARG(owner->name));
     if (current == NULL)
-        return STR("no such team any more");
+        return STR("the team no longer exists");
     if (current->owns.n == 0)
-        return STR("no team owns its alerts");
+        return STR("no more specific team owns all of the incident's alerts");
     buf_init(&b, 0);
-    buf_add_str(&b, STR("owns "));
+    buf_add_str(&b, STR("the team owns alerts that match "));
     matchers_add_text(&b, &current->owns);
     reason = arena_str(a, buf_str(&b));
     buf_clear(&b);

@@ -47,7 +47,7 @@ static struct incident *recover(struct global *g, struct dedup *d, const struct 
 {
     struct incident *i = incident_new(g, d, remote->generation);
     const char *title =
-        remote->title != NULL && remote->title[0] != '\0' ? remote->title : "an incident";
+        remote->title != NULL && remote->title[0] != '\0' ? remote->title : "Untitled incident";
 
     i->team_name = xstrdup(remote->team_name);
     i->rule_name = xstrdup("");
@@ -61,8 +61,9 @@ static struct incident *recover(struct global *g, struct dedup *d, const struct 
     i->resolved_mono_ms = node_now(g).mono_ms - clamp_i64(node_now(g).wall_ms - resolved_wall_ms, 0,
                                                           node_config(g)->reopen_window_ms);
     incident_bind(g, i);
-    incident_add_entry(g, i, out, "resolved", STR_EMPTY,
-                       STR("this node had lost it: told by what the others have kept"));
+    incident_add_entry(
+        g, i, out, "resolved", STR_EMPTY,
+        STR("this node had lost the incident and recovered it from the other nodes"));
     incident_log(g, i, out, "recovered");
     incident_changed(g, i);
     return i;

@@ -176,8 +176,8 @@ static void note_eviction(struct global *g, const struct incident *i, struct out
     duration_add(&configured, node_config(g)->retention_ms);
     duration_add(&effective, effective_ms - effective_ms % MS_PER_MIN);
     OUT_LOG(out, LOG_WARN, "incident",
-            "incident limit reached, so resolved incidents are deleted before their retention "
-            "ends; group more alerts into each incident or lower the retention",
+            "incident limit reached; deleting resolved incidents early (group more alerts into "
+            "each incident, or lower the retention)",
             KV("limit", node_context(g)->limits.incidents_max),
             KV("retention", buf_str(&configured)), KV("effective_retention", buf_str(&effective)));
 }

@@ -134,7 +134,8 @@ static void answer_ack(struct global *g, const struct pending_write *write,
 
 static void log_undo(const struct incident *i, const char *what, struct out *out)
 {
-    OUT_LOG(out, LOG_WARN, "incident", "taken back, as the store did not take it",
+    OUT_LOG(out, LOG_WARN, "incident",
+            "incident change rolled back because it could not be written to the database",
             KV("incident", incident_id(i)), KV("what", what));
 }
 
@@ -244,7 +245,7 @@ static enum write_outcome ack_confirmed(struct global *g, struct pending_write *
     enum propagation propagation = i != NULL ? ack_propagation_status(g, i) : PROPAGATION_COMPLETE;
 
     if (w->confirmed)
-        OUT_LOG(out, LOG_DEBUG, "api", "an ack holds at the node that pages",
+        OUT_LOG(out, LOG_DEBUG, "api", "acknowledgement confirmed by the paging node",
                 KV("incident", str_from(w->incident)));
     if (propagation != PROPAGATION_PENDING && (w->confirmed || (i != NULL && is_replicated(g, i))))
         return propagation == PROPAGATION_COMPLETE ? WRITE_CONFIRMED : WRITE_IN_TRANSIT;

@@ -48,16 +48,19 @@ static struct str title_of(const struct override *o, bool gains, bool canceled, 
     const char *other = gains ? o->instead_of : o->user;
 
     if (o->swap)
-        return arena_fmt(a, "You %s with %s", canceled ? "do not swap shifts" : "swap shifts",
+        return arena_fmt(a,
+                         canceled ? "Your shift swap with %s was canceled"
+                                  : "You are swapping shifts with %s",
                          other);
     if (!gains)
         return arena_fmt(
-            a, canceled ? "Your shifts are yours again, and not %s's" : "%s takes over your shifts",
+            a, canceled ? "%s is no longer covering your shifts" : "%s is covering your shifts",
             other);
     if (other[0] == '\0')
-        return canceled ? STR("You need not take over") : STR("You are on call");
-    return arena_fmt(a, canceled ? "You do not take over %s's shifts" : "You take over %s's shifts",
-                     other);
+        return canceled ? STR("Your on-call override was canceled") : STR("You are on call");
+    return arena_fmt(
+        a, canceled ? "You are no longer covering %s's shifts" : "You are covering %s's shifts",
+        other);
 }
 
 static void notify(struct global *g, const struct override_event *n, const struct change *c,
@@ -77,9 +80,9 @@ static void notify(struct global *g, const struct override_event *n, const struc
             .title = arena_fmt(
                 a, STR_FMT ": %s, " STR_FMT, STR_ARG(title), o->schedule,
                 STR_ARG(format_period(g, n, c->person, c->starts_wall_ms, c->ends_wall_ms, a))),
-            .summary = arena_fmt(a, STR_FMT " has %s.%s%s", STR_ARG(n->by),
-                                 n->canceled ? "taken that back" : "arranged that",
-                                 comment[0] != '\0' ? " " : "", comment)},
+            .summary = arena_fmt(a, STR_FMT " %s a schedule override.%s%s", STR_ARG(n->by),
+                                 n->canceled ? "canceled" : "created",
+                                 comment[0] != '\0' ? " Comment: " : "", comment)},
         c->person, out);
 }
 

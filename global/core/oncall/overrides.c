@@ -239,9 +239,10 @@ void overrides_metrics(const struct global *g, struct metrics *m)
 
     VEC_EACH (state_of(g), const struct override, o)
         active += !o->cancelled && o->starts_wall_ms <= node_now(g).wall_ms && !o->ended;
-    metrics_gauge(m, "tocsin_global_overrides", "Overrides of schedules in force.", active);
+    metrics_gauge(m, "tocsin_global_overrides", "Number of active schedule overrides.", active);
     metrics_counter(m, "tocsin_global_overrides_refused_total",
-                    "Overrides of other nodes that were not understood, or found no room.",
+                    "Total number of overrides from other global nodes that were rejected because "
+                    "they were invalid or the limit was reached.",
                     state_of(g)->rejected);
 }
 
@@ -296,9 +297,10 @@ bool override_create(struct global *g, struct override *o, struct out *out)
     hash = xxh64(o->node, strlen(o->node), hash_mix(o->n, (uint64_t)o->made_wall_ms));
     (void)snprintf(o->id, sizeof(o->id), "%016llx", (unsigned long long)hash);
     publish(g, insert(g, o), out);
-    OUT_LOG(out, LOG_INFO, COMPONENT, "override", KV("schedule", o->schedule), KV("user", o->user),
-            KV("instead_of", o->instead_of), KV_TIME("from", o->starts_wall_ms),
-            KV_TIME("until", o->ends_wall_ms), KV("by", o->by), KV("id", o->id));
+    OUT_LOG(out, LOG_INFO, COMPONENT, "override created", KV("schedule", o->schedule),
+            KV("user", o->user), KV("instead_of", o->instead_of),
+            KV_TIME("from", o->starts_wall_ms), KV_TIME("until", o->ends_wall_ms), KV("by", o->by),
+            KV("id", o->id));
     return true;
 }
 
@@ -309,7 +311,7 @@ void override_cancel(struct global *g, struct str id, struct out *out)
     o->cancelled = true;
     node_events(g)->on_overrides_changed(g);
     publish(g, o, out);
-    OUT_LOG(out, LOG_INFO, COMPONENT, "override taken back", KV("schedule", o->schedule),
+    OUT_LOG(out, LOG_INFO, COMPONENT, "override canceled", KV("schedule", o->schedule),
             KV("user", o->user), KV("id", o->id));
 }
 
@@ -369,7 +371,8 @@ void overrides_log_unknown_names(const struct global *g, struct out *out)
 {
     VEC_EACH (state_of(g), const struct override, o) {
         if (!o->cancelled && !o->ended && has_unknown_names(g, o))
-            OUT_LOG(out, LOG_WARN, COMPONENT, "an override names what the configuration lacks",
+            OUT_LOG(out, LOG_WARN, COMPONENT,
+                    "override refers to a user or schedule that is not in the configuration",
                     KV("schedule", o->schedule), KV("user", o->user),
                     KV("instead_of", o->instead_of), KV_TIME("from", o->starts_wall_ms),
                     KV_TIME("until", o->ends_wall_ms), KV("id", o->id));

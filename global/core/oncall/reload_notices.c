@@ -81,6 +81,19 @@ static struct str format_start(const struct global *g, const struct comparison *
     return zone_format_readable(a, zone, h->starts_wall_ms, &node_context(g)->zones);
 }
 
+static struct str format_summary(const struct handover *h, struct arena *a)
+{
+    if (h->to == NULL)
+        return arena_fmt(a,
+                         "A configuration change took " STR_FMT " off call without a replacement.",
+                         STR_ARG(name_of(h->from)));
+    if (h->from == NULL)
+        return arena_fmt(a, "A configuration change put " STR_FMT " on call.",
+                         STR_ARG(name_of(h->to)));
+    return arena_fmt(a, "A configuration change put " STR_FMT " on call instead of " STR_FMT ".",
+                     STR_ARG(name_of(h->to)), STR_ARG(name_of(h->from)));
+}
+
 /* Sends `recipient` a notice about the handover. If the reload removed that user, their contact
  * details from the old configuration are used. */
 static void notify(struct global *g, const struct comparison *c, const struct handover *h,
@@ -91,12 +104,10 @@ static void notify(struct global *g, const struct comparison *c, const struct ha
     struct user_notice_content text = {
         .about = c->duty,
         .reason = USER_NOTICE_ON_CALL,
-        .title = arena_fmt(a, "You are %son call: " STR_FMT ", from " STR_FMT,
+        .title = arena_fmt(a, "You are %son call: " STR_FMT ", starting " STR_FMT,
                            recipient == h->to ? "" : "not ", STR_ARG(c->duty),
                            STR_ARG(format_start(g, c, h, recipient, a))),
-        .summary =
-            arena_fmt(a, "A configuration change put " STR_FMT " on call instead of " STR_FMT ".",
-                      STR_ARG(name_of(h->to)), STR_ARG(name_of(h->from))),
+        .summary = format_summary(h, a),
         .config = current == NULL ? c->old : NULL};
 
     user_notice_send(g, &text, current != NULL ? current : recipient, out);
@@ -105,7 +116,7 @@ static void notify(struct global *g, const struct comparison *c, const struct ha
 static void announce(struct global *g, const struct comparison *c, const struct handover *h,
                      struct out *out)
 {
-    OUT_LOG(out, LOG_WARN, "schedule", "the new configuration puts somebody else on call",
+    OUT_LOG(out, LOG_WARN, "schedule", "configuration change affects who is on call",
             KV("schedule", c->duty), KV("before", name_of(h->from)), KV("now", name_of(h->to)),
             KV_TIME("from", h->starts_wall_ms));
     if (!node_context(g)->started || !user_notice_is_sender(g, c->duty))

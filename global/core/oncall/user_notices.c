@@ -145,7 +145,8 @@ void user_notice_send(struct global *g, const struct user_notice_content *t, con
     if (to == NULL)
         return;
     if (outbox(g)->n + to->n > USER_NOTICES_MAX) {
-        OUT_LOG(out, LOG_WARN, COMPONENT, "too many reminders: somebody is not told",
+        OUT_LOG(out, LOG_WARN, COMPONENT,
+                "too many pending reminders; dropping a notification to the user",
                 KV("id", t->about), KV("user", p->user.name));
         return;
     }
@@ -160,15 +161,19 @@ static struct str summary(const struct global *g, const struct silence *s, size_
 {
     bool ended = s->ends_wall_ms <= node_now(g).wall_ms;
     struct str zone = p->user.time_zone.n > 0 ? p->user.time_zone : node_config(g)->time_zone;
+    struct str alerts = STR("No matching alerts are firing");
     struct buf matchers CLEARED = BUF_EMPTY;
 
+    if (firing > 0)
+        alerts = arena_fmt(a, "%zu matching %s still firing%s", firing,
+                           firing == 1 ? "alert is" : "alerts are",
+                           ended ? " and will trigger pages" : "");
     matchers_add_text(&matchers, &s->sets[0]);
     return arena_fmt(
-        a, "your silence of %s %s " STR_FMT "; %zu alert%s that it silence%s %s%s", matchers.p,
-        ended ? "has ended at" : "ends at",
-        STR_ARG(zone_format_readable(a, zone, s->ends_wall_ms, &node_context(g)->zones)), firing,
-        firing == 1 ? "" : "s", ended ? "d" : "s", firing == 1 ? "fires" : "fire",
-        ended && firing > 0 ? " and will be paged" : "");
+        a, "Your silence for %s %s on " STR_FMT ". " STR_FMT ".", matchers.p,
+        ended ? "expired" : "expires",
+        STR_ARG(zone_format_readable(a, zone, s->ends_wall_ms, &node_context(g)->zones)),
+        STR_ARG(alerts));
 }
 
 void user_notice_remind_silence(struct global *g, const struct silence *s, size_t firing,
@@ -210,20 +215,23 @@ static void finished(void *g, struct outbox_message *m, enum attempt_state resul
                      struct out *out)
 {
     if (result == ATTEMPT_ACCEPTED)
-        OUT_LOG(out, LOG_INFO, COMPONENT, "somebody has been told", KV("id", m->attempt.about),
+        OUT_LOG(out, LOG_INFO, COMPONENT, "reminder sent", KV("id", m->attempt.about),
                 KV("target", m->attempt.entry));
     else
-        attempt_log_lost(&outbox(g)->attempts, &m->attempt, "somebody could not be told", now, out);
+        attempt_log_lost(&outbox(g)->attempts, &m->attempt, "failed to send reminder; giving up",
+                         now, out);
     discard(g, m);
 }
 
 static void write_metrics(const void *g, struct metrics *m)
 {
-    metrics_counter(m, "tocsin_global_silence_reminders_total",
-                    "Messages to people about their silences and shifts that were accepted.",
-                    outbox(g)->counts.accepted);
+    metrics_counter(
+        m, "tocsin_global_silence_reminders_total",
+        "Total number of silence reminders and shift change notifications that were sent.",
+        outbox(g)->counts.accepted);
     metrics_counter(m, "tocsin_global_silence_reminders_given_up_total",
-                    "Such messages that were refused, or that nobody took within an hour.",
+                    "Total number of silence reminders and shift change notifications that were "
+                    "rejected or could not be sent within an hour.",
                     outbox(g)->counts.given_up);
 }
 

@@ -96,7 +96,8 @@ bool link_authenticate(struct global *g, const struct engine_request *r, struct 
         out_reply_error(out, r->id, 403, ACK_LINK_ERROR_EXPIRED);
     else
         out_reply_error(out, r->id, 403,
-                        STR_FMT " is no user of this tier any more: the link has ended, log in",
+                        "this link is no longer valid because user " STR_FMT
+                        " was removed from the configuration; log in instead",
                         STR_ARG(user));
     return false;
 }

@@ -20,7 +20,7 @@ void incident_drop_ack(struct global *g, struct incident *i, struct str id, stru
     a->revoked = true;
     ack_coverage_review(g, i);
     incident_add_entry_once(g, i, out, "unacknowledged", str_from(a->user),
-                            STR("it could not be stored"), id);
+                            STR("the acknowledgement could not be saved to the database"), id);
     if (!incident_acked(i))
         incident_log(g, i, out, "ack refused");
     incident_changed(g, i);

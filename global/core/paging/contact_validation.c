@@ -100,11 +100,11 @@ static struct str phone_problem(const struct global *g, const struct receiver *r
     const char *error = number.n > 0 ? phone_number_error(number, a) : NULL;
 
     if (error != NULL)
-        return arena_fmt(a, "the number %s", error);
+        return arena_fmt(a, "the phone number %s", error);
     if (integration_sends_sms(entry) &&
         (opt_out_applies(g, r->name, number) ||
          (person != NULL && opt_out_applies(g, person->user.name, number))))
-        return STR("the phone replied STOP and must reply START");
+        return STR("the recipient opted out by replying STOP and must reply START to opt back in");
     return STR_EMPTY;
 }
 
@@ -130,7 +130,8 @@ static struct str integration_problem(const struct global *g, const struct recei
     if (person != NULL)
         config_each_text(&entry->integration->section, entry->config, NULL, find_missing, &missing);
     if (missing.contact.n > 0)
-        return arena_fmt(a, "the contact " STR_FMT " is missing", STR_ARG(missing.contact));
+        return arena_fmt(a, "the contact field \"" STR_FMT "\" is not set",
+                         STR_ARG(missing.contact));
     if (entry->integration == &integration_twilio)
         return phone_problem(g, r, entry, person, a);
     if (entry->integration == &integration_email)
@@ -164,9 +165,9 @@ static struct str finish_warning(struct problems *found, struct str name, struct
 
     if (list.n == 0)
         return STR_EMPTY;
-    return arena_fmt(
-        a, STR_FMT " %s " STR_FMT, STR_ARG(name),
-        found->any_works ? "cannot be reached by" : "has no usable contact method:", STR_ARG(list));
+    return arena_fmt(a, STR_FMT " %s " STR_FMT, STR_ARG(name),
+                     found->any_works ? "cannot be reached via" : "has no usable contact method:",
+                     STR_ARG(list));
 }
 
 struct str person_contact_warning(const struct global *g, const struct person *p, struct arena *a)

@@ -198,7 +198,7 @@ struct next_step escalate_after(const struct global *g, const struct incident *i
         next.at.round++;
     } else if (may_stop(g, i, p)) {
         next.exists = false;
-        next.terminal = "policy exhausted, on_exhausted is stop";
+        next.terminal = "the escalation policy has ended and on_exhausted is set to stop";
     } else if (is_root) {
         next.at.round++; /* The root team's policy repeats until someone acknowledges. */
     } else {
@@ -243,10 +243,12 @@ bool escalate_is_requested(const struct incident *i)
 static const char *pause_reason(const struct incident *i, const struct next_step *next)
 {
     if (i->rule != NULL && i->rule->hold_on_site_silent)
-        return "the site is unreachable and on_site_silent is hold";
+        return "escalation is paused because the site is unreachable and on_site_silent is set to "
+               "hold";
     if (i->last_silent_round && i->at.step >= 0 && next->at.lap == i->at.lap &&
         next->at.round != i->at.round)
-        return "the site is unreachable and root's policy has run once";
+        return "escalation is paused because the site is unreachable and the root team's policy "
+               "has already run once";
     return NULL;
 }
 
@@ -334,7 +336,8 @@ static void update_terminal(struct global *g, struct incident *i, struct out *ou
                                          .incident = incident_id(i),
                                          .generation = i->generation,
                                          .cause = str_from(next.terminal)});
-    OUT_LOG(out, LOG_WARN, COMPONENT, "nobody acknowledged and the policy has ended",
+    OUT_LOG(out, LOG_WARN, COMPONENT,
+            "escalation policy ended without an acknowledgement; no further steps will be paged",
             KV("incident", incident_id(i)), KV("reason", next.terminal));
     incident_add_entry_once(
         g, i, out, "exhausted", STR_EMPTY, str_from(next.terminal),
@@ -481,7 +484,7 @@ static void begin_new_alerts_lap(struct global *g, struct incident *i, struct ou
     node_escalate_state(g)->counts.new_alerts_laps++;
     incident_log(g, i, out, "uncovered");
     incident_add_entry(g, i, out, "new alerts", STR_EMPTY,
-                       arena_fmt(out_arena(out), "%zu that no ack covers", n));
+                       arena_fmt(out_arena(out), "%zu not covered by an acknowledgement", n));
 }
 
 /* Drops the marks and pages of the current step, and resets the step's start time. Pages for added
@@ -564,7 +567,7 @@ static void record_claim(struct global *g, struct incident *i, struct out *out)
                                          .cause = str_from(claim_cause(i->claim))});
     incident_add_entry(g, i, out, "step", STR_EMPTY,
                        i->at.to_acker
-                           ? STR("whoever has acknowledged, before the policy")
+                           ? STR("the user who last acknowledged the incident is paged first")
                            : arena_fmt(out_arena(out), "policy " STR_FMT ", round %u, step %d",
                                        STR_ARG(p->name), i->at.round - i->at.first_round + 1,
                                        i->at.step + 1));
@@ -573,11 +576,12 @@ static void record_claim(struct global *g, struct incident *i, struct out *out)
 
         node_escalate_state(g)->counts.empty_rounds += whole_round;
         incident_add_entry(g, i, out, "nobody", STR_EMPTY,
-                           whole_round ? STR("a whole round has found nobody")
-                                       : STR("the step has found nobody"));
-        OUT_LOG(out, whole_round ? LOG_ERROR : LOG_WARN, COMPONENT, "nobody is on call",
-                KV("incident", incident_id(i)), KV("policy", p->name), KV("step", i->at.step + 1),
-                KV("whole_round", whole_round));
+                           whole_round
+                               ? STR("no one is on call for any step of the escalation policy")
+                               : STR("no one is on call for this step"));
+        OUT_LOG(out, whole_round ? LOG_ERROR : LOG_WARN, COMPONENT,
+                "no one is on call for the escalation step", KV("incident", incident_id(i)),
+                KV("policy", p->name), KV("step", i->at.step + 1), KV("whole_round", whole_round));
     }
     incident_changed(g, i);
 }
@@ -598,12 +602,14 @@ static bool must_wait(const struct global *g, const struct incident *i, enum pag
 static bool revoke_expired_acks(struct global *g, struct incident *i, struct out *out)
 {
     if (reopened_ack_expiry_mono(g, i) <= node_now(g).mono_ms) {
-        incident_revoke_acks(g, i, STR("reopen_window"), "it was over, and fires again", out);
+        incident_revoke_acks(g, i, STR("reopen_window"),
+                             "the incident was resolved but is firing again", out);
         escalate_begin_lap(g, i, out);
         return true;
     }
     if (escalate_ack_ends_mono(g, i) <= node_now(g).mono_ms) {
-        incident_revoke_acks(g, i, STR("ack_timeout"), "nobody resolved it in time", out);
+        incident_revoke_acks(g, i, STR("ack_timeout"),
+                             "the acknowledgement timed out before the incident was resolved", out);
         escalate_restart(g, i, STR_EMPTY);
         return true;
     }

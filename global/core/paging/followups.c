@@ -135,7 +135,9 @@ static void evict_record(struct global *g, struct incident *i, struct out *out)
     if (at == i->paged.n) {
         at = 0;
         node_followups(g)->counts.forgotten++;
-        OUT_LOG(out, LOG_WARN, COMPONENT, "too many were paged: one will not hear of the end",
+        OUT_LOG(out, LOG_WARN, COMPONENT,
+                "incident has too many recipients; the oldest one will not receive follow-up "
+                "notifications",
                 KV("incident", incident_id(i)), KV("target", str_from(i->paged.v[0]->target)));
     }
     if (i->paged.v[at]->message != NULL)
@@ -556,14 +558,14 @@ static void on_accepted(struct global *g, struct followup_message *m, struct out
     struct str what = str_from(notice_event_name(m->event));
 
     node_followups(g)->counts.sent[m->event]++;
-    OUT_LOG(out, LOG_INFO, COMPONENT, "those who were paged have been told",
+    OUT_LOG(out, LOG_INFO, COMPONENT, "follow-up notification sent",
             KV("incident", incident_id(m->incident)), KV("target", str_from(m->to->target)),
             KV("what", what), KV("possible_duplicate", m->outgoing.duplicate_cause));
     if (m->event != NOTICE_REPLACED)
         incident_add_entry(
             g, m->incident, out, "told", str_from(m->to->target),
             arena_fmt(out_arena(out), STR_FMT "%s%s", STR_ARG(what),
-                      m->outgoing.duplicate_cause[0] != '\0' ? ", perhaps before: " : "",
+                      m->outgoing.duplicate_cause[0] != '\0' ? ", possible duplicate: " : "",
                       m->outgoing.duplicate_cause));
     finish(g, m, out);
 }
@@ -610,7 +612,7 @@ static void on_finished(void *g, struct outbox_message *outgoing, enum attempt_s
         on_accepted(g, m, out);
     } else {
         attempt_log_lost(&outbox(g)->attempts, &m->outgoing.attempt,
-                         "message to those who were paged given up", now, out);
+                         "failed to send follow-up notification; giving up", now, out);
         give_up(g, m, str_from(m->outgoing.attempt.error), out);
     }
 }
@@ -669,7 +671,7 @@ static int64_t prepare(void *g, struct outbox_message *outgoing, struct now now,
         at > now.mono_ms)
         return max_i64(wake_mono_ms(g, m), now.mono_ms + MS_PER_S);
     if (to == NULL) {
-        give_up(g, m, STR("the receiver is gone"), out);
+        give_up(g, m, STR("the receiver was removed from the configuration"), out);
         return TIME_NEVER;
     }
     if (!notice_is_wanted(to, m->event)) {
@@ -685,16 +687,19 @@ static void write_metrics(const void *g, struct metrics *m)
     const struct global_followups *s = node_followups(g);
 
     metrics_family(m, "tocsin_global_paged_told_total", "counter",
-                   "Messages that those who were paged have got since, by what has become of it.");
+                   "Total number of follow-up notifications sent to the recipients of earlier "
+                   "pages, by event.");
     for (enum notice_event e = NOTICE_ACKNOWLEDGED; e <= NOTICE_REOPENED; e++)
         metrics_u64(m, "tocsin_global_paged_told_total",
                     &(struct metric_label){"event", str_from(notice_event_name(e))}, 1,
                     s->counts.sent[e]);
     metrics_counter(m, "tocsin_global_paged_not_told_total",
-                    "Such messages that were refused, or that nobody took within an hour.",
+                    "Total number of follow-up notifications that were rejected or could not be "
+                    "sent within an hour.",
                     s->counts.given_up);
     metrics_counter(m, "tocsin_global_paged_forgotten_total",
-                    "Pages of an incident beyond the number that it remembers.",
+                    "Total number of recipients that get no follow-up notifications because their "
+                    "incident had too many recipients.",
                     s->counts.forgotten);
 }
 

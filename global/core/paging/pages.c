@@ -307,10 +307,13 @@ static const struct receiver *receiver_of(struct global *g, struct incident *i, 
     replaced = targets_replace(g, i, target, str_from(i->marks.v[mark].reason));
     i->marks.v[mark].failed = true;
     if (replaced)
-        OUT_LOG(out, LOG_WARN, COMPONENT, "a target is gone: those whom the step names are paged",
+        OUT_LOG(out, LOG_WARN, COMPONENT,
+                "recipient was removed from the configuration; paging the step's current "
+                "recipients instead",
                 KV("incident", incident_id(i)), KV("target", target));
     else
-        OUT_LOG(out, LOG_ERROR, COMPONENT, "a target has no integration",
+        OUT_LOG(out, LOG_ERROR, COMPONENT,
+                "cannot page the recipient because it has no integrations configured",
                 KV("incident", incident_id(i)), KV("target", target));
     incident_changed(g, i);
     return NULL;
@@ -352,7 +355,8 @@ static void give_up(struct global *g, struct page *p, const char *cause, struct 
     struct mark *m = mark_find(i, str_from(p->target), str_from(p->reason));
 
     add_ledger_row(out, LEDGER_PAGE_DROPPED, p, cause);
-    attempt_log_lost(&outbox(g)->attempts, &p->outgoing.attempt, "page given up", node_now(g), out);
+    attempt_log_lost(&outbox(g)->attempts, &p->outgoing.attempt, "failed to send page; giving up",
+                     node_now(g), out);
     incident_add_entry(g, i, out, "page refused", str_from(p->target),
                        str_from(p->outgoing.attempt.error));
     opt_outs_on_rejection(g, p, out);
@@ -391,12 +395,13 @@ static void accepted(struct global *g, struct page *p, struct out *out)
 {
     struct incident *i = p->incident;
     struct mark *m = mark_find(i, str_from(p->target), str_from(p->reason));
-    struct str text = arena_fmt(
-        out_arena(out), "%s%s%s%s", p->reason,
-        p->outgoing.call.continues_open_page ? ", the service is still escalating the previous page"
-                                             : "",
-        p->outgoing.duplicate_cause[0] != '\0' ? ", perhaps sent before: " : "",
-        p->outgoing.duplicate_cause);
+    struct str text =
+        arena_fmt(out_arena(out), "%s%s%s%s", p->reason,
+                  p->outgoing.call.continues_open_page
+                      ? ", the receiving service is still escalating the previous page"
+                      : "",
+                  p->outgoing.duplicate_cause[0] != '\0' ? ", possible duplicate: " : "",
+                  p->outgoing.duplicate_cause);
 
     add_ledger_row(out, LEDGER_PAGED, p, p->outgoing.duplicate_cause);
     OUT_LOG(out, LOG_INFO, COMPONENT, "paged", KV("incident", incident_id(i)),
@@ -561,20 +566,22 @@ bool pages_all_integrations_down(const struct global *g)
 
 static void write_metrics(const void *g, struct metrics *m)
 {
-    metrics_gauge(m, "tocsin_global_pages_under_way", "Pages not accepted yet.",
-                  (int64_t)outbox(g)->n);
-    metrics_counter(m, "tocsin_global_page_attempts_total", "Pages sent, retries included.",
+    metrics_gauge(m, "tocsin_global_pages_under_way",
+                  "Number of pages that a receiver has not accepted yet.", (int64_t)outbox(g)->n);
+    metrics_counter(m, "tocsin_global_page_attempts_total",
+                    "Total number of attempts to send a page, including retries.",
                     outbox(g)->counts.sent);
-    metrics_counter(m, "tocsin_global_pages_total", "Pages accepted by a receiver.",
+    metrics_counter(m, "tocsin_global_pages_total", "Total number of pages accepted by a receiver.",
                     outbox(g)->counts.accepted);
-    metrics_counter(m, "tocsin_global_page_failures_total", "Attempts that failed.",
-                    outbox(g)->counts.retried);
-    metrics_counter(
-        m, "tocsin_global_pages_given_up_total",
-        "Pages refused finally, or not accepted long after a policy that stops had ended.",
-        outbox(g)->counts.given_up);
+    metrics_counter(m, "tocsin_global_page_failures_total",
+                    "Total number of failed attempts to send a page.", outbox(g)->counts.retried);
+    metrics_counter(m, "tocsin_global_pages_given_up_total",
+                    "Total number of pages that were abandoned because the receiver rejected them, "
+                    "or because retries timed out after the escalation policy ended.",
+                    outbox(g)->counts.given_up);
     metrics_counter(m, "tocsin_global_possible_duplicates_total",
-                    "Pages that may have been sent before.", outbox(g)->counts.possible_duplicates);
+                    "Total number of pages that were marked as possible duplicates.",
+                    outbox(g)->counts.possible_duplicates);
     attempts_metrics(&outbox(g)->attempts, m);
 }
 

@@ -282,9 +282,10 @@ static void add_request_marks(struct global *g, struct incident *i, struct incid
     if (!targets_bind_request(g, i, d->target_kind, str_from(d->name), reason, own)) {
         incident_add_entry_once(
             g, i, out, "nobody", STR_EMPTY,
-            arena_fmt(out_arena(out), "%s %s has nobody on call", d->target_kind, d->name),
+            arena_fmt(out_arena(out), "no one is on call for %s %s", d->target_kind, d->name),
             str_from(d->id));
-        OUT_LOG(out, LOG_WARN, "escalate", "nobody is there who could respond",
+        OUT_LOG(out, LOG_WARN, "escalate",
+                "cannot page the requested responder because no one is on call",
                 KV("incident", incident_id(i)), KV("whom", d->target_kind), KV("name", d->name));
     }
     incident_changed(g, i);

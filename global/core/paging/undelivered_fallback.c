@@ -15,8 +15,10 @@
 #include "global/core/paging/responders.h"
 #include "global/core/paging/targets.h"
 
-_Static_assert(sizeof(((struct undelivered *)0)->incident) == INCIDENT_ID_N + 1, "an id");
-_Static_assert(sizeof(((struct undelivered *)0)->page) == DEDUP_KEY_N + 1, "a key");
+_Static_assert(sizeof(((struct undelivered *)0)->incident) == INCIDENT_ID_N + 1,
+               "undelivered.incident must hold an incident ID");
+_Static_assert(sizeof(((struct undelivered *)0)->page) == DEDUP_KEY_N + 1,
+               "undelivered.page must hold a deduplication key");
 
 /* ---- falling back to the next contact method ---- */
 

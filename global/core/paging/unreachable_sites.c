@@ -102,8 +102,8 @@ static void set_pager(struct global *g, struct site *site, struct str pager, str
     (void)snprintf(site->unreachable_pager, sizeof(site->unreachable_pager), STR_FMT,
                    STR_ARG(pager));
     if (pager.n > 0)
-        OUT_LOG(out, LOG_WARN, "sites", "no global node can reach the site", KV("site", site->name),
-                KV("paged_by", pager));
+        OUT_LOG(out, LOG_WARN, "sites", "site is unreachable from all global nodes",
+                KV("site", site->name), KV("paged_by", pager));
     node_events(g)->on_duty_change(g, site, out);
 }
 

@@ -54,13 +54,15 @@ int silence_repeat_check(const struct silence *s, const struct template_zones *z
     int offset_s;
 
     if (every.n > 0 && every_ms(s) == 0)
-        return err_set(err, -EINVAL, "it can come back every 1h to 366d, such as 1w");
+        return err_set(err, -EINVAL,
+                       "the repeat interval must be a duration from 1h to 366d, such as 1w");
     if (every.n > 0 && s->ends_wall_ms - s->starts_wall_ms >= every_ms(s))
-        return err_set(err, -EINVAL, "it would still last when it comes back after " STR_FMT,
+        return err_set(err, -EINVAL,
+                       "the silence must be shorter than its repeat interval of " STR_FMT,
                        STR_ARG(every));
     if (zone.n > 0 && !str_eq_c(zone, "UTC") &&
         (z->at == NULL || !z->at(zone, s->starts_wall_ms / MS_PER_S, &offset_s, &name, z->arg)))
-        return err_set(err, -EINVAL, REPEAT_ZONE ": this node does not know " STR_FMT,
+        return err_set(err, -EINVAL, REPEAT_ZONE ": unknown time zone \"" STR_FMT "\"",
                        STR_ARG(str_sub(zone, 0, 64)));
     return 0;
 }

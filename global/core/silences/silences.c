@@ -163,7 +163,8 @@ static void add_team_record(struct global *g, struct str id, struct out *out)
         next.annotations =
             labels_with(a, s->annotations, STR(SILENCE_TEAMS), STR(SILENCE_TEAMS_NONE));
         OUT_LOG(out, LOG_WARN, COMPONENT,
-                "silence disabled because its original teams cannot be determined; create it again",
+                "silence disabled because the teams that it was created for cannot be determined; "
+                "create it again",
                 KV("id", id), KV("created_by", s->created_by));
     }
     if (!silence_has_team_record(&next))
@@ -368,7 +369,7 @@ static void handle_expired(struct global *g, struct out *out)
 
         if (s == NULL || silence_state(s, node_now(g)) != SILENCE_EXPIRED)
             continue;
-        firing = log_end(g, s, "silence has ended", out);
+        firing = log_end(g, s, "silence ended", out);
         if (needs_reminder(s))
             user_notice_remind_silence(g, s, firing, out);
         if (silence_repeats(s)) {
@@ -403,7 +404,7 @@ static void remind(struct global *g, struct out *out)
             continue;
         }
 
-        size_t firing = log_end(g, v[i], "silence ends within a day", out);
+        size_t firing = log_end(g, v[i], "silence expires within 24 hours", out);
 
         /* Skip reminders that were due well before this process started, because the previous
          * process has sent them. */
@@ -494,7 +495,8 @@ static void undo_create(struct global *g, const struct pending_write *write, str
     struct str id = str_from(((const struct new_silence *)write)->id);
 
     if (global_silences_expire(g, id, out) != NULL)
-        OUT_LOG(out, LOG_WARN, COMPONENT, "silence ended, as the store did not take it",
+        OUT_LOG(out, LOG_WARN, COMPONENT,
+                "new silence discarded because it could not be written to the database",
                 KV("id", id));
 }
 
@@ -570,8 +572,8 @@ static void compile(struct global *g, struct str id, struct out *out)
     if (silence_set_merge(state_of(g)->set, &next, node_now(g), &err) != SILENCE_MERGED)
         return;
     publish(g, silence_set_find(state_of(g)->set, id), out);
-    OUT_LOG(out, LOG_INFO, COMPONENT, "teams have changed, and what a silence means at the edges",
-            KV("id", id));
+    OUT_LOG(out, LOG_INFO, COMPONENT,
+            "silence updated for the edges because the team configuration changed", KV("id", id));
 }
 
 /* Compiles a batch of queued silences. Returns false if more are ready to be compiled. */
@@ -630,15 +632,16 @@ void global_silences_metrics(const struct global *g, struct metrics *m)
     if (!node_context(g)->started)
         return;
     s = silence_set_stats(state_of(g)->set, node_now(g));
-    metrics_family(m, name, "gauge", "Silences of the organisation, by state.");
+    metrics_family(m, name, "gauge", "Number of global silences, by state.");
     for (enum silence_state i = SILENCE_PENDING; i <= SILENCE_EXPIRED; i++)
         metrics_u64(m, name, &(struct metric_label){"state", str_from(silence_state_text(i))}, 1,
                     s.by_state[i]);
     for (const struct member *a = member_first(g); a != NULL; a = member_next(a))
         silenced += a->silenced && member_holds_open(g, a);
-    metrics_gauge(m, "tocsin_global_alerts_silenced", "Firing alerts that one of them matches.",
-                  silenced);
+    metrics_gauge(m, "tocsin_global_alerts_silenced",
+                  "Number of firing alerts that are suppressed by a global silence.", silenced);
     metrics_counter(m, "tocsin_global_silences_refused_total",
-                    "Silences of other nodes that were not understood, or found no room.",
+                    "Total number of silences from other global nodes that were rejected because "
+                    "they were invalid or the limit was reached.",
                     state_of(g)->count.rejected);
 }

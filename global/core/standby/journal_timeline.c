@@ -110,7 +110,7 @@ void standby_timeline_add_ack(struct global *g, struct incident *i, const struct
                                  .who = str_from(d->r.ack.by),
                                  .text = d->r.ack.comment[0] != '\0'
                                              ? str_from(d->r.ack.comment)
-                                             : STR("at the site while it was cut off"),
+                                             : STR("at the site while it was on standby"),
                                  .key = str_from(d->r.ack.id)});
 }
 

@@ -217,7 +217,8 @@ static struct ack *add_standby_ack(struct global *g, struct incident *i,
     if (d->r.ack.timeout_ms > 0 && node_now(g).mono_ms - d->ack_mono_ms >= d->r.ack.timeout_ms) {
         a->revoked = true;
         incident_add_entry_once(g, i, out, "unacknowledged", STR("ack_timeout"),
-                                STR("it timed out while the site was on standby"), id);
+                                STR("the acknowledgement timed out while the site was on standby"),
+                                id);
         if (!incident_has_ack(i) && i->at.step >= 0)
             escalate_restart(g, i, STR_EMPTY);
     }

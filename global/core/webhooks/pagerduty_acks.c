@@ -352,16 +352,20 @@ void pagerduty_webhook_post(struct global *g, const struct engine_request *r, st
     if (!str_eq_c(r->method, "POST")) {
         out_reply_error(out, r->id, 405, "method not allowed");
     } else if (node_config(g)->pagerduty.secrets.n == 0) {
-        out_reply_error(out, r->id, 404, "pagerduty.webhook_secrets is not set in global.yml");
+        out_reply_error(out, r->id, 404,
+                        "PagerDuty webhooks are disabled because pagerduty.webhook_secrets is not "
+                        "set in global.yml");
     } else if (r->body.n > BODY_MAX) {
-        out_reply_error(out, r->id, 413, "no webhook of PagerDuty is as long");
+        out_reply_error(out, r->id, 413, "the request body is too large for a PagerDuty webhook");
     } else if (!is_signed(&node_config(g)->pagerduty, r)) {
-        OUT_LOG(out, LOG_WARN, COMPONENT, "a webhook without a right signature",
+        OUT_LOG(out, LOG_WARN, COMPONENT,
+                "rejected a PagerDuty webhook with an invalid signature; check "
+                "pagerduty.webhook_secrets",
                 KV("from", r->from));
         reply_result(g, r->id, PAGERDUTY_FORGED, out);
     } else if (json_parse_object(r->body, &o, NULL) < 0 ||
                !pagerduty_event_parse(o, &event, &key)) {
-        out_reply_error(out, r->id, 400, "this is no webhook of PagerDuty's version 3");
+        out_reply_error(out, r->id, 400, "the request body is not a valid PagerDuty v3 webhook");
     } else {
         handle_event(g, r, &event, key, out);
     }
@@ -374,11 +378,13 @@ void pagerduty_metrics(const struct global *g, struct metrics *m)
 
     if (node_config(g)->pagerduty.secrets.n == 0)
         return;
-    metrics_family(m, name, "counter", "Webhooks of PagerDuty, by what has come of them.");
+    metrics_family(m, name, "counter",
+                   "Total number of webhooks received from PagerDuty, by result.");
     for (size_t i = 0; i < PAGERDUTY_RESULTS; i++)
         metrics_u64(m, name, &(struct metric_label){"result", str_from(result_names[i])}, 1,
                     node_pagerduty_acks(g)->results[i]);
-    metrics_gauge(m, "tocsin_global_pagerduty_webhooks_pending",
-                  "Stored PagerDuty webhooks that are waiting for a lookup in its REST API.",
-                  (int64_t)pagerduty_lookup_count(g));
+    metrics_gauge(
+        m, "tocsin_global_pagerduty_webhooks_pending",
+        "Number of PagerDuty webhooks that are waiting for a lookup in the PagerDuty REST API.",
+        (int64_t)pagerduty_lookup_count(g));
 }

@@ -92,7 +92,7 @@ bool pagerduty_lookup_add(struct global *g, const struct pagerduty_event *event,
     }
     if (l == NULL && t->lookups.n >= PAGERDUTY_LOOKUPS_MAX) {
         OUT_LOG(out, LOG_WARN, COMPONENT,
-                "webhook rejected because too many are waiting for PagerDuty's REST API",
+                "rejected a PagerDuty webhook because too many are waiting for a REST API lookup",
                 KV("incident", (const char *)event->incident));
         return false;
     }
@@ -259,16 +259,17 @@ static void retry_later(struct global *g, const struct engine_delivery *d,
     if (first)
         l->first_failure_mono_ms = node_now(g).mono_ms;
     if (node_now(g).mono_ms - l->first_failure_mono_ms > GIVE_UP_MS) {
-        OUT_LOG(out, LOG_ERROR, COMPONENT,
-                "webhook dropped because PagerDuty's REST API has failed for an hour",
-                KV("incident", l->event.incident), KV("status", d->status), KV("err", d->error));
+        OUT_LOG(
+            out, LOG_ERROR, COMPONENT,
+            "dropped a PagerDuty webhook because its REST API lookup has been failing for an hour",
+            KV("incident", l->event.incident), KV("status", d->status), KV("err", d->error));
         l->result = PAGERDUTY_FAILED;
         finish(g, l, out);
         return;
     }
     if (first)
         OUT_LOG(out, LOG_WARN, COMPONENT,
-                "cannot read an incident's alerts from PagerDuty; retrying",
+                "failed to fetch the incident's alerts from PagerDuty; retrying",
                 KV("incident", l->event.incident), KV("status", d->status), KV("err", d->error));
     l->retry_ms = clamp_i64(max_i64(2 * l->retry_ms, d->retry_after_ms), MS_PER_S, RETRY_MAX_MS);
     l->due_mono_ms = node_now(g).mono_ms + l->retry_ms;
@@ -292,7 +293,9 @@ static void on_response(struct global *g, const struct engine_delivery *d,
     if (progress == LOOKUP_MORE && l->offset < ALERTS_MAX && ++l->requests < REQUESTS_MAX)
         return;
     if (progress == LOOKUP_MORE || l->skipped)
-        OUT_LOG(out, LOG_WARN, COMPONENT, "not all alerts of an incident at PagerDuty were read",
+        OUT_LOG(out, LOG_WARN, COMPONENT,
+                "could not fetch all alerts of a PagerDuty incident; the webhook may not be "
+                "applied to all of them",
                 KV("incident", l->event.incident), KV("alerts", l->offset));
     finish(g, l, out);
 }

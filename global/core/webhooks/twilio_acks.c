@@ -145,12 +145,12 @@ static void reply_ack_outcome(struct global *g, uint64_t request_id, bool call,
     const char *more = "";
 
     if (outcome == WRITE_NOT_STORED)
-        more = " It could not be stored. Try again, or use the web page.";
+        more = " Your acknowledgement could not be saved. Try again or use the web interface.";
     else if (outcome == WRITE_IN_TRANSIT && i != NULL &&
              ack_propagation_status(g, i) != PROPAGATION_COMPLETE)
-        more = " A site has not received this yet, so more pages may follow.";
+        more = " One of the sites has not confirmed this yet, so you may still be paged.";
     else if (outcome == WRITE_IN_TRANSIT)
-        more = " The paging node has not received this yet, so one more page may follow.";
+        more = " This is still being synchronized, so you may receive one more page.";
     reply_text(g, request_id, call,
                arena_fmt(out_arena(out), "%s: %s.%s",
                          outcome == WRITE_NOT_STORED ? "Not acknowledged" : "Acknowledged",
@@ -208,7 +208,7 @@ static bool reject_if_replayed(struct global *g, const struct twilio_request *a,
 {
     if (phone_record_reply(g, a->sid, out))
         return false;
-    finish_request(g, a, PHONE_REPEATED, STR("This answer has been counted before."), out);
+    finish_request(g, a, PHONE_REPEATED, STR("This reply has already been processed."), out);
     return true;
 }
 
@@ -218,7 +218,7 @@ static void reply_to_duplicate(struct global *g, const struct twilio_request *a,
     if (ack->revoked || i->resolved) {
         finish_request(
             g, a, PHONE_REPEATED,
-            arena_fmt(out_arena(out), "%s: this answer has been counted before.", i->title), out);
+            arena_fmt(out_arena(out), "%s: this reply has already been processed.", i->title), out);
         return;
     }
     node_twilio_acks(g)->counts[PHONE_REPEATED]++;
@@ -229,18 +229,19 @@ static void reply_to_duplicate(struct global *g, const struct twilio_request *a,
 static void acknowledge(struct global *g, const struct twilio_request *a, struct incident *i,
                         struct str user, struct out *out)
 {
-    const char *who = "somebody";
+    const char *who = "another user";
 
     VEC_EACH (&i->acks, struct ack, k)
         who = k->revoked ? who : k->user;
     if (i->resolved) {
         finish_request(
             g, a, PHONE_NOTHING_TO_ACK,
-            arena_fmt(out_arena(out), "%s is over. There is nothing left to do.", i->title), out);
+            arena_fmt(out_arena(out), "%s is already resolved. No action is needed.", i->title),
+            out);
     } else if (incident_acked(i) && !responders_await_user(i, user)) {
         finish_request(
             g, a, PHONE_NOTHING_TO_ACK,
-            arena_fmt(out_arena(out), "%s: %s has acknowledged it already.", i->title, who), out);
+            arena_fmt(out_arena(out), "%s was already acknowledged by %s.", i->title, who), out);
     } else if (node_context(g)->failing) {
         /* Start a transaction to test the database, so that a retry succeeds if it has
          * recovered. */
@@ -249,7 +250,7 @@ static void acknowledge(struct global *g, const struct twilio_request *a, struct
     } else {
         node_twilio_acks(g)->counts[PHONE_ACKED]++;
         incident_acknowledge(g, i, user,
-                             arena_fmt(out_arena(out), "by %s " STR_FMT,
+                             arena_fmt(out_arena(out), "via %s " STR_FMT,
                                        a->call ? "phone call" : "text message", STR_ARG(a->sid)),
                              out);
         ack_answer_later(g, a->request_id, i, user,
@@ -270,7 +271,7 @@ static void ask_again(struct global *g, const struct twilio_request *a, struct o
     if (http_param_get(&a->form, "Digits").n == 1)
         phone_record_other_key(g, a->sid, out);
     buf_add_str(&b, STR("<Gather numDigits=\"1\" timeout=\"10\">"));
-    twiml_add_say(&b, &voice, 1, STR("Not acknowledged. Press 1 to acknowledge."));
+    twiml_add_say(&b, &voice, 1, STR("The incident was not acknowledged. Press 1 to acknowledge."));
     buf_add_str(&b, STR("</Gather>"));
     reply_twiml(a->request_id, buf_take(&b, out_arena(out)), out);
 }
@@ -284,8 +285,7 @@ static void handle_key_press(struct global *g, const struct twilio_request *a,
     struct str user = http_param_get(query, "user");
 
     if (i == NULL || user.n == 0)
-        finish_request(g, a, PHONE_NOTHING_TO_ACK, STR("This incident is not known here any more."),
-                       out);
+        finish_request(g, a, PHONE_NOTHING_TO_ACK, STR("This incident could not be found."), out);
     else if (!str_eq_c(http_param_get(&a->form, "Digits"), "1"))
         ask_again(g, a, out);
     else if (!reject_if_replayed(g, a, out))
@@ -625,9 +625,10 @@ static void handle_opt_out(struct global *g, const struct twilio_request *a,
                            const struct recipients *c, struct out *out)
 {
     node_twilio_acks(g)->counts[PHONE_OPTED_OUT]++;
-    OUT_LOG(out, LOG_ERROR, COMPONENT,
-            "somebody has answered STOP: Twilio sends them no page until they answer START",
-            KV("who", c->n > 0 ? c->v[0].name : STR("nobody who is paged")));
+    OUT_LOG(
+        out, LOG_ERROR, COMPONENT,
+        "recipient replied STOP; Twilio will not deliver SMS pages to them until they reply START",
+        KV("who", c->n > 0 ? c->v[0].name : STR("unknown number")));
     if (c->n > 0 && phone_record_reply(g, a->sid, out))
         opt_outs_set(g, c->number, true, out);
     reply_twiml(a->request_id, STR_EMPTY, out);
@@ -682,12 +683,15 @@ static void handle_text_message(struct global *g, const struct twilio_request *a
         return;
     }
     if (c.n == 0) {
-        reply_hint(g, a, number, PHONE_UNKNOWN, STR("Nobody is paged at this number."), out);
+        reply_hint(g, a, number, PHONE_UNKNOWN,
+                   STR("This phone number is not registered to receive pages."), out);
         return;
     }
     if (!sms_reply_is_ack(http_param_get(&a->form, "Body"), arena, &id)) {
         reply_hint(g, a, number, PHONE_UNCLEAR,
-                   STR("Not understood, nothing is acknowledged. Answer 1 to acknowledge."), out);
+                   STR("Your reply was not recognized, so nothing was acknowledged. Reply 1 to "
+                       "acknowledge."),
+                   out);
         return;
     }
     if (reject_if_replayed(g, a, out))
@@ -696,7 +700,8 @@ static void handle_text_message(struct global *g, const struct twilio_request *a
     if (choice.meant.n > 1)
         finish_request(g, a, PHONE_UNCLEAR,
                        arena_fmt(arena,
-                                 "%zu incidents wait. Answer with the first word of one:" STR_FMT,
+                                 "You have %zu unacknowledged incidents. To acknowledge one, reply "
+                                 "with its ID:" STR_FMT,
                                  choice.meant.n, STR_ARG(buf_str(&choice.meant.list))),
                        out);
     else if (choice.meant.n == 1 && id.n == 0 &&
@@ -704,7 +709,7 @@ static void handle_text_message(struct global *g, const struct twilio_request *a
         finish_request(
             g, a, PHONE_UNCLEAR,
             arena_fmt(arena,
-                      "Nothing was acknowledged, because your reply may be about another message. "
+                      "Nothing was acknowledged because your reply could refer to another message. "
                       "To acknowledge this incident, reply with its ID:" STR_FMT,
                       STR_ARG(buf_str(&choice.meant.list))),
             out);
@@ -718,7 +723,8 @@ static void handle_text_message(struct global *g, const struct twilio_request *a
     else if (choice.other_handled != NULL)
         acknowledge(g, a, choice.other_handled, STR_EMPTY, out);
     else
-        finish_request(g, a, PHONE_NOTHING_TO_ACK, STR("No incident waits for you."), out);
+        finish_request(g, a, PHONE_NOTHING_TO_ACK, STR("You have no incidents to acknowledge."),
+                       out);
     buf_clear(&choice.meant.list);
     buf_clear(&choice.others.list);
 }
@@ -774,7 +780,7 @@ static void handle_phone_input(struct global *g, const struct engine_request *r,
         a->sid = http_param_get(&a->form, "MessageSid");
     i = is_sid(a->sid) ? find_ack_by_sid(g, a->sid, &before) : NULL;
     if (!is_sid(a->sid))
-        out_reply_error(out, r->id, 400, "neither a call nor a message");
+        out_reply_error(out, r->id, 400, "the request has no valid CallSid or MessageSid");
     else if (i != NULL)
         reply_to_duplicate(g, a, i, before, out);
     else if (a->call)
@@ -790,19 +796,21 @@ void twilio_webhook_post(struct global *g, const struct engine_request *r, struc
     bool any = true;
 
     if (!str_eq_c(r->method, "POST")) {
-        out_reply_error(out, r->id, 405, "Twilio posts answers here");
+        out_reply_error(out, r->id, 405,
+                        "method not allowed; this endpoint only accepts POST requests from Twilio");
     } else if (r->body.n > TWILIO_ANSWER_BYTES_MAX) {
-        out_reply_error(out, r->id, 413, "larger than what Twilio posts");
+        out_reply_error(out, r->id, 413, "the request body is too large for a Twilio webhook");
     } else if (!is_signed(g, r, out_arena(out), &any)) {
         node_twilio_acks(g)->counts[PHONE_FORGED] += any;
         if (any)
-            OUT_LOG(
-                out, LOG_WARN, COMPONENT,
-                "an answer by phone is not signed: compare answer_url and auth_token with Twilio",
-                KV("from", r->from));
-        out_reply_error(out, r->id, any ? 403 : 404, "%s",
-                        any ? "not signed by Twilio for this address"
-                            : "no receiver has an answer_url");
+            OUT_LOG(out, LOG_WARN, COMPONENT,
+                    "rejected a Twilio webhook with an invalid signature; check that answer_url "
+                    "and auth_token match your Twilio settings",
+                    KV("from", r->from));
+        out_reply_error(
+            out, r->id, any ? 403 : 404, "%s",
+            any ? "the Twilio signature is missing or is not valid for this URL"
+                : "Twilio webhooks are disabled because no receiver has answer_url set");
     } else {
         query = http_query_parse(r->query, out_arena(out));
         a.form = http_query_parse(r->body, out_arena(out));
@@ -820,7 +828,7 @@ void twilio_acks_metrics(const struct global *g, struct metrics *m)
         [PHONE_KEYWORD] = "keyword",        [PHONE_FORGED] = "forged"};
 
     metrics_family(m, "tocsin_global_phone_answers_total", "counter",
-                   "Answers from phones, by what came of them.");
+                   "Total number of SMS replies and key presses received from Twilio, by result.");
     for (size_t i = 0; i < PHONE_RESULTS; i++) {
         struct metric_label label = {"result", str_from(names[i])};
 
@@ -828,6 +836,7 @@ void twilio_acks_metrics(const struct global *g, struct metrics *m)
                     node_twilio_acks(g)->counts[i]);
     }
     metrics_counter(m, "tocsin_global_pages_undelivered_total",
-                    "Pages that Twilio took and could not deliver, and calls that nobody answered.",
+                    "Total number of pages that Twilio accepted but could not deliver, including "
+                    "unanswered calls.",
                     node_twilio_acks(g)->undelivered);
 }

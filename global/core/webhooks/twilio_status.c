@@ -23,11 +23,11 @@ static const struct {
     const char *status, *description;
     bool rang;
 } failure_statuses[] = {
-    {"failed", "it could not be sent", false},
-    {"undelivered", "the phone has not got it", false},
-    {"canceled", "it was called off", false},
-    {"busy", "the phone was busy", true},
-    {"no-answer", "nobody answered", true},
+    {"failed", "sending failed", false},
+    {"undelivered", "the message did not reach the phone", false},
+    {"canceled", "the call or message was canceled", false},
+    {"busy", "the line was busy", true},
+    {"no-answer", "the call was not answered", true},
     {"completed", "the call ended without a key press, so it may have gone to voicemail", true},
 };
 
@@ -36,13 +36,13 @@ static const struct {
 static const struct {
     const char *code, *description;
 } errors[] = {
-    {TWILIO_OPTED_OUT, "they have answered STOP, and must answer START"},
-    {"30003", "the phone is off or out of reach"},
-    {"30004", "it is blocked"},
-    {"30005", "there is no such phone"},
-    {"30006", "a landline, or a carrier that takes none"},
-    {"30007", "the carrier takes it for spam"},
-    {"30034", "your number is not registered for the USA"},
+    {TWILIO_OPTED_OUT, "the recipient opted out with STOP and must reply START"},
+    {"30003", "the phone is turned off or has no signal"},
+    {"30004", "the message was blocked"},
+    {"30005", "the phone number is unknown or no longer in service"},
+    {"30006", "the number is a landline or its carrier is unreachable"},
+    {"30007", "the carrier filtered the message as spam"},
+    {"30034", "the sending number is not registered for US A2P 10DLC messaging"},
 };
 
 static const char *explain_error(struct str code)
@@ -78,14 +78,14 @@ static void record_failure(struct global *g, size_t failure, const struct http_p
     copy_str(u.page, sizeof(u.page), http_param_get(query, TWILIO_REPORT_OF));
     (void)snprintf(u.why, sizeof(u.why), "%s%s%s%s%.*s%s", failure_statuses[failure].description,
                    description[0] != '\0' ? ": " : "", description,
-                   code.n > 0 ? " (Twilio's error " : "", (int)min_i64((int64_t)code.n, 8),
+                   code.n > 0 ? " (Twilio error " : "", (int)min_i64((int64_t)code.n, 8),
                    code.n > 0 ? code.p : "", code.n > 0 ? ")" : "");
     if (!phone_record_undelivered(g, &u, out))
         return;
     if (str_eq_c(code, TWILIO_OPTED_OUT))
         opt_outs_set(g, recipient(form, out), true, out);
     twilio_count_undelivered(g);
-    OUT_LOG(out, LOG_WARN, "phone", "a page was not delivered", KV("incident", u.incident),
+    OUT_LOG(out, LOG_WARN, "phone", "Twilio could not deliver a page", KV("incident", u.incident),
             KV("target", u.target), KV("why", u.why));
 }
 
