@@ -124,7 +124,7 @@ function awaitsResponder(i, reason) {
 }
 
 /** Timeline events in which `who` is the target. All other events show `who` as the user who acted. */
-const PASSIVE_EVENTS = ["paged", "page refused", "told", "not told", "site affected", "owner"];
+const PASSIVE_EVENTS = ["paged", "page refused", "not delivered", "told", "not told", "site affected", "owner"];
 
 /**
  * @param {Entry} e

@@ -26,6 +26,13 @@ ALERTMANAGER_YML = "route: {receiver: dc-team}\nreceivers:\n  - {name: dc-team}\
 HOSTILE = "<img src=x onerror=\"document.title='hit'\"><script>document.title='hit'</script>\u202e"
 ALERT = {"labels": {"alertname": "DiskFull", "severity": "critical", "where": HOSTILE},
          "annotations": {"summary": f"97 % full {HOSTILE}", "runbook_url": "javascript:document.title='hit'", "graph": "https://graphs.example/1"}}
+# Renders an incident that has only the given timeline entry, and returns the entry's text.
+TIMELINE_ENTRY = """
+const [entry, done] = arguments, at = new Date().toISOString();
+const incident = {id: "1", state: "triggered", title: "A", severity: "critical", team: "root", affected_sites: [], opened_at: at,
+  members: [], members_left_out: 0, timeline: [{at, ...entry}]};
+import("/web/incident.js").then(m => done(m.show(incident, () => {}).at(-1).querySelector(".story .text").textContent));
+"""
 
 
 def link_to(receiver: Receiver, path: str) -> str:
@@ -46,6 +53,8 @@ def follow_the_link(phone: browser.Browser, link: str) -> None:
     phone.until("Your acknowledgement holds.")
     phone.until("acknowledged by ann: on it (by link)")
     assert all(said in phone.text() for said in ("paged ann by push\n", f"site affected {SITE}\n"))
+    undelivered = {"what": "not delivered", "who": "ann/sms", "text": "busy"}
+    assert phone.ask("POST", "/execute/async", {"script": TIMELINE_ENTRY, "args": [undelivered]}) == "not delivered ann by sms: busy"
     wait_for("the answer to have the focus", 20, lambda: phone.run("return document.activeElement.id") == "outcome")
     late = "import('/web/incident.js').then(m => arguments[0](m.outcome('ack', {effective: false, node: 'g2'}).text))"
     said = phone.ask("POST", "/execute/async", {"script": late, "args": []})
