@@ -5,7 +5,7 @@ import { edge } from "./tier.js";
 import { timeDistance, exact, when } from "./times.js";
 
 /**
- * @typedef {{site: string, node: string, state: string, suppressed: string, starts_at: string, duplicate?: boolean,
+ * @typedef {{site: string, node: string, state: string, suppressed: string, starts_at: string, duplicate?: boolean, holds_open?: boolean,
  *   labels: Record<string, string>, annotations: Record<string, string>}} Member
  * @typedef {{at: string, what: string, who?: string, text?: string}} Entry
  * @typedef {{id: string, state: string, title: string, severity: string, team: string, affected_sites: string[],
@@ -242,18 +242,31 @@ export function outcome(name, response) {
 }
 
 /**
+ * Returns the confirmation prompt for resolving an incident whose alerts are still firing.
+ * @param {Incident} i
+ * @returns {string}
+ */
+function resolveQuestion(i) {
+  const firing = i.members.filter(m => m.holds_open && m.state === "firing" && !m.duplicate), sites = [...new Set(firing.map(m => m.site))].join(", ");
+  return `${firing.length === 1 ? "An alert is" : "Alerts are"} still firing${sites && ` in ${sites}`}. Resolve anyway?`;
+}
+
+/**
  * Sends an action to the API. Asks for confirmation before resolving an incident whose alerts are still firing.
  * @param {string} id
  * @param {string} name
  * @param {object} body
  */
 export async function perform(id, name, body) {
-  const path = `api/v1/incidents/${encodeURIComponent(id)}/${name}`;
+  const incidentPath = `api/v1/incidents/${encodeURIComponent(id)}`, path = `${incidentPath}/${name}`;
   try {
     return await callApi(path, body);
   } catch (e) {
-    const fires = name === "resolve" && e instanceof Error && /still fires/.test(e.message);
-    if (!fires || !confirm(`${e.message}. Close it all the same?`)) throw e;
+    if (edge || name !== "resolve" || !(e instanceof ApiError) || e.status !== 409) throw e;
+    // Status 409 means either that an alert is still firing or that the incident is already resolved.
+    /** @type {Incident} */
+    const i = await callApi(incidentPath);
+    if (i.state === "resolved" || !confirm(resolveQuestion(i))) throw e;
     return callApi(path, { ...body, force: true });
   }
 }

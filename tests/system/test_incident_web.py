@@ -113,6 +113,11 @@ def test_an_incident_is_acknowledged_on_a_phone(tmp_path: Path) -> None:
         phone.click("#unack")
         phone.until("unless somebody acknowledges")
         assert phone.run("return document.title") == "● DiskFull"
+        phone.run("window.confirm = question => { window.question = question; return false; }")
+        phone.click("#resolve")
+        question = wait_for("the confirmation prompt", 60, lambda: phone.run("return window.question"))
+        assert question == f"An alert is still firing in {SITE}. Resolve anyway?"
+        assert cluster.incidents("g1")[0]["state"] == "triggered"
 
         phone.open(f"{cluster.global_url('g1')}/#/schedules/all")
         phone.until("Somebody else takes over")
