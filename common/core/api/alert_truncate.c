@@ -42,7 +42,7 @@ static struct str truncate_value(struct str value, size_t bytes, bool identity, 
     if (identity)
         return arena_fmt(a, STR_FMT "… (%zu bytes, %016lx)", STR_ARG(head), value.n,
                          xxh64(value.p, value.n, 0));
-    return arena_fmt(a, STR_FMT "… (cut: %zu bytes)", STR_ARG(head), value.n);
+    return arena_fmt(a, STR_FMT "… (truncated from %zu bytes)", STR_ARG(head), value.n);
 }
 
 /* Truncates values until the pairs fit into `max` bytes. Returns false if the names leave no room

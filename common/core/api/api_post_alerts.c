@@ -78,7 +78,7 @@ static int decode_text(struct reader *r, const char *key, struct str *ret)
     *ret = STR_EMPTY;
     json_reader_skip(&r->json);
     if (kind != JSON_NULL && kind != JSON_END)
-        return reject(r, 400, 400, NOT_DECODED "%s: a string is wanted", key);
+        return reject(r, 400, 400, NOT_DECODED "%s: expected a string", key);
     return 0;
 }
 
@@ -93,7 +93,7 @@ static int decode_time(struct reader *r, const char *key, int64_t *ret)
     if (kind != JSON_STRING) {
         json_reader_skip(&r->json);
         if (kind != JSON_NULL && kind != JSON_END)
-            return reject(r, 400, 400, NOT_DECODED "%s: a time is wanted", key);
+            return reject(r, 400, 400, NOT_DECODED "%s: expected a timestamp string", key);
         return 0;
     }
     text = json_reader_str(&r->json, NULL);
@@ -123,7 +123,8 @@ static void decode_plain_pairs(struct reader *r)
 {
     size_t n;
 
-    _Static_assert(sizeof(struct label) == 2 * sizeof(struct str), "a name and a value");
+    _Static_assert(sizeof(struct label) == 2 * sizeof(struct str),
+                   "struct label must consist of exactly two strings");
     do {
         r->labels.v = vec_grow(r->labels.v, r->labels.n, &r->labels.cap, sizeof(*r->labels.v));
         n = json_reader_plain_pairs(&r->json, (struct str *)(void *)(r->labels.v + r->labels.n),
@@ -144,7 +145,8 @@ static int decode_map(struct reader *r, const char *name, struct label **ret, si
     if (kind != JSON_OBJECT) {
         json_reader_skip(&r->json);
         if (kind != JSON_NULL && kind != JSON_END)
-            return reject(r, 400, 400, NOT_DECODED "%s: an object of strings is wanted", name);
+            return reject(r, 400, 400, NOT_DECODED "%s: expected an object with string values",
+                          name);
         return 0;
     }
     r->labels.n = 0;
@@ -199,7 +201,7 @@ static void decode_one(struct reader *r)
     if (kind != JSON_OBJECT) {
         json_reader_skip(&r->json);
         if (kind != JSON_NULL && kind != JSON_END)
-            (void)reject(r, 400, 400, NOT_DECODED "an alert is no object");
+            (void)reject(r, 400, 400, NOT_DECODED "each alert must be a JSON object");
         return;
     }
     for (json_reader_open(&r->json); json_reader_key(&r->json, &key);) {
@@ -226,7 +228,7 @@ static int decode(struct reader *r, struct str body)
     if (kind != JSON_ARRAY) {
         json_reader_skip(&r->json);
         if (kind != JSON_NULL && kind != JSON_END)
-            return reject(r, 400, 400, NOT_DECODED "a list of alerts is wanted");
+            return reject(r, 400, 400, NOT_DECODED "the body must be a JSON array of alerts");
     } else {
         for (json_reader_open(&r->json); json_reader_more(&r->json);)
             decode_one(r);
@@ -353,7 +355,8 @@ static bool check_rules(const struct alert_input *in, bool fits, bool classic_na
     else if (!names_valid(in->labels, "label set", classic_names, errors))
         return false;
     else if (!fits)
-        buf_add_fmt(errors, "names of labels are longer than %d bytes", API_LABELS_BYTES_MAX);
+        buf_add_fmt(errors, "label names are too long (maximum %d bytes in total)",
+                    API_LABELS_BYTES_MAX);
     else
         return names_valid(in->annotations, "annotations", classic_names, errors);
     return false;

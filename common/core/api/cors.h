@@ -26,8 +26,9 @@ bool cors_rejects(struct str method, struct str origin, struct str host, struct 
                   bool allow_writes);
 
 #define CORS_REJECTED \
-    "cross-origin requests may not change anything; allow this origin with --web.cors.origin or " \
-    "all with --web.cors.allow-writes, or behind a proxy set --web.external-url\n"
+    "cross-origin write requests are not allowed; allow this origin with --web.cors.origin, or " \
+    "all origins with --web.cors.allow-writes. If this node is behind a proxy, set " \
+    "--web.external-url to its public URL\n"
 
 /* These two functions detect and answer a browser's preflight (OPTIONS) request. */
 bool cors_is_preflight(const struct engine_request *r);

@@ -60,7 +60,7 @@ static int check_field(struct json_object *body, const struct restricting_field 
     {
         if (!is_default(value, f) &&
             resembles(str_from(key), f, json_object_is_type(value, f->type) != 0))
-            return err_set(err, -EINVAL, "unknown field \"%.40s\": did you mean \"%s\"?", key,
+            return err_set(err, -EINVAL, "unknown field \"%.40s\"; did you mean \"%s\"?", key,
                            f->name);
     }
     return 0;
@@ -82,9 +82,10 @@ int misnamed_check_query(const struct http_params *query, const struct restricti
     for (size_t k = 0; k < query->n; k++) {
         for (size_t i = 0; i < n; i++) {
             if (resembles(query->v[k].name, &fields[i], false))
-                return err_set(err, -EINVAL,
-                               "\"%s\" has no effect in the URL: put it in the request body",
-                               fields[i].name);
+                return err_set(
+                    err, -EINVAL,
+                    "\"%s\" is not accepted as a URL parameter; put it in the request body",
+                    fields[i].name);
         }
     }
     return 0;

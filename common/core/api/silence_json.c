@@ -49,7 +49,7 @@ static int decode_text(struct reader *r, struct json_object *o, const char *key,
     if (v == NULL)
         return 0;
     if (!json_object_is_type(v, json_type_string))
-        return reject(r, 400, 400, NOT_DECODED "%s: a string is wanted", key);
+        return reject(r, 400, 400, NOT_DECODED "%s: expected a string", key);
     *ret = arena_str(r->a, json_str(v));
     if (ret_present != NULL)
         *ret_present = true;
@@ -79,7 +79,7 @@ static int decode_bool(struct reader *r, struct json_object *o, const char *key,
     if (v == NULL)
         return 0;
     if (!json_object_is_type(v, json_type_boolean))
-        return reject(r, 400, 400, NOT_DECODED "%s: true or false is wanted", key);
+        return reject(r, 400, 400, NOT_DECODED "%s: expected true or false", key);
     *ret = json_object_get_boolean(v);
     if (ret_present != NULL)
         *ret_present = true;
@@ -95,12 +95,13 @@ static int decode_annotations(struct reader *r, struct json_object *o, struct la
     if (map == NULL)
         return 0;
     if (!json_object_is_type(map, json_type_object))
-        return reject(r, 400, 400, NOT_DECODED "annotations: an object of strings is wanted");
+        return reject(r, 400, 400,
+                      NOT_DECODED "annotations: expected an object with string values");
     v = ARENA_ARRAY(r->a, struct label, (size_t)json_object_object_length(map));
     json_object_object_foreach(map, key, value)
     {
         if (value != NULL && !json_object_is_type(value, json_type_string))
-            return reject(r, 400, 400, NOT_DECODED "annotations: a string is wanted");
+            return reject(r, 400, 400, NOT_DECODED "annotations: each value must be a string");
         v[n].name = arena_str(r->a, str_from(key));
         v[n++].value = value != NULL ? arena_str(r->a, json_str(value)) : STR_EMPTY;
     }
@@ -117,7 +118,7 @@ static int decode_matcher(struct reader *r, struct json_object *o, struct matche
 
     *m = (struct matcher_in){.is_null = o == NULL, .equal = true};
     if (o != NULL && !json_object_is_type(o, json_type_object))
-        return reject(r, 400, 400, NOT_DECODED "a matcher is no object");
+        return reject(r, 400, 400, NOT_DECODED "each matcher must be a JSON object");
     if (decode_text(r, o, "name", &m->name, &m->has_name) < 0 ||
         decode_text(r, o, "value", &m->value, &m->has_value) < 0 ||
         decode_bool(r, o, "isRegex", &m->regex, &m->has_regex) < 0 ||
@@ -135,7 +136,7 @@ static int decode_matchers(struct reader *r, struct json_object *o, struct poste
     if (list == NULL)
         return 0;
     if (!json_object_is_type(list, json_type_array))
-        return reject(r, 400, 400, NOT_DECODED "matchers: a list is wanted");
+        return reject(r, 400, 400, NOT_DECODED "matchers: expected an array");
     p->has_matchers = true;
     p->matchers_n = json_object_array_length(list);
     p->matchers = ARENA_ARRAY(r->a, struct matcher_in, p->matchers_n);
@@ -149,7 +150,7 @@ static int decode_matchers(struct reader *r, struct json_object *o, struct poste
 static int decode(struct reader *r, struct json_object *o, struct posted *p)
 {
     if (o != NULL && !json_object_is_type(o, json_type_object))
-        return reject(r, 400, 400, NOT_DECODED "a silence is no object");
+        return reject(r, 400, 400, NOT_DECODED "the silence must be a JSON object");
     if (decode_annotations(r, o, &p->annotations) < 0 ||
         decode_text(r, o, "comment", &p->comment, &p->has_comment) < 0 ||
         decode_text(r, o, "createdBy", &p->created_by, &p->has_created_by) < 0 ||
@@ -278,7 +279,7 @@ const char *api_silence_validate(const struct silence *s, struct now now)
     if (s->ends_wall_ms < now.wall_ms)
         return "Failed to create silence: end time can't be in the past";
     if (has_unbalanced_regex(s))
-        return "invalid silence: invalid regular expression: unexpected ) without a ( before it";
+        return "invalid silence: invalid regular expression: unexpected ) with no matching (";
     return NULL;
 }
 

@@ -5,7 +5,7 @@
 #include "common/base/vec.h"
 #include "common/core/metrics/metrics_writer.h"
 
-#define TOO_MANY_REQUESTS "too many pages ask at the same time"
+#define TOO_MANY_REQUESTS "too many concurrent requests for alert lists; retry later"
 
 struct waiting {
     uint64_t request_id;
@@ -40,15 +40,17 @@ struct overviews *overviews_new(const struct overview_source *source)
 
 void overviews_metrics(const struct overviews *o, struct metrics *m)
 {
-    metrics_family(m, "tocsin_web_lists_total", "counter",
-                   "Lists of alerts that web pages asked for, by what they were answered.");
+    metrics_family(
+        m, "tocsin_web_lists_total", "counter",
+        "Total number of alert list requests from the web interface, by type of response.");
     metrics_u64(m, "tocsin_web_lists_total", &(struct metric_label){"answer", STR("list")}, 1,
                 o->responses);
     metrics_u64(m, "tocsin_web_lists_total", &(struct metric_label){"answer", STR("unchanged")}, 1,
                 o->unchanged);
     metrics_u64(m, "tocsin_web_lists_total", &(struct metric_label){"answer", STR("refused")}, 1,
                 o->rejected);
-    metrics_counter(m, "tocsin_web_walks_total", "Times that all alerts were looked at for them.",
+    metrics_counter(m, "tocsin_web_walks_total",
+                    "Total number of scans of all alerts that were started for the web interface.",
                     o->walks);
 }
 
@@ -155,8 +157,10 @@ static void reject(struct overviews *o, uint64_t request_id, int status, struct 
     o->rejected++;
     /* log only the 1st, 2nd, 4th, 8th … rejection, to avoid flooding the log */
     if (status == 503 && (o->rejected & (o->rejected - 1)) == 0)
-        OUT_LOG(out, LOG_WARN, "web", "a page was refused its list of alerts: too many ask",
-                KV("refused", o->rejected));
+        OUT_LOG(
+            out, LOG_WARN, "web",
+            "rejected an alert list request from the web interface: too many concurrent requests",
+            KV("refused", o->rejected));
     out_reply_error(out, request_id, status, STR_FMT, STR_ARG(why));
 }
 

@@ -14,7 +14,8 @@ static int read_number(const struct http_params *p, const char *name, uint64_t f
     *ret = fallback;
     if (text.n == 0 || (str_to_u64(text, ret) && *ret <= OVERVIEW_GROUPS_MAX))
         return 0;
-    *ret_error = arena_fmt(a, "%s is a number up to %d", name, OVERVIEW_GROUPS_MAX);
+    *ret_error = arena_fmt(a, "parameter \"%s\" must be an integer between 0 and %d", name,
+                           OVERVIEW_GROUPS_MAX);
     return -EINVAL;
 }
 
@@ -29,7 +30,8 @@ static int read_names(struct str text, struct overview_query *q, struct str *ret
         if (name.n == 0)
             continue;
         if (q->by_n == OVERVIEW_BY_MAX) {
-            *ret_error = arena_fmt(q->filter.arena, "by has at most %d labels", OVERVIEW_BY_MAX);
+            *ret_error = arena_fmt(q->filter.arena, "too many labels to group by (maximum %d)",
+                                   OVERVIEW_BY_MAX);
             return -EINVAL;
         }
         v[q->by_n++] = name;
@@ -50,7 +52,7 @@ int overview_query_parse(struct overview_query *q, struct str query, bool comple
     fp = http_param_get(&p, "fingerprint");
     q->one = fp.n > 0;
     if (q->one && !str_to_hex_u64(fp, &q->fp)) {
-        *ret_error = STR("fingerprint has 16 hexadecimal digits");
+        *ret_error = STR("parameter \"fingerprint\" must be 16 hexadecimal digits");
         return -EINVAL;
     }
     q->is_completion = completes;
