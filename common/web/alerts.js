@@ -5,7 +5,7 @@ import { complete } from "./complete.js";
 import { parseFragment } from "./links.js";
 import * as matchers from "./matchers.js";
 import { historyFilter, shared } from "./members.js";
-import { ApiError, timeDistance, element, link, when } from "./page.js";
+import { ApiError, count, timeDistance, element, link, when } from "./page.js";
 import { scrollPositions, isCurrent } from "./places.js";
 import { prefetch, poll } from "./polls.js";
 import { age } from "./times.js";
@@ -22,7 +22,7 @@ import { age } from "./times.js";
  */
 
 const STATES = /** @type {const} */ (["active", "silenced", "inhibited", "muted"]);
-const STATE_LABELS = { active: "fires", silenced: "silenced", inhibited: "inhibited", muted: "muted by time" };
+const STATE_LABELS = { active: "Active", silenced: "Silenced", inhibited: "Inhibited", muted: "Muted" };
 // Only these severity label values may be used as CSS classes.
 const SEVERITY_CLASSES = ["critical", "page", "error", "warning", "info"];
 const GROUPS = 50, MAX_RESULTS = 500; // Number of groups shown initially, and the most groups, or alerts per group, to request.
@@ -98,12 +98,12 @@ function narrower(address) {
  * @returns {HTMLElement}
  */
 function chips(narrow, texts) {
-  return element("div", { class: "labels", title: "Only these" }, ...texts.map(one =>
+  return element("div", { class: "labels", title: "Select a label to add it to the filter" }, ...texts.map(one =>
     element("a", { class: "chip", href: narrow([one]) }, one)));
 }
 
 /**
- * Describes why an alert is suppressed, by whom and until when. Returns an empty list if it is not suppressed.
+ * Lists the silences, inhibitions and time intervals that suppress an alert. The list is empty for an active alert.
  * @param {Alert} a
  * @returns {(Node | string)[]}
  */
@@ -115,8 +115,8 @@ function suppressionReasons(a) {
     ...a.silenced_by.map(s => [element("a", { href: `#/silences/${s.id}` }, "silenced"), ` by ${s.created_by} until `, when(s.ends_at),
       s.comment && `: ${s.comment}`]),
     ...(a.inhibited_by || []).map(i => [element("a", { href: `#/alerts?fingerprint=${i.fingerprint}` }, `inhibited by ${i.alertname || "another alert"}`)]),
-    ...(a.muted_by || []).map(name => [`muted: ${name}`]),
-    ...(how === "silence" ? [["silenced at its site"]] : how === "inhibited" ? [["inhibited by another alert"]] : how ? [[`muted: ${what}`]] : []),
+    ...(a.muted_by || []).map(name => [`muted by time interval ${name}`]),
+    ...(how === "silence" ? [["silenced at its site"]] : how === "inhibited" ? [["inhibited by another alert"]] : how ? [[`muted by time interval ${what}`]] : []),
   ];
   return by.flatMap(one => [" · ", ...one]);
 }
@@ -150,7 +150,7 @@ function row(narrow, a, groupLabels, shownDescription) {
   const { summary, description, message, runbook_url: runbook, ...more } = a.annotations, names = Object.keys(a.labels);
   const headline = summary || message || description || "", why = suppressionReasons(a), texts = matchers.of(a.labels), exactly = matchers.filter(texts);
   const line = element("div", { class: "ways" }, age(a.starts_at), ...why, " ", element("a", { href: `#/silences/new?${exactly}` }, "Silence"));
-  line.append(" ", element("a", { href: `#/history?${a.labels.site === undefined ? exactly : historyFilter(a.labels)}` }, "Why?"));
+  line.append(" ", element("a", { href: `#/history?${a.labels.site === undefined ? exactly : historyFilter(a.labels)}` }, "History"));
   if (runbook) line.append(" ", link(runbook, "Runbook"));
   if (a.generator_url) line.append(" ", link(a.generator_url, "Source"));
   const item = element("li", { class: why.length ? "alert soft" : `alert ${SEVERITY_CLASSES.find(tone => tone === a.labels.severity) || ""}`, "data-key": a.fingerprint + (a.labels.site || "") });
@@ -182,8 +182,8 @@ function groupMatchers(address, g) {
 function moreAlertsLink(narrow, address, g) {
   const left = g.alerts - g.shown.length;
   if (left <= 0) return [];
-  if (Number(address.get("alerts")) >= MAX_RESULTS) return [element("p", { class: "soft" }, `${left} more: choose a label to see fewer`)];
-  return [element("p", {}, element("a", { href: `${narrow(groupMatchers(address, g))}&alerts=${address.get("alerts") ? MAX_RESULTS : 100}` }, `${left} more`))];
+  if (Number(address.get("alerts")) >= MAX_RESULTS) return [element("p", { class: "soft" }, `${count(left, "more alert")} not shown. Select a label to narrow the filter.`)];
+  return [element("p", {}, element("a", { href: `${narrow(groupMatchers(address, g))}&alerts=${address.get("alerts") ? MAX_RESULTS : 100}` }, `Show more (${count(left, "alert")} hidden)`))];
 }
 
 /**
@@ -212,8 +212,9 @@ function card(narrow, address, g) {
   return element("li", { class: "card", "data-key": JSON.stringify([g.labels, g.receiver]) },
     element("h2", {}, name || matchers.of(g.labels).join(", ") || "Ungrouped",
       ...(g.severity ? [" ", element("span", { class: `badge ${g.severity}` }, g.severity)] : []),
-      element("span", { class: "soft" }, ` ${g.alerts}${g.receiver ? ` · to ${g.receiver}` : ""}${g.muted_by?.length ? ` · muted: ${g.muted_by.join(", ")}` : ""}`,
-        ...(g.alerts > 1 ? silenceLink(address, groupMatchers(address, g), `Silence all ${g.alerts}`).flatMap(a => [" · ", a]) : []))),
+      element("span", { class: "soft" }, ` ${count(g.alerts, "alert")}${g.receiver ? ` · receiver: ${g.receiver}` : ""}`,
+        g.muted_by?.length ? ` · muted by ${g.muted_by.join(", ")}` : "",
+        ...(g.alerts > 1 ? silenceLink(address, groupMatchers(address, g), "Silence group").flatMap(a => [" · ", a]) : []))),
     chips(narrow, matchers.of(Object.fromEntries(Object.entries(groupLabels).filter(([label]) => label !== "alertname")))),
     ...(description ? [element("div", { class: "text soft" }, description)] : []),
     element("ul", { class: "plain" }, ...g.shown.map(a => row(narrow, a, groupLabels, description))),
@@ -228,8 +229,8 @@ function filterForm(address) {
   const input = /** @type {HTMLInputElement} */ (element("input", { id: "filter", "aria-label": "Filter", spellcheck: "false",
     autocomplete: "off", autocapitalize: "off", placeholder: 'alertname="DiskFull", instance=~"db.*"', value: matchers.split(address.get("filter") || "").join(", ") }));
   const by = /** @type {HTMLInputElement} */ (element("input", { id: "group", "aria-label": "Group by", class: "short", spellcheck: "false",
-    autocomplete: "off", autocapitalize: "off", placeholder: "group by", value: address.get("group") || "" }));
-  const form = element("form", { class: "acts" }, input, by, element("button", { type: "submit" }, "Show"), complete(input, true), complete(by, false));
+    autocomplete: "off", autocapitalize: "off", placeholder: "Group by labels", value: address.get("group") || "" }));
+  const form = element("form", { class: "acts" }, input, by, element("button", { type: "submit" }, "Apply"), complete(input, true), complete(by, false));
   form.addEventListener("submit", event => {
     event.preventDefault();
     const filter = matchers.split(input.value).join(", ");
@@ -315,19 +316,19 @@ export async function alerts(address) {
     return [" ", element("a", { class: "chip", role: "switch", "aria-checked": String(on), href: urlWith(address, { [state]: on ? "false" : "" }) }, STATE_LABELS[state])];
   });
   const narrow = narrower(address), left = response.matching_groups - response.groups.length;
-  const more = response.groups.length >= MAX_RESULTS ? `${left} more groups: filter to see them`
-    : element("a", { href: urlWith(address, { groups: String(Math.min(MAX_RESULTS, response.groups.length + GROUPS)) }) }, `${left} more groups`);
+  const more = response.groups.length >= MAX_RESULTS ? `${count(left, "more group")} not shown. Use the filter to narrow the list.`
+    : element("a", { href: urlWith(address, { groups: String(Math.min(MAX_RESULTS, response.groups.length + GROUPS)) }) }, `Show more (${count(left, "group")} hidden)`);
   /** @type {(g: Group) => HTMLElement} */
   const make = g => card(narrow, address, g), list = element("ul", { class: "plain", id: "alerts" }, ...response.groups.slice(0, made).map(make));
   renderRemaining(list, response, make, made);
   document.title = `${response.active ? `● ${response.active} ` : ""}Alerts`;
-  const sum = response.alerts ? `${response.active} of ${response.alerts} alerts notify somebody.` : "No alerts.";
+  const sum = response.alerts ? `${count(response.alerts, "alert")}, ${response.active} active.` : "No alerts.";
   const some = ["filter", "receiver", "fingerprint", ...STATES].some(name => address.get(name)), none = response.alerts || !some ? []
-    : [element("p", { class: "card empty" }, "Nothing that fires is like that. ", element("a", { href: "#/alerts" }, "Show all"))];
+    : [element("p", { class: "card empty" }, "No alerts match the filter. ", element("a", { href: "#/alerts" }, "Clear filter"))];
   return [
     form,
-    element("p", {}, element("span", { "data-news": sum }, sum), ...(response.alerts ? silenceLink(address, [], "Silence these").flatMap(a => [" ", a]) : []),
-      " Shown:", ...states),
+    element("p", {}, element("span", { "data-news": sum }, sum), ...(response.alerts ? silenceLink(address, [], "Silence all").flatMap(a => [" ", a]) : []),
+      " Show:", ...states),
     ...none,
     list,
     element("p", {}, ...(left > 0 ? [more] : [])),

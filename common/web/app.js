@@ -131,7 +131,7 @@ function onResponse() {
   const off = Math.round(Math.abs(skew()) / 60e3);
   presence.recordSuccess();
   document.getElementById("clock")?.remove();
-  if (off) main.before(element("p", { id: "clock", class: "soft" }, `The clocks of this device and of the node differ by ${off} min. Ages are by the node's.`));
+  if (off) main.before(element("p", { id: "clock", class: "soft" }, `This device's clock differs from the node's by ${off} min. Relative times use the node's clock.`));
   setErrorBanner("unseen");
   main.classList.remove("old");
 }

@@ -1,7 +1,7 @@
 /* Autocompletion for matcher inputs. It suggests label names and then values, each with the number of matching
  * alerts. */
 import * as matchers from "./matchers.js";
-import { callApi, element } from "./page.js";
+import { callApi, count, element } from "./page.js";
 
 const DEBOUNCE_MS = 50; // Debounce delay after the last keystroke.
 const VALUE = /^\s*("(?:[^"\\]|\\.)*"|[^=!~"\s{]+)\s*(!?=)\s*"?([^"]*)$/s;
@@ -55,7 +55,7 @@ export function complete(input, values) {
     const text = latest = input.value;
     // Ignore errors, because the matcher may be incomplete. The form reports errors on submit.
     const found = await completions(text, values).catch(() => []);
-    if (text === latest) list.replaceChildren(...found.map(([value, n]) => element("option", { value }, `${n} alerts`)));
+    if (text === latest) list.replaceChildren(...found.map(([value, n]) => element("option", { value }, count(n, "alert"))));
   };
   input.setAttribute("list", list.id);
   for (const event of ["focus", "input"]) input.addEventListener(event, () => {

@@ -59,12 +59,12 @@ function showShortcutHelp() {
   const works = /** @type {HTMLInputElement} */ (element("input", { type: "checkbox", id: "keys-work" }));
   works.checked = shortcutsEnabled();
   works.addEventListener("change", () => localStorage.setItem("keys", works.checked ? "on" : "off"));
-  const lines = document.querySelector(LINES) ? [...line("j", "Next in the list"), ...line("k", "The one before"), ...line("Enter", "Open it")] : [];
+  const lines = document.querySelector(LINES) ? [...line("j", "Next item"), ...line("k", "Previous item"), ...line("Enter", "Open the selected item")] : [];
   const box = /** @type {HTMLDialogElement} */ (element("dialog", { "aria-labelledby": "keys-title" },
-    element("h1", { id: "keys-title" }, "Keys"),
+    element("h1", { id: "keys-title" }, "Keyboard shortcuts"),
     element("dl", { class: "keys" }, ...shortcutTargets().flatMap(e => line(e.getAttribute("aria-keyshortcuts") || "", accessibleName(e))),
-      ...lines, ...line("Esc", "Leave a field, or close this")),
-    element("p", {}, element("label", {}, works, " Single keys work")),
+      ...lines, ...line("Esc", "Leave a text field or close this dialog")),
+    element("p", {}, element("label", {}, works, " Enable single-key shortcuts")),
     element("form", { method: "dialog" }, element("button", { class: "first" }, "Close"))));
   box.addEventListener("close", () => box.remove());
   document.body.append(box);
@@ -91,10 +91,10 @@ function onKeyDown(event) {
  * @param {string} home Prefix for links to other views.
  */
 export function frame(home) {
-  const keys = element("button", { type: "button", "aria-label": "Keys", "aria-haspopup": "dialog", "aria-keyshortcuts": "?" }, "?");
+  const keys = element("button", { type: "button", "aria-label": "Keyboard shortcuts", "aria-haspopup": "dialog", "aria-keyshortcuts": "?" }, "?");
   keys.addEventListener("click", showShortcutHelp);
   document.querySelector("nav")?.append(...Object.entries(VIEWS).map(([name, key]) =>
-    element("a", { href: `${home}#/${name}`, "aria-keyshortcuts": key, title: `Key: ${key}` }, name.charAt(0).toUpperCase() + name.slice(1))), keys);
+    element("a", { href: `${home}#/${name}`, "aria-keyshortcuts": key, title: `Shortcut: ${key}` }, name.charAt(0).toUpperCase() + name.slice(1))), keys);
   document.body.append(liveRegion);
   addEventListener("keydown", onKeyDown);
 }

@@ -1,21 +1,125 @@
-/* The history view, which searches the events that this node has recorded. It also answers the "Why?" link next to
- * an alert. */
+/* The history view, which searches the events that this node has recorded and explains why a notification was or was
+ * not sent. The incident timeline uses the same display text for its events. */
 import { complete } from "./complete.js";
 import * as matchers from "./matchers.js";
 import { shared } from "./members.js";
-import { callApi, element } from "./page.js";
+import { callApi, element, labelOf } from "./page.js";
 import { edge } from "./tier.js";
 import { exact } from "./times.js";
 
 /**
  * @typedef {{at_ms: number, what: string, fp?: string, to?: string, cause?: string, by?: string, from?: string, id?: string, hash?: string,
  *   created_by?: string, comment?: string, matchers?: string, maybe_twice?: string, tries?: number, alerts?: string[], alerts_n?: number,
- *   ended?: string[], ended_n?: number, incident?: string, title?: string, site?: string, user?: string, round?: number, step?: number}} Line
+ *   ended?: string[], ended_n?: number, incident?: string, title?: string, site?: string, user?: string, team?: string, round?: number,
+ *   step?: number}} Line
  * @typedef {{lines: Line[], alerts: Record<string, Record<string, string>>, more: boolean, next?: string}} HistoryResponse
  * @typedef {(Node | string)[]} Words
  */
 
 const MAX_NAMED = 3; // Maximum number of alerts listed for one notification.
+
+/**
+ * Display text for incident events in which the named user, receiver, site or team is the target.
+ * @type {Record<string, string>}
+ */
+const TARGET_EVENTS = {
+  paged: "Paged",
+  page_refused: "Failed to page",
+  not_delivered: "Page not delivered to",
+  told: "Follow-up sent to",
+  not_told: "Failed to send a follow-up to",
+  site_affected: "Affected site:",
+  owner: "Owning team changed to",
+};
+
+/** Display text for all other incident events. If such an event names a user, that user performed the action. */
+const EVENTS = {
+  opened: "Triggered",
+  reopened: "Reopened",
+  acknowledged: "Acknowledged",
+  unacknowledged: "Unacknowledged",
+  resolved: "Resolved",
+  superseded: "Replaced by another incident",
+  note: "Note added",
+  escalated: "Escalated",
+  responder: "Responder added",
+  reassigned: "Reassigned",
+  step: "Escalation step started",
+  nobody: "No one to page",
+  exhausted: "Escalation ended",
+  severity: "Severity increased",
+  threshold: "Number of affected sites increased",
+  new_alerts: "New alerts",
+};
+
+// The API names these settings as the user when they cause an action.
+const AUTOMATIC_ACTORS = ["ack_timeout", "reopen_window"];
+
+const PAGE_REASONS = {
+  step: "escalation step",
+  ack_ended: "incident was unacknowledged",
+  shift_change: "on-call shift changed",
+  owner: "owning team changed",
+  new_alerts: "new alerts",
+  reopened: "incident reopened",
+  firing_again: "alert is firing again",
+  severity: "severity increased",
+  threshold: "more sites affected",
+  responder: "asked to respond",
+  given: "incident reassigned",
+};
+
+/** Reasons why a page or notification may have been sent twice. */
+const DUPLICATE_CAUSES = {
+  ambiguous_send: "the result of an earlier attempt is unknown",
+  lost_answer: "the receiver's response was lost",
+  restart: "the node restarted",
+  takeover: "another global node took over paging",
+  site_silent: "the site is unreachable",
+  dc_split: "another global node may also be paging",
+  peer_silent: "the responsible edge did not report sending it",
+  peer_slow: "the responsible edge took too long",
+  peer_failed: "another edge's attempt failed",
+  peer_suspected: "the responsible edge was unreachable",
+  peer_suspected_sending: "another edge became unreachable while sending it",
+  peer_dead: "the responsible edge was down or disconnected",
+  peer_dead_sending: "another edge crashed or disconnected while sending it",
+};
+
+/**
+ * Returns true if the name in an incident event is its target, and false if it is the user who acted.
+ * @param {string} event
+ * @returns {boolean}
+ */
+export function isTargetEvent(event) {
+  return Object.hasOwn(TARGET_EVENTS, event);
+}
+
+/**
+ * Describes an incident event, such as "Paged ann" or "Acknowledged by ann".
+ * @param {string} event The event's name in the history API, such as "page_refused".
+ * @param {string | undefined} who
+ * @param {string} tag The element that wraps `who`.
+ * @returns {Words}
+ */
+export function eventLabel(event, who, tag) {
+  if (isTargetEvent(event)) return [`${TARGET_EVENTS[event]} `, element(tag, {}, who || "(unknown)")];
+  const label = labelOf(EVENTS, event);
+  if (!who) return [label];
+  return AUTOMATIC_ACTORS.includes(who) ? [`${label} automatically (${who})`] : [`${label} by `, element(tag, {}, who)];
+}
+
+/**
+ * Translates the codes in the reason for a page. The text starts with a code such as "responder:1:reminder:2". In the
+ * timeline, comma-separated remarks may follow, and the last one may end with the cause of a possible duplicate.
+ * @param {string} text
+ * @returns {string}
+ */
+export function pageReason(text) {
+  const [code = "", ...remarks] = text.split(", "), [reason = "", ...suffixes] = code.split(":");
+  return [labelOf(PAGE_REASONS, reason), ...suffixes.filter(suffix => suffix === "reminder" || suffix === "redial"),
+    ...remarks.map(remark => remark.replace(/: (\w+)$/, (_, cause) => `: ${labelOf(DUPLICATE_CAUSES, cause)}`))].join(", ");
+}
 
 /**
  * @param {Line} l
@@ -59,9 +163,9 @@ function alertList(response, word, fps = [], n = fps.length) {
  */
 function muteReason(response, l) {
   const cause = l.cause || "", what = cause.slice(cause.indexOf(":") + 1);
-  if (l.by === "silence") return [element("a", { href: `#/silences/${encodeURIComponent(what)}` }, "a silence"), " silences it"];
-  if (l.by === "inhibition") return [...alert(response, what), " inhibits it"];
-  return [l.by === "active_time_interval" ? "its route is outside of its active_time_intervals" : `a time interval mutes it (${cause})`];
+  if (l.by === "silence") return ["it matches ", element("a", { href: `#/silences/${encodeURIComponent(what)}` }, "a silence")];
+  if (l.by === "inhibition") return ["it is inhibited by ", ...alert(response, what)];
+  return [l.by === "active_time_interval" ? "its route is outside its active time intervals" : `it is muted by time interval ${what}`];
 }
 
 /**
@@ -69,22 +173,19 @@ function muteReason(response, l) {
  * @returns {string}
  */
 function deliveryDetails(l) {
-  return ` (${l.cause})${(l.tries || 0) > 1 ? `, attempt ${l.tries}` : ""}${l.maybe_twice ? `, perhaps a second time: ${l.maybe_twice.replace(/_/g, " ")}` : ""}`;
+  const duplicate = l.maybe_twice ? `, possible duplicate: ${labelOf(DUPLICATE_CAUSES, l.maybe_twice)}` : "";
+  return `${l.cause ? ` (${l.cause})` : ""}${(l.tries || 0) > 1 ? `, attempt ${l.tries}` : ""}${duplicate}`;
 }
 
 /**
- * Display text for the delivery results of a global node's messages.
- * @type {Record<string, string>}
- */
-const DELIVERY_LABELS = { paged: "paged", page_refused: "NOT paged", told: "told", not_told: "not told", not_delivered: "not reached" };
-
-/**
+ * Describes the result of a page or a follow-up notification.
  * @param {Line} l
  * @returns {Words}
  */
 function message(l) {
   const [name = "", by = ""] = (l.to || "").split("/"), round = (l.round || 0) > 1 ? ` of round ${l.round}` : "";
-  return [element("strong", {}, l.user || name), ` ${DELIVERY_LABELS[l.what]}${l.user && by ? ` by ${by}` : ""}`, deliveryDetails({ ...l, cause: l.cause === "step" && l.step ? `step ${l.step}${round}` : l.cause })];
+  const cause = l.cause === "step" && l.step ? `step ${l.step}${round}` : l.what === "paged" ? pageReason(l.cause || "") : l.cause;
+  return [...eventLabel(l.what, l.user || name, "strong"), l.user && by ? ` via ${by}` : "", deliveryDetails({ ...l, cause })];
 }
 
 /**
@@ -93,34 +194,46 @@ function message(l) {
  * @returns {Words}
  */
 function incidentEvent(l) {
-  return [l.what.replace(/_/g, " "), ...(l.user ? [" by ", element("strong", {}, l.user)] : []), l.cause && l.cause !== l.title ? `: ${l.cause}` : ""];
+  const who = l.what === "owner" ? l.team : l.what === "site_affected" ? l.site : l.user;
+  return [...eventLabel(l.what, who, "strong"), l.cause && l.cause !== l.title ? `: ${l.cause}` : ""];
 }
 
-const SKIP_REASONS = { ended: "it had ended before its group was due", known: "it knows, and has heard of no end since" };
+/**
+ * Explains why a receiver was not notified.
+ * @param {Line} l
+ * @returns {string}
+ */
+function skipReason(l) {
+  return l.cause === "known" ? "it was notified of an earlier firing and has not received a resolved notification since"
+    : "the alert resolved before the notification was due";
+}
+
+const SILENCE_CHANGES = { made: "created", changed: "updated" };
+const CONFIGURATION_CHANGES = { start: "loaded at startup", reload: "reloaded", same: "is still active" };
 
 /**
  * Renderers by event type. Other event types use a generic format.
  * @type {Record<string, (response: HistoryResponse, l: Line) => Words>}
  */
 const RENDERERS = {
-  fires: (response, l) => [...alert(response, l.fp), " fires"],
-  ended: (response, l) => [...alert(response, l.fp), " has ended"],
-  timed_out: (response, l) => [...alert(response, l.fp), " has ended: its source no longer repeated it"],
-  muted: (response, l) => [...alert(response, l.fp), " is not sent: ", ...muteReason(response, l)],
-  unmuted: (response, l) => [...alert(response, l.fp), " is no longer muted"],
-  notified: (_, l) => [element("strong", {}, l.to || ""), ` notified${deliveryDetails(l)}`],
-  not_notified: (_, l) => [element("strong", {}, `${l.to} NOT notified`), `, given up${deliveryDetails(l)}`],
-  notified_by_another: (_, l) => [element("strong", {}, l.to || ""), " notified by another edge"],
-  no_notification: (_, l) => [element("strong", {}, l.to || ""), ` is not notified: ${SKIP_REASONS[l.cause === "known" ? "known" : "ended"]}`],
-  forwarded: (_, l) => [`Global node ${l.to} has taken it in`],
-  not_forwarded: (_, l) => [`Global node ${l.to} does not take it (${l.cause})`],
-  refused: (_, l) => [element("strong", {}, `Refused from ${l.from}`), `: ${l.cause}`],
-  duty: (_, l) => [l.to ? `Global node ${l.to} pages for this site` : "No global node pages for this site"],
+  fires: (response, l) => [...alert(response, l.fp), " started firing"],
+  ended: (response, l) => [...alert(response, l.fp), " resolved"],
+  timed_out: (response, l) => [...alert(response, l.fp), " resolved because its sender stopped refreshing it"],
+  muted: (response, l) => [...alert(response, l.fp), " was suppressed because ", ...muteReason(response, l)],
+  unmuted: (response, l) => [...alert(response, l.fp), " is no longer suppressed"],
+  notified: (_, l) => ["Notified ", element("strong", {}, l.to || ""), deliveryDetails(l)],
+  not_notified: (_, l) => [element("strong", {}, `Failed to notify ${l.to}`), deliveryDetails(l)],
+  notified_by_another: (_, l) => ["Another edge notified ", element("strong", {}, l.to || "")],
+  no_notification: (_, l) => [element("strong", {}, l.to || ""), ` was not notified because ${skipReason(l)}`],
+  forwarded: (_, l) => [`Forwarded to global node ${l.to}`],
+  not_forwarded: (_, l) => [`Failed to forward to global node ${l.to} (${l.cause})`],
+  refused: (_, l) => [element("strong", {}, `Rejected alerts from ${l.from}`), `: ${l.cause}`],
+  duty: (_, l) => [l.to ? `Global node ${l.to} has paging duty for this site` : "No global node has paging duty for this site"],
   silence: (_, l) => [element("a", { href: `#/silences/${encodeURIComponent(l.id || "")}` }, "Silence"),
-    ` of ${l.created_by} for ${l.matchers} ${l.cause}${l.by ? ` by ${l.by}` : ""}${l.comment ? `: ${l.comment}` : ""}`],
-  site: (_, l) => [element("strong", {}, l.site || ""), l.cause === "silent" ? " is silent: none of its edges is heard" : " is heard again"],
-  site_affected: (_, l) => ["affects ", element("strong", {}, l.site || "")],
-  configuration: (_, l) => [`Configuration ${l.hash} is in force${l.cause === "start" ? `: the ${edge ? "edge" : "node"} has started` : ""}`],
+    ` for ${l.matchers} ${labelOf(SILENCE_CHANGES, l.cause || "")}${l.by ? ` by ${l.by}` : ""}`,
+    l.created_by && l.created_by !== l.by ? ` (creator: ${l.created_by})` : "", l.comment ? `: ${l.comment}` : ""],
+  site: (_, l) => ["Site ", element("strong", {}, l.site || ""), l.cause === "silent" ? " became unreachable" : " is reachable again"],
+  configuration: (_, l) => [`Configuration ${l.hash} ${labelOf(CONFIGURATION_CHANGES, l.cause || "loaded")}`],
 };
 
 /**
@@ -129,10 +242,10 @@ const RENDERERS = {
  * @returns {HTMLElement}
  */
 function line(response, l) {
-  const render = Object.hasOwn(RENDERERS, l.what) && RENDERERS[l.what], words = render ? render(response, l) : Object.hasOwn(DELIVERY_LABELS, l.what) ? message(l) : incidentEvent(l);
-  const incident = l.incident ? [" · ", element("a", { href: `#/incidents/${encodeURIComponent(l.incident)}` }, l.title || "its incident")] : [];
+  const render = Object.hasOwn(RENDERERS, l.what) && RENDERERS[l.what], words = render ? render(response, l) : isTargetEvent(l.what) && l.to ? message(l) : incidentEvent(l);
+  const incident = l.incident ? [" · ", element("a", { href: `#/incidents/${encodeURIComponent(l.incident)}` }, l.title || "View incident")] : [];
   return element("li", {}, time(l), element("span", { class: "text" }, ...words,
-    ...alertList(response, "fires", l.alerts, l.alerts_n), ...alertList(response, "over", l.ended, l.ended_n), ...incident));
+    ...alertList(response, "firing", l.alerts, l.alerts_n), ...alertList(response, "resolved", l.ended, l.ended_n), ...incident));
 }
 
 /**
@@ -147,13 +260,13 @@ function reason(response, fp) {
   const find = what => last.find(l => l.what === what && (l.fp === fp || l.alerts?.includes(fp)));
   const notified = find("notified"), muted = find("muted"), failed = find("not_notified"), notifiedByPeer = find("notified_by_another");
   if (muted && (!notified || last.indexOf(muted) < last.indexOf(notified)))
-    return [notified ? "Not notified again: " : "Nobody was notified: ", ...muteReason(response, muted), ", since ", time(muted), "."];
+    return [`No ${notified ? "further " : ""}notification was sent for this alert because `, ...muteReason(response, muted), " (since ", time(muted), ")."];
   const one = notified || notifiedByPeer;
-  if (one) return [element("strong", {}, one.to || ""), " was notified at ", time(one), notified ? `: ${notified.cause}.` : ", by another edge of the cluster."];
-  if (failed) return [`Nobody was notified: ${failed.to} did not accept it (${failed.cause}).`];
+  if (one) return [element("strong", {}, one.to || ""), " was notified at ", time(one), notified ? ` (${notified.cause}).` : " by another edge in the cluster."];
+  if (failed) return [`No one was notified because delivery to ${failed.to} failed (${failed.cause}).`];
   const skipped = last.find(l => l.what === "no_notification" && [...l.alerts || [], ...l.ended || []].includes(fp));
-  if (skipped) return [`Nobody was notified: ${skipped.to} ${skipped.cause === "known" ? "knows, and has heard of no end since" : "was not due before it ended"}.`];
-  return ["Nobody has been notified yet: its group waits for group_wait or group_interval, or for another edge."];
+  if (skipped) return [`${skipped.to} was not notified because ${skipReason(skipped)}.`];
+  return ["No notification has been sent yet. The alert's group is waiting for group_wait or group_interval to elapse, or for another edge to send it."];
 }
 
 /**
@@ -163,8 +276,8 @@ function reason(response, fp) {
 function filterForm(address) {
   const input = /** @type {HTMLInputElement} */ (element("input", { id: "filter", "aria-label": "Filter", spellcheck: "false", autocomplete: "off",
     autocapitalize: "off", placeholder: 'alertname="DiskFull", instance=~"db.*"', value: matchers.split(address.get("filter") || "").join(", ") }));
-  const until = /** @type {HTMLInputElement} */ (element("input", { id: "until", "aria-label": "Until", class: "short", type: "datetime-local", value: address.get("until") || "" }));
-  const form = element("form", { class: "acts" }, input, until, element("button", { type: "submit" }, "Show"), complete(input, true));
+  const until = /** @type {HTMLInputElement} */ (element("input", { id: "until", "aria-label": "Show events until", class: "short", type: "datetime-local", value: address.get("until") || "" }));
+  const form = element("form", { class: "acts" }, input, until, element("button", { type: "submit" }, "Search"), complete(input, true));
   form.addEventListener("submit", event => {
     event.preventDefault();
     input.defaultValue = input.value; // Mark the value as submitted, so that later typing counts as an unsent edit.
@@ -190,11 +303,11 @@ export async function history(address) {
   const fps = [...new Set(response.lines.flatMap(l => l.fp || []))], only = edge && address.get("filter") && fps.length === 1 ? fps[0] : "";
   const earlier = new URLSearchParams(address);
   earlier.set("before", response.next || "");
-  document.title = silence ? "What a silence did" : "History";
+  document.title = silence ? "Silence history" : "History";
   return [
     element("h1", {}, document.title), filterForm(address),
     ...(only && !address.get("before") ? [element("p", { id: "why", class: "text lead" }, ...reason(response, only))] : []),
-    response.lines.length ? element("ol", { class: "story plain" }, ...response.lines.map(l => line(response, l))) : element("p", { class: "empty" }, "Nothing is remembered of that."),
-    element("p", {}, ...(response.more ? [element("a", { href: `#/history?${earlier}` }, "Earlier")] : [])),
+    response.lines.length ? element("ol", { class: "story plain" }, ...response.lines.map(l => line(response, l))) : element("p", { class: "empty" }, "No history entries found."),
+    element("p", {}, ...(response.more ? [element("a", { href: `#/history?${earlier}` }, "Show older entries")] : [])),
   ];
 }

@@ -1,6 +1,7 @@
 /* The view of one incident: its summary, sites, age and team, the available actions, its alerts and its timeline. */
+import { eventLabel, isTargetEvent, pageReason } from "./history.js";
 import { members } from "./members.js";
-import { ApiError, callApi, element } from "./page.js";
+import { ApiError, callApi, count, element } from "./page.js";
 import { edge } from "./tier.js";
 import { timeDistance, exact, when } from "./times.js";
 
@@ -27,13 +28,13 @@ export const home = edge && location.pathname.endsWith("/act/") ? "../" : "";
 
 /** Explanations for incidents about tocsin itself, which have no alert to describe them. */
 const SYSTEM_EXPLANATIONS = /** @type {Record<string, string>} */ ({
-  TocsinSiteSilent: "No edge of this site is heard, so nobody here learns what fires there. Its own edges page meanwhile, if they are configured to. Check its network.",
-  TocsinNodeSilent: "This global node is down. The others page meanwhile. Start it again.",
-  TocsinNobodyOnCall: "For an hour of that day the team's policy finds nobody. Have somebody take over.",
+  TocsinSiteSilent: "This site is unreachable, so its alerts are not reaching the global tier. If standby is configured, its edges send pages themselves. Check the site's edges and network.",
+  TocsinNodeSilent: "This global node is unreachable. The other global nodes continue paging. Check the node and its network, and restart it if necessary.",
+  TocsinNobodyOnCall: "No one is on call for this team during part of that day. Add an override or change the schedule.",
   TocsinContactUnreachable: "This phone replied STOP, so it receives no pages by text message. Ask its owner to reply START.",
-  TocsinTableFull: "This node's table is full, so it refuses edges. What they have waits there.",
-  TocsinClockWrong: "This clock is wrong by 5 minutes or more. Set it.",
-  TocsinCertificateExpiring: "Without a new certificate this node and the edges soon can't reach each other. Renew it.",
+  TocsinTableFull: "A table on this global node is full, so the node is rejecting alert updates. The edges queue them until the node accepts them again.",
+  TocsinClockWrong: "The clock of an edge or global node is off by 5 minutes or more. Check its time synchronization.",
+  TocsinCertificateExpiring: "A certificate or revocation list on this global node expires soon. Renew it, or the edges will be unable to connect to the node.",
 });
 
 /**
@@ -57,7 +58,7 @@ function siteLinks(i) {
   const site = !i.members.length && i.title.startsWith("TocsinSiteSilent ") ? i.affected_sites[0] : undefined;
   if (!site) return [];
   return [element("p", {}, element("a", { href: "#/sites" }, "Sites"), " · ",
-    element("a", { href: `#/incidents?site=${encodeURIComponent(site)}` }, `All open incidents of ${site}`))];
+    element("a", { href: `#/incidents?site=${encodeURIComponent(site)}` }, `Open incidents in ${site}`))];
 }
 
 /**
@@ -66,16 +67,16 @@ function siteLinks(i) {
  * @returns {string}
  */
 function statusText(i) {
-  if (i.state === "resolved") return i.resolved_at ? `Over for ${timeDistance(i.resolved_at)}.` : "Over.";
-  if (i.suppressed) return `Nobody is paged: it is ${i.suppressed}.`;
+  if (i.state === "resolved") return i.resolved_at ? `Resolved ${timeDistance(i.resolved_at)} ago.` : "Resolved.";
+  if (i.suppressed) return `No one is being paged because this incident is ${i.suppressed}.`;
   const next = (i.next || []).join(", ") || "the next step";
-  if (i.called) return "Somebody has called you: you are paged until you acknowledge.";
+  if (i.called) return "You have been asked to respond. You will be paged until you acknowledge.";
   const called = (i.responders || []).filter(r => r.waits).map(r => r.name).join(", ");
-  const timeout = i.ack_ends_at ? `The acknowledgement times out in ${timeDistance(i.ack_ends_at)}.` : "Nobody else is paged.";
-  if (i.state === "acknowledged" && !i.new_alerts) return `Acknowledged by ${i.acked_by}. ${called ? `Called, and has not answered: ${called}.` : timeout}`;
-  const again = i.new_alerts ? `${i.new_alerts} new alerts since the acknowledgement. ` : "";
-  if (!i.next_step_at) return again + (i.terminal ? `Nobody else is paged: ${i.terminal}.` : "");
-  return `${again}Pages ${next} in ${timeDistance(i.next_step_at)} unless somebody acknowledges.`;
+  const timeout = i.ack_ends_at ? `The acknowledgement times out in ${timeDistance(i.ack_ends_at)}.` : "No one else will be paged.";
+  if (i.state === "acknowledged" && !i.new_alerts) return `Acknowledged by ${i.acked_by}. ${called ? `Waiting for a response from ${called}.` : timeout}`;
+  const again = i.new_alerts ? `${count(i.new_alerts, "new alert")} since the acknowledgement. ` : "";
+  if (!i.next_step_at) return again + (i.terminal ? `Not escalating: ${i.terminal}.` : "");
+  return `${again}Escalates to ${next} in ${timeDistance(i.next_step_at)} unless acknowledged.`;
 }
 
 /**
@@ -87,7 +88,7 @@ function targetLine(heading, targets) {
   if (!targets.length) return [];
   return [element("p", {}, heading, ...targets.flatMap(([name, ...more], n) => {
     const [user, receiver] = name.split("/");
-    return [n ? ", " : "", element("strong", {}, user || name), receiver ? ` by ${receiver}` : "", ...more];
+    return [n ? ", " : "", element("strong", {}, user || name), receiver ? ` via ${receiver}` : "", ...more];
   }))];
 }
 
@@ -109,7 +110,7 @@ function paged(i) {
     else if (accepted) lists.sent.push([name]);
     if (owed) lists.pending.push(owed.due_at ? [name, " at ", when(owed.due_at)] : [name, " (sending)"]);
   }
-  return [...targetLine("Paged: ", lists.sent), ...targetLine("Not reached: ", lists.failed), ...targetLine("Pending: ", lists.pending)];
+  return [...targetLine("Paged: ", lists.sent), ...targetLine("Could not reach: ", lists.failed), ...targetLine("Pending: ", lists.pending)];
 }
 
 /**
@@ -123,17 +124,15 @@ function awaitsResponder(i, reason) {
   return i.state !== "resolved" && reason.startsWith("responder") && !!i.responders?.some(r => r.waits);
 }
 
-/** Timeline events in which `who` is the target. All other events show `who` as the user who acted. */
-const PASSIVE_EVENTS = ["paged", "page refused", "not delivered", "told", "not told", "site affected", "owner"];
-
 /**
  * @param {Entry} e
  * @returns {HTMLElement}
  */
 function entry(e) {
-  const who = e.who && (PASSIVE_EVENTS.includes(e.what) ? e.who.replace("/", " by ") : e.who);
-  return element("li", { "data-key": `${e.at} ${e.what} ${who}` }, exact(e.at), element("span", { class: "text" }, e.what,
-    ...(who ? [PASSIVE_EVENTS.includes(e.what) ? " " : " by ", element("bdi", {}, who)] : []), ...(e.text && e.text !== "step" ? [": ", element("bdi", {}, e.text)] : [])));
+  const event = e.what.replace(/ /g, "_"), who = isTargetEvent(event) ? e.who?.replace("/", " via ") : e.who;
+  const text = event !== "paged" ? e.text : e.text && e.text !== "step" && pageReason(e.text);
+  return element("li", { "data-key": `${e.at} ${e.what} ${who}` }, exact(e.at), element("span", { class: "text" },
+    ...eventLabel(event, who, "bdi"), ...(text ? [": ", element("bdi", {}, text)] : [])));
 }
 
 /**
@@ -152,32 +151,32 @@ function truncateComment(text) {
  * @returns {HTMLElement}
  */
 function actionForm(i, act) {
-  const next = (i.next || []).join(", ") || "those of the next step";
+  const next = (i.next || []).join(", ") || "the next step's recipients";
   const note = /** @type {HTMLInputElement} */ (element("input", {
     "aria-label": "Note", "aria-keyshortcuts": "n", placeholder: "Note (optional)", maxlength: "250", id: "note", autocomplete: "off" }));
   const form = element("form", { class: "acts", novalidate: "" });
   const open = i.state !== "resolved", owed = i.state === "triggered" || (open && (!!i.new_alerts || !!i.called));
   /** @type {(name: string) => void} */
   const perform = name => {
-    note.setCustomValidity(name === "note" && !note.value.trim() ? "Write the note here first." : "");
-    if (!note.reportValidity() || (name === "escalate" && !confirm(`Page ${next} now?`))) return;
+    note.setCustomValidity(name === "note" && !note.value.trim() ? "Enter a note." : "");
+    if (!note.reportValidity() || (name === "escalate" && !confirm(`Escalate now? This will page ${next}.`))) return;
     act(name, { comment: edge && name === "ack" ? truncateComment(note.value) : note.value });
   };
   /** @type {(name: string, text: string, key?: string) => void} */
   const button = (name, text, key) => {
     const b = element("button", { type: "button", id: name === "note" ? "add" : name, ...(name === "ack" && owed ? { class: "first" } : {}),
-      ...(key ? { "aria-keyshortcuts": key, title: `Key: ${key}` } : {}) }, text);
+      ...(key ? { "aria-keyshortcuts": key, title: `Shortcut: ${key}` } : {}) }, text);
     b.addEventListener("click", () => perform(name));
     form.append(b);
   };
   note.addEventListener("input", () => note.setCustomValidity(""));
   if (owed) button("ack", "Acknowledge", "y");
   form.append(note);
-  if (open && !owed && i.acked_by !== i.you) button("ack", "Acknowledge too", "y");
-  button("note", "Add the note");
+  if (open && !owed && i.acked_by !== i.you) button("ack", "Also acknowledge", "y");
+  button("note", "Add note");
   if (open && !edge && i.next?.length) button("escalate", "Escalate", "e");
-  if (open && !i.by_link && i.state === "acknowledged") button("unack", "Take the acknowledgement back");
-  if (open && !i.by_link) button("resolve", "Close");
+  if (open && !i.by_link && i.state === "acknowledged") button("unack", "Unacknowledge");
+  if (open && !i.by_link) button("resolve", "Resolve");
   form.addEventListener("submit", event => {
     event.preventDefault();
     perform(owed ? "ack" : "note");
@@ -197,32 +196,38 @@ export function show(i, act, last) {
     element("p", { class: "above", "data-news": `${i.title}: ${state}${i.acked_by ? ` by ${i.acked_by}` : ""}` }, element("span", { class: `state ${i.state}` }, state)),
     element("h1", {}, i.title || "(no title)"),
     ...(summaryText ? [element("p", { class: "text lead" }, summaryText)] : []),
-    element("p", {}, element("strong", {}, i.affected_sites.join(", ") || "no site"), ` · ${i.team} · since `,
-      when(i.opened_at), ` (${timeDistance(i.opened_at)})`),
-    element("p", {}, statusText(i), ...(edge || i.by_link ? [] : [" ", element("a", { href: `#/history?incident=${encodeURIComponent(i.id)}` }, "Why?")])),
+    element("p", {}, element("strong", {}, i.affected_sites.join(", ") || "no site"), ` · ${i.team} · triggered `,
+      when(i.opened_at), ` (${timeDistance(i.opened_at)} ago)`),
+    element("p", {}, statusText(i), ...(edge || i.by_link ? [] : [" ", element("a", { href: `#/history?incident=${encodeURIComponent(i.id)}` }, "View history")])),
   ];
   if (last) parts.push(element("p", { id: "outcome", tabindex: "-1", role: last.bad ? "alert" : "status", class: last.bad ? "wrong" : "right" }, last.text));
   parts.push(actionForm(i, act));
   parts.push(...paged(i));
   if (!i.by_link) parts.push(...siteLinks(i));
   if (i.by_link)
-    parts.push(element("p", { class: "soft" }, `You act as ${i.you}, by the link in your page. `, element("a", { href: `${home}#/incidents` }, "Log in"), " for more."));
-  else if (i.you) parts.push(element("p", { class: "soft" }, `You act as ${i.you}.`));
+    parts.push(element("p", { class: "soft" }, `You are responding as ${i.you}, using the link from your page. `,
+      element("a", { href: `${home}#/incidents` }, "Log in"), " for full access."));
+  else if (i.you) parts.push(element("p", { class: "soft" }, `You are responding as ${i.you}.`));
   parts.push(element("div", { class: "two" }, element("section", {}, ...members(i.members.filter(m => !m.duplicate), i.alerts_left_out ?? i.members_left_out)),
     ...(i.timeline?.length ? [element("section", {}, element("h2", {}, "Timeline"), element("ol", { class: "story" }, ...[...i.timeline].reverse().map(entry)))] : [])));
   return parts;
 }
 
 /**
- * Two messages for each action: one for success, and one for when the paging node has not confirmed the action.
- * @type {Record<string, [string, string]>}
+ * The messages for each action. `pending` is used if the action is stored but other nodes have not confirmed it.
+ * @type {Record<string, {done: string, pending: string, failed: string}>}
  */
 const RESULT_MESSAGES = {
-  ack: ["Your acknowledgement holds.", "Your acknowledgement is stored, but does not hold yet: one more page may go out."],
-  note: ["The note is added.", "The note is stored, and on its way to the other nodes."],
-  escalate: ["The next step is due now.", "Stored, and on its way to the node that pages. If nobody is paged within a minute, try again."],
-  unack: ["The acknowledgement is taken back.", ""],
-  resolve: ["The incident is closed.", ""],
+  ack: { done: "Incident acknowledged.", failed: "Failed to acknowledge the incident",
+    pending: "Your acknowledgement was saved but is not confirmed yet, so another page may still be sent." },
+  note: { done: "Note added.", failed: "Failed to add the note",
+    pending: "Your note was saved but has not reached the other nodes yet." },
+  escalate: { done: "Incident escalated.", failed: "Failed to escalate the incident",
+    pending: "The escalation was saved but is not confirmed yet. If no one is paged within a minute, try again." },
+  unack: { done: "Incident unacknowledged.", failed: "Failed to unacknowledge the incident",
+    pending: "The incident was unacknowledged, but the change has not reached all nodes yet." },
+  resolve: { done: "Incident resolved.", failed: "Failed to resolve the incident",
+    pending: "The incident was resolved, but the change has not reached all nodes yet." },
 };
 
 /**
@@ -232,13 +237,13 @@ const RESULT_MESSAGES = {
  * @returns {Outcome}
  */
 export function outcome(name, response) {
+  const { done = "Done.", pending = "The action was saved but is not confirmed yet.", failed = "The action failed" } = RESULT_MESSAGES[name] || {};
   if (response instanceof ApiError && response.status === 0)
-    return { text: "No answer came. It may have been taken all the same: try again, that does no harm.", bad: true };
-  if (response instanceof Error) return { text: `Not done: ${response.message}`, bad: true };
+    return { text: "The node did not respond, so your action may not have been saved. It is safe to try again.", bad: true };
+  if (response instanceof Error) return { text: `${failed}: ${response.message}`, bad: true };
   const { effective, node } = /** @type {{effective?: boolean, node?: string}} */ (response);
-  const [done, late] = RESULT_MESSAGES[name] || ["Done.", ""];
   if (effective !== false) return { text: done, bad: false };
-  return { text: `${late || done}${node ? ` ${node} pages for it, and has not confirmed it.` : ""}`, bad: true };
+  return { text: `${pending}${node ? ` Waiting for confirmation from ${node}, the node that pages for this incident.` : ""}`, bad: true };
 }
 
 /**

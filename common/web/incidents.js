@@ -1,6 +1,6 @@
 /* The incident list. Unacknowledged incidents come first, sorted by severity. */
 import { outcome } from "./incident.js";
-import { callApi, element } from "./page.js";
+import { callApi, count, element } from "./page.js";
 import { edge } from "./tier.js";
 import { age, timeDistance } from "./times.js";
 
@@ -15,11 +15,11 @@ const SEVERITY_ORDER = ["critical", "error", "warning", "info"]; // Other severi
  * @returns {string}
  */
 function statusText(i) {
-  if (i.state === "resolved") return i.resolved_at ? `over for ${timeDistance(i.resolved_at)}` : "over";
-  if (i.suppressed) return `${i.suppressed}: nobody is paged`;
-  const next = i.next_step_at ? `next page in ${timeDistance(i.next_step_at)}` : i.terminal || "";
-  if (i.acked_by) return `${i.acked_by} has it${i.new_alerts ? ` · ${i.new_alerts} new alerts${next && ` · ${next}`}` : ""}`;
-  return next || "nobody has it yet";
+  if (i.state === "resolved") return i.resolved_at ? `Resolved ${timeDistance(i.resolved_at)} ago` : "Resolved";
+  if (i.suppressed) return `Not paging (${i.suppressed})`;
+  const next = i.next_step_at ? `Next page in ${timeDistance(i.next_step_at)}` : i.terminal ? `Not escalating: ${i.terminal}` : "";
+  if (i.acked_by) return `Acknowledged by ${i.acked_by}${i.new_alerts ? ` · ${count(i.new_alerts, "new alert")}${next && ` · ${next}`}` : ""}`;
+  return next || "Unacknowledged";
 }
 
 /** @param {Incident} i */
@@ -38,9 +38,9 @@ export async function loadOpenCounts() {
   return (of, address) => {
     const own = all.filter(of), left = own.filter(needsAck).length, more = matching > all.length;
     if (!own.length && !more) return [];
-    const count = own.length ? `${own.length}${more ? " or more" : ""} open ${own.length === 1 ? "incident" : "incidents"}` : "Its incidents";
-    const has = left ? `: nobody has ${left < own.length ? `${left} of them` : left === 1 ? "it" : "them"}` : "";
-    return [element("a", { href: `#/incidents?${address}`, class: left ? "triggered" : "" }, count + has)];
+    const total = own.length ? `${more ? "At least " : ""}${count(own.length, "open incident")}` : "View incidents";
+    const unacknowledged = left ? `, ${left} unacknowledged` : "";
+    return [element("a", { href: `#/incidents?${address}`, class: left ? "triggered" : "" }, total + unacknowledged)];
   };
 }
 
@@ -73,7 +73,7 @@ function row(i, act) {
  */
 function section(name, some, act) {
   if (!some.length) return [];
-  return [element("h2", { "data-key": `${name} head` }, `${name}: ${some.length}`),
+  return [element("h2", { "data-key": `${name} head` }, `${name} (${some.length})`),
     element("ul", { class: "plain list incidents", "data-key": name }, ...some.map(i => row(i, act)))];
 }
 
@@ -88,9 +88,9 @@ export async function incidents(address, act) {
   const found = await callApi(`api/v1/incidents?${params}`);
   document.title = "Incidents";
   if (edge && !found.standby) return [element("h1", {}, "Incidents"),
-    element("p", { class: "card empty" }, "Incidents appear here only while this site is on standby, which it is not."),
+    element("p", { class: "card empty" }, "This site is not on standby. An edge lists incidents only while its site is on standby."),
     element("p", { class: "soft" }, `Reason: ${found.idle}.`)];
-  const filterText = [...address].filter(([name]) => name !== "state").map(([name, value]) => ` · ${name} ${value}`).join("");
+  const filterText = [...address].filter(([name]) => name !== "state").map(([name, value]) => ` · ${name}: ${value}`).join("");
   const state = params.get("state") || "open", some = found.incidents.map((i, n) => ({ i, n, rank: (SEVERITY_ORDER.indexOf(i.severity) + 5) % 5 }))
     .sort((a, b) => a.rank - b.rank || a.n - b.n).map(({ i }) => i);
   const open = some.filter(needsAck), silenced = some.filter(i => !needsAck(i) && i.suppressed), acknowledged = some.filter(i => !needsAck(i) && !i.suppressed);
@@ -98,12 +98,12 @@ export async function incidents(address, act) {
   const resolvedParams = new URLSearchParams({ ...Object.fromEntries(address), state: "resolved" }), left = found.matching - some.length;
   document.title = `${open.length ? `● ${open.length} · ` : ""}Incidents`;
   return [
-    element("h1", { "data-news": `${head}. ${open.length} wait for somebody.` }, head),
+    element("h1", { "data-news": `${head}, ${open.length} unacknowledged` }, head),
     ...(found.standby ? [element("p", { id: "standby", class: "wrong", role: "status" },
       "This site is on standby. It cannot reach a global node, so its edges are paging on their own. Only this site's incidents are listed.")] : []),
-    ...(some.length ? [] : [element("p", { class: "card empty" }, state === "open" ? "Nothing is wrong that anybody would be paged for." : "There are none.")]),
-    ...section("Nobody has it yet", open, act), ...section(state === "resolved" ? "Over" : "Somebody has it", acknowledged, act), ...section("Silenced", silenced, act),
-    element("p", {}, ...(left > 0 ? [`${left} more: choose a team or a site to see them. `] : []),
-      ...(state === "open" && !edge ? [element("a", { href: `#/incidents?${resolvedParams}` }, "Those that are over")] : [])),
+    ...(some.length ? [] : [element("p", { class: "card empty" }, state === "open" ? "Incidents appear here when critical alerts fire." : "No incidents match the filter.")]),
+    ...section("Triggered", open, act), ...section(state === "resolved" ? "Resolved" : "Acknowledged", acknowledged, act), ...section("Suppressed", silenced, act),
+    element("p", {}, ...(left > 0 ? [`${count(left, "more incident")} not shown. To narrow the list, open it from the Teams or Sites view. `] : []),
+      ...(state === "open" && !edge ? [element("a", { href: `#/incidents?${resolvedParams}` }, "Show resolved incidents")] : [])),
   ];
 }

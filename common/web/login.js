@@ -5,8 +5,8 @@ import { callApi, element } from "./page.js";
 
 const ANONYMOUS = { user: "", by: "", logout_url: "" };
 const LOGOUT_HINTS = /** @type {Record<string, string>} */ ({
-  certificate: "Your browser's certificate says who you are. To log out, close all windows of the browser: it asks for a certificate again when you come back.",
-  proxy: "The proxy in front of this page has logged you in: log out there.",
+  certificate: "You are logged in with a client certificate. To log out, close all browser windows.",
+  proxy: "You are logged in through an authentication proxy. To log out, end your session with the proxy.",
 });
 
 // Notifies other tabs of a logout, because they share the login.
@@ -43,14 +43,14 @@ async function dropCredentials() {
     request.send();
   });
   const { over } = await callApi("api/tocsin/v1/logout?check", {});
-  if (!over) throw new Error("Your browser keeps the password. To log out, close all of its windows.");
+  if (!over) throw new Error("Your browser has cached your password. To log out, close all browser windows.");
 }
 
 /**
- * @param {() => void} over
+ * @param {() => void} onLogout
  * @param {(e: unknown) => void} onError
  */
-async function logOut(over, onError) {
+async function logOut(onLogout, onError) {
   try {
     if (current.by === "proxy" && current.logout_url) {
       location.assign(current.logout_url);
@@ -58,7 +58,7 @@ async function logOut(over, onError) {
       if (current.by !== "password") throw new Error(LOGOUT_HINTS[current.by]);
       await dropCredentials();
       tabs.postMessage("over");
-      over();
+      onLogout();
     }
   } catch (e) {
     onError(e);
@@ -68,13 +68,13 @@ async function logOut(over, onError) {
 /**
  * Shows the logged-in user. Older nodes do not report one.
  * @param {HTMLElement} place
- * @param {() => void} over Called when the user logs out, in this tab or another.
+ * @param {() => void} onLogout Called when the user logs out, in this tab or another.
  * @param {(e: unknown) => void} onError
  */
-export async function show(place, over, onError) {
+export async function show(place, onLogout, onError) {
   current = { ...ANONYMOUS, ...await callApi("api/tocsin/v1/login").catch(() => ANONYMOUS) };
-  tabs.onmessage = over;
+  tabs.onmessage = onLogout;
   const button = element("button", { type: "button", id: "logout" }, "Log out");
-  button.addEventListener("click", () => logOut(over, onError));
+  button.addEventListener("click", () => logOut(onLogout, onError));
   place.replaceChildren(...(current.user ? [element("span", {}, current.user), button] : []));
 }

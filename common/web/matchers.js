@@ -41,7 +41,7 @@ function quote(text) {
  */
 export function parse(one) {
   const found = PARTS.exec(one.trim());
-  if (!found) throw new Error(`${one} is no matcher: write alertname="DiskFull" or instance=~"db.*"`);
+  if (!found) throw new Error(`Invalid matcher: ${one}. Use a format such as alertname="DiskFull" or instance=~"db.*".`);
   const [, name = "", operator = "", value = ""] = found;
   return { name: unquote(name), value: unquote(value), isRegex: operator.endsWith("~"), isEqual: !operator.startsWith("!") };
 }

@@ -1,7 +1,7 @@
 /* Renders the alerts of an incident. Labels and annotations that all alerts share are shown once, so that the
  * differences stand out. */
 import * as matchers from "./matchers.js";
-import { element, link } from "./page.js";
+import { count, element, link } from "./page.js";
 import { age } from "./times.js";
 
 /** @typedef {import("./incident.js").Member} Member */
@@ -62,6 +62,15 @@ function list(labels) {
 }
 
 /**
+ * Converts a suppression cause from the API, such as "silence:ID", to the alert's state.
+ * @param {string} cause
+ * @returns {string}
+ */
+function suppressedState(cause) {
+  return cause.startsWith("silence:") ? "silenced" : cause.startsWith("inhibited:") ? "inhibited" : "muted";
+}
+
+/**
  * @param {Member} m
  * @param {Record<string, string>} labels Labels that all the alerts share.
  * @param {Record<string, string>} notes
@@ -69,7 +78,7 @@ function list(labels) {
  */
 function row(m, labels, notes) {
   const { instance = "", site: _, ...more } = Object.fromEntries(unsharedEntries(m.labels, labels)), fires = m.state === "firing" && !m.suppressed;
-  const state = fires ? [] : [element("span", { class: "badge" }, m.suppressed || m.state)];
+  const state = fires ? [] : [element("span", { class: "badge", title: m.suppressed || "" }, m.suppressed ? suppressedState(m.suppressed) : m.state)];
   return element("li", { class: `item ${fires ? m.labels.severity || "" : ""}`, "data-key": `${m.site} ${m.node} ${list(Object.entries(m.labels))}` },
     element("div", { class: "line" }, element("strong", { class: "who" }, m.site), ...(instance ? [element("span", { class: "who" }, instance)] : []), ...state, age(m.starts_at)),
     ...annotationLines(unsharedEntries(m.annotations, notes)),
@@ -86,10 +95,10 @@ export function members(all, left) {
   const labels = shared(some.map(m => m.labels)), notes = shared(some.map(m => m.annotations)), rest = all.length + left - some.length;
   if (!some.length && rest <= 0) return [];
   return [
-    element("h2", {}, fires.length ? `Fires: ${fires.length}` : "Alerts"),
+    element("h2", {}, fires.length ? `Firing alerts (${fires.length})` : "Alerts"),
     ...annotationLines(unsharedEntries(notes, {})),
     ...(Object.keys(labels).length ? [element("p", { class: "labels" }, list(Object.entries(labels)))] : []),
     ...(some.length ? [element("ul", { class: "plain list" }, ...some.map(m => row(m, labels, notes)))] : []),
-    ...(rest > 0 ? [element("p", { class: "soft" }, `${rest} more alerts`)] : []),
+    ...(rest > 0 ? [element("p", { class: "soft" }, `${count(rest, "more alert")} not shown`)] : []),
   ];
 }

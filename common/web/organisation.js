@@ -2,7 +2,7 @@
  * team. */
 import { now } from "./clock.js";
 import { loadOpenCounts } from "./incidents.js";
-import { callApi, element } from "./page.js";
+import { callApi, count, element } from "./page.js";
 import { scope } from "./silences.js";
 import { timeDistance, when } from "./times.js";
 
@@ -19,19 +19,19 @@ import { timeDistance, when } from "./times.js";
  * @returns {HTMLElement}
  */
 function edge(s) {
-  const lastSeen = s.last_seen_ms_ago < 0 ? "not heard yet" : `heard ${timeDistance(new Date(now() - s.last_seen_ms_ago).toISOString())} ago`;
-  const waits = s.high > s.cursor ? ` · ${s.high - s.cursor} changes on their way` : "";
-  const fires = s.firing ? ` · ${s.firing} ${s.firing === 1 ? "alert fires" : "alerts fire"}` : s.live ? " · nothing fires" : "";
+  const lastSeen = s.last_seen_ms_ago < 0 ? "not seen yet" : `last seen ${timeDistance(new Date(now() - s.last_seen_ms_ago).toISOString())} ago`;
+  const waits = s.high > s.cursor ? ` · ${count(s.high - s.cursor, "alert update")} pending` : "";
+  const fires = s.firing ? ` · ${count(s.firing, "firing alert")}` : s.live ? " · no firing alerts" : "";
   return element("span", { class: s.live ? "" : "triggered" }, element("strong", {}, s.node), ` ${lastSeen}${fires}${waits}`);
 }
 
 /**
- * Renders planned maintenance that covers a whole site.
+ * Renders a maintenance window that covers a whole site.
  * @param {Work} w
  * @returns {HTMLElement}
  */
 function planned(w) {
-  return element("div", {}, element("span", { class: "badge acknowledged" }, "planned work"), w.state === "pending" ? ` in ${timeDistance(w.starts_at)}, from ` : " since ",
+  return element("div", {}, element("span", { class: "badge acknowledged" }, "maintenance"), w.state === "pending" ? ` starts in ${timeDistance(w.starts_at)}, from ` : " in progress, from ",
     when(w.starts_at), " to ", when(w.ends_at), ` · ${w.comment}${w.teams ? ` · ${scope(w.teams)}` : ""}`);
 }
 
@@ -45,9 +45,10 @@ function site(s, work, incidents) {
   const live = s.state === "live", own = encodeURIComponent(`{site="${s.site}"}`);
   return element("li", { class: live ? "item fine" : "item critical", "data-key": s.site },
     element("div", { class: "line" },
-      element("span", {}, element("a", { class: "name", href: `#/alerts?filter=${own}`, title: "Its alerts" }, s.site), " ", element("span", { class: "badge" }, s.state)),
+      element("span", {}, element("a", { class: "name", href: `#/alerts?filter=${own}`, title: "View this site's alerts" }, s.site), " ",
+        element("span", { class: "badge" }, live ? "reachable" : "unreachable")),
       ...incidents,
-      element("span", {}, s.duty_holder ? `${s.duty_holder} pages for it` : "No global node pages for it: its edges stand by, if they are configured to")),
+      element("span", {}, s.duty_holder ? `Paging duty: ${s.duty_holder}` : "No global node has paging duty. If standby is configured, the site's edges send the pages.")),
     element("div", { class: "line soft" }, ...s.streams.map(edge)),
     ...work.filter(w => w.state !== "expired" && w.matchers === `{site="${s.site}"}`).map(planned));
 }
@@ -57,8 +58,8 @@ export async function sites() {
   /** @type {[{sites: Site[]}, {silences: Work[]}, Awaited<ReturnType<typeof loadOpenCounts>>]} */
   const [{ sites: all }, { silences: work }, incidents] = await Promise.all([callApi("api/v1/sites"), callApi("api/v1/silences"), loadOpenCounts()]);
   const silent = all.filter(s => s.state !== "live"), live = all.filter(s => s.state === "live");
-  const head = silent.length ? `${silent.length} of ${all.length} sites ${silent.length === 1 ? "is" : "are"} silent` : `${all.length} sites`;
-  document.title = `${silent.length ? `● ${silent.length} silent · ` : ""}Sites`;
+  const head = silent.length ? `${silent.length} of ${count(all.length, "site")} unreachable` : count(all.length, "site");
+  document.title = `${silent.length ? `● ${silent.length} unreachable · ` : ""}Sites`;
   return [
     element("h1", { "data-news": head }, head),
     element("ul", { class: "plain list" }, ...[...silent, ...live].map(s =>
@@ -71,11 +72,11 @@ export async function sites() {
  * @returns {HTMLElement}
  */
 function duty(d) {
-  const who = d.receiver || d.user || "nobody";
-  const line = element("span", { class: who === "nobody" ? "who triggered" : "who" }, `${d.role}: `, element("strong", {}, who));
-  if (d.planned && d.planned !== d.user) line.append(` instead of ${d.planned}`);
+  const who = d.receiver || d.user;
+  const line = element("span", { class: who ? "who" : "who triggered" }, `${d.role}: `, element("strong", {}, who || "no one on call"));
+  if (d.planned && d.planned !== d.user) line.append(` (covering for ${d.planned})`);
   if (d.until) line.append(" until ", when(d.until));
-  if (d.schedule) line.append(" · ", element("a", { href: `#/schedules/${encodeURIComponent(d.schedule)}` }, `schedule ${d.schedule}`));
+  if (d.schedule) line.append(" · ", element("a", { href: `#/schedules/${encodeURIComponent(d.schedule)}` }, `schedule: ${d.schedule}`));
   if (d.warning) line.append(" · ", element("span", { class: "triggered" }, d.warning));
   return line;
 }
@@ -89,12 +90,12 @@ export async function teams() {
     const own = oncall.filter(d => d.team === t.name), under = below(t.name);
     return element("li", { class: "branch", "data-key": t.name },
       element("div", { class: "item" }, element("div", { class: "line" },
-        element("a", { class: "name", href: `#/incidents?team=${encodeURIComponent(t.name)}`, title: "Its incidents" }, t.name),
+        element("a", { class: "name", href: `#/incidents?team=${encodeURIComponent(t.name)}`, title: "View this team's incidents" }, t.name),
         ...incidents(i => i.team === t.name, `team=${encodeURIComponent(t.name)}`),
-        ...(own.length ? own.map(duty) : [element("span", { class: "soft" }, "as the team above")]),
-        element("span", { class: "age" }, t.escalation_policy ? `policy ${t.escalation_policy}` : ""))),
+        ...(own.length ? own.map(duty) : [element("span", { class: "soft" }, t.parent ? "Inherits the parent team's roles" : "No roles")]),
+        element("span", { class: "age" }, t.escalation_policy ? `policy: ${t.escalation_policy}` : ""))),
       ...(under.length ? [element("ul", { class: "plain" }, ...under)] : []));
   });
   document.title = "Teams";
-  return [element("h1", {}, "Teams, and who is on call"), element("ul", { class: "plain list" }, ...below(""))];
+  return [element("h1", {}, "Teams and on-call engineers"), element("ul", { class: "plain list" }, ...below(""))];
 }

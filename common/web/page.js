@@ -1,4 +1,4 @@
-/* Helpers shared by all views: creating elements without interpreting strings as HTML, formatting times, and calling
+/* Helpers shared by all views: creating elements without interpreting strings as HTML, formatting text, and calling
  * the API. */
 import { updateSkew } from "./clock.js";
 export { timeDistance, when } from "./times.js";
@@ -18,7 +18,7 @@ export function element(name, attributes, ...children) {
   for (const [key, value] of Object.entries(attributes)) e.setAttribute(key, value);
   const whole = name === "pre" || name === "textarea"; // Text that the user copies or edits is never truncated.
   e.append(...children.map(one => typeof one === "string" && one.length > MAX_TEXT_LENGTH && !whole
-    ? `${one.slice(0, MAX_TEXT_LENGTH)} … (${one.length - MAX_TEXT_LENGTH} more characters)` : one));
+    ? `${one.slice(0, MAX_TEXT_LENGTH)} … (${count(one.length - MAX_TEXT_LENGTH, "more character")})` : one));
   if (/^text\b/.test(attributes.class || "") && isTall(e.textContent || "")) e.classList.add("tall");
   return e;
 }
@@ -41,6 +41,27 @@ function isTall(text) {
  */
 export function link(url, text) {
   return /^https?:\/\//i.test(url) ? element("a", { href: url, rel: "noreferrer noopener" }, text) : url;
+}
+
+/**
+ * Formats a count with a noun that has a regular plural, such as "1 alert" or "2 alerts".
+ * @param {number} n
+ * @param {string} noun
+ * @returns {string}
+ */
+export function count(n, noun) {
+  return `${n} ${noun}${n === 1 ? "" : "s"}`;
+}
+
+/**
+ * Returns the display text for a code from the API. An unknown code, which a newer node may send, is shown unchanged
+ * except that underscores become spaces.
+ * @param {Record<string, string>} labels
+ * @param {string} code
+ * @returns {string}
+ */
+export function labelOf(labels, code) {
+  return (Object.hasOwn(labels, code) && labels[code]) || code.replace(/_/g, " ");
 }
 
 /** An error from the API. A `status` of 0 means that no response arrived, or that a proxy responded with 502 or 504. */
@@ -78,8 +99,8 @@ export function linkKey() {
   return (location.hash.startsWith("#/incidents/") && new URLSearchParams(location.hash.split("?")[1] || "").get("key")) || "";
 }
 
-export const PROXY_LOGIN = "The proxy in front of this page wants you to log in again.";
-const NO_RESPONSE = "This node does not answer. The others of its cluster have the same page.";
+export const PROXY_LOGIN = "The authentication proxy requires you to log in.";
+const NO_RESPONSE = "This node is not responding. Check your connection or try another node.";
 let waiting = new AbortController(); // Aborts the requests that have no timeout.
 
 /** Aborts all pending requests that have no timeout. Called when the node is unreachable. */
@@ -130,7 +151,7 @@ export async function callApi(path, body, method = "GET") {
   const response = await send(path, { method: body === undefined ? method : "POST", headers, ...(body ? { body: JSON.stringify(body) } : {}) },
     body !== undefined || linkKey() ? timeoutSignal(TIMEOUT_MS) : undefined);
   const result = await response.text().then(parseJson).catch(() => ({}));
-  if (response.status === 401 && !result.error) throw new ApiError(401, "Authentication failed. Log in with a valid user name and password.");
+  if (response.status === 401 && !result.error) throw new ApiError(401, "Authentication failed. Log in with a valid username and password.");
   if (!response.ok) throw new ApiError(response.status, result.error || result.message || (typeof result === "string" && result) || `HTTP ${response.status}`);
   return result;
 }

@@ -74,13 +74,13 @@ export async function loadOtherNodes(edge) {
  * @returns {Node[]}
  */
 export function outageNotice(retry) {
-  const button = element("button", { type: "button", id: "again" }, "Try now");
+  const button = element("button", { type: "button", id: "again" }, "Retry");
   button.addEventListener("click", retry);
   const at = new Date(lastResponseAt).toISOString();
   const links = others.flatMap(({ name, url }) => [" ", url ? element("a", { href: `${url.replace(/\/$/, "")}/${location.hash}` }, name) : name]);
   return [
-    ...(lastResponseAt ? [element("p", {}, "What you see is from ", when(at), ` (${timeDistance(at)} ago). It is renewed as soon as the node answers again.`)] : []),
-    ...(links.length ? [element("p", {}, "The same page is at:", ...links)] : []),
+    ...(lastResponseAt ? [element("p", {}, "Last updated ", when(at), ` (${timeDistance(at)} ago). This view will refresh when the node responds again.`)] : []),
+    ...(links.length ? [element("p", {}, "Other nodes:", ...links)] : []),
     element("div", { class: "acts" }, button),
   ];
 }

@@ -21,10 +21,10 @@ export async function schedules() {
     element("h1", {}, all.length ? "Schedules" : "No schedules"),
     ...(all.length ? [element("ul", { class: "plain list" }, ...all.map(s => element("li", { class: s.user ? "item" : "item critical", "data-key": s.name },
       element("div", { class: "line" }, element("a", { class: "name", href: `#/schedules/${encodeURIComponent(s.name)}` }, s.name),
-        element("span", { class: "who" }, "now: ", element("strong", {}, s.user || "nobody")),
+        element("span", { class: "who" }, "On call: ", element("strong", {}, s.user || "no one")),
         ...(s.until ? [element("span", { class: "soft" }, "until ", when(s.until))] : []),
         element("span", { class: "age" }, s.time_zone || "UTC")))))]
-      : [element("p", { class: "card empty" }, "Who is on call by turns stands in global.yml, under schedules.")]),
+      : [element("p", { class: "card empty" }, "To create an on-call schedule, add it to the schedules section of global.yml.")]),
   ];
 }
 
@@ -56,7 +56,7 @@ function cell(day, today, shifts) {
   return element("li", { class: `day${changed ? " changed" : ""}${day === today ? " today" : ""}${day < today ? " past" : ""}` },
     element("div", { class: "soft" }, noon.toLocaleDateString(undefined, { day: "numeric", ...(day.endsWith("-01") ? { month: "short" } : {}) })),
     ...on.map(s => {
-      const who = s.user || "nobody", hour = s.from.slice(0, 10) === day && s.from.slice(11, 16) !== "00:00" ? `${s.from.slice(11, 16)} ` : "";
+      const who = s.user || "no one", hour = s.from.slice(0, 10) === day && s.from.slice(11, 16) !== "00:00" ? `${s.from.slice(11, 16)} ` : "";
       return element("div", { class: s.user ? "" : "triggered", title: hour + who }, element("span", { class: "hour" }, hour), who);
     }));
 }
@@ -71,12 +71,12 @@ function cell(day, today, shifts) {
 function overrideForm(name, people, act) {
   /** @type {(id: string, hint: string, more?: Record<string, string>) => HTMLInputElement} */
   const input = (id, hint, more = {}) => /** @type {HTMLInputElement} */ (element("input", { id, placeholder: hint, autocomplete: "off", autocapitalize: "off", ...more }));
-  const user = input("user", "a user's name", { value: currentUser(), list: "people", "aria-keyshortcuts": "n" }), instead = input("instead", "everybody", { list: "people" });
-  const from = input("from", "now, or 2026-12-24 09:00"), until = input("until", "8h, or 2026-12-27 09:00", { list: "lengths" });
+  const user = input("user", "Username", { value: currentUser(), list: "people", "aria-keyshortcuts": "n" }), instead = input("instead", "Anyone on call", { list: "people" });
+  const from = input("from", "Now, or 2026-12-24 09:00"), until = input("until", "8h, or 2026-12-27 09:00", { list: "lengths" });
   /** @type {(label: string, field: HTMLElement) => HTMLElement} */
   const labelled = (label, field) => element("div", { class: "field" }, element("label", { for: field.id }, label), field);
-  const made = element("form", { class: "fields" }, labelled("Who takes over", user), labelled("Instead of", instead), labelled("From", from),
-    labelled("How long, or until when", until), element("button", { type: "submit", class: "first" }, "Take over"),
+  const made = element("form", { class: "fields" }, labelled("User", user), labelled("Covering for", instead), labelled("Start time", from),
+    labelled("Duration or end time", until), element("button", { type: "submit", class: "first" }, "Add override"),
     ...Object.entries({ people, lengths: LENGTHS }).map(([id, all]) => element("datalist", { id }, ...all.map(value => element("option", { value })))));
   made.addEventListener("submit", event => {
     event.preventDefault();
@@ -95,12 +95,12 @@ function overrideForm(name, people, act) {
  * @returns {HTMLElement}
  */
 function overrideRow(o, act) {
-  const back = element("button", { type: "button", class: "cancel" }, "Take it back");
+  const back = element("button", { type: "button", class: "cancel" }, "Cancel override");
   back.addEventListener("click", () => act(() => callApi(`api/v1/overrides/${encodeURIComponent(o.id)}`, undefined, "DELETE")));
   return element("li", { class: "item warning", "data-key": o.id }, element("div", { class: "line" },
-    element("span", { class: "who" }, element("strong", {}, o.user), ` ${o.swap ? "swaps with" : "instead of"} ${o.instead_of || "everybody"}`),
+    element("span", { class: "who" }, element("strong", {}, o.user), ` ${o.swap ? "swaps with" : "covers for"} ${o.instead_of || "anyone on call"}`),
     element("span", {}, `${o.from.slice(0, 16).replace("T", " ")} to ${o.until.slice(0, 16).replace("T", " ")}`),
-    element("span", { class: "who soft" }, `by ${o.by}${o.comment ? `: ${o.comment}` : ""}`), back));
+    element("span", { class: "who soft" }, `created by ${o.by}${o.comment ? `: ${o.comment}` : ""}`), back));
 }
 
 /**
@@ -119,12 +119,12 @@ export async function schedule(name, act) {
   document.title = name;
   return [
     element("h1", {}, name),
-    element("p", { "data-news": `Now: ${on?.user || "nobody"}` }, "Now: ", element("strong", { class: on?.user ? "" : "triggered" }, on?.user || "nobody"),
-      ...(on?.until && next ? [" until ", when(on.until), ` (${timeDistance(on.until)}), then `, element("strong", {}, next.user || "nobody")] : [])),
+    element("p", { "data-news": `On call now: ${on?.user || "no one"}` }, "On call now: ", element("strong", { class: on?.user ? "" : "triggered" }, on?.user || "no one"),
+      ...(on?.until && next ? [" until ", when(on.until), ` (in ${timeDistance(on.until)}), then `, element("strong", {}, next.user || "no one")] : [])),
     element("ul", { class: "plain month" }, ...days.slice(0, 7).map(day => element("li", { class: "weekday" },
       new Date(`${day}T12:00:00`).toLocaleDateString(undefined, { weekday: "short" }))), ...days.map(day => cell(day, today, s.shifts))),
-    element("p", { class: "soft" }, `Times by the clock of ${s.time_zone || "UTC"}.`),
-    ...(changes.length ? [element("h2", {}, "Changes"), element("ul", { class: "plain list" }, ...changes.map(o => overrideRow(o, act)))] : []),
-    element("h2", {}, "Somebody else takes over"), overrideForm(name, [...new Set(s.shifts.flatMap(one => [one.user, one.planned || ""]))].filter(Boolean).sort(), act),
+    element("p", { class: "soft" }, `Time zone of the calendar and overrides: ${s.time_zone || "UTC"}`),
+    ...(changes.length ? [element("h2", {}, "Overrides"), element("ul", { class: "plain list" }, ...changes.map(o => overrideRow(o, act)))] : []),
+    element("h2", {}, "New override"), overrideForm(name, [...new Set(s.shifts.flatMap(one => [one.user, one.planned || ""]))].filter(Boolean).sort(), act),
   ];
 }

@@ -2,7 +2,7 @@
 import { now } from "./clock.js";
 import { currentUser } from "./login.js";
 import * as matchers from "./matchers.js";
-import { ApiError, callApi, element } from "./page.js";
+import { ApiError, callApi, count, element, labelOf } from "./page.js";
 import { edge } from "./tier.js";
 import { timeDistance, when } from "./times.js";
 
@@ -16,7 +16,7 @@ const MAX_NAMED = 5; // Maximum number of alerts or incidents named in the previ
 const DEBOUNCE_MS = 300; // Debounce delay after the last keystroke.
 const LENGTHS = ["30m", "2h", "8h", "1d", "1w"];
 const UNITS = /** @type {Record<string, number>} */ ({ m: 60e3, h: 3600e3, d: 86400e3, w: 604800e3 });
-const STATE_LABELS = /** @type {Record<string, string>} */ ({ active: "silences now", expired: "over" });
+const STATE_LABELS = { active: "Active", expired: "Expired" };
 let lastWarning = { id: "", text: "" }; // The node's warning about the most recently saved silence.
 
 /**
@@ -44,7 +44,7 @@ function localDateTime(date) {
  */
 function fetchSilence(id) {
   return callApi(`api/v2/silence/${encodeURIComponent(id)}`).catch(e => {
-    throw e instanceof ApiError && e.status === 404 ? new ApiError(404, "This silence is not here. Those that are over for long are deleted.") : e;
+    throw e instanceof ApiError && e.status === 404 ? new ApiError(404, "Silence not found. Expired silences are deleted after the retention period.") : e;
   });
 }
 
@@ -66,7 +66,7 @@ async function withTeams(some) {
  * @returns {string}
  */
 export function scope(teams) {
-  if (!teams.length) return "Applies to no team, so it silences nothing.";
+  if (!teams.length) return "This silence does not apply to any team, so it has no effect.";
   return `Applies only to ${teams.length === 1 ? "team" : "teams"} ${teams.join(", ")}.`;
 }
 
@@ -96,18 +96,18 @@ function card(s, act) {
     b.addEventListener("click", () => act(work));
     buttons.append(b);
   };
-  if (!isExpired) button("Extend by 1 h", () => save(s, { endsAt: new Date(Date.parse(s.endsAt) + 3600e3).toISOString() }));
-  buttons.append(element("a", { class: "button", href: `#/silences/${s.id}/edit` }, isExpired ? "Make it again" : "Change"));
-  if (!isExpired) button(every ? "End now, for good" : "End now", () => callApi(`api/v2/silence/${encodeURIComponent(s.id)}`, undefined, "DELETE"));
-  buttons.append(element("a", { class: "button", href: `#/alerts?${matchers.filter(texts)}` }, "Its alerts"));
-  if (edge) buttons.append(element("a", { class: "button", href: `#/history?silence=${encodeURIComponent(s.id)}` }, "What it did"));
-  const begins = s.status.state === "pending" ? [`begins in ${timeDistance(s.startsAt)}, `, when(s.startsAt)] : [];
+  if (!isExpired) button("Extend 1h", () => save(s, { endsAt: new Date(Date.parse(s.endsAt) + 3600e3).toISOString() }));
+  buttons.append(element("a", { class: "button", href: `#/silences/${s.id}/edit` }, isExpired ? "Recreate" : "Edit"));
+  if (!isExpired) button(every ? "Expire permanently" : "Expire", () => callApi(`api/v2/silence/${encodeURIComponent(s.id)}`, undefined, "DELETE"));
+  buttons.append(element("a", { class: "button", href: `#/alerts?${matchers.filter(texts)}` }, "View alerts"));
+  if (edge) buttons.append(element("a", { class: "button", href: `#/history?silence=${encodeURIComponent(s.id)}` }, "View history"));
+  const begins = s.status.state === "pending" ? ["Pending · starts ", when(s.startsAt), ` (in ${timeDistance(s.startsAt)})`] : [];
   return element("li", { class: `item ${isExpired ? "soft" : begins.length ? "info" : "warning"}`, "data-key": s.id },
     element("div", { class: "line" },
       element("a", { class: "name", href: `#/silences/${s.id}` }, ...texts.flatMap(text => [element("span", { class: "chip" }, text), " "]))),
     element("div", { class: "text" }, s.comment),
-    element("div", { class: "soft" }, ...(begins.length ? begins : [STATE_LABELS[s.status.state] || s.status.state]), isExpired ? " · ended " : " · until ", when(s.endsAt),
-      ` (${isExpired ? `${timeDistance(s.endsAt)} ago` : `in ${timeDistance(s.endsAt)}`})${every ? ` · comes back every ${every}` : ""}`, ...(s.createdBy ? [" · by ", element("span", { class: "who" }, s.createdBy)] : [])),
+    element("div", { class: "soft" }, ...(begins.length ? begins : [labelOf(STATE_LABELS, s.status.state)]), isExpired ? " · ended " : " · ends ", when(s.endsAt),
+      ` (${isExpired ? `${timeDistance(s.endsAt)} ago` : `in ${timeDistance(s.endsAt)}`})${every ? ` · repeats every ${every}` : ""}`, ...(s.createdBy ? [" · created by ", element("span", { class: "who" }, s.createdBy)] : [])),
     ...(s.teams && !isExpired ? [element("div", { class: "text" }, scope(s.teams))] : []),
     ...(lastWarning.text && lastWarning.id === s.id ? [element("div", { class: "wrong", role: "status" }, lastWarning.text)] : []),
     buttons);
@@ -130,7 +130,7 @@ function matchesSearch(s, words) {
  */
 function search(address) {
   const words = /** @type {HTMLInputElement} */ (element("input", { id: "filter", class: "short", type: "search", "aria-label": "Search", autocomplete: "off", autocapitalize: "off",
-    placeholder: "label, reason or name", value: address.get("q") || "" }));
+    placeholder: "Matcher, comment or creator", value: address.get("q") || "" }));
   const form = element("form", { class: "acts" }, words, element("button", { type: "submit" }, "Search"));
   form.addEventListener("submit", event => {
     event.preventDefault();
@@ -154,15 +154,15 @@ export async function silences(address, act) {
   const all = await withTeams(await callApi(`api/v2/silences?${requested}`));
   const words = address.get("q")?.trim() || "", found = words ? all.filter(s => matchesSearch(s, words)) : all;
   const open = found.filter(s => s.status.state !== "expired"), shown = address.get("expired") ? found : open;
-  document.title = `${open.length} silences`;
+  document.title = count(open.length, "silence");
   return [
-    element("div", { class: "line" }, element("h1", { "data-news": `${open.length} silences` }, open.length === 1 ? "1 silence" : `${open.length || "No"} silences`),
-      element("a", { class: "button age", href: "#/silences/new", "aria-keyshortcuts": "n", title: "Key: n" }, "New silence")),
+    element("div", { class: "line" }, element("h1", { "data-news": document.title }, open.length ? document.title : "No silences"),
+      element("a", { class: "button age", href: "#/silences/new", "aria-keyshortcuts": "n", title: "Shortcut: n" }, "New silence")),
     ...(all.length > 1 || words ? [search(address)] : []),
     ...(shown.length ? [element("ul", { class: "plain list" }, ...shown.slice(0, MAX_SHOWN).map(s => card(s, act)))]
-      : [element("p", { class: "card empty" }, words || address.get("filter") ? "None of them is like that." : "Whatever fires notifies somebody.")]),
-    element("p", { class: "soft" }, shown.length > MAX_SHOWN ? `${shown.length - MAX_SHOWN} more` : ""),
-    address.get("expired") ? element("p", {}) : element("p", {}, element("a", { href: `#/silences?${new URLSearchParams({ ...Object.fromEntries(address), expired: "true" })}` }, "Also those that are over")),
+      : [element("p", { class: "card empty" }, words || address.get("filter") ? "No silences match your search." : "There are no active or pending silences.")]),
+    element("p", { class: "soft" }, shown.length > MAX_SHOWN ? `${count(shown.length - MAX_SHOWN, "more silence")} not shown. Search to narrow the list.` : ""),
+    address.get("expired") ? element("p", {}) : element("p", {}, element("a", { href: `#/silences?${new URLSearchParams({ ...Object.fromEntries(address), expired: "true" })}` }, "Show expired silences")),
   ];
 }
 
@@ -182,7 +182,7 @@ export async function silence(id, act) {
  * @returns {string}
  */
 function previewSentence(n, names) {
-  return n ? `It mutes ${n} ${n === 1 ? "alert" : "alerts"} now${names && `: ${names}`}.` : "It mutes no alert now.";
+  return n ? `This silence affects ${count(n, "alert")}${names && `: ${names}`}.` : "This silence does not affect any current alerts.";
 }
 
 /**
@@ -199,7 +199,7 @@ async function globalPreview(wanted, id) {
   const titles = [...new Set(found.incidents.map(i => i.title))], others = found.of_other_teams;
   const names = titles.slice(0, MAX_NAMED).join(", ") + (titles.length > MAX_NAMED ? " …" : "");
   return [
-    !found.alerts && names ? `It mutes these incidents now: ${names}.` : previewSentence(found.alerts, names),
+    !found.alerts && names ? `This silence affects the following incidents: ${names}.` : previewSentence(found.alerts, names),
     ...(found.teams ? [scope(found.teams)] : []),
     ...(others ? [others === 1 ? "1 matching alert belongs to another team and is not silenced."
       : `${others} matching alerts belong to other teams and are not silenced.`] : []),
@@ -213,7 +213,7 @@ async function globalPreview(wanted, id) {
  * @returns {Promise<string>}
  */
 async function preview(wanted, id) {
-  if (!wanted.length) return "Without a matcher it can't be made.";
+  if (!wanted.length) return "Enter at least one matcher, for example alertname=\"DiskFull\".";
   if (!edge) return globalPreview(wanted, id);
   const requested = new URLSearchParams([["by", "alertname"], ["groups", String(MAX_NAMED)], ["alerts", "0"], ...wanted.map(one => ["filter", matchers.write(matchers.parse(one))])]);
   /** @type {import("./alerts.js").List} */
@@ -250,11 +250,11 @@ export async function form(address, id, act) {
     const requested = wanted.value, text = await preview(matcherTexts(), isEditable ? id : "").catch(e => String(e.message));
     if (requested === wanted.value) previewText.replaceChildren(text);
   };
-  const made = element("form", {}, field("matchers", "What it mutes: all of these must hold", wanted), previewText,
-    field("ends", "How long, or until when", ends), field("author", "Your name", author), field("comment", "Why", comment),
-    field("begins", "From (empty: now)", begins),
+  const made = element("form", {}, field("matchers", "Matchers (an alert must match all of them)", wanted), previewText,
+    field("ends", "Duration or end time", ends), field("author", "Creator", author), field("comment", "Comment", comment),
+    field("begins", "Start time (leave empty to start now)", begins),
     element("datalist", { id: "lengths" }, ...LENGTHS.map(value => element("option", { value }))),
-    element("div", { class: "acts" }, element("button", { type: "submit", class: "first" }, isEditable ? "Save" : "Silence")));
+    element("div", { class: "acts" }, element("button", { type: "submit", class: "first" }, isEditable ? "Save" : "Create silence")));
   let timer = 0;
   wanted.addEventListener("input", () => {
     clearTimeout(timer);
@@ -265,7 +265,8 @@ export async function form(address, id, act) {
     act(async () => {
       const from = begins.value ? new Date(begins.value) : new Date(now());
       const until = parseDuration(ends.value) ? new Date(from.getTime() + parseDuration(ends.value)) : new Date(ends.value.trim().replace(" ", "T"));
-      if (Number.isNaN(until.getTime())) throw new Error(`"${ends.value}" is neither a length such as 2h or 1d12h nor a time such as ${localDateTime(new Date()).replace("T", " ")}`);
+      if (Number.isNaN(until.getTime()))
+        throw new Error(`Invalid duration or end time "${ends.value}". Enter a duration such as 2h or 1d12h, or a time such as ${localDateTime(new Date()).replace("T", " ")}.`);
       localStorage.setItem("author", author.value);
       // Keep the exact times of fields that were not edited, because changing the start time would create a new
       // silence.
@@ -275,7 +276,7 @@ export async function form(address, id, act) {
       location.hash = `#/silences/${response.silenceID}`;
     });
   });
-  document.title = isEditable ? "Change a silence" : "New silence";
+  document.title = isEditable ? "Edit silence" : "New silence";
   updatePreview();
   return [element("h1", {}, document.title), made];
 }

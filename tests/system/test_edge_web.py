@@ -44,73 +44,73 @@ def test_alerts_and_silences(tmp_path: Path) -> None:
         phone.until("No alerts.")
         post(alert("DiskFull", "db1", summary="97 % full", runbook_url="https://runbooks.example/disk"), alert("DiskFull", "db2"),
              alert("Hostile", HOSTILE, summary=HOSTILE, runbook_url="javascript:document.title='hit'"))
-        text = phone.until("3 of 3 alerts notify somebody.")  # without a reload
-        assert all(said in text for said in ("DiskFull warning 2 · to team", "97 % full", 'instance="db2"', "Runbook"))
+        text = phone.until("3 alerts, 3 active.")  # without a reload
+        assert all(said in text for said in ("DiskFull warning 2 alerts · receiver: team", "97 % full", 'instance="db2"', "Runbook"))
         assert phone.run("return document.querySelectorAll('main img, main script').length") == 0
         assert phone.run("return document.title") == "● 3 Alerts"
         assert phone.run("return document.documentElement.scrollWidth <= innerWidth")
 
         phone.type("#filter", 'instance="db1"\n')
-        phone.until("1 of 1 alerts")
+        phone.until("1 alert, 1 active.")
         phone.run("[...document.querySelectorAll('main a')].find(a => a.textContent === 'Silence').click()")
-        phone.until("It mutes 1 alert now: DiskFull.")
+        phone.until("This silence affects 1 alert: DiskFull.")
         phone.type("#author", "ann")
         phone.type("#comment", "new disk")
         phone.click("button.first")
-        phone.until("silences now")
+        phone.until("Active · ends")
         made = silences("active")[0]
         assert (made["createdBy"], made["comment"], len(made["matchers"])) == ("ann", "new disk", 3)
         phone.click("button.extend")
         wait_for("an hour more", 30, lambda: silences("active")[0]["endsAt"] > made["endsAt"])
         phone.open(f"{url}#/silences/{made['id']}/edit")
-        phone.until("Change a silence")
+        phone.until("Edit silence")
         phone.type("#comment", " and cables")
         phone.click("button.first")
         phone.until("new disk and cables")
         assert silences("active")[0]["id"] == made["id"]
         phone.open(f"{url}#/alerts")
-        phone.until("2 of 3 alerts notify somebody.")
+        phone.until("3 alerts, 2 active.")
         phone.run("[...document.querySelectorAll('main a')].find(a => a.textContent === 'silenced' && a.href.includes('silences')).click()")
-        phone.until("End now")
-        phone.click("button.end")
-        phone.until("over · ended")
+        phone.until("Expire")
+        phone.click("button.expire")
+        phone.until("Expired · ended")
         assert silences("active") == []
-        phone.run("[...document.querySelectorAll('main a')].find(a => a.textContent === 'What it did').click()")
-        text = phone.until("made by ann")
-        assert 'of ann for {' in text and " expired" in text and "Configuration" not in text
+        phone.run("[...document.querySelectorAll('main a')].find(a => a.textContent === 'View history').click()")
+        text = phone.until("} created by ann")
+        assert "Silence for {" in text and "} expired (creator: ann)" in text and "Configuration" not in text
 
         phone.run("[...document.querySelectorAll('nav a')].find(a => a.textContent === 'History').click()")
-        text = phone.until("is in force: the edge has started")
+        text = phone.until("loaded at startup")
         assert "DiskFull" in text and "Hostile" in text
         assert phone.run("return document.querySelectorAll('main img, main script').length") == 0
         assert phone.run("return document.documentElement.scrollWidth <= innerWidth")
         phone.run("[...document.querySelectorAll('nav a')].find(a => a.textContent === 'Alerts').click()")
-        phone.until("alerts notify somebody")
+        phone.until("3 alerts, ")
         phone.run("[...document.querySelectorAll('.alert')].find(li => li.textContent.includes('db2'))"
                   ".querySelector('a[href*=history]').click()")
-        text = phone.until("Nobody has been notified yet")
+        text = phone.until("No notification has been sent yet")
         assert "db2" in text and "Hostile" not in text
 
         # what stands in Alertmanager's notifications
         some = quote('{alertname=~"Disk.*",instance!="db1"}')
         phone.open(f"{url}#/alerts?receiver=team&filter={some}")
-        phone.until("1 of 1 alerts")
+        phone.until("1 alert, 1 active.")
         some = quote('{alertname="DiskFull",instance="a,b=\\"c\\""}')
         phone.open(f"{url}#/silences/new?filter={some}")
-        phone.until("It mutes no alert now.")
+        phone.until("This silence does not affect any current alerts.")
         assert phone.run("return document.getElementById('matchers').value") == 'alertname="DiskFull"\ninstance="a,b=\\"c\\""'
         phone.open(f"{url}#/silences/{made['id']}")
-        phone.until("Make it again")
+        phone.until("Recreate")
         phone.open(f"{url}#/alerts?filter=%7Ba%3D%22b%22%7D")
-        phone.until("Nothing that fires is like that.")
-        phone.run("[...document.querySelectorAll('main a')].find(a => a.textContent === 'Show all').click()")
-        phone.until("3 of 3 alerts")
+        phone.until("No alerts match the filter.")
+        phone.run("[...document.querySelectorAll('main a')].find(a => a.textContent === 'Clear filter').click()")
+        phone.until("3 alerts, 3 active.")
         phone.open(f"{url}#/status")
         phone.until("group_wait: 1h")
 
         edge.process.kill()
         edge.process.wait()
-        phone.until("This node does not answer")
+        phone.until("This node is not responding")
     finally:
         phone.close()
         edge.process.kill()
@@ -134,38 +134,38 @@ def test_whoever_types_loses_nothing(tmp_path: Path) -> None:
                   alert("Load", "db1", summary="high", description=text)]
         assert edge.send("POST", "/api/v2/alerts", json.dumps(alerts), JSON).status == 200
         screen.open(url)
-        assert screen.until("3 of 3 alerts").count(text) == 2  # of all alerts of a group: once
-        assert "Silence these" not in screen.text()  # that would be everything
+        assert screen.until("3 alerts, 3 active.").count(text) == 2  # of all alerts of a group: once
+        assert "Silence all" not in screen.text()  # that would be everything
         screen.type("#filter", 'alertname="DiskFull"\n, inst')
-        screen.until("2 of 2 alerts")
+        screen.until("2 alerts, 2 active.")
         assert screen.run(typed) == 'alertname="DiskFull", inst'
         screen.type("#filter", 'ance=~"db.*\n')
         wait_for("what is wrong", 30, lambda: screen.run("return document.querySelector('main .wrong') !== null"))
-        assert "Try now" not in screen.text()  # the node is there
+        assert "Retry" not in screen.text()  # the node is there
         screen.type("#filter", '"\n')
-        screen.until("2 of 2 alerts")
-        follow("Silence these")
-        screen.until("It mutes 2 alerts now: DiskFull.")
+        screen.until("2 alerts, 2 active.")
+        follow("Silence all")
+        screen.until("This silence affects 2 alerts: DiskFull.")
         assert screen.run("return document.getElementById('matchers').value") == 'alertname="DiskFull"\ninstance=~"db.*"'
         screen.type("#matchers", '\nseverity="critical"')
-        screen.until("It mutes no alert now.")  # while it is typed
+        screen.until("This silence does not affect any current alerts.")  # while it is typed
 
         screen.open(f"{url}#/alerts?group=instance")
-        screen.until("3 of 3 alerts")
-        follow("Silence all 2")
-        screen.until("It mutes 2 alerts now: ")
+        screen.until("3 alerts, 3 active.")
+        follow("Silence group")
+        screen.until("This silence affects 2 alerts: ")
         for name, why in (("ann", "new disk"), ("bob", "load test")):
             screen.open(f"{url}#/silences/new?filter=%7Ba%3D%22{name}%22%7D&comment={quote(why)}")
-            screen.until("It mutes no alert now.")
+            screen.until("This silence does not affect any current alerts.")
             screen.run("document.getElementById('author').value = arguments[0]", name)
             screen.click("button.first")
-            screen.until("silences now")
+            screen.until("Active · ends")
         screen.open(f"{url}#/silences")
         screen.until("2 silences")
         screen.type("#filter", "DISK ann\n")
         assert "load test" not in screen.until("1 silence\n")
         screen.open(f"{url}#/silences/00000000-0000-0000-0000-000000000000")
-        assert "Loading" not in screen.until("This silence is not here.")
+        assert "Loading" not in screen.until("Silence not found.")
     finally:
         screen.close()
         edge.process.kill()

@@ -36,12 +36,12 @@ def test_sites_teams_and_schedules(tmp_path: Path) -> None:
         phone.log_in(USER, PASSWORD)
         url = cluster.global_url("g1")
         phone.open(f"{url}/#/sites")
-        phone.until("g1 pages for it", 90)
-        assert "fra1 live" in phone.until("1 sites")
+        phone.until("Paging duty: g1", 90)
+        assert "fra1 reachable" in phone.until("1 site\n")
         phone.open(f"{url}/#/teams")
         assert "primary: ann" in phone.until("disks")
-        phone.run("[...document.querySelectorAll('main a')].find(a => a.textContent === 'schedule storage').click()")
-        phone.until("Somebody else takes over")
+        phone.run("[...document.querySelectorAll('main a')].find(a => a.textContent === 'schedule: storage').click()")
+        phone.until("New override")
         assert phone.run("return document.querySelectorAll('.day').length") == 35
         assert phone.run("return document.documentElement.scrollWidth <= innerWidth")
         wait_for("the reader's name", 60, lambda: phone.run("return document.getElementById('user').value") == USER)
@@ -50,7 +50,7 @@ def test_sites_teams_and_schedules(tmp_path: Path) -> None:
         assert phone.run("return document.getElementById('user').value") == USER
         phone.run("document.getElementById('until').value = ''")
         phone.type("#until", "8h\n")
-        phone.until(f"by {USER}")
+        phone.until(f"created by {USER}")
         assert phone.run("return document.querySelectorAll('.day.changed').length") >= 1
         phone.click("button.cancel")
         wait_for("the override taken back", 60, lambda: phone.run("return document.querySelectorAll('.day.changed').length") == 0)

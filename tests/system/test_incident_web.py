@@ -2,6 +2,7 @@
 from __future__ import annotations
 
 import os
+import re
 from pathlib import Path
 
 import browser
@@ -42,29 +43,30 @@ def link_to(receiver: Receiver, path: str) -> str:
 def follow_the_link(phone: browser.Browser, link: str) -> None:
     """As ann, whom a page has woken, and who has no login here."""
     phone.open(link)
-    text = phone.until("You act as ann, by the link in your page")
+    text = phone.until("You are responding as ann, using the link from your page")
     assert all(said in text for said in ("DiskFull", SITE, "root", "critical · triggered", "Paged: "))
-    assert "Close" not in text
+    assert "Resolve" not in text
     bottom = "return document.getElementById('ack').getBoundingClientRect().bottom <= innerHeight"
     assert phone.run(bottom), "Acknowledge is not on the first screen"
     phone.click("#add")
-    assert "note here" in phone.run("return document.getElementById('note').validationMessage")
+    assert "Enter a note" in phone.run("return document.getElementById('note').validationMessage")
     phone.type("#note", "on it\n")
-    phone.until("Your acknowledgement holds.")
-    phone.until("acknowledged by ann: on it (by link)")
-    assert all(said in phone.text() for said in ("paged ann by push\n", f"site affected {SITE}\n"))
+    phone.until("Incident acknowledged.")
+    phone.until("Acknowledged by ann: on it (by link)")
+    assert all(said in phone.text() for said in ("Paged ann via push\n", f"Affected site: {SITE}\n"))
     undelivered = {"what": "not delivered", "who": "ann/sms", "text": "busy"}
-    assert phone.ask("POST", "/execute/async", {"script": TIMELINE_ENTRY, "args": [undelivered]}) == "not delivered ann by sms: busy"
+    rendered = phone.ask("POST", "/execute/async", {"script": TIMELINE_ENTRY, "args": [undelivered]})
+    assert rendered == "Page not delivered to ann via sms: busy"
     wait_for("the answer to have the focus", 20, lambda: phone.run("return document.activeElement.id") == "outcome")
     late = "import('/web/incident.js').then(m => arguments[0](m.outcome('ack', {effective: false, node: 'g2'}).text))"
     said = phone.ask("POST", "/execute/async", {"script": late, "args": []})
-    assert "does not hold yet" in said and "g2" in said
+    assert "is not confirmed yet" in said and "g2" in said
     phone.type("#note", "the disk is new\n")
-    phone.until("The note is added.")
-    phone.until("note by ann: the disk is new (by link)")
+    phone.until("Note added.")
+    phone.until("Note added by ann: the disk is new (by link)")
     phone.click("#escalate")
     phone.ask("POST", "/alert/accept")
-    phone.until("The next step is due now.")
+    phone.until("Incident escalated.")
     phone.open(link[:-1])
     phone.until("a part of it is missing")
     phone.click("#login")  # the browser shows its form now
@@ -93,7 +95,7 @@ def test_an_incident_is_acknowledged_on_a_phone(tmp_path: Path) -> None:
         phone.open("about:blank")
         phone.log_in(USER, PASSWORD)
         phone.open(shared)
-        text = phone.until("Pages pager, ann in")
+        text = phone.until("Escalates to pager, ann in")
         assert all(said in text for said in ("DiskFull", SITE, "root", "critical · triggered", f"97 % full {HOSTILE}"))
         assert phone.run("return document.querySelectorAll('main img, main script').length") == 0
         links = phone.run("return [...document.querySelectorAll('main a')].map(a => a.href)")
@@ -102,37 +104,39 @@ def test_an_incident_is_acknowledged_on_a_phone(tmp_path: Path) -> None:
 
         phone.type("#note", "on it")
         phone.click("#ack")
-        phone.until(f"Acknowledged by {USER}")
+        phone.until(f"Acknowledged by {USER}.")
         assert cluster.incidents("g1")[0]["acked_by"] == USER
-        phone.until("acknowledged by demo: on it")
+        phone.until("Acknowledged by demo: on it")
         phone.open(links[0])
-        text = phone.until("acknowledged")
-        assert "paged" in text and "Configuration" not in text
+        text = phone.until("Acknowledged by demo: on it · ")
+        assert "Paged " in text and "Configuration" not in text
         phone.open(shared)
-        phone.until(f"Acknowledged by {USER}")
+        phone.until(f"Acknowledged by {USER}.")
         phone.click("#unack")
-        phone.until("unless somebody acknowledges")
+        phone.until("unless acknowledged")
         assert phone.run("return document.title") == "● DiskFull"
         phone.run("window.confirm = question => { window.question = question; return false; }")
         phone.click("#resolve")
         question = wait_for("the confirmation prompt", 60, lambda: phone.run("return window.question"))
         assert question == f"An alert is still firing in {SITE}. Resolve anyway?"
+        phone.until("Failed to resolve the incident")
+        wait_for("the result to have the focus", 20, lambda: phone.run("return document.activeElement.id") == "outcome")
         assert cluster.incidents("g1")[0]["state"] == "triggered"
 
         phone.open(f"{cluster.global_url('g1')}/#/schedules/all")
-        phone.until("Somebody else takes over")
+        phone.until("New override")
         phone.run("document.getElementById('user').value = ''")
         phone.click("form button")
         phone.until("User is missing")
         said = "const r = document.querySelector('[role=alert]').getBoundingClientRect(); return r.top >= 0 && r.bottom <= innerHeight"
         assert phone.run(said), "what is wrong is said above the screen"
         phone.open(shared)
-        phone.until("unless somebody acknowledges")
+        phone.until("unless acknowledged")
 
         assert cluster.post_alerts(SITE, "e1", [{**ALERT, "endsAt": "2020-01-01T00:00:00Z"}]) == 200
-        phone.until("Over for")
+        wait_for("the resolved status", 60, lambda: re.search(r"Resolved \d+ \w+ ago\.", phone.text()))
         cluster.kill("g1")
-        phone.until("This node does not answer")
+        phone.until("This node is not responding")
     finally:
         phone.close()
         cluster.stop()

@@ -71,7 +71,7 @@ def test_a_page_at_rest_renders_nothing(tmp_path: Path) -> None:
     try:
         post(edge, alerts(0, 2000))
         page.open(f"http://127.0.0.1:{edge.port}/")
-        page.until("2000 of 2000 alerts notify somebody.")
+        page.until("2000 alerts, 2000 active.")
         wait_for("the whole list", 60, lambda: page.run("return document.getElementById('alerts').children.length") == 50)
         page.run("window.seen = 0; new MutationObserver(all => { window.seen += all.length; })"
                  ".observe(document.getElementById('main'), { childList: true, subtree: true, characterData: true, attributes: true });")
@@ -83,15 +83,15 @@ def test_a_page_at_rest_renders_nothing(tmp_path: Path) -> None:
         new = {"labels": {"alertname": "New", "severity": "critical"}, "annotations": {"summary": "just now"}, "endsAt": iso(DAY_S)}
         post(edge, [new])
         assert page.until("just now").index("New critical 1") < page.text().index("warning 3")  # without a reload, and first
-        page.run("[...document.querySelectorAll('main a')].find(a => a.textContent === '651 more groups').click()")
-        page.until("601 more groups")
+        page.run("[...document.querySelectorAll('main a')].find(a => a.textContent === 'Show more (651 groups hidden)').click()")
+        page.until("Show more (601 groups hidden)")
 
         page.type("#filter", "inst")
         wait_for("names", 60, lambda: 'instance="' in ends(page))
         page.type("#filter", 'ance="db1999')
         wait_for("values", 60, lambda: 'instance="db1999"' in ends(page))
         page.type("#filter", '"\n')
-        page.until("1 of 1 alerts notify somebody.")
+        page.until("1 alert, 1 active.")
     finally:
         page.close()
         edge.process.kill()

@@ -64,11 +64,11 @@ def test_links_open_the_right_view(tmp_path: Path) -> None:
             assert not [name for name in absent if name in text], (link, text)
         for link, matchers, comment in FORMS:
             follow(link)
-            phone.until("What it mutes")
+            phone.until("Matchers (an alert")
             got = phone.run("return [document.getElementById('matchers').value, document.getElementById('comment').value]")
             assert got == [matchers, comment], link
         for link, text in ((f"#/silences/{made}", "new disk"), ("#/silences?filter=%7Binstance%3D%22quiet%22%7D", "new disk"),
-                           (f"#/silences/{made}/edit", "Change a silence"), ("#/status", "Configuration"), ("#/settings", "Configuration")):
+                           (f"#/silences/{made}/edit", "Edit silence"), ("#/status", "Configuration"), ("#/settings", "Configuration")):
             follow(link)
             phone.until(text)
             assert phone.run("return document.getElementById('unseen')") is None, link

@@ -43,7 +43,7 @@ def test_a_password_is_forgotten(tmp_path: Path) -> None:
         phone.until("Log out")
         assert who(phone) == "bob"
         phone.run("location.hash = '#/silences/new'")
-        phone.until("What it mutes")
+        phone.until("Matchers (an alert")
         assert phone.run("return document.getElementById('author').value") == "bob"
     finally:
         phone.close()
@@ -81,7 +81,7 @@ def test_a_certificate_can_only_be_put_away(tmp_path: Path) -> None:
         phone.until("Log out")
         assert who(phone) == "ann"
         phone.click("#logout")
-        phone.until("close all windows of the browser")
+        phone.until("client certificate. To log out, close all browser windows")
         assert who(phone) == "ann"
     finally:
         phone.close()

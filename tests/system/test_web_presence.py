@@ -40,21 +40,21 @@ def test_an_edge_dies_and_comes_back(tmp_path: Path) -> None:
     phone = browser.Browser(str(tmp_path))
     try:
         phone.open(f"http://{HOST}:{port}/")
-        phone.until("1 of 1 alerts")
+        phone.until("1 alert, 1 active.")
         edge.end(signal.SIGKILL)
-        text = phone.until("This node does not answer")
-        assert "What you see is from" in text and "DiskFull" in text and phone.run(OLD)
+        text = phone.until("This node is not responding")
+        assert "Last updated" in text and "DiskFull" in text and phone.run(OLD)
         edge = start(tmp_path, port)
         phone.click("#again")  # else it takes up to a minute
         browser.wait_for("the page to heal", 60, lambda: not phone.run(OLD))
-        assert "does not answer" not in phone.text()
+        assert "is not responding" not in phone.text()
 
         phone.open(f"http://{HOST}:{port}/#/silences/new")
-        phone.until("What it mutes")
+        phone.until("Matchers (an alert")
         phone.type("#matchers", 'alertname="DiskFull"')
         phone.type("#comment", "new disk")
         edge.end(signal.SIGKILL)
-        phone.until("This node does not answer")  # before anything is sent
+        phone.until("This node is not responding")  # before anything is sent
         phone.click("button[type=submit]")
         browser.wait_for("the refusal", 60, lambda: phone.run("return document.getElementById('undone') !== null"))
         edge = start(tmp_path, port)
@@ -62,10 +62,10 @@ def test_an_edge_dies_and_comes_back(tmp_path: Path) -> None:
         assert phone.run("return document.getElementById('comment').value") == "new disk"
         phone.type("#author", "ann")
         phone.click("button[type=submit]")
-        phone.until("silences now")
+        phone.until("Active · ends")
 
         os.kill(edge.process.pid, signal.SIGSTOP)  # its machine has lost power: nobody says good-bye
-        phone.until("This node does not answer", 120)
+        phone.until("This node is not responding", 120)
         os.kill(edge.process.pid, signal.SIGCONT)
         browser.wait_for("the page to heal by itself", 180, lambda: not phone.run(OLD))
     finally:
@@ -91,13 +91,13 @@ def test_a_clock_that_is_off_does_no_harm(tmp_path: Path) -> None:
     try:
         phone.cdp("Page.addScriptToEvaluateOnNewDocument", source=FAST)
         phone.open(f"http://{HOST}:{edge.port}/")
-        text = phone.until("The clocks of this device and of the node differ by 10 min.")
-        assert "10 min" not in text.replace("differ by 10 min", "")  # the alert is new
+        text = phone.until("This device's clock differs from the node's by 10 min.")
+        assert "10 min" not in text.replace("node's by 10 min", "")  # the alert is new
         phone.open(f"http://{HOST}:{edge.port}/#/silences/new?filter=alertname%3D%22DiskFull%22&comment=x")
-        phone.until("It mutes 1 alert now")
+        phone.until("This silence affects 1 alert")
         phone.type("#author", "ann")
         phone.click("button[type=submit]")
-        phone.until("silences now")  # not in ten minutes
+        phone.until("Active · ends")  # not in ten minutes
     finally:
         phone.close()
         edge.end()
@@ -116,7 +116,7 @@ def test_other_global_nodes_are_offered(tmp_path: Path) -> None:
         phone.until("root")
         phone.until("Log out")
         cluster.kill("g1")
-        phone.until("The same page is at: g2")
+        phone.until("Other nodes: g2")
         phone.run("[...document.querySelectorAll('#unseen a')].find(a => a.textContent === 'g2').click()")
         phone.until("root")
         assert phone.run("return location.href") == f"{cluster.global_url('g2')}/#/teams"

@@ -171,14 +171,14 @@ class Behind(Cluster):
 
 def silence(phone: browser.Browser, url: str, matcher: str) -> None:
     phone.open(f"{url}?filter={quote(matcher)}&comment=new%20disk")
-    phone.until("What it mutes")
+    phone.until("Matchers (an alert")
     phone.type("#author", "eve")
     phone.click("button.first")
 
 
 def sign_in(phone: browser.Browser, cluster: Behind) -> None:
     phone.open(cluster.page("g1", "#/silences"))
-    phone.until("wants you to log in")
+    phone.until("requires you to log in")
     phone.click("#login")
     phone.until("Sign in to see /alerting/login")
     phone.open(cluster.page("g1", "../oauth2/sign_in?user=ann&rd=/alerting/login"))
@@ -194,7 +194,7 @@ def test_people_log_in_at_the_proxy(tmp_path: Path) -> None:
         sign_in(phone, cluster)
         for name in cluster.outside:
             silence(phone, cluster.page(name, "#/silences/new"), 'team="disks"')
-            assert "by ann" in phone.until("silences now")
+            assert "created by ann" in phone.until("Active · ends")
 
         silence(phone, cluster.page("g1", "#/silences/new"), 'team="network"')
         phone.until("alerts of other teams than those of ann can match")
@@ -202,13 +202,13 @@ def test_people_log_in_at_the_proxy(tmp_path: Path) -> None:
         assert cluster.post_alerts(SITE, "e1", [disk]) == 200  # as Prometheus does, not by the proxy
         incident = wait_for("the incident", 90, lambda: cluster.incidents("g1"))[0]["id"]
         phone.open(cluster.page("g1", f"#/incidents/{incident}"))
-        phone.until("You act as ann.")
+        phone.until("You are responding as ann.")
         phone.click("#ack")
-        phone.until("Acknowledged by ann")
+        phone.until("Acknowledged by ann.")
         assert cluster.incidents("g1")[0]["acked_by"] == "ann"
 
         phone.cdp("Network.clearBrowserCookies")  # the session is over
-        phone.until("The proxy in front of this page wants you to log in again.")
+        phone.until("The authentication proxy requires you to log in.")
         phone.click("#login")
         phone.until("Sign in to see /alerting/")
         sign_in(phone, cluster)
@@ -248,7 +248,7 @@ def test_all_works_below_a_path(tmp_path: Path, stripped: bool) -> None:
             assert phone.run("return performance.getEntriesByType('resource').filter(r => r.responseStatus !== 200).map(r => r.name)") == []
 
             silence(phone, cluster.page(name, "#/silences/new"), 'team="disks"')  # not refused: the page is the node's own
-            phone.until("silences now")
+            phone.until("Active · ends")
             other = next(n for n in cluster.outside if n != name)  # another origin, to which the browser sends the same cookies
             phone.open(cluster.page(other, "../oauth2/sign_in"))
             path = "api/v2/silences" if "/" in name else "-/reload"

@@ -149,14 +149,15 @@ def test_all_can_be_read_and_touched(night: Night) -> None:
 def test_views_say_what_is_wrong_and_who_has_it(night: Night) -> None:
     night.size(360, 740, False)
     for url, said in {
-        f"{night.tier}/#/sites": ["1 of 3 sites is silent", "1 open incident: nobody has it", "nobody has 1 of them"],
-        f"{night.tier}/#/teams": ["primary: carol until ", "schedule storage", "1 open incident"],
+        f"{night.tier}/#/sites": ["1 of 3 sites unreachable", "1 open incident, 1 unacknowledged", "2 open incidents, 1 unacknowledged"],
+        f"{night.tier}/#/teams": ["primary: carol until ", "schedule: storage", "1 open incident"],
         f"{night.tier}/#/incidents/{night.world.incident('TocsinSiteSilent')}":
-            ["No edge of this site is heard", "All open incidents of lon1"],
+            ["This site is unreachable", "Open incidents in lon1"],
         f"{night.tier}/#/history":
-            ["lon1 is silent", "carol paged by push (step 1)", "acknowledged by demo: rolling back the release", "affects ams1"],
+            ["Site lon1 became unreachable", "Paged carol via push (step 1)", "Acknowledged by demo: rolling back the release",
+             "Affected site: ams1"],
         f"{night.tier}/#/status": ["g1", "g2 · "],
-        f"{night.edge}/#/status": ["g1 answers"],
+        f"{night.edge}/#/status": ["g1 is reachable"],
     }.items():
         night.show(url)
         for text in said:
@@ -222,28 +223,28 @@ def test_all_goes_by_keyboard(night: Night) -> None:
     wait_for(title, 60, lambda: screen.run("return document.querySelector('h1').textContent") == title)
     assert night.at("e.tagName") == "H1"
     night.press("y")
-    screen.until("Your acknowledgement holds.")
+    screen.until("Incident acknowledged.")
     wait_for("the answer to have the keyboard", 20, lambda: night.at("e.id") == "outcome")
     night.press("n")
     night.press(*"a new disk", "Enter")
-    screen.until("note by demo: a new disk")
+    screen.until("Note added by demo: a new disk")
 
     night.press("s")
     screen.until("New silence")
     night.press("n")
-    screen.until("What it mutes")
+    screen.until("Matchers (an alert")
     wait_for("the beginning of the form", 20, lambda: night.at("e.tagName") == "H1")
     night.press("Tab", *f'alertname="{NEW}"', "Tab")
-    screen.until(f"It mutes 1 alert now: {NEW}.")
+    screen.until(f"This silence affects 1 alert: {NEW}.")
     while night.at("e.id") != "comment":
         night.press("Tab")
     night.press(*"the battery is new", "Enter")
     screen.until("the battery is new")
     wait_for("the beginning of the new silence", 20, lambda: night.at("e.tagName") == "H1")
-    while "End now" not in night.at("e.textContent.slice(0, 20)"):
+    while "Expire" not in night.at("e.textContent.slice(0, 20)"):
         night.press("Tab")
     night.press("Enter")
-    screen.until("over · ended")
+    screen.until("Expired · ended")
     assert night.at("e !== document.body"), "the keyboard has lost its place"
 
 
