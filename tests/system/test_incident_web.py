@@ -52,7 +52,7 @@ def follow_the_link(phone: browser.Browser, link: str) -> None:
     assert "Enter a note" in phone.run("return document.getElementById('note').validationMessage")
     phone.type("#note", "on it\n")
     phone.until("Incident acknowledged.")
-    phone.until("Acknowledged by ann: on it (by link)")
+    phone.until("Acknowledged by ann: on it (via link)")
     assert all(said in phone.text() for said in ("Paged ann via push\n", f"Affected site: {SITE}\n"))
     undelivered = {"what": "not delivered", "who": "ann/sms", "text": "busy"}
     rendered = phone.ask("POST", "/execute/async", {"script": TIMELINE_ENTRY, "args": [undelivered]})
@@ -63,12 +63,12 @@ def follow_the_link(phone: browser.Browser, link: str) -> None:
     assert "is not confirmed yet" in said and "g2" in said
     phone.type("#note", "the disk is new\n")
     phone.until("Note added.")
-    phone.until("Note added by ann: the disk is new (by link)")
+    phone.until("Note added by ann: the disk is new (via link)")
     phone.click("#escalate")
     phone.ask("POST", "/alert/accept")
     phone.until("Incident escalated.")
     phone.open(link[:-1])
-    phone.until("a part of it is missing")
+    phone.until("link is incomplete")
     phone.click("#login")  # the browser shows its form now
     assert phone.run("return location.href") == link.split("?")[0]
 
@@ -127,7 +127,7 @@ def test_an_incident_is_acknowledged_on_a_phone(tmp_path: Path) -> None:
         phone.until("New override")
         phone.run("document.getElementById('user').value = ''")
         phone.click("form button")
-        phone.until("User is missing")
+        phone.until("is required; set it to the user who will be on call")
         said = "const r = document.querySelector('[role=alert]').getBoundingClientRect(); return r.top >= 0 && r.bottom <= innerHeight"
         assert phone.run(said), "what is wrong is said above the screen"
         phone.open(shared)

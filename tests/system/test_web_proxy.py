@@ -111,10 +111,11 @@ def test_an_edge_believes_only_its_proxy(tmp_path: Path) -> None:
     assert who("ann", source="127.0.0.2") == ("", "", "")
     assert author() == "ann"
     assert author(source="127.0.0.2") == "eve"  # as Alertmanager has it
-    edge.wait_log('msg="a user\'s name in a header was ignored" header=X-Forwarded-User remote=127.0.0.2')
+    edge.wait_log('msg="ignoring the user header because the request did not come from a trusted proxy" '
+                  "header=X-Forwarded-User remote=127.0.0.2")
     for names in (("ann", "bob"), ("ann, bob",), ("a\tb",), ("x" * 129,)):
         status, text = ask(edge.port, "/api/v2/status", *names)
-        assert status == 400 and "the proxy's header X-Forwarded-User can't be used" in text, names
+        assert status == 400 and "invalid X-Forwarded-User header from the authentication proxy" in text, names
     assert edge.metric('tocsin_http_proxy_users_total{result="refused"}') == 4
     assert edge.metric('tocsin_http_proxy_users_total{result="ignored"}') == 2
     assert edge.end() == 0
@@ -197,7 +198,7 @@ def test_people_log_in_at_the_proxy(tmp_path: Path) -> None:
             assert "created by ann" in phone.until("Active · ends")
 
         silence(phone, cluster.page("g1", "#/silences/new"), 'team="network"')
-        phone.until("alerts of other teams than those of ann can match")
+        phone.until("only alerts of teams that ann is not a member of")
         disk = {"labels": {"alertname": "DiskFull", "severity": "critical", "team": "network"}}
         assert cluster.post_alerts(SITE, "e1", [disk]) == 200  # as Prometheus does, not by the proxy
         incident = wait_for("the incident", 90, lambda: cluster.incidents("g1"))[0]["id"]
