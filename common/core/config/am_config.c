@@ -31,21 +31,36 @@ static void parse_time_intervals(struct config_loader *l, const struct yaml_node
 
 #define KEYS_OF struct am_config
 static const struct config_field fields[] = {
-    KEY(global, CUSTOM, "Settings for everything below.", .parse = parse_global),
-    KEY_WHOLE(route, IGNORED, "The routing tree."),
+    KEY(global, CUSTOM, "Global settings and default values for receivers.",
+        .type = "[global](#global)", .parse = parse_global),
+    KEY_WHOLE(route, IGNORED,
+              "Root of the routing tree, which determines how alerts are grouped and which "
+              "receivers are notified. Required.",
+              .type = "[route](#route)"),
     /* `route` is loaded last, in load(), because it refers to receivers and time intervals. */
-    KEY_AT(inhibit_rules, inhibit, CUSTOM, "Which alerts mute which others while they fire.",
-           .parse = parse_inhibit_rules),
-    KEY(receivers, CUSTOM, "Who is told, and how.", .parse = parse_receivers),
-    KEY(templates, PATH_LIST, "Patterns of files with templates; relative to this file's folder.",
+    KEY_AT(inhibit_rules, inhibit, CUSTOM,
+           "Rules that suppress notifications for some alerts while other alerts are firing.",
+           .type = "list of [inhibit_rules](#inhibit_rules)", .parse = parse_inhibit_rules),
+    KEY(receivers, CUSTOM,
+        "Named destinations for notifications, such as an email address or a Slack channel.",
+        .type = "list of [receivers](#receivers)", .parse = parse_receivers),
+    KEY(templates, PATH_LIST,
+        "Template files to load. Paths can contain wildcards and are relative to this file.",
         .always = true),
     /* mute_time_intervals is loaded before time_intervals, with which it shares a namespace. */
-    KEY_AT(mute_time_intervals, intervals, CUSTOM, "Old form of time_intervals.",
-           .parse = parse_mute_time_intervals),
-    KEY_AT(time_intervals, intervals, CUSTOM, "Named times, for routes to refer to.",
-           .parse = parse_time_intervals),
-    KEY(tracing, SECTION_REF, "Accepted, without effect.", .section = &tracing_section),
-    KEY(event_recorder, SECTION_REF, "Where events go, with --enable-feature=event-recorder.",
+    KEY_AT(mute_time_intervals, intervals, CUSTOM,
+           "Named time intervals. Deprecated in favor of `time_intervals`.",
+           .type = "list of [time_intervals](#time_intervals)", .parse = parse_mute_time_intervals),
+    KEY_AT(time_intervals, intervals, CUSTOM,
+           "Named time intervals that routes can use in `mute_time_intervals` and "
+           "`active_time_intervals`.",
+           .type = "list of [time_intervals](#time_intervals)", .parse = parse_time_intervals),
+    KEY(tracing, SECTION_REF,
+        "Tracing settings. They are validated for compatibility with Alertmanager but have no "
+        "effect.",
+        .section = &tracing_section),
+    KEY(event_recorder, SECTION_REF,
+        "Outputs for the event recorder. Requires `--enable-feature=event-recorder`.",
         .section = &event_recorder_section),
 };
 
@@ -56,7 +71,8 @@ static void warn_of_unused(struct config_loader *l, const struct yaml_node *root
     const struct yaml_node *n = yaml_find(root, "tracing");
 
     if (n != NULL && n->kind != YAML_NULL)
-        config_note(l, n->line, "tracing is accepted, but without effect");
+        config_note(l, n->line,
+                    "the tracing section has no effect, because tocsin does not support tracing");
     n = yaml_find(root, "event_recorder");
     n = n != NULL && n->kind == YAML_MAP ? yaml_find(n, "kafka_outputs") : NULL;
     if (n != NULL && n->kind == YAML_LIST && n->n > 0)

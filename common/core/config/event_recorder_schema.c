@@ -3,7 +3,9 @@
 #include "common/base/ascii_and_encodings.h"
 
 #define OUTPUT_NAME \
-    KEY(name, STR, "Identifies the output in metrics and logs, and selects the schema `events/v2`.")
+    KEY(name, STR, \
+        "Name that identifies the output in metrics and logs. Setting a name also switches the " \
+        "output to the `events/v2` schema.")
 
 static bool is_one_of(struct str s, const char *const *words, size_t n)
 {
@@ -22,7 +24,8 @@ static int reject(struct err *err, const char *text)
 #define KEYS_OF struct recorder_file_output
 static const struct config_field file_fields[] = {
     OUTPUT_NAME,
-    KEY(path, PATH, "Required: events are appended, one a line.", .always = true),
+    KEY(path, PATH, "File to append events to, with one JSON object per line. Required.",
+        .always = true),
 };
 
 static int check_file(void *config, struct arena *a UNUSED, struct err *err)
@@ -39,16 +42,26 @@ static const struct config_section file_section = {"file output", KEYS(file_fiel
 #define KEYS_OF struct recorder_webhook_output
 static const struct config_field webhook_fields[] = {
     OUTPUT_NAME,
-    KEY(url, SECRET_URL, "Required: where events are posted to.", .always = true),
-    KEY(http_config, SECTION_REF, "How requests are made.", .section = &http_config_section),
-    KEY_AT(timeout, timeout_ms, DURATION, "10s without it."),
-    KEY(workers, INT, "Requests at a time; 4 without it.", .min = INT64_MIN, .max = INT64_MAX),
-    KEY(max_retries, INT, "3 without it.", .min = INT64_MIN, .max = INT64_MAX),
-    KEY_AT(retry_backoff, retry_backoff_ms, DURATION, "500ms without it."),
-    KEY(batch, BOOL, "Several events a request."),
-    KEY(batch_max_events, INT, "100 without it.", .min = INT64_MIN, .max = INT64_MAX),
-    KEY(batch_max_bytes, INT, "1 MiB without it.", .min = INT64_MIN, .max = INT64_MAX),
-    KEY_AT(batch_flush_interval, batch_flush_interval_ms, DURATION, "100ms without it."),
+    KEY(url, SECRET_URL, "URL to post events to. Required.", .always = true),
+    KEY(http_config, SECTION_REF, "HTTP client settings for this webhook.",
+        .section = &http_config_section),
+    KEY_AT(timeout, timeout_ms, DURATION, "Timeout for each request. Defaults to `10s`."),
+    KEY(workers, INT, "Maximum number of concurrent requests. Defaults to 4.", .min = INT64_MIN,
+        .max = INT64_MAX),
+    KEY(max_retries, INT,
+        "Maximum number of attempts for each request, including the first attempt. Defaults to 3.",
+        .min = INT64_MIN, .max = INT64_MAX),
+    KEY_AT(retry_backoff, retry_backoff_ms, DURATION,
+           "Delay before the first retry. The delay increases with each further retry. Defaults to "
+           "`500ms`."),
+    KEY(batch, BOOL,
+        "Whether to send events in batches, as JSON arrays, instead of one event per request."),
+    KEY(batch_max_events, INT, "Maximum number of events in a batch. Defaults to 100.",
+        .min = INT64_MIN, .max = INT64_MAX),
+    KEY(batch_max_bytes, INT, "Maximum size of a batch in bytes. Defaults to 1 MiB.",
+        .min = INT64_MIN, .max = INT64_MAX),
+    KEY_AT(batch_flush_interval, batch_flush_interval_ms, DURATION,
+           "Maximum time to wait before sending an incomplete batch. Defaults to `100ms`."),
 };
 
 static int check_webhook(void *config, struct arena *a UNUSED, struct err *err)
@@ -83,14 +96,17 @@ struct kafka_output {
 #define KEYS_OF struct kafka_output
 static const struct config_field kafka_fields[] = {
     OUTPUT_NAME,
-    KEY(brokers, STR_LIST, "Required: host:port.", .always = true),
-    KEY(topic, STR, "Required.", .always = true),
-    KEY(client_id, STR, "Who we are."),
-    KEY(format, STR, "json or protobuf; json without it."),
-    KEY(acks, STR, "none, leader or all."),
-    KEY(compression, STR, "none, gzip, snappy, lz4 or zstd."),
-    KEY(buffer_size, INT, "1024 without it.", .min = INT64_MIN, .max = INT64_MAX),
-    KEY_AT(tls_config, tls, SECTION_REF, "Certificates.", .section = &tls_config_section),
+    KEY(brokers, STR_LIST, "Addresses of the Kafka brokers, as `host:port`. Required.",
+        .always = true),
+    KEY(topic, STR, "Kafka topic to publish events to. Required.", .always = true),
+    KEY(client_id, STR, "Client ID that identifies the producer to the Kafka brokers."),
+    KEY(format, STR, "Encoding of the events: `json` (the default) or `protobuf`."),
+    KEY(acks, STR, "Acknowledgements to require from the brokers: `none`, `leader` or `all`."),
+    KEY(compression, STR, "Compression codec: `none`, `gzip`, `snappy`, `lz4` or `zstd`."),
+    KEY(buffer_size, INT, "Maximum number of buffered events. Defaults to 1,024.", .min = INT64_MIN,
+        .max = INT64_MAX),
+    KEY_AT(tls_config, tls, SECTION_REF, "TLS settings for connections to the brokers.",
+           .section = &tls_config_section),
 };
 
 static int check_kafka(void *config, struct arena *a UNUSED, struct err *err)
@@ -124,15 +140,16 @@ static const struct config_section stdout_section = {"stdout output", KEYS(stdou
 #undef KEYS_OF
 #define KEYS_OF struct event_recorder_config
 static const struct config_field event_fields[] = {
-    KEY_AT(file_outputs, files, SECTIONS, "Into files.", .section = &file_section,
-           .null_items = true),
-    KEY_AT(webhook_outputs, webhooks, SECTIONS, "By HTTP.", .section = &webhook_section,
-           .null_items = true),
+    KEY_AT(file_outputs, files, SECTIONS, "Outputs that append events to files.",
+           .section = &file_section, .null_items = true),
+    KEY_AT(webhook_outputs, webhooks, SECTIONS, "Outputs that post events to HTTP endpoints.",
+           .section = &webhook_section, .null_items = true),
     KEY_AT(kafka_outputs, kafkas, SECTIONS,
-           "Refused with --enable-feature=event-recorder: use webhook_outputs.",
+           "Not supported. The edge rejects Kafka outputs if the event recorder is enabled, so use "
+           "`webhook_outputs` or `file_outputs` instead.",
            .section = &kafka_section, .null_items = true),
-    KEY_AT(stdout_outputs, stdouts, SECTIONS, "To standard output.", .section = &stdout_section,
-           .null_items = true),
+    KEY_AT(stdout_outputs, stdouts, SECTIONS, "Outputs that write events to standard output.",
+           .section = &stdout_section, .null_items = true),
 };
 
 static struct str name_at(struct config_list outputs, const struct config_section *kind, size_t i)
@@ -162,8 +179,8 @@ static int check_names(struct config_list outputs, const struct config_section *
 
         if (!is_valid_name(name))
             return err_set(err, -EINVAL,
-                           "event_recorder %s name must have at most %d letters, digits, hyphens, "
-                           "underscores and periods",
+                           "event_recorder %s name must be at most %d characters long and contain "
+                           "only letters, digits, hyphens, underscores and periods",
                            kind->name, RECORDER_NAME_BYTES_MAX);
         for (size_t k = 0; name.n > 0 && k < i; k++) {
             if (str_eq(name, name_at(outputs, kind, k)))

@@ -40,8 +40,8 @@ extern const struct config_section event_recorder_section;
 /* Kafka outputs are rejected instead of ignored, because consumers of the topic would otherwise
  * silently miss events. */
 #define EVENT_RECORDER_NO_KAFKA \
-    "event_recorder: kafka_outputs do not work here: post the events to a bridge (Kafka's REST " \
-    "proxy, Vector) by webhook_outputs, or let a log shipper read them from file_outputs"
+    "event_recorder: kafka_outputs is not supported; use webhook_outputs with a bridge such as " \
+    "Kafka REST Proxy or Vector, or use file_outputs with a log shipper"
 
 /* Returns an error if an unsupported output is configured. Call it when event recording is enabled.
  * `c` may be NULL. */

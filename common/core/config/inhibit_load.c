@@ -26,12 +26,18 @@ static void write_equal(struct buf *b, unsigned indent, const void *value)
 
 #define KEYS_OF struct inhibit_written
 static const struct config_field fields[] = {
-    KEY(name, STR, "Shown where an alert is inhibited."),
-    MATCHERS_KEYS(source_, source, "Which firing alerts inhibit others: all must hold."),
-    MATCHERS_KEYS(target_, target, "Which alerts are inhibited: all must hold."),
+    KEY(name, STR, "Name that identifies the rule in recorded events."),
+    MATCHERS_KEYS(source_, source,
+                  "Matchers that select the source alerts, which inhibit other alerts while they "
+                  "are firing. A source alert must satisfy all of the matchers."),
+    MATCHERS_KEYS(target_, target,
+                  "Matchers that select the target alerts, which are inhibited. A target alert "
+                  "must satisfy all of the matchers."),
     KEY(equal, CUSTOM,
-        "Labels in which source and target must agree; two that lack one agree in it.",
-        .parse = parse_equal, .shown = shown_equal, .write = write_equal),
+        "Labels that must have the same value in the source and target alerts. A label that is "
+        "missing from both alerts counts as equal.",
+        .type = "list of strings", .parse = parse_equal, .shown = shown_equal,
+        .write = write_equal),
 };
 
 const struct config_section inhibit_section = {"inhibit rule", KEYS(fields)};
@@ -46,7 +52,8 @@ void inhibit_load(struct config_loader *l, const struct yaml_node *node, struct 
     if (!config_is_list(l, node, "inhibit_rules"))
         return;
     if (node->n > INHIBIT_RULES_MAX) {
-        config_error(l, node->line, "more than %d inhibit_rules", INHIBIT_RULES_MAX);
+        config_error(l, node->line, "inhibit_rules has too many entries (maximum %d)",
+                     INHIBIT_RULES_MAX);
         return;
     }
     v = ARENA_ARRAY(l->arena, struct inhibit_rule, node->n);
@@ -66,7 +73,7 @@ void inhibit_load(struct config_loader *l, const struct yaml_node *node, struct 
                                      .never = item->kind == YAML_NULL};
         w->source.all = w->target.all = (struct matchers){0};
         if (v[i].never)
-            config_note(l, item->line, "an empty inhibit rule is without effect");
+            config_note(l, item->line, "this inhibit rule is empty and has no effect");
     }
     *ret = (struct inhibit_rules){.v = v, .written = written, .lines = lines, .n = node->n};
 }

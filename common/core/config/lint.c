@@ -21,7 +21,8 @@ static void lint_contradiction(const struct matchers *m, int line, struct error_
     struct str text = matchers_contradiction(m, a);
 
     if (text.n > 0)
-        error_list_add(ret, line, STR_FMT "; for one of several write =~\"a|b\"", SHOWN_LONG(text));
+        error_list_add(ret, line, STR_FMT "; to match any of several values, use =~\"a|b\"",
+                       SHOWN_LONG(text));
     arena_free(a);
 }
 
@@ -56,12 +57,15 @@ static bool lint_names(const struct str *v, size_t n, const char *what, int line
             buf_add_str(&suggestion, STR("'...'"));
         if (suggestion.n > 0 || label_name_add_suggestion(&suggestion, v[i]))
             error_list_add(ret, line,
-                           "%s: \"" STR_FMT "\" is the name of one label, which hardly any alert "
-                           "has; write [" STR_FMT "]",
+                           "%s: \"" STR_FMT "\" is treated as a single label name, which alerts "
+                           "are unlikely to have; did you mean [" STR_FMT "]?",
                            what, SHOWN(v[i]), STR_ARG(buf_str(&suggestion)));
         else
-            error_list_add_note(ret, line, "%s: hardly any alert has a label named \"" STR_FMT "\"",
-                                what, SHOWN(v[i]));
+            error_list_add_note(
+                ret, line,
+                "%s: \"" STR_FMT
+                "\" is an unusual label name; check that your alerts have this label",
+                what, SHOWN(v[i]));
     }
     return !odd;
 }
@@ -105,12 +109,11 @@ static void lint_inhibitions(const struct am_config *c, struct error_list *ret)
         if (!lint_names(r->equal, r->equal_n, "equal", c->inhibit.lines[i], ret) || r->never ||
             r->equal_n == 0 || has_effective_equal(r))
             continue;
-        error_list_add(
-            ret, c->inhibit.lines[i],
-            "two alerts that have none of the labels in equal agree in all of them: such "
-            "a source inhibits every such target; add " STR_FMT
-            "!=\"\" to the matchers of one side",
-            SHOWN(r->equal[0]));
+        error_list_add(ret, c->inhibit.lines[i],
+                       "missing labels count as equal, so a source alert without the labels in "
+                       "\"equal\" inhibits every target alert that also lacks them; add " STR_FMT
+                       "!=\"\" to source_matchers or target_matchers",
+                       SHOWN(r->equal[0]));
     }
 }
 
@@ -128,9 +131,9 @@ static void lint_repeat(const struct route *r, struct error_list *ret)
     times = wanted / every + 1; /* Both durations are at most 292 years, so this cannot overflow. */
     buf_add_str(&text, STR("repeat_interval "));
     duration_add(&text, wanted);
-    buf_add_str(&text, STR(" is no multiple of group_interval "));
+    buf_add_str(&text, STR(" is not a multiple of group_interval "));
     duration_add(&text, every);
-    buf_add_str(&text, STR(", so it is repeated after "));
+    buf_add_str(&text, STR(", so notifications are actually repeated every "));
     duration_add(&text, every <= INT64_MAX / times ? every * times : INT64_MAX);
     error_list_add(ret, r->line, STR_FMT, STR_ARG(buf_str(&text)));
 }
@@ -255,11 +258,10 @@ static void lint_shadows(const struct route *parent, bool *shadowed, struct erro
 
         shadowed[i] = by != NULL;
         if (by != NULL)
-            error_list_add(
-                ret, r->line,
-                "the route on line %d takes everything that this one would match, and does "
-                "not continue",
-                by->line);
+            error_list_add(ret, r->line,
+                           "this route is unreachable, because the route on line %d matches all of "
+                           "its alerts first and does not set \"continue: true\"",
+                           by->line);
         if (!r->continue_matching)
             index_sibling(&s, r);
     }
@@ -299,8 +301,8 @@ static void lint_keys(const struct route *parent, struct error_list *ret)
          * the receiver. */
         if (v[i - 1]->receiver == v[i]->receiver)
             error_list_add(ret, v[i]->line,
-                           "it has the same matchers and receiver as the route on line %d, so that "
-                           "their groups have the same keys",
+                           "this route has the same matchers and receiver as the route on line %d, "
+                           "so their groups can have the same key and share notification state",
                            v[i - 1]->line);
     }
     free(v);
@@ -318,7 +320,8 @@ static void lint_receivers(const struct am_config *c, const bool *reached, bool 
 
         lint_receiver(r, ret);
         if (!reached[i] && !elsewhere)
-            error_list_add(ret, r->line, "no alert gets to the receiver \"" STR_FMT "\"",
+            error_list_add(ret, r->line,
+                           "receiver \"" STR_FMT "\" is not used by any reachable route",
                            SHOWN(r->name));
     }
 }
@@ -333,9 +336,8 @@ static void lint_intervals(const struct am_config *c, struct error_list *ret)
             possible = possible || interval_possible(&named->v[k]);
         if (!possible)
             error_list_add(ret, named->line,
-                           "the time interval \"" STR_FMT
-                           "\" never holds: routes active in it only "
-                           "are always muted",
+                           "time interval \"" STR_FMT "\" never matches, so a route that is active "
+                           "only during this interval is always muted",
                            SHOWN(named->name));
     }
 }
@@ -349,7 +351,8 @@ static void lint_active(const struct route *r, int64_t wall_ms, struct error_lis
         ended = named_interval_has_ended(use->active[i], wall_ms);
     if (ended)
         error_list_add(ret, r->line,
-                       "the years of all its active_time_intervals are over: it is always muted");
+                       "this route is always muted, because all of its active_time_intervals are "
+                       "limited to past years");
 }
 
 /* ---- whole configuration ---- */

@@ -59,12 +59,13 @@ static void lint_webhook(const struct receiver *r, const struct receiver_integra
     for (size_t k = 0; k < ARRAY_SIZE(services); k++) {
         if (!url_matches(*url, services[k].host, services[k].path))
             continue;
-        error_list_add(ret, r->line,
-                       "receiver \"" STR_FMT "\": webhook[%zu]: %s does not read what webhooks are "
-                       "sent and refuses it: %s%s",
-                       SHOWN(r->name), i->index, services[k].host,
-                       services[k].use != NULL ? "use " : "give it a payload",
-                       services[k].use != NULL ? services[k].use : "");
+        error_list_add(
+            ret, r->line,
+            "receiver \"" STR_FMT "\": webhook[%zu]: %s rejects the default webhook payload; %s%s",
+            SHOWN(r->name), i->index, services[k].host,
+            services[k].use != NULL ? "use "
+                                    : "set \"payload\" to the format that the service expects",
+            services[k].use != NULL ? services[k].use : "");
         return;
     }
 }
@@ -89,8 +90,9 @@ static void lint_secrets(const struct receiver *r, const struct receiver_integra
         memcpy(&value, (const char *)i->config + f->offset, sizeof(value));
         if (is_placeholder(value))
             error_list_add(ret, r->line,
-                           "receiver \"" STR_FMT "\": %s[%zu]: %s is a variable that nobody has "
-                           "replaced: it is sent as it stands",
+                           "receiver \"" STR_FMT
+                           "\": %s[%zu]: %s looks like an unexpanded variable; tocsin does not "
+                           "expand variables, so the value is used literally",
                            SHOWN(r->name), i->integration->name, i->index, f->name);
     }
 }
@@ -109,7 +111,9 @@ static void lint_phone(const struct receiver *r, const struct receiver_integrati
     a = arena_new(0);
     error = phone_number_error(*to, a);
     if (error != NULL)
-        error_list_add(ret, r->line, "receiver \"" STR_FMT "\": twilio[%zu]: to \"" STR_FMT "\" %s",
+        error_list_add(ret, r->line,
+                       "receiver \"" STR_FMT "\": twilio[%zu]: the \"to\" number \"" STR_FMT
+                       "\" %s",
                        SHOWN(r->name), i->index, SHOWN(*to), error);
     arena_free(a);
 }
@@ -122,8 +126,9 @@ void lint_receiver(const struct receiver *r, struct error_list *ret)
         lint_phone(r, &r->v[i], ret);
         if (is_type(&r->v[i], "msteams") && r->v[i].index == 0)
             error_list_add(ret, r->line,
-                           "receiver \"" STR_FMT "\" has msteams_configs: Microsoft has ended the "
-                           "connectors that they post to, use msteamsv2_configs",
+                           "receiver \"" STR_FMT
+                           "\" uses msteams_configs, but Microsoft has retired Office 365 "
+                           "connectors; use msteamsv2_configs instead",
                            SHOWN(r->name));
     }
 }

@@ -39,8 +39,9 @@ static const struct labels sample_labels[] = {
     PAIRS(PAIR("alertname", "Watchdog"), PAIR("job", "node")),
 };
 static const struct labels sample_annotations[] = {
-    PAIRS(PAIR("description", "More than 95 % are in use."), PAIR("summary", "The disk is full")),
-    PAIRS(PAIR("summary", "No answer")),
+    PAIRS(PAIR("description", "The disk is more than 95% full."),
+          PAIR("summary", "The disk is full")),
+    PAIRS(PAIR("summary", "The host is not responding")),
     {0},
 };
 
@@ -53,9 +54,9 @@ static const struct sample {
     bool page;
 } samples[] = {
     {"", 1, 0, true, false},
-    {" once all alerts have ended", 1, 1, true, false},
-    {" for alerts without common labels", 3, 0, false, false},
-    {" in a page", 1, 0, true, true},
+    {" (when all alerts are resolved)", 1, 1, true, false},
+    {" (when the alerts have no common labels)", 3, 0, false, false},
+    {" (when used in a page)", 1, 0, true, true},
 };
 
 static const struct str sample_sites[] = {STR_INIT("fra1"), STR_INIT("ams1")};
@@ -288,7 +289,7 @@ static void check_yaml_value(struct checker *f, const struct config_field *field
 /* Checks templates in free-form YAML fields and custom fields, which config_each_text skips. */
 static void check_other_field(struct checker *f, const struct config_field *field, const void *at)
 {
-    static_assert(offsetof(struct jira_text, template) == 0, "a text with a setting begins so");
+    static_assert(offsetof(struct jira_text, template) == 0, "template must be the first member");
 
     if (field->rendering == CONFIG_DEEP)
         check_yaml_value(f, field, *(const struct yaml_node *const *)at);
@@ -320,7 +321,7 @@ static void check_route(struct checker *f, const struct route *r)
         if (str_contains(it->value, STR("{{")) && f->exhausted < EXHAUSTED_MAX)
             error = find_error(f, it->value, TEMPLATE_TEXT, true, r->labels);
         if (error.n > 0)
-            error_list_add(f->ret, r->line, "the route's label " STR_FMT STR_FMT,
+            error_list_add(f->ret, r->line, "route label " STR_FMT STR_FMT,
                            STR_ARG(str_sub(it->name, 0, 120)), STR_ARG(error));
     }
     for (size_t i = 0; i < r->children_n; i++)
@@ -360,7 +361,8 @@ size_t template_check_config(const struct template_check_input *s, struct error_
     n = ret->n + ret->left_out - before;
     if (f.too_many)
         error_list_add(ret, 0,
-                       "only the first %zu templates have been tried: check-config tries all",
+                       "only the first %zu templates were checked; run \"tocsinctl check-config\" "
+                       "to check all of them",
                        s->texts_max);
     HASH_CLEAR(hh, f.seen);
     arena_free(f.arena);

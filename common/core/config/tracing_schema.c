@@ -7,15 +7,20 @@ static int reject(struct err *err, const char *text)
 
 #define KEYS_OF struct tracing_config
 static const struct config_field tracing_fields[] = {
-    KEY(client_type, STR, "grpc or http.", .fallback = "grpc"),
-    KEY(endpoint, STR, "Required."),
-    KEY(sampling_fraction, FLOAT, "How many requests are traced, 0 to 1."),
-    KEY(insecure, BOOL, "Without TLS."),
-    KEY_AT(tls_config, tls, SECTION_REF, "Paths are as written.", .section = &tls_config_section,
-           .as_written = true),
-    KEY(headers, SECTION_MAP, "Sent along.", .section = &http_header_section, .as_written = true),
-    KEY(compression, STR, "gzip or empty."),
-    KEY_AT(timeout, timeout_ms, DURATION, "0: that of the protocol."),
+    KEY(client_type, STR, "Protocol for exporting traces: `grpc` or `http`.", .fallback = "grpc"),
+    KEY(endpoint, STR, "Address of the tracing collector. Required."),
+    KEY(sampling_fraction, FLOAT, "Fraction of requests to trace, from 0 to 1."),
+    KEY(insecure, BOOL, "Whether to connect to the tracing endpoint without TLS."),
+    KEY_AT(tls_config, tls, SECTION_REF,
+           "TLS settings for the tracing endpoint. Paths in this block are relative to the working "
+           "directory.",
+           .section = &tls_config_section, .as_written = true),
+    KEY(headers, SECTION_MAP,
+        "Additional headers for requests to the tracing endpoint, keyed by header name.",
+        .section = &http_header_section, .as_written = true),
+    KEY(compression, STR, "Compression for exported traces. The only supported value is `gzip`."),
+    KEY_AT(timeout, timeout_ms, DURATION,
+           "Timeout for exporting traces. If unset, the protocol's default applies."),
 };
 
 static int check_tracing(void *config, struct arena *a UNUSED, struct err *err)

@@ -96,7 +96,7 @@ int monitors_restore(struct monitors *m, struct str key, struct str value, struc
     int r;
 
     if (key.n == 0 || key.n > MONITOR_NAME_MAX)
-        return err_set(err, -EINVAL, "no name of a heartbeat");
+        return err_set(err, -EINVAL, "the heartbeat monitor name is empty or too long");
     r = json_parse_object(value, &o, err);
     if (r < 0)
         return r;
@@ -295,7 +295,7 @@ int monitors_merge_report(struct monitors *m, struct str site, struct str data, 
         if (monitor != NULL && report.ago_ms < (uint64_t)monitor->every_ms)
             monitors_record_peer_heartbeat(m, monitor, (int64_t)report.ago_ms, now);
     }
-    return pb_result(&fault, "message about heartbeats", err);
+    return pb_result(&fault, "invalid heartbeat report", err);
 }
 
 /* ---- API output and metrics ---- */
@@ -335,11 +335,13 @@ void monitors_metrics(const struct monitors *m, struct metrics *metrics)
 
     if (m->n == 0)
         return;
-    metrics_family(metrics, missing, "gauge", "1: it was not heard of for its interval.");
+    metrics_family(metrics, missing, "gauge",
+                   "Whether the heartbeat is missing (1) because it was not received within its "
+                   "configured interval.");
     for (size_t i = 0; i < m->n; i++)
         metrics_u64(metrics, missing, &(struct metric_label){"name", str_from(m->v[i].name)}, 1,
                     m->v[i].missing);
-    metrics_family(metrics, last, "gauge", "When it was last heard of.");
+    metrics_family(metrics, last, "gauge", "Unix timestamp of the last heartbeat received.");
     for (size_t i = 0; i < m->n; i++) {
         if (m->v[i].received)
             metrics_milli(metrics, last, &(struct metric_label){"name", str_from(m->v[i].name)}, 1,

@@ -10,18 +10,28 @@
 #define EVERY_MS_SAFE (3 * MS_PER_MIN)
 
 #define NAME_KEY \
-    KEY(name, STR, "Unique: 1 to 63 of a-z, A-Z, 0-9, '.', '_' and '-'.", .required = true)
+    KEY(name, STR, \
+        "Unique name of the heartbeat monitor. Use 1 to 63 letters, digits, periods, underscores " \
+        "or hyphens, starting with a letter or digit.", \
+        .required = true)
 #define EVERY_KEY(doc_, ...) \
     KEY_AT(every, every_ms, DURATION, doc_, .min = MS_PER_S, .max = 400 * MS_PER_DAY, __VA_ARGS__)
 #define ALERT_KEYS \
-    KEY(severity, STR, "Of that alert.", .fallback = "critical"), \
-        KEY(labels, MAP, "More labels of that alert, such as the team's.")
+    KEY(severity, STR, "Severity of the alert that fires when the heartbeat is missing.", \
+        .fallback = "critical"), \
+        KEY(labels, MAP, \
+            "Additional labels for the alert that fires when the heartbeat is missing, such as " \
+            "`team`.")
 
 #define KEYS_OF struct monitor_rule
 static const struct config_field fields[] = {
     NAME_KEY,
-    KEY(matchers, MATCHERS, "Which alerts are its sign of life: all must hold.", .required = true),
-    EVERY_KEY("When none of them has come for so long, " MONITOR_ALERTNAME " fires.",
+    KEY(matchers, MATCHERS,
+        "Matchers that select the alerts that count as a heartbeat. An alert must satisfy all of "
+        "them.",
+        .required = true),
+    EVERY_KEY("Maximum time between heartbeats. If no matching alert is received within this "
+              "time, " MONITOR_ALERTNAME " fires.",
               .fallback = "10m"),
     ALERT_KEYS,
 };
@@ -29,8 +39,8 @@ const struct config_section monitor_section = {"heartbeat", KEYS(fields)};
 
 static const struct config_field job_fields[] = {
     NAME_KEY,
-    EVERY_KEY("When the job has not posted for so long, " MONITOR_ALERTNAME
-              " fires: its interval, and the time that it may take.",
+    EVERY_KEY("Maximum time between heartbeats before " MONITOR_ALERTNAME
+              " fires. Allow for both the job's interval and its run time.",
               .required = true),
     ALERT_KEYS,
 };
@@ -56,8 +66,8 @@ static void check_labels(struct config_loader *l, int line, struct labels labels
         for (size_t i = 0; i < ARRAY_SIZE(reserved); i++) {
             if (str_eq_c(it->name, reserved[i]))
                 config_error(l, line,
-                             "labels of a heartbeat must not have %s: " MONITOR_ALERTNAME
-                             " has one of its own",
+                             "a heartbeat monitor cannot set the label \"%s\", because it is "
+                             "reserved for the " MONITOR_ALERTNAME " alert",
                              reserved[i]);
         }
     }
@@ -69,18 +79,21 @@ static void check_rule(struct config_loader *l, int line, const struct monitor_r
 
     if (r->name.n > 0 && !name_valid(r->name))
         config_error(l, line,
-                     "heartbeat \"" STR_FMT "\" must be 1 to 63 of a-z, A-Z, 0-9, '.', '_' and "
-                     "'-', and begin with a letter or digit",
+                     "invalid heartbeat monitor name \"" STR_FMT
+                     "\"; use 1 to 63 letters, digits, periods, underscores or hyphens, starting "
+                     "with a letter or digit",
                      STR_ARG(str_sub(r->name, 0, 70)));
     for (size_t k = 0; k < i && r->name.n > 0; k++) {
         if (str_eq(all->v[k].name, r->name))
-            config_error(l, line, "heartbeat \"" STR_FMT "\" is not unique", STR_ARG(r->name));
+            config_error(l, line, "heartbeat monitor \"" STR_FMT "\" is defined more than once",
+                         STR_ARG(r->name));
     }
     check_labels(l, line, r->labels);
     if (r->name.n > 0 && r->matchers.n > 0 && r->every_ms < EVERY_MS_SAFE)
         config_warn(l, line,
-                    "heartbeat \"" STR_FMT "\": Prometheus repeats an alert after one or two "
-                    "minutes, so every below 3m raises false alarms",
+                    "heartbeat monitor \"" STR_FMT
+                    "\": set \"every\" to at least 3m to avoid false alarms, because Prometheus "
+                    "resends alerts only every one to two minutes",
                     STR_ARG(r->name));
 }
 
@@ -90,7 +103,7 @@ static void parse(struct config_loader *l, const struct yaml_node *n,
     if (!config_is_list(l, n, "heartbeats"))
         return;
     if (n->n > MONITORS_MAX) {
-        config_error(l, n->line, "heartbeats: more than %d", MONITORS_MAX);
+        config_error(l, n->line, "too many heartbeat monitors (maximum %d)", MONITORS_MAX);
         return;
     }
     rules->v = ARENA_ARRAY(l->arena, struct monitor_rule, n->n);
@@ -101,7 +114,8 @@ static void parse(struct config_loader *l, const struct yaml_node *n,
         rules->n = i + 1;
         if (section == &monitor_section && rules->v[i].matchers.n == 0 && l->errors->n == before)
             config_error(l, n->items[i]->line,
-                         "matchers of a heartbeat must not be empty: any alert would do");
+                         "a heartbeat monitor needs at least one matcher; otherwise every alert "
+                         "would count as a heartbeat");
         check_rule(l, n->items[i]->line, rules, i);
     }
 }

@@ -8,12 +8,13 @@
 #define KEYS_OF struct snitch_config
 static const struct config_field fields[] = {
     KEY(url, SECRET_URL,
-        "Fetched (GET) as long as this node is well: a check of healthchecks.io, Dead Man's Snitch "
-        "or the like. By `global.http_config`.",
+        "URL of the dead man's switch, such as a healthchecks.io check. The node sends GET "
+        "requests to it while the node is healthy, using the settings in `global.http_config`.",
         .required = true),
     KEY_AT(every, every_ms, DURATION,
-           "Between two of them; the service should wait for three at least.", .fallback = "1m",
-           .min = MS_PER_S, .max = MS_PER_DAY),
+           "Interval between pings. Configure the external service to wait for at least three "
+           "intervals before it raises an alert.",
+           .fallback = "1m", .min = MS_PER_S, .max = MS_PER_DAY),
 };
 const struct config_section snitch_section = {"snitch", KEYS(fields)};
 
@@ -23,10 +24,11 @@ static void set_unhealthy_reason(struct snitch *s, const char *why, struct out *
         return;
     s->why = why;
     if (why != NULL)
-        OUT_LOG(out, LOG_WARN, "snitch", "this node is not well: the snitch is not told otherwise",
-                KV("reason", why));
+        OUT_LOG(out, LOG_WARN, "snitch",
+                "node is unhealthy; pausing pings to the dead man's switch", KV("reason", why));
     else
-        OUT_LOG(out, LOG_INFO, "snitch", "this node is well again, and says so to the snitch");
+        OUT_LOG(out, LOG_INFO, "snitch",
+                "node is healthy again; resuming pings to the dead man's switch");
 }
 
 int64_t snitch_next_ms(const struct snitch *s, const struct snitch_config *c)
@@ -72,10 +74,11 @@ bool snitch_delivered(struct snitch *s, const struct snitch_config *c,
     if (accepted == s->failing) {
         s->failing = !accepted;
         if (accepted)
-            OUT_LOG(out, LOG_INFO, "snitch", "the snitch is reached again");
+            OUT_LOG(out, LOG_INFO, "snitch", "dead man's switch is reachable again");
         else
             OUT_LOG(out, LOG_WARN, "snitch",
-                    "the snitch is not reached: it will take this node for dead",
+                    "failed to ping the dead man's switch; it will report this node as down if the "
+                    "failures continue",
                     KV("status", d->status), KV("err", d->error));
     }
     return true;
@@ -88,7 +91,8 @@ void snitch_metrics(const struct snitch *s, const struct snitch_config *c, struc
     if (c->url.n == 0)
         return;
     metrics_family(m, name, "counter",
-                   "Times that it was due to tell the snitch that this node is well.");
+                   "Total number of pings to the dead man's switch, by result. Pings are withheld "
+                   "while the node is unhealthy.");
     metrics_u64(m, name, &(struct metric_label){"result", STR("accepted")}, 1, s->accepted);
     metrics_u64(m, name, &(struct metric_label){"result", STR("failed")}, 1, s->failed);
     metrics_u64(m, name, &(struct metric_label){"result", STR("withheld")}, 1, s->withheld);

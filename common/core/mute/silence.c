@@ -377,7 +377,7 @@ enum silence_merge silence_set_merge(struct silence_set *set, const struct silen
     if (s.id.n == 0 || silence_wire_bytes(&s) > SILENCE_BYTES_MAX ||
         s.updated_wall_us == INT64_MAX || validate_and_copy(set, &s, false, &checked, err) < 0) {
         if (s.id.n == 0 || silence_wire_bytes(&s) > SILENCE_BYTES_MAX)
-            err_set(err, -EINVAL, "invalid silence: no id, or too large");
+            err_set(err, -EINVAL, "invalid silence: the ID is missing or the silence is too large");
         set->stats.merge_invalid++;
         return SILENCE_INVALID;
     }

@@ -74,10 +74,13 @@ static int check_bounds(const struct silence *in, struct err *err)
     for (size_t i = 0; i < in->sets_n; i++)
         matchers += in->sets[i].n;
     if (in->sets_n > SILENCE_SETS_MAX || matchers > SILENCE_MATCHERS_MAX)
-        return err_set(err, -EINVAL, "%zu matchers in %zu sets: more than %d in %d", matchers,
-                       in->sets_n, SILENCE_MATCHERS_MAX, SILENCE_SETS_MAX);
+        return err_set(err, -EINVAL,
+                       "too many matchers or matcher sets: %zu matchers in %zu sets (maximum %d "
+                       "matchers and %d sets)",
+                       matchers, in->sets_n, SILENCE_MATCHERS_MAX, SILENCE_SETS_MAX);
     if (in->id.n > SILENCE_ID_BYTES_MAX)
-        return err_set(err, -EINVAL, "the id is longer than %d bytes", SILENCE_ID_BYTES_MAX);
+        return err_set(err, -EINVAL, "the silence ID is too long (maximum %d bytes)",
+                       SILENCE_ID_BYTES_MAX);
     return 0;
 }
 

@@ -102,16 +102,16 @@ static struct matcher read_matcher(struct json_reader *r, struct arena *a)
     struct matcher m = {0};
     size_t n = 0;
 
-    if (!open_list(r, "a matcher is no list"))
+    if (!open_list(r, "a matcher must be an array"))
         return m;
     while (json_reader_more(r)) {
         if (n == ARRAY_SIZE(part) || !json_reader_get_str(r, a, &part[n++]))
-            json_reader_fail(r, "a matcher is not three texts");
+            json_reader_fail(r, "a matcher must consist of three strings");
     }
     m.name = part[1];
     m.value = part[2];
     if (n != ARRAY_SIZE(part) || !read_op(part[0], &m.op))
-        json_reader_fail(r, "a matcher has no operator, or no value");
+        json_reader_fail(r, "a matcher must have a valid operator, a name and a value");
     return m;
 }
 
@@ -120,7 +120,7 @@ static void read_sets(struct json_reader *r, struct arena *a, struct matchers **
     struct matchers *v = NULL;
     size_t n = 0;
 
-    if (!open_list(r, "the matcher sets are no list"))
+    if (!open_list(r, "the matcher sets must be an array"))
         return;
     while (json_reader_more(r)) {
         if ((n & (n - 1)) == 0) { /* The array is full when n is zero or a power of two. */
@@ -130,7 +130,7 @@ static void read_sets(struct json_reader *r, struct arena *a, struct matchers **
                 memcpy(more, v, n * sizeof(*v));
             v = more;
         }
-        if (open_list(r, "a matcher set is no list")) {
+        if (open_list(r, "a matcher set must be an array")) {
             while (json_reader_more(r))
                 matchers_add(&v[n], read_matcher(r, a), a);
         }
@@ -145,7 +145,7 @@ static void read_annotations(struct json_reader *r, struct arena *a, struct labe
     struct label *v;
 
     if (!labels_read_text(r, a, ret)) {
-        json_reader_fail(r, "an annotation is no text");
+        json_reader_fail(r, "annotations must be an object with string values");
         return;
     }
     v = ARENA_ARRAY(a, struct label, ret->n);
@@ -159,7 +159,7 @@ static void read_unread(struct json_reader *r, struct arena *a, struct str *ret)
     struct str hex;
 
     if (!json_reader_get_str(r, a, &hex) || hex_read(hex, a, ret, NULL) < 0)
-        json_reader_fail(r, "unread: not hexadecimal");
+        json_reader_fail(r, "the \"unread\" field must be a hexadecimal string");
 }
 
 static bool read_field(struct json_reader *r, struct str key, struct arena *a, struct silence *s)
@@ -196,7 +196,7 @@ static void read_member(struct json_reader *r, struct str key, struct arena *a, 
     else
         good = read_field(r, key, a, s);
     if (!good && r->fault == NULL)
-        json_reader_fail(r, "a member of another kind");
+        json_reader_fail(r, "a field has the wrong type or an unsupported value");
 }
 
 /* Initializes the reader and enters the top-level object. Returns false if the input is not a UTF-8
@@ -209,7 +209,7 @@ static bool begin_object(struct json_reader *r, struct str object)
     if (json_reader_kind(r) == JSON_OBJECT)
         json_reader_open(r);
     else
-        json_reader_fail(r, valid ? "not an object" : "not UTF-8");
+        json_reader_fail(r, valid ? "expected a JSON object" : "invalid UTF-8");
     return r->fault == NULL;
 }
 
@@ -218,9 +218,9 @@ static int end_object(struct json_reader *r, struct err *err)
     int rc = 0;
 
     if (r->fault == NULL && json_reader_has_more(r))
-        json_reader_fail(r, "data behind the object");
+        json_reader_fail(r, "unexpected data after the JSON object");
     if (r->fault != NULL)
-        rc = err_set(err, -EINVAL, "silence: %s", r->fault);
+        rc = err_set(err, -EINVAL, "cannot decode silence: %s", r->fault);
     json_reader_clear(r);
     return rc;
 }
@@ -271,7 +271,7 @@ int silence_row_parse(struct str value, struct arena *a, struct silence *ret, st
     for (bool good = begin_object(&r, value); good && json_reader_key(&r, &key);)
         read_member(&r, key, a, &s, &version);
     if (r.fault == NULL && version != ROW_VERSION)
-        json_reader_fail(&r, "a row of another version");
+        json_reader_fail(&r, "the format version is missing or unsupported");
     rc = end_object(&r, err);
     if (rc == 0)
         *ret = s;

@@ -49,7 +49,8 @@ static bool read_endpoint(struct field_parser *r, struct str s, int64_t *ret)
     if (r->id == INTERVAL_WEEKDAYS) {
         if (read_word(interval_weekdays, ARRAY_SIZE(interval_weekdays), s, ret))
             return true;
-        config_error(r->l, r->line, STR_FMT " is not a valid weekday, such as monday", SHOWN(s));
+        config_error(r->l, r->line,
+                     STR_FMT " is not a valid weekday; use a full name such as monday", SHOWN(s));
         return false;
     }
     if (r->id == INTERVAL_MONTHS &&
@@ -101,7 +102,7 @@ static bool check_range(struct field_parser *r, struct interval_range v)
         return check_days(r, v);
     if (r->id == INTERVAL_MONTHS && v.begin <= v.end && (v.begin < 1 || v.end > 12))
         config_note(r->l, r->line,
-                    "months are numbered 1 to 12, and Alertmanager 0.35 rejects other numbers");
+                    "month numbers must be between 1 and 12; Alertmanager 0.35 rejects this value");
     if (v.begin <= v.end || r->id == INTERVAL_WEEKDAYS)
         return true;
     if (r->id == INTERVAL_MONTHS)
@@ -151,7 +152,7 @@ static bool read_minute(struct field_parser *r, struct str s, int64_t *ret)
     if ((h > 23 || m > 59) && !(h == 24 && m == 0)) {
         config_error(r->l, r->line,
                      "couldn't parse timestamp " STR_FMT
-                     ", invalid format: it is HH:MM, up to 24:00",
+                     ", invalid format; use HH:MM between 00:00 and 24:00",
                      SHOWN(s));
         return false;
     }
@@ -161,8 +162,8 @@ static bool read_minute(struct field_parser *r, struct str s, int64_t *ret)
 
 #define KEYS_OF struct time_texts
 static const struct config_field times_fields[] = {
-    KEY_AT(start_time, start, STR, ""),
-    KEY_AT(end_time, end, STR, ""),
+    KEY_AT(start_time, start, STR, "Start of the range (inclusive), in `HH:MM` format."),
+    KEY_AT(end_time, end, STR, "End of the range (exclusive), in `HH:MM` format."),
 };
 static const struct config_section times_section = {"times", KEYS(times_fields)};
 
@@ -183,8 +184,8 @@ static bool read_times(struct field_parser *r, const struct yaml_node *node,
         return false;
     if (v.begin >= v.end) {
         config_error(r->l, r->line,
-                     "start time cannot be equal or greater than end time: a night is two, one "
-                     "until 24:00 and one from 00:00");
+                     "start time cannot be equal or greater than end time; to span midnight, use "
+                     "one range that ends at 24:00 and another that starts at 00:00");
         return false;
     }
     *ret = v;
@@ -206,7 +207,9 @@ static void load_item(struct field_parser *r, const struct yaml_node *item,
     else if (r->id == INTERVAL_TIMES)
         f->n += read_times(r, item, v);
     else if (item->kind != YAML_SCALAR)
-        config_error(r->l, item->line, "%s: a text is wanted", interval_field_names[r->id]);
+        config_error(r->l, item->line,
+                     "each item in %s must be a single value or a range, not a list or a map",
+                     interval_field_names[r->id]);
     else
         f->n += read_range(r, item->text, v);
 }
@@ -220,7 +223,8 @@ static void load_field(struct config_loader *l, const struct yaml_node *node, vo
     if (!config_is_list(l, node, l->field->name))
         return;
     if (node->n > INTERVALS_MAX) {
-        config_error(l, node->line, "%s: more than %d", l->field->name, INTERVALS_MAX);
+        config_error(l, node->line, "%s has too many entries (maximum %d)", l->field->name,
+                     INTERVALS_MAX);
         return;
     }
     f->present = true;
@@ -229,19 +233,27 @@ static void load_field(struct config_loader *l, const struct yaml_node *node, vo
         load_item(&r, node->items[i], f);
 }
 
-#define RANGES(key, id, what) KEY_AT(key, fields[id], CUSTOM, what, .parse = load_field)
+#define RANGES(key, id, what) \
+    KEY_AT(key, fields[id], CUSTOM, what, .type = "list", .parse = load_field)
 
 #undef KEYS_OF
 #define KEYS_OF struct interval
 static const struct config_field interval_fields[] = {
     RANGES(times, INTERVAL_TIMES,
-           "List of {start_time, end_time} as HH:MM, 24:00 included; the end is not."),
-    RANGES(weekdays, INTERVAL_WEEKDAYS, "Names, or ranges of them: monday:friday."),
+           "Time ranges within a day, each with a `start_time` (inclusive) and an `end_time` "
+           "(exclusive) in `HH:MM` format. Use `24:00` for the end of the day."),
+    RANGES(weekdays, INTERVAL_WEEKDAYS,
+           "Days of the week or inclusive ranges, such as `saturday` or `monday:friday`."),
     RANGES(days_of_month, INTERVAL_DAYS_OF_MONTH,
-           "1 to 31, or from the end, -1 to -31; or ranges."),
-    RANGES(months, INTERVAL_MONTHS, "Names or numbers, or ranges."),
-    RANGES(years, INTERVAL_YEARS, "Numbers, or ranges."),
-    KEY(location, STR, "A name of the tz database, or Local; UTC without it."),
+           "Days of the month or inclusive ranges, such as `15` or `1:5`. Negative numbers count "
+           "from the end of the month, so `-1` is the last day."),
+    RANGES(months, INTERVAL_MONTHS,
+           "Month names, month numbers or inclusive ranges, such as `december` or `1:3`."),
+    RANGES(years, INTERVAL_YEARS, "Years or inclusive ranges, such as `2030` or `2030:2032`."),
+    KEY(location, STR,
+        "IANA time zone in which the entry is evaluated, such as `Europe/Berlin`, or `Local` for "
+        "the host's time zone. Defaults to UTC, or to the schedule's time zone in a schedule "
+        "layer."),
 };
 const struct config_section interval_section = {"time interval", KEYS(interval_fields)};
 
@@ -260,7 +272,8 @@ void interval_entries_load(struct config_loader *l, const struct yaml_node *node
     if (!config_is_list(l, node, "time_intervals"))
         return;
     if (node->n > INTERVALS_MAX) {
-        config_error(l, node->line, "time_intervals: more than %d", INTERVALS_MAX);
+        config_error(l, node->line, "time_intervals has too many entries (maximum %d)",
+                     INTERVALS_MAX);
         return;
     }
     named->v = ARENA_ARRAY(l->arena, struct interval, node->n);
@@ -269,15 +282,17 @@ void interval_entries_load(struct config_loader *l, const struct yaml_node *node
 
         interval_load(l, item, &named->v[named->n]);
         if (item->kind == YAML_NULL)
-            config_note(l, item->line, "an empty time interval holds always");
+            config_note(l, item->line, "this time interval is empty, so it matches at all times");
     }
 }
 
 #undef KEYS_OF
 #define KEYS_OF struct named_interval
 static const struct config_field named_fields[] = {
-    KEY(name, STR, ""),
-    KEY_WHOLE(time_intervals, CUSTOM, "", .parse = interval_entries_load),
+    KEY(name, STR, "Unique name by which routes refer to the time interval."),
+    KEY_WHOLE(time_intervals, CUSTOM,
+              "Entries that define the time interval. It is active whenever any entry matches.",
+              .parse = interval_entries_load),
 };
 
 static void load_named(struct config_loader *l, const struct yaml_node *node, bool deprecated,
@@ -305,7 +320,7 @@ void intervals_load(struct config_loader *l, const struct yaml_node *node, bool 
     if (!config_is_list(l, node, what))
         return;
     if (node->n > INTERVALS_MAX) {
-        config_error(l, node->line, "%s: more than %d", what, INTERVALS_MAX);
+        config_error(l, node->line, "%s has too many entries (maximum %d)", what, INTERVALS_MAX);
         return;
     }
     v = ARENA_ARRAY(l->arena, struct named_interval, ret->n + node->n);

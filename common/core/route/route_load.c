@@ -18,22 +18,40 @@ static void parse_labels(struct config_loader *l, const struct yaml_node *n, voi
 
 #define KEYS_OF struct route_written
 static const struct config_field fields[] = {
-    KEY(receiver, STR, "Where alerts go; inherited."),
-    KEY(group_by, STR_LIST, "Labels that make a group; ['...'] for all; inherited."),
-    MATCHERS_KEYS(, matchers, "All must hold."),
-    KEY(mute_time_intervals, STR_LIST, "Names of intervals during which nothing is sent."),
-    KEY(active_time_intervals, STR_LIST, "Names of intervals outside of which nothing is sent."),
-    KEY_AT(continue, continue_matching, BOOL, "Look at the following siblings too."),
-    KEY_WHOLE(routes, IGNORED, "Children, in order."),
+    KEY(receiver, STR,
+        "Name of the receiver to notify. Required in the root route, and inherited by child "
+        "routes."),
+    KEY(group_by, STR_LIST,
+        "Labels by which alerts are grouped into one notification. Use `['...']` to group by all "
+        "labels. Inherited by child routes."),
+    MATCHERS_KEYS(, matchers,
+                  "Matchers that select the alerts for this route. An alert must satisfy all of "
+                  "them. Not allowed in the root route."),
+    KEY(mute_time_intervals, STR_LIST,
+        "Names of the time intervals during which this route sends no notifications. Not allowed "
+        "in the root route."),
+    KEY(active_time_intervals, STR_LIST,
+        "Names of the time intervals during which this route sends notifications. At all other "
+        "times, the route is muted. Not allowed in the root route."),
+    KEY_AT(continue, continue_matching, BOOL,
+           "Whether an alert that matches this route is also matched against the sibling routes "
+           "that follow it."),
+    KEY_WHOLE(routes, IGNORED, "Child routes, which are evaluated in order.",
+              .type = "list of [routes](#route)"),
     /* `routes` is loaded by load_children. */
     KEY_AT(group_wait, group_wait_ms, DURATION,
-           "From a group's first alert to its first message; default 30s; inherited."),
+           "How long to wait before sending the first notification for a new group. Defaults to "
+           "the parent route's value, or `30s` in the root route."),
     KEY_AT(group_interval, group_interval_ms, DURATION,
-           "Between messages about changes of a group; default 5m; inherited."),
+           "How long to wait between notifications about changes to a group. Defaults to the "
+           "parent route's value, or `5m` in the root route."),
     KEY_AT(repeat_interval, repeat_interval_ms, DURATION,
-           "Between messages about an unchanged group; default 4h; inherited."),
-    KEY(labels, CUSTOM, "Labels of the route, values are templates; inherited, own ones win.",
-        .merges_keys = true, .parse = parse_labels),
+           "How long to wait before repeating the notification for an unchanged group. Defaults to "
+           "the parent route's value, or `4h` in the root route."),
+    KEY(labels, CUSTOM,
+        "Route labels, which templates can read as `.RouteLabels`. The values can be templates. "
+        "Child routes inherit these labels and can override them.",
+        .merges_keys = true, .type = "map of strings", .parse = parse_labels),
 };
 
 const struct config_section route_section = {"route", KEYS(fields)};
@@ -156,7 +174,8 @@ static void report_undefined_receiver(struct route_loader *rl, int line, struct 
         near++;
     if (near < all->n)
         config_error(rl->l, line,
-                     "undefined receiver \"" STR_FMT "\" used in route; is \"" STR_FMT "\" meant?",
+                     "undefined receiver \"" STR_FMT "\" used in route; did you mean \"" STR_FMT
+                     "\"?",
                      STR_ARG(str_sub(name, 0, 200)), STR_ARG(str_sub(all->v[near].name, 0, 200)));
     else
         config_error(rl->l, line, "undefined receiver \"" STR_FMT "\" used in route",
@@ -260,7 +279,8 @@ static void load_children(struct route_loader *rl, const struct yaml_node *list,
     if (!config_is_list(rl->l, list, "routes"))
         return;
     if (depth >= ROUTE_DEPTH_MAX) {
-        config_error(rl->l, list->line, "routes are nested deeper than %d", ROUTE_DEPTH_MAX);
+        config_error(rl->l, list->line, "routes are nested too deeply (maximum %d levels)",
+                     ROUTE_DEPTH_MAX);
         return;
     }
 
@@ -310,7 +330,7 @@ struct route *route_load(struct config_loader *l, const struct yaml_node *node,
     struct route *root = load(&rl, node, NULL, 0, 0);
 
     if (rl.routes_n >= ROUTES_MAX)
-        config_error(l, node->line, "more than %d routes", ROUTES_MAX - 1);
+        config_error(l, node->line, "too many routes (maximum %d)", ROUTES_MAX - 1);
     *ret_n = rl.routes_n;
     return root;
 }

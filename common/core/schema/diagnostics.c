@@ -74,6 +74,6 @@ int config_report_parse(struct config_report *r, struct str text, bool own, stru
 
     if (rc == 0 && (*ret)->next_line > 0)
         error_list_add(&r->warnings, (*ret)->next_line,
-                       "a second document begins here: nothing from here on is read");
+                       "a second YAML document starts here, so the rest of the file is ignored");
     return rc;
 }

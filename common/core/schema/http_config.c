@@ -53,19 +53,28 @@ static int check_tls(void *config, struct arena *a UNUSED, struct err *err)
 
 #define KEYS_OF struct tls_config
 static const struct config_field tls_fields[] = {
-    KEY(ca, STR, "PEM; replaces the system's roots."),
-    KEY(cert, STR, "PEM of the client's certificate."),
-    KEY(key, SECRET, "PEM of its key."),
-    KEY(ca_file, PATH, "The same from a file."),
-    KEY(cert_file, PATH, "The same from a file."),
-    KEY(key_file, PATH, "The same from a file."),
-    KEY(ca_ref, STR, "Accepted; there is no such store."),
-    KEY(cert_ref, STR, "Accepted; there is no such store."),
-    KEY(key_ref, STR, "Accepted; there is no such store."),
-    KEY(server_name, STR, "The name that is asked for and verified; the URL's host without it."),
-    KEY(insecure_skip_verify, BOOL, "Take any certificate.", .always = true),
-    KEY(min_version, STR, "TLS10, TLS11, TLS12 or TLS13; TLS12 without it."),
-    KEY(max_version, STR, "TLS10, TLS11, TLS12 or TLS13."),
+    KEY(ca, STR,
+        "CA certificates in PEM format for verifying the server. They replace the system's trusted "
+        "CAs."),
+    KEY(cert, STR, "Client certificate in PEM format, followed by any intermediate certificates."),
+    KEY(key, SECRET,
+        "Private key of the client certificate, in PEM format and without a passphrase."),
+    KEY(ca_file, PATH, "File that contains the value of `ca`. Set only one of the two keys."),
+    KEY(cert_file, PATH, "File that contains the value of `cert`. Set only one of the two keys."),
+    KEY(key_file, PATH, "File that contains the value of `key`. Set only one of the two keys."),
+    KEY(ca_ref, STR, "Not supported, because tocsin has no secret manager. Use `ca` or `ca_file`."),
+    KEY(cert_ref, STR,
+        "Not supported, because tocsin has no secret manager. Use `cert` or `cert_file`."),
+    KEY(key_ref, STR,
+        "Not supported, because tocsin has no secret manager. Use `key` or `key_file`."),
+    KEY(server_name, STR,
+        "Server name to send in the TLS handshake and to verify in the server's certificate. "
+        "Defaults to the host being contacted."),
+    KEY(insecure_skip_verify, BOOL, "Whether to skip verification of the server's certificate.",
+        .always = true),
+    KEY(min_version, STR,
+        "Minimum TLS version: `TLS10`, `TLS11`, `TLS12` or `TLS13`. Defaults to `TLS12`."),
+    KEY(max_version, STR, "Maximum TLS version: `TLS10`, `TLS11`, `TLS12` or `TLS13`."),
 };
 
 const struct config_section tls_config_section = {"tls_config", KEYS(tls_fields),
@@ -74,13 +83,17 @@ const struct config_section tls_config_section = {"tls_config", KEYS(tls_fields)
 /* ---- proxies ---- */
 
 #define PROXY_KEYS \
-    KEY_AT(proxy_url, proxy.url, PROXY_URL, "Everything goes through it."), \
+    KEY_AT(proxy_url, proxy.url, PROXY_URL, \
+           "URL of the proxy server. The scheme can be `http`, `https`, `socks5` or `socks5h`."), \
         KEY_AT(no_proxy, proxy.no_proxy, STR, \
-               "Hosts, domains and networks that do not, with commas between."), \
+               "Comma-separated list of hosts, domains and networks that bypass the proxy. " \
+               "Requires `proxy_url`."), \
         KEY_AT(proxy_from_environment, proxy.from_environment, BOOL, \
-               "HTTP_PROXY, HTTPS_PROXY and NO_PROXY decide."), \
+               "Whether to read the proxy settings from the `HTTP_PROXY`, `HTTPS_PROXY` and " \
+               "`NO_PROXY` environment variables."), \
         KEY_AT(proxy_connect_header, proxy.connect_header, SECRETS_MAP, \
-               "Headers for the proxy: names to lists.")
+               "Headers to send to the proxy in CONNECT requests. Each header name maps to a " \
+               "list of values.")
 
 static int check_proxy(const struct proxy_config *p, struct err *err)
 {
@@ -103,12 +116,16 @@ static int check_proxy(const struct proxy_config *p, struct err *err)
 #undef KEYS_OF
 #define KEYS_OF struct basic_auth
 static const struct config_field basic_fields[] = {
-    KEY(username, STR, "May be empty."),
-    KEY(username_file, PATH, "From a file."),
-    KEY(username_ref, STR, "Accepted; there is no such store."),
-    KEY(password, SECRET, "May be empty."),
-    KEY(password_file, PATH, "From a file."),
-    KEY(password_ref, STR, "Accepted; there is no such store."),
+    KEY(username, STR, "Username for basic authentication."),
+    KEY(username_file, PATH,
+        "File that contains the value of `username`. Set only one of the two keys."),
+    KEY(username_ref, STR,
+        "Not supported, because tocsin has no secret manager. Use `username` or `username_file`."),
+    KEY(password, SECRET, "Password for basic authentication."),
+    KEY(password_file, PATH,
+        "File that contains the value of `password`. Set only one of the two keys."),
+    KEY(password_ref, STR,
+        "Not supported, because tocsin has no secret manager. Use `password` or `password_file`."),
 };
 
 static const struct config_section basic_section = {"basic_auth", KEYS(basic_fields)};
@@ -116,10 +133,16 @@ static const struct config_section basic_section = {"basic_auth", KEYS(basic_fie
 #undef KEYS_OF
 #define KEYS_OF struct authorization
 static const struct config_field authorization_fields[] = {
-    KEY(type, STR, "Bearer without it; not Basic, which is basic_auth."),
-    KEY(credentials, SECRET, "What follows the type."),
-    KEY(credentials_file, PATH, "From a file."),
-    KEY(credentials_ref, STR, "Accepted; there is no such store."),
+    KEY(type, STR,
+        "Authentication scheme. Defaults to `Bearer`. For the `Basic` scheme, use `basic_auth` "
+        "instead."),
+    KEY(credentials, SECRET,
+        "Credentials to send in the `Authorization` header, such as a bearer token."),
+    KEY(credentials_file, PATH,
+        "File that contains the value of `credentials`. Set only one of the two keys."),
+    KEY(credentials_ref, STR,
+        "Not supported, because tocsin has no secret manager. Use `credentials` or "
+        "`credentials_file`."),
 };
 
 static const struct config_section authorization_section = {"authorization",
@@ -130,23 +153,35 @@ static const struct config_section authorization_section = {"authorization",
 #undef KEYS_OF
 #define KEYS_OF struct oauth2_config
 static const struct config_field oauth2_fields[] = {
-    KEY(client_id, STR, "Required."),
-    KEY(client_secret, SECRET, "Its secret."),
-    KEY(client_secret_file, PATH, "From a file."),
-    KEY(client_secret_ref, STR, "Accepted; there is no such store."),
-    KEY_AT(client_certificate_key_id, key_id, STR, "The kid of an assertion."),
-    KEY_AT(client_certificate_key, key, SECRET, "PEM of the key that signs assertions."),
-    KEY_AT(client_certificate_key_file, key_file, FILE, "From a file."),
-    KEY_AT(client_certificate_key_ref, key_ref, STR, "Accepted; there is no such store."),
-    KEY(grant_type, STR, "client_credentials without it, or " OAUTH2_JWT_BEARER "."),
-    KEY(signature_algorithm, STR, "RS256 without it, RS384 or RS512."),
-    KEY(iss, STR, "client_id without it."),
-    KEY(audience, STR, "token_url without it."),
-    KEY(claims, ANY_MAP, "Further claims."),
-    KEY(scopes, STR_LIST, "What is asked for."),
-    KEY(token_url, STR, "Required."),
-    KEY(endpoint_params, MAP, "Further parameters of the request for a token."),
-    KEY_AT(tls_config, tls, SECTION, "Towards token_url.", .section = &tls_config_section),
+    KEY(client_id, STR, "OAuth 2.0 client ID. Required."),
+    KEY(client_secret, SECRET, "OAuth 2.0 client secret."),
+    KEY(client_secret_file, PATH,
+        "File that contains the value of `client_secret`. Set only one of the two keys."),
+    KEY(client_secret_ref, STR,
+        "Not supported, because tocsin has no secret manager. Use `client_secret` or "
+        "`client_secret_file`."),
+    KEY_AT(client_certificate_key_id, key_id, STR,
+           "Key ID (`kid`) to put in the header of the JWT assertion."),
+    KEY_AT(client_certificate_key, key, SECRET,
+           "RSA private key in PEM format for signing the JWT assertion."),
+    KEY_AT(
+        client_certificate_key_file, key_file, FILE,
+        "File that contains the value of `client_certificate_key`. Set only one of the two keys."),
+    KEY_AT(client_certificate_key_ref, key_ref, STR,
+           "Not supported, because tocsin has no secret manager. Use `client_certificate_key` or "
+           "`client_certificate_key_file`."),
+    KEY(grant_type, STR,
+        "OAuth 2.0 grant type: `client_credentials` (the default) or `" OAUTH2_JWT_BEARER "`."),
+    KEY(signature_algorithm, STR,
+        "Algorithm for signing the JWT assertion: `RS256` (the default), `RS384` or `RS512`."),
+    KEY(iss, STR, "Issuer claim of the JWT assertion. Defaults to `client_id`."),
+    KEY(audience, STR, "Audience claim of the JWT assertion. Defaults to `token_url`."),
+    KEY(claims, ANY_MAP, "Additional claims to include in the JWT assertion."),
+    KEY(scopes, STR_LIST, "Scopes to request for the access token."),
+    KEY(token_url, STR, "URL from which access tokens are requested. Required."),
+    KEY(endpoint_params, MAP, "Additional parameters to send in the token request."),
+    KEY_AT(tls_config, tls, SECTION, "TLS settings for connections to `token_url`.",
+           .section = &tls_config_section),
     PROXY_KEYS,
 };
 
@@ -189,9 +224,10 @@ static int check_oauth2(const struct oauth2_config *c, struct err *err)
 #undef KEYS_OF
 #define KEYS_OF struct http_header
 static const struct config_field header_fields[] = {
-    KEY(values, STR_LIST, "Each is a header line."),
-    KEY(secrets, SECRET_LIST, "Further ones, not shown."),
-    KEY(files, PATH_LIST, "Further ones, each from a file."),
+    KEY(values, STR_LIST, "Values of the header. Each value is sent as a separate header line."),
+    KEY(secrets, SECRET_LIST,
+        "Additional header values that are hidden when the configuration is displayed."),
+    KEY(files, PATH_LIST, "Files that each contain an additional header value."),
 };
 
 const struct config_section http_header_section = {"header", KEYS(header_fields)};
@@ -305,17 +341,28 @@ static int check_http(void *config, struct arena *a, struct err *err)
 #undef KEYS_OF
 #define KEYS_OF struct http_config
 static const struct config_field http_fields[] = {
-    KEY(basic_auth, SECTION_REF, "At most one of basic_auth, authorization and oauth2.",
+    KEY(basic_auth, SECTION_REF,
+        "HTTP basic authentication. Set only one of `basic_auth`, `authorization` and `oauth2`.",
         .section = &basic_section),
-    KEY(authorization, SECTION_REF, "The Authorization header.", .section = &authorization_section),
-    KEY(oauth2, SECTION_REF, "Tokens from an authorization server.", .section = &oauth2_section),
-    KEY(bearer_token, SECRET, "Old form of authorization."),
-    KEY(bearer_token_file, PATH, "Old form of authorization."),
-    KEY_AT(tls_config, tls, SECTION, "Certificates.", .section = &tls_config_section),
-    KEY(follow_redirects, BOOL, "Go where a 3xx answer leads.", .fallback = "true", .always = true),
-    KEY(enable_http2, BOOL, "HTTP/2 where TLS agrees on it.", .fallback = "true", .always = true),
+    KEY(authorization, SECTION_REF, "Scheme and credentials for the `Authorization` header.",
+        .section = &authorization_section),
+    KEY(oauth2, SECTION_REF, "OAuth 2.0 settings for obtaining access tokens.",
+        .section = &oauth2_section),
+    KEY(bearer_token, SECRET,
+        "Bearer token for the `Authorization` header. Deprecated in favor of "
+        "`authorization.credentials`."),
+    KEY(bearer_token_file, PATH,
+        "File that contains a bearer token. Deprecated in favor of "
+        "`authorization.credentials_file`."),
+    KEY_AT(tls_config, tls, SECTION, "TLS settings for HTTPS requests.",
+           .section = &tls_config_section),
+    KEY(follow_redirects, BOOL, "Whether to follow HTTP redirects.", .fallback = "true",
+        .always = true),
+    KEY(enable_http2, BOOL, "Whether to use HTTP/2 on TLS connections if the server supports it.",
+        .fallback = "true", .always = true),
     PROXY_KEYS,
-    KEY_AT(http_headers, headers, SECTION_MAP, "Further headers, by name.",
+    KEY_AT(http_headers, headers, SECTION_MAP,
+           "Additional HTTP headers to send with each request, keyed by header name.",
            .section = &http_header_section),
 };
 

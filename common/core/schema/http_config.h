@@ -68,5 +68,5 @@ extern const struct config_section tls_config_section, http_config_section, http
 /* Schema field for an integration's `const struct http_config *http_config` member. */
 #define HTTP_CONFIG \
     KEY(http_config, SECTION_REF, \
-        "How requests are made; one of its own replaces the global one as a whole.", \
+        "HTTP client settings. If set, this block replaces `global.http_config` entirely.", \
         .section = &http_config_section, .global = "http_config")

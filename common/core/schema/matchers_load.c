@@ -15,15 +15,17 @@ static void report_syntax_mismatch(struct config_loader *l, const struct yaml_no
     matcher_add_text(&parsed, m);
     if (m->note == MATCHER_INCOMPATIBLE && matcher_add_suggestion(&suggestion, m)) {
         (str_eq(buf_str(&suggestion), buf_str(&parsed)) ? config_note : config_warn)(
-            l, n->line, "only the classic syntax reads this matcher; better write " STR_FMT,
+            l, n->line,
+            "this matcher is valid only in the classic matcher syntax; did you mean " STR_FMT "?",
             STR_ARG(buf_str(&suggestion)));
     } else {
-        config_note(
-            l, n->line,
-            m->note == MATCHER_INCOMPATIBLE
-                ? "only the classic syntax reads this matcher; it was taken as " STR_FMT
-                : "the two matcher syntaxes read this differently; it was taken as " STR_FMT,
-            STR_ARG(buf_str(&parsed)));
+        config_note(l, n->line,
+                    m->note == MATCHER_INCOMPATIBLE
+                        ? "this matcher is valid only in the classic matcher syntax; it is "
+                          "interpreted as " STR_FMT
+                        : "this matcher has different meanings in the classic and UTF-8 matcher "
+                          "syntaxes; it is interpreted as " STR_FMT,
+                    STR_ARG(buf_str(&parsed)));
     }
 }
 
@@ -33,7 +35,8 @@ static void report_invalid_matcher(struct config_loader *l, const struct yaml_no
     struct buf b CLEARED = BUF_EMPTY;
 
     if (matchers_add_suggestion(&b, text))
-        config_error(l, n->line, "%s: %s; write " STR_FMT, what, err->text, STR_ARG(buf_str(&b)));
+        config_error(l, n->line, "%s: %s; did you mean " STR_FMT "?", what, err->text,
+                     STR_ARG(buf_str(&b)));
     else
         config_error(l, n->line, "%s: %s", what, err->text);
 }
@@ -51,7 +54,8 @@ static bool check_not_map(struct config_loader *l, const struct yaml_node *n, co
     m.value = n->items[0]->text;
     if (!matcher_add_suggestion(&b, &m))
         matcher_add_text(&b, &m);
-    config_error(l, n->line, "%s are texts, not maps: write '" STR_FMT "'", what,
+    config_error(l, n->line,
+                 "each item in %s must be a string, not a map; did you mean '" STR_FMT "'?", what,
                  STR_ARG(buf_str(&b)));
     return false;
 }

@@ -35,16 +35,19 @@ void matchers_write_match_re(struct buf *b, unsigned indent, const void *block);
 
 /* Expands to the three schema fields for a struct matchers_block. */
 #define MATCHERS_KEYS(prefix, member, what) \
-    KEY_AT(prefix##match, member, CUSTOM, "Old form of " #prefix "matchers: equality.", \
-           .merges_keys = true, .parse = matchers_parse_match, .shown = matchers_shown_match, \
-           .write = matchers_write_match), \
+    KEY_AT(prefix##match, member, CUSTOM, \
+           "Labels that must have exactly the given values. Deprecated in favor of `" #prefix \
+           "matchers`.", \
+           .merges_keys = true, .type = "map of strings", .parse = matchers_parse_match, \
+           .shown = matchers_shown_match, .write = matchers_write_match), \
         KEY_AT(prefix##match_re, member, CUSTOM, \
-               "Old form of " #prefix "matchers: regular expressions.", .merges_keys = true, \
-               .parse = matchers_parse_match_re, .shown = matchers_shown_match_re, \
-               .write = matchers_write_match_re), \
+               "Labels that must match the given regular expressions. Deprecated in favor of " \
+               "`" #prefix "matchers`.", \
+               .merges_keys = true, .type = "map of strings", .parse = matchers_parse_match_re, \
+               .shown = matchers_shown_match_re, .write = matchers_write_match_re), \
         KEY_AT(prefix##matchers, member, CUSTOM, what, .merges_keys = true, \
-               .parse = matchers_parse_list, .shown = matchers_shown_list, \
-               .write = matchers_write_list)
+               .type = "list of matchers", .parse = matchers_parse_list, \
+               .shown = matchers_shown_list, .write = matchers_write_list)
 
 /* Returns whether the label name is valid in the loader's matcher mode. */
 bool config_label_name_valid(const struct config_loader *l, struct str name);

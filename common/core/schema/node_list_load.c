@@ -4,8 +4,9 @@
 
 #define KEYS_OF struct config_node
 static const struct config_field fields[] = {
-    KEY(name, STR, "The node's name, as its certificate has it.", .required = true),
-    KEY(url, URL, "Where it listens.", .required = true),
+    KEY(name, STR, "Name of the global node. It must match the name in the node's certificate.",
+        .required = true),
+    KEY(url, URL, "URL at which the global node can be reached.", .required = true),
 };
 const struct config_section config_node_section = {"node", KEYS(fields)};
 
@@ -18,14 +19,16 @@ static void check_url(struct config_loader *l, int line, bool any_http, struct s
         url->n--;
     if (any_http) {
         if (str_find_char(*url, '?') < url->n || str_find_char(*url, '#') < url->n)
-            config_error(l, line, "url must have no query and no fragment");
+            config_error(l, line, "url must not contain a query string or a fragment");
         return;
     }
     if (!is_https)
-        config_error(l, line, "url must be https");
+        config_error(l, line, "url must start with https://");
     for (size_t i = https.n; i < url->n && is_https; i++) {
         if (strchr("/?#@", url->p[i]) != NULL) {
-            config_error(l, line, "url must be https://host:port and nothing else");
+            config_error(l, line,
+                         "url must have the form https://host:port, without a path, query string "
+                         "or credentials");
             return;
         }
     }
@@ -37,10 +40,11 @@ static void check_unique(struct config_loader *l, const struct yaml_node *list,
     for (size_t i = 0; i < n; i++) {
         for (size_t k = 0; k < i; k++) {
             if (v[i].name.n > 0 && str_eq(v[i].name, v[k].name))
-                config_error(l, list->items[i]->line, "node \"" STR_FMT "\" is not unique",
-                             STR_ARG(v[i].name));
+                config_error(l, list->items[i]->line,
+                             "node \"" STR_FMT "\" is listed more than once", STR_ARG(v[i].name));
             if (v[i].url.n > 0 && str_eq(v[i].url, v[k].url))
-                config_error(l, list->items[i]->line, "url \"" STR_FMT "\" is not unique",
+                config_error(l, list->items[i]->line,
+                             "url \"" STR_FMT "\" is used by more than one node",
                              STR_ARG(v[i].url));
         }
     }
@@ -53,7 +57,7 @@ void config_nodes_load(struct config_loader *l, const struct yaml_node *node, co
     if (!config_is_list(l, node, what))
         return;
     if (node->n > CONFIG_NODES_MAX) {
-        config_error(l, node->line, "%s: more than %d nodes", what, CONFIG_NODES_MAX);
+        config_error(l, node->line, "%s: too many nodes (maximum %d)", what, CONFIG_NODES_MAX);
         return;
     }
 
@@ -66,7 +70,8 @@ void config_nodes_load(struct config_loader *l, const struct yaml_node *node, co
         config_load(l, item, &section, &v[i]);
         if (v[i].name.n > 0 && !identity_name_valid(v[i].name))
             config_error(l, item->line,
-                         "node name \"" STR_FMT "\" must be 1 to 63 of a-z, 0-9 and -",
+                         "invalid node name \"" STR_FMT
+                         "\"; use 1 to 63 lowercase letters, digits or hyphens",
                          STR_ARG(str_sub(v[i].name, 0, 70)));
         if (v[i].url.n > 0)
             check_url(l, item->line, any_http, &v[i].url);

@@ -15,35 +15,32 @@ static const struct kind {
     bool has_count;
     const char *text; /* Type name in the reference document. */
 } kinds[] = {
-    [CONFIG_STR] = {sizeof(struct str), true, "text"},
+    [CONFIG_STR] = {sizeof(struct str), true, "string"},
     [CONFIG_SECRET] = {sizeof(struct str), true, "secret"},
     [CONFIG_URL] = {sizeof(struct str), true, "URL"},
     [CONFIG_SECRET_URL] = {sizeof(struct str), true, "secret URL"},
     [CONFIG_TEMPLATE_URL] = {sizeof(struct str), true, "secret URL"},
-    [CONFIG_PROXY_URL] = {sizeof(struct str), true, "URL of any scheme"},
+    [CONFIG_PROXY_URL] = {sizeof(struct str), true, "URL"},
     [CONFIG_HOSTPORT] = {sizeof(struct str), true, "host:port"},
-    [CONFIG_FILE] = {sizeof(struct str), true, "file, from the working directory"},
-    [CONFIG_PATH] = {sizeof(struct str), true, "file, from the configuration's folder"},
+    [CONFIG_FILE] = {sizeof(struct str), true, "path (relative to the working directory)"},
+    [CONFIG_PATH] = {sizeof(struct str), true, "path"},
     [CONFIG_BOOL] = {sizeof(bool), false, "boolean"},
     [CONFIG_MAYBE] = {sizeof(enum config_maybe), false, "boolean"},
     [CONFIG_WORD] = {0, false, NULL},
-    [CONFIG_INT] = {sizeof(int64_t), false, "whole number"},
+    [CONFIG_INT] = {sizeof(int64_t), false, "integer"},
     [CONFIG_FLOAT] = {sizeof(double), false, "number"},
-    [CONFIG_DURATION] = {sizeof(int64_t), false, "duration: `1h30m`, days and weeks too"},
-    [CONFIG_GO_DURATION] = {sizeof(int64_t), false,
-                            "Go duration: `1.5s`; a bare number is seconds, from 1000000 on "
-                            "nanoseconds"},
-    [CONFIG_GO_TEXT] = {sizeof(int64_t), false, "Go duration: `1.5s`"},
+    [CONFIG_DURATION] = {sizeof(int64_t), false, "duration"},
+    [CONFIG_GO_DURATION] = {sizeof(int64_t), false, "Go duration or number"},
+    [CONFIG_GO_TEXT] = {sizeof(int64_t), false, "Go duration"},
     [CONFIG_SIZE] = {sizeof(uint64_t), false, "size"},
-    [CONFIG_STR_LIST] = {sizeof(struct str_list), true, "list of texts"},
+    [CONFIG_STR_LIST] = {sizeof(struct str_list), true, "list of strings"},
     [CONFIG_SECRET_LIST] = {sizeof(struct str_list), true, "list of secrets"},
-    [CONFIG_PATH_LIST] = {sizeof(struct str_list), true,
-                          "list of files, from the configuration's folder"},
-    [CONFIG_MAP] = {sizeof(struct labels), true, "map of texts"},
+    [CONFIG_PATH_LIST] = {sizeof(struct str_list), true, "list of paths"},
+    [CONFIG_MAP] = {sizeof(struct labels), true, "map of strings"},
     [CONFIG_SECRETS_MAP] = {sizeof(struct config_map), true, "map of lists of secrets"},
     [CONFIG_MATCHERS] = {sizeof(struct matchers), true, "list of matchers"},
-    [CONFIG_ANY] = {sizeof(void *), false, "anything"},
-    [CONFIG_ANY_MAP] = {sizeof(void *), false, "map of anything"},
+    [CONFIG_ANY] = {sizeof(void *), false, "any YAML value"},
+    [CONFIG_ANY_MAP] = {sizeof(void *), false, "map"},
     [CONFIG_NODE] = {sizeof(void *), false, NULL},
     [CONFIG_SECTION_REF] = {sizeof(void *), false, NULL},
     [CONFIG_SECTIONS] = {sizeof(struct config_list), true, NULL},
@@ -103,9 +100,9 @@ static bool check_list_length(struct config_loader *l, const struct config_field
     if (f->max == 0)
         config_error(l, n->line, "%s must not be empty", f->name);
     else if (min > 0)
-        config_error(l, n->line, "%s must have %zu to %zu entries", f->name, min, max);
+        config_error(l, n->line, "%s must have between %zu and %zu entries", f->name, min, max);
     else
-        config_error(l, n->line, "more than %zu %s", max, f->name);
+        config_error(l, n->line, "%s has too many entries (maximum %zu)", f->name, max);
     return false;
 }
 
@@ -302,13 +299,13 @@ static void report_unknown_key(struct config_loader *l, int line, struct str key
 
     for (size_t i = 0; i < s->fields_n && b.n == 0; i++) {
         if (is_allowed_key(l, &s->fields[i]) && word_is_typo(key, str_from(s->fields[i].name)))
-            buf_add_fmt(&b, "is %s meant?", s->fields[i].name);
+            buf_add_fmt(&b, "did you mean %s?", s->fields[i].name);
     }
     for (size_t i = 0, near = b.n; i < s->fields_n && near == 0; i++)
         if (is_allowed_key(l, &s->fields[i]))
-            buf_add_fmt(&b, "%s%s", i > 0 ? ", " : "it may have: ", s->fields[i].name);
+            buf_add_fmt(&b, "%s%s", i > 0 ? ", " : "valid fields: ", s->fields[i].name);
     config_error(l, line, "field " STR_FMT "%s%s not found in %s; " STR_FMT,
-                 STR_ARG(config_truncate_for_error(key)), odd[0] != '\0' ? " with " : "", odd,
+                 STR_ARG(config_truncate_for_error(key)), odd[0] != '\0' ? " containing " : "", odd,
                  s->name, STR_ARG(buf_str(&b)));
 }
 

@@ -4,8 +4,8 @@
  *
  *     #define KEYS_OF struct slack_confirm          the struct that the fields fill
  *     static const struct config_field fields[] = {
- *         KEY(text, TEMPLATE, "Required."),         member, kind, description
- *         KEY_AT(timeout, timeout_ms, DURATION, "Per attempt.", .fallback = "10s", .max = …),
+ *         KEY(text, TEMPLATE, "Text to display."),  member, kind, description
+ *         KEY_AT(timeout, timeout_ms, DURATION, "Timeout for each attempt.", .fallback = "10s"),
  *     };                                            KEY_AT: key, member, kind, description, options
  *     static const struct config_section section = {"Slack confirmation", KEYS(fields)}; */
 #pragma once
@@ -110,7 +110,7 @@ struct config_field {
      * CONFIG_SECTIONS list. If both are 0, any nonnegative value is allowed, and Go durations may
      * also be negative. */
     int64_t min, max;
-    const char *doc; /* One-line description for the reference document. */
+    const char *doc; /* Description for the reference document, in Markdown and on one line. */
     void (*parse)(struct config_loader *l, const struct yaml_node *n, void *ret);
 
     /* Schema of the nested block, for CONFIG_PART and the CONFIG_SECTION kinds. */
@@ -164,7 +164,9 @@ struct config_field {
 /* Defines the key `member`_file, which reads the value from a file instead. It must directly follow
  * the field for `member`. */
 #define KEY_FILE(member, ...) \
-    KEY(member##_file, FILE, "The same from a file.", .excludes_previous = true, __VA_ARGS__)
+    KEY(member##_file, FILE, \
+        "File that contains the value of `" #member "`. Set only one of the two keys.", \
+        .excludes_previous = true, __VA_ARGS__)
 /* Shorthand kinds for a CONFIG_STR field that contains a text or HTML template. */
 #define CONFIG_TEMPLATE CONFIG_STR, .rendering = CONFIG_AS_TEXT
 #define CONFIG_HTML CONFIG_STR, .rendering = CONFIG_AS_HTML

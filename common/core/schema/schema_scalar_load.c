@@ -63,7 +63,7 @@ static const char *kind_text(const struct yaml_node *n)
     case YAML_MAP:
         return "a map";
     }
-    return "something else";
+    return "an unknown type";
 }
 
 /* Returns the name of a look-alike character in the scalar, or "". For example, a no-break space
@@ -77,7 +77,7 @@ static const char *lookalike_name(const struct yaml_node *n)
 
 static const char *with_prefix(const char *odd)
 {
-    return odd[0] != '\0' ? " with " : "";
+    return odd[0] != '\0' ? " containing " : "";
 }
 
 static bool is_null(const struct yaml_node *n)
@@ -215,8 +215,11 @@ static bool in_bounds(struct config_loader *l, const struct config_field *f, int
         return true;
     if (bounded ? v >= f->min && v <= f->max : v >= 0)
         return true;
-    if (bounded) {
-        buf_add_fmt(&b, "%s must be from ", f->name);
+    if (bounded && f->min == f->max) {
+        buf_add_fmt(&b, "%s must be ", f->name);
+        add_bound(&b, f->kind, f->min);
+    } else if (bounded) {
+        buf_add_fmt(&b, "%s must be in the range ", f->name);
         config_add_bounds(&b, f);
     } else {
         buf_add_fmt(&b, "%s must not be negative", f->name);
@@ -246,8 +249,8 @@ static int parse_go_duration(struct config_loader *l, const struct config_field 
     if (f->kind == CONFIG_GO_DURATION && !n->quoted && scalar_to_integer(n->text, &v)) {
         *ret = v > 0 && v < NS_PER_MS ? v * MS_PER_S : v / NS_PER_MS;
         if (v > 0 && v < NS_PER_MS)
-            config_note(l, n->line, "%s: %lld has no unit and is taken for seconds", f->name,
-                        (long long)v);
+            config_note(l, n->line, "%s: %lld has no unit, so it is interpreted as seconds",
+                        f->name, (long long)v);
     } else if (go_duration_parse(n->text, ret, err) < 0) {
         return err->code;
     } else if (*ret == 0 && !str_starts(n->text, STR("-")) && has_nonzero_digit(n->text)) {
@@ -325,7 +328,10 @@ static bool is_placeholder(struct config_loader *l, const struct config_field *f
 {
     if (f->kind == CONFIG_URL || !str_eq(n->text, STR("<secret>")))
         return false;
-    config_warn(l, n->line, "%s is the placeholder <secret>: nothing can be sent there", f->name);
+    config_warn(l, n->line,
+                "%s is set to the placeholder <secret>, so sending to it will fail; replace it "
+                "with the real URL",
+                f->name);
     return true;
 }
 

@@ -6,7 +6,7 @@ static void add_items(struct config_loader *l, struct yaml_node *to, const struc
         if (to->kind == YAML_MAP) {
             if (yaml_find(to, from->keys[i].p) != NULL) {
                 config_error(l, from->key_lines[i],
-                             "key \"" STR_FMT "\" already set in map, by a merge",
+                             "key \"" STR_FMT "\" already set in map by a YAML merge key (<<)",
                              STR_ARG(str_sub(from->keys[i], 0, 128)));
                 continue;
             }

@@ -34,7 +34,8 @@ static void parse_receivers(struct config_loader *l, const struct yaml_node *n, 
     for (size_t i = 0; i < own->n; i++) {
         if (receivers_find(&fl->am->receivers, own->v[i].name) != NULL)
             config_error(l, own->v[i].line,
-                         "receiver \"" STR_FMT "\" is in Alertmanager's file, too",
+                         "receiver \"" STR_FMT
+                         "\" is already defined in the Alertmanager configuration file",
                          STR_ARG(str_sub(own->v[i].name, 0, 100)));
     }
 }
@@ -88,7 +89,8 @@ static void parse_receiver(struct config_loader *l, const struct yaml_node *n, v
     if (r == NULL)
         (void)check_receiver(l, n->line, *name);
     else if (r->n == 0)
-        config_warn(l, n->line, "receiver \"" STR_FMT "\" pages nobody: it has no integration",
+        config_warn(l, n->line,
+                    "receiver \"" STR_FMT "\" has no integrations, so it cannot page anyone",
                     STR_ARG(str_sub(*name, 0, 100)));
 }
 
@@ -104,41 +106,49 @@ static void parse_user(struct config_loader *l, const struct yaml_node *n, void 
             ascii_is_alnum(name->p[i]) || (name->p[i] != '\0' && strchr("._-", name->p[i]) != NULL);
     if (!valid)
         config_error(l, n->line,
-                     "user \"" STR_FMT "\" must be 1 to %d of letters, digits, '.', '_', '-'",
+                     "invalid user name \"" STR_FMT
+                     "\"; use 1 to %d letters, digits, periods, underscores or hyphens",
                      STR_ARG(str_sub(*name, 0, ACK_LINK_NAME_MAX + 7)), ACK_LINK_NAME_MAX);
 }
 
 #define KEYS_OF struct notify_text
 static const struct config_field notify_fields[] = {
-    KEY(receiver, CUSTOM, "Of this file or of Alertmanager's.", .type = "name of a receiver",
-        .required = true, .parse = parse_receiver),
+    KEY(receiver, CUSTOM,
+        "Receiver to page. It can be defined in this file or in `alertmanager.yml`.",
+        .type = "receiver name", .required = true, .parse = parse_receiver),
     KEY(user, CUSTOM,
-        "Who alone reads what this receiver gets: the link in a page lets them acknowledge without "
-        "a login.",
-        .type = "text", .parse = parse_user),
+        "Name of the person who receives this receiver's pages. If set, pages include a link that "
+        "acknowledges the incident as this user without logging in, so set it only for personal "
+        "receivers.",
+        .type = "string", .parse = parse_user),
 };
 static const struct config_section notify_section = {"notify", KEYS(notify_fields)};
 
 #undef KEYS_OF
 #define KEYS_OF struct step_text
 static const struct config_field step_fields[] = {
-    KEY(notify, SECTIONS, "Who is paged.", .required = true, .min = 1, .section = &notify_section),
-    KEY_AT(delay, delay_ms, DURATION, "Until the next step.", .fallback = "5m", .min = MS_PER_S,
-           .max = 7 * MS_PER_DAY),
+    KEY(notify, SECTIONS, "Recipients of this step, who are all paged at the same time.",
+        .required = true, .min = 1, .section = &notify_section),
+    KEY_AT(delay, delay_ms, DURATION,
+           "How long to wait for an acknowledgement before escalating to the next step.",
+           .fallback = "5m", .min = MS_PER_S, .max = 7 * MS_PER_DAY),
 };
 static const struct config_section step_section = {"step", KEYS(step_fields)};
 
 #undef KEYS_OF
 #define KEYS_OF struct standby_text
 static const struct config_field standby_fields[] = {
-    KEY(steps, SECTIONS, "One after the other.", .required = true, .min = 1,
-        .section = &step_section),
+    KEY(steps, SECTIONS,
+        "Escalation steps, which run in order and repeat until the incident is acknowledged.",
+        .required = true, .min = 1, .section = &step_section),
     KEY_AT(ack_timeout, ack_timeout_ms, DURATION,
-           "How long an acknowledgement lasts if the incident began on standby. By default it does "
-           "not time out. An incident that the global tier knows uses the ack_timeout of its "
-           "policy.",
+           "How long an acknowledgement lasts for an incident that opened on standby. If `0`, it "
+           "never expires. Incidents that the global tier already knows about use the "
+           "`ack_timeout` of their escalation policy.",
            .fallback = "0", .max = 7 * MS_PER_DAY),
-    KEY(repeat, INT, "Without effect: rounds go on until somebody acknowledges.", .max = 100),
+    KEY(repeat, INT,
+        "Has no effect, because standby steps always repeat until the incident is acknowledged.",
+        .max = 100),
 };
 static const struct config_section standby_section = {"standby", KEYS(standby_fields)};
 
@@ -198,11 +208,12 @@ static void check_covers(struct config_loader *l, const struct yaml_node *n, voi
     for (size_t i = 0; i < sites.n; i++) {
         if (!identity_name_valid(sites.v[i]))
             config_error(l, n->items[i]->line,
-                         "site \"" STR_FMT "\" must be 1 to 63 of a-z, 0-9 and -",
+                         "invalid site name \"" STR_FMT
+                         "\"; use 1 to 63 lowercase letters, digits or hyphens",
                          STR_ARG(str_sub(sites.v[i], 0, 70)));
     }
     if (sites.n > 0)
-        config_note(l, n->line, "covers is not in force yet");
+        config_note(l, n->line, "\"covers\" is not implemented and has no effect");
 }
 
 /* ---- fallback ---- */
@@ -215,8 +226,11 @@ struct fallback_entry {
 #undef KEYS_OF
 #define KEYS_OF struct fallback_entry
 static const struct config_field fallback_fields[] = {
-    KEY(receiver, STR, "Who is notified instead.", .required = true),
-    KEY_AT(after, after_ms, DURATION, "When nothing has been accepted for so long.",
+    KEY(receiver, STR, "Fallback receiver to notify. It must be defined in `alertmanager.yml`.",
+        .required = true),
+    KEY_AT(after, after_ms, DURATION,
+           "How long deliveries to the original receiver can keep failing before the fallback "
+           "receiver is notified. A permanent failure triggers the fallback immediately.",
            .fallback = "5m", .min = MS_PER_S, .max = 7 * MS_PER_DAY),
 };
 static const struct config_section fallback_section = {"fallback", KEYS(fallback_fields)};
@@ -267,7 +281,7 @@ static void parse_globals(struct config_loader *l, const struct yaml_node *n, vo
 
     config_nodes_load(l, n, "globals", false, &nodes);
     if (nodes.n == 0 && n->kind == YAML_LIST && n->n == 0)
-        config_error(l, n->line, "globals must name at least one node");
+        config_error(l, n->line, "uplink.globals must list at least one global node");
     c->uplink.globals = nodes.v;
     c->uplink.globals_n = nodes.n;
 }
@@ -283,10 +297,11 @@ static void check_satisfiable(struct config_loader *l, int line, const struct ma
             if (!str_eq(m->v[k].name, only.name) ||
                 matcher_matches(&m->v[k], (struct labels){.v = &only, .n = 1}))
                 continue;
-            config_error(l, line,
-                         "forward.matchers: no value of " STR_FMT
-                         " fits all of them; for one of several write =~\"a|b\"",
-                         STR_ARG(str_sub(only.name, 0, 100)));
+            config_error(
+                l, line,
+                "forward.matchers can never match, because the matchers for the label \"" STR_FMT
+                "\" contradict each other; to match any of several values, use =~\"a|b\"",
+                STR_ARG(str_sub(only.name, 0, 100)));
             return;
         }
     }
@@ -298,16 +313,21 @@ static void parse_matchers(struct config_loader *l, const struct yaml_node *n, v
 
     matchers_load(l, n, "matchers", l->mode, m);
     if (n->kind == YAML_LIST && n->n == 0)
-        config_error(l, n->line, "forward.matchers must not be empty: it would forward all");
+        config_error(l, n->line,
+                     "forward.matchers must not be empty, because every alert would be forwarded "
+                     "to the global tier");
     check_satisfiable(l, n->line, m);
 }
 
 /* ---- heartbeats and snitch (in the federation file or in a separate file) ---- */
 
 #define WATCH_KEYS(heartbeats_, snitch_) \
-    KEY_AT(heartbeats, heartbeats_, CUSTOM, "Alerts that must keep coming, up to 256.", \
+    KEY_AT(heartbeats, heartbeats_, CUSTOM, \
+           "Heartbeat monitors (maximum 256). Each monitor raises an alarm if an always-firing " \
+           "alert, such as Watchdog, stops arriving.", \
            .type = "list", .section = &monitor_section, .parse = monitor_rules_parse), \
-        KEY_AT(snitch, snitch_, SECTION, "Who is told that this edge is well, as long as it is.", \
+        KEY_AT(snitch, snitch_, SECTION, \
+               "External dead man's switch that the edge pings while it is healthy.", \
                .section = &snitch_section)
 
 #undef KEYS_OF
@@ -321,85 +341,115 @@ const struct config_section watch_section = {"the heartbeats file", KEYS(watch_f
 #define KEYS_OF struct federation_config
 static const struct config_field tls_fields[] = {
     KEY_AT(cert_file, uplink.cert_file, STR,
-           "This edge's certificate; its one URI SAN is spiffe://TRUST-DOMAIN/site/SITE/edge/NODE.",
+           "Certificate file of this edge. The certificate must have exactly one URI SAN, in the "
+           "form `spiffe://TRUST-DOMAIN/site/SITE/edge/NODE`.",
            .required = true),
-    KEY_AT(key_file, uplink.key_file, STR, "Its key.", .required = true),
-    KEY_AT(ca_file, uplink.ca_file, STR, "The private CA; no other is trusted.", .required = true),
-    KEY_AT(crl_file, uplink.crl_file, STR, "What that CA has revoked."),
+    KEY_AT(key_file, uplink.key_file, STR, "Private key file for the edge's certificate.",
+           .required = true),
+    KEY_AT(ca_file, uplink.ca_file, STR,
+           "Certificate file of the deployment's certificate authority (CA). No other CA is "
+           "trusted for connections to global nodes.",
+           .required = true),
+    KEY_AT(crl_file, uplink.crl_file, STR,
+           "File that contains the CA's certificate revocation list (CRL)."),
 };
 static const struct config_section tls_section = {"tls", KEYS(tls_fields)};
 
 static const struct config_field uplink_fields[] = {
-    KEY_AT(trust_domain, uplink.trust_domain, STR, "1 to 255 of a-z, 0-9, '.', '_', '-'.",
+    KEY_AT(trust_domain, uplink.trust_domain, STR,
+           "SPIFFE trust domain of the deployment's certificates, such as `example.org`. Use 1 to "
+           "255 lowercase letters, digits, periods, underscores or hyphens.",
            .required = true),
-    KEY_WHOLE(tls, PART, "Files, relative to this one.", .section = &tls_section, .required = true),
-    KEY_WHOLE(
-        globals, CUSTOM, "1 to 16 global nodes, each with https://HOST:PORT and nothing behind it.",
-        .type = "list", .section = &config_node_section, .parse = parse_globals, .required = true),
+    KEY_WHOLE(tls, PART,
+              "Certificates for mutual TLS with the global nodes. Paths are relative to this file.",
+              .section = &tls_section, .required = true),
+    KEY_WHOLE(globals, CUSTOM,
+              "Global nodes to forward alerts to (1 to 16). Each URL must have the form "
+              "`https://HOST:PORT`.",
+              .type = "list", .section = &config_node_section, .parse = parse_globals,
+              .required = true),
     KEY_AT(custody, uplink.custody, INT,
-           "How many of them must have an alert before the edge stops warning that it is stuck; "
-           "1 of one or two, else a majority without it.",
+           "Number of global nodes that must confirm an alert update before the edge considers it "
+           "delivered. Defaults to 1 if there are one or two global nodes, and to a majority "
+           "otherwise.",
            .min = 1, .max = UPLINK_GLOBALS_MAX),
 };
 static const struct config_section uplink_section = {"uplink", KEYS(uplink_fields)};
 
 static const struct config_field forward_fields[] = {
     KEY_AT(matchers, forward, CUSTOM,
-           "All must hold: several values of one label go into one =~; severity=\"critical\" "
-           "without it.",
+           "Matchers that select the alerts to forward. An alert must satisfy all of them, so use "
+           "`=~` to allow several values for one label. Defaults to `severity=\"critical\"`.",
            .type = "list of matchers", .parse = parse_matchers),
 };
 static const struct config_section forward_section = {"forward", KEYS(forward_fields)};
 
 static const struct config_field spool_fields[] = {
-    KEY_AT(max_bytes, spool_bytes_max, SIZE, "What has not gone up yet has so much room.",
-           .fallback = "1GiB", .min = SPOOL_BYTES_MIN, .max = SPOOL_BYTES_MAX),
+    KEY_AT(max_bytes, spool_bytes_max, SIZE, "Maximum size of the spool.", .fallback = "1GiB",
+           .min = SPOOL_BYTES_MIN, .max = SPOOL_BYTES_MAX),
 };
 static const struct config_section spool_section = {"spool", KEYS(spool_fields)};
 
 static const struct config_field duty_fields[] = {
     KEY_AT(lease, lease_ms, DURATION,
-           "At least three heartbeats: how long a silent global node is taken for the holder "
-           "before another one is granted it. The node itself stops after 30 s, so a longer lease "
-           "leaves the site without one.",
+           "How long the edge waits for an unreachable global node before it assigns paging duty "
+           "to another node. Must be at least three times `heartbeat`, and values below `30s` are "
+           "treated as `30s`. A longer lease delays failover, because a global node always loses "
+           "paging duty after 30 seconds without a heartbeat.",
            .fallback = "30s", .min = LEASE_HEARTBEATS_MIN * HEARTBEAT_MS_MIN, .max = LEASE_MS_MAX),
-    KEY_AT(heartbeat, heartbeat_ms, DURATION, "Each one grants the duty anew.", .fallback = "10s",
-           .min = HEARTBEAT_MS_MIN, .max = HEARTBEAT_MS_MAX),
+    KEY_AT(heartbeat, heartbeat_ms, DURATION,
+           "Interval between the edge's heartbeats to the global nodes. Each heartbeat renews the "
+           "paging duty lease.",
+           .fallback = "10s", .min = HEARTBEAT_MS_MIN, .max = HEARTBEAT_MS_MAX),
 };
 static const struct config_section duty_section = {"duty", KEYS(duty_fields)};
 
 static const struct config_field peers_fields[] = {
-    KEY_AT(expected, peers.expected, INT, "How many edges this site has, this one included.",
-           .required = true, .min = 1, .max = PEERS_EXPECTED_MAX),
+    KEY_AT(expected, peers.expected, INT,
+           "Expected number of edges at this site, including this one.", .required = true, .min = 1,
+           .max = PEERS_EXPECTED_MAX),
 };
 static const struct config_section peers_section = {"peers", KEYS(peers_fields)};
 
 static const struct config_field fields[] = {
-    KEY(version, INT, "Of this format.", .required = true, .min = 1, .max = 1),
-    KEY(site, STR, "This datacenter, as in the certificate: 1 to 63 of a-z, 0-9 and -.",
+    KEY(version, INT, "Version of the file format. Must be `1`.", .required = true, .min = 1,
+        .max = 1),
+    KEY(site, STR,
+        "Name of this site. It must match the site in the edge's certificate. Use 1 to 63 "
+        "lowercase letters, digits or hyphens.",
         .required = true),
     KEY(web_url, URL,
-        "Where people reach the web page of any edge of this site that is up: links in standby "
-        "pages lead there. Without it they lead to the edge that pages (`--web.external-url`)."),
-    KEY_WHOLE(uplink, PART, "The way to the global tier.", .section = &uplink_section,
-              .required = true),
-    KEY_WHOLE(forward, PART, "What goes up.", .section = &forward_section),
-    KEY_WHOLE(spool, PART, "Where it waits.", .section = &spool_section),
-    KEY_WHOLE(duty, PART, "Who may page for this site.", .section = &duty_section),
+        "Base URL for links in standby pages. It should lead to the web interface of any available "
+        "edge at this site, for example through a load balancer. Defaults to the "
+        "`--web.external-url` of the edge that sends the page."),
+    KEY_WHOLE(uplink, PART, "Settings for the connection to the global tier.",
+              .section = &uplink_section, .required = true),
+    KEY_WHOLE(forward, PART,
+              "Settings that determine which alerts are forwarded to the global tier.",
+              .section = &forward_section),
+    KEY_WHOLE(spool, PART,
+              "Settings for the spool, the on-disk queue of alert updates for the global nodes.",
+              .section = &spool_section),
+    KEY_WHOLE(duty, PART,
+              "Timing of paging duty, which the edge assigns to one global node at a time.",
+              .section = &duty_section),
     KEY(receivers, CUSTOM,
-        "For standby steps, also of the kinds that Alertmanager does not have. What they do not "
-        "say "
-        "is `global` of Alertmanager's file; its templates count, too.",
-        .type = "[receivers](#receivers)", .parse = parse_receivers),
-    KEY(standby, CUSTOM, "Who is paged while no global node can page for this site.",
+        "Additional receivers for standby steps. They can use integrations that Alertmanager does "
+        "not have, such as Twilio. The `global` defaults and the templates of `alertmanager.yml` "
+        "apply to them.",
+        .type = "list of [receivers](#receivers)", .parse = parse_receivers),
+    KEY(standby, CUSTOM,
+        "Escalation steps that the edge runs while no global node can page for this site.",
         .section = &standby_section, .parse = parse_standby),
     KEY_WHOLE(fallback, CUSTOM,
-              "Who is notified when a receiver fails: {RECEIVER: RECEIVER}, or "
-              "{RECEIVER: {receiver: RECEIVER, after: 5m}}.",
-              .section = &fallback_section, .parse = parse_fallback),
-    KEY_WHOLE(peers, PART, "The other edges.", .section = &peers_section),
+              "Fallback receivers to notify when other receivers fail. Each key is the name of a "
+              "receiver in `alertmanager.yml`. Its value is either the name of the fallback "
+              "receiver or a map with `receiver` and `after`.",
+              .type = "map", .section = &fallback_section, .parse = parse_fallback),
+    KEY_WHOLE(peers, PART, "Settings for this site's cluster of edges.", .section = &peers_section),
     WATCH_KEYS(watch.heartbeats, watch.snitch),
-    KEY_WHOLE(covers, CUSTOM, "Without effect.", .type = "list of sites", .parse = check_covers),
+    KEY_WHOLE(covers, CUSTOM, "Reserved for future use and has no effect.",
+              .type = "list of site names", .parse = check_covers),
 };
 const struct config_section federation_section = {"the federation file", KEYS(fields)};
 
@@ -417,19 +467,24 @@ static void check_file(struct config_loader *l, const struct yaml_node *root,
 
     if (c->site.n > 0 && !identity_name_valid(c->site))
         config_error(l, line_of(root, "site"),
-                     "site \"" STR_FMT "\" must be 1 to 63 of a-z, 0-9 and -",
+                     "invalid site name \"" STR_FMT
+                     "\"; use 1 to 63 lowercase letters, digits or hyphens",
                      STR_ARG(str_sub(c->site, 0, 70)));
     if (c->uplink.trust_domain.n > 0 && !trust_domain_valid(c->uplink.trust_domain))
-        config_error(l, uplink_line, "trust_domain must be 1 to 255 of a-z, 0-9, '.', '_', '-'");
+        config_error(l, uplink_line,
+                     "invalid trust_domain; use 1 to 255 lowercase letters, digits, periods, "
+                     "underscores or hyphens");
     if (c->uplink.globals_n > 0 && c->uplink.custody > c->uplink.globals_n)
-        config_error(l, uplink_line, "custody is %zu, but there are only %zu globals",
+        config_error(l, uplink_line,
+                     "uplink.custody (%zu) must not exceed the number of global nodes (%zu)",
                      c->uplink.custody, c->uplink.globals_n);
     if (c->lease_ms < LEASE_HEARTBEATS_MIN * c->heartbeat_ms)
-        config_error(l, line_of(root, "duty"), "lease must be at least %d heartbeats",
-                     LEASE_HEARTBEATS_MIN);
+        config_error(l, line_of(root, "duty"),
+                     "duty.lease must be at least %d times duty.heartbeat", LEASE_HEARTBEATS_MIN);
     if (yaml_find(root, "standby") == NULL)
         config_note(l, root->line,
-                    "no standby.steps: nobody escalates while this site reaches no global node");
+                    "standby.steps is not set, so incidents will not be escalated while this site "
+                    "cannot reach any global node");
 }
 
 void federation_load(struct config_loader *l, const struct yaml_node *root,

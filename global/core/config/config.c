@@ -32,62 +32,76 @@ static void parse_globals(struct config_loader *l, const struct yaml_node *n, vo
 #define KEYS_OF struct global_config
 static const struct config_field cluster_fields[] = {
     KEY(secret_file, STR,
-        "Required with more than one node: holds the key that signs what they tell each other; at "
-        "least 16 bytes, white space around it is cut off. A lone node without it makes one at its "
-        "first start: cluster-NODE.key beside this file, if it may write there, and in the store's "
-        "folder."),
+        "File that contains the shared secret for signing messages between global nodes. The "
+        "secret must be at least 16 bytes long, excluding surrounding whitespace. Required if "
+        "there is more than one node. If unset, a single node generates a secret and saves it as "
+        "`cluster-NODE.key` in its data directory and, if possible, next to this file."),
 };
 static const struct config_section cluster_section = {"cluster", KEYS(cluster_fields)};
 
 /* The keys are parsed in this order, so each key may refer to the keys above it. */
 static const struct config_field fields[] = {
-    KEY(global, CUSTOM, "As in Alertmanager's file.", .type = "[global](#global)",
-        .parse = parse_global),
+    KEY(global, CUSTOM,
+        "Default values for receivers, in the same format as in `alertmanager.yml`.",
+        .type = "[global](#global)", .parse = parse_global),
     KEY(receivers, CUSTOM,
-        "As in Alertmanager's file; one that roles or steps name must have an integration.",
-        .type = "[receivers](#receivers)", .parse = parse_receivers),
+        "Receivers, in the same format as in `alertmanager.yml`. A receiver that is used by a "
+        "role, a step or a user must have at least one integration.",
+        .type = "list of [receivers](#receivers)", .parse = parse_receivers),
     KEY_WHOLE(globals, CUSTOM,
-              "Up to 16 nodes with the URL of their API, which answers point to; may be left out "
-              "with one node.",
+              "Names and API URLs of all global nodes (maximum 16). API responses use these URLs "
+              "to direct clients to another node. Optional if there is only one node.",
               .type = "list", .section = &config_node_section, .parse = parse_globals),
     KEY(web_url, URL,
-        "Where people reach the web page of any node that is up: links in pages lead there. "
-        "Without "
-        "it they lead to the node that pages (`--web.external-url`)."),
+        "Base URL for links in pages. It should lead to the web interface of any available global "
+        "node, for example through a load balancer. Defaults to the `--web.external-url` of the "
+        "node that sends the page."),
     KEY(time_zone, STR,
-        "Times in messages are those of its clock: a name of the tz database, such as "
-        "Europe/Berlin. UTC without it."),
-    KEY_WHOLE(cluster, PART, "What the nodes share.", .section = &cluster_section),
-    KEY_LIST(users, users, SECTIONS, "People, and how each of them is paged.", .max = USERS_MAX,
-             .section = &user_section),
-    KEY_LIST(schedules, schedules, SECTIONS, "Who is on call when.", .max = SCHEDULES_MAX,
-             .section = &schedule_section),
+        "IANA time zone for the times shown in notifications, such as `Europe/Berlin`. Defaults to "
+        "UTC."),
+    KEY_WHOLE(cluster, PART, "Settings for communication between the global nodes.",
+              .section = &cluster_section),
+    KEY_LIST(users, users, SECTIONS,
+             "People who can be paged, with their contact details and notification rules.",
+             .max = USERS_MAX, .section = &user_section),
+    KEY_LIST(schedules, schedules, SECTIONS,
+             "On-call schedules, which determine who is on call at any given time.",
+             .max = SCHEDULES_MAX, .section = &schedule_section),
     KEY_LIST(escalation_policies, policies, SECTIONS,
-             "Who is paged, one after the other. One that no team uses is warned about.",
+             "Escalation policies, which determine who is paged for an incident and in what order.",
              .max = POLICIES_MAX, .section = &policy_section),
-    KEY_LIST(teams, teams, SECTIONS, "A tree, at most 16 levels below root.", .max = TEAMS_MAX,
-             .section = &team_section),
-    KEY_LIST(rules, rules, SECTIONS,
-             "The first one whose matchers hold says how an alert becomes part of an incident.",
-             .max = RULES_MAX, .section = &rule_section),
+    KEY_LIST(teams, teams, SECTIONS,
+             "Teams that own alerts and incidents. They form a tree with at most 16 levels below "
+             "the root team.",
+             .max = TEAMS_MAX, .section = &team_section),
+    KEY_LIST(
+        rules, rules, SECTIONS,
+        "Rules for grouping alerts into incidents. The first rule that matches an alert applies.",
+        .max = RULES_MAX, .section = &rule_section),
     KEY_AT(reopen_window, reopen_window_ms, DURATION,
-           "An incident that fires again within it goes on, later it is a new generation; an ack "
-           "holds for as long after the incident has reopened.",
+           "How long a resolved incident can be reopened if an alert fires again. After this time, "
+           "the alert opens a new incident. A reopened incident keeps its acknowledgement for the "
+           "same length of time.",
            .fallback = "5m", .max = 30 * MS_PER_DAY),
-    KEY_AT(retention, retention_ms, DURATION, "Resolved incidents are kept this long.",
+    KEY_AT(retention, retention_ms, DURATION, "How long to keep resolved incidents.",
            .fallback = "720h", .min = MS_PER_H, .max = 3650 * MS_PER_DAY),
     KEY_AT(silent_after, silent_after_ms, DURATION,
-           "A site, or another global node, not heard from for this long becomes an incident.",
+           "How long a site or another global node can be unreachable before tocsin opens an "
+           "incident about it.",
            .fallback = "90s", .min = 10 * MS_PER_S, .max = MS_PER_H),
-    KEY(heartbeats, CUSTOM, "Jobs that must say again and again that they have run, up to 256.",
+    KEY(heartbeats, CUSTOM,
+        "Heartbeat monitors for recurring jobs, such as backups (maximum 256). An incident opens "
+        "if a job does not post its heartbeat in time.",
         .type = "list", .section = &monitor_job_section, .parse = monitor_jobs_parse),
-    KEY(snitch, SECTION, "Who is told that this node is well, as long as it is.",
+    KEY(snitch, SECTION,
+        "External dead man's switch that each global node pings while it is healthy.",
         .section = &snitch_section),
-    KEY(pagerduty, SECTION, "Acknowledgements given at PagerDuty count here, too.",
+    KEY(pagerduty, SECTION, "Settings for receiving acknowledgements from PagerDuty.",
         .section = &pagerduty_acks_section),
-    KEY(history, SECTION, "Where this node's history goes, too.", .section = &history_section),
+    KEY(history, SECTION, "Settings for copying the history to an external database.",
+        .section = &history_section),
     KEY_AT(templates, template_files, PATH_LIST,
-           "Patterns of files with templates; relative to this file's folder."),
+           "Template files to load. Paths can contain wildcards and are relative to this file."),
 };
 const struct config_section global_section = {"global.yml", KEYS(fields)};
 
@@ -102,16 +116,24 @@ bool global_name_check(struct global_loader *l, int line, const char *what, stru
     }
     if (!valid)
         config_error(&l->base, line,
-                     "%s \"" STR_FMT "\" must be 1 to %d of letters, digits, '.', '_', '-'", what,
-                     STR_ARG(str_sub(name, 0, NAME_MAX_BYTES + 7)), NAME_MAX_BYTES);
+                     "invalid %s name \"" STR_FMT
+                     "\"; use 1 to %d letters, digits, periods, underscores or hyphens",
+                     what, STR_ARG(str_sub(name, 0, NAME_MAX_BYTES + 7)), NAME_MAX_BYTES);
     return valid;
 }
 
-const char *global_receiver_problem(const struct receiver *r)
+const struct receiver *global_loader_receiver(struct global_loader *l, int line, struct str name)
 {
+    const struct receiver *r = receivers_find(&l->c->receivers, name);
+
     if (r == NULL)
-        return "undefined";
-    return r->n == 0 ? "nobody is told by" : NULL;
+        config_error(&l->base, line, "undefined receiver \"" STR_FMT "\"",
+                     STR_ARG(str_sub(name, 0, 100)));
+    else if (r->n == 0)
+        config_error(&l->base, line,
+                     "receiver \"" STR_FMT "\" has no integrations, so it cannot page anyone",
+                     STR_ARG(str_sub(name, 0, 100)));
+    return r;
 }
 
 static void load(struct global_loader *l, const struct yaml_node *root)
@@ -125,8 +147,8 @@ static void load(struct global_loader *l, const struct yaml_node *root)
     l->teams = unconst(l->c->teams);
     if (l->c->nodes_n > 1 && l->c->secret_file.n == 0)
         config_error(&l->base, yaml_find(root, "globals")->line,
-                     "several globals need cluster.secret_file: they sign what they tell each "
-                     "other");
+                     "cluster.secret_file is required with more than one global node, because the "
+                     "nodes use the secret to sign their messages");
     people_check(l);
     policies_check(l);
     teams_check(l, teams != NULL ? teams->line : 0);
@@ -201,7 +223,7 @@ int global_config_set_secret(struct global_config *c, struct str secret, struct 
     struct str trimmed = str_trim(secret);
 
     if (trimmed.n < SECRET_BYTES_MIN)
-        return err_set(err, -EINVAL, "the cluster's secret must have at least %d bytes",
+        return err_set(err, -EINVAL, "the cluster secret is too short (minimum %d bytes)",
                        SECRET_BYTES_MIN);
     c->secret = arena_str(c->arena, trimmed);
     return 0;

@@ -3,14 +3,15 @@
 #define KEYS_OF struct postgres_config
 static const struct config_field postgres_fields[] = {
     KEY(dsn, SECRET,
-        "libpq's connection string: `host=db user=tocsin dbname=tocsin sslmode=verify-full`, or "
-        "`postgresql://…`. Here or in `dsn_file`."),
+        "PostgreSQL connection string or URI in libpq format, such as `host=db user=tocsin "
+        "dbname=tocsin sslmode=verify-full`. Either `dsn` or `dsn_file` is required."),
     KEY(dsn_file, PATH,
-        "The same from a file, which is read again when it changes; relative to this file's "
-        "folder.",
+        "File that contains the value of `dsn`. The file is reloaded when it changes. Set only one "
+        "of the two keys.",
         .excludes_previous = true, .required_or_previous = true),
     KEY_AT(retention, retention_ms, DURATION,
-           "Months that ended longer ago are removed there. Without it nothing is.",
+           "How long to keep history in PostgreSQL. History is deleted one whole month at a time. "
+           "If unset, it is kept indefinitely.",
            .max = 36500 * MS_PER_DAY),
 };
 static const struct config_section postgres_section = {
@@ -19,7 +20,9 @@ static const struct config_section postgres_section = {
 
 #define KEYS_OF struct history_config
 static const struct config_field fields[] = {
-    KEY(postgres, SECTION, "A database that all nodes write to, for SQL and Grafana.",
+    KEY(postgres, SECTION,
+        "PostgreSQL database that all global nodes copy their history to, so that you can query it "
+        "with SQL or Grafana.",
         .section = &postgres_section),
 };
 const struct config_section history_section = {"history", KEYS(fields)};

@@ -23,8 +23,8 @@ static void check_distant_starts(const struct schedule *s, int64_t from,
             continue;
         a = arena_new(0);
         error_list_add(ret, l->line,
-                       "schedule \"" STR_FMT "\": nobody is on call by this layer before " STR_FMT
-                       ": is that year meant?",
+                       "schedule \"" STR_FMT "\": this layer does not start until " STR_FMT
+                       ", which is more than a year from now; check the year in \"start\"",
                        STR_ARG(s->name),
                        STR_ARG(zone_rfc3339(
                            a, s->time_zone,
@@ -48,7 +48,8 @@ static void check_skipped_starts(const struct schedule *s, struct interval_zones
         a = arena_new(0);
         error_list_add(ret, l->line,
                        "schedule \"" STR_FMT
-                       "\": the clocks skip this start: the first turn begins at " STR_FMT,
+                       "\": this layer's start time is skipped by a daylight saving time change, "
+                       "so the first shift begins at " STR_FMT,
                        STR_ARG(s->name), STR_ARG(zone_rfc3339(a, s->time_zone, first_ms, zones)));
         arena_free(a);
     }
@@ -69,8 +70,8 @@ static void check_shadowed_layer(const struct schedule *s, size_t layer, struct 
             continue;
         error_list_add(ret, l->line,
                        "schedule \"" STR_FMT
-                       "\": nobody is on call by this layer, as the one on line %d always has "
-                       "somebody: give that one time_intervals",
+                       "\": this layer is always overridden by the layer on line %d; add "
+                       "time_intervals to that layer to limit when it applies",
                        STR_ARG(s->name), later->line);
         return;
     }
@@ -108,8 +109,8 @@ static void check_never_on_call(const struct schedule *s, const struct schedule_
     if (left > 0 && left < l->people_n)
         error_list_add(ret, l->line,
                        "schedule \"" STR_FMT
-                       "\": never on call by this layer, as their turns always "
-                       "fall outside of its time_intervals: %s",
+                       "\": some users are never on call in this layer, because their shifts "
+                       "always fall outside its time_intervals: %s",
                        STR_ARG(s->name), never.p);
     free(seen);
 }
@@ -147,13 +148,12 @@ static void report_gaps(const struct team *t, const struct gaps *gaps, const str
                         STR_ARG(zone_rfc3339(a, s->time_zone, g.until_ms, zones)));
     }
     if (gaps->n > GAPS_SHOWN)
-        buf_add_fmt(&b, " and %zu times more", gaps->n - GAPS_SHOWN);
+        buf_add_fmt(&b, " and %zu more", gaps->n - GAPS_SHOWN);
     error_list_add(ret, t->line,
-                   "team \"" STR_FMT
-                   "\": for %lld h of the next 30 days its escalation policy \"" STR_FMT
-                   "\" finds nobody: %s",
-                   STR_ARG(t->name), (long long)((all_ms + MS_PER_H - 1) / MS_PER_H),
-                   STR_ARG(t->policy->name), b.p);
+                   "team \"" STR_FMT "\": escalation policy \"" STR_FMT
+                   "\" has no one on call for %lldh in the next 30 days: %s",
+                   STR_ARG(t->name), STR_ARG(t->policy->name),
+                   (long long)((all_ms + MS_PER_H - 1) / MS_PER_H), b.p);
     arena_free(a);
 }
 
@@ -187,8 +187,8 @@ static void check_last_step(const struct team *t, bool *checked, struct error_li
     reach_add_step(&r, t, &p->steps[p->steps_n - 1]);
     if (!r.wakes)
         error_list_add(ret, p->steps[p->steps_n - 1].line,
-                       "escalation policy \"" STR_FMT
-                       "\" ends in receivers that wake nobody: mail and chat only",
+                       "the last step of escalation policy \"" STR_FMT
+                       "\" sends only email or chat messages, which are unlikely to wake anyone",
                        STR_ARG(p->name));
     reach_clear(&r);
 }

@@ -3,13 +3,16 @@
 #define KEYS_OF struct pagerduty_acks_config
 static const struct config_field fields[] = {
     KEY_AT(webhook_secrets, secrets, SECRET_LIST,
-           "What PagerDuty shows once for each webhook subscription (version 3) to "
-           "`/api/v1/pagerduty`.",
+           "Signing secrets of the PagerDuty V3 webhook subscriptions that post to "
+           "`/api/v1/pagerduty`. PagerDuty shows each secret only once, when you create the "
+           "subscription.",
            .required = true),
     KEY(api_key, SECRET,
-        "A read-only key of PagerDuty's REST API. Needed for services that make alerts as well as "
-        "incidents, as new ones do."),
-    KEY(api_url, URL, "`https://api.eu.pagerduty.com` for accounts in the EU.",
+        "Read-only key for the PagerDuty REST API. Required for PagerDuty services that create "
+        "both alerts and incidents, as new services do."),
+    KEY(api_url, URL,
+        "URL of the PagerDuty REST API. Use `https://api.eu.pagerduty.com` for accounts in the EU "
+        "service region.",
         .fallback = "https://api.pagerduty.com"),
 };
 

@@ -46,7 +46,8 @@ void permissions_load(struct global_loader *l)
 
         for (size_t k = 0; k < t->members.n; k++) {
             if (t->members.v[k].n == 0)
-                config_error(&l->base, t->line, "team \"" STR_FMT "\": a member without a name",
+                config_error(&l->base, t->line,
+                             "team \"" STR_FMT "\": \"members\" contains an empty name",
                              STR_ARG(t->name));
             note_similar_user(l, t, t->members.v[k]);
             v[c->logins_n++] = (struct team_login){.login = t->members.v[k], .team = t};
@@ -57,7 +58,8 @@ void permissions_load(struct global_loader *l)
     c->logins = v;
     if (n > 0 && c->root != NULL && c->root->members.n == 0)
         config_warn(&l->base, c->root->line,
-                    "root has no members: a login that no team lists speaks for all teams");
+                    "the root team has no members, so any user who is not a member of a team has "
+                    "permissions for all teams; add members to the root team to prevent this");
 }
 
 /* Returns the index of the login's first entry, or the index at which it would be inserted. */

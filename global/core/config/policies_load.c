@@ -3,15 +3,11 @@
 
 static void parse_receiver(struct config_loader *l, const struct yaml_node *n, void *ret)
 {
-    const struct global_config *c = ((struct global_loader *)l)->c;
     struct str name = config_str(l, n, "receiver");
     struct policy_target *t = ret;
 
     t->kind = TARGET_RECEIVER;
-    t->receiver = receivers_find(&c->receivers, name);
-    if (global_receiver_problem(t->receiver) != NULL)
-        config_error(l, n->line, "%s receiver \"" STR_FMT "\"",
-                     global_receiver_problem(t->receiver), STR_ARG(str_sub(name, 0, 100)));
+    t->receiver = global_loader_receiver((struct global_loader *)l, n->line, name);
 }
 
 static void parse_team(struct config_loader *l, const struct yaml_node *n, void *ret)
@@ -20,7 +16,9 @@ static void parse_team(struct config_loader *l, const struct yaml_node *n, void 
 
     t->kind = TARGET_PARENT;
     if (!str_eq(config_str(l, n, "team"), STR("parent")))
-        config_error(l, n->line, "team may only be parent here: a team is paged by its own policy");
+        config_error(l, n->line,
+                     "the only valid value for \"team\" in a step is \"parent\"; to page a "
+                     "specific team's responders, use a user, schedule or receiver");
 }
 
 static void parse_user(struct config_loader *l, const struct yaml_node *n, void *ret)
@@ -51,23 +49,26 @@ static int check_target(void *config, struct arena *a UNUSED, struct err *err)
             (t->kind == TARGET_PARENT) !=
         1)
         return err_set(err, -EINVAL,
-                       "notify needs exactly one of role, receiver, user, schedule, team");
+                       "each item in \"notify\" must set exactly one of role, receiver, user, "
+                       "schedule or team");
     return 0;
 }
 
 #define KEYS_OF struct policy_target
 static const struct config_field target_fields[] = {
-    KEY(role, STR, "Who has this role in the owning team."),
-    KEY_WHOLE(receiver, CUSTOM, "This one, whoever owns the incident.",
-              .type = "name of a receiver", .parse = parse_receiver),
+    KEY(role, STR,
+        "Role to page, such as `primary`. The role is looked up in the team that owns the "
+        "incident, and then in its parent teams."),
+    KEY_WHOLE(receiver, CUSTOM, "Receiver to page, regardless of which team owns the incident.",
+              .type = "receiver name", .parse = parse_receiver),
     KEY_WHOLE(team, CUSTOM,
-              "Only `parent`: those whom the first step of the policy of the team above pages; not "
-              "usable by root.",
+              "Set to `parent` to page the recipients of the first step of the parent team's "
+              "policy. Not allowed in the root team's policy.",
               .type = "`parent`", .parse = parse_team),
-    KEY_WHOLE(user, CUSTOM, "This one, by their own `notify`.", .type = "name of a user",
-              .parse = parse_user),
-    KEY_WHOLE(schedule, CUSTOM, "Whoever is on call when the step is due.",
-              .type = "name of a schedule", .parse = parse_schedule),
+    KEY_WHOLE(user, CUSTOM, "User to page, according to that user's notification rules.",
+              .type = "user name", .parse = parse_user),
+    KEY_WHOLE(schedule, CUSTOM, "Schedule whose current on-call engineer is paged.",
+              .type = "schedule name", .parse = parse_schedule),
 };
 static const struct config_section target_section = {"notify", KEYS(target_fields),
                                                      .check = check_target};
@@ -75,11 +76,14 @@ static const struct config_section target_section = {"notify", KEYS(target_field
 #undef KEYS_OF
 #define KEYS_OF struct policy_step
 static const struct config_field step_fields[] = {
-    KEY_LIST(notify, targets, SECTIONS, "Who is paged; each names one.", .required = true, .min = 1,
-             .max = POLICY_TARGETS_MAX, .section = &target_section),
+    KEY_LIST(notify, targets, SECTIONS,
+             "Recipients of this step, who are all paged at the same time. Each item sets exactly "
+             "one of `role`, `receiver`, `user`, `schedule` or `team`.",
+             .required = true, .min = 1, .max = POLICY_TARGETS_MAX, .section = &target_section),
     KEY_AT(delay, delay_ms, DURATION,
-           "To the next step, after the last one to the next round or the end.", .fallback = "5m",
-           .min = STEP_DELAY_MS_MIN, .max = STEP_DELAY_MS_MAX),
+           "How long to wait for an acknowledgement before escalating to the next step. For the "
+           "last step, this is the time until the policy repeats or ends.",
+           .fallback = "5m", .min = STEP_DELAY_MS_MIN, .max = STEP_DELAY_MS_MAX),
 };
 static const struct config_section step_section = {"step", KEYS(step_fields),
                                                    .line = offsetof(struct policy_step, line)};
@@ -87,15 +91,20 @@ static const struct config_section step_section = {"step", KEYS(step_fields),
 #undef KEYS_OF
 #define KEYS_OF struct policy
 static const struct config_field policy_fields[] = {
-    KEY(name, STR, "Unique.", .required = true),
-    KEY_LIST(steps, steps, SECTIONS, "One after the other, until somebody acknowledges.",
+    KEY(name, STR, "Unique name of the escalation policy.", .required = true),
+    KEY_LIST(steps, steps, SECTIONS,
+             "Escalation steps, which run in order until the incident is acknowledged.",
              .required = true, .min = 1, .max = POLICY_STEPS_MAX, .section = &step_section),
-    KEY(repeat, INT, "Further rounds.", .fallback = "0", .max = POLICY_REPEAT_MAX),
-    KEY_AT(ack_timeout, ack_timeout_ms, DURATION, "An ack ends after this long; 0: never.",
+    KEY(repeat, INT, "Number of times to repeat the steps after the first round.", .fallback = "0",
+        .max = POLICY_REPEAT_MAX),
+    KEY_AT(ack_timeout, ack_timeout_ms, DURATION,
+           "How long an acknowledgement lasts before it expires and escalation restarts. If `0`, "
+           "acknowledgements never expire.",
            .fallback = "0", .max = ACK_TIMEOUT_MS_MAX),
     KEY(on_exhausted, WORD,
-        "root: goes on with root's policy; stop: ends, and the incident says so, unless its last "
-        "round reached nobody.",
+        "What happens if the incident is still unacknowledged after the last round. With `root`, "
+        "escalation continues with the root team's policy. With `stop`, escalation ends, unless "
+        "the last round reached no one.",
         .fallback = "root", .words = {"root", "stop"}),
 };
 const struct config_section policy_section = {"escalation policy", KEYS(policy_fields),
@@ -111,7 +120,8 @@ void policies_check(struct global_loader *l)
             (void)global_name_check(l, p->line, "escalation policy", p->name);
         for (size_t k = 0; k < i && p->name.n > 0; k++) {
             if (str_eq(l->policies[k].name, p->name))
-                config_error(&l->base, p->line, "escalation policy \"" STR_FMT "\" is not unique",
+                config_error(&l->base, p->line,
+                             "escalation policy \"" STR_FMT "\" is defined more than once",
                              STR_ARG(p->name));
         }
     }

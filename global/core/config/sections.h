@@ -33,10 +33,10 @@ const struct person *global_loader_find_user(struct global_loader *l, struct str
  * empty, reports an error. */
 const struct person *global_loader_user(struct global_loader *l, int line, struct str name);
 
-/* Returns NULL if the receiver can be used for paging. Otherwise returns the phrase that precedes
- * "receiver" in the error message. A receiver without integrations is an error here, although edges
- * allow it as a way to drop alerts. */
-const char *global_receiver_problem(const struct receiver *r);
+/* Returns the receiver with this name, or NULL. Reports an error if the receiver is undefined or
+ * has no integrations. Edges allow a receiver without integrations as a way to drop alerts, but the
+ * global tier does not. */
+const struct receiver *global_loader_receiver(struct global_loader *l, int line, struct str name);
 
 /* Returns whether the name consists of 1 to 63 letters, digits, '.', '_' and '-'. Reports an error
  * if it does not. */

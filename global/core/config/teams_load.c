@@ -16,13 +16,19 @@ static void find_holder(struct global_loader *l, int line, struct str name, stru
     ret->schedule = global_config_find_schedule(l->c, name);
     if ((ret->receiver != NULL) + (ret->person != NULL) + (ret->schedule != NULL) > 1)
         config_error(&l->base, line,
-                     "role \"" STR_FMT "\": \"" STR_FMT
-                     "\" is the name of a receiver, a user or a schedule at once; which is meant?",
+                     "role \"" STR_FMT "\": the name \"" STR_FMT
+                     "\" is ambiguous, because more than one receiver, user or schedule has it; "
+                     "rename one of them",
                      SHOWN(ret->role), SHOWN(name));
-    else if (ret->person == NULL && ret->schedule == NULL && global_receiver_problem(ret->receiver))
-        config_error(&l->base, line, "role \"" STR_FMT "\": %s receiver%s \"" STR_FMT "\"",
-                     SHOWN(ret->role), global_receiver_problem(ret->receiver),
-                     ret->receiver == NULL ? ", user or schedule" : "", SHOWN(name));
+    else if (ret->receiver == NULL && ret->person == NULL && ret->schedule == NULL)
+        config_error(&l->base, line,
+                     "role \"" STR_FMT "\": undefined receiver, user or schedule \"" STR_FMT "\"",
+                     SHOWN(ret->role), SHOWN(name));
+    else if (ret->receiver != NULL && ret->receiver->n == 0)
+        config_error(&l->base, line,
+                     "role \"" STR_FMT "\": receiver \"" STR_FMT
+                     "\" has no integrations, so it cannot page anyone",
+                     SHOWN(ret->role), SHOWN(name));
 }
 
 static void parse_roles(struct config_loader *base, const struct yaml_node *map, void *ret)
@@ -60,23 +66,28 @@ static void parse_policy(struct config_loader *l, const struct yaml_node *n, voi
 
 #define KEYS_OF struct team
 static const struct config_field fields[] = {
-    KEY(name, STR, "Unique. There must be one named root: it gets what nobody owns.",
+    KEY(name, STR,
+        "Unique name of the team. One team must be named `root`, and it owns all alerts that no "
+        "other team owns.",
         .required = true),
-    KEY_AT(parent, parent_name, STR, "The team above; root without it."),
+    KEY_AT(parent, parent_name, STR, "Name of the parent team. Defaults to `root`."),
     KEY(owns, MATCHERS,
-        "Required, except in root, which has none. An alert for which all hold is the team's, "
-        "unless a deeper one has it."),
+        "Matchers that select the alerts that this team owns. An alert must satisfy all of them. "
+        "If several teams match, the team that is deepest in the tree owns the alert. Required for "
+        "every team except `root`, where it is not allowed."),
     KEY_WHOLE(
         roles, CUSTOM,
-        "ROLE: NAME of a receiver, a user or a schedule; a role that a team lacks is looked up "
-        "above it.",
-        .type = "map of names", .parse = parse_roles),
+        "Roles that escalation policies can page. Each role name maps to the name of a receiver, "
+        "user or schedule. The team inherits any other roles from its parent teams.",
+        .type = "map of strings", .parse = parse_roles),
     KEY_AT(escalation_policy, policy, CUSTOM,
-           "Required in root; that of the nearest team above without it.", .type = "name",
-           .parse = parse_policy),
+           "Name of the team's escalation policy. Required for the root team. Other teams inherit "
+           "their parent's policy by default.",
+           .type = "policy name", .parse = parse_policy),
     KEY(members, STR_LIST,
-        "Logins that speak for it and for the teams below it: whose silences hold there. While "
-        "root has none, a login that no team lists speaks for all."),
+        "Login names of the team's members, who can silence alerts, reassign incidents and "
+        "override schedules for this team and its subteams. If the root team has no members, users "
+        "who belong to no team have these permissions for all teams."),
 };
 const struct config_section team_section = {"team", KEYS(fields),
                                             .line = offsetof(struct team, line)};
@@ -86,19 +97,24 @@ static void check_team(struct global_loader *l, struct team *t)
     if (t->name.n == 0 || !global_name_check(l, t->line, "team", t->name))
         return;
     if (global_config_find_team(l->c, t->name) != t)
-        config_error(&l->base, t->line, "team \"" STR_FMT "\" is not unique", STR_ARG(t->name));
+        config_error(&l->base, t->line, "team \"" STR_FMT "\" is defined more than once",
+                     STR_ARG(t->name));
     if (!str_eq(t->name, STR(TEAM_ROOT))) {
         if (t->parent_name.n == 0)
             t->parent_name = STR(TEAM_ROOT);
         if (t->owns.n == 0)
-            config_error(&l->base, t->line, "team \"" STR_FMT "\" must own something",
+            config_error(&l->base, t->line,
+                         "team \"" STR_FMT
+                         "\" owns no alerts; add at least one matcher to \"owns\"",
                          STR_ARG(t->name));
         return;
     }
     if (t->parent_name.n > 0)
-        config_error(&l->base, t->line, "root has no parent");
+        config_error(&l->base, t->line, "the root team cannot have a parent");
     if (t->owns.n > 0)
-        config_error(&l->base, t->line, "root must not have owns: it has what nobody owns");
+        config_error(&l->base, t->line,
+                     "the root team cannot set \"owns\", because it automatically owns all alerts "
+                     "that no other team owns");
     t->parent_name = STR_EMPTY;
 }
 
@@ -123,7 +139,8 @@ static void link_parent(struct global_loader *l, struct team *t)
     attach_to_root(l, t);
     /* A missing root team is reported only once, by teams_check. */
     if (!str_eq(parent, STR(TEAM_ROOT)))
-        config_error(&l->base, t->line, "team \"" STR_FMT "\": undefined parent \"" STR_FMT "\"",
+        config_error(&l->base, t->line,
+                     "team \"" STR_FMT "\": undefined parent team \"" STR_FMT "\"",
                      STR_ARG(str_sub(t->name, 0, 70)), STR_ARG(str_sub(parent, 0, 70)));
 }
 
@@ -135,7 +152,10 @@ static void break_cycle(struct global_loader *l, struct team *t)
         up = up->parent;
     if (up != t)
         return;
-    config_error(&l->base, t->line, "team \"" STR_FMT "\" is above itself", STR_ARG(t->name));
+    config_error(&l->base, t->line,
+                 "team \"" STR_FMT
+                 "\" is its own ancestor; remove the cycle in the \"parent\" settings",
+                 STR_ARG(t->name));
     attach_to_root(l, t);
 }
 
@@ -146,7 +166,8 @@ static void set_depth(struct global_loader *l, struct team *t)
         if (++t->depth <= TEAM_DEPTH_MAX)
             continue;
         config_error(&l->base, t->line,
-                     "team \"" STR_FMT "\" is more than %d deep, or those above it form a circle",
+                     "team \"" STR_FMT
+                     "\" is nested more than %d levels deep, or its parent teams form a cycle",
                      STR_ARG(t->name), TEAM_DEPTH_MAX);
         attach_to_root(l, t);
         t->depth = 1;
@@ -190,8 +211,9 @@ static void inherit_policies(struct global_loader *l)
         l->misplaced[t->index] |= l->misplaced[t->parent->index];
     }
     if (l->c->root->policy == NULL)
-        config_error(&l->base, l->c->root->line,
-                     "root needs an escalation_policy: others fall back on it");
+        config_error(
+            &l->base, l->c->root->line,
+            "the root team must have an escalation_policy, because other teams fall back to it");
 }
 
 /* Returns whether the team or an ancestor defines the role. It does not matter whether the role's
@@ -215,14 +237,16 @@ static void check_step(struct global_loader *l, const struct team *t, size_t ste
         const struct policy_target *target = &s->targets[i];
 
         if (target->kind == TARGET_PARENT && t->parent == NULL)
-            config_error(&l->base, t->line,
-                         "team root uses escalation policy \"" STR_FMT
-                         "\", whose step %zu goes to the parent, but root has none",
-                         STR_ARG(t->policy->name), step + 1);
+            config_error(
+                &l->base, t->line,
+                "the root team cannot use escalation policy \"" STR_FMT
+                "\", because step %zu pages the parent team and the root team has no parent",
+                STR_ARG(t->policy->name), step + 1);
         if (target->kind == TARGET_ROLE && !role_is_defined(t, target->role))
             config_error(&l->base, t->line,
-                         "team \"" STR_FMT "\" and those above it have no role \"" STR_FMT
-                         "\", which step %zu of its escalation policy \"" STR_FMT "\" pages",
+                         "team \"" STR_FMT "\" does not define or inherit the role \"" STR_FMT
+                         "\", which is required by step %zu of its escalation policy \"" STR_FMT
+                         "\"",
                          STR_ARG(t->name), STR_ARG(str_sub(target->role, 0, 70)), step + 1,
                          STR_ARG(t->policy->name));
     }
@@ -244,7 +268,7 @@ static void check_policies(struct global_loader *l)
     for (size_t i = 0; i < l->c->policies_n; i++) {
         if (!used[i])
             config_note(&l->base, l->policies[i].line,
-                        "no team uses escalation policy \"" STR_FMT "\"",
+                        "escalation policy \"" STR_FMT "\" is not used by any team",
                         STR_ARG(l->policies[i].name));
     }
     free(used);
@@ -261,7 +285,9 @@ void teams_check(struct global_loader *l, int line)
     }
     l->c->root = global_config_find_team(l->c, STR(TEAM_ROOT));
     if (l->c->root == NULL)
-        config_error(&l->base, line, "teams must have one named root: it gets what nobody owns");
+        config_error(&l->base, line,
+                     "the root team is missing; add a team named \"root\" to handle alerts that no "
+                     "other team owns");
     for (size_t i = 0; i < n; i++)
         link_parent(l, &l->teams[i]);
     for (size_t i = 0; i < n; i++)

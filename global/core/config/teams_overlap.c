@@ -34,9 +34,9 @@ void teams_check_overlap(struct global_loader *l)
                 teams[i]->owns.n > 0 && teams[k]->owns.n > 0 &&
                 !teams_are_disjoint(teams[i], forms[i], teams[k], forms[k]))
                 config_error(&l->base, teams[k]->line,
-                             "tie: teams \"" STR_FMT "\" and \"" STR_FMT
-                             "\" are equally deep and both could own an alert; let them differ "
-                             "in the values of one label",
+                             "teams \"" STR_FMT "\" and \"" STR_FMT
+                             "\" are at the same level and could both own the same alert; make "
+                             "their \"owns\" matchers require different values for the same label",
                              STR_ARG(teams[i]->name), STR_ARG(teams[k]->name));
         }
     }

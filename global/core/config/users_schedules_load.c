@@ -12,22 +12,21 @@
 
 static void parse_receiver(struct config_loader *l, const struct yaml_node *n, void *ret)
 {
-    const struct global_config *c = ((struct global_loader *)l)->c;
     struct str name = config_str(l, n, "receiver");
     const struct receiver **to = ret;
 
-    *to = receivers_find(&c->receivers, name);
-    if (global_receiver_problem(*to) != NULL)
-        config_error(l, n->line, "%s receiver \"" STR_FMT "\"", global_receiver_problem(*to),
-                     SHOWN(name));
+    *to = global_loader_receiver((struct global_loader *)l, n->line, name);
 }
 
 #define KEYS_OF struct user_rule
 static const struct config_field rule_fields[] = {
-    KEY(receiver, CUSTOM, "Its fields may name the user's contacts: `{{ .User.email }}`.",
-        .type = "name of a receiver", .required = true, .parse = parse_receiver),
+    KEY(receiver, CUSTOM,
+        "Receiver that delivers the page. Its templates can use the user's contact details, such "
+        "as `{{ .User.email }}`.",
+        .type = "receiver name", .required = true, .parse = parse_receiver),
     KEY_AT(after, after_ms, DURATION,
-           "So long after the user was paged, unless somebody has acknowledged by then.",
+           "Delay between paging the user and notifying this receiver. The notification is "
+           "canceled if the incident is acknowledged or resolved first.",
            .fallback = "0", .max = USER_AFTER_MS_MAX),
 };
 static const struct config_section notify_section = {"notify", KEYS(rule_fields),
@@ -36,14 +35,20 @@ static const struct config_section notify_section = {"notify", KEYS(rule_fields)
 #undef KEYS_OF
 #define KEYS_OF struct person
 static const struct config_field user_fields[] = {
-    KEY_AT(name, user.name, STR, "Unique.", .required = true),
+    KEY_AT(name, user.name, STR,
+           "Unique name of the user. Use the name that the person logs in with.", .required = true),
     KEY_AT(contacts, user.contacts, MAP,
-           "Free keys: `email`, `phone`, `slack` … Receivers' templates see them in `.User`."),
+           "Contact details under keys of your choice, such as `email` or `phone`. Receiver "
+           "templates can read them as `.User.email` or `.User.phone`."),
     KEY_AT(time_zone, user.time_zone, STR,
-           "Messages to this user have times by its clock, instead of the tier's `time_zone`."),
-    KEY_LIST(notify, rules, SECTIONS, "How this user is paged.", .required = true, .min = 1,
-             .max = USER_RULES_MAX, .section = &notify_section),
-    KEY(calendar, STR, "Any text; another one gives the user's calendar another secret address."),
+           "IANA time zone for the times shown in this user's notifications. Defaults to the "
+           "top-level `time_zone`."),
+    KEY_LIST(notify, rules, SECTIONS,
+             "Notification rules, which determine how and when this user is paged.",
+             .required = true, .min = 1, .max = USER_RULES_MAX, .section = &notify_section),
+    KEY(calendar, STR,
+        "Arbitrary string from which the user's secret calendar URL is derived. Change it to "
+        "revoke the current URL."),
 };
 const struct config_section user_section = {"user", KEYS(user_fields),
                                             .line = offsetof(struct person, line)};
@@ -53,16 +58,18 @@ static void check_contacts(struct global_loader *l, const struct person *p)
     LABELS_EACH (&p->user.contacts, it) {
         if (str_eq_c(it->name, "name"))
             config_error(&l->base, p->line,
-                         "user \"" STR_FMT "\": no contact can be called name: that is what "
-                         "templates call the user",
+                         "user \"" STR_FMT "\": the contact key \"name\" is reserved, because "
+                         "templates use .User.name for the user's name",
                          SHOWN(p->user.name));
         else if (!label_name_valid_classic(it->name))
-            config_error(&l->base, p->line,
-                         "user \"" STR_FMT "\": a contact is named by letters, digits and _, for "
-                         "templates to find it, not \"" STR_FMT "\"",
-                         SHOWN(p->user.name), SHOWN(it->name));
+            config_error(
+                &l->base, p->line,
+                "user \"" STR_FMT "\": invalid contact key \"" STR_FMT
+                "\"; use only letters, digits and underscores, and do not start with a digit",
+                SHOWN(p->user.name), SHOWN(it->name));
         else if (it->value.n == 0)
-            config_error(&l->base, p->line, "user \"" STR_FMT "\": contact " STR_FMT " is empty",
+            config_error(&l->base, p->line,
+                         "user \"" STR_FMT "\": contact \"" STR_FMT "\" has no value",
                          SHOWN(p->user.name), SHOWN(it->name));
     }
 }
@@ -78,7 +85,9 @@ static void check_user(struct global_loader *l, const struct person *p)
         first_ms = min_i64(first_ms, p->rules[i].after_ms);
     if (p->rules_n > 0 && first_ms > 0)
         config_warn(&l->base, p->rules[0].line,
-                    "user \"" STR_FMT "\" is not notified before %lld s have passed",
+                    "user \"" STR_FMT
+                    "\": pages are delayed by at least %lld seconds, because every notification "
+                    "rule sets \"after\"; remove it from one rule",
                     SHOWN(p->user.name), (long long)(first_ms / MS_PER_S));
 }
 
@@ -123,8 +132,9 @@ const struct person *global_loader_user(struct global_loader *l, int line, struc
             p = &l->c->users[i];
     }
     if (p != NULL)
-        config_error(&l->base, line, "undefined user \"" STR_FMT "\"; is " STR_FMT " meant?",
-                     SHOWN(name), SHOWN(p->user.name));
+        config_error(&l->base, line,
+                     "undefined user \"" STR_FMT "\"; did you mean \"" STR_FMT "\"?", SHOWN(name),
+                     SHOWN(p->user.name));
     else
         config_error(&l->base, line, "undefined user \"" STR_FMT "\"", SHOWN(name));
     return NULL;
@@ -139,14 +149,14 @@ static void parse_users(struct config_loader *l, const struct yaml_node *n, void
     const struct person **v;
 
     if (names.n > LAYER_USERS_MAX) {
-        config_error(l, n->line, "users: more than %d", LAYER_USERS_MAX);
+        config_error(l, n->line, "this layer has too many users (maximum %d)", LAYER_USERS_MAX);
         return;
     }
     v = ARENA_ARRAY(l->arena, const struct person *, names.n);
     for (size_t i = 0; i < names.n; i++) {
         v[i] = global_loader_user((struct global_loader *)l, n->items[i]->line, names.v[i]);
         if (v[i] == NULL && names.v[i].n == 0)
-            config_error(l, n->items[i]->line, "users: one has no name");
+            config_error(l, n->items[i]->line, "\"users\" contains an empty name");
     }
     layer->people = v;
     layer->people_n = names.n;
@@ -157,7 +167,9 @@ static void parse_start(struct config_loader *l, const struct yaml_node *n, void
     struct str text = config_str(l, n, "start");
 
     if (!local_time_parse(text, ret))
-        config_error(l, n->line, "start \"" STR_FMT "\" is no local time such as 2026-01-05 09:00",
+        config_error(l, n->line,
+                     "invalid start time \"" STR_FMT
+                     "\"; use a local date and time such as 2026-01-05 09:00",
                      SHOWN(text));
 }
 
@@ -166,33 +178,36 @@ static int check_layer(void *config, struct arena *a UNUSED, struct err *err)
     const struct schedule_layer *layer = config;
 
     if (layer->people_n == 0)
-        return err_set(err, -EINVAL, "a layer has no users: nobody would ever be on call by it");
+        return err_set(err, -EINVAL, "a schedule layer must have at least one user");
     if (layer->people_n > 1 && layer->start_local_ms == 0)
         return err_set(err, -EINVAL,
-                       "a layer of several users needs start: when the first one's turn begins, "
-                       "such as 2026-01-05 09:00");
+                       "a layer with more than one user must set \"start\" to the beginning of the "
+                       "first shift, such as 2026-01-05 09:00");
     if (layer->every_ms % MS_PER_MIN != 0)
-        return err_set(err, -EINVAL, "every must be whole minutes");
+        return err_set(err, -EINVAL, "\"every\" must be a whole number of minutes");
     return 0;
 }
 
 #undef KEYS_OF
 #define KEYS_OF struct schedule_layer
 static const struct config_field layer_fields[] = {
-    KEY_WHOLE(users, CUSTOM, "On call one after the other; a name may come again.",
-              .type = "list of names", .required = true, .parse = parse_users),
+    KEY_WHOLE(
+        users, CUSTOM,
+        "Users in the rotation, in the order of their shifts. A user can appear more than once.",
+        .type = "list of user names", .required = true, .parse = parse_users),
     KEY_AT(start, start_local_ms, CUSTOM,
-           "When the first turn begins, by the clock of `time_zone`: `2026-01-05 09:00`. Nobody is "
-           "on call before. Not needed for a single user.",
+           "Start of the first shift in the schedule's time zone, such as `2026-01-05 09:00`. The "
+           "layer is inactive before this time. Required if the layer has more than one user.",
            .type = "date and time", .parse = parse_start),
     KEY_AT(every, every_ms, DURATION,
-           "How long a turn lasts, by the same clock: turns of a day or a week change at the same "
-           "hour all year round.",
+           "Length of each shift. It is measured in local time, so daily and weekly handoffs keep "
+           "their time of day when daylight saving time changes.",
            .fallback = "1w", .min = TURN_MS_MIN, .max = TURN_MS_MAX),
     KEY_AT(time_intervals, time_intervals, CUSTOM,
-           "The layer has somebody only then; entries as in Alertmanager's "
-           "[time_intervals](#time_intervals), but in `time_zone` unless they have a location.",
-           .type = "list", .parse = interval_entries_load),
+           "Times at which the layer is active. If unset, it is always active. Entries use the "
+           "schedule's time zone unless they set `location`.",
+           .type = "list of [time interval entries](#time_intervals)",
+           .parse = interval_entries_load),
 };
 static const struct config_section layer_section = {"layer", KEYS(layer_fields),
                                                     .line = offsetof(struct schedule_layer, line),
@@ -201,13 +216,16 @@ static const struct config_section layer_section = {"layer", KEYS(layer_fields),
 #undef KEYS_OF
 #define KEYS_OF struct schedule
 static const struct config_field schedule_fields[] = {
-    KEY(name, STR, "Unique.", .required = true),
-    KEY(time_zone, STR, "A name of the tz database, such as Europe/Berlin, or UTC.",
+    KEY(name, STR, "Unique name of the schedule.", .required = true),
+    KEY(time_zone, STR, "IANA time zone of the schedule, such as `Europe/Berlin` or `UTC`.",
         .required = true),
-    KEY_LIST(layers, layers, SECTIONS, "Rotations; the last one that has somebody holds.",
+    KEY_LIST(layers, layers, SECTIONS,
+             "Rotations that make up the schedule. If several layers are active at the same time, "
+             "the last one in the list takes precedence.",
              .required = true, .min = 1, .max = SCHEDULE_LAYERS_MAX, .section = &layer_section),
     KEY(calendar, STR,
-        "Any text; another one gives the schedule's calendar another secret address."),
+        "Arbitrary string from which the schedule's secret calendar URL is derived. Change it to "
+        "revoke the current URL."),
 };
 const struct config_section schedule_section = {"schedule", KEYS(schedule_fields),
                                                 .line = offsetof(struct schedule, line)};
@@ -228,7 +246,8 @@ static void check_schedule(struct global_loader *l, const struct schedule *s)
     if (s->name.n == 0 || !global_name_check(l, s->line, "schedule", s->name))
         return;
     if (global_config_find_schedule(l->c, s->name) != s)
-        config_error(&l->base, s->line, "schedule \"" STR_FMT "\" is not unique", STR_ARG(s->name));
+        config_error(&l->base, s->line, "schedule \"" STR_FMT "\" is defined more than once",
+                     STR_ARG(s->name));
     warn_if_local(l, s, s->time_zone, s->line);
     for (size_t i = 0; i < s->layers_n; i++) {
         const struct named_interval *only = &s->layers[i].time_intervals;
@@ -239,7 +258,8 @@ static void check_schedule(struct global_loader *l, const struct schedule *s)
                 only->v[k].location = s->time_zone;
             if (!interval_possible(&only->v[k]))
                 config_warn(&l->base, only->v[k].line,
-                            "schedule \"" STR_FMT "\": this time interval never holds",
+                            "schedule \"" STR_FMT
+                            "\": this time interval never matches any date or time",
                             STR_ARG(s->name));
         }
     }
@@ -257,8 +277,7 @@ void people_check(struct global_loader *l)
         const struct person *a = c->users_by_name[i - 1], *b = c->users_by_name[i];
 
         if (a->user.name.n > 0 && str_eq(a->user.name, b->user.name))
-            config_error(&l->base, b->line,
-                         "user \"" STR_FMT "\" is not unique: line %d has one of that name",
+            config_error(&l->base, b->line, "user \"" STR_FMT "\" is already defined on line %d",
                          SHOWN(b->user.name), a->line);
     }
     for (size_t i = 0; i < c->schedules_n; i++)
