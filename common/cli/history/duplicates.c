@@ -65,19 +65,19 @@ static struct str route_of(struct str group)
 static const char *page_reason(const struct history_event *now)
 {
     static const char *const words[][2] = {
-        {"step", "nobody had acknowledged: the policy went on"},
-        {"new_alerts", "new alerts came after the acknowledgement"},
-        {"firing_again", "the incident reopened after its resolved notification"},
-        {"severity", "it had got worse"},
-        {"threshold", "it had spread to more sites"}};
+        {"step", "the incident was not acknowledged, so the escalation continued"},
+        {"new_alerts", "new alerts fired after the acknowledgement"},
+        {"firing_again", "the incident was reopened after the resolved notification was sent"},
+        {"severity", "the severity increased"},
+        {"threshold", "the incident spread to more sites"}};
 
     if (now->duplicate_cause.n > 0)
-        return "another global node may have paged, or an answer was lost";
+        return "another node may have sent the same page, or a response was lost";
     for (size_t i = 0; i < ARRAY_SIZE(words); i++) {
         if (str_starts(now->cause, str_from(words[i][0])))
             return words[i][1];
     }
-    return "the incident was paged again";
+    return "another page was sent for the same incident";
 }
 
 static const char *why(const struct history_event *now, const struct history_event *before)
@@ -87,16 +87,16 @@ static const char *why(const struct history_event *now, const struct history_eve
     if (now->duplicate_cause.n > 0)
         return history_duplicate_reason(now->duplicate_cause);
     if (str_eq_c(now->cause, "repeat interval elapsed") || before == NULL)
-        return "repeat_interval had passed";
+        return "repeat_interval elapsed";
     if (!str_eq(now->group, before->group))
         return str_eq(route_of(now->group), route_of(before->group))
-                   ? "group_by has been changed"
-                   : "two routes lead there (continue), or routes have been changed";
+                   ? "the route's group_by setting changed"
+                   : "two routes lead to this receiver (continue: true), or the routes changed";
     if (now->edge != before->edge && same_alerts(now, before))
-        return "two edges sent it: they did not hear each other";
+        return "two edges could not reach each other, so both sent the notification";
     if (str_eq_c(now->cause, "first notification"))
-        return "the edge knew nothing of the notification before";
-    return "other alerts of its group began or ended";
+        return "the edge had no record of the previous notification";
+    return "other alerts in the same group fired or resolved";
 }
 
 /* ---- Finding duplicates ---- */
@@ -183,7 +183,7 @@ static struct str edge_name(const struct duplicate_search *c, const struct histo
 /* Prints the number of duplicates for each combination of receiver and reason. */
 static void print_totals(const struct duplicate_search *c)
 {
-    static const char *const columns[] = {"Times", "Receiver", "Why"};
+    static const char *const columns[] = {"Count", "Receiver", "Reason"};
     struct table t;
 
     table_init(&t, columns, ARRAY_SIZE(columns));
@@ -218,16 +218,16 @@ static void print_one(const struct duplicate_search *c, const struct duplicate *
     struct str edge = edge_name(c, d->event);
 
     history_add_local_time(&b, d->event->at_ms);
-    buf_add_fmt(&b, "  " STR_FMT, STR_ARG(d->event->to));
+    buf_add_fmt(&b, "  " STR_FMT " was notified again", STR_ARG(d->event->to));
     if (c->events->edges_n > 1)
         buf_add_fmt(&b, " by " STR_FMT, STR_ARG(edge));
-    buf_add_str(&b, STR(", of "));
+    buf_add_str(&b, STR(" about "));
     history_events_add_alert(c->events, d->fp, &b);
     if (d->alerts_n > 1)
         buf_add_fmt(&b, " and %zu more", d->alerts_n - 1);
-    buf_add_fmt(&b, ": %s", d->why);
+    buf_add_fmt(&b, " because %s", d->why);
     if (d->before != NULL) {
-        buf_add_str(&b, STR("; before at "));
+        buf_add_str(&b, STR("; the previous notification was sent at "));
         history_add_local_time(&b, d->before->at_ms);
         if (d->before->edge != d->event->edge)
             buf_add_fmt(&b, " by " STR_FMT, STR_ARG(edge_name(c, d->before)));
@@ -266,16 +266,16 @@ static void print_json(const struct duplicate_search *c, size_t limit)
 static void print_refired(const struct duplicate_search *c)
 {
     if (c->again > 0)
-        printf(
-            "not counted: %zu of alerts that had ended and fired again; keep_firing_for in their "
-            "rules bridges short gaps\n",
-            c->again);
+        printf("Not counted as duplicates: %zu notification%s for alerts that resolved and then "
+               "fired again. To reduce flapping, set keep_firing_for in the alerting rules.\n",
+               c->again, c->again == 1 ? "" : "s");
 }
 
 static void print_all(const struct duplicate_search *c, size_t limit)
 {
     if (c->n == 0) {
-        printf("nobody was notified twice of the same, in %zu notifications\n", c->notifications);
+        printf("No duplicates found in %zu notification%s.\n", c->notifications,
+               c->notifications == 1 ? "" : "s");
         print_refired(c);
         return;
     }
@@ -284,7 +284,8 @@ static void print_all(const struct duplicate_search *c, size_t limit)
     for (size_t i = c->n; i > 0 && c->n - i < limit; i--)
         print_one(c, &c->v[i - 1]);
     if (c->n > limit)
-        printf("… %zu earlier: --limit\n", c->n - limit);
+        printf("Showing the newest %zu of %zu duplicates. Use --limit to show more.\n", limit,
+               c->n);
     print_refired(c);
 }
 

@@ -20,10 +20,12 @@
 #define DEDUP_WINDOW_MS (10 * MS_PER_S)
 
 static const struct cli_option options[] = {
-    {.name = "at", .value = "TIME", .help = "as it was then; default: now"},
-    {.name = "receiver", .value = "NAME", .help = "why this receiver was notified, or was not"},
-    {.name = "user", .value = "NAME", .help = "why this user was paged, or was not"},
-    {.name = "global.url", .value = "URL", .help = "a global node, as https://g1:9193"},
+    {.name = "at", .value = "TIME", .help = "Explain the state at this time instead of now"},
+    {.name = "receiver",
+     .value = "NAME",
+     .help = "Explain why this receiver was or was not notified"},
+    {.name = "user", .value = "NAME", .help = "Explain why this user was or was not paged"},
+    {.name = "global.url", .value = "URL", .help = "URL of a global node, such as https://g1:9193"},
 };
 
 /* ---- Output ---- */
@@ -34,17 +36,19 @@ static void print_state(const struct firing *f)
 
     history_add_labels(&b, f->labels);
     if (f->resolved_ms != 0) {
-        buf_add_str(&b, f->timed_out ? STR(" is over, as its source no longer repeated it, since ")
-                                     : STR(" is over since "));
+        buf_add_str(&b, STR(" resolved at "));
         history_add_local_time(&b, f->resolved_ms);
+        if (f->timed_out)
+            buf_add_str(&b, STR(" because its sender stopped sending it"));
     } else if (f->begun_ms != 0) {
-        buf_add_str(&b, STR(" fires since "));
+        buf_add_str(&b, STR(" has been firing since "));
         history_add_local_time(&b, f->begun_ms);
+    } else if (firing_last(f, "refused") != NULL) {
+        buf_add_str(&b, STR(" was rejected"));
     } else {
-        buf_add_str(&b, firing_last(f, "refused") != NULL
-                            ? STR(" was not taken in")
-                            : STR(" fires since before what is remembered"));
+        buf_add_str(&b, STR(" is firing, but the history does not show when it started"));
     }
+    buf_add_char(&b, '.');
     table_print_clean("", buf_str(&b));
 }
 
@@ -58,14 +62,17 @@ static void print_unknown(const struct explain_context *s)
     VEC_EACH (&s->history_sources->all, const struct history_source, w)
         global |= w->global && w->unavailable_reason.n == 0;
     if (s->user == NULL)
-        buf_add_str(&b, STR("who was notified is not known: no edge of its site has answered"));
+        buf_add_str(&b, STR("Cannot determine who was notified because no edge in the alert's site "
+                            "responded."));
     else if (global)
-        buf_add_fmt(&b,
-                    "%s was not paged: the global tier has not heard of it. Only what matches "
-                    "forward.matchers goes there, by default severity=\"critical\"",
-                    s->user);
+        buf_add_fmt(
+            &b,
+            "%s was not paged because the global tier has not received the alert. Edges only "
+            "forward alerts that match forward.matchers (severity=\"critical\" by default).",
+            s->user);
     else
-        buf_add_fmt(&b, "whether %s was paged is not known: no global node has answered", s->user);
+        buf_add_fmt(&b, "Cannot determine whether %s was paged because no global node responded.",
+                    s->user);
     table_print_clean("  ", buf_str(&b));
 }
 
@@ -136,7 +143,8 @@ static void print_lines(const struct explain_context *s, const struct firing *f,
         table_print_clean("  ", buf_str(&b));
     }
     if (n > max)
-        printf("  … %d earlier: tocsinctl history\n", n - max);
+        printf("  To see %d earlier %s, run \"tocsinctl history\".\n", n - max,
+               n - max == 1 ? "entry" : "entries");
 }
 
 static void print_firings(const struct explain_context *s, const struct firings *all)
@@ -152,7 +160,8 @@ static void print_firings(const struct explain_context *s, const struct firings 
         print_lines(s, &all->v[i], LINES_MAX / shown);
     }
     if (all->n > ALERTS_MAX)
-        printf("\n… and %zu other alerts with these labels\n", all->n - ALERTS_MAX);
+        printf("\nShowing %d of %zu matching alerts. Add matchers to narrow the search.\n", shown,
+               all->n);
 }
 
 static void print_unavailable_nodes(const struct history_sources *w)
@@ -163,7 +172,7 @@ static void print_unavailable_nodes(const struct history_sources *w)
         if (x->unavailable_reason.n == 0)
             continue;
         printf("%s", before);
-        table_print_line(stdout, "not asked: " STR_FMT " (" STR_FMT ")", STR_ARG(x->name),
+        table_print_line(stdout, "Could not query " STR_FMT ": " STR_FMT, STR_ARG(x->name),
                          STR_ARG(x->unavailable_reason));
         before = "";
     }
@@ -176,12 +185,11 @@ static void add_difference(struct buf *b, const struct matcher *m, struct labels
 {
     struct str value = labels_get(l, m->name);
 
-    buf_add_str(b, STR(", whose "));
-    buf_add_str(b, m->name);
     if (value.n > 0)
-        buf_add_fmt(b, " is \"" STR_FMT "\"", STR_ARG(value));
+        buf_add_fmt(b, ", which has " STR_FMT "=\"" STR_FMT "\".", STR_ARG(m->name),
+                    STR_ARG(value));
     else
-        buf_add_str(b, STR(" is missing"));
+        buf_add_fmt(b, ", which has no " STR_FMT " label.", STR_ARG(m->name));
 }
 
 /* Prints the newest alert that satisfies all matchers except the one at index `left_out`. Returns
@@ -215,7 +223,7 @@ static bool print_near_match(const struct explain_context *s, const struct histo
     if (any) {
         struct buf b CLEARED = BUF_EMPTY;
 
-        buf_add_str(&b, STR("closest is "));
+        buf_add_str(&b, STR("The closest match is "));
         history_add_labels(&b, found.v[0].labels);
         add_difference(&b, &m, found.v[0].labels);
         table_print_clean("  ", buf_str(&b));
@@ -233,16 +241,19 @@ static void print_closest(const struct explain_context *s, const struct history_
 
     VEC_EACH (&s->history_sources->all, const struct history_source, w)
         all_answer &= w->global || w->unavailable_reason.n == 0;
-    buf_add_str(&b, all_answer ? STR("no such alert has arrived since ")
-                               : STR("those who answered know of no such alert since "));
+    buf_add_str(
+        &b, all_answer ? STR("No matching alert has been received since ")
+                       : STR("The nodes that responded have not received a matching alert since "));
     history_add_local_time(&b, q->since_wall_ms);
+    buf_add_char(&b, '.');
     table_print_clean("", buf_str(&b));
     for (size_t i = 0; q->filters_n > 1 && i < q->filters_n; i++)
         any |= print_near_match(s, q, i);
     if (!any && !all_answer)
-        printf("  nor of one that is like it\n");
+        printf("  They have not received a similar alert either.\n");
     else if (!any)
-        printf("  nor one that is like it: its Prometheus has not sent it, or elsewhere\n");
+        printf("  No similar alert was found either. Check that the alert is firing in Prometheus "
+               "and that Prometheus sends its alerts to this edge.\n");
 }
 
 /* ---- The command ---- */
@@ -340,10 +351,24 @@ static const struct cli_command commands[] = {
         .args = "MATCHER...",
         .args_min = 1,
         .args_max = CLI_ARGS_ANY,
-        .summary = "tell why somebody was notified of an alert or paged, or why nobody was",
-        .text =
-            "Asks the edge, its peers and the global nodes for what they remember, and says who "
-            "did not\nanswer.",
+        .summary = "Explain why an alert did or did not notify or page anyone",
+        .text = "Shows the state of each matching alert (up to three), who was notified or\n"
+                "paged and why, and the alert's most recent history entries. If no one was\n"
+                "notified, it shows the reason, such as a silence or a route that does not\n"
+                "match. If no alert matches, it shows the closest match.\n\n"
+                "The command queries the edge, the other edges in its cluster and all global\n"
+                "nodes, and lists any node that it could not query. You only need the URL of\n"
+                "one global node, because the others are discovered automatically. You can\n"
+                "also set it with TOCSIN_GLOBAL_URL.\n\n"
+                "A matcher is name=value, name!=value, name=~regex or name!~regex. If the\n"
+                "first argument is not a matcher, it is used as the alert name. To check a\n"
+                "heartbeat monitor on the global tier, use name=NAME.\n\n"
+                "TIME is a date and time (2026-12-24 03:10), a time of day (03:10 means the\n"
+                "most recent 03:10) or a duration (2h means two hours ago). Times are in the\n"
+                "local time zone unless you specify one.\n\n"
+                "Examples:\n"
+                "  tocsinctl explain DiskFull instance=db1\n"
+                "  tocsinctl explain DiskFull --user ann --at 03:10",
         .sets = {CLI_SET(options), CLI_SET(am_options)},
         .settings = CLI_SETTINGS_AMTOOL,
         .run = run,

@@ -1,6 +1,5 @@
 #include "common/cli/history/explain_facts.h"
 
-#include "common/base/text/time_text.h"
 #include "common/base/vec.h"
 #include "common/core/config/am_config.h"
 #include "common/core/model/labels_json.h"
@@ -240,13 +239,10 @@ const char *const *filters_of(struct labels l, struct arena *a)
     return v;
 }
 
-void add_delay(struct buf *b, const struct firing *f, int64_t at_ms, const char *after)
+void add_silence_name(struct buf *b, struct str id, struct str author, struct str comment)
 {
-    int64_t ms = at_ms - f->begun_ms;
-
-    if (f->begun_ms == 0 || ms < 0)
-        return;
-    buf_add_str(b, STR(", "));
-    duration_add(b, ms < MS_PER_S ? ms : ms - ms % MS_PER_S);
-    buf_add_fmt(b, " after %s", after);
+    buf_add_fmt(b, "silence " STR_FMT, STR_ARG(id));
+    if (author.n > 0)
+        buf_add_fmt(b, " (created by " STR_FMT ": \"" STR_FMT "\")", STR_ARG(author),
+                    STR_ARG(comment));
 }

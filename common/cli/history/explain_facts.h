@@ -79,11 +79,10 @@ bool explain_edge_has_receiver(const struct explain_context *s, const char *rece
 
 /* Returns one equality matcher per label, such as instance="db1". */
 const char *const *filters_of(struct labels l, struct arena *a);
-/* Appends the time from the start of the firing to `at_ms`, such as ", 30s after it fired". Appends
- * nothing if the start is unknown. */
-void add_delay(struct buf *b, const struct firing *f, int64_t at_ms, const char *after);
+/* Appends a phrase such as: silence 3e5d… (created by bob: "new disks"). */
+void add_silence_name(struct buf *b, struct str id, struct str author, struct str comment);
 
-/* ---- Explanations, appended without a trailing newline ---- */
+/* ---- Explanations, appended as complete sentences on one line ---- */
 
 /* Result of an explanation. VERDICT_NONE means there is nothing to report, VERDICT_NO explains why
  * nothing was sent, and VERDICT_YES describes what was sent. */
@@ -93,8 +92,8 @@ enum verdict { VERDICT_NONE, VERDICT_NO, VERDICT_YES };
  * append advice on how to change the outcome to `hint`. */
 enum verdict explain_notified(const struct explain_context *s, const struct firing *f,
                               struct buf *b, struct buf *hint);
-/* Explains a "muted" history line, for example: silence 3e5d… of bob ("new disks") silences it,
- * since 03:01. */
+/* Explains a "muted" history line, for example: The alert has been suppressed since 03:01 by
+ * silence 3e5d. */
 void explain_mute(const struct explain_context *s, const struct firing *f, struct json_object *line,
                   struct buf *b, struct buf *hint);
 /* Explains who was paged by the global tier, or why no page was sent (explain_paged.c). */
@@ -107,8 +106,8 @@ enum verdict explain_paged(const struct explain_context *s, const struct firing 
  * does. The caller must zero *ret beforehand and clear it afterwards. */
 bool explain_get_from_global(const struct explain_context *s, const char *path,
                              struct cli_response *ret);
-/* Appends the global silences that suppress the incident to `b`, and the command that expires them
- * to `hint`. Returns false if there are none or `incident` is NULL. */
+/* Appends a clause that names the global silences that suppress the incident to `b`, and the
+ * command that expires them to `hint`. Returns false if there are none or `incident` is NULL. */
 bool explain_global_silences(struct json_object *incident, struct buf *b, struct buf *hint);
 /* Appends advice on how to expire an edge's silence. If it is a copy of a global silence, the
  * advice refers to the original. */

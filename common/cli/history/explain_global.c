@@ -9,7 +9,7 @@
 #include "common/core/monitoring/heartbeat_monitors.h"
 #include "common/core/mute/global_silence_copy.h"
 
-#define END_COMMAND "to end the global silence, run: tocsinctl maintenance end"
+#define END_COMMAND "To end the global silence, run: tocsinctl maintenance end"
 
 bool explain_get_from_global(const struct explain_context *s, const char *path,
                              struct cli_response *ret)
@@ -37,9 +37,8 @@ bool explain_global_silences(struct json_object *incident, struct buf *b, struct
     JSON_EACH (silences, it) {
         struct str id = am_text_of(it.o, "id");
 
-        buf_add_fmt(b, "%sglobal silence " STR_FMT " of " STR_FMT " (\"" STR_FMT "\")",
-                    n > 0 ? " and " : "it is silenced by ", STR_ARG(id),
-                    STR_ARG(am_text_of(it.o, "created_by")), STR_ARG(am_text_of(it.o, "comment")));
+        buf_add_str(b, n > 0 ? STR(" and global ") : STR("the incident is suppressed by global "));
+        add_silence_name(b, id, am_text_of(it.o, "created_by"), am_text_of(it.o, "comment"));
         if (n++ == 0)
             buf_add_str(hint, STR(END_COMMAND));
         buf_add_fmt(hint, " " STR_FMT, STR_ARG(id));
@@ -86,10 +85,13 @@ static bool add_original(const struct explain_context *s, struct str copy_id, st
 void explain_silence_end(const struct explain_context *s, struct str id, struct buf *hint)
 {
     if (!silence_is_copy_id(id))
-        buf_add_fmt(hint, "tocsinctl silence expire " STR_FMT " ends that", STR_ARG(id));
+        buf_add_fmt(hint, "To expire the silence, run: tocsinctl silence expire " STR_FMT,
+                    STR_ARG(id));
     else if (!add_original(s, id, hint))
-        buf_add_str(hint, STR("this is the edge's copy of a global silence; find the original with "
-                              "tocsinctl maintenance list, and end it there"));
+        buf_add_str(
+            hint,
+            STR("This silence is the edge's copy of a global silence. Find the original with "
+                "\"tocsinctl maintenance list\" and end it with \"tocsinctl maintenance end\"."));
 }
 
 /* ---- Heartbeats ---- */
@@ -118,21 +120,25 @@ static void print_heartbeat(struct json_object *heartbeat)
     struct buf b CLEARED = BUF_EMPTY;
     int64_t last_ms = 0;
 
-    buf_add_fmt(&b, "heartbeat " STR_FMT " is " STR_FMT "; it is expected every " STR_FMT " and ",
+    buf_add_fmt(&b,
+                "Heartbeat monitor " STR_FMT " is in state \"" STR_FMT
+                "\". A heartbeat is expected every " STR_FMT ", and ",
                 STR_ARG(name), STR_ARG(am_text_of(heartbeat, "state")),
                 STR_ARG(am_text_of(heartbeat, "every")));
     if (time_parse(am_text_of(heartbeat, "last"), &last_ms, NULL) == 0 && last_ms != 0) {
-        buf_add_str(&b, STR("was last received at "));
+        buf_add_str(&b, STR("the last one was received at "));
         history_add_local_time(&b, last_ms);
     } else {
-        buf_add_str(&b, STR("has never been received"));
+        buf_add_str(&b, STR("none has been received yet"));
     }
+    buf_add_char(&b, '.');
     table_print_clean("", buf_str(&b));
     if (!str_eq_c(am_text_of(heartbeat, "state"), "missing"))
         return;
     buf_reset(&b);
     buf_add_fmt(&b,
-                "its incident is \"" MONITOR_ALERTNAME " " STR_FMT "\" in tocsinctl incidents list",
+                "To find its incident, look for \"" MONITOR_ALERTNAME " " STR_FMT
+                "\" in \"tocsinctl incidents list\".",
                 STR_ARG(name));
     table_print_clean("  ", buf_str(&b));
 }

@@ -24,10 +24,17 @@ static const struct route *route_of(const struct explain_context *s, const struc
     return route_match(s->history_sources->config->root, f->labels, s->arena).v[0];
 }
 
+/* Appends a route setting, such as "group_wait is 30s". */
 static void add_setting(struct buf *b, const char *name, int64_t ms)
 {
     buf_add_fmt(b, "%s is ", name);
     duration_add(b, ms);
+}
+
+/* Appends a duration, rounded down to whole seconds unless it is shorter than a second. */
+static void add_rounded_duration(struct buf *b, int64_t ms)
+{
+    duration_add(b, ms < MS_PER_S ? ms : ms - ms % MS_PER_S);
 }
 
 /* ---- Finding history lines ---- */
@@ -93,9 +100,7 @@ static void add_silence(const struct explain_context *s, struct str id, struct b
 
     if (by.n == 0)
         by = am_text_of(silence, "createdBy");
-    buf_add_fmt(b, "silence " STR_FMT, STR_ARG(id));
-    if (by.n > 0)
-        buf_add_fmt(b, " of " STR_FMT " (\"" STR_FMT "\")", STR_ARG(by), STR_ARG(comment));
+    add_silence_name(b, id, by, comment);
     cli_response_clear(&response);
 }
 
@@ -136,41 +141,43 @@ static void add_next_notification(const struct explain_context *s, const struct 
 
     if (f->resolved_ms != 0 || r == NULL)
         return;
-    buf_add_str(hint, again ? STR("it is sent again in its time: ")
-                            : STR("it is sent when its group is due next: "));
+    buf_add_str(
+        hint, again ? STR("The notification will be repeated as usual (")
+                    : STR("A notification will be sent the next time the alert's group is due ("));
     add_setting(hint, again ? "repeat_interval" : "group_interval",
                 again ? r->repeat_interval_ms : r->group_interval_ms);
+    buf_add_str(hint, STR(")."));
 }
 
-/* Appends the verb phrase and start time of a suppression. The result is like " silences it, since
- * 03:01" while it is active, and " silenced it, from 03:01 on; that is over" afterwards. */
-static void add_span(struct json_object *line, const char *now, const char *then, bool ended,
-                     struct buf *b)
+/* Appends the start of a sentence about a suppression, such as "The alert has been inhibited since
+ * 03:01" or, if `past` is set, "The alert was inhibited starting at 03:01". */
+static void add_suppressed_since(struct json_object *line, const char *verb, bool past,
+                                 struct buf *b)
 {
-    buf_add_str(b, str_from(ended ? then : now));
-    if (line_time(line, "at_ms") != 0) {
-        buf_add_str(b, ended ? STR(", from ") : STR(", since "));
-        history_add_local_time(b, line_time(line, "at_ms"));
-        buf_add_str(b, ended ? STR(" on") : STR_EMPTY);
+    int64_t at_ms = line_time(line, "at_ms");
+
+    if (at_ms == 0) {
+        buf_add_fmt(b, past ? "The alert was %s" : "The alert is %s", verb);
+        return;
     }
-    buf_add_str(b, ended ? STR("; that is over") : STR_EMPTY);
+    buf_add_fmt(b, past ? "The alert was %s starting at " : "The alert has been %s since ", verb);
+    history_add_local_time(b, at_ms);
 }
 
-static void add_inhibition(const struct explain_context *s, struct json_object *line, struct str fp,
-                           bool *ended, struct buf *b)
+/* Returns whether the inhibiting alert has resolved. */
+static bool add_inhibition(const struct explain_context *s, struct json_object *line, struct str fp,
+                           bool past, struct buf *b)
 {
     int64_t resolved_ms = resolved_time_of(s, fp, line_time(line, "at_ms"));
 
+    add_suppressed_since(line, "inhibited", past || resolved_ms != 0, b);
+    buf_add_str(b, STR(" by "));
     history_add_alert(b, fp, s->history->alerts, s->arena);
-    if (resolved_ms == 0) {
-        add_span(line, " inhibits it", " inhibited it", *ended, b);
-        return;
+    if (resolved_ms != 0) {
+        buf_add_str(b, STR(", which resolved at "));
+        history_add_local_time(b, resolved_ms);
     }
-    *ended = true;
-    buf_add_str(b, STR(" inhibited it from "));
-    history_add_local_time(b, line_time(line, "at_ms"));
-    buf_add_str(b, STR(" until its own end at "));
-    history_add_local_time(b, resolved_ms);
+    return resolved_ms != 0;
 }
 
 /* The history records when a suppression starts but not when it ends, so this function asks the
@@ -181,23 +188,26 @@ void explain_mute(const struct explain_context *s, const struct firing *f, struc
     struct str cause = am_text_of(line, "cause"), by = am_text_of(line, "by");
     struct str what = str_sub(cause, str_find_char(cause, ':') + 1, cause.n);
     bool ended = str_starts(am_text_of(line, "node"), STR("edge ")) && !explain_is_muted(s, f);
+    bool past = ended || f->resolved_ms != 0, inhibitor_resolved = false;
 
     if (str_eq_c(by, "silence")) {
+        add_suppressed_since(line, "suppressed", past, b);
+        buf_add_str(b, STR(" by "));
         add_silence(s, what, b);
-        add_span(line, " silences it", " silenced it", ended, b);
-        if (f->resolved_ms == 0 && !ended)
+        if (!past)
             explain_silence_end(s, what, hint);
     } else if (str_eq_c(by, "inhibition")) {
-        add_inhibition(s, line, what, &ended, b);
+        inhibitor_resolved = add_inhibition(s, line, what, past, b);
     } else if (str_eq_c(by, "active_time_interval")) {
-        add_span(line, "its route notifies within its active_time_intervals only",
-                 "it was not one of its route's active_time_intervals", ended, b);
+        add_suppressed_since(line, "muted", past, b);
+        buf_add_str(
+            b, STR(" because its route only sends notifications during its active_time_intervals"));
     } else {
-        buf_add_fmt(b, "its route %s muted by the time interval " STR_FMT, ended ? "was" : "is",
-                    STR_ARG(what));
-        add_span(line, "", "", ended, b);
+        add_suppressed_since(line, "muted", past, b);
+        buf_add_fmt(b, " by time interval " STR_FMT, STR_ARG(what));
     }
-    if (ended)
+    buf_add_str(b, ended ? STR(". It is no longer suppressed.") : STR("."));
+    if (ended || inhibitor_resolved)
         add_next_notification(s, f, hint);
 }
 
@@ -221,42 +231,53 @@ static void add_others(const struct explain_context *s, const struct firing *f,
             own |= str_eq(*v, fp);
         if (own)
             continue;
-        buf_add_str(b, STR(", in one message with "));
+        buf_add_str(b, STR(" The same notification included "));
         history_add_alert(b, fp, s->history->alerts, s->arena);
         if (n > 2)
             buf_add_fmt(b, " and %lld more", (long long)n - 2);
+        buf_add_char(b, '.');
         return;
     }
 }
 
-/* Appends the reason for the notification, its delay after the alert fired, and the setting that
- * caused the delay. */
-static void add_timing(const struct explain_context *s, const struct firing *f,
+/* Appends the reason for the notification and the setting that determined its time, such as "
+ * (first notification; group_wait is 30s)". */
+static void add_reason(const struct explain_context *s, const struct firing *f,
                        struct json_object *line, struct buf *b)
 {
     struct str cause = am_text_of(line, "cause");
     const struct route *r = route_of(s, f);
-    int64_t due_ms = line_time(line, "flushed_at_ms"), turn_ms = line_time(line, "begun_at_ms");
 
-    buf_add_fmt(b, ": " STR_FMT, STR_ARG(cause));
-    add_delay(b, f, due_ms != 0 ? due_ms : line_time(line, "at_ms"), "it fired");
+    buf_add_fmt(b, " (" STR_FMT, STR_ARG(cause));
     if (r != NULL && str_eq_c(cause, "first notification")) {
-        buf_add_str(b, STR(" ("));
+        buf_add_str(b, STR("; "));
         add_setting(b, "group_wait", r->group_wait_ms);
-        buf_add_char(b, ')');
     } else if (r != NULL && str_eq_c(cause, "new alerts added")) {
-        buf_add_str(b, STR(" (its group had been notified before, and "));
+        buf_add_str(b, STR(" to an existing group; "));
         add_setting(b, "group_interval", r->group_interval_ms);
-        buf_add_char(b, ')');
     } else if (r != NULL && str_eq_c(cause, "repeat interval elapsed")) {
-        buf_add_str(b, STR(" ("));
+        buf_add_str(b, STR("; "));
         add_setting(b, "repeat_interval", r->repeat_interval_ms);
-        buf_add_char(b, ')');
+    }
+    buf_add_char(b, ')');
+}
+
+/* Appends how long after the alert fired the notification was due, and how long the edge then
+ * waited for its peers. */
+static void add_timing(const struct firing *f, struct json_object *line, struct buf *b)
+{
+    int64_t due_ms = line_time(line, "flushed_at_ms"), turn_ms = line_time(line, "begun_at_ms");
+    int64_t delay_ms = (due_ms != 0 ? due_ms : line_time(line, "at_ms")) - f->begun_ms;
+
+    if (f->begun_ms != 0 && delay_ms >= 0) {
+        buf_add_str(b, STR(" The notification was due "));
+        add_rounded_duration(b, delay_ms);
+        buf_add_str(b, STR(" after the alert fired."));
     }
     if (turn_ms - due_ms >= WAITED_MS && due_ms != 0) {
-        buf_add_str(b, STR(", and "));
+        buf_add_str(b, STR(" It was delayed by "));
         duration_add(b, turn_ms - due_ms);
-        buf_add_str(b, STR(" later, as it was another edge's turn"));
+        buf_add_str(b, STR(" because this edge first waited for another edge to send it."));
     }
 }
 
@@ -265,14 +286,16 @@ static void add_duplicate_note(struct json_object *line, struct buf *b)
     struct str duplicate_cause = am_text_of(line, "maybe_twice");
 
     if (duplicate_cause.n > 0)
-        buf_add_fmt(b, "; perhaps a second time, as %s", history_duplicate_reason(duplicate_cause));
+        buf_add_fmt(b, " It may be a duplicate because %s.",
+                    history_duplicate_reason(duplicate_cause));
 }
 
-/* Appends the receiver that rejected the notification and its error. */
+/* Appends the integration that could not be notified, and the reason. */
 static void add_failure(struct json_object *line, struct buf *b)
 {
-    buf_add_fmt(b, STR_FMT " did not accept it (" STR_FMT ")", STR_ARG(am_text_of(line, "to")),
-                STR_ARG(am_text_of(line, "cause")));
+    buf_add_fmt(b, "The notification to " STR_FMT " failed: ", STR_ARG(am_text_of(line, "to")));
+    history_add_failure_reason(b, am_text_of(line, "cause"));
+    buf_add_char(b, '.');
 }
 
 static void add_notified(const struct explain_context *s, const struct firing *f,
@@ -280,12 +303,14 @@ static void add_notified(const struct explain_context *s, const struct firing *f
 {
     if (failed != NULL && !str_eq(am_text_of(failed, "to"), am_text_of(line, "to"))) {
         add_failure(failed, b);
-        buf_add_str(b, STR(", and "));
+        buf_add_char(b, ' ');
     }
     buf_add_fmt(b, STR_FMT " was notified at ", STR_ARG(am_text_of(line, "to")));
     history_add_local_time(b, line_time(line, "at_ms"));
     add_node(s, line, b);
-    add_timing(s, f, line, b);
+    add_reason(s, f, line, b);
+    buf_add_char(b, '.');
+    add_timing(f, line, b);
     add_others(s, f, line, b);
     add_duplicate_note(line, b);
 }
@@ -300,7 +325,7 @@ static void add_typo_hint(const struct explain_context *s, const struct firing *
         return;
     label_hints_add_typos(&hints, s->history_sources->config, f->labels);
     if (hints.n > 0)
-        buf_add_fmt(b, "; " STR_FMT,
+        buf_add_fmt(b, " Check the labels for a typo: " STR_FMT,
                     STR_ARG(str_sub(buf_str(&hints), 0, str_find_char(buf_str(&hints), '\n'))));
 }
 
@@ -323,10 +348,12 @@ static size_t find_mismatch(const struct route *r, const char *receiver, struct 
         buf_add_str(&b, b.n > 0 ? STR(", ") : STR_EMPTY);
         matcher_add_text(&b, &r->matchers.v[i]);
         if (labels_get(l, r->matchers.v[i].name).n > 0)
-            buf_add_fmt(&b, " (it has " STR_FMT "=\"" STR_FMT "\")", STR_ARG(r->matchers.v[i].name),
+            buf_add_fmt(&b, " (the alert has " STR_FMT "=\"" STR_FMT "\")",
+                        STR_ARG(r->matchers.v[i].name),
                         STR_ARG(labels_get(l, r->matchers.v[i].name)));
         else
-            buf_add_fmt(&b, " (it has no " STR_FMT ")", STR_ARG(r->matchers.v[i].name));
+            buf_add_fmt(&b, " (the alert has no " STR_FMT " label)",
+                        STR_ARG(r->matchers.v[i].name));
         n++;
     }
     if (str_eq_c(r->receiver->name, receiver) && n > 0 && n < best) {
@@ -354,33 +381,34 @@ static bool is_not_routed(const struct explain_context *s, const struct firing *
         if (str_eq_c(routes.v[i]->receiver->name, s->receiver))
             return false;
     }
-    buf_add_fmt(b, "%s was not notified: ", s->receiver);
+    buf_add_fmt(b, "%s was not notified because ", s->receiver);
     if (find_mismatch(c->root, s->receiver, f->labels, 0, STR_EMPTY, SIZE_MAX, &why) < SIZE_MAX)
-        buf_add_fmt(b, "its route wants " STR_FMT, STR_ARG(buf_str(&why)));
+        buf_add_fmt(b, "its route requires " STR_FMT, STR_ARG(buf_str(&why)));
     else
-        buf_add_str(b, STR("no route of this edge leads to it"));
-    buf_add_fmt(b, "; " STR_FMT " gets it", STR_ARG(routes.v[0]->receiver->name));
+        buf_add_str(b, STR("no route on this edge sends the alert to it"));
+    buf_add_fmt(b, ". The alert is routed to " STR_FMT " instead.",
+                STR_ARG(routes.v[0]->receiver->name));
     return true;
 }
 
 static void add_not_notified_prefix(const struct explain_context *s, struct buf *b)
 {
-    buf_add_fmt(b, "%s was notified: ", s->receiver != NULL ? s->receiver : "nobody");
-    if (s->receiver != NULL) {
-        buf_reset(b);
-        buf_add_fmt(b, "%s was not notified: ", s->receiver);
-    }
+    if (s->receiver != NULL)
+        buf_add_fmt(b, "%s was not notified. ", s->receiver);
+    else
+        buf_add_str(b, STR("No one was notified. "));
 }
 
 static void add_resolved_on_arrival(const struct firing *f, struct buf *b)
 {
     int64_t late_ms = f->resolved_ms - f->ends_ms;
 
-    buf_add_str(b, STR("it was over when it arrived: its endsAt was "));
+    buf_add_str(b, STR("The alert was already resolved when it arrived, because its endsAt was "));
     duration_add(b, late_ms - late_ms % MS_PER_S);
-    buf_add_str(b, late_ms >= CLOCK_MS
-                       ? STR(" before that. The clock of its sender is slow, or it was held up")
-                       : STR(" before that"));
+    buf_add_str(b, STR(" in the past."));
+    if (late_ms >= CLOCK_MS)
+        buf_add_str(
+            b, STR(" Either the sender's clock is behind, or the alert was delayed in transit."));
 }
 
 /* Looks for the last notification that the alert's group sent within one group_interval before the
@@ -419,9 +447,11 @@ static void add_overdue(const struct explain_context *s, const struct route *r, 
                         struct buf *b)
 {
     buf_reset(b);
-    buf_add_str(b, STR("no notification is remembered, though its group was due at "));
+    buf_add_str(b, STR("No notification is recorded, although the alert's group was due at "));
     history_add_local_time(b, due_ms);
-    buf_add_fmt(b, ": " STR_FMT " has not accepted it yet, or the history has a gap",
+    buf_add_fmt(b,
+                ". Either " STR_FMT
+                " has not accepted the notification yet, or the history is incomplete.",
                 STR_ARG(s->receiver != NULL ? str_from(s->receiver) : r->receiver->name));
 }
 
@@ -448,27 +478,27 @@ static void add_waiting(const struct explain_context *s, const struct firing *f,
         return;
     }
     if (f->resolved_ms != 0) {
-        int64_t ms = f->resolved_ms - f->begun_ms;
-
-        buf_add_str(b, STR("it was over after "));
-        duration_add(b, ms < MS_PER_S ? ms : ms - ms % MS_PER_S);
+        buf_add_str(b, STR("The alert resolved after "));
+        add_rounded_duration(b, f->resolved_ms - f->begun_ms);
         buf_add_str(b, STR(", before its group was due"));
         if (r != NULL)
-            buf_add_str(hint,
-                        STR("`for` in its rule, or group_wait, decides what is too short to tell"));
+            buf_add_str(hint, STR("To control whether short-lived alerts are sent, adjust \"for\" "
+                                  "in the alerting rule or group_wait in the route."));
     } else if (joined_ms != 0) {
-        buf_add_fmt(b, "it joined a group of which " STR_FMT " had been notified at ",
+        buf_add_fmt(b, "The alert joined a group that was already sent to " STR_FMT " at ",
                     STR_ARG(buf_str(&to)));
         history_add_local_time(b, joined_ms);
-        buf_add_str(b, STR("; what is new in it waits"));
+        buf_add_str(b, STR(", so it is waiting for the group's next notification"));
     } else {
-        buf_add_str(b, STR("its group is not due yet"));
+        buf_add_str(b, STR("The alert's group is not due yet"));
     }
     if (r != NULL) {
-        buf_add_str(b, STR(": "));
+        buf_add_str(b, STR(" ("));
         add_setting(b, joined_ms != 0 ? "group_interval" : "group_wait",
                     joined_ms != 0 ? r->group_interval_ms : r->group_wait_ms);
+        buf_add_char(b, ')');
     }
+    buf_add_char(b, '.');
 }
 
 /* Returns true and appends the reason if the alert only goes to receivers without integrations,
@@ -488,7 +518,7 @@ static bool has_no_integrations(const struct explain_context *s, const struct fi
     }
     if (routes.n > 0)
         buf_add_fmt(
-            b, "its receiver " STR_FMT " has no integration, so it tells nobody",
+            b, "The alert is routed to receiver " STR_FMT ", which has no integrations.",
             STR_ARG(s->receiver != NULL ? str_from(s->receiver) : routes.v[0]->receiver->name));
     return routes.n > 0;
 }
@@ -507,12 +537,13 @@ static bool is_start_lost(const struct firing *f)
 static void add_notified_by_peer(const struct explain_context *s, struct json_object *line,
                                  struct buf *b)
 {
-    buf_add_fmt(b, STR_FMT " was notified by another edge of the cluster at ",
+    buf_add_fmt(b, STR_FMT " was notified by another edge in the cluster at ",
                 STR_ARG(am_text_of(line, "to")));
     history_add_local_time(b, line_time(line, "at_ms"));
+    buf_add_char(b, '.');
     VEC_EACH (&s->history_sources->all, const struct history_source, w) {
         if (!w->global && w->unavailable_reason.n > 0) {
-            buf_add_fmt(b, "; " STR_FMT ", which could tell why, does not answer",
+            buf_add_fmt(b, " Details are unavailable because " STR_FMT " could not be queried.",
                         STR_ARG(w->name));
             break;
         }
@@ -539,7 +570,7 @@ enum verdict explain_notified(const struct explain_context *s, const struct firi
         (notified == NULL || line_time(muted, "at_ms") > line_time(notified, "at_ms")) &&
         (by_peer == NULL || line_time(muted, "at_ms") > line_time(by_peer, "at_ms"))) {
         if (notified != NULL || by_peer != NULL)
-            buf_add_str(b, STR("not notified again: "));
+            buf_add_str(b, STR("No further notifications were sent. "));
         else
             add_not_notified_prefix(s, b);
         explain_mute(s, f, muted, b, hint);
@@ -556,20 +587,22 @@ enum verdict explain_notified(const struct explain_context *s, const struct firi
     }
     if (known != NULL && str_eq_c(am_text_of(known, "cause"), "known")) {
         buf_add_fmt(b,
-                    STR_FMT " was not notified again: it was told of an earlier firing, and has "
-                            "heard of no end since",
+                    STR_FMT " was not notified again because it was notified when the alert last "
+                            "fired and has not received a resolved notification since.",
                     STR_ARG(am_text_of(known, "to")));
         return VERDICT_NO;
     }
     if (failed == NULL && is_start_lost(f)) {
-        buf_add_str(b, STR("who was notified of it is no longer remembered: only its end is"));
+        buf_add_str(b, STR("Cannot determine who was notified because the history only goes back "
+                           "to when the alert resolved."));
         return VERDICT_YES;
     }
     add_not_notified_prefix(s, b);
     if (failed != NULL)
         add_failure(failed, b);
     else if (rejected != NULL && f->begun_ms == 0 && f->resolved_ms == 0)
-        buf_add_str(b, am_text_of(rejected, "cause"));
+        buf_add_fmt(b, "The edge rejected the alert: " STR_FMT ".",
+                    STR_ARG(am_text_of(rejected, "cause")));
     else if (!has_no_integrations(s, f, b))
         add_waiting(s, f, b, hint);
     return VERDICT_NO;

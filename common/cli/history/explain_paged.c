@@ -5,6 +5,7 @@
 #include "common/base/json/json.h"
 #include "common/base/text/time_text.h"
 #include "common/base/vec.h"
+#include "common/cli/history/history_incident_text.h"
 #include "common/cli/history/history_text.h"
 
 #define SHORT_ID_N 8
@@ -73,9 +74,10 @@ static void add_step(const struct firing *f, struct json_object *line, struct bu
 
     if (step == NULL)
         return;
-    buf_add_fmt(b, ", by " STR_FMT, STR_ARG(am_text_of(step, "cause")));
+    buf_add_fmt(b, " (" STR_FMT ")", STR_ARG(am_text_of(step, "cause")));
     if (action != NULL && line_time(action, "at_ms") >= line_time(step, "at_ms") - MS_PER_S)
-        buf_add_fmt(b, ", which " STR_FMT " did not wait for", STR_ARG(am_text_of(action, "user")));
+        buf_add_fmt(b, " because " STR_FMT " escalated the incident",
+                    STR_ARG(am_text_of(action, "user")));
 }
 
 static void add_requester(const struct firing *f, struct json_object *line, const char *what,
@@ -84,7 +86,7 @@ static void add_requester(const struct firing *f, struct json_object *line, cons
     struct json_object *action = find_earlier_line(f, line, what);
 
     if (action != NULL)
-        buf_add_fmt(b, ", as " STR_FMT " wanted", STR_ARG(am_text_of(action, "user")));
+        buf_add_fmt(b, " at the request of " STR_FMT, STR_ARG(am_text_of(action, "user")));
 }
 
 static void add_cause(const struct firing *f, struct json_object *line, struct buf *b)
@@ -96,22 +98,23 @@ static void add_cause(const struct firing *f, struct json_object *line, struct b
     else if (str_eq_c(cause, "owner"))
         add_requester(f, line, "reassigned", b);
     else if (str_starts(cause, STR("new_alerts:")))
-        buf_add_str(b, STR(", for alerts that no acknowledgement covers"));
+        buf_add_str(b, STR(" because new alerts fired after the acknowledgement"));
     else if (str_eq_c(cause, "ack_ended"))
-        buf_add_str(b, STR(", because the acknowledgement ended"));
+        buf_add_str(b, STR(" because the acknowledgement timed out or was removed"));
     else if (str_eq_c(cause, "shift_change"))
-        buf_add_str(b, STR(", because their shift began"));
+        buf_add_str(b, STR(" because their on-call shift started"));
     else if (str_starts(cause, STR("firing_again")))
-        buf_add_str(b, STR(", because it reopened after its resolved notification"));
+        buf_add_str(
+            b, STR(" because the incident was reopened after the resolved notification was sent"));
     else if (str_eq_c(cause, "reopened"))
-        buf_add_str(b, STR(", as it fires again"));
+        buf_add_str(b, STR(" because the incident was reopened"));
     else if (str_starts(cause, STR("severity:")))
-        buf_add_str(b, STR(", as it has got worse"));
+        buf_add_str(b, STR(" because the severity increased"));
     else if (str_starts(cause, STR("threshold:")))
-        buf_add_str(b, STR(", as it has spread to more sites"));
-    else if (str_starts(cause, STR("standby")))
-        buf_add_fmt(b, ", by the site's own edges while they were cut off (" STR_FMT ")",
-                    STR_ARG(cause));
+        buf_add_str(b, STR(" because the incident spread to more sites"));
+    else if (str_starts(cause, STR("standby, ")))
+        buf_add_fmt(b, " while the site was on standby (" STR_FMT ")",
+                    STR_ARG(str_sub(cause, strlen("standby, "), cause.n)));
     else
         add_step(f, line, b);
 }
@@ -127,9 +130,9 @@ static void add_late(const struct firing *f, struct buf *b)
     }
     if (first_ms == 0 || f->begun_ms == 0 || first_ms - f->begun_ms < LATE_MS)
         return;
-    buf_add_str(b, STR(", as the site was cut off: the global tier heard of it "));
+    buf_add_str(b, STR(" The global tier received the alert "));
     duration_add(b, (first_ms - f->begun_ms) / MS_PER_S * MS_PER_S);
-    buf_add_str(b, STR(" late"));
+    buf_add_str(b, STR(" late, probably because the site was unreachable."));
 }
 
 static void add_page(const struct firing *f, struct json_object *line, size_t n, struct buf *b)
@@ -140,11 +143,17 @@ static void add_page(const struct firing *f, struct json_object *line, size_t n,
     buf_add_fmt(b, STR_FMT " was paged at ", STR_ARG(target_of(line)));
     history_add_local_time(b, at_ms != 0 ? at_ms : line_time(line, "at_ms"));
     add_cause(f, line, b);
+    buf_add_char(b, '.');
     add_late(f, b);
-    if (duplicate_cause.n > 0)
-        buf_add_fmt(b, ", perhaps a second time (" STR_FMT ")", STR_ARG(duplicate_cause));
-    if (n > 1)
-        buf_add_fmt(b, ", after %zu other page%s", n - 1, n > 2 ? "s" : "");
+    if (duplicate_cause.n > 0) {
+        buf_add_str(b, STR(" The page may be a duplicate because "));
+        history_add_page_duplicate_reason(b, duplicate_cause);
+        buf_add_char(b, '.');
+    }
+    if (n == 2)
+        buf_add_str(b, STR(" There was 1 earlier page."));
+    else if (n > 2)
+        buf_add_fmt(b, " There were %zu earlier pages.", n - 1);
 }
 
 /* Returns the line of the active acknowledgement, or NULL if there is none or the incident was
@@ -164,10 +173,11 @@ static void add_ack(struct json_object *line, struct buf *b)
 {
     struct str comment = am_text_of(line, "cause");
 
-    buf_add_fmt(b, STR_FMT " acknowledged it at ", STR_ARG(am_text_of(line, "user")));
+    buf_add_fmt(b, STR_FMT " acknowledged the incident at ", STR_ARG(am_text_of(line, "user")));
     history_add_local_time(b, line_time(line, "at_ms"));
     if (comment.n > 0 && !str_eq_c(comment, "told by another node"))
         buf_add_fmt(b, " (\"" STR_FMT "\")", STR_ARG(comment));
+    buf_add_str(b, STR(", which stopped the escalation."));
 }
 
 static void add_incident(const struct firing *f, struct buf *b)
@@ -178,10 +188,11 @@ static void add_incident(const struct firing *f, struct buf *b)
         if (team.n == 0)
             team = am_text_of(*line, "team");
     }
-    buf_add_fmt(b, " [incident " STR_FMT, STR_ARG(str_sub(f->incident, 0, SHORT_ID_N)));
+    buf_add_fmt(b, " The alert belongs to incident " STR_FMT,
+                STR_ARG(str_sub(f->incident, 0, SHORT_ID_N)));
     if (team.n > 0)
-        buf_add_fmt(b, " of team " STR_FMT, STR_ARG(team));
-    buf_add_char(b, ']');
+        buf_add_fmt(b, " (team " STR_FMT ")", STR_ARG(team));
+    buf_add_char(b, '.');
 }
 
 /* ---- No page, or none to the requested user or receiver ---- */
@@ -201,22 +212,23 @@ static bool add_reason(const struct explain_context *s, const struct firing *f,
     all.user = all.receiver = NULL;
     other = find(&all, f, "paged", &n);
     if (rejected != NULL) {
-        buf_add_fmt(b, STR_FMT " did not accept it (" STR_FMT ")", STR_ARG(target_of(rejected)),
+        buf_add_fmt(b, "The page to " STR_FMT " failed: " STR_FMT ".", STR_ARG(target_of(rejected)),
                     STR_ARG(am_text_of(rejected, "cause")));
     } else if (ack != NULL) {
         add_ack(ack, b);
     } else if (other != NULL) {
         add_page(f, other, n, b);
     } else if (nobody != NULL) {
-        buf_add_str(b, am_text_of(nobody, "cause"));
+        buf_add_fmt(b, "The escalation found no recipient because " STR_FMT ".",
+                    STR_ARG(am_text_of(nobody, "cause")));
     } else if (muted != NULL &&
                (unmuted == NULL || line_time(unmuted, "at_ms") < line_time(muted, "at_ms"))) {
         explain_mute(s, f, muted, b, hint);
         return s->user != NULL;
     } else if (f->resolved_ms != 0) {
-        buf_add_str(b, STR("it was over before the first step of its policy was due"));
+        buf_add_str(b, STR("The alert resolved before the first escalation step was due."));
     } else {
-        buf_add_str(b, STR("the first step of its policy is not due yet"));
+        buf_add_str(b, STR("The first escalation step is not due yet."));
     }
     return true;
 }
@@ -230,8 +242,8 @@ static enum verdict explain_partition(const struct explain_context *s, const str
         !str_eq_c(labels_get(f->labels, STR("severity")), "critical"))
         return VERDICT_NONE;
     buf_add_fmt(b,
-                "the global tier has paged nobody, as it has not heard of it: the site is cut off "
-                "from it (" STR_FMT ")",
+                "The global tier has not paged anyone because it has not received the alert. The "
+                "edge cannot reach any global node (" STR_FMT ").",
                 STR_ARG(s->history_sources->partition_reason));
     return VERDICT_NO;
 }
@@ -247,19 +259,21 @@ static void add_next(struct json_object *incident, struct buf *hint)
         json_object_array_length(next) == 0 ||
         time_parse(am_text_of(incident, "next_step_at"), &at_ms, NULL) < 0 || at_ms == 0)
         return;
-    buf_add_str(hint, STR("unless somebody acknowledges it, "));
+    buf_add_str(hint, STR("Unless someone acknowledges the incident, the next step will page "));
     cli_add_json(hint, next);
-    buf_add_str(hint, STR(" is next, at "));
+    buf_add_str(hint, STR(" at "));
     history_add_local_time(hint, at_ms);
+    buf_add_char(hint, '.');
 }
 
-/* Explains why the incident is suppressed. Adds nothing if it is not suppressed. */
+/* Appends a clause that says why the incident is suppressed. Adds nothing if it is not suppressed.
+ */
 static void add_suppression(struct json_object *incident, struct buf *b, struct buf *hint)
 {
     struct str how = incident != NULL ? am_text_of(incident, "suppressed") : STR_EMPTY;
 
     if (how.n > 0 && !explain_global_silences(incident, b, hint))
-        buf_add_fmt(b, "it is " STR_FMT " at its site", STR_ARG(how));
+        buf_add_fmt(b, "the incident's alerts are " STR_FMT " at their site", STR_ARG(how));
 }
 
 /* Explains the pages of the firing's incident. `incident` is its current state from the API, or
@@ -278,25 +292,30 @@ static enum verdict explain_incident(const struct explain_context *s, const stru
         return VERDICT_NONE;
     add_suppression(incident, &suppression, hint);
     if (page == NULL) {
-        buf_add_fmt(b, "%s was %spaged: ", who != NULL ? who : "nobody", who != NULL ? "not " : "");
-        /* A hint here means a global silence, which the history does not record. */
-        if (hint->n > 0)
-            buf_add_str(b, buf_str(&suppression));
+        if (who != NULL)
+            buf_add_fmt(b, "%s was not paged", who);
         else
+            buf_add_str(b, STR("No one was paged"));
+        /* A hint here means a global silence, which the history does not record. */
+        if (hint->n > 0) {
+            buf_add_fmt(b, " because " STR_FMT ".", STR_ARG(buf_str(&suppression)));
+        } else {
+            buf_add_str(b, STR(". "));
             is_new_reason = add_reason(s, f, ack, b, hint);
+        }
     } else {
         add_page(f, page, n, b);
         if (ack != NULL && line_time(ack, "at_ms") >= line_time(page, "at_ms")) {
-            buf_add_str(b, STR(", and nobody since: "));
+            buf_add_char(b, ' ');
             add_ack(ack, b);
         }
         if (suppression.n > 0)
-            buf_add_fmt(b, "; escalation is paused because " STR_FMT,
+            buf_add_fmt(b, " The escalation is paused because " STR_FMT ".",
                         STR_ARG(buf_str(&suppression)));
     }
     add_incident(f, b);
     if (suppression.n == 0 && f->resolved_ms == 0 && ack != NULL)
-        buf_add_fmt(hint, "tocsinctl incidents unack " STR_FMT " has it paged again",
+        buf_add_fmt(hint, "To resume paging, run: tocsinctl incidents unack " STR_FMT,
                     STR_ARG(str_sub(f->incident, 0, SHORT_ID_N)));
     else if (suppression.n == 0 && incident != NULL && hint->n == 0)
         add_next(incident, hint);

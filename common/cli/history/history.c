@@ -23,24 +23,32 @@
 static const struct cli_option options[] = {
     {.name = "since",
      .value = "TIME",
-     .help = "how far back (24h), or from when on",
+     .help = "Start of the period, as a time or a duration ago",
      .fallback = "24h"},
-    {.name = "until", .value = "TIME", .help = "not what came after that"},
-    {.name = "limit", .value = "N", .help = "lines at most", .fallback = "100"},
-    {.name = "follow", .help = "go on with what happens; the newest comes last then"},
+    {.name = "until", .value = "TIME", .help = "End of the period, as a time or a duration ago"},
+    {.name = "limit",
+     .value = "N",
+     .help = "Maximum number of entries to show, up to 1000",
+     .fallback = "100"},
+    {.name = "follow", .help = "Keep printing new entries as they are recorded, oldest first"},
 };
 
 /* Options of the duplicates and latency commands. */
 static const struct cli_option analysis_options[] = {
     {.name = "since",
      .value = "TIME",
-     .help = "how far back (24h), or from when on",
+     .help = "Start of the period, as a time or a duration ago",
      .fallback = "24h"},
     {.name = "cluster",
-     .help = "ask the cluster's other edges and the global nodes, too",
+     .help = "Also query the other edges in the cluster and the global nodes",
      .fallback = "true"},
-    {.name = "global.url", .value = "URL", .help = "a global node (or TOCSIN_GLOBAL_URL)"},
-    {.name = "limit", .value = "N", .help = "notifications that are listed", .fallback = "10"},
+    {.name = "global.url",
+     .value = "URL",
+     .help = "URL of a global node (or set TOCSIN_GLOBAL_URL)"},
+    {.name = "limit",
+     .value = "N",
+     .help = "Maximum number of notifications to list",
+     .fallback = "10"},
 };
 
 int history_time(const char *name, const char *text, int64_t *ret_wall_ms, struct err *err)
@@ -87,7 +95,7 @@ static int parse_request(const struct cli_args *a, const struct am *am, struct h
     q->filters_n = a->args_n;
     q->filters = args_expand_matchers(a->args, &q->filters_n, am->mode, am->arena);
     if (!str_to_u64(str_from(cli_get(a, "limit")), &limit) || limit == 0 || limit > 1000)
-        return err_set(err, -EINVAL, "--limit is a number from 1 to 1000");
+        return err_set(err, -EINVAL, "--limit must be a number from 1 to 1000");
     q->limit = (unsigned)limit;
     if (history_time("since", cli_get(a, "since"), &q->since_wall_ms, err) < 0)
         return err->code;
@@ -208,12 +216,12 @@ static int follow(const struct am *am, struct history_request *q, struct err *er
         q->after = strcmp(cursor, "0.0") != 0 ? cursor : NULL;
         rc = print_new_lines(am, q, false, cursor, &why);
         if (rc < 0 && reachable)
-            cli_warn("%s; trying again", why.text);
+            cli_warn("%s; retrying", why.text);
         reachable = rc == 0;
         wait_ms(max_i64(FOLLOW_MS, FOLLOW_BACKOFF_FACTOR * (clock_mono_ms() - began_ms)));
     }
     q->after = NULL;
-    return err_set(err, -EIO, "stdout: %s", strerror(errno));
+    return err_set(err, -EIO, "cannot write to standard output: %s", strerror(errno));
 }
 
 static int print_once(const struct am *am, const struct history_request *q, struct err *err)
@@ -224,9 +232,10 @@ static int print_once(const struct am *am, const struct history_request *q, stru
     if (rc == 0) {
         print(am, &t, false);
         if (count(&t) == 0 && am->output != AM_JSON)
-            printf("nothing is remembered of that\n");
+            printf("No matching history entries were found.\n");
         if (t.more && am->output != AM_JSON)
-            cli_warn("there is more: --limit, --until, or matchers");
+            cli_warn("older entries are not shown; increase --limit, or narrow the query with "
+                     "--until or matchers");
     }
     cli_response_clear(&t.response);
     return rc;
@@ -243,21 +252,38 @@ static int run(const struct cli_args *a)
         return cli_fail("%s", err.text);
     rc = parse_request(a, &am, &request, &err);
     if (rc == 0 && cli_on(a, "follow") && request.until_wall_ms != 0)
-        rc = err_set(&err, -EINVAL, "--follow has no --until");
+        rc = err_set(&err, -EINVAL, "--follow cannot be combined with --until");
     if (rc == 0)
         rc = cli_on(a, "follow") ? follow(&am, &request, &err) : print_once(&am, &request, &err);
     am_close(&am);
     return rc < 0 ? cli_fail("%s", err.text) : 0;
 }
 
+#define TIME_HELP \
+    "TIME is a date and time (2026-12-24 03:10), a time of day (03:10 means the\n" \
+    "most recent 03:10) or a duration (2h means two hours ago). Times are in the\n" \
+    "local time zone unless you specify one."
+
+#define NODES_HELP \
+    "The command queries the edge, the other edges in its cluster and the global\n" \
+    "nodes, and warns about any node that it could not query. Use --no-cluster to\n" \
+    "query only one node."
+
 static const struct cli_command commands[] = {
     {
         .name = "history",
         .args = "[MATCHER...]",
         .args_max = CLI_ARGS_ANY,
-        .summary = "tell what happened to alerts, the newest first",
-        .text = "Of one edge: what fired and ended, who was notified of it, and what muted it. "
-                "Without a matcher\nof all alerts.",
+        .summary = "Show the history of alerts and notifications",
+        .text = "Shows the history that one edge has recorded, newest first: when alerts\n"
+                "fired and resolved, which receivers were notified, and which silences,\n"
+                "inhibitions or time intervals suppressed an alert.\n\n"
+                "Without matchers, the command shows the history of all alerts. A matcher is\n"
+                "name=value, name!=value, name=~regex or name!~regex. If the first argument\n"
+                "is not a matcher, it is used as the alert name.\n\n" TIME_HELP "\n\n"
+                "Examples:\n"
+                "  tocsinctl history DiskFull instance=db1 --since 3h\n"
+                "  tocsinctl history severity=critical --follow",
         .sets = {CLI_SET(options), CLI_SET(am_options)},
         .settings = CLI_SETTINGS_AMTOOL,
         .run = run,
@@ -266,8 +292,13 @@ static const struct cli_command commands[] = {
         .name = "duplicates",
         .args = "[MATCHER...]",
         .args_max = CLI_ARGS_ANY,
-        .summary = "tell who was notified twice of the same, and why",
-        .text = "Asks the edge, its peers and the global nodes for what they remember.",
+        .summary = "Find duplicate notifications and explain their causes",
+        .text = "Lists the receivers that were notified more than once about the same alert,\n"
+                "with the reason for each duplicate. An alert that resolved and then fired\n"
+                "again does not count as a duplicate. Use matchers to check only some "
+                "alerts.\n\n" NODES_HELP "\n\n" TIME_HELP "\n\n"
+                "Example:\n"
+                "  tocsinctl duplicates --since 7d team=storage",
         .sets = {CLI_SET(analysis_options), CLI_SET(am_options)},
         .settings = CLI_SETTINGS_AMTOOL,
         .run = duplicates_run,
@@ -276,11 +307,14 @@ static const struct cli_command commands[] = {
         .name = "latency",
         .args = "[MATCHER...]",
         .args_max = CLI_ARGS_ANY,
-        .summary = "tell how long notifications took, and where the time went",
-        .text =
-            "From startsAt, which the source of the alert has set, to the receiver's answer. Each "
-            "firing counts once\nfor each receiver. Asks the edge, its peers and the global nodes "
-            "for what they remember.",
+        .summary = "Show how long notifications took and what delayed them",
+        .text = "Measures the time from an alert's startsAt, which is set by its sender,\n"
+                "until the receiver accepted the first notification. Each time an alert\n"
+                "fires, it is counted once per integration. The output shows percentiles for\n"
+                "each stage, followed by the slowest notifications and the main cause of each\n"
+                "delay.\n\n" NODES_HELP "\n\n" TIME_HELP "\n\n"
+                "Example:\n"
+                "  tocsinctl latency --since 7d severity=critical",
         .sets = {CLI_SET(analysis_options), CLI_SET(am_options)},
         .settings = CLI_SETTINGS_AMTOOL,
         .run = latency_run,

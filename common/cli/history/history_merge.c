@@ -203,7 +203,7 @@ static int query_all_nodes(struct history_events *e, const struct history_source
         failed += e->edges[i].error.n > 0;
     }
     if (failed == e->edges_n)
-        return err_set(err, -EIO, STR_FMT ": " STR_FMT, STR_ARG(e->edges[0].name),
+        return err_set(err, -EIO, "cannot query " STR_FMT ": " STR_FMT, STR_ARG(e->edges[0].name),
                        STR_ARG(e->edges[0].error));
     if (e->n > 0)
         qsort(e->v, e->n, sizeof(*e->v), by_time);
@@ -238,14 +238,15 @@ static void warn(const struct history_events *e)
         const struct history_edge *edge = &e->edges[i];
 
         if (edge->error.n > 0)
-            cli_warn(STR_FMT " could not be asked: " STR_FMT, STR_ARG(edge->name),
-                     STR_ARG(edge->error));
+            cli_warn("results may be incomplete because " STR_FMT " could not be queried: " STR_FMT,
+                     STR_ARG(edge->name), STR_ARG(edge->error));
         if (edge->from_ms == 0)
             continue;
         buf_reset(&b);
         history_add_local_time(&b, edge->from_ms);
-        cli_warn(STR_FMT " remembers too much: it was read back to %s only", STR_ARG(edge->name),
-                 b.p);
+        cli_warn(STR_FMT " has too much history to read, so its entries before %s are not "
+                         "included; use --since or matchers to narrow the query",
+                 STR_ARG(edge->name), b.p);
     }
 }
 
@@ -262,7 +263,7 @@ int history_events_run(const struct cli_args *a,
     if (rc < 0)
         return cli_fail("%s", err.text);
     if (!str_to_u64(str_from(cli_get(a, "limit")), &limit))
-        rc = err_set(&err, -EINVAL, "--limit is a number");
+        rc = err_set(&err, -EINVAL, "--limit must be a non-negative integer");
     if (rc == 0)
         rc = collect_events(a, &am, &events, &err);
     if (rc == 0) {

@@ -32,9 +32,10 @@ static void add_discovered_node(struct history_sources *w, bool global, struct s
     x->http.timeout_ms = min_i64(x->http.timeout_ms, DISCOVERED_TIMEOUT_MS);
     x->http.url = arena_str(w->am->arena, url).p;
     if (url.n == 0)
-        x->unavailable_reason = STR("an Alertmanager, or an older edge: it remembers nothing");
+        x->unavailable_reason = STR("it is an Alertmanager or an older edge that keeps no history");
     else if (str_starts(str_from(first->url), STR("https://")) && !str_starts(url, STR("https://")))
-        x->unavailable_reason = STR("its address is not https");
+        x->unavailable_reason =
+            STR("its URL does not use HTTPS, so credentials cannot be sent to it safely");
 }
 
 static void add_peers(struct history_sources *w, struct json_object *status)
@@ -76,7 +77,7 @@ static bool read_uplink(struct history_sources *w, struct json_object *status)
         why = am_text_of(it.o, "error");
     }
     if (any && !reached)
-        w->partition_reason = why.n > 0 ? arena_str(w->am->arena, why) : STR("they do not answer");
+        w->partition_reason = why.n > 0 ? arena_str(w->am->arena, why) : STR("no response");
     return any;
 }
 
@@ -144,8 +145,11 @@ int history_sources_find(const struct cli_args *a, struct am *am, struct history
     if (rc == 0)
         add_globals(&w, &global);
     else if (uplink)
-        add(&w, true, STR("of this site"), &am->http)->unavailable_reason =
-            arena_str(am->arena, str_from(why.text));
+        *VEC_PUSH(&w.all) =
+            (struct history_source){.name = STR("the global tier"),
+                                    .global = true,
+                                    .http = am->http,
+                                    .unavailable_reason = arena_str(am->arena, str_from(why.text))};
     *ret = w;
     return 0;
 }
@@ -235,7 +239,7 @@ int history_sources_query(struct history_sources *w, const struct history_reques
     }
     sort(ret);
     if (!any)
-        return err_set(err, -EIO, STR_FMT ": " STR_FMT, STR_ARG(w->all.v[0].name),
+        return err_set(err, -EIO, "cannot query " STR_FMT ": " STR_FMT, STR_ARG(w->all.v[0].name),
                        STR_ARG(w->all.v[0].unavailable_reason));
     return 0;
 }

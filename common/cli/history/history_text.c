@@ -79,39 +79,46 @@ static void add_list(struct buf *b, struct json_object *list, int64_t n, const c
         buf_add_fmt(b, " and %lld more", (long long)(n - named));
 }
 
-static const char *muted_by(struct str by)
+void history_add_failure_reason(struct buf *b, struct str cause)
 {
     static const char *const words[][2] = {
-        {"inhibition", "inhibited by another alert"},
-        {"silence", "silenced"},
-        {"mute_time_interval", "muted by a time interval"},
-        {"active_time_interval", "outside the route's active time intervals"}};
+        {"clientError", "the request was rejected or invalid"},
+        {"serverError", "the receiver returned a server error"},
+        {"authError", "authentication failed"},
+        {"rateLimited", "the receiver's rate limit was exceeded"},
+        {"contextCanceled", "the attempt was canceled"},
+        {"contextDeadlineExceeded", "the attempt timed out"}};
 
     for (size_t i = 0; i < ARRAY_SIZE(words); i++) {
-        if (str_eq_c(by, words[i][0]))
-            return words[i][1];
+        if (str_eq_c(cause, words[i][0])) {
+            buf_add_fmt(b, "%s (%s)", words[i][1], words[i][0]);
+            return;
+        }
     }
-    return "muted";
+    buf_add_fmt(b, "see the edge's log for the error (reason: " STR_FMT ")", STR_ARG(cause));
 }
 
 const char *history_duplicate_reason(struct str cause)
 {
     static const char *const words[][2] = {
-        {"lost_answer", "the receiver's answer was lost"},
-        {"restart", "the edge had crashed while it sent"},
-        {"peer_silent", "the edge whose turn it was said nothing"},
-        {"peer_slow", "the edge whose turn it was took too long"},
-        {"peer_failed", "another edge had failed to send it"},
-        {"peer_suspected", "the edge whose turn it was could not be reached"},
-        {"peer_suspected_sending", "the edge that was sending could not be reached any more"},
-        {"peer_dead", "the edge whose turn it was had crashed or was cut off"},
-        {"peer_dead_sending", "the edge that was sending had crashed or was cut off"}};
+        {"lost_answer", "the receiver's response to an earlier attempt was lost"},
+        {"restart", "the edge crashed while sending the notification"},
+        {"peer_silent", "the edge responsible for the notification did not report sending it"},
+        {"peer_slow", "the edge responsible for the notification took too long to send it"},
+        {"peer_failed",
+         "another edge reported a failed attempt that the receiver may have accepted"},
+        {"peer_suspected", "the edge responsible for the notification was not responding"},
+        {"peer_suspected_sending",
+         "another edge stopped responding while sending the notification"},
+        {"peer_dead", "the edge responsible for the notification was down or unreachable"},
+        {"peer_dead_sending",
+         "another edge crashed or became unreachable while sending the notification"}};
 
     for (size_t i = 0; i < ARRAY_SIZE(words); i++) {
         if (str_eq_c(cause, words[i][0]))
             return words[i][1];
     }
-    return "another edge may have sent it";
+    return "another edge may have sent the same notification";
 }
 
 /* ---- Lines that are not about a single alert ---- */
@@ -126,66 +133,81 @@ struct line {
 static void add_sent(struct buf *b, const struct line *l)
 {
     if (str_eq_c(l->what, "notified_by_another")) {
-        buf_add_fmt(b, STR_FMT " notified by another edge of the cluster", STR_ARG(l->to));
+        buf_add_fmt(b, STR_FMT " was notified by another edge in the cluster", STR_ARG(l->to));
         return;
     }
-    buf_add_fmt(b, STR_FMT " %s (" STR_FMT ")", STR_ARG(l->to),
-                str_eq_c(l->what, "notified") ? "notified" : "NOT notified, given up",
-                STR_ARG(l->cause));
-    if (l->tries > 1)
-        buf_add_fmt(b, ", attempt %lld", (long long)l->tries);
+    if (str_eq_c(l->what, "notified")) {
+        buf_add_fmt(b, STR_FMT " was notified (" STR_FMT ")", STR_ARG(l->to), STR_ARG(l->cause));
+        if (l->tries > 1)
+            buf_add_fmt(b, " on attempt %lld", (long long)l->tries);
+    } else {
+        buf_add_fmt(b, "failed to notify " STR_FMT, STR_ARG(l->to));
+        if (l->tries > 1)
+            buf_add_fmt(b, " after %lld attempts", (long long)l->tries);
+        buf_add_str(b, STR(": "));
+        history_add_failure_reason(b, l->cause);
+    }
     if (l->duplicate_cause.n > 0)
-        buf_add_fmt(b, ", perhaps a second time: %s", history_duplicate_reason(l->duplicate_cause));
+        buf_add_fmt(b, "; this may be a duplicate because %s",
+                    history_duplicate_reason(l->duplicate_cause));
 }
 
 static void add_skipped_notification(struct buf *b, const struct line *l)
 {
-    buf_add_fmt(b, STR_FMT " is not notified: %s", STR_ARG(l->to),
-                str_eq_c(l->cause, "known") ? "it knows, and has heard of no end since"
-                                            : "it had ended before its group was due");
+    buf_add_fmt(b, STR_FMT " was not notified because %s", STR_ARG(l->to),
+                str_eq_c(l->cause, "known") ? "it was notified when the alert last fired and has "
+                                              "not received a resolved notification since"
+                                            : "the alert resolved before its group was due");
 }
 
 static void add_forwarded(struct buf *b, const struct line *l)
 {
     if (str_eq_c(l->what, "forwarded"))
-        buf_add_fmt(b, "global node " STR_FMT " has taken it in", STR_ARG(l->to));
+        buf_add_fmt(b, "global node " STR_FMT " accepted an alert update", STR_ARG(l->to));
     else
-        buf_add_fmt(b, "global node " STR_FMT " does NOT take it (" STR_FMT ")", STR_ARG(l->to),
-                    STR_ARG(l->cause));
+        buf_add_fmt(b, "global node " STR_FMT " rejected an alert update (" STR_FMT ")",
+                    STR_ARG(l->to), STR_ARG(l->cause));
 }
 
 static void add_rejected(struct buf *b, const struct line *l)
 {
-    buf_add_fmt(b, "REFUSED from " STR_FMT ": " STR_FMT, STR_ARG(l->from), STR_ARG(l->cause));
+    buf_add_fmt(b, "rejected alerts from " STR_FMT ": " STR_FMT, STR_ARG(l->from),
+                STR_ARG(l->cause));
 }
 
 static void add_silence(struct buf *b, const struct line *l)
 {
-    buf_add_fmt(b, "silence " STR_FMT " of " STR_FMT " (\"" STR_FMT "\") for " STR_FMT " " STR_FMT,
-                STR_ARG(l->id), STR_ARG(l->created_by), STR_ARG(l->comment), STR_ARG(l->matchers),
-                STR_ARG(l->cause));
+    struct str change = str_eq_c(l->cause, "made")      ? STR("created")
+                        : str_eq_c(l->cause, "changed") ? STR("updated")
+                                                        : l->cause;
+
+    buf_add_fmt(b, "silence " STR_FMT " for " STR_FMT " was " STR_FMT, STR_ARG(l->id),
+                STR_ARG(l->matchers), STR_ARG(change));
     if (l->by.n > 0)
         buf_add_fmt(b, " by " STR_FMT, STR_ARG(l->by));
     if (!str_eq_c(l->cause, "expired")) {
-        buf_add_str(b, STR(", until "));
+        buf_add_str(b, STR(" and ends at "));
         history_add_local_time(b, l->ends_at_ms);
     }
+    buf_add_fmt(b, " (" STR_FMT ": \"" STR_FMT "\")", STR_ARG(l->created_by), STR_ARG(l->comment));
 }
 
 static void add_configuration(struct buf *b, const struct line *l)
 {
-    buf_add_fmt(b, "configuration " STR_FMT " is %sin force", STR_ARG(l->hash),
-                str_eq_c(l->cause, "same") ? "still " : "");
     if (str_eq_c(l->cause, "start"))
-        buf_add_str(b, STR(": the edge has started"));
+        buf_add_fmt(b, "the node started with configuration " STR_FMT, STR_ARG(l->hash));
+    else if (str_eq_c(l->cause, "same"))
+        buf_add_fmt(b, "configuration " STR_FMT " is still active", STR_ARG(l->hash));
+    else
+        buf_add_fmt(b, "configuration " STR_FMT " was loaded", STR_ARG(l->hash));
 }
 
 static void add_duty(struct buf *b, const struct line *l)
 {
     if (l->to.n > 0)
-        buf_add_fmt(b, "global node " STR_FMT " pages for this site", STR_ARG(l->to));
+        buf_add_fmt(b, "global node " STR_FMT " has paging duty for this site", STR_ARG(l->to));
     else
-        buf_add_str(b, STR("no global node pages for this site"));
+        buf_add_str(b, STR("no global node has paging duty for this site"));
 }
 
 static const struct {
@@ -206,16 +228,40 @@ static const struct {
 
 /* ---- Alert state changes and dispatch ---- */
 
-static void add_change(struct buf *b, const struct line *l)
+/* The cause of a suppression is a prefix, a colon, and then the silence ID, the fingerprint of the
+ * inhibiting alert or the name of the time interval. */
+static void add_muted(struct buf *b, const struct line *l, struct json_object *alerts,
+                      struct arena *a)
+{
+    struct str name = str_sub(l->cause, str_find_char(l->cause, ':') + 1, l->cause.n);
+
+    if (str_eq_c(l->by, "silence")) {
+        buf_add_fmt(b, " was suppressed by silence " STR_FMT, STR_ARG(name));
+    } else if (str_eq_c(l->by, "inhibition")) {
+        buf_add_str(b, STR(" was inhibited by "));
+        history_add_alert(b, name, alerts, a);
+    } else if (str_eq_c(l->by, "mute_time_interval")) {
+        buf_add_fmt(b, " was muted by time interval " STR_FMT, STR_ARG(name));
+    } else if (str_eq_c(l->by, "active_time_interval")) {
+        buf_add_str(b, STR(" was muted because its route was outside its active time intervals"));
+    } else {
+        buf_add_fmt(b, " was suppressed (" STR_FMT ")", STR_ARG(l->cause));
+    }
+}
+
+static void add_change(struct buf *b, const struct line *l, struct json_object *alerts,
+                       struct arena *a)
 {
     if (str_eq_c(l->what, "fires"))
-        buf_add_str(b, STR(" fires"));
+        buf_add_str(b, STR(" started firing"));
     else if (str_eq_c(l->what, "ended"))
-        buf_add_str(b, STR(" has ended"));
+        buf_add_str(b, STR(" resolved"));
     else if (str_eq_c(l->what, "timed_out"))
-        buf_add_str(b, STR(" has ended: its source no longer repeated it"));
+        buf_add_str(b, STR(" resolved because its sender stopped sending it"));
     else if (str_eq_c(l->what, "muted"))
-        buf_add_fmt(b, " is not sent: %s (" STR_FMT ")", muted_by(l->by), STR_ARG(l->cause));
+        add_muted(b, l, alerts, a);
+    else if (str_eq_c(l->what, "unmuted"))
+        buf_add_str(b, STR(" is no longer suppressed"));
     else
         buf_add_fmt(b, " " STR_FMT, STR_ARG(l->what));
 }
@@ -238,12 +284,12 @@ void history_add_text(struct buf *b, struct json_object *line, struct json_objec
     for (size_t i = 0; i < ARRAY_SIZE(kinds); i++) {
         if (str_eq_c(l.what, kinds[i].what)) {
             kinds[i].add(b, &l);
-            add_list(b, l.firing, l.firing_n, "fires", alerts, a);
-            add_list(b, l.ended, l.ended_n, "over", alerts, a);
+            add_list(b, l.firing, l.firing_n, "firing", alerts, a);
+            add_list(b, l.ended, l.ended_n, "resolved", alerts, a);
             return;
         }
     }
     if (l.fp.n > 0)
         history_add_alert(b, l.fp, alerts, a);
-    add_change(b, &l);
+    add_change(b, &l, alerts, a);
 }

@@ -16,9 +16,11 @@ void history_add_labels(struct buf *b, struct labels l);
 /* Appends the labels of the alert with fingerprint `fp`, or just the fingerprint if it is not in
  * `alerts`. */
 void history_add_alert(struct buf *b, struct str fp, struct json_object *alerts, struct arena *a);
-/* Appends the sentence for a line, such as 'DiskFull{instance="db1"} fires'. `alerts` maps
+/* Appends the sentence for a line, such as 'DiskFull{instance="db1"} started firing'. `alerts` maps
  * fingerprints to labels. */
 void history_add_text(struct buf *b, struct json_object *line, struct json_object *alerts,
                       struct arena *a);
-/* Returns a readable explanation of why a notification may be a duplicate. */
+/* Returns a clause that says why a notification may be a duplicate. It can follow "because". */
 const char *history_duplicate_reason(struct str cause);
+/* Appends the reason for a failed notification, followed by its code as it appears in metrics. */
+void history_add_failure_reason(struct buf *b, struct str cause);

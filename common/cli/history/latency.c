@@ -16,9 +16,9 @@
 enum stage { STAGE_RECEIVED, STAGE_WAITED, STAGE_ANSWERED, STAGE_ALL, STAGES };
 
 static const char *const stage_keys[STAGES] = {"received", "waited", "answered", "all"};
-static const char *const stage_texts[STAGES] = {"from startsAt to the edge",
-                                                "there, until it was sent",
-                                                "until the receiver had taken it", "all"};
+static const char *const stage_texts[STAGES] = {"From startsAt until received",
+                                                "From received until sent",
+                                                "From sent until accepted", "Total"};
 
 struct firing { /* State of one alert from when it fires until it resolves. */
     uint64_t fp;
@@ -138,17 +138,17 @@ static void add_wait(const struct sample *w, struct buf *b)
     int64_t peers_ms = w->notified->begun_at_ms - w->notified->flushed_at_ms;
 
     if (w->muted_by.n > 0)
-        buf_add_fmt(b, "it was muted (" STR_FMT ")", STR_ARG(w->muted_by));
+        buf_add_fmt(b, "while the alert was suppressed (" STR_FMT ")", STR_ARG(w->muted_by));
     else if (w->notified->flushed_at_ms != 0 && peers_ms > w->ms[STAGE_WAITED] / 2)
-        buf_add_str(b, STR("the edge waited for another one, whose turn it was"));
+        buf_add_str(b, STR("waiting for another edge to send the notification"));
     else if (w->notified->page)
-        buf_add_str(b, STR("the delay of the policy's step"));
+        buf_add_str(b, STR("waiting for the escalation step"));
     else if (w->edge_just_started)
-        buf_add_str(b, STR("the edge had just started"));
+        buf_add_str(b, STR("waiting for the edge to finish starting up"));
     else if (str_eq_c(w->notified->cause, "first notification"))
-        buf_add_str(b, STR("group_wait"));
+        buf_add_str(b, STR("waiting for group_wait"));
     else
-        buf_add_str(b, STR("its group had been notified before: group_interval"));
+        buf_add_str(b, STR("waiting for group_interval (the group had already been notified)"));
 }
 
 static void add_delay_reason(const struct sample *w, struct buf *b)
@@ -162,14 +162,14 @@ static void add_delay_reason(const struct sample *w, struct buf *b)
     add_duration(b, w->ms[longest]);
     buf_add_char(b, ' ');
     if (longest == STAGE_RECEIVED)
-        buf_add_str(b, STR("until its source had sent it"));
+        buf_add_str(b, STR("waiting for the sender to deliver the alert"));
     else if (longest == STAGE_WAITED)
         add_wait(w, b);
     else if (w->notified->tries > 1)
-        buf_add_fmt(b, "until the receiver took it, at attempt %lld",
+        buf_add_fmt(b, "retrying until the receiver accepted attempt %lld",
                     (long long)w->notified->tries);
     else
-        buf_add_str(b, STR("until the receiver answered"));
+        buf_add_str(b, STR("waiting for the receiver to respond"));
 }
 
 /* ---- Output ---- */
@@ -204,7 +204,7 @@ static void percentiles(const struct measurement *m, enum stage s, int64_t *ret)
 
 static void print_stages(const struct measurement *m)
 {
-    static const char *const columns[] = {"Stage", "Half", "90 %", "99 %", "Slowest"};
+    static const char *const columns[] = {"Stage", "p50", "p90", "p99", "Max"};
     int64_t ms[ARRAY_SIZE(percents)];
     struct buf b CLEARED = BUF_EMPTY;
     struct table t;
@@ -230,9 +230,9 @@ static void print_one(const struct measurement *m, const struct sample *w)
     add_duration(&b, w->ms[STAGE_ALL]);
     buf_add_str(&b, STR("  "));
     history_events_add_alert(m->events, w->fp, &b);
-    buf_add_fmt(&b, " to " STR_FMT " at ", STR_ARG(w->notified->to));
+    buf_add_fmt(&b, " reached " STR_FMT " at ", STR_ARG(w->notified->to));
     history_add_local_time(&b, w->notified->at_ms);
-    buf_add_str(&b, STR(": "));
+    buf_add_str(&b, STR(", after "));
     add_delay_reason(w, &b);
     table_print_clean("", buf_str(&b));
 }
@@ -275,11 +275,12 @@ static void print_json(const struct measurement *m, size_t limit)
 static void print_all(const struct measurement *m, size_t limit)
 {
     if (m->n == 0) {
-        printf("nobody was notified of a new alert\n");
+        printf("No notifications for new alerts were found in this period.\n");
         return;
     }
     print_stages(m);
-    printf("\n%zu notifications of new alerts. The slowest:\n", m->n);
+    printf("\nMeasured %zu notification%s for new alerts. Slowest first:\n", m->n,
+           m->n == 1 ? "" : "s");
     for (size_t i = 0; i < m->n && i < limit; i++)
         print_one(m, &m->v[i]);
 }
