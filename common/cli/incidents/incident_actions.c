@@ -63,21 +63,23 @@ static int print_result(const char *id, const struct action *v, const struct cli
     add_unreachable_sites(&unreachable, response->json);
     if (response->status == 202 && unreachable.n > 0 &&
         (strcmp(v->name, "ack") == 0 || strcmp(v->name, "resolve") == 0)) {
-        printf("incident %s: %s, but not at %s, which is cut off: if its edges page, they go on; "
-               "acknowledge there, too\n",
+        printf("incident %s: %s, but the change has not reached %s (unreachable). If the edges "
+               "there are on standby, they will keep paging until you also acknowledge the "
+               "incident on one of them.\n",
                id, v->done, unreachable.p);
         return 0;
     }
     if (response->status == 202) {
-        printf("incident %s: %s, but the node that pages does not know yet%s\n", id, v->done,
-               strcmp(v->name, "ack") == 0 ? "; a step may still be sent" : "");
+        printf("incident %s: %s, but the global node with paging duty has not confirmed the change "
+               "yet%s\n",
+               id, v->done, strcmp(v->name, "ack") == 0 ? ", so more pages may still be sent" : "");
         return 0;
     }
     /* Suggest --force only if the server's error mentions it. It would not help if the incident is
      * already resolved. */
     if (response->status == 409 && strcmp(v->name, "resolve") == 0 &&
         strstr(cli_response_error(response), "force") != NULL)
-        return cli_fail("incident %s: %s (give --force)", id, cli_response_error(response));
+        return cli_fail("incident %s: %s (--force)", id, cli_response_error(response));
     return cli_fail("incident %s: %s (status %ld)", id, cli_response_error(response),
                     response->status);
 }
@@ -222,9 +224,9 @@ static int change_matching(const struct cli_http *http, const struct cli_args *a
     int rc = 0;
 
     if (!str_to_u64(str_from(cli_get(a, "most")), &max_matches))
-        return cli_fail("--most is a number");
+        return cli_fail("--most must be a positive integer");
     if (http->json && !cli_on(a, "yes"))
-        return cli_fail("-o json asks nobody: give --yes");
+        return cli_fail("cannot ask for confirmation with -o json; add --yes");
     if (!cli_on(a, "yes")) {
         make_request(&body, a, args_n, v, action_body, NULL, true);
         rc = post(http, body.p, &shown, &only, &err);
@@ -232,7 +234,9 @@ static int change_matching(const struct cli_http *http, const struct cli_args *a
             incidents_print(only);
         if (rc == 0 && json_object_array_length(only) > 0 &&
             !confirm(v, json_object_array_length(only)))
-            rc = err_set(&err, -ECANCELED, "nothing was done (--yes asks nobody)");
+            rc = err_set(
+                &err, -ECANCELED,
+                "canceled, no incidents were changed; use --yes to skip the confirmation prompt");
         buf_reset(&body);
     }
     if (rc == 0 && (only == NULL || json_object_array_length(only) > 0)) {
@@ -242,7 +246,7 @@ static int change_matching(const struct cli_http *http, const struct cli_args *a
             objects_print_json(&response);
             rc = response.status == 200 || response.status == 202 ? 0 : 1;
         } else if (rc == 0 && json_object_array_length(list) == 0)
-            (void)printf("no incidents\n");
+            (void)printf("no matching incidents\n");
         else if (rc == 0 && print_results(http, v, list, action_body) != 0)
             rc = 1;
     }
@@ -273,9 +277,11 @@ static int check_ids(const struct cli_args *a, size_t args_n, const struct actio
         if (is_id(text, notes && i > 0 ? ID_MIN : 1))
             continue;
         if (notes && i > 0)
-            return cli_fail("\"%s\" is no incident's ID: put the text into quotes", text);
-        return cli_fail("\"%s\" is no incident's ID, which has digits and the letters a to f; "
-                        "matchers are such as 'alertname=\"%s\"'",
+            return cli_fail("\"%s\" is not an incident ID; if it is part of the note, put the "
+                            "whole note in quotes",
+                            text);
+        return cli_fail("\"%s\" is not an incident ID (IDs are hexadecimal); to select incidents "
+                        "by alert name, use a matcher such as 'alertname=\"%s\"'",
                         text, text);
     }
     return 0;
@@ -291,7 +297,7 @@ static int change(const struct cli_args *a, size_t args_n, const struct action *
     int status = 0;
 
     if (args_n == 0 && !wants_matching(a, 0))
-        return cli_fail("which incidents? Give IDs, matchers, --team or --site");
+        return cli_fail("no incidents selected; specify incident IDs, matchers, --team or --site");
     if (!wants_matching(a, args_n) && check_ids(a, args_n, v) != 0)
         return 1;
     if (cli_http_open(a, &http, &err) < 0)
@@ -317,7 +323,7 @@ static int change_by_options(const struct cli_args *a, const struct action *v)
 
 static int run_ack(const struct cli_args *a)
 {
-    return change_by_options(a, &(struct action){"ack", "acknowledged", "acknowledge"});
+    return change_by_options(a, &(struct action){"ack", "acknowledged", "Acknowledge"});
 }
 
 static int run_note(const struct cli_args *a)
@@ -327,81 +333,103 @@ static int run_note(const struct cli_args *a)
     const char *text = a->args[a->args_n - 1];
 
     if (text[strspn(text, " \t\n")] == '\0')
-        return cli_fail("the note is empty");
+        return cli_fail("the note must not be empty");
     JSON_OBJECT(&w, KV("comment", text));
-    return change(a, a->args_n - 1, &(struct action){"note", "noted", "note this about"},
+    return change(a, a->args_n - 1, &(struct action){"note", "note added", "Add this note to"},
                   action_body.p);
 }
 
 static int run_unack(const struct cli_args *a)
 {
-    return change_by_options(
-        a, &(struct action){"unack", "acknowledgement taken back", "take back the acks of"});
+    return change_by_options(a, &(struct action){"unack", "unacknowledged", "Unacknowledge"});
 }
 
 static int run_escalate(const struct cli_args *a)
 {
-    return change_by_options(a, &(struct action){"escalate", "the next step is due", "escalate"});
+    return change_by_options(
+        a, &(struct action){"escalate", "escalated to the next step", "Escalate"});
 }
 
 static int run_page(const struct cli_args *a)
 {
     if (cli_get(a, "to-user") == NULL && cli_get(a, "to-schedule") == NULL &&
         cli_get(a, "to-team") == NULL)
-        return cli_fail("page whom? Give --to-user, --to-schedule or --to-team");
-    return change_by_options(a, &(struct action){"responders", "they are paged", "page them for"});
+        return cli_fail("no responder specified; use --to-user, --to-schedule or --to-team");
+    return change_by_options(
+        a, &(struct action){"responders", "responder added", "Add this responder to"});
 }
 
 static int run_reassign(const struct cli_args *a)
 {
     if (cli_get(a, "to-user") == NULL && cli_get(a, "to-team") == NULL)
-        return cli_fail("to whom? Give --to-team or --to-user");
-    return change_by_options(a, &(struct action){"reassign", "reassigned", "reassign"});
+        return cli_fail("no new owner specified; use --to-team or --to-user");
+    return change_by_options(a, &(struct action){"reassign", "reassigned", "Reassign"});
 }
 
 static int run_resolve(const struct cli_args *a)
 {
-    return change_by_options(a, &(struct action){"resolve", "resolved", "resolve"});
+    return change_by_options(a, &(struct action){"resolve", "resolved", "Resolve"});
 }
 
 #define COMMENT \
     { \
-        .name = "comment", .letter = 'c', .value = "TEXT", .help = "kept in the timeline" \
+        .name = "comment", .letter = 'c', .value = "TEXT", \
+        .help = "Comment to add to the incident's timeline" \
     }
 static const struct cli_option comment_options[] = {COMMENT};
 static const struct cli_option page_options[] = {
-    {.name = "to-user", .value = "USER", .help = "this one, by their own rules"},
-    {.name = "to-schedule", .value = "SCHEDULE", .help = "whoever is on call by it now"},
-    {.name = "to-team", .value = "TEAM", .help = "those whom the first step of its policy names"},
+    {.name = "to-user",
+     .value = "USER",
+     .help = "Page this user according to their notification rules"},
+    {.name = "to-schedule",
+     .value = "SCHEDULE",
+     .help = "Page the current on-call engineer of this schedule"},
+    {.name = "to-team",
+     .value = "TEAM",
+     .help = "Page the first step of this team's escalation policy"},
     COMMENT,
 };
 static const struct cli_option reassign_options[] = {
-    {.name = "to-team", .value = "TEAM", .help = "it becomes the owner"},
-    {.name = "to-user", .value = "USER", .help = "paged by their own rules"},
+    {.name = "to-team", .value = "TEAM", .help = "Team that becomes the owner of the incident"},
+    {.name = "to-user", .value = "USER", .help = "User to assign the incident to"},
     COMMENT,
 };
 static const struct cli_option resolve_options[] = {
     COMMENT,
-    {.name = "force", .help = "resolve although an alert is still firing"},
+    {.name = "force", .help = "Resolve the incident even if an alert is still firing"},
 };
 static const struct cli_option matching_options[] = {
-    {.name = "team", .value = "TEAM", .help = "all that this team owns"},
-    {.name = "site", .value = "SITE", .help = "all that affect this site"},
-    {.name = "most", .value = "N", .fallback = "100", .help = "refuse when more match"},
-    {.name = "yes", .letter = 'y', .help = "show and ask nothing, for scripts"},
+    {.name = "team", .value = "TEAM", .help = "Select the open incidents that this team owns"},
+    {.name = "site", .value = "SITE", .help = "Select the open incidents that affect this site"},
+    {.name = "most",
+     .value = "N",
+     .fallback = "100",
+     .help = "Make no changes if more than N incidents match"},
+    {.name = "yes", .letter = 'y', .help = "Skip the list of matches and the confirmation prompt"},
 };
 
-#define WHICH "\nMatchers take all open incidents with such an alert. They are shown first."
+#define SELECTION_HELP \
+    "You can shorten an ID to its first six or more characters. Instead of IDs,\n" \
+    "you can use matchers, --team or --site to select open incidents. Matchers\n" \
+    "select the incidents that have a matching firing alert. The command then\n" \
+    "lists the incidents and asks for confirmation, unless you use --yes."
 
 static const struct cli_command commands[] = {
     {
         .name = "incidents ack",
         .args = "ID|MATCHER...",
         .args_max = CLI_ARGS_ANY,
-        .summary = "acknowledge: stop the escalation, take it into your care",
-        .text = "Recorded under the user of the credentials. When the node asked is not the one\n"
-                "that pages, the request goes there. An edge that escalates by itself takes it, "
-                "too." WHICH,
+        .summary = "Acknowledge incidents and stop their escalation",
+        .text = "Acknowledging an incident stops its escalation and shows others that you are\n"
+                "working on it. The acknowledgement is recorded under the user you are logged\n"
+                "in as. New alerts that join the incident later can page you again.\n\n"
+                "You can send the request to any global node, or to an edge that is on\n"
+                "standby. If the acknowledgement is saved but the node with paging duty has\n"
+                "not confirmed it yet, the command says so and still exits with status "
+                "0.\n\n" SELECTION_HELP "\n\n"
+                "Examples:\n"
+                "  tocsinctl incidents ack 4f1c0a9b -c \"looking into it\"\n"
+                "  tocsinctl incidents ack --team storage alertname=DiskFull",
         .sets = {CLI_SET(comment_options), CLI_SET(matching_options), CLI_SET(cli_http_options)},
         .settings = CLI_SETTINGS_OWN,
         .run = run_ack,
@@ -411,10 +439,13 @@ static const struct cli_command commands[] = {
         .args = "ID|MATCHER... TEXT",
         .args_min = 1,
         .args_max = CLI_ARGS_ANY,
-        .summary = "note something about an incident, also after its end",
+        .summary = "Add a note to incidents",
         .text =
-            "Recorded under the user of the credentials, and shown in the incident's timeline at\n"
-            "all global nodes. An edge that escalates by itself takes it, too." WHICH,
+            "Adds a note of up to 1,000 bytes to the incident's timeline on all global\n"
+            "nodes, under the user you are logged in as. You can also add a note to a\n"
+            "resolved incident, or through an edge that is on standby.\n\n" SELECTION_HELP "\n\n"
+            "Example:\n"
+            "  tocsinctl incidents note 4f1c0a9b \"replaced the disk in rack 4\"",
         .sets = {{.n = 0}, CLI_SET(matching_options), CLI_SET(cli_http_options)},
         .settings = CLI_SETTINGS_OWN,
         .run = run_note,
@@ -423,8 +454,12 @@ static const struct cli_command commands[] = {
         .name = "incidents unack",
         .args = "ID|MATCHER...",
         .args_max = CLI_ARGS_ANY,
-        .summary = "take an acknowledgement back: the escalation goes on",
-        .text = "Decided by the node that pages: the request goes there." WHICH,
+        .summary = "Unacknowledge incidents and resume paging",
+        .text = "Removes all acknowledgements from the incident and restarts its escalation\n"
+                "policy. If necessary, the request is forwarded to the global node that has\n"
+                "paging duty.\n\n" SELECTION_HELP "\n\n"
+                "Example:\n"
+                "  tocsinctl incidents unack 4f1c0a9b -c \"I cannot get to this in time\"",
         .sets = {CLI_SET(comment_options), CLI_SET(matching_options), CLI_SET(cli_http_options)},
         .settings = CLI_SETTINGS_OWN,
         .run = run_unack,
@@ -433,8 +468,13 @@ static const struct cli_command commands[] = {
         .name = "incidents escalate",
         .args = "ID|MATCHER...",
         .args_max = CLI_ARGS_ANY,
-        .summary = "page the next step now",
-        .text = "The policy goes on from there, also when the incident was acknowledged." WHICH,
+        .summary = "Escalate incidents to the next step immediately",
+        .text = "Pages the next step of the escalation policy without waiting, and the policy\n"
+                "continues from that step. If the incident was acknowledged, the\n"
+                "acknowledgement is removed. You cannot escalate an incident that is resolved\n"
+                "or suppressed.\n\n" SELECTION_HELP "\n\n"
+                "Example:\n"
+                "  tocsinctl incidents escalate 4f1c0a9b -c \"need help from the team lead\"",
         .sets = {CLI_SET(comment_options), CLI_SET(matching_options), CLI_SET(cli_http_options)},
         .settings = CLI_SETTINGS_OWN,
         .run = run_escalate,
@@ -443,9 +483,14 @@ static const struct cli_command commands[] = {
         .name = "incidents page",
         .args = "ID|MATCHER...",
         .args_max = CLI_ARGS_ANY,
-        .summary = "page somebody else, too",
-        .text = "The policy continues as before. They are paged until they, or someone from the\n"
-                "requested team or schedule, acknowledge." WHICH,
+        .summary = "Add a responder to incidents",
+        .text = "Pages an additional user, schedule or team. Specify exactly one of\n"
+                "--to-user, --to-schedule and --to-team. The incident's own escalation\n"
+                "continues unchanged.\n\n"
+                "The responder is paged until they acknowledge the incident, or until another\n"
+                "member of the requested team or schedule does.\n\n" SELECTION_HELP "\n\n"
+                "Example:\n"
+                "  tocsinctl incidents page 4f1c0a9b --to-team network -c \"packet loss\"",
         .sets = {CLI_SET(page_options), CLI_SET(matching_options), CLI_SET(cli_http_options)},
         .settings = CLI_SETTINGS_OWN,
         .run = run_page,
@@ -454,11 +499,15 @@ static const struct cli_command commands[] = {
         .name = "incidents reassign",
         .args = "ID|MATCHER...",
         .args_max = CLI_ARGS_ANY,
-        .summary = "give it to another team, or to a user",
-        .text =
-            "The first step of the team's policy is paged now. Acknowledgements end. It needs a "
-            "member\nof the team that has the incident, of the one that gets it, or of one above "
-            "them." WHICH,
+        .summary = "Reassign incidents to another team or a user",
+        .text = "Removes all acknowledgements and immediately pages the new owner. For a\n"
+                "team, the first step of its escalation policy is paged. A user is paged\n"
+                "according to their notification rules.\n\n"
+                "You must be a member of the current team, the new team, or a team above\n"
+                "either of them. You can also reassign an incident to yourself.\n\n" SELECTION_HELP
+                "\n\n"
+                "Example:\n"
+                "  tocsinctl incidents reassign 4f1c0a9b --to-team storage",
         .sets = {CLI_SET(reassign_options), CLI_SET(matching_options), CLI_SET(cli_http_options)},
         .settings = CLI_SETTINGS_OWN,
         .run = run_reassign,
@@ -467,9 +516,13 @@ static const struct cli_command commands[] = {
         .name = "incidents resolve",
         .args = "ID|MATCHER...",
         .args_max = CLI_ARGS_ANY,
-        .summary = "resolve by hand",
-        .text = "Refused while an alert of the incident is still firing, unless --force is given.\n"
-                "Decided by the node that pages: the request goes there." WHICH,
+        .summary = "Resolve incidents manually",
+        .text = "An incident normally resolves automatically when its last alert resolves. If\n"
+                "one of its alerts is still firing, this command fails unless you use\n"
+                "--force. If necessary, the request is forwarded to the global node that has\n"
+                "paging duty.\n\n" SELECTION_HELP "\n\n"
+                "Example:\n"
+                "  tocsinctl incidents resolve 4f1c0a9b --force -c \"host was decommissioned\"",
         .sets = {CLI_SET(resolve_options), CLI_SET(matching_options), CLI_SET(cli_http_options)},
         .settings = CLI_SETTINGS_OWN,
         .run = run_resolve,

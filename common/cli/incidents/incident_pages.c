@@ -3,6 +3,7 @@
 #include "common/base/ascii_and_encodings.h"
 #include "common/base/json/json_fields.h"
 #include "common/base/text/time_text.h"
+#include "common/cli/history/history_incident_text.h"
 #include "common/cli/lib/amtool_list_helpers.h"
 #include "common/cli/lib/human_output.h"
 #include "common/io/sys/clock_and_entropy.h"
@@ -186,11 +187,15 @@ static bool collect_others(const struct cli_http *http, struct json_object *firs
         other.url = arena_str(http->arena, url).p;
         /* Never switch from https to http, because the request carries the credentials. */
         if (str_starts(str_from(http->url), STR("https://")) && !str_starts(url, STR("https://")))
-            rc = err_set(&err, -EINVAL, "its URL in `globals` is not https");
+            rc = err_set(&err, -EINVAL,
+                         "its URL under \"globals\" does not use HTTPS, so credentials cannot be "
+                         "sent to it safely");
         else
             rc = collect(&other, since, rows, NULL, &err);
         if (rc < 0)
-            cli_warn("what " STR_FMT " has paged is missing: %s", STR_ARG(name), err.text);
+            cli_warn("pages sent by global node " STR_FMT
+                     " may be missing because it could not be queried: %s",
+                     STR_ARG(name), err.text);
         all &= rc == 0;
     }
     return all;
@@ -210,15 +215,19 @@ static struct json_object *sorted(struct json_object *rows)
 static void print_rows(struct json_object *rows, bool all, bool json)
 {
     static const struct object_column columns[] = {
-        {"AT", {"at"}},       {"WHAT", {"what"}}, {"WHO", {"who"}}, {"INCIDENT", {"incident"}},
-        {"TITLE", {"title"}}, {"WHY", {"text"}},
+        {"TIME", {"at"}},           {"EVENT", {"what"}},  {"WHO", {"who"}},
+        {"INCIDENT", {"incident"}}, {"TITLE", {"title"}}, {"DETAILS", {"text"}},
     };
 
-    if (json)
+    if (json) {
         list_print_json(rows);
-    else
-        objects_print_table(rows, columns, ARRAY_SIZE(columns),
-                            all ? "nobody was paged" : "no pages are known");
+        return;
+    }
+    JSON_EACH (rows, it)
+        history_translate_timeline_entry(it.o);
+    objects_print_table(rows, columns, ARRAY_SIZE(columns),
+                        all ? "no one was paged in this period"
+                            : "no pages were found, but the results may be incomplete");
 }
 
 static int run_pages(const struct cli_args *a)
@@ -234,7 +243,8 @@ static int run_pages(const struct cli_args *a)
     int rc;
 
     if (duration_parse(str_from(within), &within_ms, NULL) < 0)
-        return cli_fail("--within %s: is no duration such as 8h or 1d", within);
+        return cli_fail("invalid value \"%s\" for --within: expected a duration such as 8h or 1d",
+                        within);
     if (cli_http_open(a, &http, &err) < 0)
         return cli_fail("%s", err.text);
     rows = json_object_new_array();
@@ -247,7 +257,8 @@ static int run_pages(const struct cli_args *a)
      * the global nodes. */
     edge = rc == 0 && json_object_object_get_ex(first.json, "standby", NULL);
     if (edge)
-        cli_warn("this edge tells what it has paged itself: ask the others of the site, too");
+        cli_warn("an edge only lists the pages that it sent itself; query the other edges in this "
+                 "site to see the rest");
     if (rc == 0)
         print_rows(in_order, all && !edge, http.json);
     json_object_put(in_order);
@@ -260,17 +271,21 @@ static int run_pages(const struct cli_args *a)
 static const struct cli_option options[] = {
     {.name = "within",
      .value = "DURATION",
-     .help = "only what happened within this time: 12h, 7d",
+     .help = "How far back to look, such as 12h or 7d",
      .fallback = "24h"},
 };
 
 static const struct cli_command commands[] = {
     {
         .name = "incidents pages",
-        .summary = "show who was paged for what, and who acknowledged",
-        .text =
-            "Asks every global node, as the last pages may not be known to all. Exits with 1 when\n"
-            "one can't be asked: then some may be missing.",
+        .summary = "List recent pages and acknowledgements",
+        .text = "Lists the pages, failed pages and acknowledgements of all incidents in\n"
+                "chronological order.\n\n"
+                "The command queries every global node, because the latest pages may not have\n"
+                "been replicated yet. If a node cannot be queried, some pages may be missing\n"
+                "and the exit status is 1.\n\n"
+                "Example:\n"
+                "  tocsinctl incidents pages --within 7d",
         .sets = {CLI_SET(options), CLI_SET(cli_http_options)},
         .settings = CLI_SETTINGS_OWN,
         .run = run_pages,

@@ -2,6 +2,7 @@
 #include "common/cli/incidents/incidents.h"
 #include "common/base/ascii_and_encodings.h"
 #include "common/base/json/json.h"
+#include "common/cli/incidents/incident_text.h"
 #include "common/cli/lib/human_output.h"
 
 #include <stdio.h>
@@ -27,7 +28,7 @@ void incidents_print(struct json_object *list)
         {"ACKED BY", {"acked_by"}},    {"TITLE", {"title"}},
     };
 
-    objects_print_table(list, columns, ARRAY_SIZE(columns), "no incidents");
+    objects_print_table(list, columns, ARRAY_SIZE(columns), "no matching incidents");
 }
 
 static void print_list(struct json_object *response, struct json_object *list)
@@ -40,7 +41,8 @@ static void print_list(struct json_object *response, struct json_object *list)
         cli_warn("this site is on standby, so only its own open incidents are listed");
     incidents_print(list);
     if (json_get_u64(response, "matching", &matching, NULL) == 0 && matching > shown)
-        printf("%zu of %llu; --limit shows more\n", shown, (unsigned long long)matching);
+        printf("Showing %zu of %llu incidents. Use --limit to show more.\n", shown,
+               (unsigned long long)matching);
 }
 
 static int run_list(const struct cli_args *a)
@@ -99,17 +101,6 @@ static void drop_details(struct json_object *o)
     }
 }
 
-static void print_list_of(const char *key, struct json_object *list)
-{
-    static const struct object_column timeline[] = {
-        {"at", {"at"}},     {"what", {"what"}}, {"who", {"who"}},
-        {"text", {"text"}}, {"node", {"node"}},
-    };
-    bool known = strcmp(key, "timeline") == 0;
-
-    objects_print_table(list, known ? timeline : NULL, known ? ARRAY_SIZE(timeline) : 0, "");
-}
-
 /* Removes duplicate members so that each alert is shown once. The API returns one member for each
  * edge that reports the alert. */
 static void drop_duplicate_members(struct json_object *o)
@@ -133,8 +124,7 @@ static void print_lists(struct json_object *o)
         if (!json_object_is_type(value, json_type_array) || json_object_array_length(value) == 0 ||
             !json_object_is_type(json_object_array_get_idx(value, 0), json_type_object))
             continue;
-        printf("\n%s%s%s\n", cli_color(CLI_BOLD), key, cli_color(CLI_PLAIN));
-        print_list_of(key, value);
+        incident_print_section(key, value);
     }
 }
 
@@ -144,7 +134,8 @@ static void print_incident(struct json_object *response)
 
     drop_duplicate_members(o);
     drop_details(o);
-    objects_print_fields(o);
+    incident_print_status(o);
+    incident_print_fields(o);
     print_lists(o);
     if (o != response)
         print_lists(response);
@@ -174,16 +165,25 @@ static int run_show(const struct cli_args *a)
 }
 
 static const struct cli_option list_options[] = {
-    {.name = "state", .value = "STATE", .help = "triggered, acknowledged, resolved or open"},
-    {.name = "team", .value = "TEAM", .help = "owned by this team"},
-    {.name = "site", .value = "SITE", .help = "affecting this site"},
-    {.name = "limit", .value = "N", .help = "at most so many, the newest (default the server's)"},
+    {.name = "state",
+     .value = "STATE",
+     .help = "Filter by state: triggered, acknowledged, resolved or open"},
+    {.name = "team", .value = "TEAM", .help = "Show only incidents that this team owns"},
+    {.name = "site", .value = "SITE", .help = "Show only incidents that affect this site"},
+    {.name = "limit", .value = "N", .help = "Maximum number of incidents to show (default: 500)"},
 };
 
 static const struct cli_command commands[] = {
     {
         .name = "incidents list",
-        .summary = "list incidents",
+        .summary = "List incidents",
+        .text = "Lists incidents, newest first. An incident is triggered until someone\n"
+                "acknowledges it or it is resolved. Use --state open to list both triggered\n"
+                "and acknowledged incidents.\n\n"
+                "If all of an incident's alerts are suppressed, its state is shown as\n"
+                "silenced, inhibited or muted, and its escalation is paused.\n\n"
+                "Example:\n"
+                "  tocsinctl incidents list --state open --team storage",
         .sets = {CLI_SET(list_options), CLI_SET(cli_http_options)},
         .settings = CLI_SETTINGS_OWN,
         .run = run_list,
@@ -193,7 +193,14 @@ static const struct cli_command commands[] = {
         .args = "ID",
         .args_min = 1,
         .args_max = 1,
-        .summary = "show an incident with its members and timeline",
+        .summary = "Show an incident with its alerts and timeline",
+        .text = "Shows the incident's status and who will be paged next, followed by its\n"
+                "alerts, acknowledgements, pages and timeline. You can shorten the ID to its\n"
+                "first six or more characters.\n\n"
+                "An alert is \"stale\" if it was firing when its edge became unreachable. A\n"
+                "page is \"accepted\" once the receiver has accepted it for delivery.\n\n"
+                "Example:\n"
+                "  tocsinctl incidents show 4f1c0a9b",
         .sets = {CLI_SET(cli_http_options)},
         .settings = CLI_SETTINGS_OWN,
         .run = run_show,

@@ -70,7 +70,7 @@ static void print_on_call(struct json_object *response)
     static const struct object_column columns[] = {
         {"TEAM", {"team"}},
         {"ROLE", {"role"}},
-        {"ON CALL", {"user", "receiver"}, "NOBODY"},
+        {"ON CALL", {"user", "receiver"}, "NO ONE"},
         {"UNTIL", {"until"}},
         {"SCHEDULE", {"schedule"}},
         {"WARNING", {"warning"}}, /* This column is shown only if a row has a warning. */
@@ -78,7 +78,7 @@ static void print_on_call(struct json_object *response)
     struct json_object *list = list_of(response, "oncall");
 
     objects_print_table(list, columns, ARRAY_SIZE(columns) - !has_warning(list),
-                        "no team has roles");
+                        "no on-call roles are configured");
 }
 
 static int run_on_call(const struct cli_args *a)
@@ -145,16 +145,16 @@ static void print_schedules(struct json_object *response)
 {
     static const struct object_column columns[] = {
         {"SCHEDULE", {"name"}},
-        {"ON CALL", {"user"}, "NOBODY"},
+        {"ON CALL", {"user"}, "NO ONE"},
         {"UNTIL", {"until"}},
         {"TIME ZONE", {"time_zone"}},
     };
 
     objects_print_table(list_of(response, "schedules"), columns, ARRAY_SIZE(columns),
-                        "global.yml has no schedules");
+                        "no schedules are configured in global.yml");
 }
 
-/* Prepares an override for display. Describes a swap as "swaps with USER", and removes the
+/* Prepares an override for display. Marks a swap as "USER (swap)", and removes the
  * "cancelled" field if it is false. */
 static void format_override(struct json_object *o)
 {
@@ -167,7 +167,7 @@ static void format_override(struct json_object *o)
     if (swap) {
         struct buf text CLEARED = BUF_EMPTY;
 
-        buf_add_fmt(&text, "swaps with " STR_FMT, STR_ARG(with));
+        buf_add_fmt(&text, STR_FMT " (swap)", STR_ARG(with));
         json_object_object_add(o, "instead_of", json_object_new_string(text.p));
     }
     if (!cancelled)
@@ -179,18 +179,19 @@ static void print_shifts(struct json_object *response)
     static const struct object_column shifts[] = {
         {"FROM", {"from"}},
         {"UNTIL", {"until"}},
-        {"ON CALL", {"user"}, "NOBODY"},
+        {"ON CALL", {"user"}, "NO ONE"},
         {"INSTEAD OF", {"planned"}},
     };
     static const struct object_column overrides[] = {
         {"OVERRIDE", {"id"}},           {"FROM", {"from"}},
         {"UNTIL", {"until"}},           {"USER", {"user"}},
-        {"INSTEAD OF", {"instead_of"}}, {"BY", {"by"}},
-        {"CANCELLED", {"cancelled"}},   {"COMMENT", {"comment"}},
+        {"INSTEAD OF", {"instead_of"}}, {"CREATED BY", {"by"}},
+        {"CANCELED", {"cancelled"}},    {"COMMENT", {"comment"}},
     };
     struct json_object *list = list_of(response, "overrides");
 
-    objects_print_table(list_of(response, "shifts"), shifts, ARRAY_SIZE(shifts), "no shifts");
+    objects_print_table(list_of(response, "shifts"), shifts, ARRAY_SIZE(shifts),
+                        "no shifts in this period");
     if (list == NULL || json_object_array_length(list) == 0)
         return;
     JSON_EACH (list, it)
@@ -228,7 +229,7 @@ static int run_calendar(const struct cli_args *a)
     const char *user = cli_get(a, "of");
 
     if ((a->args_n == 0) == (user == NULL))
-        return cli_fail("name a schedule, or a user by --of");
+        return cli_fail("specify either a schedule or --of USER");
     buf_add_fmt(&path, "%s", user != NULL ? "/api/v1/users" : API);
     add_name(&path, user != NULL ? user : a->args[0]);
     buf_add_fmt(&path, "/calendar");
@@ -288,7 +289,7 @@ static int post(const struct cli_args *a, const char *user, const char *instead_
             json_put_str(&w, texts[i], str_from(cli_get(a, texts[i])));
     }
     json_close_object(&w);
-    return call(a, "POST", path.p, body.p, swap ? "swapped" : "overridden");
+    return call(a, "POST", path.p, body.p, swap ? "swap created" : "override created");
 }
 
 static int run_override(const struct cli_args *a)
@@ -307,39 +308,46 @@ static int run_cancel(const struct cli_args *a)
 
     buf_add_fmt(&path, "/api/v1/overrides");
     add_name(&path, a->args[0]);
-    return call(a, "DELETE", path.p, NULL, "taken back");
+    return call(a, "DELETE", path.p, NULL, "override canceled");
 }
 
 /* ---- Command table ---- */
 
-#define TIMES \
-    "TIME is 2026-12-24 09:00 or 09:00, by the schedule's own clock, or has an offset: " \
-    "2026-12-24T09:00:00+01:00."
+#define TIME_HELP \
+    "TIME is a date and time (2026-12-24 09:00) or a time of day (09:00) in the\n" \
+    "schedule's time zone, or a time with an offset (2026-12-24T09:00:00+01:00)."
 
 static const struct cli_option on_call_options[] = {
-    {.name = "at", .value = "TIME", .help = "then instead of now"},
-    {.name = "team", .value = "TEAM", .help = "all roles that this team has, or those above it"},
+    {.name = "at", .value = "TIME", .help = "Show who is on call at this time instead of now"},
+    {.name = "team", .value = "TEAM", .help = "Show this team's roles, including inherited ones"},
 };
 
 static const struct cli_option show_options[] = {
-    {.name = "from", .value = "TIME", .help = "shifts from then on (default now)"},
-    {.name = "until", .value = "TIME", .help = "up to then (default two weeks later)"},
+    {.name = "from", .value = "TIME", .help = "Start of the period to show (default: now)"},
+    {.name = "until",
+     .value = "TIME",
+     .help = "End of the period to show (default: two weeks after the start)"},
 };
 
 static const struct cli_option calendar_options[] = {
-    {.name = "of", .value = "USER", .help = "this user's shifts, in all schedules"},
+    {.name = "of",
+     .value = "USER",
+     .help = "Show the calendar URL for this user's shifts in all schedules"},
 };
 
 #define WHEN \
-    {.name = "from", .value = "TIME", .help = "when it begins (default now)"}, \
-        {.name = "until", .value = "TIME", .help = "when it ends"}, \
-        {.name = "for", .value = "DURATION", .help = "how long it lasts, instead of --until"}, \
+    {.name = "from", .value = "TIME", .help = "Start time (default: now)"}, \
+        {.name = "until", .value = "TIME", .help = "End time"}, \
+        {.name = "for", \
+         .value = "DURATION", \
+         .help = "Duration, such as 8h; an alternative to --until"}, \
     { \
-        .name = "comment", .letter = 'c', .value = "TEXT", .help = "why; shown with it" \
+        .name = "comment", .letter = 'c', .value = "TEXT", \
+        .help = "Reason for the change, shown in the schedule and its calendar" \
     }
 
 static const struct cli_option override_options[] = {
-    {.name = "instead-of", .value = "USER", .help = "only where this one would be on call"},
+    {.name = "instead-of", .value = "USER", .help = "Take over only the shifts of this user"},
     WHEN,
 };
 static const struct cli_option swap_options[] = {WHEN};
@@ -348,9 +356,14 @@ static const struct cli_command commands[] = {
     {
         .name = "oncall",
         .args = "",
-        .summary = "show who is on call",
-        .text = "For each team's roles: the user or receiver that a step would page.\n"
-                "TIME is 2026-12-24 20:00, by this machine's clock, or has an offset.",
+        .summary = "Show who is on call",
+        .text = "For each role of each team, shows the user or receiver that an escalation\n"
+                "step would page. A WARNING column appears if an on-call engineer has a\n"
+                "contact method that cannot work.\n\n"
+                "TIME is a date and time (2026-12-24 20:00) or a time of day (20:00) in the\n"
+                "local time zone, or a time with an offset (2026-12-24T20:00:00+01:00).\n\n"
+                "Example:\n"
+                "  tocsinctl oncall --team storage --at \"2026-12-24 20:00\"",
         .sets = {CLI_SET(on_call_options), CLI_SET(cli_http_options)},
         .settings = CLI_SETTINGS_OWN,
         .run = run_on_call,
@@ -359,8 +372,12 @@ static const struct cli_command commands[] = {
         .name = "schedule show",
         .args = "[SCHEDULE]",
         .args_max = 1,
-        .summary = "show all schedules, or the shifts and overrides of one",
-        .text = TIMES,
+        .summary = "List schedules, or show one schedule's shifts",
+        .text = "Without an argument, lists all schedules and who is currently on call. With\n"
+                "a SCHEDULE, shows its shifts and overrides for the next two weeks, or for\n"
+                "the period between --from and --until.\n\n" TIME_HELP "\n\n"
+                "Example:\n"
+                "  tocsinctl schedule show storage",
         .sets = {CLI_SET(show_options), CLI_SET(cli_http_options)},
         .settings = CLI_SETTINGS_OWN,
         .run = run_show,
@@ -369,9 +386,15 @@ static const struct cli_command commands[] = {
         .name = "schedule calendar",
         .args = "[SCHEDULE]",
         .args_max = 1,
-        .summary = "show the secret address of a calendar to subscribe to",
-        .text = "Whoever knows it sees who is on call, without a login. Another text under "
-                "`calendar` in global.yml makes another address.",
+        .summary = "Print the URL of an on-call calendar",
+        .text = "Prints a URL that you can subscribe to in a calendar app. Specify a SCHEDULE\n"
+                "for all of its shifts, or --of USER for one user's shifts.\n\n"
+                "Keep the URL secret, because anyone who has it can see who is on call\n"
+                "without logging in. To revoke it and get a new one, change the \"calendar\"\n"
+                "value of the schedule or user in global.yml.\n\n"
+                "Examples:\n"
+                "  tocsinctl schedule calendar storage\n"
+                "  tocsinctl schedule calendar --of ann",
         .sets = {CLI_SET(calendar_options), CLI_SET(cli_http_options)},
         .settings = CLI_SETTINGS_OWN,
         .run = run_calendar,
@@ -381,8 +404,13 @@ static const struct cli_command commands[] = {
         .args = "SCHEDULE USER",
         .args_min = 2,
         .args_max = 2,
-        .summary = "put USER on call for a while, whoever's turn it is",
-        .text = TIMES,
+        .summary = "Put a user on call temporarily",
+        .text = "Puts USER on call in place of the scheduled on-call engineer. Set the end of\n"
+                "the override with --until or --for. If overrides overlap, the newest one\n"
+                "takes precedence.\n\n" TIME_HELP "\n\n"
+                "Examples:\n"
+                "  tocsinctl schedule override storage bob --until 18:00\n"
+                "  tocsinctl schedule override storage bob --instead-of ann --for 3d",
         .sets = {CLI_SET(override_options), CLI_SET(cli_http_options)},
         .settings = CLI_SETTINGS_OWN,
         .run = run_override,
@@ -392,8 +420,11 @@ static const struct cli_command commands[] = {
         .args = "SCHEDULE USER USER",
         .args_min = 3,
         .args_max = 3,
-        .summary = "let two users take each other's shifts for a while",
-        .text = TIMES,
+        .summary = "Swap two users' shifts temporarily",
+        .text = "Each user takes the other's shifts during the period. Set the end of the\n"
+                "period with --until or --for.\n\n" TIME_HELP "\n\n"
+                "Example:\n"
+                "  tocsinctl schedule swap storage ann bob --from 2026-12-21 --for 14d",
         .sets = {CLI_SET(swap_options), CLI_SET(cli_http_options)},
         .settings = CLI_SETTINGS_OWN,
         .run = run_swap,
@@ -403,7 +434,11 @@ static const struct cli_command commands[] = {
         .args = "ID",
         .args_min = 1,
         .args_max = 1,
-        .summary = "take an override or a swap back",
+        .summary = "Cancel an override or a swap",
+        .text = "Cancels an upcoming override or swap, or ends an active one early. To find\n"
+                "its ID, run \"tocsinctl schedule show SCHEDULE\".\n\n"
+                "Example:\n"
+                "  tocsinctl schedule cancel 4f1c0a9be2d87731",
         .sets = {CLI_SET(cli_http_options)},
         .settings = CLI_SETTINGS_OWN,
         .run = run_cancel,

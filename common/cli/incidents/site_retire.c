@@ -23,10 +23,10 @@ static void retire_on_node(const struct cli_http *http, struct str node, struct 
         (void)cli_fail(STR_FMT ": %s", STR_ARG(node), err.text);
         r->failed++;
     } else if (response.status == 200) {
-        printf(STR_FMT "  %s is forgotten\n", STR_ARG(node), r->site);
+        printf(STR_FMT ": retired site %s\n", STR_ARG(node), r->site);
         r->done++;
     } else if (response.status == 404) {
-        printf(STR_FMT "  does not know %s\n", STR_ARG(node), r->site);
+        printf(STR_FMT ": site %s is unknown or already retired\n", STR_ARG(node), r->site);
     } else {
         (void)cli_fail(STR_FMT ": %s", STR_ARG(node), cli_response_error(&response));
         r->failed++;
@@ -45,7 +45,9 @@ static void retire_on_other_nodes(const struct cli_http *http, struct json_objec
             continue;
         /* Never switch from https to http, because the request carries the credentials. */
         if (str_starts(str_from(http->url), STR("https://")) && !str_starts(url, STR("https://"))) {
-            (void)cli_fail(STR_FMT ": its URL in `globals` is not https", STR_ARG(name));
+            (void)cli_fail("skipped " STR_FMT " because its URL under \"globals\" does not use "
+                           "HTTPS, so credentials cannot be sent to it safely",
+                           STR_ARG(name));
             r->failed++;
             continue;
         }
@@ -66,7 +68,7 @@ int cli_site_retire(const struct cli_args *a)
     int rc;
 
     if (!identity_name_valid(str_from(r.site)))
-        return cli_fail("\"%s\" is no name of a site", r.site);
+        return cli_fail("\"%s\" is not a valid site name", r.site);
     if (cli_http_open(a, &http, &err) < 0)
         return cli_fail("%s", err.text);
     buf_add_fmt(&path, "/api/v1/sites/%s", r.site);
@@ -83,6 +85,6 @@ int cli_site_retire(const struct cli_args *a)
     if (rc < 0)
         return cli_fail("%s", err.text);
     if (r.done == 0 && r.failed == 0)
-        return cli_fail("no global node knows a site %s", r.site);
+        return cli_fail("site %s was not found on any global node", r.site);
     return r.failed > 0;
 }

@@ -72,23 +72,24 @@ static void print_sites(struct json_object *sites)
     static const struct object_column columns[] = {
         {"SITE", {"site"}},
         {"STATE", {"state"}},
-        {"NODE", {"node"}},
-        {"STREAM", {"stream"}},
-        {"LIVE", {"live"}},
+        {"EDGE", {"node"}},
+        {"SPOOL ID", {"stream"}},
+        {"REACHABLE", {"live"}},
         {"LAST SEEN (MS AGO)", {"last_seen_ms_ago"}},
-        {"DUTY", {"duty_holder", "duty"}, "-"},
-        {"GRANTED BY", {"granted_by"}},
-        {"CURSOR", {"cursor"}},
+        {"PAGING DUTY", {"duty_holder", "duty"}, "-"},
+        {"ASSIGNED BY", {"granted_by"}},
+        {"SPOOL POSITION", {"cursor"}},
     };
     struct json_object *rows = flatten(sites);
 
-    objects_print_table(rows, columns, ARRAY_SIZE(columns), "no sites");
+    objects_print_table(rows, columns, ARRAY_SIZE(columns),
+                        "no site has connected to this global node");
     json_object_put(rows);
 }
 
 static void print_teams(struct json_object *teams)
 {
-    objects_print_table(teams, NULL, 0, "no teams");
+    objects_print_table(teams, NULL, 0, "no teams are configured");
 }
 
 static int run_sites(const struct cli_args *a)
@@ -104,7 +105,15 @@ static int run_teams(const struct cli_args *a)
 static const struct cli_command commands[] = {
     {
         .name = "sites",
-        .summary = "list datacenters, their edges and who holds paging duty",
+        .summary = "List sites, their edges and paging duty",
+        .text = "Shows one row for each edge. A site's STATE is \"live\" if its edges are\n"
+                "reporting to the global node, and \"silent\" if the site is unreachable.\n\n"
+                "PAGING DUTY is the global node that sends pages for the site, and ASSIGNED\n"
+                "BY is the edge that chose it. SPOOL POSITION is the number of the last alert\n"
+                "update that the global node received from the edge. LAST SEEN is -1 if the\n"
+                "edge has not connected since the global node started.\n\n"
+                "Example:\n"
+                "  tocsinctl sites --global.url https://g1:9193",
         .sets = {CLI_SET(cli_http_options)},
         .settings = CLI_SETTINGS_OWN,
         .run = run_sites,
@@ -114,17 +123,25 @@ static const struct cli_command commands[] = {
         .args = "SITE",
         .args_min = 1,
         .args_max = 1,
-        .summary = "forget a datacenter that is gone for good",
-        .text =
-            "Stop its edges first, and wait until the site is silent. What fired there ends. Asks "
-            "every\nglobal node; exits with 1 when one can't be asked: run it again then.",
+        .summary = "Remove a site that is permanently shut down",
+        .text = "Removes the site from every global node and resolves the alerts that were\n"
+                "still firing there. Stop the site's edges first, and wait until \"tocsinctl\n"
+                "sites\" shows its state as \"silent\". You must be a member of the root team.\n\n"
+                "If a global node cannot be reached, the exit status is 1. Run the command\n"
+                "again when the node is back.\n\n"
+                "Example:\n"
+                "  tocsinctl sites retire ams1",
         .sets = {CLI_SET(cli_http_options)},
         .settings = CLI_SETTINGS_OWN,
         .run = cli_site_retire,
     },
     {
         .name = "teams",
-        .summary = "list the teams and what they own",
+        .summary = "List teams and the alerts that they own",
+        .text = "Shows each team with its parent team, the matchers for the alerts that it\n"
+                "owns, its escalation policy and its roles.\n\n"
+                "Example:\n"
+                "  tocsinctl teams --global.url https://g1:9193",
         .sets = {CLI_SET(cli_http_options)},
         .settings = CLI_SETTINGS_OWN,
         .run = run_teams,

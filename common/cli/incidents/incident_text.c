@@ -1,0 +1,264 @@
+#include "common/cli/incidents/incident_text.h"
+
+#include "common/base/json/json_fields.h"
+#include "common/base/text/time_text.h"
+#include "common/cli/history/history_incident_text.h"
+#include "common/cli/lib/am_client.h"
+#include "common/cli/lib/human_output.h"
+#include "common/cli/lib/table.h"
+#include "common/io/sys/clock_and_entropy.h"
+
+#include <stdio.h>
+
+/* ---- Status ---- */
+
+/* Appends the time until the field `key`, such as "in 4m30s". */
+static void add_time_until(struct buf *b, struct json_object *incident, const char *key)
+{
+    int64_t at_ms = 0, left_ms = 0;
+
+    if (time_parse(am_text_of(incident, key), &at_ms, NULL) == 0)
+        left_ms = at_ms - clock_wall_ms();
+    if (left_ms < MS_PER_S) {
+        buf_add_str(b, STR("now"));
+        return;
+    }
+    buf_add_str(b, STR("in "));
+    duration_add(b, left_ms - left_ms % MS_PER_S);
+}
+
+static void print_acknowledged(struct json_object *incident)
+{
+    struct buf b CLEARED = BUF_EMPTY;
+
+    table_print_line(stdout, STR_FMT " acknowledged this incident, which stopped the escalation.",
+                     STR_ARG(am_text_of(incident, "acked_by")));
+    if (am_text_of(incident, "ack_ends_at").n == 0)
+        return;
+    add_time_until(&b, incident, "ack_ends_at");
+    printf(
+        "Unless the incident is resolved, the acknowledgement times out %s and paging resumes.\n",
+        b.p);
+}
+
+static void print_next_step(struct json_object *incident)
+{
+    struct str terminal = am_text_of(incident, "terminal");
+    struct json_object *next = NULL;
+    struct buf b CLEARED = BUF_EMPTY;
+
+    if (am_text_of(incident, "next_step_at").n == 0) {
+        if (terminal.n > 0)
+            table_print_line(stdout, "No further escalation step is scheduled: " STR_FMT ".",
+                             STR_ARG(terminal));
+        return;
+    }
+    buf_add_str(&b, STR("The next escalation step is due "));
+    add_time_until(&b, incident, "next_step_at");
+    (void)!json_get_array(incident, "next", &next, NULL);
+    JSON_EACH (next, it) {
+        buf_add_str(&b, it.o == json_object_array_get_idx(next, 0) ? STR(" and will page ")
+                                                                   : STR(", "));
+        cli_add_json(&b, it.o);
+    }
+    buf_add_char(&b, '.');
+    table_print_clean("", buf_str(&b));
+}
+
+static void print_triggered(struct json_object *incident)
+{
+    struct str acked_by = am_text_of(incident, "acked_by");
+
+    if (acked_by.n > 0)
+        table_print_line(stdout,
+                         "New alerts have fired since " STR_FMT " acknowledged this incident.",
+                         STR_ARG(acked_by));
+    else
+        printf("This incident is not acknowledged.\n");
+    print_next_step(incident);
+    table_print_line(stdout, "To acknowledge it, run: tocsinctl incidents ack " STR_FMT,
+                     STR_ARG(am_text_of(incident, "id")));
+}
+
+void incident_print_status(struct json_object *incident)
+{
+    struct str state = am_text_of(incident, "state"),
+               suppressed = am_text_of(incident, "suppressed");
+    uint64_t new_alerts = 0;
+
+    (void)!json_get_u64(incident, "new_alerts", &new_alerts, NULL);
+    if (str_eq_c(state, "resolved"))
+        printf("This incident is resolved.\n");
+    else if (suppressed.n > 0)
+        table_print_line(stdout,
+                         "The escalation is paused because this incident's alerts are " STR_FMT ".",
+                         STR_ARG(suppressed));
+    else if (str_eq_c(state, "triggered") || new_alerts > 0)
+        print_triggered(incident);
+    else if (str_eq_c(state, "acknowledged"))
+        print_acknowledged(incident);
+    else
+        return;
+    printf("\n");
+}
+
+/* ---- Display names ---- */
+
+static const char *const field_names[][2] = {
+    {"id", "ID"},
+    {"state", "State"},
+    {"suppressed", "Suppressed"},
+    {"title", "Title"},
+    {"severity", "Severity"},
+    {"team", "Team"},
+    {"generation", "Occurrence"},
+    {"affected_sites", "Affected sites"},
+    {"known_as", "IDs used on standby"},
+    {"stale_members", "Stale alerts"},
+    {"opened_at", "Opened at"},
+    {"resolved_at", "Resolved at"},
+    {"acked_by", "Acknowledged by"},
+    {"new_alerts", "Unacknowledged alerts"},
+    {"alerts", "Firing alerts"},
+    {"steps", "Steps paged"},
+    {"next_step_at", "Next step at"},
+    {"ack_ends_at", "Acknowledgement timeout"},
+    {"terminal", "Escalation status"},
+    {"paged_by", "Paging node"},
+    {"next", "Next step recipients"},
+    {"after_ack", "Recipients after timeout"},
+    {"team_because", "Ownership reason"},
+    {"team_changes", "Ownership changes"},
+    {"given_to", "Assigned to"},
+    {"members_left_out", "Alerts not shown"},
+    {"alerts_left_out", "Alerts not shown"},
+    {"timeline_left_out", "Timeline entries not shown"},
+};
+
+static const char *const section_names[][2] = {
+    {"silenced_by", "Global silences"}, {"members", "Alerts"},
+    {"acks", "Acknowledgements"},       {"pages", "Pages in the current step"},
+    {"responders", "Added responders"}, {"timeline", "Timeline"},
+};
+
+static const char *const column_names[][2] = {
+    {"id", "ID"},
+    {"created_by", "CREATED BY"},
+    {"comment", "COMMENT"},
+    {"ends_at", "ENDS"},
+    {"site", "SITE"},
+    {"node", "EDGE"},
+    {"fingerprint", "FINGERPRINT"},
+    {"state", "STATE"},
+    {"holds_open", "KEEPS INCIDENT OPEN"},
+    {"suppressed", "SUPPRESSED"},
+    {"covered", "ACKNOWLEDGED"},
+    {"reason", "REASON"},
+    {"starts_at", "STARTED"},
+    {"transitions", "STATE CHANGES"},
+    {"labels", "LABELS"},
+    {"annotations", "ANNOTATIONS"},
+    {"user", "USER"},
+    {"at", "TIME"},
+    {"holds", "ACTIVE"},
+    {"covers", "COVERS"},
+    {"target", "RECIPIENT"},
+    {"accepted", "ACCEPTED"},
+    {"refused", "FAILED"},
+    {"due_at", "DUE"},
+    {"whom", "TYPE"},
+    {"name", "NAME"},
+    {"by", "ADDED BY"},
+    {"paged", "PAGED"},
+    {"waits", "AWAITING RESPONSE"},
+};
+
+/* Reasons for the most recent update of an alert. */
+static const char *const update_reasons[][2] = {
+    {"open", "started firing"}, {"explicit", "resolved by sender"},
+    {"timeout", "timed out"},   {"anti_entropy", "resynchronized"},
+    {"refresh", "sent again"},
+};
+
+#define DISPLAY_NAME(table, name) display_name(table, ARRAY_SIZE(table), name)
+
+/* Returns `name` itself if the table does not have it. */
+static const char *display_name(const char *const table[][2], size_t n, const char *name)
+{
+    for (size_t i = 0; i < n; i++) {
+        if (strcmp(name, table[i][0]) == 0)
+            return table[i][1];
+    }
+    return name;
+}
+
+/* ---- Tables ---- */
+
+void incident_print_fields(struct json_object *incident)
+{
+    struct json_object *fields = json_object_new_object();
+
+    json_object_object_foreach(incident, key, value)
+    {
+        (void)json_object_object_add(fields, DISPLAY_NAME(field_names, key),
+                                     json_object_get(value));
+    }
+    objects_print_fields(fields);
+    json_object_put(fields);
+}
+
+/* Returns a new object whose keys are the column headings, in the same order. */
+static struct json_object *make_row(const char *section, struct json_object *o)
+{
+    struct json_object *row = json_object_new_object();
+
+    json_object_object_foreach(o, key, value)
+    {
+        bool is_reason = strcmp(key, "reason") == 0 && json_object_is_type(value, json_type_string);
+        struct buf reason CLEARED = BUF_EMPTY;
+
+        if (is_reason && strcmp(section, "pages") == 0) {
+            history_add_page_reason(&reason, json_str(value));
+            (void)json_object_object_add(row, "REASON", json_object_new_string(reason.p));
+        } else if (is_reason && strcmp(section, "members") == 0) {
+            (void)json_object_object_add(row, "LAST UPDATE",
+                                         json_object_new_string(DISPLAY_NAME(
+                                             update_reasons, json_object_get_string(value))));
+        } else {
+            (void)json_object_object_add(row, DISPLAY_NAME(column_names, key),
+                                         json_object_get(value));
+        }
+    }
+    return row;
+}
+
+static void print_timeline(struct json_object *list)
+{
+    static const struct object_column columns[] = {
+        {"TIME", {"at"}},      {"EVENT", {"what"}}, {"WHO", {"who"}},
+        {"DETAILS", {"text"}}, {"NODE", {"node"}},
+    };
+
+    JSON_EACH (list, it)
+        history_translate_timeline_entry(it.o);
+    objects_print_table(list, columns, ARRAY_SIZE(columns), "");
+}
+
+void incident_print_section(const char *key, struct json_object *list)
+{
+    struct json_object *rows;
+
+    printf("\n%s%s%s\n", cli_color(CLI_BOLD), DISPLAY_NAME(section_names, key),
+           cli_color(CLI_PLAIN));
+    if (strcmp(key, "timeline") == 0) {
+        print_timeline(list);
+        return;
+    }
+    rows = json_object_new_array();
+    JSON_EACH (list, it) {
+        if (json_object_is_type(it.o, json_type_object))
+            (void)json_object_array_add(rows, make_row(key, it.o));
+    }
+    objects_print_table(rows, NULL, 0, "");
+    json_object_put(rows);
+}
