@@ -179,15 +179,17 @@ static bool handle_response(struct uplink *u, struct uplink_node *n, const struc
                             struct json_object *o, struct now now, struct out *out)
 {
     struct edge_duty_token token;
-    bool released = false, connected = !n->known;
+    bool released = false, vacant = false, connected = !n->known;
 
-    if (!parse_token(o, n, &token) || json_get_bool(o, "released", &released, NULL) < 0)
+    if (!parse_token(o, n, &token) ||
+        JSON_GET(o, NULL, INTO("released", &released), INTO("vacant", &vacant)) < 0)
         return false;
     if (!lanes_position(u, n, sent, o, now, out))
         return false;
     if (n->echoed)
         edge_duty_confirmed(&u->duty, uplink_index(u, n), now.mono_ms);
     edge_duty_answered(&u->duty, uplink_index(u, n), &token, released, now.mono_ms);
+    edge_duty_set_vacant(&u->duty, uplink_index(u, n), vacant, now.mono_ms);
     read_streams(u, n, o, now);
     if (JSON_GET(o, NULL, INTO("edges", &n->edges)) < 0)
         n->edges = 0;

@@ -71,6 +71,20 @@ void edge_duty_answered(struct edge_duty *d, size_t i, const struct edge_duty_to
         edge_duty_released(d, i, now_ms);
 }
 
+void edge_duty_set_vacant(struct edge_duty *d, size_t i, bool vacant, int64_t now_ms)
+{
+    assert(i < d->nodes_n);
+    d->nodes[i].vacant = vacant;
+    if (!d->first_start || d->echoed || d->last_message_ms != 0)
+        return;
+    for (size_t j = 0; j < d->nodes_n; j++) {
+        if (!d->nodes[j].responding || !d->nodes[j].vacant)
+            return;
+    }
+    d->first_start = false;
+    d->until_ms = d->until_before_ms = min_i64(d->until_ms, now_ms);
+}
+
 void edge_duty_released(struct edge_duty *d, size_t i, int64_t now_ms)
 {
     assert(i < d->nodes_n);

@@ -74,6 +74,7 @@ struct edge_duty_node {
     bool mirrors_lacking;
     /* The node reports a grant from an edge whose name sorts before this edge's name. */
     bool granted_by_earlier_edge;
+    bool vacant; /* The node's latest response confirmed that it has no duty for this site. */
 };
 
 /* Another edge of this site and the node that it considers the duty holder, as last reported by a
@@ -112,6 +113,9 @@ struct edge_duty {
     /* This edge or a peer has sent an echo since startup, so `granted` is not just the value from
      * the database. */
     bool echoed;
+    /* The database is new, so `until_ms` only covers a term that a previous installation of this
+     * edge may have granted. It ends early if every node is `vacant`. */
+    bool first_start;
     /* The node name that is stored in the database, or is being written to it. */
     char persisted[IDENTITY_NAME_MAX + 1];
     enum duty_persist persist;
@@ -153,6 +157,9 @@ void edge_duty_start(struct edge_duty *d, bool known, struct str granted, int64_
  * is reachable. */
 void edge_duty_answered(struct edge_duty *d, size_t i, const struct edge_duty_token *token,
                         bool released, int64_t now_ms);
+/* Records whether node `i` has confirmed that it has no duty for this site. After a first start,
+ * the initial wait ends as soon as all nodes have confirmed it. */
+void edge_duty_set_vacant(struct edge_duty *d, size_t i, bool vacant, int64_t now_ms);
 /* Records that node `i` is shutting down cleanly and has released the duty. If it is the granted
  * node, its term ends immediately. */
 void edge_duty_released(struct edge_duty *d, size_t i, int64_t now_ms);

@@ -178,6 +178,7 @@ void uplink_start(struct uplink *u, const struct engine_start *start, struct now
     edge_mirrors_start(u->mirrors, out);
     /* If the database has lost rows, its record of the last grant may be out of date. */
     edge_duty_start(&u->duty, u->duty_known && !lost, str_from(u->granted), now.mono_ms);
+    u->duty.first_start = start->fresh && !lost;
     if (!u->duty_known)
         out_put(out, EDGE_ROW_DUTY, KEY_GRANTED, STR_EMPTY);
     for (size_t i = 0; i < u->nodes_n; i++)

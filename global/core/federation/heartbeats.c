@@ -161,6 +161,8 @@ static void send_response(struct global *g, const struct engine_request *r, cons
     wire_put_position(&w, &s->stored);
     JSON_PUT(&w, KV("taken", s->at.epoch == epoch ? s->at.cursor : 0),
              KV("released", node_context(g)->handed_over), KV("edges", (uint64_t)stream_count(g)));
+    if (duty_is_vacant(g, s))
+        json_put_bool(&w, "vacant", true);
     ingest_put_kinds(&w);
     put_streams(&w, g, s);
     out_reply_json(out, r->id, 200, wire_close(&w, &b, out));

@@ -23,6 +23,21 @@ int64_t duty_until(const struct global *g, const struct site *site)
     return until;
 }
 
+bool duty_is_vacant(const struct global *g, const struct stream *asking)
+{
+    const struct stream *s;
+
+    TAILQ_FOREACH (s, &asking->site->streams, site_link) {
+        bool has_valid_token = s->last_heard_mono_ms >= 0 &&
+                               node_now(g).mono_ms - s->last_heard_mono_ms < DUTY_LEASE_MS;
+
+        if (duty_for_stream(g, s) ||
+            (s != asking && has_valid_token && strcmp(s->node, asking->node) == 0))
+            return false;
+    }
+    return true;
+}
+
 bool duty_reported_lately(const struct global *g, const struct stream *s)
 {
     return s->holder[0] != '\0' && s->last_heard_mono_ms >= 0 &&

@@ -20,6 +20,9 @@ struct stream;
  * past if the node has no duty. A send may start only if it would time out before that time. */
 int64_t duty_until(const struct global *g, const struct site *site);
 bool duty_for_stream(const struct global *g, const struct stream *s);
+/* Returns whether this node can confirm to the edge that it has no duty for the edge's site, and
+ * cannot get it from an echo that the same edge sent before its database was replaced. */
+bool duty_is_vacant(const struct global *g, const struct stream *asking);
 
 /* Returns whether the stream has named a duty holder within the last lease period. Older reports
  * are no longer valid. */

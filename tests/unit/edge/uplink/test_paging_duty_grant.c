@@ -68,6 +68,51 @@ static void unknown_grant_history_waits_for_a_full_term(void **state)
     assert_true(grant(0, TERM));
 }
 
+static void answer_vacant(size_t i, int64_t now_ms, bool vacant)
+{
+    answer(i, now_ms, false);
+    edge_duty_set_vacant(&d, i, vacant, now_ms);
+}
+
+static void first_start_waits_until_every_node_is_vacant(void **state)
+{
+    (void)state;
+    start_with(false, "");
+    d.first_start = true;
+    answer_vacant(0, 10, true);
+    answer_vacant(1, 10, true);
+    assert_false(grant(0, 10));
+    answer_vacant(2, 20, false);
+    assert_false(grant(0, 20));
+    edge_duty_failed(&d, 1);
+    answer_vacant(2, 30, true);
+    assert_false(grant(0, 30));
+    answer_vacant(1, 40, true);
+    assert_true(grant(0, 40));
+    /* A response that was sent before the grant arrived must not end the new term. */
+    answer_vacant(0, 50, true);
+    assert_string_equal(edge_duty_holder(&d, 40 + TERM - 1), "g1");
+}
+
+static void vacant_nodes_do_not_shorten_any_other_wait(void **state)
+{
+    struct edge_duty_message peer = {.edge = "e3", .node = "g2", .left_ms = LEASE};
+
+    (void)state;
+    start_with(false, ""); /* The database has lost rows. */
+    for (size_t i = 0; i < 3; i++)
+        answer_vacant(i, 10, true);
+    assert_false(grant(0, 10));
+
+    start_with(false, "");
+    d.first_start = true;
+    edge_duty_receive(&d, &peer, 5);
+    for (size_t i = 0; i < 3; i++)
+        answer_vacant(i, 10, true);
+    assert_false(grant(0, 10));
+    assert_string_equal(edge_duty_holder(&d, 10), "g2");
+}
+
 static void last_granted_node_continues_after_a_restart(void **state)
 {
     (void)state;
@@ -826,6 +871,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(first_grant_ever_is_immediate),
         cmocka_unit_test(unknown_grant_history_waits_for_a_full_term),
+        cmocka_unit_test(first_start_waits_until_every_node_is_vacant),
+        cmocka_unit_test(vacant_nodes_do_not_shorten_any_other_wait),
         cmocka_unit_test(last_granted_node_continues_after_a_restart),
         cmocka_unit_test(old_token_grants_nothing),
         cmocka_unit_test(unanswered_echo_is_not_repeated),

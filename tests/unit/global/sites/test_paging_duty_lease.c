@@ -76,6 +76,33 @@ static void test_invalid_echoes_grant_no_duty(void **state)
     world_clear(&w);
 }
 
+static bool reports_vacant(struct world *w, struct peer peer, const char *uuid)
+{
+    uint64_t id = world_heartbeat(w, peer, uuid, 0, "");
+
+    assert_answer(w, id, 200, "token");
+    return strstr(world_answer(w, id)->body, "\"vacant\":true") != NULL;
+}
+
+static void test_vacant_means_no_duty_and_no_echo_in_flight(void **state)
+{
+    struct world w;
+    int64_t t;
+
+    (void)state;
+    world_init(&w);
+    t = w.now.mono_ms;
+    assert_true(reports_vacant(&w, fra_e1, UUID_A));
+    assert_true(reports_vacant(&w, fra_e2, UUID_B));
+    /* e1 returns with a new database while its previous token can still be echoed. */
+    assert_false(reports_vacant(&w, fra_e1, UUID_C));
+    world_run_to(&w, t + DUTY_LEASE_MS);
+    assert_true(reports_vacant(&w, fra_e1, UUID_C));
+    (void)send_echo(&w, fra_e2, UUID_B, "g1", BOOT, w.now.mono_ms);
+    assert_false(reports_vacant(&w, fra_e1, UUID_C));
+    world_clear(&w);
+}
+
 static void test_duty_does_not_survive_a_restart(void **state)
 {
     struct world w;
@@ -202,6 +229,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_echoed_token_grants_duty_for_one_term),
         cmocka_unit_test(test_invalid_echoes_grant_no_duty),
+        cmocka_unit_test(test_vacant_means_no_duty_and_no_echo_in_flight),
         cmocka_unit_test(test_duty_does_not_survive_a_restart),
         cmocka_unit_test(test_edge_with_an_old_epoch_cannot_grant_duty),
         cmocka_unit_test(test_shutdown_releases_duty),
