@@ -1,4 +1,4 @@
-"""Debian's nginx in front of daemons, with the snippets of docs/operate/web.md. The package is fetched and unpacked into $FETCHED; nothing
+"""Debian's nginx in front of daemons, with the snippets of docs/on-call/web-interface.md. The package is fetched and unpacked into $FETCHED; nothing
 is installed."""
 from __future__ import annotations
 

@@ -294,9 +294,9 @@ def test_locations_are_looked_for(check):
 def test_the_reference_page_is_up_to_date():
     done = subprocess.run([TOOL, "config-reference"], capture_output=True, text=True, timeout=30)
     assert done.returncode == 0
-    page = os.path.join(os.path.dirname(__file__), "../../docs/operate/configuration-reference.md")
+    page = os.path.join(os.path.dirname(__file__), "../../docs/reference/configuration.md")
     with open(page, encoding="utf-8") as f:
-        assert f.read() == done.stdout, "tocsinctl config-reference > docs/operate/configuration-reference.md"
+        assert f.read() == done.stdout, "tocsinctl config-reference > docs/reference/configuration.md"
 
 
 MATCHERS = ["team=web severity=critical", "severity==critical", "severity='critical'", "severity='critical|warning'", "severity=critical|warning",

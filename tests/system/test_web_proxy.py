@@ -1,4 +1,4 @@
-"""Behind Debian's nginx, as docs/operate/web.md has it: people log in at the proxy, and both tiers act in their names."""
+"""Behind Debian's nginx, as docs/on-call/web-interface.md has it: people log in at the proxy, and both tiers act in their names."""
 from __future__ import annotations
 
 import http.client

@@ -8,7 +8,7 @@ import sys
 from pathlib import Path
 
 TABLE = "global/core/api/routes.c"
-PAGE = "docs/formats/global-api.md"
+PAGE = "docs/reference/global-api.md"
 DAEMON = {("POST", "/-/reload"), ("GET", "/api/v1/history")}  # common/daemon answers them, for both tiers
 
 

@@ -192,7 +192,7 @@ def check_scripts(source, build):
                 yield f"new files must pass `{command}`"
 
 
-METRICS_PAGE = "docs/operate/metrics.md"
+METRICS_PAGE = "docs/reference/metrics.md"
 MONITORING = "deploy/monitoring/"
 RUNBOOKS = "docs/operate/runbooks.md"
 

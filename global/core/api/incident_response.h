@@ -1,4 +1,4 @@
-/* Writes incidents as JSON for the API (docs/formats/global-api.md). */
+/* Writes incidents as JSON for the API (docs/reference/global-api.md). */
 #pragma once
 
 #include "common/base/base.h"

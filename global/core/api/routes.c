@@ -71,7 +71,7 @@ static void reject_machine_cert(struct global *g, const struct engine_request *r
 }
 
 /* The route table. To add an endpoint, write its handler and add a row both here and in
- * docs/formats/global-api.md. tests/tidy/endpoints.py checks that the two tables match.
+ * docs/reference/global-api.md. tests/tidy/endpoints.py checks that the two tables match.
  *
  * Each row sets one of the three handlers. For `on_incident` and `on_action`, the router first
  * looks up the incident named by {id}. For a POST to `on_incident`, it also parses the body. */

@@ -1,5 +1,5 @@
 /* Checks the credentials and origin of each request from the web listener, and dispatches the
- * request to its endpoint (docs/formats/global-api.md). */
+ * request to its endpoint (docs/reference/global-api.md). */
 #pragma once
 
 #include "common/core/engine/engine.h"

@@ -1,5 +1,5 @@
 /* The endpoints that show schedules and who is on call, and that create and cancel overrides
- * (docs/formats/global-api.md). */
+ * (docs/reference/global-api.md). */
 #pragma once
 
 #include "common/core/engine/engine.h"

@@ -1,4 +1,4 @@
-"""A webhook's service: Alertmanager's body, version 4, member by member (docs/formats/webhook.md)."""
+"""A webhook's service: Alertmanager's body, version 4, member by member (docs/reference/webhook.md)."""
 import json
 
 MEMBERS = {"receiver": str, "status": str, "alerts": list, "notification_reason": str, "groupLabels": dict, "commonLabels": dict,

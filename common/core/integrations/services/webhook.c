@@ -1,5 +1,5 @@
 /* The webhook integration, compatible with version 4 of Alertmanager's webhook. The payload is
- * described in docs/formats/webhook.md. */
+ * described in docs/reference/webhook.md. */
 #include "common/base/text/time_text.h"
 #include "common/core/integrations/message_helpers.h"
 #include "common/core/integrations/services/registry.h"
