@@ -31,7 +31,7 @@ class Kind:
     def __init__(self, name, program):
         self.name, self.program = name, program
         self.ours = os.path.basename(program) == "tocsin-edge"
-        self.gone = r'msg="a member is gone" peer=(\S+) .*state=dead' if self.ours else r"received=NotifyLeave node=(\S+)"
+        self.gone = r'msg="peer left the cluster or failed" peer=(\S+) .*state=dead' if self.ours else r"received=NotifyLeave node=(\S+)"
 
     def flags(self, host):
         return [f"--cluster.peer-name={host}"] if self.ours else ["--log.level=debug"]

@@ -81,7 +81,7 @@ class Service:
             if len(text) > 1600:
                 return refuse(21617, "The concatenated message body exceeds the 1600 character limit")
             assert text.strip(), form
-        status = "acknowledged" if text.startswith("Acknowledged") else "resolved" if text.startswith("Over: ") else "firing"
+        status = "acknowledged" if text.startswith("Acknowledged") else "resolved" if text.startswith("Resolved: ") else "firing"
         self.seen.append({"status": status, "text": text, "to": form["To"], "sid": sid, "action": action, "report": report})
         return 201, {"Content-Type": "application/json"}, json.dumps({"sid": sid, "status": "queued", "error_code": None})
 
