@@ -269,9 +269,9 @@ static void check_tls(const char *name)
 static const struct {
     const char *name, *why;
 } invalid_vectors[] = {
-    {"n01-bad-crc.hex", "the CRC does not agree"},
-    {"n10-compress-in-compress.hex", "an envelope within another, out of order"},
-    {"t08-errmsg.c2s.hex", "the other side encrypts, which this one does not"},
+    {"n01-bad-crc.hex", "checksum mismatch"},
+    {"n10-compress-in-compress.hex", "invalid nesting of compound, compressed or labeled messages"},
+    {"t08-errmsg.c2s.hex", "the peer uses memberlist encryption, which is not supported"},
 };
 /* Name prefixes of handwritten vectors that use encodings that tocsin accepts but never produces,
  * so they do not round-trip byte for byte. */

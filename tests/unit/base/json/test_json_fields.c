@@ -118,7 +118,7 @@ static void errors_name_the_invalid_field(void **state)
         {"{\"u\":1,\"u\":1.0}", "\"u\" must be an integer", -EINVAL},
         {"{\"i\":-9223372036854775808}", "\"i\" is out of range", -ERANGE},
         {"{\"i\":99999999999999999999}", "\"i\" is out of range", -ERANGE},
-        {"{\"hash\":\"xyz\"}", "\"hash\" is no hexadecimal number", -EINVAL},
+        {"{\"hash\":\"xyz\"}", "\"hash\" must be a hexadecimal number", -EINVAL},
         {"{\"small\":4294967295}", "\"small\" is out of range", -ERANGE},
         {"{\"small\":-1}", "\"small\" is out of range", -ERANGE},
         {"{\"step\":2147483648}", "\"step\" is out of range", -ERANGE},

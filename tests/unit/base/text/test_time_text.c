@@ -151,18 +151,18 @@ static void prometheus_durations_are_parsed_and_formatted(void **state UNUSED)
         {"99999999999999999y", -1, "duration out of range"},
         {"99999999999999999999s", -1, "not a valid duration string: \"99999999999999999999s\""},
         {"", -1, "empty duration string"},
-        {"5", -1, "not a valid duration string: \"5\": its unit is missing, such as s, m or h"},
+        {"5", -1, "not a valid duration string: \"5\"; add a unit such as s, m or h"},
         {"5m1h", -1, "not a valid duration string: \"5m1h\""},
         {"5m5m", -1, "not a valid duration string: \"5m5m\""},
         {"-5m", -1, "not a valid duration string: \"-5m\""},
         {"1.5h", -1,
-         "unknown unit \".\" in duration \"1.5h\": fractions are not allowed, write 1h30m"},
+         "unknown unit \".\" in duration \"1.5h\"; fractions are not supported, so use 1h30m"},
         {"0.5d", -1,
-         "unknown unit \".\" in duration \"0.5d\": fractions are not allowed, write 12h"},
+         "unknown unit \".\" in duration \"0.5d\"; fractions are not supported, so use 12h"},
         {"5x", -1, "unknown unit \"x\" in duration \"5x\""},
         {"5m ", -1, "unknown unit \"m \" in duration \"5m \""},
         {"5M", -1, "unknown unit \"M\" in duration \"5M\""},
-        {"00", -1, "not a valid duration string: \"00\": its unit is missing, such as s, m or h"},
+        {"00", -1, "not a valid duration string: \"00\"; add a unit such as s, m or h"},
     };
     struct buf b;
 

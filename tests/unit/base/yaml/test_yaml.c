@@ -184,9 +184,8 @@ static void windows_encodings_are_supported(void **state UNUSED)
         {STR_INIT("\xFF\xFE"
                   "a\0:\0 \0\x3D\xD8"),
          "{a:\xEF\xBF\xBD}"}, /* Unpaired surrogate. */
-        {STR_INIT("a\0:\0 \0b\0"),
-         "1: no UTF-8, it looks like UTF-16 without a byte order mark: save "
-         "the file as UTF-8\n"},
+        {STR_INIT("a\0:\0 \0b\0"), "1: the file is not valid UTF-8 (it appears to be UTF-16 "
+                                   "without a byte order mark); save it as UTF-8\n"},
     };
     struct buf b;
 
@@ -222,34 +221,36 @@ static void errors_include_line_numbers(void **state UNUSED)
 {
     static const struct yaml_case cases[] = {
         {"a: b\nc: !!binary \"?\"\n", "2: !!binary value contains invalid base64 data\n"},
-        {"a: !!binary /w==\n", "1: a !!binary value must be UTF-8 text\n"},
+        {"a: !!binary /w==\n", "1: a !!binary value must decode to valid UTF-8\n"},
         {"a: 1\nb: 2\na: 3\nb: 4\n", "3: key \"a\" already set in map, on line 1\n"
                                      "4: key \"b\" already set in map, on line 2\n"},
-        {"[a]: 1\nb: 2\nb: 3\n", "1: a key must be a scalar\n"
+        {"[a]: 1\nb: 2\nb: 3\n", "1: a key must be a scalar, not a list or a map\n"
                                  "3: key \"b\" already set in map, on line 2\n"},
-        {"a: 1\n{b: 2}: 3\n", "2: a key must be a scalar\n"},
-        {"a:\n\tb: 1\n", "2: found character that cannot start any token while scanning for the "
-                         "next token (line 2): there is a tab: YAML is indented by spaces only\n"},
+        {"a: 1\n{b: 2}: 3\n", "2: a key must be a scalar, not a list or a map\n"},
+        {"a:\n\tb: 1\n",
+         "2: found character that cannot start any token while scanning for the next token (line "
+         "2); this line contains a tab, but YAML must be indented with spaces\n"},
         {"a: 1\nb:\xC2\xA0{\nc: 1\n", "3: could not find expected ':' while scanning a simple key "
-                                      "(line 2): there is a no-break space (U+00A0)\n"},
+                                      "(line 2); line 2 contains a non-breaking space (U+00A0)\n"},
         {"a: [1,\nb: 2\n", "3: did not find expected ',' or ']' while parsing a flow sequence "
                            "(line 1)\n"},
         {"a: 'x\n\n\n", "4: found unexpected end of stream while scanning a quoted scalar "
                         "(line 1)\n"},
-        {"a: 1\n b: 2\n", "2: mapping values are not allowed in this context: there is, in line 1, "
-                          "a value, though this key is indented deeper\n"},
-        {"a:\n  b:1\n\n  c: 2\n", "4: mapping values are not allowed in this context: there is, in "
-                                  "line 2, a colon without a space behind it\n"},
-        {"a:\xC2\xA0\n  c: 2\n", "2: mapping values are not allowed in this context: there is, in "
-                                 "line 1, a no-break space (U+00A0)\n"},
-        {"a: 1\nb: \xFF\n", "2: no UTF-8, it looks like Windows-1252 or another old code page: "
-                            "save the file as UTF-8\n"},
+        {"a: 1\n b: 2\n",
+         "2: mapping values are not allowed in this context; line 1 contains a key that already "
+         "has a value, so the next key must not be indented further\n"},
+        {"a:\n  b:1\n\n  c: 2\n", "4: mapping values are not allowed in this context; line 2 "
+                                  "contains a colon that is not followed by a space\n"},
+        {"a:\xC2\xA0\n  c: 2\n", "2: mapping values are not allowed in this context; line 1 "
+                                 "contains a non-breaking space (U+00A0)\n"},
+        {"a: 1\nb: \xFF\n", "2: the file is not valid UTF-8 (it appears to be Windows-1252 or "
+                            "another legacy encoding); save it as UTF-8\n"},
         {"a: 1\n\nb: \x01\n", "3: control characters are not allowed\n"},
-        {"a: @x\n", "1: found character that cannot start any token while scanning for the next "
-                    "token (line 1): there is a value that begins with @, ` or %: it has to be "
-                    "quoted\n"},
-        {"a: b: c\n", "1: mapping values are not allowed in this context: there is a colon with a "
-                      "space behind it in a value: that has to be quoted\n"},
+        {"a: @x\n",
+         "1: found character that cannot start any token while scanning for the next token (line "
+         "1); this line contains a value that starts with @, ` or %, which must be quoted\n"},
+        {"a: b: c\n", "1: mapping values are not allowed in this context; this line contains a "
+                      "value with \": \" in it, which must be quoted\n"},
         {"a: 1\na: 2\n]\n",
          "2: key \"a\" already set in map, on line 1\n"
          "3: did not find expected key while parsing a block mapping (line 1)\n"},
@@ -336,40 +337,45 @@ static void depth_size_and_value_count_are_limited(void **state UNUSED)
     char bomb[1000];
     size_t n = 0;
 
-    assert_rejected("[", 4000000, "", "nested deeper than 64");
-    assert_rejected("[\n", 2000000, "", "nested deeper than 64");
-    assert_rejected("{a: ", 1000000, "", "nested deeper than 64");
-    assert_rejected("{? ", 1000000, "", "nested deeper than 64");
-    assert_rejected("- ", 2000000, "", "nested deeper than 64");
-    assert_rejected("? ", 2000000, "", "nested deeper than 64");
+    assert_rejected("[", 4000000, "", "the document is nested too deeply (maximum 64 levels)");
+    assert_rejected("[\n", 2000000, "", "the document is nested too deeply (maximum 64 levels)");
+    assert_rejected("{a: ", 1000000, "", "the document is nested too deeply (maximum 64 levels)");
+    assert_rejected("{? ", 1000000, "", "the document is nested too deeply (maximum 64 levels)");
+    assert_rejected("- ", 2000000, "", "the document is nested too deeply (maximum 64 levels)");
+    assert_rejected("? ", 2000000, "", "the document is nested too deeply (maximum 64 levels)");
     assert_rejected("%TAG ! x\n", 100000, "", "%TAG");
-    assert_rejected("[", 65, "]", "nested deeper than 64");
+    assert_rejected("[", 65, "]", "the document is nested too deeply (maximum 64 levels)");
     assert_rejected("a", YAML_BYTES_MAX + 1, "", "bytes");
     assert_rejected("- \"\\'\"\n", 10000, "", "unknown escape character");
-    assert_rejected("-\n", 1000001, "", "more than 1000000 values");
+    assert_rejected("-\n", 1000001, "",
+                    "too many values after expanding aliases (maximum 1000000)");
 
     n += (size_t)snprintf(bomb, sizeof(bomb), "a0: &a0 x\n");
     for (int i = 1; i < 20; i++)
         n += (size_t)snprintf(bomb + n, sizeof(bomb) - n, "a%d: &a%d [*a%d, *a%d, *a%d]\n", i, i,
                               i - 1, i - 1, i - 1);
-    assert_rejected(bomb, 1, "", "more than 1000000 values");
+    assert_rejected(bomb, 1, "", "too many values after expanding aliases (maximum 1000000)");
 
     buf_init(&b, 0);
     buf_add_str(&b, STR("- &a0 [x]\n"));
     for (int i = 1; i < 70; i++)
         buf_add_fmt(&b, "- &a%d [*a%d]\n", i, i - 1);
-    assert_rejected(b.p, 1, "", "nested deeper than 64 by aliases");
+    assert_rejected(
+        b.p, 1, "",
+        "the document is nested too deeply after expanding aliases (maximum 64 levels)");
 
     buf_reset(&b); /* Merged values count toward the limit even if another key overrides them. */
     buf_add_str(&b, STR("- &a0 {k: x}\n"));
     for (int i = 1; i < 20; i++)
         buf_add_fmt(&b, "- &a%d {<<: [*a%d, *a%d, *a%d], k: }\n", i, i - 1, i - 1, i - 1);
-    assert_rejected(b.p, 1, "", "more than 1000000 values");
+    assert_rejected(b.p, 1, "", "too many values after expanding aliases (maximum 1000000)");
     buf_reset(&b);
     buf_add_str(&b, STR("- &a0 {k: x}\n"));
     for (int i = 1; i < 70; i++)
         buf_add_fmt(&b, "- &a%d {<<: {k: *a%d}, k: }\n", i, i - 1);
-    assert_rejected(b.p, 1, "", "nested deeper than 64 by aliases");
+    assert_rejected(
+        b.p, 1, "",
+        "the document is nested too deeply after expanding aliases (maximum 64 levels)");
     buf_clear(&b);
 }
 

@@ -158,7 +158,7 @@ static void error_messages_match_alertmanager(void **state)
         const char *yaml, *want;
     } cases[] = {
         {BASE ROUTE "inhibit_rules: [{sources: [a]}]\n",
-         "3: field sources not found in inhibit rule; it may have: name, source_match, "
+         "3: field sources not found in inhibit rule; valid fields: name, source_match, "
          "source_match_re, source_matchers, target_match, target_match_re, target_matchers, "
          "equal\n"},
         {BASE ROUTE "inhibit_rules: [{source_match: {a-b: c}, equal: ['']}]\n",

@@ -88,8 +88,7 @@ static void warns_if_both_sides_can_lack_the_equal_labels(void **state)
                            cases[i].source, cases[i].target)
                      .p);
 
-        if (cases[i].warns !=
-            (strstr(warning, "4: two alerts that have none of the labels") == warning))
+        if (cases[i].warns != (strstr(warning, "4: missing labels count as equal") == warning))
             fail_msg("%s, %s: %s", cases[i].source, cases[i].target, warning);
     }
 }
@@ -104,10 +103,10 @@ static void warns_if_repeat_is_not_a_multiple_of_group_interval(void **state)
                                   "  - {matchers: [b=c]}\n"
                                   "  - {matchers: [c=d], repeat_interval: 2m}\n"
                                   "  - {matchers: [d=e], repeat_interval: 14m}\n"),
-                        "3: repeat_interval 4h is no multiple of group_interval 7m, so it is "
-                        "repeated after 4h5m\n"
-                        "7: repeat_interval 2m is no multiple of group_interval 7m, so it is "
-                        "repeated after 7m\n");
+                        "3: repeat_interval 4h is not a multiple of group_interval 7m, so "
+                        "notifications are actually repeated every 4h5m\n"
+                        "7: repeat_interval 2m is not a multiple of group_interval 7m, so "
+                        "notifications are actually repeated every 7m\n");
 }
 
 static void warns_about_shadowed_routes(void **state)
@@ -136,8 +135,9 @@ static void warns_about_shadowed_routes(void **state)
                                                   "  - {matchers: [other=one]}\n  - %s\n  - %s\n",
                                              cases[i].earlier, cases[i].later)
                                        .p);
-        bool found = strcmp(warning, "7: the route on line 6 takes everything that this one would "
-                                     "match, and does not continue\n") == 0;
+        bool found =
+            strcmp(warning, "7: this route is unreachable, because the route on line 6 matches all "
+                            "of its alerts first and does not set \"continue: true\"\n") == 0;
 
         if (found != cases[i].shadowed)
             fail_msg("%s, %s: %s", cases[i].earlier, cases[i].later, warning);
@@ -152,8 +152,8 @@ static void warns_about_siblings_with_equal_group_keys(void **state)
                                   "  routes:\n"
                                   "  - {matchers: [a=b, c=d], continue: true}\n"
                                   "  - {match: {c: d}, matchers: [a=b]}\n"),
-                        "6: it has the same matchers and receiver as the route on line 5, so that "
-                        "their groups have the same keys\n");
+                        "6: this route has the same matchers and receiver as the route on line 5, "
+                        "so their groups can have the same key and share notification state\n");
     /* Equal matchers with different receivers are the usual way to send an alert to two receivers,
      * so there is no warning. */
     assert_string_equal(lint("receivers: [{name: a}, {name: b}, {name: c}]\n"
@@ -186,7 +186,8 @@ static void warns_about_webhooks_to_incompatible_services(void **state)
         {"{url: 'https://discord.com/api/webhooks/1/x'}", "discord.com* use discord_configs"},
         {"{url: 'https://hooks.slack.com/services/T/B/x'}", "hooks.slack.com* use slack_configs"},
         {"{url: 'https://Acme.Webhook.Office.com/webhookb2/1'}", "* use msteamsv2_configs"},
-        {"{url: 'https://oapi.dingtalk.com/robot/send?access_token=1'}", "* give it a payload"},
+        {"{url: 'https://oapi.dingtalk.com/robot/send?access_token=1'}",
+         "* set \"payload\" to the format that the service expects"},
         {"{url: 'https://discord.com/api/webhooks/1/x', payload: {content: x}}", NULL},
         {"{url: 'https://notdiscord.com/api/webhooks/1/x'}", NULL},
         {"{url: 'https://hooks.slack.com/workflows/T/x'}", NULL},
@@ -215,12 +216,12 @@ static void warns_about_receivers_that_cannot_deliver(void **state)
     (void)state;
     assert_string_equal(
         lint_integration("pagerduty", "{routing_key: '$(PD_KEY)'}, {routing_key: '$x'}"),
-        "3: receiver \"a\": pagerduty[0]: routing_key is a variable that nobody has "
-        "replaced: it is sent as it stands\n");
+        "3: receiver \"a\": pagerduty[0]: routing_key looks like an unexpanded variable; tocsin "
+        "does not expand variables, so the value is used literally\n");
     assert_string_equal(
         lint_integration("msteams", "{webhook_url: 'http://x'}, {webhook_url: 'http://y'}"),
-        "3: receiver \"a\" has msteams_configs: Microsoft has ended the connectors "
-        "that they post to, use msteamsv2_configs\n");
+        "3: receiver \"a\" uses msteams_configs, but Microsoft has retired Office 365 connectors; "
+        "use msteamsv2_configs instead\n");
 }
 
 static void warns_about_suspicious_matchers(void **state)
@@ -228,18 +229,20 @@ static void warns_about_suspicious_matchers(void **state)
     static const struct {
         const char *matcher, *warning;
     } cases[] = {
-        {"alertname=\"*\"", "alertname=\"*\" compares with this very text; for an expression write "
-                            "alertname=~\".*\""},
-        {"a!=\"b|c\"", "a!=\"b|c\" compares with this very text; for an expression write "
-                       "a!~\"b|c\""},
-        {"a=Node.*", "a=\"Node.*\" compares with this very text; for an expression write "
-                     "a=~\"Node.*\""},
-        {"a=web-*", "a=\"web-*\" compares with this very text; for an expression write "
-                    "a=~\"web-.*\""},
-        {"a=\"\\\"b\\\"\"", "a=\"\\\"b\\\"\" has quotes in the value itself; write a=\"b\""},
-        {"a=\"b\u00a0c\"", "a=\"b\u00a0c\" has a no-break space (U+00A0) in it: type it anew"},
-        {"a=\u201cb\u201d",
-         "a=\"\u201cb\u201d\" has a typographic quote (U+201C) in it: type it anew"},
+        {"alertname=\"*\"", "alertname=\"*\" compares the value literally, not as a pattern; to "
+                            "use a regular expression, write alertname=~\".*\""},
+        {"a!=\"b|c\"", "a!=\"b|c\" compares the value literally, not as a pattern; to use a "
+                       "regular expression, write a!~\"b|c\""},
+        {"a=Node.*", "a=\"Node.*\" compares the value literally, not as a pattern; to use a "
+                     "regular expression, write a=~\"Node.*\""},
+        {"a=web-*", "a=\"web-*\" compares the value literally, not as a pattern; to use a regular "
+                    "expression, write a=~\"web-.*\""},
+        {"a=\"\\\"b\\\"\"",
+         "a=\"\\\"b\\\"\" has extra quotes that are treated as part of the value; write a=\"b\""},
+        {"a=\"b\u00a0c\"",
+         "a=\"b\u00a0c\" contains a non-breaking space (U+00A0); remove or retype that character"},
+        {"a=\u201cb\u201d", "a=\"\u201cb\u201d\" contains a typographic quote (U+201C); remove or "
+                            "retype that character"},
         {"a=~\"b.*|c\"", NULL},
         {"a=b.example.com", NULL},
         {"a=\"K\u00fcche\"", NULL},
@@ -263,7 +266,7 @@ static void warns_about_unreachable_receivers(void **state)
     (void)state;
     static const char text[] = "receivers:\n- name: a\n- name: b\nroute: {receiver: a}\n";
 
-    assert_string_equal(lint(text), "3: no alert gets to the receiver \"b\"\n");
+    assert_string_equal(lint(text), "3: receiver \"b\" is not used by any reachable route\n");
     assert_string_equal(lint_with(text, (struct lint_options){.receivers_elsewhere = true}), "");
     assert_string_equal(lint("receivers: [{name: a}, {name: b}, {name: c}]\n"
                              "route:\n"
@@ -272,9 +275,9 @@ static void warns_about_unreachable_receivers(void **state)
                              "  - {matchers: [x=y], receiver: b}\n"
                              "  - matchers: [x=y, z=z]\n"
                              "    routes: [{matchers: [u=v], receiver: c}]\n"),
-                        "1: no alert gets to the receiver \"c\"\n"
-                        "6: the route on line 5 takes everything that this one would match, and "
-                        "does not continue\n");
+                        "1: receiver \"c\" is not used by any reachable route\n"
+                        "6: this route is unreachable, because the route on line 5 matches all of "
+                        "its alerts first and does not set \"continue: true\"\n");
 }
 
 static void warns_about_intervals_that_never_match(void **state)
@@ -288,13 +291,12 @@ static void warns_about_intervals_that_never_match(void **state)
                    "- {name: empty, time_intervals: [{times: []}]}\n"
                    "- {name: always, time_intervals: [{}]}\n");
 
-    assert_string_equal(warning,
-                        "4: the time interval \"february\" never holds: routes active in it only "
-                        "are always muted\n"
-                        "6: the time interval \"none\" never holds: routes active in it only are "
-                        "always muted\n"
-                        "7: the time interval \"empty\" never holds: routes active in it only are "
-                        "always muted\n");
+    assert_string_equal(warning, "4: time interval \"february\" never matches, so a route that is "
+                                 "active only during this interval is always muted\n"
+                                 "6: time interval \"none\" never matches, so a route that is "
+                                 "active only during this interval is always muted\n"
+                                 "7: time interval \"empty\" never matches, so a route that is "
+                                 "active only during this interval is always muted\n");
 }
 
 static void warns_about_routes_active_only_in_past_years(void **state)
@@ -311,8 +313,8 @@ static void warns_about_routes_active_only_in_past_years(void **state)
              "- {name: old, time_intervals: [{years: ['2020:2024', '2025']}]}\n"
              "- {name: now, time_intervals: [{years: ['2025']}, {years: ['2026']}]}\n";
 
-    assert_string_equal(lint(text), "5: the years of all its active_time_intervals are over: it is "
-                                    "always muted\n");
+    assert_string_equal(lint(text), "5: this route is always muted, because all of its "
+                                    "active_time_intervals are limited to past years\n");
     assert_string_equal(
         lint_with(text, (struct lint_options){.wall_ms = NOW_MS - 353 * MS_PER_DAY}),
         ""); /* It is still 2025 in some time zones. */
@@ -330,8 +332,8 @@ static void thousands_of_siblings_are_checked_quickly(void **state)
         buf_add_fmt(&b, "  - {matchers: [severity=page, team=t%d]}\n", i);
     buf_add_str(&b, STR("  - {matchers: [severity=page, team=t7, x=y]}\n"));
     assert_string_equal(lint(buf_str(&b).p),
-                        "5005: the route on line 12 takes everything that this one would match, "
-                        "and does not continue\n");
+                        "5005: this route is unreachable, because the route on line 12 matches all "
+                        "of its alerts first and does not set \"continue: true\"\n");
     buf_clear(&b);
 }
 
@@ -370,10 +372,10 @@ static void warns_about_unlikely_label_names(void **state)
                                             "target_matchers: [a=c], equal: [\"%s\"]}]\n",
                                       cases[i].names)
                                 .p;
-        const char *expected = "hardly any alert has a label named";
+        const char *expected = "is an unusual label name";
 
         if (cases[i].suggestion != NULL)
-            expected = arena_fmt(arena, "; write [%s]", cases[i].suggestion).p;
+            expected = arena_fmt(arena, "; did you mean [%s]?", cases[i].suggestion).p;
         if (strstr(lint(group), expected) == NULL ||
             (strcmp(cases[i].names, "*") != 0 && strstr(lint(equal), expected) == NULL))
             fail_msg("%s: %s%s", cases[i].names, lint(group), lint(equal));
@@ -392,12 +394,12 @@ static void warns_about_contradictory_matchers(void **state)
                                   "  - {matchers: [b=c, 'b=~\"d|e\"']}\n"
                                   "inhibit_rules:\n"
                                   "- {source_matchers: [x=y, x=z], target_matchers: [x=y]}\n"),
-                        "5: no alert has both b=\"c\" and b=\"d\"; for one of several write "
-                        "=~\"a|b\"\n"
-                        "7: no alert has both b=\"c\" and b=~\"d|e\"; for one of several write "
-                        "=~\"a|b\"\n"
-                        "9: no alert has both x=\"y\" and x=\"z\"; for one of several write "
-                        "=~\"a|b\"\n");
+                        "5: no alert can match both b=\"c\" and b=\"d\"; to match any of several "
+                        "values, use =~\"a|b\"\n"
+                        "7: no alert can match both b=\"c\" and b=~\"d|e\"; to match any of "
+                        "several values, use =~\"a|b\"\n"
+                        "9: no alert can match both x=\"y\" and x=\"z\"; to match any of several "
+                        "values, use =~\"a|b\"\n");
 }
 
 int main(void)

@@ -115,13 +115,12 @@ static void errors_that_depend_on_the_alerts_are_reported(void **state)
     assert_string_equal(
         template_errors(
             SLACK("{{ (index .Alerts.Firing 0).Labels.job }}") "    send_resolved: true\n"),
-        AT " once all alerts have ended: template: :1:4: executing \"\" at <index>: error calling "
-           "index: index out of range: 0\n");
+        AT " (when all alerts are resolved): template: :1:4: executing \"\" at <index>: error "
+           "calling index: index out of range: 0\n");
     assert_string_equal(template_errors(SLACK("{{ (index .Alerts.Firing 0).Labels.job }}")), "");
     assert_string_equal(template_errors(SLACK("{{ (index .CommonLabels.SortedPairs 0).Value }}")),
-                        AT " for alerts without common labels: template: :1:4: executing \"\" at "
-                           "<index>: error calling index: index out of range: "
-                           "0\n");
+                        AT " (when the alerts have no common labels): template: :1:4: executing "
+                           "\"\" at <index>: error calling index: index out of range: 0\n");
 }
 
 /* Label values are unknown at check time, so errors that depend on a value are not reported. */
@@ -179,7 +178,7 @@ static void route_label_templates_are_checked(void **state)
                         "  labels: {channel: '#{{ .CommonLabels.team }}'}\n"
                         "  routes:\n"
                         "  - labels: {page: '{{ routeLabels \"channel\" }}', x: '{{ .No }}'}\n"),
-        "6: the route's label x: template: :1:3: " NO_FIELD);
+        "6: route label x: template: :1:3: " NO_FIELD);
 }
 
 /* A template that many receivers share is rendered once, but its error is reported for each
@@ -211,9 +210,9 @@ static void number_of_checked_templates_can_be_limited(void **state)
               "- name: r\n"
               "  webhook_configs: [{url: 'http://x/{{ .No }}'}, {url: 'http://y/{{ .No }}'}]\n");
     texts_max = 0;
-    assert_string_equal(errors,
-                        "0: only the first 1 templates have been tried: check-config tries all\n"
-                        "4: receiver \"r\": webhook[0]: url: template: :1:12: " NO_FIELD);
+    assert_string_equal(errors, "0: only the first 1 templates were checked; run \"tocsinctl "
+                                "check-config\" to check all of them\n"
+                                "4: receiver \"r\": webhook[0]: url: template: :1:12: " NO_FIELD);
 }
 
 static void definitions_from_template_files_are_checked(void **state)

@@ -65,8 +65,8 @@ static void invalid_record_does_not_affect_its_neighbors(void **state)
     assert_string_equal(import_all(buf_str(&b), 1000),
                         arena_fmt(arena,
                                   "one\n"
-                                  "!silence: at byte %zu: the message ends within a number\n"
-                                  "!silence: at byte %zu: no silence in it\n"
+                                  "!invalid silence at byte %zu: truncated varint\n"
+                                  "!invalid silence at byte %zu: missing silence field\n"
                                   "two\n",
                                   1000 + (first - 5) / 2 + 4, 1000 + (first - 5) / 2 + 5)
                             .p);
@@ -86,13 +86,14 @@ static void corrupt_length_ends_the_import(void **state)
     buf_add_str(&b, STR("\x05xyz"));
     assert_string_equal(import_all(buf_str(&b), 0),
                         arena_fmt(arena,
-                                  "one\n!at byte %zu: a length beyond the end of the message: the "
-                                  "remaining 4 bytes cannot be read\n",
+                                  "one\n"
+                                  "!invalid data at byte %zu: field length exceeds the remaining "
+                                  "data; skipping the remaining 4 bytes\n",
                                   first)
                             .p);
     b.n = first;
     buf_add_str(&b, STR("\x81\x80\x80\x02")); /* A length of 4 MiB + 1. */
-    assert_non_null(strstr(import_all(buf_str(&b), 0), "a message longer than is taken"));
+    assert_non_null(strstr(import_all(buf_str(&b), 0), "message is too large"));
     buf_clear(&b);
 }
 
@@ -112,7 +113,7 @@ static void notification_log_entries_are_imported(void **state)
     assert_int_equal(import_nflog(&im, arena, &e, &err), IMPORT_RECORD);
     assert_str_eq(e.group_key, "{}:{}");
     assert_int_equal(import_nflog(&im, arena, &e, &err), IMPORT_BAD);
-    assert_non_null(strstr(err.text, "no group key in it"));
+    assert_non_null(strstr(err.text, "missing group key"));
     assert_int_equal(import_nflog(&im, arena, &e, &err), IMPORT_RECORD);
     assert_str_eq(e.group_key, "{}:{a=\"b\"}");
     assert_int_equal(import_nflog(&im, arena, &e, &err), IMPORT_END);

@@ -346,13 +346,13 @@ static void test_join_reports_its_result(void **state)
         bool opens, closed;
         const char *why;
     } cases[] = {
-        {NULL, false, false, "no answer in time"},
-        {NULL, true, false, "no answer in time"},
+        {NULL, false, false, "timed out waiting for a response"},
+        {NULL, true, false, "timed out waiting for a response"},
         {NULL, false, true, "connection refused"},
         {"\x0d\x81\xa5"
          "Error\xa4nope",
          true, false, "nope"},
-        {"\xff", true, false, "a message of unknown type, or out of place"},
+        {"\xff", true, false, "unknown or unexpected message type"},
     };
     struct gossip_address to = address_of(2);
     struct solo *s;

@@ -292,7 +292,7 @@ static void oversized_message_fails(void **state UNUSED)
 
     assert_int_equal(render_json(c, value, repeat(c, "x", 600000), MESSAGE_KEYS_RENDERED, &got),
                      -E2BIG);
-    assert_string_equal(c->err.text, "the message is larger than 1048576 bytes");
+    assert_string_equal(c->err.text, "the message is too large (maximum 1048576 bytes)");
     case_free(c);
 }
 

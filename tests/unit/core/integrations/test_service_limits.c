@@ -380,8 +380,8 @@ static void redirect_to_a_web_page_is_not_a_delivery(void **state)
         assert_int_equal(j.verdict, cases[i].want);
         if (j.verdict == VERDICT_GIVE_UP) {
             assert_string_equal(j.reason, "authError");
-            assert_str_eq(j.error, "redirected to a web page, perhaps to log in, which does not "
-                                   "take the message");
+            assert_str_eq(j.error, "the request was redirected to a web page, probably a login "
+                                   "form, so the message was not delivered");
         }
         case_free(c);
     }

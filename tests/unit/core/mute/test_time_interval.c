@@ -160,18 +160,18 @@ static void error_messages_match_alertmanager(void **state)
     } cases[] = {
         {"{times: [{start_time: '09:00'}]}", "both start and end times must be provided"},
         {"{times: [{start_time: '9:00', end_time: '10:00'}]}",
-         "couldn't parse timestamp 9:00, invalid format: it is HH:MM, up to 24:00"},
+         "couldn't parse timestamp 9:00, invalid format; use HH:MM between 00:00 and 24:00"},
         {"{times: [{start_time: '09:00', end_time: '24:01'}]}",
-         "couldn't parse timestamp 24:01, invalid format: it is HH:MM, up to 24:00"},
+         "couldn't parse timestamp 24:01, invalid format; use HH:MM between 00:00 and 24:00"},
         {"{times: [{start_time: '09:60', end_time: '10:00'}]}",
-         "couldn't parse timestamp 09:60, invalid format: it is HH:MM, up to 24:00"},
+         "couldn't parse timestamp 09:60, invalid format; use HH:MM between 00:00 and 24:00"},
         {"{times: [{start_time: '17:00', end_time: '17:00'}]}",
-         "start time cannot be equal or greater than end time: a night is two, one until 24:00 and "
-         "one "
-         "from 00:00"},
-        {"{weekdays: ['Funday']}", "funday is not a valid weekday, such as monday"},
-        {"{weekdays: [1]}", "1 is not a valid weekday, such as monday"},
-        {"{weekdays: ['monday: friday']}", " friday is not a valid weekday, such as monday"},
+         "start time cannot be equal or greater than end time; to span midnight, use one range "
+         "that ends at 24:00 and another that starts at 00:00"},
+        {"{weekdays: ['Funday']}", "funday is not a valid weekday; use a full name such as monday"},
+        {"{weekdays: [1]}", "1 is not a valid weekday; use a full name such as monday"},
+        {"{weekdays: ['monday: friday']}",
+         " friday is not a valid weekday; use a full name such as monday"},
         {"{weekdays: ['monday:tuesday:friday']}",
          "couldn't parse range monday:tuesday:friday, invalid format"},
         {"{days_of_month: [0]}", "0 is not a valid day of the month: out of range"},

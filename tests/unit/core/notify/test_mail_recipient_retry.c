@@ -132,7 +132,7 @@ static void permanent_rejection_is_logged(void **state)
     f->j.partial_failure = STR("a@x: 550 nobody");
     do_step(f, record_sent);
     assert_int_equal(f->o.logs_n, 2);
-    assert_string_equal(f->o.logs[0].msg, "some recipients were refused");
+    assert_string_equal(f->o.logs[0].msg, "message was not delivered to some recipients");
     (void)next_mail(f);
     respond(f, 550,
             "{\"refused\":[{\"to\":0,\"code\":550,\"text\":\"\"},{\"to\":1,\"code\":550,\"text\":"

@@ -445,7 +445,7 @@ static void saved_state_and_omitted_alerts_survive_a_restart(void **state)
     assert_true(str_eq_c(labels_get(entry->kept, STR("threadTs")), "17.5"));
     assert_true(nflog_restore(again, STR("{\"key\":\"k\",\"at_ms\":1,\"kept\":{\"a\":1}}"), in.now,
                               &err) < 0);
-    assert_string_equal(err.text, "\"kept\" holds something that is no text");
+    assert_string_equal(err.text, "\"kept\" contains a value that is not a string");
     nflog_free(again);
     nflog_free(k.log);
     arena_free(a);

@@ -216,7 +216,7 @@ static void yaml_merge_keys_combine_matchers(void **state)
                                                "  routes:\n"
                                                "  - &db {match: {t: db}}\n"
                                                "  - {<<: *db, match: {t: web}}\n"),
-                        "6: key \"t\" already set in map, by a merge\n");
+                        "6: key \"t\" already set in map by a YAML merge key (<<)\n");
 }
 
 static void error_messages_match_alertmanager(void **state)
@@ -260,10 +260,11 @@ static void error_messages_match_alertmanager(void **state)
         {RECEIVERS "route: {receiver: a, routes: [null]}\n", "2: missing route\n"},
         {"receivers:\n- name: a\n- name: a\n- {}\n- slack_configs: [{}]\n  name: s\n"
          "- {name: w, webhook_configs: [null]}\n- {name: u, x: y}\nroute: {receiver: a}\n",
-         "3: notification config name \"a\" is not unique\n4: missing name in receiver\n"
+         "3: notification config name \"a\" is not unique\n"
+         "4: missing name in receiver\n"
          "5: slack: no Slack API URL nor App token set either inline or in a file\n"
          "7: missing webhook config\n"
-         "8: field x not found in receiver; it may have: name, labels, discord_configs, "
+         "8: field x not found in receiver; valid fields: name, labels, discord_configs, "
          "email_configs, incidentio_configs, pagerduty_configs, slack_configs, webhook_configs, "
          "opsgenie_configs, wechat_configs, pushover_configs, victorops_configs, sns_configs, "
          "telegram_configs, webex_configs, msteams_configs, msteamsv2_configs, jira_configs, "
@@ -283,8 +284,8 @@ static void warnings_do_not_reject_the_configuration(void **state)
         parse_warnings(RECEIVERS "route: {receiver: a, routes: [{matchers: ['a=~\"\\d\"']}]}\n"
                                  "tracing: {endpoint: x}\n"
                                  "event_recorder: {kafka_outputs: [{brokers: [k], topic: t}]}\n"),
-        "2: only the classic syntax reads this matcher; better write a=~\"\\\\d\"\n"
-        "3: tracing is accepted, but without effect\n"
+        "2: this matcher is valid only in the classic matcher syntax; did you mean a=~\"\\\\d\"?\n"
+        "3: the tracing section has no effect, because tocsin does not support tracing\n"
         "4: " EVENT_RECORDER_NO_KAFKA "\n");
     assert_string_equal(
         parse_errors(RECEIVERS "route: {receiver: a, routes: [{matchers: ['a=']}]}\n"), "");

@@ -144,11 +144,11 @@ static void errors_include_the_line_number(void **state)
         {"name: x\ncount: '5'", "2: count: must be a whole number, not \"5\"\n"},
         {"name: x\ncount: 9999999999999999999",
          "2: count: must be a whole number, not \"9999999999999999999\"\n"},
-        {"name: x\ncount: 101", "2: count must be from -1 to 100\n"},
+        {"name: x\ncount: 101", "2: count must be in the range -1 to 100\n"},
         {"name: x\nwait: 5",
-         "2: wait: not a valid duration string: \"5\": its unit is missing, such as s, m or h\n"},
-        {"name: x\nwait: 0", "2: wait must be from 1s to 1h\n"},
-        {"name: x\nwait: 2h", "2: wait must be from 1s to 1h\n"},
+         "2: wait: not a valid duration string: \"5\"; add a unit such as s, m or h\n"},
+        {"name: x\nwait: 0", "2: wait must be in the range 1s to 1h\n"},
+        {"name: x\nwait: 2h", "2: wait must be in the range 1s to 1h\n"},
         {"name: x\ngo: 1d", "2: go: time: unknown unit \"d\" in duration \"1d\"\n"},
         {"name: x\nurl: ''", "2: url: unsupported scheme \"\" for URL\n"},
         {"name: x\non: 1\noff: {}",
@@ -168,7 +168,7 @@ static void unknown_key_error_suggests_a_valid_key(void **state)
     struct thing t;
 
     assert_string_equal(load("name: x\n\nNAME: y\n", &t),
-                        "3: field NAME not found in thing; is name meant?\n");
+                        "3: field NAME not found in thing; did you mean name?\n");
 }
 
 static void urls_are_validated(void **state)

@@ -232,7 +232,7 @@ static void default_templates_accept_the_same_data_as_alertmanager(void **state)
     template_set_free(set);
 }
 
-#define LINE "critical since 31 Dec 23:00 UTC"
+#define LINE "Severity: critical. Started 31 Dec 23:00 UTC."
 #define CPU "Cpu <a> warning"
 #define URL "http://g/#/incidents/a844?key=x"
 
@@ -246,27 +246,32 @@ static void page_shows_team_problem_and_sites(void **state)
         {PAGE_AGAIN, "slack.default.title", "storage, round 3: DiskFull at ams1, fra1 and 1 more"},
         {ACKED, "email.default.subject", "Acknowledged by ann: DiskFull at ams1, fra1"},
         {REASSIGNED, "discord.default.title", "Reassigned to storage: DiskFull at ams1, fra1"},
-        {PAGE_RESOLVED, "pushover.default.title", "Over: DiskFull at ams1"},
-        {PAGE, "pushover.default.message", CPU "\n" LINE ", step 1, incident a844be45"},
+        {PAGE_RESOLVED, "pushover.default.title", "Resolved: DiskFull at ams1"},
+        {PAGE, "pushover.default.message", CPU "\n" LINE " Step 1. Incident a844be45."},
         {PAGE_AGAIN, "pushover.default.message",
-         CPU "\nIt is not acknowledged.\n" LINE " at ams1, fra1, lis1, step 2 of round 3, incident "
-             "a844be45, perhaps sent before: takeover"},
-        {ACKED, "pushover.default.message", "ann: # on *it*\n" CPU "\n" LINE ", incident a844be45"},
+         CPU "\n"
+             "This incident is unacknowledged.\n" LINE
+             " Sites: ams1, fra1, lis1. Step 2, round 3. Incident a844be45 (possible duplicate: "
+             "failover)."},
+        {ACKED, "pushover.default.message", "ann: # on *it*\n" CPU "\n" LINE " Incident a844be45."},
         {PAGE_RESOLVED, "pushover.default.message",
-         "- " CPU "\n- Ram b critical\n" LINE ", over after 59m 59s, incident a844be45"},
+         "- " CPU "\n- Ram b critical\n" LINE " Resolved after 59m 59s. Incident a844be45."},
         {PAGE, "slack.default.text", "Cpu &lt;a&gt; warning"},
-        {PAGE_AGAIN, "slack.default.text", "Cpu &lt;a&gt; warning\nIt is not acknowledged."},
-        {PAGE, "slack.default.footer", "incident a844be45"},
+        {PAGE_AGAIN, "slack.default.text",
+         "Cpu &lt;a&gt; warning\n"
+         "This incident is unacknowledged."},
+        {PAGE, "slack.default.footer", "Incident a844be45"},
         {PAGE_RESOLVED, "slack.default.color", "good"},
         {ACKED, "slack.default.color", "warning"},
         {PAGE, "slack.default.titlelink", URL},
         {PAGE, "telegram.default.message",
-         "storage: DiskFull at ams1\n" CPU "\n" LINE ", step 1, incident a844be45\n" URL},
+         "storage: DiskFull at ams1\n" CPU "\n" LINE " Step 1. Incident a844be45.\n" URL},
         {PAGE, "msteamsv2.default.text",
-         CPU "\n\n" LINE ", step 1, incident a844be45\n\n[Open the incident](" URL ")"},
+         CPU "\n\n" LINE " Step 1. Incident a844be45.\n\n"
+             "[Open the incident](" URL ")"},
         {ACKED, "discord.default.message",
-         "ann: \\# on \\*it\\*\nCpu \\<a\\> warning\n" LINE
-         ", incident a844be45\n[Open the incident](" URL ")"},
+         "ann: \\# on \\*it\\*\nCpu \\<a\\> warning\n" LINE " Incident a844be45.\n"
+         "[Open the incident](" URL ")"},
         {PAGE, "pagerduty.default.description", "storage: DiskFull at ams1 - " CPU},
         {PAGE, "pagerduty.default.client", "tocsin"},
     };
@@ -308,22 +313,23 @@ static void repeated_page_states_its_reason(void **state)
         unsigned step, round, phase;
     } cases[] = {
         {"step", "storage: ", ""},
-        {"step", "storage, step 2: ", "It is not acknowledged.\n", .step = 1},
-        {"step", "storage, round 2: ", "It is not acknowledged.\n", .round = 1},
+        {"step", "storage, step 2: ", "This incident is unacknowledged.\n", .step = 1},
+        {"step", "storage, round 2: ", "This incident is unacknowledged.\n", .round = 1},
         {"new_alerts:2",
-         "storage, new alerts: ", "There are new alerts since it was acknowledged.\n"},
+         "storage, new alerts: ", "New alerts have fired since this incident was acknowledged.\n"},
         {"reopened",
-         "storage, again: ", "It was over, and fires again: the acknowledgement has ended.\n"},
-        {"owner", "storage, new owner: ", "It belongs to storage now.\n"},
-        {"responder:1", "storage, help wanted: ", "Somebody has asked for you.\n"},
-        {"given:1", "storage, yours now: ", "It has been given to you.\n"},
-        {"step", "storage, no answer: ", "Nobody of storage has acknowledged it.\n", .phase = 1},
-        {"step", "storage, round 2: ", "Nobody of storage has acknowledged it.\n", .phase = 1,
-         .round = 1},
-        {"severity:critical", "storage, now critical: ", "It has become more severe.\n"},
-        {"threshold", "storage, more sites: ", "It has spread to 2 sites.\n"},
+         "storage, reopened: ", "This incident was reopened and must be acknowledged again.\n"},
+        {"owner", "storage, reassigned: ", "This incident was reassigned to storage.\n"},
+        {"responder:1", "storage, help requested: ", "You were added as a responder.\n"},
+        {"given:1", "storage, assigned to you: ", "This incident was reassigned to you.\n"},
+        {"step", "storage, escalated: ", "Team storage has not acknowledged this incident.\n",
+         .phase = 1},
+        {"step", "storage, round 2: ", "Team storage has not acknowledged this incident.\n",
+         .phase = 1, .round = 1},
+        {"severity:critical", "storage, now critical: ", "The severity has increased.\n"},
+        {"threshold", "storage, more sites: ", "This incident now affects 2 sites.\n"},
         {"standby", "storage, step 2: ",
-         "The datacenter pages itself, as it reaches no global node.\n", .step = 1},
+         "Sent directly by the site because it cannot reach a global node.\n", .step = 1},
         {"a later one", "storage: ", "Reason: a later one.\n"},
     };
     struct template_set *set = template_set_load(NULL, 0, NULL);
@@ -347,8 +353,10 @@ static void repeated_page_states_its_reason(void **state)
             template_execute(set, TEMPLATE_TEXT, STR("{{ template \"sns.default.message\" . }}"),
                              data_from_notice(a, &n, (struct labels){0}), &env, a, &got, &err),
             0);
-        want = arena_fmt(a, "%sDiskFull at ams1, fra1\n" CPU "\n%scritical since ", cases[i].title,
-                         cases[i].sentence);
+        want = arena_fmt(a,
+                         "%sDiskFull at ams1, fra1\n" CPU "\n"
+                         "%sSeverity: critical. Started ",
+                         cases[i].title, cases[i].sentence);
         assert_str_eq(str_sub(got, 0, want.n), want.p);
     }
     arena_free(a);
@@ -408,7 +416,8 @@ static void long_alert_list_is_truncated_with_a_count(void **state)
                                       &err),
                      0);
 #define ONE "- Full (db at fra1)\n"
-    assert_true(str_starts(got, STR(ONE ONE ONE ONE ONE "and 92 more alerts\nIt is not")));
+    assert_true(str_starts(got, STR(ONE ONE ONE ONE ONE "and 92 more alerts\n"
+                                                        "This incident is unack")));
     assert_true(counted);
     n.common_annotations = (struct labels){same, 1}; /* A common summary is shown only once. */
     assert_int_equal(template_execute(set, TEMPLATE_TEXT, STR("{{ template \"__tocsin_text\" . }}"),
@@ -416,8 +425,9 @@ static void long_alert_list_is_truncated_with_a_count(void **state)
                                       &err),
                      0);
 #define DB "db at fra1"
-    assert_true(str_starts(got, STR("Full\n97 alerts: " DB ", " DB ", " DB ", " DB ", " DB
-                                    " and 92 more\nIt is not")));
+    assert_true(
+        str_starts(got, STR("Full\n97 alerts: " DB ", " DB ", " DB ", " DB ", " DB " and 92 more\n"
+                            "This incident is unack")));
     arena_free(a);
     template_set_free(set);
 }
@@ -471,7 +481,8 @@ static void templates_see_the_incident_and_the_user(void **state)
         {PAGE_AGAIN, "{{ .PossibleDuplicate }}", "takeover"},
         {PAGE, "{{ template \"telegram.default.message\" . }}",
          "<b>storage: DiskFull at ams1</b>\nCpu &lt;a&gt; warning\n" LINE
-         ", step 1, incident a844be45\n<a href=\"" URL "\">Open the incident</a>",
+         " Step 1. Incident a844be45.\n"
+         "<a href=\"" URL "\">Open the incident</a>",
          TEMPLATE_HTML},
         {MIXED,
          "({{ if .Incident }}page{{ end }}{{ .Incident.Title }}{{ .PossibleDuplicate }}"
@@ -479,7 +490,7 @@ static void templates_see_the_incident_and_the_user(void **state)
          "(0)"},
         {PAGE, "{{ .User.name }} {{ .User.email }} ({{ index .User \"phone\" }})",
          "ann ann@example.org ()"},
-        {PAGE, "{{ .User.phone }}", "!user ann has no contact phone"},
+        {PAGE, "{{ .User.phone }}", "!user ann has no contact named \"phone\""},
         {PAGE, "{{ .Incident.Sitse }}", "!can't evaluate field Sitse in type template.Incident"},
         {MIXED, "{{ .Incident.Sitse }}", "!can't evaluate field Sitse in type template.Incident"},
         {PAGE, "{{ .Status }}", "firing"},
@@ -551,7 +562,7 @@ static void html_email_lists_and_escapes_every_alert(void **state)
         {PAGE, "<title>storage: DiskFull at ams1</title>", "<a>"},
         {PAGE, "<a href=\"" URL "\"", "View in"},
         {PAGE, ">Cpu &lt;a&gt; warning</p>", NULL},
-        {PAGE_RESOLVED, "Over: DiskFull at ams1</h1>", "#b3261e"},
+        {PAGE_RESOLVED, "Resolved: DiskFull at ams1</h1>", "#b3261e"},
     };
     struct template_set *set = template_set_load(NULL, 0, NULL);
 
@@ -634,13 +645,14 @@ static void too_many_or_oversized_files_are_rejected(void **state)
     for (size_t i = 0; i <= TEMPLATE_FILES_MAX; i++)
         files[i] = (struct template_file){.name = STR("f"), .text = STR("x")};
     assert_null(template_set_load(files, TEMPLATE_FILES_MAX + 1, &m));
-    assert_non_null(strstr(m.v[0].text, "1001 template files are more than 1000"));
+    assert_non_null(strstr(m.v[0].text, "too many template files (1001, maximum 1000)"));
     error_list_clear(&m);
     error_list_init(&m);
     memset(large, 'x', TEMPLATE_TEXT_BYTES_MAX + 1);
     files[0].text = (struct str){.p = large, .n = TEMPLATE_TEXT_BYTES_MAX + 1};
     assert_null(template_set_load(files, 1, &m));
-    assert_non_null(strstr(m.v[0].text, "1048577 bytes are more than 1048576"));
+    assert_non_null(
+        strstr(m.v[0].text, "the template is too large (1048577 bytes, maximum 1048576)"));
     error_list_clear(&m);
     free(large);
     free(files);

@@ -255,7 +255,7 @@ static void secret_reference_fails_the_request(void **state)
         const struct test_client_result *got = request_path(f, "/ok", &cs[i]);
 
         assert_int_equal(got->outcome, i == 2 ? CLIENT_TLS : CLIENT_FAILED);
-        assert_non_null(strstr(got->error, "there is no secret store"));
+        assert_non_null(strstr(got->error, "not supported; use "));
         assert_int_equal(f->seen.n, 0);
     }
 }
@@ -434,8 +434,8 @@ static void redirects_to_non_http_urls_are_rejected(void **state)
         const struct test_client_result *got = request_path(f, targets[i], &c);
 
         assert_int_equal(got->outcome, CLIENT_SENT_UNKNOWN);
-        assert_string_equal(got->error,
-                            "redirected: the URL does not start with http:// or https://");
+        assert_string_equal(
+            got->error, "cannot follow the redirect: the URL must start with http:// or https://");
         assert_string_equal(got->body, "");
     }
 }
@@ -465,12 +465,15 @@ static void destinations_are_checked_at_every_hop(void **state)
     assert_int_equal(request_path(f, "/ok", &c)->status, 200);
     got = request_url(f, "http://10.1.2.3:8080/", &c);
     assert_int_equal(got->outcome, CLIENT_CONNECT);
-    assert_string_equal(got->error, "the destination 10.1.2.3 is in --receivers.deny-networks");
+    assert_string_equal(got->error,
+                        "the destination 10.1.2.3 is blocked by --receivers.deny-networks");
     got = request_path(f, "/move/307/http://127.0.0.2:1/", &c);
     assert_int_equal(got->outcome, CLIENT_SENT_UNKNOWN);
-    assert_string_equal(got->error, "the destination 127.0.0.2 is in --receivers.deny-networks");
+    assert_string_equal(got->error,
+                        "the destination 127.0.0.2 is blocked by --receivers.deny-networks");
     got = request_path(f, "/move/307/http://[::ffff:127.0.0.2]:1/", &c);
-    assert_string_equal(got->error, "the destination 127.0.0.2 is in --receivers.deny-networks");
+    assert_string_equal(got->error,
+                        "the destination 127.0.0.2 is blocked by --receivers.deny-networks");
     test_client_stats(f->asker, &stats);
     assert_int_equal(stats.rejected_destinations, 3);
 }
@@ -502,7 +505,7 @@ static void allow_list_blocks_all_other_destinations(void **state)
 
     assert_int_equal(networks_parse(&f->destinations.allow, STR("192.0.2.0/24"), &err), 0);
     assert_string_equal(request_path(f, "/ok", &c)->error,
-                        "the destination 127.0.0.1 is not in --receivers.allow-networks");
+                        "the destination 127.0.0.1 is not allowed by --receivers.allow-networks");
     assert_int_equal(networks_parse(&f->destinations.allow, STR("127.0.0.1"), &err), 0);
     assert_int_equal(request_path(f, "/ok", &c)->status, 200);
 }
@@ -682,12 +685,12 @@ static void proxy_does_not_bypass_the_deny_list(void **state)
     c.proxy.url = str_from(proxy);
     for (size_t i = 0; i < ARRAY_SIZE(urls); i++) {
         assert_string_equal(request_url(f, urls[i], &c)->error,
-                            "the destination 10.0.0.1 is in --receivers.deny-networks");
+                            "the destination 10.0.0.1 is blocked by --receivers.deny-networks");
         assert_int_equal(f->seen_other.n, 0);
     }
     c.proxy.url = STR("http://10.0.0.9:3128"); /* The deny list also applies to the proxy itself. */
     assert_string_equal(request_path(f, "/ok", &c)->error,
-                        "the destination 10.0.0.9 is in --receivers.deny-networks");
+                        "the destination 10.0.0.9 is blocked by --receivers.deny-networks");
 }
 
 static void unsupported_proxy_scheme_is_rejected(void **state)
@@ -697,7 +700,7 @@ static void unsupported_proxy_scheme_is_rejected(void **state)
 
     c.proxy.url = STR("ftp://user:pass@127.0.0.1:1");
     assert_string_equal(request_path(f, "/ok", &c)->error,
-                        "the proxy's URL is neither http, https, socks5 nor socks5h");
+                        "unsupported proxy URL scheme; use http, https, socks5 or socks5h");
 }
 
 /* ---- Limits ---- */
@@ -721,7 +724,7 @@ static void oversized_response_headers_are_rejected(void **state)
     raw_server_answer(f->server, reply_with_endless_headers, NULL);
     got = request_path(f, "/ok", &c);
     assert_int_equal(got->outcome, CLIENT_TOO_LARGE);
-    assert_string_equal(got->error, "the answer's headers are longer than allowed");
+    assert_string_equal(got->error, "the response headers are too large");
 }
 
 static bool reply_with_partial_body(struct str request, struct buf *reply, void *arg)

@@ -257,10 +257,12 @@ static void invalid_settings_give_descriptive_errors(void **state)
         struct tls_config tls;
         const char *want;
     } cases[] = {
-        {{.ca = STR("nonsense")}, "tls_config: CA (inline): "},
+        {{.ca = STR("nonsense")}, "tls_config: cannot load CA (inline): "},
         {{.ca_file = str_from(missing)}, "tls_config: ca_file: "},
-        {{.cert = str_from(cert), .key = STR("nonsense")}, "tls_config: client key (inline): "},
-        {{.cert = str_from(cert), .key = str_from(key)}, "tls_config: client key (inline): "},
+        {{.cert = str_from(cert), .key = STR("nonsense")},
+         "tls_config: cannot load client key (inline): "},
+        {{.cert = str_from(cert), .key = str_from(key)},
+         "tls_config: cannot load client key (inline): "},
         {{.min_version = STR("TLS13"), .max_version = STR("TLS12")},
          "tls_config: max_version must not be less than min_version"},
     };

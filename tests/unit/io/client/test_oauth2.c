@@ -240,18 +240,18 @@ static void invalid_token_responses_fail_the_notification(void **state)
     static const struct {
         const char *status, *answer, *want;
     } cases[] = {
-        {"500 Oh", "secret words", "oauth2: the request for a token was answered 500"},
+        {"500 Oh", "secret words", "oauth2: the token request failed with status 500"},
         {"400 No", "{\"error\":\"invalid_client\",\"error_description\":\"secret\"}",
-         "oauth2: the request for a token was answered 400: invalid_client"},
+         "oauth2: the token request failed with status 400: invalid_client"},
         {"200 OK", "{\"error\":\"invalid_scope\"}",
-         "oauth2: the request for a token was answered 200: invalid_scope"},
-        {"200 OK", "{\"error\":\"<b>no</b>\"}", "oauth2: the request for a token was answered 200"},
-        {"200 OK", "{}", "oauth2: the answer has no access_token"},
-        {"200 OK", "[]", "oauth2: the answer can't be read"},
-        {"200 OK", "{\"access_token\":7}", "oauth2: the answer can't be read"},
+         "oauth2: the token request failed with status 200: invalid_scope"},
+        {"200 OK", "{\"error\":\"<b>no</b>\"}", "oauth2: the token request failed with status 200"},
+        {"200 OK", "{}", "oauth2: the token response does not contain an access_token"},
+        {"200 OK", "[]", "oauth2: cannot parse the token response"},
+        {"200 OK", "{\"access_token\":7}", "oauth2: cannot parse the token response"},
         {"200 OK", "{\"access_token\":\"a\\r\\nX: y\"}",
-         "oauth2: the token holds control characters"},
-        {"302 Found", "", "oauth2: the request for a token was answered 302"},
+         "oauth2: the access token contains control characters"},
+        {"302 Found", "", "oauth2: the token request failed with status 302"},
     };
     struct fixture *f = *state;
     struct client_stats stats;
@@ -291,7 +291,7 @@ static void oversized_token_response_is_rejected(void **state)
 
     raw_server_answer(f->tokens, reply_with_huge_body, NULL);
     assert_string_equal(send_and_wait(f)->error,
-                        "oauth2: the request for a token: the answer is longer than allowed");
+                        "oauth2: the token request failed: the response body is too large");
     assert_int_equal(f->received.n, 0);
 }
 
@@ -308,7 +308,8 @@ static void requests_time_out_while_waiting_for_a_token(void **state)
     test_client_wait(f->asker, 5);
     for (size_t i = 0; i < 5; i++) {
         assert_int_equal(f->asker->results[i].outcome, CLIENT_TIMEOUT);
-        failed += strcmp(f->asker->results[i].error, "time ran out while waiting for a token") == 0;
+        failed +=
+            strcmp(f->asker->results[i].error, "timed out waiting for an OAuth 2.0 token") == 0;
     }
     assert_int_equal(failed, 5);
     assert_int_equal(f->token_requests, 1); /* All five requests share one token request. */
@@ -365,12 +366,12 @@ static void token_url_is_subject_to_destination_checks(void **state)
 
     f->oauth2.token_url = STR("http://10.0.0.1/token");
     assert_int_equal(networks_parse(&f->destinations.deny, STR("10.0.0.0/8"), &err), 0);
-    assert_string_equal(send_and_wait(f)->error, "oauth2: the request for a token: the destination "
-                                                 "10.0.0.1 is in --receivers.deny-networks");
+    assert_string_equal(send_and_wait(f)->error,
+                        "oauth2: the token request failed: the destination 10.0.0.1 is blocked by "
+                        "--receivers.deny-networks");
     f->oauth2.token_url = STR("file:///etc/passwd");
     assert_string_equal(send_and_wait(f)->error,
-                        "oauth2: token_url: the URL does not start with http:// or "
-                        "https://");
+                        "oauth2: token_url: the URL must start with http:// or https://");
 }
 
 /* ---- JWT assertions ---- */
@@ -511,12 +512,12 @@ static void invalid_signing_key_fails_the_request(void **state)
     f->oauth2.grant_type = STR(OAUTH2_JWT_BEARER);
     f->oauth2.key = STR("nonsense");
     assert_string_equal(send_and_wait(f)->error,
-                        "oauth2: the client_certificate_key is no RSA key in PEM");
+                        "oauth2: client_certificate_key must be a PEM-encoded RSA private key");
     f->oauth2.key = str_from(pem);
     assert_string_equal(send_and_wait(f)->error,
-                        "oauth2: the client_certificate_key is no RSA key in PEM");
+                        "oauth2: client_certificate_key must be a PEM-encoded RSA private key");
     f->oauth2.key_ref = STR("vault");
-    assert_non_null(strstr(send_and_wait(f)->error, "there is no secret store"));
+    assert_non_null(strstr(send_and_wait(f)->error, "client_certificate_key_ref is not supported"));
     assert_int_equal(f->token_requests, 0);
     EVP_PKEY_free(ec);
     free(pem);

@@ -83,13 +83,15 @@ static void invalid_client_settings_are_configuration_errors(void **state)
         const char *http_config, *want;
     } cases[] = {
         {"{tls_config: {ca_file: none.pem}}", A "tls_config: ca_file: "},
-        {"{tls_config: {ca_file: ca.key}}", A "tls_config: CA "},
-        {"{tls_config: {ca: nonsense}}", A "tls_config: CA (inline): "},
+        {"{tls_config: {ca_file: ca.key}}", A "tls_config: cannot load CA "},
+        {"{tls_config: {ca: nonsense}}", A "tls_config: cannot load CA (inline): "},
         {"{tls_config: {cert_file: ca.pem, key_file: none.key}}", A "tls_config: key_file: "},
-        {"{tls_config: {cert_file: ca.pem, key_file: other.key}}", A "tls_config: client key "},
+        {"{tls_config: {cert_file: ca.pem, key_file: other.key}}",
+         A "tls_config: cannot load client key "},
         {"{tls_config: {min_version: TLS13, max_version: TLS12}}", A "tls_config: max_version "},
-        {"{tls_config: {ca_ref: x}}", A "tls_config: there is no secret store"},
-        {"{authorization: {credentials_ref: x}}", A "credentials_ref: there is no secret store"},
+        {"{tls_config: {ca_ref: x}}",
+         A "tls_config: ca_ref, cert_ref and key_ref are not supported"},
+        {"{authorization: {credentials_ref: x}}", A "credentials_ref is not supported"},
     };
 
     for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {

@@ -326,7 +326,7 @@ static void each_step_has_its_own_timeout(void **state)
         start_server(f, CLEAR);
         smtp_server_answer(f->server, cases[i], SMTP_SERVER_HANG);
         assert_int_equal(mail(f, "x")->outcome, CLIENT_TIMEOUT);
-        assert_non_null(strstr(f->asker->results[0].error, "time ran out waiting for "));
+        assert_non_null(strstr(f->asker->results[0].error, "timed out waiting for "));
     }
 }
 
@@ -358,7 +358,7 @@ static void final_reply_has_a_longer_timeout(void **state)
     f->mail.end_ms = 100;
     assert_int_equal(mail(f, "x")->outcome, CLIENT_SENT_UNKNOWN);
     assert_string_equal(f->asker->results[0].error,
-                        "smtp: time ran out waiting for the mail to be taken");
+                        "smtp: timed out waiting for the server to accept the message");
 }
 
 static void client_does_not_wait_for_the_reply_to_quit(void **state)
@@ -496,7 +496,7 @@ static void plaintext_injected_after_starttls_is_rejected(void **state)
     f->mail.require_tls = true;
     smtp_server_answer(f->server, "STARTTLS", "220 go\r\n250 injected");
     assert_string_equal(mail(f, "x")->error,
-                        "smtp: the server went on in the clear after STARTTLS");
+                        "smtp: the server sent unencrypted data after STARTTLS");
 }
 
 static void starttls_is_used_only_if_required(void **state)
@@ -582,10 +582,11 @@ static void authentication_failures_give_descriptive_errors(void **state)
          "smtp: find auth mechanism: missing secret for CRAM-MD5 auth mechanism; unknown auth "
          "mechanism: GSSAPI"},
         {"250-here\r\n250 AUTH LOGIN",
-         "334 d2hhdD8=", "smtp: LOGIN authentication asks for something else"},
-        {"250-here\r\n250 AUTH LOGIN", "334 ???", "smtp: the challenge is no base64"},
+         "334 d2hhdD8=", "smtp: unexpected server challenge during LOGIN authentication"},
+        {"250-here\r\n250 AUTH LOGIN", "334 ???",
+         "smtp: the server's authentication challenge is not valid base64"},
         {"250-here\r\n250 AUTH PLAIN", "334 more",
-         "smtp: the server asks for more than its mechanism has"},
+         "smtp: the server sent too many authentication challenges"},
         {"250-here\r\n250 AUTH PLAIN", "535 no", NULL},
     };
     struct fixture *f = *state;
@@ -693,7 +694,7 @@ static void smarthost_is_subject_to_destination_checks(void **state)
     start_server(f, CLEAR);
     assert_int_equal(networks_parse(&f->destinations.deny, STR("127.0.0.0/8"), &err), 0);
     assert_string_equal(mail(f, "x")->error,
-                        "the destination 127.0.0.1 is in --receivers.deny-networks");
+                        "the destination 127.0.0.1 is blocked by --receivers.deny-networks");
     assert_int_equal(smtp_server_seen(f->server)->n, 0);
 }
 

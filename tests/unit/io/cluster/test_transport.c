@@ -642,7 +642,7 @@ static void errors_in_the_tls_config_file_are_reported(void **state)
     static const struct {
         const char *text, *want;
     } cases[] = {
-        {"tls_client_config: {}\n", "tls_server_config is missing"},
+        {"tls_client_config: {}\n", "tls_server_config is required and must be a map"},
         {"tls_server_config: {cert_file: node.pem}\n", "missing one of key or key_file"},
         {"tls_server_config: {cert_file: node.pem, key_file: node.key}\nother: 1\n", "other"},
         {"tls_server_config: {cert_file: node.pem, key_file: node.key}\ntls_client_config: 1\n",

@@ -265,7 +265,8 @@ static void events_are_dropped_and_counted_when_the_queue_is_full(void **state)
     log_out_set_fd(STDERR_FILENO);
     (void)close(log);
     assert_int_equal(file_read(f->file, MIB(1), &logged, NULL), 0);
-    assert_contains(logged.p, "msg=\"events are dropped: an output is too slow\" output=webhook:");
+    assert_contains(logged.p,
+                    "msg=\"dropping events because an output is too slow\" output=webhook:");
     /* Only the first dropped event is logged. */
     assert_true(str_ends(buf_str(&logged), STR("/hang events=1\n")));
     /* Of the three extra events, one is in flight and two are dropped. */

@@ -46,10 +46,11 @@ static void settings_are_validated(void **state UNUSED)
         {"auth_proxy: {networks: ['::1'], user_header: Authorization}", "user_header"},
         {"auth_proxy: {user_header: X-User}", "networks"},
         {"auth_proxy: {networks: [], user_header: X-User}", "networks"},
-        {"auth_proxy: {networks: [proxy.example], user_header: X-User}", "\"proxy.example\" is no"},
-        {"auth_proxy: {networks: [10.0.0.0/33], user_header: X-User}", "is no network"},
-        {"auth_proxy: {networks: [0.0.0.0/0], user_header: X-User}", "could be anybody"},
-        {"auth_proxy: {networks: ['::/0'], user_header: X-User}", "could be anybody"},
+        {"auth_proxy: {networks: [proxy.example], user_header: X-User}",
+         "invalid network \"proxy.example\""},
+        {"auth_proxy: {networks: [10.0.0.0/33], user_header: X-User}", "invalid network"},
+        {"auth_proxy: {networks: [0.0.0.0/0], user_header: X-User}", "impersonate any user"},
+        {"auth_proxy: {networks: ['::/0'], user_header: X-User}", "impersonate any user"},
     };
 
     for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {

@@ -95,7 +95,7 @@ static void unwritable_files_prevent_startup_and_are_left_intact(void **state)
         if (root)
             assert_int_equal(seteuid(0), 0);
         assert_non_null(strstr(err.text, names[i]));
-        assert_non_null(strstr(err.text, "belongs to"));
+        assert_non_null(strstr(err.text, "is owned by"));
         assert_false(exists(b, "tocsin.db.damaged-1"));
         set_mode_and_owner(b, names[i], 0600, 0);
     }

@@ -579,7 +579,7 @@ static void newer_schema_is_rejected_and_left_unmodified(void **state)
     run_sql(b, "PRAGMA user_version=3");
     assert_int_equal(stat(path, &before), 0);
     assert_int_equal(store_bench_try_open(b, &err), -ENOTSUP);
-    assert_non_null(strstr(err.text, "schema 3"));
+    assert_non_null(strstr(err.text, "schema version 3"));
     assert_int_equal(stat(path, &after), 0);
     assert_int_equal(before.st_mtim.tv_nsec, after.st_mtim.tv_nsec);
     assert_int_equal(before.st_size, after.st_size);

@@ -70,7 +70,10 @@ static void records_are_dropped_and_counted_when_the_pipe_is_full(void **state U
     log_out_stats(&after);
     assert_true(after.dropped > before.dropped);
     assert_true(after.written > before.written);
-    while (strstr(text, "log records dropped") == NULL) {
+    while (
+        strstr(text,
+               "log messages were dropped because standard error was not being read fast enough") ==
+        NULL) {
         n += read_some(text + n, sizeof(text) - n);
         log_out_flush();
     }

@@ -235,9 +235,9 @@ static void unexpected_identity_is_rejected(void **state)
     struct fixture *f = *state;
 
     assert_rejected(f, "spiffe://example.org/global/g2",
-                    "expected is spiffe://example.org/global/g2");
+                    ", expected spiffe://example.org/global/g2");
     assert_rejected(f, "spiffe://other.org/global/g1", "trust domain");
-    assert_rejected(f, "spiffe://example.org/site/fra1/edge/g1", "expected is");
+    assert_rejected(f, "spiffe://example.org/site/fra1/edge/g1", ", expected ");
 }
 
 static void connection_is_not_reused_for_another_identity(void **state)
@@ -461,7 +461,7 @@ static void failed_reload_is_retried(void **state)
           "edge");
     r = tls_client_poll(f->tls, at_ms, &err);
     assert_true(r < 0);
-    assert_non_null(strstr(err.text, "not valid yet"));
+    assert_non_null(strstr(err.text, "not yet valid"));
     while (r < 0)
         r = tls_client_poll(f->tls, at_ms += TLS_CLIENT_RETRY_MS, &err);
     assert_int_equal(r, 1);

@@ -227,7 +227,7 @@ static void invalid_client_certificates_are_rejected(void **state)
         f,
         cert(f,
              (struct test_cert_options){.san = EDGE, .key_usage = "digitalSignature,keyCertSign"}),
-        "may sign");
+        "must not allow signing");
     assert_rejected(f, cert(f, (struct test_cert_options){.san = EDGE, .extended = "serverAuth"}),
                     "");
 }
@@ -446,7 +446,7 @@ static void startup_allows_an_expired_certificate_but_not_a_wrong_key(void **sta
 
     test_cert_write(f->cert_file, &old);
     assert_true(tls_server_new(NULL, &f->options, &f->tls, &f->err) < 0);
-    assert_non_null(strstr(f->err.text, "do not fit"));
+    assert_non_null(strstr(f->err.text, "does not match the certificate"));
     test_key_write(f->key_file, &old);
     start(f);
     test_cert_clear(&old);
@@ -550,8 +550,9 @@ static void allowed_sans_are_enforced(void **state)
     assert_non_null(peer);
     tls_peer_free(peer);
     assert_rejected(f, cert(f, (struct test_cert_options){.san = "DNS:a,IP:10.0.0.2"}),
-                    "allowed SANs");
-    assert_rejected(f, cert(f, (struct test_cert_options){0}), "allowed SANs");
+                    "no SAN that is listed in client_allowed_sans");
+    assert_rejected(f, cert(f, (struct test_cert_options){0}),
+                    "no SAN that is listed in client_allowed_sans");
     test_cert_clear(&good);
     test_cert_clear(&ip);
 }

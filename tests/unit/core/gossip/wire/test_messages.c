@@ -207,11 +207,11 @@ static void test_lzw_rejects_invalid_input(void **state)
         struct str bytes;
         const char *why;
     } cases[] = {
-        {BYTES(""), "LZW: the bytes end before the end code"},
-        {BYTES("\x00"), "LZW: the bytes end before the end code"},
-        {BYTES("\x61\x00"), "LZW: the bytes end before the end code"},
-        {BYTES("\x02\x03"), "LZW: a code that stands for nothing yet"}, /* The first code is 258. */
-        {BYTES("\xff\xff"), "LZW: a code that stands for nothing yet"},
+        {BYTES(""), "LZW: unexpected end of data"},
+        {BYTES("\x00"), "LZW: unexpected end of data"},
+        {BYTES("\x61\x00"), "LZW: unexpected end of data"},
+        {BYTES("\x02\x03"), "LZW: invalid code"}, /* The first code is 258. */
+        {BYTES("\xff\xff"), "LZW: invalid code"},
     };
     (void)state;
     for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
@@ -256,11 +256,11 @@ static void test_decompression_bomb_is_rejected_with_limited_memory(void **state
 
     (void)state;
     assert_int_equal(packet_read(text, STR_EMPTY, arena, &p, &why), -EINVAL);
-    assert_str_eq(str_from(why), "LZW: expands to more than is allowed");
+    assert_str_eq(str_from(why), "LZW: decompressed data is too large");
     assert_int_equal(arena_bytes(arena), before);
     conn_reader_init(&r, true, STR_EMPTY);
     assert_int_equal(conn_reader_add(&r, text, &why), -EINVAL);
-    assert_str_eq(str_from(why), "LZW: expands to more than is allowed");
+    assert_str_eq(str_from(why), "LZW: decompressed data is too large");
     assert_true(r.expanded.cap <= CONN_EXPANDED_MAX + 1);
     conn_reader_clear(&r);
 }
@@ -375,26 +375,27 @@ static void test_fields_of_the_wrong_type_or_size_are_rejected(void **state)
         struct str bytes;
         const char *why;
     } cases[] = {
-        {BYTES(""), "an empty message"},
-        {BYTES("\x0e\x80"), "a message of unknown type, or out of place"},
-        {BYTES("\x06\x80"), "a message of unknown type, or out of place"},
-        {BYTES("\x07\x00"), "a message of unknown type, or out of place"},
-        {BYTES("\xf4\x01x"), "a message of unknown type, or out of place"},
-        {BYTES("\x00\x90"), "not a map, or too many pairs"},
-        {BYTES("\x00\xdf\xff\xff\xff\xff"), "not a map, or too many pairs"},
-        {BYTES("\x00\x81\x01\x01"), "a key that is no text, or too long"},
-        {BYTES("\x00\x81\xa5SeqNo\xff"), "ping: a field of the wrong kind or size"},
-        {BYTES("\x00\x81\xa5SeqNo\xcf\0\0\0\1\0\0\0\0"), "ping: a field of the wrong kind or size"},
-        {BYTES("\x00\x81\xa5SeqNo\xa1x"), "ping: a field of the wrong kind or size"},
+        {BYTES(""), "empty message"},
+        {BYTES("\x0e\x80"), "unknown or unexpected message type"},
+        {BYTES("\x06\x80"), "unknown or unexpected message type"},
+        {BYTES("\x07\x00"), "unknown or unexpected message type"},
+        {BYTES("\xf4\x01x"), "unknown or unexpected message type"},
+        {BYTES("\x00\x90"), "expected a map, or the map has too many entries"},
+        {BYTES("\x00\xdf\xff\xff\xff\xff"), "expected a map, or the map has too many entries"},
+        {BYTES("\x00\x81\x01\x01"), "map key is not a string or is too long"},
+        {BYTES("\x00\x81\xa5SeqNo\xff"), "ping: a field has the wrong type or size"},
+        {BYTES("\x00\x81\xa5SeqNo\xcf\0\0\0\1\0\0\0\0"),
+         "ping: a field has the wrong type or size"},
+        {BYTES("\x00\x81\xa5SeqNo\xa1x"), "ping: a field has the wrong type or size"},
         {BYTES("\x00\x81\xaaSourcePort\xce\x00\x01\x00\x00"),
-         "ping: a field of the wrong kind or size"},
-        {BYTES("\x00\x81\xa4Node\x05"), "ping: a field of the wrong kind or size"},
+         "ping: a field has the wrong type or size"},
+        {BYTES("\x00\x81\xa4Node\x05"), "ping: a field has the wrong type or size"},
         {BYTES("\x04\x81\xa3Vsn\xa7"
                "1234567"),
-         "alive: a field of the wrong kind or size"},
-        {BYTES("\x01\x81\xa4Nack\x02"), "indirectPing: a field of the wrong kind or size"},
+         "alive: a field has the wrong type or size"},
+        {BYTES("\x01\x81\xa4Nack\x02"), "indirectPing: a field has the wrong type or size"},
         {BYTES("\x00\x81\xa1q\x91\x91\x91\x91\x91\x91\x91\x91\x91\x91\x01"),
-         "values nested too deep"},
+         "MessagePack values are nested too deeply"},
     };
     (void)state;
     for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
@@ -437,7 +438,7 @@ static void test_label_crc_and_compound_envelopes_round_trip(void **state)
         if (cases[i].crc) {
             b.p[b.n - 1] ^= 1;
             assert_int_equal(packet_read(buf_str(&b), label, arena, &p, &why), -EINVAL);
-            assert_str_eq(str_from(why), "the CRC does not agree");
+            assert_str_eq(str_from(why), "checksum mismatch");
         }
         buf_clear(&b);
     }
@@ -590,21 +591,21 @@ static void test_oversized_and_invalid_streams_are_rejected(void **state)
         {BYTES("\x06\x83\xa4Join\xc3\xa5Nodes\xcd\x10\x01\xacUserStateLen\x00"),
          "too many node records"},
         {BYTES("\x06\x83\xa4Join\xc3\xa5Nodes\x00\xacUserStateLen\xce\x01\x40\x00\x01"),
-         "too much user state"},
-        {BYTES("\x06\x81\xa5Nodes\xff"), "push/pull: a field of the wrong kind or size"},
-        {BYTES("\x08\x81\xaaUserMsgLen\xce\x00\x50\x00\x01"), "a user message too long"},
-        {BYTES("\x0a\0\0\0\0"), "the other side encrypts, which this one does not"},
-        {BYTES("\x04\x80"), "a message of unknown type, or out of place"},
-        {BYTES("\x07\x00"), "a message of unknown type, or out of place"},
+         "state payload is too large"},
+        {BYTES("\x06\x81\xa5Nodes\xff"), "push/pull: a field has the wrong type or size"},
+        {BYTES("\x08\x81\xaaUserMsgLen\xce\x00\x50\x00\x01"), "message payload is too large"},
+        {BYTES("\x0a\0\0\0\0"), "the peer uses memberlist encryption, which is not supported"},
+        {BYTES("\x04\x80"), "unknown or unexpected message type"},
+        {BYTES("\x07\x00"), "unknown or unexpected message type"},
         {BYTES("\x09\x82\xa4"
                "Algo\x01\xa3"
                "Buf\xa1x"),
-         "compressed in an unknown way"},
+         "unknown compression algorithm"},
         {BYTES("\x09\x82\xa4"
                "Algo\x00\xa3"
                "Buf\xa3\x00\x03\x02"),
-         "compressed nothing"},
-        {BYTES("\xf4\x02us\x08\x80"), "the label of another cluster"},
+         "compressed message is empty"},
+        {BYTES("\xf4\x02us\x08\x80"), "the cluster label does not match; check --cluster.label"},
     };
     struct str twice = compressed(compressed(STR("\x08\x81\xaaUserMsgLen\x01x")));
     struct str cut = compressed(STR("\x08\x81\xaaUserMsgLen\x05x"));
@@ -616,9 +617,9 @@ static void test_oversized_and_invalid_streams_are_rejected(void **state)
         assert_str_eq(str_from(why), cases[i].why);
     }
     assert_int_equal(add_all(twice, true, STR_EMPTY, &why), -EINVAL);
-    assert_str_eq(str_from(why), "compressed twice");
+    assert_str_eq(str_from(why), "nested compression is not allowed");
     assert_int_equal(add_all(cut, true, STR_EMPTY, &why), -EINVAL);
-    assert_str_eq(str_from(why), "the message ends too early");
+    assert_str_eq(str_from(why), "truncated message");
     /* The required cluster label is missing. */
     assert_int_equal(add_all(STR("\x08\x81\xaaUserMsgLen\x00"), true, STR("eu"), &why), -EINVAL);
     assert_int_equal(add_all(STR("\xf4\x02"

@@ -53,22 +53,22 @@ static void errors_include_the_byte_offset(void **state)
         struct str bytes;
         const char *want;
     } cases[] = {
-        {{"\x08", 1}, "m: at byte 1: the message ends within a number"},
-        {{"\x08\x80", 2}, "m: at byte 1: the message ends within a number"},
-        {{"\x88", 1}, "m: at byte 0: the message ends within a number"},
+        {{"\x08", 1}, "invalid m at byte 1: truncated varint"},
+        {{"\x08\x80", 2}, "invalid m at byte 1: truncated varint"},
+        {{"\x88", 1}, "invalid m at byte 0: truncated varint"},
         {{"\x08\xff\xff\xff\xff\xff\xff\xff\xff\xff\x02", 11},
-         "m: at byte 1: a number of more than 64 bits"},
+         "invalid m at byte 1: varint overflows 64 bits"},
         {{"\x08\x80\x80\x80\x80\x80\x80\x80\x80\x80\x80\x01", 12},
-         "m: at byte 1: a number of more than 64 bits"},
-        {{"\x08\x01\0\x01", 4}, "m: at byte 2: no field has this number"},
-        {{"\x80\x80\x80\x80\x10\0", 6}, "m: at byte 0: no field has this number"},
-        {{"\x12\x03hi", 4}, "m: at byte 1: a length beyond the end of the message"},
+         "invalid m at byte 1: varint overflows 64 bits"},
+        {{"\x08\x01\0\x01", 4}, "invalid m at byte 2: invalid field number"},
+        {{"\x80\x80\x80\x80\x10\0", 6}, "invalid m at byte 0: invalid field number"},
+        {{"\x12\x03hi", 4}, "invalid m at byte 1: field length exceeds the remaining data"},
         {{"\x12\xff\xff\xff\xff\xff\xff\xff\xff\xff\x01", 11},
-         "m: at byte 1: a length beyond the end of the message"},
-        {{"\x0d\0\0\0", 4}, "m: at byte 1: the message ends within a number"},
-        {{"\x09\0\0\0\0\0\0\0", 8}, "m: at byte 1: the message ends within a number"},
-        {{"\x0b\x0c", 2}, "m: at byte 0: a field of a type that is not taken"},
-        {{"\x0e", 1}, "m: at byte 0: a field of a type that is not taken"},
+         "invalid m at byte 1: field length exceeds the remaining data"},
+        {{"\x0d\0\0\0", 4}, "invalid m at byte 1: truncated fixed-size integer"},
+        {{"\x09\0\0\0\0\0\0\0", 8}, "invalid m at byte 1: truncated fixed-size integer"},
+        {{"\x0b\x0c", 2}, "invalid m at byte 0: unsupported wire type"},
+        {{"\x0e", 1}, "invalid m at byte 0: unsupported wire type"},
     };
 
     (void)state;
@@ -117,7 +117,7 @@ static void delimited_messages_stop_at_the_first_invalid_length(void **state)
     assert_int_equal(f.bytes.n, 0);
     assert_false(pb_next_delimited(&r, 4, &f));
     assert_int_equal(pb_result(&fault, "run", &err), -EINVAL);
-    assert_string_equal(err.text, "run: at byte 3: a message longer than is taken");
+    assert_string_equal(err.text, "invalid run at byte 3: message is too large");
     fault = (struct pb_error){0};
     assert_false(pb_next_delimited(&r, 8, &f));
     assert_true(fault.why != NULL);

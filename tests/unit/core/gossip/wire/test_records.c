@@ -280,15 +280,15 @@ static void invalid_silences_are_rejected(void **state)
 {
     enum { N = 9 };
     static const char *const want[N] = {
-        "silence: at byte 7: no silence in it",
-        "silence: at byte 11: text that is no UTF-8",
-        "silence: at byte 9: an unknown type of matcher",
-        "silence: at byte 9: a time that is none",
-        "silence: at byte 10: the message ends within a number",
-        "more matcher sets than are taken",
-        "more matchers than are taken",
-        "more matchers than are taken",
-        "an annotation's name with a NUL byte",
+        "invalid silence at byte 7: missing silence field",
+        "invalid silence at byte 11: string is not valid UTF-8",
+        "invalid silence at byte 9: unknown matcher type",
+        "invalid silence at byte 9: timestamp is out of range",
+        "invalid silence at byte 10: truncated varint",
+        "too many matcher sets",
+        "too many matchers",
+        "too many matchers",
+        "annotation name contains a NUL byte",
     };
 
     (void)state;
@@ -464,8 +464,9 @@ static void the_entry_of_a_huge_group_is_read(void **state)
 
 static void invalid_entries_are_rejected(void **state)
 {
-    static const char *const want[] = {"no entry in it", "no receiver in it", "no group key in it",
-                                       "text that is no UTF-8", "a longer list than is taken"};
+    static const char *const want[] = {"missing entry field", "missing receiver",
+                                       "missing group key", "string is not valid UTF-8",
+                                       "list has too many elements"};
 
     (void)state;
     for (size_t i = 0; i < ARRAY_SIZE(want); i++) {

@@ -154,9 +154,9 @@ static void values_cannot_inject_headers(void **state)
     assert_build_fails("{to: \"a@x\\r\\nBcc: c@z\"}", "parse 'to' addresses: mail: expected comma");
     assert_build_fails("{to: 'a@x', from: \"b@y\\nX: z\"}",
                        "parse 'from' addresses: mail: expected comma");
-    assert_build_fails("{to: 'a@x', headers: {\"X\\r\\nBcc\": v}}",
-                       "\"X\r\nBcc\" is no name of a header");
-    assert_build_fails("{to: 'a@x', headers: {\"X:\": v}}", "\"X:\" is no name of a header");
+    assert_build_fails("{to: 'a@x', headers: {\"X\\r\\nBcc\": v}}", "invalid header name \"X\r\n"
+                                                                    "Bcc\"");
+    assert_build_fails("{to: 'a@x', headers: {\"X:\": v}}", "invalid header name \"X:\"");
 }
 
 static void emails_about_a_group_form_a_thread(void **state)
@@ -419,7 +419,7 @@ static void email_without_valid_addresses_is_not_sent(void **state)
                        "evaluate field No in type *template.Data");
     assert_build_fails("{to: '{{ .CommonLabels.nobody }}'}",
                        "parse 'to' addresses: mail: no address");
-    assert_build_fails("{to: 'nobody:;'}", "there is no 'to' address");
+    assert_build_fails("{to: 'nobody:;'}", "the 'to' setting contains no email address");
     assert_build_fails("{to: 'a@x', from: 'b@y, c@z'}",
                        "must be exactly one 'from' address (got: 2)");
 }
@@ -433,7 +433,7 @@ static void failed_template_does_not_prevent_sending(void **state)
     assert_fallback_contains("{to: 'a@x', html: '', text: '{{ .No }}'}",
                              "[firing] alertname=3DHighLatency");
     assert_fallback_contains("{to: 'a@x', html: '', text: '{{ .No }}'}",
-                             "A template of this receiver fails:");
+                             "Template error in this receiver:");
     assert_fallback_contains("{to: 'a@x', html: '{{ .No }}'}", "<pre>[firing] alertname=3DHigh");
 }
 
@@ -445,12 +445,12 @@ static void responses_are_classified(void **state)
         const char *error;
     } cases[] = {{250, VERDICT_SENT, ""},
                  {251, VERDICT_SENT, ""},
-                 {354, VERDICT_RETRY, "the mail server answers 354"},
-                 {421, VERDICT_RETRY, "the mail server answers 421: later"},
-                 {450, VERDICT_RETRY, "the mail server answers 450: later"},
-                 {535, VERDICT_RETRY, "the mail server answers 535: later"},
-                 {550, VERDICT_RETRY, "the mail server answers 550: later"},
-                 {554, VERDICT_RETRY, "the mail server answers 554: later"}};
+                 {354, VERDICT_RETRY, "the SMTP server responded with code 354"},
+                 {421, VERDICT_RETRY, "the SMTP server responded with code 421: later"},
+                 {450, VERDICT_RETRY, "the SMTP server responded with code 450: later"},
+                 {535, VERDICT_RETRY, "the SMTP server responded with code 535: later"},
+                 {550, VERDICT_RETRY, "the SMTP server responded with code 550: later"},
+                 {554, VERDICT_RETRY, "the SMTP server responded with code 554: later"}};
     struct integration_case *c = case_new("email", "{to: 'a@x'}", GLOBAL);
     struct integration_result j;
 
@@ -507,7 +507,7 @@ static void rejected_recipients_are_reported_or_deferred(void **state)
     j = case_answer(c, 550, "application/json",
                     REJECTED(TO(0, 550, "") "," TO(1, 550, "") "," TO(2, 550, "")));
     assert_int_equal(j.verdict, VERDICT_GIVE_UP);
-    assert_str_eq(j.error, "the mail server answers 550: ok");
+    assert_str_eq(j.error, "the SMTP server responded with code 550: ok");
     j = case_answer(c, 550, "application/json",
                     REJECTED(TO(0, 550, "") "," TO(1, 450, "") "," TO(2, 550, "")));
     assert_int_equal(j.verdict, VERDICT_RETRY);

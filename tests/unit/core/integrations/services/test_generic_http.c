@@ -55,13 +55,13 @@ static void build_errors_are_reported(void **state)
     } cases[] = {
         {{"request", "{url: '{{ .Status }}'}", NULL, NULL},
          -EINVAL,
-         "what url says is no address of http or https"},
+         "the rendered url is not a valid HTTP or HTTPS URL"},
         {{"request", "{url: 'http://g/', method: 'A B'}", NULL, NULL},
          -EINVAL,
-         "what method says is none of HTTP"},
+         "the rendered method is not a valid HTTP method"},
         {{"request", "{url: 'http://g/', secret_file: f, secret_field: k}", NULL, NULL},
          -ENOENT,
-         "read secret_file: could not read f: no such file"},
+         "secret_file: could not read f: no such file"},
     };
 
     (void)state;
@@ -76,7 +76,8 @@ static void accepted_option_requires_text_in_the_response(void **state)
                                           NULL};
     static const struct response_row cases[] = {
         {200, "OK: 17", VERDICT_SENT},
-        {200, "ERR: busy", VERDICT_RETRY, "other", "the answer does not say \"OK:\": ERR: busy"},
+        {200, "ERR: busy", VERDICT_RETRY, "other",
+         "the response does not contain the expected text \"OK:\": ERR: busy"},
         {400, "OK: no", VERDICT_GIVE_UP, "clientError", "unexpected status code 400: OK: no"},
     };
 
@@ -99,8 +100,10 @@ static void accepted_matches_whole_words_and_rejections_are_final(void **state)
         {200, "{\"status\":\"OK\",\"invalid\":0}", VERDICT_SENT},
         {200, "OK4711", VERDICT_SENT},
         {200, "KNOT OK", VERDICT_SENT},
-        {200, "BROKEN", VERDICT_RETRY, "other", "the answer does not say \"OK\": BROKEN"},
-        {200, "", VERDICT_RETRY, "other", "the answer does not say \"OK\": "},
+        {200, "BROKEN", VERDICT_RETRY, "other",
+         "the response does not contain the expected text \"OK\": BROKEN"},
+        {200, "", VERDICT_RETRY, "other",
+         "the response does not contain the expected text \"OK\": "},
         REJECTED("NOT OK"),
         REJECTED("status=not_OK"),
         REJECTED("{\"OK\": false}"),
@@ -116,13 +119,15 @@ static void accepted_matches_whole_words_and_rejections_are_final(void **state)
         {200, "OK=0.05", VERDICT_SENT},
         {200, "OK=0171", VERDICT_SENT},
         {200, "<OK>true</OK>", VERDICT_SENT},
-        {200, "ok", VERDICT_RETRY, "other", "the answer does not say \"OK\": ok"},
+        {200, "ok", VERDICT_RETRY, "other",
+         "the response does not contain the expected text \"OK\": ok"},
         REJECTED("INVALID TOKEN"),
         REJECTED("Access denied"),
     };
     static const struct response_row codes[] = {
         {200, "100\n7", VERDICT_SENT},
-        {200, "1001", VERDICT_RETRY, "other", "the answer does not say \"100\": 1001"},
+        {200, "1001", VERDICT_RETRY, "other",
+         "the response does not contain the expected text \"100\": 1001"},
     };
 
     (void)state;

@@ -461,7 +461,7 @@ static void issue_key_is_escaped_in_the_url(void **state UNUSED)
 /* ---- failures ---- */
 
 #define LOOK_UP "failed to look up existing issues: "
-#define NO_JSON "the answer is not the JSON that was expected"
+#define NO_JSON "Jira returned a response in an unexpected format"
 
 static void search_failures_are_classified(void **state UNUSED)
 {

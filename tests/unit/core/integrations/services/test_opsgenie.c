@@ -121,8 +121,9 @@ static void updates_follow_a_creation(void **state UNUSED)
     j = case_answer(c, 404, "application/json", "{\"message\":\"no\"}");
     /* A failed update still counts as sent, because the alert exists and must be closed later. */
     assert_int_equal(j.verdict, VERDICT_SENT);
-    assert_str_eq(j.config_warning, "the service takes none of update_alerts' requests: unexpected "
-                                    "status code 404: {\"message\":\"no\"}");
+    assert_str_eq(j.config_warning,
+                  "update_alerts has no effect because the service rejected the update request: "
+                  "unexpected status code 404: {\"message\":\"no\"}");
     assert_int_equal(case_build(c, case_notice(c, CASE_BARE)), 0);
     assert_true(str_contains(case_body(c), STR("\"alias\"")));
     assert_response(c, &(struct response_row){503, "", VERDICT_RETRY, "serverError",

@@ -109,7 +109,8 @@ static void forbidden_avatar_is_omitted(void **state)
     assert_str_eq(case_body(c), "{\"attachments\":[{\"title\":\"t\"}]}\n");
     j = case_answer(c, 200, "application/json", "{\"success\":true}");
     assert_int_equal(j.verdict, VERDICT_SENT);
-    assert_str_eq(j.config_warning, "icon_url needs the permission message-impersonate");
+    assert_str_eq(j.config_warning, "icon_url was ignored because the Rocket.Chat user does not "
+                                    "have the message-impersonate permission");
     case_free(c);
     c = sending_built(&s, CASE_FIRING);
     (void)case_answer(c, 400, "application/json", rejection);
@@ -228,7 +229,7 @@ static void responses_are_classified(void **state)
          "0: "
          "unexpected character"},
         {200, "[true]", VERDICT_RETRY, "clientError",
-         "channel \"#ops\": could not unmarshal JSON response \"[true]\": it is no object"},
+         "channel \"#ops\": could not unmarshal JSON response \"[true]\": expected a JSON object"},
     };
 
     (void)state;

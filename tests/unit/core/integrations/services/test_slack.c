@@ -109,7 +109,7 @@ static void failed_template_does_not_prevent_sending(void **state)
         NULL, NULL};
     static const char *const parts[] = {
         "\"title\":\"t\"",    "\"text\":\"[firing] alertname=HighLatency",
-        "\"fallback\":\"f\"", "A template of this receiver fails: template: :1:10: executing",
+        "\"fallback\":\"f\"", "Template error in this receiver: template: :1:10: executing",
         "\"footer\":\"ft\"",  "\"title\":\"a\",\"value\":\"b\""};
     struct integration_case *c = sending_built(&s, CASE_FIRING);
 
@@ -354,8 +354,8 @@ static void responses_are_classified(void **state)
          "channel \"#ops\": could not unmarshal JSON response \"ok\": invalid JSON at byte 0: "
          "unexpected character"},
         {200, "{\"ok\":1}", VERDICT_RETRY, "clientError",
-         "channel \"#ops\": could not unmarshal JSON response \"{\\\"ok\\\":1}\": ok is not of the "
-         "expected kind"},
+         "channel \"#ops\": could not unmarshal JSON response \"{\\\"ok\\\":1}\": field \"ok\" has "
+         "an unexpected type"},
     };
 
     (void)state;

@@ -371,9 +371,9 @@ static void endpoint_comes_from_the_region_or_api_url(void **state)
     assert_build_fails("{topic_arn: x, api_url: 'ftp://h', " SIGV4 "}",
                        "api_url: unsupported scheme \"ftp\" for URL");
     assert_build_fails("{topic_arn: x, api_url: 'http://h/?q', " SIGV4 "}",
-                       "api_url: it must not have a query or a fragment");
+                       "api_url must not contain a query string or a fragment");
     assert_build_fails("{topic_arn: x, sigv4: {region: 'a.b', " CREDENTIALS "}}",
-                       "\"a.b\" is no AWS region");
+                       "\"a.b\" is not a valid AWS region");
     assert_build_fails("{topic_arn: x, sigv4: {" CREDENTIALS "}}",
                        "region not configured in sns.sigv4.region or in default credentials chain");
 }
@@ -464,8 +464,8 @@ static void missing_credentials_are_reported(void **state)
     struct aws_environment files = {.credentials = str_from(credentials),
                                     .config = str_from(config)};
     static const char none[] =
-        "no AWS credentials: none in sigv4, in AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or in "
-        "profile \"%s\" of the shared files; those of EC2, ECS and EKS are not looked up";
+        "no AWS credentials found in sigv4, in AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or in "
+        "profile \"%s\" (EC2, ECS and EKS credentials are not supported)";
     struct arena *a = arena_new(0);
     const char *missing = "default";
 
@@ -473,8 +473,9 @@ static void missing_credentials_are_reported(void **state)
     assert_keys("sigv4: {region: r}", NULL, arena_fmt(a, none, missing).p);
     missing = "half";
     assert_keys("sigv4: {region: r, profile: half}", &files, arena_fmt(a, none, missing).p);
-    assert_keys("sigv4: {region: r, profile: assumes}", &files,
-                "profile \"assumes\" has role_arn, which is not supported here: only keys are");
+    assert_keys(
+        "sigv4: {region: r, profile: assumes}", &files,
+        "AWS profile \"assumes\" uses role_arn, which is not supported; use access keys instead");
     arena_free(a);
 }
 
@@ -547,11 +548,14 @@ static void assume_role_failures_are_classified(void **state)
     assert_role(403,
                 "<ErrorResponse><Error><Code>AccessDenied</Code><Message>not &lt;you&gt;"
                 "</Message></Error></ErrorResponse>",
-                VERDICT_GIVE_UP, "assume role: unexpected status code 403: not <you>");
-    assert_role(500, "", VERDICT_RETRY, "assume role: unexpected status code 500");
+                VERDICT_GIVE_UP,
+                "failed to assume the AWS role: unexpected status code 403: not <you>");
+    assert_role(500, "", VERDICT_RETRY,
+                "failed to assume the AWS role: unexpected status code 500");
     assert_role(200, "<AccessKeyId>A</AccessKeyId>", VERDICT_RETRY,
-                "assume role: no keys in the answer");
-    assert_role(200, "", VERDICT_RETRY, "assume role: no keys in the answer");
+                "failed to assume the AWS role: the response contains no credentials");
+    assert_role(200, "", VERDICT_RETRY,
+                "failed to assume the AWS role: the response contains no credentials");
     c = case_new("sns", "{topic_arn: x, " ROLE "}}", NULL);
     c->env.aws = &e;
     assert_int_equal(case_build(c, case_notice(c, CASE_FIRING)), 0);

@@ -173,7 +173,7 @@ static void file_errors_are_temporary_but_template_errors_are_not(void **state)
     assert_request_not_built(&token, -EAGAIN, "could not read f: no such file");
     assert_request_not_built(&chat, -EAGAIN, "could not read f: no such file");
     assert_request_not_built(&invalid_chat_id, -EAGAIN,
-                             "could not parse chat_id from f: no whole number");
+                             "could not parse chat_id from f: the file must contain an integer");
     assert_request_not_built(&bad, -EINVAL, NOPE_TEMPLATE_ERROR);
 }
 
@@ -197,7 +197,8 @@ static void migrated_chat_is_followed(void **state)
         assert_str_eq(sending_text(c, "chat_id"), "-1009876543210");
         j = case_answer(c, 200, "application/json", "{\"ok\":true}");
         assert_int_equal(j.verdict, VERDICT_SENT);
-        assert_str_eq(j.config_warning, "the chat has moved, its chat_id is -1009876543210");
+        assert_str_eq(j.config_warning,
+                      "the Telegram chat has a new ID; set chat_id to -1009876543210");
         assert_int_equal(case_build(c, case_notice(c, CASE_TWO)), 0);
     }
     assert_int_equal(case_answer(c, 400, "application/json", moved).verdict, VERDICT_RETRY);
@@ -235,11 +236,13 @@ static void invalid_markup_is_resent_as_plain_text(void **state)
         {{"telegram", "{bot_token: t, chat_id: 1, message: '<br>{{ .CommonAnnotations.summary }}'}",
           NULL, NULL},
          "<br>延迟 过高 🔥 e\xcc\x81 \xef\xbf\xbd <b>&\"'",
-         "parse_mode HTML: Bad Request: can't parse entities: x"},
+         "the message is not valid for parse_mode HTML and was sent as plain text: Bad Request: "
+         "can't parse entities: x"},
         {{"telegram", "{bot_token: t, chat_id: 1, parse_mode: MarkdownV2, message: '*a.b*'}", NULL,
           NULL},
          "*a.b*",
-         "parse_mode MarkdownV2: Bad Request: can't parse entities: x"},
+         "the message is not valid for parse_mode MarkdownV2 and was sent as plain text: Bad "
+         "Request: can't parse entities: x"},
     };
     static const char unparsed[] = REJECTION("can't parse entities: x");
 
@@ -276,7 +279,8 @@ static void missing_topic_falls_back_to_the_main_chat(void **state)
         assert_str_eq(sending_text(c, "parse_mode"), "HTML");
         j = case_answer(c, 200, "application/json", "{\"ok\":true}");
         assert_int_equal(j.verdict, VERDICT_SENT);
-        assert_str_eq(j.config_warning, "the chat has no open topic with message_thread_id 7");
+        assert_str_eq(j.config_warning, "the Telegram topic with message_thread_id 7 is closed or "
+                                        "does not exist, so the message was sent to the main chat");
         case_free(c);
     }
 }
@@ -330,11 +334,12 @@ static void responses_are_classified(void **state)
         {200, "null", VERDICT_RETRY, "other", "telegram:  (0)"},
         {200, "{}", VERDICT_RETRY, "other", "telegram:  (0)"},
         {200, "[]", VERDICT_RETRY, "other",
-         "telegram: could not read the answer: it is no object (200)"},
+         "telegram: cannot parse the response: expected a JSON object (status 200)"},
         {200, "{\"ok\":\"yes\"}", VERDICT_RETRY, "other",
-         "telegram: could not read the answer: ok is not of the expected kind (200)"},
+         "telegram: cannot parse the response: field \"ok\" has an unexpected type (status 200)"},
         {502, "<html>", VERDICT_RETRY, "other",
-         "telegram: could not read the answer: invalid JSON at byte 0: unexpected character (502)",
+         "telegram: cannot parse the response: invalid JSON at byte 0: unexpected character "
+         "(status 502)",
          "text/html", 9, 9000},
     };
 

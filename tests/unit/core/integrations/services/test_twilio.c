@@ -39,9 +39,8 @@ static void sms_and_call_requests_follow_the_configuration(void **state)
          CALL_SAYS("", "a+%26lt%3B+b+%26amp%3B+%26%2334%3Bc%26%2334%3B")},
         {ACCOUNT ", way: call, speech: x, language: de-DE, voice: Polly.Vicki}",
          CALL_SAYS("+language%3D%22de-DE%22+voice%3D%22Polly.Vicki%22", "x")},
-        {ACCOUNT ", way: call}",
-         CALL_SAYS("", "Alarm.+%5BFIRING%3A1%5D+HighLatency+%28web-1+checkout+critical%29.+"
-                       "Latency+is+high")},
+        {ACCOUNT ", way: call}", CALL_SAYS("", "On-call+alert.+%5BFIRING%3A1%5D+HighLatency+%28web-"
+                                               "1+checkout+critical%29.+Latency+is+high")},
     };
 
     (void)state;
@@ -119,11 +118,11 @@ static void build_errors_are_reported(void **state)
     } cases[] = {
         {{"twilio", "{account_sid: a, secret_file: f, to: x, from: y}", NULL, NULL},
          -ENOENT,
-         "read secret_file: could not read f: no such file"},
+         "secret_file: could not read f: no such file"},
         {{"twilio", "{account_sid: a, secret: s, to: '{{ .CommonLabels.phone }}', from: y}", NULL,
           NULL},
          -EINVAL,
-         "to is empty"},
+         "the \"to\" phone number is empty"},
     };
 
     (void)state;
@@ -133,7 +132,7 @@ static void build_errors_are_reported(void **state)
 
 #define ERROR(code, error) "{\"code\": " code ", \"message\": \"" error "\", \"status\": 400}"
 #define ERROR_TEXT(status, code, error) \
-    "unexpected status code " status ": " error " (Twilio's error " code ")"
+    "unexpected status code " status ": " error " (Twilio error " code ")"
 
 static void responses_are_classified(void **state)
 {
@@ -267,7 +266,7 @@ static void page_requests_a_status_callback_if_possible(void **state)
     assert_int_equal(case_build(c, &n), 0);
     assert_true(str_ends(case_body(c), callback));
     assert_true(str_contains(case_body(c), STR("&ValidityPeriod=3600&")));
-    assert_true(str_contains(case_body(c), STR("Answer+1+to+acknowledge.")));
+    assert_true(str_contains(case_body(c), STR("Reply+1+to+acknowledge.")));
     assert_int_equal(case_answer(c, 400, "", ERROR("21609", "Invalid URL")).verdict, VERDICT_NEXT);
     assert_false(str_contains(case_body(c), STR("StatusCallback")));
     assert_true(str_contains(case_answer(c, 201, "", "{}").config_warning, STR("21609")));
@@ -304,7 +303,7 @@ static void alphanumeric_sender_does_not_ask_for_a_reply(void **state)
         n = *case_notice(c, CASE_FIRING);
         n.page = &page;
         assert_int_equal(case_build(c, &n), 0);
-        assert_int_equal(str_contains(case_body(c), STR("Answer+1")), cases[i].asks);
+        assert_int_equal(str_contains(case_body(c), STR("Reply+1")), cases[i].asks);
         assert_true(str_contains(case_body(c), STR("StatusCallback")));
         case_free(c);
     }

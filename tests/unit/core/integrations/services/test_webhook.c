@@ -32,7 +32,7 @@ static void url_can_be_inline_or_in_a_file(void **state)
     assert_url("{url: 'http://x/{{ .CommonLabels.service }}'}", NULL, "http://x/checkout");
     assert_url("{url_file: hook}", " http://x/from-file\n", "http://x/from-file");
     assert_url("{url_file: hook}", "http://x/{{ .Status }}\n", "http://x/firing");
-    assert_build_fails("{url_file: hook}", "never", "file hook has not been read");
+    assert_build_fails("{url_file: hook}", "never", "secret file hook has not been loaded");
     assert_build_fails("{url: '{{ .CommonLabels.nothing }}'}", NULL,
                        "webhook URL is empty after templating");
     assert_build_fails(
@@ -139,7 +139,7 @@ static void failed_payload_template_falls_back_to_the_alert_list(void **state)
     assert_int_equal(case_build(c, case_notice(c, CASE_FIRING)), 0);
     assert_true(c->call.ignored_error.n > 0);
     assert_true(str_contains(case_body(c), STR("{\"text\":\"[firing] alertname=HighLatency")));
-    assert_true(str_contains(case_body(c), STR("A template of this receiver fails")));
+    assert_true(str_contains(case_body(c), STR("Template error in this receiver")));
     assert_true(str_contains(case_body(c), STR("\"to\":\"ops\"")));
     case_free(c);
 }

@@ -171,7 +171,7 @@ static void token_url_uses_the_configured_secret_and_api_url(void **state)
     assert_url("{api_secret_file: f, corp_id: c}", " s\n", API "gettoken?corpid=c&corpsecret=s");
     assert_url("{api_secret_file: f, corp_id: '{{ .Status }}'}", "{{ .CommonLabels.service }}",
                API "gettoken?corpid=firing&corpsecret=checkout");
-    assert_url("{api_secret_file: f, corp_id: c}", NULL, "file f has not been read");
+    assert_url("{api_secret_file: f, corp_id: c}", NULL, "secret file f has not been loaded");
     assert_url_of("{}",
                   "{wechat_api_url: '" API "', wechat_api_secret: gs, wechat_api_corp_id: gc}",
                   NULL, API "gettoken?corpid=gc&corpsecret=gs");
@@ -210,11 +210,13 @@ static void token_responses_are_classified(void **state)
         {200, "{\"errcode\":40001,\"errmsg\":\"invalid credential\"}", VERDICT_GIVE_UP,
          "invalid APISecret for CorpID: corp"},
         {200, "{\"errcode\":45009,\"errmsg\":\"api freq out of limit\"}", VERDICT_RETRY,
-         "no token: {\"errcode\":45009,\"errmsg\":\"api freq out of limit\"}"},
-        {200, "{\"errcode\":-1}", VERDICT_RETRY, "no token: {\"errcode\":-1}"},
+         "failed to get a WeChat access token: {\"errcode\":45009,\"errmsg\":\"api freq out of "
+         "limit\"}"},
+        {200, "{\"errcode\":-1}", VERDICT_RETRY,
+         "failed to get a WeChat access token: {\"errcode\":-1}"},
         {200, "null", VERDICT_GIVE_UP, "invalid APISecret for CorpID: corp"},
         {200, "{\"access_token\":null}", VERDICT_GIVE_UP, "invalid APISecret for CorpID: corp"},
-        {200, "[]", VERDICT_GIVE_UP, "the answer is no JSON object"},
+        {200, "[]", VERDICT_GIVE_UP, "the response is not a JSON object"},
     };
 
     (void)state;
@@ -254,13 +256,13 @@ static void message_responses_are_classified(void **state)
          "invalid"},
         {200, "{\"errcode\":81013,\"errmsg\":\"nobody\"}", VERDICT_GIVE_UP, true, "other",
          "nobody"},
-        {200, "{\"errcode\":1}", VERDICT_GIVE_UP, true, "other", "errcode 1"},
+        {200, "{\"errcode\":1}", VERDICT_GIVE_UP, true, "other", "WeChat returned error code 1"},
         {201, "{\"errcode\":0}", VERDICT_RETRY, true, "other", "unexpected status code 201"},
         {400, "", VERDICT_RETRY, true, "clientError", "unexpected status code 400"},
         {401, "", VERDICT_RETRY, true, "authError", "unexpected status code 401"},
         {429, "", VERDICT_RETRY, true, "rateLimited", "unexpected status code 429"},
         {503, "", VERDICT_RETRY, true, "serverError", "unexpected status code 503"},
-        {200, "[]", VERDICT_RETRY, true, "other", "the answer is no JSON object"},
+        {200, "[]", VERDICT_RETRY, true, "other", "the response is not a JSON object"},
     };
 
     (void)state;
