@@ -3,6 +3,7 @@
 #include "common/daemon/version.h"
 
 static const struct cli_table *const tables[] = {
+    &cli_init,
     &cli_alert,
     &cli_silence,
     &cli_check_config,
@@ -10,12 +11,14 @@ static const struct cli_table *const tables[] = {
     &cli_cluster,
     &cli_template,
     &cli_receivers,
+    &cli_receivers_listen,
     &cli_incidents,
     &cli_incident_actions,
     &cli_incident_pages,
     &cli_sites_and_teams,
     &cli_schedules,
     &cli_pki,
+    &cli_hash_password,
     &cli_heartbeats,
     &cli_maintenance,
     &cli_history,

@@ -11,10 +11,7 @@
 #include <stdio.h>
 #include <time.h>
 
-#define CA_DAYS 3650
-#define LEAF_DAYS 90 /* The daemons warn 30 days before a certificate expires. */
 #define USER_DAYS 365
-#define CRL_DAYS 90
 #define DAYS_MAX 36500
 #define SANS_MAX 64
 
@@ -77,7 +74,7 @@ static const char *get_dir(const struct cli_args *a)
 static int get_crl_until(const struct cli_args *a, int64_t *ret, struct err *err)
 {
     int64_t length_ms = 0;
-    int rc = get_days(a, "crl-days", CRL_DAYS, &length_ms, err);
+    int rc = get_days(a, "crl-days", PKI_CRL_DAYS, &length_ms, err);
 
     if (rc == 0)
         *ret = wall_ms() + length_ms;
@@ -93,7 +90,7 @@ static int run_init(const struct cli_args *a)
 
     if (domain == NULL)
         domain = "example.org";
-    if (get_validity(a, CA_DAYS, &term, &err) < 0 || get_crl_until(a, &crl_until, &err) < 0 ||
+    if (get_validity(a, PKI_CA_DAYS, &term, &err) < 0 || get_crl_until(a, &crl_until, &err) < 0 ||
         pki_init(get_dir(a), str_from(domain), &term, crl_until, wall_ms(), cli_on(a, "force"),
                  &err) < 0)
         return cli_fail("%s", err.text);
@@ -148,7 +145,7 @@ static int run_issue_site(const struct cli_args *a)
         set_name(r.identity.group, str_from(group != NULL ? group : IDENTITY_GROUP_DEFAULT),
                  "group", &err) < 0)
         return cli_fail("%s", err.text);
-    return issue(a, &r, LEAF_DAYS);
+    return issue(a, &r, PKI_NODE_DAYS);
 }
 
 static int collect(const struct cli_args *a, const char *option, const char **values, size_t *ret_n)
@@ -177,7 +174,7 @@ static int run_issue_global(const struct cli_args *a)
         return 1;
     r.dns = dns;
     r.ip = ip;
-    return issue(a, &r, LEAF_DAYS);
+    return issue(a, &r, PKI_NODE_DAYS);
 }
 
 static int run_issue_user(const struct cli_args *a)

@@ -15,6 +15,10 @@
 
 /* Certificates and CRLs are backdated by this much to allow for slow clocks. */
 #define PKI_BACKDATE_MS MS_PER_H
+/* Default validity periods. The daemons warn 30 days before a certificate expires. */
+#define PKI_CA_DAYS 3650
+#define PKI_NODE_DAYS 90
+#define PKI_CRL_DAYS 90
 
 struct pki_validity { /* Validity period, in wall clock time. */
     int64_t from_wall_ms, until_wall_ms;

@@ -1,0 +1,302 @@
+#include "common/cli/init/config_files.h"
+
+#include "common/base/ascii_and_encodings.h"
+#include "common/base/json/json.h"
+
+/* Returns whether YAML reads the text as the same string without quotes. */
+static bool is_plain_name(const char *text)
+{
+    static const char *const keywords[] = {"null", "true", "false", "yes", "no",
+                                           "on",   "off",  "y",     "n"};
+
+    for (size_t i = 0; i < ARRAY_SIZE(keywords); i++) {
+        if (strcasecmp(text, keywords[i]) == 0)
+            return false;
+    }
+    for (const char *c = text; *c != '\0'; c++) {
+        if (!ascii_is_alnum(*c) && strchr("._-@", *c) == NULL)
+            return false;
+    }
+    return ascii_is_letter(text[0]);
+}
+
+/* Returns the text as a YAML scalar. Anything but a simple name becomes a JSON string. */
+static const char *quoted(const struct plan *p, const char *text)
+{
+    struct buf b = BUF_EMPTY;
+    struct json_writer w;
+
+    if (is_plain_name(text))
+        return text;
+    json_writer_init(&w, &b);
+    json_add_str(&w, str_from(text));
+    return buf_take(&b, p->arena).p;
+}
+
+/* On this machine the nodes read their certificates from the CA's directory, so that renewing them
+ * needs no copying. */
+static const char *pki_prefix(const struct plan *p)
+{
+    return p->local ? "../pki/" : "";
+}
+
+static const char *contact_name(const struct plan *p)
+{
+    static const char *const names[] = {
+        [CONTACT_LOG] = "page-log",
+        [CONTACT_EMAIL] = "email",
+        [CONTACT_SLACK] = "slack",
+        [CONTACT_WEBHOOK] = "webhook",
+    };
+
+    return names[p->contact];
+}
+
+static void add_email(struct buf *b, const struct plan *p, const char *to)
+{
+    buf_add_fmt(b,
+                "    email_configs:\n"
+                "      - to: %s\n"
+                "        from: %s\n"
+                "        smarthost: %s\n"
+                "        require_tls: true # Set this to false if the server has no STARTTLS.\n",
+                quoted(p, to), quoted(p, p->address), quoted(p, p->smtp_server));
+    if (p->smtp_user != NULL)
+        buf_add_fmt(b,
+                    "        auth_username: %s\n"
+                    "        auth_password: %s # To keep it out of Git, use auth_password_file.\n",
+                    quoted(p, p->smtp_user), quoted(p, p->smtp_password));
+}
+
+enum receiver_use { FOR_USERS, FOR_STANDBY, FOR_SITE };
+
+/* Appends the integration that reaches the user's contact method. */
+static void add_integration(struct buf *b, const struct plan *p, enum receiver_use use)
+{
+    switch (p->contact) {
+    case CONTACT_LOG:
+        /* Alertmanager's file has no request_configs, so the site's notifications stay JSON. */
+        buf_add_fmt(b, "    %s_configs:\n      - url: http://127.0.0.1:%u/%s\n",
+                    use == FOR_SITE ? "webhook" : "request", p->log_port,
+                    use == FOR_USERS     ? "{{ .User.name }}"
+                    : use == FOR_STANDBY ? "standby"
+                                         : "site-team");
+        if (use != FOR_SITE)
+            buf_add_str(b, STR("        body: '{{ template \"twilio.default.text\" . }}'\n"
+                               "        send_acknowledged: true\n"));
+        return;
+    case CONTACT_EMAIL:
+        add_email(b, p, use == FOR_USERS ? "{{ .User.email }}" : p->address);
+        break;
+    case CONTACT_SLACK:
+        buf_add_fmt(b,
+                    "    slack_configs:\n"
+                    "      - api_url: %s # To keep it out of Git, use api_url_file.\n",
+                    quoted(p, p->address));
+        break;
+    case CONTACT_WEBHOOK:
+        buf_add_fmt(b, "    webhook_configs:\n      - url: %s\n", quoted(p, p->address));
+        break;
+    }
+    buf_add_str(b, STR("        send_resolved: true\n"));
+}
+
+static void add_people(struct buf *b, const struct plan *p)
+{
+    const char *user = quoted(p, p->user);
+
+    buf_add_fmt(b,
+                "\n"
+                "# The people who can be paged. To let a user log in, also add them to web.yml.\n"
+                "# A page to a user contains a link that acknowledges in that user's name.\n"
+                "users:\n"
+                "  - name: %s\n",
+                user);
+    if (p->contact == CONTACT_EMAIL)
+        buf_add_fmt(b, "    contacts: {email: %s}\n", quoted(p, p->address));
+    if (p->contact == CONTACT_EMAIL || p->contact == CONTACT_SLACK)
+        buf_add_str(b, STR("    # Email and chat are unlikely to wake anyone, so add SMS or calls "
+                           "before you go on call.\n"));
+    buf_add_fmt(b,
+                "    notify:\n"
+                "      - {receiver: %s}\n"
+                "\n"
+                "# The users of a layer take turns being on call.\n"
+                "schedules:\n"
+                "  - name: sre\n"
+                "    time_zone: UTC\n"
+                "    layers:\n"
+                "      - {users: [%s], start: 2026-01-05 09:00, every: 1w}\n",
+                contact_name(p), user);
+}
+
+static void add_teams(struct buf *b, const struct plan *p)
+{
+    buf_add_fmt(b,
+                "\n"
+                "# Each step pages its recipients and then waits for an acknowledgement.\n"
+                "escalation_policies:\n"
+                "  - name: default\n"
+                "    steps:\n"
+                "      - {notify: [{role: primary}], delay: 10m}\n"
+                "    repeat: 2\n"
+                "\n"
+                "# The root team is paged for every alert that no other team owns.\n"
+                "teams:\n"
+                "  - name: root\n"
+                "    members: [%s]\n"
+                "    escalation_policy: default\n"
+                "    roles: {primary: sre} # A role refers to a schedule, user or receiver.\n"
+                "  # - name: storage\n"
+                "  #   owns: ['team=\"storage\"']\n"
+                "  #   roles: {primary: sre}\n",
+                quoted(p, p->user));
+}
+
+void init_global_yml(struct buf *b, const struct plan *p)
+{
+    buf_add_str(b, STR("# Configuration of the global tier, which decides who is paged for each "
+                       "critical alert.\n"
+                       "# Every global node needs the same file. Check your changes with: "
+                       "tocsinctl check-config global.yml\n"
+                       "\n"
+                       "globals:\n"));
+    for (size_t i = 0; i < p->globals_n; i++)
+        buf_add_fmt(b, "  - {name: %s, url: \"%s\"}\n", quoted(p, p->globals[i].name),
+                    plan_web_url(p, &p->globals[i]));
+    buf_add_str(b, STR("cluster:\n"
+                       "  secret_file: cluster.key # Signs replicated state and the links in "
+                       "pages.\n"));
+    if (p->globals_n > 1)
+        buf_add_str(b, STR("# Links in pages lead to the node that sent them. To keep them working "
+                           "while that node is\n"
+                           "# down, set this to a DNS name or load balancer for all global nodes:\n"
+                           "# web_url: https://tocsin.example.org:9193\n"));
+    buf_add_fmt(b,
+                "\n"
+                "# Receivers deliver the pages. They use the same syntax as in Alertmanager.\n"
+                "receivers:\n"
+                "  - name: %s\n",
+                contact_name(p));
+    add_integration(b, p, FOR_USERS);
+    add_people(b, p);
+    add_teams(b, p);
+}
+
+void init_web_yml(struct buf *b, const struct plan *p, const struct plan_node *global,
+                  const char *password_hash)
+{
+    buf_add_fmt(b,
+                "# Logins for the web interface and the API of this global node.\n"
+                "# To create a password hash for another user, run: tocsinctl hash-password\n"
+                "basic_auth_users:\n"
+                "  %s: %s\n",
+                quoted(p, p->user), password_hash);
+    if (!p->local)
+        buf_add_fmt(b,
+                    "\n"
+                    "# This certificate comes from your private CA, so browsers warn about it. Use "
+                    "one that phones\n"
+                    "# trust, and then remove `ca` from tocsinctl.yml.\n"
+                    "tls_server_config:\n"
+                    "  cert_file: %s.pem\n"
+                    "  key_file: %s.key\n",
+                    global->certificate, global->certificate);
+}
+
+void init_alertmanager_yml(struct buf *b, const struct plan *p)
+{
+    buf_add_str(
+        b, STR("# Notifications that this site sends by itself. This is an ordinary Alertmanager "
+               "configuration,\n"
+               "# so you can replace it with your own.\n"
+               "route:\n"
+               "  receiver: site-team\n"
+               "  group_by: [alertname, service]\n"
+               "  routes:\n"
+               "    # The global tier pages for critical alerts, so this route avoids a second "
+               "notification.\n"
+               "    # The edge's alarms about itself are not forwarded, so they go to site-team.\n"
+               "    - matchers: ['severity=\"critical\"', 'alertname!~\"Tocsin.*\"']\n"
+               "      receiver: paged-by-global-tier\n"
+               "\n"
+               "receivers:\n"
+               "  - name: paged-by-global-tier\n"
+               "  - name: site-team\n"));
+    add_integration(b, p, FOR_SITE);
+}
+
+void init_federation_yml(struct buf *b, const struct plan *p, const struct plan_node *edge)
+{
+    const char *pki = pki_prefix(p);
+
+    buf_add_fmt(b,
+                "# Connects this edge to the global tier.\n"
+                "# Check your changes with: tocsinctl check-config federation.yml "
+                "alertmanager.yml\n"
+                "version: 1\n"
+                "site: %s\n"
+                "\n"
+                "uplink:\n"
+                "  trust_domain: %s\n"
+                "  tls:\n"
+                "    cert_file: %s%s.pem\n"
+                "    key_file: %s%s.key\n"
+                "    ca_file: %sca.pem\n"
+                "    crl_file: %sca.crl\n"
+                "  globals:\n",
+                quoted(p, edge->site), quoted(p, p->trust_domain), pki, edge->certificate, pki,
+                edge->certificate, pki, pki);
+    for (size_t i = 0; i < p->globals_n; i++)
+        buf_add_fmt(b, "    - {name: %s, url: \"https://%s:%u\"}\n", quoted(p, p->globals[i].name),
+                    p->globals[i].host, p->federation_port);
+    buf_add_fmt(b,
+                "\n"
+                "# Only alerts that match are sent to the global tier and become incidents.\n"
+                "forward:\n"
+                "  matchers: ['severity=\"critical\"']\n"
+                "\n"
+                "peers:\n"
+                "  expected: %zu # The number of edges at this site.\n"
+                "\n"
+                "# If no global node is reachable, the edge pages through these steps instead.\n"
+                "# Prefer a receiver that works while the site is disconnected.\n"
+                "standby:\n"
+                "  steps:\n"
+                "    - {notify: [{receiver: standby-pager, user: %s}], delay: 10m}\n"
+                "receivers:\n"
+                "  - name: standby-pager\n",
+                plan_site_size(p, edge->site), quoted(p, p->user));
+    add_integration(b, p, FOR_STANDBY);
+}
+
+void init_prometheus_yml(struct buf *b, const struct plan *p, const char *site)
+{
+    buf_add_fmt(b,
+                "# Add this block to prometheus.yml on every Prometheus server at site %s.\n"
+                "alerting:\n"
+                "  alertmanagers:\n"
+                "    - static_configs:\n"
+                "        - targets:\n",
+                site);
+    for (size_t i = 0; i < p->edges_n; i++) {
+        if (strcmp(p->edges[i].site, site) == 0)
+            buf_add_fmt(b, "            - %s:%u\n", p->edges[i].host, p->edges[i].web_port);
+    }
+}
+
+void init_tocsinctl_yml(struct buf *b, const struct plan *p, const char *directory)
+{
+    buf_add_fmt(b,
+                "# Default options for tocsinctl. To use them without the wrapper script, copy "
+                "this file to\n"
+                "# ~/.config/tocsin/tocsinctl.yml.\n"
+                "alertmanager.url: %s\n"
+                "global.url: %s\n"
+                "user: %s\n"
+                "password-file: %s\n",
+                plan_web_url(p, &p->edges[0]), plan_web_url(p, &p->globals[0]), quoted(p, p->user),
+                quoted(p, arena_fmt(p->arena, "%s/config/password", directory).p));
+    if (!p->local)
+        buf_add_fmt(b, "ca: %s\n", quoted(p, arena_fmt(p->arena, "%s/pki/ca.pem", directory).p));
+}

@@ -1,0 +1,16 @@
+/* Generates the commented configuration files of "tocsinctl init". Each function appends the whole
+ * content of one file. */
+#pragma once
+
+#include "common/base/buf.h"
+#include "common/cli/init/plan.h"
+
+void init_global_yml(struct buf *b, const struct plan *p);
+void init_web_yml(struct buf *b, const struct plan *p, const struct plan_node *global,
+                  const char *password_hash);
+void init_alertmanager_yml(struct buf *b, const struct plan *p);
+void init_federation_yml(struct buf *b, const struct plan *p, const struct plan_node *edge);
+/* Generates the `alerting` block for the Prometheus servers of a site. */
+void init_prometheus_yml(struct buf *b, const struct plan *p, const char *site);
+/* Generates the defaults of tocsinctl. `directory` is the absolute path of the setup. */
+void init_tocsinctl_yml(struct buf *b, const struct plan *p, const char *directory);

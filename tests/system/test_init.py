@@ -1,0 +1,234 @@
+"""tocsinctl init: the setups that it generates really page, and invalid input leaves nothing behind."""
+
+import json
+import os
+import pty
+import random
+import shlex
+import subprocess
+from pathlib import Path
+
+import pytest
+import yaml
+from cluster import Receiver, free_port_base, request, wait_for
+
+PROGRAMS = os.environ["PROGRAMS"]
+TOCSINCTL = os.environ["TOCSINCTL"]
+ROOT = Path(__file__).parents[2]
+
+
+def run(*command, status=0, **options):
+    done = subprocess.run(command, capture_output=True, text=True, timeout=120, check=False, **options)
+    assert done.returncode == status, done
+    return done.stdout + done.stderr
+
+
+def init(directory, *args, status=0):
+    return run(TOCSINCTL, "init", directory, *args, status=status, stdin=subprocess.DEVNULL)
+
+
+def load(path):
+    return yaml.safe_load(path.read_text())
+
+
+def check_nodes(setup, *flags):
+    nodes = [d for d in setup.iterdir() if (d / "global.yml").exists() or (d / "federation.yml").exists()]
+    assert len(nodes) >= 2
+    for node in nodes:
+        run(TOCSINCTL, "check-config", *flags, *node.glob("*.yml"))
+
+
+def pages(receiver):
+    return [row for row in receiver.rows if "tocsin" in row["body"] and row["body"]["status"] == "firing"]
+
+
+def test_two_sites_on_one_machine_share_an_incident(tmp_path):
+    setup, base = tmp_path / "it's a $(setup)", free_port_base(6)
+    receiver = Receiver(base + 5, str(tmp_path / "rows.jsonl"))
+    printed = init(setup, "--site=fra1", "--site=no", "--user=null", f"--port-base={base}", f"--webhook=http://127.0.0.1:{base + 5}/a'b")
+    check_nodes(setup, "--pedantic")
+    assert [path for path in [setup, *setup.rglob("*")] if path.stat().st_mode & 0o077 and "pki" not in path.parts] == []
+    start, send, acknowledge = (line for line in printed.splitlines() if line.startswith("  "))
+    try:
+        assert run("sh", "-c", start).count("Started") == 3
+        assert run("sh", "-c", start).count("already running") == 3
+        run("sh", "-c", send)
+        run("sh", "-c", f"{send} --alertmanager.url=http://127.0.0.1:{base + 4}")
+        wait_for("both sites", 60, lambda: "fra1,no" in run(setup / "tocsinctl", "incidents", "list"))
+        assert wait_for("the page", 60, lambda: pages(receiver))[0]["path"] == "/a'b"
+        assert "acknowledged" in run("sh", "-c", acknowledge)
+        assert request(f"http://127.0.0.1:{base}/api/v1/incidents")[0] == 401
+
+        assert run(setup / "stop", "g1") == "Stopped g1\n"
+        assert "Unknown process" in run(setup / "start", "g2", status=1)
+        run(setup / "start", "g1")
+        assert "acknowledged" in run(setup / "tocsinctl", "incidents", "list")
+        assert "global.g1.pem" in run(TOCSINCTL, "pki", "renew", "g1", f"--dir={setup}/pki")
+    finally:
+        run(setup / "stop")
+        receiver.close()
+    assert len(pages(receiver)) == 1
+
+
+def test_start_reports_a_port_that_is_in_use(tmp_path):
+    base = free_port_base(4)
+    init(tmp_path / "s", f"--port-base={base}")
+    occupant = Receiver(base + 3, str(tmp_path / "rows.jsonl"))
+    try:
+        printed = run(tmp_path / "s/start", status=1)
+    finally:
+        run(tmp_path / "s/stop")
+        occupant.close()
+    assert "dc1-e1 failed to start" in printed
+    assert "in use" in printed
+
+
+def install_and_start(node, host, root):
+    """Installs the node below `root`, and starts it with the flags that systemd would use, but listening only on its own host."""
+    binary, ports = ("tocsin-global", (9193, 9194)) if (node / "global.yml").exists() else ("tocsin-edge", (9093, 9094))
+    env, defaults = {**os.environ, "DESTDIR": str(root)}, root / "etc/default" / binary
+    assert "package first" in run(node / "install", env=env, status=1)
+    (root / "etc/tocsin").mkdir(parents=True)
+    defaults.parent.mkdir()
+    defaults.write_text((ROOT / f"deploy/debian/{binary}.default").read_text())
+    (root / "etc/tocsin/ca.pem").write_text("another CA")
+    assert "already exists" in run(node / "install", env=env, status=1)
+    assert os.listdir(root / "etc/tocsin") == ["ca.pem"]
+    (root / "etc/tocsin/ca.pem").unlink()
+    run(node / "install", env=env)
+    assert "already has flags" in run(node / "install", env=env, status=1)
+
+    unit = (ROOT / f"deploy/systemd/{binary}.service").read_text().split("\nExecStart=")[1].split("\n")[0]
+    args = shlex.split(run("sh", "-c", f". {defaults}; echo {unit}").replace("=/", f"={root}/"))[1:]
+    args.append(f"--web.listen-address={host}:{ports[0]}")
+    if "--cluster.listen-address=" not in args:
+        args.append(f"--cluster.listen-address={host}:{ports[1]}")
+    if binary == "tocsin-global":
+        args.append(f"--federation.listen-address={host}:9195")
+    with open(root / "log", "w") as log:
+        return subprocess.Popen([f"{PROGRAMS}/{binary}", *args], stderr=log)
+
+
+def test_a_setup_for_several_machines_pages_once(tmp_path):
+    setup, port, network = tmp_path / "s", free_port_base(1), f"127.{random.randrange(1, 255)}.{random.randrange(255)}"
+    hosts = {name: f"{network}.{i + 1}" for i, name in enumerate(["g1", "g2", "fra1-e1", "fra1-e2", "ams1-e1"])}
+    receiver, processes = Receiver(port, str(tmp_path / "rows.jsonl")), []
+    printed = init(setup, "--global", hosts["g1"], "--global", hosts["g2"], "--site", f"fra1={hosts['fra1-e1']},{hosts['fra1-e2']}",
+                   "--site", f"ams1={hosts['ams1-e1']}", "--user", "alice", "--webhook", f"http://127.0.0.1:{port}/")
+    check_nodes(setup, "--pedantic")
+    assert all(f"{name} root@{host}:" in printed for name, host in hosts.items())
+    assert [path.parent.name for path in setup.rglob("ca.key")] == ["pki"]
+    targets = load(setup / "prometheus.fra1.yml")["alerting"]["alertmanagers"][0]["static_configs"][0]["targets"]
+    assert targets == [f"{hosts['fra1-e1']}:9093", f"{hosts['fra1-e2']}:9093"]
+
+    def ask(*args):
+        done = subprocess.run([setup / "tocsinctl", *args, "-o", "json"], capture_output=True, text=True, check=False)
+        return json.loads(done.stdout) if done.returncode == 0 else {}
+
+    try:
+        for name, host in hosts.items():
+            processes.append(install_and_start(setup / name, host, tmp_path / name))
+        wait_for("both edges of fra1", 90, lambda: len(ask("cluster", "show").get("peers", [])) == 2)
+        run(setup / "tocsinctl", "alert", "add", "alertname=TestPage", "severity=critical")
+        wait_for("the page", 90, lambda: pages(receiver))
+        wait_for("the incident at g1", 60, lambda: "TestPage" in json.dumps(ask("incidents", "list")))
+        assert "acknowledged" in run(setup / "tocsinctl", "incidents", "ack", "--yes", "alertname=TestPage")
+    finally:
+        for process in processes:
+            process.terminate()
+        statuses = [process.wait() for process in processes]
+        receiver.close()
+    assert statuses == [0] * 5
+    assert len(pages(receiver)) == 1
+
+
+def answer_questions(directory, answers, status=0):
+    terminal, stdin = pty.openpty()
+    os.write(terminal, answers.encode())
+    try:
+        return run(TOCSINCTL, "init", directory, stdin=stdin, status=status, env={**os.environ, "USER": "bob"})
+    finally:
+        os.close(terminal)
+        os.close(stdin)
+
+
+def test_the_default_answers_give_one_machine(tmp_path):
+    answer_questions(tmp_path / "s", "\n\n\n\n")
+    check_nodes(tmp_path / "s", "--pedantic")
+    assert load(tmp_path / "s/g1/global.yml")["users"][0]["name"] == "bob"
+
+
+def test_an_invalid_answer_repeats_the_question(tmp_path):
+    password = 'a "b" \\ #c {{d}} é'
+    answers = ["http://g1", "one.example.org, two.example.org", "", "fra1", "fra1=a.example.org", "", "al ice", "alice", "log", "email",
+               "alice", "alice@example.org", "smtp.example.org", "smtp.example.org:587", "alice", password]
+    printed = answer_questions(tmp_path / "s", "\n".join(answers) + "\n")
+    for complaint in "not a host name", "invalid user name", "listed contact methods", "not an email address", "invalid SMTP server":
+        assert complaint in printed
+    check_nodes(tmp_path / "s")
+    config = load(tmp_path / "s/two/global.yml")
+    assert [node["name"] for node in config["globals"]] == ["one", "two"]
+    assert config["receivers"][0]["email_configs"][0]["auth_password"] == password
+    assert load(tmp_path / "s/fra1-a/federation.yml")["receivers"][0]["email_configs"][0]["to"] == "alice@example.org"
+
+
+def test_ending_the_input_writes_nothing(tmp_path):
+    assert "canceled" in answer_questions(tmp_path / "s", "\n\x04", status=1)
+    assert os.listdir(tmp_path) == []
+
+
+def test_slack_is_a_valid_contact_method(tmp_path):
+    init(tmp_path / "s", "--slack=https://slack.example.org/services/T/B/x")
+    check_nodes(tmp_path / "s")
+
+
+@pytest.mark.parametrize(("args", "error"), [
+    ("--site=Fra1", "invalid site name"),
+    ("--site=a --site=a", "listed twice"),
+    ("--site=a=", "not a host name"),
+    ("--site=a=h", "add --global"),
+    ("--global=g --site=a", "has no hosts"),
+    ("--global=g --site=a=h", "needs a contact method"),
+    ("--global=g --site=a=h,h", "listed twice"),
+    ("--global=g;reboot", "not a host name"),
+    ("--global=-oProxyCommand", "not a host name"),
+    ("--global=a-b --site=a=b --webhook=http://h/", "share the directory"),
+    ("--global=" + ",".join(f"g{i}" for i in range(17)), "maximum 16"),
+    ("--user=a:b", "invalid user name"),
+    ("--email=a@example.org", "add --smtp"),
+    ("--smtp=h:25", "only with --email"),
+    ("--email=a@example.org --smtp=h:25 --smtp-user=a", "used together"),
+    ("--webhook=http://h/{{.X}}", "invalid webhook URL"),
+    ("--webhook=http://h/ --slack=http://h/", "only one of"),
+    ("--port-base=80", "from 1024"),
+    ("--trust-domain=A/b", "invalid trust domain"),
+])
+def test_invalid_options_write_nothing(tmp_path, args, error):
+    assert error in init(tmp_path / "s", *args.split(), status=1)
+    assert os.listdir(tmp_path) == []
+
+
+def test_existing_files_are_never_overwritten(tmp_path):
+    (tmp_path / "s").mkdir()
+    init(tmp_path / "s")
+    before = {path: path.read_bytes() for path in tmp_path.rglob("*") if path.is_file()}
+    assert "never overwrites" in init(tmp_path / "s", status=1)
+    assert "Not a directory" in init(tmp_path / "s/start", status=1)
+    assert "No such file" in init(tmp_path / "missing/s", status=1)
+    assert {path: path.read_bytes() for path in tmp_path.rglob("*") if path.is_file()} == before
+    assert os.listdir(tmp_path) == ["s"]
+
+
+def test_a_hashed_password_logs_in(tmp_path):
+    base = free_port_base(4)
+    init(tmp_path / "s", f"--port-base={base}")
+    with open(tmp_path / "s/g1/web.yml", "a") as file:
+        file.write("  bob: " + run(TOCSINCTL, "hash-password", input="pass word\r\n"))
+    try:
+        run(tmp_path / "s/start", "g1")
+        assert request(f"http://127.0.0.1:{base}/api/v1/incidents", user="bob:pass word")[0] == 200
+        assert request(f"http://127.0.0.1:{base}/api/v1/incidents", user="bob:pass")[0] == 401
+    finally:
+        run(tmp_path / "s/stop")
+    assert "must not be empty" in run(TOCSINCTL, "hash-password", input="\n", status=1)
+    assert "maximum 72" in run(TOCSINCTL, "hash-password", input="x" * 73, status=1)
