@@ -124,8 +124,8 @@ def test_the_name_of_an_output_selects_its_schema(edge: Start, tmp_path: Path) -
 
 @pytest.mark.parametrize(("outputs", "error"), [
     ("stdout_outputs: [{name: a}, {name: a}]", 'stdout output name "a" is not unique'),
-    ("webhook_outputs: [{name: a/b, url: 'http://x/'}]", "webhook output name must have at most 128"),
-    (f"file_outputs: [{{name: {'a' * 129}, path: f}}]", "file output name must have at most 128"),
+    ("webhook_outputs: [{name: a/b, url: 'http://x/'}]", "webhook output name must be at most 128 characters"),
+    (f"file_outputs: [{{name: {'a' * 129}, path: f}}]", "file output name must be at most 128 characters"),
 ])
 def test_a_bad_output_name_is_rejected(outputs: str, error: str) -> None:
     done = subprocess.run([PROGRAMS / "tocsinctl", "check-config"], input=f"{GOOD}event_recorder: {{{outputs}}}\n", capture_output=True,

@@ -44,7 +44,7 @@ def test_a_running_edge_is_backed_up_and_comes_back(folder: str) -> None:
     found = (["Before"], [silence(edge)])
     works("backup", "b.tar", "--data", "data", cwd=folder)
     assert os.stat(f"{folder}/b.tar").st_mode & 0o777 == 0o600
-    assert "1 alerts that fire, 1 silences" in works("backup", "verify", "b.tar", cwd=folder)
+    assert "1 firing alerts and 1 silences" in works("backup", "verify", "b.tar", cwd=folder)
     post(edge, "Since")
     refused("stop the daemon first", "restore", "b.tar", "--data", "data", "--force", cwd=folder)
     assert known(edge)[0] == ["Before", "Since"]
@@ -53,7 +53,7 @@ def test_a_running_edge_is_backed_up_and_comes_back(folder: str) -> None:
     refused("--force", "restore", "b.tar", "--data", "data", cwd=folder)
     works("restore", "b.tar", "--data", "data", "--force", cwd=folder)
     again = Edge(folder).ready()
-    assert "the store has lost rows that were committed" in again.log
+    assert "the database may have lost committed changes" in again.log
     assert known(again) == found
     assert again.metric("tocsin_store_last_backup_timestamp_seconds") > 0
     assert again.end() == 0
@@ -91,11 +91,11 @@ def test_so_many_are_kept(folder: str) -> None:
     works("backup", "kept", "--data", "data/", "--keep", "3", "--verify", cwd=folder)
     left = sorted(os.listdir(f"{folder}/kept"))
     assert "mine.tar" in left and len(left) == 4 and first in left
-    refused("--keep is for backups in a folder", "backup", "one.tar", "--data", "data", "--keep", "3", cwd=folder)
-    refused("no number from 1", "backup", "kept", "--data", "data", "--keep", "0", cwd=folder)
+    refused("--keep requires a directory", "backup", "one.tar", "--data", "data", "--keep", "3", cwd=folder)
+    refused("expected a number from 1", "backup", "kept", "--data", "data", "--keep", "0", cwd=folder)
     assert edge.end() == 0
-    assert "tocsin-edge of" in works("restore", "kept", "--data", "data", "--force", cwd=folder)
-    refused("name the backup that is meant", "restore", "kept", "--data", "other", cwd=folder)
+    assert "backup of tocsin-edge on" in works("restore", "kept", "--data", "data", "--force", cwd=folder)
+    refused("specify the backup file", "restore", "kept", "--data", "other", cwd=folder)
 
 
 def test_what_is_no_good_backup_is_refused(folder: str) -> None:
@@ -106,9 +106,9 @@ def test_what_is_no_good_backup_is_refused(folder: str) -> None:
     whole = Path(folder, "b.tar").read_bytes()
     at = whole.index(b"SQLite format 3")
     bad = {
-        "damaged": whole[:at] + b"s" + whole[at + 1 :],
-        "end is missing": whole[:-600],
-        "no backup of tocsin": b"x" * 4096,
+        "the archive is corrupt": whole[:at] + b"s" + whole[at + 1 :],
+        "the archive is truncated": whole[:-600],
+        "not a tocsin backup": b"x" * 4096,
     }
     for words, content in bad.items():
         Path(folder, "bad.tar").write_bytes(content)
@@ -124,9 +124,9 @@ def test_what_is_no_good_backup_is_refused(folder: str) -> None:
         db.execute("PRAGMA user_version=99")
     db.close()
     Path(folder, "newer", "lock").touch()
-    refused("schema 99", "backup", "c.tar", "--data", "newer", cwd=folder)
+    refused("schema version 99", "backup", "c.tar", "--data", "newer", cwd=folder)
 
     again = Edge(folder).ready()  # nothing of all that has touched it
-    assert known(again)[0] == ["Before"] and "lost rows" not in again.log
+    assert known(again)[0] == ["Before"] and "lost committed changes" not in again.log and "lost alert updates" not in again.log
     assert again.end() == 0
     assert json.loads(Path(folder, "newer", "MANIFEST.json").read_text())["program"] == "tocsin-edge"

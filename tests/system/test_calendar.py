@@ -72,7 +72,7 @@ def test_a_program_reads_what_the_api_says(tmp_path) -> None:
                            {"user": other, "from": today.isoformat(), "for": "1h", "comment": COMMENT})[0] == 200
         after = read(url, node)
         texts = [str(e["DESCRIPTION"]) for e in after.walk("VEVENT") if "DESCRIPTION" in e]
-        assert texts == [f"instead of {there}: {COMMENT}"]
+        assert texts == [f"Covering for {there}: {COMMENT}"]
         mine = read(cluster.tocsinctl("schedule", "calendar", "--of", other).stdout.strip(), node)
         assert [e[:2] for e in events(mine)] == [e[:2] for e in events(after) if e[2].startswith(other)]
     finally:

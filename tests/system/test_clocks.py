@@ -51,4 +51,4 @@ def test_alerts_of_wrong_clocks_are_notified(tmp_path) -> None:
     finally:
         edge.end()
         close()
-    assert "the clock of this Prometheus is behind" in edge.log and "it writes local time as UTC" in edge.log
+    assert "the Prometheus server's clock is behind" in edge.log and "the sender reports local time as UTC" in edge.log

@@ -60,19 +60,19 @@ def test_help_and_version():
     (["alertmanager.yml"], "unexpected alertmanager.yml"),
     (["--data.retention=soon"], "--data.retention"),
     (["--alerts.max=0"], "must be positive"),
-    (["--alerts.max=many"], "is no whole number"),
+    (["--alerts.max=many"], "expected an integer but got 'many'"),
     (["--enable-feature=time-travel"], "--enable-feature"),
     (["--enable-feature=time-travel"], "unknown option 'time-travel' for --enable-feature"),
-    (["--enable-feature=classic-mode,utf8-strict-mode"], "exclude each other"),
+    (["--enable-feature=classic-mode,utf8-strict-mode"], "are mutually exclusive"),
     (["--enable-feature=auto-gomemlimit", "--auto-gomemlimit.ratio=1.5"], "less than or equal to 1"),
     (["--log.level=loud"], "--log.level"),
     (["--data.retention=1h", "--data.retention", "2h"], "flag 'data.retention' cannot be repeated"),
     (["--data.maintenance-interval=-5m"], "--data.maintenance-interval must be positive"),
     (["--dispatch.maintenance-interval=0"], "must be positive"),
-    (["--web.get-concurrency=many"], "is no whole number"),
+    (["--web.get-concurrency=many"], "expected an integer but got 'many'"),
     (["--cluster.gossip-interval=0s"], "--cluster.gossip-interval must be positive"),
-    (["--cluster.peer=nowhere"], "has no port"),
-    (["--cluster.peer=a:1", "--cluster.peer=b:99999"], "is not host:port"),
+    (["--cluster.peer=nowhere"], "missing port in address"),
+    (["--cluster.peer=a:1", "--cluster.peer=b:99999"], "expected host:port"),
 ])
 def test_bad_flags(args, says):
     r = run(*args)
@@ -82,7 +82,7 @@ def test_bad_flags(args, says):
 
 @pytest.mark.parametrize("text, says", [
     (None, "No such file"),
-    ("tls_client_config: {}\n", "tls_server_config is missing"),
+    ("tls_client_config: {}\n", "tls_server_config is required"),
     ("tls_server_config: {cert_file: nowhere.pem, key_file: nowhere.key}\n", "nowhere.pem"),
 ])
 def test_a_cluster_that_is_to_have_tls_never_starts_without(edge, tmp_path, text, says):
@@ -97,8 +97,8 @@ def test_a_cluster_that_is_to_have_tls_never_starts_without(edge, tmp_path, text
 def test_a_member_waits_for_its_cluster_to_settle(edge):
     e = edge("--cluster.listen-address=127.0.0.1:0", "--cluster.peer=127.0.0.1:1", "--cluster.gossip-interval=50ms").ready()
     assert e.ask("GET", "/-/ready") == (503, "waiting for the cluster to settle\n")
-    e.wait_log("could not be joined")
-    e.wait_log("the cluster has settled")
+    e.wait_log("failed to join a peer")
+    e.wait_log("cluster has settled")
     assert e.ask("GET", "/-/ready")[0] == 200
     assert e.metric("tocsin_gossip_settled") == 1
     assert e.end() == 0
@@ -111,7 +111,7 @@ def test_a_broken_configuration_stops_the_start(edge, tmp_path):
     e.end()
     for line in (1, 2):
         assert f"am.yml:{line} " in e.log, e.log
-    assert e.log.count('msg="configuration mistake"') == 3
+    assert e.log.count('msg="configuration error"') == 3
     (tmp_path / "am.yml").unlink()
     e = edge()
     assert e.process.wait(60) == 1
@@ -125,7 +125,7 @@ def test_a_broken_file_leaves_the_old_one_running(edge, tmp_path):
 
     status, body = e.ask("POST", "/-/reload")
     assert status == 500 and "failed to reload config" in body
-    log = e.wait_log('msg="reload failed')
+    log = e.wait_log('msg="failed to reload the configuration')
     for line in (1, 2):
         assert f"am.yml:{line} " in log, log
     assert e.metric("alertmanager_config_last_reload_successful") == 0
@@ -133,7 +133,7 @@ def test_a_broken_file_leaves_the_old_one_running(edge, tmp_path):
 
     at = len(e.log)
     e.process.send_signal(signal.SIGHUP)
-    e.wait_log('msg="reload failed', at)
+    e.wait_log('msg="failed to reload the configuration', at)
     assert e.ask("GET", "/-/ready")[0] == 200
     assert e.ask("POST", "/api/v2/alerts", '[{"labels":{"a":"b"}}]')[0] == 200
 
@@ -163,7 +163,7 @@ def test_state_outlives_a_stop(edge, tmp_path):
     assert e.end() == 0
     assert "msg=stopped" in e.log
     e = edge().ready()
-    assert "clean=true" in e.wait_log('msg="store loaded"')
+    assert "clean=true" in e.wait_log('msg="database loaded"')
     assert e.end(signal.SIGINT) == 0
 
 
@@ -178,7 +178,7 @@ def test_one_folder_one_process(edge):
     second = edge()
     assert second.process.wait(60) == 1
     second.end()
-    assert f"is locked: process {first.process.pid} uses this folder" in second.log
+    assert f"is locked because process {first.process.pid} is using the directory" in second.log
     assert first.ask("GET", "/-/ready")[0] == 200
     assert first.end() == 0
 

@@ -41,7 +41,7 @@ def test_a_burst_on_a_disk_that_hangs(tmp_path):
         stall.unlink()
         wait_metric(edge, 'tocsin_rows_late{kind="alerts"}', 0)
         wait_metric(edge, "tocsin_store_unconfirmed_bytes", 0)
-        assert "the store is behind" in edge.wait_log("the store has caught up")
+        assert "database writes are falling behind" in edge.wait_log("database writes have caught up")
         assert edge.metric("tocsin_store_refused_total") == 0
         edge.end(signal.SIGKILL)
         edge = Edge(tmp_path, env=env).ready()

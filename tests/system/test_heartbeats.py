@@ -120,4 +120,4 @@ def test_bad_files_and_flags(tmp_path: Any) -> None:
     r = run(f"--config.file={tmp_path}/am.yml", f"--storage.path={tmp_path}/data", f"--heartbeats.config={tmp_path}/h.yml")
     assert r.returncode == 1 and "h.yml:1: missing matchers in heartbeat" in r.stderr and "h.yml:2 err=" in r.stderr
     r = run("--federation.config=a.yml", "--heartbeats.config=b.yml")
-    assert r.returncode == 1 and "the federation file has heartbeats and snitch" in r.stderr
+    assert r.returncode == 1 and "--heartbeats.config cannot be used with --federation.config" in r.stderr

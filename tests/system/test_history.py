@@ -56,22 +56,22 @@ def test_what_happened_is_told_after_a_restart(tmp_path: Any) -> None:
         silence = json.loads(edge.ask("POST", "/api/v2/silences", json.dumps(SILENCE))[1])["silenceID"]
         post(edge, "Quiet")
         post(edge, "DiskFull", endsAt="2099-01-01T00:00:00Z")
-        wait_history(edge, "Quiet is not sent: silenced (silence:")
-        wait_history(edge, "team/webhook[0] notified (first notification); fires: DiskFull")
+        wait_history(edge, f"Quiet was suppressed by silence {silence}")
+        wait_history(edge, "team/webhook[0] was notified (first notification); firing: DiskFull")
         assert edge.ask("DELETE", f"/api/v2/silence/{silence}")[0] == 200
         assert edge.ask("POST", "/api/v2/alerts", '[{"labels": {}}]')[0] == 400
-        said = wait_history(edge, "REFUSED from 127.0.0.1: at least one label pair required")
-        assert "is in force: the edge has started" in said
+        said = wait_history(edge, "rejected alerts from 127.0.0.1: at least one label pair required")
+        assert "the node started with configuration " in said
         told = history(edge, "Quiet")
-        assert re.findall(rf'silence {silence} of ann \("planned"\) for {{alertname="Quiet"}} (\w+)', told) == ["expired", "made"]
+        assert re.findall(rf'silence {silence} for {{alertname="Quiet"}} was (\w+) .*\(ann: "planned"\)', told) == ["expired", "created"]
         said = json.loads(edge.ask("GET", f"/api/tocsin/v1/history?silence={silence}")[1])
         assert [line["what"] for line in said["lines"]] == ["silence", "muted", "silence"]
         edge.end()
         assert re.search(r'msg="notify success" receiver=team .* group_key="?{}:{.*DiskFull.*}"? alerts=1 attempts=1', edge.log)
         edge = Edge(tmp_path).ready()
         post(edge, "DiskFull", endsAt="2020-01-01T00:00:00Z")
-        said = wait_history(edge, "over: DiskFull", "DiskFull")
-        assert re.findall(r"(fires|ended|notified) ?[(\n]", said) == ["notified", "ended", "notified", "fires"]
+        said = wait_history(edge, "resolved: DiskFull", "DiskFull")
+        assert re.findall(r"(firing|resolved|notified) ?[(\n]", said) == ["notified", "resolved", "notified", "firing"]
         assert "Quiet" not in said
         assert edge.ask("GET", "/api/tocsin/v1/history?filter=%7B")[0] == 400
         assert edge.ask("GET", "/api/tocsin/v1/history?since=soon")[0] == 400
@@ -103,11 +103,11 @@ def test_no_notification_waits_for_the_history(tmp_path: Any) -> None:
     try:
         post(edge, "Gone")
         assert told.get(timeout=60) == "Gone"
-        edge.wait_log("no history is written; alerts and pages go on")
+        edge.wait_log("failed to write the history; alerting and paging are not affected")
         file.rmdir()
         post(edge, "Back")
         assert told.get(timeout=60) == "Back"
-        wait_history(edge, "fires: Back")
+        wait_history(edge, "firing: Back")
         with contextlib.closing(sqlite3.connect(file, isolation_level=None)) as db:
             db.execute("BEGIN IMMEDIATE")
             post(edge, "Locked")
@@ -115,7 +115,7 @@ def test_no_notification_waits_for_the_history(tmp_path: Any) -> None:
             assert edge.metric("tocsin_store_refused_total") == 0
             db.execute("ROLLBACK")
         post(edge, "After")
-        wait_history(edge, "fires: After")
+        wait_history(edge, "firing: After")
     finally:
         edge.end()
         close()
@@ -131,10 +131,11 @@ route:
 inhibit_rules: [{source_matchers: ['alertname="SiteDown"'], target_matchers: ['alertname="Inhibited"']}]
 receivers: [{name: team, webhook_configs: [{url: "URL/"}]}, {name: broken, webhook_configs: [{url: "URL/broken"}]}]
 """
-REASONS = {"SiteDown": r"team/webhook\[0\] was notified at .*: first notification",
-           "Inhibited": r"nobody was notified: SiteDown inhibits it, since ",
-           "Quiet": r'nobody was notified: silence \S+ of ann \("planned"\) silences it, since ',
-           "Refused": r"nobody was notified: broken/webhook\[0\] did not accept it \(clientError\)"}
+REASONS = {"SiteDown": r"team/webhook\[0\] was notified at .* \(first notification",
+           "Inhibited": r"No one was notified\. The alert has been inhibited since .* by SiteDown\.",
+           "Quiet": r'No one was notified\. The alert has been suppressed since .* by silence \S+ \(created by ann: "planned"\)\.',
+           "Refused": r"No one was notified\. The notification to broken/webhook\[0\] failed: "
+                      r"the request was rejected or invalid \(clientError\)"}
 
 
 def test_the_second_line_says_why(tmp_path: Any) -> None:
@@ -146,13 +147,14 @@ def test_the_second_line_says_why(tmp_path: Any) -> None:
         for name in REASONS:
             post(edge, name)
         for name in REASONS:
-            wait_history(edge, {"SiteDown": "(first notification)", "Refused": "given up"}.get(name, "is not sent"), name)
+            wait_history(edge, {"SiteDown": "(first notification)", "Inhibited": "was inhibited by", "Quiet": "was suppressed by",
+                                "Refused": "failed to notify"}[name], name)
         for name, reason in REASONS.items():
             lines = ask("explain", edge, name).splitlines()
-            assert lines[0].startswith(f"{name} fires since ")
+            assert lines[0].startswith(f"{name} has been firing since ")
             assert re.match("  " + reason, lines[1]), lines
         said = ask("explain", edge, "Quiet", "instance=db1")
-        assert said.endswith("  closest is Quiet, whose instance is missing\n")
+        assert said.endswith("  The closest match is Quiet, which has no instance label.\n")
     finally:
         edge.end()
         close()
@@ -185,24 +187,25 @@ def test_what_the_history_does_not_have_is_not_made_up(tmp_path: Any) -> None:
         silence, short = (silence_alert(edge, name) for name in ("Quiet", "Short"))
         for name in ("DiskFull", "Quiet", "Short", "Null", "Slow"):
             post(edge, name, endsAt="2099-01-01T00:00:00Z")
-        wait_history(edge, "Quiet is not sent")
-        wait_history(edge, "Short is not sent")
+        wait_history(edge, "Quiet was suppressed")
+        wait_history(edge, "Short was suppressed")
         assert edge.ask("DELETE", f"/api/v2/silence/{short}")[0] == 200
         said = ask("explain", edge, "Short").splitlines()
-        assert re.match(rf'  nobody was notified: silence {short} of ann ."planned". silenced it, from .* on; that is over$', said[1])
-        assert said[2] == "  it is sent when its group is due next: group_interval is 1h"
+        assert re.match(rf'  No one was notified\. The alert was suppressed starting at .* by silence {short} '
+                        r'\(created by ann: "planned"\)\. It is no longer suppressed\.$', said[1])
+        assert said[2] == "  A notification will be sent the next time the alert's group is due (group_interval is 1h)."
         wait_history(edge, "(first notification)", "DiskFull")
         deadline = time.monotonic() + 60
-        while "its group was due at " not in (said := second("Slow")):
-            assert "its group is not due yet" in said and time.monotonic() < deadline, said
-        assert second("Null") == "  nobody was notified: its receiver null has no integration, so it tells nobody"
-        assert second("DiskFull", "--user=ann").startswith("  whether ann was paged is not known: no global node has answered")
+        while "the alert's group was due at " not in (said := second("Slow")):
+            assert "The alert's group is not due yet" in said and time.monotonic() < deadline, said
+        assert second("Null") == "  No one was notified. The alert is routed to receiver null, which has no integrations."
+        assert second("DiskFull", "--user=ann").startswith("  Cannot determine whether ann was paged because no global node responded")
         edge.end()
         for file in (tmp_path / "data").glob("history.db*"):
             file.unlink()
         edge = Edge(tmp_path).ready()
-        assert re.match(f'  nobody was notified: silence {silence} of ann ."planned". silences it$', second("Quiet"))
-        assert ask("explain", edge, "DiskFull").startswith("DiskFull fires since ")
+        assert second("Quiet") == f'  No one was notified. The alert is suppressed by silence {silence} (created by ann: "planned").'
+        assert ask("explain", edge, "DiskFull").startswith("DiskFull has been firing since ")
     finally:
         edge.end()
         close()
@@ -221,7 +224,7 @@ def test_an_end_alone_does_not_prove_that_nobody_was_notified() -> None:
     try:
         said = subprocess.run([os.environ["TOCSINCTL"], "explain", f"--alertmanager.url={url}", "DiskFull"], check=True,
                               capture_output=True, text=True, timeout=60).stdout
-        assert said.splitlines()[1] == "  who was notified of it is no longer remembered: only its end is"
+        assert said.splitlines()[1] == "  Cannot determine who was notified because the history only goes back to when the alert resolved."
     finally:
         close()
 
@@ -267,26 +270,28 @@ def test_duplicates_and_delays_have_a_reason() -> None:
 
         said, warned = run("duplicates")
         assert [line.split("  ")[-1].strip() for line in said.split("\n\n")[0].splitlines()[1:]] == [
-            "two edges sent it: they did not hear each other", "the receiver's answer was lost", "other alerts of its group began or ended",
-            "repeat_interval had passed"]
-        assert re.search(r"team/webhook\[0\] by edge b, of DiskFull: two edges .*; before at .* by edge a\n", said)
-        assert "\nnot counted: 1 of alerts that had ended and fired again" in said
-        assert "edge c could not be asked" in warned
+            "two edges could not reach each other, so both sent the notification", "the receiver's response to an earlier attempt was lost",
+            "other alerts in the same group fired or resolved", "repeat_interval elapsed"]
+        assert re.search(r"team/webhook\[0\] was notified again by edge b about DiskFull because two edges .*; "
+                         r"the previous notification was sent at .* by edge a\n", said)
+        assert "\nNot counted as duplicates: 1 notification for alerts that resolved and then fired again" in said
+        assert "edge c could not be queried" in warned
         assert json.loads(run("duplicates", "-o", "json")[0])["duplicates_n"] == 4
         assert run("duplicates", "--no-cluster", "--since=1s")[0].count("\n") > 1  # the mock knows no time
         said = run("latency")[0]
-        assert "4 notifications of new alerts" in said
-        assert re.search(r"\n42s  DiskFull to ops/email\[0\] at .*: 32s group_wait\n", said)
+        assert "4 notifications for new alerts" in said
+        assert re.search(r"\n42s  DiskFull reached ops/email\[0\] at .*, after 32s waiting for group_wait\n", said)
         assert json.loads(run("latency", "-o", "json")[0])["stages"]["waited"]["p50_ms"] == 30000
         histories.update(a=[], b=[])
-        assert run("duplicates")[0] == "nobody was notified twice of the same, in 0 notifications\n"
-        assert run("latency")[0] == "nobody was notified of a new alert\n"
+        assert run("duplicates")[0] == "No duplicates found in 0 notifications.\n"
+        assert run("latency")[0] == "No notifications for new alerts were found in this period.\n"
 
         incident = {"incident": "4f1c2d3e", "title": "DiskFull", "to": "ann/sms"}
         paged = [{**incident, "what": "paged", "cause": "step", "at_ms": now + 60_000 * n} for n in (1, 2)]
         histories["g"] = [{**incident, "what": "opened", "at_ms": now}, *paged]
-        assert re.search(r"\n1 +ann/sms +nobody had acknowledged: the policy went on\n", run("duplicates", f"--global.url={url}/g")[0])
+        assert re.search(r"\n1 +ann/sms +the incident was not acknowledged, so the escalation continued\n",
+                         run("duplicates", f"--global.url={url}/g")[0])
         said = run("latency", f"--global.url={url}/g")[0]
-        assert re.search(r"\n1m  DiskFull to ann/sms at .*: 1m the delay of the policy's step\n", said)
+        assert re.search(r"\n1m  DiskFull reached ann/sms at .*, after 1m waiting for the escalation step\n", said)
     finally:
         close()

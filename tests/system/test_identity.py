@@ -261,7 +261,7 @@ def test_an_edge_has_no_other_door(world):
         for machine in (issue(world, "fra1/evil"), issue(world, "g2", kind="global")):
             for path in (ack, ack.replace("/ack", "/resolve"), "/-/reload"):
                 status, text = ask(machine, path)
-                assert status == 403 and "no person's" in json.loads(text)["error"]
+                assert status == 403 and "requires a user certificate" in json.loads(text)["error"]
         for path in (ack, "/-/reload"):
             assert ask(None, path)[0] == 401
         assert 'tocsin_global_refused_total{cause="identity"} 6\n' in ask(ann, "/metrics", "GET")[1]
@@ -353,7 +353,7 @@ def test_a_reload_that_would_change_who_an_edge_is_is_refused(world, name, befor
     try:
         world.write("fra1-e1.yml", text.replace(before, after))
         status, said = request(reload, {})
-        assert status == 500 and f"fra1-e1.yml: {name} has changed" in said and "needs a restart" in said
+        assert status == 500 and f"fra1-e1.yml: {name} has changed" in said and "restart the edge to apply this change" in said
     finally:
         world.write("fra1-e1.yml", text)
     assert request(reload, {})[0] == 200

@@ -49,10 +49,10 @@ def test_whoever_is_asked(tmp_path):
             url = cluster.global_url(other, credentials=True)
             return cluster.tocsinctl("incidents", verb, incident[:8], *args, "--global.url", url).stdout
 
-        assert act("note", "disk in row 4") == f"incident {incident[:8]}: noted\n"
-        assert "the next step is due" in act("escalate", "--comment", "no idea")
+        assert act("note", "disk in row 4") == f"incident {incident[:8]}: note added\n"
+        assert "escalated to the next step" in act("escalate", "--comment", "no idea")
         wait_for("the next step", 30, lambda: paged() == ["/pager", "/lead"])
-        assert "they are paged" in act("page", "--to-user", "bob")
+        assert "responder added" in act("page", "--to-user", "bob")
         wait_for("the user's page", 30, lambda: paged() == ["/pager", "/lead", "/push"])
         assert "reassigned" in act("reassign", "--to-team", "storage", "--comment", "the array")
         wait_for("the new team's page", 30, lambda: paged() == ["/pager", "/lead", "/push", "/disks"])
@@ -103,11 +103,11 @@ def test_whoever_is_asked(tmp_path):
             return subprocess.run([cluster.program("tocsinctl"), *argv], input=said, capture_output=True, text=True, check=False)
 
         refused = ack_all("n\n")
-        assert refused.returncode == 1 and "DiskFull" in refused.stdout and "acknowledge 1 incident? [y/N]" in refused.stderr
+        assert refused.returncode == 1 and "DiskFull" in refused.stdout and "Acknowledge 1 incident? [y/N]" in refused.stderr
         assert open_incident(cluster, other, "DiskFull")["state"] == "triggered"
         assert "acknowledged" in ack_all("y\n").stdout
         assert open_incident(cluster, other, "DiskFull")["state"] == "acknowledged"
-        assert ack_all("", "--yes").stdout == "no incidents\n"
+        assert ack_all("", "--yes").stdout == "no matching incidents\n"
         assert [line["user"] for line in history(other) if line["what"] == "acknowledged"] == ["demo"]
     finally:
         cluster.stop()

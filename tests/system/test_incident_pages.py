@@ -36,10 +36,10 @@ def test_every_node_is_asked():
         nodes["g2"].answers.clear()
         status, rows, told = ask("g1")
         assert (status, rows) == (1, [*everybody[:3], everybody[4]])
-        assert "what g2 has paged is missing" in told
+        assert "pages sent by global node g2 may be missing" in told
         nodes["g1"].answers["GET", PATH + "/a"] = nodes["g1"].answers["GET", PATH + "/b"] = (200, {"id": "a"})
         assert subprocess.run([os.environ["TOCSINCTL"], "incidents", "pages", "--global.url", nodes["g1"].url], capture_output=True,
-                              text=True, timeout=60, check=False).stdout == "no pages are known\n"
+                              text=True, timeout=60, check=False).stdout == "no pages were found, but the results may be incomplete\n"
     finally:
         for stub in nodes.values():
             stub.close()

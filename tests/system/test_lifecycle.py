@@ -126,14 +126,14 @@ def test_the_commands_of_the_page(tmp_path: Any) -> None:
         w.run("par1/e1", stop)
         for node in GLOBALS:
             wait_for(f"par1 to be silent to {node}", 60, lambda n=node: w.silent(n) == {"par1"})
-        assert "g2  par1 is forgotten" in w.run("g1", forget)
+        assert "g2: retired site par1" in w.run("g1", forget)
         for node in GLOBALS:
             assert [s["site"] for s in w.ask(node, "/api/v1/sites")[1]["sites"]] == ["fra1"]
         assert [i["title"] for i in w.incidents("g1", "?state=open")] == ["DiskFull"]
         assert {p["body"]["groupLabels"]["alertname"] for p in w.receiver.pages()} == {"DiskFull"}
         assert w.tocsinctl("sites", "retire", "par1", check=False).returncode == 1
         refused = w.tocsinctl("sites", "retire", "fra1", check=False)
-        assert refused.returncode == 1 and "edges of fra1 are heard" in refused.stderr
+        assert refused.returncode == 1 and "site fra1 is still connected" in refused.stderr
     finally:
         w.stop()
         w.receiver.close()

@@ -76,12 +76,12 @@ def test_it_says_when_nobody_could_acknowledge(tmp_path, users):
         cluster.start_global("g1")
         cluster.wait_ready("g1")
         with open(cluster.path("g1.log"), encoding="utf-8") as log:
-            assert ("nobody can acknowledge" in log.read()) != users
+            assert ("no users are configured in --web.config.file" in log.read()) != users
     finally:
         cluster.stop()
 
 
-@pytest.mark.parametrize("value, says", [("0", "must be positive"), ("-1", "--alerts.max"), ("many", "is no whole number")])
+@pytest.mark.parametrize("value, says", [("0", "must be positive"), ("-1", "--alerts.max"), ("many", "expected an integer but got 'many'")])
 def test_a_bound_that_is_none_is_refused(tmp_path, value, says):
     r = subprocess.run([os.path.join(os.environ["PROGRAMS"], "tocsin-global"), f"--alerts.max={value}"], cwd=tmp_path,
                        capture_output=True, text=True, timeout=60, check=False)

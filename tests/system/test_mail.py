@@ -121,7 +121,7 @@ def test_auth_is_by_what_the_server_offers(serve, start, kind, excluded, mechani
 def test_refusals_are_told_by_code_and_words(serve, start):
     port, told = serve("starttls", auth_required=True)
     edge = start(port, auth_username=USER, auth_password="wrong")
-    edge.wait_log("the mail server answers 535")
+    edge.wait_log("the SMTP server responded with code 535")
     assert told.empty() and "wrong" not in edge.log
 
 
@@ -140,7 +140,7 @@ def test_a_mail_for_nobody_is_given_up(serve, start):
     port, told = serve("starttls")
     edge = start(port, to="nobody@example.org")
     edge.wait_log("notify retry canceled due to unrecoverable error")
-    edge.wait_log("the mail server answers 550: no such user")
+    edge.wait_log("the SMTP server responded with code 550: no such user")
     assert told.empty()
 
 
@@ -154,5 +154,5 @@ def test_nothing_is_sent_in_the_clear_when_tls_is_required(serve, start):
 def test_a_certificate_of_somebody_else_is_refused(serve, start):
     port, told = serve("starttls")
     edge = start(port, tls_config={"server_name": "mail.example.org"})
-    edge.wait_log("the server's certificate: ")
+    edge.wait_log("cannot verify the server's certificate: ")
     assert told.empty()

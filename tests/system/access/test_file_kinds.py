@@ -28,7 +28,7 @@ FILES = {
     ("--web.config.file=bad-web --web.config.file=web", 1, "bad-web:1: "),
     ("--global.config=bad-global --global.config=global", 1, "bad-global:3: "),
     ("--federation.config=bad-fed --federation.config=fed am", 1, "bad-fed:6: "),
-    ("--strict tls", 0, "could not load the certificates"),
+    ("--strict tls", 0, "cannot load the certificates"),
     ("--pedantic tls", 1, "node.pem"),
     ("global", 0, " - 1 teams"),
     ("web cluster fed am global", 0, " - site fra1"),
@@ -36,8 +36,8 @@ FILES = {
     ("am bad-web", 1, "bad-web:1: "),
     ("am bad-fed", 1, "bad-fed:6: "),
     ("bad-global", 1, "bad-global:3: "),
-    ("bad-cluster", 1, "tls_server_config is missing"),
-    ("fed", 1, "needs exactly one FILE in Alertmanager's format"),
+    ("bad-cluster", 1, "tls_server_config is required"),
+    ("fed", 1, "requires exactly one Alertmanager configuration file"),
 ])
 def test_every_named_file_is_checked(tmp_path: Path, args: str, status: int, says: str) -> None:
     for name, text in FILES.items():

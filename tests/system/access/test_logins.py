@@ -129,7 +129,7 @@ def test_removing_the_last_user_raises_an_alarm_and_opens_nothing(cluster: Clust
     reload_web_file(cluster, good.replace(f"  {USER}:", f"#  {USER}:"))
     wait_for("both alarms", 30, lambda: all(alarms()))
     assert request(cluster.url(EDGE) + "/api/v2/alerts")[0] == 401
-    assert "would turn off authentication" in Path(cluster.path("fra1-e1.log")).read_text()
+    assert "would disable authentication" in Path(cluster.path("fra1-e1.log")).read_text()
     reload_web_file(cluster, good)
     wait_for("both alarms to resolve", 30, lambda: not any(alarms()))
 
@@ -155,9 +155,9 @@ def test_prometheus_without_a_password_raises_an_alarm_until_it_follows_the_guid
                                  "--rules.alert.resend-delay=1s"])
 
     summary = wait_for("the alarm", 90, lambda: edge_alerts(cluster).get("TocsinAlertsRejected"))
-    assert f"Alerts from {HOST} are rejected with HTTP 401" in summary
+    assert f"Alerts from {HOST} are being lost because they are rejected with HTTP 401" in summary
     log = Path(cluster.path("fra1-e1.log")).read_text()
-    assert re.search(r'msg="alerts rejected" remote=\S+ user_agent=Prometheus/\S+ status=401', log)
+    assert re.search(r'msg="rejected a request to post alerts" remote=\S+ user_agent=Prometheus/\S+ status=401', log)
     cluster.write("prometheus.yml", rules + with_password)
     cluster.processes["prometheus"].send_signal(signal.SIGHUP)
     wait_for("the alert to arrive and the alarm to resolve", 90, lambda: list(edge_alerts(cluster)) == ["Drill"])
