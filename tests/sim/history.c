@@ -197,9 +197,9 @@ void history_ledger(struct sim *s, struct sim_node *n, const struct engine_outpu
 
 static void record_standby(struct sim *s, const struct sim_node *n, const struct log_record *r)
 {
-    static const char begins[] = "no global node can page for this site: its edges escalate by "
-                                 "standby.steps",
-                      ends[] = "the edges of this site no longer escalate";
+    static const char begins[] = "entering standby because no global node can page for this site; "
+                                 "escalating according to standby.steps",
+                      ends[] = "leaving standby; this edge has stopped escalating incidents";
     bool on = strcmp(r->msg, begins) == 0;
 
     if (on || strcmp(r->msg, ends) == 0)
@@ -214,21 +214,22 @@ void history_logs(struct sim *s, const struct sim_node *n, const struct engine_o
         const char *msg;
         enum mark_kind mark;
     } log_marks[] = {
-        {"a member that was suspected is alive", MARK_CLUSTER_REFUTED},
-        {"we were taken for dead and have refuted it", MARK_CLUSTER_REFUTED},
-        {"a wait for other members is over", MARK_CLUSTER_WAITED},
-        {"told by another member meanwhile", MARK_CLUSTER_LEFT_TO_ANOTHER},
-        {"a member before us is gone: it is our turn", MARK_CLUSTER_TAKEN_OVER},
-        {"a global node is gone: neither we nor any edge hears it", MARK_CLUSTER_GLOBAL_GONE},
-        {"an ack holds at the node that pages", MARK_CLUSTER_ACK_ELSEWHERE},
-        {"nobody is on call", MARK_SHIFT_NOBODY}};
+        {"suspected peer is responding again", MARK_CLUSTER_REFUTED},
+        {"refuted an incorrect report from a peer about this node's state", MARK_CLUSTER_REFUTED},
+        {"finished waiting for cluster peers to send the notification", MARK_CLUSTER_WAITED},
+        {"skipping notification because a cluster peer already sent it",
+         MARK_CLUSTER_LEFT_TO_ANOTHER},
+        {"taking over notifications from an unavailable cluster peer", MARK_CLUSTER_TAKEN_OVER},
+        {"global node is unreachable from this node and from all edges", MARK_CLUSTER_GLOBAL_GONE},
+        {"acknowledgement confirmed by the paging node", MARK_CLUSTER_ACK_ELSEWHERE},
+        {"no one is on call for the escalation step", MARK_SHIFT_NOBODY}};
 
     for (size_t i = 0; i < o->logs_n; i++) {
         const struct log_record *r = &o->logs[i];
 
         if (strcmp(r->component, "standby") == 0)
             record_standby(s, n, r);
-        if (strcmp(r->msg, "a member is gone") == 0)
+        if (strcmp(r->msg, "peer left the cluster or failed") == 0)
             history_mark(s, r->level == LOG_WARN ? MARK_CLUSTER_DEAD : MARK_CLUSTER_LEFT);
         for (size_t k = 0; k < ARRAY_SIZE(log_marks); k++) {
             if (strcmp(r->msg, log_marks[k].msg) == 0)
