@@ -56,7 +56,8 @@ static void assert_passes(const char *cases)
 
     if (rc != 0)
         fail_msg("%d: %s%s", rc, err.text, out.p);
-    assert_true(str_ends(buf_str(&out), STR(" cases passed\n")));
+    assert_true(str_ends(buf_str(&out), STR(" test cases passed\n")) ||
+                str_eq_c(buf_str(&out), "1 test case passed\n"));
     buf_clear(&out);
 }
 
@@ -116,17 +117,17 @@ static void receiver_mismatch_is_reported(void **state)
                  "  time       2026-01-01T21:00:00Z\n"
                  "- receivers  db, nobody\n"
                  "+ receivers  (none)\n"
-                 "  note       the configuration has no receiver \"nobody\"\n"
+                 "  note       receiver \"nobody\" is not defined in the configuration\n"
                  "  muted      db (nights)\n"
                  "\n"
-                 "1 of 2 cases failed\n");
+                 "1 of 2 test cases failed\n");
     assert_fails("- {labels: {team: db, severity: critical}, receivers: [sre, db]}\n",
                  "FAILED cases.yml:1\n"
                  "  labels     {severity=\"critical\", team=\"db\"}\n"
                  "- receivers  sre, db\n"
                  "+ receivers  db, sre\n"
                  "\n"
-                 "1 of 1 cases failed\n");
+                 "1 of 1 test cases failed\n");
 }
 
 static void group_label_mismatch_is_reported(void **state)
@@ -137,31 +138,31 @@ static void group_label_mismatch_is_reported(void **state)
                  "  group: {alertname: A}\n",
                  "FAILED cases.yml:1\n"
                  "  labels     {alertname=\"A\", severity=\"critical\", site=\"x\"}\n"
-                 "  group of sre\n"
+                 "  group labels for receiver sre\n"
                  "- group      {alertname=\"A\"}\n"
                  "+ group      {alertname=\"A\", site=\"x\"}\n"
                  "\n"
-                 "1 of 1 cases failed\n");
+                 "1 of 1 test cases failed\n");
 }
 
 static void errors_in_case_files_include_the_line(void **state)
 {
     (void)state;
-    assert_rejected("", "cases.yml:1: there are no cases");
-    assert_rejected("a: b\n", "cases.yml:1: a file of cases must be a list, not a map");
+    assert_rejected("", "cases.yml:1: the file contains no test cases");
+    assert_rejected("a: b\n", "cases.yml:1: the test file must be a list, not a map");
     assert_rejected("- {labels: {a: b}}\n", "cases.yml:1: missing receivers in case");
     assert_rejected("- {labels: {a: b}, receivers: [desk], tiem: x}\n",
-                    "cases.yml:1: field tiem not found in case; is time meant?");
+                    "cases.yml:1: field tiem not found in case; did you mean time?");
     assert_rejected(
         "- {labels: {a: b}, receivers: [desk],\n   time: soon}\n",
-        "cases.yml:2: \"soon\" is not a valid time; write it like 2026-01-31T13:00:00Z, "
-        "\"2026-01-31 13:00\" or \"Sat, 31 Jan 2026 13:00:00 +0100\", or as Unix time");
+        "cases.yml:2: \"soon\" is not a valid time; use a format such as 2026-01-31T13:00:00Z, "
+        "\"2026-01-31 13:00\" or \"Sat, 31 Jan 2026 13:00:00 +0100\", or a Unix timestamp");
     assert_rejected("- {labels: {a: [b]}, receivers: [desk]}\n",
-                    "cases.yml:1: a label must be a single value, not a list");
+                    "cases.yml:1: a label value must be a single value, not a list");
     assert_rejected("- {labels: {a: b}, receivers: [db, sre], groups: [{}]}\n",
-                    "cases.yml:1: groups needs one for each of the receivers");
+                    "cases.yml:1: \"groups\" must have one entry for each entry in \"receivers\"");
     assert_rejected("- {labels: {a: b}, receivers: [db], groups: [{}], group: {}}\n",
-                    "cases.yml:1: group and groups exclude each other");
+                    "cases.yml:1: \"group\" and \"groups\" are mutually exclusive");
 }
 
 int main(void)

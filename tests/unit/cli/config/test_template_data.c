@@ -53,8 +53,9 @@ static void errors_name_the_field_with_the_wrong_type(void **state)
         {"[]", "must be an object"},
         {"{\"receiver\":1}", "receiver: must be a string"},
         {"{\"alerts\":[{\"labels\":{\"a\":1}}]}", "alerts: element 0: labels: a must be a string"},
-        {"{\"alerts\":[{},{\"startsAt\":true}]}", "alerts: element 1: startsAt: must be a time"},
-        {"{\"groupLabels\":[]}", "groupLabels: must be an object of strings"},
+        {"{\"alerts\":[{},{\"startsAt\":true}]}",
+         "alerts: element 1: startsAt: must be an RFC 3339 timestamp"},
+        {"{\"groupLabels\":[]}", "groupLabels: must be an object with string values"},
     };
 
     (void)state;

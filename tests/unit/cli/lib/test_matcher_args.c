@@ -110,13 +110,17 @@ static void span_is_computed_from_start_end_and_duration(void **state)
          "2026-01-01T00:00:00.000Z",
          NULL},
         {{NULL, NULL, "0"}, NULL, NULL, "silence duration must be greater than 0"},
-        {{NULL, NULL, "1x"}, NULL, NULL, "\"1x\" is no duration such as 30m, 2h or 1d"},
+        {{NULL, NULL, "1x"},
+         NULL,
+         NULL,
+         "invalid duration \"1x\": expected a value such as 30m, 2h or 1d"},
         {{NULL, "2025-12-31T23:59:59Z", NULL}, NULL, NULL, "silence cannot start after it ends"},
         {{"soon", NULL, "1h"},
          NULL,
          NULL,
-         "\"soon\" is not a valid time; write it like 2026-01-31T13:00:00Z, \"2026-01-31 13:00\" "
-         "or \"Sat, 31 Jan 2026 13:00:00 +0100\", as Unix time, or as a duration such as 1h30m"},
+         "\"soon\" is not a valid time; use a format such as 2026-01-31T13:00:00Z, \"2026-01-31 "
+         "13:00\" "
+         "or \"Sat, 31 Jan 2026 13:00:00 +0100\", a Unix timestamp, or a duration such as 1h30m"},
     };
 
     (void)state;

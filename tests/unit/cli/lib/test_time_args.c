@@ -62,15 +62,15 @@ static void invalid_or_ambiguous_times_are_rejected(void **state)
         {"31.01.2026 13:00", "is not a valid time"},
         {"Jan 31 13:00:00", "is not a valid time"},
         {"tomorrow", "is not a valid time"},
-        {"soon", "or as a duration such as 1h30m"},
-        {"1.5h", "write 1h30m"},
+        {"soon", "or a duration such as 1h30m"},
+        {"1.5h", "use 1h30m"},
         {"17698608", "is not a valid time"},
         {"1769860800.x", "is not a valid time"},
         {"", "is not a valid time"},
         {"2026-13-01T00:00:00Z", "is not a valid time"},
-        {"2026-01-31 13:00:00 IST", "IST may be several time zones: write the offset"},
+        {"2026-01-31 13:00:00 IST", "IST is ambiguous; use a numeric offset"},
         /* CEST is not the local time zone in January. */
-        {"2026-01-31 13:00:00 CEST", "CEST may be several"},
+        {"2026-01-31 13:00:00 CEST", "CEST is ambiguous"},
     };
 
     (void)state;

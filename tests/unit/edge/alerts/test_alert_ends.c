@@ -27,7 +27,7 @@ static void count_log(const struct log_record *r, void *arg)
 {
     struct world *w = arg;
 
-    w->expired_logs += strstr(r->msg, "arrived already expired") != NULL;
+    w->expired_logs += strstr(r->msg, "whose end time is in the past") != NULL;
 }
 
 static void setup(struct world *w)

@@ -230,10 +230,10 @@ static void invalid_queries_return_an_error_message(void **state)
     } cases[] = {
         {"filter=x", "bad matcher format: x"},
         {"receiver=(", "failed to parse receiver param"},
-        {"groups=501", "groups is a number up to 500"},
-        {"alerts=-1", "alerts is a number up to 500"},
-        {"fingerprint=12", "fingerprint has 16 hexadecimal digits"},
-        {"by=a,b,c,d,e,f,g,h,i", "by has at most 8 labels"},
+        {"groups=501", "parameter \\\"groups\\\" must be an integer between 0 and 500"},
+        {"alerts=-1", "parameter \\\"alerts\\\" must be an integer between 0 and 500"},
+        {"fingerprint=12", "parameter \\\"fingerprint\\\" must be 16 hexadecimal digits"},
+        {"by=a,b,c,d,e,f,g,h,i", "too many labels to group by (maximum 8)"},
     };
     struct driver d;
 

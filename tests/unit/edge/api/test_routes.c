@@ -140,9 +140,9 @@ static void one_invalid_alert_does_not_drop_the_others(void **state)
     } cases[] = {
         {"null", "1 in body is required", 422},
         {"{\"annotations\":{\"x\":\"y\"}}", "1.labels in body is required", 422},
-        {"{\"labels\":{\"a\":1}}", "a string is wanted", 400},
+        {"{\"labels\":{\"a\":1}}", "expected a string", 400},
         {"{\"labels\":{\"a\":\"c\"},\"startsAt\":\"yesterday\"}", "startsAt", 400},
-        {"[1]", "an alert is no object", 400},
+        {"[1]", "each alert must be a JSON object", 400},
     };
 
     (void)state;
@@ -223,7 +223,7 @@ static void long_annotations_are_truncated_and_marked(void **state)
     edge_setup(&d, CONFIG, NULL);
     post_long(&d, "annotations", 1153434, 'y');
     r = get(&d, "/api/v2/alerts", "");
-    assert_contains(r->body.p, "x… (cut: 1153434 bytes)\",\"c\":\"short\"}");
+    assert_contains(r->body.p, "x… (truncated from 1153434 bytes)\",\"c\":\"short\"}");
     assert_true(r->body.n < API_ANNOTATIONS_BYTES_MAX + 1000);
     assert_contains(get(&d, "/metrics", "")->body.p, "tocsin_alerts_cut_total 1\n");
     edge_teardown(&d);
@@ -609,7 +609,7 @@ static void alerts_per_alertname_can_be_limited(void **state)
 
 static void count_origin_logs(const struct log_record *r, void *arg)
 {
-    if (strstr(r->msg, "a page of another site may not change anything") != NULL)
+    if (strstr(r->msg, "rejected a cross-origin write request") != NULL)
         ++*(int *)arg;
 }
 

@@ -191,9 +191,9 @@ static void wait_for_expected_peers_has_a_timeout(void **state)
     cluster_net_start(net, 1);
     cluster_net_advance(net, 59 * MS_PER_S);
     assert_ready(net, 0, 503,
-                 "waiting for the cluster to settle: 2 of 3 expected edges are here\n");
+                 "waiting for the cluster to settle: 2 of 3 expected edges are in the cluster\n");
     cluster_net_advance(net, 2 * MS_PER_S);
-    assert_ready(net, 0, 200, "OK, degraded: 2 of 3 expected edges are here\n");
+    assert_ready(net, 0, 200, "OK, degraded: 2 of 3 expected edges are in the cluster\n");
     assert_contains(get_body(net, 0, "/metrics"), "\ntocsin_cluster_peers_expected 3\n");
     assert_contains(get_body(net, 0, "/metrics"), "\ntocsin_cluster_peers_missing 1\n");
     assert_contains(get_body(net, 0, "/api/v2/status"), "\"peersExpected\":3,\"peersMissing\":1,");
@@ -229,17 +229,19 @@ static void missing_peer_raises_an_alarm_until_it_returns(void **state)
     cluster_net_advance(net, 25 * MS_PER_S);
     for (size_t i = 0; i < 2; i++) {
         assert_true(has_alarm(net, i));
-        assert_ready(net, i, 200, "OK, degraded: 2 of 3 expected edges are here\n");
+        assert_ready(net, i, 200, "OK, degraded: 2 of 3 expected edges are in the cluster\n");
     }
-    assert_contains(get_body(net, 1, "/api/v2/alerts"),
-                    "\"summary\":\"1 of the 3 edges expected at this site are not in this one's "
-                    "cluster: fewer stand in for each other.\"");
+    assert_contains(
+        get_body(net, 1, "/api/v2/alerts"),
+        "\"summary\":\"The cluster is missing 1 of the 3 edges expected at this site, which "
+        "reduces redundancy. Check that all edges are running and can reach each other.\"");
     assert_contains(get_body(net, 1, "/api/v2/alerts"),
                     "\"labels\":{\"alertname\":\"TocsinPeersMissing\","
                     "\"severity\":\"warning\",\"site\":\"fra1\"}");
     cluster_net_kill(net, 1);
     cluster_net_advance(net, MS_PER_MIN);
-    assert_contains(get_body(net, 0, "/api/v2/alerts"), "\"summary\":\"2 of the 3 edges");
+    assert_contains(get_body(net, 0, "/api/v2/alerts"),
+                    "\"summary\":\"The cluster is missing 2 of the 3 edges");
     cluster_net_start(net, 1);
     cluster_net_start(net, 2);
     cluster_net_advance(net, 12 * MS_PER_S);
@@ -295,8 +297,8 @@ static void count_peer_logs(const struct log_record *r, void *arg)
 {
     size_t *n = arg; /* n[0] counts "missing" log lines, and n[1] counts "all here" lines. */
 
-    n[0] += strcmp(r->msg, "expected edges of this site are missing") == 0;
-    n[1] += strcmp(r->msg, "all expected edges of this site are here") == 0;
+    n[0] += strcmp(r->msg, "some expected edges are missing from the cluster") == 0;
+    n[1] += strcmp(r->msg, "all expected edges are in the cluster") == 0;
 }
 
 static void only_lasting_peer_changes_are_logged(void **state)

@@ -124,11 +124,12 @@ static void all_settings_are_parsed(void **state)
     assert_int_equal(c->federation->standby.steps[0].delay_ms, 300000);
     assert_int_equal(c->federation->peers.expected, 2);
     assert_int_equal(c->federation->peers.line, 13);
-    assert_string_equal(config_errors_text(arena, &fed_report.warnings),
-                        "11: receiver \"sms\" pages nobody: it has no integration\n"
-                        "14: covers is not in force yet\n"
-                        "15: heartbeat \"w\": Prometheus repeats an alert after one or two "
-                        "minutes, so every below 3m raises false alarms\n");
+    assert_string_equal(
+        config_errors_text(arena, &fed_report.warnings),
+        "11: receiver \"sms\" has no integrations, so it cannot page anyone\n"
+        "14: \"covers\" is not implemented and has no effect\n"
+        "15: heartbeat monitor \"w\": set \"every\" to at least 3m to avoid false alarms, because "
+        "Prometheus resends alerts only every one to two minutes\n");
     assert_int_equal(c->watch.heartbeats.n, 1);
     assert_str_eq(c->watch.heartbeats.v[0].severity, "critical");
     edge_config_unref(c);
@@ -143,33 +144,38 @@ static void errors_include_line_numbers(void **state)
         {"", "1: missing version in the federation file\n1: missing site in the federation file\n"
              "1: missing uplink in the federation file\n"},
         {"version: 2\nsite: Fra\n" UPLINK,
-         "1: version must be from 1 to 1\n2: site \"Fra\" must be 1 to 63 of a-z, 0-9 and -\n"},
-        {HEAD UPLINK "  custody: 3\n", "4: custody is 3, but there are only 2 globals\n"},
-        {HEAD UPLINK "  custody: 0\n", "7: custody must be from 1 to 16\n"},
-        {HEAD UPLINK "duty: {lease: 29s}\n", "7: lease must be at least 3 heartbeats\n"},
-        {HEAD UPLINK "duty: {heartbeat: 100ms}\n", "7: heartbeat must be from 1s to 10s\n"},
+         "1: version must be 1\n"
+         "2: invalid site name \"Fra\"; use 1 to 63 lowercase letters, digits or hyphens\n"},
+        {HEAD UPLINK "  custody: 3\n",
+         "4: uplink.custody (3) must not exceed the number of global nodes (2)\n"},
+        {HEAD UPLINK "  custody: 0\n", "7: custody must be in the range 1 to 16\n"},
+        {HEAD UPLINK "duty: {lease: 29s}\n",
+         "7: duty.lease must be at least 3 times duty.heartbeat\n"},
+        {HEAD UPLINK "duty: {heartbeat: 100ms}\n", "7: heartbeat must be in the range 1s to 10s\n"},
         {HEAD UPLINK "duty: {heartbeat: 11s, lease: 90s}\n",
-         "7: heartbeat must be from 1s to 10s\n"},
+         "7: heartbeat must be in the range 1s to 10s\n"},
         {HEAD UPLINK "spool: {max_bytes: 1}\n",
-         "7: max_bytes must be from 1048576 to 1099511627776\n"},
+         "7: max_bytes must be in the range 1048576 to 1099511627776\n"},
         {HEAD UPLINK "forward: {matchers: []}\n",
-         "7: forward.matchers must not be empty: it would forward all\n"},
+         "7: forward.matchers must not be empty, because every alert would be forwarded to the "
+         "global tier\n"},
         {HEAD UPLINK "forward: {matchers: ['severity=\"critical\"', 'severity=\"page\"']}\n",
-         "7: forward.matchers: no value of severity fits all of them; for one of several write "
-         "=~\"a|b\"\n"},
+         "7: forward.matchers can never match, because the matchers for the label \"severity\" "
+         "contradict each other; to match any of several values, use =~\"a|b\"\n"},
         {HEAD UPLINK "forward: {matchers: ['x!~\"a|b\", y=c, x=a']}\n",
-         "7: forward.matchers: no value of x fits all of them; for one of several write "
-         "=~\"a|b\"\n"},
+         "7: forward.matchers can never match, because the matchers for the label \"x\" contradict "
+         "each other; to match any of several values, use =~\"a|b\"\n"},
         {HEAD UPLINK "forward: {matchers: [x=a, 'x=~\"a|b\"', y=b, x!=b]}\n", ""},
         {HEAD UPLINK "forward: {matchers: ['x']}\nspooool: {}\n",
          "7: matchers: bad matcher format: x\n8: field spooool not found in the federation file; "
-         "it may have: version, site, web_url, uplink, forward, spool, duty, receivers, standby, "
+         "valid fields: version, site, web_url, uplink, forward, spool, duty, receivers, standby, "
          "fallback, peers, heartbeats, snitch, covers\n"},
         {HEAD UPLINK "receivers: [{name: a}, {name: p, twilio_configs: [{}]}]\n"
                      "standby: {steps: [{notify: [{receiver: p}, {receiver: q}]}]}\n"
                      "fallback: {a: p}\n",
          "7: missing account_sid in twilio_configs\n7: missing to in twilio_configs\n"
-         "7: missing from in twilio_configs\n7: receiver \"a\" is in Alertmanager's file, too\n"
+         "7: missing from in twilio_configs\n7: receiver \"a\" is already defined in the "
+         "Alertmanager configuration file\n"
          "8: undefined receiver \"q\"\n9: undefined receiver \"p\"\n"},
         {HEAD UPLINK "receivers:\n- name: p\n  twilio_configs:\n"
                      "  - {account_sid: a, api_key: k, secret: s, to: x, from: y, answer_url: "
@@ -178,51 +184,62 @@ static void errors_include_line_numbers(void **state)
                      "  - {url: 'http://g/', secret: s}\n"
                      "  - {url: 'http://g/', headers: {'a b': c}}\n"
                      "  - {url: 'http://g/', headers: {Content-Type: c}}\n",
-         "10: twilio: answer_url needs auth_token or auth_token_file: an api_key signs nothing\n"
-         "12: request: at most one of form, json & body must be configured\n"
-         "13: request: secret goes into a form, in the field secret_field\n"
-         "14: request: \"a b\" is no name of a header\n"
+         "10: twilio: answer_url requires auth_token or auth_token_file when api_key is set, "
+         "because Twilio signs its requests with the account's auth token\n"
+         "12: request: only one of form, json and body can be set\n"
+         "13: request: secret is sent as a form field, so it requires secret_field and cannot be "
+         "combined with json or body\n"
+         "14: request: invalid header name \"a b\"\n"
          "15: request: setting header \"content-type\" is not allowed\n"},
         {HEAD UPLINK "fallback: {a: a}\n", "7: a receiver cannot be its own fallback\n"},
         {HEAD UPLINK "standby: {steps: [{notify: [{receiver: sms, user: a/b}]}]}\n",
-         "7: user \"a/b\" must be 1 to 63 of letters, digits, '.', '_', '-'\n"},
+         "7: invalid user name \"a/b\"; use 1 to 63 letters, digits, periods, underscores or "
+         "hyphens\n"},
         {HEAD UPLINK "standby: {steps: [{notify: [{receiver: sms, user: \"a\\0b\"}]}]}\n",
-         "7: user \"a\" must be 1 to 63 of letters, digits, '.', '_', '-'\n"},
+         "7: invalid user name \"a\"; use 1 to 63 letters, digits, periods, underscores or "
+         "hyphens\n"},
         {HEAD UPLINK "fallback: {x: {after: 1ms}}\n",
-         "7: missing receiver in fallback\n7: after must be from 1s to 1w\n7: undefined receiver "
+         "7: missing receiver in fallback\n7: after must be in the range 1s to 1w\n7: undefined "
+         "receiver "
          "\"x\"\n7: undefined receiver \"\"\n"},
         {HEAD UPLINK "fallback: {a: nobody}\npeers: {}\ncovers: [A]\nstandby: {steps: []}\n",
          "7: undefined receiver \"nobody\"\n8: missing expected in peers\n"
-         "9: site \"A\" must be 1 to 63 of a-z, 0-9 and -\n10: steps must not be empty\n"},
-        {HEAD UPLINK "peers: {expected: 0}\n", "7: expected must be from 1 to 1024\n"},
+         "9: invalid site name \"A\"; use 1 to 63 lowercase letters, digits or hyphens\n"
+         "10: steps must not be empty\n"},
+        {HEAD UPLINK "peers: {expected: 0}\n", "7: expected must be in the range 1 to 1024\n"},
         {HEAD UPLINK "heartbeats: {name: a}\n", "7: heartbeats must be a list, not a map\n"},
         {HEAD UPLINK "heartbeats: [{every: 1h}]\n",
          "7: missing name in heartbeat\n7: missing matchers in heartbeat\n"},
         {HEAD UPLINK "heartbeats:\n- {name: a, matchers: [x=~y]}\n- {name: a, matchers: []}\n"
                      "- {name: ../b, matchers: [x=y], every: 10ms, labels: {site: x, 'ü': y}}\n",
-         "9: matchers of a heartbeat must not be empty: any alert would do\n"
-         "9: heartbeat \"a\" is not unique\n"
-         "10: every must be from 1s to 400d\n"
-         "10: heartbeat \"../b\" must be 1 to 63 of a-z, A-Z, 0-9, '.', '_' and '-', and begin "
-         "with a letter or digit\n"
-         "10: labels of a heartbeat must not have site: TocsinHeartbeatMissing has one of its "
-         "own\n"},
-        {HEAD UPLINK "peers:\n  expected: 1025\n", "8: expected must be from 1 to 1024\n"},
+         "9: a heartbeat monitor needs at least one matcher; otherwise every alert would count as "
+         "a heartbeat\n"
+         "9: heartbeat monitor \"a\" is defined more than once\n"
+         "10: every must be in the range 1s to 400d\n"
+         "10: invalid heartbeat monitor name \"../b\"; use 1 to 63 letters, digits, periods, "
+         "underscores or hyphens, starting with a letter or digit\n"
+         "10: a heartbeat monitor cannot set the label \"site\", because it is reserved for the "
+         "TocsinHeartbeatMissing alert\n"},
+        {HEAD UPLINK "peers:\n  expected: 1025\n", "8: expected must be in the range 1 to 1024\n"},
         {HEAD UPLINK "peers: {expected: two}\n",
          "7: expected: must be a whole number, not \"two\"\n"},
         {HEAD UPLINK "peers: {expected: 2, of: 3}\n",
-         "7: field of not found in peers; it may have: expected\n"},
+         "7: field of not found in peers; valid fields: expected\n"},
         {HEAD "uplink: {trust_domain: 'a b', tls: {cert_file: c},\n"
               "  globals: [{name: G, url: 'http://g'}, {name: b, url: 'https://b/x'},\n"
               "    {name: b, url: 'https://c'}, {name: d, url: 'https://c/'}]}\n",
          "3: missing key_file in tls\n3: missing ca_file in tls\n"
-         "3: trust_domain must be 1 to 255 of a-z, 0-9, '.', '_', '-'\n"
-         "4: node name \"G\" must be 1 to 63 of a-z, 0-9 and -\n4: url must be https\n"
-         "4: url must be https://host:port and nothing else\n5: node \"b\" is not unique\n"
-         "5: url \"https://c\" is not unique\n"},
+         "3: invalid trust_domain; use 1 to 255 lowercase letters, digits, periods, underscores or "
+         "hyphens\n"
+         "4: invalid node name \"G\"; use 1 to 63 lowercase letters, digits or hyphens\n"
+         "4: url must start with https://\n"
+         "4: url must have the form https://host:port, without a path, query string or "
+         "credentials\n"
+         "5: node \"b\" is listed more than once\n"
+         "5: url \"https://c\" is used by more than one node\n"},
         {HEAD
          "uplink: {trust_domain: a, tls: {cert_file: c, key_file: k, ca_file: a}, globals: []}",
-         "3: globals must name at least one node\n"},
+         "3: uplink.globals must list at least one global node\n"},
     };
 
     for (size_t i = 0; i < ARRAY_SIZE(cases); i++)

@@ -20,7 +20,7 @@ static void a_name_with_a_nul_byte_is_rejected(void **state UNUSED)
     config_report_init(&am_report, STR("am.yml"));
     config_report_init(&report, STR("federation.yml"));
     assert_true(edge_config_parse(am, &federation, MATCHER_FALLBACK, &c, &am_report, &report) < 0);
-    assert_contains(config_errors_text(a, &report.errors), "7: heartbeat \"a");
+    assert_contains(config_errors_text(a, &report.errors), "7: invalid heartbeat monitor name \"a");
     config_report_clear(&am_report);
     config_report_clear(&report);
 }

@@ -18,7 +18,7 @@ static unsigned run_and_accept(struct world *w, int64_t ms)
         while (driver_open_sends(&w->d) > 0) {
             const struct driver_send *s = driver_open_send(&w->d, 0);
 
-            clock_ok += strstr(s->body.p, "The clock is right.") != NULL;
+            clock_ok += strstr(s->body.p, "The clock is correct again.") != NULL;
             driver_deliver(&w->d, s->id, 200);
         }
     }

@@ -99,10 +99,12 @@ static void certificate_alarm_includes_the_expiry_time(void **state)
     report_health(&w, h);
     id = driver_request(&w.d, "GET", "/api/v2/alerts", "", "");
     driver_more(&w.d, id);
+    assert_non_null(
+        strstr(driver_reply(&w.d, id)->body.p,
+               "The uplink certificate e.pem on edge fra1/e1 expires on 2026-01-01 at 00:00 UTC. "
+               "Renew it, or the edge will be unable to reach the global nodes once it expires."));
     assert_non_null(strstr(driver_reply(&w.d, id)->body.p,
-                           "The uplink's certificate e.pem of fra1/e1 ends at 2026-01-01 00:00 "
-                           "UTC. Renew it: from then on no global node can be reached."));
-    assert_non_null(strstr(driver_reply(&w.d, id)->body.p, "Renew it: a week later no global"));
+                           "unable to reach the global nodes one week after it expires"));
     teardown(&w);
 }
 
@@ -312,7 +314,7 @@ static void edge_without_a_cluster_reports_expected_peers_as_missing(void **stat
     id = driver_request(&w.d, "GET", "/-/ready", "", "");
     assert_int_equal(driver_reply(&w.d, id)->status, 200);
     assert_string_equal(driver_reply(&w.d, id)->body.p,
-                        "OK, degraded: 1 of 3 expected edges are here\n");
+                        "OK, degraded: 1 of 3 expected edges are in the cluster\n");
     /* The alarm is notified. It keeps firing after a restart, while the edge is still looking for
      * its peers. */
     run(&w, 1500);

@@ -114,8 +114,8 @@ static void missing_heartbeat_alert_describes_the_problem(void **state)
     body = driver_open_send(&w.d, 0)->body.p;
     assert_contains(body, "{\"alertname\":\"TocsinHeartbeatMissing\",\"name\":\"watchdog\","
                           "\"severity\":\"critical\",\"site\":\"fra1\",\"team\":\"sre\"}");
-    assert_contains(body, "Heartbeat watchdog: no alert that matches "
-                          "{alertname=\\\"Watchdog\\\"} has come for 5m.");
+    assert_contains(body, "Heartbeat watchdog is missing: no alert matching "
+                          "{alertname=\\\"Watchdog\\\"} has been received for 5m.");
     teardown(&w);
 }
 

@@ -154,8 +154,9 @@ static void on_log(const struct log_record *r, void *arg)
 {
     struct outage_logs *outage_logs = arg;
 
-    outage_logs->ends += strcmp(r->msg, "receiver accepts again, its fallback is not needed") == 0;
-    if (strcmp(r->msg, "receiver fails, telling its fallback") != 0)
+    outage_logs->ends +=
+        strcmp(r->msg, "receiver has recovered; stopped notifying its fallback receiver") == 0;
+    if (strcmp(r->msg, "receiver is failing; notifying its fallback receiver") != 0)
         return;
     outage_logs->begins++;
     for (size_t i = 0; i < r->kv_n; i++) {
@@ -180,7 +181,7 @@ static void start_and_end_of_an_outage_are_logged(void **state)
     driver_advance(&d, 2 * MS_PER_MIN);
     respond(&d, "http://mail", 200);
     assert_int_equal(outage_logs.begins, 1);
-    assert_string_equal(outage_logs.reason, "no answer for 120 s");
+    assert_string_equal(outage_logs.reason, "no response for 120s");
     driver_advance(&d, 8 * MS_PER_MIN);
     edge_post(&d, FIRING_LONG("Other"));
     driver_settle(&d);

@@ -79,7 +79,8 @@ static void ledger_records_why_an_alert_was_rejected(void **state)
     assert_int_equal(edge_post(&w.d, "[{\"labels\":{\"alertname\":\"A\",\"n\":\"1\"}},"
                                      "{\"labels\":{\"alertname\":\"A\",\"n\":\"2\"}}]"),
                      200);
-    assert_row(&w, LEDGER_REJECTED, "too many of its alertname", "", "");
+    assert_row(&w, LEDGER_REJECTED,
+               "too many alerts with the same alertname (--alerts.per-alertname-limit)", "", "");
     assert_string_equal(driver_ledger_last(&w.d, LEDGER_REJECTED)->what.p,
                         "{\"labels\":{\"alertname\":\"A\",\"n\":\"2\"}}");
     teardown(&w);

@@ -157,7 +157,7 @@ static void count_suspension_logs(const struct log_record *r, void *arg)
 {
     unsigned *n = arg;
 
-    *n += strstr(r->msg, "stood still") != NULL;
+    *n += strstr(r->msg, "process was paused") != NULL;
 }
 
 /* The suspension is logged only once, even though the overdue work takes several engine steps. */

@@ -26,7 +26,7 @@ static void ack_at_one_edge_applies_at_all_edges(void **state)
     assert_int_equal(request_as(&w, 1, "bob", "PUT", path, "")->status, 405);
     r = request_as(&w, 1, "bob", "POST", INCIDENTS "/acts", "{\"act\":\"ack\"}");
     assert_int_equal(r->status, 405);
-    assert_non_null(strstr(r->body.p, "needs a global node"));
+    assert_non_null(strstr(r->body.p, "use a global node for other actions"));
     assert_int_equal(request_as(&w, 1, "bob", "POST", path, "{\"comment\":\"on it\"}")->status,
                      200);
     run(&w, 5 * MS_PER_S);
@@ -230,7 +230,7 @@ static void edge_reports_when_standby_will_begin(void **state)
     (void)snprintf(show, sizeof(show), INCIDENTS "/%s", id);
     r = request_as(&w, 0, NULL, "GET", show, "");
     assert_int_equal(r->status, 404);
-    assert_non_null(strstr(r->body.p, "paged by a global node"));
+    assert_non_null(strstr(r->body.p, "use a global node to manage its incidents"));
     assert_non_null(
         strstr(request_as(&w, 0, NULL, "GET", INCIDENTS, "")->body.p, "\"idle\":\"this site"));
     set_partitioned(&w, true);
@@ -238,7 +238,7 @@ static void edge_reports_when_standby_will_begin(void **state)
     run(&w, 20 * MS_PER_S);
     r = request_as(&w, 0, NULL, "GET", show, "");
     assert_int_equal(r->status, 503);
-    assert_non_null(strstr(r->body.p, "does not stand by yet"));
+    assert_non_null(strstr(r->body.p, "is not on standby yet"));
     assert_non_null(strstr(r->body.p, "\"begins_at\":\"20"));
     assert_non_null(
         strstr(request_as(&w, 0, NULL, "GET", INCIDENTS, "")->body.p, "\"begins_at\":"));

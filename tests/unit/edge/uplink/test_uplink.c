@@ -584,7 +584,7 @@ static void alarm_fires_for_an_unreachable_tier_without_pending_rows(void **stat
 
 static void count_failures(const struct log_record *r, void *arg)
 {
-    *(size_t *)arg += strcmp(r->msg, "global node does not answer") == 0;
+    *(size_t *)arg += strcmp(r->msg, "request to a global node failed; will retry") == 0;
 }
 
 /* The cause of a failure is reported even if the node has never responded. */

@@ -115,13 +115,15 @@ static void invalid_or_oversized_requests_are_rejected(void **state)
         const char *message;
     } cases[] = {
         {"", 400, ""},
-        {"{\"act\":\"ack\"}", 400, "must say which incidents"},
-        {"{\"act\":\"drop\",\"site\":\"fra1\"}", 400, "act is ack, unack"},
+        {"{\"act\":\"ack\"}", 400, "no incidents were selected"},
+        {"{\"act\":\"drop\",\"site\":\"fra1\"}", 400, "must be one of ack, unack"},
         {"{\"act\":\"ack\",\"site\":\"fra1\",\"most\":501}", 400, "from 1 to 500"},
         {"{\"act\":\"ack\",\"matchers\":[\"a=~\\\"(\\\"\"]}", 400, ""},
-        {"{\"act\":\"ack\",\"matchers\":[5]}", 400, "matchers are texts"},
-        {"{\"act\":\"ack\",\"team\":\"platt\"}", 400, "no team platt in global.yml"},
-        {"{\"act\":\"ack\",\"site\":\"fra1\",\"most\":2}", 409, "3 incidents match, more than 2"},
+        {"{\"act\":\"ack\",\"matchers\":[5]}", 400, "each matcher must be a string"},
+        {"{\"act\":\"ack\",\"team\":\"platt\"}", 400,
+         "team \\\"platt\\\" is not defined in global.yml"},
+        {"{\"act\":\"ack\",\"site\":\"fra1\",\"most\":2}", 409,
+         "3 incidents match, which exceeds the limit of 2"},
     };
     struct world w;
 

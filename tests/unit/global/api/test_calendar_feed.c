@@ -81,7 +81,8 @@ static void a_calendar_requires_its_secret_url(void **state)
     /* The key of one calendar is not valid for another. */
     (void)snprintf(forged, sizeof(forged), "schedule=always&%s", strstr(schedule, "key="));
     assert_int_equal(fetch(&w, forged)->status, 404);
-    assert_answer(&w, web(&w, "GET", "/api/v1/users/eve/calendar", "", ""), 404, "no user eve");
+    assert_answer(&w, web(&w, "GET", "/api/v1/users/eve/calendar", "", ""), 404,
+                  "user \\\"eve\\\" is not defined");
     /* The URL survives a restart, and changing the schedule's `calendar` setting revokes it. */
     world_restart(&w);
     assert_int_equal(fetch(&w, schedule)->status, 200);
@@ -119,8 +120,8 @@ static void a_calendar_lists_two_months_of_shifts_and_overrides(void **state)
     assert_int_equal(count_of(body, "BEGIN:VEVENT"), 14);
     assert_contains(body, "SEQUENCE:1\r\nDTSTART:20231121T000000Z\r\nDTEND:20231122T000000Z\r\n"
                           "SUMMARY:joe (week)\r\n"
-                          "DESCRIPTION:instead of ann: moving\\; boxes\\, a van\\nand all of the "
-                          "plants t\r\n hat stand in the living room\r\n");
+                          "DESCRIPTION:Covering for ann: moving\\; boxes\\, a van\\nand all of the "
+                          "plants\r\n  that stand in the living room\r\n");
     world_clear(&w);
 }
 
@@ -191,8 +192,8 @@ static void a_users_calendar_has_the_shifts_of_all_schedules(void **state)
     (void)state;
     world_init_config(&w, "g1", PEOPLE WEEK(""));
     body = fetch(&w, calendar_query(&w, "/api/v1/users/bob/calendar"))->body;
-    assert_int_equal(count_of(body, "SUMMARY:on call: week\r\n"), 6);
-    assert_int_equal(count_of(body, "SUMMARY:on call: always\r\n"), 1);
+    assert_int_equal(count_of(body, "SUMMARY:On call: week\r\n"), 6);
+    assert_int_equal(count_of(body, "SUMMARY:On call: always\r\n"), 1);
     body = fetch(&w, calendar_query(&w, "/api/v1/users/joe/calendar"))->body;
     assert_int_equal(count_of(body, "BEGIN:VEVENT"), 0);
     assert_int_equal(count_of(body, "BEGIN:VTIMEZONE"), 1);
@@ -213,9 +214,9 @@ static void a_large_calendar_omits_no_schedule(void **state)
                       PEOPLE WEEK("") ROTATION("1") ROTATION("2") ROTATION("3") ROTATION("4")
                           ROTATION("5") ROTATION("6") ROTATION("7") ROTATION("8"));
     a = fetch(&w, calendar_query(&w, "/api/v1/users/ann/calendar"));
-    assert_true(count_of(a->body, "SUMMARY:on call: d1\r") > 40);
-    assert_int_equal(count_of(a->body, "SUMMARY:on call: d8\r"),
-                     count_of(a->body, "SUMMARY:on call: d1\r"));
+    assert_true(count_of(a->body, "SUMMARY:On call: d1\r") > 40);
+    assert_int_equal(count_of(a->body, "SUMMARY:On call: d8\r"),
+                     count_of(a->body, "SUMMARY:On call: d1\r"));
     world_clear(&w);
 }
 

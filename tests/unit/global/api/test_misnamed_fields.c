@@ -41,7 +41,7 @@ static void only_misnamed_restrictions_are_rejected(void **state UNUSED)
         const char *message;
     } cases[] = {
         {OVERRIDE("\"start\":\"2023-12-24 09:00\""), 400,
-         "\\\"start\\\": did you mean \\\"from\\\""},
+         "\\\"start\\\"; did you mean \\\"from\\\""},
         {OVERRIDE("\"startsAt\":1703408400"), 400, "startsAt"},
         {OVERRIDE("\"form\":\"2023-12-24 09:00\""), 400, "form"},
         {OVERRIDE("\"insteadOf\":\"ann\""), 400, "instead_of"},

@@ -41,8 +41,10 @@ static void only_health_endpoints_work_without_credentials(void **state)
     (void)state;
     setup(&w);
     for (size_t n = 0; n < ARRAY_SIZE(closed); n++) {
-        assert_answer(&w, web_as(&w, anonymous, "GET", closed[n], ""), 401, "credentials");
-        assert_answer(&w, web_as(&w, edge, "POST", closed[n], ""), 403, "no person's");
+        assert_answer(&w, web_as(&w, anonymous, "GET", closed[n], ""), 401,
+                      "authentication required");
+        assert_answer(&w, web_as(&w, edge, "POST", closed[n], ""), 403,
+                      "requires a user certificate");
     }
     assert_int_equal(rejection_count(global_of_world(&w), REJECTED_IDENTITY), ARRAY_SIZE(closed));
     assert_answer(&w, web_as(&w, anonymous, "GET", "/-/healthy", ""), 200, "OK");
@@ -107,11 +109,11 @@ static void each_route_returns_the_expected_status(void **state)
         {"GET", "/api/v1/incidents", "site=ams1", "", 200, "\"matching\":0"},
         {"GET", "/api/v1/incidents", "", "", 200, "\"node\":\"g1\",\"globals\":[]"},
         {"GET", "/api/v1/incidents", "state=acknowledged", "", 200, "\"incidents\":[]"},
-        {"GET", "/api/v1/incidents", "state=odd", "", 400, "state is"},
+        {"GET", "/api/v1/incidents", "state=odd", "", 400, "\\\"state\\\" must be one of"},
         {"GET", "/api/v1/incidents", "limit=0", "", 400, "limit"},
         {"GET", "/api/v1/incidents", "limit=10001", "", 400, "limit"},
         {"POST", "/api/v1/incidents", "", "", 405, "not allowed"},
-        {"GET", "/api/v1/incidents/ffffffff", "", "", 404, "no incident"},
+        {"GET", "/api/v1/incidents/ffffffff", "", "", 404, "incident ffffffff not found"},
         {"GET", "/api/v1/sites", "", "", 200, "\"duty_here\":true"},
         {"GET", "/api/v1/teams", "", "", 200, "\"name\":\"plat\""},
         {"GET", "/api/v2/alerts", "", "", 200, "\"site\":\"fra1\""},
@@ -122,7 +124,7 @@ static void each_route_returns_the_expected_status(void **state)
         {"GET", "/metrics", "", "", 200, "tocsin_global_incidents_open 1"},
         {"GET", "/metrics", "", "", 200, "tocsin_global_site_duty{site=\"fra1\",holder=\"g1\"} 1"},
         {"GET", "/metrics", "", "", 200, "tocsin_global_site_silent{site=\"fra1\"} 0"},
-        {"GET", "/nowhere", "", "", 404, "no such path"},
+        {"GET", "/nowhere", "", "", 404, "path not found"},
         {"DELETE", "/api/v2/alerts", "", "", 405, "not allowed"},
     };
     static const struct {
@@ -135,8 +137,8 @@ static void each_route_returns_the_expected_status(void **state)
         {"GET", "/ack", "", 405, "not allowed"},
         {"PUT", "/ack", "", 405, "not allowed"},
         {"DELETE", "/resolve", "", 405, "not allowed"},
-        {"POST", "/odd", "", 404, "no such path"},
-        {"POST", "/ack", "5", 400, "no object"},
+        {"POST", "/odd", "", 404, "path not found"},
+        {"POST", "/ack", "5", 400, "must be a JSON object"},
         {"POST", "/ack", "{\"comment\":5}", 400, "comment"},
         {"POST", "/unack", "", 409, "triggered"},
         {"POST", "/resolve", "", 409, "force"},
@@ -403,7 +405,8 @@ static void listings_are_limited_and_freed_on_disconnect(void **state)
         if (n == 0)
             first = id;
     }
-    assert_answer(&w, web(&w, "GET", "/api/v2/alerts", "", ""), 503, "16 lists");
+    assert_answer(&w, web(&w, "GET", "/api/v2/alerts", "", ""), 503,
+                  "requests to list alerts (maximum 16)");
     {
         struct engine_input in = {.kind = ENGINE_CLIENT_GONE, .request_id = first};
 

@@ -29,9 +29,9 @@ static void a_time_without_a_date_means_its_next_occurrence(void **state)
         {"08:30", "08:00", "\"from\":\"2023-11-15T08:30:00Z\",\"until\":\"2023-11-16T08:00:00Z\"",
          200},
         {"2023-11-20 22:00", "06:00", "\"until\":\"2023-11-21T06:00:00Z\"", 200},
-        {"", "24:10", "or 09:00 by the schedule's clock", 400},
-        {"", "6:00", "or 09:00 by the schedule's clock", 400},
-        {"", "ab:cd", "or 09:00 by the schedule's clock", 400},
+        {"", "24:10", "or 09:00 (times without an offset are in the schedule's time zone)", 400},
+        {"", "6:00", "or 09:00 (times without an offset are in the schedule's time zone)", 400},
+        {"", "ab:cd", "or 09:00 (times without an offset are in the schedule's time zone)", 400},
     };
 
     (void)state;

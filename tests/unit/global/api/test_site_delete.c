@@ -36,7 +36,8 @@ static void deleting_a_site_resolves_its_incidents(void **state)
 
     (void)state;
     setup(&w, ONE_NODE_CONFIG);
-    assert_answer(&w, web(&w, "DELETE", "/api/v1/sites/par1", "", ""), 404, "no site par1");
+    assert_answer(&w, web(&w, "DELETE", "/api/v1/sites/par1", "", ""), 404,
+                  "site \\\"par1\\\" not found");
     assert_answer(&w, web(&w, "DELETE", FRA1, "", ""), 200, "\"site\":\"fra1\"");
     for (int n = 0; n < 2; n++) {
         assert_null(site_find(global_of_world(&w), STR("fra1")));
@@ -48,7 +49,7 @@ static void deleting_a_site_resolves_its_incidents(void **state)
         world_restart(&w);
         advance_with_duty(&w, ams_e1, UUID_B, 3 * MS_PER_MIN);
     }
-    assert_answer(&w, web(&w, "DELETE", FRA1, "", ""), 404, "no site fra1");
+    assert_answer(&w, web(&w, "DELETE", FRA1, "", ""), 404, "site \\\"fra1\\\" not found");
     world_clear(&w);
 }
 
@@ -81,7 +82,7 @@ static void a_returning_edge_recreates_the_site(void **state)
     setup(&w, ONE_NODE_CONFIG);
     assert_answer(&w, web(&w, "DELETE", FRA1, "", ""), 200, "\"v\":1");
     SEND_ALERT(&w, fra_e1, UUID_A, .seq = 2, .episode = 2, .name = "Again");
-    assert_answer(&w, web(&w, "DELETE", FRA1, "", ""), 409, "edges of fra1 are heard");
+    assert_answer(&w, web(&w, "DELETE", FRA1, "", ""), 409, "site fra1 is still connected");
     advance_with_duty(&w, ams_e1, UUID_B, 3 * MS_PER_MIN);
     assert_string_equal(incident_state(find_by_title(&w, "TocsinSiteSilent fra1")), "triggered");
     world_clear(&w);
@@ -95,7 +96,7 @@ static void only_members_of_root_can_delete_a_site(void **state)
     setup(&w, RECEIVERS "teams:\n"
                         "- {name: root, escalation_policy: sre, roles: {primary: sre}, "
                         "members: [bob]}\n" POLICIES);
-    assert_answer(&w, web(&w, "DELETE", FRA1, "", ""), 403, "alice is no member of the team root");
+    assert_answer(&w, web(&w, "DELETE", FRA1, "", ""), 403, "alice is not a member of team root");
     assert_non_null(site_find(global_of_world(&w), STR("fra1")));
     world_clear(&w);
 }

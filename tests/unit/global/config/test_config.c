@@ -210,79 +210,94 @@ static void errors_include_line_numbers(void **state)
     static const struct {
         const char *text, *want;
     } cases[] = {
-        {"", "0: teams must have one named root: it gets what nobody owns\n"},
-        {REST "teams: []\n", "11: teams must have one named root: it gets what nobody owns\n"},
+        {"", "0: the root team is missing; add a team named \"root\" to handle alerts that no "
+             "other team owns\n"},
+        {REST "teams: []\n", "11: the root team is missing; add a team named \"root\" to handle "
+                             "alerts that no other team owns\n"},
         {RECEIVERS "teams: [{name: root}]\n",
-         "2: root needs an escalation_policy: others fall back on it\n"},
+         "2: the root team must have an escalation_policy, because other teams fall back to it\n"},
         {REST "teams:\n- {name: root, escalation_policy: nix, roles: {p: who, 'a b': sre}}\n",
          "12: role \"p\": undefined receiver, user or schedule \"who\"\n"
-         "12: role \"a b\" must be 1 to 63 of letters, digits, '.', '_', '-'\n"
+         "12: invalid role name \"a b\"; use 1 to 63 letters, digits, periods, underscores or "
+         "hyphens\n"
          "12: undefined escalation policy \"nix\"\n"
-         "12: root needs an escalation_policy: others fall back on it\n"},
+         "12: the root team must have an escalation_policy, because other teams fall back to it\n"},
         {REST "teams:\n- {name: root, escalation_policy: sre, roles: {primary: who}}\n"
               "- {name: a, owns: [x=y]}\n",
          "12: role \"primary\": undefined receiver, user or schedule \"who\"\n"},
         {RECEIVERS "escalation_policies: [{name: p, steps: [{notify: [{receiver: dumb}]}]}]\n"
                    "teams: [{name: root, escalation_policy: p, roles: {x: dumb}}]\n",
-         "2: nobody is told by receiver \"dumb\"\n"
-         "3: role \"x\": nobody is told by receiver \"dumb\"\n"},
+         "2: receiver \"dumb\" has no integrations, so it cannot page anyone\n"
+         "3: role \"x\": receiver \"dumb\" has no integrations, so it cannot page anyone\n"},
         {REST "teams:\n" ROOT "- {name: a}\n- {name: a, owns: [x=y], parent: zz}\n",
-         "13: team \"a\" must own something\n14: team \"a\" is not unique\n"
-         "14: team \"a\": undefined parent \"zz\"\n"},
+         "13: team \"a\" owns no alerts; add at least one matcher to \"owns\"\n"
+         "14: team \"a\" is defined more than once\n"
+         "14: team \"a\": undefined parent team \"zz\"\n"},
         {REST "teams:\n" ROOT "- {name: a, owns: [x=y], parent: b}\n"
               "- {name: b, owns: [x=z], parent: a}\n",
-         "13: team \"a\" is above itself\n"},
+         "13: team \"a\" is its own ancestor; remove the cycle in the \"parent\" settings\n"},
         {REST "teams:\n" ROOT "- {name: a, owns: [x=y], parent: no}\n"
               "- {name: b, owns: [x=z], parent: never}\n- {name: c, owns: [x=y], parent: d}\n"
               "- {name: d, owns: [x=y], parent: c}\n- {name: e, owns: [x=y], parent: d}\n"
               "- {name: f, owns: [x=v], escalation_policy: default}\n"
               "- {name: g, owns: [x=v]}\n",
-         "13: team \"a\": undefined parent \"no\"\n14: team \"b\": undefined parent \"never\"\n"
-         "15: team \"c\" is above itself\n"
-         "18: team \"f\" and those above it have no role \"secondary\", which step 2 of its "
-         "escalation policy \"default\" pages\n"
-         "19: tie: teams \"f\" and \"g\" are equally deep and both could own an alert; let them "
-         "differ in the values of one label\n"},
+         "13: team \"a\": undefined parent team \"no\"\n14: team \"b\": undefined parent team "
+         "\"never\"\n"
+         "15: team \"c\" is its own ancestor; remove the cycle in the \"parent\" settings\n"
+         "18: team \"f\" does not define or inherit the role \"secondary\", which is required by "
+         "step 2 of its escalation policy \"default\"\n"
+         "19: teams \"f\" and \"g\" are at the same level and could both own the same alert; make "
+         "their \"owns\" matchers require different values for the same label\n"},
         {REST "teams:\n- {name: a, owns: [x=y]}\n- {name: b, owns: [x=z], parent: no}\n",
-         "12: teams must have one named root: it gets what nobody owns\n"
-         "13: team \"b\": undefined parent \"no\"\n"},
+         "12: the root team is missing; add a team named \"root\" to handle alerts that no other "
+         "team owns\n"
+         "13: team \"b\": undefined parent team \"no\"\n"},
         {REST "teams:\n- {name: root, escalation_policy: default, roles: {primary: sre}}\n",
-         "12: team \"root\" and those above it have no role \"secondary\", which step 2 of its "
-         "escalation policy \"default\" pages\n"
-         "12: team root uses escalation policy \"default\", whose step 3 goes to the parent, but "
-         "root has none\n"},
+         "12: team \"root\" does not define or inherit the role \"secondary\", which is required "
+         "by step 2 of its escalation policy \"default\"\n"
+         "12: the root team cannot use escalation policy \"default\", because step 3 pages the "
+         "parent team and the root team has no parent\n"},
         {REST "teams:\n- {name: root, escalation_policy: sre, roles: {primary: sre}, owns: [a=b], "
               "parent: x}\nusers: [a]\nschedules: {}\n",
-         "12: root has no parent\n12: root must not have owns: it has what nobody owns\n"
+         "12: the root team cannot have a parent\n"
+         "12: the root team cannot set \"owns\", because it automatically owns all alerts that no "
+         "other team owns\n"
          "13: user must be a map, not a single value\n14: schedules must be a list, not a map\n"},
         {RECEIVERS "escalation_policies:\n- {name: sre, steps: []}\n- {name: sre, steps: "
                    "[{notify: []}], on_exhausted: x}\n- name: p\n  repeat: -1\n  ack_timeout: 31d\n"
                    "  steps:\n  - {notify: [{role: a, receiver: sre}], delay: 10ms}\n"
                    "  - {notify: [{receiver: q}, {team: x}, {user: u}]}\nteams:\n" ROOT,
-         "3: steps must have 1 to 50 entries\n"
-         "4: notify must have 1 to 50 entries\n4: on_exhausted must be root or stop\n"
-         "4: escalation policy \"sre\" is not unique\n6: repeat must be from 0 to 100\n"
-         "7: ack_timeout must be from 0s to 30d\n"
-         "9: notify needs exactly one of role, receiver, user, schedule, team\n9: delay must be "
-         "from 1s to 1w\n"
+         "3: steps must have between 1 and 50 entries\n"
+         "4: notify must have between 1 and 50 entries\n4: on_exhausted must be root or stop\n"
+         "4: escalation policy \"sre\" is defined more than once\n6: repeat must be in the range 0 "
+         "to 100\n"
+         "7: ack_timeout must be in the range 0s to 30d\n"
+         "9: each item in \"notify\" must set exactly one of role, receiver, user, schedule or "
+         "team\n"
+         "9: delay must be in the range 1s to 1w\n"
          "10: undefined receiver \"q\"\n"
-         "10: team may only be parent here: a team is paged by its own policy\n"
+         "10: the only valid value for \"team\" in a step is \"parent\"; to page a specific team's "
+         "responders, use a user, schedule or receiver\n"
          "10: undefined user \"u\"\n"},
         {REST TEAMS "rules:\n- {name: default, by: []}\n- {name: a, by: [severity, x, x, '']}\n"
                     "- {name: a, mode: x, ack_covers: x, on_sites: [1]}\n- {name: b, mode: "
                     "per-site, on_sites: "
                     "[3, 3]}\n- {name: c, mode: per-site, on_sites: [3]}\n",
-         "17: by must have 1 to 32 labels\n"
-         "17: the rule \"default\" is built in: it takes what no other rule does\n"
-         "18: by must not have severity: severity is a state of an incident, and sites are kept "
-         "apart by mode: per-site\n"
-         "18: invalid label name \"\" in by\n18: duplicated label \"x\" in by\n"
+         "17: \"by\" must list between 1 and 32 labels\n"
+         "17: the rule name \"default\" is reserved for the built-in catch-all rule; choose "
+         "another name\n"
+         "18: \"by\" must not include the label \"severity\", because the severity of an incident "
+         "can change\n"
+         "18: invalid label name \"\" in \"by\"\n18: duplicate label \"x\" in \"by\"\n"
          "19: mode must be merge or per-site\n19: ack_covers must be alerts or incident\n"
-         "19: on_sites must rise, from 2 on\n19: rule \"a\" is not unique\n20: on_sites must rise, "
-         "from 2 on\n"
-         "21: on_sites has no meaning with mode: per-site\n"},
+         "19: the numbers in on_sites must be at least 2 and in increasing order\n"
+         "19: rule \"a\" is defined more than once\n"
+         "20: the numbers in on_sites must be at least 2 and in increasing order\n"
+         "21: on_sites cannot be used with \"mode: per-site\", because each incident then affects "
+         "only one site\n"},
         {REST TEAMS "globals: [{name: a, url: 'http://a'}, {name: b, url: 'http://b'}]\n",
-         "16: several globals need cluster.secret_file: they sign what they tell each other\n"},
+         "16: cluster.secret_file is required with more than one global node, because the nodes "
+         "use the secret to sign their messages\n"},
     };
 
     for (size_t i = 0; i < ARRAY_SIZE(cases); i++)
@@ -332,7 +347,7 @@ static void overlapping_teams_at_the_same_depth_are_rejected(void **state)
         const char *got = config_errors(text.p);
 
         if (cases[i].tie)
-            assert_non_null(strstr(got, "14: tie: teams \"a\" and \"b\""));
+            assert_non_null(strstr(got, "14: teams \"a\" and \"b\" are at the same level"));
         else
             assert_string_equal(got, "");
     }

@@ -68,20 +68,20 @@ static void a_gap_in_coverage_is_reported(void **state)
         coverage_warnings("- {name: p, steps: [{notify: [{role: primary}]}]}\n", ROOT), "");
     assert_string_equal(
         coverage_warnings("- {name: p, steps: [{notify: [{schedule: day}]}]}\n", ROOT),
-        "14: team \"root\": for 544 h of the next 30 days its escalation policy \"p\" finds "
-        "nobody: "
+        "14: team \"root\": escalation policy \"p\" has no one on call for 544h in the next 30 "
+        "days: "
         "2026-01-05T00:00:00Z to 2026-01-05T09:00:00Z, 2026-01-05T17:00:00Z to "
-        "2026-01-06T09:00:00Z, 2026-01-06T17:00:00Z to 2026-01-07T09:00:00Z and 20 times more\n");
+        "2026-01-06T09:00:00Z, 2026-01-06T17:00:00Z to 2026-01-07T09:00:00Z and 20 more\n");
     /* Hours that another step covers are not reported. */
     assert_string_equal(
         coverage_warnings(
             "- {name: p, steps: [{notify: [{schedule: day}]}, {notify: [{schedule: late}]}, "
             "{notify: [{schedule: day}]}]}\n",
             ROOT),
-        "14: team \"root\": for 294 h of the next 30 days its escalation policy \"p\" finds "
-        "nobody: "
+        "14: team \"root\": escalation policy \"p\" has no one on call for 294h in the next 30 "
+        "days: "
         "2026-01-05T00:00:00Z to 2026-01-05T09:00:00Z, 2026-01-06T00:00:00Z to "
-        "2026-01-06T09:00:00Z, 2026-01-07T00:00:00Z to 2026-01-07T09:00:00Z and 27 times more\n");
+        "2026-01-06T09:00:00Z, 2026-01-07T00:00:00Z to 2026-01-07T09:00:00Z and 27 more\n");
     assert_string_equal(
         coverage_warnings("- {name: p, steps: [{notify: [{schedule: day}, {user: ann}]}]}\n", ROOT),
         "");
@@ -90,7 +90,7 @@ static void a_gap_in_coverage_is_reported(void **state)
                              "- {name: q, steps: [{notify: [{team: parent}]}]}\n",
                              ROOT "- {name: a, owns: [x=y], roles: {primary: day}}\n"
                                   "- {name: b, owns: [x=z], escalation_policy: q}\n");
-    assert_contains(text, "16: team \"a\": for 544 h");
+    assert_contains(text, "16: team \"a\": escalation policy \"p\" has no one on call for 544h");
     assert_lacks(text, "17: ");
 }
 
@@ -114,15 +114,17 @@ static void a_nonexistent_or_distant_start_time_is_reported(void **state)
     error_list_init(&m);
     coverage_check(&c, layer.start_local_ms, (struct interval_zones){.offset_s = berlin}, &m);
     assert_string_equal(config_errors_text(arena, &m),
-                        "7: schedule \"s\": the clocks skip this start: the first turn begins at "
+                        "7: schedule \"s\": this layer's start time is skipped by a daylight "
+                        "saving time change, so the first shift begins at "
                         "2026-03-29T03:00:00+02:00\n");
     error_list_clear(&m);
     layer.start_local_ms += MS_PER_DAY * 366 * 36; /* A typo: 2062 instead of 2026. */
     error_list_init(&m);
     coverage_check(&c, INT64_C(1774751400000), (struct interval_zones){.offset_s = berlin}, &m);
     assert_string_equal(config_errors_text(arena, &m),
-                        "7: schedule \"s\": nobody is on call by this layer before "
-                        "2062-04-25T02:30:00+02:00: is that year meant?\n");
+                        "7: schedule \"s\": this layer does not start until "
+                        "2062-04-25T02:30:00+02:00, which is more than a year from now; check the "
+                        "year in \"start\"\n");
     error_list_clear(&m);
 }
 
@@ -153,11 +155,12 @@ static void a_user_who_is_never_on_call_is_reported(void **state)
 
         error_list_init(&m);
         coverage_check(&c, layer.start_local_ms, (struct interval_zones){0}, &m);
-        assert_string_equal(config_errors_text(arena, &m),
-                            layer.people_n < 7
-                                ? ""
-                                : "7: schedule \"s\": never on call by this layer, as their turns "
-                                  "always fall outside of its time_intervals: f, g\n");
+        assert_string_equal(
+            config_errors_text(arena, &m),
+            layer.people_n < 7
+                ? ""
+                : "7: schedule \"s\": some users are never on call in this layer, because their "
+                  "shifts always fall outside its time_intervals: f, g\n");
         error_list_clear(&m);
     }
 }
@@ -194,12 +197,11 @@ static void a_layer_hidden_by_another_is_reported(void **state)
             layers[1].time_intervals = (struct named_interval){.v = &entry, .n = 1};
         error_list_init(&m);
         coverage_check(&c, layers[0].start_local_ms, (struct interval_zones){0}, &m);
-        assert_string_equal(config_errors_text(arena, &m),
-                            cases[i].warns
-                                ? "7: schedule \"s\": nobody is on call by this layer, as "
-                                  "the one on line 8 always has somebody: give that one "
-                                  "time_intervals\n"
-                                : "");
+        assert_string_equal(
+            config_errors_text(arena, &m),
+            cases[i].warns ? "7: schedule \"s\": this layer is always overridden by the layer on "
+                             "line 8; add time_intervals to that layer to limit when it applies\n"
+                           : "");
         error_list_clear(&m);
     }
 }
@@ -212,8 +214,8 @@ static void a_last_step_with_only_mail_or_chat_is_reported(void **state)
         coverage_warnings("- {name: p, steps: [{notify: [{user: ann}]}, {notify: [{receiver: "
                           "chat}, {user: joe}]}]}\n",
                           ROOT),
-        "12: escalation policy \"p\" ends in receivers that wake nobody: mail and chat "
-        "only\n");
+        "12: the last step of escalation policy \"p\" sends only email or chat messages, which are "
+        "unlikely to wake anyone\n");
     assert_string_equal(
         coverage_warnings("- {name: p, steps: [{notify: [{receiver: chat}]}, {notify: [{role: "
                           "primary}]}]}\n",

@@ -77,18 +77,20 @@ static void errors_explain_how_to_fix_them(void **state)
     } cases[] = {
         {"users:\n- {name: ann, notify: [{receiver: mail}]}\n- {name: a/b, notify: []}\n"
          "- {name: ann, notify: [{receiver: x}]}\n- {name: c}\n",
-         "6: notify must have 1 to 20 entries\n"
-         "6: user \"a/b\" must be 1 to 63 of letters, digits, '.', '_', '-'\n"
+         "6: notify must have between 1 and 20 entries\n"
+         "6: invalid user name \"a/b\"; use 1 to 63 letters, digits, periods, underscores or "
+         "hyphens\n"
          "7: undefined receiver \"x\"\n"
-         "7: user \"ann\" is not unique: line 5 has one of that name\n"
+         "7: user \"ann\" is already defined on line 5\n"
          "8: missing notify in user\n"},
         {"users:\n- {name: ann, contacts: {e-mail: x, name: y, sms: ''}, notify: [{receiver: "
          "dumb}]}\n",
-         "5: nobody is told by receiver \"dumb\"\n"
-         "5: user \"ann\": a contact is named by letters, digits and _, for templates to find it, "
-         "not \"e-mail\"\n"
-         "5: user \"ann\": no contact can be called name: that is what templates call the user\n"
-         "5: user \"ann\": contact sms is empty\n"},
+         "5: receiver \"dumb\" has no integrations, so it cannot page anyone\n"
+         "5: user \"ann\": invalid contact key \"e-mail\"; use only letters, digits and "
+         "underscores, and do not start with a digit\n"
+         "5: user \"ann\": the contact key \"name\" is reserved, because templates use .User.name "
+         "for the user's name\n"
+         "5: user \"ann\": contact \"sms\" has no value\n"},
         {USERS "schedules:\n- {name: a, layers: []}\n"
                "- {name: a, time_zone: Mars, layers: [{users: []}]}\n"
                "- {name: b, time_zone: Mars, layers: [{users: [robrt, xy]}]}\n"
@@ -97,16 +99,19 @@ static void errors_explain_how_to_fix_them(void **state)
                "- {name: e, time_zone: Mars, layers: [{users: [ann], start: "
                "'2026-01-01T09:00Z', every: 5m}]}\n",
          "8: missing time_zone in schedule\n"
-         "8: layers must have 1 to 50 entries\n"
-         "9: a layer has no users: nobody would ever be on call by it\n"
-         "9: schedule \"a\" is not unique\n"
-         "10: undefined user \"robrt\"; is robert meant?\n"
+         "8: layers must have between 1 and 50 entries\n"
+         "9: a schedule layer must have at least one user\n"
+         "9: schedule \"a\" is defined more than once\n"
+         "10: undefined user \"robrt\"; did you mean \"robert\"?\n"
          "10: undefined user \"xy\"\n"
-         "11: a layer of several users needs start: when the first one's turn begins, such as "
+         "11: a layer with more than one user must set \"start\" to the beginning of the first "
+         "shift, such as "
          "2026-01-05 09:00\n"
-         "12: start \"2026-13-01\" is no local time such as 2026-01-05 09:00\n"
-         "13: start \"2026-01-01T09:00Z\" is no local time such as 2026-01-05 09:00\n"
-         "13: every must be from 1h to 1y\n"},
+         "12: invalid start time \"2026-13-01\"; use a local date and time such as 2026-01-05 "
+         "09:00\n"
+         "13: invalid start time \"2026-01-01T09:00Z\"; use a local date and time such as "
+         "2026-01-05 09:00\n"
+         "13: every must be in the range 1h to 1y\n"},
         {USERS "schedules:\n- {name: c, time_zone: Mars, layers: [{users: [ann], time_intervals: "
                "[{location: Moon}]}]}\n",
          "8: unknown time zone Mars\n8: unknown time zone Moon\n"},

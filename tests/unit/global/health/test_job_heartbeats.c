@@ -33,7 +33,7 @@ static void a_missed_heartbeat_opens_an_incident_until_the_next_one(void **state
     assert_string_equal(newest(&w)->title, "TocsinHeartbeatMissing backup");
     /* The labels route the incident to team plat. */
     assert_int_equal(pages_to(&w, "http://pager/"), 1);
-    assert_non_null(strstr(last_page(&w)->body, "has not come for 1h"));
+    assert_non_null(strstr(last_page(&w)->body, "for 1h. The job may have failed or not run."));
     post_heartbeat(&w, "backup", 200);
     assert_false(is_open(&w));
     world_clear(&w);

@@ -59,8 +59,8 @@ static void a_team_is_notified_a_day_ahead_during_daytime(void **state)
     assert_string_equal(newest(&w)->title, "TocsinNobodyOnCall disks 2023-11-17");
     assert_string_equal(newest(&w)->team_name, "disks");
     assert_int_equal(w.sent.n, 1);
-    assert_contains(w.sent.v[0].body, "from Sat 18 Nov 02:00 UTC to Sat 18 Nov 03:00 UTC");
-    assert_contains(w.sent.v[0].body, "the same holds for tapes");
+    assert_contains(w.sent.v[0].body, "from Sat 18 Nov 02:00 UTC until Sat 18 Nov 03:00 UTC");
+    assert_contains(w.sent.v[0].body, "This also affects team tapes.");
     deliver_all(&w);
     (void)incident_request(&w, newest(&w), "ack", "");
     advance(&w, 10 * MS_PER_H);

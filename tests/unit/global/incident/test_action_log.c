@@ -184,13 +184,14 @@ static void note_length_and_count_are_limited(void **state)
     grant(&w, fra_e1, UUID_A);
     SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1);
     (void)snprintf(long_note, sizeof(long_note), "{\"comment\":\"%0*d\"}", ACTION_TEXT_MAX + 1, 1);
-    assert_answer(&w, incident_request(&w, newest(&w), "note", long_note), 400,
-                  "the body is no object with a comment of 1 to 1000 bytes");
+    assert_answer(
+        &w, incident_request(&w, newest(&w), "note", long_note), 400,
+        "the request body must be a JSON object with a \\\"comment\\\" of 1 to 1000 bytes");
     assert_answer(&w, incident_request(&w, newest(&w), "note", ""), 400, "1 to 1000 bytes");
     assert_answer(&w, incident_request(&w, newest(&w), "note", "{\"comment\":5}"), 400,
                   "1 to 1000 bytes");
     assert_answer(&w, web(&w, "POST", "/api/v1/incidents/123456/note", "", "{\"comment\":\"a\"}"),
-                  404, "no incident");
+                  404, "incident 123456 not found");
     for (int n = 0; n < INCIDENT_ACTIONS_MAX + 5; n++) {
         char note[ACTION_TEXT_MAX + 32];
 
@@ -274,7 +275,7 @@ static void escalating_is_rejected_if_no_step_can_follow(void **state)
     SEND_ALERT(&w, fra_e1, UUID_A, .seq = 2, .team = "quiet", .suppressed = "silence:1");
     assert_answer(&w, incident_request(&w, newest(&w), "escalate", ""), 409, "silenced");
     SEND_ALERT(&w, fra_e1, UUID_A, .seq = 3, .team = "quiet", .state = "resolved");
-    assert_answer(&w, incident_request(&w, newest(&w), "escalate", ""), 409, "is resolved");
+    assert_answer(&w, incident_request(&w, newest(&w), "escalate", ""), 409, "is already resolved");
     world_clear(&w);
 }
 

@@ -432,7 +432,7 @@ static void a_forced_resolve_lasts_until_the_next_episode(void **state)
     setup(&w);
     SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1);
     deliver_all(&w);
-    assert_answer(&w, incident_request(&w, newest(&w), "resolve", "{}"), 409, "still fires");
+    assert_answer(&w, incident_request(&w, newest(&w), "resolve", "{}"), 409, "is still firing");
     assert_answer(&w, incident_request(&w, newest(&w), "resolve", "{\"force\":true}"), 200, "true");
     SEND_ALERT(&w, fra_e1, UUID_A, .seq = 2); /* A refresh of the same episode. */
     advance_with_duty(&w, fra_e1, UUID_A, 600000);

@@ -116,7 +116,7 @@ static void a_reassignment_survives_a_restart_and_a_reload(void **state)
     tick(&w);
     assert_string_equal(newest(&w)->team_name, "quiet");
     assert_answer(&w, incident_request(&w, newest(&w), "", ""), 200,
-                  "somebody has given it to them");
+                  "the incident was reassigned manually");
     assert_int_equal(pages_to(&w, "http://one/"), 1);
     /* Reassigning the incident back pages the original team again. */
     assert_answer(&w, incident_request(&w, newest(&w), "reassign", "{\"team\":\"plat\"}"), 200,
@@ -276,11 +276,11 @@ static void reassignment_requires_team_membership_and_a_valid_target(void **stat
         int status;
         const char *message;
     } cases[] = {
-        {"dora", "{\"team\":\"storage\"}", 403, "dora is no member of plat"},
-        {"ann", "{\"team\":\"root\"}", 403, "ann is no member of plat"},
-        {"ann", "{\"user\":\"bob\"}", 403, "ann is no member of plat"},
-        {"alice", "{\"schedule\":\"all\"}", 400, "no schedule all"},
-        {"alice", "{\"team\":\"none\"}", 400, "no team none"},
+        {"dora", "{\"team\":\"storage\"}", 403, "dora is not a member of team plat"},
+        {"ann", "{\"team\":\"root\"}", 403, "ann is not a member of team plat"},
+        {"ann", "{\"user\":\"bob\"}", 403, "ann is not a member of team plat"},
+        {"alice", "{\"schedule\":\"all\"}", 400, "schedule \\\"all\\\" is not defined"},
+        {"alice", "{\"team\":\"none\"}", 400, "team \\\"none\\\" is not defined"},
         {"ann", "{\"team\":\"storage\"}", 200, "true"},
     };
     struct cluster_pair *p = paged_pair();

@@ -38,11 +38,12 @@ static void the_owner_follows_the_configuration(void **state)
     deliver_all(&w);
     assert_int_equal(pages_to(&w, "http://sre/"), 1);
     memcpy(id, newest(&w)->id, sizeof(id));
-    assert_answer(&w, incident_request(&w, newest(&w), "", ""), 200, "no team owns its alerts");
+    assert_answer(&w, incident_request(&w, newest(&w), "", ""), 200,
+                  "no more specific team owns all of the incident's alerts");
     reload(&w, FIXED);
     assert_int_equal(pages_to(&w, "http://pager/"), 1); /* The new owner is paged immediately. */
     assert_answer(&w, incident_request(&w, newest(&w), "", ""), 200,
-                  "\"team_because\":\"owns {team=\\\"plat\\\"}\"");
+                  "\"team_because\":\"the team owns alerts that match {team=\\\"plat\\\"}\"");
     deliver_all(&w);
     /* The alert's new key maps to the existing incident. */
     SEND_ALERT(&w, fra_e1, UUID_A, .seq = 2, .fp = 2, .episode = 2);
@@ -228,7 +229,7 @@ static void a_new_owner_pages_unconfirmed_recipients_again(void **state)
     assert_int_equal(pages_to(&w, "http://pager/"), 2);
     deliver_all(&w);
     assert_answer(&w, incident_request(&w, newest(&w), "", ""), 200,
-                  "\"who\":\"pager\",\"text\":\"owner, perhaps sent before: ambiguous_send\"");
+                  "\"who\":\"pager\",\"text\":\"owner, possible duplicate: ambiguous_send\"");
     assert_answer(&w, incident_request(&w, newest(&w), "", ""), 200,
                   "\"who\":\"chat\",\"text\":\"owner\"");
     world_clear(&w);

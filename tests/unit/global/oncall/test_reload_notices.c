@@ -38,8 +38,8 @@ static void removing_an_off_duty_user_notifies_both_people(void **state)
     assert_int_equal(w.sent.n, 0);
     reload(&w, ROTATION("bob, cleo"));
     assert_int_equal(w.sent.n, 2);
-    assert_contains(last_to(&w, "http://bob/"), "You are not on call: day, from now");
-    assert_contains(last_to(&w, "http://cleo/"), "You are on call: day, from now");
+    assert_contains(last_to(&w, "http://bob/"), "You are not on call: day, starting now");
+    assert_contains(last_to(&w, "http://cleo/"), "You are on call: day, starting now");
     assert_contains(last_to(&w, "http://cleo/"), "put cleo on call instead of bob");
     world_clear(&w);
 }
@@ -49,9 +49,9 @@ static void removing_a_substitute_notifies_both_people(void **state)
     static const struct {
         const char *override, *message;
     } cases[] = {
-        {"{\"user\":\"dan\",\"for\":\"2h\"}", "on call: day, from now"},
+        {"{\"user\":\"dan\",\"for\":\"2h\"}", "on call: day, starting now"},
         {"{\"user\":\"dan\",\"from\":\"2023-11-20 09:00\",\"for\":\"2h\"}",
-         "on call: day, from Mon 20 Nov 09:00"},
+         "on call: day, starting Mon 20 Nov 09:00"},
     };
 
     (void)state;

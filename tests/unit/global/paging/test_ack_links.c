@@ -96,9 +96,11 @@ static void a_key_can_view_and_acknowledge_its_incident(void **state UNUSED)
     assert_answer(&w, request_with_key(&w, "POST", id, "/ack", "{\"comment\":\"on it\"}"), 200,
                   "true");
     assert_answer(&w, request_with_key(&w, "GET", id, "", ""), 200, "\"acked_by\":\"bob_b\"");
-    assert_answer(&w, request_with_key(&w, "GET", id, "", ""), 200, "on it (by link)");
-    assert_answer(&w, request_with_key(&w, "POST", id, "/unack", ""), 401, "credentials");
-    assert_answer(&w, request_with_key(&w, "POST", id, "/resolve", ""), 401, "credentials");
+    assert_answer(&w, request_with_key(&w, "GET", id, "", ""), 200, "on it (via link)");
+    assert_answer(&w, request_with_key(&w, "POST", id, "/unack", ""), 401,
+                  "authentication required");
+    assert_answer(&w, request_with_key(&w, "POST", id, "/resolve", ""), 401,
+                  "authentication required");
     world_clear(&w);
 }
 
@@ -115,17 +117,17 @@ static void invalid_keys_are_rejected(void **state UNUSED)
         memcpy(key, good, sizeof(key));
         key[n] = key[n] == '1' ? '2' : '1';
         assert_answer(&w, request_with_key(&w, "POST", id, "/ack", ""), 403,
-                      "part of it is missing");
+                      "this link is incomplete");
         key[n] = '\0';
         if (n > 0)
             assert_answer(&w, request_with_key(&w, "POST", id, "/ack", ""), 403,
-                          "part of it is missing");
+                          "this link is incomplete");
     }
     memcpy(key, good, sizeof(key));
     SEND_ALERT(&w, fra_e1, UUID_A, .seq = 2, .fp = 2, .name = "B");
     assert_string_not_equal(newest(&w)->id, id);
     assert_answer(&w, request_with_key(&w, "GET", newest(&w)->id, "", ""), 403,
-                  "not for this incident");
+                  "belongs to another incident");
 
     w.now.wall_ms += ACK_LINK_LIFETIME_MS;
     assert_answer(&w, request_with_key(&w, "GET", id, "", ""), 200, id);
@@ -136,7 +138,7 @@ static void invalid_keys_are_rejected(void **state UNUSED)
                     "escalation_policies: [{name: p, steps: [{notify: [{receiver: chat}]}]}]\n"
                     "teams: [{name: root, escalation_policy: p}]\n";
     world_restart(&w);
-    assert_answer(&w, request_with_key(&w, "POST", id, "/ack", ""), 403, "bob_b is no user");
+    assert_answer(&w, request_with_key(&w, "POST", id, "/ack", ""), 403, "user bob_b was removed");
     assert_int_equal(incident_get(global_of_world(&w), str_from(id))->acks.n, 0);
     world_clear(&w);
 }
@@ -161,7 +163,7 @@ static void invalid_keys_are_rate_limited(void **state UNUSED)
     assert_answer(&w, request_with_key(&w, "GET", id, "", ""), 200, id);
     key[strlen(key) - 1] ^= 1;
     advance(&w, MS_PER_MIN);
-    assert_answer(&w, request_with_key(&w, "POST", id, "/ack", ""), 403, "missing");
+    assert_answer(&w, request_with_key(&w, "POST", id, "/ack", ""), 403, "incomplete");
     assert_int_equal(newest(&w)->acks.n, 0);
     world_clear(&w);
 }

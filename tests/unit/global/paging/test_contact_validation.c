@@ -19,7 +19,9 @@
 #define NODES \
     "cluster: {secret_file: key}\n" \
     "globals: [{name: g1, url: 'https://g1:9193'}, {name: g2, url: 'https://g2:9193'}]\n"
-#define STOPPED "ann cannot be reached by sms (the phone replied STOP and must reply START)"
+#define STOPPED \
+    "ann cannot be reached via sms (the recipient opted out by replying STOP and must reply " \
+    "START to opt back in)"
 
 static void reload(struct world *w, const char *config)
 {
@@ -132,8 +134,8 @@ static uint64_t override(struct world *w, const char *body)
 
 static void an_override_warns_about_an_unreachable_substitute(void **state)
 {
-    static const char missing[] =
-        "\"warning\":\"bob has no usable contact method: sms (the contact phone is missing)\"";
+    static const char missing[] = "\"warning\":\"bob has no usable contact method: sms (the "
+                                  "contact field \\\"phone\\\" is not set)\"";
     struct world w;
 
     (void)state;
@@ -141,8 +143,8 @@ static void an_override_warns_about_an_unreachable_substitute(void **state)
     assert_answer(
         &w, override(&w, "{\"user\":\"ann\",\"instead_of\":\"cleo\",\"swap\":true,\"for\":\"1h\"}"),
         200,
-        "cleo has no usable contact method: call (the number has a 0 after its country code that "
-        "must be left out), mail (the email address is invalid)");
+        "cleo has no usable contact method: call (the phone number has a 0 after the country code "
+        "that must be removed), mail (the email address is invalid)");
     assert_answer(&w, override(&w, "{\"user\":\"bob\",\"for\":\"1h\"}"), 200, missing);
     assert_answer(&w, web(&w, "GET", "/api/v1/oncall", "", ""), 200, missing);
     world_clear(&w);

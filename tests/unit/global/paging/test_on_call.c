@@ -145,8 +145,8 @@ static void pages_use_the_time_zone_of_the_recipient(void **state)
 {
     static const struct {
         const char *zones, *want;
-    } cases[] = {{", time_zone: Europe/Berlin", "since 14 Nov 23:13 CET"},
-                 {"", "since 14 Nov 17:13 EST"}};
+    } cases[] = {{", time_zone: Europe/Berlin", "Started 14 Nov 23:13 CET"},
+                 {"", "Started 14 Nov 17:13 EST"}};
 
     (void)state;
     for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
@@ -233,16 +233,16 @@ static void an_override_applies_on_all_nodes(void **state)
     (void)state;
     pair_grant_duty(p);
     assert_answer(&p->v[1], web(&p->v[1], "POST", path, "", "{\"user\":\"eve\",\"for\":\"1h\"}"),
-                  400, "no user eve");
+                  400, "user \\\"eve\\\" is not defined");
     assert_answer(&p->v[1],
                   web(&p->v[1], "POST", path, "", "{\"user\":\"bob\",\"until\":\"2023-11-01\"}"),
-                  400, "before it begins");
+                  400, "must end after it starts");
     assert_answer(&p->v[1], web(&p->v[1], "POST", path, "", "{\"user\":\"bob\",\"for\":\"3y\"}"),
-                  400, "more than a year");
+                  400, "must end within a year");
     assert_answer(
         &p->v[1],
         web(&p->v[1], "POST", path, "", "{\"user\":\"ann\",\"instead_of\":\"bob\",\"for\":\"1h\"}"),
-        400, "bob is not on call then");
+        400, "bob is not on call during that period");
     request = web(&p->v[1], "POST", path, "", "{\"user\":\"bob\",\"for\":\"1h\"}");
     pair_run(p, MS_PER_S);
     assert_answer(&p->v[1], request, 200, "\"user\":\"bob\"");
@@ -288,17 +288,18 @@ static void users_are_notified_of_overrides_to_their_shifts(void **state)
     assert_contains(last_to(&w, "http://lead/"),
                     "\"alertname\":\"You are on call: all, from Tue 14 Nov "
                     "22:13 UTC to Wed 15 Nov 00:13 UTC\"");
-    assert_contains(last_to(&w, "http://lead/"), "alice has arranged that. ann is ill");
+    assert_contains(last_to(&w, "http://lead/"),
+                    "alice created a schedule override. Comment: ann is ill");
     assert_contains(last_to(&w, "http://push/"), "You are not on call: all, from Tue 14 Nov");
     deliver_all(&w);
     (void) override(&w, "{\"user\":\"bob\",\"for\":\"2h\",\"comment\":\"ann is ill\"}");
     assert_int_equal(w.sent.n, 2); /* A retry of the same request sends no more notices. */
-    assert_answer(&w, override(&w, alice), 400, "no user alice");
+    assert_answer(&w, override(&w, alice), 400, "user \\\"alice\\\" is not defined");
 
     assert_answer(&w, override(&w, "{\"user\":\"ann\",\"instead_of\":\"bob\",\"for\":\"1h\"}"), 200,
                   "ann");
     assert_int_equal(pages_to(&w, "http://lead/"), 2);
-    assert_contains(last_page(&w)->body, "ann takes over your shifts: all, from ");
+    assert_contains(last_page(&w)->body, "ann is covering your shifts: all, from ");
     assert_int_equal(pages_to(&w, "http://push/"), 2);
     deliver_all(&w);
     advance_with_duty(&w, fra_e1, UUID_A, MS_PER_H);
@@ -359,7 +360,7 @@ static void the_most_recent_override_wins(void **state)
     assert_answer(&w,
                   override(&w, "{\"user\":\"ann\",\"instead_of\":\"bob\",\"swap\":true,"
                                "\"for\":\"1h\"}"),
-                  400, "have swapped already");
+                  400, "have already swapped shifts");
     assert_on_call(&w, "bob");
 
     assert_answer(&w, override(&w, bob), 200, "\"user\":\"bob\"");
@@ -405,8 +406,7 @@ static void a_reload_that_changes_who_is_on_call_is_logged(void **state)
         setup(&w, text);
         (void)snprintf(text, sizeof(text), config, joins ? "bob, " : "");
         assert_int_equal(
-            reload_and_count_logs(&w, text, "the new configuration puts somebody else on call"),
-            joins);
+            reload_and_count_logs(&w, text, "configuration change affects who is on call"), joins);
         world_clear(&w);
     }
 }
@@ -435,7 +435,8 @@ static void an_override_invalidated_by_a_reload_is_logged(void **state)
                       200, "bob");
         (void)snprintf(text, sizeof(text), config, cases[i].user, cases[i].schedule);
         assert_int_equal(
-            reload_and_count_logs(&w, text, "an override names what the configuration lacks"),
+            reload_and_count_logs(
+                &w, text, "override refers to a user or schedule that is not in the configuration"),
             cases[i].warnings);
         world_clear(&w);
     }

@@ -272,11 +272,11 @@ static void invalid_responder_requests_are_rejected(void **state)
         int status;
         const char *message;
     } cases[] = {
-        {"", 400, "names a user, a schedule or a team"},
-        {"{\"user\":\"ann\",\"team\":\"root\"}", 400, "names a user, a schedule or a team"},
-        {"{\"user\":5}", 400, "names a user, a schedule or a team"},
-        {"{\"user\":\"nobody\"}", 400, "no user nobody in global.yml"},
-        {"{\"schedule\":\"late\"}", 409, "schedule late has nobody on call"},
+        {"", 400, "must specify exactly one of"},
+        {"{\"user\":\"ann\",\"team\":\"root\"}", 400, "must specify exactly one of"},
+        {"{\"user\":5}", 400, "must specify exactly one of"},
+        {"{\"user\":\"nobody\"}", 400, "user \\\"nobody\\\" is not defined in global.yml"},
+        {"{\"schedule\":\"late\"}", 409, "no one is on call for schedule late"},
     };
     struct world w;
 
@@ -289,7 +289,7 @@ static void invalid_responder_requests_are_rejected(void **state)
                       cases[n].status, cases[n].message);
     SEND_ALERT(&w, fra_e1, UUID_A, .seq = 2, .state = "resolved");
     assert_answer(&w, incident_request(&w, newest(&w), "responders", "{\"user\":\"ann\"}"), 409,
-                  "is resolved");
+                  "is already resolved");
     assert_int_equal(w.sent.n, 1);
     world_clear(&w);
 }

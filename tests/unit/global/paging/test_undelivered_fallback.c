@@ -56,7 +56,7 @@ static void an_undelivered_page_starts_the_next_contact_method(void **state)
     advance_with_duty(&w, fra_e1, UUID_A, 170 * MS_PER_S);
     assert_int_equal(w.sent.n, 2);
     assert_answer(&w, incident_request(&w, newest(&w), "", ""), 200,
-                  "the phone is off or out of reach (Twilio's error 30003)");
+                  "the phone is turned off or has no signal (Twilio error 30003)");
     assert_answer(&w, web(&w, "GET", "/metrics", "", ""), 200,
                   "tocsin_global_pages_undelivered_total 1\n");
     world_clear(&w);
@@ -159,9 +159,10 @@ static void a_report_is_replicated_to_the_paging_node(void **state)
     assert_int_equal(w->sent.n, 2);
     assert_int_equal(p->v[1].sent.n, 0);
     /* An SMS reply that one node has processed is not processed again by the other node. */
-    assert_answer(&p->v[1], TEXT(&p->v[1], "+491712", SM("1"), "1"), 200, "No incident waits");
+    assert_answer(&p->v[1], TEXT(&p->v[1], "+491712", SM("1"), "1"), 200,
+                  "no incidents to acknowledge");
     pair_run(p, 2 * MS_PER_S);
-    assert_answer(w, TEXT(w, "+491712", SM("1"), "1"), 200, "counted before");
+    assert_answer(w, TEXT(w, "+491712", SM("1"), "1"), 200, "already been processed");
     pair_free(p);
 }
 
@@ -206,7 +207,7 @@ static void replies_work_with_the_longest_node_name(void **state)
     world_init_config(&w, "tocsin-global-0-observability-platform-production-eu-central-1a",
                       PEOPLE("{receiver: sms}"));
     assert_int_equal(strlen(w.options.node), IDENTITY_NAME_MAX);
-    assert_answer(&w, TEXT(&w, "+491711", SM("1"), "1"), 200, "No incident waits");
+    assert_answer(&w, TEXT(&w, "+491711", SM("1"), "1"), 200, "no incidents to acknowledge");
     world_clear(&w);
 }
 

@@ -94,7 +94,8 @@ static void the_last_holder_escalates_through_one_round_of_root(void **state)
         assert_int_equal(pages_to(w, "http://cto/"), 1);
         for (int n = 0; n < 2; n++)
             assert_answer(&p->v[n], incident_request(&p->v[n], incident_at(&p->v[n]), "", ""), 200,
-                          "\"terminal\":\"the site is unreachable and root's policy has run once");
+                          "\"terminal\":\"escalation is paused because the site is unreachable and "
+                          "the root team's policy has already run once");
 
         send_heartbeats(p, holder);
         run(p, MS_PER_S);
@@ -133,7 +134,7 @@ static void a_rule_can_hold_the_steps(void **state)
     assert_int_equal(total_pages_to(p, "http://call/"), 1);
     assert_int_equal(total_pages_to(p, "http://lead/"), 0);
     id = incident_request(w, incident_at(w), "", "");
-    assert_answer(w, id, 200, "on_site_silent is hold");
+    assert_answer(w, id, 200, "on_site_silent is set to hold");
     assert_null(strstr(world_answer(w, id)->body, "next_step_at"));
     send_heartbeats(p, 0);
     run(p, MS_PER_S);

@@ -36,7 +36,7 @@ static void a_dead_node_opens_an_incident_until_it_returns(void **state)
     pair_run(p, DETECTION_MS + 10 * MS_PER_S);
     assert_non_null(silent_node_incident(p));
     assert_int_equal(pages_to(&p->v[0], "http://sre/"), 1);
-    assert_non_null(strstr(last_page(&p->v[0])->body, "neither g1 nor any edge hears"));
+    assert_non_null(strstr(last_page(&p->v[0])->body, "is unreachable from g1 and from all edges"));
     pair_start(p, 1, "b007b007b007b00a", false);
     pair_run(p, DETECTION_MS);
     assert_null(silent_node_incident(p));

@@ -126,7 +126,7 @@ static void an_invalid_recurrence_is_rejected(void **state)
         {"weekly", "", "such as 1w"},
         {"5m", "", "such as 1w"},
         {"2y", "", "such as 1w"},
-        {"2h", "", "still last"},
+        {"2h", "", "shorter than its repeat interval"},
         {"1w", "Europe/Nowhere", "Nowhere"},
     };
 

@@ -228,7 +228,7 @@ static void a_user_cannot_silence_another_teams_alerts(void **state)
     world_init_config(&w, "g1", TEAMS_OF("quentin"));
     grant(&w, fra_e1, UUID_A);
     login = "eve";
-    assert_answer(&w, post(&w, "alertname", "A", ""), 403, "belongs to no team");
+    assert_answer(&w, post(&w, "alertname", "A", ""), 403, "is not a member of any team");
     login = "quentin";
     (void)id_of(&w, post(&w, "alertname", "A", ""));
     login = "alice";
@@ -256,7 +256,7 @@ static void editing_a_silence_requires_the_permissions_of_its_author(void **stat
     login = "pat";
     (void)snprintf(more, sizeof(more), ",\"id\":\"%s\"", id_of(&w, post(&w, "team", "plat", "")));
     login = "quentin";
-    assert_answer(&w, post(&w, "team", "plat", more), 403, "is of pat");
+    assert_answer(&w, post(&w, "team", "plat", more), 403, "cannot edit this silence by pat");
     login = "alice";
     assert_answer(&w, post(&w, "team", "plat", more), 200, "silenceID");
     world_clear(&w);
@@ -305,7 +305,8 @@ static void an_edit_without_recurrence_changes_only_this_occurrence(void **state
     memcpy(id, id_of(&w, post(&w, "team", "plat", weekly)), 37);
     (void)snprintf(more, sizeof(more), ",\"id\":\"%s\"", id);
     advance(&w, MS_PER_MIN);
-    assert_answer(&w, post(&w, "team", "plat", more), 200, "only this time has changed");
+    assert_answer(&w, post(&w, "team", "plat", more), 200,
+                  "only the current occurrence was changed");
     advance(&w, 7 * MS_PER_DAY);
     grant(&w, fra_e1, UUID_A);
     SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1);
@@ -370,8 +371,8 @@ static void on_output(struct world *w, const struct engine_cluster *cluster)
 
     (void)w;
     for (size_t i = 0; i < o->logs_n; i++) {
-        reminded += strcmp(o->logs[i].msg, "silence ends within a day") == 0;
-        warned += strcmp(o->logs[i].msg, "silence has ended") == 0 && o->logs[i].level == LOG_WARN;
+        reminded += strcmp(o->logs[i].msg, "silence expires within 24 hours") == 0;
+        warned += strcmp(o->logs[i].msg, "silence ended") == 0 && o->logs[i].level == LOG_WARN;
     }
 }
 
@@ -452,16 +453,17 @@ static void an_ineffective_silence_gets_a_warning_or_an_error(void **state)
         const char *text;
     } cases[] = {
         {"alice", "site", "fra1", "", 200, ""},
-        {"alice", "site", "fra2", "", 200, "no such site; there are fra1"},
-        {"alice", "alertname", "fra1", "", 200, "is site=\\\"fra1\\\" meant?"},
-        {"alice", "dc", "fra1", "", 200, "no alert has had a label dc"},
+        {"alice", "site", "fra2", "", 200, "any known site (known sites: fra1"},
+        {"alice", "alertname", "fra1", "", 200, "did you mean site=\\\"fra1\\\"?"},
+        {"alice", "dc", "fra1", "", 200, "no known alert has the label dc"},
         {"alice", "site", "fra1", AND_NOT("taem", "plat"), 200,
-         "taem!=\\\"plat\\\" holds for every"},
+         "taem!=\\\"plat\\\" matches every alert"},
         {"alice", "site", "fra1", AND_NOT("team", "plat"), 200, ""},
         {"alice", "alertname", "TocsinClockWrong", AND("clock", "fra1/e1"), 200, ""},
-        {"alice", "team", "plat", AND("team", "quiet"), 400, "no alert has both team="},
-        {"eve", "alertname", "A", "", 403, "eve belongs to no team"},
-        {"quentin", "team", "plat", "", 403, "only alerts of other teams than those of quentin"},
+        {"alice", "team", "plat", AND("team", "quiet"), 400, "no alert can match both team="},
+        {"eve", "alertname", "A", "", 403, "eve is not a member of any team"},
+        {"quentin", "team", "plat", "", 403,
+         "only alerts of teams that quentin is not a member of"},
     };
     struct world w;
 
@@ -494,7 +496,8 @@ static void a_new_silence_warns_about_partitioned_sites(void **state)
     SEND_ALERT(&w, ams_e1, UUID_B, .seq = 1);
     assert_null(strstr(world_answer(&w, post(&w, "team", "plat", ""))->body, "warning"));
     advance_with_duty(&w, fra_e1, UUID_A, 100 * MS_PER_S);
-    assert_answer(&w, post(&w, "team", "plat", ""), 200, "ams1 is cut off: its edges hear of this");
+    assert_answer(&w, post(&w, "team", "plat", ""), 200,
+                  "site ams1 is unreachable, so its edges may continue to page");
     assert_null(strstr(world_answer(&w, post(&w, "site", "fra1", ""))->body, "warning"));
     world_clear(&w);
 }

@@ -649,7 +649,8 @@ static void a_silent_site_incident_lists_the_sites_open_incidents(void **state)
     deliver_all(&w);
     advance(&w, 100000);
     assert_non_null(newest(&w)->system);
-    assert_non_null(strstr(newest(&w)->system->summary.p, "; open there: A (triggered)"));
+    assert_non_null(
+        strstr(newest(&w)->system->summary.p, ". Open incidents at the site: A (triggered)"));
     world_clear(&w);
 }
 

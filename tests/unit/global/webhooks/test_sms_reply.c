@@ -254,7 +254,7 @@ static void the_response_warns_if_a_site_has_not_received_the_ack(void **state)
     advance(&w, 10 * MS_PER_MIN);
     request = TEXT(&w, ANN, SM("1"), id);
     advance(&w, 10 * MS_PER_S);
-    assert_answer(&w, request, 200, "Acknowledged: A. A site has not received");
+    assert_answer(&w, request, 200, "Acknowledged: A. One of the sites has not confirmed");
     world_clear(&w);
 }
 

@@ -22,14 +22,15 @@ static void a_text_message_acknowledges_once(void **state)
     assert_answer(&w, TEXT(&w, ANN, SM("1"), " Ack. "), 200, "<Message>Acknowledged: A.</Message>");
     assert_true(incident_acked(newest(&w)));
     assert_string_equal(newest(&w)->acks.v[0].user, "ann");
-    assert_string_equal(newest(&w)->acks.v[0].comment, "by text message " SM("1"));
+    assert_string_equal(newest(&w)->acks.v[0].comment, "via text message " SM("1"));
     assert_answer(&w, TEXT(&w, ANN, SM("1"), " Ack. "), 200, "Acknowledged: A.");
-    assert_answer(&w, TEXT(&w, ANN, SM("2"), "1"), 200, "A: ann has acknowledged it already.");
+    assert_answer(&w, TEXT(&w, ANN, SM("2"), "1"), 200, "A was already acknowledged by ann.");
     assert_int_equal(newest(&w)->acks.n, 1);
     /* A replayed request acknowledges nothing, even if its field boundaries are shifted. */
     (void)incident_request(&w, newest(&w), "unack", "");
-    assert_answer(&w, TEXT(&w, ANN, SM("1"), " Ack. "), 200, "counted before");
-    assert_answer(&w, TEXT(&w, ANN, SM("1") "NumMedia0", " Ack. "), 400, "neither a call");
+    assert_answer(&w, TEXT(&w, ANN, SM("1"), " Ack. "), 200, "already been processed");
+    assert_answer(&w, TEXT(&w, ANN, SM("1") "NumMedia0", " Ack. "), 400,
+                  "no valid CallSid or MessageSid");
     assert_false(incident_acked(newest(&w)));
     world_clear(&w);
 }
@@ -44,20 +45,20 @@ static void a_callback_requires_a_valid_signature(void **state)
     assert_answer(&w,
                   POST(&w, .fields = {"Body", "1", "From", ANN, "MessageSid", SM("1"), NULL},
                        .token = "guessed"),
-                  403, "not signed");
+                  403, "signature is missing or is not valid");
     in.request = (struct engine_request){.id = w.next_request++,
                                          .listener = LISTENER_WEB,
                                          .method = STR("POST"),
                                          .path = STR(PATH),
                                          .body = STR("Body=1&From=%2B491711&MessageSid=" SM("1"))};
     world_step(&w, &in);
-    assert_answer(&w, in.request.id, 403, "not signed");
-    assert_answer(&w, web(&w, "GET", PATH, "", ""), 405, "posts");
+    assert_answer(&w, in.request.id, 403, "signature is missing or is not valid");
+    assert_answer(&w, web(&w, "GET", PATH, "", ""), 405, "only accepts POST");
     assert_false(incident_acked(newest(&w)));
     assert_int_equal(world_metric(&w, "tocsin_global_phone_answers_total{result=\"forged\"}"), 2);
     world_clear(&w);
     world_init_config(&w, "g1", ONE_NODE_CONFIG);
-    assert_answer(&w, TEXT(&w, ANN, SM("1"), "1"), 404, "no receiver has an answer_url");
+    assert_answer(&w, TEXT(&w, ANN, SM("1"), "1"), 404, "no receiver has answer_url set");
     world_clear(&w);
 }
 
@@ -80,7 +81,7 @@ static void a_responder_can_acknowledge_by_call_or_text(void **state)
                               : TEXT(&w, ANN, SM("1"), "1"),
                       200, "Acknowledged: A.");
         assert_false(responders_wait(newest(&w)));
-        assert_answer(&w, TEXT(&w, ANN, SM("2"), "1"), 200, "acknowledged it already");
+        assert_answer(&w, TEXT(&w, ANN, SM("2"), "1"), 200, "was already acknowledged");
         world_clear(&w);
     }
 }
@@ -91,12 +92,14 @@ static void the_response_explains_why_nothing_was_acknowledged(void **state)
 
     (void)state;
     setup(&w);
-    assert_answer(&w, TEXT(&w, "+4917199", SM("1"), "1"), 200, "Nobody is paged at this number.");
-    assert_answer(&w, TEXT(&w, "+491712", SM("2"), "1"), 200, "No incident waits for you.");
-    assert_answer(&w, TEXT(&w, ANN, SM("3"), "who is this?"), 200, "Answer 1 to acknowledge.");
+    assert_answer(&w, TEXT(&w, "+4917199", SM("1"), "1"), 200,
+                  "This phone number is not registered to receive pages.");
+    assert_answer(&w, TEXT(&w, "+491712", SM("2"), "1"), 200,
+                  "You have no incidents to acknowledge.");
+    assert_answer(&w, TEXT(&w, ANN, SM("3"), "who is this?"), 200, "Reply 1 to acknowledge.");
     assert_false(incident_acked(newest(&w)));
     SEND_ALERT(&w, fra_e1, UUID_A, .seq = 2, .state = "resolved");
-    assert_answer(&w, TEXT(&w, ANN, SM("4"), "1"), 200, "A is over.");
+    assert_answer(&w, TEXT(&w, ANN, SM("4"), "1"), 200, "A is already resolved.");
     world_clear(&w);
 }
 
@@ -110,12 +113,12 @@ static void a_reply_needs_an_id_if_several_incidents_are_open(void **state)
     SEND_ALERT(&w, fra_e1, UUID_A, .seq = 2, .fp = 2, .episode = 2, .name = "B");
     deliver_all(&w);
     (void)snprintf(id, sizeof(id), "%s", newest(&w)->id);
-    assert_answer(&w, TEXT(&w, ANN, SM("1"), "1"), 200, "2 incidents wait.");
+    assert_answer(&w, TEXT(&w, ANN, SM("1"), "1"), 200, "You have 2 unacknowledged incidents.");
     assert_answer(&w, TEXT(&w, ANN, SM("4"), "1"), 200, id);
     assert_false(incident_acked(newest(&w)));
     assert_answer(&w, TEXT(&w, ANN, SM("2"), id), 200, "Acknowledged: B.");
     /* Replaying the earlier ambiguous reply does not acknowledge the remaining incident. */
-    assert_answer(&w, TEXT(&w, ANN, SM("1"), "1"), 200, "counted before");
+    assert_answer(&w, TEXT(&w, ANN, SM("1"), "1"), 200, "already been processed");
     assert_true(incident_acked(newest(&w)));
     assert_answer(&w, TEXT(&w, ANN, SM("3"), "1"), 200, "Acknowledged: A.");
     world_clear(&w);
@@ -129,19 +132,19 @@ static void a_keypress_acknowledges_the_incident_of_the_call(void **state)
     (void)state;
     setup(&w);
     (void)snprintf(query, sizeof(query), "incident=%s&user=ann", newest(&w)->id);
-    assert_non_null(strstr(w.sent.v[0].body, "Answer+1+to+acknowledge."));
+    assert_non_null(strstr(w.sent.v[0].body, "Reply+1+to+acknowledge."));
     assert_non_null(strstr(w.sent.v[1].body, "%3CGather+numDigits%3D%221%22"));
     assert_non_null(strstr(w.sent.v[1].body, newest(&w)->id));
     /* A different key may be an accident, so the call prompts again. */
-    assert_answer(
-        &w, POST(&w, query, {"CallSid", CA("1"), "Digits", "3", NULL}), 200,
-        "<Gather numDigits=\"1\" timeout=\"10\"><Say language=\"en-GB\">Not acknowledged.");
+    assert_answer(&w, POST(&w, query, {"CallSid", CA("1"), "Digits", "3", NULL}), 200,
+                  "<Gather numDigits=\"1\" timeout=\"10\"><Say language=\"en-GB\">The incident was "
+                  "not acknowledged.");
     assert_false(incident_acked(newest(&w)));
     assert_answer(&w, POST(&w, query, {"CallSid", CA("1"), "Digits", "1", NULL}), 200,
                   "<Say language=\"en-GB\">Acknowledged: A.</Say>");
     assert_string_equal(newest(&w)->acks.v[0].user, "ann");
     assert_answer(&w, POST(&w, "incident=0&user=ann", {"CallSid", CA("2"), "Digits", "1", NULL}),
-                  200, "not known here any more");
+                  200, "could not be found");
     world_clear(&w);
 }
 
@@ -205,7 +208,7 @@ static void a_reply_is_processed_once_across_a_restart(void **state)
     (void)state;
     setup(&w);
     SEND_ALERT(&w, fra_e1, UUID_A, .seq = 2, .state = "resolved");
-    assert_answer(&w, TEXT(&w, ANN, SM("1"), "1"), 200, "A is over.");
+    assert_answer(&w, TEXT(&w, ANN, SM("1"), "1"), 200, "A is already resolved.");
     world_restart(&w);
     grant(&w, fra_e1, UUID_A);
     SEND_ALERT(&w, fra_e1, UUID_A, .seq = 3, .fp = 2, .episode = 2, .name = "B");
@@ -215,7 +218,7 @@ static void a_reply_is_processed_once_across_a_restart(void **state)
             report_query(&w, n, query)[0] != '\0')
             (void)POST(&w, query, {"MessageStatus", "delivered"});
     }
-    assert_answer(&w, TEXT(&w, ANN, SM("1"), "1"), 200, "counted before");
+    assert_answer(&w, TEXT(&w, ANN, SM("1"), "1"), 200, "already been processed");
     assert_false(incident_acked(newest(&w)));
     assert_answer(&w, TEXT(&w, ANN, SM("2"), "1"), 200, "Acknowledged: B.");
     world_clear(&w);
@@ -266,27 +269,27 @@ static void an_auto_reply_is_answered_only_once(void **state)
 
     (void)state;
     setup(&w);
-    assert_answer(&w, TEXT(&w, ANN, SM("1"), auto_reply), 200, "Answer 1 to acknowledge.");
+    assert_answer(&w, TEXT(&w, ANN, SM("1"), auto_reply), 200, "Reply 1 to acknowledge.");
     assert_answer(&w, TEXT(&w, ANN, SM("2"), auto_reply), 200, "<Response></Response>");
     assert_answer(&w, TEXT(&w, "+4917199", SM("3"), auto_reply), 200,
-                  "Nobody is paged at this number.");
+                  "This phone number is not registered to receive pages.");
     assert_answer(&w, TEXT(&w, "+4917199", SM("4"), auto_reply), 200, "<Response></Response>");
-    assert_answer(&w, TEXT(&w, "+491712", SM("5"), auto_reply), 200, "Answer 1 to acknowledge.");
+    assert_answer(&w, TEXT(&w, "+491712", SM("5"), auto_reply), 200, "Reply 1 to acknowledge.");
     assert_int_equal(world_metric(&w, "tocsin_global_phone_answers_total{result=\"unclear\"}"), 3);
     assert_int_equal(world_metric(&w, "tocsin_global_phone_answers_total{result=\"unknown\"}"), 2);
     /* A valid ack always gets a reply. */
     assert_answer(&w, TEXT(&w, ANN, SM("9"), "1"), 200, "Acknowledged: A.");
-    assert_answer(&w, TEXT(&w, ANN, SM("a"), "1"), 200, "acknowledged it already");
+    assert_answer(&w, TEXT(&w, ANN, SM("a"), "1"), 200, "was already acknowledged");
     advance(&w, PHONE_HINT_EVERY_MS);
-    assert_answer(&w, TEXT(&w, ANN, SM("6"), auto_reply), 200, "Answer 1 to acknowledge.");
+    assert_answer(&w, TEXT(&w, ANN, SM("6"), auto_reply), 200, "Reply 1 to acknowledge.");
     /* The list of recently answered numbers is limited, so Ann's number is evicted. */
     for (int i = 0; i < PHONE_HINTS_MAX; i++) {
         (void)snprintf(from, sizeof(from), "+4930%d", i);
         assert_answer(&w, TEXT(&w, from, SM("7"), auto_reply), 200,
-                      "Nobody is paged at this number.");
+                      "This phone number is not registered to receive pages.");
         assert_answer(&w, TEXT(&w, from, SM("7"), auto_reply), 200, "<Response></Response>");
     }
-    assert_answer(&w, TEXT(&w, ANN, SM("8"), auto_reply), 200, "Answer 1 to acknowledge.");
+    assert_answer(&w, TEXT(&w, ANN, SM("8"), auto_reply), 200, "Reply 1 to acknowledge.");
     world_clear(&w);
 }
 
