@@ -38,25 +38,30 @@ receivers:
 """
 TIME = r"\d{4}-\d\d-\d\d \d\d:\d\d:\d\d"
 NIGHTS = [
-    (["Quiet"], rf'fires since {TIME}', rf'nobody was notified: silence \S+ of ann \("planned"\) silences it, since {TIME}'),
-    (["Inhibited"], "fires since", rf"nobody was notified: SiteDown inhibited it from {TIME} until its own end at {TIME}"),
-    (["DiskFull", "instance=db2"], "fires since",
-     rf"nobody was notified: it joined a group of which team/webhook\[0\] had been notified at {TIME}; .* group_interval is 1h"),
-    (["Holiday"], "fires since", "nobody was notified: its route is muted by the time interval always"),
-    (["DiskFull", "instance=db1"], "fires since", rf"team/webhook\[0\] was notified at {TIME} by edge e[12]: first notification"),
-    (["Refused"], "fires since", rf"broken/webhook\[0\] did not accept it \(clientError\), and spare/webhook\[0\] was notified at {TIME}"),
-    (["Mistyped"], "fires since", 'team/webhook.* no route has team="storag": is "storage" meant[?]'),
-    (["Mistyped", "--receiver=storage"], "fires since",
-     r'storage was not notified: its route wants team="storage" \(it has team="storag"\); team gets it'),
-    (["Late"], "was not taken in", "nobody was notified: it had ended 10m before it came, by its sender's clock"),
-    (["RaidDegraded"], "fires since",
-     rf"pager was paged at {TIME}, by policy default, round 1, step 1, and nobody since: demo acknowledged it at {TIME} \(\"on it\"\)"),
-    (["RaidDegraded", "--user=ann"], "fires since", rf'ann was not paged: demo acknowledged it at {TIME} \("on it"\)'),
-    (["Nothing"], f"no such alert has arrived since {TIME}", "nor one that is like it"),
-    (["DiskFull", "instance=db3"], "no such alert has arrived", r'closest is DiskFull\{instance="db\d"\}, whose instance is "db\d"'),
-    (["Short"], f"is over since {TIME}", "nobody was notified: it was over after .*, before its group was due: group_wait is 1h"),
+    (["Quiet"], rf'firing since {TIME}',
+     rf'No one was notified. The alert has been suppressed since {TIME} by silence \S+ \(created by ann: "planned"\)'),
+    (["Inhibited"], "firing since",
+     rf"No one was notified. The alert was inhibited starting at {TIME} by SiteDown, which resolved at {TIME}"),
+    (["DiskFull", "instance=db2"], "firing since",
+     rf"No one was notified. The alert joined a group that was already sent to team/webhook\[0\] at {TIME}, .*\(group_interval is 1h\)"),
+    (["Holiday"], "firing since", f"No one was notified. The alert has been muted since {TIME} by time interval always"),
+    (["DiskFull", "instance=db1"], "firing since", rf"team/webhook\[0\] was notified at {TIME} by edge e[12] \(first notification"),
+    (["Refused"], "firing since", r"The notification to broken/webhook\[0\] failed: the request was rejected or invalid \(clientError\). "
+                                  rf"spare/webhook\[0\] was notified at {TIME}"),
+    (["Mistyped"], "firing since", 'team/webhook.* no route uses team="storag"; did you mean "storage"[?]'),
+    (["Mistyped", "--receiver=storage"], "firing since",
+     r'storage was not notified because its route requires team="storage" \(the alert has team="storag"\). The alert is routed to team '),
+    (["Late"], "was rejected",
+     r"No one was notified. The edge rejected the alert: the alert was already resolved when it arrived \(its end time was 10m in the "),
+    (["RaidDegraded"], "firing since",
+     rf"pager was paged at {TIME} \(policy default, round 1, step 1\). demo acknowledged the incident at {TIME} \(\"on it\"\)"),
+    (["RaidDegraded", "--user=ann"], "firing since", rf'ann was not paged. demo acknowledged the incident at {TIME} \("on it"\)'),
+    (["Nothing"], f"No matching alert has been received since {TIME}", "No similar alert was found either"),
+    (["DiskFull", "instance=db3"], "No matching alert has been received",
+     r'The closest match is DiskFull\{instance="db\d"\}, which has instance="db\d"'),
+    (["Short"], f"resolved at {TIME}", r"No one was notified. The alert resolved after .*, before its group was due \(group_wait is 1h\)"),
 ]
-CUT = "the global tier has paged nobody, as it has not heard of it: the site is cut off from it"
+CUT = "The global tier has not paged anyone because it has not received the alert. The edge cannot reach any global node"
 
 
 def ago(**span: float) -> str:
@@ -105,7 +110,7 @@ def test_the_first_two_lines_name_the_reason(tmp_path: Any) -> None:
         fire("DiskFull", labels={"instance": "db2"})
         fire("Short", endsAt=ago(seconds=0))
         fire("SiteDown", endsAt=ago(seconds=0))
-        assert re.match(rf"  unless somebody acknowledges it, ann is next, at {TIME}", explain("RaidDegraded")[3])
+        assert re.match(rf"  Unless someone acknowledges the incident, the next step will page ann at {TIME}", explain("RaidDegraded")[3])
         incident = cluster.incidents("g1")[0]["id"]
         wait_for("the ack", 30, lambda: cluster.ask("g1", f"/api/v1/incidents/{incident}/ack", {"comment": "on it"})[0] == 200)
         for args, state, reason in NIGHTS:
@@ -134,6 +139,7 @@ receivers: [{name: team}, {name: storage}]
         assert request(url + "/api/v2/alerts", [{"labels": {"alertname": "Disk", "env": "test", "team": "storage"}}])[0] == 200
         run = subprocess.run([os.path.join(os.environ["PROGRAMS"], "tocsinctl"), "explain", "--alertmanager.url", url, "Disk",
                               "--receiver=storage"], capture_output=True, text=True, check=False)
-        assert 'storage was not notified: its route wants env="prod" (it has env="test"); team gets it' in run.stdout, run
+        assert ('storage was not notified because its route requires env="prod" (the alert has env="test"). '
+                "The alert is routed to team instead.") in run.stdout, run
     finally:
         edge.end()

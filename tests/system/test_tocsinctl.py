@@ -92,12 +92,12 @@ def test_list_filters_are_encoded(run, stub):
     path = "/api/v1/incidents?state=triggered&team=a%26b%20c&site=fra1"
     stub.answers["GET", path] = (200, {"incidents": []})
     r = run("incidents", "list", "--site", "fra1", "--team=a&b c", "--state", "triggered")
-    assert (r.returncode, r.stdout) == (0, "no incidents\n"), r.stderr
+    assert (r.returncode, r.stdout) == (0, "no matching incidents\n"), r.stderr
 
 
 def test_a_cut_list_says_so(run, stub):
     stub.answers["GET", "/api/v1/incidents?limit=1"] = (200, {"incidents": [INCIDENT], "matching": 3})
-    assert run("incidents", "list", "--limit", "1").stdout.splitlines()[-1] == "1 of 3; --limit shows more"
+    assert run("incidents", "list", "--limit", "1").stdout.splitlines()[-1] == "Showing 1 of 3 incidents. Use --limit to show more."
 
 
 def test_json_passes_through(run, stub):
@@ -116,7 +116,8 @@ def test_pages(run, stub):
     def row(hours, what, who, text):
         return {"at": ago(hours), "what": what, "who": who, "text": text, "node": "g1"}
 
-    disk = [row(30, "paged", "old", "step"), row(3, "step", "", "policy p, round 1, step 2"), row(3, "paged", "lead", "step, perhaps sent before: takeover"),
+    disk = [row(30, "paged", "old", "step"), row(3, "step", "", "policy p, round 1, step 2"),
+            row(3, "paged", "lead", "step, possible duplicate: takeover"),
             row(1, "acknowledged", "ann", "on it"), {"at": ago(0.9), "what": "acknowledged"}]
     stub.answers["GET", "/api/v1/incidents?limit=10000"] = (200, {"incidents": [{"id": "d1"}, {"id": "n1"}, {"id": "bare"}, {"id": "gone", "resolved_at": ago(50)}]})
     stub.answers["GET", "/api/v1/incidents/d1"] = (200, {"id": "d1", "title": "DiskFull", "timeline": disk})
@@ -125,21 +126,23 @@ def test_pages(run, stub):
     r = run("incidents", "pages")
     assert r.returncode == 0, r.stderr
     assert [line.split(None, 1)[1].rstrip() for line in r.stdout.splitlines()[1:]] == [
-        "paged         lead  d1        DiskFull  policy p, round 1, step 2, perhaps sent before: takeover",
-        "page refused  chat  n1        NodeDown  404",
+        "paged         lead  d1        DiskFull  policy p, round 1, step 2; "
+        "may be a duplicate because another global node may have sent it before a failover",
+        "page failed   chat  n1        NodeDown  404",
         "acknowledged  ann   d1        DiskFull  on it",
         "acknowledged        d1        DiskFull"]
     assert [p.get("who") for p in json.loads(run("incidents", "pages", "--within", "2d", "-o", "json").stdout)] == ["old", "lead", "chat", "ann", None]
-    assert run("incidents", "pages", "--within", "30m").stdout == "nobody was paged\n"
+    assert run("incidents", "pages", "--within", "30m").stdout == "no one was paged in this period\n"
     cut = row(1, "paged", "dc-sms", "standby, step 1, by e1") | {"id": "0123456789abcdef", "incident": "f00f"}
     stub.answers["GET", "/api/v1/incidents/bare"] = (200, {"id": "bare", "timeline": [cut, cut]})  # every global node tells of it
     found = json.loads(run("incidents", "pages", "-o", "json").stdout)
     assert [p["incident"] for p in found if p.get("who") == "dc-sms"] == ["f00f"]
     stub.answers["GET", "/api/v1/incidents?limit=10000"] = (200, {"standby": True, "incidents": []})
     r = run("incidents", "pages")
-    assert (r.returncode, r.stdout) == (0, "no pages are known\n") and "ask the others of the site" in r.stderr
+    assert (r.returncode, r.stdout) == (0, "no pages were found, but the results may be incomplete\n")
+    assert "query the other edges in this site" in r.stderr
     r = run("incidents", "pages", "--within", "soon")
-    assert (r.returncode, r.stderr) == (1, "tocsinctl: error: --within soon: is no duration such as 8h or 1d\n")
+    assert (r.returncode, r.stderr) == (1, 'tocsinctl: error: invalid value "soon" for --within: expected a duration such as 8h or 1d\n')
 
 
 def test_show(run, stub):
@@ -149,9 +152,10 @@ def test_show(run, stub):
     stub.answers["GET", "/api/v1/incidents/a%2Fb"] = (200, incident)
     r = run("incidents", "show", "a/b")
     assert r.returncode == 0, r.stderr
-    for word in ["storage", "ams1,fra1", "members", "firing", "timeline", "paged  ann/sms  step", "true", "timeline_left_out"]:
+    for word in ["storage", "ams1,fra1", "\nAlerts\n", "firing", "\nTimeline\n", "paged  ann/sms  escalation step", "true",
+                 "Timeline entries not shown"]:
         assert word in r.stdout
-    for word in ["notified", "members_left_out", "\nstep"]:  # steps count from zero there
+    for word in ["notified", "members_left_out", "Alerts not shown", "\nstep"]:  # steps count from zero there
         assert word not in r.stdout
 
 
@@ -162,7 +166,7 @@ def test_an_edge_tells_the_timeline_beside_the_incident(run, stub):
     assert r.returncode == 0 and "storage" in r.stdout and "row 4" in r.stdout and r.stderr == ""
     stub.answers["GET", "/api/v1/incidents"] = (200, {"standby": False, "incidents": [], "idle": "not yet"})
     r = run("incidents", "list")
-    assert (r.returncode, r.stdout, r.stderr) == (0, "no incidents\n", "Warning: not yet\n")
+    assert (r.returncode, r.stdout, r.stderr) == (0, "no matching incidents\n", "Warning: not yet\n")
 
 
 def test_ack(run, stub):
@@ -177,13 +181,14 @@ def test_ack(run, stub):
 def test_ack_that_is_not_effective_yet_says_so(run, stub):
     stub.answers["POST", "/api/v1/incidents/1/ack"] = (202, {"effective": False})
     r = run("incidents", "ack", "1")
-    assert r.returncode == 0 and "does not know yet" in r.stdout
+    assert r.returncode == 0 and "has not confirmed the change yet" in r.stdout
 
 
 def test_ack_names_the_sites_that_cannot_hear_of_it(run, stub):
     stub.answers["POST", "/api/v1/incidents/1/ack"] = (202, {"effective": False, "cut_off": ["ams1", "lon1"]})
     r = run("incidents", "ack", "1")
-    assert r.returncode == 0 and "acknowledged, but not at ams1, lon1, which is cut off: if its edges page, they go on" in r.stdout
+    assert r.returncode == 0 and ("acknowledged, but the change has not reached ams1, lon1 (unreachable). "
+                                  "If the edges there are on standby, they will keep paging") in r.stdout
 
 
 def test_several_go_on_after_one_fails(run, stub):
@@ -194,10 +199,11 @@ def test_several_go_on_after_one_fails(run, stub):
 
 
 @pytest.mark.parametrize("args, says", [
-    (["ack", "1", "DiskFull"], """"DiskFull" is no incident's ID"""), (["ack", "DiskFull"], "'alertname=\"DiskFull\"'"),
-    (["note", "4f1c0a", "added", "a disk"], "put the text into quotes"), (["note", "4f1c0a", "row", "four"], "put the text into quotes"),
-    (["note", "4f1c0a", " "], "the note is empty"), (["page", "4f1c0a"], "page whom? Give --to-user"),
-    (["reassign", "4f1c0a", "-c", "yours"], "to whom? Give --to-team or --to-user")], ids=str)
+    (["ack", "1", "DiskFull"], '"DiskFull" is not an incident ID'), (["ack", "DiskFull"], "'alertname=\"DiskFull\"'"),
+    (["note", "4f1c0a", "added", "a disk"], "put the whole note in quotes"),
+    (["note", "4f1c0a", "row", "four"], "put the whole note in quotes"),
+    (["note", "4f1c0a", " "], "the note must not be empty"), (["page", "4f1c0a"], "no responder specified; use --to-user"),
+    (["reassign", "4f1c0a", "-c", "yours"], "no new owner specified; use --to-team or --to-user")], ids=str)
 def test_nothing_is_done_by_half(run, stub, args, says):
     r = run("incidents", *args)
     assert (r.returncode, r.stdout, stub.asked) == (1, "", []) and says in r.stderr, r.stderr
@@ -208,7 +214,7 @@ def test_421_is_followed_once_and_said(run, stub):
     stub.answers["POST", "/api/v1/incidents/1/ack"] = (421, {"error": "not me", "url": other.url + "/"})
     other.answers["POST", "/api/v1/incidents/1/ack"] = (200, {"effective": True})
     r = run("incidents", "ack", "1", "-c", "x")
-    assert r.returncode == 0 and "asking " + other.url in r.stderr
+    assert r.returncode == 0 and "retrying at " + other.url in r.stderr
     assert json.loads(other.asked[0][2]) == {"comment": "x"}
     other.answers["POST", "/api/v1/incidents/1/ack"] = (421, {"error": "nor me", "url": stub.url})
     r = run("incidents", "ack", "1")
@@ -223,7 +229,7 @@ def test_a_node_that_does_not_decide_sends_us_to_the_one_that_does(run, stub, ve
     stub.answers["POST", path] = (503, {"v": 1, "error": "another node pages", "node": "g2", "url": other.url})
     other.answers["POST", path] = (200, {"v": 1, "effective": True})
     r = run("incidents", verb, "1")
-    assert r.returncode == 0 and "asking " + other.url in r.stderr, r.stderr
+    assert r.returncode == 0 and "retrying at " + other.url in r.stderr, r.stderr
     stub.answers["POST", path] = (503, {"error": "not_stored"})
     r = run("incidents", verb, "1")
     assert r.returncode == 1 and "not_stored" in r.stderr
@@ -231,9 +237,10 @@ def test_a_node_that_does_not_decide_sends_us_to_the_one_that_does(run, stub, ve
 
 
 def test_resolve_needs_force_while_firing(run, stub):
-    stub.answers["POST", "/api/v1/incidents/1/resolve"] = (409, {"error": "an alert at site fra1 still fires; force resolves all the same"})
+    stub.answers["POST", "/api/v1/incidents/1/resolve"] = (409, {"error":
+        "an alert is still firing at site fra1; use the force option to resolve the incident anyway"})
     r = run("incidents", "resolve", "1")
-    assert r.returncode == 1 and "fra1 still fires" in r.stderr and "--force" in r.stderr
+    assert r.returncode == 1 and "still firing at site fra1" in r.stderr and "--force" in r.stderr
     stub.answers["POST", "/api/v1/incidents/1/resolve"] = (200, {})
     assert run("incidents", "resolve", "1", "--force").returncode == 0
     assert json.loads(stub.asked[1][2]) == {"force": True}
@@ -271,7 +278,7 @@ def test_a_swap_is_no_override(run, stub):
             {"id": "a2", "user": "eve", "instead_of": "", "swap": False, "by": "eve", "cancelled": True}]
     stub.answers["GET", "/api/v1/schedules/disks"] = (200, {"shifts": [{"user": "ann"}], "overrides": both})
     rows = [line.split() for line in run("schedule", "show", "disks").stdout.splitlines()[-2:]]
-    assert rows == [["a1", "ann", "swaps", "with", "bob", "ann"], ["a2", "eve", "eve", "true"]]
+    assert rows == [["a1", "ann", "bob", "(swap)", "ann"], ["a2", "eve", "eve", "true"]]
 
 
 @pytest.mark.parametrize("answer", [(200, "<html>"), (200, "[]"), (503, ""), (401, "no"), (200, {"sites": 3})])
@@ -285,7 +292,8 @@ def test_odd_answers_are_errors(run, stub, answer):
 def test_an_edge_is_no_global_node(run, stub, answer):
     stub.answers["GET", "/api/v1/silences"] = answer
     r = run("maintenance", "list")
-    assert (r.returncode, r.stderr) == (1, f"tocsinctl: error: only a global node knows this, and {stub.url} is none\n")
+    assert r.returncode == 1
+    assert r.stderr == f"tocsinctl: error: this command requires a global node, but {stub.url} is not a global node\n"
 
 
 def test_config_file(run, stub, tmp_path):
@@ -372,11 +380,11 @@ def test_capacity(run):
         assert many[part][key] > few[part][key] > 0, (part, key)
     r = run("capacity", "--alerts", "50000", "--new", "90000000", "--critical", "50000", "--cut", "30d", url=None)
     assert r.returncode == 0 and re.search(r"^memory +[\d.]+ [MGT]iB +[\d.]+ [MGT]iB", r.stdout, re.M)
-    assert "spool.max_bytes" in r.stderr and "one thread" in r.stderr and "--history.max-bytes" in r.stderr
+    assert "spool.max_bytes" in r.stderr and "single processing thread" in r.stderr and "--history.max-bytes" in r.stderr
     r = run("capacity", "--critical", "400", "--sites", "500", "--globals", "5", url=None)
     assert "--alerts.max=500000" in r.stderr and few["global_alerts_max"] == 200000
     r = run("capacity", "--alerts", "3000000", url=None)
-    assert (r.returncode, r.stdout) == (1, "") and "--alerts 3000000: is no number from 1 to 2000000" in r.stderr
+    assert (r.returncode, r.stdout) == (1, "") and 'invalid --alerts "3000000": expected a number from 1 to 2000000' in r.stderr
 
 
 def test_long_help_has_every_command(run):
@@ -392,7 +400,7 @@ def test_the_manual_has_the_commands_and_options_of_help_and_no_others(run):
     for command in commands:
         assert command in manual, command
         text = run(*command.split(), "--help").stdout
-        for option in re.findall(r"--[a-z][a-z0-9.-]*", text):
+        for option in re.findall(r"--[a-z][a-z0-9.-]*[a-z]", text):
             assert option in manual, (command, option)
             options.add(option)
     assert set(re.findall(r"(?<![a-z-])--[a-z][a-z0-9.-]*[a-z]", manual)) <= options
@@ -403,13 +411,14 @@ def test_urls_as_browsers_show_them(stub, run):
     r = run("alert", "--no-version-check", "--alertmanager.url", stub.url + "/am/#/alerts?silenced=false", url=None)
     assert r.returncode == 0, r.stderr
     r = run("alert", "--no-version-check", "--alertmanager.url", stub.url.replace("http:", "https:"), url=None)
-    assert r.returncode == 1 and "is http:// meant?" in r.stderr
+    assert r.returncode == 1 and "try http:// instead of https://" in r.stderr
 
 
 def test_filters_that_find_nothing(stub, run):
     """Nothing is said of those that are as they should be."""
-    for text, path, says in [("severity==critical", "severity%3D%3Dcritical", 'is severity="critical" meant?'),
-                             ("severity=crit*", "severity%3Dcrit%2A", 'write severity=~"crit.*"'), ("severity=info", "severity%3Dinfo", "")]:
+    for text, path, says in [("severity==critical", "severity%3D%3Dcritical", 'did you mean severity="critical"?'),
+                             ("severity=crit*", "severity%3Dcrit%2A", 'write severity=~"crit.*"'),
+                             ("severity=info", "severity%3Dinfo", "")]:
         stub.answers["GET", f"/api/v2/alerts?active=true&inhibited=false&silenced=false&unprocessed=false&filter={path}"] = (200, [])
         r = run("alert", "query", text, "--no-version-check", "--alertmanager.url", stub.url, url=None)
         assert r.returncode == 0 and (says in r.stderr if says else r.stderr == ""), r.stderr
@@ -428,7 +437,7 @@ def test_planned_work_has_its_own_clock(run, stub):
     assert run(*once, "--time-zone=Europe/Berlin", "--every=1w").returncode == 0
     assert json.loads(stub.asked[-1][2])["annotations"] == {"repeat_every": "1w", "repeat_zone": "Europe/Berlin"}
     wrong = run(*once, "--time-zone=Mars/Base")
-    assert wrong.returncode == 1 and "--time-zone Mars/Base: no such time zone" in wrong.stderr
+    assert wrong.returncode == 1 and 'invalid --time-zone "Mars/Base": not found' in wrong.stderr
     local = run(*once)
     assert local.returncode == 0 and "--start: using 2036-07-24 02:00:00 " in local.stderr and "(local time zone)" in local.stderr
 
@@ -436,4 +445,4 @@ def test_planned_work_has_its_own_clock(run, stub):
 def test_planned_work_is_warned_of_like_a_silence(run, stub):
     stub.answers["POST", "/api/v1/silences/preview"] = (200, {"alerts": 0})
     r = run("maintenance", "preview", "team!=storage")
-    assert r.returncode == 0 and "this silences every alert that has no label team, too" in r.stderr
+    assert r.returncode == 0 and "this silence also matches every alert that has no team label" in r.stderr
