@@ -1,0 +1,109 @@
+# Builds the manual as a website: mkdocs serve -f docs/mkdocs.yml
+site_name: tocsin
+site_description: Alerting and on-call paging for organizations with several datacenters
+docs_dir: site # site/hooks.py replaces this with the directory of this file, which MkDocs does not accept here.
+site_dir: ../build/site
+hooks: [site/hooks.py]
+strict: true
+
+theme:
+  name: material
+  font: false # The site loads nothing from other hosts.
+  icon: {logo: material/bell-ring}
+  features: [navigation.tabs, navigation.indexes, navigation.top, search.highlight]
+  palette:
+    - {media: "(prefers-color-scheme: light)", scheme: default, primary: blue grey, toggle: {icon: material/weather-night, name: Dark mode}}
+    - {media: "(prefers-color-scheme: dark)", scheme: slate, primary: blue grey, toggle: {icon: material/weather-sunny, name: Light mode}}
+
+markdown_extensions:
+  - tables
+  - pymdownx.highlight
+  - pymdownx.superfences
+  - toc:
+      permalink: true
+      toc_depth: 3
+      # Produces the same anchors as GitHub.
+      slugify: !!python/object/apply:pymdownx.slugs.slugify {kwds: {case: lower}}
+
+nav:
+  - Home:
+      - index.md
+      - get-started.md
+      - comparison.md
+  - Concepts:
+      - concepts/tiers.md
+      - concepts/incidents.md
+      - concepts/teams.md
+      - concepts/escalation.md
+      - concepts/failover.md
+  - On-call engineers:
+      - on-call/respond.md
+      - on-call/web-interface.md
+      - on-call/silences.md
+      - on-call/shifts.md
+      - on-call/explain.md
+  - Team leads:
+      - team-leads/teams.md
+      - team-leads/users.md
+      - team-leads/schedules.md
+      - team-leads/escalation-policies.md
+      - team-leads/phone.md
+      - team-leads/heartbeats.md
+      - team-leads/own-edges.md
+  - Operators:
+      - Installation:
+          - operate/install.md
+          - operate/setup.md
+          - operate/kubernetes.md
+          - operate/migration.md
+          - operate/compatibility.md
+      - Configuration:
+          - operate/configuration.md
+          - operate/route-tests.md
+          - operate/templates.md
+      - Availability:
+          - operate/high-availability.md
+          - operate/cluster.md
+          - operate/standby.md
+      - Security:
+          - operate/authentication.md
+          - operate/permissions.md
+          - operate/reverse-proxy.md
+          - operate/tls.md
+      - Administration:
+          - operate/backup.md
+          - operate/recovery.md
+          - operate/storage.md
+          - operate/upgrading.md
+          - operate/lifecycle.md
+          - operate/capacity.md
+      - Observability:
+          - operate/monitoring.md
+          - operate/alarms.md
+          - operate/runbooks.md
+          - operate/history-postgres.md
+          - operate/events.md
+  - Reference:
+      - reference/configuration.md
+      - Command line:
+          - reference/tocsinctl.md
+          - reference/tocsin-edge.md
+          - reference/tocsin-global.md
+          - reference/amtool.md
+      - API:
+          - reference/edge-api.md
+          - reference/global-api.md
+          - reference/webhook.md
+      - reference/incidents.md
+      - reference/history.md
+      - reference/receivers.md
+      - reference/receivers-http.md
+      - reference/metrics.md
+      - reference/limits.md
+      - reference/performance.md
+  - Contributors:
+      - ARCHITECTURE.md
+      - HACKING.md
+      - glossary.md
+      - Formats: formats/
+      - Design decisions: decisions/

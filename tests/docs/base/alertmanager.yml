@@ -1,0 +1,8 @@
+# The examples of alertmanager.yml and federation.yml in the manual can refer to these receivers.
+route: {receiver: team-chat}
+receivers:
+  - {name: email, email_configs: [{to: sre@example.org, from: tocsin@example.org, smarthost: "smtp.example.org:587"}]}
+  - {name: sms, webhook_configs: [{url: "https://sms.example.org/"}]}
+  - {name: call, webhook_configs: [{url: "https://call.example.org/"}]}
+  - {name: push, webhook_configs: [{url: "https://push.example.org/"}]}
+  - {name: team-chat, webhook_configs: [{url: "https://chat.example.org/"}]}

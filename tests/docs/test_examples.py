@@ -1,0 +1,95 @@
+"""Runs check-config on every configuration example in the manual and in deploy/examples.
+
+The first line of each YAML block is a comment that names its file. A block can be a part of that file, so it is merged into the file
+in base/ first. The certificates, secrets and templates that it names are created."""
+
+import os
+import re
+import shutil
+import subprocess
+import textwrap
+from pathlib import Path
+
+import pytest
+import yaml
+
+ROOT = Path(__file__).resolve().parents[2]
+BASE = Path(__file__).parent / "base"
+TOCSINCTL = os.environ["TOCSINCTL"]
+OTHER_PROGRAMS = {"prometheus.yml", "values.yaml", "Kubernetes manifest"}  # compat_chart renders the values of the Helm chart.
+NEEDS_ALERTMANAGER_YML = {"federation.yml", "heartbeats.yml"}
+OWN_FILES = NEEDS_ALERTMANAGER_YML | {"global.yml", "alertmanager.yml", "web.yml", "cluster-tls.yml", "route-tests.yml", "tocsinctl.yml"}
+
+
+def examples():
+    for document in [ROOT / "README.md", *sorted((ROOT / "docs").rglob("*.md"))]:
+        text = document.read_text()
+        for block in re.finditer(r"^ *```ya?ml\n(.*?)^ *```", text, re.MULTILINE | re.DOTALL):
+            body = textwrap.dedent(block[1])
+            line = text.count("\n", 0, block.start()) + 1
+            yield pytest.param(body.split("\n")[0].removeprefix("# "), body, id=f"{document.relative_to(ROOT)}:{line}")
+    for path in sorted((ROOT / "deploy/examples").glob("*.yml")):
+        yield pytest.param(path.name, path.read_text(), id=str(path.relative_to(ROOT)))
+
+
+def tocsinctl(*args, **options):
+    return subprocess.run([TOCSINCTL, *args], capture_output=True, text=True, check=False, **options)
+
+
+@pytest.fixture(scope="module")
+def pki(tmp_path_factory):
+    directory = tmp_path_factory.mktemp("examples") / "pki"
+    assert tocsinctl("pki", "init", "--dir", directory).returncode == 0
+    return directory
+
+
+def merge(base, part):
+    if isinstance(base, dict) and isinstance(part, dict):
+        return base | {key: merge(base.get(key), value) for key, value in part.items()}
+    if isinstance(base, list) and isinstance(part, list) and all(isinstance(item, dict) and "name" in item for item in base + part):
+        names = {item["name"] for item in part}
+        return [item for item in base if item["name"] not in names] + part
+    return part
+
+
+def create_files(node, directory, pki):
+    """Creates each file that the node names, and points the node to it."""
+    sources = {"cert_file": directory / "node.pem", "key_file": directory / "node.key", "crl_file": pki / "ca.crl",
+               "ca_file": pki / "ca.pem", "client_ca_file": pki / "ca.pem"}
+    for key, value in node.items() if isinstance(node, dict) else enumerate(node) if isinstance(node, list) else []:
+        if key in sources:
+            node[key] = str(sources[key])
+        elif str(key).endswith("_file") and isinstance(value, str):
+            node[key] = str(directory / key)
+            (directory / key).write_text("https://secret.example.org/0123456789abcdef")
+        elif key == "templates":
+            node[key] = []
+        else:
+            create_files(value, directory, pki)
+
+
+class TextDates(yaml.SafeLoader):
+    """Keeps dates and times such as 09:00 as text, as tocsin does."""
+
+
+TextDates.add_constructor("tag:yaml.org,2002:timestamp", TextDates.construct_scalar)
+TextDates.add_constructor("tag:yaml.org,2002:int",
+                          lambda loader, node: node.value if ":" in node.value else loader.construct_yaml_int(node))
+
+
+@pytest.mark.parametrize(("name", "text"), examples())
+def test_example(name, text, pki, tmp_path):
+    assert name in OWN_FILES | OTHER_PROGRAMS, "the first line must be a comment that names the file"
+    if name in OTHER_PROGRAMS:
+        assert all(yaml.safe_load_all(text))
+        return
+    config = yaml.load(text.replace("$2y$10$…", "$2y$10$" + "e" * 53), TextDates)
+    if (BASE / name).exists():
+        config = merge(yaml.load((BASE / name).read_text(), TextDates), config)
+    site = config["site"] if name == "federation.yml" else "fra1"
+    assert tocsinctl("pki", "issue", "site", f"{site}/e1", "--dir", pki, "--out", tmp_path / "node").returncode == 0
+    create_files(config, tmp_path, pki)
+    (tmp_path / name).write_text(yaml.safe_dump(config, sort_keys=False))
+    others = [shutil.copy(BASE / "alertmanager.yml", tmp_path)] if name in NEEDS_ALERTMANAGER_YML else []
+    done = tocsinctl("check-config", name, *others, cwd=tmp_path)
+    assert done.returncode == 0, done.stdout + done.stderr

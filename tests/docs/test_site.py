@@ -1,0 +1,100 @@
+"""Builds the documentation site in strict mode, and checks its navigation, links and search."""
+
+import functools
+import http.server
+import re
+import subprocess
+import threading
+from pathlib import Path
+from urllib.parse import unquote, urlsplit
+
+import browser
+import pytest
+from cluster import wait_for
+
+ROOT = Path(__file__).resolve().parents[2]
+DOCS = ROOT / "docs"
+# Released binaries, dashboards and alerting rules print these paths. tidy_runbooks checks the anchors of the runbooks.
+RELEASED_LINKS = ["operate/configuration.md", "operate/route-tests.md", "operate/runbooks.md", "operate/templates.md"]
+SEARCHES = {
+    "failover": "concepts/failover/",
+    "high availability": "operate/high-availability/",
+    "authentication": "operate/authentication/",
+    "permissions": "operate/permissions/",
+    "maintenance window": "on-call/silences/",
+}
+
+
+@pytest.fixture(scope="module")
+def site(tmp_path_factory):
+    directory = tmp_path_factory.mktemp("site")
+    done = subprocess.run(["python3", "-B", "-m", "mkdocs", "build", "--strict", "-f", DOCS / "mkdocs.yml", "-d", directory],
+                          capture_output=True, text=True, check=False)
+    assert done.returncode == 0, done.stderr
+    assert "not included in the \"nav\"" not in done.stderr, done.stderr
+    return directory
+
+
+@functools.cache
+def anchors(page):
+    return set(re.findall(r' id="([^"]+)"', page.read_text()))
+
+
+def test_every_link_and_anchor_of_the_site_exists(site):
+    broken, checked = set(), 0
+    for page in site.rglob("index.html"):
+        for link in set(re.findall(r'<(?:a|img|link|script)\b[^>]*? (?:href|src)="([^"]+)"', page.read_text())):
+            url = urlsplit(link)
+            if url.scheme:
+                continue
+            target = (page.parent / unquote(url.path)).resolve()
+            target = target / "index.html" if target.is_dir() else target
+            checked += 1
+            if not target.exists() or (url.fragment and unquote(url.fragment) not in anchors(target)):
+                broken.add(f"{page.parent.relative_to(site)}: {link}")
+    assert checked > 1000
+    assert not broken, "\n".join(sorted(broken))
+
+
+def test_the_site_loads_nothing_from_other_hosts(site):
+    for page in site.rglob("*.html"):
+        assert not re.findall(r'<(?:img|link|script)\b[^>]*? (?:href|src)="((?:https?:)?//[^"]+)"', page.read_text()), page
+
+
+def headings(document):
+    text = re.sub(r"```.*?```", "", document.read_text(), flags=re.DOTALL)
+    return {re.sub(r"[^\w\- ]", "", title.lower()).replace(" ", "-") for title in re.findall(r"^#+ (.*)", text, re.MULTILINE)}
+
+
+def test_every_link_in_the_repository_exists():
+    broken = []
+    for document in [*ROOT.glob("*.md"), *DOCS.rglob("*.md"), *(ROOT / "tests").rglob("*.md")]:
+        text = re.sub(r"```.*?```|`[^`\n]*`", "", document.read_text(), flags=re.DOTALL)
+        for path, anchor in re.findall(r"\]\((?!\w+:)([^)#\s]*)#?([^)\s]*)\)", text):
+            target = document.parent / path if path else document
+            if not target.exists() or (anchor and anchor not in headings(target)):
+                broken.append(f"{document.relative_to(ROOT)}: {path}#{anchor}")
+    assert not broken, "\n".join(broken)
+
+
+def test_every_document_that_the_code_names_exists():
+    assert all((DOCS / path).exists() for path in RELEASED_LINKS)
+    found = subprocess.run(["grep", "-rIoE", r"(^|[^/A-Za-z.-])docs/[A-Za-z/-]+\.md", "common", "edge", "global", "deploy", "docs/man"],
+                           cwd=ROOT, capture_output=True, text=True, check=True).stdout.splitlines()
+    assert [line for line in found if not (ROOT / line[line.rindex("docs/"):]).exists()] == []
+
+
+@pytest.mark.skipif(bool(browser.missing), reason=browser.missing)
+def test_search_finds_the_right_guide_first(site, tmp_path):
+    server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), functools.partial(http.server.SimpleHTTPRequestHandler, directory=site))
+    threading.Thread(target=server.serve_forever, daemon=True).start()
+    base, chromium, found = f"http://127.0.0.1:{server.server_port}/", browser.Browser(str(tmp_path), 1280, 900), {}
+    try:
+        for query in SEARCHES:
+            chromium.open(f"{base}?q={query}")
+            link = wait_for(query, 120, lambda: chromium.run("return document.querySelector('.md-search-result__link')?.href"))
+            found[query] = urlsplit(link).path[1:]
+    finally:
+        chromium.close()
+        server.shutdown()
+    assert found == SEARCHES
