@@ -28,7 +28,7 @@ SEARCHES = {
 @pytest.fixture(scope="module")
 def site(tmp_path_factory):
     directory = tmp_path_factory.mktemp("site")
-    done = subprocess.run(["python3", "-B", "-m", "mkdocs", "build", "--strict", "-f", DOCS / "mkdocs.yml", "-d", directory],
+    done = subprocess.run(["mkdocs", "build", "--strict", "-f", DOCS / "mkdocs.yml", "-d", directory],
                           capture_output=True, text=True, check=False)
     assert done.returncode == 0, done.stderr
     assert "not included in the \"nav\"" not in done.stderr, done.stderr
