@@ -5,6 +5,7 @@ import subprocess
 from datetime import UTC, datetime, timedelta
 from typing import Any
 
+import pytest
 from cluster import Cluster, Receiver, free_port_base, request, wait_for
 
 from edge import Edge
@@ -141,5 +142,29 @@ receivers: [{name: team}, {name: storage}]
                               "--receiver=storage"], capture_output=True, text=True, check=False)
         assert ('storage was not notified because its route requires env="prod" (the alert has env="test"). '
                 "The alert is routed to team instead.") in run.stdout, run
+    finally:
+        edge.end()
+
+
+@pytest.mark.parametrize("routes, receiver, reason", [
+    ("""[{matchers: ['env="prod"'], receiver: prod}, {matchers: ['team="storage"'], receiver: storage}]""", "storage",
+     'the earlier route {env="prod"} matches the alert and does not set "continue: true"'),
+    ("""[{matchers: ['env="test"']}, {matchers: ['alertname="Disk"'], continue: true}, {receiver: prod},
+         {matchers: ['env="prod"'], routes: [{matchers: ['team="storage"'], receiver: storage}]}]""", "storage",
+     'an earlier route without matchers matches the alert and does not set "continue: true"'),
+    ("""[{matchers: ['alertname="Other"']}, {matchers: ['env="prod"'], receiver: prod}]""", "team",
+     'its route passes the alert to the child route {env="prod"}'),
+    ("[{receiver: prod}]", "storage", "no route on this edge sends the alert to it"),
+], ids=["earlier sibling", "earlier sibling of the parent", "child", "no route"])
+def test_the_route_that_takes_the_alert_is_named(tmp_path: Any, routes: str, receiver: str, reason: str) -> None:
+    (tmp_path / "am.yml").write_text(f"route: {{receiver: team, routes: {routes}}}\n"
+                                     "receivers: [{name: team}, {name: storage}, {name: prod}]\n")
+    edge = Edge(str(tmp_path)).ready()
+    url = f"http://127.0.0.1:{edge.port}"
+    try:
+        assert request(url + "/api/v2/alerts", [{"labels": {"alertname": "Disk", "env": "prod", "team": "storage"}}])[0] == 200
+        run = subprocess.run([os.path.join(os.environ["PROGRAMS"], "tocsinctl"), "explain", "--alertmanager.url", url, "Disk",
+                              f"--receiver={receiver}"], capture_output=True, text=True, check=False)
+        assert f"{receiver} was not notified because {reason}. The alert is routed to " in run.stdout, run
     finally:
         edge.end()

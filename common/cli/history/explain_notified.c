@@ -366,12 +366,77 @@ static size_t find_mismatch(const struct route *r, const char *receiver, struct 
     return best;
 }
 
+/* Returns the first route to `receiver` whose matchers, and those of its parent routes, all match
+ * the labels. Returns NULL if there is none. */
+static const struct route *find_matching_route(const struct route *r, const char *receiver,
+                                               struct labels l)
+{
+    const struct route *found = NULL;
+
+    if (!matchers_match(&r->matchers, l))
+        return NULL;
+    if (str_eq_c(r->receiver->name, receiver))
+        return r;
+    for (size_t i = 0; i < r->children_n && found == NULL; i++)
+        found = find_matching_route(r->children[i], receiver, l);
+    return found;
+}
+
+/* Returns the route that ends the routing before `r` is tried, or NULL if the alert reaches `r`. It
+ * is an earlier sibling of `r` or of one of its parent routes. */
+static const struct route *find_earlier_route(const struct route *r, struct labels l)
+{
+    const struct route *found;
+
+    if (r->parent == NULL)
+        return NULL;
+    found = find_earlier_route(r->parent, l);
+    for (size_t i = 0; i < r->child_index && found == NULL; i++) {
+        const struct route *sibling = r->parent->children[i];
+
+        if (!sibling->continue_matching && matchers_match(&sibling->matchers, l))
+            found = sibling;
+    }
+    return found;
+}
+
+/* Appends a phrase such as: the child route {env="prod"}. */
+static void add_route(const struct route *r, const char *article, const char *kind, struct buf *b)
+{
+    if (r->matchers.n == 0) {
+        buf_add_fmt(b, "%s %s route without matchers", article, kind);
+        return;
+    }
+    buf_add_fmt(b, "the %s route ", kind);
+    matchers_add_text(b, &r->matchers);
+}
+
+/* Appends why route `r` does not handle the alert even though its matchers match. */
+static void add_competing_route(const struct route *r, struct labels l, struct buf *b)
+{
+    const struct route *earlier = find_earlier_route(r, l);
+
+    if (earlier != NULL) {
+        add_route(earlier, "an", "earlier", b);
+        buf_add_str(b, STR(" matches the alert and does not set \"continue: true\""));
+        return;
+    }
+    for (size_t i = 0; i < r->children_n; i++) {
+        if (matchers_match(&r->children[i]->matchers, l)) {
+            buf_add_str(b, STR("its route passes the alert to "));
+            add_route(r->children[i], "a", "child", b);
+            return;
+        }
+    }
+}
+
 /* Returns true and appends the reason if the alert is not routed to the receiver given by
  * --receiver. */
 static bool is_not_routed(const struct explain_context *s, const struct firing *f, struct buf *b)
 {
     const struct am_config *c = s->history_sources->config;
     struct buf why CLEARED = BUF_EMPTY;
+    const struct route *matching;
     struct route_list routes;
 
     if (s->receiver == NULL || c == NULL)
@@ -382,7 +447,11 @@ static bool is_not_routed(const struct explain_context *s, const struct firing *
             return false;
     }
     buf_add_fmt(b, "%s was not notified because ", s->receiver);
-    if (find_mismatch(c->root, s->receiver, f->labels, 0, STR_EMPTY, SIZE_MAX, &why) < SIZE_MAX)
+    matching = find_matching_route(c->root, s->receiver, f->labels);
+    if (matching != NULL)
+        add_competing_route(matching, f->labels, b);
+    else if (find_mismatch(c->root, s->receiver, f->labels, 0, STR_EMPTY, SIZE_MAX, &why) <
+             SIZE_MAX)
         buf_add_fmt(b, "its route requires " STR_FMT, STR_ARG(buf_str(&why)));
     else
         buf_add_str(b, STR("no route on this edge sends the alert to it"));
