@@ -2,6 +2,7 @@
 import os
 import re
 import subprocess
+from collections.abc import Iterator
 from datetime import UTC, datetime, timedelta
 from typing import Any
 
@@ -168,3 +169,66 @@ def test_the_route_that_takes_the_alert_is_named(tmp_path: Any, routes: str, rec
         assert f"{receiver} was not notified because {reason}. The alert is routed to " in run.stdout, run
     finally:
         edge.end()
+
+
+PEOPLE_YML = """\
+globals: @GLOBALS@
+receivers: [{name: pager, webhook_configs: [{url: "@RECEIVER@/pager"}]}, {name: push, webhook_configs: [{url: "@RECEIVER@/push"}]}]
+users:
+  - {name: ann, notify: [{receiver: push}, {receiver: push, after: 2s}]}
+  - {name: bob, notify: [{receiver: push}, {receiver: push, after: 2s}]}
+schedules: [{name: disks, time_zone: UTC, layers: [{users: [ann], start: "2026-01-05 09:00", every: 1w}]}]
+teams:
+  - {name: root, escalation_policy: default}
+  - {name: storage, parent: root, owns: ['team="storage"'], escalation_policy: disks}
+escalation_policies:
+  - {name: default, steps: [{notify: [{receiver: pager}], delay: 1h}]}
+  - {name: disks, steps: [{notify: [{schedule: disks}], delay: 1h}]}
+"""
+
+
+class Paging:
+    """One edge and one global node. Each user receives a page and, two seconds later, a reminder."""
+
+    def __init__(self, cluster: Cluster) -> None:
+        self.cluster = cluster
+
+    def open_incident(self, name: str) -> str:
+        assert self.cluster.post_alerts(SITE, "e1", [{"labels": {"alertname": name, "severity": "critical"}}]) == 200
+        self.wait_for_page(name, "pager", "step")
+        return next(str(i["id"]) for i in self.cluster.incidents("g1") if name in i["title"])
+
+    def wait_for_page(self, name: str, who: str, reason: str) -> None:
+        def paged() -> bool:
+            lines = self.cluster.ask("g1", f"/api/v1/history?filter=alertname={name}")[1]["lines"]
+            return any(x["what"] == "paged" and x["to"].startswith(who + "/") and re.fullmatch(reason, x["cause"]) for x in lines)
+        wait_for(f"a page to {who} with the reason {reason}", 30, paged)
+
+    def explain(self, name: str, user: str) -> str:
+        return str(self.cluster.tocsinctl("explain", name, "--user", user).stdout.splitlines()[1])
+
+
+@pytest.fixture
+def paging(tmp_path: Any) -> Iterator[Paging]:
+    cluster = Cluster(tmp_path, os.environ["PROGRAMS"], free_port_base(20), {SITE: ["e1"]}, ["g1"])
+    receiver = Receiver(cluster.port("receiver"), cluster.path("pages.jsonl"))
+    try:
+        cluster.make_pki()
+        cluster.write_configs(PEOPLE_YML, ALERTMANAGER_YML)
+        cluster.start_all()
+        wait_for("paging duty", 90, lambda: cluster.duty_holder(SITE))
+        yield Paging(cluster)
+    finally:
+        cluster.stop()
+        receiver.close()
+
+
+def test_a_reassignment_to_a_user_is_not_mistaken_for_an_added_responder(paging: Paging) -> None:
+    incident = paging.open_incident("Raid")
+    paging.cluster.tocsinctl("incidents", "reassign", incident, "--to-user", "bob", "--comment", "yours")
+    paging.wait_for_page("Raid", "bob", r"responder:\d+")
+    paging.cluster.tocsinctl("incidents", "page", incident, "--to-schedule", "disks")
+    for user in ("bob", "ann"):
+        paging.wait_for_page("Raid", user, r"responder:\d+:reminder:1")
+    assert re.match(rf"  bob/push was paged at {TIME} because demo reassigned the incident to them\.", paging.explain("Raid", "bob"))
+    assert re.match(rf"  ann/push was paged at {TIME} at the request of demo\.", paging.explain("Raid", "ann"))

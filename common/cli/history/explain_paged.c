@@ -89,12 +89,53 @@ static void add_requester(const struct firing *f, struct json_object *line, cons
         buf_add_fmt(b, " at the request of " STR_FMT, STR_ARG(am_text_of(action, "user")));
 }
 
+/* Returns the "responder:N" part of a page reason, without reminder and redial suffixes. */
+static struct str request_of(struct json_object *line)
+{
+    struct str cause = am_text_of(line, "cause");
+    size_t start = str_find_char(cause, ':') + 1;
+
+    return str_sub(cause, 0, start + str_find_char(str_sub(cause, start, cause.n), ':'));
+}
+
+/* Returns whether the line is a request that can page `user`. The text of a request has the form
+ * "user NAME", "team NAME" or "schedule NAME", optionally followed by a colon and a comment. */
+static bool is_request_for(struct json_object *line, struct str user)
+{
+    struct str text = am_text_of(line, "cause");
+
+    if (!str_starts(text, STR("user ")))
+        return line_is(line, "responder");
+    return (line_is(line, "responder") || line_is(line, "reassigned")) &&
+           str_eq(str_sub(text, strlen("user "), str_find_char(text, ':')), user);
+}
+
+/* Explains a page with the reason "responder:N", which is used both for an added responder and for
+ * a reassignment to a user. The history does not record N for a request, so this function looks for
+ * the last suitable request before the first page that has the same N. */
+static void add_request(const struct firing *f, struct json_object *page, struct buf *b)
+{
+    struct json_object *request = NULL;
+
+    VEC_EACH (&f->lines, struct json_object *const, line) {
+        if (line_is(*line, "paged") && str_eq(request_of(*line), request_of(page)))
+            request = NULL;
+        else if (request == NULL && is_request_for(*line, am_text_of(page, "user")))
+            request = *line;
+    }
+    if (request != NULL && line_is(request, "reassigned"))
+        buf_add_fmt(b, " because " STR_FMT " reassigned the incident to them",
+                    STR_ARG(am_text_of(request, "user")));
+    else if (request != NULL)
+        buf_add_fmt(b, " at the request of " STR_FMT, STR_ARG(am_text_of(request, "user")));
+}
+
 static void add_cause(const struct firing *f, struct json_object *line, struct buf *b)
 {
     struct str cause = am_text_of(line, "cause");
 
     if (str_starts(cause, STR("responder:")))
-        add_requester(f, line, "responder", b);
+        add_request(f, line, b);
     else if (str_eq_c(cause, "owner"))
         add_requester(f, line, "reassigned", b);
     else if (str_starts(cause, STR("new_alerts:")))
