@@ -232,3 +232,18 @@ def test_a_reassignment_to_a_user_is_not_mistaken_for_an_added_responder(paging:
         paging.wait_for_page("Raid", user, r"responder:\d+:reminder:1")
     assert re.match(rf"  bob/push was paged at {TIME} because demo reassigned the incident to them\.", paging.explain("Raid", "bob"))
     assert re.match(rf"  ann/push was paged at {TIME} at the request of demo\.", paging.explain("Raid", "ann"))
+
+
+def test_a_reminder_has_the_reason_of_its_page(paging: Paging) -> None:
+    def check(user: str, reason: str, text: str) -> None:
+        paging.wait_for_page("Raid", user, reason + ":reminder:1")
+        assert re.match(rf"  {user}/push was paged at {TIME} {text}\. This page was a reminder\.", paging.explain("Raid", user))
+
+    incident = paging.open_incident("Raid")
+    paging.cluster.tocsinctl("incidents", "reassign", incident, "--to-team", "storage")
+    check("ann", "owner", "at the request of demo")
+    paging.cluster.tocsinctl("incidents", "ack", incident)
+    paging.cluster.tocsinctl("incidents", "unack", incident)
+    check("ann", "ack_ended", "because the acknowledgement timed out or was removed")
+    paging.cluster.tocsinctl("schedule", "override", "disks", "bob", "--for", "1h")
+    check("bob", "shift_change", "because their on-call shift started")

@@ -133,25 +133,27 @@ static void add_request(const struct firing *f, struct json_object *page, struct
 static void add_cause(const struct firing *f, struct json_object *line, struct buf *b)
 {
     struct str cause = am_text_of(line, "cause");
+    /* A reminder or a redial adds a suffix to the reason of the original page. */
+    struct str code = str_sub(cause, 0, str_find_char(cause, ':'));
 
-    if (str_starts(cause, STR("responder:")))
+    if (str_eq_c(code, "responder"))
         add_request(f, line, b);
-    else if (str_eq_c(cause, "owner"))
+    else if (str_eq_c(code, "owner"))
         add_requester(f, line, "reassigned", b);
-    else if (str_starts(cause, STR("new_alerts:")))
+    else if (str_eq_c(code, "new_alerts"))
         buf_add_str(b, STR(" because new alerts fired after the acknowledgement"));
-    else if (str_eq_c(cause, "ack_ended"))
+    else if (str_eq_c(code, "ack_ended"))
         buf_add_str(b, STR(" because the acknowledgement timed out or was removed"));
-    else if (str_eq_c(cause, "shift_change"))
+    else if (str_eq_c(code, "shift_change"))
         buf_add_str(b, STR(" because their on-call shift started"));
-    else if (str_starts(cause, STR("firing_again")))
+    else if (str_eq_c(code, "firing_again"))
         buf_add_str(
             b, STR(" because the incident was reopened after the resolved notification was sent"));
-    else if (str_eq_c(cause, "reopened"))
+    else if (str_eq_c(code, "reopened"))
         buf_add_str(b, STR(" because the incident was reopened"));
-    else if (str_starts(cause, STR("severity:")))
+    else if (str_eq_c(code, "severity"))
         buf_add_str(b, STR(" because the severity increased"));
-    else if (str_starts(cause, STR("threshold:")))
+    else if (str_eq_c(code, "threshold"))
         buf_add_str(b, STR(" because the incident spread to more sites"));
     else if (str_starts(cause, STR("standby, ")))
         buf_add_fmt(b, " while the site was on standby (" STR_FMT ")",
@@ -185,6 +187,8 @@ static void add_page(const struct firing *f, struct json_object *line, size_t n,
     history_add_local_time(b, at_ms != 0 ? at_ms : line_time(line, "at_ms"));
     add_cause(f, line, b);
     buf_add_char(b, '.');
+    if (str_contains(am_text_of(line, "cause"), STR(":reminder:")))
+        buf_add_str(b, STR(" This page was a reminder."));
     add_late(f, b);
     if (duplicate_cause.n > 0) {
         buf_add_str(b, STR(" The page may be a duplicate because "));
