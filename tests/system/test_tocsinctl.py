@@ -10,6 +10,8 @@ import threading
 
 import pytest
 
+from edge import GOOD, Edge
+
 TOOL = os.environ["TOCSINCTL"]
 MAN = os.path.join(os.path.dirname(__file__), "../../docs/man/tocsinctl.1")
 
@@ -446,3 +448,20 @@ def test_planned_work_is_warned_of_like_a_silence(run, stub):
     stub.answers["POST", "/api/v1/silences/preview"] = (200, {"alerts": 0})
     r = run("maintenance", "preview", "team!=storage")
     assert r.returncode == 0 and "this silence also matches every alert that has no team label" in r.stderr
+
+
+def test_backup_does_not_use_a_subcommand_as_its_file_name(tmp_path):
+    def backup(*args):
+        return subprocess.run([TOOL, "backup", *args, "--data", "data"], cwd=tmp_path, capture_output=True, text=True, timeout=60)
+
+    (tmp_path / "am.yml").write_text(GOOD)
+    Edge(str(tmp_path)).ready().end()
+    for word in ("list", "restore", "status", "verfy"):
+        r = backup(word)
+        assert r.returncode == 1 and f'unknown command "backup {word}"' in r.stderr and f"backup make {word}" in r.stderr, r
+        assert not (tmp_path / word).exists()
+    (tmp_path / "all").mkdir()
+    for args in (["make", "list"], ["./status"], ["nightly"], ["all"], ["list"]):  # The last two destinations exist.
+        r = backup(*args)
+        assert r.returncode == 0 and "created a backup" in r.stdout, r
+    assert 'Warning: "list" is not a subcommand' in r.stderr

@@ -265,7 +265,8 @@ static const struct cli_command commands[] = {
         .summary = "Back up a daemon's data directory",
         .text = "Backs up the data directory of an edge or a global node. The daemon can be\n"
                 "running or stopped. Run the command on the daemon's machine, as the daemon's\n"
-                "user or as root. You can omit the word \"make\".\n\n"
+                "user or as root. You can omit the word \"make\", unless FILE is a new file\n"
+                "whose name looks like a command, such as \"list\".\n\n"
                 "Without --data, the command uses /var/lib/tocsin-edge or\n"
                 "/var/lib/tocsin-global, provided that only one of them contains a database.\n\n"
                 "An existing FILE is replaced only after the new backup is complete. If FILE\n"
@@ -277,6 +278,7 @@ static const struct cli_command commands[] = {
                 "Example:\n"
                 "  tocsinctl backup /var/backups/tocsin-edge --keep 48 --verify",
         .is_group_default = true,
+        .creates_file = true,
         .sets = {CLI_SET(make_options)},
         .run = run_make,
     },

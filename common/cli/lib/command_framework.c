@@ -236,19 +236,46 @@ static int no_command(const struct line *l)
                : cli_help_all(l->tables, l->tables_n);
 }
 
-/* Warns if the first argument looks like a subcommand. As in amtool, "silence list" runs "silence
- * query" with alertname="list", which is rarely what the user wants. */
-static void warn_about_verb(const struct line *l, const struct cli_command *c)
+static bool is_one_of(const char *word, const char *const *words, size_t n)
+{
+    for (size_t i = 0; i < n; i++) {
+        if (strcmp(word, words[i]) == 0)
+            return true;
+    }
+    return false;
+}
+
+/* Returns whether l->word, the first argument of the group's default command `c`, was probably
+ * meant as a subcommand. */
+static bool looks_like_subcommand(const struct line *l, const struct cli_command *c)
 {
     static const char *const verbs[] = {"list",   "ls",     "show", "get",    "all",
                                         "delete", "remove", "rm",   "create", "new"};
+    /* These words are plausible alert names, but not plausible file names. */
+    static const char *const file_verbs[] = {"check",   "help", "info",  "prune",
+                                             "restore", "run",  "start", "status"};
 
-    for (size_t i = 0; i < ARRAY_SIZE(verbs); i++) {
-        if (strcmp(l->word, verbs[i]) == 0)
-            cli_warn("\"%s\" is not a subcommand, so it is used as %s for \"%s\"; see %s %s --help",
-                     l->word, c->settings == CLI_SETTINGS_AMTOOL ? "the alert name" : "an argument",
-                     c->name, cli_program(), l->name);
-    }
+    return is_one_of(l->word, verbs, ARRAY_SIZE(verbs)) ||
+           (c->creates_file && (is_one_of(l->word, file_verbs, ARRAY_SIZE(file_verbs)) ||
+                                find_similar_command(l).n > 0));
+}
+
+/* Runs the default command of a group. As in amtool, "silence list" runs "silence query" with
+ * alertname="list". That is rarely what the user wants, so it causes a warning. */
+static int run_group_default(const struct line *l, const struct cli_command *c)
+{
+    if (l->word != NULL && c->args_max == 0)
+        return unknown_command(l);
+    if (l->word == NULL || !looks_like_subcommand(l, c))
+        return run_command(c, l, c->run);
+    if (c->creates_file && access(l->word, F_OK) < 0)
+        return cli_fail("unknown command \"%s %s\"; see %s %s --help, or use \"%s %s\" to create a "
+                        "file with that name",
+                        l->name, l->word, cli_program(), l->name, c->name, l->word);
+    cli_warn("\"%s\" is not a subcommand, so it is used as %s for \"%s\"; see %s %s --help",
+             l->word, c->settings == CLI_SETTINGS_AMTOOL ? "the alert name" : "an argument",
+             c->name, cli_program(), l->name);
+    return run_command(c, l, c->run);
 }
 
 static int run_line(const struct line *l)
@@ -266,10 +293,8 @@ static int run_line(const struct line *l)
         return cli_help_command(c);
     if (c == NULL && !l->help) {
         c = find_group_default(l);
-        if (c != NULL && l->word != NULL && c->args_max == 0)
-            return unknown_command(l);
-        if (c != NULL && l->word != NULL)
-            warn_about_verb(l, c);
+        if (c != NULL)
+            return run_group_default(l, c);
     }
     return c != NULL ? run_command(c, l, c->run) : no_command(l);
 }

@@ -58,6 +58,9 @@ struct cli_command {
     /* Whether this is the default command of its group, so that the last word of the name can be
      * omitted. For example, "alert" runs "alert query". */
     bool is_group_default;
+    /* Whether the first argument is a file that the command creates. If the last word of the name
+     * is omitted, a new file name that looks like a subcommand is rejected. */
+    bool creates_file;
     enum cli_settings settings;
     struct cli_option_set sets[CLI_SETS_MAX];
     /* Runs the command and returns the exit status, 0 or 1. */
