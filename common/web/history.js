@@ -55,19 +55,23 @@ const EVENTS = {
 // The API names these settings as the user when they cause an action.
 const AUTOMATIC_ACTORS = ["ack_timeout", "reopen_window"];
 
+// tocsinctl uses the same texts (common/cli/history/history_incident_text.c).
 const PAGE_REASONS = {
   step: "escalation step",
-  ack_ended: "incident was unacknowledged",
-  shift_change: "on-call shift changed",
-  owner: "owning team changed",
-  new_alerts: "new alerts",
-  reopened: "incident reopened",
-  firing_again: "alert is firing again",
-  severity: "severity increased",
-  threshold: "more sites affected",
+  ack_ended: "the acknowledgement timed out or was removed",
+  shift_change: "the on-call shift changed",
+  owner: "the owning team changed",
+  given: "the incident was reassigned",
+  new_alerts: "new alerts fired after the acknowledgement",
+  reopened: "the incident was reopened",
+  firing_again: "the incident was resolved but is firing again",
+  severity: "the severity increased",
+  threshold: "the incident spread to more sites",
   responder: "asked to respond",
-  given: "incident reassigned",
+  standby: "sent on standby",
 };
+
+const PAGE_REASON_SUFFIXES = { reminder: "reminder", redial: "second call after a busy signal" };
 
 /** Reasons why a page or notification may have been sent twice. */
 const DUPLICATE_CAUSES = {
@@ -117,7 +121,8 @@ export function eventLabel(event, who, tag) {
  */
 export function pageReason(text) {
   const [code = "", ...remarks] = text.split(", "), [reason = "", ...suffixes] = code.split(":");
-  return [labelOf(PAGE_REASONS, reason), ...suffixes.filter(suffix => suffix === "reminder" || suffix === "redial"),
+  return [labelOf(PAGE_REASONS, reason),
+    ...Object.entries(PAGE_REASON_SUFFIXES).filter(([suffix]) => suffixes.includes(suffix)).map(([, label]) => label),
     ...remarks.map(remark => remark.replace(/: (\w+)$/, (_, cause) => `: ${labelOf(DUPLICATE_CAUSES, cause)}`))].join(", ");
 }
 

@@ -241,9 +241,9 @@ def test_a_reminder_has_the_reason_of_its_page(paging: Paging) -> None:
 
     incident = paging.open_incident("Raid")
     paging.cluster.tocsinctl("incidents", "reassign", incident, "--to-team", "storage")
-    check("ann", "owner", "at the request of demo")
+    check("ann", "owner", "because the owning team changed at the request of demo")
     paging.cluster.tocsinctl("incidents", "ack", incident)
     paging.cluster.tocsinctl("incidents", "unack", incident)
     check("ann", "ack_ended", "because the acknowledgement timed out or was removed")
     paging.cluster.tocsinctl("schedule", "override", "disks", "bob", "--for", "1h")
-    check("bob", "shift_change", "because their on-call shift started")
+    check("bob", "shift_change", "because the on-call shift changed")

@@ -161,6 +161,17 @@ def test_show(run, stub):
         assert word not in r.stdout
 
 
+def test_page_reasons_have_the_same_text_as_in_the_web_interface(run, stub):
+    with open(os.path.join(os.path.dirname(__file__), "../../common/web/history.js"), encoding="utf-8") as f:
+        script = f.read()
+    reasons, suffixes = (dict(re.findall(r'(\w+): "(.*?)"', re.search(rf"const {name} = {{(.*?)}};", script, re.S)[1]))
+                         for name in ("PAGE_REASONS", "PAGE_REASON_SUFFIXES"))
+    assert len(reasons) > 10 and len(suffixes) == 2
+    reasons |= {f"step:{suffix}:1": f"{reasons['step']}, {text}" for suffix, text in suffixes.items()}
+    stub.answers["GET", "/api/v1/incidents/1"] = (200, {"id": "1", "pages": [{"reason": code} for code in reasons]})
+    assert run("incidents", "show", "1").stdout.split("REASON\n")[1].splitlines() == list(reasons.values())
+
+
 def test_an_edge_tells_the_timeline_beside_the_incident(run, stub):
     noted = {"v": 1, "incident": INCIDENT, "timeline": [{"at": "2026-11-22T18:00:00.000Z", "what": "note", "who": "ann", "text": "row 4"}]}
     stub.answers["GET", "/api/v1/incidents/1"] = (200, noted)

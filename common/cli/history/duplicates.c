@@ -4,6 +4,7 @@
 #include "common/base/map.h"
 #include "common/base/vec.h"
 #include "common/cli/history/history.h"
+#include "common/cli/history/history_incident_text.h"
 #include "common/cli/history/history_merge.h"
 #include "common/cli/history/history_text.h"
 #include "common/cli/lib/table.h"
@@ -64,20 +65,13 @@ static struct str route_of(struct str group)
 
 static const char *page_reason(const struct history_event *now)
 {
-    static const char *const words[][2] = {
-        {"step", "the incident was not acknowledged, so the escalation continued"},
-        {"new_alerts", "new alerts fired after the acknowledgement"},
-        {"firing_again", "the incident was reopened after the resolved notification was sent"},
-        {"severity", "the severity increased"},
-        {"threshold", "the incident spread to more sites"}};
+    const char *cause = history_page_cause(now->cause);
 
     if (now->duplicate_cause.n > 0)
         return "another node may have sent the same page, or a response was lost";
-    for (size_t i = 0; i < ARRAY_SIZE(words); i++) {
-        if (str_starts(now->cause, str_from(words[i][0])))
-            return words[i][1];
-    }
-    return "another page was sent for the same incident";
+    if (str_starts(now->cause, STR("step")))
+        return "the incident was not acknowledged, so the escalation continued";
+    return cause != NULL ? cause : "another page was sent for the same incident";
 }
 
 static const char *why(const struct history_event *now, const struct history_event *before)

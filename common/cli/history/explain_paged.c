@@ -80,12 +80,15 @@ static void add_step(const struct firing *f, struct json_object *line, struct bu
                     STR_ARG(am_text_of(action, "user")));
 }
 
-static void add_requester(const struct firing *f, struct json_object *line, const char *what,
-                          struct buf *b)
+/* Appends the user who reassigned the incident to its current team. Appends nothing if a
+ * configuration change moved the incident. */
+static void add_reassigner(const struct firing *f, struct json_object *line, struct buf *b)
 {
-    struct json_object *action = find_earlier_line(f, line, what);
+    struct json_object *action = find_earlier_line(f, line, "reassigned");
+    struct str text = am_text_of(action, "cause");
 
-    if (action != NULL)
+    if (str_starts(text, STR("team ")) &&
+        str_eq(str_sub(text, strlen("team "), str_find_char(text, ':')), am_text_of(line, "team")))
         buf_add_fmt(b, " at the request of " STR_FMT, STR_ARG(am_text_of(action, "user")));
 }
 
@@ -133,33 +136,19 @@ static void add_request(const struct firing *f, struct json_object *page, struct
 static void add_cause(const struct firing *f, struct json_object *line, struct buf *b)
 {
     struct str cause = am_text_of(line, "cause");
-    /* A reminder or a redial adds a suffix to the reason of the original page. */
-    struct str code = str_sub(cause, 0, str_find_char(cause, ':'));
+    const char *clause = history_page_cause(cause);
 
-    if (str_eq_c(code, "responder"))
+    if (str_starts(cause, STR("responder:")))
         add_request(f, line, b);
-    else if (str_eq_c(code, "owner"))
-        add_requester(f, line, "reassigned", b);
-    else if (str_eq_c(code, "new_alerts"))
-        buf_add_str(b, STR(" because new alerts fired after the acknowledgement"));
-    else if (str_eq_c(code, "ack_ended"))
-        buf_add_str(b, STR(" because the acknowledgement timed out or was removed"));
-    else if (str_eq_c(code, "shift_change"))
-        buf_add_str(b, STR(" because their on-call shift started"));
-    else if (str_eq_c(code, "firing_again"))
-        buf_add_str(
-            b, STR(" because the incident was reopened after the resolved notification was sent"));
-    else if (str_eq_c(code, "reopened"))
-        buf_add_str(b, STR(" because the incident was reopened"));
-    else if (str_eq_c(code, "severity"))
-        buf_add_str(b, STR(" because the severity increased"));
-    else if (str_eq_c(code, "threshold"))
-        buf_add_str(b, STR(" because the incident spread to more sites"));
+    else if (clause != NULL)
+        buf_add_fmt(b, " because %s", clause);
     else if (str_starts(cause, STR("standby, ")))
         buf_add_fmt(b, " while the site was on standby (" STR_FMT ")",
                     STR_ARG(str_sub(cause, strlen("standby, "), cause.n)));
     else
         add_step(f, line, b);
+    if (str_starts(cause, STR("owner")))
+        add_reassigner(f, line, b);
 }
 
 /* Appends a note if the global tier received the alert much later than the edges did. */

@@ -7,17 +7,24 @@
 
 /* ---- Reasons and causes ---- */
 
-static const char *const page_reasons[][2] = {
-    {"step", "escalation step"},
+/* PAGE_REASONS in common/web/history.js has the same texts as the next two tables. */
+
+/* Reasons whose text can follow "because". */
+static const char *const page_causes[][2] = {
     {"ack_ended", "the acknowledgement timed out or was removed"},
-    {"shift_change", "on-call shift started"},
-    {"owner", "the incident has a new owner"},
+    {"shift_change", "the on-call shift changed"},
+    {"owner", "the owning team changed"},
+    {"given", "the incident was reassigned"},
     {"new_alerts", "new alerts fired after the acknowledgement"},
     {"reopened", "the incident was reopened"},
-    {"firing_again", "the incident is firing again"},
+    {"firing_again", "the incident was resolved but is firing again"},
     {"severity", "the severity increased"},
     {"threshold", "the incident spread to more sites"},
-    {"responder", "requested by a user"},
+};
+
+static const char *const other_page_reasons[][2] = {
+    {"step", "escalation step"},
+    {"responder", "asked to respond"},
     {"standby", "sent on standby"},
 };
 
@@ -90,11 +97,18 @@ static void add_with_duplicate_cause(struct buf *b, struct str text)
         buf_add_str(b, text);
 }
 
+const char *history_page_cause(struct str reason)
+{
+    return TRANSLATE(page_causes, leading_code(reason));
+}
+
 void history_add_page_reason(struct buf *b, struct str reason)
 {
     struct str code = str_sub(reason, 0, str_find_char(reason, ','));
-    const char *text = TRANSLATE(page_reasons, leading_code(code));
+    const char *text = history_page_cause(code);
 
+    if (text == NULL)
+        text = TRANSLATE(other_page_reasons, leading_code(code));
     if (text == NULL) {
         add_with_duplicate_cause(b, reason);
         return;

@@ -15,5 +15,8 @@ void history_translate_timeline_entry(struct json_object *entry);
 /* Appends the readable form of a page reason such as "ack_ended:reminder:1". An unknown reason is
  * appended unchanged. */
 void history_add_page_reason(struct buf *b, struct str reason);
+/* Returns a clause for a page reason that can follow "because". Returns NULL for an escalation
+ * step, a responder, a page sent on standby or an unknown reason. */
+const char *history_page_cause(struct str reason);
 /* Appends a clause that says why a page may be a duplicate. It can follow "because". */
 void history_add_page_duplicate_reason(struct buf *b, struct str cause);
