@@ -149,7 +149,7 @@ def refusals():
         return head != p and o.startswith(head + " failed, because ")
 
     def regex(p, o):
-        return "error parsing regexp: " in p and o.startswith(p.split("error parsing regexp: ")[0] + "regular expression: ")
+        return "error parsing regexp: " in p and o.startswith(p.split("error parsing regexp: ")[0] + "invalid regular expression: ")
 
     def set_named(p, o):
         """The text of 0.34 names the set of matchers; the rest is the same, but for the words of the regular expressions' library."""

@@ -331,7 +331,7 @@ def test_a_reload_changes_the_outputs_but_not_to_kafka(start):
     d.wait("alertmanagerStartupEvent", 1)
     d.configure({"kafka_outputs": [{"brokers": ["k:9092"], "topic": "events"}]})
     status, answer = request(d.url + "/-/reload", method="POST")
-    assert status == 500 and "kafka_outputs do not work here" in str(answer)
+    assert status == 500 and "kafka_outputs is not supported" in str(answer)
     d.configure({"stdout_outputs": [{}]})
     assert request(d.url + "/-/reload", method="POST")[0] == 200
     d.api("/alerts", [{"labels": {"alertname": "A"}}])

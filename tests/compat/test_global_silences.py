@@ -123,9 +123,10 @@ def test_a_site_goes_down_as_planned(world: World) -> None:
     wait_for("its incident", PATIENCE_S, lambda: c.incidents("g1", f"?site={PLANNED}"))
     window = [f"site={PLANNED}", "--duration=2h", "--every=1w", "--time-zone=Europe/Berlin"]
     preview = c.tocsinctl("maintenance", "preview", *window).stdout
-    assert re.fullmatch(r"of what fires now: 1 alert\n  Rack \(root\)\n(again at \S+T\S+\+0[12]:00\n){3}", preview)
+    assert re.fullmatch(r"the maintenance window covers 1 currently firing alert\n  Rack \(root\)\n"
+                        r"(repeats at \S+T\S+\+0[12]:00\n){3}", preview)
     planned = c.tocsinctl("maintenance", "add", *window, "--comment=new racks")
-    assert planned.stderr.startswith("of what fires now: 1 alert\n  Rack (root)\nagain at ")
+    assert planned.stderr.startswith("the maintenance window covers 1 currently firing alert\n  Rack (root)\nrepeats at ")
     listed = json.loads(c.tocsinctl("maintenance", "list", "-o", "json").stdout)["silences"]
     assert [(s["id"], s["state"], s["every"], s["alerts"]) for s in listed] == [(planned.stdout.strip(), "active", "1w", 1)]
     c.kill(f"{PLANNED}/e1", signal.SIGTERM)
@@ -162,12 +163,12 @@ def test_a_site_that_was_cut_off_has_it_when_it_is_back(world: World, number: in
     (USER, ["site=ams1", "--duration=0"], 1, "duration must be greater than 0"),
     (USER, ["site=ams1", "--end=2020-01-31T13:00:00Z"], 1, "--end 2020-01-31T13:00:00Z is in the past"),
     (USER, ["site=ams1", "--start=2020-01-31T13:00:00Z"], 1, "end time can't be in the past"),
-    (USER, ["site=ams2"], 0, "there is no such site; there are "),
-    (USER, ["ams1"], 0, 'ams1 is a site: is site="ams1" meant?'),
-    (USER, ["datacenter=ams1"], 0, "no alert has had a label datacenter so far"),
-    (USER, ["team=storage", "team=mail"], 1, 'no alert has both team="storage" and team="mail"'),
-    ("eve", ["site=ams1"], 1, "eve belongs to no team"),
-    ("bob", ["team=mail"], 1, "only alerts of other teams than those of bob can match"),
+    (USER, ["site=ams2"], 0, "the silence does not match any known site (known sites: "),
+    (USER, ["ams1"], 0, 'ams1 is the name of a site, not an alert; did you mean site="ams1"?'),
+    (USER, ["datacenter=ams1"], 0, "no known alert has the label datacenter"),
+    (USER, ["team=storage", "team=mail"], 1, 'no alert can match both team="storage" and team="mail"'),
+    ("eve", ["site=ams1"], 1, "eve is not a member of any team"),
+    ("bob", ["team=mail"], 1, "select only alerts of teams that bob is not a member of"),
 ])
 def test_what_would_silence_nothing_is_said_at_once(world: World, user: str, args: list[str], status: int, says: str) -> None:
     for command in ("preview", "add"):

@@ -138,7 +138,7 @@ def test_an_edge_goes_on_where_the_alertmanager_stopped(alertmanager, tmp_path):
         for s in before:  # all were taken in one step
             wait_for("its line", 30, lambda s=s: noted(edge, s["id"]) == [s["comment"]])
         for file, count in (("silences", 4), ("nflog", 1)):
-            assert re.search(rf'component=import msg="taken over from an Alertmanager" file={file} .*taken={count} .*invalid=0',
+            assert re.search(rf'component=import msg="imported an Alertmanager data file" file={file} .*taken={count} .*invalid=0',
                              edge.logged()), edge.logged()
             assert f'tocsin_import_records_total{{file="{file}",result="taken"}} {count}\n' in request(edge.url + "/metrics")[1]
         edge.fire("Muted")
@@ -168,7 +168,7 @@ def test_an_edge_goes_on_where_the_alertmanager_stopped(alertmanager, tmp_path):
         wrong = subprocess.run([*export, os.path.join(folder, "before"), folder], capture_output=True, text=True, check=False)
         assert wrong.returncode == 1 and "tocsin.db: No such file" in wrong.stderr and not os.path.exists(os.path.join(folder, "nflog"))
         said = subprocess.run([*export, os.path.join(folder, "after"), os.path.join(folder, "before")], capture_output=True, text=True, check=True)
-        assert said.stdout == "4 silences and 3 notifications\n"
+        assert said.stdout == "exported 4 silences and 3 notification log entries\n"
         back = Daemon(folder, "back", alertmanager, ports + 4, "before")
         daemons.append(back)
         assert back.silences() == changed
@@ -203,7 +203,7 @@ def test_a_damaged_file_is_taken_as_far_as_it_goes(alertmanager, tmp_path):
         try:
             kept = [s["id"] for s in edge.silences()]
             assert len(kept) == 3 and set(kept) < set(ids)
-            assert "a record of an Alertmanager's file cannot be used" in edge.logged()
+            assert "failed to import a record from an Alertmanager data file" in edge.logged()
             edge.stop()
         finally:
             if edge.process.poll() is None:
@@ -221,7 +221,7 @@ def test_a_file_that_cannot_be_read_does_not_stop_the_start(tmp_path):
     os.makedirs(os.path.join(folder, "data", "nflog"))
     edge = Daemon(folder, "edge", edge_program, port + 1, "data")
     edge.stop()
-    assert edge.logged().count("an Alertmanager's file cannot be read") == 1
+    assert edge.logged().count("cannot read an Alertmanager data file") == 1
     os.rmdir(os.path.join(folder, "data", "nflog"))
     with open(os.path.join(folder, "data", "nflog"), "wb"):
         pass

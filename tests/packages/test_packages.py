@@ -176,7 +176,7 @@ def back_up_and_restore(host, kind):
     switch_on, bring_back = (text.replace("tocsin-edge", kind) for _, text in blocks("recovery.md", "Backups"))
     host.run(switch_on)
     host.run(f"systemctl start tocsin-backup@{kind}")
-    assert "all is well" in host.read(f"/var/log/units/tocsin-backup@{kind}.service.log")
+    assert "verified successfully" in host.read(f"/var/log/units/tocsin-backup@{kind}.service.log")
     host.run(bring_back)
 
 
@@ -302,7 +302,7 @@ def test_systemd_runs_the_units_as_they_ship(bare, new):
             m.run(f"systemctl enable --now {name}")
             m.run(blocks("recovery.md", "Backups")[0][1].replace("tocsin-edge", name))
             m.run(f"systemctl start tocsin-backup@{name}")
-            assert "all is well" in m.run(f"journalctl --no-pager -u tocsin-backup@{name}")
+            assert "verified successfully" in m.run(f"journalctl --no-pager -u tocsin-backup@{name}")
         renew_by_timer(m)
         assert "brought to fra1/e1" in m.run("journalctl --no-pager -u tocsin-pki-renew")
         assert timers(m) == TIMERS
@@ -473,7 +473,7 @@ def test_takes_the_place_of_debians_alertmanagers_and_gives_it_back(bare, new, h
             change(f"B{i}", f"A{i}")
         for host in hosts:
             assert muted in host.run("tocsinctl --alertmanager.url=http://localhost:9093 silence query -q")
-            assert "taken over from an Alertmanager" in host.log("tocsin-edge")
+            assert "imported an Alertmanager data file" in host.log("tocsin-edge")
         later = hosts[1].run("tocsinctl --alertmanager.url=http://localhost:9093 silence add alertname=Later --comment=x").strip()
         netns.until(time.time() + 5)
         prometheus.fire("Later")

@@ -41,7 +41,7 @@ def test_every_service_says_whose_what_and_where(tmp_path: Path) -> None:
         for kind, said in story.until_heard("first", "DiskFull", "^storage: ", KINDS).items():
             check_head(kind, said, "storage", "DiskFull", "fra1")
             assert f"/#/incidents/{story.incident('DiskFull')}" in said.url + said.text, (kind, said)
-            assert "critical" in said.text and "since" in said.text.lower(), (kind, said)
+            assert "critical" in said.text and re.search(r"Started \d|[Ss]ince\W", said.text), (kind, said)
             assert kind not in ESCAPED or ESCAPED[kind] in raw_text(said), (kind, said.raw)
         for kind, said in story.until_heard("first", "Crowd", "^storage: ", KINDS).items():
             assert kind == "pagerduty" or re.search(r"50 alerts: .* and \d+ more", said.text), (kind, said.text)
@@ -52,14 +52,14 @@ def test_every_service_says_whose_what_and_where(tmp_path: Path) -> None:
         for kind, said in story.until_heard("first", "DiskFull", f"Acknowledged by {USER}: ", CHAT).items():
             assert "please" in said.text, (kind, said.text)
         story.post("fra1", "DiskFull", HOSTILE, endsAt=ENDS)
-        for kind, said in story.until_heard("later", "DiskFull", "^Over: ", CHAT).items():
-            assert "over after" in said.text.lower(), (kind, said.text)
+        for kind, said in story.until_heard("later", "DiskFull", "^Resolved: ", CHAT).items():
+            assert re.search(r"[Rr]esolved after \d|Duration\W+\d", said.text), (kind, said.text)
 
         story.cluster.cut("fra1")
         story.post("fra1", "NetDown", "No way out")
         for kind, said in story.until_heard("edge", "NetDown", "^storage: ", KINDS).items():
             check_head(kind, said, "storage", "NetDown", "fra1")
-            assert kind == "pagerduty" or "reaches no global node" in said.text, (kind, said.text)
+            assert kind == "pagerduty" or "cannot reach a global node" in said.text, (kind, said.text)
             assert "/#/incidents/" in said.url + said.text, (kind, said)
     finally:
         story.close()

@@ -46,10 +46,10 @@ def wait_says(c, node, status, text):
 
 def test_a_missing_peer_is_waited_for_and_then_done_without(cluster):
     start(cluster, "e1", "10m")
-    wait_says(cluster, "e1", 503, "waiting for the cluster to settle: 1 of 2 expected edges are here\n")
+    wait_says(cluster, "e1", 503, "waiting for the cluster to settle: 1 of 2 expected edges are in the cluster\n")
     cluster.kill("fra1/e1")
     start(cluster, "e1", "1s")
-    wait_says(cluster, "e1", 200, "OK, degraded: 1 of 2 expected edges are here\n")
+    wait_says(cluster, "e1", 200, "OK, degraded: 1 of 2 expected edges are in the cluster\n")
     start(cluster, "e2", "10m")  # with both there it need not wait for that
     for node in ("e1", "e2"):
         wait_says(cluster, node, 200, "OK")
@@ -59,4 +59,4 @@ def test_a_missing_peer_is_waited_for_and_then_done_without(cluster):
     assert "\ntocsin_cluster_peers_expected 2\n" in metrics and "\ntocsin_cluster_peers_missing 0\n" in metrics
     expect(cluster, 3)
     cluster.processes["fra1/e1"].send_signal(signal.SIGHUP)
-    wait_says(cluster, "e1", 200, "OK, degraded: 2 of 3 expected edges are here\n")
+    wait_says(cluster, "e1", 200, "OK, degraded: 2 of 3 expected edges are in the cluster\n")

@@ -71,7 +71,7 @@ def test_a_key_in_the_call_acknowledges(tmp_path: Any, service: Any) -> None:
         assert [(i["state"], i["acked_by"]) for i in cluster.incidents("g1")] == [("acknowledged", "ann")]
 
         status, answer = post(url, {"MessageSid": "SM" + "1" * 32, "From": call["to"], "Body": "1"})
-        assert status == 200 and "<Message>DiskFull: ann has acknowledged it already.</Message>" in answer, answer
+        assert status == 200 and "<Message>DiskFull was already acknowledged by ann.</Message>" in answer, answer
         assert [s["status"] for s in service.said()] == ["firing", "firing"]  # she needs no message about what she has done
     finally:
         cluster.stop()

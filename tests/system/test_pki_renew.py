@@ -26,7 +26,8 @@ def test_what_ends_soon_is_renewed_and_brought_to_its_node(tmp_path: Any) -> Non
     before = {name: (tmp_path / name).read_text() for name in ("edge.pem", "pki/global.g1.pem", "pki/site.fra1.edge.e2.pem", "pki/ca.crl")}
 
     r = renew("exit 3", "--all")
-    assert r.returncode == 1 and "fra1/e1: the push command failed (3); the next run tries again" in r.stderr
+    assert r.returncode == 1
+    assert "fra1/e1: the push command failed with status 3, so the node may still have its old files; the next run will try" in r.stderr
     assert [name for name, text in before.items() if (tmp_path / name).read_text() != text] == [
         "edge.pem",
         "pki/global.g1.pem",
@@ -48,17 +49,18 @@ def test_what_ends_soon_is_renewed_and_brought_to_its_node(tmp_path: Any) -> Non
     assert r.returncode == 0, r.stderr
     assert sorted(log.read_text().splitlines()) == ["fra1/e1 fra1 e1", "fra1/e2 fra1 e2", "g1  g1"]  # e2 for the revocation list
     r = renew("exit 3", "--all")
-    assert (r.returncode, r.stdout) == (0, "nothing ends within 30 days\n")
+    assert r.returncode == 0
+    assert r.stdout == "nothing to renew: the node certificates and the revocation list are valid for more than 30 days\n"
     assert run("pki", "renew", "user/ann", *pki).returncode == 0
     (tmp_path / "edge.pem").unlink()
     r = run("pki", "renew", "fra1/e1", "fra1/e2", *pki)
-    assert r.returncode == 1 and f"fra1/e1: {tmp_path}/edge.pem ends at 2" in r.stderr and "fra1/e2  " in r.stdout
+    assert r.returncode == 1 and f"fra1/e1: cannot renew {tmp_path}/edge.pem, which expires 2" in r.stderr and "fra1/e2  " in r.stdout
     for args, mistake in (
-        (["--all", "g1"], "give names, or --all"),
-        ([], "give names, or --all"),
-        (["ams1/e1"], "that is not revoked"),
-        (["--all", "--days", "20"], "each run renews everything"),
-        (["--all", "--within", "x"], "is no number of days"),
+        (["--all", "g1"], "specify either certificate names or --all"),
+        ([], "specify either certificate names or --all"),
+        (["ams1/e1"], "does not exist or has been revoked"),
+        (["--all", "--days", "20"], "every run would renew all certificates"),
+        (["--all", "--within", "x"], "expected a number of days"),
     ):
         r = run("pki", "renew", *args, *pki)
         assert r.returncode == 1 and mistake in r.stderr, (args, r)
@@ -79,4 +81,4 @@ def test_a_folder_may_be_named_from_anywhere_and_move(tmp_path: Any, monkeypatch
         r = run("pki", "renew", "fra1/e1", "--dir", folder)
         lines = r.stdout.splitlines()
         assert r.returncode == 0 and len(lines) == 1, r  # once, whatever the folder was called before
-        assert lines[0].startswith(f"fra1/e1  {folder}/site.fra1.edge.e1.pem  until"), r
+        assert lines[0].startswith(f"fra1/e1  {folder}/site.fra1.edge.e1.pem  renewed, expires"), r

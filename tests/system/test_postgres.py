@@ -200,7 +200,7 @@ def test_what_was_forgotten_before_it_could_go_there_is_counted(tmp_path: Path, 
     postgres.start()
     wait_for("what is left", PATIENCE_S, lambda: there() == [*range(1, 11), 18, 19, 20])
     assert copier.metric("missed_blocks_total") == 7
-    wait_for("the log", PATIENCE_S, lambda: "a part of the history was forgotten here before PostgreSQL had it" in copier.log())
+    wait_for("the log", PATIENCE_S, lambda: "entries were deleted locally before they could be copied to PostgreSQL" in copier.log())
     copier.end()
 
     add(10)
@@ -210,7 +210,7 @@ def test_what_was_forgotten_before_it_could_go_there_is_counted(tmp_path: Path, 
     assert copier.metric("missed_blocks_total") == 5
     copier.end()
     copier.start()
-    wait_for("a look", PATIENCE_S, lambda: copier.log().count("the history goes to PostgreSQL") > 3)
+    wait_for("a look", PATIENCE_S, lambda: copier.log().count("copying the history to PostgreSQL") > 3)
     assert copier.metric("missed_blocks_total") == 0
     copier.end()
     file.close()
@@ -264,14 +264,14 @@ def test_the_file_with_the_password_is_followed_and_never_told(tmp_path: Path, p
     folder, file = make(tmp_path, "g6", f"{postgres.dsn} password='se cret")
     file.add(lines(70, now_ms() - 1000, now_ms(), alerts_n=50))
     copier = Copier(folder, "g6")
-    wait_for("the mistake", PATIENCE_S, lambda: "not a connection string" in copier.log())
+    wait_for("the mistake", PATIENCE_S, lambda: "invalid connection string" in copier.log())
     (folder / "dsn").write_text(f"host={postgres.folder} user=nobody password=secret dbname=postgres")
     wait_for("the refusal", PATIENCE_S, lambda: 'role \\"nobody\\" does not exist' in copier.log())
     assert copier.metric("lag_seconds") > 0 and copier.metric("errors_total") > 0
     (folder / "dsn").write_text(f"{postgres.dsn} password=secret")
     wait_rows(postgres, "g6", 70)
     copier.end()
-    assert "everybody on this machine can read the password" in copier.log()
+    assert "PostgreSQL password is accessible to all users on this machine" in copier.log()
     assert "secret" not in copier.log() and "cret" not in copier.log().replace("secret", "")
 
 

@@ -46,7 +46,7 @@ def test_blocks_lost_in_a_failover_are_copied_again(tmp_path: Path, postgres: Po
 
     assert copier.metric("errors_total") == 0 and copier.metric("missed_blocks_total") == 0
     copier.end()
-    assert "copying it again" in copier.log()
+    assert "copying them again" in copier.log()
     file.close()
 
 
@@ -69,7 +69,7 @@ def test_a_failover_between_two_batches_leaves_no_gap(tmp_path: Path, postgres: 
     copier.start()
     wait_for("all lines", PATIENCE_S, lambda: rows(postgres, "busy")[0] == 7001)
     copier.end()
-    assert "copying it again" in copier.log()
+    assert "copying them again" in copier.log()
     file.close()
 
 

@@ -48,7 +48,7 @@ def test_a_request_is_shown_without_its_secrets(tmp_path):
     r = ctl("team", "service=checkout", "--annotation=summary=Hello", where)
     assert r.returncode == 0 and r.stderr == ""
     first, second, third = r.stdout.split("# webhook[")[1:]
-    assert "POST http://hooks/<secret>\n" in first and "# with http_config's authorization\n" in first
+    assert "POST http://hooks/<secret>\n" in first and "# uses authorization from http_config\n" in first
     assert '"service":"checkout"' in first and '"summary":"Hello"' in first
     assert "POST http://127.0.0.1:9/<secret>\n" in second
     assert '{"name":"checkout","note":"t0k3n"}' in third
@@ -65,10 +65,10 @@ def test_a_request_is_sent_when_asked_to(service, tmp_path):
     assert path == "/hook" and headers["Authorization"] == "Bearer s3cr3t" and '"status":"resolved"' in body
     answers.put(404)
     r = ctl("team", "--send", where)
-    assert r.returncode == 1 and "=> not sent, final: unexpected status code 404\n" in r.stdout
+    assert r.returncode == 1 and "=> not sent, permanent error: unexpected status code 404\n" in r.stdout
     answers.put(503)
     r = ctl("team", "--send", where)
-    assert r.returncode == 1 and "=> not sent, would be tried again: unexpected status code 503\n" in r.stdout
+    assert r.returncode == 1 and "=> not sent, temporary error: unexpected status code 503\n" in r.stdout
 
 
 def test_a_user_is_paged_by_their_rules(tmp_path):
@@ -85,16 +85,16 @@ escalation_policies: [{name: all, steps: [{notify: [{role: primary}]}]}]
     where = f"--global.config={tmp_path}/global.yml"
     r = ctl("--user=ann", where)
     assert r.returncode == 0 and r.stderr == "", r
-    sms, gateway = r.stdout.split("## ann by ")[1:]
+    sms, gateway = r.stdout.split("## user ann, receiver ")[1:]
     assert sms.startswith("sms\n") and "/Accounts/AC1/Messages.json\n" in sms and "To=%2B49171&From=" in sms
     assert gateway.startswith("gateway, after 180 s\n") and "to=%2B49+171&key=<secret>\n" in gateway
     assert "s3cr3t" not in r.stdout
     assert "Accounts" not in ctl("gateway", "--user=ann", where).stdout
-    assert "--user ann shows what that one gets" in ctl("gateway", where).stderr
+    assert "to test with a user's details, add an option such as --user ann" in ctl("gateway", where).stderr
     r = ctl("--user=bob", "severity=critical", where)
-    assert r.returncode == 1 and "user bob has no contact phone" in r.stdout
-    assert 'there is no user "eve" in that file' in ctl("--user=eve", where).stderr
-    assert "name a receiver, or with --user somebody" in ctl(where).stderr
+    assert r.returncode == 1 and 'user bob has no contact named "phone"' in r.stdout
+    assert 'user "eve" is not defined in the configuration' in ctl("--user=eve", where).stderr
+    assert "specify a receiver to test, or use --user" in ctl(where).stderr
 
 
 def test_a_page_has_the_link_and_the_clock_of_the_file(tmp_path):
@@ -121,16 +121,16 @@ standby: {steps: [{notify: [{receiver: sms}]}]}
 """)
     r = ctl("sms", where, f"--federation.config={tmp_path}/federation.yml")
     assert r.returncode == 0 and '{"text":"ReceiverTest"}' in r.stdout, r
-    assert 'there is no receiver "sms"' in ctl("sms", where).stderr
+    assert 'receiver "sms" is not defined' in ctl("sms", where).stderr
 
 
 def test_what_cannot_be_tested_is_said(tmp_path):
     where = write(tmp_path, "{url: 'http://x/{{ .Nothing }}'}, {url_file: '/nowhere/at/all'}")
     r = ctl("team", where)
     assert r.returncode == 1
-    assert "=> cannot be built: failed to template webhook URL: template: " in r.stdout
-    assert "=> cannot be built: could not read /nowhere/at/all: " in r.stdout
-    assert 'there is no receiver "crew" in that file' in ctl("crew", where).stderr
-    assert "say where the receiver is" in ctl("team").stderr
+    assert "=> cannot build the request: failed to template webhook URL: template: " in r.stdout
+    assert "=> cannot build the request: could not read /nowhere/at/all: " in r.stdout
+    assert 'receiver "crew" is not defined in the configuration' in ctl("crew", where).stderr
+    assert "specify the file that defines the receiver" in ctl("team").stderr
     assert "am.yml:" in ctl("team", write(tmp_path, "{}")).stderr
     assert ctl("none", write(tmp_path, "{url: 'http://x'}")).returncode == 0

@@ -229,16 +229,16 @@ def test_a_token_is_shared_and_outlives_a_reload(serve, start, tmp_path):
 def test_a_file_that_is_named_is_read_when_it_comes_and_when_it_changes(serve, start, tmp_path):
     receiver, file = serve(), tmp_path / "url"
     edge = start([{"url_file": str(file)}])
-    edge.wait_log("a receiver's file can't be read")
+    edge.wait_log("cannot read a file that a receiver refers to")
     assert (edge.metric("tocsin_secret_files"), edge.metric("tocsin_secret_files_failed")) == (1, 1)
     file.write_text(f"http://127.0.0.1:{receiver.port}/one\n")
-    edge.wait_log("a receiver's file can be read again")
-    edge.wait_log("files of receivers have changed")
+    edge.wait_log("a file that a receiver refers to is readable again")
+    edge.wait_log("files that receivers refer to have changed")
     fire(edge, "A")
     assert receiver.next()[1] == "/one"
     at = len(edge.log)
     file.write_text(f"http://127.0.0.1:{receiver.port}/other\n")
-    edge.wait_log("files of receivers have changed", after=at)
+    edge.wait_log("files that receivers refer to have changed", after=at)
     fire(edge, "B")
     assert receiver.next()[1] == "/other"
     assert edge.metric("tocsin_secret_files_failed") == 0
@@ -251,7 +251,7 @@ def test_a_denied_network_is_not_reached_by_any_way(serve, start):
                  "--receivers.deny-networks=127.0.0.2/32,10.0.0.0/8")
     fire(edge)
     assert {near.next()[1], near.next()[1]} == {"/to", "/ok"}
-    edge.wait_log("the destination 127.0.0.2 is in --receivers.deny-networks")
+    edge.wait_log("the destination 127.0.0.2 is blocked by --receivers.deny-networks")
     assert "/direct" not in edge.log and edge.metric("tocsin_client_refused_destinations_total") >= 1
     assert far.told.empty()
 

@@ -73,7 +73,7 @@ class BackupRun(KillRun):
         file = self.cluster.path("backups", f"{name.replace('/', '-')}-{len(self.backups[name])}.tar")
         self.cluster.tocsinctl("backup", file, "--data", self.data(name))
         said = self.cluster.tocsinctl("backup", "verify", file).stdout
-        assert "all is well" in said, said
+        assert "verified successfully" in said, said
         self.backups[name].append(file)
 
     def may_restore(self):

@@ -76,7 +76,7 @@ def test_a_source_of_one_inhibits_at_the_other_until_it_leaves(pair):
     assert e1.metric(SOURCES % "in") == 1 and e0.metric(SOURCES % "out") == 1
     assert e0.end() == 0
     wait_until(lambda: inhibited_by(e1) == [])
-    assert "sources of inhibition end with the member" in e1.wait_log("sources of inhibition end")
+    assert "removed the inhibiting alerts shared by a peer that has left" in e1.wait_log("removed the inhibiting alerts")
 
 
 def test_by_the_flag_each_is_alone(pair):

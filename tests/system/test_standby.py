@@ -56,10 +56,10 @@ def follow(link: str, folder: str) -> None:
     phone = browser.Browser(folder)
     try:
         phone.open(link)
-        text = phone.until("You act as ann, by the link in your page")
+        text = phone.until("You are responding as ann, using the link from your page")
         assert all(said in text for said in ("DiskFull", SITE, "critical · triggered", "97 % full", "Acknowledge"))
         phone.click("#ack")
-        phone.until("Your acknowledgement holds")
+        phone.until("Incident acknowledged.")
         phone.until("Acknowledged by ann")
         phone.log_in(USER, PASSWORD)
         phone.open(f"{outside}#/incidents")
@@ -92,7 +92,7 @@ def test_an_edge_pages_and_is_answered(tmp_path: Any) -> None:
         cluster.write_configs(GLOBAL_YML, ALERTMANAGER_YML)
         cluster.start_all()
         wait_for("paging duty", 90, lambda: cluster.duty_holder(SITE))
-        assert "paged by a global node" in ask(cluster.edge_url(SITE, "e1"), "show", "ffffff").stderr
+        assert "not on standby; use a global node" in ask(cluster.edge_url(SITE, "e1"), "show", "ffffff").stderr
         cluster.cut(SITE)
         assert cluster.post_alerts(SITE, "e1", [{"labels": {"alertname": "DiskFull", "severity": "critical"},
                                                     "annotations": {"summary": "97 % full"}}]) == 200

@@ -45,8 +45,8 @@ def test_a_folder_emptied_under_a_running_edge_is_written_anew(folder: str) -> N
     post(edge, "Before")
     found = (["Before"], [silence(edge)])
     shutil.rmtree(f"{folder}/data")
-    log = edge.wait_log('msg="store works again"')
-    assert "has been deleted or replaced while it is in use" in log
+    log = edge.wait_log('msg="database writes are working again"')
+    assert "was deleted or replaced while it was in use" in log
     wait_for("the rows to be written", 30, lambda: edge.metric("tocsin_store_unconfirmed_bytes") == 0)
     edge.end(signal.SIGKILL)
     again = Edge(folder).ready()
@@ -62,7 +62,7 @@ def test_a_reader_is_waited_for_at_the_start(folder: str) -> None:
     reader.execute("BEGIN")
     assert reader.execute("SELECT count(*) FROM rows").fetchone()[0] > 0
     edge = Edge(folder)
-    edge.wait_log('msg="the store is in use by another program, waiting"')
+    edge.wait_log('msg="waiting for another process to release the database"')
     reader.close()
     assert known(edge.ready())[0] == ["Before"]
     assert edge.end() == 0
@@ -111,7 +111,7 @@ def test_a_database_that_root_has_put_back_is_left_alone(nobodys: tuple[str, Cal
     os.chmod(f"{folder}/data/tocsin.db", 0o644)
     refused = start()
     assert refused.returncode == 1
-    assert "tocsin.db can't be read and written: Permission denied; it belongs to root (mode 0644)" in refused.stderr
+    assert "tocsin.db for reading and writing: Permission denied; it is owned by root (mode 0644)" in refused.stderr
     assert not [name for name in os.listdir(f"{folder}/data") if "damaged" in name]
 
 
@@ -124,15 +124,16 @@ def test_a_folder_of_somebody_else_is_named(nobodys: tuple[str, Callable[[], sub
         refused = start()
         name = "root" if owner == 0 else "nobody"
         assert refused.returncode == 1
-        assert (f"{folder}/data can't be read and written: Permission denied; it belongs to {name} (mode {mode:04o}), "
-                "and this process runs as nobody") in refused.stderr
+        assert (f"cannot access {folder}/data for reading and writing: Permission denied; it is owned by {name} (mode {mode:04o}), "
+                "and this process is running as nobody") in refused.stderr
     os.chmod(f"{folder}/data", 0o700)
     os.rename(f"{folder}/data", f"{folder}/away")
     os.chown(folder, 0, 0)
     os.chmod(folder, 0o755)
     refused = start()
     assert refused.returncode == 1
-    assert f"mkdir {folder}/data: {folder} can't be read and written: Permission denied; it belongs to root (mode 0755)" in refused.stderr
+    assert (f"mkdir {folder}/data: cannot access {folder} for reading and writing: Permission denied; "
+            "it is owned by root (mode 0755)") in refused.stderr
 
 
 def test_a_file_of_somebody_else_is_named(nobodys: tuple[str, Callable[[], subprocess.CompletedProcess[str]]]) -> None:
@@ -141,4 +142,5 @@ def test_a_file_of_somebody_else_is_named(nobodys: tuple[str, Callable[[], subpr
     os.chmod(f"{folder}/am.yml", 0o600)
     refused = start()
     assert refused.returncode == 1
-    assert f"open {folder}/am.yml: Permission denied; it belongs to root (mode 0600), and this process runs as nobody" in refused.stderr
+    assert (f"open {folder}/am.yml: Permission denied; it is owned by root (mode 0600), "
+            "and this process is running as nobody") in refused.stderr

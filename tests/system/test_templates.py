@@ -60,7 +60,7 @@ def test_a_message_uses_the_files_and_a_broken_one_changes_nothing(edge, receive
     at = len(edge.log)
     (tmp_path / "tmpl/b.tmpl").write_text('{{ define "where" }}second{{ end')
     assert edge.ask("POST", "/-/reload")[0] == 500
-    assert "b.tmpl: template: b.tmpl:1:" in edge.wait_log("configuration mistake", at)
+    assert "b.tmpl: template: b.tmpl:1:" in edge.wait_log("configuration error", at)
     post(edge, "B")
     assert told.get(timeout=60)[0] == "/first/B"
 
@@ -74,7 +74,7 @@ def test_a_broken_template_stops_the_start(edge, tmp_path):
     edge.end()
     (tmp_path / "tmpl/a.tmpl").write_text("{{ nothing }}")
     e = Edge(tmp_path)
-    log = e.wait_log("configuration mistake")
+    log = e.wait_log("configuration error")
     assert e.process.wait(60) == 1
     assert 'function \\"nothing\\" not defined' in log
 

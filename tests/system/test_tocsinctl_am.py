@@ -54,7 +54,7 @@ def test_switches_together_and_off(stub, am):  # noqa: F811
 
 def test_help_of_groups_commands_and_the_rest(am):
     for args, words in [(["--help"], "silence import [FILE]"), (["help", "silence", "add"], "--annotation"), (["silence", "--help"], "silence expire"),
-                        (["config", "routes", "test", "-h"], "--tests FILE"), (["silence", "add", "--help"], "(default 1h)")]:
+                        (["config", "routes", "test", "-h"], "--tests FILE"), (["silence", "add", "--help"], "(default: 1h)")]:
         r = am(*args)
         assert r.returncode == 0 and words in r.stdout and r.stderr == ""
     assert am("alert", "--version").stdout.startswith("tocsinctl, version ")
@@ -70,7 +70,7 @@ def test_filters_and_paths_are_encoded(stub, am):  # noqa: F811
 def test_a_server_of_another_version_is_told_of(stub, am):  # noqa: F811
     assert am("alert").stderr == ""
     stub.answers["GET", "/api/v2/status"] = (200, {"versionInfo": {"version": "0.27.1"}})
-    assert "version is 0.27.1" in am("alert").stderr
+    assert "reports version 0.27.1" in am("alert").stderr
     assert am("alert", "--no-version-check").stderr == ""
     stub.answers["GET", "/api/v2/status"] = (503, "busy")
     assert (am("alert").returncode, am("alert").stderr) == (0, "")
@@ -101,7 +101,8 @@ def test_http_config_file(stub, am, tmp_path, text, header):  # noqa: F811
 
 
 @pytest.mark.parametrize("text,words", [
-    ("basic_auth: {user: x}", "field user not found"), ("oauth2: {client_id: x, client_secret: y, token_url: 'http://t/'}", "oauth2 is not supported yet"),
+    ("basic_auth: {user: x}", "field user not found"),
+    ("oauth2: {client_id: x, client_secret: y, token_url: 'http://t/'}", "tocsinctl does not support oauth2"),
     ("basic_auth: {username: a}\nbearer_token: b", "at most one of"), ("[", "http.yml:"),
     ("tls_config: {min_version: TLS9}", "unknown TLS version"),
     ("tls_config: {cert_file: x}", "key_file must be configured"), ("basic_auth: {username: a, password_file: none}", "none"),
@@ -118,7 +119,7 @@ def test_credentials_in_the_url(stub, am):  # noqa: F811
     assert {a[3]["Authorization"] for a in stub.asked} == {"Basic " + base64.b64encode(b"ann:p@ss").decode()}
     stub.answers["GET", "/api/v2/status"] = (401, "Unauthorized")
     r = am("cluster")
-    assert r.returncode == 1 and "credentials are needed" in r.stderr
+    assert r.returncode == 1 and "authentication required" in r.stderr
 
 
 def test_tls_by_file_and_inline(am, tmp_path, run):  # noqa: F811
@@ -251,7 +252,7 @@ def test_files_as_windows_saves_them(am, run, tmp_path):  # noqa: F811
         assert render(run, tmp_path, '{{ template "s" . }}', file).stdout == "Zürich Süd"
     file.write_bytes(data.encode("cp1252"))
     r = render(run, tmp_path, '{{ template "s" . }}', file)
-    assert r.returncode == 0 and f"Warning: {file}:1: no UTF-8, it looks like Windows-1252" in r.stderr
+    assert r.returncode == 0 and f"Warning: {file}:1: the file is not valid UTF-8 (it appears to be Windows-1252" in r.stderr
     server.server.shutdown()
 
 
@@ -317,7 +318,7 @@ def test_settings_of_both_kinds(stub, am, run, tmp_path):  # noqa: F811
     r = run("alert", url=None)
     assert r.returncode == 1 and "could not load config file: " in r.stderr and "amtool/config.yml:" in r.stderr
     theirs.write_text("version-check: perhaps\nalertmanager.url: x\n")
-    assert "neither true nor false" in run("alert", url=None).stderr
+    assert "expected true or false" in run("alert", url=None).stderr
     other = tmp_path / "xdg"
     (other / "tocsin").mkdir(parents=True)
     (other / "tocsin/tocsinctl.yml").write_text(f"version-check: no\nalertmanager.url: {stub.url}\noutput: json\n")
@@ -350,7 +351,7 @@ def test_route_cases(run, tmp_path):  # noqa: F811
     test = ["config", "routes", "test", "--config.file", str(tmp_path / "am.yml"), "--tests", str(cases)]
     cases.write_text("- {labels: {x: y}, time: 2026-07-01T06:00:00Z, receivers: [b]}\n- {labels: {x: y}, time: 2026-01-01T06:59:59Z, receivers: []}\n")
     r = run(*test)
-    assert (r.returncode, r.stdout, r.stderr) == (0, "2 cases passed\n", "")
+    assert (r.returncode, r.stdout, r.stderr) == (0, "2 test cases passed\n", "")
     cases.write_text("- {labels: {x: y}, time: 2026-01-01T06:59:59Z, receivers: [b]}\n")
     r = run(*test)
     assert r.returncode == 1 and "- receivers  b\n+ receivers  (none)\n  muted      b (day)\n" in r.stdout and r.stderr == ""
@@ -365,7 +366,7 @@ def test_route_cases(run, tmp_path):  # noqa: F811
 def test_output_that_cannot_be_written_is_an_error():
     with open("/dev/full", "w", encoding="utf-8") as full:
         r = subprocess.run([TOOL, "--help"], stdout=full, stderr=subprocess.PIPE, text=True, check=False)
-    assert (r.returncode, r.stderr) == (1, "tocsinctl: error: the output cannot be written\n")
+    assert (r.returncode, r.stderr) == (1, "tocsinctl: error: cannot write to standard output\n")
 
 
 def test_an_alert_with_an_end_to_come_starts_now(stub, am):  # noqa: F811
@@ -382,7 +383,7 @@ def test_an_alert_with_an_end_to_come_starts_now(stub, am):  # noqa: F811
 def test_a_global_node_tells_of_its_files_by_its_own_address(stub, run):  # noqa: F811
     stub.answers["GET", "/api/tocsin/v1/files"] = (200, {"files": []})
     r = run("config", "files")
-    assert (r.returncode, r.stdout) == (0, "no files\n"), r.stderr
+    assert (r.returncode, r.stdout) == (0, "the server reported no configuration files\n"), r.stderr
     assert "--alertmanager.url not provided" in run("silence").stderr  # might silence a whole organisation
     assert "--alertmanager.url not provided" in run("config", "files", url=None).stderr
 
@@ -393,25 +394,27 @@ def test_labels_that_are_hardly_meant_are_told_of(stub, am):  # noqa: F811
     stub.answers["GET", "/api/v2/status"] = (200, {**STATUS, "config": {"original": config}})
     stub.answers["POST", "/api/v2/alerts"] = (200, "")
     stub.answers["POST", "/api/v2/silences"] = (200, {"silenceID": "1"})
-    for args, says in [(["a=b", "severity=critical"], ""), (["a=b", "severty=critical"], "no route has a label severty: is severity meant?"),
-                       (["a=b", "severity=critcal"], 'is "critical" meant?'), (["a=b", "severity=\u201ccritical\u201d"], "a typographic quote"),
-                       (["a=b", '"severity "="critical"'], "white space or signs in its name")]:
+    for args, says in [(["a=b", "severity=critical"], ""),
+                       (["a=b", "severty=critical"], "no route uses the label severty; did you mean severity?"),
+                       (["a=b", "severity=critcal"], 'did you mean "critical"?'),
+                       (["a=b", "severity=\u201ccritical\u201d"], "a typographic quote"),
+                       (["a=b", '"severity "="critical"'], "whitespace or special characters in its name")]:
         stub.asked.clear()
         r = am("alert", "add", *args)
         assert r.returncode == 0 and (says in r.stderr if says else r.stderr == ""), (args, r.stderr)
         assert paths(stub) == ["/api/v2/status", "/api/v2/alerts"]
     assert am("alert", "add", "a=b", "severty=critical", "--no-version-check").stderr == ""
-    assert "is severity meant?" in am("silence", "add", "severty=critical", "-c", "x").stderr
-    assert 'write severity="critical"' in am("silence", "add", "severity==critical", "-c", "x").stderr
+    assert "did you mean severity?" in am("silence", "add", "severty=critical", "-c", "x").stderr
+    assert 'did you mean severity="critical"?' in am("silence", "add", "severity==critical", "-c", "x").stderr
 
 
 @pytest.mark.parametrize("args, says", [
-    (["alerts"], "unknown command alerts: is alert meant?"), (["check_config", "x"], "is check-config meant?"),
-    (["config", "route", "show"], "unknown command config route: is config routes meant?"),
-    (["config", "check"], "unknown command config check; see tocsinctl config --help"),
-    (["silence", "add", "a=b", "--coment=x"], "unknown option --coment=x: is --comment meant?"),
-    (["silence", "add", "a=b", "-c", "x", "-d", "2"], '"2" is no duration such as 30m, 2h or 1d'),
-    (["alert", "add", "Full", "severity:critical"], "write 'severity=\"critical\"'"),
+    (["alerts"], 'unknown command "alerts"; did you mean "alert"?'), (["check_config", "x"], 'did you mean "check-config"?'),
+    (["config", "route", "show"], 'unknown command "config route"; did you mean "config routes"?'),
+    (["config", "check"], 'unknown command "config check"; see tocsinctl config --help'),
+    (["silence", "add", "a=b", "--coment=x"], "unknown option --coment=x; did you mean --comment?"),
+    (["silence", "add", "a=b", "-c", "x", "-d", "2"], 'invalid duration "2": expected a value such as 30m, 2h or 1d'),
+    (["alert", "add", "Full", "severity:critical"], "did you mean 'severity=\"critical\"'?"),
 ])
 def test_what_was_probably_meant(am, args, says):
     r = am(*args)
@@ -425,14 +428,14 @@ def test_a_silence_of_all_that_lack_a_label_is_told_of(stub, am, matchers, warne
     stub.answers["POST", "/api/v2/silences"] = (200, {"silenceID": "7"})
     r = am("silence", "add", *matchers, "-c", "x")
     assert (r.returncode, r.stdout) == (0, "7\n"), r.stderr
-    assert ("this silences every alert that has no label" in r.stderr) == warned, r.stderr
+    assert ("this silence also matches every alert that has no " in r.stderr) == warned, r.stderr
 
 
 def test_words_that_are_taken_for_an_alertname(stub, am):  # noqa: F811
     """As amtool takes them, and with a warning."""
     stub.answers["GET", "/api/v2/silences?filter=alertname%3D%22list%22"] = (200, [])
     r = am("silence", "list")
-    assert r.returncode == 0 and 'silence query was asked for alertname="list"' in r.stderr
+    assert r.returncode == 0 and '"list" is not a subcommand, so it is used as the alert name for "silence query"' in r.stderr
     stub.answers["POST", "/api/v2/silences"] = (200, {"silenceID": "1"})
     r = am("silence", "add", "severity: critical", "-c", "x")
-    assert r.returncode == 0 and "was taken for the alertname: is 'severity=\"critical\"' meant?" in r.stderr
+    assert r.returncode == 0 and "was interpreted as the alert name; did you mean 'severity=\"critical\"'?" in r.stderr

@@ -93,7 +93,8 @@ def fixture_phone(tmp_path_factory: pytest.TempPathFactory) -> Iterator[browser.
 def test_a_silence_reports_the_teams_that_it_covers(site: Site, phone: browser.Browser) -> None:
     site.page("Foreign", "storage")
     phone.open(site.cluster.global_url("g1") + "/#/silences/new?filter=alertname%3D%22Foreign%22&comment=x")
-    phone.until("It mutes no alert now. Applies only to team shop. 1 matching alert belongs to another team and is not silenced.")
+    phone.until("This silence does not affect any current alerts. Applies only to team shop. "
+                "1 matching alert belongs to another team and is not silenced.")
     phone.click("button[type=submit]")
     assert "Applies only to team shop." in phone.until("1 matching alert is not silenced")
     assert "1 matching alert is not silenced" in site.at_global("silence", "add", "Foreign", "--comment=x").stderr
@@ -104,13 +105,13 @@ def test_a_silence_reports_the_teams_that_it_covers(site: Site, phone: browser.B
 def test_an_incident_lists_each_alert_once_and_pending_pages_as_pending(site: Site, phone: browser.Browser) -> None:
     incident = site.page("Twice", "shop")
     phone.open(f"{site.cluster.global_url('g1')}/#/incidents/{incident}")
-    text = phone.until("Fires: 1")
-    assert re.search(r"Paged: ann by push at .*\n+Pending: ann by call at ", text), text
+    text = phone.until("Firing alerts (1)")
+    assert re.search(r"Paged: ann via push at .*\n+Pending: ann via call at ", text), text
     assert site.at_global("incidents", "show", incident).stdout.count('"Twice"') == 1
     history = site.cluster.ask("g1", "/api/v1/history?filter=alertname%3DTwice")[1]
     assert [line["what"] for line in history["lines"]].count("fires") == 1
     phone.click("#ack")
-    assert "by call" not in phone.until("Acknowledged by")
+    assert "via call" not in phone.until("Acknowledged by")
 
 
 def test_explain_names_the_global_silence(site: Site) -> None:
@@ -121,12 +122,13 @@ def test_explain_names_the_global_silence(site: Site) -> None:
     assert site.incident("SilencedFirst")["severity"] == "critical"
     site.page("PagedFirst", "shop")
     after = site.silence("PagedFirst")
-    for name, silence, reason in [("SilencedFirst", before, f"nobody was paged: it is silenced by global silence {before}"),
-                                  ("PagedFirst", after, f"escalation is paused because it is silenced by global silence {after}"),
-                                  ("NotForwarded", warning, "silences it")]:
+    for name, silence, reason in [
+            ("SilencedFirst", before, f"No one was paged because the incident is suppressed by global silence {before}"),
+            ("PagedFirst", after, f"escalation is paused because the incident is suppressed by global silence {after}"),
+            ("NotForwarded", warning, "The alert has been suppressed since")]:
         text = wait_for(reason, 30, lambda name=name, reason=reason: reason in (text := site.explain(name)) and text)
         assert text.count(f"tocsinctl maintenance end {silence}") == 1, text
-        assert "silence expire" not in text and "1970" not in text and "is next" not in text, text
+        assert "silence expire" not in text and "1970" not in text and "next step will page" not in text, text
     site.at_global("maintenance", "end", before)
     wait_for("the page", 60, lambda: "ann/push was paged" in site.explain("SilencedFirst"))
 
@@ -134,13 +136,13 @@ def test_explain_names_the_global_silence(site: Site) -> None:
 def test_explain_knows_heartbeats(site: Site) -> None:
     wait_for("the page", 90, lambda: site.incident("TocsinHeartbeatMissing backup").get("notified", {}).get("ann/push"))
     for matcher in ("TocsinHeartbeatMissing", "name=backup"):
-        assert re.match(r'TocsinHeartbeatMissing.*name="backup".* fires since .*\n  ann/push was paged at', site.explain(matcher))
-    assert site.explain("backup").startswith("heartbeat backup is missing")
-    assert site.explain("name=export").startswith("heartbeat export is waiting")
+        assert re.match(r'TocsinHeartbeatMissing.*name="backup".* has been firing since .*\n  ann/push was paged at', site.explain(matcher))
+    assert site.explain("backup").startswith('Heartbeat monitor backup is in state "missing"')
+    assert site.explain("name=export").startswith('Heartbeat monitor export is in state "waiting"')
 
 
 def test_a_wrong_password_is_not_reported_as_a_missing_one(site: Site) -> None:
     url = site.cluster.global_url("g1")
     for command in (["incidents", "list", "--global.url"], ["silence", "query", "--alertmanager.url"]):
         assert "authentication failed" in site.ctl(*command, url.replace("://", f"://{USER}:wrong@")).stderr
-        assert "credentials are needed" in site.ctl(*command, url).stderr
+        assert "authentication required" in site.ctl(*command, url).stderr

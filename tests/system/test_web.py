@@ -398,4 +398,4 @@ def test_web_config_guards_all_of_it(edge, tmp_path):
     e = edge(f"--web.config.file={tmp_path}/web.yml")
     assert e.process.wait(60) == 1
     e.end()
-    assert "not a bcrypt hash" in e.log and "secret\n" not in e.log
+    assert "must be a bcrypt hash" in e.log and "secret\n" not in e.log

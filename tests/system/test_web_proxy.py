@@ -18,6 +18,7 @@ from cluster import HOST, PASSWORD, USER, Cluster, free_port_base, request, wait
 from edge import GOOD, Edge
 
 SITE = "fra1"
+GUIDE = "../on-call/web-interface.md"  # relative to docs/operate
 PROXY = "auth_proxy: {networks: [127.0.0.1], user_header: X-Forwarded-User, logout_url: /oauth2/sign_out}\n"
 SILENCE = {"matchers": [{"name": "alertname", "value": "Disk", "isRegex": False}], "startsAt": "2020-01-01T00:00:00Z",
            "endsAt": "2090-01-01T00:00:00Z", "createdBy": "eve", "comment": "c"}
@@ -141,8 +142,8 @@ class Behind(Cluster):
     def server(self, name: str, port: int, stripped: bool) -> str:
         words = {"443 ssl": f"{HOST}:{port} ssl", "/etc/nginx/tocsin.example.org.pem": self.path("pki/global.g1.pem"),
                  "/etc/nginx/tocsin.example.org.key": self.path("pki/global.g1.key"), "127.0.0.1:4180": self.sign_on.address}
-        text = nginx.snippet("web.md", "## Behind a proxy", **words)
-        public = nginx.snippet("web.md", f"### Public paths of {'an edge' if '/' in name else 'a global node'}")
+        text = nginx.snippet(GUIDE, "## Behind a proxy", **words)
+        public = nginx.snippet(GUIDE, f"### Public paths of {'an edge' if '/' in name else 'a global node'}")
         text = text.replace("include /etc/nginx/tocsin-public.conf;", public)
         if stripped:  # and the node sees another Host, as nginx has it by itself
             text = text.replace("proxy_set_header Host $http_host;", "").replace("//tocsin/alerting/", "//tocsin/")

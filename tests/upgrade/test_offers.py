@@ -75,7 +75,7 @@ def samples(folder: Path, release: Release) -> Iterator[tuple[str, ...]]:
 
 
 # The warnings that can make a file fail --strict although a release accepted it. Each describes a wrong result.
-WRONG_RESULTS = re.compile("is the placeholder <secret>|: template: |has msteams_configs")
+WRONG_RESULTS = re.compile("is set to the placeholder <secret>|: template: |uses msteams_configs")
 
 
 def test_every_configuration_that_was_good_is_good(tmp_path: Path, release: Release) -> None:
