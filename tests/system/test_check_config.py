@@ -58,7 +58,7 @@ def test_the_federation_file_is_checked_with_its_edge_file(check):
     good = check("--federation.config", "fed", "am", am=EDGE, fed=FEDERATION)
     assert good.returncode == 0 and " - site fra1\n" in good.stdout
     warned = check("--federation.config", "fed", "am", am=EDGE, fed=FEDERATION + "covers: [ams1]\n")
-    assert warned.returncode == 0 and "fed:7: covers is not in force yet (note)\n" in warned.stdout
+    assert warned.returncode == 0 and 'fed:7: "covers" is not implemented and has no effect (note)\n' in warned.stdout
     bad = check("--federation.config", "fed", "am", am=EDGE, fed=FEDERATION + "fallback: {a: q}\n")
     assert bad.returncode == 1 and 'fed:7: undefined receiver "q"\n' in bad.stdout
     assert check("--federation.config", "fed").returncode == 1
@@ -67,9 +67,9 @@ def test_the_federation_file_is_checked_with_its_edge_file(check):
 def test_heartbeats_without_a_federation_have_a_file_of_their_own(check):
     watch = "heartbeats: [{name: w, matchers: [a=b]}]\nsnitch: {url: 'http://x/'}\n"
     good = check("--heartbeats.config", "h", "am", am=EDGE, h=watch)
-    assert good.returncode == 0 and "Checking 'h'  SUCCESS\nFound:\n - 1 heartbeats\n - a snitch\n" in good.stdout
+    assert good.returncode == 0 and "Checking 'h'  SUCCESS\nFound:\n - 1 heartbeat monitors\n - dead man's switch\n" in good.stdout
     bad = check("--heartbeats.config", "h", "am", am=EDGE, h=watch + "site: fra1\n")
-    assert bad.returncode == 1 and "h:3: field site not found in the heartbeats file; it may have: heartbeats, snitch\n" in bad.stdout
+    assert bad.returncode == 1 and "h:3: field site not found in the heartbeats file; valid fields: heartbeats, snitch\n" in bad.stdout
     assert check("--heartbeats.config", "h").returncode == 1
     often = "heartbeats: [{name: w, matchers: [a=b], every: 1m}]\n"
     assert check("--heartbeats.config", "h", "am", h=often).returncode == 0
@@ -82,7 +82,8 @@ def test_a_site_that_nobody_pages_for_when_it_is_cut_off_is_a_note(check):
     assert good.returncode == 0 and "warning" not in good.stdout
     silent = check(*files, am=EDGE, fed=FEDERATION.partition("standby:")[0])
     assert silent.returncode == 0
-    assert "fed:1: no standby.steps: nobody escalates while this site reaches no global node (note)\n" in silent.stdout
+    assert ("fed:1: standby.steps is not set, so incidents will not be escalated while this site cannot reach any global node (note)\n"
+            in silent.stdout)
     assert check("--strict", *files).returncode == 0
     assert check("--pedantic", *files).returncode == 1
     assert check("--pedantic", *files, fed=FEDERATION).returncode == 0
@@ -92,8 +93,9 @@ def test_a_site_that_nobody_pages_for_when_it_is_cut_off_is_a_note(check):
 
 def test_an_edge_where_nobody_can_acknowledge_is_a_warning(check):
     files = ("--federation.config", "fed", "am")
-    nobody = "fed: without users in --web.config.file an edge takes no acknowledgements while it stands by (warning)\n"
-    hint = " - 1 standby steps, acknowledged at an edge only by users of its --web.config.file\n"
+    nobody = ("fed: no users are configured in --web.config.file, so no one can acknowledge incidents at the edge while it is on standby"
+              " (warning)\n")
+    hint = " - 1 standby steps (acknowledging at the edge requires a user in its --web.config.file)\n"
     assert hint in check(*files, am=EDGE, fed=FEDERATION).stdout
     none = check(*files, "--web.config.file=", am=EDGE, fed=FEDERATION)
     assert none.returncode == 0 and nobody in none.stdout
@@ -101,7 +103,7 @@ def test_an_edge_where_nobody_can_acknowledge_is_a_warning(check):
     web = (*files, "--web.config.file=web")
     assert nobody in check(*web, am=EDGE, fed=FEDERATION, web="rate_limit: {burst: 1}\n").stdout
     users = check(*web, am=EDGE, fed=FEDERATION, web=f"basic_auth_users: {{ann: '$2y$10${'a' * 53}'}}\n")
-    assert users.returncode == 0 and "acknowledge" not in users.stdout
+    assert users.returncode == 0 and "acknowledg" not in users.stdout
     bad = check(*web, am=EDGE, fed=FEDERATION, web="users: {}\n")
     assert bad.returncode == 1 and "web:1: " in bad.stdout
 
@@ -115,10 +117,11 @@ def test_expected_peers_are_checked(check):
     assert good.returncode == 0 and "warning" not in good.stdout
     alone = check(*files, "--cluster.listen-address=", am=EDGE, fed=FEDERATION + "peers: {expected: 2}\n")
     assert alone.returncode == 0
-    assert "fed:7: 2 peers are expected, but without --cluster.listen-address the edge is in no cluster (warning)\n" in alone.stdout
+    assert "fed:7: peers.expected is 2, but clustering is disabled because --cluster.listen-address is empty (warning)\n" in alone.stdout
     assert check("--strict", *files, "--cluster.listen-address=").returncode == 1
     for address in (":9094", ""):
-        fine = check(*files, f"--cluster.listen-address={address}", am=EDGE, fed=FEDERATION + f"peers: {{expected: {2 if address else 1}}}\n")
+        fine = check(*files, f"--cluster.listen-address={address}", am=EDGE,
+                     fed=FEDERATION + f"peers: {{expected: {2 if address else 1}}}\n")
         assert fine.returncode == 0 and "warning" not in fine.stdout
 
 
@@ -163,12 +166,13 @@ def test_templates_that_fail_are_warnings_with_their_line(check, tmp_path):
     (tmp_path / "empty.tmpl").write_text("\n")
     (tmp_path / "old.tmpl").write_bytes('{{ define "town" }}Zürich{{ end }}'.encode("cp1252"))
     (tmp_path / "marked.tmpl").write_bytes('{{ define "lake" }}Zürichsee{{ end }}'.encode("utf-16"))
-    done = check("am", "--global.config", "g", am=TEMPLATES + "route: {receiver: a}\n", g=TEMPLATES + GLOBAL[GLOBAL.index("\n") + 1 :].replace("sre}}", "a}}"))
+    done = check("am", "--global.config", "g", am=TEMPLATES + "route: {receiver: a}\n",
+                 g=TEMPLATES + GLOBAL[GLOBAL.index("\n") + 1 :].replace("sre}}", "a}}"))
     assert done.returncode == 0, done.stdout
     for name in ("am", "g"):
-        assert f"{name}:2: templates: no file matches own/*.tmpl (note)\n" in done.stdout
+        assert f"{name}:2: templates: no files match own/*.tmpl (note)\n" in done.stdout
         assert f"{name}:3: template empty.tmpl: the file is empty (note)\n" in done.stdout
-        assert f"{name}:4: template old.tmpl:1: no UTF-8, it looks like Windows-1252" in done.stdout
+        assert f"{name}:4: template old.tmpl:1: the file is not valid UTF-8 (it appears to be Windows-1252" in done.stdout
         assert f'{name}:10: receiver "a": pagerduty[0]: description: template: :1:3: ' in done.stdout
         assert f"{name}:5: " not in done.stdout
     assert check("--strict", "am").returncode == 1
@@ -179,16 +183,17 @@ def test_a_folder_without_templates_is_usual_until_one_is_missing(check):
     fine = check("--strict", "am", am=EDGE + "templates: ['*.tmpl']\n")
     assert fine.returncode == 0 and "warning" not in fine.stdout
     missing = check("am", am=TEMPLATES.replace("own/*.tmpl", "'*.tmpl'") + "route: {receiver: a}\n")
-    assert "am:2: templates: no file matches *.tmpl (note)\n" in missing.stdout
+    assert "am:2: templates: no files match *.tmpl (note)\n" in missing.stdout
 
 
 def test_where_the_history_goes_is_checked(check, tmp_path):
     good = check("--global.config", "g", g=GLOBAL + "history:\n  postgres: {dsn_file: dsn}\n", dsn="postgresql://ann@db/tocsin\n")
-    assert good.returncode == 0 and " - a history in PostgreSQL\n" in good.stdout and "(warning)" not in good.stdout
+    assert good.returncode == 0 and " - PostgreSQL history\n" in good.stdout and "(warning)" not in good.stdout
     (tmp_path / "dsn").unlink()
     assert "dsn: No such file or directory (warning)\n" in check("--global.config", "g").stdout
     told = check("--global.config", "g", g=GLOBAL + "history:\n  postgres: {dsn: 'host=db password=s3cret'}\n").stdout
-    assert "everybody on this machine can read: put it into a dsn_file (warning)\n" in told and "s3cret" not in told
+    assert "every user on this machine can read; move the connection string to a protected file and set dsn_file (warning)\n" in told
+    assert "s3cret" not in told
     for dsn in ("host=db password=s3cret s3cret", "postgresql://ann:s3@cret@db/x", "s3cret"):
         bad = check("--global.config", "g", g=GLOBAL + f"history:\n  postgres: {{dsn: '{dsn}'}}\n")
         assert bad.returncode == 1 and "history.postgres.dsn: " in bad.stdout and "cret" not in bad.stdout
@@ -205,7 +210,8 @@ users:
 """
     done = check("--global.config", "g", g=phones + GLOBAL[GLOBAL.index("\n") + 1 :].replace("sre}}", "ann}}"))
     assert done.returncode == 0, done
-    assert 'g:4: user bob: phone "0171 2" has no country, such as +49: receiver "sms" pages nobody by it (warning)' in done.stdout
+    assert ('g:4: user bob: phone "0171 2" has no country code (for example, +49), so receiver "sms" cannot use it to page this user'
+            " (warning)") in done.stdout
     assert "user ann" not in done.stdout
 
 
@@ -219,8 +225,8 @@ users:
 """
     done = check("--strict", "--global.config", "g", g=phones + GLOBAL[GLOBAL.index("\n") + 1 :].replace("sre}}", "ann}}"))
     assert done.returncode == 1, done
-    assert 'user bob: phone "+49 0171 5550101" has a 0 after its country code' in done.stdout
-    assert 'to "+49 30 5550100 / 030 5550101" is not a single phone number' in done.stdout
+    assert 'user bob: phone "+49 0171 5550101" has a 0 after the country code' in done.stdout
+    assert 'the "to" number "+49 30 5550100 / 030 5550101" is not a valid phone number, or contains more than one number' in done.stdout
     assert "user ann" not in done.stdout
 
 
@@ -235,15 +241,16 @@ users:
 """
     done = check("--global.config", "g", g=mail + GLOBAL[GLOBAL.index("\n") + 1 :].replace("sre}}", "ann}}"))
     assert done.returncode == 0, done
-    assert 'g:6: user bob: email "bob.x.org" is no mail address: receiver "mail" pages nobody by it (warning)' in done.stdout
-    assert 'g:7: receiver "mail": email[0]: to: user cem has no contact email (warning)' in done.stdout
+    assert ('g:6: user bob: email "bob.x.org" is not a valid email address, so receiver "mail" cannot use it to page this user (warning)'
+            in done.stdout)
+    assert 'g:7: receiver "mail": email[0]: to: user cem has no contact named "email" (warning)' in done.stdout
     assert "user ann" not in done.stdout
 
 
 def test_a_rule_that_no_alert_reaches_fails_when_strict(check):
     rules = "rules: [{name: all}, {name: late, matchers: [a=b]}]\n"
     done = check("--global.config", "g", g=GLOBAL + rules)
-    assert done.returncode == 0 and "no alert reaches this rule" in done.stdout
+    assert done.returncode == 0 and "this rule is unreachable" in done.stdout
     assert check("--strict", "--global.config", "g").returncode == 1
 
 
@@ -278,11 +285,12 @@ route:
 def test_traps_are_warnings_and_strict_refuses_them(check):
     done = check("am", am=TRAPS)
     assert done.returncode == 0
-    assert 'am:1: no alert gets to the receiver "b" (warning)\n' in done.stdout
-    assert "am:6: the route on line 5 takes everything that this one would match, and does not continue (warning)\n" in done.stdout
+    assert 'am:1: receiver "b" is not used by any reachable route (warning)\n' in done.stdout
+    assert ('am:6: this route is unreachable, because the route on line 5 matches all of its alerts first and does not set "continue: true"'
+            " (warning)\n") in done.stdout
     strict = check("--strict", "am", am=TRAPS)
     assert strict.returncode == 1
-    assert 'am:1: no alert gets to the receiver "b"\n' in strict.stdout
+    assert 'am:1: receiver "b" is not used by any reachable route\n' in strict.stdout
     assert check("--strict", "am", am=EDGE).returncode == 0
 
 
@@ -299,10 +307,11 @@ def test_the_reference_page_is_up_to_date():
         assert f.read() == done.stdout, "tocsinctl config-reference > docs/reference/configuration.md"
 
 
-MATCHERS = ["team=web severity=critical", "severity==critical", "severity='critical'", "severity='critical|warning'", "severity=critical|warning",
-            "severity=web-*", "severity = ~critical", "team=web and severity=critical", "alertname=Disk Full", "severity!==info", '"severity=critical"',
-            "severity: critical", 'team="web" severity="critical"', "severity=~*", "severity <> info", "severity=a,b", "severity=a or severity=b"]
-PROPOSAL = re.compile(r"^(?:Checking 'am'  FAILED: )?am:(\d+): .*\bwrite (.+?)(?: \((?:warning|note)\))?$", re.MULTILINE)
+MATCHERS = ["team=web severity=critical", "severity==critical", "severity='critical'", "severity='critical|warning'",
+            "severity=critical|warning", "severity=web-*", "severity = ~critical", "team=web and severity=critical", "alertname=Disk Full",
+            "severity!==info", '"severity=critical"', "severity: critical", 'team="web" severity="critical"', "severity=~*",
+            "severity <> info", "severity=a,b", "severity=a or severity=b"]
+PROPOSAL = re.compile(r"^(?:Checking 'am'  FAILED: )?am:(\d+): .*\b(?:did you mean|write) (.+?)\??(?: \((?:warning|note)\))?$", re.MULTILINE)
 
 
 def test_what_is_proposed_is_good(check: Callable[..., subprocess.CompletedProcess[str]]) -> None:
@@ -330,12 +339,13 @@ def test_proposed_names_of_labels_are_good(check: Callable[..., subprocess.Compl
 
 
 @pytest.mark.parametrize("text, says", [
-    ("recevier: b", "field recevier not found in route; is receiver meant?"), ("receiver: Chat", 'undefined receiver "Chat" used in route; is "chat" meant?'),
-    ("group_wait: 30", "its unit is missing"),
+    ("recevier: b", "field recevier not found in route; did you mean receiver?"),
+    ("receiver: Chat", 'undefined receiver "Chat" used in route; did you mean "chat"?'),
+    ("group_wait: 30", 'group_wait: not a valid duration string: "30"; add a unit such as s, m or h'),
 ])
 def test_slips_of_the_pen(check: Callable[..., subprocess.CompletedProcess[str]], text: str, says: str) -> None:
     done = check("am", am=f"receivers: [{{name: a}}, {{name: chat}}]\nroute: {{receiver: a, routes: [{{{text}}}]}}\n")
-    assert done.returncode == 1 and f"am:2: {says}" in done.stdout.replace('group_wait: not a valid duration string: "30": ', ""), done.stdout
+    assert done.returncode == 1 and f"am:2: {says}" in done.stdout, done.stdout
 
 
 @pytest.mark.parametrize("args, file, named", [
@@ -343,9 +353,10 @@ def test_slips_of_the_pen(check: Callable[..., subprocess.CompletedProcess[str]]
     (["--global.config", "f"], EDGE, "without an option"), (["--federation.config", "f", "am"], GLOBAL, "--global.config"),
     (["f"], EDGE + "teams: []\n", ""), (["f"], "route: [\n", ""),
 ])
-def test_a_file_given_for_another_one(check: Callable[..., subprocess.CompletedProcess[str]], args: list[str], file: str, named: str) -> None:
+def test_a_file_given_for_another_one(check: Callable[..., subprocess.CompletedProcess[str]], args: list[str], file: str,
+                                      named: str) -> None:
     done = check(*args, am=EDGE, f=file)
-    said = [line for line in done.stdout.splitlines() if line.startswith("f: by its keys it is ")]
+    said = [line for line in done.stdout.splitlines() if line.startswith("f: this looks like ")]
     assert done.returncode == 1 and len(said) == (named != "") and named in "".join(said), done.stdout
 
 
@@ -367,7 +378,7 @@ def test_notes_do_not_hide_a_warning(check: Callable[..., subprocess.CompletedPr
     assert check("--strict", "am", am=notes + "---\n").returncode == 0
     for level in "--strict", "--pedantic":
         done = check(level, "am", am=notes + "---\n---\nroute: {}\n")
-        assert done.returncode == 1 and "am:155: a second document" in done.stdout
+        assert done.returncode == 1 and "am:155: a second YAML document" in done.stdout
 
 
 PEOPLE = GLOBAL + """users: [{name: ann, notify: [{receiver: sre}]}]
@@ -379,8 +390,8 @@ schedules: [{name: s, time_zone: UTC, layers: [{users: [ann], start: '2020-01-06
     ("UTC", "europe/berlin", "unknown time zone europe/berlin; did you mean Europe/Berlin?"),
     ("UTC", "new york", "did you mean America/New_York?"),
     ("UTC", "utc", "did you mean UTC?"),
-    ("1w", "1.5h", "write 1h30m"),
-    ("[ann]", "[Ann]", 'undefined user "Ann"; is ann meant?'),
+    ("1w", "1.5h", "so use 1h30m"),
+    ("[ann]", "[Ann]", 'undefined user "Ann"; did you mean "ann"?'),
     ("name: root,", "name: root, members: [Ann],", 'member "Ann" is not a user; did you mean "ann"? (note)'),
 ])
 def test_a_misspelling_gets_a_suggestion(check: Callable[..., subprocess.CompletedProcess[str]], right: str, wrong: str,
