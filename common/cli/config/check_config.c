@@ -1,11 +1,12 @@
 /* Implements "tocsinctl check-config", which validates configuration files as the daemons would,
- * without starting one. Also implements "tocsinctl config-reference". */
+ * without starting one. Also implements "config-reference" and "config-schema". */
 #include "common/base/vec.h"
 #include "common/cli/config/check_contacts.h"
 #include "common/cli/config/check_postgres.h"
 #include "common/cli/config/check_web_and_tls.h"
 #include "common/cli/config/config_kind.h"
 #include "common/cli/lib/am_client.h"
+#include "common/core/config/json_schema.h"
 #include "common/core/config/lint.h"
 #include "common/core/config/lint_receivers.h"
 #include "common/core/config/reference_doc.h"
@@ -611,6 +612,20 @@ static int print_reference(const struct cli_args *a)
     return 0;
 }
 
+static int print_schema(const struct cli_args *a)
+{
+    struct buf b CLEARED = BUF_EMPTY;
+
+    if (strcmp(a->args[0], "global") == 0)
+        config_json_schema_add(&b, "tocsin global.yml", &global_section);
+    else if (strcmp(a->args[0], "federation") == 0)
+        config_json_schema_add(&b, "tocsin federation file", &federation_section);
+    else
+        return cli_fail("unknown schema \"%s\"; expected global or federation", a->args[0]);
+    (void)fwrite(b.p, 1, b.n, stdout);
+    return 0;
+}
+
 static const struct cli_option options[] = {
     {.name = "federation.config",
      .repeat = true,
@@ -668,6 +683,23 @@ static const struct cli_command commands[] = {
                 "Example:\n"
                 "  tocsinctl config-reference > reference.md",
         .run = print_reference,
+    },
+    {
+        .name = "config-schema",
+        .args = "KIND",
+        .args_min = 1,
+        .args_max = 1,
+        .summary = "Print a JSON Schema for editors",
+        .text = "Prints a JSON Schema (draft-07) that editors can use to complete and validate\n"
+                "a configuration file. KIND is \"global\" for global.yml, or \"federation\" for\n"
+                "the federation file.\n\n"
+                "The schemas are also installed in /usr/share/tocsin/schemas. To use a schema\n"
+                "with the YAML language server, add a comment at the top of the file:\n"
+                "  # yaml-language-server: $schema=/usr/share/tocsin/schemas/global.schema.json\n\n"
+                "A schema cannot detect every error, so also run check-config.\n\n"
+                "Example:\n"
+                "  tocsinctl config-schema global > global.schema.json",
+        .run = print_schema,
     },
 };
 

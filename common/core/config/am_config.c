@@ -35,12 +35,12 @@ static const struct config_field fields[] = {
         .type = "[global](#global)", .parse = parse_global),
     KEY_WHOLE(route, IGNORED,
               "Root of the routing tree, which determines how alerts are grouped and which "
-              "receivers are notified. Required.",
-              .type = "[route](#route)"),
+              "receivers are notified.",
+              .required_by_check = true, .type = "[route](#route)"),
     /* `route` is loaded last, in load(), because it refers to receivers and time intervals. */
     KEY_AT(inhibit_rules, inhibit, CUSTOM,
            "Rules that suppress notifications for some alerts while other alerts are firing.",
-           .type = "list of [inhibit_rules](#inhibit_rules)", .parse = parse_inhibit_rules),
+           .type = "list of [inhibition rules](#inhibit_rules)", .parse = parse_inhibit_rules),
     KEY(receivers, CUSTOM,
         "Named destinations for notifications, such as an email address or a Slack channel.",
         .type = "list of [receivers](#receivers)", .parse = parse_receivers),
@@ -50,11 +50,11 @@ static const struct config_field fields[] = {
     /* mute_time_intervals is loaded before time_intervals, with which it shares a namespace. */
     KEY_AT(mute_time_intervals, intervals, CUSTOM,
            "Named time intervals. Deprecated in favor of `time_intervals`.",
-           .type = "list of [time_intervals](#time_intervals)", .parse = parse_mute_time_intervals),
+           .type = "list of [time intervals](#time_intervals)", .parse = parse_mute_time_intervals),
     KEY_AT(time_intervals, intervals, CUSTOM,
            "Named time intervals that routes can use in `mute_time_intervals` and "
            "`active_time_intervals`.",
-           .type = "list of [time_intervals](#time_intervals)", .parse = parse_time_intervals),
+           .type = "list of [time intervals](#time_intervals)", .parse = parse_time_intervals),
     KEY(tracing, SECTION_REF,
         "Tracing settings. They are validated for compatibility with Alertmanager but have no "
         "effect.",

@@ -24,8 +24,8 @@ static int reject(struct err *err, const char *text)
 #define KEYS_OF struct recorder_file_output
 static const struct config_field file_fields[] = {
     OUTPUT_NAME,
-    KEY(path, PATH, "File to append events to, with one JSON object per line. Required.",
-        .always = true),
+    KEY(path, PATH, "File to append events to, with one JSON object per line.",
+        .required_by_check = true, .always = true),
 };
 
 static int check_file(void *config, struct arena *a UNUSED, struct err *err)
@@ -42,7 +42,7 @@ static const struct config_section file_section = {"file output", KEYS(file_fiel
 #define KEYS_OF struct recorder_webhook_output
 static const struct config_field webhook_fields[] = {
     OUTPUT_NAME,
-    KEY(url, SECRET_URL, "URL to post events to. Required.", .always = true),
+    KEY(url, SECRET_URL, "URL to post events to.", .required_by_check = true, .always = true),
     KEY(http_config, SECTION_REF, "HTTP client settings for this webhook.",
         .section = &http_config_section),
     KEY_AT(timeout, timeout_ms, DURATION, "Timeout for each request. Defaults to `10s`."),
@@ -96,9 +96,9 @@ struct kafka_output {
 #define KEYS_OF struct kafka_output
 static const struct config_field kafka_fields[] = {
     OUTPUT_NAME,
-    KEY(brokers, STR_LIST, "Addresses of the Kafka brokers, as `host:port`. Required.",
-        .always = true),
-    KEY(topic, STR, "Kafka topic to publish events to. Required.", .always = true),
+    KEY(brokers, STR_LIST, "Addresses of the Kafka brokers, as `host:port`.",
+        .required_by_check = true, .always = true),
+    KEY(topic, STR, "Kafka topic to publish events to.", .required_by_check = true, .always = true),
     KEY(client_id, STR, "Client ID that identifies the producer to the Kafka brokers."),
     KEY(format, STR, "Encoding of the events: `json` (the default) or `protobuf`."),
     KEY(acks, STR, "Acknowledgements to require from the brokers: `none`, `leader` or `all`."),

@@ -7,3 +7,7 @@
  * global.yml, because common/core cannot depend on the tiers that define them. */
 void config_reference_add(struct buf *b, const struct config_section *federation,
                           const struct config_section *global);
+
+/* Returns a description of a receiver's keys. It is for documentation only and cannot be loaded,
+ * because receivers_load parses these keys itself. */
+const struct config_section *config_receiver_section(struct arena *a);

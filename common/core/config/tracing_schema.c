@@ -8,7 +8,7 @@ static int reject(struct err *err, const char *text)
 #define KEYS_OF struct tracing_config
 static const struct config_field tracing_fields[] = {
     KEY(client_type, STR, "Protocol for exporting traces: `grpc` or `http`.", .fallback = "grpc"),
-    KEY(endpoint, STR, "Address of the tracing collector. Required."),
+    KEY(endpoint, STR, "Address of the tracing collector.", .required_by_check = true),
     KEY(sampling_fraction, FLOAT, "Fraction of requests to trace, from 0 to 1."),
     KEY(insecure, BOOL, "Whether to connect to the tracing endpoint without TLS."),
     KEY_AT(tls_config, tls, SECTION_REF,

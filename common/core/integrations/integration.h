@@ -174,13 +174,14 @@ struct engine_send integration_copy_send(const struct engine_send *s, struct are
  * the default, either "true" or "false". */
 #define SEND_RESOLVED(otherwise) \
     KEY(send_resolved, BOOL, "Whether to send a notification when alerts are resolved.", \
-        .fallback = (otherwise), .always = true)
+        .fallback = (otherwise), .tocsin_default = "true", .always = true)
 /* Defines the retrigger_after setting for a service that escalates by itself. The configuration
  * struct must have a member `int64_t retrigger_ms`. */
 #define RETRIGGER_AFTER \
     KEY_AT(retrigger_after, retrigger_ms, DURATION, \
-           "How long an open page is left to the service's own escalation before a repeat of the " \
-           "escalation policy triggers a new page. If `0s`, every repeat triggers a new page. " \
+           "How long the service escalates an open page on its own. After this time, the next " \
+           "repeat of the escalation policy triggers a new page. If `0`, every repeat triggers a " \
+           "new page. " \
            "Not allowed in `alertmanager.yml`.", \
            .fallback = "1h", .max = 7 * MS_PER_DAY, .omit_default = true, .tocsin_only = true)
 #define TEMPLATE_CALL(name) "{{ template \"" name "\" . }}"

@@ -162,8 +162,11 @@ static bool read_minute(struct field_parser *r, struct str s, int64_t *ret)
 
 #define KEYS_OF struct time_texts
 static const struct config_field times_fields[] = {
-    KEY_AT(start_time, start, STR, "Start of the range (inclusive), in `HH:MM` format."),
-    KEY_AT(end_time, end, STR, "End of the range (exclusive), in `HH:MM` format."),
+    KEY_AT(start_time, start, STR, "Start of the range (inclusive), in `HH:MM` format.",
+           .required_by_check = true),
+    KEY_AT(end_time, end, STR,
+           "End of the range (exclusive), in `HH:MM` format. Use `24:00` for the end of the day.",
+           .required_by_check = true),
 };
 static const struct config_section times_section = {"times", KEYS(times_fields)};
 
@@ -234,14 +237,13 @@ static void load_field(struct config_loader *l, const struct yaml_node *node, vo
 }
 
 #define RANGES(key, id, what) \
-    KEY_AT(key, fields[id], CUSTOM, what, .type = "list", .parse = load_field)
+    KEY_AT(key, fields[id], CUSTOM, what, .type = "list of strings", .parse = load_field)
 
 #undef KEYS_OF
 #define KEYS_OF struct interval
 static const struct config_field interval_fields[] = {
-    RANGES(times, INTERVAL_TIMES,
-           "Time ranges within a day, each with a `start_time` (inclusive) and an `end_time` "
-           "(exclusive) in `HH:MM` format. Use `24:00` for the end of the day."),
+    KEY_AT(times, fields[INTERVAL_TIMES], CUSTOM, "Time ranges within a day.",
+           .type = "list of [times](#times)", .section = &times_section, .parse = load_field),
     RANGES(weekdays, INTERVAL_WEEKDAYS,
            "Days of the week or inclusive ranges, such as `saturday` or `monday:friday`."),
     RANGES(days_of_month, INTERVAL_DAYS_OF_MONTH,

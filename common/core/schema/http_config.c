@@ -72,9 +72,9 @@ static const struct config_field tls_fields[] = {
         "Defaults to the host being contacted."),
     KEY(insecure_skip_verify, BOOL, "Whether to skip verification of the server's certificate.",
         .always = true),
-    KEY(min_version, STR,
-        "Minimum TLS version: `TLS10`, `TLS11`, `TLS12` or `TLS13`. Defaults to `TLS12`."),
-    KEY(max_version, STR, "Maximum TLS version: `TLS10`, `TLS11`, `TLS12` or `TLS13`."),
+    KEY(min_version, STR, "Minimum TLS version. Defaults to `TLS12`.",
+        .words = {"TLS10", "TLS11", "TLS12", "TLS13"}),
+    KEY(max_version, STR, "Maximum TLS version.", .words = {"TLS10", "TLS11", "TLS12", "TLS13"}),
 };
 
 const struct config_section tls_config_section = {"tls_config", KEYS(tls_fields),
@@ -153,7 +153,7 @@ static const struct config_section authorization_section = {"authorization",
 #undef KEYS_OF
 #define KEYS_OF struct oauth2_config
 static const struct config_field oauth2_fields[] = {
-    KEY(client_id, STR, "OAuth 2.0 client ID. Required."),
+    KEY(client_id, STR, "OAuth 2.0 client ID.", .required_by_check = true),
     KEY(client_secret, SECRET, "OAuth 2.0 client secret."),
     KEY(client_secret_file, PATH,
         "File that contains the value of `client_secret`. Set only one of the two keys."),
@@ -178,7 +178,7 @@ static const struct config_field oauth2_fields[] = {
     KEY(audience, STR, "Audience claim of the JWT assertion. Defaults to `token_url`."),
     KEY(claims, ANY_MAP, "Additional claims to include in the JWT assertion."),
     KEY(scopes, STR_LIST, "Scopes to request for the access token."),
-    KEY(token_url, STR, "URL from which access tokens are requested. Required."),
+    KEY(token_url, STR, "URL from which access tokens are requested.", .required_by_check = true),
     KEY(endpoint_params, MAP, "Additional parameters to send in the token request."),
     KEY_AT(tls_config, tls, SECTION, "TLS settings for connections to `token_url`.",
            .section = &tls_config_section),

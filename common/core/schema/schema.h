@@ -1,6 +1,6 @@
 /* Table-driven configuration schema. Each key is described by one struct config_field, which
  * controls its parsing, default, validation, inheritance from `global`, redaction, YAML output and
- * entry in the generated reference document.
+ * entries in the generated reference document and JSON Schemas.
  *
  *     #define KEYS_OF struct slack_confirm          the struct that the fields fill
  *     static const struct config_field fields[] = {
@@ -105,7 +105,12 @@ struct config_field {
     size_t offset, size; /* Offset and size of the member that stores the value. */
     /* Default value in the field's YAML syntax, or NULL to default to zero. */
     const char *fallback;
+    /* Default that applies in tocsin's file formats instead of `fallback`, or NULL. It is only
+     * documented here, and the code that uses the value applies it. */
+    const char *tocsin_default;
     bool required;
+    /* The key is required, but other code reports its absence with a more specific message. */
+    bool required_by_check;
     /* Inclusive limits for an integer, a duration (ms), a size (bytes) or the length of a
      * CONFIG_SECTIONS list. If both are 0, any nonnegative value is allowed, and Go durations may
      * also be negative. */
@@ -113,7 +118,8 @@ struct config_field {
     const char *doc; /* Description for the reference document, in Markdown and on one line. */
     void (*parse)(struct config_loader *l, const struct yaml_node *n, void *ret);
 
-    /* Schema of the nested block, for CONFIG_PART and the CONFIG_SECTION kinds. */
+    /* Schema of the nested block, for CONFIG_PART and the CONFIG_SECTION kinds. For CONFIG_CUSTOM,
+     * it only documents the blocks that `parse` accepts. */
     const struct config_section *section;
     enum config_rendering rendering;
     const char *global; /* Key in `global` to inherit from if this field is unset. */
@@ -130,8 +136,14 @@ struct config_field {
     bool as_written;
     bool excludes_previous;    /* This field and the previous field are mutually exclusive. */
     bool required_or_previous; /* At least one of this field and the previous field must be set. */
-    const char *words[3];      /* Allowed values for CONFIG_WORD. */
-    const char *type;          /* Type name of a CONFIG_CUSTOM field in the reference document. */
+    /* Allowed values for CONFIG_WORD. For CONFIG_STR and CONFIG_CUSTOM, these are the nonempty
+     * values that the section's `check` or the field's `parse` accepts. */
+    const char *words[4];
+    /* Type name in the reference document, if it differs from the kind's. For CONFIG_CUSTOM, it
+     * also determines the JSON Schema, so start it with "list" or "map" for such a value. */
+    const char *type;
+    /* For CONFIG_CUSTOM, a string is accepted in place of a block of `section`. */
+    bool has_short_form;
     /* For CONFIG_CUSTOM, combine the key's value with values merged in by "<<", as CONFIG_MAP
      * does. */
     bool merges_keys;

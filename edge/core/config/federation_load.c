@@ -343,15 +343,15 @@ static const struct config_field tls_fields[] = {
     KEY_AT(cert_file, uplink.cert_file, STR,
            "Certificate file of this edge. The certificate must have exactly one URI SAN, in the "
            "form `spiffe://TRUST-DOMAIN/site/SITE/edge/NODE`.",
-           .required = true),
+           .type = "path", .required = true),
     KEY_AT(key_file, uplink.key_file, STR, "Private key file for the edge's certificate.",
-           .required = true),
+           .type = "path", .required = true),
     KEY_AT(ca_file, uplink.ca_file, STR,
            "Certificate file of the deployment's certificate authority (CA). No other CA is "
            "trusted for connections to global nodes.",
-           .required = true),
+           .type = "path", .required = true),
     KEY_AT(crl_file, uplink.crl_file, STR,
-           "File that contains the CA's certificate revocation list (CRL)."),
+           "File that contains the CA's certificate revocation list (CRL).", .type = "path"),
 };
 static const struct config_section tls_section = {"tls", KEYS(tls_fields)};
 
@@ -385,8 +385,8 @@ static const struct config_field forward_fields[] = {
 static const struct config_section forward_section = {"forward", KEYS(forward_fields)};
 
 static const struct config_field spool_fields[] = {
-    KEY_AT(max_bytes, spool_bytes_max, SIZE, "Maximum size of the spool.", .fallback = "1GiB",
-           .min = SPOOL_BYTES_MIN, .max = SPOOL_BYTES_MAX),
+    KEY_AT(max_bytes, spool_bytes_max, SIZE, "Maximum size of the spool, from `1MiB` to `1024GiB`.",
+           .fallback = "1GiB", .min = SPOOL_BYTES_MIN, .max = SPOOL_BYTES_MAX),
 };
 static const struct config_section spool_section = {"spool", KEYS(spool_fields)};
 
@@ -445,7 +445,8 @@ static const struct config_field fields[] = {
               "Fallback receivers to notify when other receivers fail. Each key is the name of a "
               "receiver in `alertmanager.yml`. Its value is either the name of the fallback "
               "receiver or a map with `receiver` and `after`.",
-              .type = "map", .section = &fallback_section, .parse = parse_fallback),
+              .type = "map", .has_short_form = true, .section = &fallback_section,
+              .parse = parse_fallback),
     KEY_WHOLE(peers, PART, "Settings for this site's cluster of edges.", .section = &peers_section),
     WATCH_KEYS(watch.heartbeats, watch.snitch),
     KEY_WHOLE(covers, CUSTOM, "Reserved for future use and has no effect.",

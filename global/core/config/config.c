@@ -35,7 +35,8 @@ static const struct config_field cluster_fields[] = {
         "File that contains the shared secret for signing messages between global nodes. The "
         "secret must be at least 16 bytes long, excluding surrounding whitespace. Required if "
         "there is more than one node. If unset, a single node generates a secret and saves it as "
-        "`cluster-NODE.key` in its data directory and, if possible, next to this file."),
+        "`cluster-NODE.key` in its data directory and, if possible, next to this file.",
+        .type = "path"),
 };
 static const struct config_section cluster_section = {"cluster", KEYS(cluster_fields)};
 
@@ -73,7 +74,7 @@ static const struct config_field fields[] = {
     KEY_LIST(teams, teams, SECTIONS,
              "Teams that own alerts and incidents. They form a tree with at most 16 levels below "
              "the root team.",
-             .max = TEAMS_MAX, .section = &team_section),
+             .required_by_check = true, .max = TEAMS_MAX, .section = &team_section),
     KEY_LIST(
         rules, rules, SECTIONS,
         "Rules for grouping alerts into incidents. The first rule that matches an alert applies.",
@@ -90,7 +91,7 @@ static const struct config_field fields[] = {
            "incident about it.",
            .fallback = "90s", .min = 10 * MS_PER_S, .max = MS_PER_H),
     KEY(heartbeats, CUSTOM,
-        "Heartbeat monitors for recurring jobs, such as backups (maximum 256). An incident opens "
+        "Heartbeat monitors (maximum 256) for recurring jobs, such as backups. An incident opens "
         "if a job does not post its heartbeat in time.",
         .type = "list", .section = &monitor_job_section, .parse = monitor_jobs_parse),
     KEY(snitch, SECTION,

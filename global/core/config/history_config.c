@@ -4,7 +4,7 @@
 static const struct config_field postgres_fields[] = {
     KEY(dsn, SECRET,
         "PostgreSQL connection string or URI in libpq format, such as `host=db user=tocsin "
-        "dbname=tocsin sslmode=verify-full`. Either `dsn` or `dsn_file` is required."),
+        "dbname=tocsin sslmode=verify-full`."),
     KEY(dsn_file, PATH,
         "File that contains the value of `dsn`. The file is reloaded when it changes. Set only one "
         "of the two keys.",

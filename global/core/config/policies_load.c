@@ -64,7 +64,7 @@ static const struct config_field target_fields[] = {
     KEY_WHOLE(team, CUSTOM,
               "Set to `parent` to page the recipients of the first step of the parent team's "
               "policy. Not allowed in the root team's policy.",
-              .type = "`parent`", .parse = parse_team),
+              .words = {"parent"}, .parse = parse_team),
     KEY_WHOLE(user, CUSTOM, "User to page, according to that user's notification rules.",
               .type = "user name", .parse = parse_user),
     KEY_WHOLE(schedule, CUSTOM, "Schedule whose current on-call engineer is paged.",

@@ -9,8 +9,8 @@
 
 #define KEYS_OF struct chat_field
 static const struct config_field field_fields[] = {
-    KEY(title, TEMPLATE, "Title of the field. Required."),
-    KEY(value, TEMPLATE, "Value of the field. Required."),
+    KEY(title, TEMPLATE, "Title of the field.", .required_by_check = true),
+    KEY(value, TEMPLATE, "Value of the field.", .required_by_check = true),
     KEY_AT(short, is_short, MAYBE,
            "Whether the field is short enough to be shown next to other fields."),
 };

@@ -21,11 +21,14 @@ static const struct config_section threading_section = {"threading", KEYS(thread
 #define KEYS_OF struct email_config
 static const struct config_field fields[] = {
     SEND_RESOLVED("false"),
-    KEY(to, TEMPLATE, "Comma-separated list of recipient addresses. Required."),
-    KEY(from, TEMPLATE, "Email address to send from.", .global = "smtp_from"),
+    KEY(to, TEMPLATE, "Comma-separated list of recipient addresses.", .required_by_check = true),
+    KEY(from, TEMPLATE, "Email address to send from. Required unless it is set in `global`.",
+        .global = "smtp_from"),
     KEY(hello, STR, "Hostname to send to the SMTP server in the EHLO command.",
         .global = "smtp_hello"),
-    KEY(smarthost, HOSTPORT, "Host and port of the SMTP server.", .global = "smtp_smarthost"),
+    KEY(smarthost, HOSTPORT,
+        "Host and port of the SMTP server. Required unless it is set in `global`.",
+        .global = "smtp_smarthost"),
     KEY(auth_username, STR, "Username for SMTP authentication (PLAIN, LOGIN or CRAM-MD5).",
         .global = "smtp_auth_username"),
     KEY(auth_password, SECRET, "Password for PLAIN or LOGIN authentication.",

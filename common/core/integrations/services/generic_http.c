@@ -63,8 +63,8 @@ static const struct config_field fields[] = {
         "Text that a response must contain, as whole words, to count as successful. Use it for "
         "services that report errors with status 200."),
     KEY_AT(timeout, timeout_ms, GO_DURATION,
-           "Timeout for one delivery attempt. If 0, the timeout is 30s for pages. For other "
-           "notifications, it starts at 1m and doubles with each retry."),
+           "Timeout for one delivery attempt. If unset or `0`, the timeout is 30 seconds for "
+           "pages. For other notifications, it starts at 1 minute and doubles with each retry."),
     KEY(send_acknowledged, BOOL, "Whether to send a notification when a page is acknowledged."),
 };
 

@@ -31,8 +31,8 @@ static const struct config_field fields[] = {
     KEY(max_alerts, INT, "Maximum number of alerts in one message. Use 0 for no limit.",
         .always = true),
     KEY_AT(timeout, timeout_ms, GO_DURATION,
-           "Timeout for one delivery attempt. If 0, the timeout is 30s for pages. For other "
-           "notifications, it starts at 1m and doubles with each retry.",
+           "Timeout for one delivery attempt. If unset or `0`, the timeout is 30 seconds for "
+           "pages. For other notifications, it starts at 1 minute and doubles with each retry.",
            .always = true),
     KEY(metadata, MAP, "Key-value pairs to send in the `metadata` field. The values are templates.",
         .rendering = CONFIG_AS_TEXT),

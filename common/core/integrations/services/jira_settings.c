@@ -15,7 +15,7 @@ static const struct config_field text_fields[] = {
         .fallback = "true", .always = true),
 };
 
-static const struct config_section text_section = {"text", KEYS(text_fields)};
+static const struct config_section text_section = {"Jira text", KEYS(text_fields)};
 
 static void parse_text(struct config_loader *l, const struct yaml_node *n, void *ret)
 {
@@ -49,8 +49,9 @@ static void write_text(struct buf *b, unsigned indent, const void *value)
 
 #define ISSUE_TEXT(member, what) \
     KEY(member, CUSTOM, what, .fallback = TEMPLATE_CALL("jira.default." #member), \
-        .rendering = CONFIG_AS_TEXT, .parse = parse_text, .shown = shown_text, \
-        .write = write_text)
+        .type = "template or [Jira text](#jira-text)", .section = &text_section, \
+        .has_short_form = true, .rendering = CONFIG_AS_TEXT, .parse = parse_text, \
+        .shown = shown_text, .write = write_text)
 
 #undef KEYS_OF
 #define KEYS_OF struct jira_config
@@ -63,8 +64,9 @@ static const struct config_field fields[] = {
         .global = "jira_api_url"),
     KEY(api_type, STR,
         "Type of Jira installation: `cloud`, `datacenter`, or `auto` to detect it from the URL.",
-        .fallback = "auto"),
-    KEY(project, TEMPLATE, "Key of the project in which issues are created. Required."),
+        .fallback = "auto", .words = {"auto", "cloud", "datacenter"}),
+    KEY(project, TEMPLATE, "Key of the project in which issues are created.",
+        .required_by_check = true),
     ISSUE_TEXT(summary, "Summary of the issue. Either a template, or a map with the keys "
                         "`template` and `enable_update`."),
     ISSUE_TEXT(description, "Description of the issue. Either a template, or a map with the keys "
@@ -72,9 +74,10 @@ static const struct config_field fields[] = {
     KEY(labels, STR_LIST, "Labels to add to the issue.", .rendering = CONFIG_AS_TEXT),
     KEY(priority, TEMPLATE, "Name of the issue's priority.",
         .fallback = TEMPLATE_CALL("jira.default.priority")),
-    KEY(issue_type, TEMPLATE, "Name of the issue type, such as `Bug`. Required."),
+    KEY(issue_type, TEMPLATE, "Name of the issue type, such as `Bug`.", .required_by_check = true),
     KEY(reopen_transition, STR,
-        "Name of the workflow transition that reopens the issue when alerts fire again."),
+        "Name of the workflow transition that reopens the issue when alerts fire again. Requires "
+        "`reopen_duration`."),
     KEY(resolve_transition, STR,
         "Name of the workflow transition that resolves the issue when all alerts are resolved."),
     KEY(wont_fix_resolution, STR,
@@ -82,7 +85,7 @@ static const struct config_field fields[] = {
         "reopened or updated."),
     KEY_AT(reopen_duration, reopen_duration_ms, DURATION,
            "How long a resolved issue can still be reopened. After this time, a new issue is "
-           "created instead."),
+           "created instead. If unset, issues are never reopened. Requires `reopen_transition`."),
     KEY(fields, ANY_MAP, "Additional issue fields, such as custom fields.",
         .rendering = CONFIG_DEEP),
 };

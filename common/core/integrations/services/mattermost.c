@@ -25,7 +25,7 @@ static const struct config_field props_fields[] = {
         "post."),
 };
 
-static const struct config_section props_section = {"props", KEYS(props_fields)};
+static const struct config_section props_section = {"Mattermost props", KEYS(props_fields)};
 
 struct mattermost_priority {
     struct str priority;
@@ -46,7 +46,8 @@ static const struct config_field priority_fields[] = {
         "`urgent`."),
 };
 
-static const struct config_section priority_section = {"priority", KEYS(priority_fields)};
+static const struct config_section priority_section = {"Mattermost priority",
+                                                       KEYS(priority_fields)};
 
 struct mattermost_config {
     bool send_resolved;
@@ -80,7 +81,8 @@ static const struct config_field attachment_fields[] = {
     KEY(image_url, TEMPLATE, "URL of an image to show in the attachment."),
 };
 
-static const struct config_section attachment_section = {"attachment", KEYS(attachment_fields)};
+static const struct config_section attachment_section = {"Mattermost attachment",
+                                                         KEYS(attachment_fields)};
 
 #define DEFAULT(name) TEMPLATE_CALL("mattermost.default." name)
 

@@ -40,17 +40,20 @@ static int check_responder(void *config, struct arena *a UNUSED, struct err *err
 
 #define KEYS_OF struct opsgenie_responder
 static const struct config_field responder_fields[] = {
-    KEY(id, TEMPLATE, "ID of the responder. One of `id`, `name` and `username` is required."),
-    KEY(name, TEMPLATE, "Name of the responder. One of `id`, `name` and `username` is required."),
+    KEY(id, TEMPLATE,
+        "ID of the responder. At least one of `id`, `name` and `username` is required."),
+    KEY(name, TEMPLATE,
+        "Name of the responder. At least one of `id`, `name` and `username` is required."),
     KEY(username, TEMPLATE,
-        "Username of the responder. One of `id`, `name` and `username` is required."),
+        "Username of the responder. At least one of `id`, `name` and `username` is required."),
     KEY(type, TEMPLATE,
         "Type of the responder: `team`, `teams`, `user`, `escalation` or `schedule`. With `teams`, "
-        "`name` is a comma-separated list of teams."),
+        "`name` is a comma-separated list of teams.",
+        .required_by_check = true),
 };
 
-static const struct config_section responder_section = {"responder", KEYS(responder_fields),
-                                                        .check = check_responder};
+static const struct config_section responder_section = {
+    "Opsgenie responder", KEYS(responder_fields), .check = check_responder};
 
 #undef KEYS_OF
 #define KEYS_OF struct opsgenie_config

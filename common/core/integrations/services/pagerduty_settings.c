@@ -13,7 +13,7 @@ static const struct config_field image_fields[] = {
     KEY(href, TEMPLATE, "URL that the image links to."),
 };
 
-static const struct config_section image_section = {"image", KEYS(image_fields)};
+static const struct config_section image_section = {"PagerDuty image", KEYS(image_fields)};
 
 #undef KEYS_OF
 #define KEYS_OF struct pagerduty_link
@@ -22,7 +22,7 @@ static const struct config_field link_fields[] = {
     KEY(text, TEMPLATE, "Text of the link."),
 };
 
-static const struct config_section link_section = {"link", KEYS(link_fields)};
+static const struct config_section link_section = {"PagerDuty link", KEYS(link_fields)};
 
 /* The details that every event includes. A configured detail with the same name replaces the
  * default. */
@@ -108,8 +108,8 @@ static const struct config_field fields[] = {
         "Logical group that the affected component belongs to. For pages, the default is the "
         "incident's team."),
     KEY_AT(timeout, timeout_ms, GO_DURATION,
-           "Timeout for one delivery attempt. If 0, the timeout is 30s for pages. For other "
-           "notifications, it starts at 1m and doubles with each retry.",
+           "Timeout for one delivery attempt. If unset or `0`, the timeout is 30 seconds for "
+           "pages. For other notifications, it starts at 1 minute and doubles with each retry.",
            .always = true, .omit_default = true),
     RETRIGGER_AFTER,
 };

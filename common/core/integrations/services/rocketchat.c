@@ -14,7 +14,7 @@ static const struct config_field rocketchat_field_fields[] = {
     KEY(value, TEMPLATE, "Value of the field."),
 };
 
-static const struct config_section rocketchat_field_section = {"field",
+static const struct config_section rocketchat_field_section = {"Rocket.Chat field",
                                                                KEYS(rocketchat_field_fields)};
 
 struct rocketchat_action {
@@ -46,7 +46,7 @@ static const struct config_field action_fields[] = {
     KEY(msgprocessingtype, STR, WITHOUT_EFFECT),
 };
 
-static const struct config_section action_section = {"action", KEYS(action_fields)};
+static const struct config_section action_section = {"Rocket.Chat action", KEYS(action_fields)};
 
 struct rocketchat_config {
     bool send_resolved;

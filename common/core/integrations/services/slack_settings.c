@@ -15,7 +15,7 @@ static int check_confirm(void *config, struct arena *a UNUSED, struct err *err)
 
 #define KEYS_OF struct slack_confirm
 static const struct config_field slack_confirm_fields[] = {
-    KEY(text, TEMPLATE, "Text of the confirmation dialog. Required."),
+    KEY(text, TEMPLATE, "Text of the confirmation dialog.", .required_by_check = true),
     KEY(title, TEMPLATE, "Title of the confirmation dialog."),
     KEY(ok_text, TEMPLATE, "Label of the button that confirms the action."),
     KEY(dismiss_text, TEMPLATE, "Label of the button that cancels the action."),
@@ -44,8 +44,8 @@ static int check_action(void *config, struct arena *a UNUSED, struct err *err)
 #undef KEYS_OF
 #define KEYS_OF struct slack_action
 static const struct config_field slack_action_fields[] = {
-    KEY(type, TEMPLATE, "Type of the action, usually `button`. Required."),
-    KEY(text, TEMPLATE, "Label of the button. Required."),
+    KEY(type, TEMPLATE, "Type of the action, usually `button`.", .required_by_check = true),
+    KEY(text, TEMPLATE, "Label of the button.", .required_by_check = true),
     KEY(url, TEMPLATE,
         "URL that the button opens. If set, `name`, `value` and `confirm` are ignored."),
     KEY(style, TEMPLATE, "Style of the button: `primary` or `danger`."),
@@ -118,8 +118,8 @@ static const struct config_field fields[] = {
         "Whether to post later notifications as replies to the first message. Requires a bot "
         "token."),
     KEY_AT(timeout, timeout_ms, GO_DURATION,
-           "Timeout for one delivery attempt. If 0, the timeout is 30s for pages. For other "
-           "notifications, it starts at 1m and doubles with each retry.",
+           "Timeout for one delivery attempt. If unset or `0`, the timeout is 30 seconds for "
+           "pages. For other notifications, it starts at 1 minute and doubles with each retry.",
            .always = true, .omit_default = true),
 };
 

@@ -48,10 +48,10 @@ static const struct config_field fields[] = {
     KEY(parse_mode, STR,
         "Format of the message: `Markdown`, `MarkdownV2`, `HTML`, or an empty string for plain "
         "text.",
-        .fallback = "HTML"),
+        .fallback = "HTML", .words = {"Markdown", "MarkdownV2", "HTML"}),
     KEY_AT(timeout, timeout_ms, GO_DURATION,
-           "Timeout for one delivery attempt. If 0, the timeout is 30s for pages. For other "
-           "notifications, it starts at 1m and doubles with each retry."),
+           "Timeout for one delivery attempt. If unset or `0`, the timeout is 30 seconds for "
+           "pages. For other notifications, it starts at 1 minute and doubles with each retry."),
 };
 
 static int check(void *config, struct arena *a UNUSED, struct err *err)

@@ -17,7 +17,8 @@ static const struct config_field fields[] = {
     KEY(api_url, URL, "URL of the Webex messages API.", .global = "webex_api_url"),
     KEY(message, TEMPLATE, "Body text of the message, in Markdown.",
         .fallback = TEMPLATE_CALL("webex.default.message")),
-    KEY(room_id, TEMPLATE, "ID of the Webex room to send messages to. Required.", .always = true),
+    KEY(room_id, TEMPLATE, "ID of the Webex room to send messages to.", .required_by_check = true,
+        .always = true),
 };
 
 static int check(void *config, struct arena *a UNUSED, struct err *err)

@@ -27,8 +27,8 @@ static const struct config_field webhook_fields[] = {
     KEY(max_alerts, INT, "Maximum number of alerts in one message. Use 0 for no limit.",
         .always = true),
     KEY_AT(timeout, timeout_ms, GO_DURATION,
-           "Timeout for one delivery attempt. If 0, the timeout is 30s for pages. For other "
-           "notifications, it starts at 1m and doubles with each retry.",
+           "Timeout for one delivery attempt. If unset or `0`, the timeout is 30 seconds for "
+           "pages. For other notifications, it starts at 1 minute and doubles with each retry.",
            .always = true, .omit_default = true),
     KEY(send_acknowledged, BOOL,
         "Whether to send a notification when a page is acknowledged. Not allowed in "

@@ -45,7 +45,8 @@ static const struct config_field fields[] = {
         .fallback = TEMPLATE_CALL("wechat.default.to_tag")),
     KEY(agent_id, TEMPLATE, "Agent ID of the WeChat application that sends the message.",
         .fallback = TEMPLATE_CALL("wechat.default.agent_id")),
-    KEY(message_type, STR, "Format of the message: `text` or `markdown`. Defaults to `text`."),
+    KEY(message_type, STR, "Format of the message. Defaults to `text`.",
+        .words = {"text", "markdown"}),
 };
 
 static int check(void *config, struct arena *a UNUSED, struct err *err)
