@@ -130,6 +130,12 @@ static int make_notice(const struct cli_args *a, const struct receiver_selection
         struct notice_page *page = sample_page(arena, ret->receiver, ret->external_url);
 
         set_time_zone(s, zones, page, arena);
+        if (resolved) {
+            page->event = NOTICE_RESOLVED;
+            page->reason = ret->reason = str_from(notice_event_name(NOTICE_RESOLVED));
+            page->ended_wall_ms = alert->ends_wall_ms;
+            page->key = page->dedup_key;
+        }
         ret->page = page;
     }
     if (s->person != NULL)
