@@ -28,9 +28,10 @@ teams: [{name: root, escalation_policy: sre, roles: {primary: sre}}]
 def check(tmp_path):
     def check(*args, **files):
         for name, text in files.items():
+            (tmp_path / name).parent.mkdir(exist_ok=True)
             (tmp_path / name).write_text(text)
         return subprocess.run(
-            [TOOL, "check-config", *args], cwd=tmp_path, capture_output=True, text=True, timeout=30
+            [TOOL, "check-config", *args], cwd=tmp_path, capture_output=True, text=True, timeout=30, check=False
         )
 
     return check
@@ -61,7 +62,7 @@ def test_the_federation_file_is_checked_with_its_edge_file(check):
     assert warned.returncode == 0 and 'fed:7: "covers" is not implemented and has no effect (note)\n' in warned.stdout
     bad = check("--federation.config", "fed", "am", am=EDGE, fed=FEDERATION + "fallback: {a: q}\n")
     assert bad.returncode == 1 and 'fed:7: undefined receiver "q"\n' in bad.stdout
-    assert check("--federation.config", "fed").returncode == 1
+    assert check("--federation.config", "fed").returncode == 0  # Without "am", the receiver cannot be looked up.
 
 
 def test_heartbeats_without_a_federation_have_a_file_of_their_own(check):
@@ -300,7 +301,7 @@ def test_locations_are_looked_for(check):
 
 
 def test_the_reference_page_is_up_to_date():
-    done = subprocess.run([TOOL, "config-reference"], capture_output=True, text=True, timeout=30)
+    done = subprocess.run([TOOL, "config-reference"], capture_output=True, text=True, timeout=30, check=False)
     assert done.returncode == 0
     page = os.path.join(os.path.dirname(__file__), "../../docs/reference/configuration.md")
     with open(page, encoding="utf-8") as f:
@@ -311,7 +312,8 @@ MATCHERS = ["team=web severity=critical", "severity==critical", "severity='criti
             "severity=critical|warning", "severity=web-*", "severity = ~critical", "team=web and severity=critical", "alertname=Disk Full",
             "severity!==info", '"severity=critical"', "severity: critical", 'team="web" severity="critical"', "severity=~*",
             "severity <> info", "severity=a,b", "severity=a or severity=b"]
-PROPOSAL = re.compile(r"^(?:Checking 'am'  FAILED: )?am:(\d+): .*\b(?:did you mean|write) (.+?)\??(?: \((?:warning|note)\))?$", re.MULTILINE)
+PROPOSAL = re.compile(r"^(?:Checking 'am'  FAILED: )?am:(\d+): .*\b(?:did you mean|write) (.+?)\??(?: \((?:warning|note)\))?$",
+                      re.MULTILINE)
 
 
 def test_what_is_proposed_is_good(check: Callable[..., subprocess.CompletedProcess[str]]) -> None:
@@ -406,3 +408,140 @@ def test_the_hosts_time_zone_in_a_schedule_fails_strict(check: Callable[..., sub
         done = check("--global.config", "g", g=text)
         assert done.returncode == 0 and done.stdout.count("the time zone Local depends on the host") == 1
         assert check("--strict", "--global.config", "g").returncode == 1
+
+
+# ---- detecting and pairing files ----
+
+Check = Callable[..., subprocess.CompletedProcess[str]]
+USERS = f"basic_auth_users: {{ann: '$2y$10${'a' * 53}'}}\n"
+ROUTE_TESTS = "- {labels: {team: db}, receivers: [a]}\n"
+# For each kind of file, a valid example, an edit that makes it invalid, and the error that only this kind's check reports.
+KINDS = {
+    "alertmanager": (EDGE, "receiver: a", "receiver: b", 'undefined receiver "b" used in route'),
+    "federation": (FEDERATION, "fra1", "FRA", 'invalid site name "FRA"'),
+    "heartbeats": ("heartbeats: [{name: w, matchers: [a=b]}]\n", "[a=b]", "[]", "needs at least one matcher"),
+    "global": (GLOBAL, "primary: sre", "primary: x", 'undefined receiver, user or schedule "x"'),
+    "web": (USERS, "basic_auth_users", "rate_limit: {}\nbasic_auth", "not found in web configuration"),
+    "cluster": ("tls_server_config: {cert_file: c, key_file: k}\ntls_client_config: {}\n", "{}", "{x: y}", "not found in tls_config"),
+    "routes": (ROUTE_TESTS, "receivers", "receiver", "missing receivers in case"),
+    "settings": ("global.url: https://g1:9193\nuser: ann\n", "https://", "", "global.url: the URL must start with http"),
+    "http": ("basic_auth: {username: ann, password: p}\n", "password", "pasword", "field pasword not found in basic_auth"),
+}
+
+
+@pytest.mark.parametrize("kind", KINDS)
+def test_every_kind_is_detected_alone(check: Check, kind: str) -> None:
+    text, right, wrong, error = KINDS[kind]
+    good = check("--strict", "f", f=text)
+    assert good.returncode == 0 and good.stdout.startswith("Checking 'f'  SUCCESS\n"), good.stdout
+    bad = check("f", f=text.replace(right, wrong))
+    assert bad.returncode == 1 and error in bad.stdout and "this looks like" not in bad.stdout, bad.stdout
+    piped = subprocess.run([TOOL, "check-config"], input=text, capture_output=True, text=True, timeout=30, check=False)
+    assert piped.returncode == 0, piped.stdout
+
+
+def test_all_kinds_together(check: Check) -> None:
+    files = {kind: row[0] for kind, row in KINDS.items()}
+    done = check("--strict", *sorted(files, reverse=True), **files)
+    assert done.returncode == 0 and "not checked" not in done.stdout and "1 test case passed\n" in done.stdout, done.stdout
+    assert sorted(re.findall(r"^Checking '(.*)'  SUCCESS$", done.stdout, re.MULTILINE)) == sorted(files)
+    broken = {kind: text.replace(right, wrong) for kind, (text, right, wrong, _) in KINDS.items()}
+    done = check(*broken, **broken)
+    assert done.returncode == 1 and f"failed to validate {len(KINDS)} file(s)" in done.stderr
+    assert all(row[3] in done.stdout for row in KINDS.values()), done.stdout
+
+
+def test_a_federation_file_alone_gets_a_note(check: Check) -> None:
+    done = check("--strict", "fed", fed=FEDERATION)
+    assert done.returncode == 0 and " - 1 standby steps" in done.stdout
+    assert ("fed: references to receivers, global defaults and template files were not checked; also pass the edge's Alertmanager"
+            " configuration file (note)\n") in done.stdout
+    assert check("--pedantic", "fed").returncode == 1
+    assert check("--strict", "fed", "--web.config.file=").returncode == 1
+    assert "not checked" not in check("fed", fed=FEDERATION.partition("standby:")[0]).stdout
+    assert "not checked, because am has errors (note)\n" in check("am", "fed", am=EDGE + "x: y\n", fed=FEDERATION).stdout
+
+
+def test_the_receivers_of_a_federation_file_are_checked_alone(check: Check) -> None:
+    text = FEDERATION + """receivers: [{name: mail, email_configs: [{to: a@example.org, text: '{{ template "own" . }}'}]}]\n"""
+    done = check("--strict", "fed", fed=text)
+    assert done.returncode == 0 and " - 1 receivers\n" in done.stdout, done.stdout
+    assert "fed:7: email: no global SMTP smarthost set" in check("am", "fed", am=EDGE).stdout
+    bad = check("fed", fed=text.replace("to:", "too:"))
+    assert bad.returncode == 1 and "fed:7: field too not found in email_configs" in bad.stdout
+    warned = check("--strict", "fed", fed=text.replace('template "own" .', ".Nothing"))
+    assert warned.returncode == 1 and 'fed:7: receiver "mail": email[0]: text: template: ' in warned.stdout
+
+
+def test_files_are_paired_by_directory(check: Check) -> None:
+    files = {"fra1/am": EDGE, "fra1/fed": FEDERATION, "fra1/web": USERS, "fra1/routes": ROUTE_TESTS,
+             "ams1/am": EDGE.replace(": a", ": b"), "ams1/fed": FEDERATION.replace("receiver: a", "receiver: b"),
+             "lab/am": EDGE, "lab/heartbeats": KINDS["heartbeats"][0], "g/global": GLOBAL, "g/web": "rate_limit: {burst: 1}\n"}
+    done = check("--pedantic", *[f"./{name}" if name.endswith("fed") else name for name in files], **files)
+    assert done.returncode == 0 and done.stdout.count("  SUCCESS\n") == len(files), done.stdout
+    assert done.stdout.count("acknowledging at the edge requires a user") == 1  # Only ams1 has no web configuration.
+    done = check(*files, **{"ams1/fed": FEDERATION})
+    assert done.returncode == 1 and 'ams1/fed:6: undefined receiver "a"\n' in done.stdout and "1 file(s)" in done.stderr
+
+
+def test_the_only_alertmanager_file_applies_in_any_directory(check: Check) -> None:
+    files = {"shared/am": EDGE, "fra1/fed": FEDERATION, "ams1/fed": FEDERATION.replace("receiver: a", "receiver: b")}
+    done = check(*files, **files)
+    assert done.returncode == 1 and 'ams1/fed:6: undefined receiver "b"\n' in done.stdout
+    assert "Checking 'fra1/fed'  SUCCESS" in done.stdout and done.stdout.count("Checking 'shared/am'") == 1
+
+
+def test_an_ambiguous_alertmanager_file_is_not_guessed(check: Check) -> None:
+    done = check("--strict", "a", "b", "fed", a=EDGE.replace(": a", ": b"), b=EDGE, fed=FEDERATION)
+    assert done.returncode == 0 and "pass exactly one Alertmanager configuration file from the same directory (note)\n" in done.stdout
+
+
+def test_one_edge_cannot_have_both_a_federation_file_and_a_heartbeats_file(check: Check) -> None:
+    done = check("--federation.config=fed", "--heartbeats.config=h", "am", am=EDGE, fed=FEDERATION, h=KINDS["heartbeats"][0])
+    assert done.returncode == 1 and "cannot be combined" in done.stderr
+
+
+def test_route_tests_run_against_the_alertmanager_file(check: Check) -> None:
+    alone = check("t", t=ROUTE_TESTS.replace("[a]", "[b]"))
+    assert alone.returncode == 0 and "t: the route tests were not run; " in alone.stdout and " - 1 test cases\n" in alone.stdout
+    done = check("t", "am", am=EDGE)
+    assert done.returncode == 1 and "Checking 't'  FAILED: t: the routes in am do not pass these tests\n" in done.stdout
+    assert "- receivers  b\n+ receivers  a\n" in done.stdout
+
+
+@pytest.mark.parametrize(("line", "status", "message"), [
+    ("pasword-file: p", 0, 'f:2: unknown option "pasword-file" is ignored; did you mean "password-file"? (note)'),
+    ("color: red", 0, 'f:2: unknown option "color" is ignored (note)'),
+    ("comment_required: yes\nduration: 2h\nca:", 0, "SUCCESS\n\n"),
+    ("require-comment: maybe", 1, "f:2: require-comment must be true or false"),
+    ("timeout: 30", 1, "f:2: timeout must be a positive duration"),
+    ("user: [ann]", 1, "f:2: user must be a single value, not a list"),
+])
+def test_settings_of_tocsinctl(check: Check, line: str, status: int, message: str) -> None:
+    done = check("--strict", "f", f=f"alertmanager.url: localhost:9093\n{line}\n")
+    assert done.returncode == status and message in done.stdout, done.stdout
+
+
+def test_a_fragment_does_not_pass_as_settings(check: Check) -> None:
+    for text in "receiver: a\n", "", "- receiver: a\n":
+        assert check("f", f=text).returncode == 1
+    assert check("--pedantic", "tocsinctl.yml", **{"tocsinctl.yml": "# nothing yet\n"}).returncode == 0
+
+
+def test_http_client_configuration(check: Check) -> None:
+    text = "basic_auth: {username: ann, password_file: password}\n"
+    done = check("--strict", "d/http", **{"d/http": text})
+    assert done.returncode == 0 and "cannot read the credentials on this machine: " in done.stdout
+    assert check("--pedantic", "d/http", **{"d/password": "s3cret"}).returncode == 0
+    done = check("f", f="oauth2: {client_id: a, token_url: 'https://example.org'}\n")
+    assert done.returncode == 1 and "tocsinctl does not support oauth2" in done.stdout
+
+
+def test_the_preview_of_a_resolved_text_message_does_not_ask_for_a_reply(tmp_path) -> None:
+    twilio = "twilio_configs: [{account_sid: AC1, secret: s3cret, from: '+15550100', to: '+15550101', answer_url: 'https://g1/t'}]"
+    (tmp_path / "g").write_text(GLOBAL.replace("webhook_configs: [{url: 'http://x/'}]", twilio))
+    command = [TOOL, "receivers", "test", "sre", "--global.config", tmp_path / "g"]
+    page, resolved = (subprocess.run(command + more, capture_output=True, text=True, timeout=30, check=True).stdout
+                      for more in ([], ["--resolved"]))
+    assert "Reply+1+to+acknowledge" in page
+    assert "RESOLVED" in resolved.upper() and "acknowledge" not in resolved

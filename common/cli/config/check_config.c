@@ -1,10 +1,12 @@
 /* Implements "tocsinctl check-config", which validates configuration files as the daemons would,
  * without starting one. Also implements "config-reference" and "config-schema". */
 #include "common/base/vec.h"
+#include "common/cli/config/check_client_files.h"
 #include "common/cli/config/check_contacts.h"
+#include "common/cli/config/check_file_list.h"
 #include "common/cli/config/check_postgres.h"
 #include "common/cli/config/check_web_and_tls.h"
-#include "common/cli/config/config_kind.h"
+#include "common/cli/config/route_test_runner.h"
 #include "common/cli/lib/am_client.h"
 #include "common/core/config/json_schema.h"
 #include "common/core/config/lint.h"
@@ -12,7 +14,6 @@
 #include "common/core/config/reference_doc.h"
 #include "common/core/config/template_check.h"
 #include "common/io/sys/clock_and_entropy.h"
-#include "common/io/sys/files.h"
 #include "common/io/sys/template_files.h"
 #include "common/io/sys/zoneinfo.h"
 #include "edge/core/config/config.h"
@@ -47,31 +48,28 @@ static void print_reports(const struct config_report *r)
     (void)fwrite(b.p, 1, b.n, stdout);
 }
 
-static bool read_text(const char *path, struct buf *ret)
+/* Returns whether the file was read, and prints a failed result if it was not. */
+static bool check_readable(const struct named_file *f)
 {
-    struct err err = {0};
-
-    buf_init(ret, YAML_BYTES_MAX + 1);
-    if (file_read(path, YAML_BYTES_MAX, ret, &err) == 0)
-        return true;
-    (void)printf("Checking '%s'  FAILED: %s\n\n", path, err.text);
-    buf_clear(ret);
-    return false;
+    if (f->read_error.code != 0)
+        (void)printf("Checking '%s'  FAILED: %s\n\n", f->path, f->read_error.text);
+    return f->read_error.code == 0;
 }
 
-/* Prints the result line and the report for one file. Returns false if its warnings fail the check
- * at this strictness. The caller must check for errors separately. */
-static bool print_result(const char *path, const struct config_report *r, struct str text,
-                         enum config_kind_of kind, enum strictness strict)
+/* Prints the result line and the report for one file. Returns false if the report fails the check
+ * at this strictness. */
+static bool print_result(const struct named_file *f, const struct config_report *r,
+                         enum strictness strict)
 {
-    const char *other = r->errors.n > 0 ? config_kind_other(text, kind) : NULL;
+    const char *other =
+        r->errors.n > 0 ? config_kind_other(f->path, buf_str(&f->text), f->kind) : NULL;
 
     /* amtool prints its only error directly after "FAILED: ", so our first error goes there too. */
-    (void)printf("Checking '%s'  %s", path, r->errors.n > 0 ? "FAILED: " : "SUCCESS\n");
+    (void)printf("Checking '%s'  %s", f->path, r->errors.n > 0 ? "FAILED: " : "SUCCESS\n");
     print_reports(r);
     if (other != NULL)
-        (void)printf("%s: this looks like %s\n", path, other);
-    return passes(&r->warnings, strict);
+        (void)printf("%s: this looks like %s\n", f->path, other);
+    return r->errors.n == 0 && passes(&r->warnings, strict);
 }
 
 /* Loads the templates and prints a separate result for them, as amtool does. Returns NULL on
@@ -153,10 +151,10 @@ static bool print_found(const char *path, const struct am_config *c, struct str 
     return check_templates(path, c->templates, s, strict);
 }
 
-static bool check_locations(const struct edge_config *c, struct config_report *report)
+static bool check_locations(const struct am_config *c, struct config_report *report)
 {
     struct zoneinfo *zones = zoneinfo_new(NULL);
-    bool good = am_config_check_locations(c->am, report, zoneinfo_known, zones) == 0;
+    bool good = am_config_check_locations(c, report, zoneinfo_known, zones) == 0;
 
     zoneinfo_free(zones);
     return good;
@@ -202,30 +200,39 @@ static bool print_receiver_lints(const char *path, const struct receivers *all,
     return print_warnings(path, &found, strict);
 }
 
-/* Checks the receivers defined in the federation file. */
-static bool check_own_receivers(const char *path, const struct edge_config *c, struct str text,
-                                enum strictness strict)
-{
-    const struct receivers *own = &c->federation->receivers;
-    struct template_check_input s = {.receivers = own, .text = text};
-
-    if (own->n == 0)
-        return true;
-    (void)printf(" - %zu receivers\n", own->n);
-    return check_templates(path, c->am->templates, s, strict) &&
-           print_receiver_lints(path, own, strict);
-}
-
-struct edge_check {
-    const char *federation; /* Path of the federation file, or NULL. */
-    /* Path of the heartbeats file of an edge without federation, or NULL. */
-    const char *heartbeats;
+/* The options and files of one check-config command. */
+struct check {
+    const struct cli_args *args;
+    struct file_list files;
     /* Value of --cluster.listen-address, or NULL if it is not given. */
     const char *cluster_address;
-    enum logins logins;
     enum matcher_mode mode;
     enum strictness strict;
 };
+
+/* The Alertmanager file that other files of an edge are checked against. */
+struct alertmanager {
+    const struct named_file *file; /* NULL if the command names none for this edge. */
+    struct am_config *config;      /* NULL if there is no file, or if it has errors. */
+};
+
+/* Adds a note that says what was skipped because the Alertmanager file is not available. */
+static void note_unchecked(const struct check *check, const struct alertmanager *am,
+                           const char *skipped, struct config_report *report)
+{
+    struct error_list *notes = &report->warnings;
+
+    if (am->file != NULL)
+        error_list_add_note(notes, 0, "%s, because %s has errors", skipped, am->file->path);
+    else if (check->files.of_kind[CONFIG_OF_EDGE] == 0)
+        error_list_add_note(notes, 0, "%s; also pass the edge's Alertmanager configuration file",
+                            skipped);
+    else
+        error_list_add_note(notes, 0,
+                            "%s; pass exactly one Alertmanager configuration file from the same "
+                            "directory",
+                            skipped);
+}
 
 static void print_heartbeats(const struct watch_config *w)
 {
@@ -235,89 +242,187 @@ static void print_heartbeats(const struct watch_config *w)
         (void)printf(" - dead man's switch\n");
 }
 
-/* Checks the --heartbeats.config file by loading it into the edge's configuration. */
-static bool check_heartbeats_file(const char *path, struct edge_config *c,
-                                  const struct edge_check *check)
+static bool check_heartbeats(const struct named_file *f, const struct check *check,
+                             struct config_report *report)
 {
-    struct config_report report;
-    struct buf text;
-    bool good, warnings_ok;
+    struct edge_config c = {.arena = arena_new(0)};
+    bool valid = edge_config_add_watch(&c, buf_str(&f->text), check->mode, report) == 0;
+    bool good = print_result(f, report, check->strict);
 
-    if (!read_text(path, &text))
-        return false;
-    config_report_init(&report, str_from(path));
-    good = edge_config_add_watch(c, buf_str(&text), check->mode, &report) == 0;
-    warnings_ok = print_result(path, &report, buf_str(&text), CONFIG_OF_WATCH, check->strict);
-    if (good) {
+    if (valid) {
         (void)printf("Found:\n");
-        print_heartbeats(&c->watch);
+        print_heartbeats(&c.watch);
     }
-    (void)printf("\n");
-    config_report_clear(&report);
-    buf_clear(&text);
-    return good && warnings_ok;
+    monitor_rules_clear(&c.watch.heartbeats);
+    arena_free(c.arena);
+    return good;
 }
 
-/* Checks a file in Alertmanager's format, together with the federation or heartbeats file if there
- * is one. */
-static bool check_edge(const char *path, const struct edge_check *check)
+static enum logins find_logins(const struct file_list *files, const struct named_file *federation)
 {
-    const char *federation_path = check->federation;
-    struct config_report am, federation;
-    struct edge_config *c = NULL;
-    struct buf am_text, federation_text;
-    bool warnings_ok;
+    enum logins logins = LOGINS_UNKNOWN;
 
-    if (!read_text(path, &am_text))
-        return false;
-    if (federation_path != NULL && !read_text(federation_path, &federation_text)) {
-        buf_clear(&am_text);
-        return false;
+    VEC_EACH (files, const struct named_file, f) {
+        struct config_report report;
+
+        if (f->kind != CONFIG_OF_WEB || !file_list_web_applies(files, f, federation))
+            continue;
+        config_report_init(&report, str_from(f->path));
+        if (f->read_error.code == 0 && check_web(f->path, buf_str(&f->text), &report))
+            logins = LOGINS_SOME;
+        else if (logins == LOGINS_UNKNOWN && report.errors.n == 0 &&
+                 (f->read_error.code == 0 || f->path[0] == '\0'))
+            logins = LOGINS_NONE;
+        config_report_clear(&report);
     }
-    config_report_init(&am, str_from(path));
-    config_report_init(&federation, str_from(federation_path));
+    return logins;
+}
 
-    struct str text = federation_path != NULL ? buf_str(&federation_text) : STR_EMPTY;
-    bool good = edge_config_parse(buf_str(&am_text), federation_path != NULL ? &text : NULL,
-                                  check->mode, &c, &am, &federation) == 0;
+/* Test-renders the templated fields of receivers whose template files are unknown. A call of an
+ * undefined template is therefore not reported. */
+static bool check_inline_templates(const char *path, struct template_check_input s,
+                                   enum strictness strict)
+{
+    struct template_set *set = template_set_load(NULL, 0, NULL);
+    struct zoneinfo *zones = zoneinfo_new(NULL);
+    struct error_list found, kept;
 
-    good = good && check_locations(c, &am);
-    warnings_ok = print_result(path, &am, buf_str(&am_text), CONFIG_OF_EDGE, check->strict);
-    if (good)
-        good = print_found(path, c->am, buf_str(&am_text), check->strict) && warnings_ok;
+    error_list_init(&found);
+    error_list_init(&kept);
+    s.templates = set;
+    s.zones = (struct template_zones){.at = zoneinfo_at, .arg = zones};
+    s.now = clock_now();
+    (void)template_check_config(&s, &found);
+    VEC_EACH (&found, struct error_entry, it) {
+        if (strstr(it->text, ": template \"") == NULL)
+            (it->note ? error_list_add_note : error_list_add)(&kept, it->line, "%s", it->text);
+    }
+    error_list_clear(&found);
+    zoneinfo_free(zones);
+    template_set_free(set);
+    return print_warnings(path, &kept, strict);
+}
+
+/* Prints the summary and the remaining warnings for a valid federation file. `am` may be NULL. */
+static bool print_federation(const struct named_file *f, const struct federation_config *c,
+                             const struct am_config *am, const struct check *check)
+{
+    struct template_check_input s = {.receivers = &c->receivers, .text = buf_str(&f->text)};
+    enum logins logins = find_logins(&check->files, f);
+    bool good = print_peers(f->path, c, check->cluster_address) || !check->strict;
+
+    good = check_standby_logins(f->path, c, logins, check->strict) && good;
+    (void)printf("Found:\n - site " STR_FMT "\n - %zu global nodes\n", STR_ARG(c->site),
+                 c->uplink.globals_n);
+    if (c->standby.steps_n > 0)
+        (void)printf(" - %zu standby steps%s\n", c->standby.steps_n,
+                     logins == LOGINS_UNKNOWN
+                         ? " (acknowledging at the edge requires a user in its --web.config.file)"
+                         : "");
+    print_heartbeats(&c->watch);
+    if (c->receivers.n == 0)
+        return good;
+    (void)printf(" - %zu receivers\n", c->receivers.n);
+    good = (am != NULL ? check_templates(f->path, am->templates, s, check->strict)
+                       : check_inline_templates(f->path, s, check->strict)) &&
+           good;
+    return print_receiver_lints(f->path, &c->receivers, check->strict) && good;
+}
+
+/* Loads the parts that federation_load skips if it has no Alertmanager configuration. Of the
+ * standby steps, only their number is stored. Returns whether anything remains unchecked. */
+static bool load_without_alertmanager(struct config_loader *l, const struct yaml_node *root,
+                                      struct federation_config *c)
+{
+    const struct yaml_node *steps = yaml_find(yaml_find(root, "standby"), "steps");
+
+    l->tocsin_format = l->global_unknown = true;
+    receivers_load(l, yaml_find(root, "receivers"), &c->receivers);
+    c->standby.steps_n = steps != NULL ? steps->n : 0;
+    return c->receivers.n + c->standby.steps_n + c->fallbacks_n > 0;
+}
+
+static bool check_federation(const struct named_file *f, const struct alertmanager *am,
+                             const struct check *check, struct config_report *report)
+{
+    struct arena *a = arena_new(0);
+    struct config_loader l = {.arena = a,
+                              .errors = &report->errors,
+                              .warnings = &report->warnings,
+                              .mode = check->mode,
+                              .directory = config_report_directory(report)};
+    struct federation_config c = {0};
+    struct yaml_node *root;
+    bool good, incomplete = false;
+
+    if (config_report_parse(report, buf_str(&f->text), true, a, &root) == 0) {
+        federation_load(&l, root, am->config, &c);
+        incomplete = am->config == NULL && load_without_alertmanager(&l, root, &c);
+    }
+    config_report_sort(report);
+    if (incomplete && report->errors.n == 0)
+        note_unchecked(check, am,
+                       "references to receivers, global defaults and template files were not "
+                       "checked",
+                       report);
+    good = print_result(f, report, check->strict);
+    if (report->errors.n == 0)
+        good = print_federation(f, &c, am->config, check) && good;
+    matchers_clear(&c.forward);
+    monitor_rules_clear(&c.watch.heartbeats);
+    arena_free(a);
+    return good;
+}
+
+/* Validates a file of route tests, and runs them if the Alertmanager configuration is available. */
+static bool check_route_tests(const struct named_file *f, const struct alertmanager *am,
+                              const struct check *check, struct config_report *report)
+{
+    struct zoneinfo *zones = zoneinfo_new(NULL);
+    struct route_tests t = {.name = str_from(f->path),
+                            .zones = {.offset_s = zoneinfo_offset_s, .arg = zones},
+                            .known = zoneinfo_known};
+    size_t n = route_tests_check(buf_str(&f->text), report);
+    struct buf results CLEARED = BUF_EMPTY;
+    struct err err = {0};
+    bool good;
+
+    if (report->errors.n == 0 && am->config == NULL) {
+        note_unchecked(check, am, "the route tests were not run", report);
+        buf_add_fmt(&results, "Found:\n - %zu test cases\n", n);
+    } else if (report->errors.n == 0 &&
+               route_tests_run(&t, buf_str(&f->text), am->config, &results, &err) != 0) {
+        error_list_add(&report->errors, 0, "the routes in %s do not pass these tests",
+                       am->file->path);
+    }
+    good = print_result(f, report, check->strict);
+    (void)fwrite(results.p, 1, results.n, stdout);
+    zoneinfo_free(zones);
+    return good;
+}
+
+/* Checks a file in Alertmanager's format. Sets am->config if the file is valid. */
+static bool check_alertmanager(struct alertmanager *am, const struct check *check,
+                               struct config_report *report)
+{
+    const struct named_file *f = am->file;
+    struct am_config *c = NULL;
+    bool valid = am_config_parse(buf_str(&f->text), check->mode, &c, report) == 0 &&
+                 check_locations(c, report);
+    bool good = print_result(f, report, check->strict), federated = false;
+
+    VEC_EACH (&check->files, const struct named_file, it) {
+        if (it->kind == CONFIG_OF_FEDERATION && it->alertmanager == f)
+            federated = true;
+    }
+    if (valid)
+        good = print_found(f->path, c, buf_str(&f->text), check->strict) && good;
     if (c != NULL)
-        good = print_lints(path, c->am, federation_path != NULL, check->strict) && good;
-    (void)printf("\n");
-    if (federation_path != NULL) {
-        good =
-            print_result(federation_path, &federation, text, CONFIG_OF_FEDERATION, check->strict) &&
-            good;
-        if (federation.errors.n == 0 && c != NULL) {
-            if (!print_peers(federation_path, c->federation, check->cluster_address))
-                good = good && !check->strict;
-            good = check_standby_logins(federation_path, c->federation, check->logins,
-                                        check->strict) &&
-                   good;
-            (void)printf("Found:\n - site " STR_FMT "\n - %zu global nodes\n",
-                         STR_ARG(c->federation->site), c->federation->uplink.globals_n);
-            if (c->federation->standby.steps_n > 0)
-                (void)printf(
-                    " - %zu standby steps%s\n", c->federation->standby.steps_n,
-                    check->logins == LOGINS_UNKNOWN
-                        ? " (acknowledging at the edge requires a user in its --web.config.file)"
-                        : "");
-            print_heartbeats(&c->watch);
-            good = check_own_receivers(federation_path, c, text, check->strict) && good;
-        }
-        (void)printf("\n");
-        buf_clear(&federation_text);
-    }
-    if (check->heartbeats != NULL && c != NULL)
-        good = check_heartbeats_file(check->heartbeats, c, check) && good;
-    edge_config_unref(c);
-    config_report_clear(&am);
-    config_report_clear(&federation);
-    buf_clear(&am_text);
+        good = print_lints(f->path, c, federated, check->strict) && good;
+    if (valid)
+        am->config = c;
+    else
+        am_config_free(c);
     return good;
 }
 
@@ -409,43 +514,136 @@ static bool print_postgres(const char *path, const struct postgres_config *c,
     return print_warnings(path, &warnings, strict) && good;
 }
 
-static bool check_global(const char *path, enum matcher_mode mode, enum strictness strict)
+static bool check_global(const struct named_file *f, const struct check *check,
+                         struct config_report *report)
 {
-    struct zoneinfo *zones;
-    struct config_report report;
+    const char *path = f->path;
+    enum strictness strict = check->strict;
+    struct zoneinfo *zones = zoneinfo_new(NULL);
     struct global_config *c = NULL;
-    struct buf text;
+    bool valid = global_config_parse(buf_str(&f->text), check->mode, &c, report) == 0 &&
+                 global_config_check_zones(c, report, zoneinfo_known, zones) == 0;
+    bool good = print_result(f, report, strict);
 
-    if (!read_text(path, &text))
-        return false;
-    config_report_init(&report, str_from(path));
-    zones = zoneinfo_new(NULL);
-
-    bool good = global_config_parse(buf_str(&text), mode, &c, &report) == 0 &&
-                global_config_check_zones(c, &report, zoneinfo_known, zones) == 0;
-    bool warnings_ok;
-
-    warnings_ok = print_result(path, &report, buf_str(&text), CONFIG_OF_GLOBAL, strict);
-    if (good) {
-        struct template_check_input s = {.receivers = &c->receivers, .text = buf_str(&text)};
+    if (valid) {
+        struct template_check_input s = {.receivers = &c->receivers, .text = buf_str(&f->text)};
 
         (void)printf("Found:\n - %zu teams\n - %zu escalation policies\n - %zu rules\n"
                      " - %zu receivers\n",
                      c->teams_n, c->policies_n, c->rules_n - 1, c->receivers.n);
         if (c->users_n > 0)
             (void)printf(" - %zu users\n - %zu schedules\n", c->users_n, c->schedules_n);
-        good = check_templates(path, c->template_files, s, strict) && warnings_ok;
+        good = check_templates(path, c->template_files, s, strict) && good;
         good = print_postgres(path, &c->history.postgres, strict) && good;
         good = print_receiver_lints(path, &c->receivers, strict) && good;
         good = print_contacts(path, c, zones, strict) && good;
         good = print_coverage(path, c, zones, strict) && good;
     }
-    (void)printf("\n");
     global_config_unref(c);
     zoneinfo_free(zones);
-    config_report_clear(&report);
-    buf_clear(&text);
     return good;
+}
+
+/* Checks a file that has no summary and does not depend on other files. */
+static bool check_simple(const struct named_file *f, const struct check *check,
+                         struct config_report *report)
+{
+    if (f->kind == CONFIG_OF_WEB)
+        (void)check_web(f->path, buf_str(&f->text), report);
+    else if (f->kind == CONFIG_OF_CLUSTER_TLS)
+        check_cluster_tls(f->path, buf_str(&f->text), report);
+    else if (f->kind == CONFIG_OF_HTTP)
+        check_http_file(buf_str(&f->text), report);
+    else
+        check_settings_file(check->args, buf_str(&f->text), report);
+    return print_result(f, report, check->strict);
+}
+
+/* Checks one file and prints the result. */
+static bool check_file(const struct named_file *f, struct alertmanager *am,
+                       const struct check *check)
+{
+    struct config_report report;
+    bool good;
+
+    if (f->kind == CONFIG_OF_WEB && f->path[0] == '\0')
+        return true; /* As in the daemons, an empty path means no file. */
+    if (!check_readable(f))
+        return false;
+    config_report_init(&report, str_from(f->path));
+    switch (f->kind) {
+    case CONFIG_OF_EDGE:
+        good = check_alertmanager(am, check, &report);
+        break;
+    case CONFIG_OF_FEDERATION:
+        good = check_federation(f, am, check, &report);
+        break;
+    case CONFIG_OF_ROUTE_TESTS:
+        good = check_route_tests(f, am, check, &report);
+        break;
+    case CONFIG_OF_WATCH:
+        good = check_heartbeats(f, check, &report);
+        break;
+    case CONFIG_OF_GLOBAL:
+        good = check_global(f, check, &report);
+        break;
+    default:
+        good = check_simple(f, check, &report);
+    }
+    (void)printf("\n");
+    config_report_clear(&report);
+    return good;
+}
+
+static bool needs_alertmanager(const struct named_file *f)
+{
+    return f->kind == CONFIG_OF_FEDERATION || f->kind == CONFIG_OF_ROUTE_TESTS;
+}
+
+/* Checks an Alertmanager file followed by the files that belong to it. If `file` is NULL, checks
+ * the files that lack an Alertmanager file. Returns the number of files that failed. */
+static size_t check_edge(const struct named_file *file, const struct check *check)
+{
+    struct alertmanager am = {.file = file};
+    size_t failed = file != NULL && !check_file(file, &am, check);
+
+    VEC_EACH (&check->files, const struct named_file, f) {
+        if (needs_alertmanager(f) && f->alertmanager == file)
+            failed += !check_file(f, &am, check);
+    }
+    am_config_free(am.config);
+    return failed;
+}
+
+static bool has_option(const struct file_list *files, enum config_kind_of kind)
+{
+    VEC_EACH (files, const struct named_file, f) {
+        if (f->kind == kind && f->by_option)
+            return true;
+    }
+    return false;
+}
+
+static int check_files(const struct check *check)
+{
+    const struct file_list *files = &check->files;
+    struct alertmanager none = {0};
+    size_t failed = 0;
+
+    if (has_option(files, CONFIG_OF_FEDERATION) && has_option(files, CONFIG_OF_WATCH) &&
+        files->of_kind[CONFIG_OF_EDGE] <= 1)
+        return cli_fail("--heartbeats.config cannot be combined with --federation.config; put "
+                        "\"heartbeats\" and \"snitch\" in the federation file instead");
+    VEC_EACH (files, const struct named_file, f) {
+        if (f->kind == CONFIG_OF_EDGE)
+            failed += check_edge(f, check);
+    }
+    failed += check_edge(NULL, check);
+    VEC_EACH (files, const struct named_file, f) {
+        if (f->kind != CONFIG_OF_EDGE && !needs_alertmanager(f))
+            failed += !check_file(f, &none, check);
+    }
+    return failed > 0 ? cli_fail("failed to validate %zu file(s)", failed) : 0;
 }
 
 static bool stdin_is_terminal(void)
@@ -453,117 +651,6 @@ static bool stdin_is_terminal(void)
     struct stat st;
 
     return fstat(STDIN_FILENO, &st) < 0 || S_ISCHR(st.st_mode);
-}
-
-static bool check_listener(const char *path, enum config_kind_of kind, struct edge_check *check)
-{
-    struct config_report report;
-    struct buf text;
-    bool good;
-
-    if (kind == CONFIG_OF_WEB && path[0] == '\0') {
-        /* As in the daemons, an empty path means no file. */
-        check->logins = LOGINS_NONE;
-        return true;
-    }
-    if (!read_text(path, &text))
-        return false;
-    config_report_init(&report, str_from(path));
-    if (kind == CONFIG_OF_CLUSTER_TLS)
-        check_cluster_tls(path, buf_str(&text), &report);
-    else if (check_web(path, buf_str(&text), &report))
-        check->logins = LOGINS_SOME;
-    else if (report.errors.n == 0 && check->logins == LOGINS_UNKNOWN)
-        check->logins = LOGINS_NONE;
-    good = print_result(path, &report, buf_str(&text), kind, check->strict);
-    good = good && report.errors.n == 0;
-    (void)printf("\n");
-    config_report_clear(&report);
-    buf_clear(&text);
-    return good;
-}
-
-/* Detects the kind of a configuration file from its keys. Assumes Alertmanager's format when
- * running as amtool, which supports no other, and for a pipe, which cannot be read twice. */
-static enum config_kind_of detect_kind(const char *path)
-{
-    struct buf text CLEARED = BUF_UP_TO(YAML_BYTES_MAX + 1);
-    struct stat st;
-    struct err err;
-
-    if (strcmp(cli_program(), "amtool") == 0 || stat(path, &st) < 0 || !S_ISREG(st.st_mode) ||
-        file_read(path, YAML_BYTES_MAX, &text, &err) < 0)
-        return CONFIG_OF_EDGE;
-    return config_kind_detect(buf_str(&text), CONFIG_OF_EDGE);
-}
-
-struct paths {
-    const char **v;
-    size_t n, cap;
-};
-
-static void classify_files(const struct cli_args *a, struct paths ret[CONFIG_KINDS])
-{
-    static const char *const flags[CONFIG_KINDS] = {[CONFIG_OF_WATCH] = "heartbeats.config",
-                                                    [CONFIG_OF_FEDERATION] = "federation.config",
-                                                    [CONFIG_OF_GLOBAL] = "global.config",
-                                                    [CONFIG_OF_WEB] = "web.config.file"};
-
-    for (size_t kind = 0; kind < CONFIG_KINDS; kind++) {
-        const char *path;
-
-        for (size_t at = 0; flags[kind] != NULL && (path = cli_next(a, flags[kind], &at)) != NULL;)
-            *VEC_PUSH(&ret[kind]) = path;
-    }
-    for (size_t i = 0; i < a->args_n; i++) {
-        struct paths *of_kind = &ret[detect_kind(a->args[i])];
-
-        *VEC_PUSH(of_kind) = a->args[i];
-    }
-}
-
-/* Checks all edge configurations and returns the number of failed checks. */
-static size_t check_edges(const struct paths files[CONFIG_KINDS], struct edge_check check)
-{
-    const struct paths *edges = &files[CONFIG_OF_EDGE], *watches = &files[CONFIG_OF_WATCH],
-                       *federations = &files[CONFIG_OF_FEDERATION];
-    size_t failed = 0;
-
-    for (size_t i = 0; i < federations->n; i++) {
-        check.federation = federations->v[i];
-        failed += !check_edge(edges->v[0], &check);
-    }
-    for (size_t i = 0; i < watches->n; i++) {
-        check.heartbeats = watches->v[i];
-        failed += !check_edge(edges->v[0], &check);
-    }
-    for (size_t i = 0; federations->n + watches->n == 0 && i < edges->n; i++)
-        failed += !check_edge(edges->v[i], &check);
-    return failed;
-}
-
-static int check_files(const struct paths files[CONFIG_KINDS], struct edge_check check)
-{
-    const struct paths *watches = &files[CONFIG_OF_WATCH], *globals = &files[CONFIG_OF_GLOBAL],
-                       *federations = &files[CONFIG_OF_FEDERATION];
-    size_t failed = 0;
-
-    if (federations->n + watches->n > 0 && files[CONFIG_OF_EDGE].n != 1)
-        return cli_fail("--%s.config requires exactly one Alertmanager configuration file as an "
-                        "argument, because %s is checked against it",
-                        federations->n > 0 ? "federation" : "heartbeats",
-                        federations->n > 0 ? federations->v[0] : watches->v[0]);
-    if (federations->n > 0 && watches->n > 0)
-        return cli_fail("--heartbeats.config cannot be combined with --federation.config; put "
-                        "\"heartbeats\" and \"snitch\" in the federation file instead");
-    for (enum config_kind_of kind = CONFIG_OF_WEB; kind <= CONFIG_OF_CLUSTER_TLS; kind++) {
-        for (size_t i = 0; i < files[kind].n; i++)
-            failed += !check_listener(files[kind].v[i], kind, &check);
-    }
-    failed += check_edges(files, check);
-    for (size_t i = 0; i < globals->n; i++)
-        failed += !check_global(globals->v[i], check.mode, check.strict);
-    return failed > 0 ? cli_fail("failed to validate %zu file(s)", failed) : 0;
 }
 
 static bool stdin_has_data(void)
@@ -576,29 +663,27 @@ static bool stdin_has_data(void)
 
 static int run(const struct cli_args *a)
 {
-    struct edge_check check = {.cluster_address = cli_get(a, "cluster.listen-address"),
-                               .strict = cli_on(a, "pedantic") ? CHECK_PEDANTIC
-                                         : cli_on(a, "strict") ? CHECK_STRICT
-                                                               : CHECK_LENIENT};
-    struct paths files[CONFIG_KINDS] = {0};
+    struct check check = {.args = a,
+                          .cluster_address = cli_get(a, "cluster.listen-address"),
+                          .strict = cli_on(a, "pedantic") ? CHECK_PEDANTIC
+                                    : cli_on(a, "strict") ? CHECK_STRICT
+                                                          : CHECK_LENIENT};
+    struct file_list *files = &check.files;
     struct err err;
     int status;
 
     if (am_features(cli_get(a, "enable-feature"), &check.mode, &err) < 0)
         return cli_fail("%s", err.text);
-    classify_files(a, files);
-    if (a->args_n == 0 && files[CONFIG_OF_GLOBAL].n == 0 && files[CONFIG_OF_WATCH].n == 0 &&
-        files[CONFIG_OF_FEDERATION].n == 0) {
-        bool has_web = files[CONFIG_OF_WEB].n > 0;
-
-        if (!has_web && stdin_is_terminal())
-            return cli_fail("no files to check; pass a file as an argument or on standard input");
-        if (!has_web || (!stdin_is_terminal() && stdin_has_data()))
-            *VEC_PUSH(&files[CONFIG_OF_EDGE]) = "/dev/stdin";
-    }
-    status = check_files(files, check);
-    for (size_t kind = 0; kind < CONFIG_KINDS; kind++)
-        VEC_CLEAR(&files[kind]);
+    file_list_read(a, files);
+    /* Standard input is optional if the only files are those of --web.config.file. */
+    if (a->args_n == 0 && files->n == files->of_kind[CONFIG_OF_WEB] && !stdin_is_terminal() &&
+        (files->n == 0 || stdin_has_data()))
+        file_list_add(files, "/dev/stdin");
+    file_list_pair(files);
+    status = files->n > 0
+                 ? check_files(&check)
+                 : cli_fail("no files to check; pass a file as an argument or on standard input");
+    file_list_clear(files);
     return status;
 }
 
@@ -657,11 +742,15 @@ static const struct cli_command commands[] = {
         .args_max = CLI_ARGS_ANY,
         .summary = "Validate configuration files",
         .text = "Validates configuration files and their templates in the same way as the\n"
-                "daemons, without starting a daemon. The type of each FILE is detected from\n"
-                "its keys. If you specify no files, the command reads an Alertmanager\n"
-                "configuration from standard input.\n\n"
-                "To check a federation file or a heartbeats file, also pass the edge's\n"
-                "Alertmanager configuration file.\n\n"
+                "daemons, without starting a daemon. The kind of each FILE is detected from its\n"
+                "keys. It can be an Alertmanager configuration, a federation file, a heartbeats\n"
+                "file, global.yml, a web configuration, a cluster TLS configuration, route\n"
+                "tests, tocsinctl.yml or an HTTP client configuration. If you specify no files,\n"
+                "the command reads standard input.\n\n"
+                "A federation file is checked against the Alertmanager configuration file, and\n"
+                "route tests are run against it. If you pass several Alertmanager files, the\n"
+                "file in the same directory is used. If there is none, a note says what was not\n"
+                "checked.\n\n"
                 "Each problem is printed with its file name and line number. Errors always\n"
                 "cause exit status 1. Warnings describe valid settings that produce a wrong\n"
                 "result, such as a route that no alert can reach, and cause exit status 1\n"
@@ -669,8 +758,8 @@ static const struct cli_command commands[] = {
                 "--pedantic. New versions of tocsin can add notes. For details, see\n"
                 "docs/operate/configuration.md.\n\n"
                 "Examples:\n"
-                "  tocsinctl check-config alertmanager.yml --federation.config federation.yml\n"
-                "  tocsinctl check-config --strict --global.config global.yml",
+                "  tocsinctl check-config alertmanager.yml federation.yml\n"
+                "  tocsinctl check-config --strict */*.yml",
         .sets = {CLI_SET(options), CLI_SET(am_options)},
         .settings = CLI_SETTINGS_AMTOOL,
         .run = run,

@@ -1,14 +1,18 @@
 #include "common/cli/config/config_kind.h"
 
 #include "common/base/yaml/yaml.h"
+#include "common/cli/lib/am_client.h"
 #include "common/core/config/am_config.h"
+#include "common/core/schema/http_config.h"
 #include "common/io/cluster/transport_tls.h"
 #include "common/io/server/web_config_parse.h"
 #include "edge/core/config/federation_load.h"
 #include "global/core/config/config.h"
 
+#define AS_ARGUMENT "; pass it to tocsinctl check-config as an argument, without an option"
+
 static const struct {
-    const struct config_section *section;
+    const struct config_section *section; /* NULL if no table lists the file's top-level keys. */
     const char *how;
 } kinds[] = {
     [CONFIG_OF_EDGE] =
@@ -22,22 +26,60 @@ static const struct {
                           "a configuration file for the global tier; pass it with --global.config"},
     [CONFIG_OF_WEB] = {&web_file_section,
                        "a web configuration file; pass it with --web.config.file"},
-    [CONFIG_OF_CLUSTER_TLS] =
-        {&transport_tls_section,
-         "a cluster TLS configuration file; pass it as an argument, without an option"},
+    [CONFIG_OF_CLUSTER_TLS] = {&transport_tls_section,
+                               "a cluster TLS configuration file" AS_ARGUMENT},
+    [CONFIG_OF_HTTP] = {&http_config_section, "an HTTP client configuration file" AS_ARGUMENT},
+    [CONFIG_OF_SETTINGS] = {NULL, "a settings file for tocsinctl" AS_ARGUMENT},
+    [CONFIG_OF_ROUTE_TESTS] = {NULL, "a file of route tests" AS_ARGUMENT},
 };
 
-static size_t count_known(const struct config_section *s, const struct yaml_node *root)
+/* Any option can be a key in a settings file, but only the usual ones count here. Otherwise a
+ * fragment of another file, such as "receiver: team", would pass as a valid settings file. */
+static size_t count_settings(const struct yaml_node *root)
+{
+    static const char *const others[] = {"author", "require-comment", "comment_required"};
+    size_t known = 0;
+
+    for (size_t k = 0; root->kind == YAML_MAP && k < root->n; k++) {
+        bool found = false;
+
+        for (size_t i = 0; i < AM_OPTIONS_N; i++)
+            found = found || str_eq_c(root->keys[k], am_options[i].name);
+        for (size_t i = 0; i < CLI_HTTP_OPTIONS_N; i++)
+            found = found || str_eq_c(root->keys[k], cli_http_options[i].name);
+        for (size_t i = 0; i < ARRAY_SIZE(others); i++)
+            found = found || str_eq_c(root->keys[k], others[i]);
+        known += found;
+    }
+    return known;
+}
+
+static size_t count_route_tests(const struct yaml_node *root)
 {
     size_t known = 0;
 
+    for (size_t i = 0; root->kind == YAML_LIST && i < root->n; i++)
+        known += yaml_find(root->items[i], "labels") != NULL ||
+                 yaml_find(root->items[i], "receivers") != NULL;
+    return known;
+}
+
+static size_t count_known(enum config_kind_of kind, const struct yaml_node *root)
+{
+    const struct config_section *s = kinds[kind].section;
+    size_t known = 0;
+
+    if (s == NULL)
+        return kind == CONFIG_OF_SETTINGS ? count_settings(root) : count_route_tests(root);
     for (size_t i = 0; i < s->fields_n; i++)
         known += yaml_find(root, s->fields[i].name) != NULL;
     return known;
 }
 
-enum config_kind_of config_kind_detect(struct str text, enum config_kind_of expected)
+enum config_kind_of config_kind_detect(const char *path, struct str text,
+                                       enum config_kind_of expected)
 {
+    const char *slash = strrchr(path, '/');
     struct arena *a = arena_new(4096);
     struct yaml_node *root = NULL;
     enum config_kind_of best = expected;
@@ -45,19 +87,22 @@ enum config_kind_of config_kind_detect(struct str text, enum config_kind_of expe
 
     error_list_init(&m);
     if (yaml_parse_standard(text, a, &root, &m) == 0) {
-        for (size_t i = 0; i < ARRAY_SIZE(kinds); i++) {
-            if (count_known(kinds[i].section, root) > count_known(kinds[best].section, root))
-                best = (enum config_kind_of)i;
+        for (enum config_kind_of kind = 0; kind < CONFIG_KINDS; kind++) {
+            if (count_known(kind, root) > count_known(best, root))
+                best = kind;
         }
+        if (count_known(best, root) == 0 &&
+            strcmp(slash != NULL ? slash + 1 : path, "tocsinctl.yml") == 0)
+            best = CONFIG_OF_SETTINGS;
     }
     error_list_clear(&m);
     arena_free(a);
     return best;
 }
 
-const char *config_kind_other(struct str text, enum config_kind_of asked)
+const char *config_kind_other(const char *path, struct str text, enum config_kind_of asked)
 {
-    enum config_kind_of best = config_kind_detect(text, asked);
+    enum config_kind_of best = config_kind_detect(path, text, asked);
 
     return best == asked ? NULL : kinds[best].how;
 }

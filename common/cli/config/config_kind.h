@@ -11,12 +11,17 @@ enum config_kind_of {
     CONFIG_OF_GLOBAL,
     CONFIG_OF_WEB,
     CONFIG_OF_CLUSTER_TLS,
+    CONFIG_OF_HTTP,     /* The file of tocsinctl's --http.config.file. */
+    CONFIG_OF_SETTINGS, /* tocsinctl.yml, or amtool's equivalent. */
+    CONFIG_OF_ROUTE_TESTS,
     CONFIG_KINDS
 };
 
-/* Returns the kind that recognizes the most top-level keys of the file. `expected` wins a tie. */
-enum config_kind_of config_kind_detect(struct str text, enum config_kind_of expected);
+/* Returns the kind that recognizes the most top-level keys of the file. `expected` wins a tie.
+ * The file's name is used only if no kind recognizes any key. */
+enum config_kind_of config_kind_detect(const char *path, struct str text,
+                                       enum config_kind_of expected);
 
 /* If the file appears to be of a different kind than `asked`, returns a description of that kind
  * and how to check it. Otherwise returns NULL. */
-const char *config_kind_other(struct str text, enum config_kind_of asked);
+const char *config_kind_other(const char *path, struct str text, enum config_kind_of asked);

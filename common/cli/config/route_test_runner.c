@@ -273,21 +273,41 @@ static int run_all(const struct route_tests *t, const struct am_config *c,
     return failed > 0;
 }
 
+static struct route_case *parse(struct str text, struct arena *a, struct config_report *report,
+                                size_t *ret_n)
+{
+    struct config_loader l = {.arena = a, .errors = &report->errors};
+    struct route_case *cases = NULL;
+    struct yaml_node *root;
+
+    *ret_n = 0;
+    if (config_report_parse(report, text, true, a, &root) == 0)
+        cases = load(&l, root, ret_n);
+    config_report_sort(report);
+    return cases;
+}
+
+size_t route_tests_check(struct str text, struct config_report *report)
+{
+    struct arena *a = arena_new(0);
+    size_t n;
+
+    (void)parse(text, a, report, &n);
+    arena_free(a);
+    return n;
+}
+
 int route_tests_run(const struct route_tests *t, struct str text, const struct am_config *c,
                     struct buf *out, struct err *err)
 {
     struct arena *arena = arena_new(0);
     struct config_report report;
-    struct config_loader l = {.arena = arena, .errors = &report.errors};
-    struct route_case *cases = NULL;
-    struct yaml_node *root;
-    size_t n = 0;
+    struct route_case *cases;
+    size_t n;
     int rc;
 
     config_report_init(&report, t->name);
-    if (config_report_parse(&report, text, true, arena, &root) == 0)
-        cases = load(&l, root, &n);
-    config_report_sort(&report);
+    cases = parse(text, arena, &report, &n);
     rc = report.errors.n > 0 ? -EINVAL : 0;
     if (rc == 0) {
         report.name = STR("the configuration");

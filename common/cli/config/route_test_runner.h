@@ -18,3 +18,5 @@ struct route_tests {
  * 0 if all cases pass, 1 if any fails, or -EINVAL if the test file is invalid. */
 MUST_CHECK int route_tests_run(const struct route_tests *t, struct str text,
                                const struct am_config *c, struct buf *out, struct err *err);
+/* Validates the test file without running it, and returns the number of cases. */
+size_t route_tests_check(struct str text, struct config_report *report);

@@ -182,6 +182,8 @@ static int run_command(const struct cli_command *c, const struct line *l,
     int status;
 
     a.command = c;
+    a.tables = l->tables;
+    a.tables_n = l->tables_n;
     if (c->settings != CLI_SETTINGS_NONE && settings_load(c->settings, &settings, &err) < 0)
         return cli_fail("%s", err.text);
     a.settings = settings;

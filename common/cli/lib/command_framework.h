@@ -43,6 +43,7 @@ struct cli_option_set {
     "default, a time without a time zone is in local time."
 
 struct cli_args;
+struct cli_table;
 
 /* Selects the files that provide defaults for a command's options. See option_defaults.h. */
 enum cli_settings { CLI_SETTINGS_NONE, CLI_SETTINGS_OWN, CLI_SETTINGS_AMTOOL };
@@ -77,7 +78,9 @@ struct cli_args {
         const char *value;
     } given[CLI_GIVEN_MAX];
     size_t given_n;
-    const struct settings *settings; /* NULL if the command reads no settings files. */
+    const struct settings *settings;       /* NULL if the command reads no settings files. */
+    const struct cli_table *const *tables; /* All commands of the program. */
+    size_t tables_n;
 };
 
 struct cli_table {

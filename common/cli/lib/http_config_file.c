@@ -149,7 +149,7 @@ static int reject_unsupported(const struct http_config *f, struct err *err)
     return 0;
 }
 
-static int apply(const struct http_config *f, struct cli_http *h, struct err *err)
+int http_file_apply(const struct http_config *f, struct cli_http *h, struct err *err)
 {
     struct headers *headers = ARENA_NEW(h->arena, struct headers);
     int rc = reject_unsupported(f, err);
@@ -207,7 +207,7 @@ int http_file_load(const char *path, struct cli_http *h, struct err *err)
 
     if (rc == 0)
         rc = load(path, buf_str(&text), h->arena, &f, err);
-    if (rc == 0 && apply(&f, h, err) < 0)
+    if (rc == 0 && http_file_apply(&f, h, err) < 0)
         rc = err_wrap(err, "%s", path);
     return rc < 0 ? err_wrap(err, "failed to load HTTP config file") : 0;
 }

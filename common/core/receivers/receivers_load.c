@@ -60,7 +60,7 @@ static void load_integration(struct config_loader *l, const struct yaml_node *no
     config_load(l, node, &kind->section, config);
     config_inherit(&kind->section, config, &am_global_section, l->global);
     if (error_count(l) == before && kind->complete != NULL &&
-        kind->complete(config, l->global, l->arena, &err) < 0)
+        kind->complete(config, l->global, l->arena, &err) < 0 && !l->global_unknown)
         config_error(l, node->line, "%s: %s", kind->name, err.text);
     for (const struct receiver_integration *other = ret - n; other < ret; other++) {
         if (other->integration == kind && kind->note_sibling != NULL)

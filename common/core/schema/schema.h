@@ -206,6 +206,9 @@ struct config_loader {
                              lacks. */
     struct str directory; /* Base directory for CONFIG_PATH, with a trailing slash, or "". */
     const struct am_global *global; /* Defaults that receivers inherit. May be NULL. */
+    /* True if the file with the `global` section is not available, so that errors which a value in
+     * that section could fix are not reported. The loaded receivers must not be used to send. */
+    bool global_unknown;
     /* Prefix, such as "slack", for validation errors from the next config_load. May be NULL. */
     const char *error_prefix;
     const struct config_field *field; /* Field that the current custom parser was called for. */
