@@ -37,7 +37,7 @@ FILES = {
     ("am bad-fed", 1, "bad-fed:6: "),
     ("bad-global", 1, "bad-global:3: "),
     ("bad-cluster", 1, "tls_server_config is required"),
-    ("fed", 1, "requires exactly one Alertmanager configuration file"),
+    ("fed", 0, "also pass the edge's Alertmanager configuration file (note)"),
 ])
 def test_every_named_file_is_checked(tmp_path: Path, args: str, status: int, says: str) -> None:
     for name, text in FILES.items():
