@@ -402,10 +402,9 @@ static bool check_route_tests(const struct named_file *f, const struct alertmana
 }
 
 /* Checks a file in Alertmanager's format. Sets am->config if the file is valid. */
-static bool check_alertmanager(struct alertmanager *am, const struct check *check,
-                               struct config_report *report)
+static bool check_alertmanager(const struct named_file *f, struct alertmanager *am,
+                               const struct check *check, struct config_report *report)
 {
-    const struct named_file *f = am->file;
     struct am_config *c = NULL;
     bool valid = am_config_parse(buf_str(&f->text), check->mode, &c, report) == 0 &&
                  check_locations(c, report);
@@ -573,7 +572,7 @@ static bool check_file(const struct named_file *f, struct alertmanager *am,
     config_report_init(&report, str_from(f->path));
     switch (f->kind) {
     case CONFIG_OF_EDGE:
-        good = check_alertmanager(am, check, &report);
+        good = check_alertmanager(f, am, check, &report);
         break;
     case CONFIG_OF_FEDERATION:
         good = check_federation(f, am, check, &report);

@@ -30,7 +30,7 @@ static const char introduction[] =
     "Editors that use the YAML language server can complete and validate the keys of `global.yml` "
     "and the federation file. To enable this, add the following comment at the top of the file. "
     "For the federation file, use `federation.schema.json`.\n\n"
-    "```yaml\n"
+    "```text\n"
     "# yaml-language-server: $schema=/usr/share/tocsin/schemas/global.schema.json\n"
     "```\n\n"
     "The `tocsinctl` package installs the schemas. You can also print them with "
