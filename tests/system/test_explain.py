@@ -48,8 +48,8 @@ NIGHTS = [
      rf"No one was notified. The alert joined a group that was already sent to team/webhook\[0\] at {TIME}, .*\(group_interval is 1h\)"),
     (["Holiday"], "firing since", f"No one was notified. The alert has been muted since {TIME} by time interval always"),
     (["DiskFull", "instance=db1"], "firing since", rf"team/webhook\[0\] was notified at {TIME} by edge e[12] \(first notification"),
-    (["Refused"], "firing since", r"The notification to broken/webhook\[0\] failed: the request was rejected or invalid \(clientError\). "
-                                  rf"spare/webhook\[0\] was notified at {TIME}"),
+    (["Refused"], "firing since", (r"The notification to broken/webhook\[0\] failed: the request was rejected or invalid \(clientError\). "
+                                   rf"spare/webhook\[0\] was notified at {TIME}")),
     (["Mistyped"], "firing since", 'team/webhook.* no route uses team="storag"; did you mean "storage"[?]'),
     (["Mistyped", "--receiver=storage"], "firing since",
      r'storage was not notified because its route requires team="storage" \(the alert has team="storag"\). The alert is routed to team '),
