@@ -27,6 +27,7 @@ endfunction()
 
 tocsin_pytest(tocsinctl)
 tocsin_pytest(tocsinctl_am)
+tocsin_pytest(terminal_tables)
 tocsin_pytest(alertmanager_035)
 tocsin_pytest(incident_acts)
 tocsin_pytest(incident_pages)

@@ -10,7 +10,7 @@
 static const struct object_column columns[] = {{"HEARTBEAT", {"name"}},
                                                {"STATE", {"state"}},
                                                {"INTERVAL", {"every"}},
-                                               {"LAST RECEIVED", {"last"}, "-"}};
+                                               {"LAST RECEIVED", {"last"}, "-", TABLE_EVENT_TIME}};
 
 static int get(const struct am *am, struct cli_response *ret, struct err *err)
 {

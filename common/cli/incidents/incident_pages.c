@@ -215,8 +215,12 @@ static struct json_object *sorted(struct json_object *rows)
 static void print_rows(struct json_object *rows, bool all, bool json)
 {
     static const struct object_column columns[] = {
-        {"TIME", {"at"}},           {"EVENT", {"what"}},  {"WHO", {"who"}},
-        {"INCIDENT", {"incident"}}, {"TITLE", {"title"}}, {"DETAILS", {"text"}},
+        {"TIME", {"at"}, .kind = TABLE_EVENT_TIME},
+        {"EVENT", {"what"}},
+        {"WHO", {"who"}},
+        {"INCIDENT", {"incident"}, .kind = TABLE_INCIDENT_ID},
+        {"TITLE", {"title"}},
+        {"DETAILS", {"text"}},
     };
 
     if (json) {

@@ -235,8 +235,11 @@ static struct json_object *make_row(const char *section, struct json_object *o)
 static void print_timeline(struct json_object *list)
 {
     static const struct object_column columns[] = {
-        {"TIME", {"at"}},      {"EVENT", {"what"}}, {"WHO", {"who"}},
-        {"DETAILS", {"text"}}, {"NODE", {"node"}},
+        {"TIME", {"at"}, .kind = TABLE_EVENT_TIME},
+        {"EVENT", {"what"}},
+        {"WHO", {"who"}},
+        {"DETAILS", {"text"}},
+        {"NODE", {"node"}, .kind = TABLE_INTERNAL},
     };
 
     JSON_EACH (list, it)
@@ -246,6 +249,8 @@ static void print_timeline(struct json_object *list)
 
 void incident_print_section(const char *key, struct json_object *list)
 {
+    static const char *const internal[] = {"EDGE", "FINGERPRINT", "KEEPS INCIDENT OPEN",
+                                           "LAST UPDATE", "STATE CHANGES"};
     struct json_object *rows;
 
     printf("\n%s%s%s\n", cli_color(CLI_BOLD), DISPLAY_NAME(section_names, key),
@@ -259,6 +264,6 @@ void incident_print_section(const char *key, struct json_object *list)
         if (json_object_is_type(it.o, json_type_object))
             (void)json_object_array_add(rows, make_row(key, it.o));
     }
-    objects_print_table(rows, NULL, 0, "");
+    objects_print_all_keys(rows, internal, ARRAY_SIZE(internal), "");
     json_object_put(rows);
 }

@@ -22,10 +22,14 @@ static void warn_if_not_on_standby(struct json_object *response)
 void incidents_print(struct json_object *list)
 {
     static const struct object_column columns[] = {
-        {"ID", {"short_id", "id"}},    {"STATE", {"suppressed", "state"}},
-        {"SEVERITY", {"severity"}},    {"TEAM", {"team"}},
-        {"SITES", {"affected_sites"}}, {"OPENED", {"opened_at"}},
-        {"ACKED BY", {"acked_by"}},    {"TITLE", {"title"}},
+        {"ID", {"short_id", "id"}, .kind = TABLE_INCIDENT_ID},
+        {"STATE", {"suppressed", "state"}},
+        {"SEVERITY", {"severity"}},
+        {"TEAM", {"team"}},
+        {"SITES", {"affected_sites"}},
+        {"OPENED", {"opened_at"}},
+        {"ACKED BY", {"acked_by"}},
+        {"TITLE", {"title"}},
     };
 
     objects_print_table(list, columns, ARRAY_SIZE(columns), "no matching incidents");
@@ -199,6 +203,8 @@ static const struct cli_command commands[] = {
                 "first six or more characters.\n\n"
                 "An alert is \"stale\" if it was firing when its edge became unreachable. A\n"
                 "page is \"accepted\" once the receiver has accepted it for delivery.\n\n"
+                "On a terminal, use -o extended to also see each alert's edge, fingerprint\n"
+                "and update details, and the node that recorded each timeline entry.\n\n"
                 "Example:\n"
                 "  tocsinctl incidents show 4f1c0a9b",
         .sets = {CLI_SET(cli_http_options)},

@@ -355,7 +355,6 @@ static const struct cli_option swap_options[] = {WHEN};
 static const struct cli_command commands[] = {
     {
         .name = "oncall",
-        .args = "",
         .summary = "Show who is on call",
         .text = "For each role of each team, shows the user or receiver that an escalation\n"
                 "step would page. A WARNING column appears if an on-call engineer has a\n"

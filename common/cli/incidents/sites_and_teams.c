@@ -1,6 +1,7 @@
 /* Implements "tocsinctl sites" and "tocsinctl teams", which list the sites and teams known to the
  * global tier. Also defines "sites retire", which site_retire.c implements. */
 #include "common/base/json/json.h"
+#include "common/base/text/time_text.h"
 #include "common/cli/incidents/site_retire.h"
 #include "common/cli/lib/human_output.h"
 
@@ -67,21 +68,40 @@ static struct json_object *flatten(struct json_object *sites)
     return rows;
 }
 
+/* Replaces the milliseconds since the edge was last seen with text such as "1m5s ago". */
+static void format_last_seen(struct json_object *row)
+{
+    struct buf text CLEARED = BUF_EMPTY;
+    struct json_object *value = NULL;
+    int64_t ms;
+
+    if (!json_object_object_get_ex(row, "last_seen_ms_ago", &value))
+        return;
+    ms = json_object_get_int64(value);
+    if (ms >= 0)
+        duration_add(&text, ms - ms % MS_PER_S);
+    buf_add_str(&text, ms >= 0 ? STR(" ago") : STR("unknown"));
+    (void)json_object_object_add(row, "last_seen_ms_ago", json_object_new_string(text.p));
+}
+
 static void print_sites(struct json_object *sites)
 {
-    static const struct object_column columns[] = {
+    bool compact = table_is_compact(stdout);
+    const struct object_column columns[] = {
         {"SITE", {"site"}},
         {"STATE", {"state"}},
         {"EDGE", {"node"}},
-        {"SPOOL ID", {"stream"}},
+        {"SPOOL ID", {"stream"}, .kind = TABLE_INTERNAL},
         {"REACHABLE", {"live"}},
-        {"LAST SEEN (MS AGO)", {"last_seen_ms_ago"}},
+        {compact ? "LAST SEEN" : "LAST SEEN (MS AGO)", {"last_seen_ms_ago"}},
         {"PAGING DUTY", {"duty_holder", "duty"}, "-"},
-        {"ASSIGNED BY", {"granted_by"}},
-        {"SPOOL POSITION", {"cursor"}},
+        {"ASSIGNED BY", {"granted_by"}, .kind = TABLE_INTERNAL},
+        {"SPOOL POSITION", {"cursor"}, .kind = TABLE_INTERNAL},
     };
     struct json_object *rows = flatten(sites);
 
+    for (size_t i = 0; compact && i < json_object_array_length(rows); i++)
+        format_last_seen(json_object_array_get_idx(rows, i));
     objects_print_table(rows, columns, ARRAY_SIZE(columns),
                         "no site has connected to this global node");
     json_object_put(rows);
@@ -89,7 +109,7 @@ static void print_sites(struct json_object *sites)
 
 static void print_teams(struct json_object *teams)
 {
-    objects_print_table(teams, NULL, 0, "no teams are configured");
+    objects_print_all_keys(teams, NULL, 0, "no teams are configured");
 }
 
 static int run_sites(const struct cli_args *a)
@@ -108,10 +128,12 @@ static const struct cli_command commands[] = {
         .summary = "List sites, their edges and paging duty",
         .text = "Shows one row for each edge. A site's STATE is \"live\" if its edges are\n"
                 "reporting to the global node, and \"silent\" if the site is unreachable.\n\n"
-                "PAGING DUTY is the global node that sends pages for the site, and ASSIGNED\n"
-                "BY is the edge that chose it. SPOOL POSITION is the number of the last alert\n"
-                "update that the global node received from the edge. LAST SEEN is -1 if the\n"
-                "edge has not connected since the global node started.\n\n"
+                "PAGING DUTY is the global node that sends pages for the site. LAST SEEN is\n"
+                "\"unknown\" or -1 if the edge has not connected since the global node started.\n\n"
+                "On a terminal, use -o extended to see three more columns. ASSIGNED BY is the\n"
+                "edge that assigned paging duty, SPOOL ID identifies the edge's spool, and\n"
+                "SPOOL POSITION is the number of the last alert update that the global node\n"
+                "received from it.\n\n"
                 "Example:\n"
                 "  tocsinctl sites --global.url https://g1:9193",
         .sets = {CLI_SET(cli_http_options)},

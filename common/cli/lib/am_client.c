@@ -3,6 +3,7 @@
 #include "common/base/json/json.h"
 #include "common/cli/lib/http_config_file.h"
 #include "common/cli/lib/option_defaults.h"
+#include "common/cli/lib/table.h"
 #include "common/daemon/version.h"
 #include "common/io/sys/clock_and_entropy.h"
 
@@ -96,6 +97,7 @@ int am_open(const struct cli_args *a, struct am *ret, struct err *err)
         rc = am_features(cli_get(a, "enable-feature"), &am.mode, err);
     if (rc < 0)
         return rc;
+    table_set_extended(am.output == AM_EXTENDED);
     am.arena = arena_new(0);
     *ret = am;
     return 0;

@@ -4,6 +4,7 @@
 #include "common/base/json/json.h"
 #include "common/base/text/time_text.h"
 #include "common/cli/lib/option_defaults.h"
+#include "common/cli/lib/table.h"
 #include "common/io/sys/clock_and_entropy.h"
 #include "common/io/sys/files.h"
 #include "common/io/tls/tls_roots.h"
@@ -35,7 +36,7 @@ const struct cli_option cli_http_options[CLI_HTTP_OPTIONS_N] = {
     {.name = "output",
      .letter = 'o',
      .value = "FORMAT",
-     .help = "Output format: table or json",
+     .help = "Output format: table, extended or json",
      .fallback = "table"},
 };
 
@@ -108,7 +109,9 @@ static int apply_options(const struct cli_args *a, struct cli_http *h, struct er
     h->json = strcmp(output, "json") == 0;
     if (!h->json && strcmp(output, "table") != 0 && strcmp(output, "simple") != 0 &&
         strcmp(output, "extended") != 0)
-        return err_set(err, -EINVAL, "invalid --output \"%s\": expected table or json", output);
+        return err_set(err, -EINVAL, "invalid --output \"%s\": expected table, extended or json",
+                       output);
+    table_set_extended(strcmp(output, "extended") == 0);
     if (cli_http_timeout(timeout, &h->timeout_ms, err) < 0)
         return err->code;
     if (cli_get(a, "user") != NULL)

@@ -1,7 +1,6 @@
 #include "common/cli/lib/human_output.h"
 
 #include "common/base/vec.h"
-#include "common/cli/lib/table.h"
 
 #include <stdio.h>
 
@@ -43,6 +42,11 @@ static bool is_object(struct json_object *o)
     return json_object_is_type(o, json_type_object);
 }
 
+static size_t length_of(struct json_object *list)
+{
+    return json_object_is_type(list, json_type_array) ? json_object_array_length(list) : 0;
+}
+
 struct columns {
     struct object_column *v;
     size_t n, cap;
@@ -52,7 +56,7 @@ struct columns {
  * title. */
 static void find_columns(struct json_object *list, struct columns *ret)
 {
-    for (size_t i = 0; i < json_object_array_length(list); i++) {
+    for (size_t i = 0; i < length_of(list); i++) {
         struct json_object *o = json_object_array_get_idx(list, i);
 
         if (!is_object(o))
@@ -72,25 +76,20 @@ static void find_columns(struct json_object *list, struct columns *ret)
 void objects_print_table(struct json_object *list, const struct object_column *columns, size_t n,
                          const char *when_empty)
 {
-    size_t length = json_object_is_type(list, json_type_array) ? json_object_array_length(list) : 0;
-    struct columns found = {0};
+    size_t length = length_of(list);
     const char **titles;
     struct table t;
 
-    if (columns == NULL && length > 0) {
-        find_columns(list, &found);
-        columns = found.v;
-        n = found.n;
-    }
     if (length == 0 || n == 0) {
         printf("%s\n", when_empty);
-        VEC_CLEAR(&found);
         return;
     }
     titles = xcalloc(n, sizeof(*titles));
     for (size_t k = 0; k < n; k++)
         titles[k] = columns[k].title;
     table_init(&t, titles, n);
+    for (size_t k = 0; k < n; k++)
+        t.kinds[k] = columns[k].kind;
     for (size_t i = 0; i < length; i++) {
         struct json_object *o = json_object_array_get_idx(list, i);
 
@@ -100,6 +99,21 @@ void objects_print_table(struct json_object *list, const struct object_column *c
     table_print(&t, stdout);
     table_clear(&t);
     free(titles);
+}
+
+void objects_print_all_keys(struct json_object *list, const char *const *internal, size_t n,
+                            const char *when_empty)
+{
+    struct columns found = {0};
+
+    find_columns(list, &found);
+    VEC_EACH (&found, struct object_column, column) {
+        for (size_t i = 0; i < n; i++) {
+            if (strcmp(column->title, internal[i]) == 0)
+                column->kind = TABLE_INTERNAL;
+        }
+    }
+    objects_print_table(list, found.v, found.n, when_empty);
     VEC_CLEAR(&found);
 }
 

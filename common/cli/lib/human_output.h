@@ -3,17 +3,24 @@
 #pragma once
 
 #include "common/cli/lib/http_client.h"
+#include "common/cli/lib/table.h"
 
 struct object_column {
     const char *title;
     const char *keys[2]; /* JSON keys to try in order. keys[1] may be NULL. */
     const char *none;    /* Placeholder for a value that is present but empty. May be NULL. */
+    enum table_kind kind;
 };
 
 /* Prints a table with one row per object in `list`, or `when_empty` if the list is empty or NULL.
- * If `columns` is NULL, every key that occurs gets a column. */
+ */
 void objects_print_table(struct json_object *list, const struct object_column *columns, size_t n,
                          const char *when_empty);
+
+/* Like objects_print_table, but every key that occurs gets a column, with the key as its title.
+ * `internal` lists the keys of the internal columns. */
+void objects_print_all_keys(struct json_object *list, const char *const *internal, size_t n,
+                            const char *when_empty);
 
 /* Prints the fields of the object as a table of names and values. Omits the version field "v",
  * nulls, empty arrays and arrays of objects. */

@@ -2,12 +2,14 @@
 
 #include "common/base/utf8.h"
 #include "common/base/vec.h"
+#include "common/cli/lib/terminal.h"
 
 #include <assert.h>
 
 void table_init(struct table *t, const char *const *columns, size_t columns_n)
 {
-    *t = (struct table){.columns = columns, .columns_n = columns_n};
+    *t = (struct table){
+        .columns = columns, .kinds = xcalloc(columns_n, sizeof(*t->kinds)), .columns_n = columns_n};
 }
 
 void table_clear(struct table *t)
@@ -15,6 +17,8 @@ void table_clear(struct table *t)
     VEC_EACH (t, struct table_cell, cell)
         free(cell->text);
     VEC_CLEAR(t);
+    free(t->kinds);
+    t->kinds = NULL;
 }
 
 /* Returns whether the code point is a bidirectional control character, which could reorder the rest
@@ -105,11 +109,10 @@ static void print_cell(FILE *out, const char *text, size_t width, bool last)
         fputc(' ', out);
 }
 
-void table_print(const struct table *t, FILE *out)
+static void print_unchanged(const struct table *t, FILE *out)
 {
     size_t *widths = xcalloc(t->columns_n, sizeof(*widths));
 
-    assert(t->n % t->columns_n == 0);
     for (size_t i = 0; i < t->columns_n; i++)
         widths[i] = table_width(t->columns[i]);
     for (size_t i = 0; i < t->n; i++) {
@@ -118,20 +121,26 @@ void table_print(const struct table *t, FILE *out)
         if (width > widths[column])
             widths[column] = width;
     }
-    fputs(cli_color(CLI_BOLD), out);
     for (size_t i = 0; i < t->columns_n; i++)
         print_cell(out, t->columns[i], widths[i], i + 1 == t->columns_n);
-    fprintf(out, "%s\n", cli_color(CLI_PLAIN));
+    fputc('\n', out);
     for (size_t i = 0; i < t->n; i++) {
-        bool last = (i + 1) % t->columns_n == 0, colored = t->v[i].color != CLI_PLAIN;
+        bool last = (i + 1) % t->columns_n == 0;
 
-        if (colored)
-            fputs(cli_color(t->v[i].color), out);
         print_cell(out, t->v[i].text, widths[i % t->columns_n], last);
-        if (colored)
-            fputs(cli_color(CLI_PLAIN), out);
         if (last)
             fputc('\n', out);
     }
     free(widths);
+}
+
+void table_print(const struct table *t, FILE *out)
+{
+    size_t width = terminal_width(out);
+
+    assert(t->n % t->columns_n == 0);
+    if (width > 0)
+        table_print_fitted(t, width, out);
+    else
+        print_unchanged(t, out);
 }

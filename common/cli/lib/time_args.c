@@ -20,6 +20,8 @@ static const char *const layouts[] = {
     "2006-01-02 15:04:05 -0700",       /* git log --date=iso */
     "2006-01-02 15:04:05 -0700 MST",   /* Go's time.Time */
     "2006-01-02 15:04:05 MST",         /* tocsinctl and amtool */
+    "2006-01-02 15:04 Z07:00",         /* tocsinctl's tables on a terminal */
+    "2006-01-02 15:04 MST",            /* tocsinctl's tables on a terminal */
     "Mon 2006-01-02 15:04:05 MST",     /* systemctl, journalctl -o short-full */
     "Mon, 2 Jan 2006 15:04:05 -0700",  /* date -R */
     "Mon, 2 Jan 2006 15:04:05 MST",    /* HTTP */
