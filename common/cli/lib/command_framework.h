@@ -88,7 +88,8 @@ struct cli_table {
     size_t n;
 };
 
-/* The command tables. common/cli/main.c lists them in the order in which --help shows them. */
+/* The command tables. common/cli/main.c lists them in the order in which --help shows them
+ * within each of the sections that help.c defines. */
 extern const struct cli_table cli_alert, cli_silence, cli_check_config, cli_config, cli_cluster,
     cli_template, cli_receivers, cli_incidents, cli_incident_actions, cli_incident_pages,
     cli_sites_and_teams, cli_pki, cli_heartbeats, cli_maintenance, cli_schedules, cli_history,
@@ -127,8 +128,8 @@ int cli_help_all(const struct cli_table *const *tables, size_t tables_n);
  * command. */
 int cli_help_long(const struct cli_table *const *tables, size_t tables_n);
 int cli_help_command(const struct cli_command *c);
-/* Prints the commands of a group such as "silence" or "config routes", or all commands if `group`
- * is "". Returns false if the group has no commands. */
+/* Prints the commands of a group such as "silence" or "config routes". Returns false if the group
+ * has no commands. */
 bool cli_help_group(const struct cli_table *const *tables, size_t tables_n, const char *group);
 
 /* Shell completion (completion.c). cli_completion_script prints the completion script for a shell.

@@ -1,19 +1,45 @@
-/* Generates --help output from the command tables. */
+/* Generates --help output from the command tables. docs/generate parses the output of --help-long
+ * to produce the man page and the reference. */
+#include "common/cli/lib/am_client.h"
 #include "common/cli/lib/command_framework.h"
+#include "common/cli/lib/terminal.h"
 
 #include <stdio.h>
 
 #define LEFT_BYTES_MAX 128
 #define HELP_COLUMN 32
+#define WRAP_WIDTH_MIN 60 /* A narrower terminal has too little room next to the names. */
 
 /* Topics that apply to all commands. */
 static const char general_help[] =
-    "Option syntax:\n\n"
+    "Connecting to a node:\n\n"
+    "Commands for alerts and silences connect to the edge or Alertmanager at\n"
+    "--alertmanager.url. The URL can include a path prefix. To authenticate, put\n"
+    "the user name and password in the URL, or use --http.config.file.\n\n"
+    "Commands for incidents, schedules, sites and maintenance windows connect to\n"
+    "the global node at --global.url. You can use any global node, because a\n"
+    "request is sent on to another node if necessary. To authenticate, use --user\n"
+    "and --password-file, or --cert and --key.\n\n"
+    "To avoid repeating these options, set them in a config file.\n\n"
+    "Command syntax:\n\n"
     "Options can appear before or after the command and its arguments. Short\n"
     "options other than -h, -o and -v must follow the command. Pass a value as\n"
     "--name VALUE, --name=VALUE, -o VALUE or -oVALUE. Short options without a\n"
     "value can be combined, as in -si. To turn off a switch, use --no-NAME.\n"
     "Everything after -- is treated as an argument.\n\n"
+    "As in amtool, \"alert\" and \"silence\" run their \"query\" command, and \"config\",\n"
+    "\"config routes\" and \"cluster\" run their \"show\" command. Similarly,\n"
+    "\"maintenance\" runs \"maintenance list\". Use --version to print the version.\n\n"
+    "Tables:\n\n"
+    "On a terminal, a table fits the width of the window, or 120 columns if the\n"
+    "width is unknown. Long text wraps. If the table is still too wide, some\n"
+    "columns are printed below each row, where empty values are omitted.\n\n"
+    "A terminal also shows the first 8 characters of incident IDs, shows times in\n"
+    "the local time zone or with the offset of their schedule, and hides internal\n"
+    "columns. Use -o extended to see all columns, full IDs and exact timestamps.\n\n"
+    "In a pipe or a file, a table has all columns and one line for each row, and\n"
+    "no value is shortened. For scripts, prefer -o json. The \"alert\", \"silence\"\n"
+    "and \"cluster\" commands always use amtool's formats.\n\n"
     "Times:\n\n"
     "Options that take a TIME accept RFC 3339 (2026-01-31T13:00:00Z), Unix\n"
     "timestamps in seconds or milliseconds, email dates, and the formats printed\n"
@@ -39,10 +65,6 @@ static const char general_help[] =
     "The amtool files apply only to commands that have the --alertmanager.url\n"
     "option. The pki, backup, restore, downgrade, export-alertmanager and\n"
     "\"receivers test\" commands do not read any of these files.\n\n"
-    "Authentication:\n\n"
-    "For an edge or Alertmanager, put the user name and password in\n"
-    "--alertmanager.url, or use --http.config.file. For a global node, use --user\n"
-    "and --password-file, or --cert and --key.\n\n"
     "Environment variables:\n\n"
     "  TOCSIN_GLOBAL_URL   Default for --global.url; overrides the config file\n"
     "  XDG_CONFIG_HOME     Location of tocsin/tocsinctl.yml instead of ~/.config\n"
@@ -54,12 +76,49 @@ static const char general_help[] =
     "Exit status:\n\n"
     "The exit status is 0 on success and 1 on failure.";
 
+/* Headings of the command list. A command belongs to the section that lists the first word of its
+ * name, and otherwise to the last section. */
+static const struct {
+    const char *title, *words;
+} sections[] = {
+    {"Alerts and silences", "alert silence maintenance heartbeats"},
+    {"Incidents", "incidents"},
+    {"Teams and on-call schedules", "teams oncall schedule"},
+    {"Status and troubleshooting", "explain history duplicates latency sites cluster"},
+    {"Setup and configuration", "init check-config config config-reference config-schema template "
+                                "receivers hash-password capacity"},
+    {"Certificates", "pki"},
+    {"Backups and migration", "backup restore downgrade export-alertmanager"},
+    {"Other commands", ""},
+};
+
+static size_t section_of(const struct cli_command *c)
+{
+    struct str name = str_from(c->name), first = str_sub(name, 0, str_find_char(name, ' '));
+
+    for (size_t s = 0; s + 1 < ARRAY_SIZE(sections); s++) {
+        struct str words = str_from(sections[s].words), word;
+
+        while (words.n > 0 && str_split(&words, ' ', &word)) {
+            if (str_eq(word, first))
+                return s;
+        }
+    }
+    return ARRAY_SIZE(sections) - 1;
+}
+
+/* Prints a name and its description. The description is wrapped only on a terminal, so that it
+ * stays on one line for grep. */
 static void help_line(const char *left, const char *right)
 {
+    size_t width = terminal_width(stdout);
+
     if (strlen(left) + 2 > HELP_COLUMN)
-        printf("%s\n%*s%s\n", left, HELP_COLUMN, "", right);
+        printf("%s\n%*s", left, HELP_COLUMN, "");
     else
-        printf("%-*s%s\n", HELP_COLUMN, left, right);
+        printf("%-*s", HELP_COLUMN, left);
+    terminal_print_wrapped(stdout, str_from(right), HELP_COLUMN, HELP_COLUMN,
+                           width >= WRAP_WIDTH_MIN ? width : SIZE_MAX);
 }
 
 static void help_option(const struct cli_option *o)
@@ -75,10 +134,25 @@ static void help_option(const struct cli_option *o)
                  o->name);
     else if (o->fallback != NULL)
         snprintf(right, sizeof(right), "%s (default: %s)", o->help, o->fallback);
+    else if (o->required)
+        snprintf(right, sizeof(right), "%s (required%s)", o->help, o->repeat ? ", repeatable" : "");
     else
-        snprintf(right, sizeof(right), "%s%s%s", o->help, o->required ? " (required)" : "",
-                 o->repeat ? " (repeatable)" : "");
+        snprintf(right, sizeof(right), "%s%s", o->help, o->repeat ? " (repeatable)" : "");
     help_line(left, right);
+}
+
+/* Returns the heading for a set of options that many commands share, or NULL for any other set. */
+static const char *shared_title(const struct cli_option_set *set)
+{
+    if (set->options == am_options)
+        return "Common options for edges and Alertmanager";
+    return set->options == cli_http_options ? "Common options for global nodes" : NULL;
+}
+
+static void help_options(const struct cli_option_set *set)
+{
+    for (size_t i = 0; i < set->n; i++)
+        help_option(&set->options[i]);
 }
 
 int cli_help_command(const struct cli_command *c)
@@ -87,12 +161,28 @@ int cli_help_command(const struct cli_command *c)
            c->args != NULL ? c->args : "", c->summary);
     if (c->text != NULL)
         printf("\n%s\n", c->text);
-    printf("\noptions:\n");
-    for (size_t s = 0; s < CLI_SETS_MAX; s++)
-        for (size_t i = 0; i < c->sets[s].n; i++)
-            help_option(&c->sets[s].options[i]);
+    printf("\nOptions:\n");
+    for (const struct cli_option_set *set = c->sets; set < c->sets + CLI_SETS_MAX; set++) {
+        if (shared_title(set) == NULL)
+            help_options(set);
+    }
     help_line("  -h, --help", "Show this help");
+    for (const struct cli_option_set *set = c->sets; set < c->sets + CLI_SETS_MAX; set++) {
+        if (shared_title(set) == NULL)
+            continue;
+        printf("\n%s:\n", shared_title(set));
+        help_options(set);
+    }
     return 0;
+}
+
+static void help_summary(const struct cli_command *c)
+{
+    char left[LEFT_BYTES_MAX];
+
+    snprintf(left, sizeof(left), "  %s%s%s", c->name, c->args != NULL ? " " : "",
+             c->args != NULL ? c->args : "");
+    help_line(left, c->summary);
 }
 
 bool cli_help_group(const struct cli_table *const *tables, size_t tables_n, const char *group)
@@ -103,19 +193,34 @@ bool cli_help_group(const struct cli_table *const *tables, size_t tables_n, cons
     for (size_t t = 0; t < tables_n; t++) {
         for (size_t i = 0; i < tables[t]->n; i++) {
             const struct cli_command *c = &tables[t]->commands[i];
-            char left[LEFT_BYTES_MAX];
 
-            if (n > 0 && (strncmp(c->name, group, n) != 0 || c->name[n] != ' '))
+            if (strncmp(c->name, group, n) != 0 || c->name[n] != ' ')
                 continue;
             if (!found)
-                printf("commands:\n");
+                printf("Commands:\n");
             found = true;
-            snprintf(left, sizeof(left), "  %s%s%s", c->name, c->args != NULL ? " " : "",
-                     c->args != NULL ? c->args : "");
-            help_line(left, c->summary);
+            help_summary(c);
         }
     }
+    if (found)
+        printf("\nRun \"%s %s COMMAND --help\" for help with a command.\n", cli_program(), group);
     return found;
+}
+
+static void help_section(const struct cli_table *const *tables, size_t tables_n, size_t section)
+{
+    bool found = false;
+
+    for (size_t t = 0; t < tables_n; t++) {
+        for (size_t i = 0; i < tables[t]->n; i++) {
+            if (section_of(&tables[t]->commands[i]) != section)
+                continue;
+            if (!found)
+                printf("\n%s:\n", sections[section].title);
+            found = true;
+            help_summary(&tables[t]->commands[i]);
+        }
+    }
 }
 
 int cli_help_long(const struct cli_table *const *tables, size_t tables_n)
@@ -136,12 +241,13 @@ int cli_help_all(const struct cli_table *const *tables, size_t tables_n)
     const char *program = cli_program();
 
     printf("usage: %s COMMAND [ARGUMENTS] [options]\n\n"
-           "Command-line client for tocsin-edge, tocsin-global and Alertmanager.\n\n",
+           "Command-line client for tocsin-edge, tocsin-global and Alertmanager.\n",
            program);
-    cli_help_group(tables, tables_n, "");
-    printf("\nRun \"%s COMMAND --help\" for help with a command, or \"%s --help-long\"\n"
-           "for all commands, time formats, config files and environment variables.\n"
-           "You can omit \"query\" and \"show\". For example, \"alert\" runs \"alert query\".\n",
+    for (size_t s = 0; s < ARRAY_SIZE(sections); s++)
+        help_section(tables, tables_n, s);
+    printf("\nRun \"%s COMMAND --help\" for help with a command. Run\n"
+           "\"%s --help-long\" for all commands and for general topics, such as\n"
+           "connecting to a node, time formats and config files.\n",
            program, program);
     return 0;
 }
