@@ -1,13 +1,15 @@
-"""The daemons' manual pages against what the programs say of themselves."""
+"""Checks the man pages and the generated reference against the help of the programs."""
 
 import os
 import re
+import shutil
 import subprocess
 
 import pytest
 
 PROGRAMS = os.environ["PROGRAMS"]
-PAGES = os.path.join(os.path.dirname(__file__), "../../docs/man")
+DOCS = os.path.join(os.path.dirname(__file__), "../../docs")
+PAGES = os.path.join(DOCS, "man")
 
 
 def flags_of_help(program):
@@ -36,3 +38,54 @@ def test_the_manual_is_clean_roff(page):
     if run is None:
         pytest.skip("man is not installed")
     assert run.returncode == 0 and run.stderr == ""
+
+
+def read(name):
+    with open(os.path.join(DOCS, name), encoding="utf-8") as f:
+        return f.read()
+
+
+@pytest.mark.parametrize("page", sorted(os.listdir(PAGES)))
+def test_the_documents_that_a_man_page_names_exist(page):
+    paths = re.findall(r"docs/([\w/-]+\.md)", read(f"man/{page}").replace("\\-", "-"))
+    assert paths and [path for path in paths if not os.path.exists(os.path.join(DOCS, path))] == []
+
+
+def generate(docs, *args):
+    return subprocess.run([os.path.join(docs, "generate"), PROGRAMS, *args], capture_output=True, text=True, timeout=120)
+
+
+def test_the_generated_files_are_up_to_date():
+    run = generate(DOCS, "--check")
+    assert run.returncode == 0, run.stderr
+
+
+def test_check_reports_an_outdated_file_without_changing_it(tmp_path):
+    shutil.copy(os.path.join(DOCS, "generate"), tmp_path)
+    assert generate(tmp_path).returncode == 0
+    (tmp_path / "man/tocsinctl.1").write_text("edited")
+    run = generate(tmp_path, "--check")
+    assert (run.returncode, run.stderr) == (1, f"docs/man/tocsinctl.1 is out of date; run: docs/generate {os.path.normpath(PROGRAMS)}\n")
+    assert (tmp_path / "man/tocsinctl.1").read_text() == "edited"
+
+
+@pytest.mark.parametrize("program", ["tocsin-edge", "tocsin-global"])
+def test_the_reference_has_every_flag(program):
+    rows = re.findall(r"^\| `(?:-\w, )?(--[a-z.-]+)`", read(f"reference/{program}.md").replace("[no-]", ""), re.M)
+    assert set(rows) == flags_of_help(program)
+
+
+def test_the_tocsinctl_reference_has_the_whole_help_and_valid_links():
+    def words(text):
+        return set(re.findall(r"[a-z0-9]+", text.lower()))
+
+    text = subprocess.run([os.path.join(PROGRAMS, "tocsinctl"), "--help-long"], capture_output=True, text=True).stdout
+    reference = read("reference/tocsinctl.md")
+    assert "Other commands:" not in text, "add the new command to a section in common/cli/lib/help.c"
+    for command in text.split("\nusage: tocsinctl ")[1:]:
+        name = re.split(r" [A-Z\[]", command)[0]
+        section = reference.split(f"\n### tocsinctl {name}\n")[1].split("\n### ")[0]
+        own = re.sub(r"^Options:$|^  -h, --help.*", "", command.split("\nCommon options")[0], flags=re.M)
+        assert words(own) <= words(section), name
+    anchors = [heading.lower().replace(" ", "-") for heading in re.findall(r"^##+ (.*)", reference, re.M)]
+    assert len(anchors) == len(set(anchors)) and set(re.findall(r"\]\(#(.*?)\)", reference)) <= set(anchors)
