@@ -71,7 +71,11 @@ static void print_help(const struct option_program *p)
             printf("      --[no-]%s\n", row->name);
         else
             printf("      --%s=%s\n", row->name, row->fallback != NULL ? row->fallback : "…");
-        printf("        %s%s\n", row->help, row->kind == OPTION_LIST ? " (repeatable)" : "");
+        printf("        %s%s%s\n", row->help, row->kind == OPTION_LIST ? " (repeatable)" : "",
+               row->kind == OPTION_BOOL && row->fallback != NULL &&
+                       strcmp(row->fallback, "true") == 0
+                   ? " Enabled by default."
+                   : "");
     }
 }
 

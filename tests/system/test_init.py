@@ -70,6 +70,23 @@ def test_two_sites_on_one_machine_share_an_incident(tmp_path):
     assert len(pages(receiver)) == 1
 
 
+def test_explain_reports_a_page_that_is_still_being_retried(tmp_path):
+    """The login in the generated tocsinctl.yml must not turn into explain's --user filter."""
+    init(tmp_path / "s", "--user=alice", f"--port-base={free_port_base(4)}")
+
+    def explain():
+        return subprocess.run([tmp_path / "s/tocsinctl", "explain", "TestPage"], capture_output=True, text=True, check=False).stdout
+
+    try:
+        run(tmp_path / "s/start", "g1", "dc1-e1")  # Nothing accepts the pages.
+        run(tmp_path / "s/tocsinctl", "alert", "add", "alertname=TestPage", "severity=critical")
+        printed = wait_for("the first step", 60, lambda: "escalation step started (" in (text := explain()) and text)
+    finally:
+        run(tmp_path / "s/stop")
+    assert "No one was paged. An escalation step started at" in printed
+    assert "no receiver has accepted its pages" in printed
+
+
 def test_start_reports_a_port_that_is_in_use(tmp_path):
     base = free_port_base(4)
     init(tmp_path / "s", f"--port-base={base}")

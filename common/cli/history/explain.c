@@ -323,7 +323,8 @@ static int run(const struct cli_args *a)
     struct err err = {0};
     struct explain_context s = {.history_sources = &history_sources,
                                 .receiver = cli_get(a, "receiver"),
-                                .user = cli_get(a, "user"),
+                                /* "user" in the settings file is the login, not a filter. */
+                                .user = cli_get_given(a, "user"),
                                 .now = cli_get(a, "at") == NULL};
     struct am am;
     int rc = am_open(a, &am, &err);

@@ -231,6 +231,12 @@ static void add_incident(const struct firing *f, struct buf *b)
 
 /* ---- No page, or none to the requested user or receiver ---- */
 
+static void add_failure(struct json_object *line, struct buf *b)
+{
+    buf_add_fmt(b, "The page to " STR_FMT " failed: " STR_FMT ".", STR_ARG(target_of(line)),
+                STR_ARG(str_trim(am_text_of(line, "cause"))));
+}
+
 /* Appends the reason why no page was sent. Returns false if the explanation for the site's edges
  * already gives the same reason. */
 static bool add_reason(const struct explain_context *s, const struct firing *f,
@@ -246,8 +252,7 @@ static bool add_reason(const struct explain_context *s, const struct firing *f,
     all.user = all.receiver = NULL;
     other = find(&all, f, "paged", &n);
     if (rejected != NULL) {
-        buf_add_fmt(b, "The page to " STR_FMT " failed: " STR_FMT ".", STR_ARG(target_of(rejected)),
-                    STR_ARG(am_text_of(rejected, "cause")));
+        add_failure(rejected, b);
     } else if (ack != NULL) {
         add_ack(ack, b);
     } else if (other != NULL) {
@@ -259,6 +264,13 @@ static bool add_reason(const struct explain_context *s, const struct firing *f,
                (unmuted == NULL || line_time(unmuted, "at_ms") < line_time(muted, "at_ms"))) {
         explain_mute(s, f, muted, b, hint);
         return s->user != NULL;
+    } else if (firing_last(f, "page_refused") != NULL) {
+        add_failure(firing_last(f, "page_refused"), b);
+    } else if (firing_last(f, "step") != NULL) {
+        buf_add_str(b, STR("An escalation step started at "));
+        history_add_local_time(b, line_time(firing_last(f, "step"), "at_ms"));
+        buf_add_str(b, STR(", but no receiver has accepted its pages. Look for delivery errors in "
+                           "the log of the global node."));
     } else if (f->resolved_ms != 0) {
         buf_add_str(b, STR("The alert resolved before the first escalation step was due."));
     } else {
