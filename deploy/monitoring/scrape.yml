@@ -1,9 +1,9 @@
-# Part of a prometheus.yml: how tocsin is scraped, for tocsin.rules.yml and the dashboards.
+# Add these settings to prometheus.yml. The alerting rules and dashboards depend on the job names and the `site` label.
 rule_files:
   - tocsin.rules.yml
 
 scrape_configs:
-  # The edges, under the name that Alertmanager's mixin looks for. `site` is the name in the federation file.
+  # The edges use the job name that the Alertmanager mixin expects. Set `site` to the site name in the federation file.
   - job_name: alertmanager
     static_configs:
       - targets: ['e1.fra1.example.org:9093', 'e2.fra1.example.org:9093']
@@ -11,7 +11,7 @@ scrape_configs:
       - targets: ['e1.ams1.example.org:9093', 'e2.ams1.example.org:9093']
         labels: {site: ams1}
 
-  # The global nodes, which want a login. No label `site`: their metrics have one of their own.
+  # The global nodes require a login. Do not add a `site` label, because their metrics already have one.
   - job_name: tocsin-global
     scheme: https
     basic_auth: {username: prometheus, password_file: /etc/prometheus/tocsin.password}

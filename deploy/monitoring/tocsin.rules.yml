@@ -1,55 +1,59 @@
-# Prometheus rules about tocsin, for both tiers: a rule without data is quiet, so every Prometheus may load all of them.
-# They go beside those of Alertmanager's mixin and beside the alarms that tocsin raises itself. What each one means and what to do:
-# docs/operate/runbooks.md; put that page where people can read it at night, and its address into runbook_url.
+# Prometheus alerting rules for tocsin's edges and global nodes. They complement the Alertmanager mixin and tocsin's own alarms.
+# You can load this file on every Prometheus server, because a rule never fires if its metrics are missing.
 #
-# Edges are scraped as job `alertmanager` (or `tocsin-edge`) with a label `site`, global nodes as `tocsin-global`: scrape.yml.
-# critical: somebody has to get up, for people may not hear of an alert. warning: a ticket for the day.
-# Each `for` is longer than the restart, the upgrade or the move of one node.
+# Each rule has a runbook in docs/operate/runbooks.md. Publish the runbooks where your on-call engineers can read them during an
+# outage, and change runbook_url to point to your copy.
+#
+# Scrape edges with the job name `alertmanager` or `tocsin-edge` and a `site` label. Scrape global nodes with the job name
+# `tocsin-global`. See scrape.yml for an example.
+#
+# A critical alert needs immediate action, because notifications or pages may be lost. A warning can wait until working hours.
+# The `for` durations are long enough that restarting, upgrading or moving one node does not trigger an alert.
 groups:
   - name: tocsin-nodes
     rules:
       - alert: TocsinNodeDown
-        # An upgrade takes seconds, a reboot minutes; the others stand in meanwhile.
+        # Allows time for an upgrade or a reboot, during which the other nodes take over.
         expr: up{job=~"alertmanager|tocsin-.+"} == 0
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: 'tocsin does not run on {{ $labels.instance }}'
-          description: '{{ $labels.instance }} ({{ $labels.job }}) has not answered for 10 minutes. The other nodes do its work; one more failure may stop it.'
+          summary: 'tocsin is down on {{ $labels.instance }}'
+          description: '{{ $labels.instance }} ({{ $labels.job }}) has not responded for 10 minutes. The remaining nodes are handling its work, but another failure could cause an outage.'
           runbook_url: https://runbooks.example.org/tocsin/runbooks.md#tocsinnodedown
 
       - alert: TocsinClusterDown
-        # Nobody stands in: the time that a node needs to start again, and no more.
+        # No other node can take over, so this rule waits only long enough for a restart.
         expr: max by (job, site) (up{job=~"alertmanager|tocsin-.+"}) == 0
         for: 3m
         labels: {severity: critical}
         annotations:
-          summary: 'No node of {{ $labels.job }}{{ with $labels.site }} in {{ . }}{{ end }} answers'
-          description: 'All of them have been down for 3 minutes. Alerts that they should notify or escalate reach nobody this way.'
+          summary: 'All {{ $labels.job }} nodes{{ with $labels.site }} in {{ . }}{{ end }} are down'
+          description: 'All of these nodes have been down for 3 minutes, so they are not sending notifications or pages.'
           runbook_url: https://runbooks.example.org/tocsin/runbooks.md#tocsinclusterdown
 
       - alert: TocsinRestarts
-        # An upgrade, its rollback and a second try are three.
+        # Allows three restarts: an upgrade, a rollback and a second attempt.
         expr: changes(process_start_time_seconds{job=~"alertmanager|tocsin-.+"}[1h]) > 3
         labels: {severity: warning}
         annotations:
-          summary: 'tocsin restarts again and again on {{ $labels.instance }}'
-          description: '{{ $labels.instance }} ({{ $labels.job }}) has started {{ $value }} times within an hour.'
+          summary: 'tocsin keeps restarting on {{ $labels.instance }}'
+          description: '{{ $labels.instance }} ({{ $labels.job }}) has restarted {{ $value }} times in the last hour.'
           runbook_url: https://runbooks.example.org/tocsin/runbooks.md#tocsinrestarts
 
       - alert: TocsinFilesNotTaken
-        # Somebody may be editing them.
+        # Allows time for someone to finish editing the files.
         expr: tocsin_files_failing == 1
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: 'Changed files ({{ $labels.files }}) are not in force on {{ $labels.instance }}'
-          description: '{{ $labels.instance }} cannot use its changed files ({{ $labels.files }}) and goes on with those that it had before. After a restart it may not start.'
+          summary: '{{ $labels.instance }} failed to reload its files ({{ $labels.files }})'
+          description: '{{ $labels.instance }} cannot load the changed files ({{ $labels.files }}) and is still using the previous versions. It may fail to start if it is restarted.'
           runbook_url: https://runbooks.example.org/tocsin/runbooks.md#tocsinfilesnottaken
 
       - alert: TocsinDiskFills
-        # Room for a copy of the database, which a damaged one needs, and twice the 128 MiB below which no history is written;
-        # or full within four hours if it goes on as in the last one.
+        # A node needs space for a copy of its database, in case the database is damaged. The extra 256 MiB is twice the free space
+        # at which a node stops writing history. The rule also fires if the last hour's trend would fill the disk within 4 hours.
         expr: |
           tocsin_store_free_bytes < 256 * 1024 * 1024 + tocsin_store_db_bytes
           or
@@ -57,102 +61,102 @@ groups:
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: 'The disk of tocsin fills up on {{ $labels.instance }}'
-          description: '{{ $labels.instance }} will soon have no room for its state. Then it answers critical alerts, silences and acknowledgements with 503.'
+          summary: '{{ $labels.instance }} is running out of disk space'
+          description: 'The data directory of {{ $labels.instance }} is running out of space. When the disk is full, the node responds with HTTP 503 to critical alerts, silences and acknowledgements.'
           runbook_url: https://runbooks.example.org/tocsin/runbooks.md#tocsindiskfills
 
       - alert: TocsinBackupOld
-        # A node that was never backed up has been left out on purpose.
+        # Ignores nodes that have never been backed up, on the assumption that this is intentional.
         expr: time() - (tocsin_store_last_backup_timestamp_seconds > 0) > 86400
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: 'No backup of {{ $labels.instance }} for a day'
-          description: 'The state of {{ $labels.instance }} was last backed up {{ $value | humanizeDuration }} ago.'
+          summary: '{{ $labels.instance }} has not been backed up for more than a day'
+          description: 'The last successful backup of {{ $labels.instance }} was {{ $value | humanizeDuration }} ago.'
           runbook_url: https://runbooks.example.org/tocsin/runbooks.md#tocsinbackupold
 
       - alert: TocsinStoreStuck
-        # A slow disk recovers within seconds.
+        # Ignores short stalls, because a slow disk usually recovers within seconds.
         expr: tocsin_store_failing == 1
         for: 2m
         labels: {severity: critical}
         annotations:
-          summary: '{{ $labels.instance }} cannot write its state to disk'
-          description: '{{ $labels.instance }} works from memory: pages go out, but silences and acknowledgements are refused, and a restart loses what waits. Do not restart it.'
+          summary: '{{ $labels.instance }} cannot write to its database'
+          description: '{{ $labels.instance }} is keeping its state in memory. It still sends pages, but it rejects silences and acknowledgements. Do not restart it, because unsaved changes would be lost.'
           runbook_url: https://runbooks.example.org/tocsin/runbooks.md#tocsinstorestuck
 
       - alert: TocsinCertificateEnds
-        # They last 90 days and a timer renews them a month before: it has failed for two weeks.
+        # Certificates are normally renewed 30 days before they expire, so renewal has been failing for about two weeks.
         expr: tocsin_tls_expiry_timestamp_seconds - time() < 14 * 86400
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: 'The {{ $labels.what }} of {{ $labels.instance }} ends in {{ $value | humanizeDuration }}'
-          description: 'Once it has ended, {{ $labels.instance }} and the other tier do not talk to each other any more.'
+          summary: 'The {{ $labels.what }} file on {{ $labels.instance }} expires in {{ $value | humanizeDuration }}'
+          description: 'Renew the file before it expires, or {{ $labels.instance }} will lose its connection to the other tier.'
           runbook_url: https://runbooks.example.org/tocsin/runbooks.md#tocsincertificateends
 
       - alert: TocsinClockOff
-        # Less than a minute does no harm; a time daemon that has just started needs some minutes.
+        # An offset of less than a minute is harmless. Time synchronization can take several minutes after it starts.
         expr: abs(tocsin_clock_corrected_seconds) >= 60 or abs(tocsin_senders_clock_ahead_seconds) >= 60
         for: 15m
         labels: {severity: warning}
         annotations:
-          summary: 'A clock is wrong at {{ $labels.instance }}'
-          description: 'The clock of {{ $labels.instance }}, or of a Prometheus that sends to it, is off by {{ $value | humanizeDuration }}.'
+          summary: 'Clock skew detected by {{ $labels.instance }}'
+          description: 'The clock of {{ $labels.instance }}, or of a Prometheus server that sends alerts to it, is off by {{ $value | humanizeDuration }}.'
           runbook_url: https://runbooks.example.org/tocsin/runbooks.md#tocsinclockoff
 
   - name: tocsin-edge
     rules:
       - alert: TocsinAlertTableFills
-        # Once it is full, new alerts are refused, this one too.
+        # Fires early, because a node that has reached its limit would reject this alert too.
         expr: |
           tocsin_alerts_stored / tocsin_alerts_max > 0.8
           or tocsin_global_members{state="firing"} / ignoring (state) tocsin_global_members_max > 0.8
         for: 5m
         labels: {severity: critical}
         annotations:
-          summary: '{{ $labels.instance }} has room for few more alerts'
-          description: 'Its table of alerts is full to {{ $value | humanizePercentage }}. When it is full, alerts that begin are answered 503.'
+          summary: '{{ $labels.instance }} is close to its alert limit'
+          description: '{{ $labels.instance }} has reached {{ $value | humanizePercentage }} of its alert limit (--alerts.max). At the limit, it rejects new alerts with HTTP 503.'
           runbook_url: https://runbooks.example.org/tocsin/runbooks.md#tocsinalerttablefills
 
       - alert: TocsinSpoolGrows
-        # Half of the room is left: as long as it has taken so far.
+        # Fires at 50%, which leaves about as much time to react as the spool has taken to fill this far.
         expr: tocsin_spool_bytes / tocsin_spool_max_bytes > 0.5
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: 'Critical alerts pile up at {{ $labels.instance }}'
-          description: 'The spool of {{ $labels.instance }} is full to {{ $value | humanizePercentage }}, as some global node does not take it. When it is full, critical alerts are notified at the site only.'
+          summary: 'Critical alerts are piling up on {{ $labels.instance }}'
+          description: 'The spool of {{ $labels.instance }} is {{ $value | humanizePercentage }} full because a global node is not accepting alerts. If the spool fills up, new critical alerts reach only the receivers at the site.'
           runbook_url: https://runbooks.example.org/tocsin/runbooks.md#tocsinspoolgrows
 
       - alert: TocsinGlobalNodeUnreachable
-        # The other global nodes take the alerts.
+        # This is only a warning, because the other global nodes still accept the alerts.
         expr: count by (job, site, node) (tocsin_uplink_reachable == 0)
         for: 15m
         labels: {severity: warning}
         annotations:
-          summary: 'Global node {{ $labels.node }} is not reached{{ with $labels.site }} from {{ . }}{{ end }}'
-          description: '{{ $value }} edges have had no answer of {{ $labels.node }} for 15 minutes. Pages go out by way of the other global nodes, if there are any.'
+          summary: 'Global node {{ $labels.node }} is unreachable{{ with $labels.site }} from {{ . }}{{ end }}'
+          description: '{{ $labels.node }} has been unreachable from {{ $value }} of the edges for 15 minutes. Any other global nodes continue to send pages.'
           runbook_url: https://runbooks.example.org/tocsin/runbooks.md#tocsinglobalnodeunreachable
 
       - alert: TocsinHistoryDropped
         expr: increase(tocsin_history_dropped_total[1h]) > 0
         labels: {severity: warning}
         annotations:
-          summary: '{{ $labels.instance }} does not write down what happens'
-          description: 'About {{ $value | humanize }} lines of the history were lost within an hour. Notifications go out, but nobody will be able to say why.'
+          summary: '{{ $labels.instance }} is losing history entries'
+          description: 'About {{ $value | humanize }} history entries were dropped in the last hour. Notifications and pages are not affected, but the history is incomplete.'
           runbook_url: https://runbooks.example.org/tocsin/runbooks.md#tocsinhistorydropped
 
   - name: tocsin-global
     rules:
       - alert: TocsinPagesFail
-        # Each page is tried again at once, and the next step follows; one bad answer is no reason to get up.
+        # Failed pages are retried and escalation continues, so a single failure is not worth waking someone.
         expr: tocsin_global_pages_under_way > 0 and increase(tocsin_global_page_failures_total[5m]) > 0
         for: 5m
         labels: {severity: critical}
         annotations:
-          summary: 'Pages do not get out of {{ $labels.instance }}'
-          description: '{{ $value }} pages have been waiting for a receiver that fails. The people on call may not know of an incident.'
+          summary: '{{ $labels.instance }} is failing to send pages'
+          description: 'Pages are delayed because a receiver is failing ({{ $value }} pending). The on-call engineers may not know about an incident.'
           runbook_url: https://runbooks.example.org/tocsin/runbooks.md#tocsinpagesfail
 
       - alert: TocsinPageLost
@@ -164,20 +168,20 @@ groups:
           increase(tocsin_standby_pages_refused_total[15m]) > 0
         labels: {severity: critical}
         annotations:
-          summary: 'A page of {{ $labels.instance }} has reached nobody'
-          description: 'A receiver has refused a page for good, or could not deliver it. Somebody who should know of an incident does not.'
+          summary: 'A page from {{ $labels.instance }} was not delivered'
+          description: 'A receiver permanently rejected a page or could not deliver it. The intended recipient may not know about the incident.'
           runbook_url: https://runbooks.example.org/tocsin/runbooks.md#tocsinpagelost
 
       - alert: TocsinNobodyReached
         expr: increase(tocsin_global_rounds_in_vain_total[15m]) > 0
         labels: {severity: critical}
         annotations:
-          summary: 'An incident finds nobody on call'
-          description: 'A whole round of an escalation policy has found nobody to page. The incident waits until somebody is on call.'
+          summary: 'No one is on call for an incident'
+          description: 'No one is on call for any step of an escalation policy. The incident cannot page anyone until someone is on call.'
           runbook_url: https://runbooks.example.org/tocsin/runbooks.md#tocsinnobodyreached
 
       - alert: TocsinSiteWithoutDuty
-        # When a global node dies, the next one takes over within 40 seconds.
+        # A normal failover to another global node takes up to 40 seconds.
         expr: |
           max by (job, site) (tocsin_global_site_duty) == 0
           unless
@@ -185,22 +189,22 @@ groups:
         for: 5m
         labels: {severity: critical}
         annotations:
-          summary: 'No global node pages for {{ $labels.site }}'
-          description: 'The edges of {{ $labels.site }} are heard, but have granted paging duty to nobody for 5 minutes. They page by their standby steps, if they have any.'
+          summary: 'No global node has paging duty for {{ $labels.site }}'
+          description: 'The edges of {{ $labels.site }} are contacting the global tier, but no global node has had paging duty for 5 minutes. If the site has standby steps, its edges are sending the pages.'
           runbook_url: https://runbooks.example.org/tocsin/runbooks.md#tocsinsitewithoutduty
 
       - alert: TocsinSiteUnheard
-        # The global tier has paged TocsinSiteSilent after 90 seconds; this is for the day after, or for when that page was lost.
+        # The global tier pages with TocsinSiteSilent after 90 seconds. This rule is a reminder, and a fallback if that page is lost.
         expr: min by (job, site) (tocsin_global_site_silent) == 1
         for: 15m
         labels: {severity: warning}
         annotations:
-          summary: 'No edge of {{ $labels.site }} is heard'
-          description: 'No global node has heard anything of {{ $labels.site }} for 15 minutes. What fires there is escalated by its own edges only.'
+          summary: 'Site {{ $labels.site }} is unreachable'
+          description: 'No global node has had contact with {{ $labels.site }} for 15 minutes. New alerts at the site are escalated only by its own edges.'
           runbook_url: https://runbooks.example.org/tocsin/runbooks.md#tocsinsiteunheard
 
       - alert: TocsinGlobalSplit
-        # A node that starts is found within seconds.
+        # A node normally joins the cluster within seconds of starting.
         expr: |
           alertmanager_cluster_members{job="tocsin-global"}
           < on (job) group_left ()
@@ -208,6 +212,6 @@ groups:
         for: 15m
         labels: {severity: warning}
         annotations:
-          summary: 'Global node {{ $labels.instance }} does not hear all others'
-          description: '{{ $labels.instance }} is in a cluster of {{ $value }}, and more global nodes run. Steps and acknowledgements go by way of the edges, which is slower.'
+          summary: 'Global node {{ $labels.instance }} cannot reach all other global nodes'
+          description: '{{ $labels.instance }} sees only {{ $value }} of the running global nodes, including itself. Escalation steps and acknowledgements are replicated through the edges, which is slower.'
           runbook_url: https://runbooks.example.org/tocsin/runbooks.md#tocsinglobalsplit
