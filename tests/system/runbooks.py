@@ -1,5 +1,7 @@
-"""Runs the commands of docs/operate/runbooks.md as somebody does whom a rule of deploy/monitoring has sent there: each has to succeed and
-to print something. Units are read from the tree, since systemd does not run here; the journal is the log of the running daemon."""
+"""Runs the commands in docs/operate/runbooks.md. Each command must succeed and print something.
+
+systemd is not available in tests, so a systemctl stub reads the unit files from the source tree, and a journalctl stub prints the log of
+the running daemon."""
 
 import os
 import re
@@ -8,10 +10,10 @@ import subprocess
 from alert_rules import ROOT
 from cluster import Cluster
 
-PAGE = os.path.join(ROOT, "docs/operate/runbooks.md")
+DOCUMENT = os.path.join(ROOT, "docs/operate/runbooks.md")
 PLACEHOLDERS = {"NAME": "pager", "FILE": "alertmanager.yml"}
-# Exit status 1 is part of their answer: a file that is not in force, a cluster that lacks a member, a global node that cannot be asked.
-TELL_BY_STATUS = ("tocsinctl config files", "tocsinctl cluster show", "tocsinctl incidents pages")
+# These commands exit with status 1 to report a finding: a file that failed to load, a missing cluster member or an unreachable node.
+MAY_EXIT_1 = ("tocsinctl config files", "tocsinctl cluster show", "tocsinctl incidents pages")
 STUBS = r"""
 set -o pipefail
 here() { sed "s|/var/lib/tocsin-[a-z]*|$STATE|g; s|/var/backups|$BACKUPS|g; s|/etc/tocsin/||g; s|/usr/bin/||g"; }
@@ -25,7 +27,7 @@ systemctl() {
     esac
 }
 journalctl() {
-    ! type -P journalctl >/dev/null || command journalctl -D "$BACKUPS" "$@" >/dev/null 2>&1 || return # are these its options?
+    ! type -P journalctl >/dev/null || command journalctl -D "$BACKUPS" "$@" >/dev/null 2>&1 || return # validates the options
     test "$1" = -u && test -e "$(unit "$2")" && cat "$LOG"
 }
 eval "$(here <<<"$COMMAND")"
@@ -33,8 +35,8 @@ eval "$(here <<<"$COMMAND")"
 
 
 def commands() -> dict[str, tuple[list[str], list[str]]]:
-    """Of each rule: those that look, and those in its text, which mend."""
-    with open(PAGE, encoding="utf-8") as f:
+    """Returns, for each rule, the diagnostic commands in its code blocks and the commands in its text, which fix the problem."""
+    with open(DOCUMENT, encoding="utf-8") as f:
         sections = re.split(r"^## ", f.read(), flags=re.MULTILINE)[1:]
     found = {}
     for s in sections:
@@ -44,12 +46,12 @@ def commands() -> dict[str, tuple[list[str], list[str]]]:
             [line for block in blocks for line in block.splitlines()],
             re.findall(r"`((?:tocsinctl|systemctl) [^`]+)`", text),
         )
-    assert all(look for look, _ in found.values()), found
+    assert all(diagnostic for diagnostic, _ in found.values()), found
     return found
 
 
 def run(c: Cluster, node: str, lines: list[str]) -> int:
-    """The alert is about that node: site/node, or a global one. How many commands there were."""
+    """Runs the commands against `node`, which is SITE/EDGE or the name of a global node. Returns the number of commands."""
     name = node.replace("/", "-")
     backups = c.path("backups")
     os.makedirs(os.path.join(backups, "tocsin-edge"), exist_ok=True)
@@ -66,7 +68,7 @@ def run(c: Cluster, node: str, lines: list[str]) -> int:
     for line in lines:
         env["COMMAND"] = re.sub(r"\b(NAME|FILE)\b", lambda m: PLACEHOLDERS[m[0]], line)
         out = subprocess.run(["bash", "-c", STUBS], capture_output=True, text=True, timeout=120, cwd=c.folder, env=env, check=False)
-        told = [t for t in out.stderr.splitlines() if not t.startswith("Warning: ")]
-        worked = out.returncode == 0 or (out.returncode == 1 and line.startswith(TELL_BY_STATUS))
-        assert worked and out.stdout.strip() and not told, f"{node}: {line}\n{out.stdout}{out.stderr}{out.returncode}"
+        errors = [t for t in out.stderr.splitlines() if not t.startswith("Warning: ")]
+        worked = out.returncode == 0 or (out.returncode == 1 and line.startswith(MAY_EXIT_1))
+        assert worked and out.stdout.strip() and not errors, f"{node}: {line}\n{out.stdout}{out.stderr}{out.returncode}"
     return len(lines)

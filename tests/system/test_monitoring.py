@@ -1,5 +1,6 @@
-"""The rules of deploy/monitoring: each fires under its fault and not before, and none while a node is restarted, upgraded or moved.
-What real daemons show under such faults: test_outages.py. A real Prometheus and the dashboards: watch_run.py."""
+"""Checks that each rule in deploy/monitoring fires for its fault at the right time, and that none fires during a restart, upgrade or move.
+
+test_outages.py checks the rules against the metrics of real daemons, and test_watch.py runs them in a real Prometheus."""
 
 import json
 import os
@@ -14,7 +15,7 @@ EDGE2 = 'job="alertmanager",site="fra1",instance="e2"'
 G1 = 'job="tocsin-global",instance="g1"'
 G2 = 'job="tocsin-global",instance="g2"'
 
-# alert, series, the last minute without it, the first minute at which it surely fires
+# The alert, the input series, the last minute at which it must not fire, and the first minute at which it must fire.
 FAULTS: list[tuple[str, dict[str, str], int, int]] = [
     ("TocsinNodeDown", {f"up{{{EDGE}}}": "1x4 0x20", f"up{{{EDGE2}}}": "1x25"}, 14, 15),
     ("TocsinClusterDown", {f"up{{{EDGE}}}": "1x4 0x9", f"up{{{EDGE2}}}": "0x9 0x4", f"up{{{G1}}}": "1x14"}, 7, 8),
@@ -22,7 +23,7 @@ FAULTS: list[tuple[str, dict[str, str], int, int]] = [
     ("TocsinFilesNotTaken", {f'tocsin_files_failing{{{G1},files="configuration"}}': "0x4 1x20"}, 14, 15),
     ("TocsinDiskFills", {f"tocsin_store_free_bytes{{{G1}}}": "1e9x4 3e8x20", f"tocsin_store_db_bytes{{{G1}}}": "1e8x30"}, 14, 15),
     ("TocsinDiskFills", {f"tocsin_store_free_bytes{{{G1}}}": "3e10-1e8x200", f"tocsin_store_db_bytes{{{G1}}}": "1e8x200"}, 30, 100),
-    # The clock of these tests begins at 0: backups came every hour until the 60th minute.
+    # Time starts at 0 in these tests, and the last backup is made at minute 60.
     ("TocsinBackupOld", {f"tocsin_store_last_backup_timestamp_seconds{{{EDGE}}}": "0x59 3600x1500"}, 1505, 1506),
     ("TocsinStoreStuck", {f"tocsin_store_failing{{{EDGE}}}": "0x4 1x20"}, 6, 7),
     ("TocsinCertificateEnds", {f'tocsin_tls_expiry_timestamp_seconds{{{EDGE},what="crl"}}': f"{14 * 86400 + 300}x60"}, 14, 17),
@@ -91,7 +92,7 @@ def test_each_fires_under_its_fault(tmp_path: Any) -> None:
 
 
 def test_none_fires_while_one_node_is_replaced(tmp_path: Any) -> None:
-    """Both nodes of a cluster of global nodes, one after the other, each away for nine minutes; the spools of the edges fill meanwhile."""
+    """Two global nodes are down for nine minutes each, one after the other, while the spools of the edges grow."""
     away = {f"up{{{G1}}}": "1x9 0x8 1x60", f"up{{{G2}}}": "1x39 0x8 1x40"}
     judge(
         tmp_path,
@@ -123,7 +124,7 @@ def test_none_fires_while_one_node_is_replaced(tmp_path: Any) -> None:
 
 
 def test_none_fires_in_a_quiet_week(tmp_path: Any) -> None:
-    """Of the simulator; an hour without TOCSIN_LONG=1. All nodes are upgraded in that time, for two minutes each."""
+    """Simulates a week, or an hour without TOCSIN_LONG=1. Each node is down for two minutes for an upgrade."""
     hours = 7 * 24 if os.environ.get("TOCSIN_LONG") == "1" else 1
     with open(RULES, encoding="utf-8") as f:
         command = [os.path.join(os.environ["PROGRAMS"], "tests/system/quiet_week"), str(hours), *names_in(f.read())]
@@ -133,17 +134,17 @@ def test_none_fires_in_a_quiet_week(tmp_path: Any) -> None:
     judge(tmp_path, [Case("week", series, {}, never=hours * 60 - 1)])
 
 
-def test_the_example_of_scraping_is_valid() -> None:
+def test_the_scrape_example_is_valid() -> None:
     out = promtool("check", "config", "--syntax-only", os.path.join(ROOT, "deploy/monitoring/scrape.yml"))
     assert out.returncode == 0, out.stdout + out.stderr
 
 
 def test_dashboards(tmp_path: Any) -> None:
-    """They are what their script writes, and Prometheus can read every query."""
+    """The dashboards match the output of make-dashboards, and Prometheus can parse every query."""
     subprocess.run([os.path.join(ROOT, "deploy/monitoring/make-dashboards"), str(tmp_path)], check=True)
     for name in ("site.json", "global.json"):
         with open(os.path.join(ROOT, "deploy/monitoring/dashboards", name), encoding="utf-8") as f:
-            assert (tmp_path / name).read_text() == f.read(), f"run deploy/monitoring/make-dashboards: {name} is another one"
+            assert (tmp_path / name).read_text() == f.read(), f"run deploy/monitoring/make-dashboards: {name} is out of date"
     queries = dashboard_queries()
     assert len(queries) > 40 and not [q for q in queries.values() if "$" in q]
     rules = [{"record": f"query:{i}", "expr": expr} for i, expr in enumerate(queries.values())]

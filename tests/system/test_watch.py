@@ -1,7 +1,8 @@
-"""A real Prometheus with the rules of deploy/monitoring as they ship watches a hierarchy in which everything is wrong, each fault at a node
-of its own. Each rule fires for its fault and none for another; the queries of the dashboards find data; all commands of each runbook work
-at the node that the alert names, while it is ill. Prints the table of docs/operate/monitoring.md. MIXIN=FILE loads other rules, too, such
-as those of Alertmanager's mixin. Needs root (a small disk) and TOCSIN_LONG=1: it takes as long as the rules do."""
+"""Runs a real Prometheus with the rules in deploy/monitoring against a deployment into which one fault per rule is injected.
+
+Checks that each rule fires only for its own fault, that the dashboard queries return data, and that the commands of each runbook work on
+the affected node. Prints the table in docs/operate/monitoring.md. Set MIXIN=FILE to load additional rules, such as the Alertmanager mixin.
+Requires root to mount a small disk, and TOCSIN_LONG=1 because it waits for the rules in real time."""
 
 import collections
 import json
@@ -31,8 +32,8 @@ SITES = {
     "rom1": ["e1"],
 }
 GLOBALS = ["g1", "g2", "g3"]
-SMALL, FULL = "osl1/e1", "rom1/e1"  # a small disk; one that fails while a file exists
-SLOWEST_S = 45 * 60  # the longest `for`, with the time that the fault takes to show
+SMALL, FULL = "osl1/e1", "rom1/e1"  # an edge with a small disk, and one whose writes fail while a marker file exists
+SLOWEST_S = 45 * 60  # the longest `for`, plus the time until the fault becomes visible
 GLOBAL_YML = """\
 globals: @GLOBALS@
 cluster: {secret_file: cluster.key}
@@ -57,7 +58,7 @@ STATUS = {"/broken": 500, "/refuses": 400}
 
 
 class OneWay(Link):
-    """Once lossy, answers are lost as soon as a connection stands, as behind a router that drops long packets: what is asked arrives."""
+    """If `lossy` is set, delivers requests but drops responses after the handshake, like a router that drops large packets."""
 
     def __init__(self, port: int, target: int) -> None:
         self.lossy = False
@@ -90,7 +91,7 @@ class World(Cluster):
         self.make_pki()
         self.write_configs(GLOBAL_YML, ALERTMANAGER_YML)
         self.write("ams1-e1.yml", self.federation_yml("ams1", "e1") + "spool: {max_bytes: 1MiB}\n")
-        self.write("push", '#!/bin/sh -e\ntest -s "$TOCSIN_CERT"\n')  # the nodes read the files where they are made
+        self.write("push", '#!/bin/sh -e\ntest -s "$TOCSIN_CERT"\n')  # the nodes read the files from the CA directory
         os.chmod(self.path("push"), 0o755)
         self.receiver = Receiver(self.port("receiver"), self.path("pages.jsonl"), self.answer)
 
@@ -174,7 +175,7 @@ class World(Cluster):
 # ---- the faults ----
 
 
-def restart_again_and_again(w: World) -> None:
+def restart_repeatedly(w: World) -> None:
     for _ in range(5):
         w.kill("nyc1/e1")
         w.start_edge("nyc1", "e1")
@@ -196,17 +197,17 @@ def break_configuration(w: World) -> None:
         good = f.read()
     w.write("alertmanager.yml", "route: {receiver: nobody-there}\n")
     w.processes["ams1/e1"].send_signal(signal.SIGHUP)
-    wait_for("the edge to refuse it", 30, lambda: w.metric("ams1/e1", 'tocsin_files_failing{files="configuration"}'))
+    wait_for("the edge to reject the file", 30, lambda: w.metric("ams1/e1", 'tocsin_files_failing{files="configuration"}'))
     w.write("alertmanager.yml", good)
 
 
 def fill_disk(w: World) -> None:
-    """Until less than 128 MiB are free; then something happens that belongs into the history."""
+    """The disk has less than 128 MiB free, so the edge drops the history entry for this alert."""
     wait_for("an alert on the small disk", 30, lambda: w.post(SMALL, "OnSmallDisk") == 200)
 
 
 def fill_spool(w: World) -> None:
-    """A global node that it lacks keeps all in it."""
+    """One global node is unreachable, so the edge keeps every alert update in its spool."""
     for k in range(200):
         if w.metric("ams1/e1", "tocsin_spool_bytes") > 0.6 * w.metric("ams1/e1", "tocsin_spool_max_bytes"):
             return
@@ -219,7 +220,7 @@ def short_certificate(w: World) -> None:
 
 
 def wrong_clock(w: World) -> None:
-    """Of a Prometheus that sends to osl1: it is 10 min behind and repeats an alert every 15 s, as long as the test runs."""
+    """Simulates a Prometheus whose clock is 10 minutes behind. It resends an alert to osl1 every 15 seconds until the test ends."""
 
     def repeat() -> None:
         began = time.time()
@@ -265,34 +266,44 @@ def page(team: str) -> Callable[[World], Any]:
     return lambda w: w.post("fra1/e1", f"For{team}", severity="critical", team=team)
 
 
-# rule, the labels that name the fault, what is done
+# The rule, the labels of the expected alert, a description of the fault, and the function that injects it.
 FAULTS: list[tuple[str, dict[str, str], str, Callable[[World], Any]]] = [
-    ("TocsinNodeDown", {"instance": "fra1/e2"}, "one of two edges is killed", kill("fra1/e2")),
-    ("TocsinClusterDown", {"site": "par1"}, "the only edge of a site is killed", kill("par1/e1")),
-    ("TocsinSiteUnheard", {"site": "par1"}, "the only edge of a site is killed", lambda w: None),
+    ("TocsinNodeDown", {"instance": "fra1/e2"}, "One of a site's two edges is killed", kill("fra1/e2")),
+    ("TocsinClusterDown", {"site": "par1"}, "A site's only edge is killed", kill("par1/e1")),
+    ("TocsinSiteUnheard", {"site": "par1"}, "A site's only edge is killed", lambda w: None),
     (
         "TocsinGlobalNodeUnreachable",
         {"site": "ams1", "node": "g2"},
-        "the way from a site to one global node is cut",
+        "A site loses its connection to one global node",
         lambda w: w.links["ams1>g2"].cut(),
     ),
-    ("TocsinSpoolGrows", {"instance": "ams1/e1"}, "a global node is cut off, and alerts fire", fill_spool),
-    ("TocsinFilesNotTaken", {"instance": "ams1/e1", "files": "configuration"}, "a file with a mistake is loaded", break_configuration),
-    ("TocsinDiskFills", {"instance": SMALL}, "a disk of 100 MB", lambda w: None),
-    ("TocsinHistoryDropped", {"instance": SMALL}, "a disk of 100 MB", fill_disk),
-    ("TocsinBackupOld", {"instance": "nyc1/e1"}, "the last backup is two days old", old_backup),
-    ("TocsinClockOff", {"instance": SMALL}, "a Prometheus is 10 min behind", wrong_clock),
-    ("TocsinStoreStuck", {"instance": FULL}, "writes fail: no space left", lambda w: w.write("full", "")),
-    ("TocsinCertificateEnds", {"instance": "lon1/e1", "what": "certificate"}, "a certificate for 9 days", short_certificate),
-    ("TocsinAlertTableFills", {"instance": "lon1/e1"}, "27 alerts at an edge that may have 30", lambda w: w.post("lon1/e1", "NotTold", 27)),
-    ("TocsinPagesFail", {}, "a pager answers 500", page("broken")),
-    ("TocsinPageLost", {}, "a pager answers 400", page("refuses")),
-    ("TocsinNobodyReached", {}, "an empty schedule", page("nobody")),
-    ("TocsinGlobalSplit", {"instance": "g3"}, "a global node joins another cluster", split_globals),
-    ("TocsinSiteWithoutDuty", {"site": "mad1"}, "what global nodes answer a site is lost", lose_answers),
-    ("TocsinRestarts", {"instance": "nyc1/e1"}, "an edge is killed five times", restart_again_and_again),
+    ("TocsinSpoolGrows", {"instance": "ams1/e1"}, "Alerts fire while a global node is unreachable", fill_spool),
+    (
+        "TocsinFilesNotTaken",
+        {"instance": "ams1/e1", "files": "configuration"},
+        "An edge reloads an invalid configuration file",
+        break_configuration,
+    ),
+    ("TocsinDiskFills", {"instance": SMALL}, "An edge has a disk of only 100 MB", lambda w: None),
+    ("TocsinHistoryDropped", {"instance": SMALL}, "An edge has a disk of only 100 MB", fill_disk),
+    ("TocsinBackupOld", {"instance": "nyc1/e1"}, "The last backup is two days old", old_backup),
+    ("TocsinClockOff", {"instance": SMALL}, "A Prometheus server's clock is 10 minutes behind", wrong_clock),
+    ("TocsinStoreStuck", {"instance": FULL}, "Writes fail because the disk is full", lambda w: w.write("full", "")),
+    ("TocsinCertificateEnds", {"instance": "lon1/e1", "what": "certificate"}, "A certificate expires in 9 days", short_certificate),
+    (
+        "TocsinAlertTableFills",
+        {"instance": "lon1/e1"},
+        "An edge with a limit of 30 alerts receives 27",
+        lambda w: w.post("lon1/e1", "NotTold", 27),
+    ),
+    ("TocsinPagesFail", {}, "A receiver responds with HTTP 500", page("broken")),
+    ("TocsinPageLost", {}, "A receiver responds with HTTP 400", page("refuses")),
+    ("TocsinNobodyReached", {}, "A schedule has no one on call", page("nobody")),
+    ("TocsinGlobalSplit", {"instance": "g3"}, "A global node joins a different cluster", split_globals),
+    ("TocsinSiteWithoutDuty", {"site": "mad1"}, "Responses from the global nodes to a site are dropped", lose_answers),
+    ("TocsinRestarts", {"instance": "nyc1/e1"}, "An edge is killed five times", restart_repeatedly),
 ]
-# What the same faults cause elsewhere: rule -> a label and its values
+# Other alerts that the same faults cause: rule -> (label, allowed values)
 ALSO = {
     "TocsinNodeDown": ("instance", {"par1/e1"}),
     "TocsinGlobalNodeUnreachable": ("site", {"mad1"}),
@@ -308,8 +319,8 @@ def matches(alert: dict[str, str], rule: str, labels: dict[str, str]) -> bool:
     return alert["alertname"] == rule and all(alert.get(k) == v for k, v in labels.items())
 
 
-def sick_node(alert: dict[str, str]) -> str:
-    """To which the runbook leads."""
+def affected_node(alert: dict[str, str]) -> str:
+    """Returns the node on which the runbook's commands are run."""
     return alert.get("instance") or f"{alert['site']}/{SITES[alert['site']][0]}"
 
 
@@ -321,14 +332,14 @@ def expected(alert: dict[str, str]) -> bool:
 @pytest.fixture
 def world(tmp_path: Any) -> Iterator[World]:
     if os.environ.get("TOCSIN_LONG") != "1":
-        pytest.skip("it takes half an hour: TOCSIN_LONG=1")
+        pytest.skip("takes half an hour; set TOCSIN_LONG=1 to run it")
     small = tmp_path / "world" / f"data-{SMALL.replace('/', '-')}"
     small.mkdir(parents=True)
     if (
         os.geteuid() != 0
         or subprocess.run(["mount", "-t", "tmpfs", "-o", "size=100m,mode=700", "none", small], check=False).returncode != 0
     ):
-        pytest.skip("a small disk needs root")
+        pytest.skip("mounting a small disk requires root")
     w = World(str(tmp_path / "world"))
     try:
         yield w
@@ -373,17 +384,17 @@ def test_each_rule_fires_for_its_fault_and_no_other(world: World) -> None:
     try:
         wait_for("all rules to fire", SLOWEST_S, all_fire, every=2)
         wrong = [a for a in w.fires() if a["alertname"].startswith("Tocsin") and not expected(a)]
-        for which in (0, 1):  # first all that look, then those that mend
+        for which in (0, 1):  # run all diagnostic commands before the commands that fix a fault
             for rule, alert in alerts.items():
-                worked[rule] = worked.get(rule, 0) + runbooks.run(w, sick_node(alert), pages[rule][which])
+                worked[rule] = worked.get(rule, 0) + runbooks.run(w, affected_node(alert), pages[rule][which])
     finally:
         for rule, _, text, _ in sorted(FAULTS, key=lambda f: took.get(f[0], SLOWEST_S)):
             time_taken = f"{took[rule] / 60:.1f} min" if rule in took else "NEVER"
-            print(f"| [`{rule}`](runbooks.md#{rule.lower()}) | {text} | {time_taken} | {worked.get(rule, 'NONE')} |")
-        print("others that fire:", sorted({a["alertname"] for a in w.fires() if not a["alertname"].startswith("Tocsin")}), flush=True)
+            print(f"| [`{rule}`](runbooks.md#{rule.lower()}) | {text} | {time_taken} |")
+        print("other firing alerts:", sorted({a["alertname"] for a in w.fires() if not a["alertname"].startswith("Tocsin")}), flush=True)
     assert not wrong, wrong
-    ill = [r["name"] for g in w.ask_prometheus("rules")["groups"] for r in g["rules"] if r["health"] != "ok"]
-    assert not ill, ill
+    unhealthy = [r["name"] for g in w.ask_prometheus("rules")["groups"] for r in g["rules"] if r["health"] != "ok"]
+    assert not unhealthy, unhealthy
     empty = [name for name, query in dashboard_queries().items() if not w.ask_prometheus("query", query=query)["result"]]
     assert not empty, empty
-    print(f"{len(dashboard_queries())} queries of dashboards find data; {sum(worked.values())} commands of runbooks work")
+    print(f"{len(dashboard_queries())} dashboard queries return data; {sum(worked.values())} runbook commands work")
