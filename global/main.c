@@ -74,12 +74,12 @@ static int load_templates(struct global_config *config, struct config_report *re
 
 /* Test-renders the receivers' templates and adds a warning for each failure. Returns the number of
  * failures. */
-static size_t check_templates(const struct settings *s, const struct global_config *config,
-                              struct str text, struct config_report *report)
+static size_t check_templates(const struct global_config *config, struct str text,
+                              struct zoneinfo *zones, struct config_report *report)
 {
     struct template_check_input subject = {.receivers = &config->receivers,
                                            .templates = config->templates,
-                                           .zones = {.at = zoneinfo_at, .arg = s->zones},
+                                           .zones = {.at = zoneinfo_at, .arg = zones},
                                            .now = clock_now(),
                                            .text = text,
                                            .texts_max = TEMPLATE_TEXTS_AT_RELOAD};
@@ -106,6 +106,9 @@ static int configure(struct daemon *d, bool first, struct engine_input *ret, str
     struct global_config *config = NULL;
     struct config_report report;
     struct str text;
+    /* A separate copy, so that the active time zones are kept if the new configuration is
+     * rejected. */
+    struct zoneinfo *zones = zoneinfo_new(NULL);
     size_t template_faults = 0;
     int r = daemon_read_file(s->config_file, a, &text, err);
 
@@ -113,11 +116,11 @@ static int configure(struct daemon *d, bool first, struct engine_input *ret, str
         config_report_init(&report, str_from(s->config_file));
         r = global_config_parse(text, MATCHER_FALLBACK, &config, &report);
         if (r == 0)
-            r = global_config_check_zones(config, &report, zoneinfo_known, s->zones);
+            r = global_config_check_zones(config, &report, zoneinfo_known, zones);
         if (r == 0)
             r = load_templates(config, &report);
         if (r == 0)
-            template_faults = check_templates(s, config, text, &report);
+            template_faults = check_templates(config, text, zones, &report);
         daemon_log_report(&report);
         if (r < 0)
             daemon_first_error(s->config_file, &report.errors, r, err);
@@ -133,9 +136,11 @@ static int configure(struct daemon *d, bool first, struct engine_input *ret, str
         aws_env_read(s->aws, &config->receivers);
         history_copy_configure(s->copy, &config->history.postgres);
         daemon_set_template_faults(d, template_faults);
+        zoneinfo_replace(s->zones, zones);
         ret->global_config = config;
     } else {
         global_config_unref(config);
+        zoneinfo_free(zones);
     }
     arena_free(a);
     return r;

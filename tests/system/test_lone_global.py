@@ -118,3 +118,36 @@ def test_what_a_full_node_refuses_pages_when_it_has_more_room(tmp_path):
     finally:
         cluster.stop()
         receiver.close()
+
+
+def test_a_successful_reload_rereads_time_zones(tmp_path):
+    def install(zone):
+        shutil.copy(f"/usr/share/zoneinfo/{zone}", tmp_path / "Office")
+
+    def offset():
+        return cluster.ask("g1", "/api/v1/schedules/week")[1]["shifts"][0]["until"][-6:]
+
+    def reload(text):
+        cluster.write("global.yml", text)
+        return cluster.ask("g1", "/-/reload", method="POST")[0]
+
+    config = GLOBAL_YML.replace("@RECEIVER@", "http://127.0.0.1:9") + """\
+users: [{name: ann, notify: [{receiver: pager}]}, {name: bob, notify: [{receiver: pager}]}]
+schedules: [{name: week, time_zone: Office, layers: [{users: [ann, bob], start: "2020-01-06 09:00", every: 1d}]}]
+"""
+    cluster = Cluster(tmp_path, os.environ["PROGRAMS"], free_port_base(10), {SITE: ["e1"]}, ["g1"], {"ZONEINFO": str(tmp_path)})
+    try:
+        install("Etc/GMT-3")
+        cluster.make_pki()
+        cluster.write_configs(config, ALERTMANAGER_YML)
+        cluster.start_global("g1")
+        cluster.wait_ready("g1")
+        assert offset() == "+03:00"
+
+        install("Etc/GMT-5")
+        assert reload(config + "time_zone: Mars/Base\n") == 500
+        assert offset() == "+03:00"
+        assert reload(config) == 200
+        assert offset() == "+05:00"
+    finally:
+        cluster.stop()
