@@ -59,7 +59,10 @@
             "{{ $sentence = printf \"Team %s has not acknowledged this incident.\" " \
             ".Incident.Team }}" \
         "{{ else if $again }}{{ $sentence = \"This incident is unacknowledged.\" }}{{ end }}" \
-    "{{ end }}" \
+    "{{ end }}"
+
+/* Prepends a warning to $sentence if the site is unreachable. */
+#define UNREACHABLE \
     "{{ if eq .PossibleDuplicate \"site_silent\" }}" \
         "{{ $sentence = trimSpace (printf \"The site is unreachable. %s\" $sentence) }}{{ end }}"
 
@@ -130,10 +133,11 @@
         "{{ $at = printf \"%s at %s\" $at . }}" \
     "{{ end }}{{ end }}"
 
-/* The alert summaries of a page. add_in_style replaces "@l" with the style's line separator, and
- * "@e" with the pipeline that escapes user-supplied text. */
+/* The alert summaries of a page. add_in_style replaces "@l" with the style's line separator,
+ * "@e" with the pipeline that escapes user-supplied text, and "@u" with UNREACHABLE unless the
+ * style is spoken. */
 static const char summaries[] =
-    PAGE_REASON "{{ $begun := false }}"
+    PAGE_REASON "@u{{ $begun := false }}"
     "{{ $most := 5 }}{{ if ne .Status \"firing\" }}{{ $most = 2 }}{{ end }}"
     "{{ with .Incident.Comment }}@l{{ with $.Incident.By }}{{ .@e }}: {{ end }}{{ .@e }}{{ end }}"
     "{{ if and (gt (len .Alerts) 1) .CommonAnnotations.summary }}"
@@ -165,6 +169,7 @@ static const char summaries[] =
 #define ESCAPED(name, escape) "{{ __tocsin_include \"" name "\" ." escape " }}"
 static const struct style {
     const char *name, *next, *escape;
+    bool spoken; /* A call reports an unreachable site before the summaries (see phone.c). */
 } styles[] = {
     {"__tocsin_summaries", "\n", ""},
     {"__tocsin_slack", "\n", SLACK},
@@ -174,6 +179,7 @@ static const struct style {
     {"__tocsin_cards", "\n\n", ""},
     {"__tocsin_html", "<br>", ""},
     {"__tocsin_preview", " - ", ""},
+    {"__tocsin_spoken", "\n", "", .spoken = true},
 };
 
 /* Appends the summary of the first alert, or its label values if it has no summary, description or
@@ -273,6 +279,8 @@ static void add_in_style(struct buf *b, const struct style *s)
             buf_add_char(b, *p);
         else if (*++p == 'e')
             buf_add_str(b, str_from(s->escape));
+        else if (*p == 'u')
+            buf_add_str(b, s->spoken ? STR_EMPTY : STR(UNREACHABLE));
         else
             buf_add_fmt(b, "{{ if $begun }}%s{{ end }}{{ $begun = true }}", s->next);
     }

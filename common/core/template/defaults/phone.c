@@ -2,17 +2,19 @@
 #include "common/core/template/defaults/defaults.h"
 
 #define SUMMARY "{{ .CommonAnnotations.summary }}"
-#define UNREACHABLE \
-    "{{ if eq .PossibleDuplicate \"site_silent\" }}The site is unreachable. {{ end }}"
+/* Spoken before the summaries, because a long speech is truncated at the end. */
+#define WARNINGS \
+    "{{ if eq .PossibleDuplicate \"site_silent\" }}The site is unreachable. {{ end }}" \
+    "{{ if .PossibleDuplicate }}This call may be a duplicate. {{ end }}"
 
 /* Ends each line of the summaries with a period, so that the voice pauses between them. */
 #define SPOKEN_SUMMARIES \
-    "{{ __tocsin_include \"__tocsin_summaries\" . | reReplaceAll `([^.!?:\\s])(\\n|$)` `$1.$2` }}"
+    "{{ __tocsin_include \"__tocsin_spoken\" . | reReplaceAll `([^.!?:\\s])(\\n|$)` `$1.$2` }}"
 #define SPOKEN_BODY IF_PAGE SPOKEN_SUMMARIES "{{ else }}" SUMMARY "{{ end }}"
 
 const struct defaults_row defaults_phone[] = {
     {"twilio.default.text", PAGE_OR("__tocsin_message", CALL("__subject") "\n" SUMMARY)},
-    {"twilio.default.speech", "On-call alert. " CALL("__subject") ". " UNREACHABLE SPOKEN_BODY},
+    {"twilio.default.speech", "On-call alert. " CALL("__subject") ". " WARNINGS SPOKEN_BODY},
     {"twilio.default.key", "Press 1 to acknowledge."},
     {"twilio.default.answer", "Reply 1 to acknowledge."},
     {0},

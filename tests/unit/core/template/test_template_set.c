@@ -363,6 +363,49 @@ static void repeated_page_states_its_reason(void **state)
     template_set_free(set);
 }
 
+/* The warnings precede the summaries, because a long speech is truncated at the end. */
+static void possible_duplicate_is_spoken_and_written_once(void **state)
+{
+#define SPEECH "{{ template \"twilio.default.speech\" . }}"
+#define INTRO "On-call alert. storage, step 2: DiskFull at ams1. "
+#define DUPLICATE "This call may be a duplicate. "
+#define REASON "This incident is unacknowledged."
+    static const struct {
+        const char *cause, *text, *want;
+    } cases[] = {
+        {"", SPEECH, INTRO CPU ".\n" REASON},
+        {"ambiguous_send", SPEECH, INTRO DUPLICATE CPU ".\n" REASON},
+        {"restart", SPEECH, INTRO DUPLICATE CPU ".\n" REASON},
+        {"takeover", SPEECH, INTRO DUPLICATE CPU ".\n" REASON},
+        {"dc_split", SPEECH, INTRO DUPLICATE CPU ".\n" REASON},
+        {"site_silent", SPEECH, INTRO "The site is unreachable. " DUPLICATE CPU ".\n" REASON},
+        {"site_silent", "{{ template \"rocketchat.default.text\" . }}",
+         CPU "\nThe site is unreachable. " REASON},
+    };
+    struct template_set *set = template_set_load(NULL, 0, NULL);
+    struct arena *a = arena_new(0);
+
+    (void)state;
+    for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+        struct notice_page p = page;
+        struct notice n = notices[PAGE];
+        struct template_env env = {.now.wall_ms = NOW};
+        struct str got = STR_EMPTY;
+        struct err err = {0};
+
+        p.step = 1;
+        p.possible_duplicate = str_from(cases[i].cause);
+        n.page = &p;
+        assert_int_equal(template_execute(set, TEMPLATE_TEXT, str_from(cases[i].text),
+                                          data_from_notice(a, &n, (struct labels){0}), &env, a,
+                                          &got, &err),
+                         0);
+        assert_str_eq(got, cases[i].want);
+    }
+    arena_free(a);
+    template_set_free(set);
+}
+
 /* Incidents about tocsin itself have no sites. Their titles are not truncated as early, because the
  * distinguishing part is at the end. */
 static void title_without_sites_can_be_longer(void **state)
@@ -746,6 +789,7 @@ int main(void)
         cmocka_unit_test(default_templates_accept_the_same_data_as_alertmanager),
         cmocka_unit_test(page_shows_team_problem_and_sites),
         cmocka_unit_test(repeated_page_states_its_reason),
+        cmocka_unit_test(possible_duplicate_is_spoken_and_written_once),
         cmocka_unit_test(shift_notifications_are_short),
         cmocka_unit_test(title_without_sites_can_be_longer),
         cmocka_unit_test(long_alert_list_is_truncated_with_a_count),
