@@ -41,7 +41,7 @@ def test_every_service_says_whose_what_and_where(tmp_path: Path) -> None:
         for kind, said in story.until_heard("first", "DiskFull", "^storage: ", KINDS).items():
             check_head(kind, said, "storage", "DiskFull", "fra1")
             assert f"/#/incidents/{story.incident('DiskFull')}" in said.url + said.text, (kind, said)
-            assert "critical" in said.text and re.search(r"Started \d|[Ss]ince\W", said.text), (kind, said)
+            assert "critical" in said.text and re.search(r"Started:? \d|since\W", said.text), (kind, said)
             assert kind not in ESCAPED or ESCAPED[kind] in raw_text(said), (kind, said.raw)
         for kind, said in story.until_heard("first", "Crowd", "^storage: ", KINDS).items():
             assert kind == "pagerduty" or re.search(r"50 alerts: .* and \d+ more", said.text), (kind, said.text)

@@ -12,7 +12,7 @@ static const struct {
     bool sites;
 } fields[] = {
     {{"Severity", "severity", "{{ .Incident.Severity }}", true}},
-    {{"Since", "since", TEMPLATE_CALL("__tocsin_since"), true}},
+    {{"Started", "since", TEMPLATE_CALL("__tocsin_since"), true}},
     {{"Sites", "sites", TEMPLATE_CALL("__tocsin_sites"), true}, .sites = true},
     {{"Step", "step", TEMPLATE_CALL("__tocsin_step"), true}, .firing = true},
     {{"Duration", "over_after", TEMPLATE_CALL("__tocsin_took"), true}, .resolved = true},

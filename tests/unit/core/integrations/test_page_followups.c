@@ -214,7 +214,7 @@ static void page_fills_in_the_native_fields_of_the_service(void **state)
           "\"text\":\"Latency is high\"", "\"url\":\"http://g/#/incidents/a844\"",
           "\"footer\":\"Incident a844be45\""}},
         {"mattermost", "{webhook_url: 'http://m/'}", {"{\"title\":\"Step\",\"value\":\"1\""}},
-        {"rocketchat", "{token: t, token_id: i}", {"\"title\":\"Since\"", "\"color\":\"red\""}},
+        {"rocketchat", "{token: t, token_id: i}", {"\"title\":\"Started\"", "\"color\":\"red\""}},
         {"pushover", "{user_key: u, token: t}", {"url_title=Open+the+incident"}},
         {"email",
          "{to: a@b, from: a@b, smarthost: 'h:25'}",
