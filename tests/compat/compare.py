@@ -148,13 +148,13 @@ def refusals():
         head = p.split(" failed, because ")[0]
         return head != p and o.startswith(head + " failed, because ")
 
-    def regex(p, o):
-        return "error parsing regexp: " in p and o.startswith(p.split("error parsing regexp: ")[0] + "invalid regular expression: ")
+    def regex(p, o, ours="invalid regular expression: "):
+        return "error parsing regexp: " in p and o.startswith(p.split("error parsing regexp: ")[0] + ours)
 
     def set_named(p, o):
         """The text of 0.34 names the set of matchers; the rest is the same, but for the words of the regular expressions' library."""
         o = o.replace("invalid silence: ", "silence invalid: ", 1).replace(" in set 0", "").replace("matcher set 0: ", "")
-        return p == o or regex(p, o)
+        return p == o or regex(p, o, "missing )")
 
     def reordered(p, o):
         return sorted(re.split(r"[\[\],]", p)) == sorted(re.split(r"[\[\],]", o))

@@ -239,7 +239,7 @@ static int regex_from_pieces(const std::vector<std::string> &pieces, bool whole,
     for (const std::string &text : pieces) {
         r->pieces.push_back(piece_new(text));
         if (!r->pieces.back()->ok())
-            return err_set(err, -EINVAL, "invalid regular expression: %s",
+            return err_set(err, -EINVAL, REGEX_INVALID_PREFIX "%s",
                            r->pieces.back()->error().c_str());
     }
     *ret = r.release();
@@ -259,7 +259,7 @@ static int compile(struct str pattern, bool anchored, struct regex **ret, struct
         return err_set(err, -EFBIG, "the regular expression is too long (%zu bytes, maximum %zu)",
                        pattern.n, (size_t)REGEX_BYTES_MAX);
     if (!translate(pattern, &t))
-        return err_set(err, -EINVAL, "invalid regular expression: \\C is not supported");
+        return err_set(err, -EINVAL, REGEX_INVALID_PREFIX "\\C is not supported");
     if (!anchored)
         return regex_from_pieces({t.text}, false, ret, err);
     if (t.text.size() > LONG_BYTES && !t.closed_early)

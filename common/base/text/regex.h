@@ -13,6 +13,8 @@
 struct regex;
 
 #define REGEX_BYTES_MAX KIB(256)
+/* The start of the error message for a pattern with invalid syntax. */
+#define REGEX_INVALID_PREFIX "invalid regular expression: "
 
 /* Compiles the pattern as ^(?:pattern)$, so that it must match the whole string, as in
  * Alertmanager's matchers. A dot does not match a newline.

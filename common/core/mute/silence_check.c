@@ -1,6 +1,7 @@
 #include "common/core/mute/silence_check.h"
 
 #include "common/base/hash.h"
+#include "common/base/text/regex.h"
 #include "common/base/utf8.h"
 
 #include <assert.h>
@@ -27,9 +28,12 @@ static int copy_matcher(const struct matcher *in, bool classic_names, struct are
         return quoted_err(err, "invalid label value", in->value);
     if (matcher_make(in->op, in->name, in->value, a, ret, &inner) < 0) {
         struct buf b CLEARED = BUF_EMPTY;
+        const char *reason = inner.text;
 
+        if (str_starts(str_from(reason), STR(REGEX_INVALID_PREFIX)))
+            reason += strlen(REGEX_INVALID_PREFIX);
         go_quote(&b, str_sub(in->value, 0, 200));
-        err_set(err, -EINVAL, "invalid regular expression %s: %s", b.p, inner.text);
+        err_set(err, -EINVAL, "invalid regular expression %s: %s", b.p, reason);
         return -EINVAL;
     }
     return 0;

@@ -124,7 +124,7 @@ static void error_messages_match_alertmanager(void **state)
     s = make_silence(f, T0, T0 + 1000, new_matcher(MATCH_RE, "a", "("));
     assert_int_equal(silence_set_put(f->set, &s, NOW(T0), &f->rand, &c, &f->err), -EINVAL);
     assert_non_null(strstr(f->err.text, "invalid silence: invalid label matcher 0 in set 0: "
-                                        "invalid regular expression \"(\": "));
+                                        "invalid regular expression \"(\": missing )"));
     s = make_silence(f, T0, WALL_ABSENT, new_matcher(MATCH_EQ, "a", "b"));
     assert_int_equal(silence_set_put(f->set, &s, NOW(T0), &f->rand, &c, &f->err), -EINVAL);
     assert_string_equal(f->err.text, "invalid silence: invalid zero end timestamp");
