@@ -1,10 +1,11 @@
 """One global node without `cluster.secret_file`: what people have acknowledged outlives its store, whatever was lost or played back."""
 import os
+import re
 import shutil
 import subprocess
 
 import pytest
-from cluster import Cluster, Receiver, free_port_base, wait_for
+from cluster import PASSWORD, USER, Cluster, Receiver, free_port_base, request, wait_for
 
 SITE = "fra1"
 GLOBAL_YML = """\
@@ -151,3 +152,19 @@ schedules: [{name: week, time_zone: Office, layers: [{users: [ann, bob], start: 
         assert offset() == "+05:00"
     finally:
         cluster.stop()
+
+
+def test_a_cross_origin_error_recommends_only_existing_flags(tmp_path):
+    cluster = Cluster(tmp_path, os.environ["PROGRAMS"], free_port_base(10), {SITE: ["e1"]}, ["g1"])
+    try:
+        cluster.make_pki()
+        cluster.write_configs(GLOBAL_YML.replace("@RECEIVER@", "http://127.0.0.1:9"), ALERTMANAGER_YML)
+        cluster.start_global("g1")
+        cluster.wait_ready("g1")
+        status, text = request(cluster.global_url("g1") + "/-/reload", {}, f"{USER}:{PASSWORD}", headers={"Origin": "https://a.example"})
+    finally:
+        cluster.stop()
+    usage = subprocess.run([cluster.program("tocsin-global"), "--help"], capture_output=True, text=True, timeout=60, check=True).stdout
+    flags = re.findall(r"--[a-z.-]*[a-z]", str(text))
+    assert status == 403 and "--web.cors.origin" in flags
+    assert [flag for flag in flags if flag not in usage] == []

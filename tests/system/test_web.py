@@ -264,7 +264,7 @@ def test_other_sites_may_read_and_not_write(edge):
     for method, path, body in (("POST", "/api/v2/alerts", alert), ("POST", "/api/v2/silences", json.dumps(SILENCE)),
                                ("DELETE", "/api/v2/silence/00000000-0000-0000-0000-000000000000", None), ("POST", "/-/reload", None)):
         r = e.send(method, path, body, evil)
-        assert r.status == 403 and "--web.cors.allow-writes" in r.body, path
+        assert r.status == 403 and "allow this origin with --web.cors.origin" in r.body, path
     assert e.ask("GET", "/api/v2/alerts")[1] == "[]\n"
     for origin in ("https://am.example.org", f"http://127.0.0.1:{e.port}"):
         assert e.send("POST", "/api/v2/alerts", alert, {"Origin": origin, **J}).status == 200

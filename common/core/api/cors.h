@@ -25,10 +25,10 @@ bool cors_same_origin(struct str origin, struct str host, struct str external_ur
 bool cors_rejects(struct str method, struct str origin, struct str host, struct str external_url,
                   bool allow_writes);
 
+/* Both daemons send this message, so it must not name a flag that only the edge has. */
 #define CORS_REJECTED \
-    "cross-origin write requests are not allowed; allow this origin with --web.cors.origin, or " \
-    "all origins with --web.cors.allow-writes. If this node is behind a proxy, set " \
-    "--web.external-url to its public URL\n"
+    "cross-origin write requests are not allowed; allow this origin with --web.cors.origin. If " \
+    "this node is behind a proxy, set --web.external-url to its public URL\n"
 
 /* These two functions detect and answer a browser's preflight (OPTIONS) request. */
 bool cors_is_preflight(const struct engine_request *r);
