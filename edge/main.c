@@ -362,6 +362,7 @@ static int usage_error(const char *fmt, ...)
 
 static int read_feature(struct settings *s, struct str word)
 {
+    enum matcher_mode mode;
     size_t i = 0;
 
     while (i < ARRAY_SIZE(features) && !str_eq_c(word, features[i]))
@@ -380,10 +381,11 @@ static int read_feature(struct settings *s, struct str word)
         s->record_events = true;
     if (!str_eq_c(word, "classic-mode") && !str_eq_c(word, "utf8-strict-mode"))
         return 0;
-    if (s->matchers != MATCHER_FALLBACK)
+    mode = str_eq_c(word, "classic-mode") ? MATCHER_CLASSIC : MATCHER_UTF8;
+    if (s->matchers != MATCHER_FALLBACK && s->matchers != mode)
         return usage_error(
             "--enable-feature: classic-mode and utf8-strict-mode are mutually exclusive");
-    s->matchers = str_eq_c(word, "classic-mode") ? MATCHER_CLASSIC : MATCHER_UTF8;
+    s->matchers = mode;
     return 0;
 }
 

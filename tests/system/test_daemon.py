@@ -64,6 +64,7 @@ def test_help_and_version():
     (["--enable-feature=time-travel"], "--enable-feature"),
     (["--enable-feature=time-travel"], "unknown option 'time-travel' for --enable-feature"),
     (["--enable-feature=classic-mode,utf8-strict-mode"], "are mutually exclusive"),
+    (["--enable-feature=utf8-strict-mode,utf8-strict-mode,classic-mode"], "are mutually exclusive"),
     (["--enable-feature=auto-gomemlimit", "--auto-gomemlimit.ratio=1.5"], "less than or equal to 1"),
     (["--log.level=loud"], "--log.level"),
     (["--data.retention=1h", "--data.retention", "2h"], "flag 'data.retention' cannot be repeated"),
@@ -225,6 +226,13 @@ def test_flags_of_alertmanager_are_taken(edge):
     e = edge("--enable-feature=event-recorder,receiver-name-in-metrics", "--cluster.listen-address=127.0.0.1:0",
              "--no-log.silences", "--log.format", "json")
     e.wait_log('"msg":"ready"')
+    assert e.end() == 0
+
+
+@pytest.mark.parametrize("feature, status", [("classic-mode", 400), ("utf8-strict-mode", 200)])
+def test_a_feature_may_be_listed_twice(edge, feature, status):
+    e = edge(f"--enable-feature={feature},{feature}").ready()
+    assert e.ask("POST", "/api/v2/alerts", '[{"labels":{"a.b":"c"}}]')[0] == status
     assert e.end() == 0
 
 
