@@ -515,9 +515,12 @@ static const char *syntax_hint(const yaml_parser_t *p, struct str text, int *ret
 {
     int number = (int)p->problem_mark.line + 1, above = number - 1;
     struct str line = line_of(text, number), rest = line;
-    struct str before = line_of(text, (int)p->context_mark.line + 1);
+    struct str before =
+        p->context != NULL ? line_of(text, (int)p->context_mark.line + 1) : STR_EMPTY;
     uint32_t rune = 0;
 
+    if (p->error == YAML_READER_ERROR) /* libyaml does not set problem_mark for these errors. */
+        return NULL;
     for (size_t i = 0; i <= p->problem_mark.column && rest.n > 0; i++)
         rest = str_sub(rest, utf8_decode(rest, &rune), rest.n);
     if (confusable_name(before) != NULL) {

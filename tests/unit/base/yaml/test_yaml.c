@@ -246,6 +246,10 @@ static void errors_include_line_numbers(void **state UNUSED)
         {"a: 1\nb: \xFF\n", "2: the file is not valid UTF-8 (it appears to be Windows-1252 or "
                             "another legacy encoding); save it as UTF-8\n"},
         {"a: 1\n\nb: \x01\n", "3: control characters are not allowed\n"},
+        /* A non-breaking space in line 1 is unrelated to these errors. */
+        {"# \xC2\xA0\nb: \x01\n", "2: control characters are not allowed\n"},
+        {"# \xC2\xA0\na: b: c\n", "2: mapping values are not allowed in this context; this line "
+                                  "contains a value with \": \" in it, which must be quoted\n"},
         {"a: @x\n",
          "1: found character that cannot start any token while scanning for the next token (line "
          "1); this line contains a value that starts with @, ` or %, which must be quoted\n"},
