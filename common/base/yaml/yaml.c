@@ -68,6 +68,7 @@ struct loader {
     struct frame stack[YAML_DEPTH_MAX];
     size_t depth;
     size_t nodes;
+    bool has_aliases; /* True if `nodes` includes copies that were made for aliases. */
     struct anchor *anchors;
     struct yaml_node *root;
 };
@@ -83,9 +84,8 @@ static struct yaml_node *node_new(struct loader *l, enum yaml_kind kind, int lin
     struct yaml_node *node;
 
     if (l->nodes >= l->nodes_max) {
-        error_list_add(l->errors, line,
-                       "the document has too many values after expanding aliases (maximum %zu)",
-                       l->nodes_max);
+        error_list_add(l->errors, line, "the document has too many values%s (maximum %zu)",
+                       l->has_aliases ? " after expanding aliases" : "", l->nodes_max);
         return NULL;
     }
     l->nodes++;
@@ -184,6 +184,7 @@ static struct yaml_node *alias_resolve(struct loader *l, struct str name, int li
             l->depth_max);
         return NULL;
     }
+    l->has_aliases = true;
     node = node_copy(l, anchor->node);
     if (node != NULL)
         node->line = line; /* Child nodes keep their original line numbers. */

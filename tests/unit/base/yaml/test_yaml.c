@@ -351,8 +351,7 @@ static void depth_size_and_value_count_are_limited(void **state UNUSED)
     assert_rejected("[", 65, "]", "the document is nested too deeply (maximum 64 levels)");
     assert_rejected("a", YAML_BYTES_MAX + 1, "", "bytes");
     assert_rejected("- \"\\'\"\n", 10000, "", "unknown escape character");
-    assert_rejected("-\n", 1000001, "",
-                    "too many values after expanding aliases (maximum 1000000)");
+    assert_rejected("-\n", 1000001, "", "the document has too many values (maximum 1000000)");
 
     n += (size_t)snprintf(bomb, sizeof(bomb), "a0: &a0 x\n");
     for (int i = 1; i < 20; i++)
