@@ -103,6 +103,7 @@ struct integration_result {
     /* For VERDICT_RETRY and VERDICT_GIVE_UP, the error message. If empty, a message with the status
      * code is used. */
     struct str error;
+    bool opted_out; /* True if the message was rejected because the recipient has opted out. */
     /* For VERDICT_SENT, a log message about any part that the service rejected, such as some of the
      * recipients. */
     struct str partial_failure;

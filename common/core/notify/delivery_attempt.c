@@ -294,6 +294,7 @@ enum attempt_state attempt_begin(struct attempts *m, struct attempt *a, struct n
     a->tries++;
     a->began_mono_ms = now.mono_ms;
     a->unanswered = false;
+    a->opted_out = false;
     a->env->now = now;
     a->env->rand = m->rand;
     a->env->files = m->files;
@@ -347,6 +348,7 @@ enum attempt_state attempts_delivered(struct attempts *m, const struct engine_de
     }
     a->unanswered = d->outcome == SEND_AMBIGUOUS;
     a->maybe_delivered |= a->unanswered;
+    a->opted_out = j.opted_out;
     set_error(a, j.reason, j.error);
     if (j.verdict == VERDICT_RETRY || (a->must_arrive && d->outcome != SEND_ANSWERED))
         return handle_failure(m, a, j.delay_ms, now, out);

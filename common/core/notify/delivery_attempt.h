@@ -64,6 +64,7 @@ struct attempt {
     const char *failure;   /* Alertmanager's name for the last failure; NULL if no try has failed */
     bool unanswered;       /* the last try got no response, so it may have been delivered */
     bool maybe_delivered;  /* at least one try got no response, so it may have been delivered */
+    bool opted_out;        /* the last try was rejected because the recipient has opted out */
     char error[200];
 
     /* Private to delivery_attempt.c. */

@@ -241,7 +241,7 @@ void opt_outs_on_rejection(struct global *g, const struct page *p, struct out *o
 
     if (to == NULL || !integration_sends_sms(to) ||
         ((const struct twilio_config *)to->config)->answer_url.n == 0 ||
-        !str_contains(str_from(p->outgoing.attempt.error), STR("error " TWILIO_OPTED_OUT ")")))
+        !p->outgoing.attempt.opted_out)
         return;
     (void)target_receiver(node_config(g), str_from(p->target), &person);
     opt_outs_set(g, integration_phone_number(to, person, out_arena(out)), true, out);

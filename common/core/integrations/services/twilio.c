@@ -297,6 +297,7 @@ static struct integration_result twilio_handle_response(struct integration_call 
         return (struct integration_result){.verdict = VERDICT_NEXT};
     }
     j = message_classify_response(call, d, NULL, details);
+    j.opted_out = str_eq_c(arena_fmt(call->arena, "%lld", (long long)code), TWILIO_OPTED_OUT);
     if (j.verdict == VERDICT_SENT && f != NULL && f->callback_rejected)
         j.config_warning = STR("Twilio cannot reach answer_url (error 21609), so acknowledgements "
                                "by phone and delivery reports do not work");

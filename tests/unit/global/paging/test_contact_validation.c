@@ -108,23 +108,32 @@ static void delivery_reports_set_and_clear_the_opt_out(void **state)
     world_clear(&w);
 }
 
-static void a_rejected_page_records_the_opt_out(void **state)
+static void reject_page(int code, const char *description, bool opted_out)
 {
     struct engine_input in = {.kind = ENGINE_DELIVERED};
     struct world w;
+    char body[400];
 
-    (void)state;
+    (void)snprintf(body, sizeof(body), "{\"code\": %d, \"message\": \"%s\"}", code, description);
     world_init_config(&w, "g1", CONFIG(ANN));
     grant(&w, fra_e1, UUID_A);
     SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1);
     in.delivery = (struct engine_delivery){
-        .send_id = w.sent.v[0].id,
-        .outcome = SEND_ANSWERED,
-        .status = 400,
-        .body = STR("{\"code\": 21610, \"message\": \"Unsubscribed recipient\"}")};
+        .send_id = w.sent.v[0].id, .outcome = SEND_ANSWERED, .status = 400, .body = str_from(body)};
     world_step(&w, &in);
-    assert_opted_out(&w, true);
+    assert_opted_out(&w, opted_out);
     world_clear(&w);
+}
+
+static void a_rejected_page_records_the_opt_out(void **state)
+{
+    char long_description[300] = "";
+
+    (void)state;
+    memset(long_description, 'x', sizeof(long_description) - 1);
+    reject_page(21610, "Unsubscribed recipient", true);
+    reject_page(21610, long_description, true);
+    reject_page(21211, "Invalid number (not error 21610)", false);
 }
 
 static uint64_t override(struct world *w, const char *body)
