@@ -444,7 +444,7 @@ static void add_missing_contact(const struct person *p, const char *text, const 
     const char *where = strstr(text, ": template: ");
     const char *user = missing;
 
-    while (user > text && strncmp(user, ": user ", strlen(": user ")) != 0)
+    while (user > text && !str_starts(str_from(user), STR(": " TEMPLATE_USER_PREFIX)))
         user--;
     if (where != NULL && where < user)
         error_list_add(ret, p->line, "%.*s%s", (int)(where - text), text, user);
@@ -468,7 +468,7 @@ static void find_missing_contacts(const struct person *p, struct template_check_
     error_list_init(&found);
     (void)template_check_config(&s, &found);
     VEC_EACH (&found, struct error_entry, it) {
-        const char *missing = strstr(it->text, " has no contact ");
+        const char *missing = strstr(it->text, TEMPLATE_NO_CONTACT);
 
         if (missing != NULL)
             add_missing_contact(p, it->text, missing, ret);

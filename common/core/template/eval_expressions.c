@@ -240,7 +240,7 @@ static int eval_field(struct exec *x, struct tv dot, const struct node *at, stru
         return exec_fail(x, at, STR_FMT " is not a method but has arguments", STR_ARG(name));
     entry = tv_map_find(on, name);
     if (entry == NULL && on.type == TVT_USER && on.map.n > 0) {
-        (void)exec_fail(x, at, "user " STR_FMT " has no contact named \"" STR_FMT "\"",
+        (void)exec_fail(x, at, TEMPLATE_USER_PREFIX STR_FMT TEMPLATE_NO_CONTACT "\"" STR_FMT "\"",
                         STR_ARG(tv_map_find(on, STR("name"))->s), STR_ARG(name));
         return x->err->code = -ENXIO;
     }

@@ -112,6 +112,11 @@ enum template_functions { TEMPLATE_ALL, TEMPLATE_BUILTINS };
 MUST_CHECK int template_check(struct str text, enum template_functions functions, struct err *err);
 void template_free(struct template *t);
 
+/* The reason in an -ENXIO error consists of TEMPLATE_USER_PREFIX, the user's name,
+ * TEMPLATE_NO_CONTACT and the quoted name of the contact. check-config searches for these parts. */
+#define TEMPLATE_USER_PREFIX "user "
+#define TEMPLATE_NO_CONTACT " has no contact named "
+
 /* Renders a template into the arena. On failure, *ret holds the output produced so far, because
  * some integrations send it anyway.
  *
