@@ -139,15 +139,6 @@ class Daemon:
         return code
 
 
-def left_out(folder, argv):
-    """kind -> why our edge can't send to it; it is asked by a configuration with all of them."""
-    catchers = {(kind, variant): receivers.Catcher(k) for kind, k in receivers.KINDS.items()
-                if not k.needs or receivers.module(k.needs) for variant in k.variants}
-    probe = Daemon("probe", f"{folder}/probe", argv, folder, catchers)
-    probe.stop()
-    return {k: w for k, w in receivers.left_out(argv[0], "" if PEER_WITH_ITSELF else probe.log()).items() if k in receivers.KINDS}
-
-
 # What follows from other members: looked at only when those are equal.
 DERIVED = [(r"\.body\.(json|form)\b.*", r"\.body\.(text|order)|\.header\.Content-Length\[\]"),
            (r"\.query\b.*", r"\.query text"),
@@ -236,7 +227,7 @@ class Judge:
 def test_the_same_is_sent(tmp_path):
     peer = fetch_alertmanager(os.environ["FETCHED"])
     ours = [peer] if PEER_WITH_ITSELF else [os.path.join(os.path.abspath(os.environ["PROGRAMS"]), "tocsin-edge")]
-    why = left_out(str(tmp_path), ours)
+    why = {kind: reason for kind, reason in receivers.left_out(ours[0]).items() if kind in receivers.KINDS}
     variants = [(kind, v) for kind, k in receivers.KINDS.items() if kind not in why for v in k.variants]
     if not variants:
         pytest.skip("our edge has no sender for any of them")

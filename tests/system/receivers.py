@@ -182,15 +182,12 @@ class Catcher:
         return self.answer(method, path, headers, body)
 
 
-def left_out(edge, log):
-    """kind -> why this edge can't send to it: by what its log says of the entries, and what the kind itself looks at."""
+def left_out(edge):
+    """Maps each kind that cannot be tested with this edge binary to the reason."""
     why = {}
     for kind, k in {**KINDS, **RECENT}.items():
-        said = re.search(rf"{kind}: ([^\"]*): its notifications will FAIL", log)
         if k.needs and module(k.needs) is None:
             why[kind] = f"there is no services/{k.needs}.py"
-        elif said:
-            why[kind] = said[1]
         elif getattr(module(kind), "missing", lambda _: "")(edge):
             why[kind] = module(kind).missing(edge)
     return why

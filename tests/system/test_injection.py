@@ -243,7 +243,7 @@ class Run:
                             "repeat_interval": "1h"}}
         (folder / "am.yml").write_text(json.dumps(config))
         self.edge = Edge(folder, "--web.external-url=http://alertmanager.example:9093", env={**os.environ, "HOME": str(folder)}).ready()
-        self.why = receivers.left_out(EDGE, self.edge.log)
+        self.why = receivers.left_out(EDGE)
         self.catchers = {x: c for x, c in self.catchers.items() if x[0] not in self.why}
 
     def count(self):

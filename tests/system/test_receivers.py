@@ -83,9 +83,6 @@ def test_the_service_is_told_once_of_each(name, start):
         pytest.skip(missing)
     service = loopback.Loopback(module)
     edge = start(name, module, service)
-    no_sender = re.search(r"[^\"]*: its notifications will FAIL", edge.log)
-    if no_sender:
-        pytest.skip(no_sender[0])
     resolves = module.ENTRY(service.url).get("send_resolved", name not in SILENT_ON_RESOLVED)
     for resolved in (False, True) if resolves else (False,):
         post(edge, resolved)
