@@ -1,16 +1,17 @@
-"""The commands of docs/operate/lifecycle.md, one after the other, in a hierarchy that pages: nodes are upgraded, go back, move, and a
-site is retired. Between them a node gets its backup back, as docs/operate/recovery.md says. Nobody is paged for any of it. systemctl
-starts and stops the daemons here; what it is told otherwise must be what the page says."""
+"""Runs the commands in upgrading.md, lifecycle.md and backup.md of docs/operate against an installation with an open incident. The test
+upgrades nodes, rolls one back, moves one, restores backups and retires a site, and checks that none of this pages anyone. The test starts
+and stops the daemons in place of systemctl, and replaces apt and rsync with stubs."""
 
 import os
 import re
 import subprocess
+import textwrap
 from typing import Any
 
 from cluster import Cluster, Receiver, free_port_base, wait_for
 
-PAGES = os.path.join(os.path.dirname(os.path.abspath(__file__)), "../../docs/operate")
-SITES = {"fra1": ["e1", "e2"], "par1": ["e1"]}
+GUIDES = os.path.join(os.path.dirname(os.path.abspath(__file__)), "../../docs/operate")
+SITES = {"fra1": ["e1", "e2"], "nyc1": ["e1"]}
 GLOBALS = ["g1", "g2"]
 GLOBAL_YML = """\
 globals: @GLOBALS@
@@ -24,21 +25,26 @@ ALERTMANAGER_YML = """\
 route: {receiver: dc-team, group_by: [alertname], group_wait: 0s, group_interval: 1s}
 receivers: [{name: dc-team, webhook_configs: [{url: "@RECEIVER@/dc-team"}]}]
 """
-STUBS = 'rsync() { mkdir -p "$3" && cp -a "$2." "$3"; }; install() { test "$1 $2 $4" = "-m 0755 /usr/bin/$3"; }; '
+STUBS = """\
+rsync() { mkdir -p "$3" && cp -a "$2." "$3"; }
+apt() { local args="$*"; test "${args/ --allow-downgrades/}" = "install ./${PROGRAM}_*.deb ./tocsinctl_*.deb"; }
+"""
 
 
-def blocks(page: str) -> dict[str, list[list[str]]]:
-    """Of each section, the commands of its blocks."""
-    with open(os.path.join(PAGES, page), encoding="utf-8") as f:
+def blocks(guide: str) -> dict[str, list[list[str]]]:
+    """Returns the commands in the sh blocks of each section, by heading."""
+    with open(os.path.join(GUIDES, guide), encoding="utf-8") as f:
         sections = re.split(r"^###? ", f.read(), flags=re.MULTILINE)[1:]
-    return {s.split("\n", 1)[0]: [b.splitlines() for b in re.findall(r"```sh\n(.*?)```", s, re.DOTALL)] for s in sections}
+    return {
+        s.split("\n", 1)[0]: [textwrap.dedent(b).splitlines() for b in re.findall(r"```sh\n(.*?) *```", s, re.DOTALL)] for s in sections
+    }
 
 
 class World(Cluster):
     def __init__(self, folder: str) -> None:
         super().__init__(folder, os.environ["PROGRAMS"], free_port_base(30), SITES, GLOBALS)
         self.mesh = True
-        self.moved: dict[str, str] = {}  # node -> where its state lies now
+        self.moved: dict[str, str] = {}  # node -> its data directory after a move
         self.make_pki()
         self.write_configs(GLOBAL_YML, ALERTMANAGER_YML)
         self.receiver = Receiver(self.port("receiver"), self.path("pages.jsonl"))
@@ -61,7 +67,7 @@ class World(Cluster):
         self.wait_ready(node)
 
     def run(self, node: str, lines: list[str]) -> str:
-        """On the machine of that node; what the last one has printed."""
+        """Runs the commands as if on the node's machine, and returns the output of the last one."""
         out, program = "", "tocsin-global" if node in self.globals else "tocsin-edge"
         for line in lines:
             line = line.replace("tocsin-edge", program)
@@ -72,7 +78,10 @@ class World(Cluster):
             here = line.replace(f"NEW:/var/lib/{program}", "new").replace(f"/var/lib/{program}", self.state(node))
             here = here.replace(f"/var/backups/{program}", "backups")
             env = dict(
-                self.environment, PATH=f"{self.programs}:{os.environ['PATH']}", TOCSIN_GLOBAL_URL=self.global_url("g1", credentials=True)
+                self.environment,
+                PATH=f"{self.programs}:{os.environ['PATH']}",
+                PROGRAM=program,
+                TOCSIN_GLOBAL_URL=self.global_url("g1", credentials=True),
             )
             done = subprocess.run(
                 ["bash", "-c", STUBS + here], capture_output=True, text=True, timeout=60, cwd=self.folder, env=env, check=False
@@ -85,53 +94,55 @@ class World(Cluster):
         return {s["site"] for s in self.ask(node, "/api/v1/sites")[1]["sites"] if s["state"] == "silent"}
 
     def settled(self) -> bool:
-        """As the page says: all rows live, and somebody pages for each site. Of a site that is silent nothing is expected."""
+        """Returns whether every live site has only reachable edges and a global node with paging duty, as the guides require."""
         rows = [line.split() for line in self.tocsinctl("sites").stdout.splitlines()[1:]]
         return all(row[4] == "true" and row[6] in GLOBALS for row in rows if row[1] == "live") and {
             r[0] for r in rows if r[1] == "live"
         } >= {"fra1"}
 
 
-def test_the_commands_of_the_page(tmp_path: Any) -> None:
-    w, page = World(str(tmp_path)), blocks("lifecycle.md")
+def test_documented_commands(tmp_path: Any) -> None:
+    w, upgrading, lifecycle = World(str(tmp_path)), blocks("upgrading.md"), blocks("lifecycle.md")
     try:
         w.start_all()
         wait_for("paging duty", 120, w.settled)
         alert = [{"labels": {"alertname": "DiskFull", "severity": "critical"}, "endsAt": "2099-01-01T00:00:00Z"}]
-        assert w.post_alerts("par1", "e1", alert) == w.post_alerts("fra1", "e1", alert) == 200
+        assert w.post_alerts("nyc1", "e1", alert) == w.post_alerts("fra1", "e1", alert) == 200
         wait_for("the page", 60, w.receiver.pages)
 
-        upgrade, back = page["Upgrade a hierarchy"]
+        (upgrade,), (rollback,) = upgrading["Upgrade the nodes"], upgrading["Restore the copy"]
         for node in [*GLOBALS, "fra1/e1"]:
             assert "fra1" in w.run(node, upgrade)
-            wait_for(f"all to be well after {node}", 90, w.settled)
-        w.run("fra1/e1", back)
-        wait_for("all to be well after the way back", 90, w.settled)
+            wait_for(f"recovery after the upgrade of {node}", 90, w.settled)
+        w.run("fra1/e1", rollback)
+        wait_for("recovery after the rollback", 90, w.settled)
 
-        leave, arrive = page["Move a node"]
+        leave, arrive = lifecycle["Move a node"]
         w.run("fra1/e2", leave)
         w.moved["fra1/e2"] = "new"
         assert "fra1" in w.run("fra1/e2", arrive)
-        wait_for("all to be well after the move", 90, w.settled)
+        wait_for("recovery after the move", 90, w.settled)
 
-        (restore,) = blocks("recovery.md")["Bring a node back"]
+        (restore,) = blocks("backup.md")["Restore a backup"]
         os.mkdir(w.path("backups"))
         for node in ("fra1/e1", "g1"):
             w.tocsinctl("backup", w.path("backups"), "--data", w.path(w.state(node)), "--verify")
             assert "fra1" in w.run(node, restore)
-            wait_for(f"all to be well after the restore of {node}", 90, w.settled)
+            wait_for(f"recovery after the restore of {node}", 90, w.settled)
 
-        announce, stop, forget = page["Retire a site"]
+        announce, stop, revoke, check, retire = lifecycle["Retire a site"]
         w.run("g1", announce)
-        w.run("par1/e1", stop)
+        w.run("nyc1/e1", stop)
+        w.run("g1", revoke)
         for node in GLOBALS:
-            wait_for(f"par1 to be silent to {node}", 60, lambda n=node: w.silent(n) == {"par1"})
-        assert "g2: retired site par1" in w.run("g1", forget)
+            wait_for(f"nyc1 to be silent to {node}", 60, lambda n=node: w.silent(n) == {"nyc1"})
+        assert re.search(r"^nyc1 +silent ", w.run("g1", check), re.MULTILINE)
+        assert "g2: retired site nyc1" in w.run("g1", retire)
         for node in GLOBALS:
             assert [s["site"] for s in w.ask(node, "/api/v1/sites")[1]["sites"]] == ["fra1"]
         assert [i["title"] for i in w.incidents("g1", "?state=open")] == ["DiskFull"]
         assert {p["body"]["groupLabels"]["alertname"] for p in w.receiver.pages()} == {"DiskFull"}
-        assert w.tocsinctl("sites", "retire", "par1", check=False).returncode == 1
+        assert w.tocsinctl("sites", "retire", "nyc1", check=False).returncode == 1
         refused = w.tocsinctl("sites", "retire", "fra1", check=False)
         assert refused.returncode == 1 and "site fra1 is still connected" in refused.stderr
     finally:
