@@ -1,44 +1,42 @@
-"""The endpoints of the global API's table, and who may use them, against their page.
+"""Compares the global node's route table with the table of endpoints in the API reference.
 
 usage: endpoints.py SOURCE
-Prints what only one of them has; exits 1 if there was any.
+Prints each endpoint that is missing from one table or has the wrong authentication, and exits with 1 if there are any.
 """
 import re
 import sys
 from pathlib import Path
 
-TABLE = "global/core/api/routes.c"
-PAGE = "docs/reference/global-api.md"
-DAEMON = {("POST", "/-/reload"), ("GET", "/api/v1/history")}  # common/daemon answers them, for both tiers
+ROUTES = "global/core/api/routes.c"
+REFERENCE = "docs/reference/global-api.md"
+DAEMON = {("POST", "/-/reload"): "PERSON", ("GET", "/api/v1/history"): "PERSON"}  # Served by common/daemon instead of the route table.
+# The values of the reference's "Authentication" column, and their equivalents in the route table.
+ACCESS = {"Login": "PERSON", "Login or link key": "LINK", "Calendar key": "ANYBODY", "Signature": "ANYBODY", "None": "ANYBODY"}
 
 
-def table_rows(text: str) -> dict[tuple[str, str], str]:
+def routed_endpoints(text: str) -> dict[tuple[str, str], str]:
     rows = re.findall(r'\{"([A-Z]+)", "(/[^"]*)", (PERSON|LINK|ANYBODY),', text)
-    return {(method, path): who for method, path, who in rows}
+    return {(method, path): access for method, path, access in rows}
 
 
-def page_rows(text: str) -> set[tuple[str, str]]:
-    found = set()
-    for cell in re.findall(r"^\| (\[?`[A-Z]+ /[^|]*) \|", text, re.MULTILINE):
-        method = ""
-        for said, path in re.findall(r"`(?:([A-Z]+) )?(/[^`]*)`", cell):
-            method = said or method
-            found.add((method, path))
-    return found
+def documented_endpoints(text: str) -> dict[tuple[str, str], str]:
+    section = text.partition("\n## Endpoints\n")[2].partition("\n## ")[0]
+    return {(method, path): ACCESS.get(authentication, authentication)
+            for cell, authentication in re.findall(r"^\| (`[A-Z]+ /[^|]*) \| ([^|]*) \|", section, re.MULTILINE)
+            for method, path in re.findall(r"`([A-Z]+) (/[^`]*)`", cell)}
 
 
 def main() -> int:
     source = Path(sys.argv[1])
-    table = table_rows((source / TABLE).read_text())
-    page = (source / PAGE).read_text()
-    open_paths = set(re.findall(r"`(/[^`]*)`", page.split("needs credentials")[0]))
-    wrong = [f"{PAGE}: no row for {m} {p}" for m, p in sorted(table.keys() - page_rows(page))]
-    wrong += [f"{TABLE}: no row for {m} {p}" for m, p in sorted(page_rows(page) - table.keys() - DAEMON)]
-    wrong += [f"{PAGE}: {p} needs credentials, or does not" for (_, p), who in sorted(table.items())
-              if (who == "ANYBODY") != (p in open_paths)]
-    for line in wrong:
+    routed = routed_endpoints((source / ROUTES).read_text()) | DAEMON
+    documented = documented_endpoints((source / REFERENCE).read_text())
+    errors = [f"{REFERENCE}: no row for {m} {p}" for m, p in sorted(routed.keys() - documented.keys())]
+    errors += [f"{ROUTES}: no row for {m} {p}" for m, p in sorted(documented.keys() - routed.keys())]
+    errors += [f"{REFERENCE}: the authentication of {m} {p} does not match {access} in the route table"
+               for (m, p), access in sorted(routed.items()) if documented.get((m, p), access) != access]
+    for line in errors:
         print(line)
-    return 1 if wrong or not table else 0
+    return 1 if errors or routed == DAEMON else 0
 
 
 if __name__ == "__main__":

@@ -1,4 +1,4 @@
-/* Provides the alert data for the web interface (see docs/formats/edge-api.md). */
+/* Provides the alert data for the web interface (see docs/formats/web-api.md). */
 #include "edge/core/api/overview.h"
 
 #include "common/base/hash.h"
