@@ -1,4 +1,4 @@
-# What `cmake --install` puts beside the programs. Debian's packages share it out (deploy/debian/*.install).
+# The files that `cmake --install` installs in addition to the binaries. deploy/debian/*.install assigns them to packages.
 include(GNUInstallDirs)
 install(PROGRAMS tocsin-takeover DESTINATION ${CMAKE_INSTALL_SBINDIR})
 install(FILES ${CMAKE_SOURCE_DIR}/docs/man/tocsin-takeover.8 DESTINATION ${CMAKE_INSTALL_MANDIR}/man8)
@@ -6,7 +6,7 @@ install(FILES completions/tocsinctl DESTINATION ${CMAKE_INSTALL_DATADIR}/bash-co
 install(FILES completions/_tocsinctl DESTINATION ${CMAKE_INSTALL_DATADIR}/zsh/site-functions)
 install(DIRECTORY examples DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/tocsin)
 
-# Units name the programs by where they are, which may be known only now (--prefix).
+# The units contain absolute paths to the binaries. They are rewritten at install time, because --prefix can change the paths.
 foreach(unit IN ITEMS tocsin-edge.service tocsin-edge.socket tocsin-global.service tocsin-backup@.service tocsin-backup@.timer
         tocsin-pki-renew.service tocsin-pki-renew.timer)
     install(CODE "

@@ -1,4 +1,4 @@
-# The images of deploy/image for those who build with Docker:
+# Builds the same images as deploy/image, but with Docker:
 #     deploy/package && docker build -f deploy/Dockerfile --target tocsin-edge -t tocsin-edge .
 FROM debian:12-slim AS installed
 COPY build/packages/*.deb /packages/

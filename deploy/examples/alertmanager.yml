@@ -1,5 +1,6 @@
-# /etc/tocsin/alertmanager.yml of an edge: Alertmanager's own file, with all that it can have.
-# Try it: tocsinctl check-config FILE, and tocsinctl receivers test team-chat --config.file=FILE --send
+# Example configuration for an edge, in Alertmanager's format. Install it as /etc/tocsin/alertmanager.yml.
+# Check the file:            tocsinctl check-config alertmanager.yml
+# Send a test notification:  tocsinctl receivers test team-chat --config.file=alertmanager.yml --send
 route:
   receiver: team-chat
   group_by: [alertname, service]
@@ -7,7 +8,8 @@ route:
   group_interval: 5m
   repeat_interval: 4h
 
-inhibit_rules: # a warning is not worth a message while the same thing is critical
+# Suppress a warning while the same alert is firing as critical.
+inhibit_rules:
   - source_matchers: ['severity="critical"']
     target_matchers: ['severity="warning"']
     equal: [alertname, service]

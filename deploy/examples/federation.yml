@@ -1,5 +1,6 @@
-# /etc/tocsin/federation.yml of an edge that reports to a global tier: --federation.config in /etc/default/tocsin-edge.
-# Certificates are made by tocsinctl pki; names of files begin in this file's folder.
+# Example federation file, which connects an edge to the global tier. Install it as /etc/tocsin/federation.yml,
+# and add --federation.config=/etc/tocsin/federation.yml to ARGS in /etc/default/tocsin-edge.
+# Create the certificates with "tocsinctl pki". Relative paths start from this file's directory.
 version: 1
 site: fra1
 uplink:
@@ -8,7 +9,8 @@ uplink:
   globals:
     - {name: g1, url: "https://g1.example.org:9195"}
     - {name: g2, url: "https://g2.example.org:9195"}
-peers: {expected: 2}
-standby: # who is paged while no global node can be reached
+peers: {expected: 2} # The number of edges at this site.
+# If no global node is reachable, the edge sends pages according to these steps.
+standby:
   steps:
     - {notify: [{receiver: team-chat}], delay: 5m}

@@ -1,4 +1,5 @@
-# /etc/tocsin/global.yml, the same for all global nodes. Try it: tocsinctl check-config --global.config FILE
+# Example configuration for the global tier. Install the same file as /etc/tocsin/global.yml on every global node.
+# Check the file with: tocsinctl check-config global.yml
 receivers:
   - {name: sre-pager, webhook_configs: [{url: "https://pager.example.org/sre"}]}
   - {name: web-pager, webhook_configs: [{url: "https://pager.example.org/web"}]}
@@ -9,7 +10,7 @@ globals:
 cluster: {secret_file: cluster.key}
 
 teams:
-  - name: root # gets what nobody owns
+  - name: root # The root team owns every alert that no other team owns.
     escalation_policy: default
     roles: {primary: sre-pager}
   - name: web
@@ -20,4 +21,4 @@ escalation_policies:
   - name: default
     steps:
       - {notify: [{role: primary}], delay: 10m}
-    repeat: 5 # after that root is paged
+    repeat: 5 # If no one has acknowledged after five repeats, the root team is paged.

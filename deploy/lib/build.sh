@@ -1,6 +1,6 @@
-# Builds a preset with its progress on the screen; sourced by deploy/quickstart and tests/run. Everything said is in build/PRESET.log.
+# Builds a CMake preset and shows its progress. The full output goes to build/PRESET.log. Sourced by deploy/quickstart and tests/run.
 
-# build_progress: of ninja's lines on stdin, where it is: in place on a terminal, else a line every 30 s
+# build_progress: Reads ninja's output and prints its progress. Updates one line on a terminal, and otherwise prints every 30 seconds.
 build_progress() {
     local line at shown=$SECONDS
     while IFS= read -r line; do
@@ -20,7 +20,7 @@ build_progress() {
     fi
 }
 
-# build_preset PRESET [TARGET…]: without targets all of them
+# build_preset PRESET [TARGET…]: Builds the given targets, or all targets if none are given.
 build_preset() {
     local preset=$1 log=build/$1.log
     shift
@@ -32,9 +32,9 @@ build_preset() {
         NINJA_STATUS='[%f/%t] ' cmake --build --preset "$preset" ${1:+--target "$@"} 2>&1 | tee -a "$log" | build_progress
     ); then
         return 0
-    else # what failed and what it said, without the other targets
+    else # Show the errors without the progress lines.
         sed '1,/^-- Build files have been written/d; /^\[[0-9]*\/[0-9]*\] /d' "$log" | tail -n 40 >&2
     fi
-    echo "the build failed; all of its output: $log" >&2
+    echo "the build failed; see $log for the full output" >&2
     return 1
 }

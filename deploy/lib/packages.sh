@@ -1,11 +1,11 @@
-# Debian packages, installed only when missing; sourced by deploy/quickstart, deploy/package and tests/run.
-# Needs root or sudo only if something is missing.
+# Installs and downloads Debian packages. Sourced by deploy/quickstart, deploy/package and tests/run.
+# Requires root or sudo only if a package is missing.
 
 BUILD_PACKAGES="gcc g++ cmake ninja-build pkg-config libevent-dev libjson-c-dev libyaml-dev libcurl4-openssl-dev
     libssl-dev libre2-dev libunistring-dev libsqlite3-dev liblz4-dev libpq-dev uthash-dev libcrypt-dev"
 PACKAGE_PACKAGES="debhelper dpkg-dev git"
 
-# missing_packages NAME…: those of the names that are not installed
+# missing_packages NAME…: Prints the packages that are not installed.
 missing_packages() {
     local name
     for name in "$@"; do
@@ -13,19 +13,19 @@ missing_packages() {
     done
 }
 
-# as_root COMMAND…: by sudo when we are not root; without sudo it says what to do
+# as_root COMMAND…: Runs the command as root, using sudo if necessary.
 as_root() {
     if [ "$(id -u)" -eq 0 ]; then
         "$@"
     elif command -v sudo >/dev/null; then
         sudo "$@"
     else
-        echo "this needs root: install sudo, or run as root: $*" >&2
+        echo "sudo is not installed, so run this command as root: $*" >&2
         return 1
     fi
 }
 
-# quietly COMMAND…: its output only when it fails
+# quietly COMMAND…: Runs the command and prints its output only if it fails.
 quietly() {
     local output
     if ! output=$("$@" 2>&1); then
@@ -34,33 +34,33 @@ quietly() {
     fi
 }
 
-# install_packages NAME…
+# install_packages NAME…: Installs the packages that are missing.
 install_packages() {
     local missing
-    # shellcheck disable=SC2046 # names have no spaces
+    # shellcheck disable=SC2046 # Package names contain no spaces.
     missing=$(echo $(missing_packages "$@"))
     [ -n "$missing" ] || return 0
     if ! command -v apt-get >/dev/null; then
-        echo "this needs Debian 12 (apt-get) or these packages' equivalents, installed: $missing" >&2
+        echo "apt-get was not found; use Debian 12, or install the equivalents of these packages: $missing" >&2
         return 1
     fi
     if [ "$(id -u)" -ne 0 ] && ! command -v sudo >/dev/null; then
         echo "missing packages: $missing" >&2
-        echo "run as root, or install sudo, or as root: apt-get install $missing" >&2
+        echo "sudo is not installed, so run this command as root and try again: apt-get install $missing" >&2
         return 1
     fi
-    as_root true || return 1 # asks for a password while its prompt can be seen
-    echo "installing: $missing"
+    as_root true || return 1 # Let sudo ask for the password before the output is hidden.
+    echo "Installing packages: $missing"
     # shellcheck disable=SC2086
     if ! quietly as_root apt-get update -qq ||
         ! quietly as_root env DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends $missing; then
         echo "apt-get could not install: $missing" >&2
-        echo "put its sources or the network right (tried on Debian 12) and run this again" >&2
+        echo "check your APT sources and network connection, then try again (this script is tested on Debian 12)" >&2
         return 1
     fi
 }
 
-# fetch_package NAME DIR: unpacks Debian's package below DIR, without installing it: no service is started or disturbed
+# fetch_package NAME DIR: Unpacks a Debian package into DIR/NAME without installing it, so no service is started or changed.
 fetch_package() {
     mkdir -p "$2" || return 1
     (flock 9 && fetch_package_locked "$@") 9<"$2" # Several tests may need the same package at the same time.
@@ -69,28 +69,28 @@ fetch_package() {
 fetch_package_locked() {
     local name=$1 dir=$2/$1 new=$2/$1.new
     [ -d "$dir/usr" ] && return 0
-    echo "fetching Debian's $name"
+    echo "Downloading the Debian package $name"
     rm -rf "$dir" "$new"
     mkdir -p "$new"
     if ! (cd "$new" && apt-get download -qq "$name" >/dev/null 2>&1); then
         quietly as_root apt-get update -qq || return 1
         (cd "$new" && quietly apt-get download -qq "$name") || {
-            echo "apt-get could not download Debian's $name" >&2
+            echo "apt-get could not download the package $name" >&2
             return 1
         }
     fi
     dpkg-deb -x "$new/$name"_*.deb "$new" || return 1
     rm -f "$new/$name"_*.deb
-    mv "$new" "$dir" # whole or not at all
+    mv "$new" "$dir" # The rename is atomic, so a partial download is never used.
 }
 
-# fetch_prometheus DIR: the program is DIR/prometheus/usr/bin/prometheus
+# fetch_prometheus DIR: Provides the binary DIR/prometheus/usr/bin/prometheus.
 fetch_prometheus() {
     fetch_package prometheus "$1"
 }
 
-# fetch_alertmanager DIR: the program is DIR/prometheus-alertmanager/usr/alertmanager, to be run in that folder: Debian's reads
-# its default template from /usr/share, where nothing is installed, so in this copy the path is relative
+# fetch_alertmanager DIR: Provides the binary DIR/prometheus-alertmanager/usr/alertmanager, which must be run from its own directory.
+# Debian's build reads its default template from /usr/share, so this copy is patched to use a relative path instead.
 fetch_alertmanager() {
     local usr=$1/prometheus-alertmanager/usr
     fetch_package prometheus-alertmanager "$1" || return 1

@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
-"""Two sites with two edges and a Prometheus each, two global nodes, a receiver: shown to a person, or checked unattended.
-deploy/quickstart prepares the programs and calls this."""
+"""Runs or checks a demo with two global nodes and two sites, each with two edges and a Prometheus.
+Start it with deploy/quickstart, which builds the binaries first."""
 import argparse
 import collections
 import errno
@@ -67,7 +67,7 @@ groups:
       - alert: DiskFull
         expr: vector(1)
         labels: {severity: critical, team: storage, service: blobstore}
-        annotations: {summary: "the disk of blobstore is full"}
+        annotations: {summary: "The blobstore disk is full"}
       - alert: Watchdog
         expr: vector(1)
         labels: {severity: none}
@@ -102,7 +102,7 @@ class Demo:
         self.dir = os.path.abspath(args.dir)
         kept = [".tocsin-quickstart", "prometheus"]  # the mark of deploy/quickstart: the folder is ours
         if not os.path.exists(os.path.join(self.dir, kept[0])):
-            sys.exit(f"FAILED: {self.dir} is not deploy/quickstart's: nothing is deleted there")
+            sys.exit(f"FAILED: {self.dir} was not created by deploy/quickstart, so its contents will not be deleted")
         for name in os.listdir(self.dir):
             if name not in kept:
                 path = os.path.join(self.dir, name)
@@ -112,7 +112,7 @@ class Demo:
         self.receiver = None
 
     def prepare(self):
-        say("making certificates (a demo CA) and configuration")
+        say("Creating a demo CA, certificates and configuration files")
         self.cluster.make_pki()
         self.cluster.federation_extra = FEDERATION_EXTRA
         self.cluster.write_configs(GLOBAL_YML, ALERTMANAGER_YML)
@@ -131,16 +131,15 @@ class Demo:
                             "--rules.alert.resend-delay=10s", "--log.level=warn"])
 
     def start(self, on_page=None):
-        say("starting 2 sites × 2 edges, 2 global nodes, a Prometheus per site, a receiver")
+        say("Starting two global nodes, a webhook receiver, and two sites with two edges and a Prometheus each")
         self.receiver = Receiver(self.cluster.port("receiver"), self.cluster.path("pages.jsonl"), on_page)
         self.cluster.start_all()
         for site in SITES:
             self.start_prometheus(site)
-        say("waiting for the sites to grant paging duty (30 s after a first start: an edge that has just been made "
-            "cannot know what was granted before)")
+        say("Waiting for each site to assign paging duty to a global node")
         for site in SITES:
             holder = wait_for(f"paging duty for {site}", 90, lambda s=site: self.cluster.duty_holder(s))
-            say(f"{holder} holds paging duty for {site}")
+            say(f"Global node {holder} has paging duty for {site}")
 
     def stop(self):
         self.cluster.stop()
@@ -152,7 +151,7 @@ class Demo:
             if name in self.cluster.processes:
                 found = [i for i in self.cluster.incidents(name) if i["title"] == title]
                 if len(found) > 1:
-                    raise AssertionError(f"{len(found)} incidents {title} instead of one")
+                    raise AssertionError(f"expected one {title} incident, but found {len(found)}")
                 if found:
                     return found[0]
         return None
@@ -171,14 +170,14 @@ class Demo:
         for node in SITES[site]:
             status = self.cluster.post_alerts(site, node, [alert])
             if status != 200:
-                raise AssertionError(f"{site}/{node} answered {status}")
+                raise AssertionError(f"edge {site}/{node} rejected the alert with status {status}")
 
     def end(self, site, name):
         """Ends it, and waits until everybody who was paged for it has heard that."""
         incident = self.incident(name)
         paged = {p["target"] for p in self.pages_of(incident["id"]) if p["reason"] != "standby"}
         self.post(site, name, endsAt="2026-01-01T00:00:00Z")
-        wait_for(f"{', '.join(sorted(paged))} to hear that {name} is over", 90,
+        wait_for(f"the resolved notification for {name} to reach {', '.join(sorted(paged))}", 90,
                  lambda: {p["target"] for p in self.told_of(incident["id"], "resolved")} == paged)
 
 
@@ -189,26 +188,33 @@ def show(demo):
     demo.start(announce)
     incident = wait_for_both_sites(demo, "DiskFull")
     wait_for_step(demo, incident, 0, 60)
-    say("a second incident, which ends by itself: whoever was paged is told that, too")
+    say("Firing and then resolving a second alert, CacheDown, to show the resolved notification")
     demo.post("fra1", "CacheDown")
-    wait_for_step(demo, wait_for("the incident CacheDown", 60, lambda: demo.incident("CacheDown")), 0, 60)
+    wait_for_step(demo, wait_for("the CacheDown incident", 60, lambda: demo.incident("CacheDown")), 0, 60)
     demo.end("fra1", "CacheDown")
     env = f"TOCSIN_GLOBAL_URL={demo.cluster.global_url('g1', credentials=True)}"
     tool = os.path.relpath(demo.cluster.program("tocsinctl"))
     print()
     print(demo.cluster.tocsinctl("incidents", "list").stdout)
     print(demo.cluster.tocsinctl("incidents", "show", incident["id"]).stdout)
-    print(f"""It is running, and pages go on every 35 s until you acknowledge: by the link of a page, which needs no login, or here. Try:
+    print(f"""The demo is running. tocsin sends a page for DiskFull every 35 seconds until you acknowledge the incident.
+To acknowledge it, open the link in one of the pages above, or run these commands in another terminal:
 
   export {env}
   {tool} incidents list
-  {tool} incidents ack {incident['id']} --comment "on it"
+  {tool} incidents ack {incident['id']} --comment "Looking into it"
+
+You can also list the on-call engineers, the sites and the heartbeat monitors:
+
   {tool} oncall
   {tool} sites
   {tool} heartbeats --alertmanager.url={demo.cluster.edge_url('fra1', 'e1')}
 
-Pages as they arrived: {os.path.relpath(demo.cluster.path('pages.jsonl'))}   Logs: {os.path.relpath(demo.dir)}/*.log
-Stop with Ctrl-C (or deploy/quickstart --down).
+Web interface:   {demo.cluster.global_url('g1')} (user {USER}, password {PASSWORD})
+Received pages:  {os.path.relpath(demo.cluster.path('pages.jsonl'))}
+Logs:            {os.path.relpath(demo.dir)}/*.log
+
+To stop the demo, press Ctrl-C or run deploy/quickstart --down.
 """, flush=True)
     threading.Event().wait()
 
@@ -220,25 +226,25 @@ def announce(row):
         who = page["target"].split("/")[0]
         what = f"{page['title']} at {', '.join(page['affected_sites'])}"
         if page["event"] == "page":
-            say(f"PAGE to {who}, round {page['round'] + 1}, step {page['step'] + 1}: {page['team']}: {what}\n"
+            say(f"Paged {who} for {what} (team {page['team']}, round {page['round'] + 1}, step {page['step'] + 1})\n"
                 f"          {page['url']}")
         else:
-            say(f"TOLD to {who}: {what} is {'over' if page['event'] == 'resolved' else page['event']}")
+            say(f"Notified {who} that {what} was {page['event']}")
     return 200
 
 
 # ---- checked ----
 
 def wait_for_both_sites(demo, title):
-    say(f"a rule fires in both datacenters; waiting for one incident {title} of both")
-    return wait_for(f"one incident {title} with both sites", 60,
+    say(f"The {title} alert is firing at both sites. Waiting for the alerts to be merged into one incident")
+    return wait_for(f"a {title} incident that affects both sites", 60,
                     lambda: (i := demo.incident(title)) and sorted(i["affected_sites"]) == ["ams1", "fra1"] and i)
 
 
 def wait_for_step(demo, incident, number, seconds):
     """The page of the number-th step (0 based, over all rounds of two steps)."""
     round_, step = divmod(number, 2)
-    return wait_for(f"the page of round {round_ + 1}, step {step + 1}", seconds,
+    return wait_for(f"the page for round {round_ + 1}, step {step + 1}", seconds,
                     lambda: [p for p in demo.pages_of(incident["id"]) if (p["round"], p["step"]) == (round_, step)])
 
 
@@ -257,7 +263,7 @@ def wait_until_told(demo, incident):
                     not all(p["accepted"] for p in i["pages"]):
                 return False
         return True
-    wait_for("both global nodes to know the position", 20, told)
+    wait_for("the latest escalation step to be replicated to both global nodes", 20, told)
 
 
 def judge(demo, incidents, by_edges):
@@ -267,7 +273,7 @@ def judge(demo, incidents, by_edges):
     for row in demo.receiver.pages():
         page = row["body"]["tocsin"]
         if page["incident"] not in ids:
-            faults.append(f"a page for something else: {row['body']['groupLabels']} {page}")
+            faults.append(f"received a page for an unexpected incident: {row['body']['groupLabels']} {page}")
     for incident_id, title in ids.items():
         pages = demo.pages_of(incident_id)
         count = collections.Counter((p["generation"], p["phase"], p["round"], p["step"], p["target"], p["reason"])
@@ -275,17 +281,17 @@ def judge(demo, incidents, by_edges):
         faults += [f"{title}: page {key} arrived {n} times" for key, n in count.items() if n != 1]
         for p in pages:
             if p["possible_duplicate"]:
-                say(f"{title}: round {p['round'] + 1}, step {p['step'] + 1} said that it might be a duplicate "
-                    f"({p['possible_duplicate']}); it was none")
+                say(f"{title}: round {p['round'] + 1}, step {p['step'] + 1} was marked as a possible duplicate "
+                    f"({p['possible_duplicate']}), but it arrived only once")
         ends = collections.Counter(p["target"] for p in demo.told_of(incident_id, "resolved"))
-        faults += [f"{title}: {who} was told of the end {n} times" for who, n in ends.items() if n != 1]
+        faults += [f"{title}: {who} received the resolved notification {n} times" for who, n in ends.items() if n != 1]
         reasons = collections.Counter(p["reason"] for p in pages)
         steps = sorted(p["round"] * 2 + p["step"] for p in pages if p["reason"] == "step")
         if reasons != collections.Counter(step=len(steps), standby=by_edges.get(incident_id, 0)):
-            faults.append(f"{title}: paged for {dict(reasons)}")
+            faults.append(f"{title}: pages had unexpected reasons: {dict(reasons)}")
         if steps != list(range(len(steps))) or not steps:
-            faults.append(f"{title}: steps {steps} instead of all from 0 on")
-        say(f"{title}: {len(pages)} pages, steps {steps}")
+            faults.append(f"{title}: expected consecutive steps starting at 0, but got {steps}")
+        say(f"{title}: pages received: {len(pages)}, escalation steps: {steps}")
     return faults
 
 
@@ -294,41 +300,42 @@ def ack_by_link(demo, incident):
     page = next(p for p in reversed(demo.pages_of(incident["id"])) if "?key=" in p["url"])
     web, _, key = page["url"].partition("?key=")
     url = web.replace("#/", "api/v1/") + "/ack"
-    wait_for(f"an acknowledgement by {web}", 30, lambda: request(url, {"comment": "on it"}, headers={"Tocsin-Key": key})[0] == 200)
-    say(f"acknowledged {incident['title']} by the link in the page to {page['target'].split('/')[0]}")
+    wait_for(f"the acknowledgement through {web} to succeed", 30,
+             lambda: request(url, {"comment": "on it"}, headers={"Tocsin-Key": key})[0] == 200)
+    say(f"Acknowledged {incident['title']} through the link in the page to {page['target'].split('/')[0]}")
 
 
 def ack(demo, incident):
     out = demo.cluster.tocsinctl("incidents", "ack", incident["id"], "--comment", "on it")
-    say(f"acknowledged {incident['title']}: {out.stdout.strip()}")
+    say(f"Acknowledged {incident['title']} with tocsinctl: {out.stdout.strip()}")
 
 
 def cut_off_ams1(demo, disk):
     """In the middle of the escalation of CacheDown, which is returned: an edge takes its next step."""
     demo.post("ams1", "CacheDown")
-    cache = wait_for("the incident CacheDown", 60, lambda: demo.incident("CacheDown"))
+    cache = wait_for("the CacheDown incident", 60, lambda: demo.incident("CacheDown"))
     wait_for_step(demo, cache, 0, 60)
     for incident in (disk, cache):
         wait_until_told(demo, incident)
     ack_by_link(demo, disk)
-    say("paged CacheDown of ams1 once; cutting ams1 off from all global nodes: an edge there must take the next step")
+    say("Disconnecting ams1 from the global tier. An edge in ams1 must send the next page for CacheDown")
     demo.cluster.cut("ams1")
-    wait_for("the next step of CacheDown", STANDBY_S + 10, lambda: len(demo.pages_of(cache["id"])) > 1)
+    wait_for("the next page for CacheDown", STANDBY_S + 10, lambda: len(demo.pages_of(cache["id"])) > 1)
     demo.cluster.heal("ams1")
     first, second = [r["at"] for r in demo.receiver.pages() if r["body"]["tocsin"]["incident"] == cache["id"]]
-    say(f"it came {second - first:.1f} s after the first one, of {STEP_S} s; uplink healed")
+    say(f"The second page arrived after {second - first:.1f} seconds (the step delay is {STEP_S} seconds). Reconnected ams1")
     if second - first < STEP_S - 1:
-        raise AssertionError("the next step of CacheDown came too soon")
-    wait_for("paging duty for ams1 again", 60, lambda: demo.cluster.duty_holder("ams1"))
+        raise AssertionError("the second page for CacheDown arrived too early")
+    wait_for("ams1 to assign paging duty again", 60, lambda: demo.cluster.duty_holder("ams1"))
     return cache
 
 
 def power_off_fra1(demo):
     """Kills every process of the site during the escalation of PumpDown, and returns that incident."""
     demo.post("fra1", "PumpDown")
-    pump = wait_for("the incident PumpDown", 60, lambda: demo.incident("PumpDown"))
+    pump = wait_for("the PumpDown incident", 60, lambda: demo.incident("PumpDown"))
     wait_for_step(demo, pump, 0, 60)
-    say("ann was paged for PumpDown; powering off fra1 (both edges and Prometheus), so the global tier must page bob by itself")
+    say("ann was paged for PumpDown. Simulating a power failure in fra1, after which the global tier must still page bob")
     for name in ("prometheus-fra1", "fra1/e1", "fra1/e2"):
         demo.cluster.kill(name)
     return pump
@@ -338,9 +345,9 @@ def check_power_failure(demo, pump):
     """Checks that the owning team was paged, and returns the incident about the silent site."""
     page = wait_for_step(demo, pump, 1, 150)[0]
     if (page["target"].split("/")[0], page["team"], page["possible_duplicate"]) != ("bob", "storage", "site_silent"):
-        raise AssertionError(f"the page after the power failure is wrong: {page}")
-    say("bob of team storage was paged for PumpDown while fra1 is powered off")
-    silent = wait_for("the incident about the silent site", 30, lambda: demo.incident("TocsinSiteSilent fra1"))
+        raise AssertionError(f"unexpected page after the power failure: {page}")
+    say("bob from the storage team was paged for PumpDown while fra1 was down")
+    silent = wait_for("the TocsinSiteSilent incident for fra1", 30, lambda: demo.incident("TocsinSiteSilent fra1"))
     wait_for_step(demo, silent, 0, 60)
     return silent
 
@@ -349,12 +356,12 @@ def check_page(demo, incident):
     """The first one went to whoever is on call, with a link that opens the incident."""
     page = demo.pages_of(incident["id"])[0]
     if page["target"].split("/")[0] != "ann":
-        raise AssertionError(f"{page['target']} was paged, and not ann, who is on call")
+        raise AssertionError(f"{page['target']} was paged instead of ann, who is on call")
     url, _, place = page["url"].partition("#")
     status = request(url, user=f"{USER}:{PASSWORD}")[0]
     if status != 200 or not place.startswith(f"/incidents/{incident['id']}"):
-        raise AssertionError(f"{page['url']}, where the page leads, answers {status}")
-    say(f"ann, who is on call, was paged with a link: {page['url']}")
+        raise AssertionError(f"the link in the page does not open the incident (status {status}): {page['url']}")
+    say(f"The on-call engineer, ann, was paged with a working link: {page['url']}")
 
 
 def check(demo):
@@ -362,15 +369,15 @@ def check(demo):
     demo.start()
     disk = wait_for_both_sites(demo, "DiskFull")
     wait_for_step(demo, disk, 0, 60)
-    say("paged once; now: kill -9 of an edge (fra1/e1)")
+    say("The first page arrived. Killing the edge fra1/e1")
     demo.cluster.kill("fra1/e1")
     wait_for_step(demo, disk, 1, 60)
     wait_until_told(demo, disk)
-    pager = wait_for("the node that pages to be known", 20, lambda: demo.incident(disk["title"])["paged_by"])
-    say(f"kill -9 of the global node that pages ({pager}); the other one must go on, without a repeat")
+    pager = wait_for("the incident to report which global node sends its pages", 20, lambda: demo.incident(disk["title"])["paged_by"])
+    say(f"Killing {pager}, which sends the pages. The other global node must take over without repeating a page")
     demo.cluster.kill(pager)
     wait_for_step(demo, disk, 2, 120)
-    say("the other node went on; starting both again")
+    say("The other global node took over. Restarting the two killed nodes")
     demo.cluster.start_edge("fra1", "e1")
     demo.cluster.wait_ready("fra1/e1")
     demo.cluster.start_global(pager)
@@ -379,28 +386,28 @@ def check(demo):
     ack(demo, cache)
     last = {i["id"]: len(demo.pages_of(i["id"])) for i in (disk, cache)}
     pump = power_off_fra1(demo)
-    say("kill -9 of the Prometheus of ams1: its Watchdog must be missed, and page; no next step may come after the acks meanwhile")
+    say("Killing Prometheus in ams1. Its heartbeat monitor must page, and the acknowledged incidents must not escalate")
     demo.cluster.kill("prometheus-ams1")
-    watchdog = wait_for("the incident of ams1's Watchdog", 120, lambda: demo.incident("TocsinHeartbeatMissing watchdog"))
+    watchdog = wait_for("the TocsinHeartbeatMissing incident for ams1", 120, lambda: demo.incident("TocsinHeartbeatMissing watchdog"))
     if watchdog["affected_sites"] != ["ams1"]:
-        raise AssertionError(f"TocsinHeartbeatMissing at {watchdog['affected_sites']}")
+        raise AssertionError(f"expected TocsinHeartbeatMissing only at ams1, but it affects {watchdog['affected_sites']}")
     wait_for_step(demo, watchdog, 0, 60)
     wait_until_told(demo, watchdog)
     ack(demo, watchdog)
     silent = check_power_failure(demo, pump)
     for incident in (disk, cache):
         if len(demo.pages_of(incident["id"])) != last[incident["id"]]:
-            raise AssertionError(f"{incident['title']}: a step fired after the ack")
+            raise AssertionError(f"{incident['title']}: a page was sent after the incident was acknowledged")
     for path in ("/snitch/edges", "/snitch/globals"):
         if demo.receiver.fetched[path] == 0:
-            raise AssertionError(f"nobody was told that all is well: {path}")
+            raise AssertionError(f"the dead man's switch {path} received no requests")
     check_page(demo, disk)
-    say("CacheDown ends; whoever was paged for it must hear that, once")
+    say("Resolving CacheDown. Everyone who was paged must receive exactly one resolved notification")
     demo.end("ams1", "CacheDown")
     faults = judge(demo, (disk, cache, watchdog, pump, silent), {cache["id"]: 1})
     if faults:
         raise AssertionError("\n".join(faults))
-    say("OK: nothing was lost, nothing was said twice, and the acks stopped the next steps")
+    say("OK: no page was lost or sent twice, and each acknowledgement stopped its escalation")
 
 
 def main():
@@ -412,27 +419,27 @@ def main():
     args = parser.parse_args()
     ended = stop_leftovers(os.path.abspath(args.dir))
     if args.mode == "down" or ended:
-        say(f"stopped {ended} processes of an earlier run")
+        say(f"Stopped {ended} processes from an earlier run")
     if args.mode == "down":
         return 0
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(143))  # by way of finally: takes everything down
     busy = [p for p in range(args.port_base, args.port_base + PORTS) if not port_is_free(p)]
     if busy:
-        print(f"FAILED: ports {busy} of {HOST} are in use: stop what listens there, or give another --port-base",
+        print(f"FAILED: ports {busy} on {HOST} are already in use; choose other ports with --port-base",
               file=sys.stderr)
         return 1
     demo = Demo(args)
     try:
         show(demo) if args.mode == "show" else check(demo)
     except (AssertionError, TimeoutError, RuntimeError) as e:
-        print(f"FAILED: {e}\nlogs: {demo.dir}/*.log", file=sys.stderr)
+        print(f"FAILED: {e}\nSee the logs in {demo.dir}/*.log", file=sys.stderr)
         return 1
     except KeyboardInterrupt:
         print()
         return 130 if args.mode == "check" else 0
     finally:
         demo.stop()
-        say("everything is down")
+        say("Stopped the demo")
     return 0
 
 

@@ -166,7 +166,7 @@ def test_schema_errors_are_found(schema_errors):
     ({"edge.replica": "3"}, "replica"),
     ({"edge.replicas": "0"}, "minimum"),
     ({"edge.antiAffinity": '"hard"'}, "antiAffinity"),
-    ({"edge.site": '"fra1"'}, "federation.trustDomain is needed"),
+    ({"edge.site": '"fra1"'}, "federation.trustDomain is required"),
     ({"edge.site": '"fra1"', "federation.trustDomain": '"example.org"'}, "there are no global nodes"),
     ({"edge.enabled": "false"}, "nothing to install"),
     ({"globalNode.enabled": "true", "federation.trustDomain": '"example.org"'}, "globalNode.config"),

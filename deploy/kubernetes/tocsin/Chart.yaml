@@ -1,6 +1,6 @@
 apiVersion: v2
 name: tocsin
-description: Alerting for more than one datacenter, in Alertmanager's place. The edges of a site, global nodes, or both.
+description: An Alertmanager replacement with on-call paging across datacenters. Installs the edges of a site, the global nodes, or both.
 type: application
 version: 0.1.0
 appVersion: 0.1.0

@@ -1,35 +1,54 @@
-# What each value does: docs/operate/kubernetes.md. values.schema.json refuses others.
+# Default values for the tocsin chart. See docs/operate/kubernetes.md for examples. Unknown values are rejected.
 image:
-  registry: registry.example.org # has tocsin-edge and tocsin-global, as deploy/image makes them
-  tag: "" # default: the chart's appVersion
+  # Registry that contains the tocsin-edge and tocsin-global images. Build the images with deploy/image.
+  registry: registry.example.org
+  # Image tag. Defaults to the chart's appVersion.
+  tag: ""
   pullPolicy: IfNotPresent
   pullSecrets: []
 
-federation: # between the tiers, by mutual TLS
-  trustDomain: "" # empty: edges are plain Alertmanagers
-  issuer: {} # of cert-manager, such as {name: tocsin, kind: Issuer}; empty: you make the Secrets POD-federation
-  revocationList: false # these Secrets have a ca.crl, too
+# Mutual TLS between the edges and the global nodes.
+federation:
+  # Trust domain in all certificates, such as example.org. Required if you set edge.site or enable the global nodes.
+  trustDomain: ""
+  # cert-manager issuer for the certificates, such as {name: tocsin, kind: Issuer}.
+  # If you leave it empty, create a Secret named POD-federation for each pod.
+  issuer: {}
+  # Set to true if the POD-federation Secrets also contain a revocation list named ca.crl.
+  revocationList: false
 
 edge:
   enabled: true
   replicas: 2
-  config: # alertmanager.yml
+  # Contents of alertmanager.yml. The default configuration sends no notifications.
+  config:
     route: {receiver: nobody}
     receivers: [{name: nobody}]
-  configSecret: "" # instead of config and templates: your Secret with alertmanager.yml
-  templates: {} # NAME.tmpl: its text, in /etc/tocsin
-  site: "" # with a federation: the name of this datacenter
-  globals: [] # of the federation: {name, url}; default: this release's
-  federationConfig: {} # more of the federation file, such as standby
-  webConfig: {} # TLS and users of the web listener
+  # Name of an existing Secret that contains alertmanager.yml and any templates. If set, config and templates are ignored.
+  configSecret: ""
+  # Notification templates, as a map from file name to contents. The files are mounted in /etc/tocsin.
+  templates: {}
+  # Name of this site. Set it to forward critical alerts to the global nodes. If empty, the edges run as a standalone Alertmanager cluster.
+  site: ""
+  # Global nodes to connect to, as a list of {name, url}. Defaults to the global nodes of this release.
+  globals: []
+  # Additional settings for the federation file, such as standby.
+  federationConfig: {}
+  # Contents of web.yml, which configures TLS and authentication for the web interface and the API.
+  webConfig: {}
+  # URL at which users reach the edges. It is used for links in notifications.
   externalUrl: ""
-  args: [] # more flags
+  # Additional command-line flags.
+  args: []
   resources: {requests: {cpu: 100m, memory: 128Mi}}
   persistence: {enabled: true, size: 4Gi, storageClass: "", annotations: {}}
-  antiAffinity: preferred # or required: never two on a machine; or none
+  # Whether the pods are scheduled on different machines. One of: preferred, required, none.
+  antiAffinity: preferred
   terminationGracePeriodSeconds: 30
   service: {type: ClusterIP, annotations: {}}
-  disruptionBudget: true # one pod at a time
+  # Creates a PodDisruptionBudget that allows only one pod to be evicted at a time.
+  disruptionBudget: true
+  # Creates a NetworkPolicy that opens the cluster port only to the other edges. Set "from" to also restrict the web port.
   networkPolicy: {enabled: true, from: [], federationFrom: []}
   nodeSelector: {}
   tolerations: []
@@ -40,24 +59,32 @@ edge:
   volumes: []
   volumeMounts: []
 
+# Values without a comment have the same meaning as in the edge section.
 globalNode:
   enabled: false
   replicas: 2
-  names: [] # as in their certificates, one a replica; default: the pods' names
-  config: {} # global.yml
-  configSecret: "" # instead of config and templates: your Secret with global.yml
+  # Names of the global nodes, one per replica. They must match the certificates, and they default to the pod names.
+  names: []
+  # Contents of global.yml. The chart adds the globals and cluster sections if you omit them.
+  config: {}
+  # Name of an existing Secret that contains global.yml and any templates. If set, config and templates are ignored.
+  configSecret: ""
   templates: {}
-  clusterSecret: "" # your Secret with cluster.key, the same for all global nodes; needed for more than one
+  # Name of an existing Secret that contains cluster.key, which all global nodes share. Required for more than one global node.
+  clusterSecret: ""
   webConfig: {}
   externalUrl: ""
   args: []
-  resources: {requests: {cpu: 100m, memory: 1Gi}} # enough for the default limits; see `tocsinctl capacity`
+  # This memory request is enough for the default limits on alerts and incidents. Use `tocsinctl capacity` to estimate your needs.
+  resources: {requests: {cpu: 100m, memory: 1Gi}}
   persistence: {enabled: true, size: 8Gi, storageClass: "", annotations: {}}
   antiAffinity: preferred
   terminationGracePeriodSeconds: 30
   service: {type: ClusterIP, annotations: {}}
-  servicePerNode: {type: "", annotations: {}} # such as LoadBalancer, for edges of other sites
+  # Set a type, such as LoadBalancer, to create one Service per global node. Edges at other sites connect to these Services.
+  servicePerNode: {type: "", annotations: {}}
   disruptionBudget: true
+  # Set "from" to restrict the web port, and "federationFrom" to restrict the port that edges connect to.
   networkPolicy: {enabled: true, from: [], federationFrom: []}
   nodeSelector: {}
   tolerations: []
@@ -68,16 +95,22 @@ globalNode:
   volumes: []
   volumeMounts: []
 
-serviceMonitor: # of Prometheus Operator
+# Creates ServiceMonitors so that Prometheus Operator scrapes the pods.
+serviceMonitor:
   enabled: false
   labels: {}
   interval: ""
-  edgeAuth: {} # the endpoint's basicAuth, if edge.webConfig has users
-  edgeTlsConfig: {} # the endpoint's tlsConfig, if edge.webConfig enables TLS
-  globalAuth: {} # the same two settings for global nodes
+  # The basicAuth settings for scraping the edges. Required if edge.webConfig defines users.
+  edgeAuth: {}
+  # The tlsConfig settings for scraping the edges. Required if edge.webConfig enables TLS.
+  edgeTlsConfig: {}
+  # The basicAuth and tlsConfig settings for scraping the global nodes.
+  globalAuth: {}
   globalTlsConfig: {}
 
+# Creates a PrometheusRule with the alerting rules that monitor tocsin itself.
 prometheusRule:
   enabled: false
   labels: {}
-  runbooks: "" # where people can read docs/operate
+  # URL at which you publish the directory docs/operate. It is used for the runbook links in the alerts.
+  runbooks: ""

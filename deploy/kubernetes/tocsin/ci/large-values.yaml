@@ -1,4 +1,4 @@
-# A site's edges and the global nodes in one cluster, with everything that can be set.
+# Runs the edges of one site and the global nodes in the same cluster, and sets every available value.
 image:
   tag: "0.1.0"
   pullPolicy: Always

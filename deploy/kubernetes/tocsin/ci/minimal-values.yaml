@@ -1,4 +1,4 @@
-# One edge, as a plain Alertmanager that forgets at a move.
+# Runs one edge as a standalone Alertmanager. It has no persistent volume, so it loses its data when the pod is replaced.
 edge:
   replicas: 1
   persistence: {enabled: false}

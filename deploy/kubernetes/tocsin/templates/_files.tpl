@@ -22,7 +22,7 @@
 {{- toYaml $file }}
 {{- end }}
 
-{{/* /etc/tocsin, but what the user's own Secret has of it. */}}
+{{/* The files in /etc/tocsin, except for those that come from configSecret. */}}
 {{- define "tocsin.files" -}}
 {{- $name := include "tocsin.name" . }}
 {{- if not .v.configSecret }}

@@ -1,4 +1,4 @@
-{{/* A tier is (dict "root" $ "tier" "edge" "v" .Values.edge), or the same of "global" with .Values.globalNode. */}}
+{{/* Most helpers take (dict "root" $ "tier" "edge" "v" .Values.edge), or the equivalent with "global" and .Values.globalNode. */}}
 
 {{- define "tocsin.fullname" -}}
 {{- $name := .Release.Name }}
@@ -8,7 +8,7 @@
 {{- $name | trunc 40 | trimSuffix "-" }}
 {{- end }}
 
-{{/* Of the StatefulSet; its pods are NAME-0, NAME-1 … */}}
+{{/* The name of the StatefulSet. Its pods are named NAME-0, NAME-1 and so on. */}}
 {{- define "tocsin.name" -}}
 {{ include "tocsin.fullname" .root }}-{{ .tier }}
 {{- end }}
@@ -30,7 +30,7 @@ helm.sh/chart: {{ .root.Chart.Name }}-{{ .root.Chart.Version | replace "+" "_" }
 {{ index (dict "edge-web" 9093 "edge-mesh" 9094 "global-web" 9193 "global-mesh" 9194 "global-federation" 9195) (join "-" .) }}
 {{- end }}
 
-{{/* Whether the pods have certificates of the federation: "true" or "". */}}
+{{/* Returns "true" if the pods need federation certificates, and "" otherwise. */}}
 {{- define "tocsin.federated" -}}
 {{- if or (eq .tier "global") .v.site }}true{{ end }}
 {{- end }}
@@ -43,7 +43,7 @@ helm.sh/chart: {{ .root.Chart.Name }}-{{ .root.Chart.Version | replace "+" "_" }
 {{- end }}
 {{- end }}
 
-{{/* {name, url} of each of them, for a port. */}}
+{{/* The name and URL of each global node in this release, for the given scheme and port. */}}
 {{- define "tocsin.globals" -}}
 {{- $name := include "tocsin.name" (dict "root" .root "tier" "global") }}
 {{- range $i, $node := include "tocsin.globalNames" .root | fromYamlArray }}
@@ -52,7 +52,7 @@ helm.sh/chart: {{ .root.Chart.Name }}-{{ .root.Chart.Version | replace "+" "_" }
 {{- end }}
 {{- end }}
 
-{{/* Of all paths that are served. */}}
+{{/* The prefix of all HTTP paths, taken from externalUrl. */}}
 {{- define "tocsin.prefix" -}}
 {{- with .v.externalUrl }}{{ (urlParse .).path | trimSuffix "/" }}{{ end }}
 {{- end }}

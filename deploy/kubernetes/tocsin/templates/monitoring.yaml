@@ -33,7 +33,7 @@ spec:
       tlsConfig:
         {{- toYaml . | nindent 8 }}
       {{- end }}
-      relabelings: # the names that rules and dashboards ask for
+      relabelings: # The alerting rules and dashboards depend on these labels.
         - {targetLabel: job, replacement: tocsin-{{ $tier }}}
         {{- if and (eq $tier "edge") $v.site }}
         - {targetLabel: site, replacement: {{ $v.site }}}

@@ -23,7 +23,7 @@ spec:
   ports:
     - {name: web, port: {{ $web }}, targetPort: web}
 ---
-# One name for each pod, also while it is not ready: its peers must find it to become so.
+# Gives each pod a DNS name even before it is ready, because the pods must find each other to become ready.
 apiVersion: v1
 kind: Service
 metadata:

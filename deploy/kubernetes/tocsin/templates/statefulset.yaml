@@ -142,7 +142,7 @@ spec:
             {{- end }}
             - {name: mesh-tcp, containerPort: {{ $mesh }}}
             - {name: mesh-udp, containerPort: {{ $mesh }}, protocol: UDP}
-          {{- /* The start may read a large store; a failing readiness alone never restarts a pod. */}}
+          {{- /* The startup probe allows time to load a large database. A failing readiness probe does not restart the pod. */}}
           {{- range $probe, $s := dict "startupProbe" (list "healthy" 5 120) "livenessProbe" (list "healthy" 15 4) "readinessProbe" (list "ready" 5 3) }}
           {{ $probe }}:
             {{- if or $needsCertificate $needsPassword }}
