@@ -9,6 +9,7 @@ import re
 import shutil
 import subprocess
 import sys
+import textwrap
 
 import pytest
 import yaml
@@ -75,10 +76,14 @@ def known_only(values, known, at=""):
         known_only(below, known[key], f"{at}.{key}")
 
 
+def guide_values():
+    """Returns the guide's examples of values for this chart. The guide also has one for kube-prometheus-stack."""
+    blocks = re.findall(r"```yaml\n( *# values.yaml\n.*?)```", read(ROOT, "docs/operate/kubernetes.md"), re.DOTALL)
+    return [values for values in (yaml.safe_load(textwrap.dedent(text)) for text in blocks) if "alertmanager" not in values]
+
+
 def test_examples_have_no_other_values():
-    examples = [read(CHART, "ci", name) for name in os.listdir(f"{CHART}/ci")]
-    examples += re.findall(r"```yaml\n(.*?)```", read(ROOT, "docs/operate/kubernetes.md"), re.DOTALL)
-    ours = [v for v in map(yaml.safe_load, examples) if {"edge", "globalNode", "federation"} & set(v)]
+    ours = [yaml.safe_load(read(CHART, "ci", name)) for name in os.listdir(f"{CHART}/ci")] + guide_values()
     assert len(ours) > 5
     for values in ours:
         known_only(keys(values), known_values())
@@ -181,6 +186,15 @@ def objects_of(helm, folder, values):
     made = render(helm, str(folder / "values.yaml"))
     assert made.returncode == 0, made.stderr
     return Objects(o for o in yaml.safe_load_all(made.stdout) if o)
+
+
+def test_the_guides_values_render_in_the_order_of_the_guide(helm, tmp_path):
+    files = []
+    for values in guide_values():
+        files.append(tmp_path / f"{len(files)}.yaml")
+        files[-1].write_text(yaml.safe_dump(values))
+        made = render(helm, *files)
+        assert made.returncode == 0, (values, made.stderr)
 
 
 @pytest.mark.parametrize("web_config, edge, global_node", [
@@ -287,8 +301,7 @@ def test_its_pods_run_reload_and_page(helm, tmp_path):
 @pytest.mark.parametrize("tier", ["edge", "global"])
 def test_probes_and_scrapes_work_with_client_certificates_and_passwords(helm, tmp_path, tier):
     """Applies the example of the guide to each tier, with a password in addition."""
-    (example,) = [yaml.safe_load(text) for text in re.findall(r"```yaml\n(.*?)```", read(ROOT, "docs/operate/kubernetes.md"), re.DOTALL)
-                  if "globalTlsConfig" in text]
+    (example,) = [values for values in guide_values() if "globalTlsConfig" in values.get("serviceMonitor", {})]
     node, key = example["globalNode"], {"edge": "edge", "global": "globalNode"}[tier]
     node["webConfig"]["basic_auth_users"] = {"prometheus": crypt.crypt("secret", crypt.mksalt(crypt.METHOD_BLOWFISH, rounds=16))}
     monitor = {"enabled": True, f"{tier}TlsConfig": example["serviceMonitor"]["globalTlsConfig"],

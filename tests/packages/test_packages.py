@@ -1,11 +1,10 @@
-"""The packages on bare Debians, by what the pages say: docs/operate/setup.md is followed command by command for a hierarchy of two sites,
-which pages, is upgraded from packages of the released commit, and purged.
+"""Tests the packages on minimal Debian systems with the commands from the manual. One deployment follows docs/operate/setup.md, and another
+is upgraded from the released commit, backed up, restored and purged.
 
 It takes root, debootstrap, systemd-container, Debian's archive and half an hour, so it runs only with TOCSIN_LONG=1. PACKAGES and
 PACKAGES_BEFORE may name folders with packages that deploy/package has made; otherwise it makes them."""
 import collections
 import contextlib
-import crypt
 import datetime
 import json
 import os
@@ -13,20 +12,22 @@ import re
 import shutil
 import subprocess
 import tarfile
+import textwrap
 import threading
 import time
 
 import pytest
 import told
+import yaml
 from cluster import Receiver, request, wait_for
 from hosts import ROOT, Host, Machine, Tree, debootstrap, debs, netns, own_mounts
 
 pytestmark = pytest.mark.skipif(os.environ.get("TOCSIN_LONG") != "1", reason="TOCSIN_LONG=1 installs the packages on bare Debians")
 FOLDER = os.path.abspath(os.environ.get("DRILL", os.path.join(ROOT, "build/drill")))
 RELEASED = "d703e0e"  # it has no packaging of its own: that of today is put beside its sources
-SITES, GLOBALS = ["fra1", "ams1"], ["g1", "g2", "g3"]
+SITES, GLOBALS = ["fra1", "ams1"], ["g1", "g2"]
+EDGES = ["e1", "e2"]
 PORT = 8080  # of the receiver
-PASSWORD = "correct horse"
 PATIENCE_S = 180
 
 
@@ -90,15 +91,27 @@ def tree(name, below, folder, later, *packages, kind=Tree, more=()):
     return t
 
 
-# ---- pages ----
+# ---- following the guides ----
 
-def blocks(page, heading):
-    """The blocks of code below a heading: [(language, text)]."""
-    with open(os.path.join(ROOT, "docs/operate", page), encoding="utf-8") as f:
-        text = f.read()
-    begin = text.index(f"\n## {heading}")
-    end = text.find("\n## ", begin + 1)
-    return re.findall(r"^```(\w*)\n(.*?)^```$", text[begin:end if end > 0 else None], re.MULTILINE | re.DOTALL)
+def blocks(guide, heading, language):
+    """Returns the code blocks in that language between a heading and the next one."""
+    with open(os.path.join(ROOT, "docs/operate", guide), encoding="utf-8") as f:
+        section = re.search(rf"^##+ (?:\d\. )?{re.escape(heading)}\n(.*?)(?=^##+ |\Z)", f.read(), re.MULTILINE | re.DOTALL)[1]
+    return [textwrap.dedent(text) for text in re.findall(rf"^ *```{language}\n(.*?)^ *```$", section, re.MULTILINE | re.DOTALL)]
+
+
+def commands(guide, heading):
+    return blocks(guide, heading, "sh")[0]
+
+
+def merged(old, new):
+    return old | {key: merged(old.get(key), value) for key, value in new.items()} if isinstance(old, dict) else new
+
+
+def edit(host, path, example="{}", remove=()):
+    """Merges an example into a YAML file, and removes top-level keys from it."""
+    config = merged(yaml.safe_load(host.read(path)), yaml.safe_load(example))
+    host.write(path, yaml.safe_dump({key: value for key, value in config.items() if key not in remove}, sort_keys=False))
 
 
 def web_certificates(folder, names):
@@ -115,77 +128,135 @@ def web_certificates(folder, names):
             "-days", "30", "-extfile", "san")
 
 
-class Hierarchy:
-    """Two sites and three global nodes, set up by the page."""
+# The hosts have no SSH server, so these shell functions record their arguments for Deployment.run.
+RECORD_SSH = """\
+record() { { printf '%s\\t' "$@"; echo; } >>/root/recorded; }
+scp() { record scp "$@"; }
+ssh() { record ssh "$@"; }
+"""
 
-    def __init__(self, net, edge, globe, names):
-        self.net, self.folder = net, os.path.join(FOLDER, "trees")
-        self.desk = Host(self.folder, "desk", edge.layers, net, names)
-        self.trust(self.desk)
-        self.desk.run(f"cd /root\n{blocks('setup.md', '2. Certificates')[0][1]}")
-        self.globals = [self.make_global(g, globe, names) for g in GLOBALS]
-        self.edges = [self.make_edge(s, e, edge, names) for s in SITES for e in ("e1", "e2")]
-        self.log_in(self.desk)
 
-    def trust(self, host):
-        shutil.copy(os.path.join(self.folder, "trusted.crt"), host.path("/usr/local/share/ca-certificates"))
-        host.run("update-ca-certificates")
+class Deployment:
+    """The admin machine and the nodes of the setup guide. The admin machine always has the new tocsinctl."""
+
+    def __init__(self, name, net, bare, packages, new, hosts):
+        self.net, self.folder, self.hosts, self.nodes = net, os.path.join(FOLDER, "trees", name), hosts, {}
+        self.names = {self.dns_name(host): net.address(host) for host in net.hosts} | {"tocsin.example.org": net.address("g1")}
+        self.layers = {kind: tree(f"{name}-{kind}", [bare], packages, new, f"tocsin-{kind}", "tocsinctl") for kind in ("edge", "global")}
+        admin = tree(f"{name}-admin", [bare], new, new, "tocsinctl", more=["ca-certificates"])
+        self.admin = Host(self.folder, "admin", admin.layers, net, self.names)
+        self.globals = [self.add_host(node, "global") for node in GLOBALS]
+        self.edges = [self.add_host(f"{site}-{edge}", "edge") for site in SITES for edge in EDGES]
+
+    @staticmethod
+    def dns_name(host):
+        return ".".join([*reversed(host.split("-")), "example.org"])
+
+    def add_host(self, name, kind):
+        host = self.nodes[self.dns_name(name)] = Host(self.folder, name, self.layers[kind].layers, self.net, self.names)
+        os.makedirs(host.path("/var/log/units"))
+        self.hosts.append(host)
+        return host
+
+    def run(self, script, directory="/root"):
+        """Runs a script on the admin machine, and then carries out its scp and ssh commands in order."""
+        def path(argument):
+            host, _, name = argument.removeprefix("root@").rpartition(":")
+            return self.nodes[host].path(os.path.join("/root", name)) if host else self.admin.path(os.path.join(directory, name))
+
+        self.admin.write("/root/recorded", "")
+        self.admin.run(f"{RECORD_SSH}cd {directory}\n{script}")
+        for line in self.admin.read("/root/recorded").splitlines():
+            program, *arguments = line.removesuffix("\t").split("\t")
+            if program == "scp":
+                subprocess.run(["cp", "-r", *(path(a) for a in arguments if not a.startswith("-"))], check=True)
+            else:
+                self.nodes[arguments[0].removeprefix("root@")].run(f"cd /root\n{arguments[1]}")
+
+    def generate(self):
+        script, found = re.subn(r"--email \S+ --smtp \S+", f"--webhook http://{netns.HUB}:{PORT}/alice",
+                                commands("setup.md", "Generate the configuration"))
+        assert found
+        self.run(script)
+
+    def start(self):
+        for script in blocks("setup.md", "Install and start the nodes", "sh"):
+            self.run(script)
 
     def log_in(self, host):
-        settings = blocks("setup.md", "5. Try it")[0][1].replace("PASSWORD", PASSWORD.replace(" ", "%20"))
+        """Configures tocsinctl on a node, using only settings that the released version supports."""
+        trust(host, self.admin.path("/root/tocsin/pki/ca.pem"))
+        password = self.admin.read("/root/tocsin/config/password").strip()
         os.makedirs(host.path("/root/.config/tocsin"))
-        host.write("/root/.config/tocsin/tocsinctl.yml", settings)
+        host.write("/root/.config/tocsin/tocsinctl.yml", f"global.url: https://alice:{password}@g1.example.org:9193\n")
 
-    def bring(self, host, *names):
-        for name in names:
-            shutil.copy(self.desk.path(f"/root/{name}"), host.path("/root"))
-        host.run(f"cd /root; install -m 0640 -t /etc/tocsin {' '.join(os.path.basename(n) for n in names)}")
+    def use_trusted_certificate(self):
+        heading = "Use a trusted web certificate"
+        copy, reload = blocks("setup.md", heading, "sh")
+        web, web_url, settings = blocks("setup.md", heading, "yaml")
+        web_certificates(self.admin.path("/root"), [f"{name}.example.org" for name in (*GLOBALS, "g3", "tocsin")])
+        trust(self.admin, self.admin.path("/root/trusted.crt"))
+        self.run(copy)
+        for host in self.globals:
+            edit(host, "/etc/tocsin/web.yml", web)
+            edit(host, "/etc/tocsin/global.yml", web_url)
+            host.run(reload)
+        edit(self.admin, "/root/.config/tocsin/tocsinctl.yml", settings, remove=["ca"])
 
-    def make_global(self, node, layer, names):
-        host = Host(self.folder, node, layer.layers, self.net, names)
-        self.trust(host)
-        self.bring(host, "pki/ca.pem", "pki/ca.crl", f"pki/global.{node}.pem", f"pki/global.{node}.key", "cluster.key")
-        (_, self.web_url), (_, web), (_, flags), (_, start) = blocks("setup.md", "3. Global nodes")
-        config = blocks("configuration.md", "The global tier: global.yml")[0][1]
-        config = re.sub(r"^globals:\n(  - .*\n)*", "globals:\n" + "".join(
-            f'  - {{name: {g}, url: "https://{g}.example.org:9193"}}\n' for g in GLOBALS), config, flags=re.MULTILINE)
-        host.write("/etc/tocsin/global.yml", re.sub(r"https://(pager|chat)\.example\.org", f"http://{netns.HUB}:{PORT}", config))
-        hashed = crypt.crypt(PASSWORD, crypt.mksalt(crypt.METHOD_BLOWFISH, rounds=16))
-        host.write("/etc/tocsin/web.yml", re.sub(r"ann: .*", f"ann: {hashed}", web))
-        for name in ("web.pem", "web.key"):
-            shutil.copy(os.path.join(self.folder, name), host.path("/etc/tocsin"))
-        host.run("chgrp tocsin /etc/tocsin/*; chmod 0640 /etc/tocsin/web.key")
-        host.write("/etc/default/tocsin-global", flags.replace("https://g1", f"https://{node}").replace("global.g1", f"global.{node}"))
-        host.run(start)
-        return host
+    def add_site(self):
+        issue, flags, start = blocks("setup.md", "Add a site", "sh")
+        (federation,) = blocks("setup.md", "Add a site", "yaml")
+        added = {edge: self.add_host(f"nyc1-{edge}", "edge") for edge in EDGES}
+        self.run(issue, "/root/tocsin")
+        first_line, other_lines = flags.split("\n", 1)
+        for edge, host in added.items():
+            host.write("/etc/tocsin/federation.yml", federation.replace("edge.e1", f"edge.{edge}"))
+            host.write("/etc/default/tocsin-edge", f"{first_line.replace('e1', edge)}\n{other_lines}")
+            host.run(start)
+        self.edges += added.values()
 
-    def make_edge(self, site, node, layer, names):
-        host = Host(self.folder, f"{site}-{node}", layer.layers, self.net, names)
-        self.bring(host, "pki/ca.pem", "pki/ca.crl", f"pki/site.{site}.edge.{node}.pem", f"pki/site.{site}.edge.{node}.key")
-        (_, federation), (_, flags), (_, start) = blocks("setup.md", "4. Edges")[:3]
-        own = host.read("/usr/share/doc/tocsin-edge/examples/alertmanager.yml")
-        host.write("/etc/tocsin/alertmanager.yml", own.replace("https://chat.example.org", f"http://{netns.HUB}:{PORT}"))
-        host.write("/etc/tocsin/federation.yml", federation.replace("fra1", site).replace("edge.e1", f"edge.{node}"))
-        host.write("/etc/default/tocsin-edge", flags.replace("fra1", site).replace("peer-name=e1", f"peer-name={node}"))
-        host.run(start)
-        return host
+    def add_global_node(self):
+        issue, flags, start = blocks("setup.md", "Add a global node", "sh")
+        global_nodes, uplink = blocks("setup.md", "Add a global node", "yaml")
+        added = self.add_host("g3", "global")
+        for host in self.globals:
+            edit(host, "/etc/tocsin/global.yml", global_nodes)
+        self.run(issue, "/root/tocsin")
+        self.run("scp web.pem web.key root@g3.example.org:/etc/tocsin/")
+        added.write("/etc/default/tocsin-global", flags)
+        added.run(start)
+        for host in self.globals:
+            host.run("""sed -i 's/^ARGS="/&--cluster.peer=g3.example.org:9194 /' /etc/default/tocsin-global""")
+            host.run("systemctl restart tocsin-global")
+        for host in self.edges:
+            edit(host, "/etc/tocsin/federation.yml", uplink)
+            host.run("systemctl reload tocsin-edge")
+        self.globals.append(added)
+
+
+def network(sites, global_nodes):
+    return netns.Net(["admin", *global_nodes, *(f"{site}-{edge}" for site in sites for edge in EDGES)])
+
+
+def trust(host, certificate):
+    shutil.copy(certificate, host.path("/usr/local/share/ca-certificates/trusted.crt"))
+    host.run("update-ca-certificates")
 
 
 def back_up_and_restore(host, kind):
-    """By the page; what its timer does every hour is done now."""
-    switch_on, bring_back = (text.replace("tocsin-edge", kind) for _, text in blocks("recovery.md", "Backups"))
-    host.run(switch_on)
+    """Follows the backup guide, but starts the backup without waiting for the timer."""
+    host.run(commands("backup.md", "Enable hourly backups").replace("tocsin-edge", kind))
     host.run(f"systemctl start tocsin-backup@{kind}")
     assert "verified successfully" in host.read(f"/var/log/units/tocsin-backup@{kind}.service.log")
-    host.run(bring_back)
+    host.run(commands("backup.md", "Restore a backup").replace("tocsin-edge", kind))
 
 
-def renew_by_timer(desk):
-    """By the page; nothing is copied here."""
-    switch_on = blocks("tls.md", "Renew")[2][1]
-    desk.write("root/push", '#!/bin/sh -e\ntest -s "$TOCSIN_CERT"\necho "brought to $TOCSIN_SITE/$TOCSIN_NODE"\n', 0o755)
-    desk.run(f"cd /root\ntocsinctl pki issue site fra1/e1 --dir pki --days 9\n{switch_on}")
-    desk.run("systemctl start tocsin-pki-renew")
+def renew_by_timer(admin, directory):
+    """Follows the TLS guide for the CA in that directory, with a push script that copies nothing and needs no SSH key."""
+    _, create_user, _, _, enable = blocks("tls.md", "Renew certificates", "sh")
+    admin.write(f"{directory}/push", '#!/bin/sh -e\ntest -s "$TOCSIN_CERT"\necho "pushed to $TOCSIN_SITE/$TOCSIN_NODE"\n')
+    admin.run(f"cd {directory}\ntocsinctl pki issue site fra1/e1 --days 9\n{create_user}{enable}")
+    admin.run("systemctl start tocsin-pki-renew")
 
 
 def upgrade(host, folder, *names):
@@ -193,71 +264,98 @@ def upgrade(host, folder, *names):
     host.run(f"apt-get install -qq -y {' '.join(files)}")
 
 
-def held(desk):
-    """The sites whose paging duty a global node has."""
-    return set(re.findall(r"^(\w+) .* g[123] ", desk.run("tocsinctl sites", check=False)[1], re.MULTILINE))
+def held(client, options=""):
+    """Returns the sites for which a global node has paging duty."""
+    return set(re.findall(r"^(\w+) .* g[123] ", client.run(f"tocsinctl sites {options}", check=False)[1], re.MULTILINE))
 
 
-def incidents(desk):
-    return [line.split() for line in desk.run("tocsinctl incidents list").splitlines()[1:]]
+def incidents(client):
+    return [line.split() for line in client.run("tocsinctl incidents list").splitlines()[1:]]
 
 
 def pages_of(receiver, name):
     return [r for r in receiver.pages() if name in str(r["body"]) and r["body"]["status"] == "firing"]
 
 
-def fire(desk, name):
-    desk.run(f"tocsinctl --alertmanager.url=http://e1.fra1.example.org:9093 alert add alertname={name} severity=critical")
+def fire(client, name, site="fra1"):
+    client.run(f"tocsinctl --alertmanager.url=http://e1.{site}.example.org:9093 alert add alertname={name} severity=critical")
 
 
-def test_a_hierarchy_by_the_page_is_upgraded_and_removed(bare, new, hosts):
+def test_the_setup_guide_gives_a_deployment_that_pages_and_grows(bare, new, hosts):
+    all_sites = {*SITES, "nyc1"}
+    with network(all_sites, [*GLOBALS, "g3"]) as net:
+        with net.inside():
+            receiver = Receiver(PORT, os.path.join(FOLDER, "guide-pages.jsonl"), host=netns.HUB)
+        d = Deployment("guide", net, bare, new, new, hosts)
+        d.generate()
+        d.start()
+        wait_for("paging duty for both sites", PATIENCE_S, lambda: held(d.admin) == set(SITES), every=2)
+        send, acknowledge = blocks("setup.md", "Send a test page", "sh")
+        d.run(send)
+        wait_for("the test page", PATIENCE_S, lambda: pages_of(receiver, "TestPage"))
+        d.run(acknowledge)
+        assert next(i for i in incidents(d.admin) if "TestPage" in i)[1] == "acknowledged"
+
+        d.use_trusted_certificate()
+        d.add_site()
+        d.add_global_node()
+        for options in ("", "--global.url=https://g3.example.org:9193"):
+            wait_for("paging duty for all sites", PATIENCE_S, lambda o=options: held(d.admin, o) == all_sites, every=2)
+        fire(d.admin, "Second", "nyc1")
+        wait_for("a page for the new site", PATIENCE_S, lambda: pages_of(receiver, "Second"))
+        assert "https://tocsin.example.org:9193" in str(pages_of(receiver, "Second"))
+        assert len(pages_of(receiver, "TestPage")) == 1
+
+        renew_by_timer(d.admin, "/root/tocsin")
+        assert "pushed to fra1/e1" in d.admin.read("/var/log/units/tocsin-pki-renew.service.log")
+        receiver.close()
+
+
+def test_a_released_deployment_is_upgraded_restored_and_removed(bare, new, hosts):
     old = package("PACKAGES_BEFORE", "" if os.environ.get("PACKAGES_BEFORE") else released_with_packaging(), "HEAD")
-    edge, globe = (tree(f"{kind}-layer", [bare], old, new, f"tocsin-{kind}", "tocsinctl") for kind in ("edge", "global"))
-    with netns.Net(["desk", *GLOBALS, *(f"{s}-{e}" for s in SITES for e in ("e1", "e2"))]) as net:
-        names = {f"{g}.example.org": net.address(g) for g in GLOBALS}
-        names |= {f"{e}.{s}.example.org": net.address(f"{s}-{e}") for s in SITES for e in ("e1", "e2")}
-        names["tocsin.example.org"] = net.address("g1")
-        web_certificates(os.path.join(FOLDER, "trees"), [*(f"{g}.example.org" for g in GLOBALS), "tocsin.example.org"])
+    with network(SITES, GLOBALS) as net:
         with net.inside():
             receiver = Receiver(PORT, os.path.join(FOLDER, "pages.jsonl"), host=netns.HUB)
-        h = Hierarchy(net, edge, globe, names)
-        hosts += h.edges + h.globals
+        d = Deployment("upgrade", net, bare, old, new, hosts)
+        d.generate()
+        # The released version has no users, schedules or standby.
+        for host in d.globals:
+            edit(d.admin, f"/root/tocsin/{host.name}/global.yml",
+                 "teams: [{name: root, escalation_policy: default, roles: {primary: webhook}}]", remove=["users", "schedules"])
+        for host in d.edges:
+            edit(d.admin, f"/root/tocsin/{host.name}/federation.yml", remove=["standby", "receivers"])
+        d.start()
+        client = d.edges[-1]  # Its tocsinctl is upgraded together with the nodes.
+        d.log_in(client)
 
-        wait_for("both sites' paging duty to be held", PATIENCE_S, lambda: held(h.desk) == set(SITES), every=2)
-        fire(h.desk, "Drill")
+        wait_for("paging duty for both sites", PATIENCE_S, lambda: held(client) == set(SITES), every=2)
+        fire(client, "Drill")
         wait_for("the page", PATIENCE_S, lambda: pages_of(receiver, "Drill"))
-        drill = next(i for i in incidents(h.desk) if "Drill" in i)[0]
-        h.desk.run(f"tocsinctl incidents ack {drill}")
-        silence = h.desk.run("tocsinctl --alertmanager.url=http://e1.fra1.example.org:9093 silence add alertname=Muted --comment=x").strip()
+        drill = next(i for i in incidents(client) if "Drill" in i)[0]
+        client.run(f"tocsinctl incidents ack {drill}")
+        silence = client.run("tocsinctl --alertmanager.url=http://e1.fra1.example.org:9093 silence add alertname=Muted --comment=x").strip()
 
-        for host in hosts:
-            kind = "tocsin-global" if host in h.globals else "tocsin-edge"
+        for host in d.edges + d.globals:
+            kind = "tocsin-global" if host in d.globals else "tocsin-edge"
             pid = host.read(f"/run/units/{kind}.service")
-            if host in h.globals:  # this key is younger than the released version
-                host.write("/etc/tocsin/global.yml", host.read("/etc/tocsin/global.yml") + h.web_url)
             upgrade(host, new, kind, "tocsinctl")
-            assert host.read(f"/run/units/{kind}.service") != pid  # it was restarted
-        wait_for("the silence", PATIENCE_S, lambda: silence in h.desk.run(
+            assert host.read(f"/run/units/{kind}.service") != pid  # The upgrade restarted the service.
+        wait_for("the silence", PATIENCE_S, lambda: silence in client.run(
             "tocsinctl --alertmanager.url=http://e1.fra1.example.org:9093 silence query -q"), every=1)
-        wait_for("the duty again", PATIENCE_S, lambda: held(h.desk) == set(SITES), every=2)
-        assert next(i for i in incidents(h.desk) if i[0] == drill)[1] == "acknowledged"
-        fire(h.desk, "Second")
+        wait_for("paging duty after the upgrade", PATIENCE_S, lambda: held(client) == set(SITES), every=2)
+        assert next(i for i in incidents(client) if i[0] == drill)[1] == "acknowledged"
+        fire(client, "Second")
         wait_for("the second page", PATIENCE_S, lambda: pages_of(receiver, "Second"))
-        assert h.web_url.split()[1] in str(pages_of(receiver, "Second"))
         assert len(pages_of(receiver, "Drill")) == 1
 
-        upgrade(h.desk, new, "tocsin-edge", "tocsinctl")
-        renew_by_timer(h.desk)
-        assert "brought to fra1/e1" in h.desk.read("/var/log/units/tocsin-pki-renew.service.log")
-        for host, kind in ((h.edges[0], "tocsin-edge"), (h.globals[0], "tocsin-global")):
-            h.trust(host)
-            h.log_in(host)
+        for host, kind in ((d.edges[0], "tocsin-edge"), (d.globals[0], "tocsin-global")):
+            d.log_in(host)
             back_up_and_restore(host, kind)
-            wait_for("the duty after the restore", PATIENCE_S, lambda: held(h.desk) == set(SITES), every=2)
-        assert next(i for i in incidents(h.desk) if i[0] == drill)[1] == "acknowledged"
+            wait_for("paging duty after the restore", PATIENCE_S, lambda: held(client) == set(SITES), every=2)
+        assert next(i for i in incidents(client) if i[0] == drill)[1] == "acknowledged"
         assert len(pages_of(receiver, "Drill")) == len(pages_of(receiver, "Second")) == 1
 
-        for host in (h.edges[0], h.globals[0]):
+        for host in (d.edges[0], d.globals[0]):
             host.run("apt-get remove -qq -y 'tocsin*'")
             assert host.run("ls /etc/tocsin") and host.run("ls /var/lib/tocsin-*/tocsin.db")
             host.run("apt-get purge -qq -y 'tocsin*'")
@@ -300,11 +398,11 @@ def test_systemd_runs_the_units_as_they_ship(bare, new):
         for name, flags in (("tocsin-edge", "--cluster.listen-address="), ("tocsin-global", FEDERATION)):
             m.write(f"/etc/default/{name}", f'ARGS="{flags}"\n')
             m.run(f"systemctl enable --now {name}")
-            m.run(blocks("recovery.md", "Backups")[0][1].replace("tocsin-edge", name))
+            m.run(commands("backup.md", "Enable hourly backups").replace("tocsin-edge", name))
             m.run(f"systemctl start tocsin-backup@{name}")
             assert "verified successfully" in m.run(f"journalctl --no-pager -u tocsin-backup@{name}")
-        renew_by_timer(m)
-        assert "brought to fra1/e1" in m.run("journalctl --no-pager -u tocsin-pki-renew")
+        renew_by_timer(m, "/root")
+        assert "pushed to fra1/e1" in m.run("journalctl --no-pager -u tocsin-pki-renew")
         assert timers(m) == TIMERS
 
         before = m.run("systemctl show -p MainPID tocsin-edge tocsin-global")

@@ -1,5 +1,5 @@
-"""Debian's nginx in front of daemons, with the snippets of docs/on-call/web-interface.md. The package is fetched and unpacked into $FETCHED; nothing
-is installed."""
+"""Runs Debian's nginx in front of the daemons, with the examples from docs/operate/reverse-proxy.md. The package is unpacked into $FETCHED
+instead of being installed."""
 from __future__ import annotations
 
 import os
@@ -20,9 +20,9 @@ def fetch() -> str:
     return os.path.join(folder, "nginx/usr/sbin/nginx")
 
 
-def snippet(page: str, title: str, **words: str) -> str:
-    """The nginx snippet below that heading, with other words in the place of its own."""
-    text = (ROOT / "docs/operate" / page).read_text().split(f"\n{title}\n", 1)[1]
+def snippet(title: str, **words: str) -> str:
+    """Returns the guide's first nginx example below that heading, with the given replacements."""
+    text = (ROOT / "docs/operate/reverse-proxy.md").read_text().split(f"\n{title}\n", 1)[1]
     found = re.search(r"```nginx\n(.*?)```", text, re.DOTALL)
     assert found, title
     made = found[1]

@@ -1,4 +1,4 @@
-"""Behind Debian's nginx, as docs/on-call/web-interface.md has it: people log in at the proxy, and both tiers act in their names."""
+"""Single sign-on with Debian's nginx, as described in docs/operate/reverse-proxy.md. Both tiers take the user name from the proxy."""
 from __future__ import annotations
 
 import http.client
@@ -18,7 +18,6 @@ from cluster import HOST, PASSWORD, USER, Cluster, free_port_base, request, wait
 from edge import GOOD, Edge
 
 SITE = "fra1"
-GUIDE = "../on-call/web-interface.md"  # relative to docs/operate
 PROXY = "auth_proxy: {networks: [127.0.0.1], user_header: X-Forwarded-User, logout_url: /oauth2/sign_out}\n"
 SILENCE = {"matchers": [{"name": "alertname", "value": "Disk", "isRegex": False}], "startsAt": "2020-01-01T00:00:00Z",
            "endsAt": "2090-01-01T00:00:00Z", "createdBy": "eve", "comment": "c"}
@@ -142,8 +141,8 @@ class Behind(Cluster):
     def server(self, name: str, port: int, stripped: bool) -> str:
         words = {"443 ssl": f"{HOST}:{port} ssl", "/etc/nginx/tocsin.example.org.pem": self.path("pki/global.g1.pem"),
                  "/etc/nginx/tocsin.example.org.key": self.path("pki/global.g1.key"), "127.0.0.1:4180": self.sign_on.address}
-        text = nginx.snippet(GUIDE, "## Behind a proxy", **words)
-        public = nginx.snippet(GUIDE, f"### Public paths of {'an edge' if '/' in name else 'a global node'}")
+        text = nginx.snippet("## Set up single sign-on with nginx", **words)
+        public = nginx.snippet(f"### Public paths of {'an edge' if '/' in name else 'a global node'}")
         text = text.replace("include /etc/nginx/tocsin-public.conf;", public)
         if stripped:  # and the node sees another Host, as nginx has it by itself
             text = text.replace("proxy_set_header Host $http_host;", "").replace("//tocsin/alerting/", "//tocsin/")

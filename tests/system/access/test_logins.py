@@ -10,6 +10,7 @@ import re
 import signal
 import ssl
 import subprocess
+import textwrap
 from collections.abc import Iterator
 from pathlib import Path
 
@@ -134,14 +135,18 @@ def test_removing_the_last_user_raises_an_alarm_and_opens_nothing(cluster: Clust
     wait_for("both alarms to resolve", 30, lambda: not any(alarms()))
 
 
+def prometheus_example(cluster: Cluster, guide: str) -> str:
+    """Returns the guide's prometheus.yml, with the edge and the password file of this cluster."""
+    (text,) = re.findall(r"```yaml\n( *# prometheus.yml\n.*?)```", (ROOT / "docs/operate" / guide).read_text(), re.DOTALL)
+    text = re.sub(r"e[12]\.fra1\.example\.org:9093", json.dumps(cluster.address(EDGE)), textwrap.dedent(text))
+    return text.replace("/etc/prometheus/tocsin.password", cluster.path("password"))
+
+
 def test_prometheus_without_a_password_raises_an_alarm_until_it_follows_the_guide(cluster: Cluster) -> None:
     fetched = os.path.abspath(os.environ["FETCHED"])
     os.makedirs(fetched, exist_ok=True)
     subprocess.run(["bash", "-ec", '. deploy/lib/packages.sh; fetch_prometheus "$1"', "fetch", fetched], check=True, cwd=ROOT)
-    guide = (ROOT / "docs/operate/setup.md").read_text()
-    guide = guide.replace("e1.fra1.example.org:9093, e2.fra1.example.org:9093", json.dumps(cluster.address(EDGE)))
-    guide = guide.replace("/etc/prometheus/tocsin.password", cluster.path("password"))
-    anonymous, with_password = re.findall(r"```yaml\n# prometheus.yml\n(.*?)```", guide, re.DOTALL)
+    anonymous, with_password = (prometheus_example(cluster, guide) for guide in ("setup.md", "authentication.md"))
     rules = "global: {evaluation_interval: 1s}\nrule_files: [rules.yml]\n"
     hashed = crypt.crypt("sesame", crypt.mksalt(crypt.METHOD_BLOWFISH, rounds=16))
     cluster.write("web.yml", Path(cluster.path("web.yml")).read_text() + f"  prometheus: {hashed}\n")
