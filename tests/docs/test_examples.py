@@ -61,7 +61,7 @@ def create_files(node, directory, pki):
             node[key] = str(sources[key])
         elif str(key).endswith("_file") and isinstance(value, str):
             node[key] = str(directory / key)
-            (directory / key).write_text("https://secret.example.org/0123456789abcdef")
+            (directory / key).write_text("host=db.example.org" if key == "dsn_file" else "https://secret.example.org/0123456789abcdef")
         elif key == "templates":
             node[key] = []
         else:
