@@ -1,6 +1,7 @@
 #include "global/core/api/silence_warnings.h"
 
 #include "global/core/sites/reported_alerts.h"
+#include "global/core/sites/site_liveness.h"
 #include "global/core/sites/stream_site_tables.h"
 
 #define SITES_NAMED_MAX 20
@@ -101,13 +102,13 @@ static bool selects_system_alerts(const struct matchers *m)
     return false;
 }
 
-/* Warns if the silence matches an alert at a silent site. The site's edges may keep paging until
- * they reconnect and receive the silence. */
+/* Warns if the silence matches an alert of a silent site or edge group. Its edges may keep paging
+ * until they reconnect and receive the silence. */
 static struct str unreachable_site_warning(const struct global *g, const struct matchers *m,
                                            struct arena *a)
 {
     for (const struct member *x = member_first(g); x != NULL; x = member_next(x)) {
-        if (member_stale(x) && x->stream->site->silent && matchers_match(m, x->s.labels))
+        if (member_stale(x) && group_silent(x->stream) && matchers_match(m, x->s.labels))
             return arena_fmt(a,
                              "site " STR_FMT " is unreachable, so its edges may continue to page "
                              "until they reconnect and receive this silence",

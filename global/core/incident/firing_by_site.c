@@ -41,6 +41,15 @@ const struct member *firing_index_next(const struct member *m)
     return next != NULL && next->stream->site == m->stream->site ? next : NULL;
 }
 
+const struct member *firing_index_next_group(const struct member *m)
+{
+    const struct member *next = m->stream->site->has_groups ? firing_index_next(m) : NULL;
+
+    while (next != NULL && stream_same_group(next->stream, m->stream))
+        next = firing_index_next(next);
+    return next;
+}
+
 static void add_member(struct incident *i, struct member *m, size_t at)
 {
     if (!is_site_at(i, at, m->stream->site)) {

@@ -14,3 +14,6 @@ void firing_index_set(struct incident *i, struct member *m, bool held);
 const struct member *firing_index_first(const struct incident *i, const struct site *site);
 /* Returns the next member of the same site that holds the incident open, or NULL. */
 const struct member *firing_index_next(const struct member *m);
+/* Like firing_index_next, but skips the following members of m's edge group. Members are not sorted
+ * by group, so a group can occur again later. */
+const struct member *firing_index_next_group(const struct member *m);

@@ -5,29 +5,31 @@
 #include "global/core/replication/mirrors.h"
 #include "global/core/replication/node_status.h"
 #include "global/core/sites/reported_alerts.h"
+#include "global/core/sites/site_liveness.h"
 
 #define LISTED_SITES_MAX 20
 
 static bool may_page_on_standby(const struct global *g, const struct incident *i,
-                                const struct site *site)
+                                const struct stream *s)
 {
-    return !mirror_confirmed_by_site(g, incident_id(i), site) &&
-           node_status_next_on_duty(g, str_from(site->name), NULL) == NULL;
+    return !mirror_confirmed_by_group(g, incident_id(i), s) && !node_status_group_on_duty(g, s);
 }
 
-/* Returns the next firing member after `after` whose site may keep paging on standby, or NULL. Pass
- * NULL to start. */
+/* Returns the next firing member after `after` whose group may keep paging on standby, or NULL.
+ * Pass NULL to start. */
 static const struct member *next_unreached(const struct global *g, const struct incident *i,
                                            const struct member *after)
 {
-    const struct site *seen = after != NULL ? after->stream->site : NULL;
+    const struct stream *seen = after != NULL ? after->stream : NULL;
     const struct member *m = after != NULL ? after : TAILQ_FIRST(&i->members);
 
     for (; m != NULL; m = TAILQ_NEXT(m, incident_link)) {
-        if (m->stream->site == seen || !member_holds_open(g, m) || member_suppressed(m))
+        if ((seen != NULL && seen->site == m->stream->site && stream_same_group(seen, m->stream)) ||
+            !member_holds_open(g, m) || member_suppressed(m))
             continue;
-        /* Skip further members of this site, because thousands of members come from a few sites. */
-        seen = m->stream->site;
+        /* Skip further members of this group, because thousands of members come from a few groups.
+         */
+        seen = m->stream;
         if (may_page_on_standby(g, i, seen))
             return m;
     }
@@ -40,7 +42,7 @@ enum propagation ack_propagation_status(const struct global *g, const struct inc
 
     for (const struct member *m = next_unreached(g, i, NULL); m != NULL;
          m = next_unreached(g, i, m)) {
-        if (!m->stream->site->silent)
+        if (!group_silent(m->stream))
             return PROPAGATION_PENDING;
         ret = PROPAGATION_CUT_OFF;
     }
@@ -55,7 +57,7 @@ bool ack_propagation_write_sites(const struct global *g, const struct incident *
 
     for (const struct member *m = next_unreached(g, i, NULL); m != NULL && n < LISTED_SITES_MAX;
          m = next_unreached(g, i, m)) {
-        bool skip = silent && !m->stream->site->silent;
+        bool skip = silent && !group_silent(m->stream);
 
         for (size_t k = 0; k < n; k++)
             skip |= listed[k] == m->stream->site;

@@ -1,6 +1,6 @@
 /* Determines whether an ack or a forced resolve on this node has reached all sites of an incident.
  * If a site's edges have not received it and no other global node has paging duty for the site,
- * those edges may keep paging on standby. */
+ * those edges may keep paging on standby. Each edge group of a site is checked separately. */
 #pragma once
 
 #include "common/base/base.h"

@@ -63,8 +63,8 @@ struct global_events {
     bool (*resolved_elsewhere)(const struct global *g, const struct member *m, struct arena *a);
     /* A site has become silent or has reconnected. */
     void (*on_site)(struct global *g, struct site *site, bool silent, struct out *out);
-    /* A request has arrived from one of the site's edges. */
-    void (*on_site_heard)(struct global *g, struct site *site, struct out *out);
+    /* A request has arrived from one of a site's edges. */
+    void (*on_site_heard)(struct global *g, const struct stream *s, struct out *out);
     /* The node that pages for the site may have changed. paging/ raises this event too. */
     void (*on_duty_change)(struct global *g, struct site *site, struct out *out);
     /* A clock is wrong, or is correct again. `site` is empty for this node's own clock. */

@@ -35,13 +35,36 @@ static bool needs_paging(const struct global *g, const struct member *m)
     return member_holds_open(g, m) && !member_suppressed(m) && stream_live(m->stream);
 }
 
-static bool site_needs_paging(const struct global *g, const struct firing_site *first)
+/* Iterates over one member that needs paging for each edge group of the site. Pass NULL as `after`
+ * to start. */
+static const struct member *next_group_to_page(const struct global *g,
+                                               const struct firing_site *first,
+                                               const struct member *after)
 {
-    for (const struct member *m = first->member; m != NULL; m = firing_index_next(m)) {
-        if (needs_paging(g, m))
-            return true;
+    const struct member *m = after != NULL ? firing_index_next_group(after) : first->member;
+
+    while (m != NULL && !needs_paging(g, m))
+        m = firing_index_next(m);
+    return m;
+}
+
+/* Adds the nodes that may have paging duty for the stream's edge group. Returns whether this node
+ * has it. */
+static bool add_group_candidates(const struct global *g, const struct stream *of, struct choice *c)
+{
+    const struct stream *s;
+    bool self = false;
+
+    TAILQ_FOREACH (s, &of->site->streams, site_link) {
+        struct str holder = duty_possible_holder(g, s);
+
+        if (!stream_same_group(s, of))
+            continue;
+        self |= duty_for_stream(g, s);
+        if (holder.n > 0 && !str_eq(holder, c->winner) && !str_eq_c(holder, node_name(g)))
+            add_candidate(c, holder);
     }
-    return false;
+    return self;
 }
 
 /* Returns whether `node` reports that it has paging duty for the site, which implies that it can
@@ -112,22 +135,11 @@ enum pager escalate_pager(const struct global *g, const struct incident *i, stru
             add_live_candidates(g, i, &c);
     }
     VEC_EACH (&i->firing_sites, const struct firing_site, first) {
-        const struct stream *s;
-
-        if (!site_needs_paging(g, first))
-            continue;
-        if (!self && duty_until(g, first->site) > node_now(g).mono_ms) {
-            self = true;
-            add_candidate(&c, str_from(node_name(g)));
-        }
-        TAILQ_FOREACH (s, &first->site->streams, site_link) {
-            struct str holder = duty_possible_holder(g, s);
-
-            if (holder.n > 0 && !str_eq(holder, c.winner) && !str_eq_c(holder, node_name(g)))
-                add_candidate(&c, holder);
-        }
+        for (const struct member *m = NULL; (m = next_group_to_page(g, first, m)) != NULL;)
+            self |= add_group_candidates(g, m->stream, &c);
     }
     if (self && i->system == NULL) {
+        add_candidate(&c, str_from(node_name(g)));
         add_remote_site_candidates(g, i, &c);
     } else if (incident_is_unreachable(g, i)) {
         c.winner = STR_EMPTY;
@@ -157,23 +169,26 @@ bool escalate_may_send(const struct global *g, const struct incident *i)
     if (i->system != NULL)
         return !node_context(g)->stopping && has_caught_up(g, i);
     VEC_EACH (&i->firing_sites, const struct firing_site, first) {
-        if (duty_until(g, first->site) > node_now(g).mono_ms + PAGE_TERM_MS &&
-            site_needs_paging(g, first))
-            return true;
+        for (const struct member *m = NULL; (m = next_group_to_page(g, first, m)) != NULL;) {
+            if (duty_until_for_group(g, m->stream) > node_now(g).mono_ms + PAGE_TERM_MS)
+                return true;
+        }
     }
     return !node_context(g)->stopping && incident_is_unreachable(g, i);
 }
 
 /* Returns whether another node may be entitled to page the incident too. A system incident needs no
- * paging duty, and the sites of a multi-site incident may have granted their duty to different
+ * paging duty, and the incident's sites or edge groups may have granted their duty to different
  * nodes. */
 static bool others_may_page(const struct global *g, const struct incident *i)
 {
     if (i->system != NULL)
         return !system_alert_local(i->system);
     VEC_EACH (&i->firing_sites, const struct firing_site, first) {
-        if (duty_until(g, first->site) <= node_now(g).mono_ms)
-            return true;
+        for (const struct member *m = first->member; m != NULL; m = firing_index_next_group(m)) {
+            if (duty_until_for_group(g, m->stream) <= node_now(g).mono_ms)
+                return true;
+        }
     }
     return false;
 }
@@ -207,7 +222,7 @@ static bool site_is_split(const struct global *g, const struct stream *of)
     const struct stream *s;
 
     TAILQ_FOREACH (s, &of->site->streams, site_link) {
-        if (strcmp(s->group, of->group) != 0 || !stream_live(s))
+        if (!stream_same_group(s, of) || !stream_live(s))
             continue;
         if (duty_for_stream(g, s))
             here = true;

@@ -13,8 +13,8 @@ struct incident;
 struct str;
 
 enum pager {
-    /* This node may not page, usually because it has no paging duty for any site where the incident
-     * is firing. */
+    /* This node may not page, usually because it has no paging duty for any edge group where the
+     * incident is firing. */
     PAGER_NONE,
     PAGER_OTHER, /* This node could page, but another node is preferred. */
     PAGER_SELF

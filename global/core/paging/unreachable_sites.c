@@ -20,7 +20,7 @@
 #define RECHECK_MS (2 * MS_PER_S)
 
 struct unreachable_sites {
-    size_t n;
+    bool any;              /* False if no group is unreachable. */
     int64_t check_mono_ms; /* When unreachable_run has to check the sites again. */
 };
 
@@ -36,29 +36,28 @@ void unreachable_sites_free(struct global *g)
 
 /* ---- detecting unreachable sites ---- */
 
-/* Returns when the site becomes silent, which is the latest deadline of its live streams. Those
- * deadlines already allow for a restart or a pause of this node. */
-static int64_t silent_mono(const struct site *site)
+/* Returns when the stream's group becomes silent, which is the latest deadline of its live streams.
+ * Those deadlines already allow for a restart or a pause of this node. */
+static int64_t silent_mono(const struct stream *of)
 {
     const struct stream *s;
     int64_t at = INT64_MIN / 2;
 
-    TAILQ_FOREACH (s, &site->streams, site_link) {
-        if (stream_live(s))
+    TAILQ_FOREACH (s, &of->site->streams, site_link) {
+        if (stream_live(s) && stream_same_group(s, of))
             at = max_i64(at, s->silence.at_ms);
     }
     return at;
 }
 
-/* Returns when the site will have been out of contact for a whole term of paging duty. After
+/* Returns when the group will have been out of contact for a whole term of paging duty. After
  * startup, a node waits for at least one term, so that it learns of acknowledgements before it
  * pages. */
-static int64_t unreachable_mono(const struct global *g, const struct site *site)
+static int64_t unreachable_mono(const struct global *g, const struct stream *of)
 {
     int64_t earlier_ms = max_i64(0, silent_after_ms(g) - DUTY_LEASE_MS);
 
-    return max_i64(silent_mono(site) - earlier_ms,
-                   node_context(g)->started_mono_ms + DUTY_LEASE_MS);
+    return max_i64(silent_mono(of) - earlier_ms, node_context(g)->started_mono_ms + DUTY_LEASE_MS);
 }
 
 static bool is_live(const struct global *g, struct str node)
@@ -79,39 +78,49 @@ static struct str first_live_node(const struct global *g)
     return first;
 }
 
-static struct str last_holder(const struct site *site)
+static struct str last_holder(const struct stream *of)
 {
     const struct stream *s, *last = NULL;
 
-    TAILQ_FOREACH (s, &site->streams, site_link) {
-        if (s->holder[0] != '\0' &&
+    TAILQ_FOREACH (s, &of->site->streams, site_link) {
+        if (s->holder[0] != '\0' && stream_same_group(s, of) &&
             (last == NULL || s->last_heard_mono_ms > last->last_heard_mono_ms))
             last = s;
     }
     return last != NULL ? str_from(last->holder) : STR_EMPTY;
 }
 
-/* Records which node pages for the unreachable site. An empty `pager` means that the site is
- * reachable. */
-static void set_pager(struct global *g, struct site *site, struct str pager, struct out *out)
+/* Records which node pages for the stream's unreachable group. An empty `pager` means that the
+ * group is reachable. */
+static void set_pager(struct global *g, const struct stream *of, struct str pager, struct out *out)
 {
-    if (str_eq_c(pager, site->unreachable_pager))
+    struct site *site = of->site;
+    bool changed = false;
+    struct stream *s;
+
+    TAILQ_FOREACH (s, &site->streams, site_link) {
+        if (!stream_same_group(s, of) || str_eq_c(pager, s->unreachable_pager))
+            continue;
+        (void)snprintf(s->unreachable_pager, sizeof(s->unreachable_pager), STR_FMT, STR_ARG(pager));
+        changed = true;
+    }
+    if (!changed)
         return;
-    node_unreachable_sites(g)->n += pager.n > 0;
-    node_unreachable_sites(g)->n -= site->unreachable_pager[0] != '\0';
-    (void)snprintf(site->unreachable_pager, sizeof(site->unreachable_pager), STR_FMT,
-                   STR_ARG(pager));
-    if (pager.n > 0)
+    node_unreachable_sites(g)->any |= pager.n > 0;
+    if (pager.n > 0 && site->has_groups)
+        OUT_LOG(out, LOG_WARN, "sites", "edge group is unreachable from all global nodes",
+                KV("site", site->name), KV("group", of->group), KV("paged_by", pager));
+    else if (pager.n > 0)
         OUT_LOG(out, LOG_WARN, "sites", "site is unreachable from all global nodes",
                 KV("site", site->name), KV("paged_by", pager));
     node_events(g)->on_duty_change(g, site, out);
 }
 
-static struct str choose_pager(const struct global *g, const struct site *site, struct str fallback)
+static struct str choose_pager(const struct global *g, const struct stream *of, struct str fallback)
 {
-    struct str holder = last_holder(site);
+    struct str holder = last_holder(of);
 
-    if (node_status_next_on_duty(g, str_from(site->name), NULL) != NULL)
+    if (node_status_group_on_duty(g, of))
         return STR("");
     return holder.n > 0 && is_live(g, holder) ? holder : fallback;
 }
@@ -120,6 +129,7 @@ int64_t unreachable_run(struct global *g, struct out *out)
 {
     struct unreachable_sites *t = node_unreachable_sites(g);
     struct str fallback;
+    bool any = false;
 
     if (site_first(g) == NULL)
         return TIME_NEVER;
@@ -127,61 +137,69 @@ int64_t unreachable_run(struct global *g, struct out *out)
         return t->check_mono_ms;
     fallback = first_live_node(g);
     t->check_mono_ms = node_now(g).mono_ms + min_i64(DUTY_LEASE_MS, silent_after_ms(g));
-    for (struct site *site = site_first(g); site != NULL; site = site_next(site)) {
-        int64_t at = unreachable_mono(g, site);
+    for (const struct stream *s = stream_first(g); s != NULL; s = stream_next(s)) {
+        int64_t at;
 
-        if (TAILQ_EMPTY(&site->streams)) { /* The site has been deleted. */
-            set_pager(g, site, STR(""), out);
+        if (!stream_is_first_of_group(s))
             continue;
-        }
+        at = unreachable_mono(g, s);
         if (at <= node_now(g).mono_ms) {
-            set_pager(g, site, choose_pager(g, site, fallback), out);
+            set_pager(g, s, choose_pager(g, s, fallback), out);
             at = node_now(g).mono_ms + RECHECK_MS;
         }
+        any |= s->unreachable_pager[0] != '\0';
         t->check_mono_ms = min_i64(t->check_mono_ms, at);
     }
+    t->any = any;
     return t->check_mono_ms;
 }
 
-/* Marks the site as reachable. Its edges may still have an acknowledgement to report, so no more
- * pages are sent until they grant paging duty. */
-void unreachable_on_contact(struct global *g, struct site *site, struct out *out)
+/* Marks the stream's group as reachable. Its edges may still have an acknowledgement to report, so
+ * no more pages are sent until they grant paging duty. */
+void unreachable_on_contact(struct global *g, const struct stream *s, struct out *out)
 {
-    set_pager(g, site, STR(""), out);
+    if (node_unreachable_sites(g)->any)
+        set_pager(g, s, STR(""), out);
 }
 
 /* ---- incidents at unreachable sites ---- */
 
-static bool has_unsuppressed(const struct firing_site *first)
+/* Iterates over one unsuppressed member for each edge group of the site. Pass NULL as `after` to
+ * start. */
+static const struct member *next_group(const struct firing_site *first, const struct member *after)
 {
-    for (const struct member *m = first->member; m != NULL; m = firing_index_next(m)) {
-        if (!member_suppressed(m))
-            return true;
-    }
-    return false;
+    const struct member *m = after != NULL ? firing_index_next_group(after) : first->member;
+
+    while (m != NULL && member_suppressed(m))
+        m = firing_index_next(m);
+    return m;
 }
 
-/* Returns the incident's first site with unsuppressed alerts if all such sites are unreachable.
- * Otherwise returns NULL. */
-static const struct site *first_unreachable_site(const struct global *g, const struct incident *i)
+/* Returns a stream of the incident's first group with unsuppressed alerts if all such groups are
+ * unreachable. Otherwise returns NULL. The first group is chosen by site and group name, so that
+ * all nodes choose the same one. */
+static const struct stream *first_unreachable_group(const struct global *g,
+                                                    const struct incident *i)
 {
-    const struct site *found = NULL;
+    const struct stream *found = NULL;
 
-    if (node_unreachable_sites(g)->n == 0)
+    if (!node_unreachable_sites(g)->any)
         return NULL;
     VEC_EACH (&i->firing_sites, const struct firing_site, first) {
-        if (!has_unsuppressed(first))
-            continue;
-        if (first->site->unreachable_pager[0] == '\0')
-            return NULL;
-        found = found != NULL ? found : first->site;
+        for (const struct member *m = NULL; (m = next_group(first, m)) != NULL;) {
+            if (m->stream->unreachable_pager[0] == '\0')
+                return NULL;
+            if (found == NULL ||
+                (found->site == first->site && strcmp(m->stream->group, found->group) < 0))
+                found = m->stream;
+        }
     }
     return found;
 }
 
 bool incident_is_unreachable(const struct global *g, const struct incident *i)
 {
-    return first_unreachable_site(g, i) != NULL;
+    return first_unreachable_group(g, i) != NULL;
 }
 
 /* After a restart, a node does not remember the last duty holder, but it knows whether it claimed
@@ -189,11 +207,10 @@ bool incident_is_unreachable(const struct global *g, const struct incident *i)
  * could each wait for the other to page. */
 struct str unreachable_pager(const struct global *g, const struct incident *i)
 {
-    const struct site *site = first_unreachable_site(g, i);
+    const struct stream *s = first_unreachable_group(g, i);
 
-    return str_from(i->claim == CLAIM_RESTORED && last_holder(site).n == 0
-                        ? node_name(g)
-                        : site->unreachable_pager);
+    return str_from(i->claim == CLAIM_RESTORED && last_holder(s).n == 0 ? node_name(g)
+                                                                        : s->unreachable_pager);
 }
 
 int64_t unreachable_silent_mono(const struct incident *i)
@@ -201,8 +218,8 @@ int64_t unreachable_silent_mono(const struct incident *i)
     int64_t at = 0;
 
     VEC_EACH (&i->firing_sites, const struct firing_site, first) {
-        if (has_unsuppressed(first))
-            at = max_i64(at, silent_mono(first->site));
+        for (const struct member *m = NULL; (m = next_group(first, m)) != NULL;)
+            at = max_i64(at, silent_mono(m->stream));
     }
     return at;
 }

@@ -1,12 +1,15 @@
 /* Decides which node pages for a site that no global node can reach, and records that node in the
- * site. The global tier cannot distinguish a network partition from a power failure, so it cannot
- * rely on the site's edges being on standby.
+ * site's streams. The global tier cannot distinguish a network partition from a power failure, so
+ * it cannot rely on the site's edges being on standby.
  *
  * A site is unreachable when this node has received nothing from it for a whole term of paging
  * duty, and no other live node has its duty. The last duty holder, or else the first live node by
  * name, then sends manually requested pages and continues notification rules that have started.
  * After `silent_after`, that node also continues the policy, until it has run one round of the root
- * team's policy. */
+ * team's policy.
+ *
+ * If a site has several edge groups, all of this applies to each group separately, because the
+ * other groups know nothing about its alerts. */
 #pragma once
 
 #include "common/base/str.h"
@@ -17,7 +20,7 @@
 struct global;
 struct incident;
 struct out;
-struct site;
+struct stream;
 struct unreachable_sites;
 
 struct unreachable_sites *unreachable_sites_new(void);
@@ -25,7 +28,7 @@ void unreachable_sites_free(struct global *g);
 
 /* Updates which sites are unreachable. Returns the monotonic time at which to call it again. */
 int64_t unreachable_run(struct global *g, struct out *out);
-void unreachable_on_contact(struct global *g, struct site *site, struct out *out);
+void unreachable_on_contact(struct global *g, const struct stream *s, struct out *out);
 
 /* Returns whether the incident has unsuppressed alerts and all of them are at unreachable sites. */
 bool incident_is_unreachable(const struct global *g, const struct incident *i);

@@ -439,13 +439,13 @@ bool mirror_confirmed_by_any_edge(const struct global *g, struct str incident)
     return false;
 }
 
-bool mirror_confirmed_by_site(const struct global *g, struct str incident, const struct site *site)
+bool mirror_confirmed_by_group(const struct global *g, struct str incident, const struct stream *of)
 {
     const struct mirror *m = mirror_find(g, str_from(node_name(g)), incident);
     const struct stream *s;
 
-    TAILQ_FOREACH (s, &site->streams, site_link) {
-        if (m != NULL && s->confirmed_ver >= m->ver)
+    TAILQ_FOREACH (s, &of->site->streams, site_link) {
+        if (m != NULL && s->confirmed_ver >= m->ver && stream_same_group(s, of))
             return true;
     }
     return false;

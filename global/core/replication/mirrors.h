@@ -35,6 +35,7 @@ struct mirrors;
 struct out;
 struct row_op;
 struct site;
+struct stream;
 
 /* The mirrors that other nodes have published under the same name. */
 struct mirror_group {
@@ -108,9 +109,10 @@ bool mirror_confirmed(const struct global *g, struct str incident);
 /* Returns whether at least one live edge has confirmed the latest version of this node's mirror of
  * the incident. */
 bool mirror_confirmed_by_any_edge(const struct global *g, struct str incident);
-/* Returns whether any edge of the site has confirmed the latest version of this node's mirror of
- * the incident. Edges that have since become silent also count. */
-bool mirror_confirmed_by_site(const struct global *g, struct str incident, const struct site *site);
+/* Returns whether any edge of the stream's group has confirmed the latest version of this node's
+ * mirror of the incident. Edges that have since become silent also count. */
+bool mirror_confirmed_by_group(const struct global *g, struct str incident,
+                               const struct stream *of);
 
 /* Stops sending mirrors to a site. Call it before deleting the site. */
 void mirrors_forget_site(struct site *site);

@@ -15,12 +15,16 @@
 #include <stdio.h>
 
 #define WATCH_MS (10 * MS_PER_S)
+#define GROUP_ENTRY_MAX (2 * IDENTITY_NAME_MAX + 1) /* Length of "SITE/GROUP". */
 
 struct node_status {
     char name[IDENTITY_NAME_MAX + 1];
     uint64_t
         ownership_hash; /* The node's global_config.ownership_hash, or 0 if it reported none. */
     char *duty;         /* The sites for which the node has duty, in the form "\nfra1\nams1\n". */
+    /* The edge groups for which the node has duty, in the form "\nfra1/storage\n". A site that is
+     * listed only in `duty` stands for its default group. */
+    char *group_duty;
     bool has_unheard_site;   /* True if this node has no contact with one of the sites in `duty`. */
     int64_t recheck_mono_ms; /* When to recompute `has_unheard_site`. */
     /* Last contact of this node or any edge with the node, or the start of the silence timer if
@@ -51,8 +55,10 @@ static void free_state(void *state)
 {
     struct node_statuses *t = state;
 
-    VEC_EACH (t, struct node_status, f)
+    VEC_EACH (t, struct node_status, f) {
         free(f->duty);
+        free(f->group_duty);
+    }
     VEC_CLEAR(t);
     free(t);
 }
@@ -73,22 +79,30 @@ struct str node_status_name(const struct node_status *f)
 
 /* ---- receiving statuses ---- */
 
-static void parse_status(struct node_status *f, struct json_object *o)
+static void set_names(char **names, struct json_object *list)
 {
-    struct json_object *duty = NULL;
     struct buf b CLEARED = BUF_EMPTY;
 
-    f->ownership_hash = 0;
-    (void)!JSON_GET(o, NULL, INTO_HEX("owners", &f->ownership_hash), INTO_ARRAY("duty", &duty));
     buf_add_char(&b, '\n');
-    JSON_EACH (duty, site) {
-        if (json_object_is_type(site.o, json_type_string)) {
-            buf_add_str(&b, json_str(site.o));
+    JSON_EACH (list, name) {
+        if (json_object_is_type(name.o, json_type_string)) {
+            buf_add_str(&b, json_str(name.o));
             buf_add_char(&b, '\n');
         }
     }
-    free(f->duty);
-    f->duty = xstrndup(b.p, b.n);
+    free(*names);
+    *names = xstrndup(b.p, b.n);
+}
+
+static void parse_status(struct node_status *f, struct json_object *o)
+{
+    struct json_object *duty = NULL, *group_duty = NULL;
+
+    f->ownership_hash = 0;
+    (void)!JSON_GET(o, NULL, INTO_HEX("owners", &f->ownership_hash), INTO_ARRAY("duty", &duty),
+                    INTO_ARRAY("group_duty", &group_duty));
+    set_names(&f->duty, duty);
+    set_names(&f->group_duty, group_duty);
     f->recheck_mono_ms = 0;
 }
 
@@ -125,6 +139,25 @@ const struct mirror_kind node_status_mirror_kind = {
 
 /* ---- publishing this node's status ---- */
 
+static void add_group_duty(struct json_writer *w, const struct global *g)
+{
+    char entry[GROUP_ENTRY_MAX + 1];
+    size_t n = 0;
+
+    for (const struct stream *s = stream_first(g); s != NULL; s = stream_next(s)) {
+        if (!s->site->has_groups || !stream_is_first_of_group(s) ||
+            duty_until_for_group(g, s) <= node_now(g).mono_ms ||
+            w->out->n + sizeof(entry) + 32 >= MIRROR_BODY_MAX)
+            continue;
+        if (n++ == 0)
+            json_key_array(w, "group_duty");
+        (void)snprintf(entry, sizeof(entry), "%s/%s", s->site->name, s->group);
+        json_add_str(w, str_from(entry));
+    }
+    if (n > 0)
+        json_close_array(w);
+}
+
 static void add_body(struct buf *b, struct global *g)
 {
     struct json_writer w = {.out = b};
@@ -137,6 +170,7 @@ static void add_body(struct buf *b, struct global *g)
             json_add_str(&w, str_from(s->name));
     }
     json_close_array(&w);
+    add_group_duty(&w, g);
     node_events(g)->write_job_heartbeats(g, &w, MIRROR_BODY_MAX - b->n);
     json_close_object(&w);
 }
@@ -255,6 +289,21 @@ const struct node_status *node_status_next_on_duty(const struct global *g, struc
             return f;
     }
     return NULL;
+}
+
+bool node_status_group_on_duty(const struct global *g, const struct stream *s)
+{
+    char site[IDENTITY_NAME_MAX + 3], group[GROUP_ENTRY_MAX + 3];
+    const struct node_status *f = NULL;
+
+    (void)snprintf(site, sizeof(site), "\n%s/", s->site->name);
+    (void)snprintf(group, sizeof(group), "\n%s/%s\n", s->site->name, s->group);
+    while ((f = node_status_next_on_duty(g, str_from(s->site->name), f)) != NULL) {
+        if (strstr(f->group_duty, site) != NULL ? strstr(f->group_duty, group) != NULL
+                                                : strcmp(s->group, IDENTITY_GROUP_DEFAULT) == 0)
+            return true;
+    }
+    return false;
 }
 
 bool node_hears_site(const struct global *g, struct str site)

@@ -1,8 +1,8 @@
 /* Publishes this node's status to the other global nodes, and owns the table of their statuses. A
- * status contains the node's global_config.ownership_hash, the sites for which it has paging duty,
- * and the job heartbeats that it has received. It is replicated as a mirror (mirrors.h) named
- * NODE_STATUS_KEY. A node without other configured nodes publishes no status, and neither do older
- * versions of tocsin.
+ * status contains the node's global_config.ownership_hash, the sites and edge groups for which it
+ * has paging duty, and the job heartbeats that it has received. It is replicated as a mirror
+ * (mirrors.h) named NODE_STATUS_KEY. A node without other configured nodes publishes no status, and
+ * neither do older versions of tocsin.
  *
  * This module also detects global nodes that have become silent. */
 #pragma once
@@ -17,6 +17,7 @@
 struct global;
 struct node_status;
 struct mirror_kind;
+struct stream;
 
 extern const struct mirror_kind node_status_mirror_kind;
 
@@ -40,6 +41,8 @@ bool node_status_configs_agree(const struct global *g);
  * as `after` to start. Returns NULL at the end. */
 const struct node_status *node_status_next_on_duty(const struct global *g, struct str site,
                                                    const struct node_status *after);
+/* Returns whether another live node has duty for the stream's edge group. */
+bool node_status_group_on_duty(const struct global *g, const struct stream *s);
 struct str node_status_name(const struct node_status *f);
 /* Iterates over the other live nodes that have duty for a site with which this node has no contact.
  * Pass NULL as `after` to start. Returns NULL at the end. */

@@ -23,6 +23,18 @@ int64_t duty_until(const struct global *g, const struct site *site)
     return until;
 }
 
+int64_t duty_until_for_group(const struct global *g, const struct stream *of)
+{
+    const struct stream *s;
+    int64_t until = 0;
+
+    TAILQ_FOREACH (s, &of->site->streams, site_link) {
+        if (duty_for_stream(g, s) && stream_same_group(s, of))
+            until = max_i64(until, s->duty_until_mono_ms);
+    }
+    return until;
+}
+
 bool duty_is_vacant(const struct global *g, const struct stream *asking)
 {
     const struct stream *s;
@@ -143,27 +155,32 @@ size_t duty_count(const struct global *g)
     return n;
 }
 
-/* Notifies the incident code if this node has gained or lost the site's duty. */
-static void report_duty_change(struct global *g, struct site *site, struct out *out)
+/* Notifies the incident code if this node has gained or lost the duty of the stream's edge group.
+ * `had_duty` is whether it had that duty before the stream's term changed. */
+static void report_duty_change(struct global *g, const struct stream *s, bool had_duty,
+                               struct out *out)
 {
-    bool duty = duty_until(g, site) > node_now(g).mono_ms;
+    struct site *site = s->site;
+    bool duty = duty_until_for_group(g, s) > node_now(g).mono_ms, had_site = site->duty;
 
-    if (duty == site->duty)
+    site->duty = duty_until(g, site) > node_now(g).mono_ms;
+    if (site->duty == had_site && (duty == had_duty || !site->has_groups))
         return;
-    site->duty = duty;
-    if (duty) {
+    if (duty && (!had_site || site->other_holder[0] != '\0')) {
         site->duty_since_mono_ms = node_now(g).mono_ms;
         memcpy(site->duty_from, site->other_holder, sizeof(site->duty_from));
         site->other_holder[0] = '\0';
     }
-    OUT_LOG(out, LOG_INFO, "duty", duty ? "paging duty acquired" : "paging duty ended",
-            KV("site", site->name));
+    if (site->duty != had_site)
+        OUT_LOG(out, LOG_INFO, "duty", duty ? "paging duty acquired" : "paging duty ended",
+                KV("site", site->name));
     node_events(g)->on_duty_change(g, site, out);
 }
 
 bool duty_grant(struct global *g, struct stream *s, struct str node, struct str boot,
                 int64_t token_mono_ms, struct out *out)
 {
+    bool had_duty = duty_until_for_group(g, s) > node_now(g).mono_ms;
     int64_t until;
 
     if (!str_eq_c(node, node_name(g)) || !str_eq_c(boot, node_context(g)->boot) ||
@@ -181,7 +198,7 @@ bool duty_grant(struct global *g, struct stream *s, struct str node, struct str 
                                          .stream = str_from(s->uuid),
                                          .node = str_from(node_name(g)),
                                          .until_mono_ms = until});
-    report_duty_change(g, s->site, out);
+    report_duty_change(g, s, had_duty, out);
     return true;
 }
 
@@ -195,15 +212,17 @@ void duty_tick(struct global *g, struct out *out)
 
         heap_remove(h, n);
         s->duty_until_mono_ms = 0;
-        report_duty_change(g, s->site, out);
+        report_duty_change(g, s, true, out);
     }
 }
 
 void duty_release(struct global *g, struct out *out)
 {
     for (struct stream *s = stream_first(g); s != NULL; s = stream_next(s)) {
+        bool had_duty = s->duty_until_mono_ms > 0;
+
         heap_remove(&node_streams(g)->duty, &s->duty);
         s->duty_until_mono_ms = 0;
-        report_duty_change(g, s->site, out);
+        report_duty_change(g, s, had_duty, out);
     }
 }

@@ -2,8 +2,8 @@
  *
  * An edge grants duty by echoing this node's token. The term ends at token.mono_ms + DUTY_LEASE_MS
  * on this node's clock, regardless of when the echo arrived. Duty is tracked per stream, and the
- * node has duty for a site if any of the site's streams grants it. Duty is never stored, so the
- * node holds none after a restart. It also holds none after ENGINE_STOP. */
+ * node has duty for a site or an edge group if any of its streams grants it. Duty is never stored,
+ * so the node holds none after a restart. It also holds none after ENGINE_STOP. */
 #pragma once
 
 #include "common/base/str.h"
@@ -17,8 +17,11 @@ struct site;
 struct stream;
 
 /* Returns the monotonic time at which this node's duty for the site ends. The result is 0 or in the
- * past if the node has no duty. A send may start only if it would time out before that time. */
+ * past if the node has no duty. */
 int64_t duty_until(const struct global *g, const struct site *site);
+/* Like duty_until, but only for the stream's edge group. A send may start only if it would time out
+ * before that time. */
+int64_t duty_until_for_group(const struct global *g, const struct stream *of);
 bool duty_for_stream(const struct global *g, const struct stream *s);
 /* Returns whether this node can confirm to the edge that it has no duty for the edge's site, and
  * cannot get it from an echo that the same edge sent before its database was replaced. */

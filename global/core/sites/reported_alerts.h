@@ -161,7 +161,7 @@ bool member_stale(const struct member *m);
  * only the global silence itself counts then. */
 static inline bool member_suppressed(const struct member *m)
 {
-    bool is_outdated = m->silenced_by_copy && m->stream->site->unreachable_pager[0] != '\0';
+    bool is_outdated = m->silenced_by_copy && m->stream->unreachable_pager[0] != '\0';
 
     return m->silenced || (m->s.suppressed.n > 0 && !is_outdated);
 }

@@ -19,6 +19,17 @@ bool stream_live(const struct stream *s)
     return !s->silent;
 }
 
+bool group_silent(const struct stream *of)
+{
+    const struct stream *s;
+
+    TAILQ_FOREACH (s, &of->site->streams, site_link) {
+        if (stream_live(s) && stream_same_group(s, of))
+            return false;
+    }
+    return true;
+}
+
 int64_t silent_after_ms(const struct global *g)
 {
     return node_config(g) != NULL && node_config(g)->silent_after_ms > 0
@@ -98,7 +109,7 @@ void site_heard(struct global *g, struct stream *s, struct out *out)
     }
     s->silent = false;
     sites_watch(g, s);
-    node_events(g)->on_site_heard(g, site, out);
+    node_events(g)->on_site_heard(g, s, out);
     if (was_silent) {
         s->reconnected_mono_ms = node_now(g).mono_ms;
         /* `high` is outdated, because the edge may have written more rows since. */

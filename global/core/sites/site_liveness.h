@@ -31,4 +31,6 @@ void sites_tick(struct global *g, struct out *out);
  * was silent stays silent until its next request, and every other stream is live for
  * silent_after. */
 bool stream_live(const struct stream *s);
+/* Returns whether no stream of the stream's edge group is live. */
+bool group_silent(const struct stream *of);
 int64_t silent_after_ms(const struct global *g);

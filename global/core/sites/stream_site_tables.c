@@ -94,6 +94,15 @@ struct stream *stream_first(const struct global *g)
     return node_streams(g)->by_uuid;
 }
 
+bool stream_is_first_of_group(const struct stream *of)
+{
+    const struct stream *s = TAILQ_FIRST(&of->site->streams);
+
+    while (!stream_same_group(s, of))
+        s = TAILQ_NEXT(s, site_link);
+    return s == of;
+}
+
 static void copy_name(char *to, size_t size, struct str s)
 {
     assert(s.n < size);
@@ -142,6 +151,7 @@ static struct stream *stream_make(struct global *g, struct str uuid, struct site
     else
         TAILQ_INSERT_TAIL(&site->streams, s, site_link);
     site->streams_n++;
+    site->has_groups |= !str_eq_c(group, IDENTITY_GROUP_DEFAULT);
     return s;
 }
 

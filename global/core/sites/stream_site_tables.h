@@ -55,6 +55,7 @@ struct site {
     char name[IDENTITY_NAME_MAX + 1];
     TAILQ_HEAD(, stream) streams; /* Sorted by node name, then by uuid. */
     size_t streams_n;
+    bool has_groups;       /* The site has had a stream outside the default edge group. */
     bool silent;           /* No stream of the site has sent a request for silent_after. */
     int64_t since_wall_ms; /* When `silent` last changed, for display. */
     /* Time of the site's last request, or -1 if there was none since the process started. */
@@ -71,9 +72,6 @@ struct site {
     /* The other node that a stream most recently reported as the holder. Cleared when this node
      * gains the duty. */
     char other_holder[IDENTITY_NAME_MAX + 1];
-    /* Node that pages for the site while it is unreachable, or "" if it is reachable. See
-     * paging/unreachable_sites.h. */
-    char unreachable_pager[IDENTITY_NAME_MAX + 1];
     /* This node's mirrors that are sent to the site's edges, ordered by version. */
     struct mirror_links mirrors;
     /* Records of what the site's edges did on standby, by id. Owned by standby/journal.h. */
@@ -112,6 +110,9 @@ struct stream {
     /* Value of streams.silences when the stream last became silent, or 0 if it never did. */
     uint64_t silence_order;
     struct heap_node silence; /* Timer that marks the stream as silent. */
+    /* Node that pages for the stream's edge group while it is unreachable, or "" if it is
+     * reachable. See paging/unreachable_sites.h. */
+    char unreachable_pager[IDENTITY_NAME_MAX + 1];
 
     /* Values from the edge's last heartbeat. */
     char boot[STREAM_BOOT_MAX + 1];
@@ -174,6 +175,17 @@ static inline struct stream *stream_next(const struct stream *s)
 {
     return s->hh.next;
 }
+
+/* Returns whether two streams of one site belong to the same edge group. Each group assigns paging
+ * duty and enters standby independently. */
+static inline bool stream_same_group(const struct stream *a, const struct stream *b)
+{
+    return a == b || !a->site->has_groups || strcmp(a->group, b->group) == 0;
+}
+
+/* Returns whether the stream is the first one of its edge group. Use it to visit each group once.
+ */
+bool stream_is_first_of_group(const struct stream *of);
 
 /* Returns the stream that the request names, and marks the stream and its site as live. The first
  * use binds the stream to the client's certificate. If the request is rejected, sends the error

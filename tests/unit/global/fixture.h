@@ -451,6 +451,7 @@ static inline void world_clear(struct world *w)
 
 struct peer {
     const char *site, *node;
+    const char *group; /* NULL for the default group. */
 };
 
 static const struct peer fra_e1 UNUSED = {"fra1", "e1"};
@@ -468,7 +469,8 @@ static inline uint64_t world_request(struct world *w, struct peer peer, const ch
     r->who.kind = PRINCIPAL_PEER;
     r->who.identity.kind = IDENTITY_EDGE;
     memcpy(r->who.identity.site, peer.site, strlen(peer.site));
-    memcpy(r->who.identity.group, "main", 4);
+    (void)snprintf(r->who.identity.group, sizeof(r->who.identity.group), "%s",
+                   peer.group != NULL ? peer.group : IDENTITY_GROUP_DEFAULT);
     memcpy(r->who.identity.node, peer.node, strlen(peer.node));
     r->method = str_from(method);
     r->path = str_from(path);

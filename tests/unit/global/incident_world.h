@@ -152,7 +152,7 @@ static inline void edges_confirm_mirrors(struct world *w)
             continue;
         (void)snprintf(query, sizeof(query), "stream=%s&epoch=%lu&since=%lu", s->uuid,
                        mirrors_epoch(g), mirrors_sent_ver(g));
-        (void)world_request(w, (struct peer){s->site->name, s->node}, "GET",
+        (void)world_request(w, (struct peer){s->site->name, s->node, s->group}, "GET",
                             "/federation/v1/directives", query, "");
     }
 }

@@ -1,4 +1,4 @@
-/* Tests escalation while no global node can reach the incident's site. */
+/* Tests escalation while no global node can reach the incident's site or edge group. */
 #include "tests/unit/global/cluster_pair.h"
 
 #define SOON_MS 20
@@ -248,6 +248,173 @@ static void only_a_global_silence_expires_while_the_site_is_unreachable(void **s
     }
 }
 
+/* ---- edge groups ---- */
+
+#define LOST (-1)
+
+static const struct peer storage_s1 = {"fra1", "s1", "storage"};
+
+/* Assigns paging duty, and reports that the edge is in contact with both nodes. */
+static void assign_duty(struct cluster_pair *p, struct peer edge, const char *uuid, int holder)
+{
+    char body[512];
+
+    (void)snprintf(body, sizeof(body),
+                   "{\"v\":1,\"stream\":\"%s\",\"epoch\":1,\"boot\":\"9f\",\"settled\":true,"
+                   "\"holder\":\"g%d\",\"globals\":[{\"name\":\"g1\",\"heard_ms\":0},"
+                   "{\"name\":\"g2\",\"heard_ms\":0}]}",
+                   uuid, holder + 1);
+    grant(&p->v[holder], edge, uuid);
+    for (int n = 0; n < 2; n++)
+        (void)world_post(&p->v[n], edge, "heartbeats", body);
+}
+
+/* Advances the time while each group assigns paging duty to the given node, or is LOST. */
+static void run_groups(struct cluster_pair *p, int main_holder, int storage_holder, int64_t ms)
+{
+    for (; ms > 0; ms -= 10 * MS_PER_S) {
+        if (main_holder != LOST)
+            assign_duty(p, fra_e1, UUID_A, main_holder);
+        if (storage_holder != LOST)
+            assign_duty(p, storage_s1, UUID_B, storage_holder);
+        run(p, min_i64(ms, 10 * MS_PER_S));
+    }
+}
+
+static void send_storage_alert(struct cluster_pair *p)
+{
+    for (int n = 0; n < 2; n++)
+        SEND_ALERT(&p->v[n], storage_s1, UUID_B, .seq = 1);
+}
+
+/* Opens an incident whose only alert comes from the storage group. */
+static struct cluster_pair *setup_groups(int main_holder, int storage_holder)
+{
+    struct cluster_pair *p = pair_new(CONFIG, NULL);
+
+    run_groups(p, main_holder, storage_holder, 40 * MS_PER_S);
+    assign_duty(p, storage_s1, UUID_B, storage_holder);
+    send_storage_alert(p);
+    run(p, SOON_MS);
+    assert_int_equal(total_pages_to(p, "http://sms/"), 1);
+    return p;
+}
+
+static void a_lost_group_escalates_like_an_unreachable_site(void **state)
+{
+    (void)state;
+    for (int n = 0; n < 4; n++) {
+        int main_holder = n / 2, holder = n % 2;
+        struct cluster_pair *p = setup_groups(main_holder, holder);
+        struct world *w = &p->v[holder];
+
+        run_groups(p, main_holder, LOST, 85 * MS_PER_S);
+        assert_contains(last_to(w, "http://call/"), SILENT);
+        assert_int_equal(total_pages_to(p, "http://lead/"), 0);
+        run_groups(p, main_holder, LOST, 10 * MS_PER_S);
+        assert_contains(last_to(w, "http://lead/"), SILENT);
+        run_groups(p, main_holder, LOST, 20 * MS_PER_MIN);
+        assert_int_equal(total_pages_to(p, "http://call/"), 1);
+        assert_int_equal(total_pages_to(p, "http://lead/"), 1);
+        assert_int_equal(total_pages_to(p, "http://sre/"), 1);
+        assert_int_equal(total_pages_to(p, "http://cto/"), 1);
+        assert_int_equal(total_pages_to(p, "http://dc/"), 0);
+        assert_answer(w, incident_request(w, incident_at(w), "", ""), 200,
+                      "\"terminal\":\"escalation is paused");
+
+        /* The group may have an acknowledgement to report before it assigns paging duty. */
+        for (int k = 0; k < 2; k++)
+            heartbeat_with_holder(&p->v[k], storage_s1, UUID_B, "", "");
+        run_groups(p, main_holder, LOST, 10 * MS_PER_S);
+        assert_int_equal(total_pages_to(p, "http://sre/"), 1);
+        run_groups(p, main_holder, holder, MS_PER_S);
+        assert_int_equal(total_pages_to(p, "http://sre/"), 2);
+        assert_contains(last_to(w, "http://sre/"), "\"possible_duplicate\":\"\"");
+        pair_free(p);
+    }
+}
+
+static void the_main_group_can_be_lost_too(void **state)
+{
+    (void)state;
+    for (int storage_holder = 0; storage_holder < 2; storage_holder++) {
+        struct cluster_pair *p = setup("A", 0);
+
+        run_groups(p, LOST, storage_holder, 95 * MS_PER_S);
+        assert_contains(last_to(&p->v[0], "http://lead/"), SILENT);
+        assert_int_equal(total_pages_to(p, "http://lead/"), 1);
+        pair_free(p);
+    }
+}
+
+static void a_connected_group_keeps_a_shared_incident_reachable(void **state)
+{
+    struct cluster_pair *p = setup_groups(1, 0);
+
+    (void)state;
+    PAIR_SEND_ALERT(p, .seq = 1);
+    run_groups(p, 1, LOST, 20 * MS_PER_MIN);
+    assert_int_equal(total_pages_to(p, "http://lead/"), 1);
+    assert_int_equal(pages_to(&p->v[1], "http://sre/"), 2);
+    assert_contains(last_to(&p->v[1], "http://sre/"), "\"possible_duplicate\":\"\"");
+    pair_free(p);
+}
+
+static void a_group_that_reaches_another_node_is_not_lost(void **state)
+{
+    struct cluster_pair *p = setup_groups(0, 0);
+
+    (void)state;
+    run_groups(p, 0, LOST, 30 * MS_PER_S);
+    for (int n = 0; n < 60; n++) { /* The storage group can reach only g2. */
+        grant(&p->v[1], storage_s1, UUID_B);
+        run_groups(p, 0, LOST, 10 * MS_PER_S);
+    }
+    assert_int_equal(pages_to(&p->v[1], "http://lead/"), 1);
+    assert_int_equal(pages_to(&p->v[1], "http://sre/"), 1);
+    assert_int_equal(pages_to(&p->v[0], "http://lead/"), 0);
+    assert_int_equal(pages_to(&p->v[0], "http://sre/"), 0);
+    pair_free(p);
+}
+
+static void an_ack_reports_that_a_lost_group_has_not_received_it(void **state)
+{
+    struct cluster_pair *p = setup_groups(0, 0);
+    struct world *w = &p->v[0];
+    uint64_t id;
+
+    (void)state;
+    run_groups(p, 0, LOST, 2 * MS_PER_MIN);
+    id = incident_request(w, incident_at(w), "ack", "");
+    pair_confirm_mirrors(p);
+    run_groups(p, 0, LOST, 9 * MS_PER_MIN);
+    assert_answer(w, id, 202, "\"cut_off\":[\"fra1\"]");
+    assert_int_equal(total_pages_to(p, "http://sre/"), 0);
+    pair_free(p);
+}
+
+static void a_lost_group_keeps_escalating_across_restarts(void **state)
+{
+    struct world w;
+
+    (void)state;
+    world_init_config(&w, "g1", CONFIG);
+    grant(&w, storage_s1, UUID_B);
+    SEND_ALERT(&w, storage_s1, UUID_B, .seq = 1);
+    for (int n = 1; n < 120; n++) {
+        grant(&w, fra_e1, UUID_A);
+        deliver_all(&w);
+        advance(&w, 20 * MS_PER_S);
+        deliver_all(&w);
+        if (n % 10 == 0)
+            world_restart(&w);
+    }
+    assert_int_equal(pages_to(&w, "http://lead/"), 1);
+    assert_int_equal(pages_to(&w, "http://sre/"), 1);
+    assert_int_equal(pages_to(&w, "http://cto/"), 1);
+    world_clear(&w);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -260,6 +427,12 @@ int main(void)
         cmocka_unit_test(a_restart_neither_ends_nor_repeats_the_round),
         cmocka_unit_test(a_node_that_missed_the_resolve_does_not_page),
         cmocka_unit_test(only_a_global_silence_expires_while_the_site_is_unreachable),
+        cmocka_unit_test(a_lost_group_escalates_like_an_unreachable_site),
+        cmocka_unit_test(the_main_group_can_be_lost_too),
+        cmocka_unit_test(a_connected_group_keeps_a_shared_incident_reachable),
+        cmocka_unit_test(a_group_that_reaches_another_node_is_not_lost),
+        cmocka_unit_test(an_ack_reports_that_a_lost_group_has_not_received_it),
+        cmocka_unit_test(a_lost_group_keeps_escalating_across_restarts),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
