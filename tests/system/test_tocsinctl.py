@@ -281,7 +281,7 @@ def test_sites(run, stub):
 def test_teams(run, stub):
     stub.answers["GET", "/api/v1/teams"] = (200, {"teams": [{"name": "root"}, {"name": "db", "parent": "root"}]})
     rows = [line.split() for line in run("teams").stdout.splitlines()]
-    assert rows == [["name", "parent"], ["root"], ["db", "root"]]
+    assert rows == [["NAME", "PARENT", "OWNS", "ESCALATION", "POLICY", "ROLES"], ["root"], ["db", "root"]]
     stub.answers["GET", "/api/v1/teams"] = (200, {"teams": [{"name": "root", "roles": {"primary": "ann", "lead": 'b"b'}}]})
     assert 'primary="ann", lead="b\\"b"' in run("teams").stdout
 

@@ -109,7 +109,13 @@ static void print_sites(struct json_object *sites)
 
 static void print_teams(struct json_object *teams)
 {
-    objects_print_all_keys(teams, NULL, 0, "no teams are configured");
+    static const struct object_column columns[] = {
+        {"NAME", {"name"}},   {"PARENT", {"parent"}},
+        {"OWNS", {"owns"}},   {"ESCALATION POLICY", {"escalation_policy"}},
+        {"ROLES", {"roles"}},
+    };
+
+    objects_print_table(teams, columns, ARRAY_SIZE(columns), "no teams are configured");
 }
 
 static int run_sites(const struct cli_args *a)
