@@ -325,6 +325,25 @@ def test_settings_of_both_kinds(stub, am, run, tmp_path):  # noqa: F811
     assert run("alert", url=None, XDG_CONFIG_HOME=str(other)).stdout == "[]\n"
 
 
+def test_a_config_file_overrides_the_url_in_tocsinctl_yml_without_a_warning(stub, am, run, tmp_path):  # noqa: F811
+    own, theirs = tmp_path / ".config/tocsin/tocsinctl.yml", tmp_path / ".config/amtool/config.yml"
+    for file in (own, theirs):
+        file.parent.mkdir(parents=True)
+    config = tmp_path / "alertmanager.yml"
+    config.write_text("route: {receiver: b}\nreceivers: [{name: b}]\n")
+    args = ["config", "routes", "test", "--config.file", str(config), "alertname=A"]
+    warning = "--config.file flag overrides the --alertmanager.url."
+    own.write_text(f"alertmanager.url: {stub.url}\n")
+    r = run(*args, url=None)
+    assert (r.returncode, r.stdout, r.stderr) == (0, "b\n", "")
+    assert warning in am(*args).stderr
+    theirs.write_text(f"alertmanager.url: {stub.url}\n")
+    assert warning in run(*args, url=None).stderr
+    own.unlink()
+    assert warning in run(*args, url=None).stderr
+    assert not stub.asked
+
+
 def test_colours_are_for_terminals(stub, am):  # noqa: F811
     alert = {"labels": {"alertname": "A"}, "status": {"state": "suppressed"}, "startsAt": "2026-01-01T00:00:00Z"}
     stub.answers["GET", "/api/v2/alerts?active=true&inhibited=false&silenced=false&unprocessed=false"] = (200, [alert])

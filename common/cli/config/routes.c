@@ -3,6 +3,7 @@
 
 #include "common/cli/config/route_test_runner.h"
 #include "common/cli/lib/matcher_args.h"
+#include "common/cli/lib/option_defaults.h"
 #include "common/io/sys/files.h"
 #include "common/io/sys/zoneinfo.h"
 
@@ -83,7 +84,9 @@ int routes_load(const struct cli_args *a, struct am *am, struct am_config **ret,
                        "You have to specify one of --config.file or --alertmanager.url flags.");
     if (file == NULL)
         return load_remote(a, am, ret, err);
-    if (url != NULL)
+    /* Warn only where amtool does. A URL in tocsinctl.yml is a default that options override. */
+    if (url != NULL && (cli_get_given(a, "alertmanager.url") != NULL ||
+                        settings_amtool_sets(a->settings, "alertmanager.url")))
         cli_warn("--config.file flag overrides the --alertmanager.url.");
     return load_file(file, am->mode, ret, err);
 }

@@ -122,6 +122,16 @@ const char *settings_find(const struct settings *s, const char *option, enum cli
     return NULL;
 }
 
+bool settings_amtool_sets(const struct settings *s, const char *option)
+{
+    for (size_t i = 0; i < ARRAY_SIZE(locations); i++) {
+        if (locations[i].from == CLI_SETTINGS_AMTOOL && s->files[i] != NULL &&
+            find(s->files[i], option) != NULL)
+            return true;
+    }
+    return false;
+}
+
 bool settings_parse_bool(const char *text, bool *ret_on)
 {
     static const struct {

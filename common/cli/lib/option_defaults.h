@@ -18,6 +18,9 @@ void settings_free(struct settings *s); /* Accepts NULL. */
 /* Returns the option's value, borrowed from `s`, or NULL if no file sets it. */
 const char *settings_find(const struct settings *s, const char *option, enum cli_settings which);
 
+/* Returns whether one of amtool's files sets the option. */
+bool settings_amtool_sets(const struct settings *s, const char *option);
+
 /* Parses the value of a switch, accepting the boolean spellings of Go and YAML. The empty string,
  * which stands for a switch given on the command line, is true. Returns false if the text is not a
  * boolean. */
