@@ -172,7 +172,7 @@ def test_columns_are_aligned_after_wide_characters(tool: Tool) -> None:
 def test_internal_columns_appear_only_on_request(tool: Tool) -> None:
     assert re.fullmatch(rf"SITE +STATE +EDGE +REACHABLE +LAST SEEN +PAGING DUTY\n{SITE} +live +{EDGE} +true +\d+s ago +g1\n",
                         tool.on_terminal(120, "sites"))
-    for command, headings in [("sites", ["SPOOL ID", "ASSIGNED BY", "SPOOL POSITION"]),
+    for command, headings in [("sites", ["SPOOL ID", "ASSIGNED BY", "SPOOL POSITION", "GROUP"]),
                               ("incidents show INCIDENT", ["FINGERPRINT", "KEEPS INCIDENT OPEN", "STATE CHANGES", "NODE"])]:
         compact, extended = tool.on_terminal(500, command), tool.on_terminal(120, command, "-o", "extended")
         for heading in headings:
@@ -208,7 +208,8 @@ def test_piped_output_is_unchanged(tool: Tool) -> None:
     assert re.split("  +", row) == [incident["id"], "acknowledged", "critical", TEAM, SITE, incident["opened_at"], "demo",
                                     incident["title"]]
     assert re.split("  +", tool.piped("sites").splitlines()[0]) == [
-        "SITE", "STATE", "EDGE", "SPOOL ID", "REACHABLE", "LAST SEEN (MS AGO)", "PAGING DUTY", "ASSIGNED BY", "SPOOL POSITION"]
+        "SITE", "STATE", "EDGE", "SPOOL ID", "REACHABLE", "LAST SEEN (MS AGO)", "PAGING DUTY", "ASSIGNED BY", "SPOOL POSITION", "GROUP"]
+    assert tool.piped("sites").split()[-1] == "main"
     assert COMMENT in tool.piped("maintenance list")
     assert tool.piped("incidents list", "-o", "extended") == tool.piped("incidents list")
 

@@ -266,13 +266,13 @@ def test_sites(run, stub):
     stub.answers["GET", "/api/v1/sites"] = (200, {"sites": [
         {"site": "fra1", "state": "live", "streams": [
             {"node": "e1", "stream": "u1", "live": True, "last_seen_ms_ago": 7, "duty_holder": "g1", "granted_by": "e2",
-             "cursor": 12},
+             "cursor": 12, "group": "storage"},
             {"node": "e2", "stream": "u2", "live": False},
             {"node": "e3", "stream": "u3", "live": True, "duty_holder": ""}]},
         {"site": "ams1", "state": "silent", "streams": []}]})
     r = run("sites")
     rows = [line.split() for line in r.stdout.splitlines()]
-    assert rows[1] == ["fra1", "live", "e1", "u1", "true", "7", "g1", "e2", "12"]
+    assert rows[1] == ["fra1", "live", "e1", "u1", "true", "7", "g1", "e2", "12", "storage"]
     assert rows[2] == ["fra1", "live", "e2", "u2", "false"]
     assert rows[3] == ["fra1", "live", "e3", "u3", "true", "-"]
     assert rows[4] == ["ams1", "silent"]

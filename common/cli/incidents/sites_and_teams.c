@@ -4,6 +4,7 @@
 #include "common/base/text/time_text.h"
 #include "common/cli/incidents/site_retire.h"
 #include "common/cli/lib/human_output.h"
+#include "common/core/model/cert_identity.h"
 
 #include <stdio.h>
 
@@ -84,9 +85,22 @@ static void format_last_seen(struct json_object *row)
     (void)json_object_object_add(row, "last_seen_ms_ago", json_object_new_string(text.p));
 }
 
+/* Returns whether any edge belongs to a group other than the default one. */
+static bool has_groups(struct json_object *rows)
+{
+    JSON_EACH (rows, row) {
+        const char *group = json_object_get_string(json_object_object_get(row.o, "group"));
+
+        if (group != NULL && strcmp(group, IDENTITY_GROUP_DEFAULT) != 0)
+            return true;
+    }
+    return false;
+}
+
 static void print_sites(struct json_object *sites)
 {
     bool compact = table_is_compact(stdout);
+    struct json_object *rows = flatten(sites);
     const struct object_column columns[] = {
         {"SITE", {"site"}},
         {"STATE", {"state"}},
@@ -97,8 +111,8 @@ static void print_sites(struct json_object *sites)
         {"PAGING DUTY", {"duty_holder", "duty"}, "-"},
         {"ASSIGNED BY", {"granted_by"}, .kind = TABLE_INTERNAL},
         {"SPOOL POSITION", {"cursor"}, .kind = TABLE_INTERNAL},
+        {"GROUP", {"group"}, .kind = has_groups(rows) ? TABLE_TEXT : TABLE_INTERNAL},
     };
-    struct json_object *rows = flatten(sites);
 
     for (size_t i = 0; compact && i < json_object_array_length(rows); i++)
         format_last_seen(json_object_array_get_idx(rows, i));
@@ -136,6 +150,8 @@ static const struct cli_command commands[] = {
                 "reporting to the global node, and \"silent\" if the site is unreachable.\n\n"
                 "PAGING DUTY is the global node that sends pages for the site. LAST SEEN is\n"
                 "\"unknown\" or -1 if the edge has not connected since the global node started.\n\n"
+                "GROUP is the edge group in the edge's certificate. On a terminal, this column\n"
+                "is hidden by default if all edges belong to the group \"main\".\n\n"
                 "On a terminal, use -o extended to see three more columns. ASSIGNED BY is the\n"
                 "edge that assigned paging duty, SPOOL ID identifies the edge's spool, and\n"
                 "SPOOL POSITION is the number of the last alert update that the global node\n"

@@ -13,6 +13,7 @@ static void add_stream(struct json_writer *w, const struct global *g, const stru
 {
     json_open_object(w);
     json_put_str(w, "node", str_from(s->node));
+    json_put_str(w, "group", str_from(s->group));
     json_put_str(w, "stream", str_from(s->uuid));
     json_put_bool(w, "live", stream_live(s));
     json_put_i64(w, "last_seen_ms_ago",
