@@ -77,7 +77,7 @@ TextDates.add_constructor("tag:yaml.org,2002:int",
                           lambda loader, node: node.value if ":" in node.value else loader.construct_yaml_int(node))
 
 
-@pytest.mark.parametrize(("name", "text"), examples())
+@pytest.mark.parametrize(("name", "text"), list(examples()))
 def test_example(name, text, pki, tmp_path):
     assert name in OWN_FILES | OTHER_PROGRAMS, "the first line must be a comment that names the file"
     if name in OTHER_PROGRAMS:

@@ -29,6 +29,7 @@ SITES, GLOBALS = ["fra1", "ams1"], ["g1", "g2"]
 EDGES = ["e1", "e2"]
 PORT = 8080  # of the receiver
 PATIENCE_S = 180
+HOME = "/root"  # The home directory inside each test machine.
 
 
 # ---- packages and hosts ----
@@ -130,7 +131,7 @@ def web_certificates(folder, names):
 
 # The hosts have no SSH server, so these shell functions record their arguments for Deployment.run.
 RECORD_SSH = """\
-record() { { printf '%s\\t' "$@"; echo; } >>/root/recorded; }
+record() { { printf '%s\\t' "$@"; echo; } >>"$HOME/recorded"; }
 scp() { record scp "$@"; }
 ssh() { record ssh "$@"; }
 """
@@ -164,9 +165,9 @@ class Deployment:
             host, _, name = argument.removeprefix("root@").rpartition(":")
             return self.nodes[host].path(os.path.join("/root", name)) if host else self.admin.path(os.path.join(directory, name))
 
-        self.admin.write("/root/recorded", "")
+        self.admin.write(f"{HOME}/recorded", "")
         self.admin.run(f"{RECORD_SSH}cd {directory}\n{script}")
-        for line in self.admin.read("/root/recorded").splitlines():
+        for line in self.admin.read(f"{HOME}/recorded").splitlines():
             program, *arguments = line.removesuffix("\t").split("\t")
             if program == "scp":
                 subprocess.run(["cp", "-r", *(path(a) for a in arguments if not a.startswith("-"))], check=True)
@@ -185,29 +186,29 @@ class Deployment:
 
     def log_in(self, host):
         """Configures tocsinctl on a node, using only settings that the released version supports."""
-        trust(host, self.admin.path("/root/tocsin/pki/ca.pem"))
-        password = self.admin.read("/root/tocsin/config/password").strip()
-        os.makedirs(host.path("/root/.config/tocsin"))
-        host.write("/root/.config/tocsin/tocsinctl.yml", f"global.url: https://alice:{password}@g1.example.org:9193\n")
+        trust(host, self.admin.path(f"{HOME}/tocsin/pki/ca.pem"))
+        password = self.admin.read(f"{HOME}/tocsin/config/password").strip()
+        os.makedirs(host.path(f"{HOME}/.config/tocsin"))
+        host.write(f"{HOME}/.config/tocsin/tocsinctl.yml", f"global.url: https://alice:{password}@g1.example.org:9193\n")
 
     def use_trusted_certificate(self):
         heading = "Use a trusted web certificate"
         copy, reload = blocks("setup.md", heading, "sh")
         web, web_url, settings = blocks("setup.md", heading, "yaml")
         web_certificates(self.admin.path("/root"), [f"{name}.example.org" for name in (*GLOBALS, "g3", "tocsin")])
-        trust(self.admin, self.admin.path("/root/trusted.crt"))
+        trust(self.admin, self.admin.path(f"{HOME}/trusted.crt"))
         self.run(copy)
         for host in self.globals:
             edit(host, "/etc/tocsin/web.yml", web)
             edit(host, "/etc/tocsin/global.yml", web_url)
             host.run(reload)
-        edit(self.admin, "/root/.config/tocsin/tocsinctl.yml", settings, remove=["ca"])
+        edit(self.admin, f"{HOME}/.config/tocsin/tocsinctl.yml", settings, remove=["ca"])
 
     def add_site(self):
         issue, flags, start = blocks("setup.md", "Add a site", "sh")
         (federation,) = blocks("setup.md", "Add a site", "yaml")
         added = {edge: self.add_host(f"nyc1-{edge}", "edge") for edge in EDGES}
-        self.run(issue, "/root/tocsin")
+        self.run(issue, f"{HOME}/tocsin")
         first_line, other_lines = flags.split("\n", 1)
         for edge, host in added.items():
             host.write("/etc/tocsin/federation.yml", federation.replace("edge.e1", f"edge.{edge}"))
@@ -221,7 +222,7 @@ class Deployment:
         added = self.add_host("g3", "global")
         for host in self.globals:
             edit(host, "/etc/tocsin/global.yml", global_nodes)
-        self.run(issue, "/root/tocsin")
+        self.run(issue, f"{HOME}/tocsin")
         self.run("scp web.pem web.key root@g3.example.org:/etc/tocsin/")
         added.write("/etc/default/tocsin-global", flags)
         added.run(start)
@@ -306,7 +307,7 @@ def test_the_setup_guide_gives_a_deployment_that_pages_and_grows(bare, new, host
         assert "https://tocsin.example.org:9193" in str(pages_of(receiver, "Second"))
         assert len(pages_of(receiver, "TestPage")) == 1
 
-        renew_by_timer(d.admin, "/root/tocsin")
+        renew_by_timer(d.admin, f"{HOME}/tocsin")
         assert "pushed to fra1/e1" in d.admin.read("/var/log/units/tocsin-pki-renew.service.log")
         receiver.close()
 
@@ -320,10 +321,10 @@ def test_a_released_deployment_is_upgraded_restored_and_removed(bare, new, hosts
         d.generate()
         # The released version has no users, schedules or standby.
         for host in d.globals:
-            edit(d.admin, f"/root/tocsin/{host.name}/global.yml",
+            edit(d.admin, f"{HOME}/tocsin/{host.name}/global.yml",
                  "teams: [{name: root, escalation_policy: default, roles: {primary: webhook}}]", remove=["users", "schedules"])
         for host in d.edges:
-            edit(d.admin, f"/root/tocsin/{host.name}/federation.yml", remove=["standby", "receivers"])
+            edit(d.admin, f"{HOME}/tocsin/{host.name}/federation.yml", remove=["standby", "receivers"])
         d.start()
         client = d.edges[-1]  # Its tocsinctl is upgraded together with the nodes.
         d.log_in(client)

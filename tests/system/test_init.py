@@ -63,6 +63,7 @@ def test_two_sites_on_one_machine_share_an_incident(tmp_path):
         assert "Unknown process" in run(setup / "start", "g2", status=1)
         run(setup / "start", "g1")
         assert "acknowledged" in run(setup / "tocsinctl", "incidents", "list")
+        assert "web" in run(setup / "tocsinctl", "config", "files", "--alertmanager.url=")  # This needs the saved login.
         assert "global.g1.pem" in run(TOCSINCTL, "pki", "renew", "g1", f"--dir={setup}/pki")
     finally:
         run(setup / "stop")

@@ -71,7 +71,8 @@ static const struct cli_command commands[] = {
                 "heartbeat. An edge monitors alerts that must arrive regularly, such as\n"
                 "Watchdog. A global node monitors jobs that must check in regularly.\n\n"
                 "Without --alertmanager.url, the command queries the global node that is set\n"
-                "in TOCSIN_GLOBAL_URL or as global.url in tocsinctl.yml.\n\n"
+                "in TOCSIN_GLOBAL_URL or as global.url in tocsinctl.yml. If that file also sets\n"
+                "alertmanager.url, select the global node with an empty --alertmanager.url=.\n\n"
                 "The exit status is 1 if any heartbeat is missing.\n\n"
                 "Example:\n"
                 "  tocsinctl heartbeats --alertmanager.url http://edge-1:9093",

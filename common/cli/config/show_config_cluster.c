@@ -305,7 +305,8 @@ static const struct cli_command config_commands[] = {
                 "using the previous version. In that case, the command shows why and since\n"
                 "when the file has failed to load, and exits with status 1.\n\n"
                 "Without --alertmanager.url, the command queries the global node that is set\n"
-                "in TOCSIN_GLOBAL_URL or as global.url in tocsinctl.yml.\n\n"
+                "in TOCSIN_GLOBAL_URL or as global.url in tocsinctl.yml. If that file also sets\n"
+                "alertmanager.url, select the global node with an empty --alertmanager.url=.\n\n"
                 "Example:\n"
                 "  tocsinctl config files --alertmanager.url http://edge-1:9093",
         .sets = {CLI_SET(am_options)},

@@ -71,7 +71,7 @@ static void name_nodes(struct plan *p, struct plan_node *v, size_t n, char lette
     bool usable = true;
 
     for (size_t i = 0; i < n; i++) {
-        struct str label = {.p = v[i].host, .n = strcspn(v[i].host, ".")};
+        struct str host = str_from(v[i].host), label = str_sub(host, 0, str_find_char(host, '.'));
 
         v[i].name = arena_str(p->arena, label).p;
         usable &= identity_name_valid(label) && !plan_host_is_ip(v[i].host);

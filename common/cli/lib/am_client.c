@@ -144,6 +144,10 @@ int am_connect(const struct cli_args *a, struct am *am, bool check_version, stru
         return err_set(err, -EINVAL, "required flag --alertmanager.url not provided");
     h->arena = am->arena;
     h->follow = true;
+    /* The login for the global tier must never be sent to an edge. */
+    if (url != cli_get(a, "alertmanager.url") && (file == NULL || file[0] == '\0') &&
+        cli_http_use_saved_login(a, h, err) < 0)
+        return err->code;
     if (cli_http_set_url(h, with_scheme(am->arena, url), err) < 0)
         return err_wrap(err, "invalid --alertmanager.url \"%s\"", url);
     if (cli_http_timeout(cli_get(a, "timeout"), &h->timeout_ms, err) < 0)

@@ -129,24 +129,31 @@ static const char *find_setting(const struct cli_args *a, const char *name)
     return a->settings != NULL ? settings_find(a->settings, name, CLI_SETTINGS_OWN) : NULL;
 }
 
+int cli_http_use_saved_login(const struct cli_args *a, struct cli_http *h, struct err *err)
+{
+    const char *password_file = find_setting(a, "password-file");
+
+    h->user = find_setting(a, "user");
+    h->tls.ca = find_setting(a, "ca");
+    h->tls.cert = find_setting(a, "cert");
+    h->tls.key = find_setting(a, "key");
+    return password_file != NULL ? read_password(h->arena, password_file, &h->password, err) : 0;
+}
+
 int cli_http_open_with_edge(const struct cli_args *a, const struct cli_http *edge,
                             struct cli_http *ret, struct err *err)
 {
-    const char *url = find_url(a), *password_file = find_setting(a, "password-file");
+    const char *url = find_url(a);
     struct cli_http h = {.arena = edge->arena,
-                         .user = find_setting(a, "user"),
                          .timeout_ms = edge->timeout_ms,
                          .deadline_mono_ms = edge->deadline_mono_ms,
-                         .verbose = edge->verbose,
-                         .tls = {.ca = find_setting(a, "ca"),
-                                 .cert = find_setting(a, "cert"),
-                                 .key = find_setting(a, "key")}};
+                         .verbose = edge->verbose};
 
     if (url == NULL)
         return err_set(err, -ENOENT,
                        "no global node URL is configured; use --global.url or set global.url in "
                        "~/.config/tocsin/tocsinctl.yml");
-    if (password_file != NULL && read_password(h.arena, password_file, &h.password, err) < 0)
+    if (cli_http_use_saved_login(a, &h, err) < 0)
         return err->code;
     if (cli_http_set_url(&h, str_from(url), err) < 0)
         return err_wrap(err, "invalid global node URL");

@@ -81,3 +81,7 @@ const char *cli_response_error(const struct cli_response *a);
 /* Appends a JSON value formatted for a table cell. Strings are unquoted, array elements are
  * separated by commas, and null appends nothing. */
 void cli_add_json(struct buf *b, struct json_object *v);
+
+/* Sets the credentials and TLS files that tocsinctl.yml has for the global tier. */
+MUST_CHECK int cli_http_use_saved_login(const struct cli_args *a, struct cli_http *h,
+                                        struct err *err);
