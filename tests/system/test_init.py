@@ -195,6 +195,13 @@ def test_ending_the_input_writes_nothing(tmp_path):
     assert os.listdir(tmp_path) == []
 
 
+@pytest.mark.parametrize("user", ["sre", "root", "default", "page-log", "primary", "007", "Yes"])
+def test_any_valid_user_name_gives_a_valid_setup(tmp_path, user):
+    init(tmp_path / "s", f"--user={user}")
+    check_nodes(tmp_path / "s", "--pedantic")
+    assert load(tmp_path / "s/g1/global.yml")["users"][0]["name"] == user
+
+
 def test_slack_is_a_valid_contact_method(tmp_path):
     init(tmp_path / "s", "--slack=https://slack.example.org/services/T/B/x")
     check_nodes(tmp_path / "s")
@@ -209,6 +216,7 @@ def test_slack_is_a_valid_contact_method(tmp_path):
     ("--global=g --site=a=h", "needs a contact method"),
     ("--global=g --site=a=h,h", "listed twice"),
     ("--global=g;reboot", "not a host name"),
+    ("--global=127.0.1.999", "not a host name"),
     ("--global=-oProxyCommand", "not a host name"),
     ("--global=a-b --site=a=b --webhook=http://h/", "share the directory"),
     ("--global=" + ",".join(f"g{i}" for i in range(17)), "maximum 16"),

@@ -52,6 +52,12 @@ static const char *contact_name(const struct plan *p)
     return names[p->contact];
 }
 
+/* A role can refer to a user or a schedule, so the two need different names. */
+static const char *schedule_name(const struct plan *p)
+{
+    return strcmp(p->user, "sre") != 0 ? "sre" : "sre-oncall";
+}
+
 static void add_email(struct buf *b, const struct plan *p, const char *to)
 {
     buf_add_fmt(b,
@@ -123,11 +129,11 @@ static void add_people(struct buf *b, const struct plan *p)
                 "\n"
                 "# The users of a layer take turns being on call.\n"
                 "schedules:\n"
-                "  - name: sre\n"
+                "  - name: %s\n"
                 "    time_zone: UTC\n"
                 "    layers:\n"
                 "      - {users: [%s], start: 2026-01-05 09:00, every: 1w}\n",
-                contact_name(p), user);
+                contact_name(p), schedule_name(p), user);
 }
 
 static void add_teams(struct buf *b, const struct plan *p)
@@ -146,11 +152,11 @@ static void add_teams(struct buf *b, const struct plan *p)
                 "  - name: root\n"
                 "    members: [%s]\n"
                 "    escalation_policy: default\n"
-                "    roles: {primary: sre} # A role refers to a schedule, user or receiver.\n"
+                "    roles: {primary: %s} # A role refers to a schedule, user or receiver.\n"
                 "  # - name: storage\n"
                 "  #   owns: ['team=\"storage\"']\n"
-                "  #   roles: {primary: sre}\n",
-                quoted(p, p->user));
+                "  #   roles: {primary: %s}\n",
+                quoted(p, p->user), schedule_name(p), schedule_name(p));
 }
 
 void init_global_yml(struct buf *b, const struct plan *p)

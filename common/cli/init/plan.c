@@ -5,6 +5,7 @@
 #include "common/io/sys/host_port.h"
 
 #include <arpa/inet.h>
+#include <stdio.h>
 
 #define LOOPBACK "127.0.0.1"
 #define EDGE_PORT 9093
@@ -26,7 +27,12 @@ static bool consists_of(struct str s, const char *punctuation)
 
 static bool is_host(struct str s)
 {
-    return s.n <= HOST_MAX && consists_of(s, ".-") && ascii_is_alnum(s.p[0]);
+    char text[HOST_MAX + 1];
+
+    if (s.n > HOST_MAX || !consists_of(s, ".-") || !ascii_is_alnum(s.p[0]))
+        return false;
+    (void)snprintf(text, sizeof(text), STR_FMT, STR_ARG(s));
+    return strspn(text, "0123456789.") < s.n || plan_host_is_ip(text);
 }
 
 bool plan_host_is_ip(const char *host)
