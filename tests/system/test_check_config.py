@@ -545,3 +545,10 @@ def test_the_preview_of_a_resolved_text_message_does_not_ask_for_a_reply(tmp_pat
                       for more in ([], ["--resolved"]))
     assert "Reply+1+to+acknowledge" in page
     assert "RESOLVED" in resolved.upper() and "acknowledge" not in resolved
+
+
+def test_a_file_without_any_known_key_is_checked_by_its_name(tmp_path):
+    (tmp_path / "web.yml").write_text("basic_auth_user: {}\n")
+    done = subprocess.run([os.environ["TOCSINCTL"], "check-config", tmp_path / "web.yml"], capture_output=True, text=True, check=False)
+    assert done.returncode == 1
+    assert "basic_auth_users" in done.stdout

@@ -76,10 +76,26 @@ static size_t count_known(enum config_kind_of kind, const struct yaml_node *root
     return known;
 }
 
+/* Returns the kind that usually has this file name, for a file without any known key. */
+static enum config_kind_of kind_by_name(const char *path)
+{
+    static const char *const names[CONFIG_KINDS] = {[CONFIG_OF_WATCH] = "heartbeats.yml",
+                                                    [CONFIG_OF_FEDERATION] = "federation.yml",
+                                                    [CONFIG_OF_GLOBAL] = "global.yml",
+                                                    [CONFIG_OF_WEB] = "web.yml",
+                                                    [CONFIG_OF_SETTINGS] = "tocsinctl.yml"};
+    const char *slash = strrchr(path, '/');
+
+    for (enum config_kind_of kind = 0; kind < CONFIG_KINDS; kind++) {
+        if (names[kind] != NULL && strcmp(slash != NULL ? slash + 1 : path, names[kind]) == 0)
+            return kind;
+    }
+    return CONFIG_OF_EDGE;
+}
+
 enum config_kind_of config_kind_detect(const char *path, struct str text,
                                        enum config_kind_of expected)
 {
-    const char *slash = strrchr(path, '/');
     struct arena *a = arena_new(4096);
     struct yaml_node *root = NULL;
     enum config_kind_of best = expected;
@@ -91,9 +107,8 @@ enum config_kind_of config_kind_detect(const char *path, struct str text,
             if (count_known(kind, root) > count_known(best, root))
                 best = kind;
         }
-        if (count_known(best, root) == 0 &&
-            strcmp(slash != NULL ? slash + 1 : path, "tocsinctl.yml") == 0)
-            best = CONFIG_OF_SETTINGS;
+        if (count_known(best, root) == 0 && expected == CONFIG_OF_EDGE)
+            best = kind_by_name(path);
     }
     error_list_clear(&m);
     arena_free(a);
