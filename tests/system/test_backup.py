@@ -44,7 +44,7 @@ def test_a_running_edge_is_backed_up_and_comes_back(folder: str) -> None:
     found = (["Before"], [silence(edge)])
     works("backup", "b.tar", "--data", "data", cwd=folder)
     assert os.stat(f"{folder}/b.tar").st_mode & 0o777 == 0o600
-    assert "1 firing alerts and 1 silences" in works("backup", "verify", "b.tar", cwd=folder)
+    assert "1 firing alert and 1 silence\n" in works("backup", "verify", "b.tar", cwd=folder)
     post(edge, "Since")
     refused("stop the daemon first", "restore", "b.tar", "--data", "data", "--force", cwd=folder)
     assert known(edge)[0] == ["Before", "Since"]

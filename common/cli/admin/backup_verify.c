@@ -72,8 +72,8 @@ static int compare(uint64_t expected, uint64_t reported, const char *what, struc
     return reported >= expected
                ? 0
                : err_set(err, -EBADMSG,
-                         "the backup contains %llu %s, but the test daemon reports only %llu",
-                         (unsigned long long)expected, what, (unsigned long long)reported);
+                         "the test daemon reports fewer %s (%llu) than the backup contains (%llu)",
+                         what, (unsigned long long)reported, (unsigned long long)expected);
 }
 
 static int compare_metric(const struct sandbox *a, const char *name, uint64_t expected,
@@ -128,11 +128,13 @@ static int compare_all(const struct sandbox *a, const struct contents *c, struct
 static void print_contents(const struct contents *c)
 {
     if (c->global)
-        printf("the test daemon started and loaded %llu incidents (%llu open)\n",
-               (unsigned long long)c->incidents, (unsigned long long)c->open_n);
+        printf("the test daemon started and loaded %llu incident%s (%llu open)\n",
+               (unsigned long long)c->incidents, c->incidents == 1 ? "" : "s",
+               (unsigned long long)c->open_n);
     else
-        printf("the test daemon started and loaded %llu firing alerts and %llu silences\n",
-               (unsigned long long)c->alerts, (unsigned long long)c->silences);
+        printf("the test daemon started and loaded %llu firing alert%s and %llu silence%s\n",
+               (unsigned long long)c->alerts, c->alerts == 1 ? "" : "s",
+               (unsigned long long)c->silences, c->silences == 1 ? "" : "s");
 }
 
 static int try_start(const struct backup_manifest *m, const char *directory, struct err *err)
