@@ -152,11 +152,14 @@ def test_extended_output_has_all_the_text_of_piped_output(tool: Tool, command: s
 def test_the_result_of_an_override_fits_the_terminal(tool: Tool) -> None:
     def check(*args: str) -> str:
         output = tool.on_terminal(60, "schedule", *args)
-        assert "FIELD" in output and max(map(width_of, output.splitlines())) <= 60, output
+        assert "FIELD" in output and max(map(width_of, output[output.index("FIELD"):].splitlines())) <= 60, output
         return re.findall(r"^id +(\w+)$", output, re.MULTILINE)[0]
 
     for args in (["override", SCHEDULE, "bob"], ["swap", SCHEDULE, USER, "bob"]):
-        check("cancel", check(*args, "--from", "30d", "--for", "1d", "--comment", COMMENT))
+        check("cancel", check(*args, "--from", "30d", "--for", "1d", "--comment", COMMENT, "-o", "extended"))
+        summary = tool.on_terminal(60, "schedule", *args, "--from", "30d", "--for", "1d")
+        assert "FIELD" not in summary, summary
+        check("cancel", re.findall(rf"^Created {args[0]} (\w+) in schedule ", summary)[0])
 
 
 def test_the_default_width_is_120(tool: Tool) -> None:

@@ -294,6 +294,35 @@ def test_a_swap_is_no_override(run, stub):
     assert rows == [["a1", "ann", "bob", "(swap)", "ann"], ["a2", "eve", "eve", "true"]]
 
 
+OVERRIDE = {"v": 1, "id": "a1", "schedule": "disks", "user": "bob",
+            "from": "2026-01-05T14:18:50+01:00", "until": "2026-01-19T09:00:00+01:00"}
+
+
+@pytest.mark.parametrize("args, summary", [
+    (["swap", "disks", "bob", "carol"], "bob covers carol's shifts and carol covers bob's shifts"),
+    (["override", "disks", "bob", "--instead-of=carol"], "bob covers carol's shifts"),
+    (["override", "disks", "bob"], "bob is on call instead of ann, carol")])
+def test_a_new_override_is_summarized(run, stub, args, summary):
+    stub.answers["POST", "/api/v1/schedules/disks/overrides"] = (200, OVERRIDE)
+    period = "from=2026-01-05T14%3A18%3A50%2B01%3A00&until=2026-01-19T09%3A00%3A00%2B01%3A00"
+    shifts = [{"user": "bob", "planned": "ann"}, {"user": "bob"}, {"user": "bob", "planned": "carol"}, {"user": "bob", "planned": "ann"}]
+    stub.answers["GET", "/api/v1/schedules/disks?" + period] = (200, {"shifts": shifts})
+    lines = run("schedule", *args, "--for=14d").stdout.splitlines()
+    assert lines[:3] == [f"Created {args[0]} a1 in schedule disks.",
+                         f"{summary} from 2026-01-05 14:18 +01:00 until 2026-01-19 09:00 +01:00.",
+                         f"To see the shifts, run: tocsinctl schedule show disks --from {OVERRIDE['from']} --until {OVERRIDE['until']}"]
+    assert ["id", "a1"] in [line.split() for line in lines]
+    assert json.loads(run("schedule", *args, "--for=14d", "-o", "json").stdout) == OVERRIDE
+
+
+@pytest.mark.parametrize("start, moved", [("2026-01-01 09:00", True), ("2026-01-05 14:00", True), ("2026-01-05T13:00:00Z", True),
+                                          ("2026-01-05 14:18", False), ("2026-01-05T13:18:50Z", False), ("09:00", False)])
+def test_a_start_in_the_past_is_reported(run, stub, start, moved):
+    stub.answers["POST", "/api/v1/schedules/disks/overrides"] = (200, OVERRIDE)
+    r = run("schedule", "swap", "disks", "bob", "carol", "--from", start, "--for=14d")
+    assert r.returncode == 0 and ("in the past, so the current time was used instead" in r.stdout) == moved, r
+
+
 @pytest.mark.parametrize("answer", [(200, "<html>"), (200, "[]"), (503, ""), (401, "no"), (200, {"sites": 3})])
 def test_odd_answers_are_errors(run, stub, answer):
     stub.answers["GET", "/api/v1/sites"] = answer

@@ -238,8 +238,130 @@ static int run_calendar(const struct cli_args *a)
 
 /* ---- Overrides ---- */
 
-static int call(const struct cli_args *a, const char *method, const char *path, const char *body,
-                const char *done)
+struct override_request {
+    const char *user, *instead_of; /* `instead_of` is NULL if the override covers all shifts. */
+    bool swap;
+    struct str from; /* The start time as sent to the server, or "". */
+};
+
+#define DATE_N 10    /* Length of "2026-12-24". */
+#define MINUTES_N 16 /* Length of "2026-12-24T09:00". */
+#define SECONDS_N 19 /* Length of "2026-12-24T09:00:00". */
+
+static struct str text_of(struct json_object *o, const char *key)
+{
+    struct str text = STR_EMPTY;
+
+    (void)!json_get_str(o, key, &text, NULL);
+    return text;
+}
+
+/* Appends an RFC 3339 time in the form "2026-12-24 09:00 +01:00". */
+static void add_time(struct buf *b, struct str time)
+{
+    struct str zone = str_sub(time, SECONDS_N, time.n);
+
+    buf_add_fmt(b, STR_FMT " " STR_FMT " " STR_FMT, STR_ARG(str_sub(time, 0, DATE_N)),
+                STR_ARG(str_sub(time, DATE_N + 1, MINUTES_N)),
+                STR_ARG(str_eq_c(zone, "Z") ? STR("UTC") : zone));
+}
+
+/* Returns whether the server replaced a start time in the past with the current time. A requested
+ * time without an offset is compared with the schedule's local time. */
+static bool is_start_moved(struct str requested, struct str start)
+{
+    struct str comparable =
+        str_contains(requested, STR("T")) ? start : str_sub(start, 0, SECONDS_N);
+    int64_t requested_ms = 0, comparable_ms = 0, start_ms = 0;
+
+    return time_arg_utc(requested, &requested_ms, NULL) == 0 &&
+           time_arg_utc(comparable, &comparable_ms, NULL) == 0 &&
+           time_arg_utc(start, &start_ms, NULL) == 0 &&
+           comparable_ms - requested_ms >= MS_PER_MIN && start_ms <= clock_wall_ms() + MS_PER_MIN;
+}
+
+/* Appends the users whose regular shifts the override covers, separated by commas. Appends nothing
+ * if there are none or the shifts cannot be fetched. */
+static void add_covered_users(const struct cli_http *http, struct json_object *created,
+                              struct buf *b)
+{
+    struct json_object *seen = json_object_new_object();
+    struct buf path CLEARED = BUF_EMPTY;
+    struct cli_response response = {0};
+    struct err err;
+
+    buf_add_fmt(&path, API);
+    add_name(&path, arena_str(http->arena, text_of(created, "schedule")).p);
+    add_param(&path, "from", arena_str(http->arena, text_of(created, "from")).p);
+    add_param(&path, "until", arena_str(http->arena, text_of(created, "until")).p);
+    if (cli_http_get(http, path.p, &response, &err) == 0) {
+        JSON_EACH (list_of(response.json, "shifts"), it) {
+            const char *planned = arena_str(http->arena, text_of(it.o, "planned")).p;
+
+            if (planned[0] == '\0' || !str_eq(text_of(it.o, "user"), text_of(created, "user")) ||
+                json_object_object_get_ex(seen, planned, NULL))
+                continue;
+            (void)json_object_object_add(seen, planned, NULL);
+            buf_add_fmt(b, "%s%s", b->n > 0 ? ", " : "", planned);
+        }
+    }
+    cli_response_clear(&response);
+    json_object_put(seen);
+}
+
+static void print_coverage(const struct cli_http *http, const struct override_request *o,
+                           struct json_object *created)
+{
+    struct buf b CLEARED = BUF_EMPTY, covered CLEARED = BUF_EMPTY;
+
+    if (o->instead_of == NULL)
+        add_covered_users(http, created, &covered);
+    if (o->swap)
+        buf_add_fmt(&b, "%s covers %s's shifts and %s covers %s's shifts", o->user, o->instead_of,
+                    o->instead_of, o->user);
+    else if (o->instead_of != NULL)
+        buf_add_fmt(&b, "%s covers %s's shifts", o->user, o->instead_of);
+    else if (covered.n > 0)
+        buf_add_fmt(&b, "%s is on call instead of %s", o->user, covered.p);
+    else
+        buf_add_fmt(&b, "%s is on call", o->user);
+    buf_add_str(&b, STR(" from "));
+    add_time(&b, text_of(created, "from"));
+    buf_add_str(&b, STR(" until "));
+    add_time(&b, text_of(created, "until"));
+    buf_add_char(&b, '.');
+    table_print_clean("", buf_str(&b));
+}
+
+/* Prints a summary of the new override. Except in the compact output for a terminal, the fields of
+ * the response follow, because scripts read the ID from that table. */
+static void print_created(const struct cli_http *http, const struct override_request *o,
+                          struct json_object *created)
+{
+    struct str schedule = text_of(created, "schedule"), from = text_of(created, "from");
+
+    table_print_line(stdout, "Created %s " STR_FMT " in schedule " STR_FMT ".",
+                     o->swap ? "swap" : "override", STR_ARG(text_of(created, "id")),
+                     STR_ARG(schedule));
+    print_coverage(http, o, created);
+    if (is_start_moved(o->from, from))
+        (void)printf(
+            "The requested start time is in the past, so the current time was used instead.\n");
+    table_print_line(stdout,
+                     "To see the shifts, run: tocsinctl schedule show " STR_FMT " --from " STR_FMT
+                     " --until " STR_FMT,
+                     STR_ARG(schedule), STR_ARG(from), STR_ARG(text_of(created, "until")));
+    if (!table_is_compact(stdout)) {
+        (void)printf("\n");
+        objects_print_fields(created);
+    } else if (text_of(created, "warning").n > 0) {
+        cli_warn(STR_FMT, STR_ARG(text_of(created, "warning")));
+    }
+}
+
+/* Creates the override `o` from `body`, or cancels an override if `o` is NULL. */
+static int call(const struct cli_args *a, const char *path, const char *body,
+                const struct override_request *o)
 {
     struct cli_response response = {0};
     struct cli_http http;
@@ -248,13 +370,15 @@ static int call(const struct cli_args *a, const char *method, const char *path, 
 
     if (rc < 0)
         return cli_fail("%s", err.text);
-    rc = cli_http_call(&http, method, path, body, &response, &err);
+    rc = cli_http_call(&http, o != NULL ? "POST" : "DELETE", path, body, &response, &err);
     if (rc == 0 && response.status != 200)
         rc = err_set(&err, -EIO, "%s", cli_response_error(&response));
-    if (rc == 0 && http.json)
+    if (rc == 0 && http.json) {
         objects_print_json(&response);
-    else if (rc == 0) {
-        (void)printf("%s\n", done);
+    } else if (rc == 0 && o != NULL) {
+        print_created(&http, o, response.json);
+    } else if (rc == 0) {
+        (void)printf("override canceled\n");
         objects_print_fields(response.json);
     }
     cli_response_clear(&response);
@@ -289,7 +413,9 @@ static int post(const struct cli_args *a, const char *user, const char *instead_
             json_put_str(&w, texts[i], str_from(cli_get(a, texts[i])));
     }
     json_close_object(&w);
-    return call(a, "POST", path.p, body.p, swap ? "swap created" : "override created");
+    return call(a, path.p, body.p,
+                &(struct override_request){
+                    .user = user, .instead_of = instead_of, .swap = swap, .from = buf_str(&from)});
 }
 
 static int run_override(const struct cli_args *a)
@@ -308,7 +434,7 @@ static int run_cancel(const struct cli_args *a)
 
     buf_add_fmt(&path, "/api/v1/overrides");
     add_name(&path, a->args[0]);
-    return call(a, "DELETE", path.p, NULL, "override canceled");
+    return call(a, path.p, NULL, NULL);
 }
 
 /* ---- Command table ---- */
@@ -336,7 +462,9 @@ static const struct cli_option calendar_options[] = {
 };
 
 #define WHEN \
-    {.name = "from", .value = "TIME", .help = "Start time (default: now)"}, \
+    {.name = "from", \
+     .value = "TIME", \
+     .help = "Start time (default: now); a time in the past means now"}, \
         {.name = "until", .value = "TIME", .help = "End time"}, \
         {.name = "for", \
          .value = "DURATION", \
