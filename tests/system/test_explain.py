@@ -4,6 +4,7 @@ import re
 import subprocess
 from collections.abc import Iterator
 from datetime import UTC, datetime, timedelta
+from pathlib import Path
 from typing import Any
 
 import pytest
@@ -247,3 +248,105 @@ def test_a_reminder_has_the_reason_of_its_page(paging: Paging) -> None:
     check("ann", "ack_ended", "because the acknowledgement timed out or was removed")
     paging.cluster.tocsinctl("schedule", "override", "disks", "bob", "--for", "1h")
     check("bob", "shift_change", "because the on-call shift changed")
+
+
+class Demo:
+    """The setup that `tocsinctl init` generates for two sites, with an inhibition rule. Commands query the edge of fra1."""
+
+    def __init__(self, directory: Path) -> None:
+        self.directory = directory
+        base = free_port_base(5)
+        self.urls = {"fra1": f"http://127.0.0.1:{base + 3}", "ams1": f"http://127.0.0.1:{base + 4}"}
+        subprocess.run([os.path.join(os.environ["PROGRAMS"], "tocsinctl"), "init", directory, "--user=alice", "--site=fra1", "--site=ams1",
+                        f"--port-base={base}"], stdin=subprocess.DEVNULL, capture_output=True, check=True)
+        for site in self.urls:
+            with open(directory / f"{site}-e1/alertmanager.yml", "a", encoding="utf-8") as config:
+                config.write("inhibit_rules: [{source_matchers: [alertname=RackDown], target_matchers: [alertname=HostDown], "
+                             "equal: [rack]}]\n")
+
+    def run(self, script: str, *args: str, status: int = 0) -> str:
+        done = subprocess.run([self.directory / script, *args], capture_output=True, text=True, timeout=120, check=False)
+        assert done.returncode == status, done
+        return done.stdout if status == 0 else done.stderr
+
+    def fire(self, name: str, site: str = "fra1", severity: str = "critical", **labels: str) -> None:
+        assert request(self.urls[site] + "/api/v2/alerts", [{"labels": {"alertname": name, "severity": severity, **labels}}])[0] == 200
+
+    def explain(self, *args: str, until: str = "") -> str:
+        return str(wait_for(until, 60, lambda: until in (text := self.run("tocsinctl", "explain", *args)) and text))
+
+
+@pytest.fixture
+def demo(tmp_path: Path) -> Iterator[Demo]:
+    setup = Demo(tmp_path / "demo")
+    try:
+        setup.run("start")
+        yield setup
+    finally:
+        setup.run("stop")
+
+
+@pytest.mark.parametrize("site, severity, labels", [
+    ("fra1", "critical", 'severity="critical"'), ("fra1", "warning", 'severity="warning"'),
+    ("ams1", "critical", 'severity="critical",site="ams1"')])
+def test_the_inhibitor_of_a_critical_alert_is_named(demo: Demo, site: str, severity: str, labels: str) -> None:
+    for rack in ("r3", "r4", "r5"):
+        demo.fire("RackDown", site, severity, rack=rack)
+    demo.fire("HostDown", site, rack="r4")
+    text = demo.explain("HostDown", "--user=alice", until="alice was not paged. The alert has been inhibited")
+    inhibitor = rf'RackDown\{{rack="r4",{labels}(,site="{site}")?\}}'
+    assert re.search(rf"inhibited since {TIME} by {inhibitor}\.", text) and re.search(f"was inhibited by {inhibitor}\n", text), text
+
+
+def test_missing_paging_duty_is_reported(demo: Demo) -> None:
+    nodes = ("g1", "fra1-e1")
+    demo.fire("Before")
+    demo.explain("Before", until="alice/page-log was paged")
+    demo.run("stop", *nodes)
+    for node in nodes:
+        where = (str(demo.directory / f"{node}.tar"), f"--data={demo.directory / node}/data")
+        demo.run("tocsinctl", "backup", *where)
+        demo.run("tocsinctl", "restore", *where, "--force")
+    assert "loaded 1 incident (1 open)" in demo.run("tocsinctl", "backup", "verify", str(demo.directory / "g1.tar"))
+    demo.run("start", *nodes)
+    demo.fire("After")
+    new, paged = demo.explain("After", until="belongs to incident"), demo.explain("Before")
+    assert new.splitlines()[1].startswith("  No one was paged. No global node has paging duty for fra1 yet."), new
+    for text in (new, paged):
+        assert "The escalation is paused until an edge assigns paging duty for fra1" in text and "next step will page" not in text, text
+
+
+def test_the_copy_of_a_global_silence_is_marked(demo: Demo) -> None:
+    original = demo.run("tocsinctl", "maintenance", "add", "alertname=Quiet").strip()
+    copy = wait_for("the copy", 60, lambda: request(demo.urls["fra1"] + "/api/v2/silences")[1])[0]["id"]
+    demo.fire("Quiet")
+    text = demo.explain("Quiet", until=f"was suppressed by silence {copy} (the edge's copy of a global silence)\n")
+    assert f"global silence {original} (created by alice" in text, text
+    assert f"by silence {copy} (the edge's copy of a global silence, created by alice" in text, text
+    for silence, reason in [(copy, "this is the ID of an edge's copy of a global silence"),
+                            ("typo", "no maintenance window or global silence has this ID")]:
+        assert f'{silence}: {reason}; run "tocsinctl maintenance list"' in demo.run("tocsinctl", "maintenance", "end", silence, status=1)
+
+
+def test_the_page_comes_before_the_receivers_of_the_site(demo: Demo) -> None:
+    demo.fire("Disk")
+    lines = demo.explain("Disk", until="alice/page-log was paged").splitlines()
+    assert lines[1].startswith("  alice/page-log was paged at "), lines
+    assert lines[2].startswith("  The site's own receivers were not notified. The alert is routed to receiver paged-by-global-tier"), lines
+
+
+def test_a_search_without_result_names_the_edge(demo: Demo) -> None:
+    demo.fire("Far", "ams1", "warning")
+    text = demo.explain("Far")
+    assert f"sends its alerts to the edge at {demo.urls['fra1']}.\n" in text, text
+    assert "Alerts that are not critical are known only at their own site." in text, text
+    assert "has been firing since" in demo.explain("Far", "--alertmanager.url", demo.urls["ams1"])
+
+
+def test_an_unknown_user_is_reported(demo: Demo) -> None:
+    demo.fire("Disk")
+    text = demo.explain("Disk", "--user=carl", until="alice/page-log was paged")
+    assert text.startswith('User "carl" is not defined in global.yml') and "carl was not paged" not in text, text
+    assert "not defined" not in demo.explain("Nothing", "--user=alice")
+    demo.run("stop", "g1")
+    assert "Cannot determine whether carl was paged" in demo.explain("Disk", "--user=carl")

@@ -154,7 +154,10 @@ def test_the_second_line_says_why(tmp_path: Any) -> None:
             assert lines[0].startswith(f"{name} has been firing since ")
             assert re.match("  " + reason, lines[1]), lines
         said = ask("explain", edge, "Quiet", "instance=db1")
-        assert said.endswith("  The closest match is Quiet, which has no instance label.\n")
+        assert said.splitlines()[1:] == [
+            "  The closest match is Quiet, which has no instance label.",
+            "  Check that the alert is firing in Prometheus and that Prometheus sends its alerts to the edge at "
+            f"http://127.0.0.1:{edge.port}."]
     finally:
         edge.end()
         close()

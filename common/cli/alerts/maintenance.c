@@ -6,6 +6,7 @@
 #include "common/cli/lib/human_output.h"
 #include "common/cli/lib/matcher_args.h"
 #include "common/cli/lib/table.h"
+#include "common/core/mute/global_silence_copy.h"
 #include "common/io/sys/clock_and_entropy.h"
 #include "common/io/sys/zoneinfo.h"
 
@@ -226,6 +227,15 @@ static int run_list(const struct cli_args *a)
     return rc < 0 ? cli_fail("%s", err.text) : 0;
 }
 
+static const char *unknown_id_message(const char *id)
+{
+    if (silence_is_copy_id(str_from(id)))
+        return "this is the ID of an edge's copy of a global silence; run \"tocsinctl maintenance "
+               "list\" to find the ID of the original";
+    return "no maintenance window or global silence has this ID; run \"tocsinctl maintenance "
+           "list\" to see the IDs";
+}
+
 static int run_end(const struct cli_args *a)
 {
     struct cli_http http;
@@ -241,7 +251,8 @@ static int run_end(const struct cli_args *a)
         buf_add_str(&path, STR("/api/v2/silence/"));
         url_escape(&path, str_from(a->args[i]), "");
         if (call(&http, "DELETE", path.p, NULL, &response, &err) < 0)
-            status = cli_fail("%s: %s", a->args[i], err.text);
+            status = cli_fail("%s: %s", a->args[i],
+                              response.status == 404 ? unknown_id_message(a->args[i]) : err.text);
         cli_response_clear(&response);
         buf_clear(&path);
     }

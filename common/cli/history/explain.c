@@ -76,29 +76,25 @@ static void print_unknown(const struct explain_context *s)
     table_print_clean("  ", buf_str(&b));
 }
 
-/* Prints the explanations for pages and for edge notifications. Pages come first, unless only the
- * edge's explanation is about a missing notification. */
+/* Prints the explanation for pages, the explanation for edge notifications, and then their hints.
+ */
 static void print_reasons(const struct explain_context *s, const struct firing *f)
 {
     struct buf paged CLEARED = BUF_EMPTY, notified CLEARED = BUF_EMPTY;
     struct buf paged_hint CLEARED = BUF_EMPTY, notified_hint CLEARED = BUF_EMPTY;
-    enum verdict page = explain_paged(s, f, &paged, &paged_hint);
-    enum verdict notice =
-        s->user == NULL ? explain_notified(s, f, &notified, &notified_hint) : VERDICT_NONE;
-    bool notice_first = notice == VERDICT_NO && page != VERDICT_NO;
+    bool page = explain_paged(s, f, &paged, &paged_hint);
+    bool notice = s->user == NULL && explain_notified(s, f, &notified, &notified_hint);
 
-    if (page == VERDICT_NONE && notice == VERDICT_NONE)
+    if (!page && !notice)
         print_unknown(s);
-    if (notice_first)
-        table_print_clean("  ", buf_str(&notified));
-    if (page != VERDICT_NONE)
+    if (page)
         table_print_clean("  ", buf_str(&paged));
-    if (notice != VERDICT_NONE && !notice_first)
+    if (notice)
         table_print_clean("  ", buf_str(&notified));
-    if (notified_hint.n > 0)
-        table_print_clean("  ", buf_str(&notified_hint));
-    if (paged_hint.n > 0 && !str_eq(buf_str(&paged_hint), buf_str(&notified_hint)))
+    if (paged_hint.n > 0)
         table_print_clean("  ", buf_str(&paged_hint));
+    if (notified_hint.n > 0 && !str_eq(buf_str(&paged_hint), buf_str(&notified_hint)))
+        table_print_clean("  ", buf_str(&notified_hint));
 }
 
 /* Returns whether line `at` should be skipped because it repeats another line. Every node records
@@ -154,6 +150,7 @@ static void print_firings(const struct explain_context *s, const struct firings 
     for (int i = 0; i < shown; i++) {
         if (i > 0)
             printf("\n");
+        explain_find_inhibitors(s, &all->v[i]);
         print_state(&all->v[i]);
         print_reasons(s, &all->v[i]);
         printf("\n");
@@ -237,10 +234,13 @@ static bool print_near_match(const struct explain_context *s, const struct histo
 static void print_closest(const struct explain_context *s, const struct history_request *q)
 {
     struct buf b CLEARED = BUF_EMPTY;
-    bool any = false, all_answer = s->history_sources->am->http.url != NULL;
+    const char *edge_url = s->history_sources->am->http.url;
+    bool any = false, all_answer = edge_url != NULL, federated = false;
 
-    VEC_EACH (&s->history_sources->all, const struct history_source, w)
+    VEC_EACH (&s->history_sources->all, const struct history_source, w) {
         all_answer &= w->global || w->unavailable_reason.n == 0;
+        federated |= w->global;
+    }
     buf_add_str(
         &b, all_answer ? STR("No matching alert has been received since ")
                        : STR("The nodes that responded have not received a matching alert since "));
@@ -252,8 +252,15 @@ static void print_closest(const struct explain_context *s, const struct history_
     if (!any && !all_answer)
         printf("  They have not received a similar alert either.\n");
     else if (!any)
-        printf("  No similar alert was found either. Check that the alert is firing in Prometheus "
-               "and that Prometheus sends its alerts to this edge.\n");
+        printf("  No similar alert was found either.\n");
+    if (all_answer)
+        table_print_line(stdout,
+                         "  Check that the alert is firing in Prometheus and that Prometheus sends "
+                         "its alerts to the edge at %s.",
+                         edge_url);
+    if (federated)
+        printf("  Alerts that are not critical are known only at their own site. To search a "
+               "different site, set --alertmanager.url to one of its edges.\n");
 }
 
 /* ---- The command ---- */
@@ -290,6 +297,26 @@ static void find_older(struct explain_context *s, const struct history_request *
         explain_read_firings(s, all);
 }
 
+/* If --user names an unknown user, reports that and continues without the option. A user who
+ * appears in the history counts as known, because they may have been removed since. */
+static void check_user(struct explain_context *s)
+{
+    if (s->user == NULL)
+        return;
+    JSON_EACH (s->history->lines, it) {
+        if (line_is(it.o, "paged") && str_eq_c(am_text_of(it.o, "user"), s->user))
+            return;
+    }
+    if (!explain_is_unknown_user(s, s->user))
+        return;
+    table_print_line(stdout,
+                     "User \"%s\" is not defined in global.yml, so --user is ignored. Check the "
+                     "spelling of the name.",
+                     s->user);
+    printf("\n");
+    s->user = NULL;
+}
+
 static int explain(struct explain_context *s, const struct history_request *q, struct err *err)
 {
     struct merged_history history = {0};
@@ -304,6 +331,7 @@ static int explain(struct explain_context *s, const struct history_request *q, s
         explain_read_firings(s, &all);
         if (all.n == 0)
             find_older(s, q, &history, &all);
+        check_user(s);
         if (all.n > 0)
             print_firings(s, &all);
         else if (!explain_heartbeats(s, q))

@@ -1,8 +1,10 @@
 #include "common/cli/history/explain_facts.h"
 
 #include "common/base/vec.h"
+#include "common/cli/history/history_text.h"
 #include "common/core/config/am_config.h"
 #include "common/core/model/labels_json.h"
+#include "common/core/mute/global_silence_copy.h"
 
 /* Time within which all edges of a site are expected to receive an alert. */
 #define SITE_SPREAD_MS MS_PER_MIN
@@ -241,8 +243,10 @@ const char *const *filters_of(struct labels l, struct arena *a)
 
 void add_silence_name(struct buf *b, struct str id, struct str author, struct str comment)
 {
-    buf_add_fmt(b, "silence " STR_FMT, STR_ARG(id));
-    if (author.n > 0)
-        buf_add_fmt(b, " (created by " STR_FMT ": \"" STR_FMT "\")", STR_ARG(author),
-                    STR_ARG(comment));
+    if (author.n == 0)
+        history_add_silence(b, id);
+    else
+        buf_add_fmt(b, "silence " STR_FMT " (%screated by " STR_FMT ": \"" STR_FMT "\")",
+                    STR_ARG(id), silence_is_copy_id(id) ? HISTORY_SILENCE_COPY ", " : "",
+                    STR_ARG(author), STR_ARG(comment));
 }

@@ -69,6 +69,10 @@ bool firing_has_edge_line(const struct firing *f);
 bool explain_add_current_alerts(const struct explain_context *s, const struct history_request *q,
                                 struct merged_history *history);
 
+/* Adds the labels of the alerts that inhibited the firing to s->history->alerts if they are missing
+ * and can be found (explain_inhibitors.c). */
+void explain_find_inhibitors(const struct explain_context *s, const struct firing *f);
+
 /* Returns whether the edge currently mutes the alert. Returns true if that cannot be determined, so
  * that the last "muted" line in the history still applies. */
 bool explain_is_muted(const struct explain_context *s, const struct firing *f);
@@ -84,21 +88,19 @@ void add_silence_name(struct buf *b, struct str id, struct str author, struct st
 
 /* ---- Explanations, appended as complete sentences on one line ---- */
 
-/* Result of an explanation. VERDICT_NONE means there is nothing to report, VERDICT_NO explains why
- * nothing was sent, and VERDICT_YES describes what was sent. */
-enum verdict { VERDICT_NONE, VERDICT_NO, VERDICT_YES };
-
 /* Explains which receivers the site's edges notified, or why they did not (explain_notified.c). May
- * append advice on how to change the outcome to `hint`. */
-enum verdict explain_notified(const struct explain_context *s, const struct firing *f,
-                              struct buf *b, struct buf *hint);
+ * append advice on how to change the outcome to `hint`. Returns false if there is nothing to
+ * report. */
+bool explain_notified(const struct explain_context *s, const struct firing *f, struct buf *b,
+                      struct buf *hint);
 /* Explains a "muted" history line, for example: The alert has been suppressed since 03:01 by
  * silence 3e5d. */
 void explain_mute(const struct explain_context *s, const struct firing *f, struct json_object *line,
                   struct buf *b, struct buf *hint);
-/* Explains who was paged by the global tier, or why no page was sent (explain_paged.c). */
-enum verdict explain_paged(const struct explain_context *s, const struct firing *f, struct buf *b,
-                           struct buf *hint);
+/* Explains who was paged by the global tier, or why no page was sent (explain_paged.c). Returns
+ * false if there is nothing to report. */
+bool explain_paged(const struct explain_context *s, const struct firing *f, struct buf *b,
+                   struct buf *hint);
 
 /* ---- Current state of the global tier (explain_global.c) ---- */
 
@@ -112,6 +114,12 @@ bool explain_global_silences(struct json_object *incident, struct buf *b, struct
 /* Appends advice on how to expire an edge's silence. If it is a copy of a global silence, the
  * advice refers to the original. */
 void explain_silence_end(const struct explain_context *s, struct str id, struct buf *hint);
+/* Returns whether the global nodes that respond all report that no node has paging duty for the
+ * site. Returns false if none of them knows the site. */
+bool explain_is_duty_vacant(const struct explain_context *s, struct str site);
+/* Returns whether the global nodes that respond all report that the user is not defined. Returns
+ * false if none responds. */
+bool explain_is_unknown_user(const struct explain_context *s, const char *user);
 /* Prints the state of the global heartbeat monitors that the query names. Returns false if it names
  * none. */
 bool explain_heartbeats(const struct explain_context *s, const struct history_request *q);

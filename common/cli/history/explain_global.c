@@ -1,5 +1,6 @@
 /* Explains the parts of the global tier's current state that the history does not record, namely
- * global silences and heartbeats. */
+ * global silences, paging duty, users and heartbeats. */
+#include "common/base/ascii_and_encodings.h"
 #include "common/base/json/json_fields.h"
 #include "common/base/text/time_text.h"
 #include "common/base/vec.h"
@@ -92,6 +93,54 @@ void explain_silence_end(const struct explain_context *s, struct str id, struct 
             hint,
             STR("This silence is the edge's copy of a global silence. Find the original with "
                 "\"tocsinctl maintenance list\" and end it with \"tocsinctl maintenance end\"."));
+}
+
+/* ---- Paging duty and users ---- */
+
+bool explain_is_duty_vacant(const struct explain_context *s, struct str site)
+{
+    bool known = false, assigned = false;
+
+    VEC_EACH (&s->history_sources->all, const struct history_source, w) {
+        struct cli_response response = {0};
+        struct json_object *sites = NULL;
+
+        if (!w->global || w->unavailable_reason.n > 0)
+            continue;
+        if (cli_http_call(&w->http, "GET", "/api/v1/sites", NULL, &response, NULL) == 0 &&
+            response.json != NULL)
+            (void)!json_get_array(response.json, "sites", &sites, NULL);
+        JSON_EACH (sites, it) {
+            if (!str_eq(am_text_of(it.o, "site"), site))
+                continue;
+            known = true;
+            assigned |= am_text_of(it.o, "duty_holder").n > 0;
+        }
+        cli_response_clear(&response);
+    }
+    return known && !assigned;
+}
+
+/* The API has no list of users, so this requests the user's calendar URL and checks the status. */
+bool explain_is_unknown_user(const struct explain_context *s, const char *user)
+{
+    struct buf path CLEARED = BUF_EMPTY;
+    bool found = false, missing = false;
+
+    buf_add_str(&path, STR("/api/v1/users/"));
+    url_escape(&path, str_from(user), "");
+    buf_add_str(&path, STR("/calendar"));
+    VEC_EACH (&s->history_sources->all, const struct history_source, w) {
+        struct cli_response response = {0};
+
+        if (!found && w->global && w->unavailable_reason.n == 0 &&
+            cli_http_call(&w->http, "GET", path.p, NULL, &response, NULL) == 0) {
+            found = response.status == 200;
+            missing |= response.status == 404 && response.json != NULL;
+        }
+        cli_response_clear(&response);
+    }
+    return missing && !found;
 }
 
 /* ---- Heartbeats ---- */

@@ -460,10 +460,15 @@ static bool is_not_routed(const struct explain_context *s, const struct firing *
     return true;
 }
 
-static void add_not_notified_prefix(const struct explain_context *s, struct buf *b)
+/* If the alert was forwarded, the global tier may have paged someone, so the sentence is limited to
+ * the site's receivers. */
+static void add_not_notified_prefix(const struct explain_context *s, const struct firing *f,
+                                    struct buf *b)
 {
     if (s->receiver != NULL)
         buf_add_fmt(b, "%s was not notified. ", s->receiver);
+    else if (f->incident.n > 0 || firing_last(f, "forwarded") != NULL)
+        buf_add_str(b, STR("The site's own receivers were not notified. "));
     else
         buf_add_str(b, STR("No one was notified. "));
 }
@@ -619,8 +624,8 @@ static void add_notified_by_peer(const struct explain_context *s, struct json_ob
     }
 }
 
-enum verdict explain_notified(const struct explain_context *s, const struct firing *f,
-                              struct buf *b, struct buf *hint)
+bool explain_notified(const struct explain_context *s, const struct firing *f, struct buf *b,
+                      struct buf *hint)
 {
     struct json_object *notified = find(s, f, "notified", false), *muted = firing_last(f, "muted");
     struct json_object *failed = find(s, f, "not_notified", false);
@@ -630,43 +635,43 @@ enum verdict explain_notified(const struct explain_context *s, const struct firi
 
     if (notified == NULL && s->receiver != NULL && f->incident.n > 0 &&
         !explain_edge_has_receiver(s, s->receiver))
-        return VERDICT_NONE; /* The receiver belongs to the global tier. */
+        return false; /* The receiver belongs to the global tier. */
     if (!firing_has_edge_line(f))
-        return VERDICT_NONE;
+        return false;
     if (notified == NULL && is_not_routed(s, f, b))
-        return VERDICT_NO;
+        return true;
     if (muted != NULL &&
         (notified == NULL || line_time(muted, "at_ms") > line_time(notified, "at_ms")) &&
         (by_peer == NULL || line_time(muted, "at_ms") > line_time(by_peer, "at_ms"))) {
         if (notified != NULL || by_peer != NULL)
             buf_add_str(b, STR("No further notifications were sent. "));
         else
-            add_not_notified_prefix(s, b);
+            add_not_notified_prefix(s, f, b);
         explain_mute(s, f, muted, b, hint);
-        return VERDICT_NO;
+        return true;
     }
     if (notified != NULL) {
         add_notified(s, f, notified, failed, b);
         add_typo_hint(s, f, b);
-        return VERDICT_YES;
+        return true;
     }
     if (by_peer != NULL) {
         add_notified_by_peer(s, by_peer, b);
-        return VERDICT_YES;
+        return true;
     }
     if (known != NULL && str_eq_c(am_text_of(known, "cause"), "known")) {
         buf_add_fmt(b,
                     STR_FMT " was not notified again because it was notified when the alert last "
                             "fired and has not received a resolved notification since.",
                     STR_ARG(am_text_of(known, "to")));
-        return VERDICT_NO;
+        return true;
     }
     if (failed == NULL && is_start_lost(f)) {
         buf_add_str(b, STR("Cannot determine who was notified because the history only goes back "
                            "to when the alert resolved."));
-        return VERDICT_YES;
+        return true;
     }
-    add_not_notified_prefix(s, b);
+    add_not_notified_prefix(s, f, b);
     if (failed != NULL)
         add_failure(failed, b);
     else if (rejected != NULL && f->begun_ms == 0 && f->resolved_ms == 0)
@@ -674,5 +679,5 @@ enum verdict explain_notified(const struct explain_context *s, const struct firi
                     STR_ARG(am_text_of(rejected, "cause")));
     else if (!has_no_integrations(s, f, b))
         add_waiting(s, f, b, hint);
-    return VERDICT_NO;
+    return true;
 }

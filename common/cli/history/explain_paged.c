@@ -237,10 +237,26 @@ static void add_failure(struct json_object *line, struct buf *b)
                 STR_ARG(str_trim(am_text_of(line, "cause"))));
 }
 
-/* Appends the reason why no page was sent. Returns false if the explanation for the site's edges
- * already gives the same reason. */
-static bool add_reason(const struct explain_context *s, const struct firing *f,
-                       struct json_object *ack, struct buf *b, struct buf *hint)
+/* Returns the alert's site if no node can page the incident because none has paging duty for that
+ * site. Otherwise returns "". */
+static struct str site_without_duty(const struct explain_context *s, const struct firing *f,
+                                    struct json_object *incident)
+{
+    if (incident == NULL || am_text_of(incident, "paged_by").n > 0)
+        return STR_EMPTY;
+    VEC_EACH (&f->lines, struct json_object *const, line) {
+        struct str site = am_text_of(*line, "site");
+
+        if (site.n > 0 && firing_has(f, am_text_of(*line, "fp")))
+            return explain_is_duty_vacant(s, site) ? site : STR_EMPTY;
+    }
+    return STR_EMPTY;
+}
+
+/* Appends the reason why no page was sent. `vacant_site` is the result of site_without_duty. */
+static void add_reason(const struct explain_context *s, const struct firing *f,
+                       struct json_object *ack, struct str vacant_site, struct buf *b,
+                       struct buf *hint)
 {
     size_t n;
     struct json_object *rejected = find(s, f, "page_refused", &n);
@@ -263,7 +279,6 @@ static bool add_reason(const struct explain_context *s, const struct firing *f,
     } else if (muted != NULL &&
                (unmuted == NULL || line_time(unmuted, "at_ms") < line_time(muted, "at_ms"))) {
         explain_mute(s, f, muted, b, hint);
-        return s->user != NULL;
     } else if (firing_last(f, "page_refused") != NULL) {
         add_failure(firing_last(f, "page_refused"), b);
     } else if (firing_last(f, "step") != NULL) {
@@ -273,25 +288,26 @@ static bool add_reason(const struct explain_context *s, const struct firing *f,
                            "the log of the global node."));
     } else if (f->resolved_ms != 0) {
         buf_add_str(b, STR("The alert resolved before the first escalation step was due."));
+    } else if (vacant_site.n > 0) {
+        buf_add_fmt(b, "No global node has paging duty for " STR_FMT " yet.", STR_ARG(vacant_site));
     } else {
         buf_add_str(b, STR("The first escalation step is not due yet."));
     }
-    return true;
 }
 
 /* Explains a missing incident by a network partition between the site and the global tier. This
  * assumes the default configuration, in which only critical alerts are forwarded. */
-static enum verdict explain_partition(const struct explain_context *s, const struct firing *f,
-                                      struct buf *b)
+static bool explain_partition(const struct explain_context *s, const struct firing *f,
+                              struct buf *b)
 {
     if (s->history_sources->partition_reason.n == 0 || f->resolved_ms != 0 ||
         !str_eq_c(labels_get(f->labels, STR("severity")), "critical"))
-        return VERDICT_NONE;
+        return false;
     buf_add_fmt(b,
                 "The global tier has not paged anyone because it has not received the alert. The "
                 "edge cannot reach any global node (" STR_FMT ").",
                 STR_ARG(s->history_sources->partition_reason));
-    return VERDICT_NO;
+    return true;
 }
 
 /* Appends the targets and time of the next escalation step. Appends nothing for a suppressed
@@ -324,18 +340,18 @@ static void add_suppression(struct json_object *incident, struct buf *b, struct 
 
 /* Explains the pages of the firing's incident. `incident` is its current state from the API, or
  * NULL if unavailable. */
-static enum verdict explain_incident(const struct explain_context *s, const struct firing *f,
-                                     struct json_object *incident, struct buf *b, struct buf *hint)
+static bool explain_incident(const struct explain_context *s, const struct firing *f,
+                             struct json_object *incident, struct buf *b, struct buf *hint)
 {
     const char *who = s->user != NULL ? s->user : s->receiver;
     struct json_object *ack = find_ack(f), *page;
     struct buf suppression CLEARED = BUF_EMPTY;
-    bool is_new_reason = true;
+    struct str vacant_site = site_without_duty(s, f, incident);
     size_t n;
 
     page = find(s, f, "paged", &n);
     if (page == NULL && s->receiver != NULL && explain_edge_has_receiver(s, s->receiver))
-        return VERDICT_NONE;
+        return false;
     add_suppression(incident, &suppression, hint);
     if (page == NULL) {
         if (who != NULL)
@@ -347,7 +363,7 @@ static enum verdict explain_incident(const struct explain_context *s, const stru
             buf_add_fmt(b, " because " STR_FMT ".", STR_ARG(buf_str(&suppression)));
         } else {
             buf_add_str(b, STR(". "));
-            is_new_reason = add_reason(s, f, ack, b, hint);
+            add_reason(s, f, ack, vacant_site, b, hint);
         }
     } else {
         add_page(f, page, n, b);
@@ -363,16 +379,21 @@ static enum verdict explain_incident(const struct explain_context *s, const stru
     if (suppression.n == 0 && f->resolved_ms == 0 && ack != NULL)
         buf_add_fmt(hint, "To resume paging, run: tocsinctl incidents unack " STR_FMT,
                     STR_ARG(str_sub(f->incident, 0, SHORT_ID_N)));
+    else if (suppression.n == 0 && vacant_site.n > 0 && hint->n == 0)
+        buf_add_fmt(hint,
+                    "The escalation is paused until an edge assigns paging duty for " STR_FMT
+                    " to a global node. To check, run: tocsinctl sites",
+                    STR_ARG(vacant_site));
     else if (suppression.n == 0 && incident != NULL && hint->n == 0)
         add_next(incident, hint);
-    return is_new_reason && (page == NULL || ack != NULL) ? VERDICT_NO : VERDICT_YES;
+    return true;
 }
 
-enum verdict explain_paged(const struct explain_context *s, const struct firing *f, struct buf *b,
-                           struct buf *hint)
+bool explain_paged(const struct explain_context *s, const struct firing *f, struct buf *b,
+                   struct buf *hint)
 {
     struct cli_response response = {0};
-    enum verdict verdict;
+    bool explained;
 
     if (f->incident.n == 0)
         return explain_partition(s, f, b);
@@ -380,7 +401,7 @@ enum verdict explain_paged(const struct explain_context *s, const struct firing 
         (void)explain_get_from_global(
             s, arena_fmt(s->arena, "/api/v1/incidents/" STR_FMT, STR_ARG(f->incident)).p,
             &response);
-    verdict = explain_incident(s, f, response.json, b, hint);
+    explained = explain_incident(s, f, response.json, b, hint);
     cli_response_clear(&response);
-    return verdict;
+    return explained;
 }

@@ -3,6 +3,7 @@
 #include "common/base/json/json_fields.h"
 #include "common/cli/history/history_incident_text.h"
 #include "common/core/model/labels_json.h"
+#include "common/core/mute/global_silence_copy.h"
 
 #include <time.h>
 
@@ -58,6 +59,12 @@ void history_add_alert(struct buf *b, struct str fp, struct json_object *alerts,
         return;
     }
     history_add_labels(b, l);
+}
+
+void history_add_silence(struct buf *b, struct str id)
+{
+    buf_add_fmt(b, "silence " STR_FMT "%s", STR_ARG(id),
+                silence_is_copy_id(id) ? " (" HISTORY_SILENCE_COPY ")" : "");
 }
 
 static void add_list(struct buf *b, struct json_object *list, int64_t n, const char *state,
@@ -181,8 +188,8 @@ static void add_silence(struct buf *b, const struct line *l)
                         : str_eq_c(l->cause, "changed") ? STR("updated")
                                                         : l->cause;
 
-    buf_add_fmt(b, "silence " STR_FMT " for " STR_FMT " was " STR_FMT, STR_ARG(l->id),
-                STR_ARG(l->matchers), STR_ARG(change));
+    history_add_silence(b, l->id);
+    buf_add_fmt(b, " for " STR_FMT " was " STR_FMT, STR_ARG(l->matchers), STR_ARG(change));
     if (l->by.n > 0)
         buf_add_fmt(b, " by " STR_FMT, STR_ARG(l->by));
     if (!str_eq_c(l->cause, "expired")) {
@@ -236,7 +243,8 @@ static void add_muted(struct buf *b, const struct line *l, struct json_object *a
     struct str name = str_sub(l->cause, str_find_char(l->cause, ':') + 1, l->cause.n);
 
     if (str_eq_c(l->by, "silence")) {
-        buf_add_fmt(b, " was suppressed by silence " STR_FMT, STR_ARG(name));
+        buf_add_str(b, STR(" was suppressed by "));
+        history_add_silence(b, name);
     } else if (str_eq_c(l->by, "inhibition")) {
         buf_add_str(b, STR(" was inhibited by "));
         history_add_alert(b, name, alerts, a);

@@ -5,6 +5,8 @@
 #include "common/base/buf.h"
 #include "common/core/model/labels.h"
 
+#define HISTORY_SILENCE_COPY "the edge's copy of a global silence"
+
 struct json_object;
 
 /* Appends the local time, such as "2026-01-02 03:04:05". */
@@ -16,6 +18,8 @@ void history_add_labels(struct buf *b, struct labels l);
 /* Appends the labels of the alert with fingerprint `fp`, or just the fingerprint if it is not in
  * `alerts`. */
 void history_add_alert(struct buf *b, struct str fp, struct json_object *alerts, struct arena *a);
+/* Appends "silence ID", with a note if the silence is a copy of a global silence. */
+void history_add_silence(struct buf *b, struct str id);
 /* Appends the sentence for a line, such as 'DiskFull{instance="db1"} started firing'. `alerts` maps
  * fingerprints to labels. */
 void history_add_text(struct buf *b, struct json_object *line, struct json_object *alerts,
