@@ -305,7 +305,7 @@ def test_the_reference_page_is_up_to_date():
     assert done.returncode == 0
     page = os.path.join(os.path.dirname(__file__), "../../docs/reference/configuration.md")
     with open(page, encoding="utf-8") as f:
-        assert f.read() == done.stdout, "tocsinctl config-reference > docs/reference/configuration.md"
+        assert f.read() == done.stdout, "run docs/generate BUILD"
 
 
 MATCHERS = ["team=web severity=critical", "severity==critical", "severity='critical'", "severity='critical|warning'",
