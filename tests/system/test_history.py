@@ -156,8 +156,8 @@ def test_the_second_line_says_why(tmp_path: Any) -> None:
         said = ask("explain", edge, "Quiet", "instance=db1")
         assert said.splitlines()[1:] == [
             "  The closest match is Quiet, which has no instance label.",
-            "  Check that the alert is firing in Prometheus and that Prometheus sends its alerts to the edge at "
-            f"http://127.0.0.1:{edge.port}."]
+            ("  Check that the alert is firing in Prometheus and that Prometheus sends its alerts to the edge at "
+             f"http://127.0.0.1:{edge.port}.")]
     finally:
         edge.end()
         close()

@@ -180,7 +180,7 @@ static inline struct stream *stream_next(const struct stream *s)
  * duty and enters standby independently. */
 static inline bool stream_same_group(const struct stream *a, const struct stream *b)
 {
-    return a == b || !a->site->has_groups || strcmp(a->group, b->group) == 0;
+    return a == b || strcmp(a->group, b->group) == 0;
 }
 
 /* Returns whether the stream is the first one of its edge group. Use it to visit each group once.
