@@ -63,7 +63,7 @@ function showShortcutHelp() {
   const box = /** @type {HTMLDialogElement} */ (element("dialog", { "aria-labelledby": "keys-title" },
     element("h1", { id: "keys-title" }, "Keyboard shortcuts"),
     element("dl", { class: "keys" }, ...shortcutTargets().flatMap(e => line(e.getAttribute("aria-keyshortcuts") || "", accessibleName(e))),
-      ...lines, ...line("Esc", "Leave a text field or close this dialog")),
+      ...lines, ...line("Esc", "Move the focus out of a text field, or close this dialog")),
     element("p", {}, element("label", {}, works, " Enable single-key shortcuts")),
     element("form", { method: "dialog" }, element("button", { class: "first" }, "Close"))));
   box.addEventListener("close", () => box.remove());

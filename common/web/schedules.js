@@ -123,7 +123,7 @@ export async function schedule(name, act) {
       ...(on?.until && next ? [" until ", when(on.until), ` (in ${timeDistance(on.until)}), then `, element("strong", {}, next.user || "no one")] : [])),
     element("ul", { class: "plain month" }, ...days.slice(0, 7).map(day => element("li", { class: "weekday" },
       new Date(`${day}T12:00:00`).toLocaleDateString(undefined, { weekday: "short" }))), ...days.map(day => cell(day, today, s.shifts))),
-    element("p", { class: "soft" }, `Time zone of the calendar and overrides: ${s.time_zone || "UTC"}`),
+    element("p", { class: "soft" }, `Calendar and override times are in ${s.time_zone || "UTC"}.`),
     ...(changes.length ? [element("h2", {}, "Overrides"), element("ul", { class: "plain list" }, ...changes.map(o => overrideRow(o, act)))] : []),
     element("h2", {}, "New override"), overrideForm(name, [...new Set(s.shifts.flatMap(one => [one.user, one.planned || ""]))].filter(Boolean).sort(), act),
   ];

@@ -331,7 +331,8 @@ static void check_loose_scalar(struct loader *l, struct yaml_node *node, bool pl
     struct yaml_value resolved;
 
     if (!yaml_resolve(node, &resolved))
-        error_list_add(l->errors, node->line, "the value does not match its tag %s", node->tag);
+        error_list_add(l->errors, node->line, "the value does not match its YAML type tag %s",
+                       node->tag);
     if (plain && l->depth > 0 && l->stack[l->depth - 1].flow &&
         str_find_char(node->text, '?') < node->text.n)
         error_list_add(l->errors, node->line,

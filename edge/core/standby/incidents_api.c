@@ -419,8 +419,8 @@ static bool authorize_action(const struct edge *e, const struct engine_request *
     if (r->who.kind == PRINCIPAL_USER && r->who.user.n > 0)
         return true;
     out_reply_error(out, r->id, 403,
-                    "to acknowledge an incident or add a note on this edge, log in as a user from "
-                    "its --web.config.file");
+                    "to acknowledge an incident or add a note on this edge, you must log in; "
+                    "users are defined in the file that --web.config.file names");
     return false;
 }
 
