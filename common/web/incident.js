@@ -219,11 +219,11 @@ export function show(i, act, last) {
  */
 const RESULT_MESSAGES = {
   ack: { done: "Incident acknowledged.", failed: "Failed to acknowledge the incident",
-    pending: "Your acknowledgement was saved but is not confirmed yet, so another page may still be sent." },
+    pending: "Your acknowledgement was saved but has not reached all nodes yet, so another page may still be sent." },
   note: { done: "Note added.", failed: "Failed to add the note",
     pending: "Your note was saved but has not reached the other nodes yet." },
   escalate: { done: "Incident escalated.", failed: "Failed to escalate the incident",
-    pending: "The escalation was saved but is not confirmed yet. If no one is paged within a minute, try again." },
+    pending: "The escalation was saved but has not reached all nodes yet. If no one is paged within a minute, try again." },
   unack: { done: "Incident unacknowledged.", failed: "Failed to unacknowledge the incident",
     pending: "The incident was unacknowledged, but the change has not reached all nodes yet." },
   resolve: { done: "Incident resolved.", failed: "Failed to resolve the incident",
@@ -237,7 +237,7 @@ const RESULT_MESSAGES = {
  * @returns {Outcome}
  */
 export function outcome(name, response) {
-  const { done = "Done.", pending = "The action was saved but is not confirmed yet.", failed = "The action failed" } = RESULT_MESSAGES[name] || {};
+  const { done = "Done.", pending = "The action was saved but has not reached all nodes yet.", failed = "The action failed" } = RESULT_MESSAGES[name] || {};
   if (response instanceof ApiError && response.status === 0)
     return { text: "The node did not respond, so your action may not have been saved. It is safe to try again.", bad: true };
   if (response instanceof Error) return { text: `${failed}: ${response.message}`, bad: true };

@@ -60,7 +60,7 @@ def follow_the_link(phone: browser.Browser, link: str) -> None:
     wait_for("the answer to have the focus", 20, lambda: phone.run("return document.activeElement.id") == "outcome")
     late = "import('/web/incident.js').then(m => arguments[0](m.outcome('ack', {effective: false, node: 'g2'}).text))"
     said = phone.ask("POST", "/execute/async", {"script": late, "args": []})
-    assert "is not confirmed yet" in said and "g2" in said
+    assert "has not reached all nodes yet" in said and "g2" in said
     phone.type("#note", "the disk is new\n")
     phone.until("Note added.")
     phone.until("Note added by ann: the disk is new (via link)")

@@ -217,8 +217,9 @@ static int check_hosts(const struct plan *p, unsigned port_base, struct err *err
                            e->site);
         if (!p->local && e->host == NULL)
             return err_set(err, -EINVAL,
-                           "site %s has no hosts; with --global, use --site %s=HOST,HOST", e->site,
-                           e->site);
+                           "site %s has no hosts; on several machines, list the hosts of its "
+                           "edges, as in --site %s=HOST,HOST",
+                           e->site, e->site);
     }
     if (!p->local && port_base != 0)
         return err_set(err, -EINVAL, "--port-base applies only to a setup on one machine");

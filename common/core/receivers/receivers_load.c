@@ -230,7 +230,7 @@ static void load_receiver(struct config_loader *l, const struct yaml_node *node,
 
 void receivers_load(struct config_loader *l, const struct yaml_node *node, struct receivers *ret)
 {
-    struct am_global defaults = {0};
+    struct am_global *defaults = NULL;
 
     *ret = (struct receivers){0};
     if (!config_is_list(l, node, "receivers"))
@@ -241,8 +241,9 @@ void receivers_load(struct config_loader *l, const struct yaml_node *node, struc
     }
 
     if (l->global == NULL) {
-        am_global_load(l, NULL, &defaults);
-        l->global = &defaults;
+        defaults = ARENA_NEW(l->arena, struct am_global); /* Integrations point into it. */
+        am_global_load(l, NULL, defaults);
+        l->global = defaults;
     }
 
     struct receiver *v = ARENA_ARRAY(l->arena, struct receiver, node->n);
@@ -254,7 +255,7 @@ void receivers_load(struct config_loader *l, const struct yaml_node *node, struc
         load_receiver(l, item, &v[i]);
     }
     *ret = (struct receivers){.v = v, .n = node->n, .by_name = sort_names(l, v, node->n)};
-    if (l->global == &defaults)
+    if (defaults != NULL)
         l->global = NULL;
 }
 
