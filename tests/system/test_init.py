@@ -38,6 +38,10 @@ def check_nodes(setup, *flags):
         run(TOCSINCTL, "check-config", *flags, *node.glob("*.yml"))
 
 
+def explain(setup, *args):
+    return subprocess.run([setup / "tocsinctl", "explain", *args], capture_output=True, text=True, check=False).stdout
+
+
 def pages(receiver):
     return [row for row in receiver.rows if "tocsin" in row["body"] and row["body"]["status"] == "firing"]
 
@@ -59,6 +63,13 @@ def test_two_sites_on_one_machine_share_an_incident(tmp_path):
         assert "acknowledged" in run("sh", "-c", acknowledge)
         assert request(f"http://127.0.0.1:{base}/api/v1/incidents")[0] == 401
 
+        second_edge = f"--alertmanager.url=http://127.0.0.1:{base + 4}"
+        silence = run(setup / "tocsinctl", "silence", "add", "alertname=Quiet", "--comment=c", "--author=a", second_edge).split()[-1]
+        run(setup / "tocsinctl", "alert", "add", "alertname=Quiet", "severity=critical", second_edge)
+        wait_for("the silenced incident", 60, lambda: "Quiet" in run(setup / "tocsinctl", "incidents", "list"))
+        wait_for("a hint for the other site", 60, lambda: f"expire {silence} --alertmanager.url=URL" in explain(setup, "Quiet"))
+        assert f"expire {silence}\n" in explain(setup, "Quiet", second_edge)
+
         assert run(setup / "stop", "g1") == "Stopped g1\n"
         assert "Unknown process" in run(setup / "start", "g2", status=1)
         run(setup / "start", "g1")
@@ -75,13 +86,10 @@ def test_explain_reports_a_page_that_is_still_being_retried(tmp_path):
     """The login in the generated tocsinctl.yml must not turn into explain's --user filter."""
     init(tmp_path / "s", "--user=alice", f"--port-base={free_port_base(4)}")
 
-    def explain():
-        return subprocess.run([tmp_path / "s/tocsinctl", "explain", "TestPage"], capture_output=True, text=True, check=False).stdout
-
     try:
         run(tmp_path / "s/start", "g1", "dc1-e1")  # Nothing accepts the pages.
         run(tmp_path / "s/tocsinctl", "alert", "add", "alertname=TestPage", "severity=critical")
-        printed = wait_for("the first step", 60, lambda: "escalation step started (" in (text := explain()) and text)
+        printed = wait_for("the first step", 60, lambda: "escalation step started (" in (text := explain(tmp_path / "s", "TestPage")) and text)
     finally:
         run(tmp_path / "s/stop")
     assert "No one was paged. An escalation step started at" in printed
@@ -254,6 +262,9 @@ def test_a_hashed_password_logs_in(tmp_path):
         run(tmp_path / "s/start", "g1")
         assert request(f"http://127.0.0.1:{base}/api/v1/incidents", user="bob:pass word")[0] == 200
         assert request(f"http://127.0.0.1:{base}/api/v1/incidents", user="bob:pass")[0] == 401
+        # A login in the URL takes precedence over the saved one.
+        run(tmp_path / "s/tocsinctl", "teams", f"--global.url=http://bob:pass%20word@127.0.0.1:{base}")
+        run(tmp_path / "s/tocsinctl", "teams", f"--global.url=http://bob:wrong@127.0.0.1:{base}", status=1)
     finally:
         run(tmp_path / "s/stop")
     assert "must not be empty" in run(TOCSINCTL, "hash-password", input="\n", status=1)

@@ -83,9 +83,27 @@ static bool add_original(const struct explain_context *s, struct str copy_id, st
     return n == 1;
 }
 
+static bool edge_has_silence(const struct explain_context *s, struct str id)
+{
+    struct cli_response response = {0};
+    bool found =
+        s->history_sources->am->http.url != NULL &&
+        am_get(s->history_sources->am, arena_fmt(s->arena, "/silence/" STR_FMT, STR_ARG(id)).p,
+               json_type_object, &response, NULL) == 0;
+
+    cli_response_clear(&response);
+    return found;
+}
+
 void explain_silence_end(const struct explain_context *s, struct str id, struct buf *hint)
 {
-    if (!silence_is_copy_id(id))
+    if (!silence_is_copy_id(id) && !edge_has_silence(s, id))
+        buf_add_fmt(
+            hint,
+            "To expire the silence, run this command with the URL of an edge at the alert's site: "
+            "tocsinctl silence expire " STR_FMT " --alertmanager.url=URL",
+            STR_ARG(id));
+    else if (!silence_is_copy_id(id))
         buf_add_fmt(hint, "To expire the silence, run: tocsinctl silence expire " STR_FMT,
                     STR_ARG(id));
     else if (!add_original(s, id, hint))

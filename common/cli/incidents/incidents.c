@@ -181,7 +181,7 @@ static const struct cli_command commands[] = {
     {
         .name = "incidents list",
         .summary = "List incidents",
-        .text = "Lists incidents, newest first. An incident is triggered until someone\n"
+        .text = "Lists incidents, newest first. An incident stays triggered until someone\n"
                 "acknowledges it or it is resolved. Use --state open to list both triggered\n"
                 "and acknowledged incidents.\n\n"
                 "If all of an incident's alerts are suppressed, its state is shown as\n"

@@ -97,7 +97,7 @@ static const char *find_url(const struct cli_args *a)
 
 static int apply_options(const struct cli_args *a, struct cli_http *h, struct err *err)
 {
-    const char *url = find_url(a), *output = cli_get(a, "output");
+    const char *url = find_url(a), *output = cli_get(a, "output"), *user = cli_get(a, "user");
     const char *timeout = cli_get(a, "timeout"), *password_file = cli_get(a, "password-file");
 
     if (url == NULL)
@@ -114,8 +114,13 @@ static int apply_options(const struct cli_args *a, struct cli_http *h, struct er
     table_set_extended(strcmp(output, "extended") == 0);
     if (cli_http_timeout(timeout, &h->timeout_ms, err) < 0)
         return err->code;
-    if (cli_get(a, "user") != NULL)
-        h->user = cli_get(a, "user");
+    /* A complete login in the URL takes precedence over the settings file, but not over options. */
+    if (h->password != NULL && h->password[0] != '\0') {
+        user = cli_get_given(a, "user");
+        password_file = cli_get_given(a, "password-file");
+    }
+    if (user != NULL)
+        h->user = user;
     h->tls.ca = cli_get(a, "ca");
     h->tls.cert = cli_get(a, "cert");
     h->tls.key = cli_get(a, "key");
