@@ -166,6 +166,7 @@ class Model(Sender):
     readers = sources = 2
     user_agent = "curl/7.88.1"
     backdate_s = 0
+    posts_once = ()  # the problems that are never repeated
     retries = False  # whether a failed request is repeated at the next evaluation
 
     def fields(self, alert, now, host):
@@ -194,7 +195,8 @@ class Model(Sender):
             with env.restarting:
                 problems, now = env.monitored.check(host), time.time()
                 self.evaluate(alerts, problems, now)
-                due = {name: fields for name, alert in alerts.items() if (fields := self.fields(alert, now, host)) is not None}
+                due = {name: fields for name, alert in alerts.items()
+                       if not (name in self.posts_once and alert.sent) and (fields := self.fields(alert, now, host)) is not None}
                 body = [{"labels": {"alertname": "Problem", "problem": name, "host": host, "severity": "critical"}, **fields}
                         for name, fields in due.items()]
                 statuses = [request(f"http://{target}/api/v2/alerts", body, headers={"User-Agent": self.user_agent})[0]
@@ -301,6 +303,9 @@ class ScriptStopsRepeating(Model):
     """Repeats the labels while a problem lasts, and leaves the end to resolve_timeout."""
 
     same_times = False
+    # After a restart, an edge keeps a repeated alert for five minutes. Without this, whether the alert is repeated before the restart
+    # would depend on timing.
+    posts_once = ("during_restart",)
 
     def fields(self, alert, now, host):
         return None if alert.resolved else {}
