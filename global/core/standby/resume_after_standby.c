@@ -159,6 +159,16 @@ static bool fired_after_step(const struct member *m, const struct standby_report
            m->s.first_seen_wall_ms > d->r.step_wall_ms;
 }
 
+/* Returns whether the edges' last step counts as later than the global tier's last step. While a
+ * site is unreachable, both tiers take a step at the same due time, and their clocks cannot order
+ * the two. The edges' step wins such a tie, unless this node knew of it when it took its own. */
+static bool is_latest_step(const struct standby_report *d, const struct incident *i)
+{
+    int64_t tolerance_ms = d->received_mono_ms > i->step_mono_ms ? TOLERANCE_MS : 0;
+
+    return d->step_mono_ms + tolerance_ms > i->step_mono_ms;
+}
+
 /* An alert that began firing after the edges' last step does not affect the result, so it waits
  * together with the incident's other alerts. */
 int64_t standby_delay_until_mono(const struct global *g, const struct incident *i)
@@ -183,7 +193,7 @@ int64_t standby_delay_until_mono(const struct global *g, const struct incident *
             d = find_report(m->stream->site, &x);
         last = x;
         /* The edges have not paged for this alert since the global tier's last step. */
-        if (d == NULL || !d->r.paged || d->step_mono_ms <= i->step_mono_ms)
+        if (d == NULL || !d->r.paged || !is_latest_step(d, i))
             return 0;
         if (!fired_after_step(m, d))
             until = min_i64(until, d->step_mono_ms + d->r.next_ms);
@@ -409,7 +419,7 @@ bool standby_may_have_paged(const struct global *g, const struct incident *i)
             d = find_report(m->stream->site, &x);
         last = x;
         if (d != NULL && d->r.steps > 0 && !d->r.paged && member_holds_open(g, m) &&
-            (i->at.step < 0 || d->step_mono_ms > i->step_mono_ms) &&
+            (i->at.step < 0 || is_latest_step(d, i)) &&
             node_now(g).mono_ms < d->step_mono_ms + d->r.next_ms)
             return true;
     }

@@ -67,6 +67,29 @@ static void the_next_step_waits_for_the_standby_delay(void **state)
     world_clear(&w);
 }
 
+/* The edge's step appears to be one second older than this node's, which is within clock error. */
+static void a_simultaneous_standby_step_delays_the_next_step(void **state)
+{
+    struct world w;
+
+    (void)state;
+    page_and_partition(&w);
+    assert_int_equal(post_standby_record(&w, fra_e1, "fra1", 71000, PAGED), 200);
+    assert_second_step_after(&w, 169000);
+    world_clear(&w);
+}
+
+static void an_earlier_standby_step_does_not_delay_the_next_step(void **state)
+{
+    struct world w;
+
+    (void)state;
+    page_and_partition(&w);
+    assert_int_equal(post_standby_record(&w, fra_e1, "fra1", 80000, PAGED), 200);
+    assert_second_step_after(&w, 50000);
+    world_clear(&w);
+}
+
 static void a_team_that_was_not_paged_yet_is_paged_at_the_reconnect(void **state)
 {
     struct world w;
@@ -691,6 +714,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_next_step_waits_for_the_standby_delay),
+        cmocka_unit_test(a_simultaneous_standby_step_delays_the_next_step),
+        cmocka_unit_test(an_earlier_standby_step_does_not_delay_the_next_step),
         cmocka_unit_test(a_team_that_was_not_paged_yet_is_paged_at_the_reconnect),
         cmocka_unit_test(a_requested_step_does_not_wait_for_the_standby_delay),
         cmocka_unit_test(an_ack_that_timed_out_on_standby_stays_ended),
