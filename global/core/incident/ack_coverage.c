@@ -1,6 +1,7 @@
 #include "global/core/incident/ack_coverage.h"
 
 #include "common/base/vec.h"
+#include "common/core/escalation/standby_id.h"
 #include "global/core/config/config.h"
 #include "global/core/config/local_time.h"
 #include "global/core/config/people.h"
@@ -21,6 +22,38 @@ bool ack_coverage_is_total(const struct incident *i, const struct ack *a)
     return !a->bounded || (i->rule != NULL && i->rule->ack_covers_all);
 }
 
+static uint64_t alert_hash(const struct member *m)
+{
+    return standby_site_firing_id(str_from(m->stream->site->name), m->fp, 0);
+}
+
+static bool is_listed_by_ack(const struct incident *i, uint64_t hash)
+{
+    VEC_EACH (&i->acks, const struct ack, a) {
+        for (size_t n = 0; !a->revoked && n < a->alerts.n; n++) {
+            if (a->alerts.v[n] == hash)
+                return true;
+        }
+    }
+    return false;
+}
+
+/* Lists the incident's alerts in `a`, except those that another active ack already lists. */
+static void list_alerts(const struct incident *i, struct ack *a)
+{
+    const struct member *m;
+    size_t listed = 0;
+
+    VEC_EACH (&i->acks, const struct ack, other)
+        listed += other->revoked ? 0 : other->alerts.n;
+    TAILQ_FOREACH (m, &i->members, incident_link) {
+        if (listed < ACK_ALERTS_MAX && !is_listed_by_ack(i, alert_hash(m))) {
+            *VEC_PUSH(&a->alerts) = alert_hash(m);
+            listed++;
+        }
+    }
+}
+
 static bool is_covered_by_ack(const struct incident *i, const struct member *m)
 {
     VEC_EACH (&i->acks, const struct ack, a) {
@@ -29,7 +62,7 @@ static bool is_covered_by_ack(const struct incident *i, const struct member *m)
              stream_cursors_has(&a->known, m->stream->uuid, m->joined.epoch, m->joined.episode)))
             return true;
     }
-    return false;
+    return incident_has_ack(i) && is_listed_by_ack(i, alert_hash(m));
 }
 
 static void update_uncovered_count(struct global *g, struct incident *i, struct member *m)
@@ -133,6 +166,7 @@ void ack_coverage_set_paged(const struct incident *i, struct ack *a)
 void ack_coverage_set_received(const struct incident *i, struct ack *a)
 {
     incident_snapshot_cursors(i, &a->known);
+    list_alerts(i, a);
     ack_coverage_set_paged(i, a);
 }
 
@@ -155,12 +189,17 @@ void incident_on_heir(struct global *g, struct member *m, const struct stream *h
 
 bool ack_coverage_merge(struct ack *a, const struct ack *remote)
 {
-    bool new_alerts = remote->lap > a->lap;
+    bool changed = remote->lap > a->lap;
 
-    if (new_alerts)
+    if (changed)
         a->lap = remote->lap;
+    if (!a->revoked && a->alerts.n == 0 && remote->alerts.n > 0) {
+        VEC_EACH (&remote->alerts, const uint64_t, hash)
+            *VEC_PUSH(&a->alerts) = *hash;
+        changed = true;
+    }
     if (!remote->bounded || (a->bounded && stream_cursors_has_all(&a->known, &remote->known)))
-        return new_alerts;
+        return changed;
     stream_cursors_add_all(&a->known, &remote->known);
     a->bounded = true;
     return true;

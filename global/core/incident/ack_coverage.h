@@ -18,6 +18,9 @@
 /* Minimum interval between laps for new alerts. It doubles with each lap. */
 #define NEW_ALERTS_INTERVAL_MS (5 * MS_PER_MIN)
 #define NEW_ALERTS_INTERVAL_MAX_MS (60 * MS_PER_MIN)
+/* Limit on the alerts that an incident's active acks list by hash. Further alerts may page again
+ * after a database loss. */
+#define ACK_ALERTS_MAX 100
 
 struct ack;
 struct global;

@@ -18,6 +18,7 @@ struct ack *ack_find(struct incident *i, struct str id)
 void ack_clear(struct ack *a)
 {
     stream_cursors_clear(&a->known);
+    VEC_CLEAR(&a->alerts);
     free(a->comment);
     free(a->user);
 }

@@ -112,6 +112,12 @@ struct ack {
     struct stream_cursors
         known;    /* The rows that the accepting node had received when the ack was given. */
     unsigned lap; /* The lap in which the ack was given. */
+    /* Hashes of the site and fingerprint of covered alerts. A node that has lost its database needs
+     * them for alerts that have fired again, because it never receives their rows in `known`. */
+    struct {
+        uint64_t *v;
+        size_t n, cap;
+    } alerts;
 };
 
 struct sent_page_list {

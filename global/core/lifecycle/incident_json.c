@@ -4,6 +4,7 @@
 #include "common/base/vec.h"
 #include "common/core/model/labels_json.h"
 #include "global/core/config/config.h"
+#include "global/core/incident/ack_coverage.h"
 #include "global/core/incident/ack_list.h"
 #include "global/core/incident/force_resolved_alerts.h"
 #include "global/core/incident/incident.h"
@@ -135,6 +136,16 @@ static void put_coverage(struct json_writer *w, const struct incident *i, const 
         JSON_PUT(w, KV("lap", a->lap));
 }
 
+static void put_ack_alerts(struct json_writer *w, const struct ack *a)
+{
+    if (a->revoked || a->alerts.n == 0)
+        return;
+    json_key_array(w, "alerts");
+    VEC_EACH (&a->alerts, const uint64_t, hash)
+        json_add_hex(w, *hash);
+    json_close_array(w);
+}
+
 void incident_write_row(struct json_writer *w, const struct incident *i)
 {
     JSON_PUT(w, KV("v", 1));
@@ -156,6 +167,7 @@ void incident_write_row(struct json_writer *w, const struct incident *i)
         json_open_object(w);
         JSON_PUT_FIELDS(w, ack_fields, a);
         put_coverage(w, i, a);
+        put_ack_alerts(w, a);
         json_close_object(w);
     }
     json_close_array(w);
@@ -206,6 +218,8 @@ static void put_mirror_acks(struct json_writer *w, const struct incident *i, enu
             JSON_PUT(w, KV("comment", a->comment));
         if (brevity < NO_KNOWN)
             put_coverage(w, i, a);
+        if (brevity < NO_SITES)
+            put_ack_alerts(w, a);
         json_close_object(w);
     }
     json_close_array(w);
@@ -283,6 +297,20 @@ static bool read_system(const struct json_view *o, struct incident *i)
     return ok;
 }
 
+static void read_ack_alerts(const struct json_view *o, struct ack *a)
+{
+    const struct json_view *list = NULL;
+    uint64_t hash;
+
+    if (JSON_GET(o, NULL, INTO_ARRAY("alerts", &list)) < 0)
+        return;
+    JSON_VIEW_EACH (list, it) {
+        if (a->alerts.n < ACK_ALERTS_MAX && json_view_is(it, JSON_STRING) &&
+            str_to_hex_u64(it->text, &hash))
+            *VEC_PUSH(&a->alerts) = hash;
+    }
+}
+
 /* Parses a list of acks. Skips invalid entries, and returns false if there were any. */
 static bool read_acks(const struct json_view *list, struct incident *i)
 {
@@ -300,6 +328,7 @@ static bool read_acks(const struct json_view *list, struct incident *i)
         }
         a.bounded = known != NULL;
         stream_cursors_read(known, &a.known);
+        read_ack_alerts(it, &a);
         *VEC_PUSH(&i->acks) = a;
     }
     return all;

@@ -421,6 +421,32 @@ static void the_next_node_knows_what_an_ack_covers(void **state)
     world_clear(&b);
 }
 
+/* g2 starts with an empty database, so it receives only the second firing of the covered alert. */
+static void a_refired_alert_stays_covered_after_a_database_loss(void **state)
+{
+    struct world a, b;
+    struct relay ab = {0};
+
+    (void)state;
+    world_init_config(&a, "g1", TWO_NODE_CONFIG);
+    world_init_config(&b, "g2", TWO_NODE_CONFIG);
+    grant(&a, fra_e1, UUID_A);
+    SEND_ALERT(&a, fra_e1, UUID_A, .seq = 1);
+    deliver_all(&a);
+    (void)incident_request(&a, newest(&a), "ack", "");
+    SEND_ALERT(&b, fra_e1, UUID_A, .seq = 1, .fp = 9, .state = "resolved");
+    SEND_ALERT(&b, fra_e1, UUID_A, .seq = 2, .episode = 2);
+    relay_all(&ab, &a, &b);
+    assert_true(incident_has_ack(newest(&b)));
+    assert_int_equal(newest(&b)->new_alerts.n, 0);
+    world_restart(&b);
+    assert_int_equal(newest(&b)->new_alerts.n, 0);
+    SEND_ALERT(&b, fra_e1, UUID_A, .seq = 3, .fp = 2, .episode = 3);
+    assert_int_equal(newest(&b)->new_alerts.n, 1);
+    world_clear(&a);
+    world_clear(&b);
+}
+
 /* Lets g1 start a new lap and crash. g2 (world `b`) takes over and runs until its next step is
  * due. */
 static void take_over(const char *config, struct world *b)
@@ -509,6 +535,7 @@ int main(void)
         cmocka_unit_test(the_policy_starts_if_the_acker_does_not_respond),
         cmocka_unit_test(the_policy_starts_sooner_if_the_acker_is_unreachable),
         cmocka_unit_test(the_next_node_knows_what_an_ack_covers),
+        cmocka_unit_test(a_refired_alert_stays_covered_after_a_database_loss),
         cmocka_unit_test(the_next_node_continues_a_lap),
         cmocka_unit_test(an_ack_without_positions_covers_everything),
     };
