@@ -132,11 +132,22 @@ static bool resolves_earlier_firing(const struct alert *a, const struct alert_in
            in->ends_wall_ms <= a->starts_wall_ms && a->starts_wall_ms <= now.wall_ms;
 }
 
+/* Returns true if Prometheus is resending the resolve that ended the alert. Its endsAt has passed
+ * once, so it can only be in the future because the local clock has been stepped back. */
+static bool repeats_resolve(const struct alert *a, const struct alert_input *in)
+{
+    const struct alert_track *t = in->from_prometheus ? find_track(a, in) : NULL;
+
+    return t != NULL && !a->firing && t->resolved && advance_ms(t, in) == 0;
+}
+
 struct alert_reading alert_read(const struct alert *a, const struct alert_input *in, struct now now)
 {
     int64_t left = in->ends_wall_ms - now.wall_ms;
     int64_t extension = in->from_prometheus && !in->timeout ? extension_ms(a, in, now) : 0;
 
+    if (repeats_resolve(a, in))
+        return (struct alert_reading){.left_ms = min_i64(left, 0)};
     if (extension > max_i64(left, 0))
         return (struct alert_reading){.left_ms = extension, .extended = true};
     if (resolves_earlier_firing(a, in, now))
