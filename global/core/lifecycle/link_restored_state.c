@@ -27,9 +27,10 @@ static void link_members(struct global *g)
     }
 }
 
-/* Derives when a resolved incident ended from its members, provided that all of them have an end
- * time. An alert that fires long after that time then opens a new incident, however late this node
- * learned of the resolution. */
+/* Derives when an incident ended from its members, provided that all of them have an end time. This
+ * includes an incident that is only open because one edge has not yet reported the resolution. An
+ * alert that fires long after that time then opens a new incident, however late this node learned
+ * of the resolution. */
 static void restore_end_time(const struct global *g, struct incident *i)
 {
     const struct member *m;
@@ -67,8 +68,7 @@ void incident_start(struct global *g, struct out *out)
         i->resolved_mono_ms =
             node_now(g).mono_ms - clamp_i64(node_now(g).wall_ms - i->resolved_wall_ms, 0,
                                             node_config(g)->reopen_window_ms);
-        if (i->resolved)
-            restore_end_time(g, i);
+        restore_end_time(g, i);
     }
     mirror_kinds_replay_incidents(g, out);
     for (struct incident *i = incident_first(g); i != NULL; i = incident_next(i)) {
