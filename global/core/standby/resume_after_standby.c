@@ -333,6 +333,18 @@ void standby_timeline_add_notes(struct global *g, struct incident *i, const stru
     json_object_put(list);
 }
 
+/* Returns whether this node has received every row that the edge wrote after the member's row, up
+ * to its last heartbeat. Earlier rows may still be missing, but they cannot change the member. */
+static bool is_up_to_date(const struct member *m)
+{
+    const struct stream *s = m->stream;
+
+    if (stream_is_fully_received(s))
+        return true;
+    return s->high_epoch == s->at.epoch && m->s.epoch == s->at.epoch && s->at.live_to != 0 &&
+           s->at.live_from <= m->s.seq && s->at.live_to >= s->high;
+}
+
 /* Returns whether the edge's acknowledgement may belong to the previous generation of the incident,
  * which already has it. This happens when another global node opens the next generation before this
  * node has received the row that resolves the alert. */
@@ -342,7 +354,7 @@ static bool may_be_for_previous(const struct global *g, const struct incident *i
     char id[INCIDENT_ID_N + 1];
     struct incident *previous;
 
-    if (i->generation <= 1 || stream_is_fully_received(m->stream))
+    if (i->generation <= 1 || is_up_to_date(m))
         return false;
     incident_make_id(id, str_from(i->dedup_key), i->generation - 1);
     previous = incident_get(g, str_from(id));
