@@ -1,12 +1,14 @@
 /* Decides whether a posted alert is firing, and for how long.
  *
- * As in Alertmanager, an alert fires until its endsAt. There are two exceptions:
+ * As in Alertmanager, an alert fires until its endsAt. There are three exceptions:
  *
  * 1. A resolve that is dated before the current firing began is ignored. It comes from a replica
  *    that is still repeating the end of an earlier firing.
  * 2. An alert from Prometheus is extended past its endsAt while Prometheus keeps advancing endsAt
  *    at the speed of our clock. Otherwise a Prometheus whose clock is behind would never get an
  *    alert notified. Once Prometheus has resolved an alert, that startsAt is not extended again.
+ * 3. A resolved alert stays resolved when Prometheus resends the same resolve, even if endsAt is in
+ *    the future because the local clock has been stepped back.
  *
  * docs/decisions/sender-clocks.md explains the reasons. */
 #pragma once

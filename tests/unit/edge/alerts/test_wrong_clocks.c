@@ -311,6 +311,24 @@ static void no_alert_is_missed_when_a_clock_jumps(void **state)
     assert_int_equal(failures, 0);
 }
 
+/* The first alert resolves at minute 12. After the step, the endsAt of the resolve that Prometheus
+ * keeps resending is in the future on the edge's clock. */
+static void resolved_alert_stays_resolved_when_the_edge_clock_steps_back(void **state)
+{
+    struct prometheus p = {.url = "http://prom:9090"};
+    struct world w;
+
+    (void)state;
+    setup(&w, &p, 1, 0);
+    run_until(&w, 14);
+    assert_int_equal(w.ended[0], 1);
+    w.d.now.wall_ms -= 10 * MS_PER_MIN;
+    run_until(&w, 30);
+    assert_int_equal(w.notified[0], 1);
+    assert_int_equal(w.ended[0], 1);
+    edge_teardown(&w.d);
+}
+
 static void no_alert_is_missed_after_a_restart_with_a_wrong_clock(void **state)
 {
     (void)state;
@@ -415,6 +433,7 @@ int main(void)
         cmocka_unit_test_setup(no_alert_is_missed_if_one_of_several_clocks_is_wrong,
                                reset_failures),
         cmocka_unit_test_setup(no_alert_is_missed_when_a_clock_jumps, reset_failures),
+        cmocka_unit_test(resolved_alert_stays_resolved_when_the_edge_clock_steps_back),
         cmocka_unit_test_setup(no_alert_is_missed_after_a_restart_with_a_wrong_clock,
                                reset_failures),
         cmocka_unit_test_setup(no_alert_is_missed_after_a_restart_with_a_skewed_replica,
