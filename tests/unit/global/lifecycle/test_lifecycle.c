@@ -308,6 +308,39 @@ static void the_resolve_time_survives_a_restart(void **state)
     }
 }
 
+/* The node restarts while the incident is open only because the second edge has not reported the
+ * resolve. The alert then fires again. Each case gives the gap and the expected number of
+ * incidents. */
+static void the_resolve_time_of_an_open_incident_survives_a_restart(void **state)
+{
+    static const struct {
+        int64_t pause_ms;
+        size_t incidents;
+    } cases[] = {{5 * MS_PER_MIN - 1, 1}, {5 * MS_PER_MIN, 2}};
+
+    (void)state;
+    for (size_t n = 0; n < ARRAY_SIZE(cases); n++) {
+        struct world w;
+
+        setup(&w);
+        send_alert_at(&w, fra_e1, UUID_A, 1, true, 1);
+        send_alert_at(&w, fra_e2, UUID_B, 1, true, 1);
+        deliver_all(&w);
+        assert_answer(&w, incident_request(&w, newest(&w), "ack", "{}"), 200, "true");
+        send_alert_at(&w, fra_e1, UUID_A, 2, false, 1700000000000);
+        world_restart(&w);
+        assert_string_equal(incident_state(newest(&w)), "acknowledged");
+        advance_with_duty(&w, fra_e1, UUID_A, 20000);
+        send_alert_at(&w, fra_e1, UUID_A, 3, true, 1700000000000 + cases[n].pause_ms);
+        tick(&w);
+        assert_int_equal(count(&w), cases[n].incidents);
+        assert_string_equal(incident_state(newest(&w)),
+                            cases[n].incidents == 2 ? "triggered" : "acknowledged");
+        assert_int_equal(pages_to(&w, "http://pager/"), cases[n].incidents);
+        world_clear(&w);
+    }
+}
+
 /* One site reports late that its alert has resolved, and then an alert starts at another site. */
 static void an_ack_does_not_cover_a_much_later_alert_at_another_site(void **state)
 {
@@ -857,6 +890,7 @@ int main(void)
         cmocka_unit_test(an_ack_does_not_cover_a_much_later_firing),
         cmocka_unit_test(an_ack_ends_when_another_edge_reports_a_long_gap),
         cmocka_unit_test(the_resolve_time_survives_a_restart),
+        cmocka_unit_test(the_resolve_time_of_an_open_incident_survives_a_restart),
         cmocka_unit_test(an_ack_does_not_cover_a_much_later_alert_at_another_site),
         cmocka_unit_test(a_late_resolve_ends_the_ack_of_the_earlier_alert),
         cmocka_unit_test(a_returning_edge_does_not_page_for_a_resolved_alert),
