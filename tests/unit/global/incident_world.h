@@ -64,6 +64,7 @@ struct test_alert {
     const char *name, *team, *severity, *state, *suppressed;
     uint64_t fp, episode, seq;
     int64_t first_seen_ms, starts_ms;
+    bool live; /* Send the row ahead of the backlog. */
 };
 
 /* Sends one alert row from an edge. Fields that are left unset default to a firing, critical alert
@@ -85,21 +86,30 @@ static inline uint64_t send_alert_row(struct world *w, struct peer peer, const c
         s.name != NULL ? s.name : "A", s.severity != NULL ? s.severity : "critical",
         s.team != NULL ? s.team : "plat", s.starts_ms != 0 ? s.starts_ms : 1,
         s.first_seen_ms != 0 ? s.first_seen_ms : 1);
-    return world_batch(w, peer, uuid, 1, "backlog", false, s.seq, s.seq, row, "");
+    return world_batch(w, peer, uuid, 1, s.live ? "live" : "backlog", s.live, s.seq, s.seq, row,
+                       "");
 }
 
 #define SEND_ALERT(w, peer, uuid, ...) \
     (void)send_alert_row((w), (peer), (uuid), (struct test_alert){__VA_ARGS__})
 
-/* Sends a heartbeat in which the edge grants paging duty to this node. */
-static inline void grant(struct world *w, struct peer peer, const char *uuid)
+/* Sends a heartbeat in which the edge grants paging duty to this node and reports `high` as its
+ * last row. */
+static inline void grant_with_high(struct world *w, struct peer peer, const char *uuid,
+                                   uint64_t high)
 {
     char more[160];
 
     (void)snprintf(more, sizeof(more),
                    ",\"echo\":{\"node\":\"%s\",\"boot\":\"%s\",\"mono_ms\":%ld}", w->options.node,
                    node_context(global_of_world(w))->boot, w->now.mono_ms);
-    (void)world_heartbeat(w, peer, uuid, 0, more);
+    (void)world_heartbeat(w, peer, uuid, high, more);
+}
+
+/* Sends a heartbeat in which the edge grants paging duty to this node. */
+static inline void grant(struct world *w, struct peer peer, const char *uuid)
+{
+    grant_with_high(w, peer, uuid, 0);
 }
 
 static inline void heartbeat_with_holder(struct world *w, struct peer peer, const char *uuid,

@@ -550,6 +550,69 @@ static void an_old_ack_does_not_cover_another_nodes_new_generation(void **state)
     pair_free(p);
 }
 
+/* The alert fires (row 1), resolves (row 2), fires again (row 3) and is acknowledged on standby.
+ * Node g2 has only row 1, so it adds the ack to generation 1 before it learns that g1 has opened
+ * generation 2. It then receives row 3 ahead of row 2 and acquires paging duty. `high` is the last
+ * row that the edge has written. */
+static struct cluster_pair *reconnect_with_ack_on_previous_generation(uint64_t high)
+{
+    struct cluster_pair *p = pair_new(TWO_NODE_CONFIG, NULL);
+    struct world *g1 = &p->v[0], *g2 = &p->v[1];
+    struct test_alert refire = {.seq = 3, .episode = 3, .live = true};
+
+    pair_grant_duty(p);
+    PAIR_SEND_ALERT(p, .seq = 1);
+    SEND_ALERT(g1, fra_e1, UUID_A, .seq = 2, .state = "resolved");
+    pair_run(p, 10 * MS_PER_MIN);
+    p->partitioned = true;
+    refire.starts_ms = refire.first_seen_ms = g1->now.wall_ms;
+    (void)send_alert_row(g1, fra_e1, UUID_A, refire);
+    grant(g1, fra_e1, UUID_A);
+    pair_confirm_mirrors(p);
+    pair_run(p, 5 * MS_PER_S);
+    deliver_all(g1); /* Otherwise g2 would repeat the first page. */
+    pair_run(p, 5 * MS_PER_S);
+
+    (void)world_heartbeat(g2, fra_e1, UUID_A, high, "");
+    assert_int_equal(post_standby_record(g2, fra_e1, "fra1", 0, ACK("3")), 200);
+    assert_int_equal(world_member(g2, UUID_A, 1)->incident->generation, 1);
+    assert_int_equal(world_member(g2, UUID_A, 1)->incident->acks.n, 1);
+    relay(&p->down[0], g1, g2, fra_e1, UUID_A);
+    assert_int_equal(world_member(g2, UUID_A, 1)->incident->generation, 2);
+    assert_int_equal(world_member(g2, UUID_A, 1)->incident->acks.n, 0);
+
+    (void)send_alert_row(g2, fra_e1, UUID_A, refire);
+    /* Run for 5 minutes, because the standby page delays the next step by 4 minutes. */
+    for (int n = 0; n < 30; n++) {
+        grant_with_high(g2, fra_e1, UUID_A, high);
+        pair_run(p, 10 * MS_PER_S);
+    }
+    return p;
+}
+
+static void a_missing_earlier_row_does_not_delay_an_ack(void **state)
+{
+    struct cluster_pair *p = reconnect_with_ack_on_previous_generation(3);
+    struct world *g2 = &p->v[1];
+
+    (void)state;
+    assert_int_equal(pages_to(g2, "http://pager/") + pages_to(g2, "http://lead/"), 0);
+    assert_string_equal(incident_state(world_member(g2, UUID_A, 1)->incident), "acknowledged");
+    pair_free(p);
+}
+
+/* Row 4 could resolve the alert, so the ack may belong only to the previous generation. */
+static void a_missing_later_row_delays_an_ack(void **state)
+{
+    struct cluster_pair *p = reconnect_with_ack_on_previous_generation(4);
+    struct world *g2 = &p->v[1];
+
+    (void)state;
+    assert_string_equal(incident_state(world_member(g2, UUID_A, 1)->incident), "triggered");
+    assert_int_equal(pages_to(g2, "http://lead/"), 1);
+    pair_free(p);
+}
+
 static void an_old_ack_does_not_apply_to_the_next_incident(void **state)
 {
     struct world w;
@@ -740,6 +803,8 @@ int main(void)
         cmocka_unit_test(extreme_timestamps_are_harmless),
         cmocka_unit_test(a_standby_ack_survives_a_restart_of_the_node),
         cmocka_unit_test(an_old_ack_does_not_cover_another_nodes_new_generation),
+        cmocka_unit_test(a_missing_earlier_row_does_not_delay_an_ack),
+        cmocka_unit_test(a_missing_later_row_delays_an_ack),
         cmocka_unit_test(an_old_ack_does_not_apply_to_the_next_incident),
         cmocka_unit_test(an_ack_at_one_site_does_not_cover_another_site),
         cmocka_unit_test(a_site_cannot_report_on_another_sites_alerts),
