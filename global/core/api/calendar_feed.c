@@ -129,7 +129,7 @@ struct changes { /* Summary of the overrides that affect a shift. */
 };
 
 static struct changes changes_of(const struct writer *w, const struct schedule *s, int64_t from_ms,
-                                 const struct shift *shift)
+                                 const struct shift *shift, const struct person *p)
 {
     struct changes ret = {.last_ms = w->from_ms};
 
@@ -143,18 +143,21 @@ static struct changes changes_of(const struct writer *w, const struct schedule *
             continue;
         ret.n += 1 + o->cancelled;
         ret.last_ms = max_i64(ret.last_ms, o->made_wall_ms);
-        if (shift->person != shift->planned && !o->cancelled && o->ends_wall_ms > from_ms &&
-            o->starts_wall_ms < shift->until_wall_ms)
+        if (!people_set_has(&shift->planned, p) && !o->cancelled &&
+            (str_eq_c(p->user.name, o->user) ||
+             (o->swap && str_eq_c(p->user.name, o->instead_of))) &&
+            o->ends_wall_ms > from_ms && o->starts_wall_ms < shift->until_wall_ms)
             ret.by = o;
     }
     return ret;
 }
 
 static void add_event(struct writer *w, const struct schedule *s, int64_t from_ms,
-                      const struct shift *shift)
+                      const struct shift *shift, const struct person *p)
 {
-    struct changes changes = changes_of(w, s, from_ms, shift);
-    struct str who = shift->person->user.name;
+    struct changes changes = changes_of(w, s, from_ms, shift, p);
+    struct people_set replaced = people_set_minus(&shift->planned, &shift->people);
+    struct str who = p->user.name;
 
     ics_add(&w->b, "BEGIN", STR("VEVENT"));
     /* Google Calendar only updates an event when its SEQUENCE increases, and a change to global.yml
@@ -172,18 +175,18 @@ static void add_event(struct writer *w, const struct schedule *s, int64_t from_m
                  w->only != NULL ? arena_fmt(w->arena, "On call: " STR_FMT, STR_ARG(s->name))
                                  : arena_fmt(w->arena, STR_FMT " (" STR_FMT ")", STR_ARG(who),
                                              STR_ARG(s->name)));
-    if (changes.by != NULL && shift->planned != NULL)
+    if (changes.by != NULL && replaced.n > 0)
         ics_add_text(&w->b, "DESCRIPTION",
                      arena_fmt(w->arena, "Covering for " STR_FMT "%s%s",
-                               STR_ARG(shift->planned->user.name),
+                               STR_ARG(people_set_names(&replaced, w->arena)),
                                changes.by->comment[0] != '\0' ? ": " : "", changes.by->comment));
     ics_add(&w->b, "TRANSP", STR("TRANSPARENT"));
     ics_add(&w->b, "END", STR("VEVENT"));
     w->events++;
 }
 
-/* Returns the shift that starts at `from_ms`. It ends when the actual or planned on-call person
- * changes, or at `end_ms` if that is earlier. */
+/* Returns the shift that starts at `from_ms`. It ends when the actual or planned on-call people
+ * change, or at `end_ms` if that is earlier. */
 static struct shift next_shift(struct writer *w, const struct schedule *s,
                                struct schedule_overrides o, int64_t from_ms, int64_t end_ms)
 {
@@ -193,7 +196,7 @@ static struct shift next_shift(struct writer *w, const struct schedule *s,
     while (ret.until_wall_ms < end_ms && ++w->lookups < w->lookups_max) {
         struct shift next = schedule_at(s, o, ret.until_wall_ms, zones);
 
-        if (next.person != ret.person || next.planned != ret.planned)
+        if (!shift_continues(&ret, &next))
             return ret;
         ret.until_wall_ms = next.until_wall_ms;
     }
@@ -210,9 +213,11 @@ static void add_schedule(struct writer *w, const struct schedule *s)
     while (at_ms < w->until_ms && w->events < EVENTS_MAX && ++w->lookups < w->lookups_max) {
         struct shift shift = next_shift(w, s, o, at_ms, w->until_ms + SHIFT_MS_MAX);
 
-        if (shift.until_wall_ms > node_now(w->g).wall_ms && shift.person != NULL &&
-            (w->only == NULL || shift.person == w->only))
-            add_event(w, s, at_ms, &shift);
+        for (size_t i = 0; i < shift.people.n && shift.until_wall_ms > node_now(w->g).wall_ms;
+             i++) {
+            if ((w->only == NULL || shift.people.v[i] == w->only) && w->events < EVENTS_MAX)
+                add_event(w, s, at_ms, &shift, shift.people.v[i]);
+        }
         at_ms = shift.until_wall_ms;
     }
 }

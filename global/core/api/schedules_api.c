@@ -53,23 +53,37 @@ static void put_time(const struct view *v, const char *key, int64_t wall_ms)
     json_put_str(v->w, key, zone_rfc3339(v->arena, v->s->time_zone, wall_ms, v->zones));
 }
 
-static struct str name_of(const struct person *p)
+static struct str first_name(const struct people_set *people)
 {
-    return p != NULL ? p->user.name : STR_EMPTY;
+    return people->n > 0 ? people->v[0]->user.name : STR_EMPTY;
 }
 
-static void put_shift(const struct view *v, struct shift shift, int64_t end_wall_ms)
+static void put_names(struct json_writer *w, const char *key, const struct people_set *people)
 {
-    json_put_str(v->w, "user", name_of(shift.person));
-    if (shift.person != shift.planned)
-        json_put_str(v->w, "planned", name_of(shift.planned));
-    if (shift.until_wall_ms < end_wall_ms)
-        put_time(v, "until", shift.until_wall_ms);
+    json_key_array(w, key);
+    for (size_t i = 0; i < people->n; i++)
+        json_add_str(w, people->v[i]->user.name);
+    json_close_array(w);
 }
 
-/* Writes who is on call at `wall_ms` and until when, treating consecutive shifts of one person as a
- * single shift. Returns that person, or NULL if no one is on call. */
-static const struct person *put_on_call(const struct view *v, int64_t wall_ms)
+/* "user" and "planned" describe only the first person on call, for clients that expect one. */
+static void put_shift(const struct view *v, const struct shift *shift, int64_t end_wall_ms)
+{
+    struct people_set replaced = people_set_minus(&shift->planned, &shift->people);
+
+    json_put_str(v->w, "user", first_name(&shift->people));
+    if (shift->people.n > 0 && !people_set_has(&shift->planned, shift->people.v[0]))
+        json_put_str(v->w, "planned", first_name(&replaced));
+    if (shift->until_wall_ms < end_wall_ms)
+        put_time(v, "until", shift->until_wall_ms);
+    put_names(v->w, "users", &shift->people);
+    if (replaced.n > 0)
+        put_names(v->w, "replaced", &replaced);
+}
+
+/* Writes who is on call at `wall_ms` and until when, treating consecutive shifts of the same people
+ * as a single shift. Returns those people. */
+static struct people_set put_on_call(const struct view *v, int64_t wall_ms)
 {
     int64_t end = wall_ms + LOOKAHEAD_MS;
     struct shift shift = schedule_shift(v->s, v->overrides, wall_ms, end, v->zones);
@@ -77,12 +91,27 @@ static const struct person *put_on_call(const struct view *v, int64_t wall_ms)
     for (int n = 0; n < MERGED_SHIFTS_MAX && shift.until_wall_ms < end; n++) {
         struct shift next = schedule_shift(v->s, v->overrides, shift.until_wall_ms, end, v->zones);
 
-        if (next.person != shift.person)
+        if (!people_set_equal(&next.people, &shift.people))
             break;
         shift.until_wall_ms = next.until_wall_ms;
     }
-    put_shift(v, shift, end);
-    return shift.person;
+    put_shift(v, &shift, end);
+    return shift.people;
+}
+
+/* Returns the warnings about contact methods of these people that cannot work, or "". */
+static struct str contact_warnings(const struct global *g, const struct people_set *people,
+                                   struct arena *a)
+{
+    struct buf text = BUF_EMPTY;
+
+    for (size_t i = 0; i < people->n; i++) {
+        struct str warning = person_contact_warning(g, people->v[i], a);
+
+        if (warning.n > 0)
+            buf_add_fmt(&text, "%s" STR_FMT, text.n > 0 ? "; " : "", STR_ARG(warning));
+    }
+    return buf_take(&text, a);
 }
 
 static void put_warning(struct json_writer *w, struct str warning)
@@ -176,7 +205,7 @@ struct on_call_entry {
 static void put_on_call_entry(const struct global *g, const struct on_call_entry *d,
                               int64_t wall_ms, struct json_writer *w, struct out *out)
 {
-    const struct person *person = d->person;
+    struct people_set people = {.n = 0};
 
     json_open_object(w);
     json_put_str(w, "team", d->team);
@@ -185,15 +214,16 @@ static void put_on_call_entry(const struct global *g, const struct on_call_entry
         struct view v = view(g, d->schedule, w, out_arena(out));
 
         json_put_str(w, "schedule", d->schedule->name);
-        person = put_on_call(&v, wall_ms);
+        people = put_on_call(&v, wall_ms);
     } else if (d->person != NULL) {
         json_put_str(w, "user", d->person->user.name);
+        people_set_add(&people, d->person);
+        put_names(w, "users", &people);
     } else {
         json_put_str(w, "receiver", d->receiver->name);
         put_warning(w, receiver_contact_warning(g, d->receiver, out_arena(out)));
     }
-    if (person != NULL)
-        put_warning(w, person_contact_warning(g, person, out_arena(out)));
+    put_warning(w, contact_warnings(g, &people, out_arena(out)));
     json_close_object(w);
 }
 
@@ -336,7 +366,7 @@ static void put_shifts(const struct view *v, int64_t from, int64_t until)
 
         json_open_object(v->w);
         put_time(v, "from", from);
-        put_shift(v, shift, INT64_MAX);
+        put_shift(v, &shift, INT64_MAX);
         json_close_object(v->w);
         from = shift.until_wall_ms;
     }
@@ -501,7 +531,7 @@ static bool has_effect(const struct global *g, const struct schedule *s, const s
         struct shift new_shift =
             schedule_at(s, (struct schedule_overrides){v, before.n + 1}, at, zones);
 
-        if (old_shift.person != new_shift.person)
+        if (!people_set_equal(&old_shift.people, &new_shift.people))
             return true;
         at = min_i64(old_shift.until_wall_ms, new_shift.until_wall_ms);
     }
@@ -514,7 +544,7 @@ static int set_no_effect_error(const struct override *o, struct err *err)
     if (o->swap)
         return err_set(err, -EINVAL,
                        "the override would have no effect because %s and %s have already swapped "
-                       "shifts, or neither is on call during that period",
+                       "shifts, or neither is on call without the other during that period",
                        o->instead_of, o->user);
     return err_set(err, -EINVAL,
                    "the override would have no effect because %s is not on call during that period",
@@ -609,16 +639,15 @@ static struct str substitute_warning(const struct global *g, const struct overri
                                      struct arena *a)
 {
     const char *names[] = {o->user, o->swap ? o->instead_of : ""};
-    struct buf text = BUF_EMPTY;
+    struct people_set people = {.n = 0};
 
     for (size_t i = 0; i < ARRAY_SIZE(names); i++) {
         const struct person *p = global_config_find_user(node_config(g), str_from(names[i]));
-        struct str warning = p != NULL ? person_contact_warning(g, p, a) : STR_EMPTY;
 
-        if (warning.n > 0)
-            buf_add_fmt(&text, "%s" STR_FMT, text.n > 0 ? "; " : "", STR_ARG(warning));
+        if (p != NULL)
+            people_set_add(&people, p);
     }
-    return buf_take(&text, a);
+    return contact_warnings(g, &people, a);
 }
 
 static void reply_stored(struct global *g, const struct engine_request *r, const struct schedule *s,

@@ -96,8 +96,10 @@ static void check_never_on_call(const struct schedule *s, const struct schedule_
             schedule_shift(&single_layer, (struct schedule_overrides){0}, from, end, zones);
 
         for (size_t i = 0; i < l->people_n; i++) {
-            left -= !seen[i] && l->people[i] == shift.person;
-            seen[i] = seen[i] || l->people[i] == shift.person;
+            if (!seen[i] && people_set_has(&shift.people, l->people[i])) {
+                seen[i] = true;
+                left--;
+            }
         }
         from = shift.until_wall_ms;
     }
@@ -124,7 +126,7 @@ static struct gaps schedule_gaps(const struct schedule *s, int64_t from,
     while (from < end) {
         struct shift shift = schedule_shift(s, (struct schedule_overrides){0}, from, end, zones);
 
-        if (shift.person == NULL)
+        if (shift.people.n == 0)
             *VEC_PUSH(&ret) = (struct gap){from, shift.until_wall_ms};
         from = shift.until_wall_ms;
     }

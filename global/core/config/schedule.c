@@ -39,12 +39,23 @@ static const struct person *layer_at(const struct schedule *s, const struct sche
 
 /* ---- overrides ---- */
 
-static const struct person *apply_override(const struct person *who,
-                                           const struct schedule_override *o)
+static const struct person *substitute(const struct person *who, const struct schedule_override *o)
 {
-    if (o->instead_of == NULL || who == o->instead_of)
+    if (who == o->instead_of)
         return o->person;
     return o->swap && who == o->person ? o->instead_of : who;
+}
+
+static struct people_set apply_override(const struct people_set *people,
+                                        const struct schedule_override *o)
+{
+    struct people_set ret = {.n = 0};
+
+    if (o->instead_of == NULL)
+        return (struct people_set){.v = {o->person}, .n = 1};
+    for (size_t i = 0; i < people->n; i++)
+        people_set_add(&ret, substitute(people->v[i], o));
+    return ret;
 }
 
 static bool override_is_active(const struct schedule_override *o, int64_t wall_ms)
@@ -74,20 +85,30 @@ struct shift schedule_at(const struct schedule *s, struct schedule_overrides o, 
 {
     struct shift ret = {.until_wall_ms = INT64_MAX};
 
-    for (size_t i = s->layers_n; i-- > 0 && ret.planned == NULL;)
-        ret.planned = layer_at(s, &s->layers[i], wall_ms, zones, &ret.until_wall_ms);
-    ret.person = ret.planned;
+    for (size_t i = s->layers_n; i-- > 0 && ret.planned.n == 0;) {
+        const struct person *p = layer_at(s, &s->layers[i], wall_ms, zones, &ret.until_wall_ms);
+
+        if (p != NULL)
+            people_set_add(&ret.planned, p);
+    }
+    ret.people = ret.planned;
     for (size_t i = 0; i < o.n; i++) {
         const struct schedule_override *v = &o.v[i];
 
         if (v->ends_wall_ms <= wall_ms)
             continue;
         if (override_is_active(v, wall_ms) && !is_repeated_swap(o, i, wall_ms))
-            ret.person = apply_override(ret.person, v);
+            ret.people = apply_override(&ret.people, v);
         ret.until_wall_ms = min_i64(
             ret.until_wall_ms, v->starts_wall_ms > wall_ms ? v->starts_wall_ms : v->ends_wall_ms);
     }
     return ret;
+}
+
+bool shift_continues(const struct shift *shift, const struct shift *next)
+{
+    return people_set_equal(&shift->people, &next->people) &&
+           people_set_equal(&shift->planned, &next->planned);
 }
 
 struct shift schedule_shift(const struct schedule *s, struct schedule_overrides o, int64_t wall_ms,
@@ -98,7 +119,7 @@ struct shift schedule_shift(const struct schedule *s, struct schedule_overrides 
     while (ret.until_wall_ms < end_wall_ms) {
         struct shift next = schedule_at(s, o, ret.until_wall_ms, zones);
 
-        if (next.person != ret.person || next.planned != ret.planned)
+        if (!shift_continues(&ret, &next))
             return ret;
         ret.until_wall_ms = next.until_wall_ms;
     }

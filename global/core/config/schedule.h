@@ -11,11 +11,12 @@
 #pragma once
 
 #include "global/core/config/people.h"
+#include "global/core/config/people_set.h"
 
-/* Puts `person` on call for a period, in place of the scheduled person. */
+/* Puts `person` on call for a period, in place of the scheduled people. */
 struct schedule_override {
     const struct person *person;
-    const struct person *instead_of; /* The only person to replace, or NULL to replace anyone. */
+    const struct person *instead_of; /* The only person to replace, or NULL to replace everyone. */
     bool swap; /* If set, `instead_of` also takes over the shifts of `person`. */
     int64_t starts_wall_ms, ends_wall_ms;
 };
@@ -25,11 +26,14 @@ struct schedule_overrides { /* In the order in which they are applied. */
     size_t n;
 };
 
-struct shift {
-    const struct person *person;  /* NULL if no one is on call. */
-    const struct person *planned; /* The person on call before overrides are applied. */
+struct shift {                 /* A period in which the same people are on call. */
+    struct people_set people;  /* Empty if no one is on call. */
+    struct people_set planned; /* The people on call before overrides are applied. */
     int64_t until_wall_ms;
 };
+
+/* Returns whether `next` is part of the same shift as `shift`, which it directly follows. */
+bool shift_continues(const struct shift *shift, const struct shift *next);
 
 /* Returns who is on call at `wall_ms`, in time proportional to the number of layers. The result is
  * valid at least until `until_wall_ms`, but the shift may continue after that. */

@@ -128,7 +128,7 @@ static void scan_schedule(struct global *g, struct gap_scan *l, struct arena *a)
         struct shift shift = schedule_at(s, overrides, l->at_ms, zones);
         int64_t end_ms = min_i64(shift.until_wall_ms, l->until_ms);
 
-        if (shift.person == NULL)
+        if (shift.people.n == 0)
             add_gap(gaps, l->at_ms, end_ms);
         else if (gaps->n > 0 && is_short(&gaps->v[gaps->n - 1]))
             gaps->n--;

@@ -276,7 +276,9 @@ static bool was_on_call(const struct global *g, const struct reach *by, const st
     struct interval_zones zones = zones_of_templates(&node_context(g)->zones);
 
     VEC_EACH (&by->schedules, const struct schedule *, s) {
-        if (schedule_at(*s, overrides_of(g, *s, a), wall_ms, zones).person == p)
+        struct shift shift = schedule_at(*s, overrides_of(g, *s, a), wall_ms, zones);
+
+        if (people_set_has(&shift.people, p))
             return true;
     }
     return false;

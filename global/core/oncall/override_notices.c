@@ -110,7 +110,7 @@ static bool is_named(const struct override *o, const struct person *p)
 static void record_change(const struct override *o, struct change v[OTHERS_MAX], size_t *n,
                           const struct person *p, bool gains, int64_t from_ms, int64_t until_ms)
 {
-    if (p == NULL || is_named(o, p))
+    if (is_named(o, p))
         return;
     for (size_t i = 0; i < *n; i++) {
         if (v[i].person != p)
@@ -138,11 +138,13 @@ static size_t find_others(const struct global *g, const struct override *o,
     for (int64_t at = max_i64(o->starts_wall_ms, node_now(g).wall_ms); at < o->ends_wall_ms;) {
         struct shift was = schedule_at(s, before, at, zones), is = schedule_at(s, after, at, zones);
         int64_t until = min_i64(min_i64(was.until_wall_ms, is.until_wall_ms), o->ends_wall_ms);
+        struct people_set lose = people_set_minus(&was.people, &is.people);
+        struct people_set gain = people_set_minus(&is.people, &was.people);
 
-        if (was.person != is.person) {
-            record_change(o, v, &n, was.person, false, at, until);
-            record_change(o, v, &n, is.person, true, at, until);
-        }
+        for (size_t i = 0; i < lose.n; i++)
+            record_change(o, v, &n, lose.v[i], false, at, until);
+        for (size_t i = 0; i < gain.n; i++)
+            record_change(o, v, &n, gain.v[i], true, at, until);
         at = until;
     }
     return n;

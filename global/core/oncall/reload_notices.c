@@ -23,8 +23,8 @@ struct comparison {
 };
 
 struct handover {
-    /* The on-call person under the old and the new configuration, or NULL if there is none. */
-    const struct person *from, *to;
+    /* The people who are on call only under the old, and only under the new configuration. */
+    struct people_set from, to;
     int64_t starts_wall_ms;
 };
 
@@ -41,14 +41,15 @@ static struct rota rota_of(const struct global *g, const struct global_config *c
 static struct shift shift_at(const struct global *g, const struct rota *r, int64_t wall_ms)
 {
     if (r->schedule == NULL)
-        return (struct shift){.person = r->person, .until_wall_ms = TIME_NEVER};
+        return (struct shift){.people = {.v = {r->person}, .n = r->person != NULL},
+                              .until_wall_ms = TIME_NEVER};
     return schedule_at(r->schedule, r->overrides, wall_ms,
                        zones_of_templates(&node_context(g)->zones));
 }
 
-static struct str name_of(const struct person *p)
+static struct str names_of(const struct people_set *people, struct arena *a)
 {
-    return p != NULL ? p->user.name : STR("nobody");
+    return people->n > 0 ? people_set_names(people, a) : STR("nobody");
 }
 
 /* Finds the first time in [from_wall_ms, until_wall_ms) at which the two configurations have
@@ -59,8 +60,10 @@ static bool find_handover(const struct global *g, const struct comparison *c, in
     for (int64_t at = from_wall_ms; at < until_wall_ms;) {
         struct shift was = shift_at(g, &c->before, at), is = shift_at(g, &c->after, at);
 
-        if (!str_eq(name_of(was.person), name_of(is.person))) {
-            *ret = (struct handover){.from = was.person, .to = is.person, .starts_wall_ms = at};
+        if (!people_set_equal(&was.people, &is.people)) {
+            *ret = (struct handover){.from = people_set_minus(&was.people, &is.people),
+                                     .to = people_set_minus(&is.people, &was.people),
+                                     .starts_wall_ms = at};
             return true;
         }
         at = min_i64(was.until_wall_ms, is.until_wall_ms);
@@ -83,15 +86,16 @@ static struct str format_start(const struct global *g, const struct comparison *
 
 static struct str format_summary(const struct handover *h, struct arena *a)
 {
-    if (h->to == NULL)
+    struct str from = people_set_names(&h->from, a), to = people_set_names(&h->to, a);
+
+    if (to.n == 0)
         return arena_fmt(a,
                          "A configuration change took " STR_FMT " off call without a replacement.",
-                         STR_ARG(name_of(h->from)));
-    if (h->from == NULL)
-        return arena_fmt(a, "A configuration change put " STR_FMT " on call.",
-                         STR_ARG(name_of(h->to)));
+                         STR_ARG(from));
+    if (from.n == 0)
+        return arena_fmt(a, "A configuration change put " STR_FMT " on call.", STR_ARG(to));
     return arena_fmt(a, "A configuration change put " STR_FMT " on call instead of " STR_FMT ".",
-                     STR_ARG(name_of(h->to)), STR_ARG(name_of(h->from)));
+                     STR_ARG(to), STR_ARG(from));
 }
 
 /* Sends `recipient` a notice about the handover. If the reload removed that user, their contact
@@ -105,7 +109,7 @@ static void notify(struct global *g, const struct comparison *c, const struct ha
         .about = c->duty,
         .reason = USER_NOTICE_ON_CALL,
         .title = arena_fmt(a, "You are %son call: " STR_FMT ", starting " STR_FMT,
-                           recipient == h->to ? "" : "not ", STR_ARG(c->duty),
+                           people_set_has(&h->to, recipient) ? "" : "not ", STR_ARG(c->duty),
                            STR_ARG(format_start(g, c, h, recipient, a))),
         .summary = format_summary(h, a),
         .config = current == NULL ? c->old : NULL};
@@ -117,14 +121,14 @@ static void announce(struct global *g, const struct comparison *c, const struct 
                      struct out *out)
 {
     OUT_LOG(out, LOG_WARN, "schedule", "configuration change affects who is on call",
-            KV("schedule", c->duty), KV("before", name_of(h->from)), KV("now", name_of(h->to)),
-            KV_TIME("from", h->starts_wall_ms));
+            KV("schedule", c->duty), KV("before", names_of(&h->from, out_arena(out))),
+            KV("now", names_of(&h->to, out_arena(out))), KV_TIME("from", h->starts_wall_ms));
     if (!node_context(g)->started || !user_notice_is_sender(g, c->duty))
         return;
-    if (h->from != NULL)
-        notify(g, c, h, h->from, out);
-    if (h->to != NULL)
-        notify(g, c, h, h->to, out);
+    for (size_t i = 0; i < h->from.n; i++)
+        notify(g, c, h, h->from.v[i], out);
+    for (size_t i = 0; i < h->to.n; i++)
+        notify(g, c, h, h->to.v[i], out);
 }
 
 static void compare_now(struct global *g, const struct comparison *c, struct out *out)

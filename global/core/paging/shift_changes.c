@@ -23,11 +23,23 @@
 /* Maximum time between checks of the schedules, because the wall clock may jump. */
 #define RECHECK_MS MS_PER_H
 
-/* The latest change of the on-call person in one schedule. Users are stored by name, because a
- * reload replaces the configuration. An empty name means that no one is on call. */
+/* Users are stored by name, because a reload replaces the configuration. */
+struct shift_user {
+    char *name;
+    int64_t since_wall_ms; /* When the user came on call, or 0 if that is not known. */
+};
+
+struct shift_users {
+    struct shift_user *v;
+    size_t n, cap;
+};
+
+/* Who is on call in one schedule, and who went off call in its latest change. */
 struct shift_change {
-    char *schedule, *incoming, *outgoing;
-    int64_t wall_ms; /* Time of the change, or 0 if no change is known. */
+    char *schedule;
+    struct shift_users on_call, outgoing;
+    bool observed;   /* False until the schedule is first looked up. */
+    int64_t wall_ms; /* Time of the latest change, or 0 if no change is known. */
 };
 
 struct shift_changes {
@@ -39,12 +51,19 @@ struct shift_changes {
     int64_t checked_wall_ms, next_wall_ms;
 };
 
+static void clear_users(struct shift_users *users)
+{
+    VEC_EACH (users, struct shift_user, u)
+        free(u->name);
+    VEC_CLEAR(users);
+}
+
 static void clear_changes(struct shift_changes *t)
 {
     for (size_t n = 0; n < t->n; n++) {
         free(t->v[n].schedule);
-        free(t->v[n].incoming);
-        free(t->v[n].outgoing);
+        clear_users(&t->v[n].on_call);
+        clear_users(&t->v[n].outgoing);
     }
     free(t->v);
 }
@@ -83,37 +102,68 @@ static struct shift_change *find(const struct global *g, const struct schedule *
     return NULL;
 }
 
-static void observe(struct shift_change *c, const struct person *on_call, int64_t wall_ms)
+static struct shift_user *find_user(const struct shift_users *users, struct str name)
 {
-    struct str name = on_call != NULL ? on_call->user.name : STR("");
-
-    if (c->incoming != NULL && str_eq_c(name, c->incoming))
-        return;
-    free(c->outgoing);
-    c->wall_ms = c->incoming != NULL ? wall_ms : 0;
-    c->outgoing = c->incoming != NULL ? c->incoming : xstrdup("");
-    c->incoming = xstrndup(name.p, name.n);
+    VEC_EACH (users, struct shift_user, u) {
+        if (str_eq_c(name, u->name))
+            return u;
+    }
+    return NULL;
 }
 
-/* Updates the schedule's entry, and returns when the current shift ends. */
+static bool has_same_users(const struct shift_users *users, const struct people_set *people)
+{
+    for (size_t n = 0; n < people->n; n++) {
+        if (find_user(users, people->v[n]->user.name) == NULL)
+            return false;
+    }
+    return users->n == people->n;
+}
+
+/* Records who is on call from `wall_ms`. Returns whether that is a change. */
+static bool observe(struct shift_change *c, const struct people_set *people, int64_t wall_ms)
+{
+    if (c->observed && has_same_users(&c->on_call, people))
+        return false;
+    c->wall_ms = c->observed ? wall_ms : 0;
+    c->observed = true;
+    clear_users(&c->outgoing);
+    c->outgoing = c->on_call;
+    c->on_call = (struct shift_users){0};
+    for (size_t n = 0; n < people->n; n++) {
+        struct str name = people->v[n]->user.name;
+        struct shift_user *stays = find_user(&c->outgoing, name);
+
+        if (stays != NULL) {
+            *VEC_PUSH(&c->on_call) = *stays;
+            VEC_REMOVE(&c->outgoing, (size_t)(stays - c->outgoing.v));
+        } else {
+            *VEC_PUSH(&c->on_call) = (struct shift_user){xstrndup(name.p, name.n), c->wall_ms};
+        }
+    }
+    return c->wall_ms != 0;
+}
+
+/* Updates the schedule's entry, and returns when the current shift ends. Sets *changed if other
+ * people are on call than before. */
 static int64_t update_schedule(const struct global *g, const struct schedule *s,
-                               struct shift_change *c)
+                               struct shift_change *c, bool *changed)
 {
     struct arena *a CLEARED_ARENA = arena_new(0);
     struct schedule_overrides overrides = overrides_of(g, s, a);
-    int64_t at = node_now(g).wall_ms - (c->incoming == NULL ? LOOK_BACK_MS : 0);
+    int64_t at = node_now(g).wall_ms - (c->observed ? 0 : LOOK_BACK_MS);
 
     do {
         struct shift shift =
             schedule_at(s, overrides, at, zones_of_templates(&node_context(g)->zones));
 
-        observe(c, shift.person, at);
+        *changed |= observe(c, &shift.people, at);
         at = shift.until_wall_ms;
     } while (at <= node_now(g).wall_ms);
     return at;
 }
 
-/* Updates the entries of all schedules. Returns whether the on-call person changed in any of
+/* Updates the entries of all schedules. Returns whether the people on call changed in any of
  * them. */
 static bool update_all_schedules(const struct global *g, struct shift_changes *t)
 {
@@ -126,7 +176,6 @@ static bool update_all_schedules(const struct global *g, struct shift_changes *t
     for (size_t n = 0; n < updated.n; n++) {
         const struct schedule *s = &node_config(g)->schedules[n];
         struct shift_change *old = find(g, s), *c = &updated.v[n];
-        const char *before;
 
         if (old != NULL) {
             *c = *old;
@@ -134,10 +183,8 @@ static bool update_all_schedules(const struct global *g, struct shift_changes *t
         } else {
             c->schedule = xstrndup(s->name.p, s->name.n);
         }
-        before = c->incoming;
-        updated.next_wall_ms = min_i64(updated.next_wall_ms, update_schedule(g, s, c));
+        updated.next_wall_ms = min_i64(updated.next_wall_ms, update_schedule(g, s, c, &changed));
         updated.latest_wall_ms = max_i64(updated.latest_wall_ms, c->wall_ms);
-        changed |= c->incoming != before && c->wall_ms != 0;
     }
     clear_changes(t);
     *t = updated;
@@ -193,15 +240,15 @@ static bool is_still_named(const struct global *g, const struct incident *i, con
 }
 
 /* Returns whether the mark may belong to a person who has gone off call. Any user qualifies, not
- * only the last outgoing one, because another node's mirror can restore marks from an earlier
- * shift. A user who is paged for new alerts qualifies only if they are the last outgoing one,
+ * only the last outgoing ones, because another node's mirror can restore marks from an earlier
+ * shift. A user who is paged for new alerts qualifies only if they left in the latest change,
  * because they are paged for having acknowledged and need not be in the policy. */
 static bool may_be_outgoing(const struct mark *m, const struct shift_change *c)
 {
     struct str user = user_of(m->target);
 
-    return user.n > 0 &&
-           (str_eq_c(user, c->outgoing) || !str_starts(str_from(m->reason), STR("new_alerts")));
+    return user.n > 0 && (find_user(&c->outgoing, user) != NULL ||
+                          !str_starts(str_from(m->reason), STR("new_alerts")));
 }
 
 static void cancel_outgoing(struct global *g, struct incident *i, const struct shift_change *c,
@@ -234,22 +281,22 @@ static void page_person(struct global *g, struct incident *i, const struct perso
         incident_changed(g, i);
 }
 
-static void page_incoming(struct global *g, struct incident *i, const struct shift_change *c,
+static void page_incoming(struct global *g, struct incident *i, const struct shift_user *incoming,
                           const struct incident_action *request)
 {
-    const struct person *p = global_config_find_user(node_config(g), str_from(c->incoming));
+    const struct person *p = global_config_find_user(node_config(g), str_from(incoming->name));
     char reason[64] = "shift_change";
 
     if (p == NULL)
         return;
     VEC_EACH (&i->marks, const struct mark, m) {
-        if (!str_eq_c(user_of(m->target), c->incoming) || !belongs_to(i, m, request))
+        if (!str_eq_c(user_of(m->target), incoming->name) || !belongs_to(i, m, request))
             continue;
         /* The person was already paged in this step, so only their canceled notification rules are
          * restarted. This happens only once, at the moment of the change. */
         (void)snprintf(reason, sizeof(reason), "%s", m->reason);
         if (m->done && m->due_wall_ms == 0 && strstr(reason, REMINDER_SUFFIX) == NULL &&
-            c->wall_ms == node_now(g).wall_ms)
+            incoming->since_wall_ms == node_now(g).wall_ms)
             page_person(g, i, p, reason);
         return;
     }
@@ -257,8 +304,8 @@ static void page_incoming(struct global *g, struct incident *i, const struct shi
      * already. The previous step's marks are gone, so check the list of notified recipients
      * instead. */
     VEC_EACH (&i->notified, const struct notified_receiver, r) {
-        if (request == NULL && c->wall_ms <= i->step_wall_ms &&
-            str_eq_c(user_of(r->name), c->incoming))
+        if (request == NULL && incoming->since_wall_ms <= i->step_wall_ms &&
+            str_eq_c(user_of(r->name), incoming->name))
             return;
     }
     if (request != NULL)
@@ -277,8 +324,10 @@ static void apply(struct global *g, struct incident *i, struct reach *reach,
         if (c == NULL)
             continue;
         cancel_outgoing(g, i, c, request);
-        if (c->wall_ms > since_wall_ms)
-            page_incoming(g, i, c, request);
+        VEC_EACH (&c->on_call, const struct shift_user, u) {
+            if (u->since_wall_ms > since_wall_ms)
+                page_incoming(g, i, u, request);
+        }
     }
     reach_clear(reach);
 }

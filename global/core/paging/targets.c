@@ -172,12 +172,16 @@ static void add_recipient(const struct global *g, const struct receiver *receive
                           const struct person *person, const struct schedule *schedule,
                           struct target_list *ret)
 {
-    if (schedule != NULL)
-        person = on_call(g, schedule).person;
-    if (receiver != NULL)
+    if (schedule != NULL) {
+        struct shift shift = on_call(g, schedule);
+
+        for (size_t i = 0; i < shift.people.n; i++)
+            add_person(shift.people.v[i], ret);
+    } else if (receiver != NULL) {
         *VEC_PUSH(ret) = (struct resolved_target){.text = receiver->name};
-    else if (person != NULL)
+    } else if (person != NULL) {
         add_person(person, ret);
+    }
 }
 
 static void add_step_targets(const struct global *g, const struct team *team,

@@ -33,7 +33,7 @@ static int64_t at(const char *utc)
 
 static const char *shift_text(struct shift s)
 {
-    struct str name = s.person != NULL ? s.person->user.name : STR("nobody");
+    struct str name = s.people.n > 0 ? people_set_names(&s.people, arena) : STR("nobody");
     struct str until =
         s.until_wall_ms == INT64_MAX ? STR("ever") : time_rfc3339_ms(arena, s.until_wall_ms);
 
@@ -146,7 +146,7 @@ static void overrides_apply_in_order(void **state)
     assert_string_equal(on_call(&s, o, "2026-01-06T11:00:00Z"), "eve until 2026-01-07T00:00");
     assert_string_equal(on_call(&s, o, "2026-01-12T08:00:00Z"), "ann until 2026-01-19T08:00");
     assert_string_equal(on_call(&s, o, "2026-01-19T08:00:00Z"), "ann until 2026-01-26T08:00");
-    assert_ptr_equal(schedule_at(&s, o, at("2026-01-05T08:00:00Z"), zones).planned, &ann);
+    assert_ptr_equal(schedule_at(&s, o, at("2026-01-05T08:00:00Z"), zones).planned.v[0], &ann);
     o.n = 1;
     assert_string_equal(on_call(&s, o, "2026-01-04T08:00:00Z"), "nobody until 2026-01-05T08:00");
 }
