@@ -17,6 +17,7 @@ static const struct cli_table *const tables[] = {
     &cli_incident_pages,
     &cli_sites_and_teams,
     &cli_schedules,
+    &cli_test_page,
     &cli_pki,
     &cli_hash_password,
     &cli_heartbeats,

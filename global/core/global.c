@@ -7,6 +7,7 @@
 #include "global/core/api/alerts_overview_api.h"
 #include "global/core/api/alerts_v2_api.h"
 #include "global/core/api/bulk_actions.h"
+#include "global/core/api/test_page.h"
 #include "global/core/config/config.h"
 #include "global/core/federation/federation_metrics.h"
 #include "global/core/federation/ingest.h"
@@ -475,6 +476,7 @@ static void new_modules(struct global *g, const struct global_options *options)
     g->twilio_acks = twilio_acks_new();
     g->bulk_actions = bulk_actions_new();
     g->alerts_api = alerts_api_new();
+    g->test_pages = test_pages_new();
     g->alerts_view = alerts_view_new();
 }
 
@@ -487,6 +489,7 @@ static void free_modules(struct global *g)
         standby_reports_clear(s);
     alerts_view_free(g);
     alerts_api_free(g);
+    test_pages_free(g);
     bulk_actions_free(g);
     twilio_acks_free(g);
     pagerduty_acks_free(g);

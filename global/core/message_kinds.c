@@ -1,5 +1,6 @@
 #include "global/core/message_kinds.h"
 
+#include "global/core/api/test_page.h"
 #include "global/core/oncall/user_notices.h"
 #include "global/core/paging/followups.h"
 #include "global/core/paging/pages.h"
@@ -8,5 +9,6 @@ const struct outbox_kind *const global_message_kinds[] = {
     &page_kind,        /* Asks a person to acknowledge an incident. */
     &followup_kind,    /* Notifies the recipients of a page of what happened next. */
     &user_notice_kind, /* Notifies a user of a change to their shifts or silences. */
+    &test_page_kind,   /* Lets a user test their own contact methods. */
     NULL,
 };

@@ -96,6 +96,22 @@ def test_explain_reports_a_page_that_is_still_being_retried(tmp_path):
     assert "no receiver has accepted its pages" in printed
 
 
+def test_a_test_page_reaches_the_contact_method(tmp_path):
+    init(tmp_path / "s", "--user=alice", f"--port-base={free_port_base(4)}")
+    ctl = tmp_path / "s/tocsinctl"
+    try:
+        run(tmp_path / "s/start", "page-log", "g1")
+        assert run(ctl, "test-page").splitlines()[1].split() == ["page-log", "request", "accepted"]
+        assert "You requested this test page from global node g1" in (tmp_path / "s/pages.log").read_text()
+        assert "one test page per minute" in run(ctl, "test-page", status=1)
+        assert "TestPage" not in run(ctl, "incidents", "list")
+        run(tmp_path / "s/stop")
+        run(tmp_path / "s/start", "g1")
+        assert "failed" in run(ctl, "test-page", status=1)
+    finally:
+        run(tmp_path / "s/stop")
+
+
 def test_start_reports_a_port_that_is_in_use(tmp_path):
     base = free_port_base(4)
     init(tmp_path / "s", f"--port-base={base}")

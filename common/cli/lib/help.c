@@ -83,7 +83,7 @@ static const struct {
 } sections[] = {
     {"Alerts and silences", "alert silence maintenance heartbeats"},
     {"Incidents", "incidents"},
-    {"Teams and on-call schedules", "teams oncall schedule"},
+    {"Teams and on-call schedules", "teams oncall schedule test-page"},
     {"Status and troubleshooting", "explain history duplicates latency sites cluster"},
     {"Setup and configuration", "init check-config config config-reference config-schema template "
                                 "receivers hash-password capacity"},

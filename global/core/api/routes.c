@@ -13,6 +13,7 @@
 #include "global/core/api/silences_api.h"
 #include "global/core/api/site_delete.h"
 #include "global/core/api/status_api.h"
+#include "global/core/api/test_page.h"
 #include "global/core/health/job_heartbeats.h"
 #include "global/core/incident/incident_table.h"
 #include "global/core/node/node.h"
@@ -112,6 +113,7 @@ static const struct endpoint {
     {"GET", "/api/v1/sites", PERSON, sites_list},
     {"DELETE", "/api/v1/sites/{site}", PERSON, site_delete},
     {"GET", "/api/v1/teams", PERSON, teams_list},
+    {"POST", "/api/v1/test-page", PERSON, test_page_post},
     {"GET", "/api/v1/users/{name}/calendar", PERSON, calendar_user_url},
     {"GET", "/api/v2/alerts", PERSON, alerts_list},
     {"GET", "/api/v2/silence/{id}", PERSON, global_silence_show},

@@ -226,3 +226,8 @@ struct alerts_view *node_alerts_view(const struct global *g)
 {
     return g->alerts_view;
 }
+
+struct test_pages *node_test_pages(const struct global *g)
+{
+    return g->test_pages;
+}

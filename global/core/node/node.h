@@ -46,6 +46,7 @@ struct snitch;
 struct standby_timeline;
 struct streams;
 struct table_limits;
+struct test_pages;
 struct throttle;
 struct oncall_gaps;
 struct unreachable_sites;
@@ -205,4 +206,5 @@ NODE_STATE struct twilio_acks *node_twilio_acks(const struct global *g);
 /* api/ */
 NODE_STATE struct bulk_actions *node_bulk_actions(const struct global *g);
 NODE_STATE struct alerts_api *node_alerts_api(const struct global *g);
+NODE_STATE struct test_pages *node_test_pages(const struct global *g);
 NODE_STATE struct alerts_view *node_alerts_view(const struct global *g);

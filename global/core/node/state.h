@@ -38,6 +38,7 @@ struct snitch;
 struct standby_timeline;
 struct streams;
 struct table_limits;
+struct test_pages;
 struct throttle;
 struct oncall_gaps;
 struct unreachable_sites;
@@ -118,5 +119,6 @@ struct global {
     /* api/ */
     struct bulk_actions *bulk_actions;
     struct alerts_api *alerts_api;
+    struct test_pages *test_pages;
     struct alerts_view *alerts_view;
 };

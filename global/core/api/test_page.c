@@ -1,0 +1,348 @@
+#include "global/core/api/test_page.h"
+
+#include "common/base/text/time_text.h"
+#include "common/core/metrics/metrics_writer.h"
+#include "global/core/api/response.h"
+#include "global/core/config/config.h"
+#include "global/core/config/people.h"
+#include "global/core/node/node.h"
+#include "global/core/node/outboxes.h"
+
+#define COMPONENT "test-pages"
+#define RESOLVE_GIVE_UP_MS MS_PER_H
+
+struct result {
+    struct str receiver, integration;
+    bool accepted;
+    struct str error;
+};
+
+/* One request. It is kept for TEST_PAGE_INTERVAL_MS, which outlasts its pages. */
+struct test {
+    struct arena *arena; /* Owns the test and its results. */
+    struct str user;
+    uint64_t request_id; /* 0 once the response has been sent. */
+    struct now began;
+    struct result *results;
+    size_t results_n, pending;
+    TAILQ_ENTRY(test) link;
+};
+
+struct test_pages {
+    TAILQ_HEAD(, test) tests; /* Oldest first. */
+    size_t n;
+    uint64_t accepted, failed;
+};
+
+struct message {
+    struct outbox_message outgoing;
+    struct test *test; /* NULL for the resolved notification, which outlives the test. */
+    struct result *result;
+    const struct person *person; /* Belongs to the configuration that `outgoing` holds. */
+    const struct receiver *receiver;
+    int64_t began_wall_ms;
+};
+
+static struct outbox *outbox(const struct global *g)
+{
+    return outbox_of(g, &test_page_kind);
+}
+
+struct test_pages *test_pages_new(void)
+{
+    struct test_pages *t = xcalloc(1, sizeof(*t));
+
+    TAILQ_INIT(&t->tests);
+    return t;
+}
+
+static void remove_test(struct test_pages *all, struct test *t)
+{
+    TAILQ_REMOVE(&all->tests, t, link);
+    all->n--;
+    arena_free(t->arena);
+}
+
+void test_pages_free(struct global *g)
+{
+    struct test_pages *all = node_test_pages(g);
+
+    for (struct test *t = TAILQ_FIRST(&all->tests), *next; t != NULL; t = next) {
+        next = TAILQ_NEXT(t, link);
+        arena_free(t->arena);
+    }
+    free(all);
+}
+
+/* ---- messages ---- */
+
+/* Schedules a copy of `like` for the integration `to`. */
+static void add_message(struct global *g, const struct message *like, void *config,
+                        const struct receiver_integration *to, struct out *out)
+{
+    struct message *m = xcalloc(1, sizeof(*m));
+    int64_t at_ms = node_now(g).mono_ms + (like->test != NULL ? 0 : TEST_PAGE_INTERVAL_MS);
+
+    *m = *like;
+    outbox_add(outbox(g), &m->outgoing, m->person->user.name);
+    outbox_bind(outbox(g), &m->outgoing, config,
+                arena_fmt(out_arena(out), STR_FMT "/" STR_FMT, STR_ARG(m->person->user.name),
+                          STR_ARG(m->receiver->name)),
+                to, out_arena(out));
+    m->outgoing.attempt.deadline_mono_ms =
+        at_ms + (m->test != NULL ? TEST_PAGE_WAIT_MS : RESOLVE_GIVE_UP_MS);
+    outbox_schedule(outbox(g), &m->outgoing, at_ms);
+}
+
+static const struct notice *build(void *g, struct outbox_message *outgoing, struct now now,
+                                  struct out *out UNUSED)
+{
+    static const struct label names[] = {{STR_INIT("alertname"), STR_INIT("TocsinTestPage")},
+                                         {STR_INIT("severity"), STR_INIT("critical")}};
+    const struct message *m = CONTAINER_OF(outgoing, struct message, outgoing);
+    struct arena *a = outgoing->call.arena;
+    struct label *summary = ARENA_NEW(a, struct label);
+    struct notice_alert *alert = ARENA_NEW(a, struct notice_alert);
+    struct notice *n = ARENA_NEW(a, struct notice);
+
+    *summary = (struct label){
+        STR("summary"),
+        arena_fmt(a, "You requested this test page from global node %s. No action is needed.",
+                  node_name(g))};
+    *alert = (struct notice_alert){.labels = {names, ARRAY_SIZE(names)},
+                                   .annotations = {summary, 1},
+                                   .starts_wall_ms = m->began_wall_ms,
+                                   .ends_wall_ms = m->test == NULL ? now.wall_ms : WALL_ABSENT,
+                                   .resolved = m->test == NULL};
+    alert->fp = labels_fingerprint(alert->labels);
+    *n = (struct notice){.receiver = m->receiver->name,
+                         .user = &m->person->user,
+                         .group_key =
+                             arena_fmt(a, "test/" STR_FMT "/%lld", STR_ARG(m->person->user.name),
+                                       (long long)m->began_wall_ms),
+                         .group_labels = {names, 1},
+                         .common_labels = alert->labels,
+                         .common_annotations = alert->annotations,
+                         .alerts = alert,
+                         .alerts_n = 1,
+                         .resolved = alert->resolved,
+                         .external_url = str_from(node_context(g)->external_url),
+                         .reason = STR("test")};
+    return n;
+}
+
+static void discard(void *g, struct outbox_message *m)
+{
+    outbox_remove(outbox(g), m, NULL);
+    free(CONTAINER_OF(m, struct message, outgoing));
+}
+
+/* ---- results ---- */
+
+static void respond(struct global *g, struct test *t, struct out *out)
+{
+    struct body b;
+
+    body_begin(&b);
+    JSON_PUT(&b.w, KV("user", t->user), KV("node", node_name(g)));
+    json_key_array(&b.w, "results");
+    for (size_t i = 0; i < t->results_n; i++) {
+        const struct result *r = &t->results[i];
+
+        JSON_OBJECT(&b.w, KV("receiver", r->receiver), KV("integration", r->integration),
+                    kv_bool("accepted", r->accepted), KV("error", r->error));
+    }
+    json_close_array(&b.w);
+    body_reply(&b, out, t->request_id, 200);
+    t->request_id = 0;
+}
+
+/* Records the result of a page, cancels it if it is still in progress, and frees it. */
+static void end_page(struct global *g, struct message *m, bool accepted, struct out *out)
+{
+    const struct attempt *a = &m->outgoing.attempt;
+    struct test *t = m->test;
+    bool may_be_open = accepted || attempt_may_have_arrived(a);
+
+    m->result->accepted = accepted;
+    if (!accepted)
+        m->result->error = a->error[0] != '\0' ? arena_str(t->arena, str_trim(str_from(a->error)))
+                                               : STR("the receiver did not respond in time");
+    ++*(accepted ? &node_test_pages(g)->accepted : &node_test_pages(g)->failed);
+    OUT_LOG(out, accepted ? LOG_INFO : LOG_WARN, COMPONENT,
+            accepted ? "test page sent" : "failed to send a test page", KV("target", a->entry),
+            KV("error", m->result->error));
+    if (may_be_open && a->to->integration->keeps_pages)
+        add_message(g,
+                    &(struct message){.person = m->person,
+                                      .receiver = m->receiver,
+                                      .began_wall_ms = m->began_wall_ms},
+                    m->outgoing.config, a->to, out);
+    outbox_remove(outbox(g), &m->outgoing, out);
+    free(m);
+    if (--t->pending == 0)
+        respond(g, t, out);
+}
+
+static void finished(void *g, struct outbox_message *outgoing, enum attempt_state result,
+                     struct now now, struct out *out)
+{
+    struct message *m = CONTAINER_OF(outgoing, struct message, outgoing);
+
+    if (m->test != NULL) {
+        end_page(g, m, result == ATTEMPT_ACCEPTED, out);
+        return;
+    }
+    if (result != ATTEMPT_ACCEPTED)
+        attempt_log_lost(&outbox(g)->attempts, &outgoing->attempt,
+                         "failed to resolve a test page; giving up", now, out);
+    discard(g, outgoing);
+}
+
+/* A test page is not retried, because the user is waiting for its result. */
+static void retrying(void *g, struct outbox_message *outgoing, struct out *out)
+{
+    struct message *m = CONTAINER_OF(outgoing, struct message, outgoing);
+
+    if (m->test != NULL)
+        end_page(g, m, false, out);
+}
+
+static void end_remaining_pages(struct global *g, const struct test *t, struct out *out)
+{
+    for (struct outbox_message *o = TAILQ_FIRST(&outbox(g)->messages), *next; o != NULL; o = next) {
+        struct message *m = CONTAINER_OF(o, struct message, outgoing);
+
+        next = TAILQ_NEXT(o, link);
+        if (m->test == t)
+            end_page(g, m, false, out);
+    }
+}
+
+/* Responds to the requests that have waited too long, and forgets tests after their interval. */
+static int64_t review(void *g, struct now now, struct out *out)
+{
+    struct test_pages *all = node_test_pages(g);
+    int64_t next_ms = TIME_NEVER;
+
+    for (struct test *t = TAILQ_FIRST(&all->tests), *next; t != NULL; t = next) {
+        int64_t age_ms = now.mono_ms - t->began.mono_ms;
+
+        next = TAILQ_NEXT(t, link);
+        if (t->pending > 0 && age_ms >= TEST_PAGE_WAIT_MS)
+            end_remaining_pages(g, t, out);
+        if (age_ms >= TEST_PAGE_INTERVAL_MS)
+            remove_test(all, t);
+        else
+            next_ms = min_i64(next_ms, t->began.mono_ms + (t->pending > 0 ? TEST_PAGE_WAIT_MS
+                                                                          : TEST_PAGE_INTERVAL_MS));
+    }
+    return next_ms;
+}
+
+static void write_metrics(const void *g, struct metrics *m)
+{
+    metrics_counter(m, "tocsin_global_test_pages_total",
+                    "Total number of test pages that a receiver accepted.",
+                    node_test_pages(g)->accepted);
+    metrics_counter(m, "tocsin_global_test_pages_failed_total",
+                    "Total number of test pages that failed.", node_test_pages(g)->failed);
+}
+
+const struct outbox_kind test_page_kind = {.component = COMPONENT,
+                                           .about_key = "user",
+                                           .best_effort = true,
+                                           .review = review,
+                                           .build = build,
+                                           .retrying = retrying,
+                                           .finished = finished,
+                                           .discard = discard,
+                                           .metrics = write_metrics};
+
+/* ---- the request ---- */
+
+/* Returns false for a reminder, which uses the same receiver as an earlier rule. */
+static bool is_first_use(const struct person *p, size_t rule)
+{
+    for (size_t i = 0; i < rule; i++) {
+        if (p->rules[i].receiver == p->rules[rule].receiver)
+            return false;
+    }
+    return true;
+}
+
+static void add_pages(struct global *g, struct test *t, const struct person *p,
+                      const struct receiver *to, struct out *out)
+{
+    for (size_t i = 0; i < to->n; i++) {
+        struct result *r = &t->results[t->results_n++];
+
+        *r = (struct result){.receiver = arena_str(t->arena, to->name),
+                             .integration = str_from(to->v[i].integration->name),
+                             .error = STR_EMPTY};
+        add_message(g,
+                    &(struct message){.test = t,
+                                      .result = r,
+                                      .person = p,
+                                      .receiver = to,
+                                      .began_wall_ms = t->began.wall_ms},
+                    node_config(g), &to->v[i], out);
+    }
+}
+
+static void start_test(struct global *g, const struct person *p, uint64_t request_id,
+                       struct out *out)
+{
+    struct arena *a = arena_new(1024);
+    struct test *t = ARENA_NEW(a, struct test);
+    size_t integrations = 0;
+
+    for (size_t i = 0; i < p->rules_n; i++)
+        integrations += p->rules[i].receiver->n;
+    *t = (struct test){.arena = a,
+                       .user = arena_str(a, p->user.name),
+                       .request_id = request_id,
+                       .began = node_now(g),
+                       .results = ARENA_ARRAY(a, struct result, integrations)};
+    TAILQ_INSERT_TAIL(&node_test_pages(g)->tests, t, link);
+    node_test_pages(g)->n++;
+    for (size_t i = 0; i < p->rules_n; i++) {
+        if (is_first_use(p, i))
+            add_pages(g, t, p, p->rules[i].receiver, out);
+    }
+    t->pending = t->results_n;
+    if (t->pending == 0)
+        respond(g, t, out);
+}
+
+static const struct test *find_test(const struct global *g, struct str user)
+{
+    const struct test *t;
+
+    TAILQ_FOREACH (t, &node_test_pages(g)->tests, link) {
+        if (str_eq(t->user, user))
+            return t;
+    }
+    return NULL;
+}
+
+void test_page_post(struct global *g, const struct engine_request *r, struct out *out)
+{
+    const struct person *p = global_config_find_user(node_config(g), r->who.user);
+
+    if (p == NULL)
+        out_reply_error(out, r->id, 404,
+                        "your login \"" STR_FMT "\" has no contact methods, because global.yml has "
+                        "no user with that name",
+                        STR_ARG(r->who.user));
+    else if (find_test(g, p->user.name) != NULL)
+        out_reply_error(out, r->id, 429,
+                        "you can request one test page per minute; try again later");
+    else if (node_test_pages(g)->n == TEST_PAGES_MAX)
+        out_reply_error(out, r->id, 429,
+                        "too many users have requested a test page in the last minute (maximum "
+                        "%d); try again later",
+                        TEST_PAGES_MAX);
+    else
+        start_test(g, p, r->id, out);
+}
