@@ -18,6 +18,9 @@ MUST_CHECK int time_parse(struct str text, int64_t *ret_wall_ms, struct err *err
 void time_add_rfc3339_ms(struct buf *b, int64_t wall_ms);
 struct str time_rfc3339_ms(struct arena *a, int64_t wall_ms);
 
+/* Converts days since the epoch to a date. January is month 1. */
+void civil_from_days(int64_t days, int64_t *ret_y, unsigned *ret_m, unsigned *ret_d);
+
 /* Parses a Prometheus duration, which is "0" or [Ny][Nw][Nd][Nh][Nm][Ns][Nms] in that order. A year
  * is 365 days. */
 MUST_CHECK int duration_parse(struct str text, int64_t *ret_ms, struct err *err);
