@@ -197,6 +197,12 @@ void node_status_changed(struct global *g)
     state_of(g)->changed = true;
 }
 
+void node_status_changed_urgently(struct global *g)
+{
+    state_of(g)->changed = true;
+    state_of(g)->published_mono_ms = 0;
+}
+
 /* ---- detecting silent nodes ---- */
 
 static bool is_configured(const struct global *g, struct str name)

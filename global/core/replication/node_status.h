@@ -25,6 +25,8 @@ extern const struct mirror_kind node_status_mirror_kind;
 int64_t node_status_publish(struct global *g, struct out *out);
 /* Marks this node's status as changed, so that it is published again. */
 void node_status_changed(struct global *g);
+/* Like node_status_changed, but does not wait for NODE_STATUS_INTERVAL_MS to pass. */
+void node_status_changed_urgently(struct global *g);
 
 /* Raises the on_silent_node event, which opens an incident, when neither this node nor any edge has
  * had contact with another global node for silent_after. Only nodes that are configured and have
