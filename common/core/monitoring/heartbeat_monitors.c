@@ -1,5 +1,6 @@
 #include "common/core/monitoring/heartbeat_monitors.h"
 
+#include "common/base/hash.h"
 #include "common/base/json/json_fields.h"
 #include "common/base/text/time_text.h"
 #include "common/base/vec.h"
@@ -13,6 +14,11 @@
 #define ROW_LAG_MAX_MS MS_PER_MIN /* upper limit on that lag */
 #define REPORTS_PER_INTERVAL 8    /* reports per interval, so that losing a few is harmless */
 #define REPORT_INTERVAL_MAX_MS (30 * MS_PER_S)
+/* A heartbeat may arrive this long before its scheduled run, because the job's clock may be ahead.
+ */
+#define EARLY_MAX_MS MS_PER_MIN
+/* How often cron deadlines are compared with the wall clock, which may be set at any time. */
+#define WALL_CHECK_MS MS_PER_MIN
 
 void monitors_clear(struct monitors *m)
 {
@@ -28,10 +34,79 @@ struct monitor *monitors_find(const struct monitors *m, struct str name)
     return NULL;
 }
 
-static int64_t grace_ms(const struct monitor *m)
+static bool has_schedule(const struct monitor *m)
 {
-    return min_i64(m->every_ms, MONITOR_START_MS);
+    return m->schedule_hash != 0;
 }
+
+int64_t monitor_period_ms(const struct monitor *m)
+{
+    return has_schedule(m) ? m->grace_ms : m->every_ms;
+}
+
+bool monitor_is_recent(const struct monitor *m, int64_t ago_ms)
+{
+    return has_schedule(m) || ago_ms < m->every_ms;
+}
+
+static int64_t grace_period_ms(const struct monitor *m)
+{
+    return min_i64(monitor_period_ms(m), MONITOR_START_MS);
+}
+
+/* ---- cron schedules ---- */
+
+static uint64_t schedule_hash(const struct monitor_rule *r)
+{
+    const struct cron *c = &r->schedule;
+    const bool flags[] = {c->either_day, c->fixed_time};
+    uint64_t hash = fnv1a_64(FNV1A_64_BASIS, c->values, sizeof(c->values));
+
+    if (r->cron.n == 0)
+        return 0;
+    hash = fnv1a_64(fnv1a_64(hash, flags, sizeof(flags)), r->time_zone.p, r->time_zone.n);
+    return hash >> 1 | 1; /* The result is never 0, and fits into a signed JSON integer. */
+}
+
+static int64_t next_run(const struct monitors *m, const struct monitor *monitor, int64_t wall_ms)
+{
+    return cron_next(&monitor->rule->schedule, monitor->rule->time_zone, wall_ms, m->zones);
+}
+
+static void expect_run_after(struct monitors *m, struct monitor *monitor, int64_t wall_ms)
+{
+    int64_t expected_wall_ms = next_run(m, monitor, wall_ms);
+
+    monitor->covered_wall_ms = wall_ms;
+    if (expected_wall_ms == monitor->expected_wall_ms)
+        return;
+    monitor->expected_wall_ms = expected_wall_ms;
+    monitor->stored_wall_ms = 0;
+    m->changed = true;
+}
+
+/* Records a report from the job at wall_ms, which covers all runs until then. It also covers a run
+ * that is about to start, unless the previous run is closer. */
+static void cover_runs(struct monitors *m, struct monitor *monitor, int64_t wall_ms)
+{
+    int64_t next_ms = next_run(m, monitor, wall_ms), early_ms = next_ms - wall_ms;
+
+    if (early_ms <= EARLY_MAX_MS && next_run(m, monitor, wall_ms - early_ms) == next_ms)
+        wall_ms = next_ms;
+    if (wall_ms > monitor->covered_wall_ms)
+        expect_run_after(m, monitor, wall_ms);
+}
+
+/* Starts a new schedule. Its past runs are not expected, because the job followed another schedule
+ * then. A missing monitor keeps waiting for the first run since its last report. */
+static void start_schedule(struct monitors *m, struct monitor *monitor, struct now now)
+{
+    expect_run_after(m, monitor,
+                     monitor->missing ? max_i64(monitor->covered_wall_ms, monitor->since_wall_ms)
+                                      : now.wall_ms);
+}
+
+/* ---- configuration ---- */
 
 static struct monitor *add(struct monitors *m, struct str name, struct now now)
 {
@@ -44,13 +119,45 @@ static struct monitor *add(struct monitors *m, struct str name, struct now now)
     return monitor;
 }
 
-/* Recomputes the deadline after the interval has changed. A missing monitor may become healthy, but
- * a healthy one gets a grace period instead of becoming missing immediately. */
+/* Returns the end of the interval that began with the last heartbeat or failure. */
+static int64_t interval_end_mono_ms(const struct monitor *m, struct now now)
+{
+    int64_t end_ms = m->since_mono_ms + m->every_ms;
+
+    if (m->covered_wall_ms == 0)
+        return end_ms;
+    return max_i64(end_ms,
+                   now.mono_ms - max_i64(now.wall_ms - m->covered_wall_ms, 0) + m->every_ms);
+}
+
+/* Recomputes the deadline after the interval or grace time has changed. A missing monitor may
+ * become healthy, but a healthy one gets a grace period instead of becoming missing immediately. */
 static void set_due(struct monitor *m, struct now now)
 {
-    m->due_mono_ms = m->since_mono_ms + m->every_ms;
+    m->due_mono_ms = interval_end_mono_ms(m, now);
     if (!m->missing)
-        m->due_mono_ms = max_i64(m->due_mono_ms, now.mono_ms + grace_ms(m));
+        m->due_mono_ms = max_i64(m->due_mono_ms, now.mono_ms + grace_period_ms(m));
+}
+
+static void apply_rule(struct monitors *m, struct monitor *monitor, const struct monitor_rule *r,
+                       struct now now)
+{
+    uint64_t hash = schedule_hash(r);
+    bool is_new_schedule = hash != monitor->schedule_hash;
+
+    monitor->rule = r;
+    monitor->schedule_hash = hash;
+    if (is_new_schedule)
+        monitor->stored_wall_ms = 0;
+    if (has_schedule(monitor) && is_new_schedule)
+        start_schedule(m, monitor, now);
+    else if (has_schedule(monitor)) /* A reload also reads the time zone database again. */
+        expect_run_after(m, monitor, monitor->covered_wall_ms);
+    if (monitor->every_ms != r->every_ms || monitor->grace_ms != r->grace_ms) {
+        monitor->every_ms = r->every_ms;
+        monitor->grace_ms = r->grace_ms;
+        set_due(monitor, now);
+    }
 }
 
 void monitors_config(struct monitors *m, const struct monitor_rules *rules, struct now now)
@@ -62,11 +169,7 @@ void monitors_config(struct monitors *m, const struct monitor_rules *rules, stru
 
         if (monitor == NULL)
             monitor = add(m, rules->v[i].name, now);
-        monitor->rule = &rules->v[i];
-        if (monitor->every_ms != monitor->rule->every_ms) {
-            monitor->every_ms = monitor->rule->every_ms;
-            set_due(monitor, now);
-        }
+        apply_rule(m, monitor, &rules->v[i], now);
     }
     m->changed = m->n > 0;
     m->run_mono_ms = now.mono_ms;
@@ -78,12 +181,21 @@ void monitors_config(struct monitors *m, const struct monitor_rules *rules, stru
 struct monitor_row {
     int64_t since_ms; /* wall-clock time */
     bool heard, missing;
+    uint64_t schedule;
+    int64_t covered_ms;
+    struct job_failure failure;
 };
 
 static const struct json_field row_fields[] = {
     JSON_FIELD(struct monitor_row, "since_ms", since_ms),
     JSON_FIELD(struct monitor_row, "heard", heard, .optional = true),
     JSON_FIELD(struct monitor_row, "missing", missing, .optional = true),
+    JSON_FIELD(struct monitor_row, "schedule", schedule, .optional = true),
+    JSON_FIELD(struct monitor_row, "covered_ms", covered_ms, .optional = true),
+    JSON_FIELD(struct monitor_row, "failed_ms", failure.failed_ms, .optional = true),
+    JSON_FIELD(struct monitor_row, "cleared_ms", failure.cleared_ms, .optional = true),
+    JSON_FIELD(struct monitor_row, "success_ms", failure.success_ms, .optional = true),
+    JSON_FIELD(struct monitor_row, "message", failure.message, .optional = true),
 };
 
 int monitors_restore(struct monitors *m, struct str key, struct str value, struct now now,
@@ -112,17 +224,25 @@ int monitors_restore(struct monitors *m, struct str key, struct str value, struc
     monitor->since_mono_ms = now.mono_ms - ago_ms;
     monitor->received = row.heard;
     monitor->missing = monitor->stored_missing = row.missing;
+    monitor->covered_wall_ms = clamp_i64(row.covered_ms, 0, now.wall_ms + EARLY_MAX_MS);
+    monitor->failure = row.failure;
     if (monitor->rule == NULL)
         return 0;
-    if (monitor->received && ago_ms > 0 && ago_ms < monitor->every_ms)
+    if (monitor->received && ago_ms > 0 && monitor_is_recent(monitor, ago_ms))
         monitor->own_mono_ms = monitor->since_mono_ms;
-    monitor->due_mono_ms = monitor->since_mono_ms + monitor->every_ms;
+    monitor->due_mono_ms = interval_end_mono_ms(monitor, now);
+    if (row.schedule != monitor->schedule_hash)
+        monitor->stored_wall_ms = 0;
+    if (has_schedule(monitor) && row.schedule != monitor->schedule_hash)
+        start_schedule(m, monitor, now);
+    else if (has_schedule(monitor))
+        expect_run_after(m, monitor, monitor->covered_wall_ms);
     return 0;
 }
 
 static bool is_row_stale(const struct monitor *m)
 {
-    int64_t lag_ms = min_i64(m->every_ms / ROW_LAG_DIVISOR, ROW_LAG_MAX_MS);
+    int64_t lag_ms = min_i64(monitor_period_ms(m) / ROW_LAG_DIVISOR, ROW_LAG_MAX_MS);
 
     return m->stored_wall_ms == 0 || m->missing != m->stored_missing ||
            m->since_wall_ms - m->stored_wall_ms > lag_ms || m->since_wall_ms < m->stored_wall_ms;
@@ -130,7 +250,8 @@ static bool is_row_stale(const struct monitor *m)
 
 static void put_row(struct monitor *m, uint32_t kind, struct out *out)
 {
-    const struct monitor_row row = {m->since_wall_ms, m->received, m->missing};
+    const struct monitor_row row = {m->since_wall_ms, m->received,        m->missing,
+                                    m->schedule_hash, m->covered_wall_ms, m->failure};
     struct json_writer w;
     struct buf b;
 
@@ -165,7 +286,8 @@ void monitors_grant_grace(struct monitors *m, struct now now)
         struct monitor *monitor = &m->v[i];
 
         if (monitor->rule != NULL && !monitor->missing)
-            monitor->due_mono_ms = max_i64(monitor->due_mono_ms, now.mono_ms + grace_ms(monitor));
+            monitor->due_mono_ms =
+                max_i64(monitor->due_mono_ms, now.mono_ms + grace_period_ms(monitor));
     }
 }
 
@@ -174,7 +296,7 @@ void monitors_record_peer_heartbeat(struct monitors *m, struct monitor *monitor,
 {
     int64_t at_ms = now.mono_ms - ago_ms;
 
-    if (monitor->rule == NULL || ago_ms >= monitor->every_ms ||
+    if (monitor->rule == NULL || !monitor_is_recent(monitor, ago_ms) ||
         (monitor->received && at_ms <= monitor->since_mono_ms))
         return;
     if (!monitor->received)
@@ -182,7 +304,10 @@ void monitors_record_peer_heartbeat(struct monitors *m, struct monitor *monitor,
     monitor->received = true;
     monitor->since_mono_ms = at_ms;
     monitor->since_wall_ms = now.wall_ms - ago_ms;
-    monitor->due_mono_ms = max_i64(monitor->due_mono_ms, at_ms + monitor->every_ms);
+    if (has_schedule(monitor))
+        cover_runs(m, monitor, monitor->since_wall_ms);
+    else
+        monitor->due_mono_ms = max_i64(monitor->due_mono_ms, at_ms + monitor->every_ms);
     m->changed = true;
     if (monitor->missing)
         m->run_mono_ms = now.mono_ms;
@@ -196,6 +321,46 @@ void monitors_record_heartbeat(struct monitors *m, struct monitor *monitor, stru
         m->report_mono_ms = now.mono_ms;
 }
 
+void monitors_failure_changed(struct monitors *m, struct monitor *monitor, bool is_new,
+                              struct now now)
+{
+    int64_t at_wall_ms = min_i64(monitor->failure.failed_ms, now.wall_ms);
+
+    if (is_new && has_schedule(monitor)) {
+        cover_runs(m, monitor, at_wall_ms);
+    } else if (is_new) {
+        monitor->covered_wall_ms = at_wall_ms;
+        monitor->due_mono_ms = max_i64(monitor->due_mono_ms, interval_end_mono_ms(monitor, now));
+    }
+    monitor->stored_wall_ms = 0;
+    m->changed = true;
+    m->run_mono_ms = now.mono_ms;
+}
+
+static int64_t deadline_mono_ms(const struct monitor *m, struct now now)
+{
+    if (!has_schedule(m))
+        return m->due_mono_ms;
+    if (m->expected_wall_ms == TIME_NEVER)
+        return TIME_NEVER;
+    return max_i64(m->due_mono_ms, now.mono_ms + m->expected_wall_ms + m->grace_ms - now.wall_ms);
+}
+
+int64_t monitor_deadline_wall_ms(const struct monitor *m, struct now now)
+{
+    int64_t mono_ms = deadline_mono_ms(m, now);
+
+    return mono_ms == TIME_NEVER ? TIME_NEVER : now.wall_ms + mono_ms - now.mono_ms;
+}
+
+/* Ensures that runs are expected again after the wall clock was set back. */
+static void follow_wall_clock(struct monitors *m, struct monitor *monitor, struct now now)
+{
+    if (monitor->covered_wall_ms > now.wall_ms + 2 * EARLY_MAX_MS)
+        expect_run_after(m, monitor, now.wall_ms);
+    m->run_mono_ms = min_i64(m->run_mono_ms, now.mono_ms + WALL_CHECK_MS);
+}
+
 int64_t monitors_run(struct monitors *m, struct now now)
 {
     if (now.mono_ms < m->run_mono_ms)
@@ -203,12 +368,15 @@ int64_t monitors_run(struct monitors *m, struct now now)
     m->run_mono_ms = TIME_NEVER;
     for (size_t i = 0; i < m->n; i++) {
         struct monitor *monitor = &m->v[i];
-        bool missing = monitor->rule != NULL && monitor->due_mono_ms <= now.mono_ms;
+        bool missing;
 
+        if (monitor->rule != NULL && has_schedule(monitor))
+            follow_wall_clock(m, monitor, now);
+        missing = monitor->rule != NULL && deadline_mono_ms(monitor, now) <= now.mono_ms;
         m->changed = m->changed || missing != monitor->missing;
         monitor->missing = missing;
         if (monitor->rule != NULL && !missing)
-            m->run_mono_ms = min_i64(m->run_mono_ms, monitor->due_mono_ms);
+            m->run_mono_ms = min_i64(m->run_mono_ms, deadline_mono_ms(monitor, now));
     }
     return m->run_mono_ms;
 }
@@ -302,28 +470,36 @@ int monitors_merge_report(struct monitors *m, struct str site, struct str data, 
 
 const char *monitor_state(const struct monitor *m)
 {
-    return m->missing ? "missing" : m->received ? "ok" : "waiting";
+    if (m->missing)
+        return "missing";
+    return job_failure_is_active(&m->failure) ? "failed" : m->received ? "ok" : "waiting";
+}
+
+void monitor_put_json(const struct monitor *m, struct json_writer *w)
+{
+    struct buf period CLEARED = BUF_EMPTY;
+
+    duration_add(&period, monitor_period_ms(m));
+    json_put_str(w, "name", str_from(m->name));
+    json_put_str(w, "state", str_from(monitor_state(m)));
+    if (has_schedule(m)) {
+        json_put_str(w, "cron", m->rule->cron);
+        json_put_str(w, "time_zone", m->rule->time_zone);
+    }
+    json_put_str(w, has_schedule(m) ? "grace" : "every", buf_str(&period));
+    if (m->received)
+        json_put_time(w, "last", m->since_wall_ms);
 }
 
 void monitors_add_json(const struct monitors *m, struct json_writer *w)
 {
     json_open_array(w);
     for (size_t i = 0; i < m->n; i++) {
-        const struct monitor *monitor = &m->v[i];
-        struct buf every;
-
-        if (monitor->rule == NULL)
+        if (m->v[i].rule == NULL)
             continue;
-        buf_init(&every, 0);
-        duration_add(&every, monitor->every_ms);
         json_open_object(w);
-        json_put_str(w, "name", str_from(monitor->name));
-        json_put_str(w, "state", str_from(monitor_state(monitor)));
-        json_put_str(w, "every", buf_str(&every));
-        if (monitor->received)
-            json_put_time(w, "last", monitor->since_wall_ms);
+        monitor_put_json(&m->v[i], w);
         json_close_object(w);
-        buf_clear(&every);
     }
     json_close_array(w);
 }
@@ -336,8 +512,7 @@ void monitors_metrics(const struct monitors *m, struct metrics *metrics)
     if (m->n == 0)
         return;
     metrics_family(metrics, missing, "gauge",
-                   "Whether the heartbeat is missing (1) because it was not received within its "
-                   "configured interval.");
+                   "Whether the heartbeat is missing (1) because it was not received in time.");
     for (size_t i = 0; i < m->n; i++)
         metrics_u64(metrics, missing, &(struct metric_label){"name", str_from(m->v[i].name)}, 1,
                     m->v[i].missing);

@@ -16,12 +16,10 @@
         .required = true)
 #define EVERY_KEY(doc_, ...) \
     KEY_AT(every, every_ms, DURATION, doc_, .min = MS_PER_S, .max = 400 * MS_PER_DAY, __VA_ARGS__)
-#define ALERT_KEYS \
-    KEY(severity, STR, "Severity of the alert that fires when the heartbeat is missing.", \
-        .fallback = "critical"), \
+#define ALERT_KEYS(when) \
+    KEY(severity, STR, "Severity of the alert that fires when " when ".", .fallback = "critical"), \
         KEY(labels, MAP, \
-            "Additional labels for the alert that fires when the heartbeat is missing, such as " \
-            "`team`.")
+            "Additional labels for the alert that fires when " when ", such as `team`.")
 
 #define KEYS_OF struct monitor_rule
 static const struct config_field fields[] = {
@@ -33,16 +31,27 @@ static const struct config_field fields[] = {
     EVERY_KEY("Maximum time between heartbeats. If no matching alert is received within this "
               "time, " MONITOR_ALERTNAME " fires.",
               .fallback = "10m"),
-    ALERT_KEYS,
+    ALERT_KEYS("the heartbeat is missing"),
 };
 const struct config_section monitor_section = {"heartbeat", KEYS(fields)};
 
 static const struct config_field job_fields[] = {
     NAME_KEY,
     EVERY_KEY("Maximum time between heartbeats before " MONITOR_ALERTNAME
-              " fires. Allow for both the job's interval and its run time.",
-              .required = true),
-    ALERT_KEYS,
+              " fires. Allow for both the job's interval and its run time. Set either `every` or "
+              "`cron`."),
+    KEY(cron, STR,
+        "Schedule of the job as a cron expression, such as `30 2 * * mon-fri` or `@daily`. A "
+        "heartbeat is expected within `grace` after each scheduled start.",
+        .excludes_previous = true, .required_or_previous = true),
+    KEY_AT(grace, grace_ms, DURATION,
+           "How long after a scheduled start the heartbeat may arrive. Allow for the job's longest "
+           "run time. Required with `cron`.",
+           .min = MS_PER_MIN, .max = 30 * MS_PER_DAY),
+    KEY(time_zone, STR,
+        "IANA time zone in which the job's scheduler interprets `cron`, such as `Europe/Berlin`. "
+        "Defaults to UTC."),
+    ALERT_KEYS("the heartbeat is missing or the job fails"),
 };
 const struct config_section monitor_job_section = {"heartbeat", KEYS(job_fields)};
 
@@ -97,6 +106,38 @@ static void check_rule(struct config_loader *l, int line, const struct monitor_r
                     STR_ARG(r->name));
 }
 
+static void check_schedule(struct config_loader *l, struct monitor_rule *r)
+{
+    struct err err;
+
+    if (r->cron.n == 0) {
+        if (r->grace_ms > 0 || r->time_zone.n > 0)
+            config_error(l, r->line,
+                         "heartbeat monitor \"" STR_FMT
+                         "\": \"grace\" and \"time_zone\" require \"cron\"; to allow for the "
+                         "job's run time, increase \"every\"",
+                         STR_ARG(r->name));
+        return;
+    }
+    r->cron = str_trim(r->cron);
+    if (cron_parse(r->cron, &r->schedule, &err) < 0)
+        config_error(l, r->line, "heartbeat monitor \"" STR_FMT "\": invalid cron expression: %s",
+                     STR_ARG(r->name), err.text);
+    if (r->grace_ms == 0)
+        config_error(l, r->line,
+                     "heartbeat monitor \"" STR_FMT
+                     "\": \"cron\" requires \"grace\"; set it to the job's longest run time, "
+                     "such as 1h",
+                     STR_ARG(r->name));
+    if (str_eq_c(r->time_zone, "Local") || str_eq_c(r->time_zone, "localtime"))
+        config_error(l, r->line,
+                     "heartbeat monitor \"" STR_FMT "\": the time zone " STR_FMT
+                     " depends on the host; use a name such as Europe/Berlin",
+                     STR_ARG(r->name), STR_ARG(r->time_zone));
+    if (r->time_zone.n == 0)
+        r->time_zone = STR("UTC");
+}
+
 static void parse(struct config_loader *l, const struct yaml_node *n,
                   const struct config_section *section, struct monitor_rules *rules)
 {
@@ -112,6 +153,9 @@ static void parse(struct config_loader *l, const struct yaml_node *n,
 
         config_load(l, n->items[i], section, &rules->v[i]);
         rules->n = i + 1;
+        rules->v[i].line = n->items[i]->line;
+        if (l->errors->n == before)
+            check_schedule(l, &rules->v[i]);
         if (section == &monitor_section && rules->v[i].matchers.n == 0 && l->errors->n == before)
             config_error(l, n->items[i]->line,
                          "a heartbeat monitor needs at least one matcher; otherwise every alert "

@@ -1,21 +1,29 @@
 /* Loads the `heartbeats` section of a configuration file, which lists the expected heartbeats and
- * their intervals. */
+ * their intervals or schedules. */
 #pragma once
 
+#include "common/core/monitoring/cron.h"
 #include "common/core/schema/schema.h"
 
 #define MONITORS_MAX 256
 #define MONITOR_NAME_MAX 63
 #define MONITOR_ALERTNAME "TocsinHeartbeatMissing"
+#define JOB_FAILED_ALERTNAME "TocsinJobFailed"
 
 struct monitor_rule {
     struct str name;          /* unique; matches [a-zA-Z0-9][a-zA-Z0-9._-]{0,62} */
     struct matchers matchers; /* selects the alerts that count as heartbeats (edge only) */
-    int64_t every_ms;
+    int64_t every_ms;         /* 0 if the monitor has a cron schedule */
+    /* These four fields are set only for a job with a cron schedule. */
+    struct str cron;
+    struct cron schedule;
+    struct str time_zone;
+    int64_t grace_ms;
     struct str severity; /* severity of the missing-heartbeat alert */
     /* Extra labels for the missing-heartbeat alert. They are sorted and exclude its built-in
      * labels. */
     struct labels labels;
+    int line;
 };
 
 struct monitor_rules {

@@ -1,7 +1,8 @@
 /* Owns the global tier's heartbeat monitors (see common/core/monitoring/heartbeat_monitors.h). A
  * job reports each run with an HTTP request to any global node, which replicates the heartbeat to
- * the others. If a job sends no heartbeat within its interval, all nodes open the incident
- * "TocsinHeartbeatMissing NAME", and one of them pages. */
+ * the others. If a job sends no heartbeat in time, all nodes open the incident
+ * "TocsinHeartbeatMissing NAME", and one of them pages. If a job reports a failure, they open
+ * "TocsinJobFailed NAME" instead (see common/core/monitoring/job_failure.h). */
 #pragma once
 
 #include "common/core/engine/engine.h"
@@ -23,17 +24,20 @@ void job_heartbeats_start(struct global *g);
  * heartbeats. */
 void job_heartbeats_restart_timers(struct global *g);
 void job_heartbeats_metrics(const struct global *g, struct metrics *m);
-/* Opens and resolves the incidents for missing heartbeats. Call it in every step, before incidents
+/* Opens and resolves the incidents of the monitors. Call it in every step, before incidents
  * are escalated. Returns the next wake-up time (monotonic). */
 int64_t job_heartbeats_run(struct global *g, struct out *out);
 
-/* Writes the heartbeats that this node has received into its status mirror
+/* Writes the heartbeats and failures that this node knows into its status mirror
  * (replication/node_status.h), which reaches the other nodes over the cluster and through the
  * edges. Writes at most `room` bytes. */
 void job_heartbeats_write(struct global *g, struct json_writer *w, size_t room);
-/* Merges the heartbeats from another node's status mirror. `heartbeats` may be NULL. */
-void job_heartbeats_merge(struct global *g, struct json_object *heartbeats);
+/* Merges the heartbeats and failures from another node's status mirror. */
+void job_heartbeats_merge(struct global *g, struct json_object *status);
 
 /* Handle GET /api/v1/heartbeats and POST /api/v1/heartbeats/NAME. */
 void job_heartbeats_list(struct global *g, const struct engine_request *r, struct out *out);
 void job_heartbeats_post(struct global *g, const struct engine_request *r, struct out *out);
+/* Handles POST /api/v1/heartbeats/NAME/fail. Older releases respond to this path with 404, whereas
+ * they would ignore a query parameter or a body and record a success. */
+void job_heartbeats_post_failure(struct global *g, const struct engine_request *r, struct out *out);

@@ -3,6 +3,7 @@
 #include "common/base/text/time_text.h"
 #include "common/core/monitoring/heartbeat_monitors.h"
 #include "global/core/config/config.h"
+#include "global/core/config/local_time.h"
 #include "global/core/incident/incident.h"
 #include "global/core/incident/incident_table.h"
 #include "global/core/incident/system_alert.h"
@@ -15,6 +16,7 @@
 #include <stdlib.h>
 
 #define OPT_OUT_ALERTNAME "TocsinContactUnreachable"
+#define MONITOR_REMOVED "the heartbeat monitor was removed from the configuration"
 
 /* ---- sites ---- */
 
@@ -52,12 +54,17 @@ void system_incidents_start(struct global *g, struct out *out)
 
 /* ---- global nodes ---- */
 
-static bool was_reported(const struct global *g, struct str key)
+static const struct dedup *find_key(const struct global *g, struct str key)
 {
     char hex[2 * SHA256_BYTES + 1];
 
     sha256_hex(key.p, key.n, hex);
-    return dedup_find(g, (struct str){hex, DEDUP_KEY_N}) != NULL;
+    return dedup_find(g, (struct str){hex, DEDUP_KEY_N});
+}
+
+static bool was_reported(const struct global *g, struct str key)
+{
+    return find_key(g, key) != NULL;
 }
 
 void incident_on_silent_node(struct global *g, struct str node, bool silent, struct out *out)
@@ -118,12 +125,13 @@ void incident_on_clock(struct global *g, struct str site, struct str node, bool 
 
 /* ---- heartbeats ---- */
 
-static struct labels heartbeat_labels(const struct monitor *m, struct arena *a)
+static struct labels heartbeat_labels(const struct monitor *m, struct str alertname,
+                                      struct arena *a)
 {
     size_t more = m->rule != NULL ? m->rule->labels.n : 0, n = 0;
     struct label *v = ARENA_ARRAY(a, struct label, 3 + more);
 
-    v[n++] = (struct label){STR("alertname"), STR(MONITOR_ALERTNAME)};
+    v[n++] = (struct label){STR("alertname"), alertname};
     v[n++] = (struct label){STR("name"), str_from(m->name)};
     v[n++] = (struct label){STR("severity"), m->rule != NULL ? m->rule->severity : STR("critical")};
     for (size_t i = 0; i < more; i++)
@@ -131,30 +139,79 @@ static struct labels heartbeat_labels(const struct monitor *m, struct arena *a)
     return (struct labels){.v = v, .n = labels_sort(v, n)};
 }
 
-static struct str heartbeat_summary(const struct monitor *m, struct arena *a)
+static struct str heartbeat_summary(const struct global *g, const struct monitor *m,
+                                    struct arena *a)
 {
-    struct buf every CLEARED = BUF_EMPTY;
+    struct buf period CLEARED = BUF_EMPTY;
 
-    duration_add(&every, m->every_ms);
+    duration_add(&period, monitor_period_ms(m));
+    if (m->missing && m->rule->cron.n > 0) {
+        struct str start = zone_format_readable(a, m->rule->time_zone, m->expected_wall_ms,
+                                                &node_context(g)->zones);
+
+        return arena_fmt(a,
+                         "No heartbeat has been received from %s within " STR_FMT
+                         " of its scheduled start on " STR_FMT
+                         ". The job may have failed or not run.",
+                         m->name, STR_ARG(buf_str(&period)), STR_ARG(start));
+    }
     return arena_fmt(a,
                      "No heartbeat has been received from %s for " STR_FMT
                      ". The job may have failed or not run.",
-                     m->name, STR_ARG(buf_str(&every)));
+                     m->name, STR_ARG(buf_str(&period)));
 }
 
 void incident_on_heartbeat(struct global *g, const struct monitor *m, struct out *out)
 {
     struct arena *a = out_arena(out);
-    struct system_alert alert = {.labels = heartbeat_labels(m, a),
-                                 .summary = heartbeat_summary(m, a),
+    struct system_alert alert = {.labels = heartbeat_labels(m, STR(MONITOR_ALERTNAME), a),
+                                 .summary = heartbeat_summary(g, m, a),
                                  .resolved = !m->missing};
 
-    (void)incident_update_system(
-        g, arena_fmt(a, MONITOR_ALERTNAME "\xff%s", m->name), &alert, STR("heartbeat-missing"),
-        arena_fmt(a, MONITOR_ALERTNAME " %s", m->name),
-        m->rule != NULL ? "a heartbeat was received"
-                        : "the heartbeat monitor was removed from the configuration",
-        out);
+    (void)incident_update_system(g, arena_fmt(a, MONITOR_ALERTNAME "\xff%s", m->name), &alert,
+                                 STR("heartbeat-missing"),
+                                 arena_fmt(a, MONITOR_ALERTNAME " %s", m->name),
+                                 m->rule == NULL                      ? MONITOR_REMOVED
+                                 : job_failure_is_active(&m->failure) ? "the job reported a failure"
+                                                                      : "a heartbeat was received",
+                                 out);
+}
+
+static void update_job_failure(struct global *g, const struct monitor *m, struct str key,
+                               bool failed, struct out *out)
+{
+    struct arena *a = out_arena(out);
+    const char *message = m->failure.message;
+    struct system_alert alert = {.labels = heartbeat_labels(m, STR(JOB_FAILED_ALERTNAME), a),
+                                 .summary = arena_fmt(a, "Job %s reported a failure%s%s", m->name,
+                                                      message[0] != '\0' ? ": " : ".", message),
+                                 .resolved = !failed};
+    struct incident *i = incident_update_system(
+        g, key, &alert, STR("job-failed"), arena_fmt(a, JOB_FAILED_ALERTNAME " %s", m->name),
+        m->rule != NULL ? "the job reported a success" : MONITOR_REMOVED, out);
+
+    /* Later pages show the message of the latest failure. */
+    if (failed && !i->resolved && !str_eq(i->system->summary, alert.summary)) {
+        struct system_alert *updated = system_alert_new(i->system->labels, alert.summary);
+
+        system_alert_free(i->system);
+        i->system = updated;
+        incident_changed(g, i);
+    }
+}
+
+void incident_on_job_failure(struct global *g, const struct monitor *m, bool is_new,
+                             struct out *out)
+{
+    struct str key = arena_fmt(out_arena(out), JOB_FAILED_ALERTNAME "\xff%s", m->name);
+    bool failed = m->rule != NULL && job_failure_is_active(&m->failure);
+    const struct dedup *d = find_key(g, key);
+
+    /* A manual resolve applies only to earlier failures, so end its alert before a new one. */
+    if (d != NULL && (!failed || (is_new && d->last != NULL && d->last->resolved)))
+        update_job_failure(g, m, key, false, out);
+    if (failed)
+        update_job_failure(g, m, key, true, out);
 }
 
 /* ---- schedules ---- */

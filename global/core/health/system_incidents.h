@@ -39,6 +39,11 @@ void incident_on_opt_out(struct global *g, const struct opt_out *o, bool active,
 /* Opens the incident for a missing job heartbeat, or resolves it if m->missing is false. */
 void incident_on_heartbeat(struct global *g, const struct monitor *m, struct out *out);
 
+/* Opens the incident for a job that has reported a failure, or resolves it if the failure is
+ * cleared. If `is_new`, an incident opens even if the previous one was resolved manually. */
+void incident_on_job_failure(struct global *g, const struct monitor *m, bool is_new,
+                             struct out *out);
+
 /* Opens the incident for a gap in the team's on-call coverage on the given day. Resolves it if
  * `summary` is empty. */
 void incident_on_oncall_gap(struct global *g, struct str team, const char *day, struct str summary,

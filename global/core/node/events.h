@@ -83,9 +83,8 @@ struct global_events {
     void (*on_ack_holds)(struct global *g, struct str incident, struct str ack);
     /* Writes at most `room` bytes of job heartbeats into this node's status mirror. */
     void (*write_job_heartbeats)(struct global *g, struct json_writer *w, size_t room);
-    /* Another node's status mirror has arrived. `heartbeats` holds its job heartbeats, and may be
-     * NULL. */
-    void (*on_job_heartbeats)(struct global *g, struct json_object *heartbeats);
+    /* Another node's status mirror has arrived. Its body may contain job heartbeats. */
+    void (*on_job_heartbeats)(struct global *g, struct json_object *status);
 
     /* ---- from oncall/ and silences/ ---- */
 

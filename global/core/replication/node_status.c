@@ -110,7 +110,7 @@ static void parse_status(struct node_status *f, struct json_object *o)
  * always derived from the running process. */
 static enum merge_result merge(struct global *g, const struct mirror_update *u, struct out *out)
 {
-    struct json_object *o = NULL, *heartbeats = NULL;
+    struct json_object *o = NULL;
     struct node_status *f = find_status(g, u->origin);
 
     (void)out;
@@ -123,8 +123,7 @@ static enum merge_result merge(struct global *g, const struct mirror_update *u, 
     }
     if (f != NULL)
         parse_status(f, o);
-    if (JSON_GET(o, NULL, INTO_OBJECT("heartbeats", &heartbeats)) == 0)
-        node_events(g)->on_job_heartbeats(g, heartbeats);
+    node_events(g)->on_job_heartbeats(g, o);
     json_object_put(o);
     return MERGE_CHANGED;
 }

@@ -102,7 +102,7 @@ static void the_api_lists_monitors_and_rejects_invalid_requests(void **state)
     world_init_config(&w, "g1", ONE_NODE_CONFIG HEARTBEATS);
     assert_string_equal(world_answer(&w, web(&w, "GET", PATH, "", ""))->body,
                         "{\"v\":1,\"heartbeats\":[{\"name\":\"backup\",\"state\":\"waiting\","
-                        "\"every\":\"1h\"}]}");
+                        "\"every\":\"1h\",\"deadline\":\"2023-11-14T23:13:20.000Z\"}]}");
     post_heartbeat(&w, "nobody", 404);
     post_heartbeat(&w, "", 405);
     post_heartbeat(&w, "backup/", 200);
