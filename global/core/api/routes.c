@@ -100,6 +100,7 @@ static const struct endpoint {
     {"POST", "/api/v1/incidents/{id}/responders", PERSON, .on_action = action_post_responder},
     {"GET", "/api/v1/heartbeats", PERSON, job_heartbeats_list},
     {"POST", "/api/v1/heartbeats/{name}", PERSON, job_heartbeats_post},
+    {"POST", "/api/v1/heartbeats/{name}/fail", PERSON, job_heartbeats_post_failure},
     {"POST", "/api/v1/pagerduty", ANYBODY,
      pagerduty_webhook_post}, /* Authenticated by its signature. */
     {"GET", "/api/v1/oncall", PERSON, on_call_list},

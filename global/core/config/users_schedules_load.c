@@ -308,6 +308,8 @@ int global_config_check_zones(const struct global_config *c, struct config_repor
     const struct zone_check check = {&l, known, arg};
 
     check_zone(&check, c->time_zone, 1);
+    for (size_t i = 0; i < c->heartbeats.n; i++)
+        check_zone(&check, c->heartbeats.v[i].time_zone, c->heartbeats.v[i].line);
     for (size_t i = 0; i < c->users_n; i++)
         check_zone(&check, c->users[i].user.time_zone, c->users[i].line);
     for (size_t i = 0; i < c->schedules_n; i++) {
