@@ -10,7 +10,13 @@
 static const struct object_column columns[] = {{"HEARTBEAT", {"name"}},
                                                {"STATE", {"state"}},
                                                {"INTERVAL", {"every"}},
-                                               {"LAST RECEIVED", {"last"}, "-", TABLE_EVENT_TIME}};
+                                               {"LAST RECEIVED", {"last"}, "-", TABLE_EVENT_TIME},
+                                               {"DEADLINE", {"deadline"}, NULL, TABLE_EVENT_TIME},
+                                               {"SCHEDULE", {"schedule"}},
+                                               {"FAILURE", {"failure_text"}}};
+/* The columns that every node can fill. The others are shown only as far as a monitor needs them.
+ */
+#define COMMON_COLUMNS 4
 
 static int get(const struct am *am, struct cli_response *ret, struct err *err)
 {
@@ -27,13 +33,53 @@ static int get(const struct am *am, struct cli_response *ret, struct err *err)
                : rc;
 }
 
-static bool any_missing(struct json_object *list)
+static bool any_unhealthy(struct json_object *list)
 {
-    bool any = false;
+    JSON_EACH (list, it) {
+        if (str_eq_c(am_text_of(it.o, "state"), "missing") ||
+            str_eq_c(am_text_of(it.o, "state"), "failed"))
+            return true;
+    }
+    return false;
+}
 
-    for (size_t i = 0; i < json_object_array_length(list); i++)
-        any = any || str_eq_c(am_text_of(json_object_array_get_idx(list, i), "state"), "missing");
-    return any;
+static void set_text(struct json_object *o, const char *key, struct str text)
+{
+    (void)json_object_object_add(o, key, json_object_new_string_len(text.p, (int)text.n));
+}
+
+/* Adds the fields that only the table uses. */
+static void add_table_fields(struct json_object *monitor)
+{
+    struct json_object *failure = NULL;
+    struct buf b CLEARED = BUF_EMPTY;
+
+    if (am_text_of(monitor, "cron").n > 0) {
+        buf_add_fmt(&b, STR_FMT " (" STR_FMT ", grace " STR_FMT ")",
+                    STR_ARG(am_text_of(monitor, "cron")), STR_ARG(am_text_of(monitor, "time_zone")),
+                    STR_ARG(am_text_of(monitor, "grace")));
+        set_text(monitor, "schedule", buf_str(&b));
+    }
+    if (json_get_object(monitor, "failure", &failure, NULL) == 0 && failure != NULL) {
+        struct str message = am_text_of(failure, "message");
+
+        set_text(monitor, "failure_text", message.n > 0 ? message : STR("(no message)"));
+    }
+}
+
+static void print_table(struct json_object *list)
+{
+    size_t n = COMMON_COLUMNS;
+
+    JSON_EACH (list, it) {
+        if (json_object_is_type(it.o, json_type_object))
+            add_table_fields(it.o);
+        for (size_t i = n; i < ARRAY_SIZE(columns); i++) {
+            if (am_text_of(it.o, columns[i].keys[0]).n > 0)
+                n = i + 1;
+        }
+    }
+    objects_print_table(list, columns, n, "no heartbeat monitors are configured");
 }
 
 static int run(const struct cli_args *a)
@@ -54,9 +100,8 @@ static int run(const struct cli_args *a)
     if (rc == 0 && am.output == AM_JSON)
         list_print_json(list);
     else if (rc == 0)
-        objects_print_table(list, columns, ARRAY_SIZE(columns),
-                            "no heartbeat monitors are configured");
-    if (rc == 0 && any_missing(list))
+        print_table(list);
+    if (rc == 0 && any_unhealthy(list))
         rc = 1;
     cli_response_clear(&response);
     am_close(&am);
@@ -69,11 +114,13 @@ static const struct cli_command commands[] = {
         .summary = "List heartbeat monitors",
         .text = "Lists each heartbeat monitor with its state and the time of its last\n"
                 "heartbeat. An edge monitors alerts that must arrive regularly, such as\n"
-                "Watchdog. A global node monitors jobs that must check in regularly.\n\n"
+                "Watchdog. A global node monitors jobs that must check in regularly. For a\n"
+                "job, the list also shows the next deadline, the cron schedule and the message\n"
+                "of a reported failure.\n\n"
                 "Without --alertmanager.url, the command queries the global node that is set\n"
                 "in TOCSIN_GLOBAL_URL or as global.url in tocsinctl.yml. If that file also sets\n"
                 "alertmanager.url, select the global node with an empty --alertmanager.url=.\n\n"
-                "The exit status is 1 if any heartbeat is missing.\n\n"
+                "The exit status is 1 if any heartbeat is missing or any job has failed.\n\n"
                 "Example:\n"
                 "  tocsinctl heartbeats --alertmanager.url http://edge-1:9093",
         .sets = {CLI_SET(am_options)},

@@ -183,15 +183,21 @@ static bool is_named(const struct explain_context *s, const struct history_reque
 
 static void print_heartbeat(struct json_object *heartbeat)
 {
-    struct str name = am_text_of(heartbeat, "name");
+    struct str name = am_text_of(heartbeat, "name"), state = am_text_of(heartbeat, "state");
+    struct str cron = am_text_of(heartbeat, "cron");
+    bool failed = str_eq_c(state, "failed");
     struct buf b CLEARED = BUF_EMPTY;
     int64_t last_ms = 0;
 
-    buf_add_fmt(&b,
-                "Heartbeat monitor " STR_FMT " is in state \"" STR_FMT
-                "\". A heartbeat is expected every " STR_FMT ", and ",
-                STR_ARG(name), STR_ARG(am_text_of(heartbeat, "state")),
-                STR_ARG(am_text_of(heartbeat, "every")));
+    buf_add_fmt(&b, "Heartbeat monitor " STR_FMT " is in state \"" STR_FMT "\". ", STR_ARG(name),
+                STR_ARG(state));
+    if (cron.n > 0)
+        buf_add_fmt(&b,
+                    "A heartbeat is expected on the schedule \"" STR_FMT "\" (" STR_FMT "), and ",
+                    STR_ARG(cron), STR_ARG(am_text_of(heartbeat, "time_zone")));
+    else
+        buf_add_fmt(&b, "A heartbeat is expected every " STR_FMT ", and ",
+                    STR_ARG(am_text_of(heartbeat, "every")));
     if (time_parse(am_text_of(heartbeat, "last"), &last_ms, NULL) == 0 && last_ms != 0) {
         buf_add_str(&b, STR("the last one was received at "));
         history_add_local_time(&b, last_ms);
@@ -200,13 +206,12 @@ static void print_heartbeat(struct json_object *heartbeat)
     }
     buf_add_char(&b, '.');
     table_print_clean("", buf_str(&b));
-    if (!str_eq_c(am_text_of(heartbeat, "state"), "missing"))
+    if (!failed && !str_eq_c(state, "missing"))
         return;
     buf_reset(&b);
-    buf_add_fmt(&b,
-                "To find its incident, look for \"" MONITOR_ALERTNAME " " STR_FMT
-                "\" in \"tocsinctl incidents list\".",
-                STR_ARG(name));
+    buf_add_fmt(
+        &b, "To find its incident, look for \"%s " STR_FMT "\" in \"tocsinctl incidents list\".",
+        failed ? JOB_FAILED_ALERTNAME : MONITOR_ALERTNAME, STR_ARG(name));
     table_print_clean("  ", buf_str(&b));
 }
 
