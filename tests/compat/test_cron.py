@@ -14,8 +14,8 @@ FROM, TO = (int(dt.datetime(year, 1, 1, tzinfo=dt.UTC).timestamp()) // 60 for ye
 # The clocks change at midnight in Santiago, by 30 minutes on Lord Howe Island, and by 2 hours at Troll.
 ZONES = ("UTC", "Europe/Berlin", "America/New_York", "America/Santiago", "Asia/Kathmandu", "Australia/Lord_Howe", "Antarctica/Troll")
 RANGES = ((0, 59), (0, 23), (1, 31), (1, 12), (0, 7))
-NAMES = dict(zip("jan feb mar apr may jun jul aug sep oct nov dec".split(), range(1, 13), strict=True))
-NAMES |= dict(zip("sun mon tue wed thu fri sat".split(), range(7), strict=True))
+NAMES = dict(zip(["jan", "feb", "mar", "apr", "may", "jun", "jul", "aug", "sep", "oct", "nov", "dec"], range(1, 13), strict=True))
+NAMES |= dict(zip(["sun", "mon", "tue", "wed", "thu", "fri", "sat"], range(7), strict=True))
 SHORTCUTS = {"@hourly": "0 * * * *", "@daily": "0 0 * * *", "@midnight": "0 0 * * *", "@weekly": "0 0 * * 0", "@monthly": "0 0 1 * *",
              "@yearly": "0 0 1 1 *", "@annually": "0 0 1 1 *"}
 EXPRESSIONS = [*SHORTCUTS, "30 2 * * *", "0 2 * * *", "0 3 * * *", "30 1 * * *", "59 1 * * *", "15,45 0-3 * * *", "30 23 * * *",
