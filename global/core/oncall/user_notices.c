@@ -2,6 +2,8 @@
 
 #include "common/base/vec.h"
 #include "common/core/integrations/notice_alert_selection.h"
+#include "common/core/integrations/services/registry.h"
+#include "common/core/integrations/services/twilio.h"
 #include "common/core/metrics/metrics_writer.h"
 #include "common/core/mute/silence.h"
 #include "global/core/config/config.h"
@@ -32,6 +34,11 @@ void user_notices_start(struct global *g)
               fnv1a_64(FNV1A_64_BASIS, node_context(g)->boot, strlen(node_context(g)->boot)));
 }
 
+size_t user_notices_pending(const struct global *g)
+{
+    return outbox(g)->n;
+}
+
 /* ---- choosing the sending node and the receiver ---- */
 
 bool user_notice_is_sender(const struct global *g, struct str subject)
@@ -57,9 +64,27 @@ static bool keeps_open(const struct receiver *r)
     return false;
 }
 
+static bool may_use(const struct user_notice_content *t, const struct receiver *r, size_t entry)
+{
+    const struct twilio_config *twilio =
+        r->v[entry].integration == &integration_twilio ? r->v[entry].config : NULL;
+
+    return !t->no_calls || twilio == NULL || twilio->way != TWILIO_CALL;
+}
+
+static bool may_use_any(const struct user_notice_content *t, const struct receiver *r)
+{
+    for (size_t i = 0; i < r->n; i++) {
+        if (may_use(t, r, i))
+            return true;
+    }
+    return false;
+}
+
 /* Returns the person's least intrusive receiver, or NULL if all their receivers would keep the
- * notice open as a page. */
-static const struct receiver *quiet_receiver(const struct person *p)
+ * notice open as a page or make an unwanted call. */
+static const struct receiver *quiet_receiver(const struct user_notice_content *t,
+                                             const struct person *p)
 {
     const struct receiver *other = NULL;
 
@@ -68,7 +93,7 @@ static const struct receiver *quiet_receiver(const struct person *p)
 
         if (!receiver_wakes(r))
             return r;
-        if (other == NULL && !keeps_open(r))
+        if (other == NULL && !keeps_open(r) && may_use_any(t, r))
             other = r;
     }
     return other;
@@ -87,16 +112,20 @@ static struct labels make_labels(struct arena *a, struct label first, struct lab
     return (struct labels){v, n};
 }
 
+static struct str about_label(const struct user_notice_content *t)
+{
+    if (t->about_label != NULL)
+        return str_from(t->about_label);
+    return strcmp(t->reason, USER_NOTICE_SILENCE) == 0 ? STR("silence") : STR("override");
+}
+
 static const struct notice *build_notice(const struct global *g,
                                          const struct user_notice_content *t,
                                          const struct person *p, const struct receiver *to,
                                          struct arena *a)
 {
-    struct labels labels =
-        make_labels(a, (struct label){STR("alertname"), arena_str(a, t->title)},
-                    (struct label){strcmp(t->reason, USER_NOTICE_SILENCE) == 0 ? STR("silence")
-                                                                               : STR("override"),
-                                   arena_str(a, t->about)});
+    struct labels labels = make_labels(a, (struct label){STR("alertname"), arena_str(a, t->title)},
+                                       (struct label){about_label(t), arena_str(a, t->about)});
     struct labels annotations =
         make_labels(a, (struct label){STR("comment"), arena_str(a, t->comment)},
                     (struct label){STR("summary"), arena_str(a, t->summary)});
@@ -140,7 +169,7 @@ static void add(struct global *g, const struct user_notice_content *t, const str
 void user_notice_send(struct global *g, const struct user_notice_content *t, const struct person *p,
                       struct out *out)
 {
-    const struct receiver *to = quiet_receiver(p);
+    const struct receiver *to = quiet_receiver(t, p);
 
     if (to == NULL)
         return;
@@ -150,8 +179,10 @@ void user_notice_send(struct global *g, const struct user_notice_content *t, con
                 KV("id", t->about), KV("user", p->user.name));
         return;
     }
-    for (size_t i = 0; i < to->n; i++)
-        add(g, t, p, to, i);
+    for (size_t i = 0; i < to->n; i++) {
+        if (may_use(t, to, i))
+            add(g, t, p, to, i);
+    }
 }
 
 /* ---- silence reminders ---- */

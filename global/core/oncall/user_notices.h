@@ -25,9 +25,12 @@ struct silence;
 struct user_notice_content {
     /* ID of the silence or override, or name of the schedule or role, that the notice is about. */
     struct str about;
+    /* Name of the label that holds `about`, or NULL for "silence" or "override". */
+    const char *about_label;
     const char *reason;        /* USER_NOTICE_SILENCE or USER_NOTICE_ON_CALL. */
     struct str title, summary; /* Sent as the `alertname` label and the `summary` annotation. */
     struct str comment;        /* A user's comment, or "" if there is none. */
+    bool no_calls;             /* Skip the integrations that make phone calls. */
     /* The configuration that defines the recipient, or NULL for the current configuration. */
     struct global_config *config;
 };
@@ -40,6 +43,8 @@ void user_notices_start(struct global *g);
 /* Returns whether this node should send the notices about `subject`. If the nodes agree on which of
  * them are alive, only one returns true, so each notice is sent once. */
 bool user_notice_is_sender(const struct global *g, struct str subject);
+/* Returns the number of messages that count toward USER_NOTICES_MAX. */
+size_t user_notices_pending(const struct global *g);
 /* Sends a notice to the person `p` from this node. */
 void user_notice_send(struct global *g, const struct user_notice_content *t, const struct person *p,
                       struct out *out);

@@ -1,0 +1,10 @@
+/* The `shift_notices` section of global.yml, which turns on notifications about shifts. */
+#pragma once
+
+#include "common/core/schema/schema.h"
+
+struct shift_notices_config {
+    int64_t reminder_ms; /* How long before a shift its reminder is sent, or 0 for no reminders. */
+    bool handover;
+};
+extern const struct config_section shift_notices_section;
