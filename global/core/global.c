@@ -13,6 +13,7 @@
 #include "global/core/federation/ingest.h"
 #include "global/core/federation/mirror_exchange.h"
 #include "global/core/federation/routes.h"
+#include "global/core/handover/shift_notices.h"
 #include "global/core/health/job_heartbeats.h"
 #include "global/core/health/oncall_gaps.h"
 #include "global/core/health/snitch.h"
@@ -96,6 +97,8 @@ static bool restore_meta(struct global *g, const struct row_op *row)
             memcpy(g->uuid, uuid.p, uuid.n);
     } else if (str_eq_c(row->key, "clock")) {
         ok = clocks_restore(g, o);
+    } else if (str_eq_c(row->key, SHIFT_NOTICES_ROW)) {
+        ok = shift_notices_restore(g, o);
     } else if (str_starts(row->key, STR(PAGERDUTY_ROW_PREFIX))) {
         ok = pagerduty_lookup_restore(g, row->key, o);
     }
@@ -196,6 +199,7 @@ static void on_schedules_changed(struct global *g)
 {
     oncall_gaps_rescan(g);
     shift_changes_recheck(g);
+    shift_notices_recheck(g);
 }
 
 static void on_config(struct global *g, struct global_config *config, struct out *out)
@@ -301,6 +305,7 @@ static int64_t run_decisions(struct global *g, struct out *out)
     wake = min_i64(wake, recovery_step(g, out));
     wake = min_i64(wake, oncall_gaps_run(g, out));
     wake = min_i64(wake, shift_changes_run(g));
+    wake = min_i64(wake, shift_notices_run(g, out));
     opt_outs_step(g, out);
     return min_i64(wake, node_status_publish(g, out));
 }
@@ -461,6 +466,7 @@ static void new_modules(struct global *g, const struct global_options *options)
     g->unreachable_sites = unreachable_sites_new();
     g->opt_outs = opt_outs_new();
     g->ack_links = ack_links_new();
+    g->shift_notices = shift_notices_new();
     g->lifecycle = lifecycle_new();
     g->retention = retention_new();
     g->recovery = recovery_new();
@@ -504,6 +510,7 @@ static void free_modules(struct global *g)
     recovery_free(g);
     retention_free(g);
     lifecycle_free(g);
+    shift_notices_free(g);
     ack_links_free(g);
     opt_outs_free(g);
     unreachable_sites_free(g);

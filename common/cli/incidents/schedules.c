@@ -2,6 +2,7 @@
  * print calendar feed URLs and manage overrides. */
 #include "common/base/ascii_and_encodings.h"
 #include "common/base/json/json_fields.h"
+#include "common/cli/incidents/my_shifts.h"
 #include "common/cli/lib/human_output.h"
 #include "common/cli/lib/time_args.h"
 #include "common/io/sys/clock_and_entropy.h"
@@ -90,6 +91,10 @@ static int run_on_call(const struct cli_args *a)
     struct go_time t;
     struct err err;
 
+    if (cli_on(a, "me") && (at != NULL || cli_get(a, "team") != NULL))
+        return cli_fail("--me cannot be combined with --at or --team");
+    if (cli_on(a, "me"))
+        return get(a, MY_SHIFTS_PATH, my_shifts_print);
     buf_add_fmt(&path, "/api/v1/oncall");
     if (at != NULL && time_arg(&c, str_from(at), &t, &err) < 0)
         return cli_fail("--at: %s", err.text);
@@ -445,6 +450,7 @@ static int run_cancel(const struct cli_args *a)
 
 static const struct cli_option on_call_options[] = {
     {.name = "at", .value = "TIME", .help = "Show who is on call at this time instead of now"},
+    {.name = "me", .help = "Show whether you are on call, and list your next shifts"},
     {.name = "team", .value = "TEAM", .help = "Show this team's roles, including inherited ones"},
 };
 

@@ -5,6 +5,7 @@
 #include "global/core/api/alerts_overview_api.h"
 #include "global/core/config/config.h"
 #include "global/core/federation/federation_metrics.h"
+#include "global/core/handover/shift_notices.h"
 #include "global/core/health/job_heartbeats.h"
 #include "global/core/health/oncall_gaps.h"
 #include "global/core/health/snitch.h"
@@ -62,6 +63,7 @@ static void alerting_metrics(const struct global *g, struct metrics *m)
     outboxes_metrics(g, m);
     global_silences_metrics(g, m);
     overrides_metrics(g, m);
+    shift_notices_metrics(g, m);
     actions_metrics(g, m);
 }
 

@@ -14,6 +14,7 @@
 #include "global/core/api/site_delete.h"
 #include "global/core/api/status_api.h"
 #include "global/core/api/test_page.h"
+#include "global/core/api/user_shifts_api.h"
 #include "global/core/health/job_heartbeats.h"
 #include "global/core/incident/incident_table.h"
 #include "global/core/node/node.h"
@@ -109,6 +110,7 @@ static const struct endpoint {
     {"GET", "/api/v1/schedules/{name}", PERSON, schedule_show},
     {"GET", "/api/v1/schedules/{name}/calendar", PERSON, calendar_schedule_url},
     {"POST", "/api/v1/schedules/{name}/overrides", PERSON, override_post},
+    {"GET", "/api/v1/shifts", PERSON, user_shifts_list},
     {"GET", "/api/v1/silences", PERSON, global_silences_overview},
     {"POST", "/api/v1/silences/preview", PERSON, global_silences_preview},
     {"GET", "/api/v1/sites", PERSON, sites_list},

@@ -68,6 +68,10 @@ static const struct config_field fields[] = {
     KEY_LIST(schedules, schedules, SECTIONS,
              "On-call schedules, which determine who is on call at any given time.",
              .max = SCHEDULES_MAX, .section = &schedule_section),
+    KEY(shift_notices, SECTION,
+        "Reminders before shifts, and handover summaries when shifts start. Both are off by "
+        "default.",
+        .section = &shift_notices_section),
     KEY_LIST(escalation_policies, policies, SECTIONS,
              "Escalation policies, which determine who is paged for an incident and in what order.",
              .max = POLICIES_MAX, .section = &policy_section),

@@ -15,6 +15,7 @@
 #include "global/core/config/history_config.h"
 #include "global/core/config/pagerduty_config.h"
 #include "global/core/config/people.h"
+#include "global/core/config/shift_notices_config.h"
 
 #define TEAM_ROOT "root"
 #define TEAMS_MAX 5000
@@ -144,6 +145,7 @@ struct global_config {
     struct snitch_config snitch;
     struct pagerduty_acks_config pagerduty;
     struct history_config history;
+    struct shift_notices_config shift_notices;
     int64_t reopen_window_ms;       /* Defaults to 5m. */
     int64_t retention_ms;           /* Defaults to 720h. */
     int64_t silent_after_ms;        /* Defaults to 90s. */

@@ -42,6 +42,7 @@ struct global_rejections;
 struct responders;
 struct retention;
 struct shift_changes;
+struct shift_notices;
 struct snitch;
 struct standby_timeline;
 struct streams;
@@ -179,6 +180,9 @@ NODE_STATE struct shift_changes *node_shift_changes(const struct global *g);
 NODE_STATE struct unreachable_sites *node_unreachable_sites(const struct global *g);
 NODE_STATE struct opt_outs *node_opt_outs(const struct global *g);
 NODE_STATE struct ack_links *node_ack_links(const struct global *g);
+
+/* handover/ */
+NODE_STATE struct shift_notices *node_shift_notices(const struct global *g);
 
 /* lifecycle/ */
 NODE_STATE struct lifecycle *node_lifecycle(const struct global *g);

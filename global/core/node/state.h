@@ -34,6 +34,7 @@ struct global_rejections;
 struct responders;
 struct retention;
 struct shift_changes;
+struct shift_notices;
 struct snitch;
 struct standby_timeline;
 struct streams;
@@ -92,6 +93,9 @@ struct global {
     struct unreachable_sites *unreachable_sites;
     struct opt_outs *opt_outs;
     struct ack_links *ack_links;
+
+    /* handover/ */
+    struct shift_notices *shift_notices;
 
     /* lifecycle/ */
     struct lifecycle *lifecycle;
