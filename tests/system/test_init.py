@@ -112,6 +112,23 @@ def test_a_test_page_reaches_the_contact_method(tmp_path):
         run(tmp_path / "s/stop")
 
 
+def test_a_user_who_comes_on_call_gets_a_handover_and_sees_the_shift(tmp_path):
+    init(tmp_path / "s", "--user=alice", f"--port-base={free_port_base(4)}")
+    ctl, config = tmp_path / "s/tocsinctl", tmp_path / "s/g1/global.yml"
+    config.write_text(config.read_text().replace("start: 2026-01-05", "start: 2099-01-05"))
+    try:
+        run(tmp_path / "s/start", "page-log", "g1")
+        assert "You (alice) are not on call now.\nYou have no shifts before 2" in run(ctl, "oncall", "--me")
+        run(ctl, "schedule", "override", "sre", "alice", "--for=1h")
+        wait_for("the handover summary", 30, lambda: "You are now on call: sre until" in (tmp_path / "s/pages.log").read_text())
+        lines = run(ctl, "oncall", "--me").splitlines()
+        assert lines[0] == "You (alice) are on call now."
+        assert lines[3].split()[:2] == ["sre", "now"]
+        assert "cannot be combined" in run(ctl, "oncall", "--me", "--team=root", status=1)
+    finally:
+        run(tmp_path / "s/stop")
+
+
 def test_start_reports_a_port_that_is_in_use(tmp_path):
     base = free_port_base(4)
     init(tmp_path / "s", f"--port-base={base}")

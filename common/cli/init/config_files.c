@@ -132,7 +132,13 @@ static void add_people(struct buf *b, const struct plan *p)
                 "  - name: %s\n"
                 "    time_zone: UTC\n"
                 "    layers:\n"
-                "      - {users: [%s], start: 2026-01-05 09:00, every: 1w}\n",
+                "      - {users: [%s], start: 2026-01-05 09:00, every: 1w}\n"
+                "\n"
+                "# Remind users before their shifts, and send them the open incidents when a shift "
+                "starts.\n"
+                "shift_notices:\n"
+                "  reminder: 1h\n"
+                "  handover: true\n",
                 contact_name(p), schedule_name(p), user);
 }
 
