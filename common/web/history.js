@@ -53,7 +53,7 @@ const EVENTS = {
 };
 
 // The API names these settings as the user when they cause an action.
-const AUTOMATIC_ACTORS = ["ack_timeout", "reopen_window"];
+const AUTOMATIC_ACTORS = ["ack_timeout", "reopen_window", "snooze"];
 
 // tocsinctl uses the same texts (common/cli/history/history_incident_text.c).
 const PAGE_REASONS = {

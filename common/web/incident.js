@@ -1,4 +1,5 @@
 /* The view of one incident: its summary, sites, age and team, the available actions, its alerts and its timeline. */
+import * as clocks from "./clock.js";
 import { eventLabel, isTargetEvent, pageReason } from "./history.js";
 import { members } from "./members.js";
 import { ApiError, callApi, count, element } from "./page.js";
@@ -11,12 +12,12 @@ import { timeDistance, exact, when } from "./times.js";
  * @typedef {{at: string, what: string, who?: string, text?: string}} Entry
  * @typedef {{id: string, state: string, title: string, severity: string, team: string, affected_sites: string[],
  *   opened_at: string, resolved_at?: string, acked_by?: string, new_alerts?: number, next_step_at?: string, next?: string[],
- *   ack_ends_at?: string, after_ack?: string[],
+ *   ack_ends_at?: string, after_ack?: string[], snoozed_until?: string, snoozed_by?: string,
  *   suppressed?: string, terminal?: string, members: Member[], members_left_out: number, alerts_left_out?: number, timeline?: Entry[],
  *   notified?: Record<string, boolean>, you?: string, by_link?: boolean, called?: boolean,
  *   pages?: {target: string, reason: string, accepted: boolean, refused: boolean, due_at?: string}[],
  *   responders?: {name: string, by: string, waits: boolean}[]}} Incident
- * @typedef {(name: string, body: {comment: string}) => void} Act
+ * @typedef {(name: string, body: {comment: string, duration?: string, until?: string}) => void} Act
  * @typedef {{text: string, bad: boolean}} Outcome
  */
 
@@ -72,7 +73,8 @@ function statusText(i) {
   const next = (i.next || []).join(", ") || "the next step";
   if (i.called) return "You have been asked to respond. You will be paged until you acknowledge.";
   const called = (i.responders || []).filter(r => r.waits).map(r => r.name).join(", ");
-  const timeout = i.ack_ends_at ? `The acknowledgement times out in ${timeDistance(i.ack_ends_at)}.` : "No one else will be paged.";
+  const timeout = i.snoozed_until ? `Paging resumes in ${timeDistance(i.snoozed_until)}.`
+    : i.ack_ends_at ? `The acknowledgement times out in ${timeDistance(i.ack_ends_at)}.` : "No one else will be paged.";
   if (i.state === "acknowledged" && !i.new_alerts) return `Acknowledged by ${i.acked_by}. ${called ? `Waiting for a response from ${called}.` : timeout}`;
   const again = i.new_alerts ? `${count(i.new_alerts, "new alert")} since the acknowledgement. ` : "";
   if (!i.next_step_at) return again + (i.terminal ? `Not escalating: ${i.terminal}.` : "");
@@ -145,6 +147,22 @@ function truncateComment(text) {
 }
 
 /**
+ * Asks the user when a snooze should end. A time of day means its next occurrence in the browser's time zone. Any other
+ * input is sent as a duration, which the server validates.
+ * @returns {{duration: string} | {until: string} | undefined} Undefined if the user cancels.
+ */
+function askSnoozeEnd() {
+  const text = prompt("Snooze for how long? Enter a duration such as 30m, 2h or 1d, or an end time such as 09:00.", "1h")?.trim();
+  if (!text) return undefined;
+  const time = /^([01]?\d|2[0-3]):([0-5]\d)$/.exec(text);
+  if (!time) return { duration: text.toLowerCase().replace(/\s/g, "") };
+  const end = new Date(clocks.now());
+  end.setHours(Number(time[1]), Number(time[2]), 0, 0);
+  if (end.getTime() <= clocks.now()) end.setDate(end.getDate() + 1);
+  return { until: end.toISOString() };
+}
+
+/**
  * Renders the action buttons. A user who arrived through a page link gets fewer actions than a logged-in user.
  * @param {Incident} i
  * @param {Act} act
@@ -160,7 +178,8 @@ function actionForm(i, act) {
   const perform = name => {
     note.setCustomValidity(name === "note" && !note.value.trim() ? "Enter a note." : "");
     if (!note.reportValidity() || (name === "escalate" && !confirm(`Escalate now? This will page ${next}.`))) return;
-    act(name, { comment: edge && name === "ack" ? truncateComment(note.value) : note.value });
+    const end = name === "snooze" ? askSnoozeEnd() : {};
+    if (end) act(name, { comment: edge && ["ack", "snooze"].includes(name) ? truncateComment(note.value) : note.value, ...end });
   };
   /** @type {(name: string, text: string, key?: string) => void} */
   const button = (name, text, key) => {
@@ -174,6 +193,7 @@ function actionForm(i, act) {
   form.append(note);
   if (open && !owed && i.acked_by !== i.you) button("ack", "Also acknowledge", "y");
   button("note", "Add note");
+  if (open) button("snooze", "Snooze");
   if (open && !edge && i.next?.length) button("escalate", "Escalate", "e");
   if (open && !i.by_link && i.state === "acknowledged") button("unack", "Unacknowledge");
   if (open && !i.by_link) button("resolve", "Resolve");
@@ -200,6 +220,7 @@ export function show(i, act, last) {
       when(i.opened_at), ` (${timeDistance(i.opened_at)} ago)`),
     element("p", {}, statusText(i), ...(edge || i.by_link ? [] : [" ", element("a", { href: `#/history?incident=${encodeURIComponent(i.id)}` }, "View history")])),
   ];
+  if (i.snoozed_until) parts.push(element("p", { id: "snoozed" }, `Snoozed${i.snoozed_by ? ` by ${i.snoozed_by}` : ""} until `, when(i.snoozed_until), "."));
   if (last) parts.push(element("p", { id: "outcome", tabindex: "-1", role: last.bad ? "alert" : "status", class: last.bad ? "wrong" : "right" }, last.text));
   parts.push(actionForm(i, act));
   parts.push(...paged(i));
@@ -220,6 +241,8 @@ export function show(i, act, last) {
 const RESULT_MESSAGES = {
   ack: { done: "Incident acknowledged.", failed: "Failed to acknowledge the incident",
     pending: "Your acknowledgement was saved but has not reached all nodes yet, so another page may still be sent." },
+  snooze: { done: "Incident snoozed.", failed: "Failed to snooze the incident",
+    pending: "Your snooze was saved but has not reached all nodes yet, so another page may still be sent." },
   note: { done: "Note added.", failed: "Failed to add the note",
     pending: "Your note was saved but has not reached the other nodes yet." },
   escalate: { done: "Incident escalated.", failed: "Failed to escalate the incident",

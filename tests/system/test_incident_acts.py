@@ -112,3 +112,33 @@ def test_whoever_is_asked(tmp_path):
     finally:
         cluster.stop()
         receiver.close()
+
+
+def test_a_snooze_at_another_node_ends_with_a_page(tmp_path):
+    cluster = Cluster(tmp_path, os.environ["PROGRAMS"], free_port_base(20), {SITE: ["e1"]}, ["g1", "g2"])
+    cluster.federation_extra = "duty: {lease: 30s, heartbeat: 1s}\n"
+    receiver = Receiver(cluster.port("receiver"), cluster.path("pages.jsonl"))
+    try:
+        cluster.make_pki()
+        cluster.write_configs(GLOBAL_YML, ALERTMANAGER_YML)
+        cluster.start_all()
+        pager = wait_for("paging duty", 90, lambda: cluster.duty_holder(SITE))
+        other = next(n for n in cluster.globals if n != pager)
+        assert cluster.post_alerts(SITE, "e1", [ALERT]) == 200
+        wait_for("the page", 30, receiver.pages)
+        incident = wait_for("the incident", 30, lambda: open_incident(cluster, other, "DiskFull"))["id"]
+
+        def incidents(*args):
+            done = cluster.tocsinctl("incidents", *args, "--global.url", cluster.global_url(other, credentials=True), check=False)
+            return done.stdout + done.stderr
+
+        assert "specify either --for" in incidents("snooze", incident)
+        assert "maximum 7 days" in incidents("snooze", incident, "--for", "1y")
+        assert "must end in the future" in incidents("snooze", incident, "--until", "2020-01-01T00:00:00Z")
+        wait_for("all nodes to report support", 30, lambda: "snoozed until" in incidents("snooze", incident, "--until", "09:00"))
+        assert all(text in incidents("show", incident) for text in ("This incident is snoozed.", "Snoozed until", "snoozed until"))
+        assert "snoozed for 1s" in incidents("snooze", "alertname=DiskFull", "--for", "1s", "--yes")
+        wait_for("the page after the snooze", 30, lambda: any(r["body"]["tocsin"]["reason"] == "ack_ended" for r in receiver.pages()))
+    finally:
+        cluster.stop()
+        receiver.close()

@@ -64,6 +64,12 @@ def follow_the_link(phone: browser.Browser, link: str) -> None:
     phone.type("#note", "the disk is new\n")
     phone.until("Note added.")
     phone.until("Note added by ann: the disk is new (via link)")
+    for end, result in (("1y", "the snooze is too long (maximum 7 days)"), ("09:00", "Snoozed by ann until")):
+        phone.click("#snooze")
+        phone.ask("POST", "/alert/text", {"text": end})
+        phone.ask("POST", "/alert/accept")
+        phone.until(result)
+    assert all(said in phone.text() for said in ("Incident snoozed.", "Paging resumes in", "Acknowledged by ann: snoozed until"))
     phone.click("#escalate")
     phone.ask("POST", "/alert/accept")
     phone.until("Incident escalated.")

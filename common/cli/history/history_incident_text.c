@@ -2,6 +2,7 @@
 
 #include "common/base/json/json_fields.h"
 #include "common/cli/lib/am_client.h"
+#include "common/core/escalation/snooze.h"
 
 #define SHORT_ID_N 8
 
@@ -257,7 +258,8 @@ bool history_add_incident(struct buf *b, struct json_object *line)
     who = to.n > 0 ? to : site.n > 0 ? site : str_eq_c(what, "owner") ? team : user;
     /* An acknowledgement that ends automatically has the name of the setting in place of a user. */
     if (str_eq_c(what, "unacknowledged") &&
-        (str_eq_c(who, "ack_timeout") || str_eq_c(who, "reopen_window")))
+        (str_eq_c(who, "ack_timeout") || str_eq_c(who, "reopen_window") ||
+         str_eq_c(who, SNOOZE_ACTOR)))
         who = STR_EMPTY;
     kind = find_kind(what);
     if (kind != NULL) /* The text of an "opened" event only repeats the title. */

@@ -2,8 +2,12 @@
  * note. They act either on the given IDs or on all incidents that match a filter. */
 #include "common/base/ascii_and_encodings.h"
 #include "common/base/json/json_fields.h"
+#include "common/base/text/time_text.h"
 #include "common/cli/incidents/incidents.h"
 #include "common/cli/lib/human_output.h"
+#include "common/cli/lib/time_args.h"
+#include "common/core/escalation/snooze.h"
+#include "common/io/sys/clock_and_entropy.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -55,24 +59,24 @@ static void add_unreachable_sites(struct buf *b, struct json_object *response)
 static int print_result(const char *id, const struct action *v, const struct cli_response *response)
 {
     struct buf unreachable CLEARED = BUF_EMPTY;
+    bool snoozes = strcmp(v->name, "snooze") == 0, acks = snoozes || strcmp(v->name, "ack") == 0;
 
     if (response->status == 200) {
         printf("incident %s: %s\n", id, v->done);
         return 0;
     }
     add_unreachable_sites(&unreachable, response->json);
-    if (response->status == 202 && unreachable.n > 0 &&
-        (strcmp(v->name, "ack") == 0 || strcmp(v->name, "resolve") == 0)) {
+    if (response->status == 202 && unreachable.n > 0 && (acks || strcmp(v->name, "resolve") == 0)) {
         printf("incident %s: %s, but the change has not reached %s (unreachable). If the edges "
-               "there are on standby, they will keep paging until you also acknowledge the "
+               "there are on standby, they will keep paging until you also %s the "
                "incident on one of them.\n",
-               id, v->done, unreachable.p);
+               id, v->done, unreachable.p, snoozes ? "snooze" : "acknowledge");
         return 0;
     }
     if (response->status == 202) {
         printf("incident %s: %s, but the global node with paging duty has not confirmed the change "
                "yet%s\n",
-               id, v->done, strcmp(v->name, "ack") == 0 ? ", so more pages may still be sent" : "");
+               id, v->done, acks ? ", so more pages may still be sent" : "");
         return 0;
     }
     /* Suggest --force only if the server's error mentions it. It would not help if the incident is
@@ -80,6 +84,13 @@ static int print_result(const char *id, const struct action *v, const struct cli
     if (response->status == 409 && strcmp(v->name, "resolve") == 0 &&
         strstr(cli_response_error(response), "force") != NULL)
         return cli_fail("incident %s: %s (--force)", id, cli_response_error(response));
+    /* A global node and an edge of an older release reject the unknown path in different ways. */
+    if (snoozes && (response->status == 405 ||
+                    (response->status == 404 &&
+                     str_starts(str_from(cli_response_error(response)), STR("path not found")))))
+        return cli_fail("incident %s: this node does not support snoozing; upgrade it, or "
+                        "acknowledge the incident instead",
+                        id);
     return cli_fail("incident %s: %s (status %ld)", id, cli_response_error(response),
                     response->status);
 }
@@ -326,6 +337,49 @@ static int run_ack(const struct cli_args *a)
     return change_by_options(a, &(struct action){"ack", "acknowledged", "Acknowledge"});
 }
 
+/* Writes the end of the snooze to the request, and describes it in `done`. */
+static int put_snooze_end(struct json_writer *w, const struct cli_args *a, struct buf *done,
+                          struct err *err)
+{
+    struct time_context c = {.flag = "until", .now_wall_ms = clock_wall_ms()};
+    struct buf until CLEARED = BUF_EMPTY;
+    struct go_time t;
+
+    if (cli_get(a, "for") != NULL) {
+        json_put_str(w, "duration", str_from(cli_get(a, "for")));
+        buf_add_fmt(done, "snoozed for %s", cli_get(a, "for"));
+        return 0;
+    }
+    if (time_arg(&c, str_from(cli_get(a, "until")), &t, err) < 0)
+        return -EINVAL;
+    go_time_rfc3339(&until, t);
+    json_put_str(w, "until", buf_str(&until));
+    buf_add_fmt(done, "snoozed until %s", until.p);
+    return 0;
+}
+
+static int run_snooze(const struct cli_args *a)
+{
+    struct buf action_body CLEARED = BUF_EMPTY, done CLEARED = BUF_EMPTY;
+    struct json_writer w = {.out = &action_body};
+    const char *flag = cli_get(a, "for") != NULL ? "for" : "until";
+    int64_t duration_ms;
+    struct err err;
+
+    if ((cli_get(a, "for") == NULL) == (cli_get(a, "until") == NULL))
+        return cli_fail("specify either --for DURATION or --until TIME");
+    json_open_object(&w);
+    if (put_snooze_end(&w, a, &done, &err) < 0)
+        return cli_fail("--%s: %s", flag, err.text);
+    if (cli_get(a, "comment") != NULL)
+        json_put_str(&w, "comment", str_from(cli_get(a, "comment")));
+    json_close_object(&w);
+    /* Check the request here too, so that an error is reported once and before any prompt. */
+    if (snooze_parse_request(buf_str(&action_body), clock_wall_ms(), &duration_ms, &err) < 0)
+        return cli_fail("--%s: %s", flag, err.text);
+    return change(a, a->args_n, &(struct action){"snooze", done.p, "Snooze"}, action_body.p);
+}
+
 static int run_note(const struct cli_args *a)
 {
     struct buf action_body CLEARED = BUF_EMPTY;
@@ -377,6 +431,13 @@ static int run_resolve(const struct cli_args *a)
         .help = "Comment to add to the incident's timeline" \
     }
 static const struct cli_option comment_options[] = {COMMENT};
+static const struct cli_option snooze_options[] = {
+    {.name = "for", .value = "DURATION", .help = "Duration of the snooze, such as 30m, 2h or 1d"},
+    {.name = "until",
+     .value = "TIME",
+     .help = "End of the snooze, such as 09:00 or \"2026-01-31 09:00\""},
+    COMMENT,
+};
 static const struct cli_option page_options[] = {
     {.name = "to-user",
      .value = "USER",
@@ -433,6 +494,25 @@ static const struct cli_command commands[] = {
         .sets = {CLI_SET(comment_options), CLI_SET(matching_options), CLI_SET(cli_http_options)},
         .settings = CLI_SETTINGS_OWN,
         .run = run_ack,
+    },
+    {
+        .name = "incidents snooze",
+        .args = "ID|MATCHER...",
+        .args_max = CLI_ARGS_ANY,
+        .summary = "Acknowledge incidents for a limited time",
+        .text =
+            "Acknowledges the incident for a duration (--for) or until a time (--until),\n"
+            "up to a maximum of 7 days. If the incident is still open when the snooze\n"
+            "ends, its escalation policy restarts at the first step. To change the end of\n"
+            "a snooze, snooze the incident again.\n\n"
+            "You can send the request to any global node, or to an edge that is on\n"
+            "standby. A time without a zone is in your local time zone.\n\n" SELECTION_HELP "\n\n"
+            "Examples:\n"
+            "  tocsinctl incidents snooze 4f1c0a9b --for 2h -c \"waiting for the rebuild\"\n"
+            "  tocsinctl incidents snooze --team storage alertname=DiskFull --until 09:00",
+        .sets = {CLI_SET(snooze_options), CLI_SET(matching_options), CLI_SET(cli_http_options)},
+        .settings = CLI_SETTINGS_OWN,
+        .run = run_snooze,
     },
     {
         .name = "incidents note",

@@ -41,6 +41,14 @@ static void print_acknowledged(struct json_object *incident)
         b.p);
 }
 
+static void print_snoozed(struct json_object *incident)
+{
+    struct buf b CLEARED = BUF_EMPTY;
+
+    add_time_until(&b, incident, "snoozed_until");
+    printf("This incident is snoozed. Unless it is resolved, paging resumes %s.\n", b.p);
+}
+
 static void print_next_step(struct json_object *incident)
 {
     struct str terminal = am_text_of(incident, "terminal");
@@ -95,6 +103,8 @@ void incident_print_status(struct json_object *incident)
                          STR_ARG(suppressed));
     else if (str_eq_c(state, "triggered") || new_alerts > 0)
         print_triggered(incident);
+    else if (am_text_of(incident, "snoozed_until").n > 0)
+        print_snoozed(incident);
     else if (str_eq_c(state, "acknowledged"))
         print_acknowledged(incident);
     else
@@ -118,6 +128,8 @@ static const char *const field_names[][2] = {
     {"opened_at", "Opened at"},
     {"resolved_at", "Resolved at"},
     {"acked_by", "Acknowledged by"},
+    {"snoozed_by", "Snoozed by"},
+    {"snoozed_until", "Snoozed until"},
     {"new_alerts", "Unacknowledged alerts"},
     {"alerts", "Firing alerts"},
     {"steps", "Steps paged"},

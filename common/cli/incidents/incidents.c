@@ -97,6 +97,8 @@ static void drop_details(struct json_object *o)
 
     for (size_t i = 0; i < ARRAY_SIZE(details); i++)
         json_object_object_del(o, details[i]);
+    if (json_object_object_get_ex(o, "snoozed_until", NULL)) /* Both fields have the same time. */
+        json_object_object_del(o, "ack_ends_at");
     for (size_t i = 0; i < ARRAY_SIZE(counts); i++) {
         uint64_t n = 1;
 

@@ -20,6 +20,7 @@ static const struct json_field fields[] = {
     JSON_FIELD(struct standby_record, "ack_comment", ack.comment, .optional = true),
     JSON_FIELD(struct standby_record, "ack_at_ms", ack.at_wall_ms, .optional = true),
     JSON_FIELD(struct standby_record, "ack_timeout_ms", ack.timeout_ms, .optional = true),
+    JSON_FIELD(struct standby_record, "ack_snoozed", ack.snoozed, .optional = true),
     JSON_FIELD(struct standby_record, "ack_stream", ack.stream, .optional = true),
     JSON_FIELD(struct standby_record, "ack_epoch", ack.epoch, .optional = true),
     JSON_FIELD(struct standby_record, "ack_seq", ack.seq, .optional = true),

@@ -26,11 +26,17 @@ struct standby_ack {
     char by[129], comment[STANDBY_COMMENT_MAX + 1];
     int64_t at_wall_ms;
     int64_t timeout_ms; /* Counted from at_wall_ms. 0 if it never times out. */
+    bool snoozed;       /* timeout_ms is the end of a snooze (snooze.h), not an ack_timeout. */
     /* Stream position of the edge that accepted the acknowledgement. The acknowledgement covers the
      * alerts that this stream had reported up to row `seq` in `epoch`. */
     char stream[37];
     uint64_t epoch, seq;
 };
+
+static inline int64_t standby_snooze_end_wall_ms(const struct standby_ack *a)
+{
+    return a->at_wall_ms + clamp_i64(a->timeout_ms, 0, STANDBY_TIMEOUT_MAX_MS);
+}
 
 struct standby_record {
     char id[STANDBY_ID_N + 1];

@@ -76,7 +76,7 @@ enum ack_link_status ack_link_check(struct arena *a, struct str secret, struct s
 
 bool ack_link_allows_path(struct str path, struct str prefix)
 {
-    static const char *const actions[] = {"", "/ack", "/note", "/escalate"};
+    static const char *const actions[] = {"", "/ack", "/snooze", "/note", "/escalate"};
     struct str rest = str_sub(path, prefix.n, path.n);
 
     if (!str_starts(path, prefix) || rest.n < INCIDENT_ID_DIGITS)

@@ -49,3 +49,16 @@ void standby_ack_clear(struct standby_incident *i)
     i->reopened_mono_ms = 0;
     i->covered.n = 0;
 }
+
+void standby_ack_follow_global_snooze(const struct standby *s, struct standby_incident *i)
+{
+    int64_t ends_ms;
+
+    if (i->r.ack.id[0] == '\0')
+        return;
+    ends_ms = standby_global_snooze_ends_mono(s->global_state, i->r.id, &i->r.ack, i->ack_mono_ms);
+    if (ends_ms == TIME_NEVER)
+        return;
+    i->r.ack.snoozed = true;
+    i->r.ack.timeout_ms = ends_ms - i->ack_mono_ms;
+}

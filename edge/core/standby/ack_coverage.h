@@ -12,6 +12,7 @@
 
 struct alert;
 struct edge;
+struct standby;
 struct standby_incident;
 
 /* Returns whether the incident's acknowledgement covers the alert. since_mono_ms is when this edge
@@ -28,3 +29,5 @@ int64_t standby_ack_ends_mono(const struct standby_incident *i);
 /* Returns whether the escalation must restart at the first step, because the acknowledgement has
  * timed out and no edge has taken a step since. */
 bool standby_is_restarting(const struct standby_incident *i);
+/* Makes the incident's acknowledgement end with the global tier's snooze, if one applies to it. */
+void standby_ack_follow_global_snooze(const struct standby *s, struct standby_incident *i);

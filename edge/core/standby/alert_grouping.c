@@ -183,6 +183,19 @@ static bool refired_within_window(const struct review *v, const struct spool_row
     return row->refired && row->first_seen_mono_ms - last_contact_ms < v->s->reopen_ms;
 }
 
+/* Discards the global tier's acknowledgement of the alert if a snooze on standby has ended since.
+ */
+static void drop_ack_ended_by_snooze(const struct review *v, const char *id, struct candidate *f)
+{
+    const struct standby_incident *i = f->ack != NULL ? standby_find(v->s, str_from(id)) : NULL;
+
+    if (i == NULL || !i->r.ack.snoozed || !i->ack_timed_out ||
+        f->ack->at_mono_ms >= standby_ack_ends_mono(i))
+        return;
+    f->ack = NULL;
+    f->due_mono_ms = standby_ack_ends_mono(i);
+}
+
 /* Reviews one firing alert from the spool. Its page is due when the global tier would page next, or
  * immediately if no global node has received the alert. */
 static void review_spool_row(const struct spool_row *row, void *arg)
@@ -208,6 +221,7 @@ static void review_spool_row(const struct spool_row *row, void *arg)
                                  v->now, &f.due_mono_ms, &f.ack, &global_id);
     else if (refired_within_window(v, row))
         (void)standby_global_refired_due(v->s->global_state, id, &f.due_mono_ms);
+    drop_ack_ended_by_snooze(v, id, &f);
     f.paged = f.due_mono_ms != row->first_seen_mono_ms;
     if (f.due_mono_ms == TIME_NEVER && f.ack == NULL)
         return;
@@ -295,6 +309,7 @@ static void adopt_global_ack(const struct edge *e, struct standby_incident *i, s
         i->ack_mono_ms = now.mono_ms - max_i64(now.wall_ms - from->at_wall_ms, 0);
         if (from->ends_mono_ms != TIME_NEVER)
             to->timeout_ms = from->ends_mono_ms - i->ack_mono_ms;
+        to->snoozed = from->snoozed;
         (void)snprintf(to->id, sizeof(to->id), STR_FMT, STR_ARG(from->id));
         (void)snprintf(to->by, sizeof(to->by), STR_FMT, STR_ARG(from->by));
         (void)snprintf(to->comment, sizeof(to->comment), STR_FMT, STR_ARG(from->comment));
@@ -353,6 +368,7 @@ void standby_review(struct edge *e, struct standby *s, struct now now, struct ou
 
     s->acks_end_mono_ms = TIME_NEVER;
     TAILQ_FOREACH (i, &s->incidents, link) {
+        standby_ack_follow_global_snooze(s, i);
         i->ack_timed_out = standby_ack_ends_mono(i) <= now.mono_ms;
         if (!i->ack_timed_out)
             s->acks_end_mono_ms = min_i64(s->acks_end_mono_ms, standby_ack_ends_mono(i));

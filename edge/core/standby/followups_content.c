@@ -1,5 +1,6 @@
 /* Builds the content of a follow-up to a standby page. */
 #include "common/core/alerts/alert_table.h"
+#include "common/core/escalation/snooze.h"
 #include "edge/core/node/node.h"
 #include "edge/core/standby/followups_internal.h"
 
@@ -81,6 +82,8 @@ static struct notice_page *notice_page(const struct tracked_page *p, struct now 
         .address = arena_str(a, str_from(p->r.address)),
         .possible_duplicate = str_from(p->outgoing.duplicate_cause),
         .severity = STR("critical")};
+    if (acked && i->snooze_end_wall_ms != 0)
+        ret->comment = snooze_describe_utc(a, i->snooze_end_wall_ms, ret->comment);
     return ret;
 }
 

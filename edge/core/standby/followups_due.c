@@ -3,6 +3,7 @@
 #include "common/base/json/json_fields.h"
 #include "common/core/alerts/alert_table.h"
 #include "common/core/escalation/followup.h"
+#include "common/core/escalation/snooze.h"
 #include "edge/core/node/node.h"
 #include "edge/core/spool/spool.h"
 #include "edge/core/spool/spool_query.h"
@@ -137,16 +138,18 @@ static void scan_mirror(struct str incident UNUSED, struct str body, int64_t rec
             continue;
         JSON_EACH (acks, ack) {
             struct str by = STR_EMPTY, comment = STR_EMPTY;
-            int64_t at_ms = 0;
+            int64_t at_ms = 0, snooze_ms = 0, end_wall_ms;
 
             if (JSON_GET(ack.o, NULL, INTO("user", &by), INTO("comment", &comment),
-                         INTO("at_ms", &at_ms)) < 0)
+                         INTO("at_ms", &at_ms), INTO("snooze_ms", &snooze_ms)) < 0)
                 continue;
+            end_wall_ms = standby_clamp_time(at_ms) + clamp_i64(snooze_ms, 0, SNOOZE_MAX_MS);
             at_ms = min_i64(scan->now.mono_ms - (scan->now.wall_ms - standby_clamp_time(at_ms)),
                             received_mono_ms);
             if (at_ms < i->acked_mono_ms)
                 continue;
             i->acked_mono_ms = at_ms;
+            i->snooze_end_wall_ms = snooze_ms > 0 ? end_wall_ms : 0;
             (void)snprintf(i->by, sizeof(i->by), STR_FMT, STR_ARG(by));
             (void)snprintf(i->comment, sizeof(i->comment), STR_FMT, STR_ARG(comment));
         }
@@ -164,6 +167,7 @@ static void scan_standby_ack(const struct standby *s, struct tracked_incident *i
         from->ack_mono_ms < i->acked_mono_ms)
         return;
     i->acked_mono_ms = from->ack_mono_ms;
+    i->snooze_end_wall_ms = from->r.ack.snoozed ? standby_snooze_end_wall_ms(&from->r.ack) : 0;
     (void)snprintf(i->by, sizeof(i->by), "%s", from->r.ack.by);
     (void)snprintf(i->comment, sizeof(i->comment), "%s", from->r.ack.comment);
 }

@@ -55,6 +55,7 @@ struct tracked_incident {
     /* When a scan first found no firing alerts, or 0 while any alert is firing. */
     int64_t resolved_mono_ms;
     int64_t acked_mono_ms;
+    int64_t snooze_end_wall_ms; /* 0 if the latest acknowledgement is not a snooze. */
     char by[129], comment[STANDBY_COMMENT_MAX + 1];
     TAILQ_HEAD(, tracked_page) pages; /* Tracked pages of this incident, oldest first. */
     UT_hash_handle hh;

@@ -4,6 +4,7 @@
 #include "common/base/vec.h"
 #include "common/core/alerts/alert_table.h"
 #include "common/core/escalation/position.h"
+#include "common/core/escalation/snooze.h"
 #include "edge/core/node/node.h"
 #include "edge/core/spool/spool.h"
 #include "edge/core/spool/spool_query.h"
@@ -15,7 +16,7 @@
 
 struct snapshot_ack {
     struct standby_global_ack ack; /* ack.id is "" if this entry represents a forced resolve. */
-    int64_t at_mono_ms;            /* ack.at_wall_ms on the local monotonic clock. */
+    int64_t snooze_ms;             /* Duration of a snooze, or 0 for a plain acknowledgement. */
     /* If true, the acknowledgement covers only the alerts that its global node knew of. Otherwise
      * it covers the whole incident. */
     bool bounded;
@@ -41,6 +42,7 @@ struct snapshot_incident {
     /* The policy's ack_timeout. 0 if it has none, and -1 if no node has reported it. */
     int64_t ack_timeout_ms;
     struct snapshot_ack *acks;
+    const struct snapshot_ack *snooze; /* The snooze that determines when `acks` end, or NULL. */
     /* IDs of revoked acknowledgements, as one borrowed JSON array per mirror. */
     struct json_object *revoked[EDGE_MIRRORS_NODES_MAX];
     size_t revoked_n;
@@ -167,10 +169,12 @@ static void add_ack(struct standby_global_state *k, struct snapshot_incident *i,
     if (!json_object_is_type(o, json_type_object) ||
         JSON_GET(o, NULL, INTO("id", &a->ack.id), INTO("user", &a->ack.by),
                  INTO("comment", &a->ack.comment), INTO("at_ms", &a->ack.at_wall_ms),
-                 INTO("lap", &a->lap), INTO_OBJECT("known", &a->streams)) < 0)
+                 INTO("lap", &a->lap), INTO("snooze_ms", &a->snooze_ms),
+                 INTO_OBJECT("known", &a->streams)) < 0)
         return;
+    a->snooze_ms = clamp_i64(a->snooze_ms, 0, SNOOZE_MAX_MS);
     a->bounded = a->streams != NULL;
-    a->at_mono_ms =
+    a->ack.at_mono_ms =
         k->now.mono_ms -
         max_i64(k->now.wall_ms - (standby_clamp_time(a->ack.at_wall_ms) - k->ahead_ms), 0);
     a->next = i->acks;
@@ -309,19 +313,37 @@ static bool is_revoked(const struct snapshot_incident *i, struct str ack)
     return false;
 }
 
+static bool is_newer(const struct standby_global_ack *a, const struct standby_global_ack *b)
+{
+    return a->at_wall_ms != b->at_wall_ms ? a->at_wall_ms > b->at_wall_ms
+                                          : str_cmp(a->id, b->id) > 0;
+}
+
 /* Computes when each acknowledgement of the incident times out. As at the global tier, they all
- * time out together with the newest one. A forced resolve never times out. */
+ * time out together, at the end of the newest snooze or else with the newest acknowledgement. A
+ * forced resolve never times out. */
 static void set_ack_ends(struct snapshot_incident *i)
 {
-    int64_t newest_ms = STANDBY_LONG_AGO;
+    int64_t newest_ms = STANDBY_LONG_AGO, ends_ms = TIME_NEVER;
 
     for (const struct snapshot_ack *a = i->acks; a != NULL; a = a->next) {
-        if (!is_revoked(i, a->ack.id))
-            newest_ms = max_i64(newest_ms, a->at_mono_ms);
+        if (is_revoked(i, a->ack.id))
+            continue;
+        newest_ms = max_i64(newest_ms, a->ack.at_mono_ms);
+        if (a->snooze_ms > 0 && (i->snooze == NULL || is_newer(&a->ack, &i->snooze->ack)))
+            i->snooze = a;
     }
-    for (struct snapshot_ack *a = i->acks; a != NULL; a = a->next)
-        a->ack.ends_mono_ms =
-            i->ack_timeout_ms > 0 && a->ack.id.n > 0 ? newest_ms + i->ack_timeout_ms : TIME_NEVER;
+    if (i->snooze != NULL &&
+        (i->forced || newest_ms >= i->snooze->ack.at_mono_ms + i->snooze->snooze_ms))
+        i->snooze = NULL;
+    if (i->snooze != NULL)
+        ends_ms = i->snooze->ack.at_mono_ms + i->snooze->snooze_ms;
+    else if (i->ack_timeout_ms > 0)
+        ends_ms = newest_ms + i->ack_timeout_ms;
+    for (struct snapshot_ack *a = i->acks; a != NULL; a = a->next) {
+        a->ack.ends_mono_ms = a->ack.id.n > 0 ? ends_ms : TIME_NEVER;
+        a->ack.snoozed = i->snooze != NULL;
+    }
 }
 
 struct standby_global_state *standby_global_state_new(const struct edge *e, struct now now)
@@ -379,7 +401,7 @@ static bool covers(const struct snapshot_ack *a, const struct spool *spool,
     if (json_get_array(a->streams, stream, &position, NULL) == 0 &&
         is_of_epoch(position, spool_epoch(spool)))
         return has_row(position, row->episode);
-    return row->first_seen_mono_ms <= a->at_mono_ms;
+    return row->first_seen_mono_ms <= a->ack.at_mono_ms;
 }
 
 static const struct snapshot_ack *find_covering_ack(const struct snapshot_incident *i,
@@ -437,6 +459,35 @@ int64_t standby_global_ack_timeout_ms(const struct standby_global_state *k, cons
             ms > 0 && shortest_ms > 0 ? min_i64(ms, shortest_ms) : max_i64(ms, shortest_ms);
     }
     return shortest_ms;
+}
+
+static bool has_ack(const struct snapshot_key *key, const char *ack)
+{
+    for (; key != NULL; key = key->next) {
+        for (const struct snapshot_ack *a = key->incident->acks; a != NULL; a = a->next) {
+            if (str_eq_c(a->ack.id, ack))
+                return true;
+        }
+    }
+    return false;
+}
+
+/* A snooze does not apply to an acknowledgement that was given after its end, or to a newer snooze
+ * that the global tier does not know yet. */
+int64_t standby_global_snooze_ends_mono(const struct standby_global_state *k, const char *id,
+                                        const struct standby_ack *ack, int64_t ack_mono_ms)
+{
+    const struct snapshot_key *first = keys_of(k, id);
+    int64_t ends_ms = TIME_NEVER;
+
+    for (const struct snapshot_key *key = first; key != NULL; key = key->next) {
+        const struct snapshot_ack *snooze = key->incident->snooze;
+
+        if (snooze != NULL && snooze->ack.ends_mono_ms > ack_mono_ms &&
+            (!ack->snoozed || snooze->ack.at_mono_ms > ack_mono_ms || has_ack(first, ack->id)))
+            ends_ms = min_i64(ends_ms, snooze->ack.ends_mono_ms);
+    }
+    return ends_ms;
 }
 
 uint64_t standby_global_position_hash(const struct standby_global_state *k, const char *id)

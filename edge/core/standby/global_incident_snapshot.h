@@ -13,12 +13,15 @@ struct alert;
 struct edge;
 struct spool;
 struct spool_row;
+struct standby_ack;
 struct standby_global_state;
 
 struct standby_global_ack {
     struct str id, by, comment;
     int64_t at_wall_ms;
+    int64_t at_mono_ms;   /* at_wall_ms on the local monotonic clock. */
     int64_t ends_mono_ms; /* When the acknowledgement times out, or TIME_NEVER. */
+    bool snoozed;         /* ends_mono_ms is the end of a snooze. */
 };
 
 struct standby_global_state *standby_global_state_new(const struct edge *e, struct now now);
@@ -46,6 +49,11 @@ bool standby_global_refired_due(const struct standby_global_state *k, const char
 /* Returns the shortest ack_timeout among the policies of the global incidents with this standby ID.
  * Returns 0 if they have none, and -1 if no global node has reported it. */
 int64_t standby_global_ack_timeout_ms(const struct standby_global_state *k, const char *id);
+/* Returns the end of the global tier's snooze that applies to the edges' acknowledgement `ack`,
+ * which was given at `ack_mono_ms`, or TIME_NEVER if none applies. If several global incidents with
+ * this standby ID are snoozed, the earliest end is returned. */
+int64_t standby_global_snooze_ends_mono(const struct standby_global_state *k, const char *id,
+                                        const struct standby_ack *ack, int64_t ack_mono_ms);
 /* Returns the team that owns the global incidents with this standby ID, or "" if it is unknown or
  * they have different owners. The string is borrowed from the snapshot. */
 struct str standby_global_team(const struct standby_global_state *k, const char *id);

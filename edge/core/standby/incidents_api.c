@@ -7,6 +7,7 @@
 #include "common/core/api/cors.h"
 #include "common/core/api/http_params.h"
 #include "common/core/engine/deferred_replies.h"
+#include "common/core/escalation/snooze.h"
 #include "common/core/model/labels_json.h"
 #include "edge/core/alerts/store_backlog.h"
 #include "edge/core/alerts/suppression_changes.h"
@@ -184,6 +185,8 @@ static void write_incident(struct edge *e, const struct standby_incident *i, str
     json_put_time(w, "opened_at", opened_wall_ms);
     if (has_ack(i))
         json_put_str(w, "acked_by", str_from(i->r.ack.by));
+    if (has_ack(i) && i->r.ack.snoozed && i->unsuppressed == 0)
+        json_put_time(w, "snoozed_until", now.wall_ms + (standby_ack_ends_mono(i) - now.mono_ms));
     JSON_PUT(w, KV("alerts", (uint64_t)i->firing.n), KV("steps", i->r.steps));
     if (i->unsuppressed > 0)
         json_put_time(w, "next_step_at", now.wall_ms + max_i64(0, due_ms - now.mono_ms));
@@ -302,15 +305,21 @@ static void write_timeline(struct json_writer *w, const struct standby_incident 
                                                   .who = n->by,
                                                   .text = str_from(n->text)});
     if (ack->id[0] != '\0')
-        timeline_add(&t, &(struct timeline_entry){.at_wall_ms = ack->at_wall_ms,
-                                                  .what = "acknowledged",
-                                                  .who = ack->by,
-                                                  .text = str_from(ack->comment)});
+        timeline_add(&t, &(struct timeline_entry){
+                             .at_wall_ms = ack->at_wall_ms,
+                             .what = "acknowledged",
+                             .who = ack->by,
+                             .text = ack->snoozed
+                                         ? snooze_describe_utc(a, standby_snooze_end_wall_ms(ack),
+                                                               str_from(ack->comment))
+                                         : str_from(ack->comment)});
     if (i->ack_timed_out)
-        timeline_add(&t, &(struct timeline_entry){.at_wall_ms = ack->at_wall_ms + ack->timeout_ms,
-                                                  .what = "unacknowledged",
-                                                  .who = "ack_timeout",
-                                                  .text = STR("the acknowledgement timed out")});
+        timeline_add(&t, &(struct timeline_entry){
+                             .at_wall_ms = ack->at_wall_ms + ack->timeout_ms,
+                             .what = "unacknowledged",
+                             .who = ack->snoozed ? SNOOZE_ACTOR : "ack_timeout",
+                             .text = ack->snoozed ? STR("the snooze ended")
+                                                  : STR("the acknowledgement timed out")});
     json_key_array(w, "timeline");
     VEC_EACH (&t, const struct timeline_entry, e) {
         json_open_object(w);
@@ -363,31 +372,48 @@ static bool read_comment(const struct engine_request *r, size_t min, size_t max,
     return ok;
 }
 
+struct action { /* A parsed request to change an incident. */
+    struct str user, comment;
+    int64_t snooze_ms; /* The duration of a snooze, or 0 for other actions. */
+};
+
 static void apply_note(struct edge *e, struct standby *s, struct standby_incident *i,
-                       struct str user, struct str text, struct now now, struct out *out)
+                       const struct action *a, struct now now, struct out *out)
 {
     if (!standby_has_record(i))
         (void)snprintf(i->r.by, sizeof(i->r.by), STR_FMT, STR_ARG(edge_options(e)->node));
-    standby_add_note(s, i, user, text, now);
+    standby_add_note(s, i, a->user, a->comment, now);
     s->count.notes++;
     standby_incident_changed(s, i, out);
 }
 
-static void apply_ack(struct edge *e, struct standby *s, struct standby_incident *i,
-                      struct str user, struct str comment, struct now now, struct out *out)
+/* Returns the time until the incident's snooze ends, or 0 if it is not snoozed. */
+static int64_t snooze_left_ms(const struct standby_incident *i, struct now now)
 {
+    return i->r.ack.snoozed && i->r.ack.timeout_ms > 0
+               ? max_i64(0, standby_ack_ends_mono(i) - now.mono_ms)
+               : 0;
+}
+
+static void apply_ack(struct edge *e, struct standby *s, struct standby_incident *i,
+                      const struct action *a, struct now now, struct out *out)
+{
+    /* The record holds only one acknowledgement, so a plain one inherits the end of the snooze. */
+    int64_t snooze_ms = a->snooze_ms > 0 ? a->snooze_ms : snooze_left_ms(i, now);
     const struct spool *spool = uplink_spool(edge_uplink(e));
     struct standby_record *r = &i->r;
 
     (void)snprintf(r->ack.id, sizeof(r->ack.id), "%016lx%016lx", rand_u64(&s->rand),
                    rand_u64(&s->rand));
-    (void)snprintf(r->ack.by, sizeof(r->ack.by), STR_FMT, STR_ARG(user));
-    (void)snprintf(r->ack.comment, sizeof(r->ack.comment), STR_FMT, STR_ARG(comment));
+    (void)snprintf(r->ack.by, sizeof(r->ack.by), STR_FMT, STR_ARG(a->user));
+    (void)snprintf(r->ack.comment, sizeof(r->ack.comment), STR_FMT, STR_ARG(a->comment));
     (void)snprintf(r->ack.stream, sizeof(r->ack.stream), STR_FMT, STR_ARG(spool_stream(spool)));
     if (r->steps == 0)
         (void)snprintf(r->by, sizeof(r->by), STR_FMT, STR_ARG(edge_options(e)->node));
     r->ack.at_wall_ms = now.wall_ms;
-    r->ack.timeout_ms = standby_global_ack_timeout_ms(s->global_state, r->id);
+    r->ack.snoozed = snooze_ms > 0;
+    r->ack.timeout_ms =
+        snooze_ms > 0 ? snooze_ms : standby_global_ack_timeout_ms(s->global_state, r->id);
     if (r->ack.timeout_ms < 0)
         r->ack.timeout_ms = edge_config(e)->federation->standby.ack_timeout_ms;
     i->ack_mono_ms = now.mono_ms;
@@ -396,6 +422,7 @@ static void apply_ack(struct edge *e, struct standby *s, struct standby_incident
     r->ack.epoch = spool_epoch(spool);
     r->ack.seq = spool_high(spool);
     s->count.acks++;
+    s->count.snoozes += a->snooze_ms > 0;
     i->unsuppressed = 0;
     /* Force a review, because the acknowledgement covers the firing alerts. */
     s->reviewed_high = 0;
@@ -403,7 +430,7 @@ static void apply_ack(struct edge *e, struct standby *s, struct standby_incident
     standby_drop_pages(e, s, i, out);
     standby_incident_changed(s, i, out);
     OUT_LOG(out, LOG_INFO, "standby", "incident acknowledged",
-            KV("incident", standby_display_id(i)), KV("user", user));
+            KV("incident", standby_display_id(i)), KV("user", a->user));
 }
 
 /* Returns whether the request may change an incident, and responds with 403 if not. The user must
@@ -426,11 +453,13 @@ static bool authorize_action(const struct edge *e, const struct engine_request *
 
 static const struct verb {
     const char *name;
-    void (*apply)(struct edge *e, struct standby *s, struct standby_incident *i, struct str user,
-                  struct str comment, struct now now, struct out *out);
+    void (*apply)(struct edge *e, struct standby *s, struct standby_incident *i,
+                  const struct action *a, struct now now, struct out *out);
     size_t min, max; /* Allowed length of the comment, in bytes. */
+    bool snoozes;
 } verbs[] = {
     {"/ack", apply_ack, 0, STANDBY_COMMENT_MAX},
+    {"/snooze", apply_ack, 0, STANDBY_COMMENT_MAX, .snoozes = true},
     {"/note", apply_note, 1, sizeof(((struct standby_note *)0)->text) - 1},
 };
 
@@ -447,22 +476,35 @@ static void handle_action(struct edge *e, struct standby *s, struct standby_inci
                           const struct verb *verb, const struct engine_request *r, struct now now,
                           struct out *out)
 {
+    struct action action = {.user = r->who.user};
     struct str comment;
+    struct err err;
     /* False if the edge has peers but no site key, so the peers will not trust the change. */
     bool effective;
 
     if (!authorize_action(e, r, out) || !read_comment(r, verb->min, verb->max, &comment, out))
         return;
+    if (verb->snoozes && snooze_parse_request(r->body, now.wall_ms, &action.snooze_ms, &err) < 0) {
+        out_reply_error(out, r->id, 400, "%s", err.text);
+        return;
+    }
     if (!s->on) {
         out_reply_error(out, r->id, 409,
                         "this site is not on standby; use a global node to manage its incidents");
+        return;
+    }
+    if (verb->snoozes && !s->may_snooze) {
+        out_reply_error(out, r->id, 409,
+                        "the global tier has not confirmed that all global nodes and all edges of "
+                        "this site support snoozing; acknowledge the incident instead");
         return;
     }
     if (edge_store_is_failing(e)) {
         out_reply_error(out, r->id, 503, "not_stored");
         return;
     }
-    verb->apply(e, s, i, r->who.user, standby_link_comment(s, comment, verb->max, out), now, out);
+    action.comment = standby_link_comment(s, comment, verb->max, out);
+    verb->apply(e, s, i, &action, now, out);
     effective = s->key[0] != '\0' || edge_cluster_edge_count(e) <= 1;
     deferred_reply(edge_deferred_replies(e), out, i->txn,
                    &(struct engine_reply){.request_id = r->id,
@@ -494,9 +536,10 @@ bool standby_request(struct edge *e, struct standby *s, const struct engine_requ
     i = find_by_prefix(s, str_sub(rest, 0, slash));
     action = find_verb(r, verb);
     if (verb.n == 0 ? !get : action == NULL)
-        out_reply_error(out, r->id, 405,
-                        "an edge can only show, acknowledge and add notes to incidents by ID; use "
-                        "a global node for other actions");
+        out_reply_error(
+            out, r->id, 405,
+            "an edge can only show, acknowledge, snooze and add notes to incidents by ID; use "
+            "a global node for other actions");
     else if (i == NULL)
         reply_not_found(e, s, r, now, out);
     else if (get)

@@ -7,6 +7,7 @@
 
 #define ROW_KEY "site-key" /* The hyphen keeps these row keys distinct from standby IDs. */
 #define ROW_WINDOW "reopen-window"
+#define ROW_SNOOZE "may-snooze" /* The row exists only while `may_snooze` is set. */
 #define WINDOW_MAX_MS (30 * MS_PER_DAY)
 
 static bool is_key(struct str s)
@@ -30,11 +31,25 @@ static void update_reopen_window(struct standby *s, const struct json_view *resp
     out_put(out, EDGE_ROW_STANDBY, STR(ROW_WINDOW), arena_fmt(out_arena(out), "%ld", ms));
 }
 
+static void update_may_snooze(struct standby *s, const struct json_view *response, struct out *out)
+{
+    bool may_snooze = false;
+
+    if (JSON_GET(response, NULL, INTO("snooze", &may_snooze)) < 0 || may_snooze == s->may_snooze)
+        return;
+    s->may_snooze = may_snooze;
+    if (may_snooze)
+        out_put(out, EDGE_ROW_STANDBY, STR(ROW_SNOOZE), STR("1"));
+    else
+        out_delete(out, EDGE_ROW_STANDBY, STR(ROW_SNOOZE));
+}
+
 void standby_update_key(struct standby *s, const struct json_view *response, struct out *out)
 {
     struct str key = STR_EMPTY;
 
     update_reopen_window(s, response, out);
+    update_may_snooze(s, response, out);
     if (JSON_GET(response, NULL, INTO("site_key", &key)) < 0 || !is_key(key) ||
         str_eq_c(key, s->key))
         return;
@@ -47,6 +62,10 @@ bool standby_restore_key(struct standby *s, const struct row_op *row)
 {
     uint64_t ms;
 
+    if (str_eq(row->key, STR(ROW_SNOOZE))) {
+        s->may_snooze = true;
+        return true;
+    }
     if (str_eq(row->key, STR(ROW_WINDOW))) {
         if (str_to_u64(row->value, &ms) && ms <= WINDOW_MAX_MS)
             s->reopen_ms = (int64_t)ms;

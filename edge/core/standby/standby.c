@@ -446,6 +446,9 @@ void standby_metrics(const struct standby *s, struct metrics *m)
     metrics_counter(m, "tocsin_standby_acks_total",
                     "Total number of acknowledgements accepted by this edge while on standby.",
                     s->count.acks);
+    metrics_counter(m, "tocsin_standby_snoozes_total",
+                    "Total number of snoozes accepted by this edge while on standby.",
+                    s->count.snoozes);
     metrics_counter(m, "tocsin_standby_notes_total",
                     "Total number of incident notes accepted by this edge while on standby.",
                     s->count.notes);

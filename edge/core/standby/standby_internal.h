@@ -129,7 +129,10 @@ struct standby {
     bool started, on;
     bool by_link; /* The request being handled was authorized by the key in a page's link. */
     char key[STANDBY_SIGNATURE_N + 1]; /* The site key, or "" if no global node has sent one. */
-    int64_t reopen_ms;    /* An alert that fires again within this time reopens its incident. */
+    int64_t reopen_ms; /* An alert that fires again within this time reopens its incident. */
+    /* A global node has reported that all global nodes and all edges of the site support snoozes.
+     */
+    bool may_snooze;
     bool global_responds; /* A global node is responding and could be granted paging duty. */
     int64_t responds_changed_mono_ms; /* When `global_responds` last changed. */
     int64_t begun_mono_ms;            /* When standby last began. */
@@ -163,7 +166,7 @@ struct standby {
     struct outbox pages;
     struct rand rand;
     struct {
-        uint64_t acks, notes, begun, steps, takeovers, records_bad, forged;
+        uint64_t acks, snoozes, notes, begun, steps, takeovers, records_bad, forged;
         uint64_t links_rejected;
     } count;
 };

@@ -35,8 +35,8 @@ static void send_heartbeat(struct uplink *u, struct uplink_node *n, size_t i, st
 
     uplink_open_body(u, &b, &w);
     JSON_PUT(&w, KV("boot", u->boot), KV("high", spool_high(u->spool)),
-             kv_bool("settled", uplink_settled(u, now)),
-             KV("firing", spool_stats(u->spool).firing));
+             kv_bool("settled", uplink_settled(u, now)), KV("firing", spool_stats(u->spool).firing),
+             kv_bool("snooze", true));
     n->echoed = edge_duty_may_echo(&u->duty, i, now.mono_ms);
     if (n->echoed) {
         write_echo(u, i, &w);

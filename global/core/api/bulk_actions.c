@@ -40,7 +40,7 @@ static const struct verb {
     const char *state; /* NULL if the action applies to all open incidents. */
 } verbs[] = {
     {"ack", "triggered"}, {"unack", "acknowledged"}, {"resolve", NULL},  {"note", NULL},
-    {"escalate", NULL},   {"responders", NULL},      {"reassign", NULL},
+    {"escalate", NULL},   {"responders", NULL},      {"reassign", NULL}, {"snooze", NULL},
 };
 
 /* The fields of the request body. Strings and objects are borrowed from the parsed JSON. */
@@ -297,9 +297,9 @@ static int parse_params(struct json_object *o, struct bulk_params *ret, struct a
         return err_set(err, -EINVAL,
                        "\"dry_run\" has no effect inside \"with\"; move it to the top level");
     if (find_verb(ret->act) == NULL)
-        return err_set(
-            err, -EINVAL,
-            "\"act\" must be one of ack, unack, resolve, note, escalate, responders or reassign");
+        return err_set(err, -EINVAL,
+                       "\"act\" must be one of ack, snooze, unack, resolve, note, escalate, "
+                       "responders or reassign");
     if (ret->most == 0 || ret->most > BULK_INCIDENTS_MAX)
         return err_set(err, -EINVAL, "\"most\" must be a number from 1 to %d", BULK_INCIDENTS_MAX);
     rc = read_matchers(ret->matchers, a, matchers, err);

@@ -5,6 +5,7 @@
 #include "global/core/api/silences_api.h"
 #include "global/core/api/timeline_merge.h"
 #include "global/core/incident/ack_coverage.h"
+#include "global/core/incident/ack_list.h"
 #include "global/core/incident/incident.h"
 #include "global/core/incident/system_alert.h"
 #include "global/core/lifecycle/incident_json.h"
@@ -93,6 +94,7 @@ void incident_view_fields(struct json_writer *w, const struct global *g, const s
 {
     struct next_step next = escalate_next(g, i);
     int64_t due = next.due_mono_ms, ack_ends = escalate_ack_ends_mono(g, i);
+    const struct ack *snooze = ack_ends != TIME_NEVER ? ack_current_snooze(i) : NULL;
     struct str paging_node = STR_EMPTY;
     struct member *m;
     uint64_t stale = 0;
@@ -111,6 +113,9 @@ void incident_view_fields(struct json_writer *w, const struct global *g, const s
         json_put_time(w, "resolved_at", i->resolved_wall_ms);
     if (acked_by(i).n > 0)
         json_put_str(w, "acked_by", acked_by(i));
+    if (snooze != NULL)
+        JSON_PUT(w, KV("snoozed_by", snooze->user),
+                 KV_TIME("snoozed_until", ack_snooze_end_wall_ms(g, snooze)));
     JSON_PUT(w, KV("phase", i->at.phase), KV("round", i->at.round), KV("step", i->at.step));
     if (i->new_alerts.n > 0)
         json_put_u64(w, "new_alerts", ack_coverage_uncovered_count(g, i));

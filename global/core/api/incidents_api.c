@@ -2,6 +2,7 @@
 
 #include "common/base/vec.h"
 #include "common/core/api/http_params.h"
+#include "common/core/escalation/snooze.h"
 #include "global/core/api/incident_response.h"
 #include "global/core/api/response.h"
 #include "global/core/config/config.h"
@@ -181,15 +182,16 @@ static bool is_ack_retry(const struct global *g, const struct incident *i, struc
     return false;
 }
 
-void incident_post_ack(struct global *g, const struct engine_request *r, struct incident *i,
-                       const struct incident_request *a, struct out *out)
+/* Returns whether this node may acknowledge the incident, and responds with an error if not. */
+static bool check_may_acknowledge(struct global *g, const struct engine_request *r,
+                                  const struct incident *i, struct out *out)
 {
     struct str paging_node = STR_EMPTY;
     enum pager who = escalate_pager(g, i, &paging_node);
 
     if (i->resolved) {
         out_reply_error(out, r->id, 409, "the incident is already resolved");
-        return;
+        return false;
     }
     /* In a cluster, any node accepts the acknowledgement and forwards it to the paging node.
      * Without a cluster, the client must send it to the paging node, if that node's URL is
@@ -197,13 +199,43 @@ void incident_post_ack(struct global *g, const struct engine_request *r, struct 
     if (!global_cluster_enabled(g) && who != PAGER_SELF && node_url(g, paging_node).n > 0 &&
         !str_eq_c(paging_node, node_name(g))) {
         reply_misdirected(g, r, 421, paging_node, out);
-        return;
+        return false;
     }
+    return true;
+}
+
+void incident_post_ack(struct global *g, const struct engine_request *r, struct incident *i,
+                       const struct incident_request *a, struct out *out)
+{
+    if (!check_may_acknowledge(g, r, i, out))
+        return;
     if (!is_ack_retry(g, i, r->who.user) || a->comment.n > 0) {
         if (!pending_write_may_begin(g, r, out))
             return;
         incident_acknowledge(g, i, r->who.user, link_comment(g, a->comment, out), out);
     }
+    ack_answer_later(g, r->id, i, r->who.user, NULL);
+}
+
+void incident_post_snooze(struct global *g, const struct engine_request *r, struct incident *i,
+                          const struct incident_request *a, struct out *out)
+{
+    int64_t duration_ms;
+    struct err err;
+
+    if (snooze_parse_request(r->body, node_now(g).wall_ms, &duration_ms, &err) < 0) {
+        out_reply_error(out, r->id, 400, "%s", err.text);
+        return;
+    }
+    if (!check_may_acknowledge(g, r, i, out))
+        return;
+    if (incident_check_snooze_support(g, i, &err) < 0) {
+        out_reply_error(out, r->id, 409, "%s", err.text);
+        return;
+    }
+    if (!pending_write_may_begin(g, r, out))
+        return;
+    incident_snooze(g, i, r->who.user, link_comment(g, a->comment, out), duration_ms, out);
     ack_answer_later(g, r->id, i, r->who.user, NULL);
 }
 

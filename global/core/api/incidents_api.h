@@ -1,4 +1,4 @@
-/* The endpoints that list, show, acknowledge, unacknowledge and resolve incidents. */
+/* The endpoints that list, show, acknowledge, snooze, unacknowledge and resolve incidents. */
 #pragma once
 
 #include "common/base/str.h"
@@ -23,6 +23,8 @@ void incident_show(struct global *g, const struct engine_request *r, struct inci
                    const struct incident_request *a, struct out *out);
 void incident_post_ack(struct global *g, const struct engine_request *r, struct incident *i,
                        const struct incident_request *a, struct out *out);
+void incident_post_snooze(struct global *g, const struct engine_request *r, struct incident *i,
+                          const struct incident_request *a, struct out *out);
 void incident_post_unack(struct global *g, const struct engine_request *r, struct incident *i,
                          const struct incident_request *a, struct out *out);
 void incident_post_resolve(struct global *g, const struct engine_request *r, struct incident *i,

@@ -93,6 +93,7 @@ static const struct endpoint {
     {"GET", "/api/v1/incidents/{id}", LINK, .on_incident = incident_show},
     {"POST", "/api/v1/incidents/acts", PERSON, bulk_actions_post},
     {"POST", "/api/v1/incidents/{id}/ack", LINK, .on_incident = incident_post_ack},
+    {"POST", "/api/v1/incidents/{id}/snooze", LINK, .on_incident = incident_post_snooze},
     {"POST", "/api/v1/incidents/{id}/unack", PERSON, .on_incident = incident_post_unack},
     {"POST", "/api/v1/incidents/{id}/resolve", PERSON, .on_incident = incident_post_resolve},
     {"POST", "/api/v1/incidents/{id}/note", LINK, .on_action = action_post_note},

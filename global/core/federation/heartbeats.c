@@ -23,7 +23,7 @@ struct heartbeat {
     uint64_t epoch, high, firing;
     /* Both are 0 if the edge runs an older version that does not report its clock. */
     int64_t wall_ms, corrected_ms;
-    bool settled;
+    bool settled, supports_snooze;
     struct str boot, holder, granter;
     struct {
         bool present;
@@ -88,8 +88,8 @@ static int read_heartbeat(const struct json_view *o, struct now now, struct hear
     if (JSON_GET(o, err, INTO("epoch", &h->epoch), INTO("high", &h->high),
                  INTO("firing", &h->firing), INTO("wall_ms", &h->wall_ms),
                  INTO("corrected_ms", &h->corrected_ms), INTO("settled", &h->settled),
-                 INTO("boot", &h->boot), INTO("holder", &h->holder),
-                 INTO("granter", &h->granter)) < 0 ||
+                 INTO("boot", &h->boot), INTO("holder", &h->holder), INTO("granter", &h->granter),
+                 INTO("snooze", &h->supports_snooze)) < 0 ||
         read_echo(o, h, err) < 0 || read_peers(o, now, h, err) < 0)
         return -EINVAL;
     h->boot = wire_str_or_empty(h->boot, STREAM_BOOT_MAX);
@@ -185,6 +185,10 @@ void heartbeat_request(struct global *g, const struct engine_request *r, struct 
          * edge's database. The edge detects this from the epoch in the response. */
         if (h.epoch >= s->at.epoch) {
             apply_heartbeat(g, s, &h);
+            if (s->supports_snooze != h.supports_snooze) {
+                s->supports_snooze = h.supports_snooze;
+                stream_put(s, out);
+            }
             if (h.echo.present && duty_grant(g, s, h.echo.node, h.echo.boot, h.echo.mono_ms, out))
                 node_federation_counts(g)->grants++;
             else if (h.echo.present && !node_context(g)->stopping)

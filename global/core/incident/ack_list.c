@@ -49,17 +49,43 @@ int ack_cmp(int64_t at_wall_ms, struct str id, const struct ack *b)
                                        : str_cmp(id, str_from(b->id));
 }
 
-/* Makes room in a list that is full of active acks. Removes the oldest ack and adds its coverage to
- * another one, so all nodes keep the same acks. Returns false, and removes nothing, if the new ack
- * is older than all existing ones. */
+const struct ack *ack_current_snooze(const struct incident *i)
+{
+    const struct ack *snooze = NULL;
+    int64_t newest_wall_ms = INT64_MIN;
+
+    VEC_EACH (&i->acks, const struct ack, a) {
+        if (a->revoked)
+            continue;
+        newest_wall_ms = max_i64(newest_wall_ms, a->at_wall_ms);
+        if (a->snooze_ms > 0 &&
+            (snooze == NULL || ack_cmp(a->at_wall_ms, str_from(a->id), snooze) > 0))
+            snooze = a;
+    }
+    /* The difference is unsigned so that it cannot overflow. */
+    return snooze != NULL && (uint64_t)newest_wall_ms - (uint64_t)snooze->at_wall_ms <
+                                 (uint64_t)snooze->snooze_ms
+               ? snooze
+               : NULL;
+}
+
+int64_t ack_snooze_end_wall_ms(const struct global *g, const struct ack *snooze)
+{
+    return node_now(g).wall_ms + (snooze->at_mono_ms + snooze->snooze_ms - node_now(g).mono_ms);
+}
+
+/* Makes room in a list that is full of active acks. Removes the oldest ack other than the current
+ * snooze and adds its coverage to another one, so all nodes keep the same acks. Returns false, and
+ * removes nothing, if the new ack is older than the one that would be removed. */
 static bool evict_oldest(struct incident *i, struct str id, int64_t at_wall_ms)
 {
-    size_t oldest = 0, successor;
+    const struct ack *snooze = ack_current_snooze(i);
+    size_t oldest = snooze == &i->acks.v[0] ? 1 : 0, successor;
 
     for (size_t n = 1; n < i->acks.n; n++) {
         const struct ack *a = &i->acks.v[n];
 
-        if (ack_cmp(a->at_wall_ms, str_from(a->id), &i->acks.v[oldest]) < 0)
+        if (a != snooze && ack_cmp(a->at_wall_ms, str_from(a->id), &i->acks.v[oldest]) < 0)
             oldest = n;
     }
     if (ack_cmp(at_wall_ms, id, &i->acks.v[oldest]) <= 0)

@@ -20,3 +20,9 @@ int ack_cmp(int64_t at_wall_ms, struct str id, const struct ack *b);
 /* Replaces *to with a copy of a user's comment, truncated to MIRROR_COMMENT_MAX bytes, or with NULL
  * if the comment is empty. Frees the previous string. */
 void comment_set(char **to, struct str comment);
+
+/* Returns the snooze that determines when the incident's acks end, or NULL if there is none. This
+ * is the newest active snooze, unless an active ack was given after its end. */
+const struct ack *ack_current_snooze(const struct incident *i);
+/* Returns when the snooze ends, by this node's wall clock. */
+int64_t ack_snooze_end_wall_ms(const struct global *g, const struct ack *snooze);

@@ -104,6 +104,8 @@ struct ack {
     char *comment; /* NULL if there is no comment. */
     int64_t at_wall_ms;
     int64_t at_mono_ms; /* Estimate of at_wall_ms on this node's monotonic clock. */
+    /* Duration of a snooze, counted from the time of the ack, or 0 for a plain ack. */
+    int64_t snooze_ms;
     bool revoked;
     bool outlived; /* The incident has resolved and reopened since the ack was given. */
     /* The ack covers only the alerts in `known`. If false, for example because an older version

@@ -1,6 +1,7 @@
 #include "global/core/lifecycle/acknowledge.h"
 
 #include "common/base/vec.h"
+#include "common/core/escalation/snooze.h"
 #include "global/core/incident/ack_coverage.h"
 #include "global/core/incident/ack_list.h"
 #include "global/core/incident/action_log.h"
@@ -12,6 +13,10 @@
 #include "global/core/node/node.h"
 #include "global/core/paging/pages.h"
 #include "global/core/paging/responders.h"
+#include "global/core/replication/snooze_support.h"
+#include "global/core/sites/stream_site_tables.h"
+
+#include <errno.h>
 
 /* Applies the effects of a new ack. `cause` is the origin of the ack, as recorded in the ledger. */
 static void apply_new_ack(struct global *g, struct incident *i, const struct ack *a,
@@ -23,6 +28,10 @@ static void apply_new_ack(struct global *g, struct incident *i, const struct ack
     responders_record_answers(g, i);
     confirmation_note_ack(g, i, id, out);
     node_lifecycle(g)->counts.acks++;
+    if (a->snooze_ms > 0) {
+        node_lifecycle(g)->counts.snoozes++;
+        comment = snooze_describe_utc(out_arena(out), ack_snooze_end_wall_ms(g, a), comment);
+    }
     out_ledger(out, &(struct ledger_row){.verdict = LEDGER_ACK,
                                          .incident = incident_id(i),
                                          .generation = i->generation,
@@ -50,8 +59,8 @@ void incident_acknowledge_external(struct global *g, struct incident *i,
     apply_new_ack(g, i, a, f->comment, "service", out);
 }
 
-void incident_acknowledge(struct global *g, struct incident *i, struct str user, struct str comment,
-                          struct out *out)
+static void acknowledge(struct global *g, struct incident *i, struct str user, struct str comment,
+                        int64_t snooze_ms, struct out *out)
 {
     char hex[2 * SHA256_BYTES + 1];
     struct str text = arena_fmt(out_arena(out), "%s\n%s\n%s\n%lu", i->id, node_name(g),
@@ -60,9 +69,9 @@ void incident_acknowledge(struct global *g, struct incident *i, struct str user,
     struct ack *a;
 
     VEC_EACH (&i->acks, const struct ack, other) {
-        /* A full list evicts its oldest ack, so make this one the newest even if the clocks
-         * disagree. */
-        if (i->acks.n >= INCIDENT_ACKS_MAX)
+        /* A full list evicts its oldest ack, and only the newest snooze counts, so make this ack
+         * the newest even if the clocks disagree. */
+        if (i->acks.n >= INCIDENT_ACKS_MAX || (snooze_ms > 0 && !other->revoked))
             at_wall_ms = max_i64(at_wall_ms, other->at_wall_ms + (other->at_wall_ms < INT64_MAX));
     }
     sha256_hex(text.p, text.n, hex);
@@ -70,7 +79,43 @@ void incident_acknowledge(struct global *g, struct incident *i, struct str user,
     /* Only possible if the existing acks have timestamps that no real clock produces. */
     if (a == NULL)
         return;
+    a->snooze_ms = snooze_ms;
     comment_set(&a->comment, comment);
     ack_coverage_set_received(i, a);
     apply_new_ack(g, i, a, comment, "api", out);
+}
+
+void incident_acknowledge(struct global *g, struct incident *i, struct str user, struct str comment,
+                          struct out *out)
+{
+    acknowledge(g, i, user, comment, 0, out);
+}
+
+void incident_snooze(struct global *g, struct incident *i, struct str user, struct str comment,
+                     int64_t duration_ms, struct out *out)
+{
+    acknowledge(g, i, user, comment, duration_ms, out);
+}
+
+/* The edges do not matter for a system incident, because they never page for one. */
+int incident_check_snooze_support(const struct global *g, const struct incident *i, struct err *err)
+{
+    struct str node = snooze_unsupported_node(g);
+
+    if (node.n > 0)
+        return err_set(err, -ENOTSUP,
+                       "global node " STR_FMT " has not reported that it supports snoozing; "
+                       "upgrade that node, or acknowledge the incident instead",
+                       STR_ARG(node));
+    for (size_t n = 0; i->system == NULL && n < i->sites.n; n++) {
+        const struct site *site = site_find(g, str_from(i->sites.v[n]));
+        const struct stream *s = site != NULL ? snooze_unsupported_edge(site) : NULL;
+
+        if (s != NULL)
+            return err_set(err, -ENOTSUP,
+                           "edge %s at %s has not reported that it supports snoozing; upgrade that "
+                           "edge, or acknowledge the incident instead",
+                           s->node, site->name);
+    }
+    return 0;
 }

@@ -1,6 +1,7 @@
 /* Acknowledges an incident on behalf of a user of this node or of an external service. */
 #pragma once
 
+#include "common/base/err.h"
 #include "common/base/str.h"
 
 struct global;
@@ -20,3 +21,10 @@ void incident_acknowledge(struct global *g, struct incident *i, struct str user,
                           struct out *out);
 void incident_acknowledge_external(struct global *g, struct incident *i,
                                    const struct external_ack *f, struct out *out);
+
+/* Acknowledges the incident for `duration_ms`. Call incident_check_snooze_support first. */
+void incident_snooze(struct global *g, struct incident *i, struct str user, struct str comment,
+                     int64_t duration_ms, struct out *out);
+/* Fails if a node that may page for the incident would treat a snooze as a plain ack. */
+MUST_CHECK int incident_check_snooze_support(const struct global *g, const struct incident *i,
+                                             struct err *err);

@@ -2,6 +2,7 @@
 
 #include "common/base/json/json_fields.h"
 #include "common/base/vec.h"
+#include "common/core/escalation/snooze.h"
 #include "common/core/model/labels_json.h"
 #include "global/core/config/config.h"
 #include "global/core/incident/ack_coverage.h"
@@ -75,6 +76,7 @@ static const struct json_field ack_fields[] = {
     JSON_FIELD(struct ack, "user", user, .max = ACK_USER_MAX),
     JSON_FIELD(struct ack, "comment", comment, .optional = true, .max = MIRROR_COMMENT_MAX),
     JSON_FIELD(struct ack, "at_ms", at_wall_ms),
+    JSON_FIELD(struct ack, "snooze_ms", snooze_ms, .optional = true),
     JSON_FIELD(struct ack, "revoked", revoked),
     JSON_FIELD(struct ack, "outlived", outlived, .optional = true),
 };
@@ -214,6 +216,8 @@ static void put_mirror_acks(struct json_writer *w, const struct incident *i, enu
     VEC_EACH (&i->acks, const struct ack, a) {
         json_open_object(w);
         JSON_PUT(w, KV("id", a->id), KV("user", a->user), KV("at_ms", a->at_wall_ms));
+        if (a->snooze_ms > 0 && !a->revoked)
+            JSON_PUT(w, KV("snooze_ms", a->snooze_ms));
         if (brevity < NO_SITES && a->comment != NULL)
             JSON_PUT(w, KV("comment", a->comment));
         if (brevity < NO_KNOWN)
@@ -326,6 +330,7 @@ static bool read_acks(const struct json_view *list, struct incident *i)
             all = false;
             continue;
         }
+        a.snooze_ms = clamp_i64(a.snooze_ms, 0, SNOOZE_MAX_MS);
         a.bounded = known != NULL;
         stream_cursors_read(known, &a.known);
         read_ack_alerts(it, &a);

@@ -48,6 +48,8 @@ void incident_metrics(const struct global *g, struct metrics *m)
                     steps->takeovers);
     metrics_counter(m, "tocsin_global_acks_total",
                     "Total number of acknowledgements accepted by this node.", t->counts.acks);
+    metrics_counter(m, "tocsin_global_snoozes_total",
+                    "Total number of snoozes accepted by this node.", t->counts.snoozes);
     metrics_counter(m, "tocsin_global_acks_in_transit_total",
                     "Total number of acknowledgements that were saved but not confirmed by the "
                     "paging node in time (HTTP 202).",

@@ -100,11 +100,18 @@ static bool merge_ack(struct global *g, struct incident *i, const struct ack *re
     struct str id = str_from(remote->id), user = str_from(remote->user);
     struct ack *a = ack_find(i, id);
 
-    if (a != NULL)
-        return ack_coverage_merge(a, remote);
+    if (a != NULL) {
+        /* The first copy lacks the duration if it came from a node that runs an older release. */
+        bool becomes_snooze = a->snooze_ms == 0 && remote->snooze_ms > 0;
+
+        if (becomes_snooze)
+            a->snooze_ms = remote->snooze_ms;
+        return ack_coverage_merge(a, remote) || becomes_snooze;
+    }
     a = ack_add(g, i, id, user, remote->at_wall_ms);
     if (a == NULL)
         return false;
+    a->snooze_ms = remote->snooze_ms;
     comment_set(&a->comment, str_from(remote->comment));
     (void)ack_coverage_merge(a, remote);
     out_ledger(out, &(struct ledger_row){.verdict = LEDGER_ACK,

@@ -13,7 +13,7 @@ struct lifecycle {
     uint64_t walk; /* Stamp of the latest traversal, which is compared with incident.reviewed. */
     struct {
         uint64_t opened, resolved, reopened, superseded;
-        uint64_t acks, acks_in_transit;
+        uint64_t acks, snoozes, acks_in_transit;
         uint64_t mirrors_cut, members_forgotten, owners_changed;
     } counts;
 };

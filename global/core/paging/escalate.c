@@ -2,10 +2,12 @@
 
 #include "common/base/vec.h"
 #include "common/core/escalation/reopen.h"
+#include "common/core/escalation/snooze.h"
 #include "global/core/config/config.h"
 #include "global/core/config/people.h"
 #include "global/core/config/policy_reach.h"
 #include "global/core/incident/ack_coverage.h"
+#include "global/core/incident/ack_list.h"
 #include "global/core/incident/action_log.h"
 #include "global/core/incident/incident.h"
 #include "global/core/incident/incident_table.h"
@@ -283,14 +285,17 @@ struct next_step escalate_next(const struct global *g, const struct incident *i)
 
 /* ---- scheduling ---- */
 
-/* The policy's ack_timeout is measured from the newest active acknowledgement. The paging node
- * revokes the acknowledgements when it expires. */
+/* The policy's ack_timeout is measured from the newest active acknowledgement, and the end of a
+ * snooze takes precedence over it. The paging node revokes the acknowledgements when it expires. */
 int64_t escalate_ack_ends_mono(const struct global *g, const struct incident *i)
 {
     int64_t timeout = escalate_policy(g, i, i->at.phase)->ack_timeout_ms, newest = 0;
+    const struct ack *snooze = ack_current_snooze(i);
 
-    if (timeout == 0 || i->resolved || !incident_acked(i))
+    if ((timeout == 0 && snooze == NULL) || i->resolved || !incident_acked(i))
         return TIME_NEVER;
+    if (snooze != NULL)
+        return snooze->at_mono_ms + snooze->snooze_ms;
     VEC_EACH (&i->acks, struct ack, a) {
         if (!a->revoked)
             newest = max_i64(newest, a->at_mono_ms);
@@ -608,8 +613,13 @@ static bool revoke_expired_acks(struct global *g, struct incident *i, struct out
         return true;
     }
     if (escalate_ack_ends_mono(g, i) <= node_now(g).mono_ms) {
-        incident_revoke_acks(g, i, STR("ack_timeout"),
-                             "the acknowledgement timed out before the incident was resolved", out);
+        if (ack_current_snooze(i) != NULL)
+            incident_revoke_acks(g, i, STR(SNOOZE_ACTOR),
+                                 "the snooze ended before the incident was resolved", out);
+        else
+            incident_revoke_acks(g, i, STR("ack_timeout"),
+                                 "the acknowledgement timed out before the incident was resolved",
+                                 out);
         escalate_restart(g, i, STR_EMPTY);
         return true;
     }

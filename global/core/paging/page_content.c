@@ -4,9 +4,11 @@
 #include "common/base/text/time_text.h"
 #include "common/base/vec.h"
 #include "common/core/escalation/reopen.h"
+#include "common/core/escalation/snooze.h"
 #include "common/core/integrations/notice_alert_selection.h"
 #include "global/core/config/config.h"
 #include "global/core/config/people.h"
+#include "global/core/incident/ack_list.h"
 #include "global/core/incident/action_log.h"
 #include "global/core/incident/incident.h"
 #include "global/core/incident/incident_table.h"
@@ -150,22 +152,40 @@ static struct notice_page *incident_details(const struct global *g, const struct
     return ret;
 }
 
-/* Sets the time zone in which the message shows times. This is the recipient's zone if they have
- * one, and otherwise the configured default. */
+struct str display_zone_name(const struct global *g, const struct person *to)
+{
+    return to != NULL && to->user.time_zone.n > 0 ? to->user.time_zone : node_config(g)->time_zone;
+}
+
+struct display_zone display_zone_at(const struct global *g, const struct person *to,
+                                    int64_t wall_ms)
+{
+    struct display_zone ret = {.abbreviation = STR_EMPTY};
+    struct str zone = display_zone_name(g, to);
+
+    if (zone.n == 0 || str_eq_c(zone, "UTC") || node_context(g)->zones.at == NULL ||
+        !node_context(g)->zones.at(zone, wall_ms / MS_PER_S, &ret.offset_s, &ret.abbreviation,
+                                   node_context(g)->zones.arg))
+        return (struct display_zone){.abbreviation = STR_EMPTY};
+    return ret;
+}
+
 static void set_time_zone(const struct global *g, const struct person *to, struct notice_page *page,
                           struct arena *a)
 {
-    struct str zone =
-        to != NULL && to->user.time_zone.n > 0 ? to->user.time_zone : node_config(g)->time_zone;
-    struct str name = STR_EMPTY;
-    int offset_s = 0;
+    struct display_zone zone = display_zone_at(g, to, page->opened_wall_ms);
 
-    if (zone.n == 0 || str_eq_c(zone, "UTC") || node_context(g)->zones.at == NULL ||
-        !node_context(g)->zones.at(zone, page->opened_wall_ms / MS_PER_S, &offset_s, &name,
-                                   node_context(g)->zones.arg))
-        return;
-    page->clock_offset_s = offset_s;
-    page->clock = arena_str(a, name);
+    page->clock_offset_s = zone.offset_s;
+    page->clock = arena_str(a, zone.abbreviation);
+}
+
+struct str snooze_end_text(const struct global *g, const struct ack *snooze,
+                           const struct person *to, struct arena *a)
+{
+    int64_t end_wall_ms = ack_snooze_end_wall_ms(g, snooze);
+    struct display_zone zone = display_zone_at(g, to, end_wall_ms);
+
+    return snooze_format_end(a, end_wall_ms, zone.offset_s, zone.abbreviation);
 }
 
 static const struct notice *build_notice(const struct global *g, const struct incident *i,
@@ -174,6 +194,7 @@ static const struct notice *build_notice(const struct global *g, const struct in
     struct label *group = ARENA_ARRAY(a, struct label, 1);
     struct notice *n = ARENA_NEW(a, struct notice);
     bool include_resolved = page->event == NOTICE_RESOLVED;
+    const struct ack *snooze = page->event == NOTICE_ACKNOWLEDGED ? ack_current_snooze(i) : NULL;
     struct notice_alert *alerts;
     const struct person *person;
     const struct receiver *to = target_receiver(node_config(g), page->target, &person);
@@ -181,6 +202,8 @@ static const struct notice *build_notice(const struct global *g, const struct in
     page->url = link_url(g, i, person, a);
     page->stores_keys = node_config(g)->secret.n > 0;
     set_time_zone(g, person, page, a);
+    if (snooze != NULL)
+        page->comment = snooze_describe(a, snooze_end_text(g, snooze, person, a), page->comment);
     *n = (struct notice){.receiver = to != NULL ? to->name : page->target,
                          .user = person != NULL ? &person->user : NULL,
                          .external_url = str_from(node_context(g)->external_url),

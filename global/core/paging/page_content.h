@@ -4,9 +4,11 @@
 
 #include "common/core/model/notice.h"
 
+struct ack;
 struct global;
 struct incident;
 struct page;
+struct person;
 struct sent_page;
 
 /* Returns the content of a page. The result is allocated in the arena, except for the data that it
@@ -15,3 +17,18 @@ const struct notice *page_notice(const struct global *g, const struct page *p, s
 const struct notice *followup_notice(const struct global *g, const struct incident *i,
                                      const struct sent_page *to, enum notice_event event,
                                      const char *cause, bool to_current_key, struct arena *a);
+
+/* Returns the name of the time zone in which messages to a person show times. This is the person's
+ * own zone if they have one, and otherwise the configured default. `to` may be NULL. */
+struct str display_zone_name(const struct global *g, const struct person *to);
+
+struct display_zone {
+    int offset_s;            /* Offset east of UTC. */
+    struct str abbreviation; /* "" for UTC. */
+};
+
+struct display_zone display_zone_at(const struct global *g, const struct person *to,
+                                    int64_t wall_ms);
+/* Formats the end of a snooze for a message to a person. `to` may be NULL. */
+struct str snooze_end_text(const struct global *g, const struct ack *snooze,
+                           const struct person *to, struct arena *a);

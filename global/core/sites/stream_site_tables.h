@@ -106,7 +106,8 @@ struct stream {
     int64_t last_heard_mono_ms;
     /* When the stream became live after being silent. Reset to 0 after MEMBER_CATCH_UP_MS. */
     int64_t reconnected_mono_ms;
-    bool silent; /* No request has arrived for silent_after. Stored in the database. */
+    bool silent;          /* No request has arrived for silent_after. Stored in the database. */
+    bool supports_snooze; /* As reported in the edge's last heartbeat. Stored in the database. */
     /* Value of streams.silences when the stream last became silent, or 0 if it never did. */
     uint64_t silence_order;
     struct heap_node silence; /* Timer that marks the stream as silent. */

@@ -1,6 +1,7 @@
 #include "global/core/standby/journal_timeline.h"
 
 #include "common/base/vec.h"
+#include "common/core/escalation/snooze.h"
 #include "global/core/incident/incident.h"
 #include "global/core/incident/incident_table.h"
 #include "global/core/incident/timeline.h"
@@ -102,16 +103,18 @@ static bool is_better_match(const struct member *m, const struct member *than)
 void standby_timeline_add_ack(struct global *g, struct incident *i, const struct standby_report *d,
                               struct out *out)
 {
+    struct str text = d->r.ack.comment[0] != '\0' ? str_from(d->r.ack.comment)
+                                                  : STR("at the site while it was on standby");
+
+    if (d->r.ack.snoozed)
+        text = snooze_describe_utc(out_arena(out), standby_snooze_end_wall_ms(&d->r.ack), text);
     backdate(g, i, d->r.ack.at_wall_ms);
-    incident_add_event(
-        g, i, out,
-        &(struct timeline_event){.at_wall_ms = d->r.ack.at_wall_ms,
-                                 .what = STR("acknowledged"),
-                                 .who = str_from(d->r.ack.by),
-                                 .text = d->r.ack.comment[0] != '\0'
-                                             ? str_from(d->r.ack.comment)
-                                             : STR("at the site while it was on standby"),
-                                 .key = str_from(d->r.ack.id)});
+    incident_add_event(g, i, out,
+                       &(struct timeline_event){.at_wall_ms = d->r.ack.at_wall_ms,
+                                                .what = STR("acknowledged"),
+                                                .who = str_from(d->r.ack.by),
+                                                .text = text,
+                                                .key = str_from(d->r.ack.id)});
 }
 
 /* Adds the notes and the acknowledgement of a standby report to a resolved incident's timeline, as

@@ -2,6 +2,7 @@
 
 #include "common/base/json/json_fields.h"
 #include "common/base/vec.h"
+#include "common/core/escalation/snooze.h"
 #include "common/core/escalation/standby_id.h"
 #include "global/core/config/config.h"
 #include "global/core/incident/ack_coverage.h"
@@ -12,6 +13,7 @@
 #include "global/core/incident/incident_table.h"
 #include "global/core/incident/timeline.h"
 #include "global/core/node/node.h"
+#include "global/core/paging/ack_revoke.h"
 #include "global/core/paging/escalate.h"
 #include "global/core/paging/pages.h"
 #include "global/core/sites/reported_alerts.h"
@@ -201,6 +203,26 @@ int64_t standby_delay_until_mono(const struct global *g, const struct incident *
     return until != TIME_NEVER ? until : 0;
 }
 
+/* Revokes an acknowledgement that had already ended when the edge reported it. The end of the
+ * current snooze also ends the incident's other acknowledgements. */
+static void revoke_ended_ack(struct global *g, struct incident *i, struct ack *a, struct out *out)
+{
+    static const char snooze_ended[] = "the snooze ended while the site was on standby";
+
+    if (a == ack_current_snooze(i)) {
+        incident_revoke_acks(g, i, STR(SNOOZE_ACTOR), snooze_ended, out);
+    } else {
+        a->revoked = true;
+        incident_add_entry_once(
+            g, i, out, "unacknowledged", a->snooze_ms > 0 ? STR(SNOOZE_ACTOR) : STR("ack_timeout"),
+            a->snooze_ms > 0 ? str_from(snooze_ended)
+                             : STR("the acknowledgement timed out while the site was on standby"),
+            str_from(a->id));
+    }
+    if (!incident_has_ack(i) && i->at.step >= 0)
+        escalate_restart(g, i, STR_EMPTY);
+}
+
 /* Adds an acknowledgement from an edge to the incident. It covers the alerts that this edge had
  * reported when it accepted the acknowledgement. Returns NULL if the incident has no room for
  * another acknowledgement. */
@@ -214,6 +236,7 @@ static struct ack *add_standby_ack(struct global *g, struct incident *i,
     if (a == NULL)
         return NULL;
     comment_set(&a->comment, str_from(d->r.ack.comment));
+    a->snooze_ms = d->r.ack.snoozed ? clamp_i64(d->r.ack.timeout_ms, 0, SNOOZE_MAX_MS) : 0;
     a->bounded = true;
     a->lap = i->at.lap;
     stream_cursors_add(&a->known, str_from(d->r.ack.stream), &at);
@@ -224,14 +247,8 @@ static struct ack *add_standby_ack(struct global *g, struct incident *i,
                                          .target = by,
                                          .cause = STR("edge")});
     standby_timeline_add_ack(g, i, d, out);
-    if (d->r.ack.timeout_ms > 0 && node_now(g).mono_ms - d->ack_mono_ms >= d->r.ack.timeout_ms) {
-        a->revoked = true;
-        incident_add_entry_once(g, i, out, "unacknowledged", STR("ack_timeout"),
-                                STR("the acknowledgement timed out while the site was on standby"),
-                                id);
-        if (!incident_has_ack(i) && i->at.step >= 0)
-            escalate_restart(g, i, STR_EMPTY);
-    }
+    if (d->r.ack.timeout_ms > 0 && node_now(g).mono_ms - d->ack_mono_ms >= d->r.ack.timeout_ms)
+        revoke_ended_ack(g, i, a, out);
     return a;
 }
 

@@ -1,8 +1,12 @@
 #include "global/core/webhooks/sms_reply.h"
 
 #include "common/base/ascii_and_encodings.h"
+#include "common/base/text/time_text.h"
 
 #define ID_DIGITS_MIN 6 /* The shortest ID prefix that incident_find accepts. */
+
+static const char *const commands[] = {"1", "ack", "acked", "acknowledge", "acknowledged", NULL};
+static const char *const agreement[] = {"ok", "okay", "yes", NULL};
 
 static bool is_separator(char c)
 {
@@ -62,9 +66,6 @@ static bool may_be_mistyped_id(struct str word)
  * can't" must not acknowledge the incident and stop its pages. */
 bool sms_reply_is_ack(struct str text, struct arena *a, struct str *ret_id)
 {
-    static const char *const commands[] = {"1",           "ack",          "acked",
-                                           "acknowledge", "acknowledged", NULL};
-    static const char *const agreement[] = {"ok", "okay", "yes", NULL};
     static const char *const fillers[] = {"on", "got", "it", "thanks", "thx", NULL};
     struct str all = str_trim(text), rest = str_sub(all, 0, str_find_char(all, '\n'));
     bool agrees = false, commanded = false;
@@ -83,4 +84,82 @@ bool sms_reply_is_ack(struct str text, struct arena *a, struct str *ret_id)
             return commanded && !may_be_mistyped_id(word);
     }
     return agrees || commanded || ret_id->n > 0;
+}
+
+/* ---- snoozes ---- */
+
+/* Parses a duration such as "1h30m", "30min" or "2 hours". If the unit is a separate word, removes
+ * it from *rest. */
+static bool read_duration(struct str word, struct str *rest, struct arena *a, int64_t *ret_ms)
+{
+    static const char *const units[][6] = {{"m", "min", "mins", "minute", "minutes"},
+                                           {"h", "hr", "hrs", "hour", "hours"},
+                                           {"d", "day", "days"}};
+    size_t digits = 0;
+    struct str unit;
+
+    while (digits < word.n && ascii_is_digit(word.p[digits]))
+        digits++;
+    unit = digits < word.n ? str_sub(word, digits, word.n) : next_word(rest);
+    for (size_t n = 0; n < ARRAY_SIZE(units); n++) {
+        if (is_one_of(unit, units[n]))
+            word = arena_fmt(a, STR_FMT "%s", STR_ARG(str_sub(word, 0, digits)), units[n][0]);
+    }
+    return duration_parse(ascii_lower_copy(word, a), ret_ms, NULL) == 0;
+}
+
+/* Parses a time on the 24-hour clock, such as "9:00" or "21:30". */
+static bool read_time_of_day(struct str word, int64_t *ret_ms)
+{
+    size_t colon = str_find_char(word, ':');
+    uint64_t hours, minutes;
+
+    if (colon + 3 != word.n || !str_to_u64(str_sub(word, 0, colon), &hours) ||
+        !str_to_u64(str_sub(word, colon + 1, word.n), &minutes) || hours > 23 || minutes > 59)
+        return false;
+    *ret_ms = (int64_t)hours * MS_PER_H + (int64_t)minutes * MS_PER_MIN;
+    return true;
+}
+
+/* A time needs the word "until", because "snooze 1:30" may be meant as a duration. Unknown words
+ * make the reply invalid, because they may change its meaning, as in "until 9:00 pm". */
+static bool read_snooze_arguments(struct str rest, struct arena *a, struct sms_snooze *ret)
+{
+    size_t ends = 0;
+
+    while (rest.n > 0) {
+        struct str word = next_word(&rest);
+
+        if (word.n == 0 || str_eq_nocase(word, STR("for")))
+            continue;
+        if (is_id(word) && ret->id.n == 0)
+            ret->id = ascii_lower_copy(word, a);
+        else if (str_eq_nocase(word, STR("until"))
+                     ? read_time_of_day(next_word(&rest), &ret->time_of_day_ms)
+                     : read_duration(word, &rest, a, &ret->duration_ms))
+            ends++;
+        else
+            return false;
+    }
+    return ends == 1;
+}
+
+bool sms_reply_is_snooze(struct str text, struct arena *a, struct sms_snooze *ret)
+{
+    struct str all = str_trim(text), rest = str_sub(all, 0, str_find_char(all, '\n'));
+
+    *ret = (struct sms_snooze){.duration_ms = -1, .time_of_day_ms = -1, .id = STR_EMPTY};
+    while (rest.n > 0) {
+        struct str word = next_word(&rest);
+
+        if (str_eq_nocase(word, STR("snooze"))) {
+            ret->valid = read_snooze_arguments(rest, a, ret);
+            return true;
+        }
+        if (is_id(word) && ret->id.n == 0)
+            ret->id = ascii_lower_copy(word, a);
+        else if (!is_one_of(word, commands) && !is_one_of(word, agreement))
+            break;
+    }
+    return false;
 }

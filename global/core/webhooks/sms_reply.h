@@ -7,3 +7,15 @@
  * or "4f1c0a9b". Only the first line is read, because a signature may follow. Sets *ret_id to the
  * incident ID in lowercase, or to "" if the text has no ID. */
 bool sms_reply_is_ack(struct str text, struct arena *a, struct str *ret_id);
+
+struct sms_snooze {
+    bool valid;             /* The reply has exactly one duration or time, and no unknown words. */
+    int64_t duration_ms;    /* -1 if the reply has no duration. */
+    int64_t time_of_day_ms; /* Time since midnight, or -1 if the reply has no time. */
+    struct str id;          /* The incident ID in lowercase, or "". */
+};
+
+/* Returns whether the text asks for a snooze, such as "snooze 2h", "Snooze for 30 min", "snooze
+ * until 9:00" or "snooze 4f1c0a9b 1d". Call it before sms_reply_is_ack, which accepts "ack, snooze
+ * 2h" as a plain acknowledgement. */
+bool sms_reply_is_snooze(struct str text, struct arena *a, struct sms_snooze *ret);

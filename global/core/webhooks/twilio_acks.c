@@ -4,13 +4,16 @@
 #include "common/base/hash.h"
 #include "common/base/vec.h"
 #include "common/core/api/http_params.h"
+#include "common/core/escalation/snooze.h"
 #include "common/core/integrations/phone_number.h"
 #include "common/core/integrations/services/registry.h"
 #include "common/core/integrations/services/twilio.h"
 #include "common/core/integrations/services/twiml.h"
 #include "common/core/receivers/receivers_load.h"
 #include "global/core/config/config.h"
+#include "global/core/config/local_time.h"
 #include "global/core/config/people.h"
+#include "global/core/incident/ack_list.h"
 #include "global/core/incident/incident.h"
 #include "global/core/incident/incident_table.h"
 #include "global/core/incident/timeline_mirror.h"
@@ -21,6 +24,7 @@
 #include "global/core/paging/contact_validation.h"
 #include "global/core/paging/deliveries.h"
 #include "global/core/paging/followups.h"
+#include "global/core/paging/page_content.h"
 #include "global/core/paging/pages.h"
 #include "global/core/paging/phone_events_mirror.h"
 #include "global/core/paging/phone_opt_outs.h"
@@ -78,6 +82,7 @@ struct twilio_request {
     struct http_params form;
     /* Twilio's ID of the call or message. It stays the same when Twilio retries the request. */
     struct str sid;
+    int64_t snooze_ms; /* The duration that a text message asks to snooze for, or 0. */
 };
 
 /* ---- TwiML responses ---- */
@@ -142,7 +147,9 @@ static void finish_request(struct global *g, const struct twilio_request *a,
 static void reply_ack_outcome(struct global *g, uint64_t request_id, bool call,
                               const struct incident *i, enum write_outcome outcome, struct out *out)
 {
-    const char *more = "";
+    const struct ack *snooze =
+        i != NULL && outcome != WRITE_NOT_STORED ? ack_current_snooze(i) : NULL;
+    const char *more = "", *snoozed = "";
 
     if (outcome == WRITE_NOT_STORED)
         more = " Your acknowledgement could not be saved. Try again or use the web interface.";
@@ -151,10 +158,17 @@ static void reply_ack_outcome(struct global *g, uint64_t request_id, bool call,
         more = " One of the sites has not confirmed this yet, so you may still be paged.";
     else if (outcome == WRITE_IN_TRANSIT)
         more = " This is still being synchronized, so you may receive one more page.";
+    if (snooze != NULL) {
+        const struct person *by = global_config_find_user(node_config(g), str_from(snooze->user));
+
+        snoozed = arena_fmt(out_arena(out), " Snoozed until " STR_FMT ".",
+                            STR_ARG(snooze_end_text(g, snooze, by, out_arena(out))))
+                      .p;
+    }
     reply_text(g, request_id, call,
-               arena_fmt(out_arena(out), "%s: %s.%s",
+               arena_fmt(out_arena(out), "%s: %s.%s%s",
                          outcome == WRITE_NOT_STORED ? "Not acknowledged" : "Acknowledged",
-                         i != NULL ? i->title : "the incident", more),
+                         i != NULL ? i->title : "the incident", snoozed, more),
                out);
 }
 
@@ -226,6 +240,7 @@ static void reply_to_duplicate(struct global *g, const struct twilio_request *a,
                      a->call ? reply_call_outcome : reply_message_outcome);
 }
 
+/* Acknowledges the incident, or snoozes it if a->snooze_ms is set. */
 static void acknowledge(struct global *g, const struct twilio_request *a, struct incident *i,
                         struct str user, struct out *out)
 {
@@ -238,7 +253,7 @@ static void acknowledge(struct global *g, const struct twilio_request *a, struct
             g, a, PHONE_NOTHING_TO_ACK,
             arena_fmt(out_arena(out), "%s is already resolved. No action is needed.", i->title),
             out);
-    } else if (incident_acked(i) && !responders_await_user(i, user)) {
+    } else if (a->snooze_ms == 0 && incident_acked(i) && !responders_await_user(i, user)) {
         finish_request(
             g, a, PHONE_NOTHING_TO_ACK,
             arena_fmt(out_arena(out), "%s was already acknowledged by %s.", i->title, who), out);
@@ -248,11 +263,14 @@ static void acknowledge(struct global *g, const struct twilio_request *a, struct
         (void)global_txn(g, out);
         reply_ack_outcome(g, a->request_id, a->call, i, WRITE_NOT_STORED, out);
     } else {
+        struct str comment = arena_fmt(out_arena(out), "via %s " STR_FMT,
+                                       a->call ? "phone call" : "text message", STR_ARG(a->sid));
+
         node_twilio_acks(g)->counts[PHONE_ACKED]++;
-        incident_acknowledge(g, i, user,
-                             arena_fmt(out_arena(out), "via %s " STR_FMT,
-                                       a->call ? "phone call" : "text message", STR_ARG(a->sid)),
-                             out);
+        if (a->snooze_ms > 0)
+            incident_snooze(g, i, user, comment, a->snooze_ms, out);
+        else
+            incident_acknowledge(g, i, user, comment, out);
         ack_answer_later(g, a->request_id, i, user,
                          a->call ? reply_call_outcome : reply_message_outcome);
     }
@@ -569,6 +587,75 @@ static void offer_others(struct global *g, const struct twilio_request *a,
         out);
 }
 
+/* Returns the duration of the snooze that `user` asks for. A time of day means its next occurrence
+ * in the user's time zone. */
+static int64_t snooze_duration_ms(const struct global *g, const struct sms_snooze *s,
+                                  struct str user)
+{
+    const struct person *p = global_config_find_user(node_config(g), user);
+    int64_t now_ms = node_now(g).wall_ms, local_now_ms, local_ms;
+    struct display_zone zone = display_zone_at(g, p, now_ms);
+
+    if (s->time_of_day_ms < 0)
+        return s->duration_ms;
+    local_now_ms = now_ms + zone.offset_s * MS_PER_S;
+    local_ms = local_now_ms - local_now_ms % MS_PER_DAY + s->time_of_day_ms;
+    if (local_ms <= local_now_ms)
+        local_ms += MS_PER_DAY;
+    if (zone.abbreviation.n == 0)
+        return local_ms - now_ms;
+    return zone_instant_of_local(display_zone_name(g, p), local_ms,
+                                 zones_of_templates(&node_context(g)->zones)) -
+           now_ms;
+}
+
+static void snooze_incident(struct global *g, const struct twilio_request *a,
+                            const struct sms_snooze *s, struct incident *i, struct str user,
+                            struct out *out)
+{
+    struct twilio_request request = *a;
+    struct err err;
+
+    request.snooze_ms = snooze_duration_ms(g, s, user);
+    if (snooze_check_duration(request.snooze_ms, &err) < 0 ||
+        incident_check_snooze_support(g, i, &err) < 0)
+        finish_request(g, a, PHONE_NOTHING_TO_ACK,
+                       arena_fmt(out_arena(out), "Nothing was snoozed: %s.", err.text), out);
+    else
+        acknowledge(g, &request, i, user, out);
+}
+
+/* Handles a request for a snooze. Unlike an acknowledgement, it can also refer to an incident that
+ * is already acknowledged. */
+static void handle_snooze(struct global *g, const struct twilio_request *a,
+                          const struct recipients *c, const struct sms_snooze *s, struct out *out)
+{
+    struct arena *arena = out_arena(out);
+    struct candidates open = {.list = BUF_EMPTY};
+
+    for (struct incident *i = incident_last(g); i != NULL; i = incident_prev(i)) {
+        if (!i->resolved && str_starts(incident_id(i), s->id) && paged_as(i, c).n > 0)
+            add_candidate(&open, i);
+    }
+    if (open.n == 0)
+        finish_request(
+            g, a, PHONE_NOTHING_TO_ACK,
+            s->id.n > 0 ? STR("Nothing was snoozed because you have no open incident with this ID.")
+                        : STR("You have no open incidents to snooze."),
+            out);
+    else if (open.n == 1 && (s->id.n > 0 || (was_texted(g, open.last, c, arena) &&
+                                             !is_reply_ambiguous(g, open.last, c, arena))))
+        snooze_incident(g, a, s, open.last, arena_str(arena, paged_as(open.last, c)), out);
+    else
+        finish_request(g, a, PHONE_UNCLEAR,
+                       arena_fmt(arena,
+                                 "Nothing was snoozed. Include the incident's ID in your reply, "
+                                 "for example: snooze %.*s 2h" STR_FMT,
+                                 ID_DIGITS_SHOWN, open.last->id, STR_ARG(buf_str(&open.list))),
+                       out);
+    buf_clear(&open.list);
+}
+
 /* Returns whether the message is an opt-out keyword such as STOP. Twilio confirms the opt-out
  * itself, and rejects all messages to the number (error 21610) until the person replies START. For
  * keywords in other languages, Twilio reports the meaning in OptOutType. See
@@ -667,6 +754,7 @@ static void handle_text_message(struct global *g, const struct twilio_request *a
     struct str number = phone_number(http_param_get(&a->form, "From"), arena);
     struct recipients c = find_recipients(g, number, arena);
     struct choice choice = {.meant.list = BUF_EMPTY, .others.list = BUF_EMPTY};
+    struct sms_snooze snooze;
     struct str id;
 
     if (opts_out(a)) {
@@ -685,6 +773,16 @@ static void handle_text_message(struct global *g, const struct twilio_request *a
     if (c.n == 0) {
         reply_hint(g, a, number, PHONE_UNKNOWN,
                    STR("This phone number is not registered to receive pages."), out);
+        return;
+    }
+    if (sms_reply_is_snooze(http_param_get(&a->form, "Body"), arena, &snooze)) {
+        if (!snooze.valid)
+            finish_request(g, a, PHONE_UNCLEAR,
+                           STR("Nothing was snoozed. Reply with a duration or a time, for example: "
+                               "snooze 2h, or snooze until 09:00"),
+                           out);
+        else if (!reject_if_replayed(g, a, out))
+            handle_snooze(g, a, &c, &snooze, out);
         return;
     }
     if (!sms_reply_is_ack(http_param_get(&a->form, "Body"), arena, &id)) {

@@ -13,9 +13,27 @@ static const struct esc_action *ended_by(const struct esc_incident *i, const str
     return NULL;
 }
 
+static int64_t duration_ms(const struct esc_incident *i, const struct esc_action *ack)
+{
+    return ack->snooze_ms > 0 ? ack->snooze_ms : i->plan->ack_timeout_ms;
+}
+
 static int64_t times_out_at(const struct esc_incident *i, const struct esc_action *ack)
 {
-    return i->plan->ack_timeout_ms > 0 ? ack->asked_at + i->plan->ack_timeout_ms : ESC_NEVER;
+    return duration_ms(i, ack) > 0 ? ack->asked_at + duration_ms(i, ack) : ESC_NEVER;
+}
+
+/* Returns the earliest time at which the acknowledgement can time out, or end with a later snooze.
+ */
+static int64_t earliest_end_at(const struct esc_incident *i, const struct esc_action *ack)
+{
+    int64_t at = times_out_at(i, ack);
+
+    VEC_EACH (&i->actions, const struct esc_action, a) {
+        if (a->snooze_ms > 0 && esc_may_apply(a, ESC_ACK) && a->asked_at >= ack->asked_at)
+            at = min_i64(at, times_out_at(i, a));
+    }
+    return at;
 }
 
 static void check_quiet(const struct esc_incident *i, const struct esc_action *ack, int64_t until)
@@ -73,6 +91,8 @@ static void mark_restart(const struct esc_incident *i, const struct esc_action *
     const struct esc_step *first = &i->plan->versions[0].policies[ESC_OWNER].steps[0];
 
     history_mark(i->s, unack != NULL ? MARK_ESC_UNACK : MARK_ESC_TIMEOUT);
+    if (unack == NULL && ack->snooze_ms > 0)
+        history_mark(i->s, MARK_ESC_SNOOZE);
     if (step > 0)
         history_mark(i->s, MARK_ESC_UNACK_SKIPS);
     if (esc_final_step(i, ack->asked_at - 1) != NULL)
@@ -92,7 +112,7 @@ static void check_restart(const struct esc_incident *i, const struct esc_action 
 {
     const struct esc_action *cause = unack != NULL ? unack : ack;
     int64_t from = (unack != NULL ? unack->asked_at : times_out_at(i, ack)) - ESC_SLACK_MS;
-    int64_t due = unack != NULL ? unack->answered_at : ack->answered_at + i->plan->ack_timeout_ms;
+    int64_t due = unack != NULL ? unack->answered_at : ack->answered_at + duration_ms(i, ack);
     int64_t deadline = esc_deadline(i, ESC_POLICY, cause->node, cause->answered_at, due);
     const struct esc_step *step;
     int k;
@@ -121,11 +141,11 @@ static void check_ack(const struct esc_incident *i, const struct esc_action *ack
     int64_t timeout = times_out_at(i, ack), asked = end != NULL ? end->asked_at : ESC_NEVER;
 
     history_mark(i->s, (i->edges & BIT(ack->node)) != 0 ? MARK_ESC_EDGE_ACK : MARK_ESC_ACK);
-    check_quiet(i, ack, min_i64(asked, timeout - ESC_SLACK_MS));
+    check_quiet(i, ack, min_i64(asked, earliest_end_at(i, ack) - ESC_SLACK_MS));
     if (timeout < asked)
         check_restart(i, ack, NULL);
     else if (end != NULL && end->verb == ESC_UNACK && esc_accepted(end) &&
-             asked + ESC_SLACK_MS < timeout &&
+             asked + ESC_SLACK_MS < earliest_end_at(i, ack) &&
              esc_known_at(i, ack->node, ack->answered_at, BIT(end->node)) <= asked)
         check_restart(i, ack, end);
 }

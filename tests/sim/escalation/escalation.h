@@ -135,6 +135,7 @@ struct esc_action {
     enum esc_verb verb;
     int alert, node, user;
     struct esc_target target; /* The requested responder. */
+    int64_t snooze_ms;        /* The duration of an ESC_ACK that is a snooze, or 0. */
     int64_t asked_at, answered_at;
     int status;           /* HTTP status, or 0 if no response arrived. */
     int64_t next_step_at; /* The time of the next step in the response to ESC_SHOW, or ESC_NEVER. */

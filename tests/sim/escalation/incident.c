@@ -17,13 +17,32 @@ static bool knows_timeout(const struct esc_incident *i, const struct esc_action 
     return false;
 }
 
+/* Returns when the acknowledgement ends at the latest if no user ends it. A later snooze extends
+ * it, and a plain acknowledgement may also inherit the end of an earlier snooze. */
+static int64_t own_end_at(const struct esc_incident *i, const struct esc_action *ack, int node)
+{
+    int64_t at = ack->answered_at + (ack->snooze_ms > 0 ? ack->snooze_ms : i->plan->ack_timeout_ms);
+
+    if (ack->snooze_ms == 0 && (i->plan->ack_timeout_ms == 0 || !knows_timeout(i, ack, node)))
+        return ESC_NEVER;
+    VEC_EACH (&i->actions, const struct esc_action, a) {
+        if (a->snooze_ms > 0 && esc_may_apply(a, ESC_ACK) && a->asked_at <= at &&
+            (ack->snooze_ms == 0 || a->asked_at > ack->asked_at))
+            at = max_i64(at, a->answered_at + a->snooze_ms);
+    }
+    return min_i64(ESC_NEVER, at);
+}
+
 static int64_t ack_ended_at(const struct esc_incident *i, const struct esc_action *ack, int node)
 {
-    int64_t at = ESC_NEVER;
+    int64_t at = own_end_at(i, ack, node);
 
-    if (i->plan->ack_timeout_ms > 0 && knows_timeout(i, ack, node))
-        at = min_i64(at, ack->answered_at + i->plan->ack_timeout_ms);
     VEC_EACH (&i->actions, const struct esc_action, a) {
+        /* The end of a later snooze also ends this acknowledgement. */
+        if (a->snooze_ms > 0 && esc_accepted(a) && a->asked_at > ack->answered_at &&
+            esc_known_at(i, ack->node, ack->answered_at, BIT(a->node)) <= a->asked_at)
+            at = min_i64(at, max_i64(a->answered_at + a->snooze_ms,
+                                     esc_known_at(i, a->node, a->answered_at, BIT(node))));
         if ((a->verb == ESC_UNACK || a->verb == ESC_ESCALATE) && esc_accepted(a) &&
             a->asked_at > ack->answered_at && a->asked_at < at &&
             esc_known_at(i, ack->node, ack->answered_at, BIT(a->node)) <= a->asked_at)

@@ -1,4 +1,5 @@
-/* Simulates users who acknowledge, unacknowledge, escalate, add responders and view incidents. */
+/* Simulates users who acknowledge, snooze, unacknowledge, escalate, add responders and view
+ * incidents. */
 #include "tests/sim/escalation/escalation.h"
 
 #include "common/base/json/json.h"
@@ -60,8 +61,12 @@ static void act(struct sim *s, unsigned nodes, const char *incident, struct esc_
     if (node < 0)
         return;
     (void)snprintf(path, sizeof(path), "/api/v1/incidents/%s%s%s", incident, show ? "" : "/",
-                   show ? "" : verbs[a.verb]);
-    if (a.verb == ESC_ADD_RESPONDER && a.target.kind == ESC_TO_USER)
+                   show              ? ""
+                   : a.snooze_ms > 0 ? "snooze"
+                                     : verbs[a.verb]);
+    if (a.snooze_ms > 0)
+        (void)snprintf(body, sizeof(body), "{\"duration\":\"%lds\"}", a.snooze_ms / MS_PER_S);
+    else if (a.verb == ESC_ADD_RESPONDER && a.target.kind == ESC_TO_USER)
         (void)snprintf(body, sizeof(body), "{\"user\":\"%s\"}", esc_user_names[a.target.index]);
     else if (a.verb == ESC_ADD_RESPONDER && a.target.kind == ESC_TO_SCHEDULE)
         (void)snprintf(body, sizeof(body), "{\"schedule\":\"%s\"}",
@@ -74,14 +79,23 @@ static void act(struct sim *s, unsigned nodes, const char *incident, struct esc_
 
 /* ---- Reacting to a page ---- */
 
-/* Acknowledges a page, usually at the node that sent it. */
+static int64_t draw_snooze_ms(struct rand *r)
+{
+    return rand_between(r, 40, 600) * MS_PER_S;
+}
+
+/* Acknowledges or snoozes a page, usually at the node that sent it. */
 static void on_ack(struct sim *s, struct sim_event *e)
 {
     const struct esc_page *p = &s->escalation->pages.v[e->a];
     unsigned tier = p->user < 0 ? esc_edges(s, s->alerts.v[p->alert].site) : esc_globals(s);
+    int64_t snooze_ms = rand_chance(&s->rand.human, 2500) ? draw_snooze_ms(&s->rand.human) : 0;
 
     act(s, rand_chance(&s->rand.human, 5000) ? BIT(p->node) : tier, p->incident,
-        (struct esc_action){.verb = ESC_ACK, .alert = p->alert, .user = p->user < 0 ? 0 : p->user});
+        (struct esc_action){.verb = ESC_ACK,
+                            .alert = p->alert,
+                            .user = p->user < 0 ? 0 : p->user,
+                            .snooze_ms = snooze_ms});
 }
 
 void esc_user_reads(struct sim *s, size_t page)
@@ -134,6 +148,9 @@ static void work_on(struct sim *s, int alert, const char *incident)
     if (last != NULL && last->verb == ESC_ACK && rand_chance(r, 3000)) {
         a.verb = ESC_UNACK;
         a.user = rand_chance(r, 7000) ? last->user : a.user;
+    } else if (last != NULL && last->verb == ESC_ACK && rand_chance(r, 1000)) {
+        a.verb = ESC_ACK;
+        a.snooze_ms = draw_snooze_ms(r);
     } else if (rand_chance(r, 1200)) {
         a.verb = ESC_ESCALATE;
     } else if (rand_chance(r, 1500)) {

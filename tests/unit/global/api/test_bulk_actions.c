@@ -116,7 +116,7 @@ static void invalid_or_oversized_requests_are_rejected(void **state)
     } cases[] = {
         {"", 400, ""},
         {"{\"act\":\"ack\"}", 400, "no incidents were selected"},
-        {"{\"act\":\"drop\",\"site\":\"fra1\"}", 400, "must be one of ack, unack"},
+        {"{\"act\":\"drop\",\"site\":\"fra1\"}", 400, "must be one of ack, snooze, unack"},
         {"{\"act\":\"ack\",\"site\":\"fra1\",\"most\":501}", 400, "from 1 to 500"},
         {"{\"act\":\"ack\",\"matchers\":[\"a=~\\\"(\\\"\"]}", 400, ""},
         {"{\"act\":\"ack\",\"matchers\":[5]}", 400, "each matcher must be a string"},

@@ -72,6 +72,79 @@ static void common_replies_are_understood(void **state)
     }
 }
 
+static void snooze_replies_are_understood(void **state)
+{
+    static const struct {
+        const char *text;
+        int64_t duration_min, time_min;
+        const char *id;
+    } valid[] = {
+        {"snooze 2h", 120, -1, ""},
+        {"Snooze for 30 min.", 30, -1, ""},
+        {"SNOOZE 1H30M\nSent from my phone", 90, -1, ""},
+        {"Ack, snooze 2hours", 120, -1, ""},
+        {"snooze 4F1C0A9B 1d", 1440, -1, "4f1c0a9b"},
+        {"4f1c0a9b snooze 1 day", 1440, -1, "4f1c0a9b"},
+        {"snooze until 9:05 4f1c0a9b", -1, 545, "4f1c0a9b"},
+    };
+    static const char *const invalid[] = {"snooze",
+                                          "ack snooze",
+                                          "snooze 30",
+                                          "snooze 1:30",
+                                          "snooze 1.5h",
+                                          "snooze -1h",
+                                          "snooze 2h 4f1c",
+                                          "snooze 1h 2h",
+                                          "snooze until 24:00",
+                                          "snooze until 9:00 pm",
+                                          "snooze until"};
+    struct arena *a CLEARED_ARENA = arena_new(0);
+    struct sms_snooze s;
+
+    (void)state;
+    for (size_t n = 0; n < ARRAY_SIZE(valid); n++) {
+        if (!sms_reply_is_snooze(str_from(valid[n].text), a, &s) || !s.valid)
+            fail_msg("misread: %s", valid[n].text);
+        assert_int_equal(s.duration_ms, max_i64(-1, valid[n].duration_min * MS_PER_MIN));
+        assert_int_equal(s.time_of_day_ms, max_i64(-1, valid[n].time_min * MS_PER_MIN));
+        assert_str_eq(s.id, valid[n].id);
+    }
+    for (size_t n = 0; n < ARRAY_SIZE(invalid); n++) {
+        if (!sms_reply_is_snooze(str_from(invalid[n]), a, &s) || s.valid)
+            fail_msg("misread: %s", invalid[n]);
+    }
+    assert_false(sms_reply_is_snooze(STR("do not snooze 2h"), a, &s));
+}
+
+/* The test starts at 22:13 UTC. */
+static void a_reply_snoozes_the_incident(void **state)
+{
+    char text[40];
+    struct world w;
+
+    (void)state;
+    setup(&w, CONFIG("{receiver: sms}"));
+    assert_answer(&w, TEXT(&w, ANN, SM("1"), "snooze 2h"), 200,
+                  "Nothing was snoozed: edge e1 at fra1");
+    (void)world_heartbeat(&w, fra_e1, UUID_A, 0, ",\"snooze\":true");
+    assert_answer(&w, TEXT(&w, ANN, SM("2"), "ack, snooze"), 200, "Reply with a duration");
+    assert_answer(&w, TEXT(&w, ANN, SM("3"), "snooze 1y"), 200, "maximum 7 days");
+    assert_false(incident_acked(newest(&w)));
+    for (int retry = 0; retry < 2; retry++)
+        assert_answer(&w, TEXT(&w, ANN, SM("4"), "snooze 2h"), 200,
+                      "Acknowledged: A. Snoozed until 2023-11-15 00:13 UTC.");
+    assert_int_equal(newest(&w)->acks.n, 1);
+    assert_answer(&w, TEXT(&w, ANN, SM("5"), "snooze until 9:00"), 200, "2023-11-15 09:00 UTC");
+
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 2, .fp = 2, .episode = 2, .name = "B");
+    deliver_all(&w);
+    assert_answer(&w, TEXT(&w, ANN, SM("6"), "snooze 1h"), 200, "ID in your reply");
+    assert_false(incident_acked(newest(&w)));
+    (void)snprintf(text, sizeof(text), "snooze %.8s 1h", newest(&w)->id);
+    assert_answer(&w, TEXT(&w, ANN, SM("7"), text), 200, "B. Snoozed until 2023-11-14 23:13 UTC");
+    world_clear(&w);
+}
+
 static void yes_acknowledges_even_if_twilio_calls_it_a_keyword(void **state)
 {
     struct world w;
@@ -262,6 +335,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(common_replies_are_understood),
+        cmocka_unit_test(snooze_replies_are_understood),
+        cmocka_unit_test(a_reply_snoozes_the_incident),
         cmocka_unit_test(yes_acknowledges_even_if_twilio_calls_it_a_keyword),
         cmocka_unit_test(a_reply_does_not_apply_to_an_undelivered_message),
         cmocka_unit_test(a_reply_does_not_apply_to_other_methods_or_phones),

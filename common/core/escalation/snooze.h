@@ -1,0 +1,31 @@
+/* A snooze is an acknowledgement with its own end. This module parses snooze requests and describes
+ * snoozes, for both tiers and for tocsinctl.
+ *
+ * Both tiers apply the same rules:
+ *   - The end of the newest snooze replaces the policy's ack_timeout.
+ *   - A plain acknowledgement before that end does not move it.
+ *   - At that end, all acknowledgements that were given before it end too. */
+#pragma once
+
+#include "common/base/arena.h"
+#include "common/base/err.h"
+#include "common/base/json/json.h"
+
+#define SNOOZE_MAX_MS (7 * MS_PER_DAY)
+/* Shown in place of a user when the end of a snooze unacknowledges an incident. */
+#define SNOOZE_ACTOR "snooze"
+
+/* Checks the duration of a new snooze. */
+MUST_CHECK int snooze_check_duration(int64_t ms, struct err *err);
+/* Parses a request body that has either `duration` or `until`, and stores the snooze's duration
+ * from `now_wall_ms` in *ret_ms. */
+MUST_CHECK int snooze_parse_request(struct str body, int64_t now_wall_ms, int64_t *ret_ms,
+                                    struct err *err);
+
+/* Formats the end of a snooze, such as "2026-01-05 09:00 CET". `zone` is the abbreviation of the
+ * zone that is `offset_s` east of UTC, or "" for UTC. */
+struct str snooze_format_end(struct arena *a, int64_t wall_ms, int offset_s, struct str zone);
+/* Returns the text for timelines and notifications, such as "snoozed until END (COMMENT)". */
+struct str snooze_describe(struct arena *a, struct str end, struct str comment);
+/* Like snooze_describe, with the end in UTC. */
+struct str snooze_describe_utc(struct arena *a, int64_t end_wall_ms, struct str comment);
