@@ -11,7 +11,8 @@ import { timeDistance, when } from "./times.js";
  * @typedef {{site: string, state: string, duty_holder: string, streams: Stream[]}} Site
  * @typedef {{state: string, matchers: string, comment: string, starts_at: string, ends_at: string, teams?: string[]}} Work
  * @typedef {{name: string, parent?: string, owns?: unknown, escalation_policy?: string, roles?: Record<string, string>}} Team
- * @typedef {{team: string, role: string, schedule?: string, receiver?: string, user?: string, planned?: string, until?: string, warning?: string}} Duty
+ * @typedef {{team: string, role: string, schedule?: string, receiver?: string, users?: string[], replaced?: string[],
+ *   intended_gap?: boolean, until?: string, warning?: string}} Duty
  */
 
 /**
@@ -72,9 +73,9 @@ export async function sites() {
  * @returns {HTMLElement}
  */
 function duty(d) {
-  const who = d.receiver || d.user;
+  const who = d.receiver || d.users?.join(", ") || (d.intended_gap ? "no one on call (intended)" : "");
   const line = element("span", { class: who ? "who" : "who triggered" }, `${d.role}: `, element("strong", {}, who || "no one on call"));
-  if (d.planned && d.planned !== d.user) line.append(` (covering for ${d.planned})`);
+  if (d.replaced) line.append(` (covering for ${d.replaced.join(", ")})`);
   if (d.until) line.append(" until ", when(d.until));
   if (d.schedule) line.append(" · ", element("a", { href: `#/schedules/${encodeURIComponent(d.schedule)}` }, `schedule: ${d.schedule}`));
   if (d.warning) line.append(" · ", element("span", { class: "triggered" }, d.warning));

@@ -4,7 +4,8 @@ import { callApi, element } from "./page.js";
 import { timeDistance, when } from "./times.js";
 
 /**
- * @typedef {{from: string, until: string, user: string, planned?: string}} Shift
+ * @typedef {{users?: string[], replaced?: string[], intended_gap?: boolean}} OnCall
+ * @typedef {OnCall & {from: string, until: string}} Shift
  * @typedef {{id: string, user: string, instead_of: string, swap: boolean, from: string, until: string, by: string, comment: string,
  *   cancelled: boolean}} Override
  */
@@ -12,16 +13,34 @@ import { timeDistance, when } from "./times.js";
 const DAYS = 35, DAY_MS = 86400e3;
 const LENGTHS = ["2h", "8h", "1d", "1w"];
 
+/**
+ * Returns the names of the people on call.
+ * @param {OnCall | undefined} s
+ * @returns {string}
+ */
+function names(s) {
+  return s?.users?.join(", ") || (s?.intended_gap ? "no one (intended)" : "no one");
+}
+
+/**
+ * Returns whether no one is on call although someone should be.
+ * @param {OnCall | undefined} s
+ * @returns {boolean}
+ */
+function isGap(s) {
+  return !s?.users?.length && !s?.intended_gap;
+}
+
 /** @returns {Promise<Node[]>} */
 export async function schedules() {
-  /** @type {{schedules: {name: string, time_zone?: string, user?: string, until?: string}[]}} */
+  /** @type {{schedules: (OnCall & {name: string, time_zone?: string, until?: string})[]}} */
   const { schedules: all } = await callApi("api/v1/schedules");
   document.title = "Schedules";
   return [
     element("h1", {}, all.length ? "Schedules" : "No schedules"),
-    ...(all.length ? [element("ul", { class: "plain list" }, ...all.map(s => element("li", { class: s.user ? "item" : "item critical", "data-key": s.name },
+    ...(all.length ? [element("ul", { class: "plain list" }, ...all.map(s => element("li", { class: isGap(s) ? "item critical" : "item", "data-key": s.name },
       element("div", { class: "line" }, element("a", { class: "name", href: `#/schedules/${encodeURIComponent(s.name)}` }, s.name),
-        element("span", { class: "who" }, "On call: ", element("strong", {}, s.user || "no one")),
+        element("span", { class: "who" }, "On call: ", element("strong", {}, names(s))),
         ...(s.until ? [element("span", { class: "soft" }, "until ", when(s.until))] : []),
         element("span", { class: "age" }, s.time_zone || "UTC")))))]
       : [element("p", { class: "card empty" }, "To create an on-call schedule, add it to the schedules section of global.yml.")]),
@@ -43,7 +62,7 @@ function date(now, timeZone) {
 }
 
 /**
- * Renders one calendar day, with the user on call at its start and the time of each handoff. All times are strings in
+ * Renders one calendar day, with the users on call at its start and the time of each handoff. All times are strings in
  * the schedule's time zone.
  * @param {string} day
  * @param {string} today
@@ -52,12 +71,12 @@ function date(now, timeZone) {
  */
 function cell(day, today, shifts) {
   const on = shifts.filter(s => s.from.slice(0, 10) <= day && (s.until || "9999").slice(0, 16) > `${day}T00:00`);
-  const changed = on.some(s => s.planned && s.planned !== s.user), noon = new Date(`${day}T12:00:00`);
+  const changed = on.some(s => s.replaced), noon = new Date(`${day}T12:00:00`);
   return element("li", { class: `day${changed ? " changed" : ""}${day === today ? " today" : ""}${day < today ? " past" : ""}` },
     element("div", { class: "soft" }, noon.toLocaleDateString(undefined, { day: "numeric", ...(day.endsWith("-01") ? { month: "short" } : {}) })),
     ...on.map(s => {
-      const who = s.user || "no one", hour = s.from.slice(0, 10) === day && s.from.slice(11, 16) !== "00:00" ? `${s.from.slice(11, 16)} ` : "";
-      return element("div", { class: s.user ? "" : "triggered", title: hour + who }, element("span", { class: "hour" }, hour), who);
+      const who = names(s), hour = s.from.slice(0, 10) === day && s.from.slice(11, 16) !== "00:00" ? `${s.from.slice(11, 16)} ` : "";
+      return element("div", { class: isGap(s) ? "triggered" : s.intended_gap ? "soft" : "", title: hour + who }, element("span", { class: "hour" }, hour), who);
     }));
 }
 
@@ -119,12 +138,12 @@ export async function schedule(name, act) {
   document.title = name;
   return [
     element("h1", {}, name),
-    element("p", { "data-news": `On call now: ${on?.user || "no one"}` }, "On call now: ", element("strong", { class: on?.user ? "" : "triggered" }, on?.user || "no one"),
-      ...(on?.until && next ? [" until ", when(on.until), ` (in ${timeDistance(on.until)}), then `, element("strong", {}, next.user || "no one")] : [])),
+    element("p", { "data-news": `On call now: ${names(on)}` }, "On call now: ", element("strong", { class: isGap(on) ? "triggered" : "" }, names(on)),
+      ...(on?.until && next ? [" until ", when(on.until), ` (in ${timeDistance(on.until)}), then `, element("strong", {}, names(next))] : [])),
     element("ul", { class: "plain month" }, ...days.slice(0, 7).map(day => element("li", { class: "weekday" },
       new Date(`${day}T12:00:00`).toLocaleDateString(undefined, { weekday: "short" }))), ...days.map(day => cell(day, today, s.shifts))),
     element("p", { class: "soft" }, `Calendar and override times are in ${s.time_zone || "UTC"}.`),
     ...(changes.length ? [element("h2", {}, "Overrides"), element("ul", { class: "plain list" }, ...changes.map(o => overrideRow(o, act)))] : []),
-    element("h2", {}, "New override"), overrideForm(name, [...new Set(s.shifts.flatMap(one => [one.user, one.planned || ""]))].filter(Boolean).sort(), act),
+    element("h2", {}, "New override"), overrideForm(name, [...new Set(s.shifts.flatMap(one => [...one.users ?? [], ...one.replaced ?? []]))].sort(), act),
   ];
 }

@@ -4,9 +4,9 @@
  *     schedule_probe GLOBAL.YML OVERRIDES FROM TO
  *
  * The output has one line "SCHEDULE FROM UNTIL USER" per shift, where USER is "-" if no user is on
- * call, and a list separated by commas if several are. Each line of the OVERRIDES file has the form
- * "FROM TO USER INSTEAD SWAP". INSTEAD is the user to replace, or "-" for any user, and SWAP is 1
- * or 0. */
+ * call, and a list separated by commas if several are. In an intended gap, USER is "intended". Each
+ * line of the OVERRIDES file has the form "FROM TO USER INSTEAD SWAP". INSTEAD is the user to
+ * replace, or "-" for any user, and SWAP is 1 or 0. */
 #include "common/io/sys/files.h"
 #include "common/io/sys/zoneinfo.h"
 #include "global/core/config/config.h"
@@ -79,7 +79,7 @@ static void print_shifts(const struct schedule *s, struct schedule_overrides o, 
         (void)printf(STR_FMT " %lld %lld ", STR_ARG(s->name), (long long)from, (long long)until);
         for (size_t i = 0; i < shift.people.n; i++)
             (void)printf("%s" STR_FMT, i > 0 ? "," : "", STR_ARG(shift.people.v[i]->user.name));
-        (void)puts(shift.people.n > 0 ? "" : "-");
+        (void)puts(shift.people.n > 0 ? "" : shift.intended_gap ? "intended" : "-");
         from = until;
     }
 }

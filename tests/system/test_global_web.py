@@ -14,8 +14,9 @@ receivers:
 users:
   - {{name: {USER}, notify: [{{receiver: pager}}]}}
   - {{name: ann, notify: [{{receiver: pager}}]}}
+  - {{name: bob, notify: [{{receiver: pager}}]}}
 schedules:
-  - {{name: storage, time_zone: Europe/Berlin, layers: [{{users: [ann], start: 2026-01-05 09:00, every: 1w}}]}}
+  - {{name: storage, time_zone: Europe/Berlin, layers: [{{users: [[ann, bob]], start: 2026-01-05 09:00, every: 1w}}]}}
 teams:
   - {{name: root, escalation_policy: default, roles: {{primary: storage}}}}
   - {{name: disks, parent: root, owns: ['team="disks"']}}
@@ -39,7 +40,7 @@ def test_sites_teams_and_schedules(tmp_path: Path) -> None:
         phone.until("Paging duty: g1", 90)
         assert "fra1 reachable" in phone.until("1 site\n")
         phone.open(f"{url}/#/teams")
-        assert "primary: ann" in phone.until("disks")
+        assert "primary: ann, bob" in phone.until("disks")
         phone.run("[...document.querySelectorAll('main a')].find(a => a.textContent === 'schedule: storage').click()")
         phone.until("New override")
         assert phone.run("return document.querySelectorAll('.day').length") == 35

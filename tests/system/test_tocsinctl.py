@@ -294,6 +294,14 @@ def test_a_swap_is_no_override(run, stub):
     assert rows == [["a1", "ann", "bob", "(swap)", "ann"], ["a2", "eve", "eve", "true"]]
 
 
+def test_shared_shifts_and_intended_gaps_are_shown(run, stub):
+    shifts = [{"user": "ann", "users": ["ann", "eve"], "replaced": ["bob"]}, {"user": "", "users": []},
+              {"user": "", "users": [], "intended_gap": True}]
+    stub.answers["GET", "/api/v1/schedules/disks"] = (200, {"shifts": shifts})
+    rows = [" ".join(line.split()) for line in run("schedule", "show", "disks").stdout.splitlines()[1:]]
+    assert rows == ["ann,eve bob", "NO ONE", "NO ONE (intended)"]
+
+
 OVERRIDE = {"v": 1, "id": "a1", "schedule": "disks", "user": "bob",
             "from": "2026-01-05T14:18:50+01:00", "until": "2026-01-19T09:00:00+01:00"}
 

@@ -66,6 +66,21 @@ static bool has_warning(struct json_object *list)
     return false;
 }
 
+/* Stores the text of the ON CALL column in each entry's "user", and returns the list. A node of an
+ * earlier release sends no "users", so its "user" stays as it is. */
+static struct json_object *format_users(struct json_object *list)
+{
+    JSON_EACH (list, it) {
+        struct json_object *users = NULL;
+
+        if (json_object_object_get_ex(it.o, "intended_gap", NULL))
+            json_object_object_add(it.o, "user", json_object_new_string("NO ONE (intended)"));
+        else if (json_object_object_get_ex(it.o, "users", &users))
+            json_object_object_add(it.o, "user", json_object_get(users));
+    }
+    return list;
+}
+
 static void print_on_call(struct json_object *response)
 {
     static const struct object_column columns[] = {
@@ -76,7 +91,7 @@ static void print_on_call(struct json_object *response)
         {"SCHEDULE", {"schedule"}},
         {"WARNING", {"warning"}}, /* This column is shown only if a row has a warning. */
     };
-    struct json_object *list = list_of(response, "oncall");
+    struct json_object *list = format_users(list_of(response, "oncall"));
 
     objects_print_table(list, columns, ARRAY_SIZE(columns) - !has_warning(list),
                         "no on-call roles are configured");
@@ -155,7 +170,7 @@ static void print_schedules(struct json_object *response)
         {"TIME ZONE", {"time_zone"}},
     };
 
-    objects_print_table(list_of(response, "schedules"), columns, ARRAY_SIZE(columns),
+    objects_print_table(format_users(list_of(response, "schedules")), columns, ARRAY_SIZE(columns),
                         "no schedules are configured in global.yml");
 }
 
@@ -185,7 +200,7 @@ static void print_shifts(struct json_object *response)
         {"FROM", {"from"}},
         {"UNTIL", {"until"}},
         {"ON CALL", {"user"}, "NO ONE"},
-        {"INSTEAD OF", {"planned"}},
+        {"INSTEAD OF", {"replaced", "planned"}},
     };
     static const struct object_column overrides[] = {
         {"OVERRIDE", {"id"}},           {"FROM", {"from"}},
@@ -195,7 +210,7 @@ static void print_shifts(struct json_object *response)
     };
     struct json_object *list = list_of(response, "overrides");
 
-    objects_print_table(list_of(response, "shifts"), shifts, ARRAY_SIZE(shifts),
+    objects_print_table(format_users(list_of(response, "shifts")), shifts, ARRAY_SIZE(shifts),
                         "no shifts in this period");
     if (list == NULL || json_object_array_length(list) == 0)
         return;
@@ -285,6 +300,14 @@ static bool is_start_moved(struct str requested, struct str start)
            comparable_ms - requested_ms >= MS_PER_MIN && start_ms <= clock_wall_ms() + MS_PER_MIN;
 }
 
+static void add_once(struct buf *b, struct json_object *seen, const char *name)
+{
+    if (name == NULL || name[0] == '\0' || json_object_object_get_ex(seen, name, NULL))
+        return;
+    (void)json_object_object_add(seen, name, NULL);
+    buf_add_fmt(b, "%s%s", b->n > 0 ? ", " : "", name);
+}
+
 /* Appends the users whose regular shifts the override covers, separated by commas. Appends nothing
  * if there are none or the shifts cannot be fetched. */
 static void add_covered_users(const struct cli_http *http, struct json_object *created,
@@ -301,13 +324,13 @@ static void add_covered_users(const struct cli_http *http, struct json_object *c
     add_param(&path, "until", arena_str(http->arena, text_of(created, "until")).p);
     if (cli_http_get(http, path.p, &response, &err) == 0) {
         JSON_EACH (list_of(response.json, "shifts"), it) {
-            const char *planned = arena_str(http->arena, text_of(it.o, "planned")).p;
+            struct json_object *replaced = list_of(it.o, "replaced");
 
-            if (planned[0] == '\0' || !str_eq(text_of(it.o, "user"), text_of(created, "user")) ||
-                json_object_object_get_ex(seen, planned, NULL))
+            if (!str_eq(text_of(it.o, "user"), text_of(created, "user")))
                 continue;
-            (void)json_object_object_add(seen, planned, NULL);
-            buf_add_fmt(b, "%s%s", b->n > 0 ? ", " : "", planned);
+            add_once(b, seen, arena_str(http->arena, text_of(it.o, "planned")).p);
+            JSON_EACH (replaced, name)
+                add_once(b, seen, json_object_get_string(name.o));
         }
     }
     cli_response_clear(&response);
@@ -490,7 +513,7 @@ static const struct cli_command commands[] = {
     {
         .name = "oncall",
         .summary = "Show who is on call",
-        .text = "For each role of each team, shows the user or receiver that an escalation\n"
+        .text = "For each role of each team, shows the users or receiver that an escalation\n"
                 "step would page. A WARNING column appears if an on-call engineer has a\n"
                 "contact method that cannot work.\n\n"
                 "TIME is a date and time (2026-12-24 20:00) or a time of day (20:00) in the\n"
@@ -538,9 +561,9 @@ static const struct cli_command commands[] = {
         .args_min = 2,
         .args_max = 2,
         .summary = "Put a user on call temporarily",
-        .text = "Puts USER on call in place of the scheduled on-call engineer. Set the end of\n"
-                "the override with --until or --for. If overrides overlap, the newest one\n"
-                "takes precedence.\n\n" TIME_HELP "\n\n"
+        .text = "Puts USER on call in place of everyone who is scheduled. To replace only one\n"
+                "person, use --instead-of. Set the end of the override with --until or --for.\n"
+                "If overrides overlap, the newest one takes precedence.\n\n" TIME_HELP "\n\n"
                 "Examples:\n"
                 "  tocsinctl schedule override storage bob --until 18:00\n"
                 "  tocsinctl schedule override storage bob --instead-of ann --for 3d",

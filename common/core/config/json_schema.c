@@ -69,7 +69,7 @@ static struct shape custom_shape(const struct generator *g, const struct config_
         s.section = g->receiver;
     else if (str_contains(type, STR("(#time_intervals)")))
         s.section = &interval_section;
-    if (s.section == NULL || f->has_short_form)
+    if ((s.section == NULL && !str_contains(type, STR(" or lists"))) || f->has_short_form)
         s.type = str_ends(type, STR("integers")) ? "number" : "string";
     return s;
 }

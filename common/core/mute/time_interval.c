@@ -56,7 +56,8 @@ static bool range_matches(enum interval_field_id id, struct interval_range r, co
 {
     switch (id) {
     case INTERVAL_TIMES:
-        return c->minute >= r.begin && c->minute < r.end;
+        return c->minute >= r.begin && c->minute < r.end &&
+               (r.weekdays == 0 || (r.weekdays >> c->weekday & 1) != 0);
     case INTERVAL_WEEKDAYS:
         if (r.begin > r.end) /* A range such as friday:monday wraps around the end of the week. */
             return c->weekday >= r.begin || c->weekday <= r.end;
@@ -94,16 +95,32 @@ int64_t interval_offset_ms(struct str location, int64_t wall_ms, struct interval
     return is_utc(location) ? 0 : zones.offset_s(location, wall_ms, zones.arg) * MS_PER_S;
 }
 
-bool interval_contains(const struct interval *i, int64_t wall_ms, struct interval_zones zones)
+static bool fields_match(const struct interval *i, const struct civil *c)
 {
-    int offset_s = (int)(interval_offset_ms(i->location, wall_ms, zones) / MS_PER_S);
-    struct civil c = civil_at(wall_ms, offset_s);
-
     for (unsigned id = 0; id < INTERVAL_FIELDS; id++) {
-        if (!field_matches(&i->fields[id], (enum interval_field_id)id, &c))
+        if (!field_matches(&i->fields[id], (enum interval_field_id)id, c))
             return false;
     }
     return true;
+}
+
+bool interval_contains(const struct interval *i, int64_t wall_ms, struct interval_zones zones)
+{
+    int offset_s = (int)(interval_offset_ms(i->location, wall_ms, zones) / MS_PER_S);
+    const struct interval_field *times = &i->fields[INTERVAL_TIMES];
+    int64_t last_end = MINUTES_PER_DAY;
+
+    for (size_t k = 0; k < times->n; k++)
+        last_end = max_i64(last_end, times->v[k].end);
+    /* A range may have begun on an earlier day, so also count the minutes from those days. */
+    for (int64_t days = 0; days * MINUTES_PER_DAY < last_end; days++) {
+        struct civil c = civil_at(wall_ms - days * MS_PER_DAY, offset_s);
+
+        c.minute += days * MINUTES_PER_DAY;
+        if (fields_match(i, &c))
+            return true;
+    }
+    return false;
 }
 
 bool named_interval_contains(const struct named_interval *i, int64_t wall_ms,
@@ -124,9 +141,10 @@ static int64_t next_local_ms(const struct interval_field *times, int64_t local_m
 
     for (size_t i = 0; i < times->n; i++) {
         int64_t begin = day_ms + times->v[i].begin * MS_PER_MIN;
-        int64_t end = day_ms + times->v[i].end * MS_PER_MIN;
+        int64_t end = day_ms + times->v[i].end % MINUTES_PER_DAY * MS_PER_MIN;
 
-        next = min_i64(next, begin > local_ms ? begin : end > local_ms ? end : next);
+        next = begin > local_ms ? min_i64(next, begin) : next;
+        next = end > local_ms ? min_i64(next, end) : next;
     }
     return next;
 }

@@ -1,5 +1,6 @@
 /* Time intervals, which define when a route is muted or active. The syntax, semantics and error
- * messages are Alertmanager's.
+ * messages are Alertmanager's. In tocsin's own file formats, a time range may also end on a later
+ * day. The other fields then select the day on which the range begins.
  *
  * This module does no I/O. The caller provides a callback that returns a time zone's UTC offset at
  * a given instant. Everything else is calendar arithmetic on the local date and time, in which all
@@ -12,6 +13,7 @@
 
 /* Limit for named intervals, for entries per named interval, and for ranges per field. */
 #define INTERVALS_MAX 10000
+#define MINUTES_PER_DAY (MS_PER_DAY / MS_PER_MIN)
 #define INTERVAL_LOCATION_MAX 255 /* Maximum length of a time zone name in bytes. */
 
 enum interval_field_id {
@@ -24,7 +26,9 @@ enum interval_field_id {
 };
 
 struct interval_range {
-    int64_t begin, end;
+    int64_t begin, end; /* A time range that passes midnight ends after minute 1440. */
+    unsigned weekdays;  /* For a time range, a bit for each weekday on which it may begin, or 0 for
+                           any. */
 };
 
 struct interval_field {
@@ -114,7 +118,7 @@ bool interval_possible(const struct interval *i);
 /* Returns whether every entry is limited to years that have already ended in all time zones. */
 bool named_interval_has_ended(const struct named_interval *i, int64_t wall_ms);
 
-/* ---- formatting ---- */
+/* ---- formatting, for entries in Alertmanager's syntax ---- */
 
 /* Appends the entry as a YAML list item with the dash at `indent`. */
 void interval_add_yaml(struct buf *b, const struct interval *i, unsigned indent);

@@ -119,7 +119,7 @@ static bool read_range(struct field_parser *r, struct str text, struct interval_
     struct str s = ascii_lower_copy(text, r->l->arena);
     size_t colon = str_find_char(s, ':');
     struct str begin = str_sub(s, 0, colon), end = str_sub(s, colon + 1, s.n);
-    struct interval_range v;
+    struct interval_range v = {0};
 
     if (str_find_char(end, ':') < end.n) {
         config_error(r->l, r->line, "couldn't parse range " STR_FMT ", invalid format", SHOWN(s));
@@ -162,19 +162,64 @@ static bool read_minute(struct field_parser *r, struct str s, int64_t *ret)
 
 #define KEYS_OF struct time_texts
 static const struct config_field times_fields[] = {
-    KEY_AT(start_time, start, STR, "Start of the range (inclusive), in `HH:MM` format.",
+    KEY_AT(start_time, start, STR,
+           "Start of the range (inclusive), in `HH:MM` format. In `global.yml`, both times can "
+           "also have a weekday, such as `friday 18:00`.",
            .required_by_check = true),
     KEY_AT(end_time, end, STR,
-           "End of the range (exclusive), in `HH:MM` format. Use `24:00` for the end of the day.",
+           "End of the range (exclusive), in `HH:MM` format. Use `24:00` for the end of the day. "
+           "In `global.yml`, a range whose end is not after its start ends on the next day, or in "
+           "the next week if the times have weekdays.",
            .required_by_check = true),
 };
 static const struct config_section times_section = {"times", KEYS(times_fields)};
+
+/* Parses a time with an optional weekday, such as "friday 18:00". *ret_day is -1 if it has none. */
+static bool read_day_and_minute(struct field_parser *r, struct str s, int64_t *ret_day,
+                                int64_t *ret_minute)
+{
+    struct field_parser weekday = {.l = r->l, .line = r->line, .id = INTERVAL_WEEKDAYS};
+    size_t space = str_find_char(s, ' ');
+
+    *ret_day = -1;
+    if (space == s.n)
+        return read_minute(r, s, ret_minute);
+    return read_endpoint(&weekday, ascii_lower_copy(str_sub(s, 0, space), r->l->arena), ret_day) &&
+           read_minute(r, str_sub(s, space + 1, s.n), ret_minute);
+}
+
+/* Parses a time range in tocsin's own file formats, where it may end on a later day. */
+static bool read_long_times(struct field_parser *r, struct time_texts t, struct interval_range *ret)
+{
+    struct interval_range v = {0};
+    int64_t first_day, last_day;
+
+    if (!read_day_and_minute(r, t.start, &first_day, &v.begin) ||
+        !read_day_and_minute(r, t.end, &last_day, &v.end))
+        return false;
+    if ((first_day < 0) != (last_day < 0)) {
+        config_error(r->l, r->line, "set a weekday in both start_time and end_time, or in neither");
+        return false;
+    }
+    if (v.begin == MINUTES_PER_DAY) {
+        config_error(r->l, r->line, "a time range cannot start at 24:00; use 00:00");
+        return false;
+    }
+    if (first_day >= 0) {
+        v.weekdays = 1U << first_day;
+        v.end += (last_day - first_day + 7) % 7 * MINUTES_PER_DAY;
+    }
+    if (v.end <= v.begin)
+        v.end += (first_day >= 0 ? 7 : 1) * MINUTES_PER_DAY;
+    *ret = v;
+    return true;
+}
 
 static bool read_times(struct field_parser *r, const struct yaml_node *node,
                        struct interval_range *ret)
 {
     struct time_texts t = {0};
-    struct interval_range v;
+    struct interval_range v = {0};
 
     if (!config_is_map(r->l, node, "times"))
         return false;
@@ -183,6 +228,8 @@ static bool read_times(struct field_parser *r, const struct yaml_node *node,
         config_error(r->l, r->line, "both start and end times must be provided");
         return false;
     }
+    if (r->l->tocsin_format)
+        return read_long_times(r, t, ret);
     if (!read_minute(r, t.start, &v.begin) || !read_minute(r, t.end, &v.end))
         return false;
     if (v.begin >= v.end) {
@@ -242,7 +289,9 @@ static void load_field(struct config_loader *l, const struct yaml_node *node, vo
 #undef KEYS_OF
 #define KEYS_OF struct interval
 static const struct config_field interval_fields[] = {
-    KEY_AT(times, fields[INTERVAL_TIMES], CUSTOM, "Time ranges within a day.",
+    KEY_AT(times, fields[INTERVAL_TIMES], CUSTOM,
+           "Time ranges. If a range ends on a later day, the other keys select the day on which it "
+           "starts.",
            .type = "list of [times](#times)", .section = &times_section, .parse = load_field),
     RANGES(weekdays, INTERVAL_WEEKDAYS,
            "Days of the week or inclusive ranges, such as `saturday` or `monday:friday`."),
@@ -254,8 +303,7 @@ static const struct config_field interval_fields[] = {
     RANGES(years, INTERVAL_YEARS, "Years or inclusive ranges, such as `2030` or `2030:2032`."),
     KEY(location, STR,
         "IANA time zone in which the entry is evaluated, such as `Europe/Berlin`, or `Local` for "
-        "the host's time zone. Defaults to UTC, or to the schedule's time zone in a schedule "
-        "layer."),
+        "the host's time zone. Defaults to UTC, or to the schedule's time zone in a schedule."),
 };
 const struct config_section interval_section = {"time interval", KEYS(interval_fields)};
 

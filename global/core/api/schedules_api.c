@@ -79,6 +79,8 @@ static void put_shift(const struct view *v, const struct shift *shift, int64_t e
     put_names(v->w, "users", &shift->people);
     if (replaced.n > 0)
         put_names(v->w, "replaced", &replaced);
+    if (shift->intended_gap)
+        json_put_bool(v->w, "intended_gap", true);
 }
 
 /* Writes who is on call at `wall_ms` and until when, treating consecutive shifts of the same people
@@ -452,12 +454,9 @@ static bool may_change(const struct global *g, const struct schedule *s, struct 
     const struct global_config *c = node_config(g);
     bool used = false;
 
-    for (size_t i = 0; i < s->layers_n; i++) {
-        for (size_t k = 0; k < s->layers[i].people_n; k++) {
-            if (str_eq(s->layers[i].people[k]->user.name, login))
-                return true;
-        }
-    }
+    if (schedule_has_member(s, login, node_now(g).wall_ms,
+                            zones_of_templates(&node_context(g)->zones)))
+        return true;
     for (size_t i = 0; i < c->teams_n; i++) {
         if (!is_used_by(s, &c->teams[i]))
             continue;

@@ -3,6 +3,7 @@
 #include "common/base/vec.h"
 #include "global/core/config/local_time.h"
 #include "global/core/config/policy_reach.h"
+#include "global/core/config/rotation.h"
 #include "global/core/config/schedule.h"
 
 #define GAPS_SHOWN 3 /* Maximum number of gaps listed per team. */
@@ -57,8 +58,8 @@ static void check_skipped_starts(const struct schedule *s, struct interval_zones
 
 /* Reports a layer that never applies because a later layer always has a person on call. This
  * typically happens when day and night shifts are written as two 12-hour layers that start at 06:00
- * and 18:00. A layer that starts more than one turn later is an intended replacement and is not
- * reported. */
+ * and 18:00. A layer that starts more than one turn later, or that follows a layer with an end, is
+ * an intended replacement and is not reported. */
 static void check_shadowed_layer(const struct schedule *s, size_t layer, struct error_list *ret)
 {
     const struct schedule_layer *l = &s->layers[layer];
@@ -66,7 +67,8 @@ static void check_shadowed_layer(const struct schedule *s, size_t layer, struct 
     for (size_t i = layer + 1; i < s->layers_n; i++) {
         const struct schedule_layer *later = &s->layers[i];
 
-        if (later->time_intervals.n > 0 || later->start_local_ms > l->start_local_ms + l->every_ms)
+        if (!rotation_is_continuous(later) ||
+            later->start_local_ms > l->start_local_ms + (l->end_local_ms == 0 ? l->every_ms : 0))
             continue;
         error_list_add(ret, l->line,
                        "schedule \"" STR_FMT
@@ -77,9 +79,17 @@ static void check_shadowed_layer(const struct schedule *s, size_t layer, struct 
     }
 }
 
-/* Reports users whose turns always fall outside the layer's time intervals. The rotation also
- * advances outside those intervals. For example, if seven users rotate daily in a weekday-only
- * layer, the turns of two of them always fall on the weekend. */
+/* Returns whether the layer can skip users, and repeats often enough for a year to show that. */
+static bool may_skip_users(const struct schedule_layer *l)
+{
+    return l->time_intervals.n > 0 && l->advance == ADVANCE_ALWAYS && l->end_local_ms == 0 &&
+           l->joins.n + l->leaves.n == 0 && l->entries_n > 1 &&
+           (int64_t)l->entries_n * l->every_ms <= YEAR_MS / 7;
+}
+
+/* Reports users whose turns always fall outside the layer's time intervals. By default, the
+ * rotation also advances outside those intervals. For example, if seven users rotate daily in a
+ * weekday-only layer, the turns of two of them always fall on the weekend. */
 static void check_never_on_call(const struct schedule *s, const struct schedule_layer *l,
                                 int64_t from, struct interval_zones zones, struct error_list *ret)
 {
@@ -127,7 +137,7 @@ static struct gaps schedule_gaps(const struct schedule *s, int64_t from,
         struct shift shift = schedule_shift(s, (struct schedule_overrides){0}, from, end, zones);
 
         if (shift.people.n == 0)
-            *VEC_PUSH(&ret) = (struct gap){from, shift.until_wall_ms};
+            *VEC_PUSH(&ret) = (struct gap){from, shift.until_wall_ms, shift.intended_gap};
         from = shift.until_wall_ms;
     }
     return ret;
@@ -151,6 +161,9 @@ static void report_gaps(const struct team *t, const struct gaps *gaps, const str
     }
     if (gaps->n > GAPS_SHOWN)
         buf_add_fmt(&b, " and %zu more", gaps->n - GAPS_SHOWN);
+    if (t->parent == NULL && s->intended_gaps.n > 0)
+        buf_add_str(&b, STR("; intended_gaps does not apply to the root team, because its "
+                            "incidents cannot escalate to another team"));
     error_list_add(ret, t->line,
                    "team \"" STR_FMT "\": escalation policy \"" STR_FMT
                    "\" has no one on call for %lldh in the next 30 days: %s",
@@ -169,7 +182,7 @@ static void check_team(const struct global_config *c, const struct team *t,
     struct gaps gaps;
 
     reach_add_policy(&r, t);
-    gaps = reach_gaps(&r, c, by_schedule);
+    gaps = reach_gaps(&r, t, c, by_schedule);
     if (gaps.n > 0)
         report_gaps(t, &gaps, r.schedules.v[0], zones, ret);
     VEC_CLEAR(&gaps);
@@ -208,8 +221,7 @@ void coverage_check(const struct global_config *c, int64_t from_wall_ms,
             const struct schedule_layer *l = &c->schedules[i].layers[k];
 
             check_shadowed_layer(&c->schedules[i], k, ret);
-            if (l->time_intervals.n > 0 && l->people_n > 1 &&
-                (int64_t)l->people_n * l->every_ms <= YEAR_MS / 7)
+            if (may_skip_users(l))
                 check_never_on_call(&c->schedules[i], l, from_wall_ms, zones, ret);
         }
         gaps[i] = schedule_gaps(&c->schedules[i], from_wall_ms, zones);

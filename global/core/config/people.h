@@ -13,6 +13,8 @@
 #define LAYER_USERS_MAX 500
 #define TURN_MS_MIN MS_PER_H
 #define TURN_MS_MAX (365 * MS_PER_DAY)
+#define TURN_MONTHS_MAX 12
+#define MEMBER_DATES_MAX 50 /* Limit for a layer's `joins`, and for its `leaves`. */
 
 struct user_rule { /* A notification rule, which defines one way to page a user. */
     const struct receiver *receiver;
@@ -30,15 +32,57 @@ struct person {
     int line;
 };
 
+/* An entry of a layer's `users`, which lists the people who share a turn. It may be empty. */
+struct layer_entry {
+    const struct person *const *people;
+    size_t n;
+    size_t index; /* Position in `users`. */
+};
+
+struct member_date { /* When a user joins or leaves a rotation. */
+    const struct person *person;
+    int64_t local_ms;
+};
+
+struct member_dates {
+    const struct member_date *v;
+    size_t n;
+};
+
+/* The entries that a layer cycles through until the next user joins or leaves. */
+struct lineup {
+    int64_t first; /* Number of entries that earlier turns have taken. */
+    const struct layer_entry *entries;
+    size_t n;
+};
+
+enum layer_advance { ADVANCE_ALWAYS, ADVANCE_WHEN_ACTIVE };
+
 /* A rotation in which users take turns. Turns are measured in local calendar time. */
 struct schedule_layer {
-    const struct person *const *people; /* At least one. A user may appear several times. */
+    /* The users of all entries. There is at least one, and a user may appear several times. */
+    const struct person *const *people;
     size_t people_n;
-    int64_t start_local_ms; /* Start of the first turn, in local time. */
-    int64_t every_ms;       /* Length of a turn, in local time. */
-    struct named_interval
-        time_intervals; /* Times at which the layer applies. If empty, it always applies. */
+    const struct layer_entry *entries;
+    size_t entries_n;
+    int64_t start_local_ms; /* Start of the first turn in local time, or 0 if it is not set. */
+    int64_t end_local_ms;   /* End of the layer in local time, or 0 if it has none. */
+    int64_t every_ms;     /* Length of a turn in local time. For months, this is an upper limit. */
+    int64_t every_months; /* Length of a turn in calendar months, or 0 if every_ms applies. */
+    /* Times at which the layer applies. If empty, it always applies. */
+    struct named_interval time_intervals;
+    enum layer_advance advance;
+    struct member_dates joins, leaves;
     int line;
+
+    /* The remaining members are derived by rotation_prepare. */
+    const struct lineup *lineups; /* At least one, in the order in which they apply. */
+    size_t lineups_n;
+    /* Number of turns after which the pattern of active turns repeats, or 0 if all turns count. It
+     * is at most 168, because such turns last a whole number of hours. */
+    int64_t active_period;
+    const uint8_t
+        *active_before; /* Number of active turns before each turn, up to active_period. */
 };
 
 struct schedule {
@@ -47,6 +91,7 @@ struct schedule {
     /* At least one. The last layer that has a person on call takes precedence. */
     const struct schedule_layer *layers;
     size_t layers_n;
+    struct named_interval intended_gaps; /* Times at which a gap is not reported. */
     struct str calendar; /* Arbitrary string from which the secret calendar URL is derived. */
     int line;
 };

@@ -91,6 +91,16 @@ void reach_clear(struct reach *r)
 
 /* ---- coverage gaps ---- */
 
+void gaps_add(struct gaps *gaps, struct gap gap)
+{
+    struct gap *last = gaps->n > 0 ? &gaps->v[gaps->n - 1] : NULL;
+
+    if (last != NULL && last->until_ms == gap.from_ms && last->intended == gap.intended)
+        last->until_ms = gap.until_ms;
+    else
+        *VEC_PUSH(gaps) = gap;
+}
+
 /* Returns the intersection of two lists of gaps, and frees `a`. */
 static struct gaps intersect_gaps(struct gaps a, const struct gaps *b)
 {
@@ -98,7 +108,8 @@ static struct gaps intersect_gaps(struct gaps a, const struct gaps *b)
 
     for (size_t i = 0, k = 0; i < a.n && k < b->n;) {
         struct gap both = {max_i64(a.v[i].from_ms, b->v[k].from_ms),
-                           min_i64(a.v[i].until_ms, b->v[k].until_ms)};
+                           min_i64(a.v[i].until_ms, b->v[k].until_ms),
+                           a.v[i].intended && b->v[k].intended};
 
         if (both.from_ms < both.until_ms)
             *VEC_PUSH(&ret) = both;
@@ -111,18 +122,23 @@ static struct gaps intersect_gaps(struct gaps a, const struct gaps *b)
     return ret;
 }
 
-struct gaps reach_gaps(const struct reach *r, const struct global_config *c,
+struct gaps reach_gaps(const struct reach *r, const struct team *t, const struct global_config *c,
                        const struct gaps *by_schedule)
 {
-    struct gaps ret = {0};
+    struct gaps all = {0}, ret = {0};
 
     for (size_t i = 0; i < r->schedules.n && !r->always; i++) {
         const struct gaps *of = &by_schedule[r->schedules.v[i] - c->schedules];
 
         if (i > 0)
-            ret = intersect_gaps(ret, of);
+            all = intersect_gaps(all, of);
         for (size_t k = 0; i == 0 && k < of->n; k++)
-            *VEC_PUSH(&ret) = of->v[k];
+            *VEC_PUSH(&all) = of->v[k];
     }
+    VEC_EACH (&all, const struct gap, gap) {
+        if (!gap->intended || t->parent == NULL)
+            gaps_add(&ret, (struct gap){.from_ms = gap->from_ms, .until_ms = gap->until_ms});
+    }
+    VEC_CLEAR(&all);
     return ret;
 }

@@ -10,6 +10,7 @@ bool receiver_wakes(const struct receiver *r);
 
 struct gap { /* A period in which no one is on call. */
     int64_t from_ms, until_ms;
+    bool intended;
 };
 
 struct gaps { /* Sorted by time. The gaps do not overlap. */
@@ -33,7 +34,12 @@ void reach_add_step(struct reach *r, const struct team *t, const struct policy_s
 void reach_add_policy(struct reach *r, const struct team *t);
 void reach_clear(struct reach *r);
 
-/* Returns the periods in which `r` reaches no one. `by_schedule` holds the gaps of each schedule in
- * `c`, by schedule index. */
-struct gaps reach_gaps(const struct reach *r, const struct global_config *c,
+/* Appends a gap, or extends the last one if the new gap continues it. */
+void gaps_add(struct gaps *gaps, struct gap gap);
+/* Returns the periods to report in which `r`, the policy of team `t`, reaches no one. `by_schedule`
+ * holds the gaps of each schedule in `c`, by schedule index.
+ *
+ * A period is left out if all of the schedules declare it as intended, because an incident then
+ * escalates to the root team. The root team has no such fallback, so all its gaps are returned. */
+struct gaps reach_gaps(const struct reach *r, const struct team *t, const struct global_config *c,
                        const struct gaps *by_schedule);

@@ -1,41 +1,6 @@
 #include "global/core/config/schedule.h"
 
-#include "global/core/config/local_time.h"
-
-/* ---- layers ---- */
-
-/* Returns the person whose turn it is in the layer, or NULL before the first turn. Lowers *until to
- * the time of the next handoff. */
-static const struct person *person_in_rotation(const struct schedule *s,
-                                               const struct schedule_layer *l, int64_t wall_ms,
-                                               struct interval_zones zones, int64_t *until)
-{
-    int64_t local_ms = wall_ms + interval_offset_ms(s->time_zone, wall_ms, zones);
-    int64_t turns = (local_ms - l->start_local_ms) / l->every_ms, next;
-
-    if (l->people_n == 1 && l->start_local_ms == 0)
-        return l->people[0];
-    if (local_ms < l->start_local_ms)
-        turns = -1;
-    /* After the clocks go back, the local time can be earlier than a handoff that has already
-     * happened. */
-    while ((next = zone_instant_of_local(
-                s->time_zone, l->start_local_ms + (turns + 1) * l->every_ms, zones)) <= wall_ms)
-        turns++;
-    *until = min_i64(*until, next);
-    return turns < 0 ? NULL : l->people[(size_t)turns % l->people_n];
-}
-
-static const struct person *layer_at(const struct schedule *s, const struct schedule_layer *l,
-                                     int64_t wall_ms, struct interval_zones zones, int64_t *until)
-{
-    if (l->time_intervals.n > 0) {
-        *until = min_i64(*until, named_interval_until(&l->time_intervals, wall_ms, zones));
-        if (!named_interval_contains(&l->time_intervals, wall_ms, zones))
-            return NULL;
-    }
-    return person_in_rotation(s, l, wall_ms, zones, until);
-}
+#include "global/core/config/rotation.h"
 
 /* ---- overrides ---- */
 
@@ -80,17 +45,15 @@ static bool is_repeated_swap(struct schedule_overrides o, size_t at, int64_t wal
     return false;
 }
 
+/* ---- shifts ---- */
+
 struct shift schedule_at(const struct schedule *s, struct schedule_overrides o, int64_t wall_ms,
                          struct interval_zones zones)
 {
     struct shift ret = {.until_wall_ms = INT64_MAX};
 
-    for (size_t i = s->layers_n; i-- > 0 && ret.planned.n == 0;) {
-        const struct person *p = layer_at(s, &s->layers[i], wall_ms, zones, &ret.until_wall_ms);
-
-        if (p != NULL)
-            people_set_add(&ret.planned, p);
-    }
+    for (size_t i = s->layers_n; i-- > 0 && ret.planned.n == 0;)
+        ret.planned = rotation_at(&s->layers[i], s->time_zone, wall_ms, zones, &ret.until_wall_ms);
     ret.people = ret.planned;
     for (size_t i = 0; i < o.n; i++) {
         const struct schedule_override *v = &o.v[i];
@@ -102,13 +65,19 @@ struct shift schedule_at(const struct schedule *s, struct schedule_overrides o, 
         ret.until_wall_ms = min_i64(
             ret.until_wall_ms, v->starts_wall_ms > wall_ms ? v->starts_wall_ms : v->ends_wall_ms);
     }
+    if (ret.people.n == 0) {
+        ret.intended_gap = named_interval_contains(&s->intended_gaps, wall_ms, zones);
+        ret.until_wall_ms =
+            min_i64(ret.until_wall_ms, named_interval_until(&s->intended_gaps, wall_ms, zones));
+    }
     return ret;
 }
 
 bool shift_continues(const struct shift *shift, const struct shift *next)
 {
     return people_set_equal(&shift->people, &next->people) &&
-           people_set_equal(&shift->planned, &next->planned);
+           people_set_equal(&shift->planned, &next->planned) &&
+           shift->intended_gap == next->intended_gap;
 }
 
 struct shift schedule_shift(const struct schedule *s, struct schedule_overrides o, int64_t wall_ms,
@@ -125,4 +94,14 @@ struct shift schedule_shift(const struct schedule *s, struct schedule_overrides 
     }
     ret.until_wall_ms = end_wall_ms;
     return ret;
+}
+
+bool schedule_has_member(const struct schedule *s, struct str user, int64_t wall_ms,
+                         struct interval_zones zones)
+{
+    for (size_t i = 0; i < s->layers_n; i++) {
+        if (rotation_has_member(&s->layers[i], s->time_zone, user, wall_ms, zones))
+            return true;
+    }
+    return false;
 }

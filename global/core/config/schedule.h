@@ -1,10 +1,7 @@
 /* Computes who is on call in a schedule at a given time. The functions read no clock, and the
  * caller provides the time zone database.
  *
- * Each layer is a rotation. A handoff happens at the first instant when the local time in the
- * schedule's time zone reaches or passes the handoff time. It therefore happens exactly once, even
- * if a daylight saving change repeats or skips that time. The last layer that has a person on call
- * takes precedence.
+ * Each layer is a rotation (rotation.h). The last layer that has someone on call takes precedence.
  *
  * Overrides are then applied in order, so the last one wins. As an exception, a second swap between
  * the same two people does not undo the first. */
@@ -29,6 +26,7 @@ struct schedule_overrides { /* In the order in which they are applied. */
 struct shift {                 /* A period in which the same people are on call. */
     struct people_set people;  /* Empty if no one is on call. */
     struct people_set planned; /* The people on call before overrides are applied. */
+    bool intended_gap;         /* No one is on call, and the schedule declares that as intended. */
     int64_t until_wall_ms;
 };
 
@@ -43,3 +41,7 @@ struct shift schedule_at(const struct schedule *s, struct schedule_overrides o, 
  * of the shift, or `end_wall_ms` if that is earlier. */
 struct shift schedule_shift(const struct schedule *s, struct schedule_overrides o, int64_t wall_ms,
                             int64_t end_wall_ms, struct interval_zones zones);
+
+/* Returns whether the user is in one of the schedule's rotations at `wall_ms` or will join one. */
+bool schedule_has_member(const struct schedule *s, struct str user, int64_t wall_ms,
+                         struct interval_zones zones);

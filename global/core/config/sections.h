@@ -15,8 +15,8 @@ struct global_loader {
     bool *misplaced;
 };
 
-extern const struct config_section user_section, schedule_section, policy_section, team_section,
-    rule_section;
+extern const struct config_section user_section, layer_section, schedule_section, policy_section,
+    team_section, rule_section;
 
 void people_check(struct global_loader *l);
 void policies_check(struct global_loader *l);

@@ -1,6 +1,5 @@
 /* Parses and validates the `users` and `schedules` sections of global.yml. */
 #include "common/base/text/typo.h"
-#include "global/core/config/local_time.h"
 #include "global/core/config/sections.h"
 
 #include <errno.h>
@@ -142,77 +141,6 @@ const struct person *global_loader_user(struct global_loader *l, int line, struc
 
 /* ---- schedules ---- */
 
-static void parse_users(struct config_loader *l, const struct yaml_node *n, void *ret)
-{
-    struct str_list names = config_str_list(l, n, "users");
-    struct schedule_layer *layer = ret;
-    const struct person **v;
-
-    if (names.n > LAYER_USERS_MAX) {
-        config_error(l, n->line, "this layer has too many users (maximum %d)", LAYER_USERS_MAX);
-        return;
-    }
-    v = ARENA_ARRAY(l->arena, const struct person *, names.n);
-    for (size_t i = 0; i < names.n; i++) {
-        v[i] = global_loader_user((struct global_loader *)l, n->items[i]->line, names.v[i]);
-        if (v[i] == NULL && names.v[i].n == 0)
-            config_error(l, n->items[i]->line, "\"users\" contains an empty name");
-    }
-    layer->people = v;
-    layer->people_n = names.n;
-}
-
-static void parse_start(struct config_loader *l, const struct yaml_node *n, void *ret)
-{
-    struct str text = config_str(l, n, "start");
-
-    if (!local_time_parse(text, ret))
-        config_error(l, n->line,
-                     "invalid start time \"" STR_FMT
-                     "\"; use a local date and time such as 2026-01-05 09:00",
-                     SHOWN(text));
-}
-
-static int check_layer(void *config, struct arena *a UNUSED, struct err *err)
-{
-    const struct schedule_layer *layer = config;
-
-    if (layer->people_n == 0)
-        return err_set(err, -EINVAL, "a schedule layer must have at least one user");
-    if (layer->people_n > 1 && layer->start_local_ms == 0)
-        return err_set(err, -EINVAL,
-                       "a layer with more than one user must set \"start\" to the beginning of the "
-                       "first shift, such as 2026-01-05 09:00");
-    if (layer->every_ms % MS_PER_MIN != 0)
-        return err_set(err, -EINVAL, "\"every\" must be a whole number of minutes");
-    return 0;
-}
-
-#undef KEYS_OF
-#define KEYS_OF struct schedule_layer
-static const struct config_field layer_fields[] = {
-    KEY_WHOLE(
-        users, CUSTOM,
-        "Users in the rotation, in the order of their shifts. A user can appear more than once.",
-        .type = "list of user names", .required = true, .parse = parse_users),
-    KEY_AT(start, start_local_ms, CUSTOM,
-           "Start of the first shift in the schedule's time zone, such as `2026-01-05 09:00`. The "
-           "layer is inactive before this time. Required if the layer has more than one user.",
-           .type = "date and time", .parse = parse_start),
-    KEY_AT(every, every_ms, DURATION,
-           "Length of each shift. It is measured in local time, so daily and weekly handoffs keep "
-           "their time of day when daylight saving time changes.",
-           .fallback = "1w", .min = TURN_MS_MIN, .max = TURN_MS_MAX),
-    KEY_AT(time_intervals, time_intervals, CUSTOM,
-           "Times at which the layer is active. If unset, it is always active. Entries use the "
-           "schedule's time zone unless they set `location`.",
-           .type = "list of [time interval entries](#time_intervals)",
-           .parse = interval_entries_load),
-};
-static const struct config_section layer_section = {"layer", KEYS(layer_fields),
-                                                    .line = offsetof(struct schedule_layer, line),
-                                                    .check = check_layer};
-
 #undef KEYS_OF
 #define KEYS_OF struct schedule
 static const struct config_field schedule_fields[] = {
@@ -221,8 +149,13 @@ static const struct config_field schedule_fields[] = {
         .required = true),
     KEY_LIST(layers, layers, SECTIONS,
              "Rotations that make up the schedule. If several layers are active at the same time, "
-             "the last one in the list takes precedence.",
+             "the last one in the list that has someone on call takes precedence.",
              .required = true, .min = 1, .max = SCHEDULE_LAYERS_MAX, .section = &layer_section),
+    KEY(intended_gaps, CUSTOM,
+        "Times at which the schedule is expected to have no one on call. Gaps at these times are "
+        "not reported, unless they leave the root team's policy with no one to page. Use `[{}]` "
+        "to declare all gaps as intended.",
+        .type = "list of [time interval entries](#time_intervals)", .parse = interval_entries_load),
     KEY(calendar, STR,
         "Arbitrary string from which the schedule's secret calendar URL is derived. Change it to "
         "revoke the current URL."),
@@ -241,6 +174,36 @@ static void warn_if_local(struct global_loader *l, const struct schedule *s, str
                     STR_ARG(s->name), STR_ARG(zone));
 }
 
+/* Checks the entries, and sets the schedule's time zone in those that have no location. */
+static void check_intervals(struct global_loader *l, const struct schedule *s,
+                            const struct named_interval *entries)
+{
+    for (size_t k = 0; k < entries->n; k++) {
+        struct interval *entry = &entries->v[k];
+
+        warn_if_local(l, s, entry->location, entry->line);
+        if (entry->location.n == 0)
+            entry->location = s->time_zone;
+        if (!interval_possible(entry))
+            config_warn(&l->base, entry->line,
+                        "schedule \"" STR_FMT
+                        "\": this time interval never matches any date or time",
+                        STR_ARG(s->name));
+    }
+}
+
+static void check_layer_intervals(struct global_loader *l, const struct schedule *s,
+                                  const struct schedule_layer *layer)
+{
+    check_intervals(l, s, &layer->time_intervals);
+    for (size_t k = 0; layer->advance == ADVANCE_WHEN_ACTIVE && k < layer->time_intervals.n; k++) {
+        if (!str_eq(layer->time_intervals.v[k].location, s->time_zone))
+            config_error(&l->base, layer->time_intervals.v[k].line,
+                         "with \"advance: when_active\", time_intervals must use the schedule's "
+                         "time zone; remove \"location\"");
+    }
+}
+
 static void check_schedule(struct global_loader *l, const struct schedule *s)
 {
     if (s->name.n == 0 || !global_name_check(l, s->line, "schedule", s->name))
@@ -249,20 +212,9 @@ static void check_schedule(struct global_loader *l, const struct schedule *s)
         config_error(&l->base, s->line, "schedule \"" STR_FMT "\" is defined more than once",
                      STR_ARG(s->name));
     warn_if_local(l, s, s->time_zone, s->line);
-    for (size_t i = 0; i < s->layers_n; i++) {
-        const struct named_interval *only = &s->layers[i].time_intervals;
-
-        for (size_t k = 0; k < only->n; k++) {
-            warn_if_local(l, s, only->v[k].location, only->v[k].line);
-            if (only->v[k].location.n == 0)
-                only->v[k].location = s->time_zone;
-            if (!interval_possible(&only->v[k]))
-                config_warn(&l->base, only->v[k].line,
-                            "schedule \"" STR_FMT
-                            "\": this time interval never matches any date or time",
-                            STR_ARG(s->name));
-        }
-    }
+    for (size_t i = 0; i < s->layers_n; i++)
+        check_layer_intervals(l, s, &s->layers[i]);
+    check_intervals(l, s, &s->intended_gaps);
 }
 
 void people_check(struct global_loader *l)
@@ -301,6 +253,11 @@ static void check_zone(const struct zone_check *c, struct str zone, int line)
         intervals_check_locations(c->l, &(struct named_intervals){&named, 1}, c->known, c->arg);
 }
 
+static void check_locations(const struct zone_check *c, struct named_interval entries)
+{
+    intervals_check_locations(c->l, &(struct named_intervals){&entries, 1}, c->known, c->arg);
+}
+
 int global_config_check_zones(const struct global_config *c, struct config_report *report,
                               bool (*known)(struct str location, void *arg), void *arg)
 {
@@ -316,11 +273,9 @@ int global_config_check_zones(const struct global_config *c, struct config_repor
         const struct schedule *s = &c->schedules[i];
 
         check_zone(&check, s->time_zone, s->line);
-        for (size_t k = 0; k < s->layers_n; k++) {
-            struct named_interval only = s->layers[k].time_intervals;
-
-            intervals_check_locations(&l, &(struct named_intervals){&only, 1}, known, arg);
-        }
+        for (size_t k = 0; k < s->layers_n; k++)
+            check_locations(&check, s->layers[k].time_intervals);
+        check_locations(&check, s->intended_gaps);
     }
     config_report_sort(report);
     return report->errors.n > 0 ? -EINVAL : 0;

@@ -103,14 +103,6 @@ static struct gap_scan *begin_scan(struct global *g)
 
 /* ---- schedules ---- */
 
-static void add_gap(struct gaps *gaps, int64_t from_ms, int64_t until_ms)
-{
-    if (gaps->n > 0 && gaps->v[gaps->n - 1].until_ms == from_ms)
-        gaps->v[gaps->n - 1].until_ms = until_ms;
-    else
-        *VEC_PUSH(gaps) = (struct gap){from_ms, until_ms};
-}
-
 static bool is_short(const struct gap *gap)
 {
     return gap->until_ms - gap->from_ms < GAP_MS_MIN;
@@ -129,7 +121,7 @@ static void scan_schedule(struct global *g, struct gap_scan *l, struct arena *a)
         int64_t end_ms = min_i64(shift.until_wall_ms, l->until_ms);
 
         if (shift.people.n == 0)
-            add_gap(gaps, l->at_ms, end_ms);
+            gaps_add(gaps, (struct gap){l->at_ms, end_ms, shift.intended_gap});
         else if (gaps->n > 0 && is_short(&gaps->v[gaps->n - 1]))
             gaps->n--;
         l->at_ms = end_ms;
@@ -192,7 +184,7 @@ static void scan_team(struct global *g, struct gap_scan *l, const struct team *t
     struct gaps gaps;
 
     reach_add_policy(&r, t);
-    gaps = reach_gaps(&r, node_config(g), l->gaps);
+    gaps = reach_gaps(&r, t, node_config(g), l->gaps);
     VEC_EACH (&r.schedules, const struct schedule *, s)
         found.schedules += hash_mix(0, (uint64_t)(*s - node_config(g)->schedules) + 1);
     VEC_EACH (&gaps, const struct gap, gap) {

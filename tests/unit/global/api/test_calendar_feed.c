@@ -125,6 +125,28 @@ static void a_calendar_lists_two_months_of_shifts_and_overrides(void **state)
     world_clear(&w);
 }
 
+static void a_shared_shift_has_an_event_for_each_person(void **state)
+{
+    const char *body;
+    struct world w;
+
+    (void)state;
+    world_init_config(&w, "g1",
+                      PEOPLE "- {name: week, time_zone: UTC, layers: [{users: [[ann, bob]], "
+                             "start: 2023-11-20, end: 2023-11-27}]}\n");
+    assert_answer(&w,
+                  web(&w, "POST", "/api/v1/schedules/week/overrides", "",
+                      "{\"user\":\"joe\",\"instead_of\":\"bob\",\"for\":\"30d\"}"),
+                  200, "joe");
+    body = fetch(&w, calendar_query(&w, "/api/v1/schedules/week/calendar"))->body;
+    assert_int_equal(count_of(body, "BEGIN:VEVENT"), 2);
+    assert_contains(body, "SUMMARY:ann (week)\r\nTRANSP");
+    assert_contains(body, "SUMMARY:joe (week)\r\nDESCRIPTION:Covering for bob\r\n");
+    body = fetch(&w, calendar_query(&w, "/api/v1/users/joe/calendar"))->body;
+    assert_int_equal(count_of(body, "BEGIN:VEVENT"), 1);
+    world_clear(&w);
+}
+
 /* Moves the wall clock forward by `ms` and lets the node run its periodic cleanup. */
 static void skip_time(struct world *w, int64_t ms)
 {
@@ -253,6 +275,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_calendar_requires_its_secret_url),
         cmocka_unit_test(a_calendar_lists_two_months_of_shifts_and_overrides),
+        cmocka_unit_test(a_shared_shift_has_an_event_for_each_person),
         cmocka_unit_test(an_override_is_kept_while_the_calendar_shows_it),
         cmocka_unit_test(a_shift_gets_a_new_uid_when_its_user_changes),
         cmocka_unit_test(a_users_calendar_has_the_shifts_of_all_schedules),

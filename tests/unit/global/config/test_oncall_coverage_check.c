@@ -4,6 +4,7 @@
 #include "global/core/config/people.h"
 #include "tests/lib/config_text.h"
 #include "tests/lib/test.h"
+#include "tests/unit/global/config/layers.h"
 
 #include "global/core/config/oncall_coverage_check.h"
 
@@ -34,7 +35,7 @@ static int berlin(struct str location, int64_t wall_ms, void *arg) /* Valid for 
     return wall_ms < INT64_C(1774746000000) ? 3600 : 7200;
 }
 
-static const char *coverage_warnings(const char *policies, const char *teams)
+static const char *warnings_with(const char *schedules, const char *policies, const char *teams)
 {
     static const int64_t monday_ms = INT64_C(1767571200000); /* 2026-01-05 */
     struct global_config *c = NULL;
@@ -45,8 +46,8 @@ static const char *coverage_warnings(const char *policies, const char *teams)
     config_report_init(&report, STR("global.yml"));
     error_list_init(&m);
     (void)!global_config_parse(
-        arena_fmt(arena, RECEIVERS USERS SCHEDULES "escalation_policies:\n%steams:\n%s", policies,
-                  teams),
+        arena_fmt(arena, RECEIVERS USERS SCHEDULES "%sescalation_policies:\n%steams:\n%s",
+                  schedules, policies, teams),
         MATCHER_FALLBACK, &c, &report);
     assert_string_equal(config_errors_text(arena, &report.errors), "");
     coverage_check(c, monday_ms, (struct interval_zones){0}, &m);
@@ -55,6 +56,11 @@ static const char *coverage_warnings(const char *policies, const char *teams)
     config_report_clear(&report);
     global_config_unref(c);
     return ret;
+}
+
+static const char *coverage_warnings(const char *policies, const char *teams)
+{
+    return warnings_with("", policies, teams);
 }
 
 #define ROOT "- {name: root, escalation_policy: p, roles: {primary: all, second: day}}\n"
@@ -94,6 +100,50 @@ static void a_gap_in_coverage_is_reported(void **state)
     assert_lacks(text, "17: ");
 }
 
+#define OFFICE(name, gaps) \
+    "- {name: " name ", time_zone: UTC, intended_gaps: " gaps ", layers: [{users: [ann], " \
+    "time_intervals: [{times: [{start_time: '09:00', end_time: '17:00'}]}]}]}\n"
+
+static void an_intended_gap_is_reported_only_for_the_root_team(void **state)
+{
+    static const char schedules[] =
+        OFFICE("a", "[{}]") OFFICE("b", "[{times: [{start_time: '18:00', end_time: '09:00'}]}]");
+    static const char policy[] = "- {name: p, steps: [{notify: [{role: primary}]}]}\n"
+                                 "- {name: q, steps: [{notify: [{schedule: b}, {schedule: a}]}]}\n";
+
+    (void)state;
+    assert_string_equal(
+        warnings_with(schedules, policy, ROOT "- {name: t, owns: [x=y], roles: {primary: a}}\n"),
+        "");
+    /* Only schedule a declares the hour from 17:00 as intended. */
+    assert_contains(
+        warnings_with(schedules, policy, ROOT "- {name: t, owns: [x=y], escalation_policy: q}\n"),
+        "for 30h in the next 30 days: 2026-01-05T17:00:00Z to 2026-01-05T18:00:00Z, ");
+    assert_contains(warnings_with(schedules, policy,
+                                  "- {name: root, escalation_policy: p, roles: {primary: a}}\n"),
+                    "and 28 more; intended_gaps does not apply to the root team");
+}
+
+static void layers_that_leave_room_for_others_are_not_reported(void **state)
+{
+    static const char *const layers[] = {
+        "{users: [ann]}, {users: [joe], end: 2026-02-01}",
+        "{users: [ann]}, {users: [joe, []], start: 1970-01-02}",
+        "{users: [ann]}, {users: [joe], start: 1970-01-02, leaves: {joe: 2026-02-01}}",
+        "{users: [ann], start: 2026-01-01, end: 2026-01-03}, {users: [joe], start: 2026-01-03}",
+        ("{users: [joe, ann, ann, ann, ann, ann, ann], start: 2026-01-03, every: 1d, "
+         "advance: when_active, time_intervals: [{weekdays: ['monday:friday']}]}"),
+    };
+
+    (void)state;
+    for (size_t i = 0; i < ARRAY_SIZE(layers); i++)
+        assert_string_equal(
+            warnings_with(
+                arena_fmt(arena, "- {name: s, time_zone: UTC, layers: [%s]}\n", layers[i]).p,
+                "- {name: p, steps: [{notify: [{role: primary}]}]}\n", ROOT),
+            "");
+}
+
 static void a_nonexistent_or_distant_start_time_is_reported(void **state)
 {
     (void)state;
@@ -111,6 +161,7 @@ static void a_nonexistent_or_distant_start_time_is_reported(void **state)
     struct global_config c = {.schedules = &s, .schedules_n = 1};
     struct error_list m;
 
+    layer_finish(&layer, arena);
     error_list_init(&m);
     coverage_check(&c, layer.start_local_ms, (struct interval_zones){.offset_s = berlin}, &m);
     assert_string_equal(config_errors_text(arena, &m),
@@ -153,6 +204,7 @@ static void a_user_who_is_never_on_call_is_reported(void **state)
     for (layer.people_n = 1; layer.people_n <= ARRAY_SIZE(names); layer.people_n++) {
         struct error_list m;
 
+        layer_finish(&layer, arena);
         error_list_init(&m);
         coverage_check(&c, layer.start_local_ms, (struct interval_zones){0}, &m);
         assert_string_equal(
@@ -195,6 +247,8 @@ static void a_layer_hidden_by_another_is_reported(void **state)
         layers[1].start_local_ms = layers[0].start_local_ms + cases[i].hours_later * MS_PER_H;
         if (cases[i].limited)
             layers[1].time_intervals = (struct named_interval){.v = &entry, .n = 1};
+        layer_finish(&layers[0], arena);
+        layer_finish(&layers[1], arena);
         error_list_init(&m);
         coverage_check(&c, layers[0].start_local_ms, (struct interval_zones){0}, &m);
         assert_string_equal(
@@ -227,6 +281,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_gap_in_coverage_is_reported),
+        cmocka_unit_test(an_intended_gap_is_reported_only_for_the_root_team),
+        cmocka_unit_test(layers_that_leave_room_for_others_are_not_reported),
         cmocka_unit_test(a_nonexistent_or_distant_start_time_is_reported),
         cmocka_unit_test(a_user_who_is_never_on_call_is_reported),
         cmocka_unit_test(a_layer_hidden_by_another_is_reported),

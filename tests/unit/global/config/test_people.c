@@ -125,11 +125,57 @@ static void errors_explain_how_to_fix_them(void **state)
     }
 }
 
+#define STARTED "users: [ann, robert], start: 2026-01-05, "
+#define TIMES(from, to) "time_intervals: [{times: [{start_time: '" from "', end_time: '" to "'}]}]"
+
+static void an_invalid_layer_is_rejected(void **state)
+{
+    static const struct {
+        const char *keys, *want;
+    } cases[] = {
+        {"users: [[], []], start: 2026-01-05", "must have at least one user"},
+        {"users: [ann, []]", "must set \"start\""},
+        {"users: [ann, null]", "for a shift without users, write []"},
+        {"users: [[ann, ann]]", "user \"ann\" is listed twice in this shift"},
+        {"users: [[ann, [robert]]]", "a user name must be"},
+        {"users: [[a, b, c, d, e, f, g, h, i, j, k]]", "too many users (maximum 10)"},
+        {STARTED "end: 2026-01-05", "\"end\" must be after its \"start\""},
+        {STARTED "end: soon", "invalid end time \"soon\""},
+        {STARTED "every: 13mo", "from 1mo to 12mo"},
+        {STARTED "every: 0mo", "from 1mo to 12mo"},
+        {STARTED "every: 1w1mo", "from 1mo to 12mo"},
+        {STARTED "every: 90m, advance: when_active", "a whole number of hours"},
+        {STARTED "advance: when_active, time_intervals: [{months: [may]}]",
+         "can only use \"times\""},
+        {STARTED "advance: when_active, time_intervals: [{location: Europe/Berlin}]",
+         "must use the schedule's time zone"},
+        {STARTED "joins: {robrt: 2026-02-01}", "did you mean \"robert\"?"},
+        {STARTED "joins: {'': 2026-02-01}", "\"joins\" contains an empty name"},
+        {STARTED "leaves: {ann: may}", "invalid leave time \"may\""},
+        {STARTED "joins: {ann: 2026-02-01}, leaves: {ann: 2026-02-01}", "at the same time"},
+        {"users: [ann], leaves: {ann: 2026-02-01}", "\"leaves\" must set \"start\""},
+        {"users: [ann], start: 2026-01-05, joins: {robert: 2026-02-01}", "not in this layer's"},
+        {STARTED TIMES("friday 18:00", "09:00"), "set a weekday in both"},
+        {STARTED TIMES("fri 18:00", "mon 09:00"), "fri is not a valid weekday"},
+        {STARTED TIMES("24:00", "09:00"), "cannot start at 24:00"},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+        assert_null(parse(
+            arena_fmt(arena, BASE USERS "schedules: [{name: s, time_zone: UTC, layers: [{%s}]}]\n",
+                      cases[i].keys)
+                .p));
+        assert_contains(config_errors_text(arena, &report.errors), cases[i].want);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(users_and_schedules_are_linked),
         cmocka_unit_test(errors_explain_how_to_fix_them),
+        cmocka_unit_test(an_invalid_layer_is_rejected),
     };
     int failed;
 

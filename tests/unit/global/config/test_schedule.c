@@ -6,6 +6,7 @@
 #include "common/base/text/time_text.h"
 #include "common/base/text/tzif.h"
 #include "global/core/config/schedule.h"
+#include "tests/unit/global/config/layers.h"
 
 static struct arena *arena;
 static struct tzif *berlin;
@@ -52,8 +53,11 @@ static const struct person *const two[] = {&ann, &bob};
 
 static struct schedule_layer rotation(const char *start, int64_t every_ms)
 {
-    return (struct schedule_layer){
+    struct schedule_layer l = {
         .people = two, .people_n = 2, .start_local_ms = at(start), .every_ms = every_ms};
+
+    layer_finish(&l, arena);
+    return l;
 }
 
 static void a_weekly_handoff_keeps_its_local_time_across_dst(void **state)
@@ -103,6 +107,7 @@ static void the_last_layer_with_a_user_on_call_wins(void **state)
     struct schedule s = {.time_zone = STR("Europe/Berlin"), .layers = layers, .layers_n = 2};
     struct shift shift;
 
+    layer_finish(&layers[1], arena);
     assert_string_equal(on_call(&s, none, "2026-01-10T07:59:00Z"), "ann until 2026-01-10T08:00");
     assert_string_equal(on_call(&s, none, "2026-01-10T08:00:00Z"), "eve until 2026-01-10T11:00");
     assert_string_equal(on_call(&s, none, "2026-01-10T11:00:00Z"), "ann until 2026-01-10T23:00");

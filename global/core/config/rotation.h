@@ -1,0 +1,32 @@
+/* Computes whose turn it is in one layer of a schedule. The functions read no clock, and the caller
+ * provides the time zone database.
+ *
+ * A handoff happens at the first instant when the local time in the schedule's time zone reaches or
+ * passes the handoff time. It therefore happens exactly once, even if a daylight saving change
+ * repeats or skips that time. The same applies to the end of a layer.
+ *
+ * Turns are numbered from the layer's start. Each turn takes the next entry of `users`, and entries
+ * whose users have all left or not yet joined are passed over. With `advance: when_active`, a turn
+ * during which the layer is never active takes no entry. rotation_prepare computes tables for both
+ * rules, so a lookup does not get slower as the layer gets older. */
+#pragma once
+
+#include "global/core/config/people.h"
+#include "global/core/config/people_set.h"
+
+/* Returns the user's entry in `dates`, or NULL if there is none. */
+const struct member_date *member_date_find(const struct member_dates *dates,
+                                           const struct person *p);
+/* Fills in the derived members of a valid layer. */
+void rotation_prepare(struct schedule_layer *l, struct arena *a);
+
+/* Returns the people that the layer has on call at `wall_ms`. Lowers *until to a time before which
+ * the result stays the same. `zone` is the schedule's time zone. */
+struct people_set rotation_at(const struct schedule_layer *l, struct str zone, int64_t wall_ms,
+                              struct interval_zones zones, int64_t *until);
+
+/* Returns whether the user is in the rotation at `wall_ms` or will join it later. */
+bool rotation_has_member(const struct schedule_layer *l, struct str zone, struct str user,
+                         int64_t wall_ms, struct interval_zones zones);
+/* Returns whether the layer has someone on call at all times after its start. */
+bool rotation_is_continuous(const struct schedule_layer *l);
