@@ -5,7 +5,6 @@
 
 #include <errno.h>
 
-#define MINUTES_PER_DAY INT64_C(1440)
 /* The longest clock change that cron treats as daylight saving time, in minutes. */
 #define CLOCK_CHANGE_MAX 180
 /* February 29 can take 40 years to fall on the same day of the week again. */
