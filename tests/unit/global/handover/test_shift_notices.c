@@ -182,6 +182,20 @@ static void back_to_back_turns_are_one_shift(void **state)
     world_clear(&w);
 }
 
+static void only_the_people_who_join_a_shared_shift_are_notified(void **state)
+{
+    struct world w;
+
+    (void)state;
+    world_init_config(&w, "g1", DAILY("ann, bob, [ann, bob, cleo]") NOTICES("1h"));
+    run_to(&w, MS_PER_H);
+    assert_sent(&w, "ann", 1, 1);
+    assert_sent(&w, "bob", 0, 0);
+    assert_sent(&w, "cleo", 1, 1);
+    assert_contains(last_to(&w, "http://ann/"), "until Fri 17 Nov 00:00");
+    world_clear(&w);
+}
+
 static void a_restricted_layer_causes_one_reminder_per_week(void **state)
 {
     struct world w;
@@ -377,6 +391,7 @@ int main(void)
         cmocka_unit_test(the_incoming_user_gets_a_reminder_and_a_handover),
         cmocka_unit_test(the_handover_lists_the_most_severe_incidents_of_the_served_teams),
         cmocka_unit_test(back_to_back_turns_are_one_shift),
+        cmocka_unit_test(only_the_people_who_join_a_shared_shift_are_notified),
         cmocka_unit_test(a_restricted_layer_causes_one_reminder_per_week),
         cmocka_unit_test(notices_follow_overrides_and_swaps),
         cmocka_unit_test(a_reload_repeats_nothing),
