@@ -89,7 +89,8 @@ def test_explain_reports_a_page_that_is_still_being_retried(tmp_path):
     try:
         run(tmp_path / "s/start", "g1", "dc1-e1")  # Nothing accepts the pages.
         run(tmp_path / "s/tocsinctl", "alert", "add", "alertname=TestPage", "severity=critical")
-        printed = wait_for("the first step", 60, lambda: "escalation step started (" in (text := explain(tmp_path / "s", "TestPage")) and text)
+        wait_for("the first step", 60, lambda: "escalation step started (" in explain(tmp_path / "s", "TestPage"))
+        printed = explain(tmp_path / "s", "TestPage")
     finally:
         run(tmp_path / "s/stop")
     assert "No one was paged. An escalation step started at" in printed
