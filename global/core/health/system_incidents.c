@@ -168,13 +168,13 @@ void incident_on_heartbeat(struct global *g, const struct monitor *m, struct out
                                  .summary = heartbeat_summary(g, m, a),
                                  .resolved = !m->missing};
 
-    (void)incident_update_system(g, arena_fmt(a, MONITOR_ALERTNAME "\xff%s", m->name), &alert,
-                                 STR("heartbeat-missing"),
-                                 arena_fmt(a, MONITOR_ALERTNAME " %s", m->name),
-                                 m->rule == NULL                      ? MONITOR_REMOVED
-                                 : job_failure_is_active(&m->failure) ? "the job reported a failure"
-                                                                      : "a heartbeat was received",
-                                 out);
+    (void)incident_update_system(
+        g, arena_fmt(a, MONITOR_ALERTNAME "\xff%s", m->name), &alert, STR("heartbeat-missing"),
+        arena_fmt(a, MONITOR_ALERTNAME " %s", m->name),
+        m->rule == NULL                      ? MONITOR_REMOVED
+        : job_failure_is_active(&m->failure) ? "the job reported a failure"
+                                             : "the heartbeat is no longer overdue",
+        out);
 }
 
 static void update_job_failure(struct global *g, const struct monitor *m, struct str key,
