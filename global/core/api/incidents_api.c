@@ -147,10 +147,8 @@ bool incident_request_parse(const struct engine_request *r, struct incident_requ
         (o != NULL && !json_object_is_type(o, json_type_object)) ||
         (o != NULL && (json_get_str(o, "comment", &comment, &err) < 0 ||
                        json_get_bool(o, "force", &ret->force, &err) < 0))) {
-        out_reply_error(out, r->id, 400,
-                        "the request body must be a JSON object with optional \"comment\" and "
-                        "\"force\" fields: %s",
-                        err.text);
+        out_reply_error(out, r->id, 400, "invalid request body: %s",
+                        err.text[0] != '\0' ? err.text : "it must be a JSON object");
         ok = false;
     }
     if (ok && comment.n > COMMENT_MAX) {
