@@ -13,6 +13,7 @@ static const struct cli_table *const tables[] = {
     &cli_receivers,
     &cli_receivers_listen,
     &cli_incidents,
+    &cli_incident_create,
     &cli_incident_actions,
     &cli_incident_pages,
     &cli_sites_and_teams,

@@ -65,6 +65,7 @@ void cli_complete_ids(const struct cli_args *a)
 {
     if (strncmp(a->command->name, "silence ", strlen("silence ")) == 0)
         print_silences(a);
-    else if (strncmp(a->command->name, "incidents ", strlen("incidents ")) == 0)
+    else if (strncmp(a->command->name, "incidents ", strlen("incidents ")) == 0 &&
+             strcmp(a->command->name, "incidents create") != 0)
         print_incidents(a);
 }

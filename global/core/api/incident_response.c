@@ -4,9 +4,11 @@
 #include "common/base/vec.h"
 #include "global/core/api/silences_api.h"
 #include "global/core/api/timeline_merge.h"
+#include "global/core/config/manual_labels.h"
 #include "global/core/incident/ack_coverage.h"
 #include "global/core/incident/ack_list.h"
 #include "global/core/incident/incident.h"
+#include "global/core/incident/manual_request.h"
 #include "global/core/incident/system_alert.h"
 #include "global/core/lifecycle/incident_json.h"
 #include "global/core/lifecycle/reassign.h"
@@ -109,6 +111,8 @@ void incident_view_fields(struct json_writer *w, const struct global *g, const s
     add_names(w, "affected_sites", i->sites.v, i->sites.n);
     incident_write_aliases(w, i);
     JSON_PUT(w, KV("stale_members", stale), KV_TIME("opened_at", i->opened_wall_ms));
+    if (system_alert_is_manual(i->system))
+        json_put_str(w, "created_by", labels_get(i->system->labels, STR(MANUAL_CREATOR_LABEL)));
     if (i->resolved)
         json_put_time(w, "resolved_at", i->resolved_wall_ms);
     if (acked_by(i).n > 0)
@@ -256,8 +260,17 @@ static void add_next(struct json_writer *w, const struct global *g, const struct
         targets_put(w, "after_ack", g, i, &(struct position){.step = 0});
 }
 
+static void add_manual(struct json_writer *w, const struct system_alert *s)
+{
+    if (manual_description(s).n > 0)
+        json_put_str(w, "description", manual_description(s));
+    labels_put_json(w, "labels", s->labels);
+}
+
 void incident_view_details(struct json_writer *w, const struct global *g, const struct incident *i)
 {
+    if (system_alert_is_manual(i->system))
+        add_manual(w, i->system);
     add_next(w, g, i);
     add_owner(w, g, i);
     add_members(w, g, i);

@@ -11,6 +11,7 @@
 #include "global/core/health/snitch.h"
 #include "global/core/incident/action_log.h"
 #include "global/core/lifecycle/incident_metrics.h"
+#include "global/core/lifecycle/manual_incidents.h"
 #include "global/core/node/node.h"
 #include "global/core/node/outboxes.h"
 #include "global/core/oncall/overrides.h"
@@ -60,6 +61,7 @@ static void alerting_metrics(const struct global *g, struct metrics *m)
     pagerduty_metrics(g, m);
     oncall_gaps_metrics(g, m);
     incident_metrics(g, m);
+    manual_incidents_metrics(g, m);
     outboxes_metrics(g, m);
     global_silences_metrics(g, m);
     overrides_metrics(g, m);

@@ -7,6 +7,7 @@
 #include "global/core/api/bulk_actions.h"
 #include "global/core/api/calendar_feed.h"
 #include "global/core/api/incidents_api.h"
+#include "global/core/api/manual_incidents_api.h"
 #include "global/core/api/metrics.h"
 #include "global/core/api/schedules_api.h"
 #include "global/core/api/silence_impact_api.h"
@@ -90,6 +91,7 @@ static const struct endpoint {
                       struct out *out); /* This handler parses the request body itself. */
 } endpoints[] = {
     {"GET", "/api/v1/incidents", PERSON, incidents_list},
+    {"POST", "/api/v1/incidents", PERSON, manual_incident_post},
     {"GET", "/api/v1/incidents/{id}", LINK, .on_incident = incident_show},
     {"POST", "/api/v1/incidents/acts", PERSON, bulk_actions_post},
     {"POST", "/api/v1/incidents/{id}/ack", LINK, .on_incident = incident_post_ack},

@@ -1,5 +1,6 @@
 #include "global/core/api/silence_warnings.h"
 
+#include "global/core/config/manual_labels.h"
 #include "global/core/sites/reported_alerts.h"
 #include "global/core/sites/site_liveness.h"
 #include "global/core/sites/stream_site_tables.h"
@@ -91,12 +92,13 @@ static struct str unknown_label_warning(const struct global *g, const struct mat
     return arena_fmt(a, "no known alert has the label " STR_FMT, STR_ARG(m->name));
 }
 
-/* Returns whether the matchers select tocsin's own alerts. The site and label checks skip such
- * silences, because these alerts have labels that alerts from edges lack. */
+/* Returns whether the matchers select tocsin's own alerts or manual incidents. The site and label
+ * checks skip such silences, because these alerts have labels that alerts from edges lack. */
 static bool selects_system_alerts(const struct matchers *m)
 {
     for (size_t i = 0; i < m->n; i++) {
-        if (str_eq_c(m->v[i].name, "alertname") && str_starts(m->v[i].value, STR("Tocsin")))
+        if (str_eq_c(m->v[i].name, "alertname") &&
+            (str_starts(m->v[i].value, STR("Tocsin")) || str_eq_c(m->v[i].value, MANUAL_ALERTNAME)))
             return true;
     }
     return false;

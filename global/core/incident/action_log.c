@@ -191,6 +191,11 @@ bool action_record(struct global *g, struct incident *i, struct incident_action 
     return true;
 }
 
+void action_add_derived(struct incident *i, const struct incident_action *d)
+{
+    (void)insert(i, d);
+}
+
 bool action_is(const struct incident_action *d, enum incident_action_kind kind)
 {
     return kind_of(d) == kind;
@@ -204,7 +209,7 @@ const struct incident_action *actions_step_override(const struct incident *i)
         if (d->at.lap == i->at.lap && d->at.phase == i->at.phase && d->at.round == i->at.round &&
             d->at.step == i->at.step &&
             (action_is(d, ACTION_ESCALATED) ||
-             (action_is(d, ACTION_REASSIGNED) && strcmp(d->target_kind, "user") == 0)))
+             (action_is(d, ACTION_REASSIGNED) && strcmp(d->target_kind, "team") != 0)))
             latest = d;
     }
     return latest;

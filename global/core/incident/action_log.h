@@ -84,12 +84,17 @@ const struct incident_action *action_find(const struct incident *i, struct str i
 bool action_record(struct global *g, struct incident *i, struct incident_action *d,
                    struct out *out);
 
+/* Adds a complete action that every node derives in the same way. It gets no timeline entry, and
+ * does not count in the metrics. */
+void action_add_derived(struct incident *i, const struct incident_action *d);
+
 bool action_is(const struct incident_action *d, enum incident_action_kind kind);
 /* Returns the timeline entry that describes the action. */
 struct timeline_event action_timeline_entry(const struct incident_action *d, struct arena *a);
 
 /* Returns the latest action that changes when the next escalation step is due, or NULL. An
- * escalation makes the step due immediately, and a reassignment to a user postpones it. */
+ * escalation makes the step due immediately, and an assignment to a user or a schedule postpones
+ * it. */
 const struct incident_action *actions_step_override(const struct incident *i);
 
 /* Publishes the mirror with the incident's actions. Call it after the incident has changed. */

@@ -1,6 +1,7 @@
 #include "global/core/incident/system_alert.h"
 
 #include "global/core/config/config.h"
+#include "global/core/config/manual_labels.h"
 
 struct system_alert *system_alert_new(struct labels labels, struct str summary)
 {
@@ -20,9 +21,14 @@ void system_alert_free(struct system_alert *s)
     free(s);
 }
 
+bool system_alert_is_manual(const struct system_alert *s)
+{
+    return s != NULL && labels_are_manual(s->labels);
+}
+
 bool system_alert_local(const struct system_alert *s)
 {
-    return labels_get(s->labels, STR("node")).n > 0;
+    return labels_get(s->labels, STR("node")).n > 0 && !system_alert_is_manual(s);
 }
 
 const struct team *system_alert_team(const struct global_config *c, struct labels labels)
@@ -31,5 +37,5 @@ const struct team *system_alert_team(const struct global_config *c, struct label
     const struct team *t =
         is_gap ? global_config_find_team(c, labels_get(labels, STR("team"))) : NULL;
 
-    return t != NULL ? t : team_owner(c, labels);
+    return t != NULL ? t : team_recipient_or_owner(c, labels);
 }

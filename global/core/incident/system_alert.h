@@ -1,4 +1,5 @@
-/* Defines the alert behind a system incident, which is an incident about tocsin itself. */
+/* Defines the alert behind a system incident, which has no alerts from edges. It is either an
+ * incident about tocsin itself, or a manual incident that a user has created. */
 #pragma once
 
 #include "common/core/model/labels.h"
@@ -8,8 +9,9 @@
 struct global_config;
 struct team;
 
-/* An alert about tocsin itself, for example about a silent site. If it has a `node` label, it is
- * local to that node. It is then not replicated, and that node pages for it. */
+/* If an alert about tocsin itself has a `node` label, it is local to that node. It is then not
+ * replicated, and that node pages for it. The alert of a manual incident is never local, and its
+ * `resolved` field stays false. */
 struct system_alert {
     struct arena *arena; /* Holds the labels and the summary. */
     struct labels labels;
@@ -20,8 +22,10 @@ struct system_alert {
 /* Creates an alert with copies of the labels and the summary. */
 struct system_alert *system_alert_new(struct labels labels, struct str summary);
 void system_alert_free(struct system_alert *s);
+/* Returns whether the alert belongs to a manual incident. Returns false if `s` is NULL. */
+bool system_alert_is_manual(const struct system_alert *s);
 /* Returns whether the alert is local to this node, and therefore not replicated. */
 bool system_alert_local(const struct system_alert *s);
-/* Returns the team that owns a system alert. For TocsinNobodyOnCall, that is the team named in the
- * alert if it exists. Otherwise it is the team that owns these labels. */
+/* Returns the team that owns a system alert. For TocsinNobodyOnCall and for a manual incident, that
+ * is the team named in the alert if it exists. Otherwise it is the team that owns these labels. */
 const struct team *system_alert_team(const struct global_config *c, struct labels labels);

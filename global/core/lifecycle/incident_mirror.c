@@ -16,6 +16,7 @@
 #include "global/core/lifecycle/incident_json.h"
 #include "global/core/lifecycle/lifecycle.h"
 #include "global/core/lifecycle/lifecycle_internal.h"
+#include "global/core/lifecycle/manual_incidents.h"
 #include "global/core/lifecycle/reassign.h"
 #include "global/core/lifecycle/recover_from_mirrors.h"
 #include "global/core/lifecycle/retention.h"
@@ -69,8 +70,8 @@ void incident_send_mirror(struct global *g, struct incident *i, struct out *out)
     bool fits = false;
 
     i->mirrored_ack_timeout_ms = escalate_policy(g, i, i->at.phase)->ack_timeout_ms;
-    /* There is nothing to replicate yet, because every node opens the incident independently. */
-    if (i->at.step < 0 && i->acks.n == 0 && !i->forced && i->owner.n == 0)
+    /* There is nothing to replicate yet if every node opens the incident independently. */
+    if (i->at.step < 0 && i->acks.n == 0 && !i->forced && i->owner.n == 0 && !incident_is_manual(i))
         return;
     if (i->system != NULL ? system_alert_local(i->system) : n == 0)
         return;
@@ -79,6 +80,8 @@ void incident_send_mirror(struct global *g, struct incident *i, struct out *out)
         json_writer_init(&w, &b);
         json_open_object(&w);
         incident_write_mirrored(&w, i, brevity);
+        if (brevity < NO_KNOWN && incident_is_manual(i))
+            manual_incident_write_mirrored(&w, i);
         json_close_object(&w);
         fits = !b.overflow;
         i->timeline.omitted_from_mirror = fits && brevity > FULL_BODY;
@@ -375,6 +378,29 @@ static bool matches_id(const struct incident *remote, struct str incident)
     return str_eq_c(incident, id);
 }
 
+/* Handles the mirror of an incident that this node does not have. Returns the incident if it was
+ * created and the mirror must be merged into it, and otherwise NULL. */
+static struct incident *create_missing(struct global *g, const struct mirror_update *u,
+                                       struct dedup *d, const struct incident *remote,
+                                       struct out *out)
+{
+    struct incident *i;
+
+    incident_follow_generation(g, d, out);
+    i = manual_incident_adopt(g, d, remote, out);
+    if (i != NULL)
+        incident_merge_mirrors(g, i, out);
+    else
+        i = recovery_restore_resolved(g, d, remote, out);
+    if (i == NULL && u->own)
+        i = incident_get(g, u->id); /* incident_follow_generation may have opened the incident. */
+    if (i == NULL && u->own) {
+        recovery_track_lost(g, u->id, remote, u->body);
+        recovery_buffer_add(g, u->id, u->body, last_activity_wall_ms(remote));
+    }
+    return i;
+}
+
 /* Merges an incident mirror. Any change marks the incident as changed, so incident_send_mirror
  * publishes the result at the end of the engine step. */
 static enum merge_result merge_mirror(struct global *g, const struct mirror_update *u,
@@ -398,15 +424,8 @@ static enum merge_result merge_mirror(struct global *g, const struct mirror_upda
 
         mirror_note_end(u, remote->resolved ? remote->resolved_wall_ms : 0);
         if (i == NULL) {
-            incident_follow_generation(g, d, out);
-            i = recovery_restore_resolved(g, d, remote, out);
-            if (i == NULL && u->own)
-                i = incident_get(
-                    g, u->id); /* incident_follow_generation may have opened the incident. */
-            if (i == NULL && u->own) {
-                recovery_track_lost(g, u->id, remote, u->body);
-                recovery_buffer_add(g, u->id, u->body, last_activity_wall_ms(remote));
-            }
+            manual_incident_read_mirrored(o, a, remote);
+            i = create_missing(g, u, d, remote, out);
         }
         if (i == NULL && remote->resolved)
             recovery_schedule_history(g, remote);

@@ -2,10 +2,12 @@
 
 #include "common/base/vec.h"
 #include "global/core/config/config.h"
+#include "global/core/config/manual_labels.h"
 #include "global/core/incident/action_log.h"
 #include "global/core/incident/grouping.h"
 #include "global/core/incident/incident.h"
 #include "global/core/incident/incident_table.h"
+#include "global/core/incident/system_alert.h"
 #include "global/core/incident/timeline.h"
 #include "global/core/lifecycle/lifecycle_internal.h"
 #include "global/core/node/node.h"
@@ -231,6 +233,11 @@ struct str owner_reason(const struct global *g, const struct incident *i, struct
                          STR_ARG(owner->name));
     if (current == NULL)
         return STR("the team no longer exists");
+    if (system_alert_is_manual(i->system) &&
+        str_eq(labels_get(i->system->labels, STR(MANUAL_TEAM_LABEL)), current->name))
+        return STR("the incident was created for this team");
+    if (current->owns.n == 0 && system_alert_is_manual(i->system))
+        return STR("no more specific team owns the incident's labels");
     if (current->owns.n == 0)
         return STR("no more specific team owns all of the incident's alerts");
     buf_init(&b, 0);

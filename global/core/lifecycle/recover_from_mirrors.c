@@ -6,6 +6,7 @@
 #include "global/core/config/config.h"
 #include "global/core/incident/incident.h"
 #include "global/core/incident/incident_table.h"
+#include "global/core/incident/system_alert.h"
 #include "global/core/incident/timeline.h"
 #include "global/core/lifecycle/incident_json.h"
 #include "global/core/lifecycle/retention.h"
@@ -52,6 +53,8 @@ static struct incident *recover(struct global *g, struct dedup *d, const struct 
     i->team_name = xstrdup(remote->team_name);
     i->rule_name = xstrdup("");
     i->title = xstrdup(title);
+    if (remote->system != NULL)
+        i->system = system_alert_new(remote->system->labels, remote->system->summary);
     i->owner.n = remote->owner.n;
     memcpy(i->owner.by, remote->owner.by, sizeof(i->owner.by));
     i->opened_wall_ms = remote->opened_wall_ms;
@@ -72,14 +75,21 @@ static struct incident *recover(struct global *g, struct dedup *d, const struct 
 struct incident *recovery_restore_resolved(struct global *g, struct dedup *d,
                                            const struct incident *remote, struct out *out)
 {
-    bool is_recent = node_now(g).wall_ms - remote->resolved_wall_ms <=
-                     node_config(g)->reopen_window_ms + NOTIFY_WITHIN_MS;
+    int64_t age_ms = node_now(g).wall_ms - remote->resolved_wall_ms;
+    bool is_recent = age_ms <= node_config(g)->reopen_window_ms + NOTIFY_WITHIN_MS;
     bool may_still_fire = remote->forced && remote->forced_alerts.n > 0;
+    /* An outdated mirror or a repeated request would otherwise open a manual incident again. */
+    bool is_manual =
+        system_alert_is_manual(remote->system) && age_ms <= node_config(g)->retention_ms;
+    struct incident *i;
 
     if (!remote->resolved || d->generation >= remote->generation ||
-        !(may_still_fire || (is_recent && sent_pages_await_resolved(g, &remote->paged))))
+        !(may_still_fire || is_manual ||
+          (is_recent && sent_pages_await_resolved(g, &remote->paged))))
         return NULL;
-    return recover(g, d, remote, remote->resolved_wall_ms, out);
+    i = recover(g, d, remote, remote->resolved_wall_ms, out);
+    i->history_only = is_manual && !is_recent;
+    return i;
 }
 
 static int64_t wait_ms(const struct global *g, int64_t over_wall_ms)

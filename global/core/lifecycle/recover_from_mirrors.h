@@ -2,9 +2,9 @@
  * are recreated from the mirrors that other nodes and edges have kept (replication/mirrors.h).
  *
  * If the mirror is resolved, the incident is recreated as resolved. That happens immediately if it
- * was resolved by force and its alerts may still be firing, or if a resolved notification is still
- * owed, which is the case for up to an hour after reopen_window. Otherwise it happens later, only
- * so that users can look the incident up.
+ * is a manual incident, if it was resolved by force and its alerts may still be firing, or if a
+ * resolved notification is still owed, which is the case for up to an hour after reopen_window.
+ * Otherwise it happens later, only so that users can look the incident up.
  *
  * If this node's own earlier mirror is open, but all of its sites have caught up without reporting
  * any of its alerts, the incident must have resolved in the meantime. If a resolved notification is
@@ -24,8 +24,7 @@ struct recovery *recovery_new(void);
 void recovery_free(struct global *g);
 
 /* Recreates a resolved incident from a mirror, which may be this node's own from before a database
- * loss. Does so only if a resolved notification is still owed, or if the incident was resolved by
- * force and its alerts may still be firing. Returns NULL otherwise. */
+ * loss. Returns NULL unless the incident must be recreated immediately, as described above. */
 struct incident *recovery_restore_resolved(struct global *g, struct dedup *d,
                                            const struct incident *remote, struct out *out);
 /* Schedules a call of recovery_restore_history for the mirror of a resolved incident that this node

@@ -115,7 +115,9 @@ void incident_forget(struct global *g, struct incident *i, struct out *out)
  * reported it as resolved. */
 static bool has_firing(const struct incident *i)
 {
-    return (i->system != NULL && !i->system->resolved) || !TAILQ_EMPTY(&i->holding);
+    if (i->system != NULL)
+        return !i->system->resolved && !system_alert_is_manual(i->system);
+    return !TAILQ_EMPTY(&i->holding);
 }
 
 /* Evicts members once the table is three quarters full, because a full table would reject new

@@ -21,6 +21,10 @@
 
 #include <stdio.h>
 
+/* Takes the place of an acknowledgement's ID when a node asks whether another node has stored a
+ * manual incident. */
+#define CREATION_ID "created"
+
 struct incident_write {
     struct pending_write write; /* Must be the first member. */
     char incident[INCIDENT_ID_N + 1];
@@ -339,16 +343,54 @@ void action_answer_later(struct global *g, uint64_t request_id, const struct inc
     (void)add(g, write, incident_id(i), str_from(d->id));
 }
 
+/* ---- requests that wait for a manual incident to be replicated ---- */
+
+static enum write_outcome creation_confirmed(struct global *g, struct pending_write *write,
+                                             bool late, struct out *out UNUSED)
+{
+    struct incident_write *w = (struct incident_write *)write;
+
+    if (w->confirmed || mirror_confirmed_by_any_edge(g, str_from(w->incident)))
+        return WRITE_CONFIRMED;
+    (void)request_confirmation(g, w);
+    return late ? WRITE_IN_TRANSIT : WRITE_WAITING;
+}
+
+static void answer_creation(struct global *g, const struct pending_write *write,
+                            enum write_outcome outcome, struct out *out)
+{
+    const struct incident_write *w = (const struct incident_write *)write;
+
+    w->answer(g, write->request_id, incident_of(g, write), outcome, out);
+}
+
+static const struct pending_write_ops creation_ops = {.confirmed = creation_confirmed,
+                                                      .answer = answer_creation};
+
+void creation_answer_later(struct global *g, uint64_t request_id, struct incident *i,
+                           ack_answer_fn answer, struct out *out)
+{
+    struct pending_write write = {
+        .ops = &creation_ops, .txn = out_txn(out), .request_id = request_id};
+
+    /* A repeated request changes nothing, so force a write to have a transaction to wait for. */
+    i->row_hash = 0;
+    incident_changed(g, i);
+    add(g, write, incident_id(i), STR(CREATION_ID))->answer = answer;
+}
+
 /* ---- confirmations between nodes ---- */
 
-/* Returns whether this node can confirm an acknowledgement or an action that another node accepted.
- * The mirror that contains it must be stored. */
+/* Returns whether this node can confirm an acknowledgement, an action or a manual incident that
+ * another node accepted. The mirror that contains it must be stored. */
 static bool is_confirmed_here(const struct global *g, const struct incident_write *w)
 {
     struct incident *i = incident_of(g, &w->write);
     const struct ack *a = i != NULL ? ack_find(i, str_from(w->id)) : NULL;
     const struct mirror *m = mirror_find(g, str_from(node_name(g)), str_from(w->incident));
 
+    if (strcmp(w->id, CREATION_ID) == 0)
+        return i != NULL && m != NULL && !m->pending;
     if (i != NULL && action_is_stored(g, i, str_from(w->id)))
         return true;
     return a != NULL && !a->revoked && m != NULL && !m->pending && is_replicated(g, i);
@@ -394,4 +436,5 @@ void incident_on_ack_confirmed(struct global *g, struct str incident, struct str
 {
     note_confirmation(g, &ack_request_ops, incident, ack);
     note_confirmation(g, &action_request_ops, incident, ack);
+    note_confirmation(g, &creation_ops, incident, ack);
 }

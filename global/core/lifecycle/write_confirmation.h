@@ -2,8 +2,8 @@
  * Its entries are kept in node/pending_writes.h.
  *
  * If the transaction fails, an acknowledgement or a resolve is undone, so the incident continues to
- * page. An unacknowledge and an action stay in effect, because an extra page is better than a
- * missed one.
+ * page. An unacknowledge, an action and a manual incident stay in effect, because an extra page is
+ * better than a missed one.
  *
  * A 200 response for an acknowledgement promises that no later step pages, whichever node fails (I4
  * in docs/ARCHITECTURE.md). The acknowledgement must therefore be stored on the paging node. The
@@ -47,6 +47,10 @@ void ack_answer_later(struct global *g, uint64_t request_id, const struct incide
  * timed out. */
 void action_answer_later(struct global *g, uint64_t request_id, const struct incident *i,
                          const struct incident_action *d);
+/* Answers a request for a manual incident once the incident is stored, and another node or an edge
+ * has stored it too or the wait has timed out. */
+void creation_answer_later(struct global *g, uint64_t request_id, struct incident *i,
+                           ack_answer_fn answer, struct out *out);
 
 /* Handle confirmations between nodes. incident_on_ack_asked receives another node's request to
  * confirm that its ack has reached the paging node, and replies with global_cluster_answer_ack.

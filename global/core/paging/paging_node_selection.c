@@ -157,10 +157,12 @@ enum pager escalate_pager(const struct global *g, const struct incident *i, stru
 /* Returns whether this node has been running long enough to page a system incident, which may have
  * been acknowledged or resolved while the node was down. For other incidents, an edge grants paging
  * duty only after the node has received the other nodes' updates. System incidents need no paging
- * duty, so the node waits for DUTY_LEASE_MS after startup instead. */
+ * duty, so the node waits for DUTY_LEASE_MS after startup instead, except for a manual incident
+ * that was created after the startup. */
 static bool has_caught_up(const struct global *g, const struct incident *i)
 {
     return system_alert_local(i->system) || node_config(g)->nodes_n <= 1 ||
+           (system_alert_is_manual(i->system) && i->begun_mono_ms > 0) ||
            node_now(g).mono_ms - node_context(g)->started_mono_ms >= DUTY_LEASE_MS;
 }
 

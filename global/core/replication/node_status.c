@@ -32,7 +32,7 @@ struct node_status {
     int64_t heard_mono_ms;
     /* `reported` is true once `silent` has been reported since this process started. */
     bool silent, reported;
-    bool supports_snooze;
+    bool supports_snooze, supports_manual_incidents;
 };
 
 struct node_statuses {
@@ -102,8 +102,9 @@ static void parse_status(struct node_status *f, struct json_object *o)
     f->ownership_hash = 0;
     (void)!JSON_GET(o, NULL, INTO_HEX("owners", &f->ownership_hash), INTO_ARRAY("duty", &duty),
                     INTO_ARRAY("group_duty", &group_duty));
-    f->supports_snooze = false;
+    f->supports_snooze = f->supports_manual_incidents = false;
     (void)!json_get_bool(o, "snooze", &f->supports_snooze, NULL);
+    (void)!json_get_bool(o, "manual_incidents", &f->supports_manual_incidents, NULL);
     set_names(&f->duty, duty);
     set_names(&f->group_duty, group_duty);
     f->recheck_mono_ms = 0;
@@ -165,7 +166,8 @@ static void add_body(struct buf *b, struct global *g)
     struct json_writer w = {.out = b};
 
     json_open_object(&w);
-    JSON_PUT(&w, KV_HEX("owners", node_config(g)->ownership_hash), kv_bool("snooze", true));
+    JSON_PUT(&w, KV_HEX("owners", node_config(g)->ownership_hash), kv_bool("snooze", true),
+             kv_bool("manual_incidents", true));
     json_key_array(&w, "duty");
     for (const struct site *s = site_first(g); s != NULL; s = site_next(s)) {
         if (s->duty && b->n + sizeof(s->name) + 8 < MIRROR_BODY_MAX)
@@ -288,6 +290,13 @@ bool node_status_supports_snooze(const struct global *g, struct str name)
     const struct node_status *f = find_status(g, name);
 
     return f != NULL && f->supports_snooze;
+}
+
+bool node_status_supports_manual_incidents(const struct global *g, struct str name)
+{
+    const struct node_status *f = find_status(g, name);
+
+    return f != NULL && f->supports_manual_incidents;
 }
 
 const struct node_status *node_status_next_on_duty(const struct global *g, struct str site,

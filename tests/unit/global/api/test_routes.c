@@ -112,7 +112,7 @@ static void each_route_returns_the_expected_status(void **state)
         {"GET", "/api/v1/incidents", "state=odd", "", 400, "\\\"state\\\" must be one of"},
         {"GET", "/api/v1/incidents", "limit=0", "", 400, "limit"},
         {"GET", "/api/v1/incidents", "limit=10001", "", 400, "limit"},
-        {"POST", "/api/v1/incidents", "", "", 405, "not allowed"},
+        {"PUT", "/api/v1/incidents", "", "", 405, "not allowed"},
         {"GET", "/api/v1/incidents/ffffffff", "", "", 404, "incident ffffffff not found"},
         {"GET", "/api/v1/sites", "", "", 200, "\"duty_here\":true"},
         {"GET", "/api/v1/teams", "", "", 200, "\"name\":\"plat\""},
@@ -172,8 +172,8 @@ static void a_405_lists_the_allowed_methods(void **state)
     static const struct {
         const char *method, *path, *allow;
     } cases[] = {
-        {"POST", "/api/v1/incidents", "GET"},
-        {"POST", "/api/v1/incidents/", "GET"},
+        {"PUT", "/api/v1/incidents", "GET, POST"},
+        {"PUT", "/api/v1/incidents/", "GET, POST"},
         {"POST", "/api/v1/incidents/abcdef", "GET"},
         {"GET", "/api/v1/incidents/abcdef/ack", "POST"},
         {"PUT", "/metrics", "GET"},

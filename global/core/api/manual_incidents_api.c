@@ -1,0 +1,117 @@
+#include "global/core/api/manual_incidents_api.h"
+
+#include "global/core/api/incident_response.h"
+#include "global/core/api/response.h"
+#include "global/core/config/config.h"
+#include "global/core/config/manual_labels.h"
+#include "global/core/incident/manual_request.h"
+#include "global/core/lifecycle/manual_incidents.h"
+#include "global/core/lifecycle/write_confirmation.h"
+#include "global/core/node/node.h"
+#include "global/core/paging/targets.h"
+#include "global/core/replication/node_status.h"
+
+/* ---- Responses ---- */
+
+static void answer(struct global *g, uint64_t request_id, const struct incident *i,
+                   enum write_outcome outcome, bool created, struct out *out)
+{
+    struct body b;
+
+    if (outcome == WRITE_NOT_STORED || i == NULL) {
+        pending_write_reject(request_id, out);
+        return;
+    }
+    body_begin(&b);
+    JSON_PUT(&b.w, KV("created", created), kv_bool("replicated", outcome == WRITE_CONFIRMED));
+    incident_view_fields(&b.w, g, i);
+    body_reply(&b, out, request_id, outcome == WRITE_CONFIRMED ? 200 : 202);
+}
+
+static void answer_created(struct global *g, uint64_t request_id, const struct incident *i,
+                           enum write_outcome outcome, struct out *out)
+{
+    answer(g, request_id, i, outcome, true, out);
+}
+
+static void answer_repeated(struct global *g, uint64_t request_id, const struct incident *i,
+                            enum write_outcome outcome, struct out *out)
+{
+    answer(g, request_id, i, outcome, false, out);
+}
+
+/* ---- Checks, each of which responds with an error and returns false if it fails ---- */
+
+static bool check_recipient(struct global *g, const struct engine_request *r,
+                            struct manual_recipient to, struct out *out)
+{
+    if (!targets_exist(node_config(g), to.kind, to.name)) {
+        out_reply_error(out, r->id, 400, "%s \"" STR_FMT "\" is not defined in global.yml", to.kind,
+                        STR_ARG(to.name));
+        return false;
+    }
+    /* A team is always accepted, because its policy continues with the next step. */
+    if (strcmp(to.kind, "schedule") == 0 &&
+        !targets_bind_request(g, NULL, to.kind, to.name, NULL, false)) {
+        out_reply_error(out, r->id, 409,
+                        "no one is on call for schedule " STR_FMT "; page a team or a user instead",
+                        STR_ARG(to.name));
+        return false;
+    }
+    return true;
+}
+
+/* An older node ignores manual incidents, but could still be chosen to page them. */
+static bool check_support(const struct global *g, const struct engine_request *r, struct out *out)
+{
+    for (size_t n = 0; n < node_config(g)->nodes_n; n++) {
+        struct str name = node_config(g)->nodes[n].name;
+
+        if (str_eq_c(name, node_name(g)) || node_status_supports_manual_incidents(g, name))
+            continue;
+        out_reply_error(out, r->id, 409,
+                        "global node " STR_FMT " has not reported that it supports manual "
+                        "incidents; upgrade that node, or send an alert instead",
+                        STR_ARG(name));
+        return false;
+    }
+    return true;
+}
+
+static bool check_limit(const struct global *g, const struct engine_request *r, struct out *out)
+{
+    if (manual_incidents_open_count(g) < MANUAL_OPEN_MAX)
+        return true;
+    OUT_LOG(out, LOG_WARN, "api", "manual incident rejected because too many are open",
+            KV("user", r->who.user), KV("limit", MANUAL_OPEN_MAX));
+    out_reply_error(out, r->id, 429,
+                    "too many manual incidents are open (maximum %d); resolve some of them first",
+                    MANUAL_OPEN_MAX);
+    return false;
+}
+
+/* ---- The endpoint ---- */
+
+void manual_incident_post(struct global *g, const struct engine_request *r, struct out *out)
+{
+    struct str unique = arena_fmt(out_arena(out), "%s\n%s\n%lu", node_name(g),
+                                  node_context(g)->boot, actions_next_number(g));
+    struct manual_request request;
+    struct incident *i;
+    struct err err;
+
+    if (manual_request_parse(r->body, r->who.user, unique, out_arena(out), &request, &err) < 0) {
+        out_reply_error(out, r->id, 400, "%s", err.text);
+        return;
+    }
+    if (!pending_write_may_begin(g, r, out))
+        return;
+    i = manual_incident_find(g, &request);
+    if (i != NULL) {
+        creation_answer_later(g, r->id, i, answer_repeated, out);
+    } else if (check_recipient(g, r, manual_recipient_of(request.alert.labels), out) &&
+               check_support(g, r, out) && check_limit(g, r, out)) {
+        i = manual_incident_create(g, &request, out);
+        creation_answer_later(g, r->id, i, answer_created, out);
+    }
+}

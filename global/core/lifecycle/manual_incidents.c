@@ -1,0 +1,174 @@
+#include "global/core/lifecycle/manual_incidents.h"
+
+#include "common/base/json/json_fields.h"
+#include "common/core/metrics/metrics_writer.h"
+#include "common/core/model/labels_json.h"
+#include "global/core/config/config.h"
+#include "global/core/config/manual_labels.h"
+#include "global/core/incident/action_log.h"
+#include "global/core/incident/incident_table.h"
+#include "global/core/incident/manual_request.h"
+#include "global/core/lifecycle/generations.h"
+#include "global/core/lifecycle/lifecycle_internal.h"
+#include "global/core/node/node.h"
+#include "global/core/paging/escalate.h"
+#include "global/core/paging/paging_node_selection.h"
+
+#include <stdio.h>
+
+bool incident_is_manual(const struct incident *i)
+{
+    return system_alert_is_manual(i->system);
+}
+
+/* ---- opening ---- */
+
+static struct str creator_of(const struct incident *i)
+{
+    return labels_get(i->system->labels, STR(MANUAL_CREATOR_LABEL));
+}
+
+/* Returns the ID that the "opened" entry and the assignment share. The timeline therefore shows one
+ * entry for both, however many nodes have recorded them. */
+static struct str creation_id(const struct incident *i)
+{
+    return str_sub(incident_id(i), 0, sizeof(((struct incident_action *)0)->id) - 1);
+}
+
+static void assign(struct global *g, struct incident *i, struct manual_recipient to)
+{
+    struct incident_action d = {.at_wall_ms = i->opened_wall_ms, .n = 1};
+
+    incident_adopt_step(g, i, (struct position){.to_acker = true}, i->opened_wall_ms);
+    i->severity_paged = incident_severity(g, i);
+    (void)snprintf(d.id, sizeof(d.id), STR_FMT, STR_ARG(creation_id(i)));
+    (void)snprintf(d.what, sizeof(d.what), "%s", action_kind_name(ACTION_REASSIGNED));
+    (void)snprintf(d.by, sizeof(d.by), STR_FMT, STR_ARG(creator_of(i)));
+    (void)snprintf(d.target_kind, sizeof(d.target_kind), "%s", to.kind);
+    (void)snprintf(d.name, sizeof(d.name), STR_FMT, STR_ARG(to.name));
+    d.received_mono_ms = i->step_mono_ms;
+    action_add_derived(i, &d);
+    if (strcmp(to.kind, "user") == 0)
+        (void)snprintf(i->owner.user, sizeof(i->owner.user), "%s", d.name);
+}
+
+/* Claims the position of the assignment if this node is the one that pages the recipient. */
+static void claim_assignment(const struct global *g, struct incident *i)
+{
+    struct str winner;
+
+    if (i->at.step < 0 || escalate_pager(g, i, &winner) != PAGER_SELF)
+        return;
+    i->claim = CLAIM_HERE;
+    i->split = pager_may_be_duplicated(g, i);
+}
+
+static void open_incident(struct global *g, struct incident *i, struct str title,
+                          const struct system_alert *alert, struct out *out)
+{
+    struct manual_recipient to = manual_recipient_of(alert->labels);
+    const struct team *team = system_alert_team(node_config(g), alert->labels);
+
+    i->system = system_alert_new(alert->labels, alert->summary);
+    i->team_name = xstrndup(team->name.p, team->name.n);
+    i->rule_name = xstrdup("");
+    i->title = xstrndup(title.p, title.n);
+    i->owner.config_hash = node_config(g)->ownership_hash;
+    i->step_mono_ms = i->step_received_mono_ms = node_now(g).mono_ms;
+    incident_bind(g, i);
+    node_lifecycle(g)->open_n++;
+    node_lifecycle(g)->counts.opened++;
+    incident_add_event(g, i, out,
+                       &(struct timeline_event){.at_wall_ms = i->opened_wall_ms,
+                                                .what = STR("opened"),
+                                                .who = creator_of(i),
+                                                .text = title,
+                                                .id = creation_id(i)});
+    incident_log(g, i, out, "opened");
+    if (strcmp(to.kind, "team") != 0)
+        assign(g, i, to);
+    actions_merge_mirrors(g, i, out);
+}
+
+struct incident *manual_incident_find(const struct global *g, const struct manual_request *r)
+{
+    const struct dedup *d = dedup_find(g, str_from(r->dedup_key));
+
+    return d != NULL ? d->last : NULL;
+}
+
+struct incident *manual_incident_create(struct global *g, const struct manual_request *r,
+                                        struct out *out)
+{
+    struct dedup *d = dedup_get(g, str_from(r->dedup_key));
+    struct incident *i = incident_new(g, d, generation_next(g, d));
+
+    i->opened_wall_ms = node_now(g).wall_ms;
+    i->begun_mono_ms = node_now(g).mono_ms;
+    open_incident(g, i, r->title, &r->alert, out);
+    claim_assignment(g, i);
+    return i;
+}
+
+/* ---- replication ---- */
+
+void manual_incident_write_mirrored(struct json_writer *w, const struct incident *i)
+{
+    json_key_object(w, "manual");
+    JSON_PUT(w, KV("title", i->title), KV("summary", i->system->summary));
+    labels_put_json(w, "labels", i->system->labels);
+    json_close_object(w);
+}
+
+void manual_incident_read_mirrored(const struct json_view *o, struct arena *a,
+                                   struct incident *remote)
+{
+    const struct json_view *manual = NULL, *list = NULL;
+    struct str title = STR_EMPTY, summary = STR_EMPTY;
+    struct labels labels;
+
+    if (JSON_GET(o, NULL, INTO_OBJECT("manual", &manual)) < 0 || manual == NULL ||
+        JSON_GET(manual, NULL, INTO("title", &title), INTO("summary", &summary),
+                 INTO_OBJECT("labels", &list)) < 0 ||
+        list == NULL || !labels_read_view(list, a, &labels) || !labels_are_manual(labels))
+        return;
+    free(remote->title);
+    remote->title = xstrndup(title.p, title.n);
+    remote->system = system_alert_new(labels, summary);
+}
+
+struct incident *manual_incident_adopt(struct global *g, struct dedup *d,
+                                       const struct incident *remote, struct out *out)
+{
+    int64_t uptime_ms = node_now(g).mono_ms - node_context(g)->started_mono_ms;
+    struct incident *i;
+
+    if (!incident_is_manual(remote) || remote->resolved || d->generation >= remote->generation)
+        return NULL;
+    i = incident_new(g, d, remote->generation);
+    i->opened_wall_ms = remote->opened_wall_ms;
+    if (i->opened_wall_ms > node_now(g).wall_ms - uptime_ms)
+        i->begun_mono_ms = node_now(g).mono_ms;
+    open_incident(g, i, str_from(remote->title), remote->system, out);
+    if (remote->marks.n == 0)
+        claim_assignment(g, i);
+    return i;
+}
+
+/* ---- limit and metrics ---- */
+
+size_t manual_incidents_open_count(const struct global *g)
+{
+    size_t n = 0;
+
+    for (const struct incident *i = incident_first(g); i != NULL; i = incident_next(i))
+        n += !i->resolved && incident_is_manual(i);
+    return n;
+}
+
+void manual_incidents_metrics(const struct global *g, struct metrics *m)
+{
+    metrics_gauge(m, "tocsin_global_manual_incidents_open",
+                  "Number of open incidents that users created manually.",
+                  (int64_t)manual_incidents_open_count(g));
+}
