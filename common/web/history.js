@@ -47,6 +47,8 @@ const EVENTS = {
   step: "Escalation step started",
   nobody: "No one to page",
   exhausted: "Escalation ended",
+  inhibited: "Inhibited",
+  uninhibited: "Inhibition ended",
   severity: "Severity increased",
   threshold: "Number of affected sites increased",
   new_alerts: "New alerts",

@@ -10,10 +10,12 @@ import { timeDistance, exact, when } from "./times.js";
  * @typedef {{site: string, node: string, state: string, suppressed: string, starts_at: string, duplicate?: boolean, holds_open?: boolean,
  *   labels: Record<string, string>, annotations: Record<string, string>}} Member
  * @typedef {{at: string, what: string, who?: string, text?: string}} Entry
+ * @typedef {{id: string, title: string, team: string, rule: string}} Related
  * @typedef {{id: string, state: string, title: string, severity: string, team: string, affected_sites: string[],
  *   opened_at: string, resolved_at?: string, acked_by?: string, new_alerts?: number, next_step_at?: string, next?: string[],
  *   ack_ends_at?: string, after_ack?: string[], snoozed_until?: string, snoozed_by?: string,
  *   suppressed?: string, terminal?: string, members: Member[], members_left_out: number, alerts_left_out?: number, timeline?: Entry[],
+ *   inhibited_by?: Related[], inhibits?: Related[], inhibits_left_out?: number,
  *   notified?: Record<string, boolean>, you?: string, by_link?: boolean, called?: boolean,
  *   pages?: {target: string, reason: string, accepted: boolean, refused: boolean, due_at?: string}[],
  *   responders?: {name: string, by: string, waits: boolean}[]}} Incident
@@ -60,6 +62,22 @@ function siteLinks(i) {
   if (!site) return [];
   return [element("p", {}, element("a", { href: "#/sites" }, "Sites"), " · ",
     element("a", { href: `#/incidents?site=${encodeURIComponent(site)}` }, `Open incidents in ${site}`))];
+}
+
+const MAX_RELATED = 20; // Maximum number of incidents that an inhibition line links to.
+
+/**
+ * Renders a line with links to the incidents that inhibit this incident, or that it inhibits.
+ * @param {string} heading
+ * @param {Related[] | undefined} related
+ * @param {number} leftOut Number of further incidents that the API did not return.
+ * @returns {HTMLElement[]}
+ */
+function inhibitionLine(heading, related, leftOut = 0) {
+  if (!related) return [];
+  const shown = related.slice(0, MAX_RELATED), more = related.length - shown.length + leftOut;
+  return [element("p", { id: "inhibition" }, heading, ...shown.flatMap((r, n) => [n ? ", " : "",
+    element("a", { href: `#/incidents/${encodeURIComponent(r.id)}`, title: `Rule: ${r.rule}` }, r.title || "(no title)")]), more ? ` and ${more} more` : "")];
 }
 
 /**
@@ -221,6 +239,7 @@ export function show(i, act, last) {
     element("p", {}, statusText(i), ...(edge || i.by_link ? [] : [" ", element("a", { href: `#/history?incident=${encodeURIComponent(i.id)}` }, "View history")])),
   ];
   if (i.snoozed_until) parts.push(element("p", { id: "snoozed" }, `Snoozed${i.snoozed_by ? ` by ${i.snoozed_by}` : ""} until `, when(i.snoozed_until), "."));
+  parts.push(...inhibitionLine("Inhibited by: ", i.inhibited_by), ...inhibitionLine("Inhibits: ", i.inhibits, i.inhibits_left_out));
   if (last) parts.push(element("p", { id: "outcome", tabindex: "-1", role: last.bad ? "alert" : "status", class: last.bad ? "wrong" : "right" }, last.text));
   parts.push(actionForm(i, act));
   parts.push(...paged(i));

@@ -22,6 +22,7 @@
 #include "global/core/incident/incident_table.h"
 #include "global/core/incident/multisite_throttle.h"
 #include "global/core/incident/recovered_mirror_buffer.h"
+#include "global/core/inhibition/inhibition.h"
 #include "global/core/lifecycle/generations.h"
 #include "global/core/lifecycle/incident_rows.h"
 #include "global/core/lifecycle/lifecycle.h"
@@ -210,6 +211,7 @@ static void on_config(struct global *g, struct global_config *config, struct out
     g->context.configs++;
     reload_notices_send(g, old, out);
     incident_on_config(g, old, out);
+    inhibitions_on_config(g);
     on_schedules_changed(g);
     job_heartbeats_config(g);
     global_retire_config(g, old);
@@ -328,6 +330,7 @@ static int64_t run_incidents(struct global *g, struct out *out)
     wake = min_i64(wake, responders_next_ms(g));
     wake = min_i64(wake, pagerduty_lookups_step(g, out));
     wake = min_i64(wake, throttle_next_ms(g));
+    wake = min_i64(wake, inhibitions_next_ms(g));
     wake = min_i64(wake, incidents_next_due_ms(g));
     return min_i64(wake, outboxes_next_ms(g));
 }
@@ -437,6 +440,7 @@ static const struct global_events events = {
     .on_job_heartbeats = job_heartbeats_merge,
     .on_overrides_changed = on_schedules_changed,
     .on_silences_changed = incident_on_silences_changed,
+    .on_incident_unlink = inhibition_forget,
     .on_opt_out = incident_on_opt_out,
     .standby_delays_step = standby_delays_step,
     .standby_may_have_paged = standby_may_have_paged,
@@ -466,6 +470,7 @@ static void new_modules(struct global *g, const struct global_options *options)
     g->unreachable_sites = unreachable_sites_new();
     g->opt_outs = opt_outs_new();
     g->ack_links = ack_links_new();
+    g->inhibitions = inhibitions_new();
     g->shift_notices = shift_notices_new();
     g->lifecycle = lifecycle_new();
     g->retention = retention_new();
@@ -511,6 +516,7 @@ static void free_modules(struct global *g)
     retention_free(g);
     lifecycle_free(g);
     shift_notices_free(g);
+    inhibitions_free(g);
     ack_links_free(g);
     opt_outs_free(g);
     unreachable_sites_free(g);

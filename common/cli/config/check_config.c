@@ -532,6 +532,8 @@ static bool check_global(const struct named_file *f, const struct check *check,
                      c->teams_n, c->policies_n, c->rules_n - 1, c->receivers.n);
         if (c->users_n > 0)
             (void)printf(" - %zu users\n - %zu schedules\n", c->users_n, c->schedules_n);
+        if (c->inhibitions_n > 0)
+            (void)printf(" - %zu inhibit rules\n", c->inhibitions_n);
         good = check_templates(path, c->template_files, s, strict) && good;
         good = print_postgres(path, &c->history.postgres, strict) && good;
         good = print_receiver_lints(path, &c->receivers, strict) && good;

@@ -253,6 +253,26 @@ static struct str site_without_duty(const struct explain_context *s, const struc
     return STR_EMPTY;
 }
 
+/* Returns the line of the active inhibition by a rule in global.yml, or NULL if there is none. */
+static struct json_object *find_inhibition(const struct firing *f)
+{
+    VEC_EACH (&f->lines, struct json_object *const, line) {
+        if (line_is(*line, "inhibited"))
+            return *line;
+        if (line_is(*line, "uninhibited") || line_is(*line, "reopened") || line_is(*line, "paged"))
+            return NULL;
+    }
+    return NULL;
+}
+
+static void add_inhibition(struct json_object *line, struct buf *b)
+{
+    buf_add_str(b, STR("At "));
+    history_add_local_time(b, line_time(line, "at_ms"));
+    buf_add_fmt(b, ", the incident was inhibited by " STR_FMT ".",
+                STR_ARG(am_text_of(line, "cause")));
+}
+
 /* Appends the reason why no page was sent. `vacant_site` is the result of site_without_duty. */
 static void add_reason(const struct explain_context *s, const struct firing *f,
                        struct json_object *ack, struct str vacant_site, struct buf *b,
@@ -273,6 +293,8 @@ static void add_reason(const struct explain_context *s, const struct firing *f,
         add_ack(ack, b);
     } else if (other != NULL) {
         add_page(f, other, n, b);
+    } else if (find_inhibition(f) != NULL) {
+        add_inhibition(find_inhibition(f), b);
     } else if (nobody != NULL) {
         buf_add_fmt(b, "The escalation found no recipient because " STR_FMT ".",
                     STR_ARG(am_text_of(nobody, "cause")));
@@ -328,13 +350,34 @@ static void add_next(struct json_object *incident, struct buf *hint)
     buf_add_char(hint, '.');
 }
 
+/* Appends a clause that names the incidents that inhibit `incident` to `b`, and the command that
+ * shows the first of them to `hint`. Returns false if there are none. */
+static bool add_sources(struct json_object *incident, struct buf *b, struct buf *hint)
+{
+    struct json_object *sources = NULL;
+    size_t n = 0;
+
+    (void)!json_get_array(incident, "inhibited_by", &sources, NULL);
+    JSON_EACH (sources, it) {
+        struct str id = str_sub(am_text_of(it.o, "id"), 0, SHORT_ID_N);
+
+        buf_add_fmt(b, "%s incident " STR_FMT " (" STR_FMT ") under rule " STR_FMT,
+                    n > 0 ? " and by" : "the incident is inhibited by", STR_ARG(id),
+                    STR_ARG(am_text_of(it.o, "title")), STR_ARG(am_text_of(it.o, "rule")));
+        if (n++ == 0)
+            buf_add_fmt(hint, "To see who is responding, run: tocsinctl incidents show " STR_FMT,
+                        STR_ARG(id));
+    }
+    return n > 0;
+}
+
 /* Appends a clause that says why the incident is suppressed. Adds nothing if it is not suppressed.
  */
 static void add_suppression(struct json_object *incident, struct buf *b, struct buf *hint)
 {
     struct str how = incident != NULL ? am_text_of(incident, "suppressed") : STR_EMPTY;
 
-    if (how.n > 0 && !explain_global_silences(incident, b, hint))
+    if (how.n > 0 && !add_sources(incident, b, hint) && !explain_global_silences(incident, b, hint))
         buf_add_fmt(b, "the incident's alerts are " STR_FMT " at their site", STR_ARG(how));
 }
 
@@ -358,7 +401,7 @@ static bool explain_incident(const struct explain_context *s, const struct firin
             buf_add_fmt(b, "%s was not paged", who);
         else
             buf_add_str(b, STR("No one was paged"));
-        /* A hint here means a global silence, which the history does not record. */
+        /* A hint here means that a global silence or a global inhibition currently applies. */
         if (hint->n > 0) {
             buf_add_fmt(b, " because " STR_FMT ".", STR_ARG(buf_str(&suppression)));
         } else {

@@ -175,6 +175,8 @@ static const struct event_kind {
     {"new_alerts", "new alerts", "new alerts fired after the acknowledgement"},
     {"owner", "owner changed", "team ", " became the owner of the incident"},
     {"exhausted", "policy ended", "the escalation policy ended without an acknowledgement"},
+    {"inhibited", "inhibited", "the incident was inhibited", NULL, " by "},
+    {"uninhibited", "inhibition ended", "the inhibition ended"},
     {"acknowledged", "acknowledged", "", " acknowledged the incident"},
     {"unacknowledged", "unacknowledged", "the incident was unacknowledged"},
     {"escalated", "escalated", "", " escalated the incident to the next step"},

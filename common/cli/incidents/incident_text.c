@@ -88,6 +88,23 @@ static void print_triggered(struct json_object *incident)
                      STR_ARG(am_text_of(incident, "id")));
 }
 
+static struct json_object *first_source(struct json_object *incident)
+{
+    struct json_object *sources = NULL;
+
+    if (json_get_array(incident, "inhibited_by", &sources, NULL) < 0 || sources == NULL)
+        return NULL;
+    return json_object_array_get_idx(sources, 0);
+}
+
+static void print_inhibited(struct json_object *source)
+{
+    table_print_line(stdout,
+                     "The escalation is paused because incident " STR_FMT " (" STR_FMT
+                     ") inhibits this incident.",
+                     STR_ARG(am_text_of(source, "id")), STR_ARG(am_text_of(source, "title")));
+}
+
 void incident_print_status(struct json_object *incident)
 {
     struct str state = am_text_of(incident, "state"),
@@ -97,6 +114,8 @@ void incident_print_status(struct json_object *incident)
     (void)!json_get_u64(incident, "new_alerts", &new_alerts, NULL);
     if (str_eq_c(state, "resolved"))
         printf("This incident is resolved.\n");
+    else if (first_source(incident) != NULL)
+        print_inhibited(first_source(incident));
     else if (suppressed.n > 0)
         table_print_line(stdout,
                          "The escalation is paused because this incident's alerts are " STR_FMT ".",
@@ -144,6 +163,7 @@ static const char *const field_names[][2] = {
     {"given_to", "Assigned to"},
     {"members_left_out", "Alerts not shown"},
     {"alerts_left_out", "Alerts not shown"},
+    {"inhibits_left_out", "Inhibited incidents not shown"},
     {"timeline_left_out", "Timeline entries not shown"},
 };
 
@@ -151,6 +171,7 @@ static const char *const section_names[][2] = {
     {"silenced_by", "Global silences"}, {"members", "Alerts"},
     {"acks", "Acknowledgements"},       {"pages", "Pages in the current step"},
     {"responders", "Added responders"}, {"timeline", "Timeline"},
+    {"inhibited_by", "Inhibited by"},   {"inhibits", "Inhibited incidents"},
 };
 
 static const char *const column_names[][2] = {
@@ -183,6 +204,9 @@ static const char *const column_names[][2] = {
     {"by", "ADDED BY"},
     {"paged", "PAGED"},
     {"waits", "AWAITING RESPONSE"},
+    {"team", "TEAM"},
+    {"rule", "RULE"},
+    {"title", "TITLE"},
 };
 
 /* Reasons for the most recent update of an alert. */

@@ -19,6 +19,23 @@ static void warn_if_not_on_standby(struct json_object *response)
         cli_warn(STR_FMT, STR_ARG(idle));
 }
 
+/* Gives each inhibited incident the field "source", which is the ID of its first source. Returns
+ * whether there is any such incident. */
+static bool add_source_ids(struct json_object *list)
+{
+    bool any = false;
+
+    JSON_EACH (list, it) {
+        struct json_object *id = NULL;
+
+        if (json_pointer_get(it.o, "/inhibited_by/0/id", &id) < 0)
+            continue;
+        (void)json_object_object_add(it.o, "source", json_object_get(id));
+        any = true;
+    }
+    return any;
+}
+
 void incidents_print(struct json_object *list)
 {
     static const struct object_column columns[] = {
@@ -30,9 +47,11 @@ void incidents_print(struct json_object *list)
         {"OPENED", {"opened_at"}},
         {"ACKED BY", {"acked_by"}},
         {"TITLE", {"title"}},
+        {"INHIBITED BY", {"source"}, .kind = TABLE_INCIDENT_ID},
     };
+    size_t n = ARRAY_SIZE(columns) - (add_source_ids(list) ? 0 : 1);
 
-    objects_print_table(list, columns, ARRAY_SIZE(columns), "no matching incidents");
+    objects_print_table(list, columns, n, "no matching incidents");
 }
 
 static void print_list(struct json_object *response, struct json_object *list)
@@ -93,7 +112,7 @@ static void drop_details(struct json_object *o)
     static const char *const details[] = {"dedup_key", "phase",   "round", "step",
                                           "notified",  "by_link", "you",   "called"};
     static const char *const counts[] = {"stale_members", "members_left_out", "alerts_left_out",
-                                         "timeline_left_out"};
+                                         "inhibits_left_out", "timeline_left_out"};
 
     for (size_t i = 0; i < ARRAY_SIZE(details); i++)
         json_object_object_del(o, details[i]);
@@ -187,7 +206,8 @@ static const struct cli_command commands[] = {
                 "acknowledges it or it is resolved. Use --state open to list both triggered\n"
                 "and acknowledged incidents.\n\n"
                 "If all of an incident's alerts are suppressed, its state is shown as\n"
-                "silenced, inhibited or muted, and its escalation is paused.\n\n"
+                "silenced, inhibited or muted, and its escalation is paused. If a rule in\n"
+                "global.yml inhibits it, the column INHIBITED BY shows the source incident.\n\n"
                 "Example:\n"
                 "  tocsinctl incidents list --state open --team storage",
         .sets = {CLI_SET(list_options), CLI_SET(cli_http_options)},

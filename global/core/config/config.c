@@ -83,6 +83,11 @@ static const struct config_field fields[] = {
         rules, rules, SECTIONS,
         "Rules for grouping alerts into incidents. The first rule that matches an alert applies.",
         .max = RULES_MAX, .section = &rule_section),
+    KEY(inhibit_rules, CUSTOM,
+        "Inhibition rules that apply across sites, in the same format as in `alertmanager.yml`. A "
+        "rule applies only while its source incident is acknowledged, or is still escalating after "
+        "it reached a person. The maximum is 1,000 rules, including those of all teams.",
+        .type = "list", .section = &inhibit_section, .parse = inhibit_rules_parse),
     KEY_AT(reopen_window, reopen_window_ms, DURATION,
            "How long a resolved incident can be reopened if an alert fires again. After this time, "
            "the alert opens a new incident. A reopened incident keeps its acknowledgement for the "
@@ -158,12 +163,22 @@ static void load(struct global_loader *l, const struct yaml_node *root)
     policies_check(l);
     teams_check(l, teams != NULL ? teams->line : 0);
     rules_check(l);
+    inhibit_rules_check(l);
 }
 
 static void add_text(struct buf *b, struct str s)
 {
     buf_add_str(b, s);
     buf_add_char(b, '\n');
+}
+
+static void add_inhibit_rule(struct buf *b, const struct global_inhibit_rule *r)
+{
+    add_text(b, r->team->name);
+    matchers_add_text(b, &r->rule->source);
+    matchers_add_text(b, &r->rule->target);
+    for (size_t i = 0; i < r->rule->equal_n; i++)
+        add_text(b, r->rule->equal[i]);
 }
 
 static uint64_t hash_owners(const struct global_config *c)
@@ -186,6 +201,8 @@ static uint64_t hash_owners(const struct global_config *c)
             add_text(&b, r->by[k]);
         buf_add_fmt(&b, "%d %d\n", r->mode, r->dedup);
     }
+    for (size_t i = 0; i < c->inhibitions_n; i++)
+        add_inhibit_rule(&b, &c->inhibitions[i]);
     return xxh64(b.p, b.n, 0);
 }
 
@@ -262,8 +279,11 @@ void global_config_unref(struct global_config *c)
     if (--c->refs > 0)
         return;
     template_set_free(c->templates);
-    for (size_t i = 0; i < c->teams_n; i++)
+    for (size_t i = 0; i < c->teams_n; i++) {
         clear_matchers(&c->teams[i].owns);
+        inhibit_rules_clear(unconst(&c->teams[i].inhibit_rules));
+    }
+    inhibit_rules_clear(&c->inhibit_rules);
     for (size_t i = 0; i < c->rules_n; i++)
         clear_matchers(&c->rules[i].matchers);
     arena_free(c->arena);

@@ -5,6 +5,7 @@
  * the policy. */
 #pragma once
 
+#include "common/core/config/inhibit_load.h"
 #include "common/core/model/matcher.h"
 #include "common/core/monitoring/heartbeat_monitors_load.h"
 #include "common/core/monitoring/snitch.h"
@@ -26,6 +27,7 @@
 #define POLICY_TARGETS_MAX 50
 #define ACK_TIMEOUT_MS_MAX (30 * MS_PER_DAY)
 #define RULES_MAX 10000
+#define GLOBAL_INHIBIT_RULES_MAX 1000
 
 #define STEP_DELAY_MS_DEFAULT (5 * MS_PER_MIN)
 #define STEP_DELAY_MS_MIN MS_PER_S
@@ -86,6 +88,7 @@ struct team {
     const struct team_role *roles; /* Excludes inherited roles, which team_role() finds. */
     size_t roles_n;
     struct str_list members; /* Login names. */
+    struct inhibit_rules inhibit_rules;
     int line;
 };
 
@@ -111,10 +114,17 @@ struct rule {
     int line;
 };
 
+struct global_inhibit_rule {
+    const struct inhibit_rule *rule;
+    const struct team *team; /* The rule inhibits only incidents of this team and its subteams. */
+    struct str name;         /* The rule's name, or else its position in the file. */
+    int line;
+};
+
 struct global_config {
     uint64_t hash; /* Hash of the file's contents. */
-    /* Hash of the teams, their members and the rules. These determine an alert's owner and
-     * incident, and the teams that a silence covers. */
+    /* Hash of the teams, their members, the rules and the inhibition rules. These determine an
+     * alert's owner and incident, the teams that a silence covers, and what is inhibited. */
     uint64_t ownership_hash;
     struct am_global global;
     struct receivers receivers;
@@ -141,6 +151,10 @@ struct global_config {
     size_t policies_n;
     const struct rule *rules; /* At least one, because the default rule comes last. */
     size_t rules_n;
+    struct inhibit_rules inhibit_rules; /* The top-level rules. */
+    /* The top-level rules followed by those of the teams, without empty rules. */
+    const struct global_inhibit_rule *inhibitions;
+    size_t inhibitions_n;
     struct monitor_rules heartbeats;
     struct snitch_config snitch;
     struct pagerduty_acks_config pagerduty;

@@ -23,6 +23,9 @@ void policies_check(struct global_loader *l);
 /* `line` is the line number of the `teams` section. */
 void teams_check(struct global_loader *l, int line);
 void rules_check(struct global_loader *l);
+/* Parses the `inhibit_rules` of the file or of a team into a struct inhibit_rules. */
+void inhibit_rules_parse(struct config_loader *l, const struct yaml_node *n, void *ret);
+void inhibit_rules_check(struct global_loader *l);
 
 /* Reports an error for each pair of teams at the same depth that could own the same alert. */
 void teams_check_overlap(struct global_loader *l);

@@ -88,6 +88,10 @@ static const struct config_field fields[] = {
         "Login names of the team's members, who can silence alerts, reassign incidents and "
         "override schedules for this team and its subteams. If the root team has no members, users "
         "who belong to no team have these permissions for all teams."),
+    KEY(inhibit_rules, CUSTOM,
+        "Inhibition rules that can only inhibit incidents of this team and its subteams. The "
+        "source alerts can belong to any team.",
+        .type = "list", .section = &inhibit_section, .parse = inhibit_rules_parse),
 };
 const struct config_section team_section = {"team", KEYS(fields),
                                             .line = offsetof(struct team, line)};

@@ -93,7 +93,7 @@ unsigned incident_severity(const struct global *g, const struct incident *i)
     return max;
 }
 
-bool incident_suppressed(const struct global *g, const struct incident *i)
+bool incident_alerts_suppressed(const struct global *g, const struct incident *i)
 {
     struct member *m;
 
@@ -104,6 +104,11 @@ bool incident_suppressed(const struct global *g, const struct incident *i)
             return false;
     }
     return true;
+}
+
+bool incident_suppressed(const struct global *g, const struct incident *i)
+{
+    return i->inhibition.active || incident_alerts_suppressed(g, i);
 }
 
 /* Returns whether the site is in the list. Sets *ret to its index, or to the index at which to

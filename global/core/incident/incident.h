@@ -52,6 +52,7 @@
 #define INCIDENT_NAMES_MAX 64
 
 struct global;
+struct inhibition_entry;
 struct member;
 struct sent_page; /* A recipient of a page and the follow-ups sent to it. See paging/followups.h. */
 struct rule;
@@ -133,6 +134,15 @@ struct sent_page_list {
  * taken over. The same applies to a step that was due before a crash (CLAIM_HERE_AGAIN), because
  * pages are sent even if the disk fails to store the claim. */
 enum claim { CLAIM_OTHER, CLAIM_RESTORED, CLAIM_TAKEN_OVER, CLAIM_HERE, CLAIM_HERE_AGAIN };
+
+/* The effect of the inhibition rules in global.yml. It is neither stored nor replicated. */
+struct incident_inhibition {
+    bool active;     /* The incident is inhibited. */
+    bool has_waited; /* `wait_until_mono_ms` has been set since the incident opened or reopened. */
+    /* The next step waits until this time for the first page of a source. 0 if it does not wait. */
+    int64_t wait_until_mono_ms;
+    struct inhibition_entry *entry; /* NULL if no rule concerns the incident. */
+};
 
 /* The fields are grouped by the file that maintains them. In addition, the code in lifecycle/
  * writes to most groups when it restores a row or merges a mirror. */
@@ -245,6 +255,9 @@ struct incident {
      * responders_review_later. */
     bool review_later;
 
+    /* ---- inhibition/inhibition.c ---- */
+    struct incident_inhibition inhibition;
+
     /* ---- lifecycle/lifecycle.c: subject, members and state ---- */
     char *team_name, *rule_name, *title;
     struct system_alert *system; /* Owned. Set only for a system incident, which has no members. */
@@ -323,6 +336,9 @@ unsigned severity_of(struct str label);
 const char *severity_name(unsigned severity);
 /* Returns whether every member that holds the incident open is suppressed. For a system incident,
  * returns whether a global silence matches it. */
+bool incident_alerts_suppressed(const struct global *g, const struct incident *i);
+/* Returns whether the incident does not page, because its alerts are suppressed or because another
+ * incident inhibits it. */
 bool incident_suppressed(const struct global *g, const struct incident *i);
 bool incident_has_site(const struct incident *i, struct str site);
 /* Adds a site to the affected sites. Returns false if it is already listed or the list is full. */

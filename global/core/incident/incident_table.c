@@ -3,6 +3,7 @@
 #include "common/base/vec.h"
 #include "global/core/config/config.h"
 #include "global/core/incident/incident.h"
+#include "global/core/node/events.h"
 #include "global/core/node/node.h"
 
 #include <assert.h>
@@ -131,6 +132,7 @@ void incident_unlink(struct global *g, struct incident *i)
     struct incidents *t = node_incidents(g);
     struct dedup *d = dedup_get(g, str_from(i->dedup_key));
 
+    node_events(g)->on_incident_unlink(g, i);
     d->incidents_n--;
     d->idle_mono_ms = node_now(g).mono_ms;
     if (d->last == i)

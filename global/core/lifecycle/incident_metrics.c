@@ -2,6 +2,7 @@
 
 #include "common/core/metrics/metrics_writer.h"
 #include "global/core/incident/incident_table.h"
+#include "global/core/inhibition/inhibition.h"
 #include "global/core/lifecycle/lifecycle_internal.h"
 #include "global/core/lifecycle/retention.h"
 #include "global/core/node/node.h"
@@ -21,6 +22,9 @@ void incident_metrics(const struct global *g, struct metrics *m)
                   incidents_retention_ms(g) / MS_PER_S);
     metrics_gauge(m, "tocsin_global_incidents_open", "Number of open incidents.",
                   (int64_t)t->open_n);
+    metrics_gauge(m, "tocsin_global_incidents_inhibited",
+                  "Number of incidents that are inhibited by a rule in global.yml.",
+                  (int64_t)inhibited_count(g));
     metrics_counter(m, "tocsin_global_incidents_opened_total", "Total number of incidents opened.",
                     t->counts.opened);
     metrics_counter(m, "tocsin_global_incidents_reopened_total",

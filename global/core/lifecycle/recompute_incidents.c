@@ -4,6 +4,7 @@
 #include "global/core/incident/incident.h"
 #include "global/core/incident/incident_table.h"
 #include "global/core/incident/multisite_throttle.h"
+#include "global/core/inhibition/inhibition.h"
 #include "global/core/lifecycle/incident_rows.h"
 #include "global/core/lifecycle/lifecycle_internal.h"
 #include "global/core/lifecycle/reassign.h"
@@ -44,6 +45,7 @@ void incident_on_duty_change(struct global *g, struct site *site, struct out *ou
             pages_review(g, i, out);
             followups_review(g, i, out);
             escalate_schedule(g, i);
+            inhibition_review(g, i);
         }
     }
 }
@@ -106,11 +108,12 @@ static void review(struct global *g, struct incident *i, struct out *out)
     pages_review(g, i, out);     /* Queue or cancel the pages. */
     followups_review(g, i, out); /* Queue follow-ups for earlier recipients. */
     escalate_schedule(g, i); /* Schedule the next step, which is sooner if no one can be reached. */
+    inhibition_review(g, i);
 }
 
 /* Each incident is processed once for all of its changes in this engine step. If processing changes
  * it again, it goes back to the end of the queue. */
-void incidents_flush(struct global *g, struct out *out)
+static void flush_changed(struct global *g, struct out *out)
 {
     struct incident *i;
 
@@ -130,6 +133,16 @@ void incidents_flush(struct global *g, struct out *out)
         else if (decision.review || i->row_hash == 0)
             incident_put_row(i, out);
     }
+}
+
+/* Inhibitions are decided after all changed incidents have been reviewed, so that the order in
+ * which a source and its targets have changed does not matter. */
+void incidents_flush(struct global *g, struct out *out)
+{
+    do {
+        flush_changed(g, out);
+        inhibitions_run(g, out);
+    } while (incidents_have_dirty(g));
 }
 
 /* Restored incidents are rewritten because a different version or configuration may serialize them

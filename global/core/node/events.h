@@ -93,6 +93,11 @@ struct global_events {
     /* The active silences have changed, and on_member has been called for the affected members. */
     void (*on_silences_changed)(struct global *g);
 
+    /* ---- from incident/ ---- */
+
+    /* The incident is about to be removed from the table and freed. */
+    void (*on_incident_unlink)(struct global *g, struct incident *i);
+
     /* ---- from paging/ ---- */
 
     /* Reports whether a phone's opt-out from text messages is active, after the table of opt-outs

@@ -147,6 +147,11 @@ struct ack_links *node_ack_links(const struct global *g)
     return g->ack_links;
 }
 
+struct inhibitions *node_inhibitions(const struct global *g)
+{
+    return g->inhibitions;
+}
+
 struct shift_notices *node_shift_notices(const struct global *g)
 {
     return g->shift_notices;

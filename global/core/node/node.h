@@ -21,6 +21,7 @@ struct global_config;
 struct global_events;
 struct incidents;
 struct ingest;
+struct inhibitions;
 struct lifecycle;
 struct bulk_actions;
 struct members;
@@ -180,6 +181,9 @@ NODE_STATE struct shift_changes *node_shift_changes(const struct global *g);
 NODE_STATE struct unreachable_sites *node_unreachable_sites(const struct global *g);
 NODE_STATE struct opt_outs *node_opt_outs(const struct global *g);
 NODE_STATE struct ack_links *node_ack_links(const struct global *g);
+
+/* inhibition/ */
+NODE_STATE struct inhibitions *node_inhibitions(const struct global *g);
 
 /* handover/ */
 NODE_STATE struct shift_notices *node_shift_notices(const struct global *g);

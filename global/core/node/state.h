@@ -14,6 +14,7 @@ struct global_cluster;
 struct global_config;
 struct incidents;
 struct ingest;
+struct inhibitions;
 struct lifecycle;
 struct bulk_actions;
 struct members;
@@ -93,6 +94,9 @@ struct global {
     struct unreachable_sites *unreachable_sites;
     struct opt_outs *opt_outs;
     struct ack_links *ack_links;
+
+    /* inhibition/ */
+    struct inhibitions *inhibitions;
 
     /* handover/ */
     struct shift_notices *shift_notices;

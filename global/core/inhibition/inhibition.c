@@ -1,0 +1,298 @@
+#include "global/core/inhibition/inhibition.h"
+
+#include "common/base/vec.h"
+#include "global/core/incident/incident_table.h"
+#include "global/core/incident/system_alert.h"
+#include "global/core/inhibition/inhibition_timeline.h"
+#include "global/core/inhibition/rule_index.h"
+#include "global/core/inhibition/source_state.h"
+#include "global/core/node/node.h"
+#include "global/core/paging/responders.h"
+#include "global/core/replication/node_status.h"
+
+#define ACTIVE_RANKS (BIT(RANK_ACTIVE) | BIT(RANK_ACTIVE_SHADOWED))
+#define STARTING_RANKS (BIT(RANK_STARTING) | BIT(RANK_STARTING_SHADOWED))
+
+/* Exists for each incident that is queued or matches a rule. */
+struct inhibition_entry {
+    struct index_entry index;
+    enum source_state state;
+    struct heap_node recheck;
+    bool queued;
+    TAILQ_ENTRY(inhibition_entry) link;
+};
+
+struct inhibitions {
+    struct rule_index *index; /* NULL if the configuration has no rules. */
+    TAILQ_HEAD(, inhibition_entry) queue;
+    struct heap rechecks;
+    size_t inhibited_n;
+    /* When the rules stop applying if the nodes' configurations still differ, or TIME_NEVER. */
+    int64_t suspend_mono_ms;
+    bool suspended;
+};
+
+struct inhibitions *inhibitions_new(void)
+{
+    struct inhibitions *t = xcalloc(1, sizeof(*t));
+
+    TAILQ_INIT(&t->queue);
+    heap_init(&t->rechecks);
+    t->suspend_mono_ms = TIME_NEVER;
+    return t;
+}
+
+void inhibitions_free(struct global *g)
+{
+    struct inhibitions *t = node_inhibitions(g);
+
+    rule_index_free(t->index);
+    heap_clear(&t->rechecks);
+    free(t);
+}
+
+/* ---- entries ---- */
+
+static void enqueue(struct index_entry *index, void *inhibitions)
+{
+    struct inhibition_entry *e = CONTAINER_OF(index, struct inhibition_entry, index);
+    struct inhibitions *t = inhibitions;
+
+    if (!e->queued)
+        TAILQ_INSERT_TAIL(&t->queue, e, link);
+    e->queued = true;
+}
+
+static void free_entry(struct inhibitions *t, struct inhibition_entry *e)
+{
+    rule_index_remove(t->index, &e->index);
+    heap_remove(&t->rechecks, &e->recheck);
+    if (e->queued)
+        TAILQ_REMOVE(&t->queue, e, link);
+    e->index.incident->inhibition.entry = NULL;
+    free(e);
+}
+
+void inhibition_review(struct global *g, struct incident *i)
+{
+    struct inhibitions *t = node_inhibitions(g);
+
+    if (i->inhibition.entry == NULL) {
+        /* Without rules, only a decision from the previous configuration is left to revert. */
+        if (t->index == NULL && !i->inhibition.active && i->inhibition.wait_until_mono_ms == 0)
+            return;
+        i->inhibition.entry = xcalloc(1, sizeof(*i->inhibition.entry));
+        i->inhibition.entry->index.incident = i;
+    }
+    enqueue(&i->inhibition.entry->index, t);
+}
+
+void inhibition_forget(struct global *g, struct incident *i)
+{
+    node_inhibitions(g)->inhibited_n -= i->inhibition.active;
+    if (i->inhibition.entry != NULL)
+        free_entry(node_inhibitions(g), i->inhibition.entry);
+}
+
+void inhibitions_on_config(struct global *g)
+{
+    struct inhibitions *t = node_inhibitions(g);
+
+    for (struct incident *i = incident_first(g); i != NULL; i = incident_next(i)) {
+        if (i->inhibition.entry != NULL)
+            free_entry(t, i->inhibition.entry);
+    }
+    rule_index_free(t->index);
+    t->index = node_config(g)->inhibitions_n > 0 ? rule_index_new(node_config(g)) : NULL;
+    for (struct incident *i = incident_first(g); i != NULL; i = incident_next(i)) {
+        if (!i->resolved || i->inhibition.active)
+            inhibition_review(g, i);
+    }
+}
+
+/* ---- sources ---- */
+
+static void check_agreement(struct global *g, struct inhibitions *t, struct out *out)
+{
+    int64_t now = node_now(g).mono_ms;
+
+    if (node_status_configs_agree(g))
+        t->suspend_mono_ms = TIME_NEVER;
+    else
+        t->suspend_mono_ms = min_i64(t->suspend_mono_ms, now + INHIBITION_DISAGREEMENT_MS);
+    if (t->suspended == (t->suspend_mono_ms <= now))
+        return;
+    t->suspended = !t->suspended;
+    OUT_LOG(out, t->suspended ? LOG_WARN : LOG_INFO, "inhibition",
+            t->suspended ? "ignoring inhibit_rules because the global nodes have different teams "
+                           "or rules; load the same global.yml on all nodes"
+                         : "applying inhibit_rules again because the global nodes have the same "
+                           "teams and rules");
+}
+
+/* An inhibition never cancels a page that a person has asked for. */
+static bool may_be_inhibited(const struct global *g, const struct incident *i)
+{
+    return !system_alert_is_manual(i->system) && !responders_wait(i) &&
+           (i->system == NULL || !incident_alerts_suppressed(g, i));
+}
+
+static enum source_rank rank_of(enum source_state state, bool shadowed)
+{
+    if (state == SOURCE_ACTIVE)
+        return shadowed ? RANK_ACTIVE_SHADOWED : RANK_ACTIVE;
+    if (state == SOURCE_STARTING)
+        return shadowed ? RANK_STARTING_SHADOWED : RANK_STARTING;
+    return RANK_NONE;
+}
+
+static void update_entry(struct global *g, struct inhibitions *t, struct inhibition_entry *e)
+{
+    const struct incident *i = e->index.incident;
+    enum source_state before = e->state;
+    bool is_source;
+
+    if (i->resolved)
+        rule_index_remove(t->index, &e->index);
+    else
+        rule_index_update(t->index, &e->index, may_be_inhibited(g, i));
+    is_source = e->index.sources.n > 0;
+    e->state = is_source && !t->suspended ? source_state_of(g, i) : SOURCE_NONE;
+    if (e->state != before)
+        rule_index_set_rank(t->index, &e->index, rank_of(e->state, false));
+    if (is_source)
+        heap_set(&t->rechecks, &e->recheck, node_now(g).mono_ms + INHIBITION_RECHECK_MS);
+}
+
+static void update_shadow(struct inhibitions *t, struct inhibition_entry *e)
+{
+    unsigned ranks = e->state == SOURCE_ACTIVE ? ACTIVE_RANKS : ACTIVE_RANKS | STARTING_RANKS;
+
+    if (e->state != SOURCE_NONE)
+        rule_index_set_rank(t->index, &e->index,
+                            rank_of(e->state, rule_index_covers(&e->index, ranks, NULL)));
+}
+
+/* Updates the queued sources, and queues the targets that they affect. Two passes are enough,
+ * because whether a source is shadowed depends only on the states of the other sources. */
+static void update_sources(struct global *g, struct inhibitions *t)
+{
+    struct inhibition_entry *e;
+
+    TAILQ_FOREACH (e, &t->queue, link)
+        update_entry(g, t, e);
+    rule_index_take_changes(t->index, enqueue, t);
+    TAILQ_FOREACH (e, &t->queue, link)
+        update_shadow(t, e);
+    rule_index_take_changes(t->index, enqueue, t);
+}
+
+/* ---- targets ---- */
+
+/* Returns until when an incident that is not inhibited waits for its sources' first pages, or 0. It
+ * waits once before its own first step, and when an inhibition is interrupted, for example because
+ * the source's policy restarts. */
+static int64_t wait_until(const struct global *g, const struct inhibition_entry *e)
+{
+    const struct incident *i = e->index.incident;
+
+    if (!rule_index_covers(&e->index, BIT(RANK_ACTIVE) | BIT(RANK_STARTING), NULL))
+        return 0;
+    if (i->inhibition.active || (i->at.step < 0 && !i->inhibition.has_waited))
+        return node_now(g).mono_ms + INHIBITION_WAIT_MS;
+    return i->inhibition.wait_until_mono_ms;
+}
+
+static void decide(struct global *g, const struct inhibition_entry *e, struct out *out)
+{
+    struct incident *i = e->index.incident;
+    struct incident_inhibition *was = &i->inhibition;
+    struct index_matches sources = {0};
+    bool active = rule_index_covers(&e->index, BIT(RANK_ACTIVE), &sources);
+    int64_t until = active ? 0 : wait_until(g, e);
+
+    if (active != was->active || until != was->wait_until_mono_ms)
+        incident_changed(g, i);
+    node_inhibitions(g)->inhibited_n += (size_t)active - was->active;
+    was->active = active;
+    was->wait_until_mono_ms = until;
+    was->has_waited = !i->resolved && (was->has_waited || until != 0);
+    if (active)
+        inhibition_record_start(g, i, &sources.v[0], out);
+    else if (!i->resolved && until <= node_now(g).mono_ms)
+        inhibition_record_end(g, i, out);
+    VEC_CLEAR(&sources);
+}
+
+void inhibitions_run(struct global *g, struct out *out)
+{
+    struct inhibitions *t = node_inhibitions(g);
+    struct inhibition_entry *e;
+    struct heap_node *n;
+
+    while ((n = heap_first(&t->rechecks)) != NULL && n->at_ms <= node_now(g).mono_ms) {
+        heap_remove(&t->rechecks, n);
+        enqueue(&CONTAINER_OF(n, struct inhibition_entry, recheck)->index, t);
+    }
+    if (t->index != NULL) {
+        check_agreement(g, t, out);
+        update_sources(g, t);
+    }
+    while ((e = TAILQ_FIRST(&t->queue)) != NULL) {
+        TAILQ_REMOVE(&t->queue, e, link);
+        e->queued = false;
+        decide(g, e, out);
+        if (e->index.sources.n == 0 && e->index.targets.n == 0)
+            free_entry(t, e);
+    }
+}
+
+int64_t inhibitions_next_ms(const struct global *g)
+{
+    const struct inhibitions *t = node_inhibitions(g);
+
+    return TAILQ_EMPTY(&t->queue) ? heap_next_ms(&t->rechecks) : node_now(g).mono_ms;
+}
+
+/* ---- queries ---- */
+
+size_t inhibited_count(const struct global *g)
+{
+    return node_inhibitions(g)->inhibited_n;
+}
+
+static int by_id_and_rule(const void *a, const void *b)
+{
+    const struct index_match *x = a, *y = b;
+    int c = strcmp(x->entry->incident->id, y->entry->incident->id);
+
+    return c != 0 ? c : (x->rule > y->rule) - (x->rule < y->rule);
+}
+
+static void sort_unique(struct index_matches *list, bool only_inhibited)
+{
+    size_t kept = 0;
+
+    if (list->n > 1)
+        qsort(list->v, list->n, sizeof(*list->v), by_id_and_rule);
+    VEC_EACH (list, const struct index_match, m) {
+        if ((kept == 0 || list->v[kept - 1].entry != m->entry) &&
+            (!only_inhibited || m->entry->incident->inhibition.active))
+            list->v[kept++] = *m;
+    }
+    list->n = kept;
+}
+
+void inhibition_sources(const struct incident *i, struct index_matches *ret)
+{
+    if (i->inhibition.active && i->inhibition.entry != NULL)
+        (void)rule_index_covers(&i->inhibition.entry->index, BIT(RANK_ACTIVE), ret);
+    sort_unique(ret, false);
+}
+
+void inhibition_targets(const struct incident *i, struct index_matches *ret)
+{
+    if (i->inhibition.entry != NULL && i->inhibition.entry->index.rank == RANK_ACTIVE)
+        rule_index_targets(&i->inhibition.entry->index, ret);
+    sort_unique(ret, true);
+}

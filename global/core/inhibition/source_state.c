@@ -1,0 +1,92 @@
+#include "global/core/inhibition/source_state.h"
+
+#include "common/base/vec.h"
+#include "global/core/config/policy_reach.h"
+#include "global/core/incident/incident.h"
+#include "global/core/node/node.h"
+#include "global/core/paging/deliveries.h"
+#include "global/core/paging/escalate.h"
+#include "global/core/paging/targets.h"
+#include "global/core/replication/node_status.h"
+#include "global/core/sites/stream_site_tables.h"
+
+/* Returns whether the target is a user, or a shared receiver that can wake someone. */
+static bool is_person(const struct global *g, const char *target)
+{
+    const struct person *person;
+    const struct receiver *r = target_receiver(node_config(g), str_from(target), &person);
+
+    return r != NULL && (person != NULL || receiver_wakes(r));
+}
+
+/* Considers the whole lap, because a new round would otherwise interrupt the inhibition. */
+static bool has_reached_person(const struct global *g, const struct incident *i)
+{
+    VEC_EACH (&i->notified, const struct notified_receiver, r) {
+        if (r->accepted && is_person(g, r->name) && !deliveries_target_failed(i, str_from(r->name)))
+            return true;
+    }
+    return false;
+}
+
+/* Returns whether a page to a person is due or is being sent, and no page of the step has failed.
+ */
+static bool is_page_under_way(const struct global *g, const struct incident *i, int64_t due_mono_ms)
+{
+    bool any = due_mono_ms <= node_now(g).mono_ms;
+
+    VEC_EACH (&i->marks, const struct mark, m) {
+        if (mark_reached_nobody(i, m))
+            return false;
+        any |= !m->done && is_person(g, m->target);
+    }
+    return any;
+}
+
+/* Returns whether a site is unreachable from this node although another node has its paging duty.
+ */
+static bool is_site_disputed(const struct global *g, const struct site *site)
+{
+    return site != NULL && site->silent &&
+           node_status_next_on_duty(g, str_from(site->name), NULL) != NULL;
+}
+
+/* Returns whether another node has newer information about the incident's alerts. */
+static bool is_disputed(const struct global *g, const struct incident *i)
+{
+    VEC_EACH (&i->firing_sites, const struct firing_site, first) {
+        if (is_site_disputed(g, first->site))
+            return true;
+    }
+    return i->system != NULL && i->sites.n > 0 &&
+           is_site_disputed(g, site_find(g, str_from(i->sites.v[0])));
+}
+
+static enum source_state active_unless_overdue(const struct global *g, int64_t due_mono_ms)
+{
+    return node_now(g).mono_ms - SOURCE_OVERDUE_MS < due_mono_ms ? SOURCE_ACTIVE : SOURCE_NONE;
+}
+
+static enum source_state state_of(const struct global *g, const struct incident *i)
+{
+    int64_t due_mono_ms;
+
+    if (i->resolved || incident_suppressed(g, i) || is_disputed(g, i))
+        return SOURCE_NONE;
+    if (incident_acked(i))
+        return active_unless_overdue(g, escalate_ack_ends_mono(g, i));
+    due_mono_ms = escalate_next(g, i).due_mono_ms;
+    if (due_mono_ms == TIME_NEVER) /* The policy has stopped or is paused. */
+        return SOURCE_NONE;
+    if (has_reached_person(g, i))
+        return active_unless_overdue(g, due_mono_ms);
+    return is_page_under_way(g, i, due_mono_ms) ? SOURCE_STARTING : SOURCE_NONE;
+}
+
+enum source_state source_state_of(const struct global *g, const struct incident *i)
+{
+    struct incident uninhibited = *i;
+
+    uninhibited.inhibition = (struct incident_inhibition){.active = false};
+    return state_of(g, &uninhibited);
+}
