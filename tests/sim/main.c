@@ -29,6 +29,7 @@ static const char *mode_flag(const struct sim_options *o)
     return o->people       ? " --people"
            : o->cuts       ? " --cuts"
            : o->verdicts   ? " --verdicts"
+           : o->inhibition ? " --inhibition"
            : o->escalation ? " --escalation"
                            : "";
 }
@@ -183,9 +184,12 @@ static bool detect_bug(struct sim_options o, enum bug bug, uint64_t seeds)
     o.cuts = needs_cuts_mode(bug);
     o.people = needs_people_mode(bug);
     o.escalation = bug >= BUG_waits_for_site;
+    o.inhibition = bug >= BUG_unreached_source;
     o.verdicts = strcmp("verdict ", bugs[bug].checker) == 0;
     if (o.cuts) /* These seeds are cheap, and one bug needs a rare order of pages. */
         seeds *= 10;
+    if (o.inhibition) /* Few seeds have a source that stops or reaches no one. */
+        seeds *= 4;
     for (uint64_t i = 0; i < seeds; i++) {
         struct sim *s;
         char names[64] = "";
@@ -264,16 +268,18 @@ static void summary(const struct totals *t, int64_t took_ms)
 
 static int report_marks(const struct totals *t, const struct sim_options *o, bool required)
 {
-    int from = o->escalation ? MARK_ESC_PARTITION
-               : o->verdicts ? MARK_VERDICT_MUTED
-               : o->people   ? MARK_SHIFT_OVERRIDE
-               : o->cuts     ? MARK_STANDBY
-                             : 0;
-    int to = o->escalation ? MARKS
-             : o->verdicts ? MARK_ESC_PARTITION
-             : o->people   ? MARK_VERDICT_MUTED
-             : o->cuts     ? MARK_SHIFT_OVERRIDE
-                           : MARK_STANDBY;
+    int from = o->inhibition   ? MARK_INHIBIT_ESCALATING
+               : o->escalation ? MARK_ESC_PARTITION
+               : o->verdicts   ? MARK_VERDICT_MUTED
+               : o->people     ? MARK_SHIFT_OVERRIDE
+               : o->cuts       ? MARK_STANDBY
+                               : 0;
+    int to = o->inhibition   ? MARKS
+             : o->escalation ? MARK_INHIBIT_ESCALATING
+             : o->verdicts   ? MARK_ESC_PARTITION
+             : o->people     ? MARK_VERDICT_MUTED
+             : o->cuts       ? MARK_SHIFT_OVERRIDE
+                             : MARK_STANDBY;
     int missing = 0;
 
     printf("marks:\n");
@@ -360,28 +366,22 @@ static bool bug_exists(const char *name)
 static int usage(void)
 {
     printf("usage: sim [--seeds N] [--first N] [--seed N] [--trace] [--twice] [--no-faults]\n"
-           "           [--cuts | --people | --verdicts | --escalation] [--marks] [--jobs N]\n"
-           "           [--bugs | --bug NAME]\n");
+           "           [--cuts | --people | --verdicts | --escalation | --inhibition]\n"
+           "           [--marks] [--jobs N] [--bugs | --bug NAME]\n");
     return 2;
 }
 
 int main(int argc, char **argv)
 {
-    static const struct option options[] = {{"seeds", required_argument, NULL, 'n'},
-                                            {"first", required_argument, NULL, 'f'},
-                                            {"seed", required_argument, NULL, 's'},
-                                            {"trace", no_argument, NULL, 't'},
-                                            {"twice", no_argument, NULL, '2'},
-                                            {"no-faults", no_argument, NULL, 'c'},
-                                            {"cuts", no_argument, NULL, 'u'},
-                                            {"marks", no_argument, NULL, 'm'},
-                                            {"bugs", no_argument, NULL, 'b'},
-                                            {"bug", required_argument, NULL, 'B'},
-                                            {"jobs", required_argument, NULL, 'j'},
-                                            {"people", no_argument, NULL, 'p'},
-                                            {"verdicts", no_argument, NULL, 'v'},
-                                            {"escalation", no_argument, NULL, 'e'},
-                                            {0}};
+    static const struct option options[] = {
+        {"seeds", required_argument, NULL, 'n'}, {"first", required_argument, NULL, 'f'},
+        {"seed", required_argument, NULL, 's'},  {"trace", no_argument, NULL, 't'},
+        {"twice", no_argument, NULL, '2'},       {"no-faults", no_argument, NULL, 'c'},
+        {"cuts", no_argument, NULL, 'u'},        {"marks", no_argument, NULL, 'm'},
+        {"bugs", no_argument, NULL, 'b'},        {"bug", required_argument, NULL, 'B'},
+        {"jobs", required_argument, NULL, 'j'},  {"people", no_argument, NULL, 'p'},
+        {"verdicts", no_argument, NULL, 'v'},    {"escalation", no_argument, NULL, 'e'},
+        {"inhibition", no_argument, NULL, 'i'},  {0}};
     struct arguments a = {.o = {.faults = true}, .seeds = 10, .first = 1, .jobs = 1};
     /* Some bugs need a rare situation. The search stops early once the bug is detected. */
     uint64_t bug_seeds = 40;
@@ -403,7 +403,8 @@ int main(int argc, char **argv)
         a.o.cuts |= c == 'u' || c == 'p';
         a.o.people |= c == 'p';
         a.o.verdicts |= c == 'v';
-        a.o.escalation |= c == 'e';
+        a.o.escalation |= c == 'e' || c == 'i';
+        a.o.inhibition |= c == 'i';
         a.marks_required |= c == 'm';
         a.bugs |= c == 'b' || c == 'B';
         if (c == 'B')

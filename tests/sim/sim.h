@@ -159,6 +159,7 @@ struct sim_options {
     bool people;     /* Escalation steps page the users on call. */
     bool verdicts;   /* Run workloads/verdicts.c. */
     bool escalation; /* Run escalation/world.c. */
+    bool inhibition; /* Add inhibition rules to `escalation`. */
 };
 
 struct sim_fault {

@@ -6,9 +6,8 @@
 
 #define SAMPLE_EVERY_MS (4 * MS_PER_S)
 
-/* Returns when the page's step ends at the latest. A reload applies immediately, so this uses the
- * longer of the old and the new delay. */
-static int64_t step_ends_at(const struct esc_incident *i, const struct esc_page *p, int64_t t)
+/* A reload applies immediately, so this uses the longer of the old and the new delay. */
+int64_t esc_step_ends_at(const struct esc_incident *i, const struct esc_page *p, int64_t t)
 {
     const struct esc_policy *current = &esc_version_at(i->plan, t)->policies[p->phase];
 
@@ -29,7 +28,7 @@ static int64_t due_at(const struct esc_incident *i, unsigned nodes, int64_t t)
             continue;
         owner_paged |= esc_is_step(p);
         if (esc_is_step(p))
-            due = max_i64(due, step_ends_at(i, p, t));
+            due = max_i64(due, esc_step_ends_at(i, p, t));
         else if (p->user < 0 && (of_edges || owner_paged))
             due = max_i64(due, p->t + i->plan->standby_delay_ms);
     }
@@ -84,8 +83,7 @@ static const struct esc_page *known_final_step(const struct esc_incident *i, int
     return esc_final_step(i, until);
 }
 
-/* Returns the time since which a page from the global tier is overdue, or ESC_NEVER. */
-static int64_t global_overdue(const struct esc_incident *i, int64_t t)
+int64_t esc_global_overdue(const struct esc_incident *i, int64_t t)
 {
     const struct esc_page *final;
     int64_t due;
@@ -143,7 +141,7 @@ void esc_check_due(const struct esc_incident *i)
 {
     mark_coverage(i);
     for (int64_t t = i->fired_at; t < i->ended_at; t += SAMPLE_EVERY_MS) {
-        int64_t global = global_overdue(i, t), standby = standby_overdue(i, t);
+        int64_t global = esc_global_overdue(i, t), standby = standby_overdue(i, t);
 
         if (global == ESC_NEVER && standby == ESC_NEVER)
             continue;

@@ -35,6 +35,13 @@ void esc_check_answers(const struct esc_incident *i); /* Checks I15. */
 void esc_check_acks(const struct esc_incident *i);
 void esc_check_rules(const struct esc_incident *i);
 void esc_check_silent(const struct esc_incident *i);
+/* Replaces the other checkers with --inhibition. `incidents` is indexed by alert. */
+void esc_check_inhibition(const struct esc_incident *incidents, size_t n);
+
+/* Returns when the page's step ends at the latest. */
+int64_t esc_step_ends_at(const struct esc_incident *i, const struct esc_page *p, int64_t t);
+/* Returns the time since which a page from the global tier is overdue, or ESC_NEVER. */
+int64_t esc_global_overdue(const struct esc_incident *i, int64_t t);
 
 static inline double esc_seconds(int64_t ms)
 {

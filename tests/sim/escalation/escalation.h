@@ -13,6 +13,9 @@
 #define ESC_FAULTS_END_MS (30 * MS_PER_MIN)
 #define ESC_END_MS (40 * MS_PER_MIN)
 
+#define ESC_ALERTS_PER_SITE 3
+#define ESC_ALERTS_MAX (2 * ESC_ALERTS_PER_SITE)
+
 /* ---- The plan (plan.c) ---- */
 
 #define ESC_USERS 8
@@ -149,15 +152,26 @@ struct esc_topology {
     unsigned links[SIM_NODES_MAX]; /* For each running node, the running nodes that it reaches. */
 };
 
+/* The open incidents in a response of a global node, as bit masks of alerts. */
+struct esc_view {
+    int64_t asked_at, answered_at;
+    int node;
+    unsigned open, inhibited;
+    unsigned sources[ESC_ALERTS_MAX]; /* For each alert, the incidents that inhibit it. */
+};
+
 struct escalation {
     struct esc_plan plan;
     HISTORY(esc_page, pages);
     HISTORY(esc_action, actions);
     HISTORY(esc_topology, topologies);
+    HISTORY(esc_view, views);        /* Recorded only with --inhibition. */
     unsigned outages[SIM_NODES_MAX]; /* The number of faults that keep each node down. */
 };
 
 /* ---- The simulation (world.c, providers.c, users.c) ---- */
+
+extern const char *const esc_alert_names[ESC_ALERTS_PER_SITE];
 
 struct sim *escalation_run(const struct sim_options *o);
 struct escalation *escalation_new(uint64_t seed);
@@ -173,3 +187,10 @@ void esc_users_start(struct sim *s);
 void esc_user_reads(struct sim *s, size_t page);
 /* Records an action, and completes the record when the response to the call arrives. */
 void esc_action_track(struct sim *s, struct sim_call *c, struct esc_action action);
+
+/* ---- Inhibition across sites (inhibition.c) ---- */
+
+void esc_add_inhibit_rules(struct buf *b, const struct sim *s);
+/* Returns whether a rule lets the first alert inhibit the second. */
+bool esc_inhibits(const struct sim *s, int source, int target);
+void esc_inhibition_start(struct sim *s);

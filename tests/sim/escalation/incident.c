@@ -232,7 +232,22 @@ static void count_restarts(struct esc_incident *i)
     }
 }
 
-static void check_incident(struct sim *s, int alert)
+/* If the shift changes while an inhibition holds back a step's pages, the step's first page goes to
+ * the incoming user and has the reason shift_change. Counts such a page as the start of its step.
+ */
+static void find_delayed_steps(struct esc_incident *i)
+{
+    VEC_EACH (&i->pages, struct esc_page, p) {
+        const struct esc_page *first = i->pages.v;
+
+        while (first < p && (first->user < 0 || !esc_same_step(first, p)))
+            first++;
+        if (first == p)
+            p->shift_change = false;
+    }
+}
+
+static struct esc_incident collect_incident(struct sim *s, int alert)
 {
     const struct sim_alert *a = &s->alerts.v[alert];
     struct esc_incident i = {.s = s,
@@ -253,17 +268,29 @@ static void check_incident(struct sim *s, int alert)
             *VEC_PUSH(&i.actions) = *action;
     }
     count_restarts(&i);
-    esc_check_due(&i);
-    esc_check_answers(&i);
-    esc_check_acks(&i);
-    esc_check_rules(&i);
-    esc_check_silent(&i);
-    VEC_CLEAR(&i.pages);
-    VEC_CLEAR(&i.actions);
+    if (s->o.inhibition)
+        find_delayed_steps(&i);
+    return i;
 }
 
 void esc_check(struct sim *s)
 {
-    for (size_t i = 0; i < s->alerts.n; i++)
-        check_incident(s, (int)i);
+    struct esc_incident all[ESC_ALERTS_MAX];
+    size_t n = s->alerts.n;
+
+    for (size_t i = 0; i < n; i++)
+        all[i] = collect_incident(s, (int)i);
+    if (s->o.inhibition)
+        esc_check_inhibition(all, n);
+    for (struct esc_incident *i = all; i < all + n && !s->o.inhibition; i++) {
+        esc_check_due(i);
+        esc_check_answers(i);
+        esc_check_acks(i);
+        esc_check_rules(i);
+        esc_check_silent(i);
+    }
+    for (size_t i = 0; i < n; i++) {
+        VEC_CLEAR(&all[i].pages);
+        VEC_CLEAR(&all[i].actions);
+    }
 }

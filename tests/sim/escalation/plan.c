@@ -253,6 +253,8 @@ void esc_add_global_yml(struct buf *b, const struct sim *s)
     if (plan->hold)
         buf_add_str(b, STR("rules: [{name: held, matchers: ['team=\"platform\"'], "
                            "on_site_silent: hold}]\n"));
+    if (s->o.inhibition)
+        esc_add_inhibit_rules(b, s);
     buf_add_str(b, STR("globals:\n"));
     for (int i = 1; i <= s->globals_n; i++)
         buf_add_fmt(b, "- {name: g%d, url: 'https://g%d:9193'}\n", i, i);

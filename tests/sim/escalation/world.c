@@ -1,7 +1,7 @@
 /* Runs one seed of --escalation, with a random topology, alerts, faults and reloads. */
 #include "tests/sim/escalation/checks.h"
 
-#define ALERTS_PER_SITE 3
+const char *const esc_alert_names[ESC_ALERTS_PER_SITE] = {"DiskFull", "ApiErrors", "QueueStuck"};
 
 struct escalation *escalation_new(uint64_t seed)
 {
@@ -18,6 +18,7 @@ void escalation_free(struct escalation *x)
     VEC_CLEAR(&x->pages);
     VEC_CLEAR(&x->actions);
     VEC_CLEAR(&x->topologies);
+    VEC_CLEAR(&x->views);
     free(x);
 }
 
@@ -210,15 +211,17 @@ static void on_resend(struct sim *s, struct sim_event *e)
 /* Schedules the alerts. Each alert fires once and is a separate incident. */
 static void plan_alerts(struct sim *s)
 {
-    static const char *const names[ALERTS_PER_SITE] = {"DiskFull", "ApiErrors", "QueueStuck"};
     struct rand *r = &s->rand.work;
 
     for (int site = 0; site < s->sites_n; site++) {
-        for (int i = 0; i < ALERTS_PER_SITE; i++) {
+        for (int i = 0; i < ESC_ALERTS_PER_SITE; i++) {
             int64_t at = ESC_WARM_UP_MS + rand_between(r, 0, (2 + 9 * i) * MS_PER_MIN);
 
+            if (s->o.inhibition && s->o.seed % 5 == 0) /* Sources and targets arrive together. */
+                at = 2 * ESC_WARM_UP_MS;
             sim_schedule(s, at, on_fire)->a = s->alerts.n;
-            (void)work_alert(s, site, names[i], s->site_names[site], "platform", "critical");
+            (void)work_alert(s, site, esc_alert_names[i], s->site_names[site], "platform",
+                             "critical");
         }
         sim_schedule(s, rand_between(r, 0, ESC_RESEND_MS), on_resend)->a = (uint64_t)site;
     }
@@ -232,7 +235,7 @@ static struct sim_options draw_topology(struct sim_options o)
     struct rand r;
 
     rand_seed(&r, hash_mix(o.seed, 101));
-    o.sites = rand_chance(&r, 2000) ? 2 : 1;
+    o.sites = rand_chance(&r, 2000) || o.inhibition ? 2 : 1;
     o.edges = rand_chance(&r, 4000) ? 2 : 1;
     o.globals = globals[rand_below(&r, ARRAY_SIZE(globals))];
     return o;
@@ -250,6 +253,8 @@ struct sim *escalation_run(const struct sim_options *o)
     plan_alerts(s);
     plan_reloads(s);
     esc_users_start(s);
+    if (o->inhibition)
+        esc_inhibition_start(s);
     if (o->faults)
         plan_faults(s);
     sim_run_until(s, ESC_END_MS);
