@@ -13,7 +13,7 @@ import { timeDistance, exact, when } from "./times.js";
  * @typedef {{id: string, title: string, team: string, rule: string}} Related
  * @typedef {{id: string, state: string, title: string, severity: string, team: string, affected_sites: string[],
  *   opened_at: string, resolved_at?: string, acked_by?: string, new_alerts?: number, next_step_at?: string, next?: string[],
- *   ack_ends_at?: string, after_ack?: string[], snoozed_until?: string, snoozed_by?: string,
+ *   ack_ends_at?: string, after_ack?: string[], snoozed_until?: string, snoozed_by?: string, created_by?: string, description?: string,
  *   suppressed?: string, terminal?: string, members: Member[], members_left_out: number, alerts_left_out?: number, timeline?: Entry[],
  *   inhibited_by?: Related[], inhibits?: Related[], inhibits_left_out?: number,
  *   notified?: Record<string, boolean>, you?: string, by_link?: boolean, called?: boolean,
@@ -47,6 +47,7 @@ const SYSTEM_EXPLANATIONS = /** @type {Record<string, string>} */ ({
  * @returns {string}
  */
 function summary(i) {
+  if (i.created_by) return `Created by ${i.created_by}${i.description ? `: ${i.description}` : "."}`;
   const described = i.members.find(m => m.annotations.summary || m.annotations.description), name = i.title.split(" ")[0] || "";
   if (!i.members.length && Object.hasOwn(SYSTEM_EXPLANATIONS, name)) return SYSTEM_EXPLANATIONS[name] || "";
   return described ? described.annotations.summary || described.annotations.description || "" : "";

@@ -5,6 +5,7 @@
 #include "common/base/vec.h"
 #include "common/core/mute/silence_row.h"
 #include "global/core/config/config.h"
+#include "global/core/config/manual_labels.h"
 #include "global/core/node/events.h"
 #include "global/core/node/node.h"
 #include "global/core/node/pending_writes.h"
@@ -244,7 +245,7 @@ size_t global_silences_match(const struct global *g, struct labels l, struct are
 
     covered = ARENA_ARRAY(a, const struct silence *, n);
     for (size_t i = 0; i < n; i++) {
-        if (silence_covers_team(node_config(g), v[i], team_owner(node_config(g), l)))
+        if (silence_covers_team(node_config(g), v[i], team_recipient_or_owner(node_config(g), l)))
             covered[covered_n++] = v[i];
     }
     *ret = covered;

@@ -41,7 +41,7 @@
     "{{ else if eq $why \"responder\" }}{{ $again = \"help requested\" }}" \
         "{{ $sentence = \"You were added as a responder.\" }}" \
     "{{ else if eq $why \"given\" }}{{ $again = \"assigned to you\" }}" \
-        "{{ $sentence = \"This incident was reassigned to you.\" }}" \
+        "{{ $sentence = \"This incident was assigned to you.\" }}" \
     "{{ else if eq $why \"severity\" }}{{ $again = printf \"now %s\" .Incident.Severity }}" \
         "{{ $sentence = \"The severity has increased.\" }}" \
     "{{ else if eq $why \"threshold\" }}{{ $again = \"more sites\" }}" \

@@ -321,7 +321,7 @@ static void repeated_page_states_its_reason(void **state)
          "storage, reopened: ", "This incident was reopened and must be acknowledged again.\n"},
         {"owner", "storage, reassigned: ", "This incident was reassigned to storage.\n"},
         {"responder:1", "storage, help requested: ", "You were added as a responder.\n"},
-        {"given:1", "storage, assigned to you: ", "This incident was reassigned to you.\n"},
+        {"given:1", "storage, assigned to you: ", "This incident was assigned to you.\n"},
         {"step", "storage, escalated: ", "Team storage has not acknowledged this incident.\n",
          .phase = 1},
         {"step", "storage, round 2: ", "Team storage has not acknowledged this incident.\n",

@@ -205,6 +205,24 @@ static void a_silence_delays_the_page(void **state UNUSED)
     world_clear(&w);
 }
 
+static void a_silence_covers_only_the_teams_of_its_author(void **state UNUSED)
+{
+    struct world w;
+
+    world_init_config(&w, "g1",
+                      RECEIVERS PEOPLE TEAMS
+                      "- {name: own, owns: ['team=\"own\"'], members: [alice]}\n" POLICIES);
+    (void)web(&w, "POST", "/api/v2/silences", "",
+              "{\"matchers\":[{\"name\":\"created_by\",\"value\":\"alice\",\"isRegex\":false}],"
+              "\"startsAt\":\"2023-11-14T22:13:20Z\",\"endsAt\":\"2023-11-14T23:13:20Z\","
+              "\"createdBy\":\"alice\",\"comment\":\"c\"}");
+    (void)create(&w, BODY("\"team\":\"own\""));
+    assert_true(incident_suppressed(global_of_world(&w), manual(&w)));
+    (void)create(&w, BODY("\"team\":\"plat\",\"labels\":{\"team\":\"own\"}"));
+    assert_int_equal(pages_to(&w, PAGER), 1);
+    world_clear(&w);
+}
+
 static void only_an_identical_request_with_a_key_is_a_repeat(void **state UNUSED)
 {
     struct world w;
@@ -500,6 +518,7 @@ int main(void)
         cmocka_unit_test(the_usual_actions_apply_while_a_person_is_paged),
         cmocka_unit_test(a_reload_does_not_move_an_incident_that_was_created_for_a_team),
         cmocka_unit_test(a_silence_delays_the_page),
+        cmocka_unit_test(a_silence_covers_only_the_teams_of_its_author),
         cmocka_unit_test(only_an_identical_request_with_a_key_is_a_repeat),
         cmocka_unit_test(invalid_requests_are_rejected),
         cmocka_unit_test(open_incidents_are_limited),
