@@ -47,6 +47,7 @@ nav:
       - team-leads/users.md
       - team-leads/schedules.md
       - team-leads/escalation-policies.md
+      - team-leads/inhibition.md
       - team-leads/phone.md
       - team-leads/heartbeats.md
       - team-leads/own-edges.md

@@ -10,9 +10,11 @@
 #include "global/core/incident/incident.h"
 #include "global/core/incident/manual_request.h"
 #include "global/core/incident/system_alert.h"
+#include "global/core/inhibition/inhibition_json.h"
 #include "global/core/lifecycle/incident_json.h"
 #include "global/core/lifecycle/reassign.h"
 #include "global/core/node/node.h"
+#include "global/core/paging/ack_links.h"
 #include "global/core/paging/escalate.h"
 #include "global/core/paging/paging_node_selection.h"
 #include "global/core/paging/responders.h"
@@ -50,6 +52,12 @@ static void add_suppressed(struct json_writer *w, const struct global *g, const 
 
     if (i->resolved || !incident_suppressed(g, i))
         return;
+    if (i->inhibition.active) {
+        json_put_str(w, "suppressed", STR("inhibited"));
+        if (!link_authenticated_request(g)) /* A link gives access to one incident only. */
+            inhibition_put_sources(w, i);
+        return;
+    }
     while (m != NULL && !member_holds_open(g, m))
         m = TAILQ_NEXT(m, incident_link);
     if (m == NULL && i->system == NULL)
@@ -274,6 +282,8 @@ void incident_view_details(struct json_writer *w, const struct global *g, const 
     add_next(w, g, i);
     add_owner(w, g, i);
     add_members(w, g, i);
+    if (!link_authenticated_request(g))
+        inhibition_put_targets(w, i);
     add_acks(w, i);
     add_pages(w, g, i);
     notified_write(w, "notified", &i->notified);
