@@ -32,7 +32,7 @@ static struct str strip_link_root(const struct daemon *d, struct str path)
 static bool has_link_key(const struct daemon *d, const struct http_request *req, struct str path)
 {
     return http_request_header(req, ACK_LINK_HEADER).n > 0 &&
-           ack_link_allows_path(strip_link_root(d, path), STR("/api/v1/incidents/"));
+           ack_link_allows_path(strip_link_root(d, path));
 }
 
 /* Returns the query to pass to the engine. If the request has a page link's key in a header, the

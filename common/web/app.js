@@ -2,9 +2,10 @@
  * the tab is visible. */
 import { alerts } from "./alerts.js";
 import { skew } from "./clock.js";
+import { digest } from "./digest.js";
 import { frame, highlightNav } from "./frame.js";
 import { history } from "./history.js";
-import { home, outcome, perform, show } from "./incident.js";
+import { fullTitle, home, outcome, perform, show } from "./incident.js";
 import { incidents } from "./incidents.js";
 import { parseFragment } from "./links.js";
 import * as login from "./login.js";
@@ -87,7 +88,7 @@ function showLoadError(e) {
 async function incident(id) {
   const response = await callApi(`api/v1/incidents/${encodeURIComponent(id)}`);
   const i = { ...response.incident, ...response }; // An edge nests most fields under `incident`.
-  document.title = `${i.state === "triggered" ? "● " : ""}${i.title}`;
+  document.title = `${i.state === "triggered" ? "● " : ""}${fullTitle(i)}`;
   return show(i, (name, body) => act(id, name, body), lastOutcome);
 }
 
@@ -110,6 +111,7 @@ function view(address) {
   if (name === "silences" && (id === "new" || more === "edit")) return form(asked, id === "new" ? "" : id, runAction);
   if (name === "silences") return id ? silence(id, runAction) : silences(asked, runAction);
   if (name === "history") return history(asked);
+  if (name === "digests") return digest(id, runAction);
   if (name === "sites") return sites();
   if (name === "teams") return teams();
   if (name === "schedules") return id ? schedule(id, runAction) : schedules();

@@ -11,7 +11,7 @@ import { timeDistance, exact, when } from "./times.js";
  *   labels: Record<string, string>, annotations: Record<string, string>}} Member
  * @typedef {{at: string, what: string, who?: string, text?: string}} Entry
  * @typedef {{id: string, title: string, team: string, rule: string}} Related
- * @typedef {{id: string, state: string, title: string, severity: string, team: string, affected_sites: string[],
+ * @typedef {{id: string, state: string, title: string, detail?: string, severity: string, team: string, affected_sites: string[],
  *   opened_at: string, resolved_at?: string, acked_by?: string, new_alerts?: number, next_step_at?: string, next?: string[],
  *   ack_ends_at?: string, after_ack?: string[], snoozed_until?: string, snoozed_by?: string, created_by?: string, description?: string,
  *   suppressed?: string, terminal?: string, members: Member[], members_left_out: number, alerts_left_out?: number, timeline?: Entry[],
@@ -39,6 +39,15 @@ const SYSTEM_EXPLANATIONS = /** @type {Record<string, string>} */ ({
   TocsinClockWrong: "The clock of an edge or global node is off by 5 minutes or more. Check its time synchronization.",
   TocsinCertificateExpiring: "A certificate or revocation list on this global node expires soon. Renew it, or the edges will be unable to connect to the node.",
 });
+
+/**
+ * Returns the title together with the label values that distinguish the incident, such as "DiskFull (db)".
+ * @param {Incident} i
+ * @returns {string}
+ */
+export function fullTitle(i) {
+  return `${i.title || "(no title)"}${i.detail ? ` (${i.detail})` : ""}`;
+}
 
 /**
  * Returns the incident's summary text, taken from the first alert that has a summary or description. An incident about
@@ -233,7 +242,7 @@ export function show(i, act, last) {
   const summaryText = summary(i), state = i.state === "resolved" ? i.state : `${i.severity} · ${i.state}`;
   const parts = [
     element("p", { class: "above", "data-news": `${i.title}: ${state}${i.acked_by ? ` by ${i.acked_by}` : ""}` }, element("span", { class: `state ${i.state}` }, state)),
-    element("h1", {}, i.title || "(no title)"),
+    element("h1", {}, fullTitle(i)),
     ...(summaryText ? [element("p", { class: "text lead" }, summaryText)] : []),
     element("p", {}, element("strong", {}, i.affected_sites.join(", ") || "no site"), ` · ${i.team} · triggered `,
       when(i.opened_at), ` (${timeDistance(i.opened_at)} ago)`),

@@ -1,5 +1,5 @@
 /* The incident list. Unacknowledged incidents come first, sorted by severity. */
-import { outcome } from "./incident.js";
+import { fullTitle, outcome } from "./incident.js";
 import { callApi, count, element } from "./page.js";
 import { edge } from "./tier.js";
 import { age, timeDistance } from "./times.js";
@@ -53,12 +53,12 @@ export async function loadOpenCounts() {
  */
 function row(i, act) {
   const item = element("li", { class: `item ${i.state === "resolved" ? "" : i.severity}`, "data-key": i.id },
-    element("div", {}, element("a", { class: "name", href: `#/incidents/${i.id}` }, i.title || "(no title)"), " ", element("span", { class: "badge" }, i.severity)),
+    element("div", {}, element("a", { class: "name", href: `#/incidents/${i.id}` }, fullTitle(i)), " ", element("span", { class: "badge" }, i.severity)),
     element("div", { class: "who" }, element("strong", {}, i.affected_sites.join(", ")), ` · ${i.team}`),
     element("div", { class: needsAck(i) ? "who" : "who soft" }, statusText(i)),
     age(i.opened_at));
   if (!needsAck(i)) return item;
-  const button = element("button", { type: "button", "aria-label": `Acknowledge ${i.title}` }, "Acknowledge");
+  const button = element("button", { type: "button", "aria-label": `Acknowledge ${fullTitle(i)}` }, "Acknowledge");
   button.addEventListener("click", () => act(async () => {
     const { text, bad } = outcome("ack", await callApi(`api/v1/incidents/${encodeURIComponent(i.id)}/ack`, { comment: "" }));
     if (bad) throw new Error(text);

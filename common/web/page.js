@@ -96,7 +96,7 @@ const TIMEOUT_MS = 20000;
  * @returns {string}
  */
 export function linkKey() {
-  return (location.hash.startsWith("#/incidents/") && new URLSearchParams(location.hash.split("?")[1] || "").get("key")) || "";
+  return (/^#\/(incidents|digests)\//.test(location.hash) && new URLSearchParams(location.hash.split("?")[1] || "").get("key")) || "";
 }
 
 export const PROXY_LOGIN = "The authentication proxy requires you to log in.";

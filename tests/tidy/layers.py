@@ -25,7 +25,7 @@ COMPONENTS = {
     "common/base": ("", ". text json log yaml"),
     "common/core": ("common/base", ("metrics model escalation schema mute gossip/wire gossip engine template/defaults template "
                     "integrations integrations/services receivers route config alerts group notify monitoring api api/overview web")),
-    "edge/core": (SHARED, "config node spool uplink alerts cluster standby health api ."),
+    "edge/core": (SHARED, "config node spool uplink alerts cluster standby standby_api health api ."),
     "global/core": (SHARED, ("config node sites replication oncall silences incident paging inhibition handover lifecycle standby "
                              "health federation webhooks api .")),
     "common/io": (SHARED, "sys tls store history server client cluster recorder"),

@@ -3,6 +3,7 @@
 #include "common/base/ascii_and_encodings.h"
 #include "common/base/json/json.h"
 #include "common/cli/incidents/incident_text.h"
+#include "common/cli/lib/am_client.h"
 #include "common/cli/lib/human_output.h"
 
 #include <stdio.h>
@@ -36,6 +37,19 @@ static bool add_source_ids(struct json_object *list)
     return any;
 }
 
+/* Appends the incident's detail to its title, as in "DiskFull (db)". */
+static void complete_title(struct json_object *incident)
+{
+    struct buf title CLEARED = BUF_EMPTY;
+
+    if (am_text_of(incident, "detail").n == 0)
+        return;
+    buf_add_fmt(&title, STR_FMT " (" STR_FMT ")", STR_ARG(am_text_of(incident, "title")),
+                STR_ARG(am_text_of(incident, "detail")));
+    (void)json_object_object_add(incident, "title", json_object_new_string(title.p));
+    json_object_object_del(incident, "detail");
+}
+
 void incidents_print(struct json_object *list)
 {
     static const struct object_column columns[] = {
@@ -51,6 +65,8 @@ void incidents_print(struct json_object *list)
     };
     size_t n = ARRAY_SIZE(columns) - (add_source_ids(list) ? 0 : 1);
 
+    JSON_EACH (list, it)
+        complete_title(it.o);
     objects_print_table(list, columns, n, "no matching incidents");
 }
 
@@ -159,6 +175,7 @@ static void print_incident(struct json_object *response)
 
     drop_duplicate_members(o);
     drop_details(o);
+    complete_title(o);
     incident_print_status(o);
     incident_print_fields(o);
     print_lists(o);

@@ -82,7 +82,7 @@ static const struct {
     const char *title, *words;
 } sections[] = {
     {"Alerts and silences", "alert silence maintenance heartbeats"},
-    {"Incidents", "incidents"},
+    {"Incidents", "incidents digest"},
     {"Teams and on-call schedules", "teams oncall schedule test-page"},
     {"Status and troubleshooting", "explain history duplicates latency sites cluster"},
     {"Setup and configuration", "init check-config config config-reference config-schema template "

@@ -379,6 +379,10 @@ const struct config_section *config_receiver_section(struct arena *a)
     static const struct config_field common[] = {
         KEY_WHOLE(name, STR, "Unique name of the receiver.", .required = true),
         KEY_WHOLE(labels, MAP, "Labels of the receiver. The `name` label is added automatically."),
+        KEY_WHOLE(digest, MAYBE,
+                  "Whether pages that follow each other within a minute are combined into one "
+                  "[digest](../on-call/digests.md). By default, they are combined only if the "
+                  "recipient is certainly a person. Not allowed in `alertmanager.yml`."),
     };
     size_t n;
     const struct integration *const *kinds = integrations_all(&n);

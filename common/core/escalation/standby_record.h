@@ -46,8 +46,10 @@ struct standby_record {
     int64_t step_wall_ms;           /* When the last step was taken. */
     int64_t next_ms;                /* Delay between the last step and the next one. */
     char by[IDENTITY_NAME_MAX + 1]; /* The edge that took the last step. */
-    bool paged;                     /* A receiver has accepted a page of the last step. */
-    struct standby_ack ack;         /* The newest acknowledgement. */
+    /* A receiver has accepted a page of the last step, and no other page of it is queued. */
+    bool paged;
+    bool queued; /* A page of the last step has had to wait for a digest or a rate limit. */
+    struct standby_ack ack; /* The newest acknowledgement. */
     /* When a user last acknowledged the incident at an edge, or 0 if never. Alerts that were firing
      * at that time are covered. */
     int64_t covered_wall_ms;

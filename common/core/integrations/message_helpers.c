@@ -285,14 +285,39 @@ static void put_alert(struct json_writer *w, const struct notice_alert *a)
     json_close_object(w);
 }
 
-static void put_page(struct json_writer *w, const struct notice_page *p)
+static void put_sites(struct json_writer *w, const struct notice_page *p)
 {
-    json_key_object(w, "tocsin");
-    JSON_PUT(w, KV("incident", p->incident), KV("generation", p->generation));
     json_key_array(w, "affected_sites");
     for (size_t i = 0; i < p->affected_sites_n; i++)
         json_add_str(w, p->affected_sites[i]);
     json_close_array(w);
+}
+
+static void put_digest(struct json_writer *w, const struct notice_digest *d)
+{
+    json_key_object(w, "digest");
+    JSON_PUT(w, KV("count", (uint64_t)d->count));
+    json_key_array(w, "incidents");
+    for (size_t i = 0; i < d->listed_n; i++) {
+        const struct notice_page *p = d->listed[i];
+
+        json_open_object(w);
+        JSON_PUT(w, KV("incident", p->incident), KV("event", notice_event_name(p->event)),
+                 KV("title", p->title), KV("severity", p->severity), KV("team", p->team),
+                 KV("dedup_key", p->dedup_key));
+        message_put_nonempty(w, "detail", p->detail);
+        put_sites(w, p);
+        json_close_object(w);
+    }
+    json_close_array(w);
+    json_close_object(w);
+}
+
+static void put_page(struct json_writer *w, const struct notice_page *p)
+{
+    json_key_object(w, "tocsin");
+    JSON_PUT(w, KV("incident", p->incident), KV("generation", p->generation));
+    put_sites(w, p);
     JSON_PUT(w, KV("team", p->team), KV("phase", p->phase), KV("round", p->round),
              KV("step", p->step), KV("target", p->target), KV("reason", p->reason),
              KV("dedup_key", p->dedup_key), KV("possible_duplicate", p->possible_duplicate),
@@ -304,6 +329,11 @@ static void put_page(struct json_writer *w, const struct notice_page *p)
     message_put_nonempty(w, "by", p->by);
     message_put_nonempty(w, "comment", p->comment);
     message_put_nonempty(w, "key", p->key);
+    message_put_nonempty(w, "detail", p->detail);
+    if (p->low_urgency)
+        json_put_str(w, "urgency", STR("low"));
+    if (p->digest != NULL)
+        put_digest(w, p->digest);
     json_close_object(w);
 }
 

@@ -10,10 +10,11 @@ static const struct {
      * respectively. */
     bool firing, resolved;
     bool sites;
+    bool in_digest;
 } fields[] = {
-    {{"Severity", "severity", "{{ .Incident.Severity }}", true}},
+    {{"Severity", "severity", "{{ .Incident.Severity }}", true}, .in_digest = true},
     {{"Started", "since", TEMPLATE_CALL("__tocsin_since"), true}},
-    {{"Sites", "sites", TEMPLATE_CALL("__tocsin_sites"), true}, .sites = true},
+    {{"Sites", "sites", TEMPLATE_CALL("__tocsin_sites"), true}, .sites = true, .in_digest = true},
     {{"Step", "step", TEMPLATE_CALL("__tocsin_step"), true}, .firing = true},
     {{"Duration", "over_after", TEMPLATE_CALL("__tocsin_took"), true}, .resolved = true},
     {{"Team", "team", "{{ .Incident.Team }}", false}},
@@ -28,7 +29,7 @@ size_t page_fields(const struct notice *n, struct page_field *ret)
     size_t found = 0;
 
     for (size_t i = 0; p != NULL && i < ARRAY_SIZE(fields); i++) {
-        if ((fields[i].firing && p->event != NOTICE_PAGE) ||
+        if ((p->digest != NULL && !fields[i].in_digest) || (fields[i].firing && p->event != NOTICE_PAGE) ||
             (fields[i].resolved && p->ended_wall_ms <= p->opened_wall_ms))
             continue;
         ret[found] = fields[i].field;

@@ -6,6 +6,7 @@
 
 #define HOURS_BYTES 4
 #define INCIDENT_ID_DIGITS 24 /* Length of an incident ID in hexadecimal digits. */
+#define DIGEST_ID_DIGITS 16
 
 _Static_assert(SIGN_SEED_BYTES == SHA256_BYTES, "the HMAC must be the size of a signing seed");
 
@@ -74,22 +75,30 @@ enum ack_link_status ack_link_check(struct arena *a, struct str secret, struct s
     return now.wall_ms < hours * MS_PER_H ? ACK_LINK_VALID : ACK_LINK_EXPIRED;
 }
 
-bool ack_link_allows_path(struct str path, struct str prefix)
+/* Returns whether `path` consists of `prefix`, an ID of `digits` digits and one of the actions. */
+static bool is_action_path(struct str path, struct str prefix, size_t digits,
+                           const char *const *actions)
 {
-    static const char *const actions[] = {"", "/ack", "/snooze", "/note", "/escalate"};
     struct str rest = str_sub(path, prefix.n, path.n);
 
-    if (!str_starts(path, prefix) || rest.n < INCIDENT_ID_DIGITS)
+    if (!str_starts(path, prefix) || rest.n < digits)
         return false;
-    for (size_t i = 0; i < INCIDENT_ID_DIGITS; i++) {
+    for (size_t i = 0; i < digits; i++) {
         if (hex_digit(rest.p[i]) < 0)
             return false;
     }
-    for (size_t i = 0; i < ARRAY_SIZE(actions); i++) {
-        if (str_eq_c(str_sub(rest, INCIDENT_ID_DIGITS, rest.n), actions[i]))
-            return true;
-    }
-    return false;
+    while (*actions != NULL && !str_eq_c(str_sub(rest, digits, rest.n), *actions))
+        actions++;
+    return *actions != NULL;
+}
+
+bool ack_link_allows_path(struct str path)
+{
+    static const char *const on_incident[] = {"", "/ack", "/snooze", "/note", "/escalate", NULL};
+    static const char *const on_digest[] = {"", "/ack", NULL};
+
+    return is_action_path(path, STR("/api/v1/incidents/"), INCIDENT_ID_DIGITS, on_incident) ||
+           is_action_path(path, STR("/api/v1/digests/"), DIGEST_ID_DIGITS, on_digest);
 }
 
 struct str ack_link_comment(struct arena *a, struct str comment)

@@ -1,5 +1,6 @@
 /* Creates and verifies the key in a page's acknowledgement link. Anyone with the link can view and
- * acknowledge that incident without logging in.
+ * acknowledge that incident without logging in. The key of a digest has the digest's ID in place of
+ * an incident's, and is also valid for each incident of the digest.
  *
  * The key contains the name of the paged user, to whom actions are attributed, and an expiry time.
  * A signature binds both to the incident. All nodes that share the secret create and accept the
@@ -47,6 +48,6 @@ enum ack_link_status ack_link_check(struct arena *a, struct str secret, struct s
 /* Returns `comment` with a note that the action was taken through a link. */
 struct str ack_link_comment(struct arena *a, struct str comment);
 
-/* Returns whether a link key may be used for `path`. The path must be the given prefix followed by
- * an incident ID and, optionally, /ack, /note or /escalate. */
-bool ack_link_allows_path(struct str path, struct str prefix);
+/* Returns whether a link key may be used for `path`. A key can show, acknowledge, snooze, annotate
+ * or escalate an incident, and show or acknowledge a digest. */
+bool ack_link_allows_path(struct str path);

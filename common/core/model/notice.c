@@ -9,3 +9,9 @@ const char *notice_event_name(enum notice_event event)
 
     return names[event];
 }
+
+struct str notice_full_title(struct arena *a, struct str title, struct str detail)
+{
+    return detail.n > 0 ? arena_fmt(a, STR_FMT " (" STR_FMT ")", STR_ARG(title), STR_ARG(detail))
+                        : title;
+}

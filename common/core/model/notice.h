@@ -29,11 +29,23 @@ enum notice_event {
     NOTICE_REOPENED
 };
 
+/* The incidents of a digest, which replaces several pages or follow-ups (notify/digest.h). */
+struct notice_digest {
+    uint64_t id;
+    unsigned code; /* Reply code for text messages. */
+    size_t count;  /* Number of incidents. */
+    size_t counts[NOTICE_REOPENED + 1];      /* Number of incidents for each event. */
+    const struct notice_page *const *listed; /* The most important incidents, in that order. */
+    size_t listed_n;
+};
+
 /* Incident details that pages and follow-ups add to a notice. */
 struct notice_page {
     enum notice_event event;
     struct str incident; /* Incident ID. */
     struct str title;
+    /* Label values that distinguish the incident from others with the same title, or "". */
+    struct str detail;
     struct str url; /* URL at which a person can view and act on the incident. */
     int64_t opened_wall_ms;
     int64_t ended_wall_ms; /* 0 if the incident is not resolved. */
@@ -67,6 +79,8 @@ struct notice_page {
     struct str possible_duplicate; /* Why the page may be a duplicate, or "" if it is not. */
     struct str severity;
     struct str ack_url; /* URL for acknowledging the incident, or "" if unknown. */
+    bool low_urgency;
+    const struct notice_digest *digest; /* NULL if the notice is about one incident. */
 };
 
 /* The content and recipient of one notification. All strings are borrowed for the duration of the
@@ -96,6 +110,14 @@ struct notice {
 /* Returns the event's name, such as "acknowledged", as used in .Status, webhook payloads and
  * messages. */
 const char *notice_event_name(enum notice_event event);
+
+/* Returns the title that people see, such as "DiskFull (db)". It may be `title` itself. */
+struct str notice_full_title(struct arena *a, struct str title, struct str detail);
+
+static inline const char *notice_urgency_name(bool low_urgency)
+{
+    return low_urgency ? "low" : "high";
+}
 
 /* Returns whether the event closes the recipient's page. */
 static inline bool notice_event_closes(enum notice_event event)

@@ -135,7 +135,7 @@ void attempts_tick(struct attempts *m, struct now now, struct out *out)
 
 bool attempt_may_have_arrived(const struct attempt *a)
 {
-    return a->send_id != 0 || a->maybe_delivered;
+    return a->send_id != 0 || a->is_carried || a->maybe_delivered;
 }
 
 /* On a service that deduplicates by key, a repeat with the same key opens the page if the first

@@ -65,6 +65,7 @@ struct attempt {
     bool unanswered;       /* the last try got no response, so it may have been delivered */
     bool maybe_delivered;  /* at least one try got no response, so it may have been delivered */
     bool opted_out;        /* the last try was rejected because the recipient has opted out */
+    bool is_carried;       /* another attempt, which is in flight, carries this message */
     char error[200];
 
     /* Private to delivery_attempt.c. */

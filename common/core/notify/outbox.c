@@ -1,5 +1,7 @@
 #include "common/core/notify/outbox.h"
 
+#include "common/core/notify/outbox_queues.h"
+
 #include <assert.h>
 
 void outbox_init(struct outbox *o, const struct outbox_kind *kind, const struct outbox_host *host,
@@ -8,6 +10,7 @@ void outbox_init(struct outbox *o, const struct outbox_kind *kind, const struct 
     *o =
         (struct outbox){.kind = kind, .host = host, .engine = engine, .review_mono_ms = TIME_NEVER};
     heap_init(&o->timers);
+    heap_init(&o->queue_timers);
     TAILQ_INIT(&o->messages);
     TAILQ_INIT(&o->awaiting_commit);
     attempts_init(&o->attempts, kind->component, kind->about_key, rand);
@@ -19,6 +22,7 @@ void outbox_clear(struct outbox *o)
         assert(o->kind->discard != NULL);
         o->kind->discard(o->engine, TAILQ_FIRST(&o->messages));
     }
+    outbox_queues_clear(o);
     heap_clear(&o->timers);
     attempts_clear(&o->attempts);
 }
@@ -82,7 +86,9 @@ static void stop_awaiting_commit(struct outbox *o, struct outbox_message *m)
 
 void outbox_cancel(struct outbox *o, struct outbox_message *m, struct out *out)
 {
+    outbox_dequeue(o, m, out);
     (void)attempt_stop(&o->attempts, &m->attempt, out);
+    m->is_paced = false;
     heap_remove(&o->timers, &m->timer);
     stop_awaiting_commit(o, m);
 }
@@ -97,13 +103,6 @@ void outbox_remove(struct outbox *o, struct outbox_message *m, struct out *out)
     free(m->integration_name);
 }
 
-struct outbox_message *outbox_next_in_flight(const struct outbox *o, const struct outbox_message *m)
-{
-    struct attempt *a = m == NULL ? o->attempts.by_send : m->attempt.hh.next;
-
-    return a != NULL ? CONTAINER_OF(a, struct outbox_message, attempt) : NULL;
-}
-
 /* ---- sending ---- */
 
 static bool should_retry(const struct outbox *o, const struct outbox_message *m, struct now now)
@@ -112,7 +111,7 @@ static bool should_retry(const struct outbox *o, const struct outbox_message *m,
            (o->kind->is_expired == NULL || !o->kind->is_expired(o->engine, m, now));
 }
 
-static void handle_result(struct outbox *o, struct outbox_message *m, enum attempt_state state,
+void outbox_report_result(struct outbox *o, struct outbox_message *m, enum attempt_state state,
                           struct now now, struct out *out)
 {
     if (state == ATTEMPT_IN_FLIGHT)
@@ -135,41 +134,61 @@ static void handle_result(struct outbox *o, struct outbox_message *m, enum attem
     o->kind->finished(o->engine, m, state, now, out);
 }
 
-/* The content is built for each try, because the incident or the configuration may have changed. */
-static void send_message(struct outbox *o, struct outbox_message *m, struct now now,
-                         struct out *out)
+void outbox_report_sent(struct outbox *o, struct outbox_message *m, struct out *out)
 {
-    enum attempt_state state;
+    o->counts.sent++;
+    o->counts.possible_duplicates += m->attempt.tries == 1 && m->duplicate_cause[0] != '\0';
+    if (o->kind->sent != NULL)
+        o->kind->sent(o->engine, m, out);
+}
 
+void outbox_begin_try(struct outbox *o, struct outbox_message *m, struct now now)
+{
     m->first_try_mono_ms = min_i64(m->first_try_mono_ms, now.mono_ms);
+    m->is_paced = false;
+    m->digest_id = 0;
     if (m->call.arena == NULL)
         m->call.arena = arena_new(0);
     arena_reset(m->call.arena);
     m->env = o->host->env(o->engine, m->config);
     m->call.config = m->attempt.to->config;
+}
+
+/* The content is built for each try, because the incident or the configuration may have changed. */
+void outbox_send(struct outbox *o, struct outbox_message *m, struct now now, struct out *out)
+{
+    enum attempt_state state;
+
+    outbox_begin_try(o, m, now);
     m->call.notice = o->kind->build(o->engine, m, now, out);
     state = attempt_begin(&o->attempts, &m->attempt, now, out);
-    if (state == ATTEMPT_IN_FLIGHT || state == ATTEMPT_ACCEPTED) {
-        o->counts.sent++;
-        o->counts.possible_duplicates += m->attempt.tries == 1 && m->duplicate_cause[0] != '\0';
-        if (o->kind->sent != NULL)
-            o->kind->sent(o->engine, m, out);
+    if (state == ATTEMPT_IN_FLIGHT || state == ATTEMPT_ACCEPTED)
+        outbox_report_sent(o, m, out);
+    outbox_report_result(o, m, state, now, out);
+}
+
+bool outbox_prepare(struct outbox *o, struct outbox_message *m, struct now now, struct out *out)
+{
+    int64_t at = o->kind->prepare != NULL ? o->kind->prepare(o->engine, m, now, out) : now.mono_ms;
+
+    if (at <= now.mono_ms)
+        return true;
+    if (at != TIME_NEVER) {
+        outbox_dequeue(o, m, out);
+        (void)attempt_stop(&o->attempts, &m->attempt, out); /* Releases the slot, if it has one. */
+        outbox_schedule(o, m, at);
     }
-    handle_result(o, m, state, now, out);
+    return false;
 }
 
 static void try_to_send(struct outbox *o, struct outbox_message *m, struct now now, struct out *out)
 {
-    int64_t at = o->kind->prepare != NULL ? o->kind->prepare(o->engine, m, now, out) : now.mono_ms;
-
-    if (at == TIME_NEVER)
-        return;
-    if (at > now.mono_ms) {
-        (void)attempt_stop(&o->attempts, &m->attempt, out); /* Releases the slot, if it has one. */
-        outbox_schedule(o, m, at);
-    } else if (attempt_request_slot(&o->attempts, &m->attempt, now)) {
-        send_message(o, m, now, out);
-    }
+    if (outbox_is_queue_request(m))
+        outbox_queue_resume(o, m, now, out);
+    else if (m->queue == NULL && outbox_prepare(o, m, now, out) &&
+             !outbox_enqueue(o, m, now, out) &&
+             attempt_request_slot(&o->attempts, &m->attempt, now))
+        outbox_send(o, m, now, out);
 }
 
 /* Discards what is cached about receivers, such as tokens, if the configuration or a secret has
@@ -206,19 +225,21 @@ void outbox_run(struct outbox *o, struct now now, struct out *out)
         stop_awaiting_commit(o, m);
         try_to_send(o, m, now, out);
     }
+    outbox_queues_run(o, now, out);
     while ((a = attempts_next(&o->attempts, now)) != NULL)
         try_to_send(o, CONTAINER_OF(a, struct outbox_message, attempt), now, out);
 }
 
 int64_t outbox_next_ms(const struct outbox *o)
 {
-    return min_i64(o->review_mono_ms,
-                   min_i64(heap_next_ms(&o->timers), attempts_next_ms(&o->attempts)));
+    return min_i64(min_i64(o->review_mono_ms, attempts_next_ms(&o->attempts)),
+                   min_i64(heap_next_ms(&o->timers), heap_next_ms(&o->queue_timers)));
 }
 
 bool outbox_delivered(struct outbox *o, const struct engine_delivery *d, struct now now,
                       struct out *out)
 {
+    struct outbox_message *m;
     struct attempt *a;
     enum attempt_state state;
 
@@ -226,6 +247,10 @@ bool outbox_delivered(struct outbox *o, const struct engine_delivery *d, struct 
     state = attempts_delivered(&o->attempts, d, &a, now, out);
     if (state == ATTEMPT_UNKNOWN)
         return false;
-    handle_result(o, CONTAINER_OF(a, struct outbox_message, attempt), state, now, out);
+    m = CONTAINER_OF(a, struct outbox_message, attempt);
+    if (outbox_is_queue_request(m))
+        outbox_queue_result(o, m, state, now, out);
+    else
+        outbox_report_result(o, m, state, now, out);
     return true;
 }

@@ -2,9 +2,13 @@
  * given up. Both tiers use it for everything that they send to a receiver, except for Alertmanager
  * notifications (notifier.h).
  *
- *   added ──▶ scheduled ──▶ prepare ──▶ send slot ──▶ build ──▶ in flight ──▶ finished
- *                 ▲            │                                    │
- *                 └─ postponed ┴───────── retry after a backoff ────┘
+ *   added ──▶ scheduled ──▶ prepare ──▶ queue ──▶ send slot ──▶ build ──▶ in flight ──▶ finished
+ *                 ▲            │                                              │
+ *                 └─ postponed ┴────────────── retry after a backoff ─────────┘
+ *
+ * A message waits in its recipient's queue if the provider's rate limit is reached (pacer.h), or if
+ * it may be combined with others and the recipient has had a message within DIGEST_INTERVAL_MS. The
+ * waiting messages are then sent as one digest (digest.h), and each gets the digest's result.
  *
  * The outbox owns the timers, its own pool of send slots, and each message's reference to the
  * configuration. The sender owns the message's memory: it embeds a struct outbox_message and
@@ -18,11 +22,16 @@
 #include "common/base/heap.h"
 #include "common/base/queue.h"
 #include "common/core/notify/delivery_attempt.h"
+#include "common/core/notify/pacer.h"
 
 /* The response timeout for an integration that has no `timeout` setting. */
 #define OUTBOX_RESPONSE_TIMEOUT_MS (30 * MS_PER_S)
 /* How long a message waits for a commit. A disk that hangs must not hold up a page. */
 #define OUTBOX_COMMIT_WAIT_MS (3 * MS_PER_S)
+
+/* Only messages of the same group are combined, so that a low-urgency message never uses up the
+ * minute in which a high-urgency page could have been sent immediately. */
+enum digest_group { DIGEST_GROUP_NONE, DIGEST_GROUP_HIGH, DIGEST_GROUP_LOW };
 
 struct outbox_message {
     /* The sender may set `repeats` and `deadline_mono_ms` in the attempt, and read the results. */
@@ -33,14 +42,20 @@ struct outbox_message {
      * "ambiguous_send" after a request that got no response. */
     const char *duplicate_cause;
     int64_t first_try_mono_ms; /* TIME_NEVER before the first try. */
+    enum digest_group digest;  /* Set by the sender by the time `prepare` lets the message go. */
+    bool is_redial;            /* Set by the sender if the previous call is known to have ended. */
+    uint64_t digest_id;        /* The digest that carried the last try, or 0 if it went alone. */
 
-    /* Private to outbox.c. */
+    /* Private to outbox.c and outbox_queues.c. */
     struct integration_env env;
     char *integration_name;
     struct heap_node timer;
     uint64_t awaited_txn;
     bool awaits_commit;
-    TAILQ_ENTRY(outbox_message) link, commit_link;
+    bool is_paced;   /* The pacer has allowed the next try. */
+    bool is_sending; /* The message is part of its queue's request. */
+    struct outbox_queue *queue; /* NULL if the message is in no queue. */
+    TAILQ_ENTRY(outbox_message) link, commit_link, queue_link;
 };
 
 /* The callbacks of one kind of message. `engine` is the pointer that was passed to outbox_init.
@@ -52,6 +67,7 @@ struct outbox_kind {
     /* The integration decides whether to retry a request that got no response. Otherwise such a
      * request is always retried, at the risk of a duplicate. */
     bool best_effort;
+    bool is_page; /* The messages go before those of other kinds when requests are paced. */
 
     /* Runs in each step before messages are sent, and may add or remove messages. Returns when it
      * has to run again (mono), or TIME_NEVER. */
@@ -63,7 +79,14 @@ struct outbox_kind {
     /* Returns the content for one try, which may be allocated in m->call.arena. */
     const struct notice *(*build)(void *engine, struct outbox_message *m, struct now now,
                                   struct out *out);
-    /* Reports that a try has left this node. */
+    /* Returns the content of a digest of `n` messages to one recipient. It must be allocated in
+     * `a`, because the messages can be removed while the digest is in flight. Required if the
+     * sender sets `digest` in any message. */
+    const struct notice *(*build_digest)(void *engine, struct outbox_message *const *v, size_t n,
+                                         struct arena *a, struct now now, struct out *out);
+    /* Reports that a message has to wait in its queue. The callback must not remove messages. */
+    void (*held)(void *engine, struct outbox_message *m, struct out *out);
+    /* Reports that a try has left this node. The callback must not remove messages. */
     void (*sent)(void *engine, struct outbox_message *m, struct out *out);
     /* Returns true to give up after a failed try. The outbox also gives up at the deadline. */
     bool (*is_expired)(void *engine, const struct outbox_message *m, struct now now);
@@ -88,9 +111,10 @@ struct outbox_host {
     struct integration_env (*env)(const void *engine, const void *config);
     /* Returns false once the transaction is stored, or if the database is failing. */
     bool (*is_committing)(const void *engine, uint64_t txn);
+    struct pacer *(*pacer)(const void *engine);
 };
 
-/* Senders may read `attempts`, `n` and `counts`. */
+/* Senders may read `attempts`, `messages`, `n`, `queued_n` and `counts`. */
 struct outbox {
     const struct outbox_kind *kind;
     const struct outbox_host *host;
@@ -101,8 +125,12 @@ struct outbox {
     int64_t review_mono_ms;
     TAILQ_HEAD(, outbox_message) messages, awaiting_commit;
     size_t n; /* The number of messages. */
+    struct outbox_queue *queues;
+    struct heap queue_timers;
+    size_t queued_n; /* The number of messages in queues. */
     struct outbox_counts {
         uint64_t sent, accepted, retried, given_up, possible_duplicates;
+        uint64_t digests; /* Accepted digests. The other members count each of their messages. */
     } counts;
 };
 
@@ -142,9 +170,10 @@ bool outbox_delivered(struct outbox *o, const struct engine_delivery *d, struct 
 /* Returns whether the message has been sent and awaits a response. */
 static inline bool outbox_is_in_flight(const struct outbox_message *m)
 {
-    return m->attempt.send_id != 0;
+    return m->attempt.send_id != 0 || m->attempt.is_carried;
 }
 
-/* Iterates over the messages that are in flight. Pass NULL to get the first one. */
-struct outbox_message *outbox_next_in_flight(const struct outbox *o,
-                                             const struct outbox_message *m);
+static inline bool outbox_has_requests(const struct outbox *o)
+{
+    return o->attempts.by_send != NULL;
+}

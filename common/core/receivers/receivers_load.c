@@ -3,6 +3,7 @@
 #include "common/base/hash.h"
 #include "common/core/integrations/integration.h"
 #include "common/core/integrations/services/registry.h"
+#include "common/core/integrations/services/twilio.h"
 #include "common/core/schema/schema_string_visitor.h"
 #include "common/core/schema/schema_to_yaml.h"
 
@@ -71,6 +72,27 @@ static void load_integration(struct config_loader *l, const struct yaml_node *no
     ret->send_resolved = sends_resolved(l, node, kind, config);
     ret->send_acknowledged = sends_acknowledged(kind, config);
     ret->retrigger_ms = retrigger_ms(kind, config);
+    ret->is_call =
+        kind == &integration_twilio && ((const struct twilio_config *)config)->way == TWILIO_CALL;
+}
+
+static void set_limits(struct config_loader *l, const struct yaml_node *digest_node,
+                       struct receiver_integration *v, size_t n)
+{
+    enum config_maybe digest = CONFIG_UNSET;
+
+    if (digest_node != NULL && digest_node->kind != YAML_NULL)
+        digest = config_bool(l, digest_node, "digest") ? CONFIG_YES : CONFIG_NO;
+    for (size_t i = 0; i < n; i++) {
+        const char *obstacle = digest == CONFIG_YES ? message_limits_digest_obstacle(&v[i]) : NULL;
+
+        v[i].limits = message_limits_of(&v[i], digest);
+        if (obstacle != NULL)
+            config_error(l, digest_node->line,
+                         "the %s integration cannot send digests because %s; remove \"digest: "
+                         "true\" or move the integration to another receiver",
+                         v[i].integration->name, obstacle);
+    }
 }
 
 static void load_integrations(struct config_loader *l, const struct yaml_node *node,
@@ -101,6 +123,8 @@ static void load_integrations(struct config_loader *l, const struct yaml_node *n
         }
     }
     r->v = v;
+    if (l->tocsin_format)
+        set_limits(l, yaml_find(node, "digest"), v, r->n);
 }
 
 static void add_text(const struct config_field *f UNUSED, struct str text, void *arg)
@@ -154,6 +178,8 @@ static bool is_known_key(const struct config_loader *l, struct str key)
 
     if (str_eq(key, STR("name")) || str_eq(key, STR("labels")))
         return true;
+    if (str_eq(key, STR("digest")))
+        return l->tocsin_format;
     for (size_t i = 0; i < n; i++) {
         if (str_eq_c(key, kinds[i]->section.name))
             return l->tocsin_format || !kinds[i]->is_extension;
@@ -171,6 +197,7 @@ static void check_keys(struct config_loader *l, const struct yaml_node *node)
         if (is_known_key(l, node->keys[k]))
             continue;
         buf_init(&b, 0);
+        buf_add_str(&b, l->tocsin_format ? STR(", digest") : STR_EMPTY);
         for (size_t i = 0; i < kinds_n; i++) {
             if (l->tocsin_format || !kinds[i]->is_extension)
                 buf_add_fmt(&b, ", %s", kinds[i]->section.name);

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "common/core/model/notice.h"
+#include "common/core/receivers/message_limits.h"
 #include "common/core/schema/am_global_section.h"
 
 struct integration;
@@ -14,6 +15,8 @@ struct receiver_integration {
     bool send_acknowledged; /* Whether to send a follow-up when a page is acknowledged. */
     /* Value of retrigger_after, or 0 if the service does not escalate by itself. */
     int64_t retrigger_ms;
+    bool is_call; /* The integration makes phone calls. */
+    struct message_limits limits; /* Set only in tocsin's file formats. */
     /* Index among the receiver's integrations of the same type, such as 0 in "webhook[0]". */
     size_t index;
 };
@@ -43,6 +46,13 @@ struct receivers {
  * NULL. */
 void receivers_load(struct config_loader *l, const struct yaml_node *node, struct receivers *ret);
 const struct receiver *receivers_find(const struct receivers *r, struct str name);
+
+/* Returns whether the integration combines messages. `to_user` is true if it is used as a contact
+ * method of a user. */
+static inline bool integration_sends_digests(const struct receiver_integration *to, bool to_user)
+{
+    return to->limits.digest == DIGEST_ALWAYS || (to->limits.digest == DIGEST_FOR_USER && to_user);
+}
 
 /* Returns whether the integration should be sent a follow-up for this event. Any event that closes
  * a page in the service counts as a resolve and is controlled by send_resolved. */

@@ -58,7 +58,7 @@ static struct tv page_time(struct arena *a, const struct notice_page *p, int64_t
 static struct tv incident_value(struct arena *a, const struct notice_page *p)
 {
     static const struct notice_page none;
-    struct tv *f = ARENA_ARRAY(a, struct tv, 14), *sites;
+    struct tv *f = ARENA_ARRAY(a, struct tv, 16), *sites;
     bool any = p != NULL;
 
     p = any ? p : &none;
@@ -79,7 +79,29 @@ static struct tv incident_value(struct arena *a, const struct notice_page *p)
     f[11] = tv_str(p->comment);
     f[12] = page_time(a, p, p->ended_wall_ms);
     f[13] = tv_int(p->phase);
+    f[14] = tv_str(p->detail);
+    f[15] = tv_str(any ? str_from(notice_urgency_name(p->low_urgency)) : STR_EMPTY);
     return (struct tv){.type = TVT_INCIDENT, .fields = f};
+}
+
+static struct tv digest_value(struct arena *a, const struct notice_digest *d)
+{
+    struct tv *incidents = ARENA_ARRAY(a, struct tv, d->listed_n);
+    const struct tv_entry entries[] = {
+        {STR("Code"), tv_int(d->code)},
+        {STR("Count"), tv_int((int64_t)d->count)},
+        {STR("Incidents"), tv_list(TVT_LIST, incidents, d->listed_n)},
+        {STR("Triggered"), tv_int((int64_t)d->counts[NOTICE_PAGE])},
+        {STR("Acknowledged"), tv_int((int64_t)d->counts[NOTICE_ACKNOWLEDGED])},
+        {STR("Reassigned"), tv_int((int64_t)d->counts[NOTICE_REASSIGNED])},
+        {STR("Resolved"), tv_int((int64_t)d->counts[NOTICE_RESOLVED])},
+        {STR("Reopened"), tv_int((int64_t)d->counts[NOTICE_REOPENED])}};
+    struct tv_entry *v = ARENA_ARRAY(a, struct tv_entry, ARRAY_SIZE(entries));
+
+    for (size_t i = 0; i < d->listed_n; i++)
+        incidents[i] = incident_value(a, d->listed[i]);
+    memcpy(v, entries, sizeof(entries));
+    return (struct tv){.type = TVT_DICT, .map = {.v = v, .n = tv_map_sort(v, ARRAY_SIZE(entries))}};
 }
 
 static struct tv user_value(struct arena *a, const struct user *u)
@@ -127,6 +149,8 @@ struct tv data_from_notice(struct arena *a, const struct notice *n, struct label
         f[DATA_FIELDS] = incident_value(a, n->page);
         f[DATA_FIELDS + 1] = tv_str(n->page->possible_duplicate);
     }
+    if (n->page != NULL && n->page->digest != NULL)
+        f[DATA_FIELDS + 4] = digest_value(a, n->page->digest);
     if (n->user != NULL)
         f[DATA_FIELDS + 2] = user_value(a, n->user);
     f[DATA_FIELDS + 3] = tv_int((int64_t)n->truncated_alerts);
@@ -154,6 +178,14 @@ static int data_user(struct tv_call *c)
     struct tv v = c->self.fields[DATA_FIELDS + 2];
 
     c->ret = v.type == TVT_USER ? v : (struct tv){.type = TVT_USER};
+    return 0;
+}
+
+static int data_digest(struct tv_call *c)
+{
+    struct tv v = c->self.fields[DATA_FIELDS + 4];
+
+    c->ret = v.type == TVT_DICT ? v : (struct tv){.type = TVT_DICT};
     return 0;
 }
 
@@ -319,6 +351,7 @@ const struct tv_func methods_data[] = {
     {"Incident", {0}, 0, false, data_incident},
     {"PossibleDuplicate", {0}, 0, false, data_possible_duplicate},
     {"User", {0}, 0, false, data_user},
+    {"Digest", {0}, 0, false, data_digest},
     {"AlertsBeyond", {PARAM_INT}, 1, false, data_alerts_beyond},
     {"AsHTML", {0}, 0, false, data_as_html},
     {0}};

@@ -21,10 +21,10 @@ struct tv data_kv(struct arena *a, struct labels l);
 #define DATA_ROUTE_LABELS 7
 #define DATA_ALERT_FIELDS 7
 
-/* Four hidden slots follow the fields of template.Data: .Incident, .PossibleDuplicate, .User and
- * the number of omitted alerts. Only methods read them, so printing the whole data gives the same
+/* Five hidden slots follow the fields of template.Data: .Incident, .PossibleDuplicate, .User, the
+ * number of omitted alerts, and .Digest. Only methods read them, so printing the whole data gives the same
  * output as in Alertmanager. A slot that does not apply to the notice is zeroed. */
-#define DATA_PLACES (DATA_FIELDS + 4)
+#define DATA_PLACES (DATA_FIELDS + 5)
 
 /* Formats a KV or Pairs value like its String method, for example "a=1, b=2". */
 void data_string(struct buf *b, struct tv v);

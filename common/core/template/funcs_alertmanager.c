@@ -409,6 +409,24 @@ static int fn_page(struct tv_call *c)
     return 0;
 }
 
+/* Implements __tocsin_lines, which splits a text into its lines and drops the empty ones. */
+static int fn_lines(struct tv_call *c)
+{
+    struct str rest = c->args[0].s, line;
+    size_t n = 1;
+    struct tv *v;
+
+    for (size_t i = 0; i < rest.n; i++)
+        n += rest.p[i] == '\n';
+    v = ARENA_ARRAY(c->arena, struct tv, n);
+    for (n = 0; str_split(&rest, '\n', &line);) {
+        if (line.n > 0)
+            v[n++] = tv_str(line);
+    }
+    c->ret = tv_list(TVT_STRINGS, v, n);
+    return 0;
+}
+
 #define S PARAM_STRING
 
 const struct tv_func funcs_alertmanager[] = {
@@ -439,6 +457,7 @@ const struct tv_func funcs_alertmanager[] = {
     {"append", {PARAM_LIST, PARAM_ANY}, 2, true, fn_append},
     {"dict", {PARAM_ANY}, 1, true, fn_dict},
     {"__tocsin_page", {PARAM_ANY}, 1, false, fn_page},
+    {"__tocsin_lines", {S}, 1, false, fn_lines},
     {"__tocsin_include", {S, PARAM_ANY}, 2, false, exec_include},
     {0},
 };

@@ -18,6 +18,7 @@ EMBED(app, "app.js");
 EMBED(clock, "clock.js");
 EMBED(frame, "frame.js");
 EMBED(complete, "complete.js");
+EMBED(digest, "digest.js");
 EMBED(edge, "edge.js");
 EMBED(history, "history.js");
 EMBED(incident, "incident.js");
@@ -55,6 +56,7 @@ static const struct web_asset {
     {"/web/app.js", JS, web_app, web_app_end},
     {"/web/complete.js", JS, web_complete, web_complete_end},
     {"/web/clock.js", JS, web_clock, web_clock_end},
+    {"/web/digest.js", JS, web_digest, web_digest_end},
     {"/web/frame.js", JS, web_frame, web_frame_end},
     {"/web/history.js", JS, web_history, web_history_end},
     {"/web/incident.js", JS, web_incident, web_incident_end},

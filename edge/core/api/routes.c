@@ -21,8 +21,9 @@
 #include "edge/core/cluster/cluster.h"
 #include "edge/core/health/heartbeat_monitors.h"
 #include "edge/core/node/node.h"
-#include "edge/core/standby/ack_links.h"
-#include "edge/core/standby/incidents_api.h"
+#include "edge/core/standby_api/bulk_actions.h"
+#include "edge/core/standby_api/incidents_api.h"
+#include "edge/core/standby_api/links.h"
 #include "edge/core/uplink/status.h"
 
 #include <errno.h>
@@ -529,6 +530,7 @@ void edge_request(struct edge *e, const struct engine_request *r, struct now now
             request_v2(e, r, now, out);
     } else if (str_starts(r->path, STR("/api/tocsin/v1/")) ||
                str_starts(r->path, STR("/api/v1/incidents")) ||
+               str_starts(r->path, STR(STANDBY_DIGESTS_PATH)) ||
                str_starts(r->path, STR(ACK_LINK_PATH_PREFIX "/"))) {
         if (!edge_overview_request(e, r, now, out) && !edge_monitors_request(e, r, out) &&
             !request_standby(e, r, now, out))

@@ -256,8 +256,9 @@ void standby_begin_generation(struct standby_incident *i, int64_t cutoff_mono_ms
         return;
     i->r.generation++;
     i->r.steps = 0;
-    i->r.paged = i->all_rejected = false;
+    i->r.paged = i->r.queued = i->any_accepted = i->all_rejected = false;
     i->notes.n = 0;
+    digest_records_clear(&i->digests);
     i->due_since_mono_ms = 0;
 }
 

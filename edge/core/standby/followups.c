@@ -19,6 +19,7 @@ static const struct json_field fields[] = {
     JSON_FIELD(struct tracked_page_row, "incident", incident),
     JSON_FIELD(struct tracked_page_row, "as", shown_id),
     JSON_FIELD(struct tracked_page_row, "title", title),
+    JSON_FIELD(struct tracked_page_row, "self_repeating", self_repeating, .optional = true),
     JSON_FIELD(struct tracked_page_row, "to", receiver),
     JSON_FIELD(struct tracked_page_row, "entry", integration),
     JSON_FIELD(struct tracked_page_row, "key", key, .optional = true),
@@ -174,8 +175,9 @@ void standby_followups_continue_page(const struct standby_followups *t,
 
 void standby_followups_track(struct edge *e, struct standby_followups *t,
                              const struct standby_incident *i, const struct receiver *r,
-                             const struct attempt *page, struct now now, struct out *out)
+                             const struct outbox_message *message, struct now now, struct out *out)
 {
+    const struct attempt *page = &message->attempt;
     const struct receiver_integration *to = page->to;
     int64_t open_ms = attempt_open_ms(page);
     struct tracked_page_row row = {.at_wall_ms = now.wall_ms,
@@ -196,6 +198,7 @@ void standby_followups_track(struct edge *e, struct standby_followups *t,
     if (to->integration->keeps_pages)
         (void)snprintf(row.key, sizeof(row.key), STR_FMT, STR_ARG(message_key(page->call)));
     (void)snprintf(row.address, sizeof(row.address), STR_FMT, STR_ARG(page->call->address));
+    row.self_repeating = !to->integration->keeps_pages && page->call->escalates_ms > 0;
     row.open_until_wall_ms = open_ms > 0 ? now.wall_ms + open_ms : 0;
     HASH_FIND_STR(t->by_id, row.incident, incident);
     row.flapping = incident != NULL && incident->flapping;
@@ -204,8 +207,11 @@ void standby_followups_track(struct edge *e, struct standby_followups *t,
         row.flapping |= p->r.last_sent == NOTICE_RESOLVED && tracked_page_can_reopen(t, p, now);
         if (!tracked_page_same_target(p, &row) || strcmp(p->r.key, row.key) != 0)
             continue;
-        if (page->call->continues_open_page)
+        if (page->call->continues_open_page || message->digest_id != 0)
             row.open_until_wall_ms = p->r.open_until_wall_ms;
+        if (message->digest_id != 0)
+            memcpy(row.address, p->r.address, sizeof(row.address));
+        row.self_repeating |= p->r.self_repeating;
         /* The new page takes over, because one follow-up serves both pages. */
         tracked_page_drop(t, p, out);
     }

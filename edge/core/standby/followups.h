@@ -15,13 +15,13 @@
 #include "common/base/now.h"
 
 struct arena;
-struct attempt;
 struct edge;
 struct engine_delivery;
 struct metrics;
 struct notice_page;
 struct out;
 struct rand;
+struct outbox_message;
 struct receiver;
 struct receiver_integration;
 struct row_op;
@@ -42,7 +42,7 @@ void standby_followups_continue_page(const struct standby_followups *t,
 /* Starts tracking a page that an integration has accepted or may have received. */
 void standby_followups_track(struct edge *e, struct standby_followups *t,
                              const struct standby_incident *i, const struct receiver *r,
-                             const struct attempt *page, struct now now, struct out *out);
+                             const struct outbox_message *message, struct now now, struct out *out);
 /* Stops tracking this edge's pages to the receivers of the incident's last step, if another edge
  * has paged them for that step and so sends their follow-ups. Pages that opened an alert in a
  * service stay tracked, because only this edge can close them. */

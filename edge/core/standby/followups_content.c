@@ -1,8 +1,10 @@
 /* Builds the content of a follow-up to a standby page. */
 #include "common/core/alerts/alert_table.h"
 #include "common/core/escalation/snooze.h"
+#include "common/core/notify/digest.h"
 #include "edge/core/node/node.h"
 #include "edge/core/standby/followups_internal.h"
+#include "edge/core/standby/pages.h"
 
 static size_t notice_alerts(const struct edge *e, const struct tracked_page *p, struct arena *a,
                             struct notice_alert *v)
@@ -108,5 +110,28 @@ const struct notice *tracked_page_notice(const struct edge *e, const struct trac
     n->common_labels = notice_common_labels(v, n->alerts_n, a);
     n->common_annotations = notice_common_annotations(v, n->alerts_n, a);
     page->team = labels_get(n->common_labels, STR("team"));
+    page->detail = standby_detail(n->common_labels);
     return n;
+}
+
+const struct notice *tracked_pages_digest(const struct edge *e, struct outbox_message *const *v,
+                                          size_t n, struct arena *a, struct now now)
+{
+    struct digest_entry *entries = ARENA_ARRAY(a, struct digest_entry, n);
+    struct notice recipient = {.external_url = edge_options(e)->external_url};
+    struct notice_page *page;
+
+    for (size_t k = 0; k < n; k++) {
+        const struct tracked_page *p = CONTAINER_OF(v[k], struct tracked_page, outgoing);
+        const struct alert *first =
+            p->alerts_n > 0 ? alerts_find(edge_alerts(e), p->alerts[0]) : NULL;
+
+        entries[k] = (struct digest_entry){.page = notice_page(p, now, a),
+                                           .rank = p->event == NOTICE_REOPENED};
+        if (first != NULL)
+            entries[k].labels = labels_copy(a, alert_labels(first, a));
+        entries[k].page->detail = standby_detail(entries[k].labels);
+        recipient.receiver = entries[k].page->target;
+    }
+    return digest_notice(entries, n, &recipient, &page, a);
 }

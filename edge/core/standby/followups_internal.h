@@ -40,6 +40,9 @@ struct tracked_page_row {
     /* Until this time, a repeated page continues the open alert in the service instead of opening a
      * new one. */
     int64_t open_until_wall_ms;
+    /* The recipient's app repeats the page until a follow-up cancels it, so follow-ups are not
+     * combined into digests. */
+    bool self_repeating;
     unsigned reopens; /* Number of times that NOTICE_REOPENED was sent. */
     bool flapping;    /* The incident has reopened after its resolved notification. */
     /* When a user force-resolved the incident at the global tier, or 0 if that has not happened. */
@@ -130,3 +133,6 @@ tracked_page_integration(const struct edge *e, const struct tracked_page *p, str
 /* Builds the notice for the follow-up p->event, allocated in the arena. */
 const struct notice *tracked_page_notice(const struct edge *e, const struct tracked_page *p,
                                          struct now now, struct arena *a);
+/* Builds the digest of the follow-ups that these pages need. */
+const struct notice *tracked_pages_digest(const struct edge *e, struct outbox_message *const *v,
+                                          size_t n, struct arena *a, struct now now);

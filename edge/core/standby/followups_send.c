@@ -78,28 +78,42 @@ static int64_t prepare(void *e, struct outbox_message *m, struct now now, struct
         return TIME_NEVER;
     }
     outbox_bind(&t->outbox, m, edge_config(e), str_from(p->r.receiver), to, out_arena(out));
+    m->digest = p->r.self_repeating
+                    ? DIGEST_GROUP_NONE
+                    : standby_digest_group(edge_config(e), str_from(p->r.receiver), to);
     return now.mono_ms;
+}
+
+/* Records that sending has started, so that a resend after a restart is marked as a possible
+ * duplicate. */
+static void record_sending(struct tracked_page *p, struct out *out)
+{
+    if (p->r.sending == p->event)
+        return;
+    p->r.sending = p->event;
+    tracked_page_store(p, out);
 }
 
 static const struct notice *build(void *e, struct outbox_message *m, struct now now,
                                   struct out *out)
 {
-    struct tracked_page *p = page_of(m);
-    const struct notice *notice = tracked_page_notice(e, p, now, m->call.arena);
+    record_sending(page_of(m), out);
+    return tracked_page_notice(e, page_of(m), now, m->call.arena);
+}
 
-    if (p->r.sending != p->event) {
-        /* Record that sending has started, so that a resend after a restart is marked as a possible
-         * duplicate. */
-        p->r.sending = p->event;
-        tracked_page_store(p, out);
-    }
-    return notice;
+static const struct notice *build_digest(void *e, struct outbox_message *const *v, size_t n,
+                                         struct arena *a, struct now now, struct out *out)
+{
+    for (size_t k = 0; k < n; k++)
+        record_sending(page_of(v[k]), out);
+    return tracked_pages_digest(e, v, n, a, now);
 }
 
 const struct outbox_kind standby_followup_kind = {.component = COMPONENT,
                                                   .about_key = "incident",
                                                   .prepare = prepare,
                                                   .build = build,
+                                                  .build_digest = build_digest,
                                                   .is_expired = is_expired,
                                                   .finished = on_finished};
 

@@ -127,8 +127,10 @@ static void merge_peer_record(struct edge *e, struct standby *s, struct json_obj
      * may still send it from the previous network partition. */
     revoked = s->global_state != NULL &&
               standby_global_ack_is_revoked(s->global_state, r.id, str_from(r.ack.id));
-    if (!is_signed)
+    if (!is_signed) {
         json_object_object_del(o, "notes");
+        json_object_object_del(o, "digests");
+    }
     if (!is_signed || revoked) {
         r.ack = (struct standby_ack){0};
         r.covered_wall_ms = 0;
@@ -138,8 +140,10 @@ static void merge_peer_record(struct edge *e, struct standby *s, struct json_obj
     }
     changed = standby_merge(e, s, &r, title, now, out);
     i = standby_find(s, str_from(r.id));
-    if (i != NULL && (changed || r.generation >= i->r.generation))
+    if (i != NULL && (changed || r.generation >= i->r.generation)) {
         changed |= standby_merge_notes(i, o);
+        changed |= digest_records_read_object(o, &i->digests);
+    }
     if (i != NULL && standby_alert_set_merge(&i->covered, o, "covered", now)) {
         s->reviewed_high = 0;
         changed = true;

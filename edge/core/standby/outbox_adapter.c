@@ -4,6 +4,7 @@
 #include "edge/core/alerts/store_backlog.h"
 #include "edge/core/config/config.h"
 #include "edge/core/node/node.h"
+#include "edge/core/standby/standby_internal.h"
 
 static const void *current_config(const void *e)
 {
@@ -39,9 +40,15 @@ static bool is_committing(const void *e, uint64_t txn)
     return !edge_store_is_failing(e) && deferred_stored_txn(edge_deferred_replies(e)) < txn;
 }
 
+static struct pacer *pacer(const void *e)
+{
+    return &edge_standby(e)->pacer;
+}
+
 const struct outbox_host edge_outbox_host = {.current_config = current_config,
                                              .secret_files = secret_files,
                                              .ref_config = ref_config,
                                              .retire_config = retire_config,
                                              .env = env,
-                                             .is_committing = is_committing};
+                                             .is_committing = is_committing,
+                                             .pacer = pacer};

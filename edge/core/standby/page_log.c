@@ -13,10 +13,9 @@ static void add(struct standby_incident *i, const struct standby_sent_page *p)
 }
 
 void standby_page_log_add(struct standby *s, struct standby_incident *i, struct str to,
-                          bool rejected, struct now now)
+                          uint64_t step, bool rejected, struct now now)
 {
-    struct standby_sent_page p = {
-        .at_wall_ms = now.wall_ms, .step = i->r.steps, .rejected = rejected};
+    struct standby_sent_page p = {.at_wall_ms = now.wall_ms, .step = step, .rejected = rejected};
 
     (void)snprintf(p.id, sizeof(p.id), "%016lx", rand_u64(&s->rand));
     (void)snprintf(p.receiver, sizeof(p.receiver), STR_FMT, STR_ARG(to));
@@ -25,11 +24,11 @@ void standby_page_log_add(struct standby *s, struct standby_incident *i, struct 
 }
 
 void standby_page_log_add_accepted(struct standby *s, struct standby_incident *i, struct str to,
-                                   const struct attempt *page, struct now now)
+                                   uint64_t step, const struct attempt *page, struct now now)
 {
     struct standby_sent_page *p;
 
-    standby_page_log_add(s, i, to, false, now);
+    standby_page_log_add(s, i, to, step, false, now);
     if (!page->to->integration->keeps_pages || page->call->continues_open_page)
         return;
     p = &i->page_log.v[i->page_log.n - 1];

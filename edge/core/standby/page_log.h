@@ -16,9 +16,9 @@ struct standby_incident;
  * PagerDuty, the entry's ID is the beginning of that alert's key, so that the global tier can match
  * the service's webhooks to the page. */
 void standby_page_log_add_accepted(struct standby *s, struct standby_incident *i, struct str to,
-                                   const struct attempt *page, struct now now);
+                                   uint64_t step, const struct attempt *page, struct now now);
 
 void standby_page_log_add(struct standby *s, struct standby_incident *i, struct str to,
-                          bool rejected, struct now now);
+                          uint64_t step, bool rejected, struct now now);
 void standby_page_log_write(struct json_writer *w, const struct standby_incident *i);
 void standby_page_log_restore(struct standby_incident *i, struct json_object *record);

@@ -4,6 +4,7 @@
 #include "common/core/alerts/alert_table.h"
 #include "common/core/escalation/reopen.h"
 #include "common/core/integrations/notice_alert_selection.h"
+#include "common/core/notify/digest.h"
 #include "edge/core/node/node.h"
 #include "edge/core/standby/ack_links.h"
 #include "edge/core/standby/followups.h"
@@ -19,6 +20,8 @@
 struct standby_page {
     struct standby_incident *incident;
     const struct receiver *receiver; /* Borrowed from outgoing.config. */
+    uint64_t step;                   /* The value of standby_record.steps for the page's step. */
+    bool was_held;                   /* The page has had to wait for a digest or a rate limit. */
     struct now sent_at;              /* When the page was last sent. */
     /* When the step was paged again because the incident reopened, or 0 for a normal page. */
     int64_t repaged_wall_ms;
@@ -43,8 +46,8 @@ static void free_page(struct standby *s, struct standby_page *p, struct out *out
 static void cancel_page(struct edge *e, struct standby *s, struct standby_page *p, struct out *out)
 {
     if (out != NULL && attempt_may_have_arrived(&p->outgoing.attempt))
-        standby_followups_track(e, s->followups, p->incident, p->receiver, &p->outgoing.attempt,
-                                p->sent_at, out);
+        standby_followups_track(e, s->followups, p->incident, p->receiver, &p->outgoing, p->sent_at,
+                                out);
     free_page(s, p, out);
 }
 
@@ -68,6 +71,66 @@ void standby_drop_unsent(struct edge *e, struct standby *s, struct standby_incid
     }
 }
 
+static bool is_in_digest(const struct standby_page *p)
+{
+    return outbox_is_in_flight(&p->outgoing) ? p->was_held || p->outgoing.digest_id != 0
+                                             : p->was_held && p->outgoing.attempt.tries == 0;
+}
+
+void standby_supersede_pages(struct edge *e, struct standby *s, struct standby_incident *i,
+                             struct out *out)
+{
+    struct standby_page *p, *next;
+
+    TAILQ_FOREACH_SAFE (p, &i->pages, link, next) {
+        if (!is_in_digest(p))
+            cancel_page(e, s, p, out);
+    }
+}
+
+void standby_drop_step_pages(struct edge *e, struct standby *s, struct standby_incident *i,
+                             struct out *out)
+{
+    struct standby_page *p, *next;
+
+    TAILQ_FOREACH_SAFE (p, &i->pages, link, next) {
+        if (p->step == i->r.steps)
+            cancel_page(e, s, p, out);
+    }
+}
+
+bool standby_step_has_pages(const struct standby_incident *i)
+{
+    const struct standby_page *p;
+
+    TAILQ_FOREACH (p, &i->pages, link) {
+        if (p->step == i->r.steps)
+            return true;
+    }
+    return false;
+}
+
+enum digest_group standby_digest_group(const struct edge_config *c, struct str receiver,
+                                       const struct receiver_integration *to)
+{
+    bool to_user = standby_receiver_user(&c->federation->standby, receiver).n > 0;
+
+    return integration_sends_digests(to, to_user) ? DIGEST_GROUP_HIGH : DIGEST_GROUP_NONE;
+}
+
+/* Drops the unsent pages of earlier steps that a new page to the same receiver replaces. */
+static void drop_replaced(struct edge *e, struct standby *s, struct standby_incident *i,
+                          const struct receiver *r, struct out *out)
+{
+    struct standby_page *p, *next;
+
+    TAILQ_FOREACH_SAFE (p, &i->pages, link, next) {
+        if (p->step != i->r.steps && str_eq(p->receiver->name, r->name) &&
+            !outbox_is_in_flight(&p->outgoing))
+            cancel_page(e, s, p, out);
+    }
+}
+
 static void make_page(struct edge *e, struct standby *s, struct standby_incident *i,
                       const struct receiver *r, size_t integration, struct now now, struct out *out)
 {
@@ -75,10 +138,12 @@ static void make_page(struct edge *e, struct standby *s, struct standby_incident
 
     p->incident = i;
     p->receiver = r;
+    p->step = i->r.steps;
     outbox_add(&s->pages, &p->outgoing, str_from(i->r.id));
     outbox_bind(&s->pages, &p->outgoing, edge_config(e), r->name, &r->v[integration],
                 out_arena(out));
     p->outgoing.duplicate_cause = i->duplicate_cause;
+    p->outgoing.digest = standby_digest_group(edge_config(e), r->name, &r->v[integration]);
     p->outgoing.attempt.repeats = i->r.steps > 1;
     TAILQ_INSERT_TAIL(&i->pages, p, link);
     outbox_schedule(&s->pages, &p->outgoing,
@@ -92,11 +157,12 @@ void standby_page_all(struct edge *e, struct standby *s, struct standby_incident
     const struct standby_step *step = &c->steps[(i->r.steps - 1) % c->steps_n];
 
     for (size_t k = 0; k < step->notify_n; k++) {
+        drop_replaced(e, s, i, step->notify[k], out);
         for (size_t n = 0; n < step->notify[k]->n; n++)
             make_page(e, s, i, step->notify[k], n, now, out);
     }
     /* A step whose receivers have no integrations counts as rejected. */
-    i->all_rejected = TAILQ_EMPTY(&i->pages);
+    i->all_rejected = !standby_step_has_pages(i);
 }
 
 void standby_page_again(struct edge *e, struct standby *s, struct standby_incident *i,
@@ -153,7 +219,7 @@ static int64_t opened_wall_ms(const struct edge *e, const struct standby_inciden
 }
 
 static struct notice_page *notice_page(const struct edge *e, const struct standby_page *p,
-                                       struct now now, struct arena *a)
+                                       struct arena *a)
 {
     const struct standby_record *r = &p->incident->r;
     const struct edge_config *config = p->outgoing.config;
@@ -161,7 +227,7 @@ static struct notice_page *notice_page(const struct edge *e, const struct standb
     struct notice_page *ret = ARENA_NEW(a, struct notice_page);
     struct str *site = ARENA_NEW(a, struct str);
     struct str id = arena_str(a, str_from(standby_display_id(p->incident)));
-    struct str text = arena_fmt(a, STR_FMT "|%lu|%lu|%s", STR_ARG(id), r->generation, r->steps,
+    struct str text = arena_fmt(a, STR_FMT "|%lu|%lu|%s", STR_ARG(id), r->generation, p->step,
                                 p->outgoing.attempt.entry.p);
     char *key = arena_alloc_raw(a, 2 * SHA256_BYTES + 1);
 
@@ -172,13 +238,12 @@ static struct notice_page *notice_page(const struct edge *e, const struct standb
     *ret = (struct notice_page){
         .incident = id,
         .title = arena_str(a, str_from(p->incident->title)),
-        .url = standby_link_url(e, config, p->receiver, id, now, a),
         .opened_wall_ms = opened_wall_ms(e, p->incident),
         .generation = r->generation,
         .affected_sites = site,
         .affected_sites_n = 1,
-        .round = (unsigned)((r->steps - 1) / steps_n),
-        .step = (unsigned)((r->steps - 1) % steps_n),
+        .round = (unsigned)((p->step - 1) / steps_n),
+        .step = (unsigned)((p->step - 1) % steps_n),
         .target = p->receiver->name,
         .reason = str_from(p->repaged_wall_ms != 0 ? REASON_FIRING_AGAIN : "standby"),
         .dedup_key = {key, 32},
@@ -187,8 +252,14 @@ static struct notice_page *notice_page(const struct edge *e, const struct standb
     return ret;
 }
 
-/* Sets the page's team and severity. The team comes from the global tier if it is known there, and
- * otherwise from the alerts' common labels. The severity comes from the common labels. */
+struct str standby_detail(struct labels labels)
+{
+    return labels_get(labels, STR("service"));
+}
+
+/* Sets the page's team, severity and detail. The team comes from the global tier if it is known
+ * there, and otherwise from the alerts' common labels. The severity comes from the common labels.
+ */
 static void set_team_and_severity(const struct standby *s, const struct standby_incident *i,
                                   struct labels common, struct notice_page *page, struct arena *a)
 {
@@ -198,6 +269,7 @@ static void set_team_and_severity(const struct standby *s, const struct standby_
         page->team = arena_str(a, standby_global_team(s->global_state, i->r.id));
     if (page->team.n == 0)
         page->team = labels_get(common, STR("team"));
+    page->detail = standby_detail(common);
     if (severity.n > 0)
         page->severity = severity;
 }
@@ -205,7 +277,7 @@ static void set_team_and_severity(const struct standby *s, const struct standby_
 static const struct notice *notice_of(const struct edge *e, const struct standby *s,
                                       const struct standby_page *p, struct now now, struct arena *a)
 {
-    struct notice_page *page = notice_page(e, p, now, a);
+    struct notice_page *page = notice_page(e, p, a);
     const struct standby_incident *i = p->incident;
     struct notice_alert *v = ARENA_ARRAY(a, struct notice_alert, ALERTS_MAX);
     struct label *group = ARENA_NEW(a, struct label);
@@ -225,49 +297,138 @@ static const struct notice *notice_of(const struct edge *e, const struct standby
     n->common_labels = notice_common_labels(v, n->alerts_n, a);
     n->common_annotations = notice_common_annotations(v, n->alerts_n, a);
     set_team_and_severity(s, i, n->common_labels, page, a);
+    page->url = standby_link_url(e, p->outgoing.config, p->receiver->name, "incidents",
+                                 page->incident, now, a);
     if (p->repaged_wall_ms == 0)
         standby_followups_continue_page(s->followups, i, p->receiver, p->outgoing.attempt.to, now,
                                         page, a);
     return n;
 }
 
+static struct digest_entry digest_entry_of(const struct edge *e, const struct standby_page *p,
+                                           struct arena *a)
+{
+    const struct standby_incident *i = p->incident;
+    const struct alert *first =
+        i->firing.n > 0 ? alerts_find(edge_alerts(e), i->firing.v[0]) : NULL;
+    struct digest_entry ret = {.page = notice_page(e, p, a)};
+
+    if (first != NULL) {
+        ret.labels = labels_copy(a, alert_labels(first, a));
+        ret.annotations = alert_annotations(first, a);
+    }
+    set_team_and_severity(edge_standby(e), i, ret.labels, ret.page, a);
+    ret.rank = str_eq_c(ret.page->severity, "critical");
+    return ret;
+}
+
+/* The digest is recorded before it is sent, so that its link works at every edge by the time the
+ * recipient opens it. */
+static const struct notice *build_digest(void *e, struct outbox_message *const *v, size_t n,
+                                         struct arena *a, struct now now, struct out *out)
+{
+    struct digest_entry *entries = ARENA_ARRAY(out_arena(out), struct digest_entry, n);
+    struct str receiver = arena_str(a, page_of(v[0])->receiver->name);
+    const struct notice recipient = {.receiver = receiver,
+                                     .external_url = edge_options(e)->external_url};
+    char none[] = "";
+    const struct notice *ret;
+    struct notice_page *page;
+
+    for (size_t k = 0; k < n; k++)
+        entries[k] = digest_entry_of(e, page_of(v[k]), a);
+    ret = digest_notice(entries, n, &recipient, &page, a);
+    page->target = receiver;
+    page->url = standby_link_url(e, v[0]->config, receiver, "digests", page->incident, now, a);
+    for (size_t k = 0; k < n; k++) {
+        struct standby_page *p = page_of(v[k]);
+        const struct digest_record record = {.id = page->digest->id,
+                                             .count = page->digest->count,
+                                             .at_wall_ms = now.wall_ms,
+                                             .target = unconst(receiver.p),
+                                             .reason = none,
+                                             .key = none};
+
+        p->sent_at = now;
+        if (digest_records_add(&p->incident->digests, &record))
+            standby_incident_changed(edge_standby(e), p->incident, out);
+    }
+    return ret;
+}
+
 /* ---- sending ---- */
 
-/* Handles a page that a receiver has accepted. The step's delay is meant to give people time to
- * respond, so if the step's first page is accepted late, for example after a restart or a takeover
- * from another edge, the delay starts again from that moment. */
-static void on_accepted(struct edge *e, struct standby *s, struct standby_page *p, struct now now,
-                        struct out *out)
+/* Notifies the peers that the page is waiting, so that they do not take over the step. */
+static void on_held(void *e, struct outbox_message *m, struct out *out)
 {
+    struct standby_page *p = page_of(m);
     struct standby_incident *i = p->incident;
 
-    OUT_LOG(out, LOG_INFO, COMPONENT, "page sent", KV("incident", (const char *)i->r.id),
-            KV("target", p->receiver->name), KV("step", i->r.steps),
-            KV("possible_duplicate", p->outgoing.duplicate_cause));
-    standby_page_log_add_accepted(s, i, p->receiver->name, &p->outgoing.attempt, now);
-    standby_followups_track(e, s->followups, i, p->receiver, &p->outgoing.attempt, now, out);
-    free_page(s, p, out);
-    if (i->r.paged) {
+    p->was_held = true;
+    if (i->r.queued || p->step != i->r.steps)
+        return;
+    i->r.queued = true;
+    standby_incident_changed(edge_standby(e), i, out);
+}
+
+static bool step_has_queued_page(const struct standby_incident *i)
+{
+    const struct standby_page *p;
+
+    TAILQ_FOREACH (p, &i->pages, link) {
+        if (p->step == i->r.steps && is_in_digest(p))
+            return true;
+    }
+    return false;
+}
+
+/* Records the result of a page. The step counts as paged only when none of its pages is still
+ * queued, so that a peer or the global tier sends them if this edge stops.
+ *
+ * The step's delay is meant to give people time to respond, so if the step's first page is accepted
+ * late, for example after a restart or a takeover from another edge, the delay starts again from
+ * that moment. Waiting for a digest does not change the delay. */
+static void update_step(struct standby *s, struct standby_incident *i, struct now now,
+                        struct out *out)
+{
+    if (i->r.paged || !i->any_accepted || step_has_queued_page(i)) {
         standby_store_incident(i, out);
         return;
     }
     i->r.paged = true;
-    if (now.mono_ms - i->step_mono_ms > STANDBY_PROPAGATION_MS) {
+    if (!i->r.queued && now.mono_ms - i->step_mono_ms > STANDBY_PROPAGATION_MS) {
         i->r.step_wall_ms = now.wall_ms;
         i->step_mono_ms = now.mono_ms;
     }
     standby_incident_changed(s, i, out);
 }
 
-static void on_rejected(struct standby *s, struct standby_page *p, struct now now, struct out *out)
+static void on_accepted(struct edge *e, struct standby *s, struct standby_page *p, struct now now,
+                        struct out *out)
 {
     struct standby_incident *i = p->incident;
 
-    attempt_log_lost(&s->pages.attempts, &p->outgoing.attempt, "giving up on a page", now, out);
-    standby_page_log_add(s, i, p->receiver->name, true, now);
-    standby_store_incident(i, out);
+    OUT_LOG(out, LOG_INFO, COMPONENT, "page sent", KV("incident", (const char *)i->r.id),
+            KV("target", p->receiver->name), KV("step", p->step),
+            KV("possible_duplicate", p->outgoing.duplicate_cause));
+    standby_page_log_add_accepted(s, i, p->receiver->name, p->step, &p->outgoing.attempt, now);
+    standby_followups_track(e, s->followups, i, p->receiver, &p->outgoing, now, out);
+    i->any_accepted |= p->step == i->r.steps;
     free_page(s, p, out);
-    i->all_rejected = TAILQ_EMPTY(&i->pages) && !i->r.paged;
+    update_step(s, i, now, out);
+}
+
+static void on_rejected(struct standby *s, struct standby_page *p, struct now now, struct out *out)
+{
+    struct standby_incident *i = p->incident;
+    bool is_of_last_step = p->step == i->r.steps;
+
+    attempt_log_lost(&s->pages.attempts, &p->outgoing.attempt, "giving up on a page", now, out);
+    standby_page_log_add(s, i, p->receiver->name, p->step, true, now);
+    free_page(s, p, out);
+    update_step(s, i, now, out);
+    if (is_of_last_step)
+        i->all_rejected = !standby_step_has_pages(i) && !i->r.paged;
     /* Recompute the due times, because the next step comes sooner if all pages were rejected. */
     s->due_mono_ms = now.mono_ms;
 }
@@ -297,12 +458,15 @@ static const struct notice *build(void *e, struct outbox_message *m, struct now 
 
 const struct outbox_kind standby_page_kind = {.component = COMPONENT,
                                               .about_key = "incident",
+                                              .is_page = true,
                                               .build = build,
+                                              .build_digest = build_digest,
+                                              .held = on_held,
                                               .retrying = on_retrying,
                                               .finished = on_finished};
 
 bool standby_is_sending(const struct standby *s, struct now now)
 {
-    return outbox_next_in_flight(&s->pages, NULL) != NULL &&
+    return outbox_has_requests(&s->pages) &&
            (s->on || now.mono_ms < s->ended_mono_ms + STANDBY_HAND_OVER_MS);
 }

@@ -1,12 +1,14 @@
 /* Sends the pages of a standby step, one to each integration of each receiver in the step. A page
  * waits up to OUTBOX_COMMIT_WAIT_MS for the step to be stored. It is then retried until it is
  * accepted or permanently rejected, the next step is taken, a peer's record brings news of the
- * incident, no alert needs a page anymore, or standby ends. */
+ * incident, no alert needs a page anymore, or standby ends. A page that is only waiting for a
+ * digest outlasts its step, so that no incident is left out of the digest. */
 #pragma once
 
 #include "common/core/notify/outbox.h"
 
 struct edge;
+struct edge_config;
 struct out;
 struct standby;
 struct standby_incident;
@@ -25,6 +27,18 @@ void standby_page_all(struct edge *e, struct standby *s, struct standby_incident
  * database. */
 void standby_drop_pages(struct edge *e, struct standby *s, struct standby_incident *i,
                         struct out *out);
+/* Cancels the pending pages before the next step, except those that are part of a digest. */
+void standby_supersede_pages(struct edge *e, struct standby *s, struct standby_incident *i,
+                             struct out *out);
+/* Cancels the pending pages of the last step, because a peer has sent them. */
+void standby_drop_step_pages(struct edge *e, struct standby *s, struct standby_incident *i,
+                             struct out *out);
+bool standby_step_has_pages(const struct standby_incident *i);
+/* Returns with which other messages the messages to this integration are combined. */
+enum digest_group standby_digest_group(const struct edge_config *c, struct str receiver,
+                                       const struct receiver_integration *to);
+/* Returns the value that distinguishes an alert's incident from others with the same title. */
+struct str standby_detail(struct labels labels);
 /* Cancels the incident's pending pages, except those with a request in flight. */
 void standby_drop_unsent(struct edge *e, struct standby *s, struct standby_incident *i,
                          struct out *out);

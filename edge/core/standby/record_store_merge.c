@@ -18,6 +18,7 @@ static void write_record(struct json_writer *w, const struct standby_incident *i
     if (i->covered.n > 0)
         standby_alert_set_write(w, "covered", &i->covered);
     standby_write_notes(w, i);
+    digest_records_write(w, &i->digests);
 }
 
 void standby_write_incident(struct json_writer *w, const struct standby_incident *i,
@@ -112,8 +113,10 @@ static void adopt_step(struct standby_incident *i, const struct standby_record *
 {
     const struct standby_record was = i->r;
 
-    if (r->generation > was.generation)
+    if (r->generation > was.generation) {
         i->notes.n = 0;
+        digest_records_clear(&i->digests);
+    }
     i->r = *r;
     i->r.generation = r->generation > was.generation ? r->generation : was.generation;
     i->r.ack = was.ack;
@@ -121,7 +124,7 @@ static void adopt_step(struct standby_incident *i, const struct standby_record *
     i->step_mono_ms = step_ms;
     i->step_seen_mono_ms = now.mono_ms;
     i->duplicate_cause = "";
-    i->all_rejected = false;
+    i->any_accepted = i->all_rejected = false;
     /* Do not forward the record, because the edge that took the step sends it to all peers. */
     i->record_sends = UINT_MAX;
 }
@@ -146,10 +149,16 @@ bool standby_merge(struct edge *e, struct standby *s, const struct standby_recor
     paged = !later && is_newly_accepted(r, step_ms, i);
     acked = is_newer_ack(r, i, now);
     covers = covers_more(r, i, now);
+    i->r.queued |= r->queued && is_same_step(r, step_ms, i);
     if (!later && !paged && !acked && !covers)
         return false;
     s->reviewed_high = 0; /* Force a review, because an acknowledgement may cover firing alerts. */
-    standby_drop_pages(e, s, i, out);
+    if (acked || covers)
+        standby_drop_pages(e, s, i, out);
+    else if (later)
+        standby_supersede_pages(e, s, i, out);
+    else
+        standby_drop_step_pages(e, s, i, out);
     if (later)
         adopt_step(i, r, step_ms, now);
     i->r.paged |= paged;
@@ -191,6 +200,7 @@ bool standby_restore_record(struct edge *e, struct standby *s, const struct row_
             i->global_position = STANDBY_POSITION_UNKNOWN;
             (void)standby_merge_notes(i, o);
             (void)standby_alert_set_merge(&i->covered, o, "covered", now);
+            (void)digest_records_read_object(o, &i->digests);
             standby_page_log_restore(i, o);
         }
     } else {

@@ -2,6 +2,7 @@
 
 #include "common/base/vec.h"
 #include "common/core/metrics/metrics_writer.h"
+#include "common/core/notify/digest.h"
 #include "edge/core/cluster/cluster.h"
 #include "edge/core/node/node.h"
 #include "edge/core/node/rows.h"
@@ -81,6 +82,7 @@ static void drop_incident(struct edge *e, struct standby *s, struct standby_inci
     VEC_CLEAR(&i->covered);
     VEC_CLEAR(&i->deferred);
     VEC_CLEAR(&i->page_log);
+    digest_records_clear(&i->digests);
     free(i->title);
     free(i);
 }
@@ -102,6 +104,7 @@ void standby_free(struct edge *e, struct standby *s)
     standby_global_state_free(s->global_state);
     standby_overflow_clear(s);
     outbox_clear(&s->pages);
+    pacer_clear(&s->pacer);
     free(s);
 }
 
@@ -124,9 +127,11 @@ static bool is_own_step(const struct edge *e, const struct standby_incident *i)
  * or its pages were accepted, were rejected or are already queued here. */
 static int64_t resend_mono(const struct edge *e, const struct standby_incident *i)
 {
-    if (i->r.steps == 0 || i->r.paged || i->all_rejected || !TAILQ_EMPTY(&i->pages))
+    if (i->r.steps == 0 || i->r.paged || i->all_rejected || standby_step_has_pages(i))
         return TIME_NEVER;
-    return is_own_step(e, i) ? i->step_seen_mono_ms : i->step_seen_mono_ms + STANDBY_TAKEOVER_MS;
+    if (is_own_step(e, i))
+        return i->step_seen_mono_ms;
+    return i->step_seen_mono_ms + STANDBY_TAKEOVER_MS + (i->r.queued ? DIGEST_INTERVAL_MS : 0);
 }
 
 int64_t standby_next_mono(const struct edge *e, const struct standby_incident *i)
@@ -168,7 +173,7 @@ static void take_step(struct edge *e, struct standby *s, struct standby_incident
 {
     bool is_takeover = !is_own_step(e, i);
 
-    standby_drop_pages(e, s, i, out);
+    standby_supersede_pages(e, s, i, out);
     if (resend) {
         i->duplicate_cause = is_takeover ? "takeover" : "restart";
         s->count.takeovers += is_takeover;
@@ -186,7 +191,7 @@ static void take_step(struct edge *e, struct standby *s, struct standby_incident
         s->count.steps++;
     }
     i->step_seen_mono_ms = now.mono_ms;
-    i->r.paged = i->all_rejected = false;
+    i->r.paged = i->r.queued = i->any_accepted = i->all_rejected = false;
     (void)snprintf(i->r.by, sizeof(i->r.by), STR_FMT, STR_ARG(edge_options(e)->node));
     standby_incident_changed(s, i, out);
     standby_page_all(e, s, i, now, out);
@@ -472,6 +477,9 @@ void standby_metrics(const struct standby *s, struct metrics *m)
     metrics_counter(m, "tocsin_standby_pages_total",
                     "Total number of standby pages accepted by a receiver.",
                     s->pages.counts.accepted);
+    metrics_counter(m, "tocsin_standby_digests_total",
+                    "Total number of digests of standby pages accepted by a receiver.",
+                    s->pages.counts.digests);
     metrics_counter(m, "tocsin_standby_pages_refused_total",
                     "Total number of standby pages permanently rejected by a receiver.",
                     s->pages.counts.given_up);

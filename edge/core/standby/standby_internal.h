@@ -1,8 +1,9 @@
-/* The state of standby and of its incidents. Only the files in this directory and their tests
- * include this header. */
+/* The state of standby and of its incidents. Only the files in this directory and in standby_api/,
+ * and their tests, include this header. */
 #pragma once
 
 #include "common/core/model/ack_link_rate_limit.h"
+#include "common/core/notify/digest_records.h"
 #include "common/core/notify/outbox.h"
 #include "edge/core/config/config.h"
 #include "edge/core/standby/alert_set.h"
@@ -104,6 +105,7 @@ struct standby_incident {
     int64_t step_seen_mono_ms; /* When this edge took the last step or learned of it. */
     /* Why the pages of the last step may be duplicates, or "" if there is no reason. */
     const char *duplicate_cause;
+    bool any_accepted; /* A receiver has accepted a page of the last step from this process. */
     bool all_rejected; /* All pages of the last step were permanently rejected. */
     /* Number of times that this version of the record has been sent to the peers. */
     unsigned record_sends;
@@ -120,6 +122,7 @@ struct standby_incident {
         struct standby_sent_page *v;
         size_t n, cap;
     } page_log; /* Log of the pages that this edge has sent, oldest first. */
+    struct digest_records digests;
     TAILQ_HEAD(, standby_page) pages;
     TAILQ_ENTRY(standby_incident) link;
     UT_hash_handle hh;
@@ -164,6 +167,7 @@ struct standby {
     size_t peers_n;
     struct link_rate_limit link_rate_limit; /* Rate limit for links with an invalid key. */
     struct outbox pages;
+    struct pacer pacer;
     struct rand rand;
     struct {
         uint64_t acks, snoozes, notes, begun, steps, takeovers, records_bad, forged;

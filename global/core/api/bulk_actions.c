@@ -1,8 +1,7 @@
 #include "global/core/api/bulk_actions.h"
 
 #include "common/base/json/json_fields.h"
-#include "common/core/api/misnamed_fields.h"
-#include "common/core/model/matcher.h"
+#include "common/core/api/bulk_params.h"
 #include "global/core/api/incident_response.h"
 #include "global/core/api/routes.h"
 #include "global/core/config/config.h"
@@ -32,35 +31,6 @@ struct bulk_request {
     struct bulk_item *v;
     size_t n, waiting;
     TAILQ_ENTRY(bulk_request) link;
-};
-
-/* The supported actions, and the incident state that each action applies to. */
-static const struct verb {
-    const char *name;
-    const char *state; /* NULL if the action applies to all open incidents. */
-} verbs[] = {
-    {"ack", "triggered"}, {"unack", "acknowledged"}, {"resolve", NULL},  {"note", NULL},
-    {"escalate", NULL},   {"responders", NULL},      {"reassign", NULL}, {"snooze", NULL},
-};
-
-/* The fields of the request body. Strings and objects are borrowed from the parsed JSON. */
-struct bulk_params {
-    struct str act, team, site;
-    struct json_object *matchers, *with;
-    /* Array of incident IDs to restrict the action to, or NULL for all matching incidents. */
-    struct json_object *only;
-    uint64_t most;
-    bool dry_run;
-};
-
-static const struct restricting_field restricting[] = {
-    {"dry_run", json_type_boolean, "dry preview simulate no_op check_only validate_only"},
-    {"matchers", json_type_array,
-     "matcher match matches filter filters labels selector query alertname severity"},
-    {"team", json_type_string, "teams team_name"},
-    {"site", json_type_string, "sites site_name dc datacenter"},
-    {"only", json_type_array, "ids incidents incident_ids"},
-    {"most", json_type_int, "max maximum limit at_most"},
 };
 
 static void bulk_request_free(struct global *g, struct bulk_request *m)
@@ -108,15 +78,6 @@ size_t bulk_actions_count(const struct global *g)
 
 /* ---- Selecting incidents ---- */
 
-static const struct verb *find_verb(struct str name)
-{
-    for (size_t n = 0; n < ARRAY_SIZE(verbs); n++) {
-        if (str_eq_c(name, verbs[n].name))
-            return &verbs[n];
-    }
-    return NULL;
-}
-
 static bool has_matching_alert(const struct global *g, const struct incident *i,
                                const struct matchers *matchers)
 {
@@ -140,27 +101,17 @@ static bool affects_site(const struct incident *i, struct str site)
     return site.n == 0;
 }
 
-static bool is_in_id_list(const struct incident *i, struct json_object *only)
-{
-    JSON_EACH (only, it) {
-        if (json_object_is_type(it.o, json_type_string) && str_eq_c(json_str(it.o), i->id))
-            return true;
-    }
-    return only == NULL;
-}
-
 /* Stores up to BULK_INCIDENTS_MAX matching incidents in `ret`, newest first. Returns the total
  * number of matches, which may be larger. */
 static size_t find_incidents(const struct global *g, const struct bulk_params *w,
-                             const struct matchers *matchers, struct incident **ret)
+                             struct incident **ret)
 {
-    const char *state = find_verb(w->act)->state;
     size_t n = 0;
 
     for (struct incident *i = incident_last(g); i != NULL; i = incident_prev(i)) {
-        if (i->resolved || (state != NULL && strcmp(state, incident_state(i)) != 0) ||
+        if (i->resolved || !bulk_params_allow(w, incident_id(i), incident_state(i)) ||
             (w->team.n > 0 && !str_eq_c(w->team, i->team_name)) || !affects_site(i, w->site) ||
-            !has_matching_alert(g, i, matchers) || !is_in_id_list(i, w->only))
+            !has_matching_alert(g, i, &w->matchers))
             continue;
         if (n < BULK_INCIDENTS_MAX)
             ret[n] = i;
@@ -204,11 +155,7 @@ static void send_internal_requests(struct global *g, const struct engine_request
     node_bulk_actions(g)->next_id += n;
     node_bulk_actions(g)->n++;
     TAILQ_INSERT_TAIL(&node_bulk_actions(g)->list, m, link);
-    if (params->with != NULL)
-        internal.body = arena_str(out_arena(out), str_from(json_object_to_json_string_ext(
-                                                      params->with, JSON_C_TO_STRING_PLAIN)));
-    else
-        internal.body = STR_EMPTY;
+    internal.body = params->with;
     for (size_t k = 0; k < n; k++) {
         memcpy(m->v[k].incident, v[k]->id, sizeof(m->v[k].incident));
         internal.id = m->first_id + k;
@@ -218,34 +165,17 @@ static void send_internal_requests(struct global *g, const struct engine_request
     }
 }
 
-static int read_matchers(struct json_object *list, struct arena *a, struct matchers *ret,
-                         struct err *err)
-{
-    JSON_EACH (list, it) {
-        if (!json_object_is_type(it.o, json_type_string))
-            return err_set(err, -EINVAL,
-                           "each matcher must be a string, such as alertname=\"DiskFull\"");
-        if (matchers_parse_filter(json_str(it.o), MATCHER_FALLBACK, a, ret, err) < 0)
-            return err->code;
-    }
-    return 0;
-}
-
 static void run_bulk_action(struct global *g, const struct engine_request *r,
-                            const struct bulk_params *w, const struct matchers *matchers,
-                            struct out *out)
+                            const struct bulk_params *w, struct out *out)
 {
     struct incident **v = ARENA_ARRAY(out_arena(out), struct incident *, BULK_INCIDENTS_MAX);
-    size_t n = find_incidents(g, w, matchers, v);
+    size_t n = find_incidents(g, w, v);
 
     if (n == 0 && w->team.n > 0 && global_config_find_team(node_config(g), w->team) == NULL)
         out_reply_error(out, r->id, 400, "team \"" STR_FMT "\" is not defined in global.yml",
                         STR_ARG(w->team));
     else if (n > w->most)
-        out_reply_error(out, r->id, 409,
-                        "%zu incidents match, which exceeds the limit of %lu; narrow the selection "
-                        "or raise \"most\"",
-                        n, w->most);
+        out_reply_error(out, r->id, 409, BULK_ERROR_TOO_MANY, n, w->most);
     else if (w->dry_run || n == 0)
         reply_incident_list(g, v, n, r->id, out);
     else if (node_bulk_actions(g)->n >= BULK_REQUESTS_MAX)
@@ -256,77 +186,16 @@ static void run_bulk_action(struct global *g, const struct engine_request *r,
         send_internal_requests(g, r, w, v, n, out);
 }
 
-/* Fails if the body has an unknown field that is not null. This check is used for bulk resolves,
- * because they cannot be undone and an unknown field may have been meant to narrow the
- * selection. */
-static int reject_unknown_fields(struct json_object *o, struct err *err)
-{
-    static const char *const known[] = {"v",    "act",  "team", "site",   "matchers",
-                                        "with", "only", "most", "dry_run"};
-
-    json_object_object_foreach(o, key, value)
-    {
-        bool is_known = value == NULL;
-
-        for (size_t n = 0; n < ARRAY_SIZE(known); n++)
-            is_known |= strcmp(key, known[n]) == 0;
-        if (!is_known)
-            return err_set(err, -EINVAL,
-                           "unknown field \"%.40s\"; select incidents with \"matchers\", \"team\", "
-                           "\"site\" or \"only\"",
-                           key);
-    }
-    return 0;
-}
-
-static int parse_params(struct json_object *o, struct bulk_params *ret, struct arena *a,
-                        struct matchers *matchers, struct err *err)
-{
-    int rc = JSON_GET(o, err, INTO("act", &ret->act), INTO("team", &ret->team),
-                      INTO("site", &ret->site), INTO_ARRAY("matchers", &ret->matchers),
-                      INTO_OBJECT("with", &ret->with), INTO_ARRAY("only", &ret->only),
-                      INTO("most", &ret->most), INTO("dry_run", &ret->dry_run));
-
-    if (rc == 0)
-        rc = misnamed_check(o, restricting, ARRAY_SIZE(restricting), err);
-    if (rc == 0 && str_eq_c(ret->act, "resolve"))
-        rc = reject_unknown_fields(o, err);
-    if (rc < 0)
-        return rc;
-    if (!ret->dry_run && json_find_nocase(ret->with, "dry_run") != NULL)
-        return err_set(err, -EINVAL,
-                       "\"dry_run\" has no effect inside \"with\"; move it to the top level");
-    if (find_verb(ret->act) == NULL)
-        return err_set(err, -EINVAL,
-                       "\"act\" must be one of ack, snooze, unack, resolve, note, escalate, "
-                       "responders or reassign");
-    if (ret->most == 0 || ret->most > BULK_INCIDENTS_MAX)
-        return err_set(err, -EINVAL, "\"most\" must be a number from 1 to %d", BULK_INCIDENTS_MAX);
-    rc = read_matchers(ret->matchers, a, matchers, err);
-    if (rc == 0 && matchers->n == 0 && ret->team.n == 0 && ret->site.n == 0)
-        return err_set(err, -EINVAL,
-                       "no incidents were selected; specify \"matchers\", \"team\" or \"site\"");
-    return rc;
-}
-
 void bulk_actions_post(struct global *g, const struct engine_request *r, struct out *out)
 {
-    struct bulk_params w = {
-        .act = STR_EMPTY, .team = STR_EMPTY, .site = STR_EMPTY, .most = BULK_INCIDENTS_DEFAULT};
-    struct matchers matchers = {.n = 0};
-    struct json_object *o = NULL;
-    struct http_params query = http_query_parse(r->query, out_arena(out));
+    struct bulk_params w;
     struct err err = {0};
 
-    if (misnamed_check_query(&query, restricting, ARRAY_SIZE(restricting), &err) < 0 ||
-        json_parse_object(r->body, &o, &err) < 0 ||
-        parse_params(o, &w, out_arena(out), &matchers, &err) < 0)
+    if (bulk_params_parse(r->query, r->body, &w, out_arena(out), &err) < 0)
         out_reply_error(out, r->id, 400, "%s", err.text);
     else
-        run_bulk_action(g, r, &w, &matchers, out);
-    for (size_t n = 0; n < matchers.n; n++)
-        regex_free(matchers.v[n].regex);
-    json_object_put(o);
+        run_bulk_action(g, r, &w, out);
+    bulk_params_clear(&w);
 }
 
 /* ---- Collecting responses ---- */

@@ -7,11 +7,9 @@
 #pragma once
 
 #include "common/base/queue.h"
+#include "common/core/api/bulk_params.h"
 #include "common/core/engine/engine.h"
 
-/* Maximum number of incidents if the request does not set "most". */
-#define BULK_INCIDENTS_DEFAULT 100
-#define BULK_INCIDENTS_MAX 500
 /* Maximum number of concurrent bulk requests. Further requests get a 503. */
 #define BULK_REQUESTS_MAX 8
 /* First ID for internal requests. The IDs of client requests are always lower. */

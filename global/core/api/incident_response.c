@@ -7,6 +7,7 @@
 #include "global/core/config/manual_labels.h"
 #include "global/core/incident/ack_coverage.h"
 #include "global/core/incident/ack_list.h"
+#include "global/core/incident/grouping.h"
 #include "global/core/incident/incident.h"
 #include "global/core/incident/manual_request.h"
 #include "global/core/incident/system_alert.h"
@@ -100,6 +101,15 @@ static unsigned severity_shown(const struct global *g, const struct incident *i)
     return severity != SEVERITY_NONE ? severity : severity_with_suppressed(g, i);
 }
 
+static void add_detail(struct json_writer *w, const struct incident *i)
+{
+    struct arena *a CLEARED_ARENA = arena_new(256);
+    struct str detail = incident_detail(i, a);
+
+    if (detail.n > 0)
+        json_put_str(w, "detail", detail);
+}
+
 void incident_view_fields(struct json_writer *w, const struct global *g, const struct incident *i)
 {
     struct next_step next = escalate_next(g, i);
@@ -116,6 +126,7 @@ void incident_view_fields(struct json_writer *w, const struct global *g, const s
     JSON_PUT(w, KV("title", i->title), KV("severity", severity_name(severity_shown(g, i))),
              KV("team", i->team_name), KV("generation", i->generation),
              KV("dedup_key", i->dedup_key));
+    add_detail(w, i);
     add_names(w, "affected_sites", i->sites.v, i->sites.n);
     incident_write_aliases(w, i);
     JSON_PUT(w, KV("stale_members", stale), KV_TIME("opened_at", i->opened_wall_ms));

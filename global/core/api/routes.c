@@ -6,6 +6,7 @@
 #include "global/core/api/alerts_v2_api.h"
 #include "global/core/api/bulk_actions.h"
 #include "global/core/api/calendar_feed.h"
+#include "global/core/api/digests_api.h"
 #include "global/core/api/incidents_api.h"
 #include "global/core/api/manual_incidents_api.h"
 #include "global/core/api/metrics.h"
@@ -102,6 +103,8 @@ static const struct endpoint {
     {"POST", "/api/v1/incidents/{id}/escalate", LINK, .on_action = action_post_escalate},
     {"POST", "/api/v1/incidents/{id}/reassign", PERSON, .on_action = action_post_reassign},
     {"POST", "/api/v1/incidents/{id}/responders", PERSON, .on_action = action_post_responder},
+    {"GET", "/api/v1/digests/{id}", LINK, digest_show},
+    {"POST", "/api/v1/digests/{id}/ack", LINK, digest_post_ack},
     {"GET", "/api/v1/heartbeats", PERSON, job_heartbeats_list},
     {"POST", "/api/v1/heartbeats/{name}", PERSON, job_heartbeats_post},
     {"POST", "/api/v1/heartbeats/{name}/fail", PERSON, job_heartbeats_post_failure},

@@ -3,6 +3,7 @@
 #include "common/base/utf8.h"
 #include "common/base/vec.h"
 #include "global/core/config/policy_reach.h"
+#include "global/core/incident/grouping.h"
 #include "global/core/incident/incident_table.h"
 #include "global/core/node/node.h"
 #include "global/core/paging/ack_links.h"
@@ -68,7 +69,8 @@ struct str open_incidents_count(const struct open_incidents *o, struct arena *a)
 static void add_line(const struct global *g, struct buf *b, size_t number,
                      const struct listed_incident *l)
 {
-    struct str title = str_from(l->incident->title);
+    struct arena *a CLEARED_ARENA = arena_new(256);
+    struct str title = incident_full_title(l->incident, a);
     size_t kept = utf8_truncated_length(title, TITLE_BYTES_MAX);
 
     buf_add_fmt(b, "%zu. " STR_FMT "%s (", number, STR_ARG(str_sub(title, 0, kept)),

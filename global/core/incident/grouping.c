@@ -1,10 +1,14 @@
 #include "global/core/incident/grouping.h"
 
+#include "common/base/utf8.h"
+#include "common/core/model/notice.h"
 #include "common/core/monitoring/heartbeat_monitors_load.h"
 #include "global/core/config/config.h"
 #include "global/core/incident/incident.h"
 #include "global/core/node/node.h"
 #include "global/core/sites/reported_alerts.h"
+
+#define DETAIL_BYTES_MAX 100
 
 static void add_key_part(struct buf *b, struct str s)
 {
@@ -53,4 +57,35 @@ struct subject subject_of(const struct global *g, const struct member *m, struct
 struct str incident_key_of(const struct global *g, const struct member *m, struct arena *a)
 {
     return subject_of(g, m, a).key;
+}
+
+static void add_detail(struct buf *b, const struct incident *i, struct str name, struct str value)
+{
+    /* Titles are shown together with the site, the team and the severity. */
+    if (value.n == 0 || str_eq_c(name, "alertname") || str_eq_c(name, "site") ||
+        str_eq_c(name, "severity") || str_eq_c(value, i->team_name) || str_eq_c(value, i->title))
+        return;
+    buf_add_fmt(b, "%s" STR_FMT, b->n > 0 ? ", " : "", STR_ARG(value));
+}
+
+/* All members have the same values for the rule's labels, so any of them will do. */
+struct str incident_detail(const struct incident *i, struct arena *a)
+{
+    const struct member *m = TAILQ_FIRST(&i->members);
+    struct buf b CLEARED = BUF_EMPTY;
+
+    if (m == NULL || i->rule == NULL)
+        return STR_EMPTY;
+    for (size_t n = 0; i->rule->dedup && n < i->rule->by_n; n++)
+        add_detail(&b, i, i->rule->by[n], labels_get(m->s.labels, i->rule->by[n]));
+    for (size_t n = 0; !i->rule->dedup && n < m->s.labels.n; n++)
+        add_detail(&b, i, m->s.labels.v[n].name, m->s.labels.v[n].value);
+    if (b.n == 0)
+        return STR_EMPTY;
+    return arena_str(a, (struct str){b.p, utf8_truncated_length(buf_str(&b), DETAIL_BYTES_MAX)});
+}
+
+struct str incident_full_title(const struct incident *i, struct arena *a)
+{
+    return notice_full_title(a, str_from(i->title), incident_detail(i, a));
 }

@@ -5,6 +5,7 @@
 
 struct arena;
 struct global;
+struct incident;
 struct member;
 struct team;
 
@@ -26,3 +27,9 @@ struct str title_with(struct str title, const struct member *m, struct arena *a)
 
 /* Returns the member's dedup key under the current configuration, allocated in the arena. */
 struct str incident_key_of(const struct global *g, const struct member *m, struct arena *a);
+
+/* Returns the label values that distinguish the incident from others with the same title, such as
+ * "db" for the label service="db". Returns "" if there are none. */
+struct str incident_detail(const struct incident *i, struct arena *a);
+/* Returns the title and the detail, as people see them. */
+struct str incident_full_title(const struct incident *i, struct arena *a);

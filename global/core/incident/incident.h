@@ -32,6 +32,7 @@
 #include "common/base/map.h"
 #include "common/base/queue.h"
 #include "common/core/escalation/position.h"
+#include "common/core/notify/digest_records.h"
 #include "global/core/incident/action_log.h"
 #include "global/core/incident/delivery.h"
 #include "global/core/incident/force_resolved_alerts.h"
@@ -251,6 +252,7 @@ struct incident {
     /* ---- paging/deliveries.c, paging/followups.c and paging/responders.c ---- */
     struct deliveries deliveries;
     struct sent_page_list paged;
+    struct digest_records digests;
     /* A page is left to another node for now, so the incident must be reviewed again. See
      * responders_review_later. */
     bool review_later;

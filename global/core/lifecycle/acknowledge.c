@@ -5,6 +5,7 @@
 #include "global/core/incident/ack_coverage.h"
 #include "global/core/incident/ack_list.h"
 #include "global/core/incident/action_log.h"
+#include "global/core/incident/digest_members.h"
 #include "global/core/incident/incident.h"
 #include "global/core/incident/incident_table.h"
 #include "global/core/incident/timeline.h"
@@ -89,6 +90,39 @@ void incident_acknowledge(struct global *g, struct incident *i, struct str user,
                           struct out *out)
 {
     acknowledge(g, i, user, comment, 0, out);
+}
+
+bool incident_awaits_ack(const struct incident *i, struct str user)
+{
+    return !i->resolved && (!incident_acked(i) || responders_await_user(i, user));
+}
+
+/* The answer also waits for earlier acknowledgements, so that a retry after status 202 is not
+ * confirmed too early. */
+void digest_acknowledge(struct global *g, const struct digest_members *members, struct str user,
+                        struct str comment, uint64_t request_id, acks_answer_fn answer,
+                        struct out *out)
+{
+    struct incident **open = ARENA_ARRAY(out_arena(out), struct incident *, members->n);
+    struct ack_counts counts = {.missing = members->missing};
+    size_t open_n = 0;
+
+    for (size_t n = 0; n < members->n; n++) {
+        struct incident *i = members->v[n];
+
+        if (i->resolved) {
+            counts.resolved++;
+            continue;
+        }
+        open[open_n++] = i;
+        if (incident_awaits_ack(i, user)) {
+            incident_acknowledge(g, i, user, comment, out);
+            counts.acknowledged++;
+        } else {
+            counts.already_acknowledged++;
+        }
+    }
+    acks_answer_later(g, request_id, open, open_n, user, &counts, answer);
 }
 
 void incident_snooze(struct global *g, struct incident *i, struct str user, struct str comment,

@@ -3,7 +3,9 @@
 
 #include "common/base/err.h"
 #include "common/base/str.h"
+#include "global/core/lifecycle/write_confirmation.h"
 
+struct digest_members;
 struct global;
 struct incident;
 struct out;
@@ -21,6 +23,13 @@ void incident_acknowledge(struct global *g, struct incident *i, struct str user,
                           struct out *out);
 void incident_acknowledge_external(struct global *g, struct incident *i,
                                    const struct external_ack *f, struct out *out);
+
+/* Returns whether the incident is paging anyone whom the user's acknowledgement would relieve. */
+bool incident_awaits_ack(const struct incident *i, struct str user);
+/* Acknowledges the incidents of a digest that await it, and answers the request with `answer`. */
+void digest_acknowledge(struct global *g, const struct digest_members *members, struct str user,
+                        struct str comment, uint64_t request_id, acks_answer_fn answer,
+                        struct out *out);
 
 /* Acknowledges the incident for `duration_ms`. Call incident_check_snooze_support first. */
 void incident_snooze(struct global *g, struct incident *i, struct str user, struct str comment,

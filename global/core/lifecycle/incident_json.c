@@ -192,6 +192,7 @@ void incident_write_row(struct json_writer *w, const struct incident *i)
     JSON_PUT_FIELDS(w, new_alerts, i);
     JSON_PUT_FIELDS(w, paged, i);
     deliveries_write(w, i, true);
+    digest_records_write(w, &i->digests);
 }
 
 static void put_mirror_pages(struct json_writer *w, const struct incident *i)
@@ -273,6 +274,8 @@ void incident_write_mirrored(struct json_writer *w, const struct incident *i, en
         forced_alerts_write(w, &i->forced_alerts);
     JSON_PUT(w, KV("told", i->page_accepted));
     deliveries_write(w, i, brevity < NO_PAGES);
+    if (brevity < NO_PAGES)
+        digest_records_write(w, &i->digests);
     if (brevity < NO_TIMELINE)
         timeline_write_mirrored(w, i);
 }
@@ -386,6 +389,7 @@ static bool read_common(const struct json_view *o, const char *known_name, struc
     sent_pages_read(sent_pages, &i->paged);
     stream_cursors_read(known, &i->notified_known);
     forced_alerts_read(o, &i->forced_alerts);
+    digest_records_read(o, &i->digests);
     *ret_all = read_acks(acks, i);
     *ret_all = read_marks(marks, i) && *ret_all;
     return true;

@@ -281,6 +281,7 @@ static void merge(struct global *g, struct incident *i, const struct incident *r
     }
     changed = sent_pages_merge(i, &remote->paged) || changed;
     changed = deliveries_merge(i, remote) || changed;
+    changed = digest_records_merge(&i->digests, &remote->digests) || changed;
     if (remote->page_accepted && !i->page_accepted)
         changed = i->page_accepted = true;
     if (remote->forced && !i->forced) {

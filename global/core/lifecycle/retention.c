@@ -65,6 +65,7 @@ void incident_free(struct incident *i)
     notified_clear(&i->notified);
     sent_pages_clear(&i->paged);
     deliveries_clear(&i->deliveries);
+    digest_records_clear(&i->digests);
     VEC_EACH (&i->sites, char *, s)
         free(*s);
     VEC_CLEAR(&i->sites);

@@ -302,6 +302,73 @@ void ack_answer_later(struct global *g, uint64_t request_id, const struct incide
     w->was_paging_node = escalate_pager(g, i, &winner) == PAGER_SELF;
 }
 
+/* ---- requests that wait for the acknowledgements of a digest to be confirmed ---- */
+
+struct acks_write {
+    struct pending_write write; /* Must be the first member. */
+    struct ack_counts counts;
+    acks_answer_fn answer;
+    bool checked;    /* Each ack has been checked once, which asks the paging node if necessary. */
+    bool in_transit; /* One of the settled acks is not confirmed. */
+    size_t n, settled;         /* The first `settled` acks have an outcome. */
+    struct incident_write v[]; /* These entries are not in the list of pending writes. */
+};
+
+static enum write_outcome acks_confirmed(struct global *g, struct pending_write *write, bool late,
+                                         struct out *out)
+{
+    struct acks_write *w = (struct acks_write *)write;
+
+    for (size_t n = 0; !w->checked && n < w->n; n++)
+        (void)ack_confirmed(g, &w->v[n].write, late, out);
+    w->checked = true;
+    for (; w->settled < w->n; w->settled++) {
+        enum write_outcome outcome = ack_confirmed(g, &w->v[w->settled].write, late, out);
+
+        if (outcome == WRITE_WAITING)
+            return outcome;
+        w->in_transit |= outcome == WRITE_IN_TRANSIT;
+    }
+    return w->in_transit ? WRITE_IN_TRANSIT : WRITE_CONFIRMED;
+}
+
+static void answer_acks(struct global *g, const struct pending_write *write,
+                        enum write_outcome outcome, struct out *out)
+{
+    const struct acks_write *w = (const struct acks_write *)write;
+
+    node_lifecycle(g)->counts.acks_in_transit += outcome == WRITE_IN_TRANSIT;
+    w->answer(g, write->request_id, &w->counts, outcome, out);
+}
+
+static const struct pending_write_ops acks_request_ops = {.confirmed = acks_confirmed,
+                                                          .answer = answer_acks};
+
+void acks_answer_later(struct global *g, uint64_t request_id, struct incident *const *v, size_t n,
+                       struct str user, const struct ack_counts *counts, acks_answer_fn answer)
+{
+    struct acks_write *w = xcalloc(1, sizeof(*w) + n * sizeof(w->v[0]));
+
+    w->write = (struct pending_write){.ops = &acks_request_ops,
+                                      .request_id = request_id,
+                                      .until_mono_ms = node_now(g).mono_ms + ACK_WAIT_MS};
+    w->counts = *counts;
+    w->answer = answer;
+    w->n = n;
+    /* Wait for the newest uncommitted ack, because transactions are committed in order. */
+    for (struct incident_write *ack = NULL; (ack = next(g, &ack_ops, ack)) != NULL;)
+        w->write.txn = ack->write.txn;
+    for (size_t k = 0; k < n; k++) {
+        const struct ack *a = ack_of(v[k], user);
+        struct str winner;
+
+        copy(w->v[k].incident, sizeof(w->v[k].incident), incident_id(v[k]));
+        copy(w->v[k].id, sizeof(w->v[k].id), a != NULL ? str_from(a->id) : STR_EMPTY);
+        w->v[k].was_paging_node = escalate_pager(g, v[k], &winner) == PAGER_SELF;
+    }
+    pending_write_add(g, &w->write);
+}
+
 /* ---- requests that wait for an action to be confirmed ---- */
 
 /* Returns whether an action takes effect without having to reach another node. */
@@ -425,15 +492,27 @@ void incident_on_ack_asked(struct global *g, struct str node, struct str inciden
     copy(w->asker, sizeof(w->asker), node);
 }
 
+static void confirm_if_asked(struct incident_write *w, struct str incident, struct str id)
+{
+    w->confirmed |= w->asked && str_eq_c(incident, w->incident) && str_eq_c(id, w->id);
+}
+
 static void note_confirmation(struct global *g, const struct pending_write_ops *ops,
                               struct str incident, struct str id)
 {
     for (struct incident_write *w = NULL; (w = next(g, ops, w)) != NULL;)
-        w->confirmed |= w->asked && str_eq_c(incident, w->incident) && str_eq_c(id, w->id);
+        confirm_if_asked(w, incident, id);
 }
 
 void incident_on_ack_confirmed(struct global *g, struct str incident, struct str ack)
 {
+    for (struct pending_write *p = NULL;
+         (p = pending_write_next(g, &acks_request_ops, p)) != NULL;) {
+        struct acks_write *w = (struct acks_write *)p;
+
+        for (size_t n = w->settled; n < w->n; n++)
+            confirm_if_asked(&w->v[n], incident, ack);
+    }
     note_confirmation(g, &ack_request_ops, incident, ack);
     note_confirmation(g, &action_request_ops, incident, ack);
     note_confirmation(g, &creation_ops, incident, ack);

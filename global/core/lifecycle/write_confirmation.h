@@ -43,6 +43,20 @@ typedef void (*ack_answer_fn)(struct global *g, uint64_t request_id, const struc
  * accepted in this engine step or earlier. If `answer` is NULL, the API's JSON response is sent. */
 void ack_answer_later(struct global *g, uint64_t request_id, const struct incident *i,
                       struct str user, ack_answer_fn answer);
+/* What has happened to the incidents of a digest that a user acknowledged. */
+struct ack_counts {
+    uint64_t acknowledged, already_acknowledged, resolved;
+    uint64_t missing; /* Incidents that this node does not know to be part of the digest. */
+};
+
+typedef void (*acks_answer_fn)(struct global *g, uint64_t request_id,
+                               const struct ack_counts *counts, enum write_outcome outcome,
+                               struct out *out);
+
+/* Works like ack_answer_later for the user's acks of `n` incidents. The outcome is WRITE_CONFIRMED
+ * only if all of them are confirmed. */
+void acks_answer_later(struct global *g, uint64_t request_id, struct incident *const *v, size_t n,
+                       struct str user, const struct ack_counts *counts, acks_answer_fn answer);
 /* Answers the request once the action is stored, and has reached the paging node or the wait has
  * timed out. */
 void action_answer_later(struct global *g, uint64_t request_id, const struct incident *i,

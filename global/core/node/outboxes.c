@@ -12,6 +12,7 @@
 #define STORM_COMMIT_DELAY_MS 4
 
 struct outboxes {
+    struct pacer pacer;
     size_t n;
     struct seeded_outbox {
         struct outbox outbox;
@@ -52,12 +53,18 @@ static bool is_committing(const void *g, uint64_t txn)
     return node_is_committing(g, txn);
 }
 
+static struct pacer *pacer(const void *g)
+{
+    return &node_outboxes(g)->pacer;
+}
+
 static const struct outbox_host host = {.current_config = current_config,
                                         .secret_files = secret_files,
                                         .ref_config = ref_config,
                                         .retire_config = retire_config,
                                         .env = env,
-                                        .is_committing = is_committing};
+                                        .is_committing = is_committing,
+                                        .pacer = pacer};
 
 struct outboxes *outboxes_new(struct global *g, const struct outbox_kind *const *kinds,
                               uint64_t seed)
@@ -82,6 +89,7 @@ void outboxes_free(struct global *g)
 
     for (size_t i = 0; i < all->n; i++)
         outbox_clear(&all->v[i].outbox);
+    pacer_clear(&all->pacer);
     free(all);
 }
 

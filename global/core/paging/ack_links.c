@@ -2,9 +2,10 @@
 
 #include "common/core/model/ack_link_key.h"
 #include "common/core/model/ack_link_rate_limit.h"
+#include "common/core/notify/digest.h"
 #include "global/core/config/config.h"
 #include "global/core/config/people.h"
-#include "global/core/incident/incident.h"
+#include "global/core/incident/incident_table.h"
 #include "global/core/node/node.h"
 #include "global/core/node/rejected_requests.h"
 
@@ -29,15 +30,15 @@ struct str link_base(const struct global *g)
                                          : str_from(node_context(g)->external_url);
 }
 
-struct str link_url(const struct global *g, const struct incident *i, const struct person *to,
-                    struct arena *a)
+struct str link_url(const struct global *g, const char *view, struct str id,
+                    const struct person *to, struct arena *a)
 {
-    struct str key = to != NULL ? ack_link_key(a, node_config(g)->secret, str_from(i->id),
-                                               to->user.name, node_now(g))
-                                : STR_EMPTY;
+    struct str key = to != NULL
+                         ? ack_link_key(a, node_config(g)->secret, id, to->user.name, node_now(g))
+                         : STR_EMPTY;
 
-    return arena_fmt(a, STR_FMT "/#/incidents/%s%s" STR_FMT, STR_ARG(link_base(g)), i->id,
-                     key.n > 0 ? "?key=" : "", STR_ARG(key));
+    return arena_fmt(a, STR_FMT "/#/%s/" STR_FMT "%s" STR_FMT, STR_ARG(link_base(g)), view,
+                     STR_ARG(id), key.n > 0 ? "?key=" : "", STR_ARG(key));
 }
 
 struct str link_key(const struct engine_request *r)
@@ -67,6 +68,20 @@ static void reply_rate_limited(struct global *g, const struct engine_request *r,
                        .body = STR("{\"error\":\"" ACK_LINK_ERROR_RATE_LIMITED "\"}")});
 }
 
+/* Checks the key against the ID, and then against each digest that has contained the incident. */
+static enum ack_link_status check_key(const struct global *g, struct str id, struct str key,
+                                      struct str *ret_user, struct arena *a)
+{
+    const struct incident *i = incident_get(g, id);
+    struct str secret = node_config(g)->secret;
+    enum ack_link_status status = ack_link_check(a, secret, id, key, node_now(g), ret_user);
+
+    for (size_t n = i != NULL ? i->digests.n : 0; status == ACK_LINK_INVALID && n > 0; n--)
+        status = ack_link_check(a, secret, digest_id_text(i->digests.v[n - 1].id, a), key,
+                                node_now(g), ret_user);
+    return status;
+}
+
 bool link_authenticate(struct global *g, const struct engine_request *r, struct str incident,
                        struct engine_request *ret, struct out *out)
 {
@@ -79,8 +94,7 @@ bool link_authenticate(struct global *g, const struct engine_request *r, struct 
         reply_rate_limited(g, r, wait_ms, out);
         return false;
     }
-    status = ack_link_check(out_arena(out), node_config(g)->secret, incident, link_key(r),
-                            node_now(g), &user);
+    status = check_key(g, incident, link_key(r), &user, out_arena(out));
     link_rate_limit_record(&node_ack_links(g)->tries, r->from, link_key(r),
                            status != ACK_LINK_INVALID, node_now(g));
     if (status == ACK_LINK_VALID && global_config_find_user(node_config(g), user) != NULL) {

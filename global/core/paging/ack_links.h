@@ -9,7 +9,6 @@ struct ack_links;
 struct arena;
 struct engine_request;
 struct global;
-struct incident;
 struct out;
 struct person;
 
@@ -19,18 +18,18 @@ void ack_links_free(struct global *g);
 /* Returns the base URL of the web interface. This is `web_url`, which is shared by all nodes, or
  * this node's external URL if `web_url` is not set. */
 struct str link_base(const struct global *g);
-/* Returns the URL of the incident in the web interface. If `to` is not NULL and a cluster secret is
- * configured, the URL contains a key that lets that person act without logging in, so it must not
- * be sent to anyone else. */
-struct str link_url(const struct global *g, const struct incident *i, const struct person *to,
-                    struct arena *a);
+/* Returns the URL of an incident or a digest, whose `view` is "incidents" or "digests". If `to` is
+ * not NULL and a cluster secret is configured, the URL contains a key that lets that person act
+ * without logging in, so it must not be sent to anyone else. */
+struct str link_url(const struct global *g, const char *view, struct str id,
+                    const struct person *to, struct arena *a);
 
 /* Returns the link key from the request's query string, or "" if there is none. */
 struct str link_key(const struct engine_request *r);
-/* Checks the request's link key for the incident. If the key is valid, sets *ret to a copy of the
- * request that is authenticated as the key's user, and link_authenticated_request then returns
- * true. Otherwise replies with an error message written for the page's recipient, and returns
- * false. */
+/* Checks the request's link key for the incident or digest. If the key is valid, sets *ret to a
+ * copy of the request that is authenticated as the key's user, and link_authenticated_request then
+ * returns true. Otherwise replies with an error message written for the page's recipient, and
+ * returns false. */
 bool link_authenticate(struct global *g, const struct engine_request *r, struct str incident,
                        struct engine_request *ret, struct out *out);
 /* Resets the result of link_authenticated_request. Call it at the start of every request to the web

@@ -3,6 +3,7 @@
 #include "common/base/vec.h"
 #include "common/core/escalation/reopen.h"
 #include "common/core/escalation/snooze.h"
+#include "common/core/notify/digest.h"
 #include "global/core/config/config.h"
 #include "global/core/config/people.h"
 #include "global/core/config/policy_reach.h"
@@ -206,6 +207,10 @@ struct next_step escalate_after(const struct global *g, const struct incident *i
     } else {
         begin_phase(i, &next.at, 1); /* The owning team did not respond, so page the root team. */
     }
+    /* A policy that would stop has not failed while its page is only waiting for a digest. */
+    if (next.at.phase > i->at.phase && p->on_exhausted == EXHAUSTED_STOP &&
+        marks_may_await_digest(g, i))
+        next.delay_ms = max_i64(next.delay_ms, DIGEST_INTERVAL_MS + TAKEOVER_MS);
     /* If the current step woke no one, move on to the next recipients early. A repeat of the policy
      * keeps the full delay, because it would only post the same message to the same chat again. */
     if (nobody_woken && (next.at.step > 0 || next.at.phase > i->at.phase))

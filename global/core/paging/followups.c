@@ -181,19 +181,22 @@ void sent_pages_add_own(struct global *g, const struct page *page, struct out *o
     struct sent_page *p =
         add(g, page->incident, str_from(page->target), page->outgoing.attempt.to, key, out);
 
-    if (!page->outgoing.call.continues_open_page)
-        service_page_begin(g, page, p);
+    if (page->outgoing.call.continues_open_page || page->outgoing.digest_id != 0)
+        return;
+    service_page_begin(g, page, p);
+    p->self_repeating |= p->key[0] == '\0' && page->outgoing.call.escalates_ms > 0;
 }
 
 /* ---- serialization and merging ---- */
 
 /* Writes one record as a JSON array: [target, integration, node, page count, last follow-up, owner,
- * key, reopened_n, open_until_s, level, address, triggered_wall_ms]. Trailing zeros and empty
- * strings are omitted, so that the mirror fits into one packet. */
+ * key, reopened_n, open_until_s, level, address, triggered_wall_ms, self_repeating]. Trailing zeros
+ * and empty strings are omitted, so that the mirror fits into one packet. */
 static void write_record(struct json_writer *w, const struct sent_page *p, bool for_mirror)
 {
     bool address = for_mirror ? service_page_address_is_encrypted(p) : p->address != NULL;
-    bool from_address = address || p->triggered_wall_ms > 0;
+    bool from_triggered = p->triggered_wall_ms > 0 || p->self_repeating;
+    bool from_address = address || from_triggered;
     bool from_open = p->open_until_s > 0 || from_address;
     bool from_reopened = p->reopened_n > 0 || from_open;
     bool from_key = p->key[0] != '\0' || from_reopened;
@@ -218,8 +221,10 @@ static void write_record(struct json_writer *w, const struct sent_page *p, bool 
     }
     if (from_address)
         json_add_str(w, address ? str_from(p->address) : STR_EMPTY);
-    if (p->triggered_wall_ms > 0)
+    if (from_triggered)
         json_add_u64(w, (uint64_t)p->triggered_wall_ms);
+    if (p->self_repeating)
+        json_add_u64(w, 1);
     json_close_array(w);
 }
 
@@ -270,6 +275,7 @@ void sent_pages_read(const struct json_view *list, struct sent_page_list *ret)
         address = string_at(it, 10, (size_t)2 * PAGE_ADDRESS_MAX);
         p->address = address.n > 0 ? xstrndup(address.p, address.n) : NULL;
         p->triggered_wall_ms = (int64_t)(number_at(it, 11) & INT64_MAX);
+        p->self_repeating = number_at(it, 12) != 0;
         *VEC_PUSH(ret) = p;
     }
 }
@@ -314,6 +320,7 @@ bool sent_pages_merge(struct incident *i, const struct sent_page_list *incoming)
             free(p->address);
             p->address = xstrdup(other->address);
         }
+        p->self_repeating |= other->self_repeating;
         p->page_count = other->page_count;
         p->owner = other->owner;
         p->last_sent = other->last_sent;
@@ -657,6 +664,20 @@ static const struct notice *build(void *g, struct outbox_message *outgoing, stru
                            m->to_current_key, m->outgoing.call.arena);
 }
 
+static const struct notice *build_digest(void *g, struct outbox_message *const *v, size_t n,
+                                         struct arena *a, struct now now UNUSED, struct out *out)
+{
+    struct digest_entry *entries = ARENA_ARRAY(out_arena(out), struct digest_entry, n);
+
+    for (size_t k = 0; k < n; k++) {
+        const struct followup_message *m = message_of(v[k]);
+
+        entries[k] =
+            followup_digest_entry(g, m->incident, m->to, m->event, v[k]->duplicate_cause, a);
+    }
+    return digest_for_target(g, entries, n, a);
+}
+
 static int64_t prepare(void *g, struct outbox_message *outgoing, struct now now, struct out *out)
 {
     struct followup_message *m = message_of(outgoing);
@@ -679,6 +700,8 @@ static int64_t prepare(void *g, struct outbox_message *outgoing, struct now now,
         return TIME_NEVER;
     }
     outbox_bind(outbox(g), outgoing, node_config(g), str_from(m->to->target), to, out_arena(out));
+    outgoing->digest = m->to->self_repeating ? DIGEST_GROUP_NONE
+                                             : digest_group_of(g, m->incident, m->to->target, to);
     return now.mono_ms;
 }
 
@@ -707,6 +730,7 @@ const struct outbox_kind followup_kind = {.component = COMPONENT,
                                           .about_key = "incident",
                                           .prepare = prepare,
                                           .build = build,
+                                          .build_digest = build_digest,
                                           .is_expired = is_expired,
                                           .retrying = on_retrying,
                                           .finished = on_finished,

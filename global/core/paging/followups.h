@@ -58,6 +58,9 @@ struct sent_page {
     int64_t triggered_wall_ms;
     /* Destination of the page as encoded by open_service_pages.c, or NULL if none is stored. */
     char *address;
+    /* The recipient's app repeats the page until a follow-up cancels it, so follow-ups are not
+     * combined into digests. */
+    bool self_repeating;
     /* The follow-up that is scheduled or in flight, or NULL if there is none. */
     struct followup_message *message;
 };

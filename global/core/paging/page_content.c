@@ -10,6 +10,7 @@
 #include "global/core/config/people.h"
 #include "global/core/incident/ack_list.h"
 #include "global/core/incident/action_log.h"
+#include "global/core/incident/grouping.h"
 #include "global/core/incident/incident.h"
 #include "global/core/incident/incident_table.h"
 #include "global/core/incident/system_alert.h"
@@ -139,6 +140,7 @@ static struct notice_page *incident_details(const struct global *g, const struct
     *ret = (struct notice_page){
         .incident = arena_str(a, incident_id(i)),
         .title = arena_str(a, str_from(i->title)),
+        .detail = incident_detail(i, a),
         .opened_wall_ms = i->opened_wall_ms,
         .ended_wall_ms = i->resolved ? max_i64(i->resolved_wall_ms, i->opened_wall_ms) : 0,
         .generation = i->generation,
@@ -199,7 +201,7 @@ static const struct notice *build_notice(const struct global *g, const struct in
     const struct person *person;
     const struct receiver *to = target_receiver(node_config(g), page->target, &person);
 
-    page->url = link_url(g, i, person, a);
+    page->url = link_url(g, "incidents", incident_id(i), person, a);
     page->stores_keys = node_config(g)->secret.n > 0;
     set_time_zone(g, person, page, a);
     if (snooze != NULL)
@@ -268,7 +270,8 @@ static void add_requester(const struct page *p, struct notice_page *page, struct
     }
 }
 
-const struct notice *page_notice(const struct global *g, const struct page *p, struct arena *a)
+static struct notice_page *page_details(const struct global *g, const struct page *p,
+                                        struct arena *a)
 {
     struct notice_page *page = incident_details(g, p->incident, a);
 
@@ -277,12 +280,19 @@ const struct notice *page_notice(const struct global *g, const struct page *p, s
     page->round = p->at.round;
     page->first_round = p->at.first_round;
     page->step = (unsigned)p->at.step;
-    page->target = str_from(p->target);
-    page->reason = displayed_reason(p, a);
-    page->dedup_key = str_from(p->dedup_key);
+    page->target = arena_str(a, str_from(p->target));
+    page->reason = arena_str(a, displayed_reason(p, a));
+    page->dedup_key = arena_str(a, str_from(p->dedup_key));
     page->possible_duplicate = str_from(p->outgoing.duplicate_cause);
     add_requester(p, page, a);
     responder_add_requester(p->incident, p->reason, page, a);
+    return page;
+}
+
+const struct notice *page_notice(const struct global *g, const struct page *p, struct arena *a)
+{
+    struct notice_page *page = page_details(g, p, a);
+
     service_page_continue(g, p, page, a);
     return build_notice(g, p->incident, page, a);
 }
@@ -324,9 +334,9 @@ static bool has_open_successor(const struct global *g, const struct incident *i)
     return d != NULL && d->last != NULL && d->last != i && !d->last->resolved;
 }
 
-const struct notice *followup_notice(const struct global *g, const struct incident *i,
-                                     const struct sent_page *to, enum notice_event event,
-                                     const char *cause, bool to_current_key, struct arena *a)
+static struct notice_page *followup_details(const struct global *g, const struct incident *i,
+                                            const struct sent_page *to, enum notice_event event,
+                                            const char *cause, struct arena *a)
 {
     struct notice_page *page = incident_details(g, i, a);
     struct str tuple = arena_fmt(a, "%s|%s|%s|%s|%lu|%u", i->id, to->target, to->integration,
@@ -349,9 +359,78 @@ const struct notice *followup_notice(const struct global *g, const struct incide
     else if (event == NOTICE_REOPENED)
         page->reason = STR(REASON_FIRING_AGAIN);
     page->dedup_key = (struct str){hex, DEDUP_KEY_N};
+    page->possible_duplicate = str_from(cause);
+    return page;
+}
+
+const struct notice *followup_notice(const struct global *g, const struct incident *i,
+                                     const struct sent_page *to, enum notice_event event,
+                                     const char *cause, bool to_current_key, struct arena *a)
+{
+    struct notice_page *page = followup_details(g, i, to, event, cause, a);
+
     page->key = arena_str(a, str_from(to->key));
     page->address = service_page_address(g, to, a);
     page->to_current_key = to_current_key;
-    page->possible_duplicate = str_from(cause);
     return build_notice(g, i, page, a);
+}
+
+/* ---- digests ---- */
+
+static struct digest_entry entry_of(const struct incident *i, struct notice_page *page)
+{
+    const struct member *m =
+        TAILQ_EMPTY(&i->holding) ? TAILQ_FIRST(&i->members) : TAILQ_FIRST(&i->holding);
+    struct digest_entry ret = {.page = page, .rank = severity_of(page->severity)};
+
+    if (i->system != NULL) {
+        ret.labels = i->system->labels;
+    } else if (m != NULL) {
+        ret.labels = m->s.labels;
+        ret.annotations = m->s.annotations;
+    }
+    return ret;
+}
+
+struct digest_entry page_digest_entry(const struct global *g, const struct page *p, struct arena *a)
+{
+    struct digest_entry ret = entry_of(p->incident, page_details(g, p, a));
+
+    /* A request from a person must not get lost among the incidents that are only counted. */
+    if (is_responder_reason(p->reason) || system_alert_is_manual(p->incident->system))
+        ret.rank += SEVERITY_CRITICAL;
+    return ret;
+}
+
+struct digest_entry followup_digest_entry(const struct global *g, const struct incident *i,
+                                          const struct sent_page *to, enum notice_event event,
+                                          const char *cause, struct arena *a)
+{
+    struct digest_entry ret = entry_of(i, followup_details(g, i, to, event, cause, a));
+
+    if (event == NOTICE_REOPENED)
+        ret.rank += SEVERITY_CRITICAL;
+    return ret;
+}
+
+const struct notice *digest_for_target(const struct global *g, struct digest_entry *v, size_t n,
+                                       struct arena *a)
+{
+    const struct person *person;
+    const struct receiver *to = target_receiver(node_config(g), v[0].page->target, &person);
+    const struct notice recipient = {.receiver = to != NULL ? to->name : v[0].page->target,
+                                     .user = person != NULL ? &person->user : NULL,
+                                     .external_url = str_from(node_context(g)->external_url)};
+    struct notice_page *page;
+    const struct notice *ret = digest_notice(v, n, &recipient, &page, a);
+
+    set_time_zone(g, person, page, a);
+    if (page->event != NOTICE_PAGE) {
+        page->url = arena_fmt(a, STR_FMT "/#/incidents", STR_ARG(link_base(g)));
+        return ret;
+    }
+    page->url = link_url(g, "digests", page->incident, person, a);
+    page->ack_url = arena_fmt(a, "%s/api/v1/digests/" STR_FMT "/ack", node_context(g)->external_url,
+                              STR_ARG(page->incident));
+    return ret;
 }

@@ -2,7 +2,7 @@
  * when the message is sent. */
 #pragma once
 
-#include "common/core/model/notice.h"
+#include "common/core/notify/digest.h"
 
 struct ack;
 struct global;
@@ -12,11 +12,21 @@ struct person;
 struct sent_page;
 
 /* Returns the content of a page. The result is allocated in the arena, except for the data that it
- * borrows from `p` and from the configuration. */
+ * borrows from the configuration. */
 const struct notice *page_notice(const struct global *g, const struct page *p, struct arena *a);
 const struct notice *followup_notice(const struct global *g, const struct incident *i,
                                      const struct sent_page *to, enum notice_event event,
                                      const char *cause, bool to_current_key, struct arena *a);
+
+/* These functions describe one message of a digest, and build the digest from messages that all
+ * have the same target. The digest borrows only from the configuration. */
+struct digest_entry page_digest_entry(const struct global *g, const struct page *p,
+                                      struct arena *a);
+struct digest_entry followup_digest_entry(const struct global *g, const struct incident *i,
+                                          const struct sent_page *to, enum notice_event event,
+                                          const char *cause, struct arena *a);
+const struct notice *digest_for_target(const struct global *g, struct digest_entry *v, size_t n,
+                                       struct arena *a);
 
 /* Returns the name of the time zone in which messages to a person show times. This is the person's
  * own zone if they have one, and otherwise the configured default. `to` may be NULL. */

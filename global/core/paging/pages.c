@@ -349,6 +349,20 @@ void pages_review(struct global *g, struct incident *i, struct out *out)
 
 /* ---- sending pages ---- */
 
+enum digest_group digest_group_of(const struct global *g, const struct incident *i,
+                                  const char *target, const struct receiver_integration *to)
+{
+    const struct person *person;
+
+    if (to->limits.digest == DIGEST_NEVER)
+        return DIGEST_GROUP_NONE;
+    (void)target_receiver(node_config(g), str_from(target), &person);
+    if (!integration_sends_digests(to, person != NULL))
+        return DIGEST_GROUP_NONE;
+    (void)i;
+    return DIGEST_GROUP_HIGH;
+}
+
 static void give_up(struct global *g, struct page *p, const char *cause, struct out *out)
 {
     struct incident *i = p->incident;
@@ -391,12 +405,19 @@ void pages_on_config(const struct global *g, struct incident *i, const struct gl
     }
 }
 
+static const char *digest_remark(const struct page *p, struct arena *a)
+{
+    uint64_t id = p->outgoing.digest_id;
+
+    return id != 0 ? arena_fmt(a, ", in digest " STR_FMT, STR_ARG(digest_id_text(id, a))).p : "";
+}
+
 static void accepted(struct global *g, struct page *p, struct out *out)
 {
     struct incident *i = p->incident;
     struct mark *m = mark_find(i, str_from(p->target), str_from(p->reason));
     struct str text =
-        arena_fmt(out_arena(out), "%s%s%s%s", p->reason,
+        arena_fmt(out_arena(out), "%s%s%s%s%s", p->reason, digest_remark(p, out_arena(out)),
                   p->outgoing.call.continues_open_page
                       ? ", the receiving service is still escalating the previous page"
                       : "",
@@ -515,6 +536,8 @@ static int64_t prepare(void *g, struct outbox_message *m, struct now now, struct
     if (incident_is_unreachable(g, p->incident))
         m->duplicate_cause = SITE_SILENT_CAUSE;
     m->attempt.repeats = p->incident->page_accepted;
+    m->is_redial = strstr(p->reason, REDIAL_SUFFIX) != NULL;
+    m->digest = digest_group_of(g, p->incident, p->target, m->attempt.to);
     return now.mono_ms;
 }
 
@@ -522,6 +545,33 @@ static const struct notice *build(void *g, struct outbox_message *m, struct now 
                                   struct out *out UNUSED)
 {
     return page_notice(g, page_of(m), m->call.arena);
+}
+
+/* The digest is recorded before it is sent, because its recipient may respond before the provider
+ * does. */
+static const struct notice *build_digest(void *g, struct outbox_message *const *v, size_t n,
+                                         struct arena *a, struct now now, struct out *out)
+{
+    struct digest_entry *entries = ARENA_ARRAY(out_arena(out), struct digest_entry, n);
+    const struct notice *ret;
+
+    for (size_t k = 0; k < n; k++)
+        entries[k] = page_digest_entry(g, page_of(v[k]), a);
+    ret = digest_for_target(g, entries, n, a);
+    for (size_t k = 0; k < n; k++) {
+        struct page *p = page_of(v[k]);
+        const struct digest_record record = {.id = ret->page->digest->id,
+                                             .count = ret->page->digest->count,
+                                             .at_wall_ms = now.wall_ms,
+                                             .target = p->target,
+                                             .reason = p->reason,
+                                             .key = p->dedup_key,
+                                             .integration = p->integration};
+
+        if (digest_records_add(&p->incident->digests, &record))
+            incident_changed(g, p->incident);
+    }
+    return ret;
 }
 
 static void on_sent(void *g UNUSED, struct outbox_message *m, struct out *out)
@@ -533,14 +583,15 @@ static void on_sent(void *g UNUSED, struct outbox_message *m, struct out *out)
  * The node that sends them again then marks them as possible duplicates. */
 static int64_t review_shutdown(void *g, struct now now UNUSED, struct out *out UNUSED)
 {
-    struct outbox_message *sent = NULL;
+    struct outbox_message *sent;
 
-    while (node_context(g)->drain_expired &&
-           (sent = outbox_next_in_flight(outbox(g), sent)) != NULL) {
+    if (!node_context(g)->drain_expired)
+        return TIME_NEVER;
+    TAILQ_FOREACH (sent, &outbox(g)->messages, link) {
         const struct page *p = page_of(sent);
         struct mark *m = mark_find(p->incident, str_from(p->target), str_from(p->reason));
 
-        if (m == NULL || m->maybe_sent)
+        if (!outbox_is_in_flight(sent) || m == NULL || m->maybe_sent)
             continue;
         m->maybe_sent = true;
         incident_changed(g, p->incident);
@@ -556,7 +607,7 @@ void page_make_due(struct global *g, struct page *p)
 
 bool pages_in_flight(const struct global *g)
 {
-    return outbox_next_in_flight(outbox(g), NULL) != NULL;
+    return outbox_has_requests(outbox(g));
 }
 
 bool pages_all_integrations_down(const struct global *g)
@@ -582,14 +633,22 @@ static void write_metrics(const void *g, struct metrics *m)
     metrics_counter(m, "tocsin_global_possible_duplicates_total",
                     "Total number of pages that were marked as possible duplicates.",
                     outbox(g)->counts.possible_duplicates);
+    metrics_gauge(m, "tocsin_global_pages_queued",
+                  "Number of pages that are waiting for a digest or for a provider's rate limit.",
+                  (int64_t)outbox(g)->queued_n);
+    metrics_counter(m, "tocsin_global_digests_total",
+                    "Total number of digests of pages accepted by a receiver.",
+                    outbox(g)->counts.digests);
     attempts_metrics(&outbox(g)->attempts, m);
 }
 
 const struct outbox_kind page_kind = {.component = COMPONENT,
                                       .about_key = "incident",
+                                      .is_page = true,
                                       .review = review_shutdown,
                                       .prepare = prepare,
                                       .build = build,
+                                      .build_digest = build_digest,
                                       .sent = on_sent,
                                       .is_expired = is_expired,
                                       .retrying = on_retrying,

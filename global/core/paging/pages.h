@@ -7,7 +7,8 @@
  *
  *   owed       the step is claimed, and the target has a mark but no page yet (pages_review)
  *   due        this node has paging duty, and no other node is preferred
- *   waiting    for the claim to be stored (with a timeout), and then for a send slot
+ *   waiting    for the claim to be stored (with a timeout), for the recipient's next digest,
+ *              and for a send slot
  *   in flight  the request has been sent, and the response determines the next state
  *
  * A page is dropped in any state if the incident is acknowledged, resolved or suppressed, or if
@@ -68,6 +69,9 @@ void pages_drop_done(struct global *g, struct incident *i, struct out *out);
  * duplicate. */
 void pages_drop_waiting(struct global *g, struct incident *i, const char *cause, struct out *out);
 
+/* Returns with which other messages the incident's messages to this integration are combined. */
+enum digest_group digest_group_of(const struct global *g, const struct incident *i,
+                                  const char *target, const struct receiver_integration *to);
 /* Makes a page due immediately, ignoring the delay in its recipient's notification rules. */
 void page_make_due(struct global *g, struct page *p);
 /* Returns whether any page has been sent and is still waiting for the receiver's response. */

@@ -215,6 +215,18 @@ const struct receiver *target_receiver(const struct global_config *c, struct str
     return p != NULL ? receivers_find(&c->receivers, str_sub(target, slash + 1, target.n)) : r;
 }
 
+bool target_gets_digests(const struct global_config *c, struct str target)
+{
+    const struct person *p;
+    const struct receiver *r = target_receiver(c, target, &p);
+
+    for (size_t n = 0; r != NULL && n < r->n; n++) {
+        if (integration_sends_digests(&r->v[n], p != NULL))
+            return true;
+    }
+    return false;
+}
+
 static void resolve_position(const struct global *g, const struct incident *i,
                              const struct position *at, struct target_list *ret)
 {
@@ -360,6 +372,16 @@ static bool is_due(const struct global *g, struct mark *m)
     return !m->failed && mark_due_mono(g, m) <= node_now(g).mono_ms;
 }
 
+bool marks_may_await_digest(const struct global *g, const struct incident *i)
+{
+    VEC_EACH (&i->marks, struct mark, m) {
+        if (!m->done && is_due(g, m) && !is_responder_reason(m->reason) &&
+            target_gets_digests(node_config(g), str_from(m->target)))
+            return true;
+    }
+    return false;
+}
+
 /* Returns whether `b` is a later reminder of the same page as `a`. */
 static bool is_later_reminder(const struct mark *a, const struct mark *b)
 {
@@ -409,7 +431,9 @@ void marks_leave_step(const struct global *g, struct incident *i, bool policy_co
         (void)target_receiver(node_config(g), str_from(m->target), &p);
         if (responder_waits(i, m->reason) ||
             (!m->done && !m->failed &&
-             (is_responder_reason(m->reason) || (policy_continues && p != NULL)))) {
+             (is_responder_reason(m->reason) ||
+              (policy_continues &&
+               (p != NULL || target_gets_digests(node_config(g), str_from(m->target))))))) {
             i->marks.v[kept++] = *m;
             continue;
         }

@@ -35,6 +35,12 @@ void marks_prune_reminders(const struct global *g, struct incident *i);
 const struct receiver *target_receiver(const struct global_config *c, struct str target,
                                        const struct person **ret_person);
 
+/* Returns whether pages to the target may have to wait for a digest. */
+bool target_gets_digests(const struct global_config *c, struct str target);
+/* Returns whether a page of the policy is due, has not been sent, and may be waiting for a digest.
+ */
+bool marks_may_await_digest(const struct global *g, const struct incident *i);
+
 void marks_clear(struct incident *i);
 void mark_remove(struct incident *i, size_t n);
 /* Removes the pending marks of the policy when an acknowledgement ends, so that the pages that it
@@ -43,7 +49,7 @@ void mark_remove(struct incident *i, size_t n);
 void marks_cancel_pending(struct incident *i);
 /* Removes the marks of the current step before the next step is taken. The marks of added
  * responders are kept. If the policy continues, the marks for users' pending notification rules are
- * kept too. */
+ * kept too, and so are those of pages that may be waiting for a digest. */
 void marks_leave_step(const struct global *g, struct incident *i, bool policy_continues);
 /* Returns when the mark's page is due, or 0 if it has no delay. */
 int64_t mark_due_mono(const struct global *g, struct mark *m);

@@ -2,9 +2,11 @@
 
 #include "common/base/vec.h"
 #include "common/core/escalation/reopen.h"
+#include "common/core/notify/digest.h"
 #include "global/core/config/config.h"
 #include "global/core/config/people.h"
 #include "global/core/config/policy_reach.h"
+#include "global/core/incident/digest_members.h"
 #include "global/core/incident/incident.h"
 #include "global/core/incident/incident_table.h"
 #include "global/core/incident/timeline.h"
@@ -263,14 +265,29 @@ void undelivered_review(struct global *g, struct incident *i, struct out *out)
     }
 }
 
+static void record_failure(struct global *g, struct incident *i, const struct undelivered *u,
+                           const char *page, const char *reason, struct out *out)
+{
+    incident_add_entry_once(g, i, out, "not delivered", str_from(u->target), str_from(u->why),
+                            str_from(page));
+    deliveries_fail(i, str_from(page), str_from(u->target), str_from(reason), u->busy);
+    incident_changed(g, i);
+}
+
 void undelivered_record(struct global *g, const struct undelivered *u, struct out *out)
 {
     struct incident *i = incident_get(g, str_from(u->incident));
+    struct digest_members members;
+    uint64_t id;
 
-    if (i == NULL)
+    if (i != NULL)
+        record_failure(g, i, u, u->page, u->reason, out);
+    if (!digest_id_parse(str_from(u->incident), &id))
         return;
-    incident_add_entry_once(g, i, out, "not delivered", str_from(u->target), str_from(u->why),
-                            str_from(u->page));
-    deliveries_fail(i, str_from(u->page), str_from(u->target), str_from(u->reason), u->busy);
-    incident_changed(g, i);
+    members = digest_members_find(g, id, out_arena(out));
+    for (size_t n = 0; n < members.n; n++) {
+        const struct digest_record *r = digest_records_find(&members.v[n]->digests, id);
+
+        record_failure(g, members.v[n], u, r->key, r->reason, out);
+    }
 }

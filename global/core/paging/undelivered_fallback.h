@@ -17,7 +17,7 @@ struct out;
 
 /* A provider's report that a page was not delivered. */
 struct undelivered {
-    char incident[25];
+    char incident[25]; /* ID of the incident, or of the digest that carried several pages. */
     char target[257], reason[65]; /* Target and reason of the page's mark. */
     char page[33];                /* The page's deduplication key. */
     char why[161];

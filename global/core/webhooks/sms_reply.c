@@ -2,6 +2,7 @@
 
 #include "common/base/ascii_and_encodings.h"
 #include "common/base/text/time_text.h"
+#include "common/core/notify/digest.h"
 
 #define ID_DIGITS_MIN 6 /* The shortest ID prefix that incident_find accepts. */
 
@@ -47,6 +48,15 @@ static bool is_id(struct str word)
     return word.n >= ID_DIGITS_MIN;
 }
 
+bool sms_reply_is_code(struct str word, unsigned *ret)
+{
+    uint64_t code = 0;
+    bool valid = word.n == DIGEST_CODE_N && ascii_is_digit(word.p[0]) && str_to_u64(word, &code);
+
+    *ret = (unsigned)code;
+    return valid;
+}
+
 /* Returns whether the word is alphanumeric and contains a digit. Such a word may be a mistyped or
  * truncated ID, and ignoring it could acknowledge the wrong incident. */
 static bool may_be_mistyped_id(struct str word)
@@ -69,6 +79,7 @@ bool sms_reply_is_ack(struct str text, struct arena *a, struct str *ret_id)
     static const char *const fillers[] = {"on", "got", "it", "thanks", "thx", NULL};
     struct str all = str_trim(text), rest = str_sub(all, 0, str_find_char(all, '\n'));
     bool agrees = false, commanded = false;
+    unsigned code;
 
     *ret_id = STR_EMPTY;
     while (rest.n > 0) {
@@ -78,7 +89,7 @@ bool sms_reply_is_ack(struct str text, struct arena *a, struct str *ret_id)
             commanded = true;
         else if (is_one_of(word, agreement))
             agrees = true;
-        else if (is_id(word) && ret_id->n == 0)
+        else if ((is_id(word) || sms_reply_is_code(word, &code)) && ret_id->n == 0)
             *ret_id = ascii_lower_copy(word, a);
         else if (word.n > 0 && !(agrees && is_one_of(word, fillers)))
             return commanded && !may_be_mistyped_id(word);

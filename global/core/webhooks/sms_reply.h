@@ -5,8 +5,10 @@
 
 /* Returns whether the text is an acknowledgement, such as "1", "Ack, on it", "ok", "ack 4f1c0a9b"
  * or "4f1c0a9b". Only the first line is read, because a signature may follow. Sets *ret_id to the
- * incident ID in lowercase, or to "" if the text has no ID. */
+ * incident ID in lowercase or to a digest's reply code, or to "" if the text has neither. */
 bool sms_reply_is_ack(struct str text, struct arena *a, struct str *ret_id);
+/* Returns whether the word is a reply code, which is shorter than any incident ID. */
+bool sms_reply_is_code(struct str word, unsigned *ret);
 
 struct sms_snooze {
     bool valid;             /* The reply has exactly one duration or time, and no unknown words. */

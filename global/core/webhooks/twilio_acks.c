@@ -6,7 +6,6 @@
 #include "common/core/api/http_params.h"
 #include "common/core/escalation/snooze.h"
 #include "common/core/integrations/phone_number.h"
-#include "common/core/integrations/services/registry.h"
 #include "common/core/integrations/services/twilio.h"
 #include "common/core/integrations/services/twiml.h"
 #include "common/core/receivers/receivers_load.h"
@@ -14,32 +13,25 @@
 #include "global/core/config/local_time.h"
 #include "global/core/config/people.h"
 #include "global/core/incident/ack_list.h"
+#include "global/core/incident/digest_members.h"
+#include "global/core/incident/grouping.h"
 #include "global/core/incident/incident.h"
 #include "global/core/incident/incident_table.h"
-#include "global/core/incident/timeline_mirror.h"
 #include "global/core/lifecycle/ack_propagation_check.h"
 #include "global/core/lifecycle/acknowledge.h"
 #include "global/core/lifecycle/write_confirmation.h"
 #include "global/core/node/node.h"
-#include "global/core/paging/contact_validation.h"
-#include "global/core/paging/deliveries.h"
-#include "global/core/paging/followups.h"
 #include "global/core/paging/page_content.h"
-#include "global/core/paging/pages.h"
 #include "global/core/paging/phone_events_mirror.h"
 #include "global/core/paging/phone_opt_outs.h"
 #include "global/core/paging/responders.h"
-#include "global/core/paging/targets.h"
+#include "global/core/webhooks/sms_candidates.h"
 #include "global/core/webhooks/sms_reply.h"
 #include "global/core/webhooks/twilio_status.h"
 
 #define COMPONENT "phone"
 #define ACCOUNTS_MAX 64 /* Maximum number of Twilio accounts to check a signature against. */
-#define CHOICE_MAX 5
 #define SID_N 34
-#define ID_DIGITS_SHOWN 8
-/* How long after a text message a reply to it is expected. */
-#define RECENT_TEXT_MS (15 * MS_PER_MIN)
 
 struct twilio_acks { /* In-memory state that is neither stored nor replicated. */
     uint64_t counts[PHONE_RESULTS];
@@ -66,16 +58,6 @@ void twilio_count_undelivered(struct global *g)
     node_twilio_acks(g)->undelivered++;
 }
 
-/* The users and receivers that are paged at one phone number. */
-struct recipients {
-    struct {
-        struct str name;
-        bool person; /* True for a user, false for a receiver. */
-    } * v;
-    size_t n;
-    struct str number;
-};
-
 struct twilio_request {
     uint64_t request_id;
     bool call;
@@ -86,11 +68,6 @@ struct twilio_request {
 };
 
 /* ---- TwiML responses ---- */
-
-static const struct twilio_config *twilio_config_at(const struct receiver *r, size_t i)
-{
-    return r->v[i].integration == &integration_twilio ? r->v[i].config : NULL;
-}
 
 /* Returns the voice settings of the first Twilio integration that makes calls and has an
  * answer_url. */
@@ -144,6 +121,14 @@ static void finish_request(struct global *g, const struct twilio_request *a,
     reply_text(g, a->request_id, a->call, text, out);
 }
 
+#define NOT_SAVED " Your acknowledgement could not be saved. Try again or use the web interface."
+#define IN_TRANSIT " This is still being synchronized, so you may receive one more page."
+
+static const char *title_of(const struct incident *i, struct out *out)
+{
+    return incident_full_title(i, out_arena(out)).p;
+}
+
 static void reply_ack_outcome(struct global *g, uint64_t request_id, bool call,
                               const struct incident *i, enum write_outcome outcome, struct out *out)
 {
@@ -152,12 +137,12 @@ static void reply_ack_outcome(struct global *g, uint64_t request_id, bool call,
     const char *more = "", *snoozed = "";
 
     if (outcome == WRITE_NOT_STORED)
-        more = " Your acknowledgement could not be saved. Try again or use the web interface.";
+        more = NOT_SAVED;
     else if (outcome == WRITE_IN_TRANSIT && i != NULL &&
              ack_propagation_status(g, i) != PROPAGATION_COMPLETE)
         more = " One of the sites has not confirmed this yet, so you may still be paged.";
     else if (outcome == WRITE_IN_TRANSIT)
-        more = " This is still being synchronized, so you may receive one more page.";
+        more = IN_TRANSIT;
     if (snooze != NULL) {
         const struct person *by = global_config_find_user(node_config(g), str_from(snooze->user));
 
@@ -168,7 +153,7 @@ static void reply_ack_outcome(struct global *g, uint64_t request_id, bool call,
     reply_text(g, request_id, call,
                arena_fmt(out_arena(out), "%s: %s.%s%s",
                          outcome == WRITE_NOT_STORED ? "Not acknowledged" : "Acknowledged",
-                         i != NULL ? i->title : "the incident", snoozed, more),
+                         i != NULL ? title_of(i, out) : "the incident", snoozed, more),
                out);
 }
 
@@ -182,6 +167,38 @@ static void reply_message_outcome(struct global *g, uint64_t request_id, const s
                                   enum write_outcome outcome, struct out *out)
 {
     reply_ack_outcome(g, request_id, false, i, outcome, out);
+}
+
+static struct str describe_acks(const struct ack_counts *c, enum write_outcome outcome,
+                                struct arena *a)
+{
+    uint64_t handled = c->already_acknowledged + c->resolved;
+    struct buf b = BUF_EMPTY;
+
+    if (outcome == WRITE_NOT_STORED)
+        return STR("Not acknowledged." NOT_SAVED);
+    buf_add_fmt(&b, "Acknowledged %lu incident%s.", c->acknowledged,
+                c->acknowledged == 1 ? "" : "s");
+    if (handled > 0)
+        buf_add_fmt(&b, " %lu %s already acknowledged or resolved.", handled,
+                    handled == 1 ? "was" : "were");
+    if (c->missing > 0)
+        buf_add_fmt(&b, " %lu more could not be found. Try again or use the link.", c->missing);
+    else if (outcome == WRITE_IN_TRANSIT)
+        buf_add_str(&b, STR(IN_TRANSIT));
+    return buf_take(&b, a);
+}
+
+static void reply_digest_call(struct global *g, uint64_t request_id, const struct ack_counts *c,
+                              enum write_outcome outcome, struct out *out)
+{
+    reply_text(g, request_id, true, describe_acks(c, outcome, out_arena(out)), out);
+}
+
+static void reply_digest_message(struct global *g, uint64_t request_id, const struct ack_counts *c,
+                                 enum write_outcome outcome, struct out *out)
+{
+    reply_text(g, request_id, false, describe_acks(c, outcome, out_arena(out)), out);
 }
 
 /* ---- Acknowledging incidents ---- */
@@ -230,14 +247,21 @@ static void reply_to_duplicate(struct global *g, const struct twilio_request *a,
                                const struct incident *i, const struct ack *ack, struct out *out)
 {
     if (ack->revoked || i->resolved) {
-        finish_request(
-            g, a, PHONE_REPEATED,
-            arena_fmt(out_arena(out), "%s: this reply has already been processed.", i->title), out);
+        finish_request(g, a, PHONE_REPEATED,
+                       arena_fmt(out_arena(out), "%s: this reply has already been processed.",
+                                 title_of(i, out)),
+                       out);
         return;
     }
     node_twilio_acks(g)->counts[PHONE_REPEATED]++;
     ack_answer_later(g, a->request_id, i, str_from(ack->user),
                      a->call ? reply_call_outcome : reply_message_outcome);
+}
+
+static struct str comment_of(const struct twilio_request *a, struct out *out)
+{
+    return arena_fmt(out_arena(out), "via %s " STR_FMT, a->call ? "phone call" : "text message",
+                     STR_ARG(a->sid));
 }
 
 /* Acknowledges the incident, or snoozes it if a->snooze_ms is set. */
@@ -249,22 +273,22 @@ static void acknowledge(struct global *g, const struct twilio_request *a, struct
     VEC_EACH (&i->acks, struct ack, k)
         who = k->revoked ? who : k->user;
     if (i->resolved) {
-        finish_request(
-            g, a, PHONE_NOTHING_TO_ACK,
-            arena_fmt(out_arena(out), "%s is already resolved. No action is needed.", i->title),
-            out);
+        finish_request(g, a, PHONE_NOTHING_TO_ACK,
+                       arena_fmt(out_arena(out), "%s is already resolved. No action is needed.",
+                                 title_of(i, out)),
+                       out);
     } else if (a->snooze_ms == 0 && incident_acked(i) && !responders_await_user(i, user)) {
         finish_request(
             g, a, PHONE_NOTHING_TO_ACK,
-            arena_fmt(out_arena(out), "%s was already acknowledged by %s.", i->title, who), out);
+            arena_fmt(out_arena(out), "%s was already acknowledged by %s.", title_of(i, out), who),
+            out);
     } else if (node_context(g)->failing) {
         /* Start a transaction to test the database, so that a retry succeeds if it has
          * recovered. */
         (void)global_txn(g, out);
         reply_ack_outcome(g, a->request_id, a->call, i, WRITE_NOT_STORED, out);
     } else {
-        struct str comment = arena_fmt(out_arena(out), "via %s " STR_FMT,
-                                       a->call ? "phone call" : "text message", STR_ARG(a->sid));
+        struct str comment = comment_of(a, out);
 
         node_twilio_acks(g)->counts[PHONE_ACKED]++;
         if (a->snooze_ms > 0)
@@ -273,6 +297,25 @@ static void acknowledge(struct global *g, const struct twilio_request *a, struct
             incident_acknowledge(g, i, user, comment, out);
         ack_answer_later(g, a->request_id, i, user,
                          a->call ? reply_call_outcome : reply_message_outcome);
+    }
+}
+
+static void acknowledge_digest(struct global *g, const struct twilio_request *a, uint64_t id,
+                               struct str user, struct out *out)
+{
+    struct digest_members members = digest_members_find(g, id, out_arena(out));
+    acks_answer_fn answer = a->call ? reply_digest_call : reply_digest_message;
+
+    if (members.n == 0) {
+        finish_request(g, a, PHONE_NOTHING_TO_ACK,
+                       STR("Nothing was acknowledged because these incidents could not be found."),
+                       out);
+    } else if (node_context(g)->failing) {
+        (void)global_txn(g, out);
+        answer(g, a->request_id, &(struct ack_counts){0}, WRITE_NOT_STORED, out);
+    } else {
+        node_twilio_acks(g)->counts[PHONE_ACKED]++;
+        digest_acknowledge(g, &members, user, comment_of(a, out), a->request_id, answer, out);
     }
 }
 
@@ -294,280 +337,29 @@ static void ask_again(struct global *g, const struct twilio_request *a, struct o
     reply_twiml(a->request_id, buf_take(&b, out_arena(out)), out);
 }
 
-/* Handles a key press. The incident and the user come from the URL's query, which the signature
- * also covers. */
+/* Handles a key press. The incident or digest and the user come from the URL's query, which the
+ * signature also covers. */
 static void handle_key_press(struct global *g, const struct twilio_request *a,
                              const struct http_params *query, struct out *out)
 {
     struct incident *i = incident_get(g, http_param_get(query, "incident"));
     struct str user = http_param_get(query, "user");
+    uint64_t digest;
+    bool is_digest = digest_id_parse(http_param_get(query, "incident"), &digest);
 
-    if (i == NULL || user.n == 0)
+    if ((i == NULL && !is_digest) || user.n == 0)
         finish_request(g, a, PHONE_NOTHING_TO_ACK, STR("This incident could not be found."), out);
     else if (!str_eq_c(http_param_get(&a->form, "Digits"), "1"))
         ask_again(g, a, out);
-    else if (!reject_if_replayed(g, a, out))
+    else if (reject_if_replayed(g, a, out))
+        return;
+    else if (is_digest)
+        acknowledge_digest(g, a, digest, user, out);
+    else
         acknowledge(g, a, i, user, out);
 }
 
 /* ---- Replies to text messages ---- */
-
-static void add_recipient(struct recipients *c, struct str name, bool person)
-{
-    c->v[c->n].name = name;
-    c->v[c->n++].person = person;
-}
-
-static struct recipients find_recipients(const struct global *g, struct str number, struct arena *a)
-{
-    const struct global_config *config = node_config(g);
-    struct recipients ret = {.number = number};
-
-    ret.v = arena_alloc(a, (config->users_n + config->receivers.n + 1) * sizeof(*ret.v));
-    for (size_t i = 0; i < config->users_n; i++) {
-        const struct user *u = &config->users[i].user;
-        bool has = false;
-
-        LABELS_EACH (&u->contacts, it)
-            has = has || str_eq(phone_number(it->value, a), number);
-        if (has)
-            add_recipient(&ret, u->name, true);
-    }
-    for (size_t i = 0; i < config->receivers.n; i++) {
-        const struct receiver *r = &config->receivers.v[i];
-        bool has = false;
-
-        for (size_t k = 0; k < r->n; k++)
-            has = has || (twilio_config_at(r, k) != NULL &&
-                          str_eq(phone_number(twilio_config_at(r, k)->to, a), number));
-        if (has)
-            add_recipient(&ret, r->name, false);
-    }
-    return ret;
-}
-
-/* Checks whether a page's target ("RECEIVER" or "USER/RECEIVER") refers to a user or receiver at
- * this phone number. If so, returns the first part of the target, which is the name to acknowledge
- * under. Otherwise returns "". */
-static struct str recipient_name(struct str target, const struct recipients *c)
-{
-    size_t slash = str_find_char(target, '/');
-    struct str user = str_sub(target, 0, slash), receiver = str_sub(target, slash + 1, target.n);
-
-    for (size_t k = 0; k < c->n; k++) {
-        struct str name = c->v[k].name;
-
-        if (slash == target.n ? !c->v[k].person && str_eq(target, name)
-                              : str_eq(c->v[k].person ? user : receiver, name))
-            return user;
-    }
-    return STR_EMPTY;
-}
-
-/* Returns the user or receiver name under which the incident paged this phone number, or "" if it
- * did not. */
-static struct str paged_as(const struct incident *i, const struct recipients *c)
-{
-    struct str name = STR_EMPTY;
-    const struct page *page;
-
-    VEC_EACH (&i->paged, struct sent_page *, p) {
-        if (name.n == 0)
-            name = recipient_name(str_from((*p)->target), c);
-    }
-    TAILQ_FOREACH (page, &i->pages, link) {
-        /* Include pending pages, because Twilio may have sent a page before its API response
-         * arrives. */
-        if (name.n == 0 && attempt_may_have_arrived(&page->outgoing.attempt))
-            name = recipient_name(str_from(page->target), c);
-    }
-    return name;
-}
-
-/* Returns whether the target's integration at index `entry` sends text messages to this phone
- * number. If the integration computes its number with a template, the number is assumed to
- * match. */
-static bool integration_texts_number(const struct global *g, const char *target, size_t entry,
-                                     const struct recipients *c, struct arena *a)
-{
-    const struct person *person;
-    const struct receiver *r = target_receiver(node_config(g), str_from(target), &person);
-    struct str to;
-
-    if (r == NULL || entry >= r->n || !integration_sends_sms(&r->v[entry]) ||
-        recipient_name(str_from(target), c).n == 0)
-        return false;
-    to = integration_phone_number(&r->v[entry], person, a);
-    return to.n == 0 || str_eq(to, c->number);
-}
-
-static bool integration_reached_number(const struct global *g, const struct incident *i,
-                                       const char *target, size_t entry, const struct recipients *c,
-                                       struct arena *a)
-{
-    return integration_texts_number(g, target, entry, c, a) &&
-           !deliveries_integration_failed(i, target, entry);
-}
-
-/* Returns whether the recipient of page `p` is relieved of the incident, because it has since been
- * reassigned to another owner or the recipient has gone off call. */
-static bool is_relieved(const struct global *g, const struct incident *i, const struct sent_page *p,
-                        struct str user)
-{
-    if (i->resolved || responders_await_user(i, user))
-        return false;
-    if (i->owner.user[0] != '\0' && (p->owner < i->owner.n || str_eq_c(user, i->owner.user)))
-        return !str_eq_c(user, i->owner.user);
-    return !target_is_in_policy(g, i, str_from(p->target));
-}
-
-/* Returns whether a text message about the incident has reached the phone, as far as this node
- * knows, and its recipient is still expected to respond. */
-static bool was_texted(const struct global *g, const struct incident *i, const struct recipients *c,
-                       struct arena *a)
-{
-    const struct page *page;
-
-    VEC_EACH (&i->paged, struct sent_page *, p) {
-        const struct receiver *r = target_receiver(node_config(g), str_from((*p)->target), NULL);
-
-        for (size_t n = 0; r != NULL && n < r->n; n++) {
-            if (integration_reached_number(g, i, (*p)->target, n, c, a) &&
-                str_eq_c(arena_fmt(a, "twilio[%zu]", r->v[n].index), (*p)->integration) &&
-                !is_relieved(g, i, *p, recipient_name(str_from((*p)->target), c)))
-                return true;
-        }
-    }
-    TAILQ_FOREACH (page, &i->pages, link) {
-        if (attempt_may_have_arrived(&page->outgoing.attempt) &&
-            integration_reached_number(g, i, page->target, page->integration, c, a))
-            return true;
-    }
-    return false;
-}
-
-/* The wall-clock times of the latest page and the latest notice about an incident that were texted
- * to a phone. A time is 0 if there was no such message. */
-struct last_texts {
-    int64_t page_ms, notice_ms;
-};
-
-static struct last_texts last_texts_of(const struct global *g, const struct incident *i,
-                                       const struct recipients *c, struct arena *a)
-{
-    struct gathered_entries entries = {0};
-    struct last_texts ret = {0};
-
-    timeline_gather(g, i, a, &entries);
-    VEC_EACH (&entries, const struct gathered_entry, e) {
-        const struct receiver *r = target_receiver(node_config(g), e->event.who, NULL);
-        int64_t *last = str_eq_c(e->event.what, "paged") ? &ret.page_ms : &ret.notice_ms;
-
-        if (r == NULL || (last == &ret.notice_ms && !str_eq_c(e->event.what, "told")))
-            continue;
-        for (size_t n = 0; n < r->n; n++) {
-            if (integration_reached_number(g, i, arena_str(a, e->event.who).p, n, c, a))
-                *last = max_i64(*last, e->event.at_wall_ms);
-        }
-    }
-    VEC_CLEAR(&entries);
-    return ret;
-}
-
-static bool is_delivery_confirmed(const struct global *g, const struct incident *i,
-                                  const struct recipients *c, struct arena *a)
-{
-    VEC_EACH (&i->deliveries, const struct delivery, d) {
-        if (d->confirmed && !d->outdated &&
-            integration_texts_number(g, d->target, d->integration, c, a))
-            return true;
-    }
-    return false;
-}
-
-static bool was_acked_by(const struct incident *i, struct str user)
-{
-    VEC_EACH (&i->acks, const struct ack, k) {
-        if (!k->revoked && str_eq_c(user, k->user))
-            return true;
-    }
-    return false;
-}
-
-/* Returns whether a reply without an ID could refer to a message other than the page for the
- * incident `meant`. This is the case if a notice was sent after the page. Until the page's delivery
- * is confirmed, it is also the case if the phone recently received a notice or an unacknowledged
- * page for another incident. */
-static bool is_reply_ambiguous(const struct global *g, const struct incident *meant,
-                               const struct recipients *c, struct arena *a)
-{
-    struct last_texts own = last_texts_of(g, meant, c, a);
-    int64_t page_ms = own.page_ms != 0 ? own.page_ms : node_now(g).wall_ms;
-    int64_t recent_ms =
-        is_delivery_confirmed(g, meant, c, a) ? TIME_NEVER : node_now(g).wall_ms - RECENT_TEXT_MS;
-    int64_t resolved_from_ms =
-        min_i64(page_ms, recent_ms) - node_config(g)->reopen_window_ms - FOLLOWUP_RETRY_MS;
-
-    for (const struct incident *i = incident_first(g); i != NULL; i = incident_next(i)) {
-        struct str user = paged_as(i, c);
-        struct last_texts other;
-
-        if (i == meant || user.n == 0 || (i->resolved && i->resolved_wall_ms < resolved_from_ms))
-            continue;
-        other = last_texts_of(g, i, c, a);
-        if (other.notice_ms >= page_ms || other.notice_ms > recent_ms ||
-            (other.page_ms > recent_ms && !was_acked_by(i, user)))
-            return true;
-    }
-    return own.notice_ms > page_ms;
-}
-
-struct candidates {
-    struct incident *last;
-    size_t n;
-    struct buf list; /* IDs and titles of the first CHOICE_MAX incidents, one per line. */
-};
-
-/* The incidents that paged a phone number, grouped by whether a reply can refer to them. A reply
- * with an ID refers to the incidents with that ID prefix. A reply without an ID can only refer to
- * incidents whose text message reached the phone. */
-struct choice {
-    /* Incidents that need an acknowledgement, split into those the reply can refer to and the
-     * rest. */
-    struct candidates meant, others;
-    /* The newest incident that the reply can refer to but that needs no acknowledgement, or
-     * NULL. */
-    struct incident *handled;
-    /* The newest incident that the reply cannot refer to and that needs no acknowledgement, or
-     * NULL. */
-    struct incident *other_handled;
-};
-
-static void add_candidate(struct candidates *c, struct incident *i)
-{
-    c->last = i;
-    if (++c->n <= CHOICE_MAX)
-        buf_add_fmt(&c->list, "\n%.*s %s", ID_DIGITS_SHOWN, i->id, i->title);
-}
-
-static void find_candidates(struct global *g, const struct recipients *c, struct str id,
-                            struct choice *ret, struct arena *a)
-{
-    for (struct incident *i = incident_last(g); i != NULL; i = incident_prev(i)) {
-        struct str user = paged_as(i, c);
-        bool open = !i->resolved && (!incident_acked(i) || responders_await_user(i, user)), meant;
-
-        if ((!open && ret->handled != NULL) || !str_starts(incident_id(i), id) || user.n == 0)
-            continue;
-        meant = id.n > 0 || was_texted(g, i, c, a);
-        if (open)
-            add_candidate(meant ? &ret->meant : &ret->others, i);
-        else if (meant)
-            ret->handled = i;
-        else if (ret->other_handled == NULL)
-            ret->other_handled = i;
-    }
-}
 
 static void offer_others(struct global *g, const struct twilio_request *a,
                          const struct choice *choice, struct out *out)
@@ -575,7 +367,7 @@ static void offer_others(struct global *g, const struct twilio_request *a,
     struct str last = STR_EMPTY;
 
     if (choice->handled != NULL)
-        last = arena_fmt(out_arena(out), "%s is already %s. ", choice->handled->title,
+        last = arena_fmt(out_arena(out), "%s is already %s. ", title_of(choice->handled, out),
                          incident_state(choice->handled));
     finish_request(
         g, a, PHONE_NOTHING_TO_ACK,
@@ -635,7 +427,7 @@ static void handle_snooze(struct global *g, const struct twilio_request *a,
 
     for (struct incident *i = incident_last(g); i != NULL; i = incident_prev(i)) {
         if (!i->resolved && str_starts(incident_id(i), s->id) && paged_as(i, c).n > 0)
-            add_candidate(&open, i);
+            add_candidate(&open, i, arena);
     }
     if (open.n == 0)
         finish_request(
@@ -644,7 +436,7 @@ static void handle_snooze(struct global *g, const struct twilio_request *a,
                         : STR("You have no open incidents to snooze."),
             out);
     else if (open.n == 1 && (s->id.n > 0 || (was_texted(g, open.last, c, arena) &&
-                                             !is_reply_ambiguous(g, open.last, c, arena))))
+                                             !is_reply_ambiguous(g, open.last, 0, c, arena))))
         snooze_incident(g, a, s, open.last, arena_str(arena, paged_as(open.last, c)), out);
     else
         finish_request(g, a, PHONE_UNCLEAR,
@@ -748,14 +540,93 @@ static void reply_hint(struct global *g, const struct twilio_request *a, struct 
     finish_request(g, a, result, text, out);
 }
 
+static void handle_code(struct global *g, const struct twilio_request *a,
+                        const struct recipients *c, unsigned code, struct out *out)
+{
+    struct str user;
+    uint64_t id;
+    size_t found = find_digest_by_code(g, c, code, &id, &user, out_arena(out));
+
+    if (found == 1)
+        acknowledge_digest(g, a, id, user, out);
+    else
+        finish_request(
+            g, a, PHONE_UNCLEAR,
+            arena_fmt(out_arena(out),
+                      "Nothing was acknowledged because %s of your messages has the code "
+                      "%u. Use the link in the message instead.",
+                      found == 0 ? "none" : "more than one", code),
+            out);
+}
+
+/* Handles a reply without a code or an ID while a digest is outstanding. */
+static void handle_reply_to_digests(struct global *g, const struct twilio_request *a,
+                                    const struct recipients *c, const struct choice *choice,
+                                    struct out *out)
+{
+    struct arena *arena = out_arena(out);
+    uint64_t id = choice_only_digest(choice);
+
+    if (id != 0 && !is_reply_ambiguous(g, choice->meant.last, id, c, arena))
+        acknowledge_digest(g, a, id, arena_str(arena, paged_as(choice->meant.last, c)), out);
+    else
+        finish_request(g, a, PHONE_UNCLEAR,
+                       arena_fmt(arena,
+                                 "Nothing was acknowledged because your reply could refer to "
+                                 "several messages. Reply with one of these codes:" STR_FMT STR_FMT,
+                                 STR_ARG(buf_str(&choice->messages)),
+                                 STR_ARG(buf_str(&choice->alone.list))),
+                       out);
+}
+
+/* Handles an acknowledgement that has the ID prefix `id`, or no ID. */
+static void handle_ack(struct global *g, const struct twilio_request *a, const struct recipients *c,
+                       struct str id, struct out *out)
+{
+    struct arena *arena = out_arena(out);
+    struct choice choice;
+
+    find_candidates(g, c, id, &choice, arena);
+    if (choice.meant.n > 1 && choice.digests_n > 0)
+        handle_reply_to_digests(g, a, c, &choice, out);
+    else if (choice.meant.n > 1)
+        finish_request(g, a, PHONE_UNCLEAR,
+                       arena_fmt(arena,
+                                 "You have %zu unacknowledged incidents. To acknowledge one, reply "
+                                 "with its ID:" STR_FMT,
+                                 choice.meant.n, STR_ARG(buf_str(&choice.meant.list))),
+                       out);
+    else if (choice.meant.n == 1 && id.n == 0 &&
+             is_reply_ambiguous(g, choice.meant.last, 0, c, arena))
+        finish_request(
+            g, a, PHONE_UNCLEAR,
+            arena_fmt(arena,
+                      "Nothing was acknowledged because your reply could refer to another message. "
+                      "To acknowledge this incident, reply with its ID:" STR_FMT,
+                      STR_ARG(buf_str(&choice.meant.list))),
+            out);
+    else if (choice.meant.n == 1)
+        acknowledge(g, a, choice.meant.last, arena_str(arena, paged_as(choice.meant.last, c)), out);
+    else if (choice.others.n > 0)
+        offer_others(g, a, &choice, out);
+    else if (choice.handled != NULL)
+        acknowledge(g, a, choice.handled, STR_EMPTY, out);
+    else if (choice.other_handled != NULL)
+        acknowledge(g, a, choice.other_handled, STR_EMPTY, out);
+    else
+        finish_request(g, a, PHONE_NOTHING_TO_ACK, STR("You have no incidents to acknowledge."),
+                       out);
+    choice_clear(&choice);
+}
+
 static void handle_text_message(struct global *g, const struct twilio_request *a, struct out *out)
 {
     struct arena *arena = out_arena(out);
     struct str number = phone_number(http_param_get(&a->form, "From"), arena);
     struct recipients c = find_recipients(g, number, arena);
-    struct choice choice = {.meant.list = BUF_EMPTY, .others.list = BUF_EMPTY};
     struct sms_snooze snooze;
     struct str id;
+    unsigned code;
 
     if (opts_out(a)) {
         handle_opt_out(g, a, &c, out);
@@ -794,37 +665,10 @@ static void handle_text_message(struct global *g, const struct twilio_request *a
     }
     if (reject_if_replayed(g, a, out))
         return;
-    find_candidates(g, &c, id, &choice, arena);
-    if (choice.meant.n > 1)
-        finish_request(g, a, PHONE_UNCLEAR,
-                       arena_fmt(arena,
-                                 "You have %zu unacknowledged incidents. To acknowledge one, reply "
-                                 "with its ID:" STR_FMT,
-                                 choice.meant.n, STR_ARG(buf_str(&choice.meant.list))),
-                       out);
-    else if (choice.meant.n == 1 && id.n == 0 &&
-             is_reply_ambiguous(g, choice.meant.last, &c, arena))
-        finish_request(
-            g, a, PHONE_UNCLEAR,
-            arena_fmt(arena,
-                      "Nothing was acknowledged because your reply could refer to another message. "
-                      "To acknowledge this incident, reply with its ID:" STR_FMT,
-                      STR_ARG(buf_str(&choice.meant.list))),
-            out);
-    else if (choice.meant.n == 1)
-        acknowledge(g, a, choice.meant.last, arena_str(arena, paged_as(choice.meant.last, &c)),
-                    out);
-    else if (choice.others.n > 0)
-        offer_others(g, a, &choice, out);
-    else if (choice.handled != NULL)
-        acknowledge(g, a, choice.handled, STR_EMPTY, out);
-    else if (choice.other_handled != NULL)
-        acknowledge(g, a, choice.other_handled, STR_EMPTY, out);
+    if (sms_reply_is_code(id, &code))
+        handle_code(g, a, &c, code, out);
     else
-        finish_request(g, a, PHONE_NOTHING_TO_ACK, STR("You have no incidents to acknowledge."),
-                       out);
-    buf_clear(&choice.meant.list);
-    buf_clear(&choice.others.list);
+        handle_ack(g, a, &c, id, out);
 }
 
 /* ---- Request handling ---- */

@@ -16,6 +16,8 @@
 #define QUERY_BYTES_MAX 6000
 #define RETRY_MS_MIN (30 * MS_PER_S)
 #define EXPIRE_MS_MAX (3 * MS_PER_H)
+/* No follow-up cancels a digest, so it repeats only for long enough to wake the user. */
+#define DIGEST_EXPIRE_MS_MAX (3 * MS_PER_MIN)
 
 struct pushover_config {
     bool send_resolved;
@@ -100,7 +102,7 @@ static int render_texts(struct message *m, const struct pushover_config *c, stru
     ret->message = render_message(m, c);
     ret->url = service_text(m, "url", c->url);
     ret->url_title =
-        service_text(m, "url_title", page_text(m, c->url_title, "", "Open the incident"));
+        service_text(m, "url_title", page_text(m, c->url_title, "", TEMPLATE_CALL("__tocsin_open")));
     ret->priority =
         service_value(m->call, "priority", str_trim(message_text_all_alerts(m, c->priority)));
     /* Lower a "reopened" follow-up from priority 2, which repeats until the user responds, because
@@ -108,6 +110,10 @@ static int render_texts(struct message *m, const struct pushover_config *c, stru
     if (m->call->notice->page != NULL && m->call->notice->page->event == NOTICE_REOPENED &&
         str_eq_c(ret->priority, "2"))
         ret->priority = STR("1");
+    /* Priorities 1 and 2 ignore the user's quiet hours. */
+    if (m->call->notice->page != NULL && m->call->notice->page->low_urgency &&
+        (str_eq_c(ret->priority, "1") || str_eq_c(ret->priority, "2")))
+        ret->priority = STR("0");
     ret->device = m->call->notice->page != NULL ? message_address(m, "device", c->device)
                                                 : message_text_all_alerts(m, c->device);
     ret->sound = message_text_all_alerts(m, c->sound);
@@ -133,6 +139,11 @@ static bool is_page(const struct notice *n)
     return n->page != NULL && n->page->event == NOTICE_PAGE;
 }
 
+static bool is_digest(const struct notice *n)
+{
+    return n->page != NULL && n->page->digest != NULL;
+}
+
 /* Appends the request parameters, sorted by name. Empty strings are sent too. */
 static void add_query(struct buf *b, const struct integration_call *call, const struct texts *t)
 {
@@ -140,7 +151,7 @@ static void add_query(struct buf *b, const struct integration_call *call, const 
     struct arena *a = call->arena;
 
     query_add(b, "device", t->device);
-    add_seconds(b, a, "expire", min_i64(c->expire_ms, EXPIRE_MS_MAX));
+    add_seconds(b, a, "expire", min_i64(c->expire_ms, is_digest(call->notice) ? DIGEST_EXPIRE_MS_MAX : EXPIRE_MS_MAX));
     if (c->html)
         query_add(b, "html", STR("1"));
     query_add(b, "message", t->message);
@@ -212,7 +223,7 @@ static int pushover_build(struct integration_call *call, struct engine_send *ret
         ret->content_type = "application/x-www-form-urlencoded";
         ret->body = arena_str(call->arena, buf_str(&query));
     }
-    if (call->notice->page != NULL && !is_page(call->notice))
+    if (call->notice->page != NULL && !is_page(call->notice) && !is_digest(call->notice))
         cancel_page_first(call, t.token, ret);
     if (query.overflow)
         r = err_set(err, -E2BIG, "the message is too large (maximum %zu bytes)", MESSAGE_BYTES_MAX);

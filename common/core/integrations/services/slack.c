@@ -51,7 +51,7 @@ static struct config_list page_actions(const struct message *m, const struct sla
         return c->actions;
     open = ARENA_NEW(m->call->arena, struct slack_action);
     *open = (struct slack_action){
-        .type = STR("button"), .text = STR("Open the incident"), .url = STR("{{ .Incident.URL }}")};
+        .type = STR("button"), .text = STR(TEMPLATE_CALL("__tocsin_open")), .url = STR("{{ .Incident.URL }}")};
     return (struct config_list){.v = open, .n = 1};
 }
 

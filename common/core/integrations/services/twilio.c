@@ -60,6 +60,11 @@ static const struct config_field fields[] = {
     KEY(send_acknowledged, BOOL,
         "Whether to send a text message when a page is acknowledged. Has no effect on calls.",
         .fallback = "true"),
+    KEY_AT(send_interval, send_interval_ms, DURATION,
+           "Average time between two calls from the account, or between two text messages from "
+           "the same number. Lower it if your Twilio account allows more than one per second. If "
+           "`0`, requests are not paced.",
+           .fallback = "1s", .max = MS_PER_MIN, .omit_default = true),
 };
 
 /* Validates the settings. For calls, it also turns off resolved and acknowledged notifications,

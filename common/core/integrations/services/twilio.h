@@ -20,6 +20,7 @@ struct twilio_config {
     enum twilio_way way;
     struct str to, from, text, speech, language, voice;
     struct str answer_url, auth_token, auth_token_file;
+    int64_t send_interval_ms;
 };
 
 struct twilio_callback {

@@ -149,6 +149,8 @@ void defaults_add_source(struct buf *b)
         add(b, &rows[i]);
     for (const struct defaults_row *r = defaults_page; r->name != NULL; r++)
         add(b, r);
+    for (const struct defaults_row *r = defaults_digest; r->name != NULL; r++)
+        add(b, r);
     for (const struct defaults_row *r = defaults_phone; r->name != NULL; r++)
         add(b, r);
     defaults_add_styles(b);

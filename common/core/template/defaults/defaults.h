@@ -14,6 +14,24 @@
  * Alertmanager's text `other`. */
 #define PAGE_OR(page, other) IF_PAGE CALL(page) "{{ else }}" other "{{ end }}"
 
+#define IF_DIGEST "{{ if .Digest }}"
+
+/* clang-format off */
+/* Truncates the value `of` to `n` characters and adds "..", so that a long name does not push the
+ * rest of the title off the screen. */
+#define TRUNCATED(of, n) \
+    "{{ $short := printf \"%.*s\" " n " " of " }}{{ $short }}{{ if ne $short " of " }}..{{ end }}"
+
+/* Appends what distinguishes the incident `of` from others with its title, such as " (db)". */
+#define DETAIL(of) "{{ with " of ".Detail }} (" TRUNCATED(".", "24") "){{ end }}"
+/* Appends the first sites of the incident `of`, such as " at ams1, fra1 and 2 more". */
+#define AT_SITES(of) \
+    "{{ range $i, $site := " of ".Sites }}{{ if lt $i 2 }}" \
+        "{{ if eq $i 0 }} at {{ else }}, {{ end }}" TRUNCATED("$site", "18") \
+    "{{ end }}{{ end }}" \
+    "{{ if gt (len " of ".Sites) 2 }} and {{ len (slice " of ".Sites 2) }} more{{ end }}"
+/* clang-format on */
+
 struct defaults_row {
     const char *name, *body;    /* `body` is NULL if `add` generates the body. */
     void (*add)(struct buf *b); /* Appends a generated body. NULL if `body` is set. */
@@ -21,6 +39,7 @@ struct defaults_row {
 
 /* Each table is terminated by an entry without a name. */
 extern const struct defaults_row defaults_page[];  /* Templates for pages and follow-ups. */
+extern const struct defaults_row defaults_digest[]; /* Templates for digests. */
 extern const struct defaults_row defaults_phone[]; /* Templates for SMS and voice calls. */
 /* Appends the alert summary template in each service's markup. */
 void defaults_add_styles(struct buf *b);

@@ -11,11 +11,6 @@
 /* Formatting is disabled so that line breaks can follow the structure of the templates. */
 /* clang-format off */
 
-/* Truncates the value `of` to `n` characters and adds "..", so that a long name does not push the
- * rest of the title off the screen. */
-#define TRUNCATED(of, n) \
-    "{{ $short := printf \"%.*s\" " n " " of " }}{{ $short }}{{ if ne $short " of " }}..{{ end }}"
-
 /* Explains why the user is paged, unless this is the first step. Sets $again to a short phrase for
  * the title, and $sentence to a full sentence for the body. */
 #define PAGE_REASON \
@@ -34,6 +29,8 @@
             "{{ $sentence = printf \"%s It is still acknowledged by %s.\" $sentence . }}{{ end }}" \
     "{{ else if eq $why \"ack_ended\" }}{{ $again = \"unacknowledged\" }}" \
         "{{ $sentence = \"The acknowledgement timed out or was removed.\" }}" \
+    "{{ else if eq $why \"support_hours\" }}{{ $again = \"support hours\" }}" \
+        "{{ $sentence = \"Support hours have begun, and this incident is unacknowledged.\" }}" \
     "{{ else if eq $why \"shift_change\" }}{{ $again = \"shift change\" }}" \
         "{{ $sentence = \"You are now on call, and this incident is unacknowledged.\" }}" \
     "{{ else if eq $why \"owner\" }}{{ $again = \"reassigned\" }}" \
@@ -82,11 +79,7 @@
         "{{ with .Incident.Team }}" TRUNCATED(".", "20") ": {{ end }}" \
     "{{ end }}" \
     "{{ if not (or .Incident.Sites (eq .Status \"reassigned\")) }}{{ $room = 42 }}{{ end }}" \
-    TRUNCATED(".Incident.Title", "$room") \
-    "{{ range $i, $site := .Incident.Sites }}{{ if lt $i 2 }}" \
-        "{{ if eq $i 0 }} at {{ else }}, {{ end }}" TRUNCATED("$site", "18") \
-    "{{ end }}{{ end }}" \
-    "{{ if gt (len .Incident.Sites) 2 }} and {{ len (slice .Incident.Sites 2) }} more{{ end }}"
+    TRUNCATED(".Incident.Title", "$room") DETAIL(".Incident") AT_SITES(".Incident")
 
 #define SITES \
     "{{ range $i, $site := .Incident.Sites }}{{ if lt $i 8 }}" \
@@ -107,9 +100,14 @@
     "{{ else if eq . \"site_silent\" }}site unreachable" \
     "{{ else }}{{ . }}{{ end }}"
 #define INCIDENT_NAME \
-    "Incident {{ printf \"%.8s\" .Incident.ID }}" \
+    "{{ if .Digest }}Digest {{ .Incident.ID }}{{ else }}" \
+    "Incident {{ printf \"%.8s\" .Incident.ID }}{{ end }}" \
     "{{ with .PossibleDuplicate }} (possible duplicate: " DUPLICATE_CAUSE "){{ end }}"
 
+#define DIGEST_FACTS \
+    "{{ if .Digest.Triggered }}Highest severity: {{ .Incident.Severity }}. {{ end }}" \
+    "{{ if gt (len .Incident.Sites) 2 }}Sites: " CALL("__tocsin_sites") ". {{ end }}" \
+    CALL("__tocsin_name") "."
 #define FACTS \
     "Severity: {{ .Incident.Severity }}. Started " CALL("__tocsin_since") ". " \
     "{{ if gt (len .Incident.Sites) 2 }}Sites: " CALL("__tocsin_sites") ". {{ end }}" \
@@ -137,6 +135,9 @@
  * "@e" with the pipeline that escapes user-supplied text, and "@u" with UNREACHABLE unless the
  * style is spoken. */
 static const char summaries[] =
+    "{{ if .Digest }}{{ $begun := false }}"
+        "{{ range __tocsin_lines (__tocsin_include \"tocsin.digest.text\" .) }}@l{{ .@e }}{{ end }}"
+    "{{ else }}"
     PAGE_REASON "@u{{ $begun := false }}"
     "{{ $most := 5 }}{{ if ne .Status \"firing\" }}{{ $most = 2 }}{{ end }}"
     "{{ with .Incident.Comment }}@l{{ with $.Incident.By }}{{ .@e }}: {{ end }}{{ .@e }}{{ end }}"
@@ -157,7 +158,8 @@ static const char summaries[] =
         "{{ end }}{{ end }}"
         "{{ with .AlertsBeyond $most }}@land {{ . }} more alert{{ if gt . 1 }}s{{ end }}{{ end }}"
     "{{ end }}"
-    "{{ with $sentence }}@l{{ . }}{{ end }}";
+    "{{ with $sentence }}@l{{ . }}{{ end }}"
+    "{{ end }}";
 
 /* Pipelines that escape text for Slack (https://docs.slack.dev/messaging/formatting-message-text)
  * and for Markdown (https://spec.commonmark.org/0.31.2/#backslash-escapes). */
@@ -190,6 +192,7 @@ static const struct style {
 
 /* ---- email ---- */
 
+#define OPEN "{{ if $.Digest }}Open the list{{ else }}Open the incident{{ end }}"
 #define FONT "font-family: Helvetica, Arial, sans-serif; "
 #define HIDDEN "display: none; max-height: 0; overflow: hidden;"
 #define ROW(name, value) \
@@ -213,7 +216,7 @@ static const char mail[] =
     "<p style=\"margin: 0 0 16px; font-size: 14px;\">" CALL("__tocsin_facts") "</p>\n"
     "{{ with .Incident.URL }}<p style=\"margin: 0 0 24px;\"><a href=\"{{ . }}\" style=\""
         "display: inline-block; padding: 14px 28px; font-weight: bold; color: #fff; "
-        "background-color: #1a56b0; text-decoration: none;\">Open the incident</a></p>\n{{ end }}"
+        "background-color: #1a56b0; text-decoration: none;\">" OPEN "</a></p>\n{{ end }}"
     "<table style=\"" FONT "font-size: 13px; border-collapse: collapse;\">\n"
     "{{ range .CommonLabels.SortedPairs }}" ROW("{{ .Name }}", "{{ .Value }}") "{{ end }}"
     "{{ range $i, $alert := .Alerts }}{{ if lt $i 10 }}"
@@ -235,17 +238,18 @@ static const char shift_change_mail[] =
 /* ---- template table ---- */
 
 #define LINK(before, open, close) "{{ with .Incident.URL }}" before open "{{ . }}" close "{{ end }}"
-#define OPEN_LINK(before) LINK(before, "[Open the incident](", ")")
+#define OPEN_LINK(before) LINK(before, "[" OPEN "](", ")")
 
 const struct defaults_row defaults_page[] = {
-    {"__tocsin_title", TITLE},
+    {"__tocsin_title", IF_DIGEST CALL("tocsin.digest.title") "{{ else }}" TITLE "{{ end }}"},
     {"__tocsin_since", SINCE},
     {"__tocsin_sites", SITES},
     {"__tocsin_step", STEP},
     {"__tocsin_took", DURATION},
     {"__tocsin_name", INCIDENT_NAME},
-    {"__tocsin_facts", FACTS},
-    {"__tocsin_line", CALL("__subject") FIRST_SUMMARY},
+    {"__tocsin_facts", IF_DIGEST DIGEST_FACTS "{{ else }}" FACTS "{{ end }}"},
+    {"__tocsin_open", OPEN},
+    {"__tocsin_line", CALL("__subject") "{{ if not .Digest }}" FIRST_SUMMARY "{{ end }}"},
     {"__tocsin_slack_title", ESCAPED("__subject", SLACK)},
     {"__tocsin_slack_line", ESCAPED("__tocsin_line", SLACK)},
     {"__tocsin_markdown_title", ESCAPED("__subject", MARKDOWN)},
@@ -255,7 +259,7 @@ const struct defaults_row defaults_page[] = {
     {"__tocsin_message", CALL("__subject") "\n" CALL("__tocsin_text_link")},
     {"__tocsin_telegram",
      "{{ if .AsHTML }}<b>" CALL("__subject") "</b>\n" CALL("__tocsin_text")
-         LINK("\n", "<a href=\"", "\">Open the incident</a>")
+         LINK("\n", "<a href=\"", "\">" OPEN "</a>")
      "{{ else }}" CALL("__tocsin_message") "{{ end }}"},
     {"__tocsin_discord",
      CALL("__tocsin_escaped") "\n" CALL("__tocsin_facts") OPEN_LINK("\n")},

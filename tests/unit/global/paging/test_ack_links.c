@@ -190,8 +190,7 @@ static void a_key_is_valid_for_exact_paths_only(void **state UNUSED)
     };
 
     for (size_t n = 0; n < ARRAY_SIZE(cases); n++)
-        assert_int_equal(ack_link_allows_path(str_from(cases[n].path), STR("/api/v1/incidents/")),
-                         cases[n].allowed);
+        assert_int_equal(ack_link_allows_path(str_from(cases[n].path)), cases[n].allowed);
 }
 
 int main(void)

@@ -3,12 +3,22 @@
 #pragma once
 
 #include "common/base/now.h"
+#include "common/base/str.h"
 
 struct edge;
 struct engine_request;
+struct json_writer;
 struct out;
 struct standby;
+struct standby_incident;
 
 /* Handles a request for /api/v1/incidents or a path below it. Returns false for any other path. */
 bool standby_request(struct edge *e, struct standby *s, const struct engine_request *r,
                      struct now now, struct out *out);
+
+/* Returns "triggered", "acknowledged" or "resolved". */
+const char *standby_incident_state(const struct standby_incident *i);
+struct str standby_incident_team(const struct edge *e, const struct standby_incident *i);
+/* Writes the incident as a JSON object, as it appears in a list. */
+void standby_incident_view(struct edge *e, const struct standby_incident *i, struct now now,
+                           struct json_writer *w);

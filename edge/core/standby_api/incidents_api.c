@@ -1,28 +1,23 @@
-#include "edge/core/standby/incidents_api.h"
+#include "edge/core/standby_api/incidents_api.h"
 
 #include "common/base/json/json_fields.h"
 #include "common/base/text/time_text.h"
 #include "common/base/vec.h"
 #include "common/core/alerts/alert_table.h"
-#include "common/core/api/cors.h"
 #include "common/core/api/http_params.h"
-#include "common/core/engine/deferred_replies.h"
 #include "common/core/escalation/snooze.h"
 #include "common/core/model/labels_json.h"
-#include "edge/core/alerts/store_backlog.h"
 #include "edge/core/alerts/suppression_changes.h"
-#include "edge/core/cluster/cluster.h"
 #include "edge/core/node/node.h"
-#include "edge/core/spool/spool_query.h"
 #include "edge/core/standby/ack_coverage.h"
-#include "edge/core/standby/ack_links.h"
 #include "edge/core/standby/global_incident_snapshot.h"
 #include "edge/core/standby/incident_notes.h"
 #include "edge/core/standby/page_log.h"
 #include "edge/core/standby/pages.h"
 #include "edge/core/standby/record_store_merge.h"
 #include "edge/core/standby/standby_internal.h"
-#include "edge/core/uplink/uplink.h"
+#include "edge/core/standby_api/actions.h"
+#include "edge/core/standby_api/bulk_actions.h"
 
 #define PATH "/api/v1/incidents"
 #define PREFIX_MIN 6
@@ -126,13 +121,15 @@ static bool has_ack(const struct standby_incident *i)
     return i->r.ack.id[0] != '\0' && !i->ack_timed_out;
 }
 
-static const char *state_of(const struct standby_incident *i)
+const char *standby_incident_state(const struct standby_incident *i)
 {
+    if (i->resolved_mono_ms != 0)
+        return "resolved";
     /* An acknowledgement does not cover alerts that fired after it. */
     return has_ack(i) && i->unsuppressed == 0 ? "acknowledged" : "triggered";
 }
 
-static struct str team_of(const struct edge *e, const struct standby_incident *i)
+struct str standby_incident_team(const struct edge *e, const struct standby_incident *i)
 {
     struct str team = STR_EMPTY;
 
@@ -164,21 +161,26 @@ static void write_suppressed(struct edge *e, const struct standby_incident *i, s
                                                             : STR("muted"));
 }
 
-static void write_incident(struct edge *e, const struct standby_incident *i, struct now now,
+void standby_incident_view(struct edge *e, const struct standby_incident *i, struct now now,
                            struct json_writer *w)
 {
     int64_t due_ms = standby_next_mono(e, i), opened_wall_ms = now.wall_ms;
+    struct str detail = STR_EMPTY;
 
     VEC_EACH (&i->firing, uint64_t, fp) {
         const struct alert *a = alerts_find(edge_alerts(e), *fp);
 
-        if (a != NULL)
-            opened_wall_ms = min_i64(opened_wall_ms, a->starts_wall_ms);
+        if (a == NULL)
+            continue;
+        opened_wall_ms = min_i64(opened_wall_ms, a->starts_wall_ms);
+        detail = alert_label(a, STR("service"));
     }
     json_open_object(w);
-    JSON_PUT(w, KV("id", standby_display_id(i)), KV("state", state_of(i)), KV("title", i->title),
-             KV("severity", STR("critical")), KV("team", team_of(e, i)),
-             KV("generation", i->r.generation));
+    JSON_PUT(w, KV("id", standby_display_id(i)), KV("state", standby_incident_state(i)),
+             KV("title", i->title), KV("severity", STR("critical")),
+             KV("team", standby_incident_team(e, i)), KV("generation", i->r.generation));
+    if (detail.n > 0)
+        json_put_str(w, "detail", detail);
     json_key_array(w, "affected_sites");
     json_add_str(w, edge_config(e)->federation->site);
     json_close_array(w);
@@ -210,8 +212,9 @@ static bool passes_filters(const struct edge *e, const struct standby_incident *
     struct str state = http_param_get(q, "state"), team = http_param_get(q, "team"),
                site = http_param_get(q, "site");
 
-    return (state.n == 0 || str_eq_c(state, "open") || str_eq_c(state, state_of(i))) &&
-           (team.n == 0 || str_eq(team, team_of(e, i))) &&
+    return (state.n == 0 || str_eq_c(state, "open") ||
+            str_eq_c(state, standby_incident_state(i))) &&
+           (team.n == 0 || str_eq(team, standby_incident_team(e, i))) &&
            (site.n == 0 || str_eq(site, edge_config(e)->federation->site));
 }
 
@@ -230,7 +233,7 @@ static void list_incidents(struct edge *e, const struct standby *s, const struct
     TAILQ_FOREACH (i, &s->incidents, link) {
         if (!s->on || i->resolved_mono_ms != 0 || !passes_filters(e, i, &q))
             continue;
-        write_incident(e, i, now, &w);
+        standby_incident_view(e, i, now, &w);
         matching++;
     }
     json_close_array(&w);
@@ -341,7 +344,7 @@ static void show_incident(struct edge *e, const struct standby *s, const struct 
     json_begin(&w, &b);
     json_put_i64(&w, "v", 1);
     json_key(&w, "incident");
-    write_incident(e, i, now, &w);
+    standby_incident_view(e, i, now, &w);
     write_members(e, i, now, &w);
     write_timeline(&w, i, out_arena(out));
     json_put_str(&w, "you", r->who.user);
@@ -350,169 +353,18 @@ static void show_incident(struct edge *e, const struct standby *s, const struct 
     reply(r, &w, &b, out);
 }
 
-/* ---- acknowledgements and notes ---- */
-
-static bool read_comment(const struct engine_request *r, size_t min, size_t max, struct str *ret,
-                         struct out *out)
-{
-    struct json_object *o = NULL;
-    struct str comment = STR_EMPTY;
-    bool ok = r->body.n == 0 || (json_parse_object(r->body, &o, NULL) == 0 &&
-                                 json_get_str(o, "comment", &comment, NULL) == 0);
-
-    ok = ok && comment.n >= min && comment.n <= max;
-    if (ok)
-        *ret = arena_str(out_arena(out), comment);
-    else
-        out_reply_error(
-            out, r->id, 400,
-            "the request body must be a JSON object with a \"comment\" of %zu to %zu bytes", min,
-            max);
-    json_object_put(o);
-    return ok;
-}
-
-struct action { /* A parsed request to change an incident. */
-    struct str user, comment;
-    int64_t snooze_ms; /* The duration of a snooze, or 0 for other actions. */
-};
-
-static void apply_note(struct edge *e, struct standby *s, struct standby_incident *i,
-                       const struct action *a, struct now now, struct out *out)
-{
-    if (!standby_has_record(i))
-        (void)snprintf(i->r.by, sizeof(i->r.by), STR_FMT, STR_ARG(edge_options(e)->node));
-    standby_add_note(s, i, a->user, a->comment, now);
-    s->count.notes++;
-    standby_incident_changed(s, i, out);
-}
-
-/* Returns the time until the incident's snooze ends, or 0 if it is not snoozed. */
-static int64_t snooze_left_ms(const struct standby_incident *i, struct now now)
-{
-    return i->r.ack.snoozed && i->r.ack.timeout_ms > 0
-               ? max_i64(0, standby_ack_ends_mono(i) - now.mono_ms)
-               : 0;
-}
-
-static void apply_ack(struct edge *e, struct standby *s, struct standby_incident *i,
-                      const struct action *a, struct now now, struct out *out)
-{
-    /* The record holds only one acknowledgement, so a plain one inherits the end of the snooze. */
-    int64_t snooze_ms = a->snooze_ms > 0 ? a->snooze_ms : snooze_left_ms(i, now);
-    const struct spool *spool = uplink_spool(edge_uplink(e));
-    struct standby_record *r = &i->r;
-
-    (void)snprintf(r->ack.id, sizeof(r->ack.id), "%016lx%016lx", rand_u64(&s->rand),
-                   rand_u64(&s->rand));
-    (void)snprintf(r->ack.by, sizeof(r->ack.by), STR_FMT, STR_ARG(a->user));
-    (void)snprintf(r->ack.comment, sizeof(r->ack.comment), STR_FMT, STR_ARG(a->comment));
-    (void)snprintf(r->ack.stream, sizeof(r->ack.stream), STR_FMT, STR_ARG(spool_stream(spool)));
-    if (r->steps == 0)
-        (void)snprintf(r->by, sizeof(r->by), STR_FMT, STR_ARG(edge_options(e)->node));
-    r->ack.at_wall_ms = now.wall_ms;
-    r->ack.snoozed = snooze_ms > 0;
-    r->ack.timeout_ms =
-        snooze_ms > 0 ? snooze_ms : standby_global_ack_timeout_ms(s->global_state, r->id);
-    if (r->ack.timeout_ms < 0)
-        r->ack.timeout_ms = edge_config(e)->federation->standby.ack_timeout_ms;
-    i->ack_mono_ms = now.mono_ms;
-    i->ack_timed_out = false;
-    standby_ack_cover_all(e, i, now);
-    r->ack.epoch = spool_epoch(spool);
-    r->ack.seq = spool_high(spool);
-    s->count.acks++;
-    s->count.snoozes += a->snooze_ms > 0;
-    i->unsuppressed = 0;
-    /* Force a review, because the acknowledgement covers the firing alerts. */
-    s->reviewed_high = 0;
-    s->review_mono_ms = now.mono_ms;
-    standby_drop_pages(e, s, i, out);
-    standby_incident_changed(s, i, out);
-    OUT_LOG(out, LOG_INFO, "standby", "incident acknowledged",
-            KV("incident", standby_display_id(i)), KV("user", a->user));
-}
-
-/* Returns whether the request may change an incident, and responds with 403 if not. The user must
- * be authenticated by the edge. Cross-origin requests are checked so that another website cannot
- * act on behalf of a logged-in user. */
-static bool authorize_action(const struct edge *e, const struct engine_request *r, struct out *out)
-{
-    if (cors_rejects(r->method, r->origin, r->host, edge_options(e)->external_url,
-                     edge_options(e)->cors_allow_writes || r->origin_allowed)) {
-        out_reply_error(out, r->id, 403, "cross_origin");
-        return false;
-    }
-    if (r->who.kind == PRINCIPAL_USER && r->who.user.n > 0)
-        return true;
-    out_reply_error(out, r->id, 403,
-                    "to acknowledge an incident or add a note on this edge, you must log in; "
-                    "users are defined in the file that --web.config.file names");
-    return false;
-}
-
-static const struct verb {
-    const char *name;
-    void (*apply)(struct edge *e, struct standby *s, struct standby_incident *i,
-                  const struct action *a, struct now now, struct out *out);
-    size_t min, max; /* Allowed length of the comment, in bytes. */
-    bool snoozes;
-} verbs[] = {
-    {"/ack", apply_ack, 0, STANDBY_COMMENT_MAX},
-    {"/snooze", apply_ack, 0, STANDBY_COMMENT_MAX, .snoozes = true},
-    {"/note", apply_note, 1, sizeof(((struct standby_note *)0)->text) - 1},
-};
-
-static const struct verb *find_verb(const struct engine_request *r, struct str name)
-{
-    for (size_t n = 0; n < ARRAY_SIZE(verbs); n++) {
-        if (str_eq_c(r->method, "POST") && str_eq_c(name, verbs[n].name))
-            return &verbs[n];
-    }
-    return NULL;
-}
+/* ---- dispatching requests ---- */
 
 static void handle_action(struct edge *e, struct standby *s, struct standby_incident *i,
-                          const struct verb *verb, const struct engine_request *r, struct now now,
-                          struct out *out)
+                          const struct standby_verb *verb, const struct engine_request *r,
+                          struct now now, struct out *out)
 {
-    struct action action = {.user = r->who.user};
-    struct str comment;
-    struct err err;
-    /* False if the edge has peers but no site key, so the peers will not trust the change. */
-    bool effective;
+    struct standby_action action;
 
-    if (!authorize_action(e, r, out) || !read_comment(r, verb->min, verb->max, &comment, out))
+    if (!standby_action_read(e, verb, r, r->body, now, &action, out))
         return;
-    if (verb->snoozes && snooze_parse_request(r->body, now.wall_ms, &action.snooze_ms, &err) < 0) {
-        out_reply_error(out, r->id, 400, "%s", err.text);
-        return;
-    }
-    if (!s->on) {
-        out_reply_error(out, r->id, 409,
-                        "this site is not on standby; use a global node to manage its incidents");
-        return;
-    }
-    if (verb->snoozes && !s->may_snooze) {
-        out_reply_error(out, r->id, 409,
-                        "the global tier has not confirmed that all global nodes and all edges of "
-                        "this site support snoozing; acknowledge the incident instead");
-        return;
-    }
-    if (edge_store_is_failing(e)) {
-        out_reply_error(out, r->id, 503, "not_stored");
-        return;
-    }
-    action.comment = standby_link_comment(s, comment, verb->max, out);
-    verb->apply(e, s, i, &action, now, out);
-    effective = s->key[0] != '\0' || edge_cluster_edge_count(e) <= 1;
-    deferred_reply(edge_deferred_replies(e), out, i->txn,
-                   &(struct engine_reply){.request_id = r->id,
-                                          .status = effective ? 200 : 202,
-                                          .content_type = "application/json",
-                                          .body = effective
-                                                      ? STR("{\"v\":1,\"effective\":true}")
-                                                      : STR("{\"v\":1,\"effective\":false}")});
+    standby_action_apply(e, s, i, &action, now, out);
+    standby_action_reply(e, r, i->txn, standby_action_result(e), out);
 }
 
 bool standby_request(struct edge *e, struct standby *s, const struct engine_request *r,
@@ -520,10 +372,12 @@ bool standby_request(struct edge *e, struct standby *s, const struct engine_requ
 {
     struct str rest = str_sub(r->path, sizeof(PATH) - 1, r->path.n), verb;
     bool get = str_eq_c(r->method, "GET");
-    const struct verb *action;
+    const struct standby_verb *action;
     struct standby_incident *i;
     size_t slash;
 
+    if (standby_bulk_request(e, r, now, out))
+        return true;
     if (!str_starts(r->path, STR(PATH)) || (rest.n > 0 && rest.p[0] != '/'))
         return false;
     if (rest.n == 0 && get) {
@@ -534,11 +388,11 @@ bool standby_request(struct edge *e, struct standby *s, const struct engine_requ
     slash = str_find_char(rest, '/');
     verb = str_sub(rest, slash, rest.n);
     i = find_by_prefix(s, str_sub(rest, 0, slash));
-    action = find_verb(r, verb);
+    action = str_eq_c(r->method, "POST") ? standby_verb_find(str_sub(verb, 1, verb.n)) : NULL;
     if (verb.n == 0 ? !get : action == NULL)
         out_reply_error(
             out, r->id, 405,
-            "an edge can only show, acknowledge, snooze and add notes to incidents by ID; use "
+            "an edge can only show, acknowledge, snooze and add notes to incidents; use "
             "a global node for other actions");
     else if (i == NULL)
         reply_not_found(e, s, r, now, out);

@@ -1,0 +1,139 @@
+#include "common/core/api/bulk_params.h"
+
+#include "common/base/json/json_fields.h"
+#include "common/core/api/misnamed_fields.h"
+
+#include <errno.h>
+
+/* The supported actions, and the incident state that each action applies to. */
+static const struct verb {
+    const char *name;
+    const char *state; /* NULL if the action applies to all open incidents. */
+} verbs[] = {
+    {"ack", "triggered"}, {"unack", "acknowledged"}, {"resolve", NULL},  {"note", NULL},
+    {"escalate", NULL},   {"responders", NULL},      {"reassign", NULL}, {"snooze", NULL},
+};
+
+static const struct restricting_field restricting[] = {
+    {"dry_run", json_type_boolean, "dry preview simulate no_op check_only validate_only"},
+    {"matchers", json_type_array,
+     "matcher match matches filter filters labels selector query alertname severity"},
+    {"team", json_type_string, "teams team_name"},
+    {"site", json_type_string, "sites site_name dc datacenter"},
+    {"only", json_type_array, "ids incidents incident_ids"},
+    {"most", json_type_int, "max maximum limit at_most"},
+};
+
+static const struct verb *find_verb(struct str name)
+{
+    for (size_t n = 0; n < ARRAY_SIZE(verbs); n++) {
+        if (str_eq_c(name, verbs[n].name))
+            return &verbs[n];
+    }
+    return NULL;
+}
+
+static int read_matchers(struct json_object *list, struct arena *a, struct matchers *ret,
+                         struct err *err)
+{
+    JSON_EACH (list, it) {
+        if (!json_object_is_type(it.o, json_type_string))
+            return err_set(err, -EINVAL,
+                           "each matcher must be a string, such as alertname=\"DiskFull\"");
+        if (matchers_parse_filter(json_str(it.o), MATCHER_FALLBACK, a, ret, err) < 0)
+            return err->code;
+    }
+    return 0;
+}
+
+/* Fails if the body has an unknown field that is not null. This check is used for bulk resolves,
+ * because they cannot be undone and an unknown field may have been meant to narrow the
+ * selection. */
+static int reject_unknown_fields(struct json_object *o, struct err *err)
+{
+    static const char *const known[] = {"v",    "act",  "team", "site",   "matchers",
+                                        "with", "only", "most", "dry_run"};
+
+    json_object_object_foreach(o, key, value)
+    {
+        bool is_known = value == NULL;
+
+        for (size_t n = 0; n < ARRAY_SIZE(known); n++)
+            is_known |= strcmp(key, known[n]) == 0;
+        if (!is_known)
+            return err_set(err, -EINVAL,
+                           "unknown field \"%.40s\"; select incidents with \"matchers\", \"team\", "
+                           "\"site\" or \"only\"",
+                           key);
+    }
+    return 0;
+}
+
+static int parse_params(struct json_object *o, struct bulk_params *ret, struct arena *a,
+                        struct err *err)
+{
+    struct json_object *matchers = NULL, *with = NULL;
+    int rc = JSON_GET(o, err, INTO("act", &ret->act), INTO("team", &ret->team),
+                      INTO("site", &ret->site), INTO_ARRAY("matchers", &matchers),
+                      INTO_OBJECT("with", &with), INTO_ARRAY("only", &ret->only),
+                      INTO("most", &ret->most), INTO("dry_run", &ret->dry_run));
+
+    if (rc == 0)
+        rc = misnamed_check(o, restricting, ARRAY_SIZE(restricting), err);
+    if (rc == 0 && str_eq_c(ret->act, "resolve"))
+        rc = reject_unknown_fields(o, err);
+    if (rc < 0)
+        return rc;
+    if (!ret->dry_run && json_find_nocase(with, "dry_run") != NULL)
+        return err_set(err, -EINVAL,
+                       "\"dry_run\" has no effect inside \"with\"; move it to the top level");
+    if (find_verb(ret->act) == NULL)
+        return err_set(err, -EINVAL,
+                       "\"act\" must be one of ack, snooze, unack, resolve, note, escalate, "
+                       "responders or reassign");
+    if (ret->most == 0 || ret->most > BULK_INCIDENTS_MAX)
+        return err_set(err, -EINVAL, "\"most\" must be a number from 1 to %d", BULK_INCIDENTS_MAX);
+    ret->state = find_verb(ret->act)->state;
+    if (with != NULL)
+        ret->with =
+            arena_str(a, str_from(json_object_to_json_string_ext(with, JSON_C_TO_STRING_PLAIN)));
+    rc = read_matchers(matchers, a, &ret->matchers, err);
+    if (rc == 0 && ret->matchers.n == 0 && ret->team.n == 0 && ret->site.n == 0)
+        return err_set(err, -EINVAL,
+                       "no incidents were selected; specify \"matchers\", \"team\" or \"site\"");
+    return rc;
+}
+
+int bulk_params_parse(struct str query, struct str body, struct bulk_params *ret, struct arena *a,
+                      struct err *err)
+{
+    struct http_params q = http_query_parse(query, a);
+
+    *ret = (struct bulk_params){.act = STR_EMPTY,
+                                .team = STR_EMPTY,
+                                .site = STR_EMPTY,
+                                .with = STR_EMPTY,
+                                .most = BULK_INCIDENTS_DEFAULT};
+    if (misnamed_check_query(&q, restricting, ARRAY_SIZE(restricting), err) < 0 ||
+        json_parse_object(body, &ret->body, err) < 0)
+        return -EINVAL;
+    return parse_params(ret->body, ret, a, err);
+}
+
+void bulk_params_clear(struct bulk_params *p)
+{
+    for (size_t n = 0; n < p->matchers.n; n++)
+        regex_free(p->matchers.v[n].regex);
+    json_object_put(p->body);
+}
+
+bool bulk_params_allow(const struct bulk_params *p, struct str id, const char *state)
+{
+    if (p->state != NULL && strcmp(p->state, state) != 0)
+        return false;
+    JSON_EACH (p->only, it) {
+        if (json_object_is_type(it.o, json_type_string) && str_eq(json_str(it.o), id))
+            return true;
+    }
+    return p->only == NULL;
+}

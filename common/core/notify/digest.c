@@ -1,0 +1,237 @@
+#include "common/core/notify/digest.h"
+
+#include "common/base/hash.h"
+#include "common/base/text/time_text.h"
+#include "common/base/utf8.h"
+#include "common/core/integrations/notice_alert_selection.h"
+
+#include <stdlib.h>
+
+#define TITLE_NAMES 3 /* Number of incidents that the title names. */
+#define TITLE_NAME_BYTES_MAX 60
+#define KEY_N 32
+#define SITE_SILENT "site_silent"
+
+unsigned digest_code(uint64_t id)
+{
+    return 10000 + (unsigned)(id % 90000);
+}
+
+struct str digest_id_text(uint64_t id, struct arena *a)
+{
+    return arena_fmt(a, "%016lx", id);
+}
+
+bool digest_id_parse(struct str text, uint64_t *ret)
+{
+    return text.n == DIGEST_ID_N && str_to_hex_u64(text, ret) && *ret != 0;
+}
+
+/* ---- ordering ---- */
+
+static int by_incident(const void *x, const void *y)
+{
+    const struct digest_entry *a = x, *b = y;
+    int order = str_cmp(a->page->incident, b->page->incident);
+
+    return order != 0 ? order : str_cmp(a->page->dedup_key, b->page->dedup_key);
+}
+
+/* Among incidents of the same rank, the oldest comes first, because it may be the cause. */
+static int by_importance(const void *x, const void *y)
+{
+    const struct digest_entry *a = x, *b = y;
+
+    if (a->rank != b->rank)
+        return a->rank > b->rank ? -1 : 1;
+    if (a->page->opened_wall_ms != b->page->opened_wall_ms)
+        return a->page->opened_wall_ms < b->page->opened_wall_ms ? -1 : 1;
+    return by_incident(x, y);
+}
+
+/* Keeps one entry for each incident, sorts them and returns their number. */
+static size_t sort_entries(struct digest_entry *v, size_t n)
+{
+    size_t kept = 0;
+
+    qsort(v, n, sizeof(*v), by_incident);
+    for (size_t i = 0; i < n; i++) {
+        if (kept == 0 || !str_eq(v[kept - 1].page->incident, v[i].page->incident))
+            v[kept++] = v[i];
+    }
+    qsort(v, kept, sizeof(*v), by_importance);
+    return kept;
+}
+
+/* ---- what the entries have in common ---- */
+
+/* The ID depends only on the messages, so it is the same for a retry and at another node. */
+static uint64_t id_of(const struct digest_entry *v, size_t n)
+{
+    uint64_t sum = 0;
+
+    for (size_t i = 0; i < n; i++)
+        sum += xxh64(v[i].page->dedup_key.p, v[i].page->dedup_key.n, 0);
+    return sum != 0 ? sum : 1;
+}
+
+/* An unreachable site takes precedence over other causes, because the recipient must know of it. */
+static struct str duplicate_cause(const struct digest_entry *v, size_t n)
+{
+    struct str cause = STR_EMPTY;
+
+    for (size_t i = 0; i < n; i++) {
+        if (cause.n == 0 || str_eq_c(v[i].page->possible_duplicate, SITE_SILENT))
+            cause = v[i].page->possible_duplicate;
+    }
+    return cause;
+}
+
+static int by_name(const void *a, const void *b)
+{
+    return str_cmp(*(const struct str *)a, *(const struct str *)b);
+}
+
+static void set_sites(struct notice_page *p, const struct digest_entry *v, size_t n,
+                      struct arena *a)
+{
+    struct str *sites;
+    size_t all = 0;
+
+    for (size_t i = 0; i < n; i++)
+        all += v[i].page->affected_sites_n;
+    sites = ARENA_ARRAY(a, struct str, all + 1);
+    all = 0;
+    for (size_t i = 0; i < n; i++) {
+        for (size_t k = 0; k < v[i].page->affected_sites_n; k++)
+            sites[all++] = v[i].page->affected_sites[k];
+    }
+    qsort(sites, all, sizeof(*sites), by_name);
+    p->affected_sites = sites;
+    p->affected_sites_n = 0;
+    for (size_t i = 0; i < all; i++) {
+        if (i == 0 || !str_eq(sites[i], sites[p->affected_sites_n - 1]))
+            sites[p->affected_sites_n++] = sites[i];
+    }
+}
+
+/* A digest of different follow-ups reports the event that needs the most attention. */
+static enum notice_event event_of(const struct notice_digest *d)
+{
+    static const enum notice_event order[] = {NOTICE_PAGE, NOTICE_REOPENED, NOTICE_ACKNOWLEDGED,
+                                              NOTICE_REASSIGNED};
+
+    for (size_t i = 0; i < ARRAY_SIZE(order); i++) {
+        if (d->counts[order[i]] > 0)
+            return order[i];
+    }
+    return NOTICE_RESOLVED;
+}
+
+static struct str title_of(const struct notice_digest *d, struct arena *a)
+{
+    struct buf b = BUF_EMPTY;
+
+    buf_add_fmt(&b, "%zu %s: ", d->count, d->counts[NOTICE_PAGE] > 0 ? "incidents" : "updates");
+    for (size_t i = 0; i < d->listed_n && i < TITLE_NAMES; i++) {
+        struct str name = notice_full_title(a, d->listed[i]->title, d->listed[i]->detail);
+
+        buf_add_fmt(&b, "%s" STR_FMT, i > 0 ? ", " : "",
+                    STR_ARG(str_sub(name, 0, utf8_truncated_length(name, TITLE_NAME_BYTES_MAX))));
+    }
+    if (d->count > TITLE_NAMES)
+        buf_add_fmt(&b, " and %zu more", d->count - TITLE_NAMES);
+    return buf_take(&b, a);
+}
+
+static struct notice_page *summary_page(struct digest_entry *v, size_t n, struct arena *a)
+{
+    struct notice_digest *d = ARENA_NEW(a, struct notice_digest);
+    const struct notice_page **listed =
+        ARENA_ARRAY(a, const struct notice_page *, DIGEST_LISTED_MAX);
+    struct notice_page *p = ARENA_NEW(a, struct notice_page);
+    struct str cause = duplicate_cause(v, n), id;
+    char *key = arena_alloc_raw(a, 2 * SHA256_BYTES + 1);
+
+    *d = (struct notice_digest){.id = id_of(v, n), .listed = listed};
+    d->code = digest_code(d->id);
+    d->count = sort_entries(v, n);
+    id = digest_id_text(d->id, a);
+    sha256_hex(id.p, id.n, key);
+    *p = *v[0].page;
+    for (size_t i = 0; i < d->count; i++) {
+        d->counts[v[i].page->event]++;
+        if (i < DIGEST_LISTED_MAX)
+            listed[d->listed_n++] = v[i].page;
+        if (!str_eq(p->team, v[i].page->team))
+            p->team = STR_EMPTY;
+        p->opened_wall_ms = min_i64(p->opened_wall_ms, v[i].page->opened_wall_ms);
+    }
+    set_sites(p, v, d->count, a);
+    p->digest = d;
+    p->event = event_of(d);
+    p->incident = id;
+    p->title = title_of(d, a);
+    p->reason = STR("digest");
+    p->dedup_key = (struct str){key, KEY_N};
+    p->possible_duplicate = cause;
+    p->detail = p->by = p->comment = p->key = p->address = p->ack_url = STR_EMPTY;
+    p->ended_wall_ms = 0;
+    p->repeats_open = false;
+    return p;
+}
+
+/* ---- the notice ---- */
+
+static struct notice_alert alert_of(const struct digest_entry *e, struct arena *a)
+{
+    struct label name = {STR("alertname"), e->page->title};
+    struct labels labels = labels_copy(a, e->labels.n > 0 ? e->labels : (struct labels){&name, 1});
+    bool resolved = e->page->event == NOTICE_RESOLVED;
+
+    return (struct notice_alert){.labels = labels,
+                                 .annotations = labels_copy(a, e->annotations),
+                                 .starts_wall_ms = e->page->opened_wall_ms,
+                                 .ends_wall_ms = resolved ? e->page->ended_wall_ms : WALL_ABSENT,
+                                 .resolved = resolved,
+                                 .fp = labels_fingerprint(labels)};
+}
+
+static struct labels with_pair(struct labels from, struct label pair, struct arena *a)
+{
+    struct label *v = ARENA_ARRAY(a, struct label, from.n + 1);
+    size_t n = 0;
+
+    v[n++] = pair;
+    LABELS_EACH (&from, it) {
+        if (!str_eq(it->name, pair.name))
+            v[n++] = *it;
+    }
+    return (struct labels){v, labels_sort(v, n)};
+}
+
+const struct notice *digest_notice(struct digest_entry *v, size_t n, const struct notice *recipient,
+                                   struct notice_page **ret_page, struct arena *a)
+{
+    struct notice_page *p = summary_page(v, n, a);
+    size_t listed_n = p->digest->listed_n;
+    struct notice_alert *alerts = ARENA_ARRAY(a, struct notice_alert, listed_n);
+    struct label name = {STR("alertname"), p->title};
+    struct notice *ret = ARENA_NEW(a, struct notice);
+    struct labels none = {.n = 0};
+
+    for (size_t i = 0; i < listed_n; i++)
+        alerts[i] = alert_of(&v[i], a);
+    *ret = *recipient;
+    ret->group_key = arena_fmt(a, "digest/" STR_FMT, STR_ARG(p->incident));
+    ret->group_labels = with_pair(none, name, a);
+    ret->common_labels = with_pair(notice_common_labels(alerts, listed_n, a), name, a);
+    ret->common_annotations = with_pair(none, (struct label){STR("summary"), p->title}, a);
+    ret->alerts = alerts;
+    ret->alerts_n = listed_n;
+    ret->truncated_alerts = p->digest->count - listed_n;
+    ret->resolved = notice_event_closes(p->event);
+    ret->reason = p->reason;
+    ret->page = *ret_page = p;
+    return ret;
+}

@@ -1,0 +1,198 @@
+#include "edge/core/standby_api/actions.h"
+
+#include "common/base/json/json_fields.h"
+#include "common/core/api/cors.h"
+#include "common/core/engine/deferred_replies.h"
+#include "common/core/escalation/snooze.h"
+#include "common/core/model/ack_link_key.h"
+#include "edge/core/alerts/store_backlog.h"
+#include "edge/core/cluster/cluster.h"
+#include "edge/core/node/node.h"
+#include "edge/core/spool/spool_query.h"
+#include "edge/core/standby/ack_coverage.h"
+#include "edge/core/standby/pages.h"
+#include "edge/core/standby/standby_internal.h"
+#include "edge/core/uplink/uplink.h"
+
+static bool read_comment(const struct engine_request *r, struct str body, size_t min, size_t max,
+                         struct str *ret, struct out *out)
+{
+    struct json_object *o = NULL;
+    struct str comment = STR_EMPTY;
+    bool ok = body.n == 0 || (json_parse_object(body, &o, NULL) == 0 &&
+                              json_get_str(o, "comment", &comment, NULL) == 0);
+
+    ok = ok && comment.n >= min && comment.n <= max;
+    if (ok)
+        *ret = arena_str(out_arena(out), comment);
+    else
+        out_reply_error(
+            out, r->id, 400,
+            "the request body must be a JSON object with a \"comment\" of %zu to %zu bytes", min,
+            max);
+    json_object_put(o);
+    return ok;
+}
+
+static void apply_note(struct edge *e, struct standby *s, struct standby_incident *i,
+                       const struct standby_action *a, struct now now, struct out *out)
+{
+    if (!standby_has_record(i))
+        (void)snprintf(i->r.by, sizeof(i->r.by), STR_FMT, STR_ARG(edge_options(e)->node));
+    standby_add_note(s, i, a->user, a->comment, now);
+    s->count.notes++;
+    standby_incident_changed(s, i, out);
+}
+
+/* Returns the time until the incident's snooze ends, or 0 if it is not snoozed. */
+static int64_t snooze_left_ms(const struct standby_incident *i, struct now now)
+{
+    return i->r.ack.snoozed && i->r.ack.timeout_ms > 0
+               ? max_i64(0, standby_ack_ends_mono(i) - now.mono_ms)
+               : 0;
+}
+
+static void apply_ack(struct edge *e, struct standby *s, struct standby_incident *i,
+                      const struct standby_action *a, struct now now, struct out *out)
+{
+    /* The record holds only one acknowledgement, so a plain one inherits the end of the snooze. */
+    int64_t snooze_ms = a->snooze_ms > 0 ? a->snooze_ms : snooze_left_ms(i, now);
+    const struct spool *spool = uplink_spool(edge_uplink(e));
+    struct standby_record *r = &i->r;
+
+    (void)snprintf(r->ack.id, sizeof(r->ack.id), "%016lx%016lx", rand_u64(&s->rand),
+                   rand_u64(&s->rand));
+    (void)snprintf(r->ack.by, sizeof(r->ack.by), STR_FMT, STR_ARG(a->user));
+    (void)snprintf(r->ack.comment, sizeof(r->ack.comment), STR_FMT, STR_ARG(a->comment));
+    (void)snprintf(r->ack.stream, sizeof(r->ack.stream), STR_FMT, STR_ARG(spool_stream(spool)));
+    if (r->steps == 0)
+        (void)snprintf(r->by, sizeof(r->by), STR_FMT, STR_ARG(edge_options(e)->node));
+    r->ack.at_wall_ms = now.wall_ms;
+    r->ack.snoozed = snooze_ms > 0;
+    r->ack.timeout_ms =
+        snooze_ms > 0 ? snooze_ms : standby_global_ack_timeout_ms(s->global_state, r->id);
+    if (r->ack.timeout_ms < 0)
+        r->ack.timeout_ms = edge_config(e)->federation->standby.ack_timeout_ms;
+    i->ack_mono_ms = now.mono_ms;
+    i->ack_timed_out = false;
+    standby_ack_cover_all(e, i, now);
+    r->ack.epoch = spool_epoch(spool);
+    r->ack.seq = spool_high(spool);
+    s->count.acks++;
+    s->count.snoozes += a->snooze_ms > 0;
+    i->unsuppressed = 0;
+    /* Force a review, because the acknowledgement covers the firing alerts. */
+    s->reviewed_high = 0;
+    s->review_mono_ms = now.mono_ms;
+    standby_drop_pages(e, s, i, out);
+    standby_incident_changed(s, i, out);
+    OUT_LOG(out, LOG_INFO, "standby", "incident acknowledged",
+            KV("incident", standby_display_id(i)), KV("user", a->user));
+}
+
+/* Returns whether the request may change an incident, and responds with 403 if not. The user must
+ * be authenticated by the edge. Cross-origin requests are checked so that another website cannot
+ * act on behalf of a logged-in user. */
+static bool authorize_action(const struct edge *e, const struct engine_request *r, struct out *out)
+{
+    if (cors_rejects(r->method, r->origin, r->host, edge_options(e)->external_url,
+                     edge_options(e)->cors_allow_writes || r->origin_allowed)) {
+        out_reply_error(out, r->id, 403, "cross_origin");
+        return false;
+    }
+    if (r->who.kind == PRINCIPAL_USER && r->who.user.n > 0)
+        return true;
+    out_reply_error(out, r->id, 403,
+                    "to acknowledge an incident or add a note on this edge, you must log in; "
+                    "users are defined in the file that --web.config.file names");
+    return false;
+}
+
+static const struct standby_verb {
+    const char *name;
+    void (*apply)(struct edge *e, struct standby *s, struct standby_incident *i,
+                  const struct standby_action *a, struct now now, struct out *out);
+    size_t min, max; /* Allowed length of the comment, in bytes. */
+    bool snoozes;
+} verbs[] = {
+    {"ack", apply_ack, 0, STANDBY_COMMENT_MAX},
+    {"snooze", apply_ack, 0, STANDBY_COMMENT_MAX, .snoozes = true},
+    {"note", apply_note, 1, sizeof(((struct standby_note *)0)->text) - 1},
+};
+
+const struct standby_verb *standby_verb_find(struct str name)
+{
+    for (size_t n = 0; n < ARRAY_SIZE(verbs); n++) {
+        if (str_eq_c(name, verbs[n].name))
+            return &verbs[n];
+    }
+    return NULL;
+}
+
+/* Returns whether the edge can accept the action now, and responds with an error if not. */
+static bool check_state(const struct edge *e, const struct standby_verb *verb,
+                        const struct engine_request *r, struct out *out)
+{
+    const struct standby *s = edge_standby(e);
+
+    if (!s->on)
+        out_reply_error(out, r->id, 409,
+                        "this site is not on standby; use a global node to manage its incidents");
+    else if (verb->snoozes && !s->may_snooze)
+        out_reply_error(out, r->id, 409,
+                        "the global tier has not confirmed that all global nodes and all edges of "
+                        "this site support snoozing; acknowledge the incident instead");
+    else if (edge_store_is_failing(e))
+        out_reply_error(out, r->id, 503, "not_stored");
+    else
+        return true;
+    return false;
+}
+
+bool standby_action_read(const struct edge *e, const struct standby_verb *verb,
+                         const struct engine_request *r, struct str body, struct now now,
+                         struct standby_action *ret, struct out *out)
+{
+    struct str annotated;
+    struct err err;
+
+    *ret = (struct standby_action){.verb = verb, .user = r->who.user};
+    if (!authorize_action(e, r, out) ||
+        !read_comment(r, body, verb->min, verb->max, &ret->comment, out))
+        return false;
+    if (verb->snoozes && snooze_parse_request(body, now.wall_ms, &ret->snooze_ms, &err) < 0) {
+        out_reply_error(out, r->id, 400, "%s", err.text);
+        return false;
+    }
+    annotated = ack_link_comment(out_arena(out), ret->comment);
+    if (edge_standby(e)->by_link && annotated.n <= verb->max)
+        ret->comment = annotated;
+    return check_state(e, verb, r, out);
+}
+
+void standby_action_apply(struct edge *e, struct standby *s, struct standby_incident *i,
+                          const struct standby_action *a, struct now now, struct out *out)
+{
+    a->verb->apply(e, s, i, a, now, out);
+}
+
+bool standby_actions_are_effective(const struct edge *e)
+{
+    return edge_standby(e)->key[0] != '\0' || edge_cluster_edge_count(e) <= 1;
+}
+
+struct str standby_action_result(const struct edge *e)
+{
+    return standby_actions_are_effective(e) ? STR("{\"v\":1,\"effective\":true}")
+                                            : STR("{\"v\":1,\"effective\":false}");
+}
+
+void standby_action_reply(const struct edge *e, const struct engine_request *r, uint64_t txn,
+                          struct str body, struct out *out)
+{
+    deferred_reply(edge_deferred_replies(e), out, txn,
+                   &(struct engine_reply){.request_id = r->id,
+                                          .status = standby_actions_are_effective(e) ? 200 : 202,
+                                          .content_type = "application/json",
+                                          .body = body});
+}

@@ -1,0 +1,37 @@
+/* The actions that users can take at an edge on standby: acknowledge, snooze and add a note. A
+ * request is read once, and can then be applied to any number of incidents. */
+#pragma once
+
+#include "common/base/now.h"
+#include "common/base/str.h"
+
+struct edge;
+struct engine_request;
+struct out;
+struct standby;
+struct standby_incident;
+struct standby_verb;
+
+struct standby_action {
+    const struct standby_verb *verb;
+    struct str user, comment;
+    int64_t snooze_ms; /* The duration of a snooze, or 0 for other actions. */
+};
+
+/* Returns the action with this name, such as "ack", or NULL if an edge does not support it. */
+const struct standby_verb *standby_verb_find(struct str name);
+/* Authorizes the request and parses the action's JSON `body`. If the action cannot be accepted,
+ * responds with an error and returns false. */
+bool standby_action_read(const struct edge *e, const struct standby_verb *verb,
+                         const struct engine_request *r, struct str body, struct now now,
+                         struct standby_action *ret, struct out *out);
+void standby_action_apply(struct edge *e, struct standby *s, struct standby_incident *i,
+                          const struct standby_action *a, struct now now, struct out *out);
+
+/* Returns false if the edge has peers but no site key, so the peers will not trust its actions. */
+bool standby_actions_are_effective(const struct edge *e);
+/* Returns the JSON response to an action on one incident. */
+struct str standby_action_result(const struct edge *e);
+/* Responds with status 200 or 202 once the transaction is stored. */
+void standby_action_reply(const struct edge *e, const struct engine_request *r, uint64_t txn,
+                          struct str body, struct out *out);

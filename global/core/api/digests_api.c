@@ -1,0 +1,79 @@
+#include "global/core/api/digests_api.h"
+
+#include "common/core/notify/digest.h"
+#include "global/core/api/incident_response.h"
+#include "global/core/api/incidents_api.h"
+#include "global/core/api/response.h"
+#include "global/core/incident/digest_members.h"
+#include "global/core/incident/incident.h"
+#include "global/core/lifecycle/acknowledge.h"
+#include "global/core/node/node.h"
+#include "global/core/paging/ack_links.h"
+
+#define PREFIX "/api/v1/digests/"
+
+/* Finds the incidents of the digest in the path. Responds with 404 if there are none. */
+static bool find_members(const struct global *g, const struct engine_request *r, uint64_t *ret_id,
+                         struct digest_members *ret, struct out *out)
+{
+    struct str rest = str_sub(r->path, strlen(PREFIX), r->path.n);
+
+    *ret = (struct digest_members){.n = 0};
+    if (digest_id_parse(str_sub(rest, 0, str_find_char(rest, '/')), ret_id))
+        *ret = digest_members_find(g, *ret_id, out_arena(out));
+    if (ret->n == 0)
+        out_reply_error(out, r->id, 404,
+                        "digest not found; if it was just sent, try again in a few seconds");
+    return ret->n > 0;
+}
+
+void digest_show(struct global *g, const struct engine_request *r, struct out *out)
+{
+    struct digest_members members;
+    struct body b;
+    uint64_t id;
+
+    if (!find_members(g, r, &id, &members, out))
+        return;
+    body_begin(&b);
+    JSON_PUT(&b.w, KV_HEX("id", id), KV("code", digest_code(id)),
+             KV_TIME("sent_at", members.sent_wall_ms), KV("missing", (uint64_t)members.missing),
+             KV("you", r->who.user), kv_bool("by_link", link_authenticated_request(g)));
+    json_key_array(&b.w, "incidents");
+    for (size_t n = 0; n < members.n; n++) {
+        json_open_object(&b.w);
+        incident_view_fields(&b.w, g, members.v[n]);
+        json_close_object(&b.w);
+    }
+    json_close_array(&b.w);
+    body_reply(&b, out, r->id, 200);
+}
+
+static void answer(struct global *g UNUSED, uint64_t request_id, const struct ack_counts *counts,
+                   enum write_outcome outcome, struct out *out)
+{
+    bool effective = outcome == WRITE_CONFIRMED && counts->missing == 0;
+    struct body b;
+
+    if (outcome == WRITE_NOT_STORED) {
+        pending_write_reject(request_id, out);
+        return;
+    }
+    body_begin(&b);
+    JSON_PUT(&b.w, KV("effective", effective), KV("acknowledged", counts->acknowledged),
+             KV("already_acknowledged", counts->already_acknowledged),
+             KV("resolved", counts->resolved), KV("missing", counts->missing));
+    body_reply(&b, out, request_id, effective ? 200 : 202);
+}
+
+void digest_post_ack(struct global *g, const struct engine_request *r, struct out *out)
+{
+    struct incident_request request;
+    struct digest_members members;
+    uint64_t id;
+
+    if (find_members(g, r, &id, &members, out) && incident_request_parse(r, &request, out) &&
+        pending_write_may_begin(g, r, out))
+        digest_acknowledge(g, &members, r->who.user, link_comment(g, request.comment, out), r->id,
+                           answer, out);
+}

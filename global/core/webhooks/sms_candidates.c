@@ -1,0 +1,357 @@
+#include "global/core/webhooks/sms_candidates.h"
+
+#include "common/base/vec.h"
+#include "common/core/integrations/phone_number.h"
+#include "common/core/integrations/services/registry.h"
+#include "common/core/notify/digest.h"
+#include "global/core/config/config.h"
+#include "global/core/incident/grouping.h"
+#include "global/core/incident/incident_table.h"
+#include "global/core/incident/timeline_mirror.h"
+#include "global/core/lifecycle/acknowledge.h"
+#include "global/core/node/node.h"
+#include "global/core/paging/contact_validation.h"
+#include "global/core/paging/deliveries.h"
+#include "global/core/paging/followups.h"
+#include "global/core/paging/pages.h"
+#include "global/core/paging/responders.h"
+#include "global/core/paging/targets.h"
+
+/* How long after a text message a reply to it is expected. */
+#define RECENT_TEXT_MS (15 * MS_PER_MIN)
+
+/* ---- recipients and the messages that they have received ---- */
+
+const struct twilio_config *twilio_config_at(const struct receiver *r, size_t i)
+{
+    return r->v[i].integration == &integration_twilio ? r->v[i].config : NULL;
+}
+
+static void add_recipient(struct recipients *c, struct str name, bool person)
+{
+    c->v[c->n].name = name;
+    c->v[c->n++].person = person;
+}
+
+struct recipients find_recipients(const struct global *g, struct str number, struct arena *a)
+{
+    const struct global_config *config = node_config(g);
+    struct recipients ret = {.number = number};
+
+    ret.v = arena_alloc(a, (config->users_n + config->receivers.n + 1) * sizeof(*ret.v));
+    for (size_t i = 0; i < config->users_n; i++) {
+        const struct user *u = &config->users[i].user;
+        bool has = false;
+
+        LABELS_EACH (&u->contacts, it)
+            has = has || str_eq(phone_number(it->value, a), number);
+        if (has)
+            add_recipient(&ret, u->name, true);
+    }
+    for (size_t i = 0; i < config->receivers.n; i++) {
+        const struct receiver *r = &config->receivers.v[i];
+        bool has = false;
+
+        for (size_t k = 0; k < r->n; k++)
+            has = has || (twilio_config_at(r, k) != NULL &&
+                          str_eq(phone_number(twilio_config_at(r, k)->to, a), number));
+        if (has)
+            add_recipient(&ret, r->name, false);
+    }
+    return ret;
+}
+
+/* Checks whether a page's target ("RECEIVER" or "USER/RECEIVER") refers to a user or receiver at
+ * this phone number. If so, returns the first part of the target, which is the name to acknowledge
+ * under. Otherwise returns "". */
+static struct str recipient_name(struct str target, const struct recipients *c)
+{
+    size_t slash = str_find_char(target, '/');
+    struct str user = str_sub(target, 0, slash), receiver = str_sub(target, slash + 1, target.n);
+
+    for (size_t k = 0; k < c->n; k++) {
+        struct str name = c->v[k].name;
+
+        if (slash == target.n ? !c->v[k].person && str_eq(target, name)
+                              : str_eq(c->v[k].person ? user : receiver, name))
+            return user;
+    }
+    return STR_EMPTY;
+}
+
+struct str paged_as(const struct incident *i, const struct recipients *c)
+{
+    struct str name = STR_EMPTY;
+    const struct page *page;
+
+    VEC_EACH (&i->paged, struct sent_page *, p) {
+        if (name.n == 0)
+            name = recipient_name(str_from((*p)->target), c);
+    }
+    TAILQ_FOREACH (page, &i->pages, link) {
+        /* Include pending pages, because Twilio may have sent a page before its API response
+         * arrives. */
+        if (name.n == 0 && attempt_may_have_arrived(&page->outgoing.attempt))
+            name = recipient_name(str_from(page->target), c);
+    }
+    return name;
+}
+
+/* Returns whether the target's integration at index `entry` sends text messages to this phone
+ * number. If the integration computes its number with a template, the number is assumed to
+ * match. */
+static bool integration_texts_number(const struct global *g, const char *target, size_t entry,
+                                     const struct recipients *c, struct arena *a)
+{
+    const struct person *person;
+    const struct receiver *r = target_receiver(node_config(g), str_from(target), &person);
+    struct str to;
+
+    if (r == NULL || entry >= r->n || !integration_sends_sms(&r->v[entry]) ||
+        recipient_name(str_from(target), c).n == 0)
+        return false;
+    to = integration_phone_number(&r->v[entry], person, a);
+    return to.n == 0 || str_eq(to, c->number);
+}
+
+static bool integration_reached_number(const struct global *g, const struct incident *i,
+                                       const char *target, size_t entry, const struct recipients *c,
+                                       struct arena *a)
+{
+    return integration_texts_number(g, target, entry, c, a) &&
+           !deliveries_integration_failed(i, target, entry);
+}
+
+/* Returns whether the recipient of page `p` is relieved of the incident, because it has since been
+ * reassigned to another owner or the recipient has gone off call. */
+static bool is_relieved(const struct global *g, const struct incident *i, const struct sent_page *p,
+                        struct str user)
+{
+    if (i->resolved || responders_await_user(i, user))
+        return false;
+    if (i->owner.user[0] != '\0' && (p->owner < i->owner.n || str_eq_c(user, i->owner.user)))
+        return !str_eq_c(user, i->owner.user);
+    return !target_is_in_policy(g, i, str_from(p->target));
+}
+
+bool was_texted(const struct global *g, const struct incident *i, const struct recipients *c,
+                struct arena *a)
+{
+    const struct page *page;
+
+    VEC_EACH (&i->paged, struct sent_page *, p) {
+        const struct receiver *r = target_receiver(node_config(g), str_from((*p)->target), NULL);
+
+        for (size_t n = 0; r != NULL && n < r->n; n++) {
+            if (integration_reached_number(g, i, (*p)->target, n, c, a) &&
+                str_eq_c(arena_fmt(a, "twilio[%zu]", r->v[n].index), (*p)->integration) &&
+                !is_relieved(g, i, *p, recipient_name(str_from((*p)->target), c)))
+                return true;
+        }
+    }
+    TAILQ_FOREACH (page, &i->pages, link) {
+        if (attempt_may_have_arrived(&page->outgoing.attempt) &&
+            integration_reached_number(g, i, page->target, page->integration, c, a))
+            return true;
+    }
+    return false;
+}
+
+/* The wall-clock times of the latest page and the latest notice about an incident that were texted
+ * to a phone. A time is 0 if there was no such message. */
+struct last_texts {
+    int64_t page_ms, notice_ms;
+};
+
+static struct last_texts last_texts_of(const struct global *g, const struct incident *i,
+                                       const struct recipients *c, struct arena *a)
+{
+    struct gathered_entries entries = {0};
+    struct last_texts ret = {0};
+
+    timeline_gather(g, i, a, &entries);
+    VEC_EACH (&entries, const struct gathered_entry, e) {
+        const struct receiver *r = target_receiver(node_config(g), e->event.who, NULL);
+        int64_t *last = str_eq_c(e->event.what, "paged") ? &ret.page_ms : &ret.notice_ms;
+
+        if (r == NULL || (last == &ret.notice_ms && !str_eq_c(e->event.what, "told")))
+            continue;
+        for (size_t n = 0; n < r->n; n++) {
+            if (integration_reached_number(g, i, arena_str(a, e->event.who).p, n, c, a))
+                *last = max_i64(*last, e->event.at_wall_ms);
+        }
+    }
+    VEC_CLEAR(&entries);
+    return ret;
+}
+
+static bool is_delivery_confirmed(const struct global *g, const struct incident *i,
+                                  const struct recipients *c, struct arena *a)
+{
+    VEC_EACH (&i->deliveries, const struct delivery, d) {
+        if (d->confirmed && !d->outdated &&
+            integration_texts_number(g, d->target, d->integration, c, a))
+            return true;
+    }
+    return false;
+}
+
+static bool was_acked_by(const struct incident *i, struct str user)
+{
+    VEC_EACH (&i->acks, const struct ack, k) {
+        if (!k->revoked && str_eq_c(user, k->user))
+            return true;
+    }
+    return false;
+}
+
+bool is_reply_ambiguous(const struct global *g, const struct incident *meant, uint64_t digest,
+                        const struct recipients *c, struct arena *a)
+{
+    struct last_texts own = last_texts_of(g, meant, c, a);
+    int64_t page_ms = own.page_ms != 0 ? own.page_ms : node_now(g).wall_ms;
+    int64_t recent_ms =
+        is_delivery_confirmed(g, meant, c, a) ? TIME_NEVER : node_now(g).wall_ms - RECENT_TEXT_MS;
+    int64_t resolved_from_ms =
+        min_i64(page_ms, recent_ms) - node_config(g)->reopen_window_ms - FOLLOWUP_RETRY_MS;
+
+    for (const struct incident *i = incident_first(g); i != NULL; i = incident_next(i)) {
+        struct str user = paged_as(i, c);
+        struct last_texts other;
+
+        if (i == meant || user.n == 0 ||
+            (!i->resolved && !incident_acked(i) &&
+             digest_records_find(&i->digests, digest) != NULL) ||
+            (i->resolved && i->resolved_wall_ms < resolved_from_ms))
+            continue;
+        other = last_texts_of(g, i, c, a);
+        if (other.notice_ms >= page_ms || other.notice_ms > recent_ms ||
+            (other.page_ms > recent_ms && !was_acked_by(i, user)))
+            return true;
+    }
+    return own.notice_ms > page_ms;
+}
+
+void add_candidate(struct candidates *c, struct incident *i, struct arena *a)
+{
+    c->last = i;
+    if (++c->n <= CHOICE_MAX)
+        buf_add_fmt(&c->list, "\n%.*s " STR_FMT, ID_DIGITS_SHOWN, i->id,
+                    STR_ARG(incident_full_title(i, a)));
+}
+
+/* ---- digests ---- */
+
+static bool is_texted_digest(const struct global *g, const struct digest_record *r,
+                             const struct recipients *c, struct arena *a)
+{
+    return integration_texts_number(g, r->target, r->integration, c, a);
+}
+
+size_t find_digest_by_code(const struct global *g, const struct recipients *c, unsigned code,
+                           uint64_t *ret_id, struct str *ret_user, struct arena *a)
+{
+    *ret_id = 0;
+    for (const struct incident *i = incident_last(g); i != NULL; i = incident_prev(i)) {
+        VEC_EACH (&i->digests, const struct digest_record, r) {
+            if (digest_code(r->id) != code || r->id == *ret_id || !is_texted_digest(g, r, c, a))
+                continue;
+            /* Newer incidents come first, so an old digest does not make the code ambiguous. */
+            if (*ret_id != 0 && i->resolved)
+                continue;
+            if (*ret_id != 0)
+                return 2;
+            *ret_id = r->id;
+            *ret_user = arena_str(a, recipient_name(str_from(r->target), c));
+        }
+    }
+    return *ret_id != 0;
+}
+
+static uint64_t texts_sent(const struct global *g, const struct incident *i,
+                           const struct recipients *c)
+{
+    uint64_t n = 0;
+
+    VEC_EACH (&i->paged, struct sent_page *, p) {
+        const struct receiver_integration *to = sent_page_integration(g, *p);
+
+        if (to != NULL && integration_sends_sms(to) &&
+            recipient_name(str_from((*p)->target), c).n > 0)
+            n += (*p)->page_count;
+    }
+    return n;
+}
+
+static void add_digest(struct choice *choice, const struct digest_record *r)
+{
+    for (size_t n = 0; n < choice->digests_n; n++) {
+        if (choice->digests[n] == r->id)
+            return;
+    }
+    if (choice->digests_n == CHOICE_MAX)
+        return;
+    choice->digests[choice->digests_n++] = r->id;
+    buf_add_fmt(&choice->messages, "\n%u Digest of %lu incidents", digest_code(r->id), r->count);
+}
+
+/* Notes the text messages that have paged for an incident that still needs an acknowledgement. */
+static void add_texted(const struct global *g, struct incident *i, const struct recipients *c,
+                       struct choice *choice, struct arena *a)
+{
+    const struct digest_record *newest = NULL;
+    uint64_t digests_n = 0;
+
+    VEC_EACH (&i->digests, const struct digest_record, r) {
+        if (!is_texted_digest(g, r, c, a))
+            continue;
+        digests_n++;
+        newest = newest == NULL || r->at_wall_ms > newest->at_wall_ms ? r : newest;
+    }
+    choice->repeated |= digests_n > 1 || texts_sent(g, i, c) > 1;
+    if (newest != NULL)
+        add_digest(choice, newest);
+    else
+        add_candidate(&choice->alone, i, a);
+}
+
+uint64_t choice_only_digest(const struct choice *choice)
+{
+    return choice->digests_n == 1 && choice->alone.n == 0 && !choice->repeated ? choice->digests[0]
+                                                                               : 0;
+}
+
+/* ---- candidates ---- */
+
+void choice_clear(struct choice *choice)
+{
+    buf_clear(&choice->meant.list);
+    buf_clear(&choice->others.list);
+    buf_clear(&choice->alone.list);
+    buf_clear(&choice->messages);
+}
+
+void find_candidates(struct global *g, const struct recipients *c, struct str id,
+                     struct choice *ret, struct arena *a)
+{
+    *ret = (struct choice){.meant.list = BUF_EMPTY,
+                           .others.list = BUF_EMPTY,
+                           .alone.list = BUF_EMPTY,
+                           .messages = BUF_EMPTY};
+    for (struct incident *i = incident_last(g); i != NULL; i = incident_prev(i)) {
+        struct str user = paged_as(i, c);
+        bool open = incident_awaits_ack(i, user), meant;
+
+        if ((!open && ret->handled != NULL) || !str_starts(incident_id(i), id) || user.n == 0)
+            continue;
+        meant = id.n > 0 || was_texted(g, i, c, a);
+        if (open && meant && id.n == 0)
+            add_texted(g, i, c, ret, a);
+        if (open)
+            add_candidate(meant ? &ret->meant : &ret->others, i, a);
+        else if (meant)
+            ret->handled = i;
+        else if (ret->other_handled == NULL)
+            ret->other_handled = i;
+    }
+}
