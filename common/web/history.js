@@ -47,6 +47,7 @@ const EVENTS = {
   step: "Escalation step started",
   nobody: "No one to page",
   exhausted: "Escalation ended",
+  deferred: "Deferred until support hours",
   inhibited: "Inhibited",
   uninhibited: "Inhibition ended",
   severity: "Severity increased",
@@ -69,6 +70,7 @@ const PAGE_REASONS = {
   firing_again: "the incident was resolved but is firing again",
   severity: "the severity increased",
   threshold: "the incident spread to more sites",
+  support_hours: "support hours began",
   responder: "asked to respond",
   standby: "sent on standby",
 };

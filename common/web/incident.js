@@ -11,7 +11,8 @@ import { timeDistance, exact, when } from "./times.js";
  *   labels: Record<string, string>, annotations: Record<string, string>}} Member
  * @typedef {{at: string, what: string, who?: string, text?: string}} Entry
  * @typedef {{id: string, title: string, team: string, rule: string}} Related
- * @typedef {{id: string, state: string, title: string, detail?: string, severity: string, team: string, affected_sites: string[],
+ * @typedef {{id: string, state: string, title: string, detail?: string, severity: string, urgency?: string, deferred?: boolean,
+ *   team: string, affected_sites: string[],
  *   opened_at: string, resolved_at?: string, acked_by?: string, new_alerts?: number, next_step_at?: string, next?: string[],
  *   ack_ends_at?: string, after_ack?: string[], snoozed_until?: string, snoozed_by?: string, created_by?: string, description?: string,
  *   suppressed?: string, terminal?: string, members: Member[], members_left_out: number, alerts_left_out?: number, timeline?: Entry[],
@@ -105,6 +106,7 @@ function statusText(i) {
     : i.ack_ends_at ? `The acknowledgement times out in ${timeDistance(i.ack_ends_at)}.` : "No one else will be paged.";
   if (i.state === "acknowledged" && !i.new_alerts) return `Acknowledged by ${i.acked_by}. ${called ? `Waiting for a response from ${called}.` : timeout}`;
   const again = i.new_alerts ? `${count(i.new_alerts, "new alert")} since the acknowledgement. ` : "";
+  if (i.deferred && i.next_step_at) return `${again}Waiting for support hours. Pages ${next} in ${timeDistance(i.next_step_at)} unless acknowledged.`;
   if (!i.next_step_at) return again + (i.terminal ? `Not escalating: ${i.terminal}.` : "");
   return `${again}Escalates to ${next} in ${timeDistance(i.next_step_at)} unless acknowledged.`;
 }
@@ -131,7 +133,7 @@ function paged(i) {
   /** @type {Record<"sent" | "pending" | "failed", [string, ...(Node | string)[]][]>} */
   const lists = { sent: [], pending: [], failed: [] };
   const newestFirst = [...(i.timeline || [])].reverse();
-  const escalates = !i.suppressed && (i.state === "triggered" || (i.state === "acknowledged" && !!i.new_alerts));
+  const escalates = !i.suppressed && !i.deferred && (i.state === "triggered" || (i.state === "acknowledged" && !!i.new_alerts));
   for (const [name, accepted] of Object.entries(i.notified || {})) {
     const last = newestFirst.find(e => e.who === name && ["paged", "page refused", "not delivered"].includes(e.what));
     const owed = i.pages?.find(p => p.target === name && !p.accepted && !p.refused && (escalates || awaitsResponder(i, p.reason)));
@@ -222,7 +224,7 @@ function actionForm(i, act) {
   if (open && !owed && i.acked_by !== i.you) button("ack", "Also acknowledge", "y");
   button("note", "Add note");
   if (open) button("snooze", "Snooze");
-  if (open && !edge && i.next?.length) button("escalate", "Escalate", "e");
+  if (open && !edge && !i.deferred && i.next?.length) button("escalate", "Escalate", "e");
   if (open && !i.by_link && i.state === "acknowledged") button("unack", "Unacknowledge");
   if (open && !i.by_link) button("resolve", "Resolve");
   form.addEventListener("submit", event => {
@@ -239,7 +241,7 @@ function actionForm(i, act) {
  * @returns {Node[]}
  */
 export function show(i, act, last) {
-  const summaryText = summary(i), state = i.state === "resolved" ? i.state : `${i.severity} · ${i.state}`;
+  const summaryText = summary(i), state = i.state === "resolved" ? i.state : `${i.severity}${i.urgency === "low" ? " · low urgency" : ""} · ${i.state}`;
   const parts = [
     element("p", { class: "above", "data-news": `${i.title}: ${state}${i.acked_by ? ` by ${i.acked_by}` : ""}` }, element("span", { class: `state ${i.state}` }, state)),
     element("h1", {}, fullTitle(i)),

@@ -18,6 +18,7 @@ function statusText(i) {
   if (i.state === "resolved") return i.resolved_at ? `Resolved ${timeDistance(i.resolved_at)} ago` : "Resolved";
   if (i.inhibited_by) return `Not paging (inhibited by ${i.inhibited_by.map(source => source.title).join(", ")})`;
   if (i.suppressed) return `Not paging (${i.suppressed})`;
+  if (i.deferred && i.next_step_at) return `Waiting for support hours · Next page in ${timeDistance(i.next_step_at)}`;
   const next = i.next_step_at ? `Next page in ${timeDistance(i.next_step_at)}` : i.terminal ? `Not escalating: ${i.terminal}` : "";
   if (i.snoozed_until && !i.new_alerts) return `Snoozed${i.snoozed_by ? ` by ${i.snoozed_by}` : ""} · Paging resumes in ${timeDistance(i.snoozed_until)}`;
   if (i.acked_by) return `Acknowledged by ${i.acked_by}${i.new_alerts ? ` · ${count(i.new_alerts, "new alert")}${next && ` · ${next}`}` : ""}`;

@@ -281,7 +281,7 @@ static void add_reason(const struct explain_context *s, const struct firing *f,
     size_t n;
     struct json_object *rejected = find(s, f, "page_refused", &n);
     struct json_object *nobody = firing_last(f, "nobody"), *muted = firing_last(f, "muted");
-    struct json_object *unmuted = firing_last(f, "unmuted");
+    struct json_object *unmuted = firing_last(f, "unmuted"), *deferred = firing_last(f, "deferred");
     struct explain_context all = *s;
     struct json_object *other;
 
@@ -295,6 +295,10 @@ static void add_reason(const struct explain_context *s, const struct firing *f,
         add_page(f, other, n, b);
     } else if (find_inhibition(f) != NULL) {
         add_inhibition(find_inhibition(f), b);
+    } else if (deferred != NULL && firing_last(f, "step") == NULL) {
+        buf_add_fmt(
+            b, "The incident was deferred until the team's support hours begin on " STR_FMT ".",
+            STR_ARG(am_text_of(deferred, "cause")));
     } else if (nobody != NULL) {
         buf_add_fmt(b, "The escalation found no recipient because " STR_FMT ".",
                     STR_ARG(am_text_of(nobody, "cause")));

@@ -19,6 +19,7 @@ static const char *const page_causes[][2] = {
     {"new_alerts", "new alerts fired after the acknowledgement"},
     {"reopened", "the incident was reopened"},
     {"firing_again", "the incident was resolved but is firing again"},
+    {"support_hours", "support hours began"},
     {"severity", "the severity increased"},
     {"threshold", "the incident spread to more sites"},
 };
@@ -175,6 +176,7 @@ static const struct event_kind {
     {"new_alerts", "new alerts", "new alerts fired after the acknowledgement"},
     {"owner", "owner changed", "team ", " became the owner of the incident"},
     {"exhausted", "policy ended", "the escalation policy ended without an acknowledgement"},
+    {"deferred", "deferred", "the escalation was deferred", NULL, " until support hours begin on "},
     {"inhibited", "inhibited", "the incident was inhibited", NULL, " by "},
     {"uninhibited", "inhibition ended", "the inhibition ended"},
     {"acknowledged", "acknowledged", "", " acknowledged the incident"},

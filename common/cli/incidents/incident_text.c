@@ -83,6 +83,8 @@ static void print_triggered(struct json_object *incident)
                          STR_ARG(acked_by));
     else
         printf("This incident is not acknowledged.\n");
+    if (json_object_object_get_ex(incident, "deferred", NULL))
+        printf("No one is being paged because the incident is waiting for support hours.\n");
     print_next_step(incident);
     table_print_line(stdout, "To acknowledge it, run: tocsinctl incidents ack " STR_FMT,
                      STR_ARG(am_text_of(incident, "id")));
@@ -139,6 +141,8 @@ static const char *const field_names[][2] = {
     {"suppressed", "Suppressed"},
     {"title", "Title"},
     {"severity", "Severity"},
+    {"urgency", "Urgency"},
+    {"deferred", "Waiting for support hours"},
     {"team", "Team"},
     {"generation", "Occurrence"},
     {"affected_sites", "Affected sites"},

@@ -304,6 +304,15 @@ const struct receiver *receivers_find(const struct receivers *r, struct str name
     return NULL;
 }
 
+bool receiver_only_calls(const struct receiver *r)
+{
+    for (size_t n = 0; n < r->n; n++) {
+        if (!r->v[n].is_call)
+            return false;
+    }
+    return r->n > 0;
+}
+
 bool notice_is_wanted(const struct receiver_integration *to, enum notice_event event)
 {
     if (event == NOTICE_ACKNOWLEDGED ||

@@ -15,7 +15,7 @@ struct receiver_integration {
     bool send_acknowledged; /* Whether to send a follow-up when a page is acknowledged. */
     /* Value of retrigger_after, or 0 if the service does not escalate by itself. */
     int64_t retrigger_ms;
-    bool is_call; /* The integration makes phone calls. */
+    bool is_call;                 /* The integration makes phone calls. */
     struct message_limits limits; /* Set only in tocsin's file formats. */
     /* Index among the receiver's integrations of the same type, such as 0 in "webhook[0]". */
     size_t index;
@@ -46,6 +46,9 @@ struct receivers {
  * NULL. */
 void receivers_load(struct config_loader *l, const struct yaml_node *node, struct receivers *ret);
 const struct receiver *receivers_find(const struct receivers *r, struct str name);
+
+/* Returns whether every integration of the receiver makes phone calls. */
+bool receiver_only_calls(const struct receiver *r);
 
 /* Returns whether the integration combines messages. `to_user` is true if it is used as a contact
  * method of a user. */

@@ -8,6 +8,7 @@
 #include "global/core/config/permissions.h"
 #include "global/core/incident/action_log.h"
 #include "global/core/incident/incident.h"
+#include "global/core/incident/urgency.h"
 #include "global/core/lifecycle/reassign.h"
 #include "global/core/lifecycle/write_confirmation.h"
 #include "global/core/node/node.h"
@@ -100,6 +101,11 @@ void action_post_escalate(struct global *g, const struct engine_request *r, stru
         out_reply_error(out, r->id, 409,
                         "cannot escalate the incident because all of its alerts are silenced, "
                         "inhibited or muted");
+    else if (incident_is_deferred(g, i))
+        out_reply_error(
+            out, r->id, 409,
+            "cannot escalate the incident because it is waiting for support hours; add a "
+            "responder or create a manual incident instead");
     else if (is_exhausted && !incident_has_ack(i))
         out_reply_error(
             out, r->id, 409,

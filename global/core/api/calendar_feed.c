@@ -4,12 +4,12 @@
 #include "common/base/json/json.h"
 #include "common/core/api/http_params.h"
 #include "common/core/template/gotime.h"
-#include "global/core/api/ics.h"
 #include "global/core/config/config.h"
 #include "global/core/config/local_time.h"
 #include "global/core/config/people.h"
 #include "global/core/config/schedule.h"
 #include "global/core/node/node.h"
+#include "global/core/oncall/ics.h"
 #include "global/core/oncall/overrides.h"
 #include "global/core/paging/ack_links.h"
 

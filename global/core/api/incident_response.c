@@ -2,6 +2,7 @@
 
 #include "common/base/json/json.h"
 #include "common/base/vec.h"
+#include "common/core/model/notice.h"
 #include "global/core/api/silences_api.h"
 #include "global/core/api/timeline_merge.h"
 #include "global/core/config/manual_labels.h"
@@ -11,6 +12,7 @@
 #include "global/core/incident/incident.h"
 #include "global/core/incident/manual_request.h"
 #include "global/core/incident/system_alert.h"
+#include "global/core/incident/urgency.h"
 #include "global/core/inhibition/inhibition_json.h"
 #include "global/core/lifecycle/incident_json.h"
 #include "global/core/lifecycle/reassign.h"
@@ -127,6 +129,9 @@ void incident_view_fields(struct json_writer *w, const struct global *g, const s
              KV("team", i->team_name), KV("generation", i->generation),
              KV("dedup_key", i->dedup_key));
     add_detail(w, i);
+    json_put_str(w, "urgency", str_from(notice_urgency_name(incident_is_low_urgency(g, i))));
+    if (due != TIME_NEVER && incident_is_deferred(g, i))
+        json_put_bool(w, "deferred", true);
     add_names(w, "affected_sites", i->sites.v, i->sites.n);
     incident_write_aliases(w, i);
     JSON_PUT(w, KV("stale_members", stale), KV_TIME("opened_at", i->opened_wall_ms));
@@ -149,7 +154,7 @@ void incident_view_fields(struct json_writer *w, const struct global *g, const s
     if (ack_ends != TIME_NEVER)
         json_put_time(w, "ack_ends_at",
                       node_now(g).wall_ms + max_i64(0, ack_ends - node_now(g).mono_ms));
-    else if (i->terminal != NULL || next.paused != NULL)
+    else if (!next.for_support_hours && (i->terminal != NULL || next.paused != NULL))
         json_put_str(w, "terminal", str_from(i->terminal != NULL ? i->terminal : next.paused));
     (void)escalate_pager(g, i, &paging_node);
     json_put_str(w, "paged_by", paging_node);

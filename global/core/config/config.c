@@ -164,6 +164,7 @@ static void load(struct global_loader *l, const struct yaml_node *root)
     teams_check(l, teams != NULL ? teams->line : 0);
     rules_check(l);
     inhibit_rules_check(l);
+    urgency_check(l);
 }
 
 static void add_text(struct buf *b, struct str s)

@@ -17,6 +17,7 @@
 #include "global/core/config/pagerduty_config.h"
 #include "global/core/config/people.h"
 #include "global/core/config/shift_notices_config.h"
+#include "global/core/config/support_hours.h"
 
 #define TEAM_ROOT "root"
 #define TEAMS_MAX 5000
@@ -89,10 +90,12 @@ struct team {
     size_t roles_n;
     struct str_list members; /* Login names. */
     struct inhibit_rules inhibit_rules;
+    const struct support_hours *support_hours; /* NULL if the parent's apply. */
     int line;
 };
 
 enum rule_mode { RULE_MERGE, RULE_PER_SITE };
+enum outside_hours { OUTSIDE_HOURS_PAGE, OUTSIDE_HOURS_LOW, OUTSIDE_HOURS_WAIT };
 
 /* A rule defines how alerts are grouped into incidents. The first matching rule applies. The last
  * rule is always the built-in default, which matches every alert and groups by alertname and
@@ -108,6 +111,8 @@ struct rule {
     bool dedup;               /* If false, each member gets a separate incident. */
     bool ack_covers_all;      /* An ack also covers alerts that join the incident later. */
     bool hold_on_site_silent; /* Escalation waits while the incident's sites are silent. */
+    bool low_urgency;
+    enum outside_hours outside_hours; /* What happens outside the owning team's support hours. */
     /* Numbers of affected sites at which the incident pages again. Ascending, and at least 2. */
     const uint64_t *on_sites;
     size_t on_sites_n;

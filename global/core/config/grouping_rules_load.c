@@ -117,6 +117,16 @@ static const struct config_field fields[] = {
            "escalation continues, up to and including one round of the root team's policy. With "
            "`hold`, escalation pauses until a site reconnects.",
            .fallback = "escalate", .words = {"escalate", "hold"}),
+    KEY_AT(urgency, low_urgency, WORD,
+           "Urgency of the rule's incidents. A low-urgency incident uses each user's low-urgency "
+           "notification rules and never makes a phone call. It is escalated to another team only "
+           "if it has reached no one.",
+           .fallback = "high", .words = {"high", "low"}),
+    KEY_AT(outside_support_hours, outside_hours, WORD,
+           "What happens outside the owning team's `support_hours`. With `page`, nothing changes. "
+           "With `low`, the incident has low urgency. With `wait`, no one is paged until the "
+           "support hours begin.",
+           .fallback = "page", .words = {"page", "low", "wait"}),
     KEY_WHOLE(on_sites, CUSTOM,
               "Thresholds for the number of affected sites, such as `[2, 5]`. The incident pages "
               "again when it reaches each threshold. The numbers must be at least 2 and in "

@@ -19,6 +19,7 @@
 struct user_rule { /* A notification rule, which defines one way to page a user. */
     const struct receiver *receiver;
     int64_t after_ms; /* Delay after the user is first paged. */
+    bool low_urgency; /* The rule applies only to low-urgency incidents. */
     int line;
 };
 

@@ -24,7 +24,7 @@ bool receiver_wakes(const struct receiver *r)
 static bool person_wakes(const struct person *p)
 {
     for (size_t i = 0; i < p->rules_n; i++) {
-        if (receiver_wakes(p->rules[i].receiver))
+        if (!p->rules[i].low_urgency && receiver_wakes(p->rules[i].receiver))
             return true;
     }
     return false;

@@ -16,13 +16,14 @@ struct global_loader {
 };
 
 extern const struct config_section user_section, layer_section, schedule_section, policy_section,
-    team_section, rule_section;
+    team_section, support_hours_section, rule_section;
 
 void people_check(struct global_loader *l);
 void policies_check(struct global_loader *l);
 /* `line` is the line number of the `teams` section. */
 void teams_check(struct global_loader *l, int line);
 void rules_check(struct global_loader *l);
+void urgency_check(struct global_loader *l);
 /* Parses the `inhibit_rules` of the file or of a team into a struct inhibit_rules. */
 void inhibit_rules_parse(struct config_loader *l, const struct yaml_node *n, void *ret);
 void inhibit_rules_check(struct global_loader *l);

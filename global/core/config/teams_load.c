@@ -88,6 +88,10 @@ static const struct config_field fields[] = {
         "Login names of the team's members, who can silence alerts, reassign incidents and "
         "override schedules for this team and its subteams. If the root team has no members, users "
         "who belong to no team have these permissions for all teams."),
+    KEY(support_hours, SECTION_REF,
+        "Hours during which the team provides support. They affect only the incidents of rules "
+        "that set `outside_support_hours`. Defaults to the parent team's support hours.",
+        .section = &support_hours_section),
     KEY(inhibit_rules, CUSTOM,
         "Inhibition rules that can only inhibit incidents of this team and its subteams. The "
         "source alerts can belong to any team.",

@@ -27,6 +27,10 @@ static const struct config_field rule_fields[] = {
            "Delay between paging the user and notifying this receiver. The notification is "
            "canceled if the incident is acknowledged or resolved first.",
            .fallback = "0", .max = USER_AFTER_MS_MAX),
+    KEY_AT(urgency, low_urgency, WORD,
+           "Urgency of the incidents that the rule applies to. If the user has no low-urgency "
+           "rule, their other rules also apply to low-urgency incidents, except for phone calls.",
+           .fallback = "high", .words = {"high", "low"}),
 };
 static const struct config_section notify_section = {"notify", KEYS(rule_fields),
                                                      .line = offsetof(struct user_rule, line)};
@@ -75,14 +79,14 @@ static void check_contacts(struct global_loader *l, const struct person *p)
 
 static void check_user(struct global_loader *l, const struct person *p)
 {
-    int64_t first_ms = USER_AFTER_MS_MAX;
+    int64_t first_ms = INT64_MAX;
 
     if (p->user.name.n == 0 || !global_name_check(l, p->line, "user", p->user.name))
         return;
     check_contacts(l, p);
     for (size_t i = 0; i < p->rules_n; i++)
-        first_ms = min_i64(first_ms, p->rules[i].after_ms);
-    if (p->rules_n > 0 && first_ms > 0)
+        first_ms = p->rules[i].low_urgency ? first_ms : min_i64(first_ms, p->rules[i].after_ms);
+    if (first_ms > 0 && first_ms != INT64_MAX)
         config_warn(&l->base, p->rules[0].line,
                     "user \"" STR_FMT
                     "\": pages are delayed by at least %lld seconds, because every notification "
@@ -269,6 +273,10 @@ int global_config_check_zones(const struct global_config *c, struct config_repor
         check_zone(&check, c->heartbeats.v[i].time_zone, c->heartbeats.v[i].line);
     for (size_t i = 0; i < c->users_n; i++)
         check_zone(&check, c->users[i].user.time_zone, c->users[i].line);
+    for (size_t i = 0; i < c->teams_n; i++) {
+        if (c->teams[i].support_hours != NULL)
+            check_locations(&check, c->teams[i].support_hours->time_intervals);
+    }
     for (size_t i = 0; i < c->schedules_n; i++) {
         const struct schedule *s = &c->schedules[i];
 

@@ -143,8 +143,7 @@ static void notify(struct global *g, const struct schedule *s, const struct pers
                                                    .about_label = "schedule",
                                                    .reason = USER_NOTICE_ON_CALL,
                                                    .title = title,
-                                                   .summary = summary,
-                                                   .no_calls = true},
+                                                   .summary = summary},
                      p, out);
 }
 

@@ -169,7 +169,7 @@ void incident_on_heartbeat(struct global *g, const struct monitor *m, struct out
                                  .resolved = !m->missing};
 
     (void)incident_update_system(
-        g, arena_fmt(a, MONITOR_ALERTNAME "\xff%s", m->name), &alert, STR("heartbeat-missing"),
+        g, arena_fmt(a, MONITOR_ALERTNAME "\xff%s", m->name), &alert, STR(RULE_HEARTBEAT_MISSING),
         arena_fmt(a, MONITOR_ALERTNAME " %s", m->name),
         m->rule == NULL                      ? MONITOR_REMOVED
         : job_failure_is_active(&m->failure) ? "the job reported a failure"
@@ -187,7 +187,7 @@ static void update_job_failure(struct global *g, const struct monitor *m, struct
                                                       message[0] != '\0' ? ": " : ".", message),
                                  .resolved = !failed};
     struct incident *i = incident_update_system(
-        g, key, &alert, STR("job-failed"), arena_fmt(a, JOB_FAILED_ALERTNAME " %s", m->name),
+        g, key, &alert, STR(RULE_JOB_FAILED), arena_fmt(a, JOB_FAILED_ALERTNAME " %s", m->name),
         m->rule != NULL ? "the job reported a success" : MONITOR_REMOVED, out);
 
     /* Later pages show the message of the latest failure. */

@@ -5,6 +5,9 @@
 #include "common/core/model/labels.h"
 
 #define ONCALL_GAP_ALERTNAME "TocsinNobodyOnCall"
+/* The rule names of the incidents of job heartbeats. */
+#define RULE_HEARTBEAT_MISSING "heartbeat-missing"
+#define RULE_JOB_FAILED "job-failed"
 
 struct global_config;
 struct team;

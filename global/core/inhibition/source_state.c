@@ -3,6 +3,7 @@
 #include "common/base/vec.h"
 #include "global/core/config/policy_reach.h"
 #include "global/core/incident/incident.h"
+#include "global/core/incident/urgency.h"
 #include "global/core/node/node.h"
 #include "global/core/paging/deliveries.h"
 #include "global/core/paging/escalate.h"
@@ -71,7 +72,8 @@ static enum source_state state_of(const struct global *g, const struct incident 
 {
     int64_t due_mono_ms;
 
-    if (i->resolved || incident_suppressed(g, i) || is_disputed(g, i))
+    if (i->resolved || incident_suppressed(g, i) || incident_is_low_urgency(g, i) ||
+        is_disputed(g, i))
         return SOURCE_NONE;
     if (incident_acked(i))
         return active_unless_overdue(g, escalate_ack_ends_mono(g, i));

@@ -2,8 +2,6 @@
 
 #include "common/base/vec.h"
 #include "common/core/integrations/notice_alert_selection.h"
-#include "common/core/integrations/services/registry.h"
-#include "common/core/integrations/services/twilio.h"
 #include "common/core/metrics/metrics_writer.h"
 #include "common/core/mute/silence.h"
 #include "global/core/config/config.h"
@@ -64,39 +62,25 @@ static bool keeps_open(const struct receiver *r)
     return false;
 }
 
-static bool may_use(const struct user_notice_content *t, const struct receiver *r, size_t entry)
+/* Ranks a rule by how suitable it is for a notice. Returns 0 if it must not be used. */
+static int rank_of(const struct user_rule *rule)
 {
-    const struct twilio_config *twilio =
-        r->v[entry].integration == &integration_twilio ? r->v[entry].config : NULL;
+    const struct receiver *r = rule->receiver;
 
-    return !t->no_calls || twilio == NULL || twilio->way != TWILIO_CALL;
-}
-
-static bool may_use_any(const struct user_notice_content *t, const struct receiver *r)
-{
-    for (size_t i = 0; i < r->n; i++) {
-        if (may_use(t, r, i))
-            return true;
-    }
-    return false;
+    if (keeps_open(r) || receiver_only_calls(r))
+        return 0;
+    return 1 + 2 * rule->low_urgency + !receiver_wakes(r);
 }
 
 /* Returns the person's least intrusive receiver, or NULL if all their receivers would keep the
- * notice open as a page or make an unwanted call. */
-static const struct receiver *quiet_receiver(const struct user_notice_content *t,
-                                             const struct person *p)
+ * notice open as a page or make a call. */
+static const struct receiver *quiet_receiver(const struct person *p)
 {
-    const struct receiver *other = NULL;
+    const struct user_rule *best = &p->rules[0];
 
-    for (size_t i = 0; i < p->rules_n; i++) {
-        const struct receiver *r = p->rules[i].receiver;
-
-        if (!receiver_wakes(r))
-            return r;
-        if (other == NULL && !keeps_open(r) && may_use_any(t, r))
-            other = r;
-    }
-    return other;
+    for (size_t i = 1; i < p->rules_n; i++)
+        best = rank_of(&p->rules[i]) > rank_of(best) ? &p->rules[i] : best;
+    return rank_of(best) > 0 ? best->receiver : NULL;
 }
 
 /* ---- building notices ---- */
@@ -169,7 +153,7 @@ static void add(struct global *g, const struct user_notice_content *t, const str
 void user_notice_send(struct global *g, const struct user_notice_content *t, const struct person *p,
                       struct out *out)
 {
-    const struct receiver *to = quiet_receiver(t, p);
+    const struct receiver *to = quiet_receiver(p);
 
     if (to == NULL)
         return;
@@ -180,7 +164,7 @@ void user_notice_send(struct global *g, const struct user_notice_content *t, con
         return;
     }
     for (size_t i = 0; i < to->n; i++) {
-        if (may_use(t, to, i))
+        if (!to->v[i].is_call)
             add(g, t, p, to, i);
     }
 }

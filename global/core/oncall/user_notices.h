@@ -1,7 +1,8 @@
-/* Sends users notices that are not pages, such as shift changes and silence reminders. A notice
- * goes to the user's first receiver that cannot wake them, such as email or chat. If there is none,
- * it goes to their first receiver that does not keep pages open. If there is none of those either,
- * it is dropped. The module owns the pending notices, which are not stored.
+/* Sends users notices that are not pages, such as shift changes and silence reminders. A notice has
+ * low urgency, so it goes to one of the user's low-urgency receivers if they have any, and never
+ * makes a phone call. A receiver that cannot wake the user, such as email or chat, is preferred. If
+ * all receivers make calls or keep pages open, the notice is dropped. The module owns the pending
+ * notices, which are not stored.
  *
  * The author of a nonrecurring silence that lasts longer than a day may have forgotten it, so they
  * are reminded one day before it ends and again when it ends. One of the live nodes sends the
@@ -30,7 +31,6 @@ struct user_notice_content {
     const char *reason;        /* USER_NOTICE_SILENCE or USER_NOTICE_ON_CALL. */
     struct str title, summary; /* Sent as the `alertname` label and the `summary` annotation. */
     struct str comment;        /* A user's comment, or "" if there is none. */
-    bool no_calls;             /* Skip the integrations that make phone calls. */
     /* The configuration that defines the recipient, or NULL for the current configuration. */
     struct global_config *config;
 };

@@ -5,6 +5,7 @@
 #include "common/core/escalation/snooze.h"
 #include "common/core/notify/digest.h"
 #include "global/core/config/config.h"
+#include "global/core/config/local_time.h"
 #include "global/core/config/people.h"
 #include "global/core/config/policy_reach.h"
 #include "global/core/incident/ack_coverage.h"
@@ -13,6 +14,7 @@
 #include "global/core/incident/incident.h"
 #include "global/core/incident/incident_table.h"
 #include "global/core/incident/timeline.h"
+#include "global/core/incident/urgency.h"
 #include "global/core/node/events.h"
 #include "global/core/node/node.h"
 #include "global/core/paging/ack_revoke.h"
@@ -169,13 +171,48 @@ static struct next_step restart_step(const struct global *g, const struct incide
     return next;
 }
 
+static bool pages_only_parent(const struct policy_step *step)
+{
+    for (size_t n = 0; n < step->targets_n; n++) {
+        if (step->targets[n].kind != TARGET_PARENT)
+            return false;
+    }
+    return true;
+}
+
+/* Returns the first step from `step` on that has a target. A low-urgency incident that has reached
+ * someone (`stays_in_team`) skips the steps that only page the parent team. */
+static size_t next_used_step(const struct policy *p, size_t step, bool stays_in_team)
+{
+    while (stays_in_team && step < p->steps_n && pages_only_parent(&p->steps[step]))
+        step++;
+    return step;
+}
+
+/* Returns the time from the current step to the next one. */
+static int64_t current_delay_ms(const struct global *g, const struct incident *i,
+                                const struct policy *p, bool is_low_at_root)
+{
+    size_t step = (size_t)i->at.step;
+    int64_t delay_ms = p->steps[step < p->steps_n ? step : p->steps_n - 1].delay_ms;
+
+    /* There is no one left to try, and the incident does not justify a retry every 30 seconds. */
+    if (is_low_at_root && step + 1 >= p->steps_n)
+        return delay_ms;
+    if (i->empty_steps > 0) /* The current step had no one to page, so no response can come. */
+        return round_found_nobody(i, p) ? FAILED_STEP_DELAY_MS : 0;
+    /* All pages of the current step failed, so do not wait for the full delay. */
+    return step_reached_nobody(g, i) ? min_i64(delay_ms, FAILED_STEP_DELAY_MS) : delay_ms;
+}
+
 struct next_step escalate_after(const struct global *g, const struct incident *i)
 {
     const struct policy *p = escalate_policy(g, i, i->at.phase);
     struct next_step next = {.exists = true, .at = i->at};
     size_t step = i->at.step < 0 ? 0 : (size_t)i->at.step;
     unsigned rounds = i->at.round - i->at.first_round; /* Rounds completed in this phase. */
-    bool is_root = i->at.phase > 0 || i->team == node_config(g)->root, nobody_woken;
+    bool is_root = i->at.phase > 0 || i->team == node_config(g)->root;
+    bool nobody_woken, low, stays_in_team;
 
     if (escalate_is_restarting(i))
         return restart_step(g, i);
@@ -183,22 +220,23 @@ struct next_step escalate_after(const struct global *g, const struct incident *i
         next.at.step = 0;
         return next;
     }
-    next.delay_ms = p->steps[step < p->steps_n ? step : p->steps_n - 1].delay_ms;
-    if (i->empty_steps > 0) /* The current step had no one to page, so no response can come. */
-        next.delay_ms = round_found_nobody(i, p) ? FAILED_STEP_DELAY_MS : 0;
-    /* All pages of the current step failed, so do not wait for the full delay. */
-    else if (step_reached_nobody(g, i))
-        next.delay_ms = min_i64(next.delay_ms, FAILED_STEP_DELAY_MS);
-    nobody_woken = woke_nobody(g, i, p);
+    low = incident_is_low_urgency(g, i);
+    stays_in_team = low && targets_any_reached(i);
+    next.delay_ms = current_delay_ms(g, i, p, low && is_root);
+    step = next_used_step(p, step + 1, stays_in_team);
+    nobody_woken = !low && woke_nobody(g, i, p);
     next.at.step = 0;
     if (i->at.to_acker) {
         begin_policy(i, &next.at);
-    } else if (step + 1 < p->steps_n) {
-        next.at.step = (int)step + 1;
+    } else if (step < p->steps_n) {
+        next.at.step = (int)step;
     } else if (rounds < p->repeat &&
                !(nobody_woken && p->steps_n == 1 &&
                  !is_root)) { /* NOLINT(bugprone-branch-clone): one branch per rule */
         next.at.round++;
+    } else if (stays_in_team && !was_escalated_after_ack(i)) {
+        next.exists = false;
+        next.terminal = "the escalation policy has ended and the incident has low urgency";
     } else if (may_stop(g, i, p)) {
         next.exists = false;
         next.terminal = "the escalation policy has ended and on_exhausted is set to stop";
@@ -208,7 +246,7 @@ struct next_step escalate_after(const struct global *g, const struct incident *i
         begin_phase(i, &next.at, 1); /* The owning team did not respond, so page the root team. */
     }
     /* A policy that would stop has not failed while its page is only waiting for a digest. */
-    if (next.at.phase > i->at.phase && p->on_exhausted == EXHAUSTED_STOP &&
+    if (next.at.phase > i->at.phase && (low || p->on_exhausted == EXHAUSTED_STOP) &&
         marks_may_await_digest(g, i))
         next.delay_ms = max_i64(next.delay_ms, DIGEST_INTERVAL_MS + TAKEOVER_MS);
     /* If the current step woke no one, move on to the next recipients early. A repeat of the policy
@@ -266,6 +304,25 @@ static void wait_for_site(const struct incident *i, struct next_step *next)
         next->paused != NULL ? TIME_NEVER : max_i64(next->due_mono_ms, unreachable_silent_mono(i));
 }
 
+/* Postpones the next step until support hours begin if the incident waits for them, and replaces
+ * the step with a restart of the policy if they begin first. */
+static void apply_support_hours(const struct global *g, const struct incident *i, bool acked,
+                                struct next_step *next)
+{
+    int64_t restart_ms = TIME_NEVER;
+
+    next->due_mono_ms = urgency_defer_mono(g, i, next->due_mono_ms);
+    if (!acked && i->at.step >= 0 && !escalate_is_restarting(i))
+        restart_ms = urgency_restart_mono(g, i, !next->exists);
+    if (restart_ms == TIME_NEVER || restart_ms > max_i64(next->due_mono_ms, node_now(g).mono_ms))
+        return;
+    *next = (struct next_step){.exists = true,
+                               .at = {.lap = i->at.lap + 1},
+                               .for_support_hours = true,
+                               .due_mono_ms = restart_ms};
+    begin_phase(i, &next->at, 0);
+}
+
 /* The result is recomputed on every call. A due time that was saved when the last step was claimed
  * would still trigger a page after an acknowledgement, and would ignore a delay changed by a
  * reload. */
@@ -276,11 +333,13 @@ struct next_step escalate_next(const struct global *g, const struct incident *i)
 
     if (!acked && !escalate_is_restarting(i))
         next.delay_ms = delay_after_actions(i, next.delay_ms);
-    if (i->resolved || !next.exists || incident_suppressed(g, i))
-        next.due_mono_ms = TIME_NEVER;
-    else
+    next.due_mono_ms = TIME_NEVER;
+    if (i->resolved || incident_suppressed(g, i))
+        return next;
+    if (next.exists)
         next.due_mono_ms =
             acked ? ack_coverage_lap_due_mono(g, i) : i->step_mono_ms + next.delay_ms;
+    apply_support_hours(g, i, acked, &next);
     if (next.due_mono_ms == TIME_NEVER || (!acked && escalate_is_requested(i)))
         return next;
     if (i->inhibition.wait_until_mono_ms != 0)
@@ -430,6 +489,9 @@ void escalate_schedule(struct global *g, struct incident *i)
     /* Too little of the paging duty term is left. It will soon be renewed or expire. */
     if (due <= node_now(g).mono_ms && !escalate_may_send(g, i))
         due = node_now(g).mono_ms + DUTY_RECHECK_MS;
+    /* Support hours follow the wall clock, which may be corrected during a long wait. */
+    if (due != TIME_NEVER && due > node_now(g).mono_ms + MS_PER_H && incident_is_low_urgency(g, i))
+        due = node_now(g).mono_ms + MS_PER_H;
     incident_due(g, i, due);
 }
 
@@ -542,9 +604,11 @@ static const char *advance_position(struct global *g, struct incident *i, enum p
     i->claim = classify_claim(g, i, who, next->due_mono_ms);
     if (new_lap)
         notified_clear(&i->notified);
-    if (new_lap && !restarted)
+    if (new_lap && !restarted && !next->for_support_hours)
         begin_new_alerts_lap(g, i, out);
-    if (restarted)
+    if (next->for_support_hours)
+        reason = "support_hours";
+    else if (restarted)
         reason = "ack_ended";
     /* The new-alerts reason applies both to the page to the user who had acknowledged and to the
      * step that follows it. */
@@ -724,7 +788,8 @@ static void page_again(struct global *g, struct incident *i, const char *reason,
 
 /* Claims the position before the policy's first step, without paging anyone. Every page needs a
  * position, but an incident can be acknowledged before its first step, for example at an edge on
- * standby. Pages for added responders then use this position. */
+ * standby, or it can be waiting for support hours. Pages for added responders then use this
+ * position. */
 static void claim_before_policy(struct global *g, struct incident *i)
 {
     i->at.step = 0;
@@ -735,6 +800,21 @@ static void claim_before_policy(struct global *g, struct incident *i)
     incident_changed(g, i);
 }
 
+/* Records once for each wait that the incident's next step waits for support hours. */
+static void record_deferral(struct global *g, struct incident *i, struct out *out)
+{
+    int64_t until_ms = urgency_defer_mono(g, i, node_now(g).mono_ms) - node_now(g).mono_ms;
+    struct str until, key;
+
+    if (until_ms == 0 || escalate_next(g, i).due_mono_ms == TIME_NEVER)
+        return;
+    until = zone_format_readable(out_arena(out), node_config(g)->time_zone,
+                                 node_now(g).wall_ms + until_ms, &node_context(g)->zones);
+    key = arena_fmt(out_arena(out), "deferred/%ld", node_now(g).wall_ms + until_ms);
+    if (!timeline_has(i, key))
+        incident_add_entry_once(g, i, out, "deferred", STR_EMPTY, until, key);
+}
+
 /* If the incident has grown since the last page, the recipients are paged again immediately instead
  * of at the next step. Only the paging node does this, or every node would send the page. */
 void escalate_review(struct global *g, struct incident *i, struct out *out)
@@ -742,7 +822,8 @@ void escalate_review(struct global *g, struct incident *i, struct out *out)
     unsigned severity;
     struct str winner;
 
-    if (i->at.step < 0 && incident_acked(i) && responders_wait(i) &&
+    record_deferral(g, i, out);
+    if (i->at.step < 0 && responders_wait(i) && (incident_acked(i) || incident_is_deferred(g, i)) &&
         escalate_pager(g, i, &winner) == PAGER_SELF)
         claim_before_policy(g, i);
     /* No extra page is needed before the first step, which will show the current state anyway. */

@@ -34,7 +34,8 @@ struct next_step {
     /* Why the step waits for a site to reconnect, or NULL. Set only by escalate_next. */
     const char *paused;
     struct position at;
-    int64_t delay_ms; /* Time between the current step and this step. */
+    bool for_support_hours; /* The step restarts the policy because support hours have begun. */
+    int64_t delay_ms;       /* Time between the current step and this step. */
     /* When the step is due, or TIME_NEVER if no page is to be sent. Set only by escalate_next. */
     int64_t due_mono_ms;
 };

@@ -14,6 +14,7 @@
 #include "global/core/incident/incident.h"
 #include "global/core/incident/incident_table.h"
 #include "global/core/incident/system_alert.h"
+#include "global/core/incident/urgency.h"
 #include "global/core/node/node.h"
 #include "global/core/paging/ack_links.h"
 #include "global/core/paging/followups.h"
@@ -141,6 +142,7 @@ static struct notice_page *incident_details(const struct global *g, const struct
         .incident = arena_str(a, incident_id(i)),
         .title = arena_str(a, str_from(i->title)),
         .detail = incident_detail(i, a),
+        .low_urgency = incident_is_low_urgency(g, i),
         .opened_wall_ms = i->opened_wall_ms,
         .ended_wall_ms = i->resolved ? max_i64(i->resolved_wall_ms, i->opened_wall_ms) : 0,
         .generation = i->generation,

@@ -6,6 +6,7 @@
 #include "global/core/incident/incident.h"
 #include "global/core/incident/incident_table.h"
 #include "global/core/incident/timeline.h"
+#include "global/core/incident/urgency.h"
 #include "global/core/node/node.h"
 #include "global/core/node/outboxes.h"
 #include "global/core/paging/deliveries.h"
@@ -120,7 +121,8 @@ static bool is_live(const struct global *g, const struct incident *i)
 /* Returns whether pages with this reason should still be sent. */
 static bool is_wanted(const struct global *g, const struct incident *i, const char *reason)
 {
-    bool step_is_over = incident_acked(i) || escalate_is_restarting(i);
+    bool step_is_over =
+        incident_acked(i) || escalate_is_restarting(i) || incident_is_deferred(g, i);
 
     return is_live(g, i) &&
            (step_is_over ? responder_waits(i, reason) : !responder_is_done(i, reason));
@@ -319,6 +321,47 @@ static const struct receiver *receiver_of(struct global *g, struct incident *i, 
     return NULL;
 }
 
+static bool is_forbidden_call(const struct global *g, const struct incident *i,
+                              const struct receiver_integration *to)
+{
+    return to->is_call && incident_is_low_urgency(g, i);
+}
+
+/* Finishes a mark whose remaining integrations would make phone calls for a low-urgency incident.
+ */
+static void skip_calls(struct global *g, struct incident *i, struct mark *m, struct out *out)
+{
+    m->done = m->partly_accepted;
+    m->failed = !m->done;
+    if (m->failed) {
+        incident_add_entry(g, i, out, "page refused", str_from(m->target),
+                           STR("a low-urgency incident never makes a phone call"));
+        OUT_LOG(out, LOG_WARN, COMPONENT,
+                "skipped a phone call because the incident has low urgency",
+                KV("incident", incident_id(i)), KV("target", str_from(m->target)));
+        person_use_next_method(g, i, str_from(m->target), str_from(m->reason));
+    }
+    incident_changed(g, i);
+}
+
+static void make_pages(struct global *g, struct incident *i, size_t mark, const struct receiver *r,
+                       enum pager who, struct out *out)
+{
+    struct mark *m = &i->marks.v[mark];
+    bool skipped = false;
+
+    for (size_t n = 0; n < r->n; n++) {
+        if ((m->accepted_by & integration_bit(n)) != 0)
+            continue;
+        if (is_forbidden_call(g, i, &r->v[n]))
+            skipped = true;
+        else
+            make_page(g, i, m, n, out_arena(out));
+    }
+    if (skipped && who == PAGER_SELF && !has_pages(i, m))
+        skip_calls(g, i, m, out);
+}
+
 /* This function is idempotent and may be called at any time, because the required pages are derived
  * from the marks, and a mark that already has pages gets no more. */
 void pages_review(struct global *g, struct incident *i, struct out *out)
@@ -340,10 +383,8 @@ void pages_review(struct global *g, struct incident *i, struct out *out)
         if (m->done || m->failed || has_pages(i, m) || !is_wanted(g, i, m->reason))
             continue;
         r = receiver_of(g, i, k, who, out);
-        for (size_t n = 0; r != NULL && n < r->n; n++) {
-            if ((m->accepted_by & integration_bit(n)) == 0)
-                make_page(g, i, m, n, out_arena(out));
-        }
+        if (r != NULL)
+            make_pages(g, i, k, r, who, out);
     }
 }
 
@@ -359,8 +400,7 @@ enum digest_group digest_group_of(const struct global *g, const struct incident 
     (void)target_receiver(node_config(g), str_from(target), &person);
     if (!integration_sends_digests(to, person != NULL))
         return DIGEST_GROUP_NONE;
-    (void)i;
-    return DIGEST_GROUP_HIGH;
+    return incident_is_low_urgency(g, i) ? DIGEST_GROUP_LOW : DIGEST_GROUP_HIGH;
 }
 
 static void give_up(struct global *g, struct page *p, const char *cause, struct out *out)
@@ -531,6 +571,11 @@ static int64_t prepare(void *g, struct outbox_message *m, struct now now, struct
         /* Triggers a review, which creates pages for the receiver's new integrations. */
         incident_changed(g, p->incident);
         drop_page(g, p, "another receiver", out);
+        return TIME_NEVER;
+    }
+    if (is_forbidden_call(g, p->incident, m->attempt.to)) { /* Support hours have just ended. */
+        incident_changed(g, p->incident);
+        drop_page(g, p, "low urgency", out);
         return TIME_NEVER;
     }
     if (incident_is_unreachable(g, p->incident))

@@ -5,6 +5,7 @@
 #include "global/core/config/people.h"
 #include "global/core/incident/ack_coverage.h"
 #include "global/core/incident/incident.h"
+#include "global/core/incident/urgency.h"
 #include "global/core/node/node.h"
 #include "global/core/oncall/overrides.h"
 #include "global/core/paging/deliveries.h"
@@ -122,6 +123,9 @@ struct resolved_target {
 };
 
 struct target_list {
+    /* Which of the users' notification rules to add. */
+    enum { RULES_ALL, RULES_HIGH_URGENCY, RULES_LOW_URGENCY } rules;
+    bool skip_parent; /* Leave out the targets `team: parent`. */
     struct resolved_target *v;
     size_t n, cap;
     struct arena *strings; /* Holds the USER/RECEIVER strings. NULL if no target is a user. */
@@ -133,12 +137,40 @@ static void target_list_clear(struct target_list *t)
     VEC_CLEAR(t);
 }
 
+/* Returns an empty list for the pages of the incident's current urgency. */
+static struct target_list target_list_for(const struct global *g, const struct incident *i)
+{
+    bool low = i != NULL && incident_is_low_urgency(g, i);
+
+    return (struct target_list){.rules = low ? RULES_LOW_URGENCY : RULES_HIGH_URGENCY,
+                                .skip_parent = low && targets_any_reached(i)};
+}
+
+/* Ranks a rule for a low-urgency incident. Only the user's rules with the highest rank apply. A
+ * user who only has calls keeps them, so that the page fails visibly (pages.c). */
+static int low_urgency_rank(const struct user_rule *r)
+{
+    return r->low_urgency ? 2 : !receiver_only_calls(r->receiver);
+}
+
+static bool rule_applies(const struct target_list *t, const struct person *p, size_t rule)
+{
+    if (t->rules != RULES_LOW_URGENCY)
+        return t->rules == RULES_ALL || !p->rules[rule].low_urgency;
+    for (size_t i = 0; i < p->rules_n; i++) {
+        if (low_urgency_rank(&p->rules[i]) > low_urgency_rank(&p->rules[rule]))
+            return false;
+    }
+    return true;
+}
+
 static unsigned reminder_of(const struct person *p, size_t rule)
 {
     unsigned n = 0;
 
     for (size_t i = 0; i < rule; i++)
-        n += p->rules[i].receiver == p->rules[rule].receiver;
+        n += p->rules[i].receiver == p->rules[rule].receiver &&
+             p->rules[i].low_urgency == p->rules[rule].low_urgency;
     return n;
 }
 
@@ -157,13 +189,16 @@ static void add_person(const struct person *p, struct target_list *ret)
 {
     if (ret->strings == NULL)
         ret->strings = arena_new(1024);
-    for (size_t i = 0; i < p->rules_n; i++)
+    for (size_t i = 0; i < p->rules_n; i++) {
+        if (!rule_applies(ret, p, i))
+            continue;
         *VEC_PUSH(ret) = (struct resolved_target){
             .text = arena_fmt(ret->strings, STR_FMT "/" STR_FMT, STR_ARG(p->user.name),
                               STR_ARG(p->rules[i].receiver->name)),
             .person = p,
             .after_ms = p->rules[i].after_ms,
             .reminder = reminder_of(p, i)};
+    }
 }
 
 /* Adds the targets for a receiver, a person or a schedule, of which at most one is not NULL. Adds
@@ -191,6 +226,8 @@ static void add_step_targets(const struct global *g, const struct team *team,
         const struct policy_target *t = &step->targets[n];
         const struct team_role *role = t->kind == TARGET_ROLE ? team_role(team, t->role) : NULL;
 
+        if (t->kind == TARGET_PARENT && ret->skip_parent)
+            continue;
         /* A parent target pages the first step of the parent team's policy. That step may have a
          * parent target too, so the recursion depth is limited. */
         if (t->kind == TARGET_PARENT && depth < TEAM_DEPTH_MAX && team->parent != NULL)
@@ -278,12 +315,21 @@ static bool was_reached(const struct incident *i, const struct notified_receiver
     return r->accepted && !deliveries_target_failed(i, str_from(r->name));
 }
 
+bool targets_any_reached(const struct incident *i)
+{
+    VEC_EACH (&i->notified, const struct notified_receiver, r) {
+        if (was_reached(i, r))
+            return true;
+    }
+    return false;
+}
+
 /* Returns whether the step immediately pages a target that has not been paged in this lap. If
  * `accepted` is true, a target that was paged but not reached also counts. */
 static bool step_has_new_target(const struct global *g, const struct incident *i,
                                 const struct team *team, size_t step, bool accepted)
 {
-    struct target_list targets = {0};
+    struct target_list targets = target_list_for(g, i);
     bool any = false;
 
     add_step_targets(g, team, &team->policy->steps[step], 0, &targets);
@@ -446,7 +492,7 @@ void marks_leave_step(const struct global *g, struct incident *i, bool policy_co
 void targets_bind(const struct global *g, struct incident *i, const char *reason,
                   bool owner_changed)
 {
-    struct target_list targets = {0};
+    struct target_list targets = target_list_for(g, i);
 
     resolve_position(g, i, &i->at, &targets);
     VEC_EACH (&targets, const struct resolved_target, t) {
@@ -467,7 +513,7 @@ void targets_bind(const struct global *g, struct incident *i, const char *reason
 void targets_bind_person(const struct global *g, struct incident *i, const struct person *p,
                          const char *reason)
 {
-    struct target_list targets = {0};
+    struct target_list targets = target_list_for(g, i);
 
     add_person(p, &targets);
     VEC_EACH (&targets, const struct resolved_target, t) {
@@ -481,7 +527,7 @@ bool targets_replace(const struct global *g, struct incident *i, struct str gone
 {
     /* Copy the mark, because adding marks may move the array. Its strings stay valid. */
     struct mark was = *mark_find(i, gone, reason);
-    struct target_list targets = {0};
+    struct target_list targets = target_list_for(g, i);
     bool any = false;
 
     resolve_position(g, i, &i->at, &targets);
@@ -544,7 +590,7 @@ bool targets_request_includes(const struct global *g, const char *target_kind, s
 bool targets_bind_request(const struct global *g, struct incident *i, const char *target_kind,
                           struct str name, const char *reason, bool own)
 {
-    struct target_list targets = {0};
+    struct target_list targets = target_list_for(g, i);
     bool any;
 
     resolve_request(g, target_kind, name, &targets);
@@ -567,7 +613,7 @@ bool targets_bind_request(const struct global *g, struct incident *i, const char
 void targets_page_again(const struct global *g, struct incident *i, const char *reason,
                         const char *reason_again)
 {
-    struct target_list targets = {0};
+    struct target_list targets = target_list_for(g, i);
 
     resolve_position(g, i, &i->at, &targets);
     VEC_EACH (&targets, const struct resolved_target, t) {
@@ -589,7 +635,7 @@ static bool is_same(const struct resolved_target *a, const struct resolved_targe
 void targets_put(struct json_writer *w, const char *key, const struct global *g,
                  const struct incident *i, const struct position *at)
 {
-    struct target_list targets = {0};
+    struct target_list targets = target_list_for(g, i);
 
     resolve_position(g, i, at, &targets);
     json_key_array(w, key);

@@ -66,6 +66,8 @@ void notified_add(struct notified *t, struct str receiver, bool accepted);
 void notified_write(struct json_writer *w, const char *key, const struct notified *t);
 void notified_read(const struct json_view *o, struct notified *t);
 
+/* Returns whether any page of the current lap has reached its recipient. */
+bool targets_any_reached(const struct incident *i);
 /* Returns whether the policy must restart after a change of owner. It must if the steps taken so
  * far would have paged someone else under the new owner's policy, or if that policy would have no
  * rounds left. Otherwise the new policy continues from the current position. */

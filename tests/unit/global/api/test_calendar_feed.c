@@ -1,6 +1,6 @@
 /* Tests the on-call calendar feeds: who can read them and what they contain. */
 #include "common/base/json/json.h"
-#include "global/core/api/ics.h"
+#include "global/core/oncall/ics.h"
 #include "global/core/oncall/overrides.h"
 #include "tests/unit/global/incident_world.h"
 

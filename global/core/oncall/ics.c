@@ -1,4 +1,4 @@
-#include "global/core/api/ics.h"
+#include "global/core/oncall/ics.h"
 
 #include "common/core/template/gotime.h"
 

@@ -1,0 +1,95 @@
+#include "global/core/incident/urgency.h"
+
+#include "global/core/config/config.h"
+#include "global/core/config/local_time.h"
+#include "global/core/incident/incident.h"
+#include "global/core/incident/system_alert.h"
+#include "global/core/node/node.h"
+
+static struct interval_zones zones(const struct global *g)
+{
+    return zones_of_templates(&node_context(g)->zones);
+}
+
+/* Returns the rule that sets the urgency, or NULL. Job heartbeats belong to teams, so rules apply
+ * to them. No rule can lower the urgency of a manual incident or of a failure of tocsin itself. */
+static const struct rule *rule_of(const struct global *g, const struct incident *i)
+{
+    if (i->system == NULL)
+        return i->rule;
+    if (strcmp(i->rule_name, RULE_HEARTBEAT_MISSING) == 0 ||
+        strcmp(i->rule_name, RULE_JOB_FAILED) == 0)
+        return rule_for(node_config(g), i->system->labels);
+    return NULL;
+}
+
+/* Returns the support hours that the incident depends on, or NULL if there are none. */
+static const struct support_hours *hours_of(const struct incident *i, const struct rule *rule)
+{
+    const struct team *t = i->team;
+
+    if (rule == NULL || rule->outside_hours == OUTSIDE_HOURS_PAGE)
+        return NULL;
+    while (t != NULL && t->support_hours == NULL)
+        t = t->parent;
+    return t != NULL ? t->support_hours : NULL;
+}
+
+static bool is_outside(const struct global *g, const struct support_hours *h, int64_t wall_ms)
+{
+    return h != NULL && support_hours_next(h, wall_ms, zones(g)) > wall_ms;
+}
+
+static bool is_always_low(const struct global *g, const struct incident *i, const struct rule *rule)
+{
+    if (rule != NULL && rule->low_urgency)
+        return true;
+    return i->system != NULL && !system_alert_is_manual(i->system) &&
+           incident_severity(g, i) < SEVERITY_CRITICAL;
+}
+
+bool incident_is_low_urgency(const struct global *g, const struct incident *i)
+{
+    const struct rule *rule = rule_of(g, i);
+
+    return is_always_low(g, i, rule) || is_outside(g, hours_of(i, rule), node_now(g).wall_ms);
+}
+
+int64_t urgency_defer_mono(const struct global *g, const struct incident *i, int64_t mono_ms)
+{
+    const struct rule *rule = rule_of(g, i);
+    const struct support_hours *h = hours_of(i, rule);
+    int64_t offset_ms = node_now(g).wall_ms - node_now(g).mono_ms, wall_ms, next_ms;
+
+    if (h == NULL || rule->outside_hours != OUTSIDE_HOURS_WAIT || mono_ms == TIME_NEVER)
+        return mono_ms;
+    wall_ms = max_i64(mono_ms, node_now(g).mono_ms) + offset_ms;
+    next_ms = support_hours_next(h, wall_ms, zones(g));
+    return next_ms > wall_ms ? next_ms - offset_ms : mono_ms;
+}
+
+bool incident_is_deferred(const struct global *g, const struct incident *i)
+{
+    return urgency_defer_mono(g, i, node_now(g).mono_ms) > node_now(g).mono_ms;
+}
+
+int64_t urgency_restart_mono(const struct global *g, const struct incident *i, bool has_ended)
+{
+    const struct rule *rule = rule_of(g, i);
+    const struct support_hours *h = hours_of(i, rule);
+    struct now now = node_now(g);
+    int64_t step_ms, end_ms, begin_ms;
+
+    if (h == NULL || (rule->outside_hours == OUTSIDE_HOURS_LOW && is_always_low(g, i, rule)))
+        return TIME_NEVER;
+    step_ms = clamp_i64(i->step_wall_ms, now.wall_ms - SUPPORT_GAP_MAX_MS, now.wall_ms);
+    end_ms = support_hours_end(h, step_ms, zones(g));
+    /* A policy that has ended within support hours has not been affected by them. */
+    if (end_ms == TIME_NEVER || (has_ended && end_ms > step_ms))
+        return TIME_NEVER;
+    begin_ms = support_hours_next(h, end_ms, zones(g));
+    /* If no node was running during those support hours, wait for the next ones. */
+    if (begin_ms <= now.wall_ms && is_outside(g, h, now.wall_ms))
+        begin_ms = support_hours_next(h, now.wall_ms, zones(g));
+    return now.mono_ms + (begin_ms - now.wall_ms);
+}

@@ -1,0 +1,22 @@
+/* Determines an incident's urgency from its rule, its team's support hours and the current time.
+ *
+ * Urgency is neither stored nor replicated. Every node computes it when it is needed, so it follows
+ * a reload, a reassignment and the clock without any event. */
+#pragma once
+
+#include "common/base/base.h"
+
+struct global;
+struct incident;
+
+/* An incident that waits for support hours has low urgency, which applies to added responders. */
+bool incident_is_low_urgency(const struct global *g, const struct incident *i);
+/* Returns whether the incident's policy pages no one now, because it waits for support hours. */
+bool incident_is_deferred(const struct global *g, const struct incident *i);
+/* Returns when a step that is due at `mono_ms` may be taken. That is `mono_ms` itself, unless the
+ * step has to wait for support hours. */
+int64_t urgency_defer_mono(const struct global *g, const struct incident *i, int64_t mono_ms);
+/* Returns when the policy must start again because support hours begin, or TIME_NEVER. The steps
+ * before that time were sent with low urgency or were held back, so they may have reached no one.
+ * `has_ended` is true if the policy has no next step. The result may be in the past. */
+int64_t urgency_restart_mono(const struct global *g, const struct incident *i, bool has_ended);
