@@ -43,7 +43,7 @@ struct outbox_message {
     const char *duplicate_cause;
     int64_t first_try_mono_ms; /* TIME_NEVER before the first try. */
     enum digest_group digest;  /* Set by the sender by the time `prepare` lets the message go. */
-    bool is_redial;            /* Set by the sender if the previous call is known to have ended. */
+    bool line_is_free;         /* Set by the sender if the previous call is known to have ended. */
     uint64_t digest_id;        /* The digest that carried the last try, or 0 if it went alone. */
 
     /* Private to outbox.c and outbox_queues.c. */
@@ -52,8 +52,8 @@ struct outbox_message {
     struct heap_node timer;
     uint64_t awaited_txn;
     bool awaits_commit;
-    bool is_paced;   /* The pacer has allowed the next try. */
-    bool is_sending; /* The message is part of its queue's request. */
+    bool is_paced;              /* The pacer has allowed the next try. */
+    bool is_sending;            /* The message is part of its queue's request. */
     struct outbox_queue *queue; /* NULL if the message is in no queue. */
     TAILQ_ENTRY(outbox_message) link, commit_link, queue_link;
 };

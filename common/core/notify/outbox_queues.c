@@ -102,7 +102,7 @@ static bool only_continues(const struct outbox_queue *q)
     const struct outbox_message *first = TAILQ_FIRST(&q->waiting);
 
     return q->last_subject != NULL && all_are_about(first, str_from(q->last_subject)) &&
-           (!first->attempt.to->is_call || first->is_redial);
+           (!first->attempt.to->is_call || first->line_is_free);
 }
 
 /* Returns when the queue may send next. It must have a waiting message. */
@@ -118,7 +118,8 @@ bool outbox_enqueue(struct outbox *o, struct outbox_message *m, struct now now, 
     struct outbox_queue *q;
     struct str name;
 
-    if (m->digest == DIGEST_GROUP_NONE && (m->is_paced || m->attempt.to->limits.rate.interval_ms == 0))
+    if (m->digest == DIGEST_GROUP_NONE &&
+        (m->is_paced || m->attempt.to->limits.rate.interval_ms == 0))
         return false;
     name = arena_fmt(out_arena(out), STR_FMT "%u", STR_ARG(m->attempt.entry), m->digest);
     q = find_queue(o, name);

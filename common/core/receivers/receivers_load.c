@@ -123,8 +123,7 @@ static void load_integrations(struct config_loader *l, const struct yaml_node *n
         }
     }
     r->v = v;
-    if (l->tocsin_format)
-        set_limits(l, yaml_find(node, "digest"), v, r->n);
+    set_limits(l, l->tocsin_format ? yaml_find(node, "digest") : NULL, v, r->n);
 }
 
 static void add_text(const struct config_field *f UNUSED, struct str text, void *arg)

@@ -16,7 +16,7 @@ struct receiver_integration {
     /* Value of retrigger_after, or 0 if the service does not escalate by itself. */
     int64_t retrigger_ms;
     bool is_call;                 /* The integration makes phone calls. */
-    struct message_limits limits; /* Set only in tocsin's file formats. */
+    struct message_limits limits; /* They do not apply to Alertmanager notifications. */
     /* Index among the receiver's integrations of the same type, such as 0 in "webhook[0]". */
     size_t index;
 };

@@ -63,7 +63,11 @@ int64_t urgency_defer_mono(const struct global *g, const struct incident *i, int
 
     if (h == NULL || rule->outside_hours != OUTSIDE_HOURS_WAIT || mono_ms == TIME_NEVER)
         return mono_ms;
-    wall_ms = max_i64(mono_ms, node_now(g).mono_ms) + offset_ms;
+    /* An overdue step keeps waiting outside support hours. Within them, it became due when they
+     * began, so no node can have taken it earlier. */
+    wall_ms = max_i64(mono_ms, node_now(g).mono_ms - SUPPORT_GAP_MAX_MS) + offset_ms;
+    if (is_outside(g, h, node_now(g).wall_ms))
+        wall_ms = max_i64(wall_ms, node_now(g).wall_ms);
     next_ms = support_hours_next(h, wall_ms, zones(g));
     return next_ms > wall_ms ? next_ms - offset_ms : mono_ms;
 }

@@ -192,6 +192,22 @@ void deliveries_confirm(struct incident *i, struct str page_key, struct str targ
     merge_report(i, &d, target, reason);
 }
 
+bool deliveries_latest_has_ended(const struct global *g, const struct page *p)
+{
+    const struct person *person, *other;
+    const struct receiver *r = target_receiver(node_config(g), str_from(p->target), &person);
+    const struct delivery *latest = NULL;
+
+    VEC_EACH (&p->incident->deliveries, const struct delivery, d) {
+        if (!d->accepted || d->integration != p->integration ||
+            target_receiver(node_config(g), str_from(d->target), &other) != r || other != person)
+            continue;
+        if (latest == NULL || is_older(latest, d))
+            latest = d;
+    }
+    return latest != NULL && (latest->failed || latest->confirmed);
+}
+
 void deliveries_outdate(struct incident *i)
 {
     i->deliveries.reopened = this_round(i);

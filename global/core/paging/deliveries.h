@@ -47,6 +47,9 @@ bool deliveries_target_failed(const struct incident *i, struct str target);
  * as undelivered. Outdated deliveries are ignored. */
 bool deliveries_integration_failed(const struct incident *i, const char *target,
                                    size_t integration);
+/* Returns whether the provider has reported the outcome of the incident's latest page to the same
+ * recipient and integration as `p`. */
+bool deliveries_latest_has_ended(const struct global *g, const struct page *p);
 /* Returns whether any page in the policy's current round has reached its recipient. */
 bool deliveries_round_reached(const struct incident *i);
 /* Works like deliveries_round_reached, but ignores outdated deliveries. */

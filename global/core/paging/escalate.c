@@ -504,12 +504,12 @@ void escalate_schedule(struct global *g, struct incident *i)
  * amount of time. */
 static bool may_have_claimed_before_crash(const struct global *g, const struct incident *i)
 {
-    int64_t started_wall_ms =
-        node_now(g).wall_ms - (node_now(g).mono_ms - node_context(g)->started_mono_ms);
+    int64_t started_mono_ms = node_context(g)->started_mono_ms;
+    int64_t started_wall_ms = node_now(g).wall_ms - (node_now(g).mono_ms - started_mono_ms);
     int64_t fired_wall_ms = started_wall_ms + 1;
     const struct member *m;
 
-    if (i->begun_mono_ms == 0)
+    if (i->begun_mono_ms == 0 || urgency_defer_mono(g, i, started_mono_ms) > started_mono_ms)
         return false;
     TAILQ_FOREACH (m, &i->members, incident_link) {
         if (m->holds_open)

@@ -581,7 +581,7 @@ static int64_t prepare(void *g, struct outbox_message *m, struct now now, struct
     if (incident_is_unreachable(g, p->incident))
         m->duplicate_cause = SITE_SILENT_CAUSE;
     m->attempt.repeats = p->incident->page_accepted;
-    m->is_redial = strstr(p->reason, REDIAL_SUFFIX) != NULL;
+    m->line_is_free = m->attempt.to->is_call && deliveries_latest_has_ended(g, p);
     m->digest = digest_group_of(g, p->incident, p->target, m->attempt.to);
     return now.mono_ms;
 }

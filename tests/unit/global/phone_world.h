@@ -13,10 +13,15 @@
 #define URL "https://t.example.org" PATH
 #define ACCOUNT \
     "account_sid: AC1, secret: token, from: '+1', to: '{{ .User.phone }}', answer_url: '" URL "'"
+/* A test of separate messages defines this macro as ", digest: false" first. */
+#ifndef PHONE_SETTINGS
+#define PHONE_SETTINGS ""
+#endif
 #define PHONE_RECEIVERS \
     "receivers:\n" \
-    "- {name: sms, twilio_configs: [{" ACCOUNT "}]}\n" \
-    "- {name: call, twilio_configs: [{" ACCOUNT ", way: call, language: en-GB}]}\n"
+    "- {name: sms, twilio_configs: [{" ACCOUNT "}]" PHONE_SETTINGS "}\n" \
+    "- {name: call, twilio_configs: [{" ACCOUNT ", way: call, language: en-GB}]" PHONE_SETTINGS \
+    "}\n"
 #define PHONES \
     PHONE_RECEIVERS \
     "users:\n" \

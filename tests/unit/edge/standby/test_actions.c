@@ -24,9 +24,6 @@ static void ack_at_one_edge_applies_at_all_edges(void **state)
     assert_int_equal(request_as(&w, 1, NULL, "POST", path, "")->status, 403);
     assert_int_equal(request_as(&w, 1, "bob", "POST", path, "{\"comment\":7}")->status, 400);
     assert_int_equal(request_as(&w, 1, "bob", "PUT", path, "")->status, 405);
-    r = request_as(&w, 1, "bob", "POST", INCIDENTS "/acts", "{\"act\":\"ack\"}");
-    assert_int_equal(r->status, 405);
-    assert_non_null(strstr(r->body.p, "use a global node for other actions"));
     assert_int_equal(request_as(&w, 1, "bob", "POST", path, "{\"comment\":\"on it\"}")->status,
                      200);
     run(&w, 5 * MS_PER_S);

@@ -14,6 +14,7 @@
     PHONE_RECEIVERS \
     "- {name: root, webhook_configs: [{url: '" ROOT "'}]}\n" \
     "- {name: push, webhook_configs: [{url: 'http://push/'}]}\n" \
+    "- {name: each, digest: false, twilio_configs: [{" ACCOUNT ", way: call}]}\n" \
     "- {name: both, twilio_configs: [{" ACCOUNT "}, {" ACCOUNT ", way: call}]}\n" \
     "users:\n" \
     "- {name: ann, contacts: {phone: '" ANN "'}, notify: [" ann "]}\n" \
@@ -656,7 +657,8 @@ static void each_step_gets_its_own_redial(void **state)
     struct world w;
 
     (void)state;
-    setup(&w, STOPPING(CALL, "steps: [{notify: [{user: ann}], delay: 20s}, " STEP("ann") "]"));
+    setup(&w, STOPPING("{receiver: each}",
+                       "steps: [{notify: [{user: ann}], delay: 20s}, " STEP("ann") "]"));
     run_seconds(&w, 5);
     report(&w, 0, "busy");
     run_seconds(&w, 40);

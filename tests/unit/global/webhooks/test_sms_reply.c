@@ -1,4 +1,5 @@
 /* Tests which text messages count as an acknowledgement, and which incident they apply to. */
+#define PHONE_SETTINGS ", digest: false"
 #include "global/core/paging/phone_opt_outs.h"
 #include "tests/unit/global/phone_world.h"
 

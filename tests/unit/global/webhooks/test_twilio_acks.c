@@ -1,4 +1,5 @@
 /* Tests acknowledging by text message and by pressing a key during a call. */
+#define PHONE_SETTINGS ", digest: false"
 #include "global/core/webhooks/twilio_acks.h"
 #include "tests/unit/global/phone_world.h"
 

@@ -312,8 +312,12 @@ static void hung_receiver_does_not_delay_other_queues(void **state)
     struct client_request r = {.body = STR("x"), .queue = STR("slow"), .timeout_ms = 300};
     struct fixture *f = *state;
 
-    for (uint64_t id = 1; id <= 3; id++) /* One request is in flight and two are queued. */
+    /* One request is in flight and two are queued. The first one times out last, because its end
+     * would let a queued request start. */
+    for (uint64_t id = 1; id <= 3; id++) {
+        r.timeout_ms = id == 1 ? 1000 : 300;
         send_path(f, id, "/hang", r);
+    }
     send_path(f, 9, "/ok", (struct client_request){.queue = STR("quick")});
     wait_for(f, 1);
     assert_int_equal(f->results[0].id, 9);

@@ -1,0 +1,104 @@
+/* Tests digests and bulk actions at the edges of a site on standby. */
+#include "tests/lib/edge_setup.h"
+#include "tests/unit/edge/standby_world.h"
+
+#include "common/core/notify/digest.h"
+
+#define DIGESTS \
+    "receivers:\n- name: phone\n  digest: true\n" \
+    "  webhook_configs: [{url: 'http://sms.example/', send_acknowledged: true}]\n" \
+    "standby:\n  steps:\n" \
+    "  - {notify: [{receiver: phone}], delay: 5m}\n" \
+    "  - {notify: [{receiver: boss}], delay: 10m}\n"
+
+/* Puts two edges on standby, and fires five alerts a second apart. Only the first is paged yet. */
+static void start_storm(struct world *w)
+{
+    static const char *const names[] = {"A", "B", "C", "D", "E"};
+
+    setup(w, 2, FEDERATION DIGESTS);
+    set_partitioned(w, true);
+    run(w, LAPSE_MS + 5 * MS_PER_S);
+    for (size_t n = 0; n < ARRAY_SIZE(names); n++) {
+        fire(w, names[n], true);
+        run(w, MS_PER_S);
+    }
+    assert_paged(w, 50 * MS_PER_S, "sms@0 ");
+}
+
+static void digest_path(const struct world *w, const char *suffix, char ret[64])
+{
+    static const char before[] = "\"tocsin\":{\"incident\":\"";
+    const char *at = strstr(w->last_body, before);
+
+    assert_non_null(at);
+    (void)snprintf(ret, 64, "/api/v1/digests/%.*s%s", DIGEST_ID_N, at + strlen(before), suffix);
+}
+
+static void one_edge_sends_the_digest_and_its_peer_acknowledges_it(void **state)
+{
+    struct world w;
+    char path[64];
+
+    (void)state;
+    start_storm(&w);
+    assert_paged(&w, 60 * MS_PER_S, "sms@0 ");
+    assert_contains(w.last_body, "\"count\":4");
+    digest_path(&w, "/ack", path);
+    assert_int_equal(request_as(&w, 1, NULL, "POST", path, "")->status, 403);
+    assert_contains(request_as(&w, 1, "bob", "POST", path, "")->body.p, "\"acknowledged\":4,");
+    assert_paged(&w, 5 * MS_PER_MIN, "boss@0 "); /* The first incident was not in the digest. */
+    assert_string_equal(w.followups, "sms@0:acknowledged ");
+    teardown(&w);
+}
+
+static void the_peer_sends_the_queued_pages_of_a_failed_edge(void **state)
+{
+    struct world w;
+
+    (void)state;
+    start_storm(&w);
+    cluster_net_kill(w.net, 0);
+    w.down[0] = true;
+    /* The peer takes over each incident separately, so the last one misses its first message. */
+    assert_paged(&w, 60 * MS_PER_S, "sms@1 ");
+    assert_contains(w.last_body, "3 incidents: B, C, D");
+    assert_paged(&w, 60 * MS_PER_S, "sms@1 ");
+    assert_contains(w.last_body, "\"alertname\":\"E\"");
+    teardown(&w);
+}
+
+static void a_bulk_acknowledgement_cancels_the_queued_pages(void **state)
+{
+#define ACK(more) "{\"act\":\"ack\",\"matchers\":[\"alertname=~[A-D]\"]" more "}"
+    struct world w;
+
+    (void)state;
+    start_storm(&w);
+    assert_contains(
+        request_as(&w, 1, "bob", "POST", INCIDENTS "/acts", ACK(",\"dry_run\":true"))->body.p,
+        "\"matching\":4");
+    assert_int_equal(
+        request_as(&w, 1, "bob", "POST", INCIDENTS "/acts", ACK(",\"most\":3"))->status, 409);
+    assert_int_equal(request_as(&w, 1, NULL, "POST", INCIDENTS "/acts", ACK(""))->status, 403);
+    assert_int_equal(request_as(&w, 1, "bob", "POST", INCIDENTS "/acts",
+                                "{\"act\":\"resolve\",\"matchers\":[\"alertname=A\"]}")
+                         ->status,
+                     405);
+    assert_int_equal(request_as(&w, 1, "bob", "POST", INCIDENTS "/acts", ACK(""))->status, 200);
+    assert_paged(&w, 6 * MS_PER_S, "sms@0 ");
+    assert_contains(w.last_body, "\"alertname\":\"E\"");
+    assert_null(strstr(w.last_body, "\"digest\":{"));
+    teardown(&w);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(one_edge_sends_the_digest_and_its_peer_acknowledges_it),
+        cmocka_unit_test(the_peer_sends_the_queued_pages_of_a_failed_edge),
+        cmocka_unit_test(a_bulk_acknowledgement_cancels_the_queued_pages),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
