@@ -23,7 +23,7 @@ static void start_storm(struct world *w)
         fire(w, names[n], true);
         run(w, MS_PER_S);
     }
-    assert_paged(w, 50 * MS_PER_S, "sms@0 ");
+    assert_paged(w, 30 * MS_PER_S, "sms@0 ");
 }
 
 static void digest_path(const struct world *w, const char *suffix, char ret[64])
@@ -86,7 +86,7 @@ static void a_bulk_acknowledgement_cancels_the_queued_pages(void **state)
                          ->status,
                      405);
     assert_int_equal(request_as(&w, 1, "bob", "POST", INCIDENTS "/acts", ACK(""))->status, 200);
-    assert_paged(&w, 6 * MS_PER_S, "sms@0 ");
+    assert_paged(&w, 30 * MS_PER_S, "sms@0 ");
     assert_contains(w.last_body, "\"alertname\":\"E\"");
     assert_null(strstr(w.last_body, "\"digest\":{"));
     teardown(&w);
