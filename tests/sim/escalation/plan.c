@@ -163,6 +163,7 @@ int esc_rule_of(const struct esc_user *user, enum esc_method method)
     "request_configs: [{url: 'http://" name "/', send_resolved: false, form: {Body: " PAGE_TEXT \
     "}}]"
 
+/* The checkers expect each page separately and on time. --digests tests digests and pacing. */
 static void add_receivers(struct buf *b, const struct esc_plan *plan)
 {
     buf_add_str(b, STR("receivers:\n- {name: push, " REQUEST_CONFIGS("push") "}\n"));
@@ -171,9 +172,10 @@ static void add_receivers(struct buf *b, const struct esc_plan *plan)
 
         buf_add_fmt(b,
                     "- name: %s\n"
+                    "  digest: false\n"
                     "  twilio_configs:\n"
                     "  - {api_url: 'http://%s', way: %s, account_sid: AC%032d, secret: %s,\n"
-                    "     from: '+14155550100', to: '{{ .User.phone }}', %s\n"
+                    "     from: '+14155550100', to: '{{ .User.phone }}', send_interval: 0s, %s\n"
                     "     %s: " PAGE_TEXT "}\n",
                     name, name, name, 0, esc_twilio_token,
                     plan->reports ? "answer_url: 'https://tocsin.example.org/api/v1/twilio'," : "",
