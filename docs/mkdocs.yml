@@ -38,6 +38,7 @@ nav:
       - concepts/failover.md
   - On-call engineers:
       - on-call/respond.md
+      - on-call/digests.md
       - on-call/web-interface.md
       - on-call/silences.md
       - on-call/shifts.md
@@ -47,6 +48,7 @@ nav:
       - team-leads/users.md
       - team-leads/schedules.md
       - team-leads/escalation-policies.md
+      - team-leads/urgency.md
       - team-leads/inhibition.md
       - team-leads/phone.md
       - team-leads/heartbeats.md

@@ -16,6 +16,15 @@ teams:
   - name: web
     owns: ['team="web"']
     roles: {primary: web-pager}
+    support_hours:
+      time_zone: Europe/Berlin
+      time_intervals:
+        - {weekdays: ["monday:friday"], times: [{start_time: "09:00", end_time: "17:00"}]}
+
+rules:
+  - name: web-staging # The web team is paged for its staging systems only during its support hours.
+    matchers: ['team="web"', 'env="staging"']
+    outside_support_hours: wait
 
 escalation_policies:
   - name: default

@@ -151,12 +151,13 @@ groups:
     rules:
       - alert: TocsinPagesFail
         # Failed pages are retried and escalation continues, so a single failure is not worth waking someone.
+        # Do not subtract tocsin_global_pages_queued, because it includes the pages of a digest that is being retried.
         expr: tocsin_global_pages_under_way > 0 and increase(tocsin_global_page_failures_total[5m]) > 0
         for: 5m
         labels: {severity: critical}
         annotations:
           summary: '{{ $labels.instance }} is failing to send pages'
-          description: 'Pages are delayed because a receiver is failing ({{ $value }} pending). The on-call engineers may not know about an incident.'
+          description: 'Pages are delayed because a receiver is failing ({{ $value }} pending for all receivers). The on-call engineers may not know about an incident.'
           runbook_url: https://runbooks.example.org/tocsin/runbooks.md#tocsinpagesfail
 
       - alert: TocsinPageLost
