@@ -295,6 +295,6 @@ def test_duplicates_and_delays_have_a_reason() -> None:
         assert re.search(r"\n1 +ann/sms +the incident was not acknowledged, so the escalation continued\n",
                          run("duplicates", f"--global.url={url}/g")[0])
         said = run("latency", f"--global.url={url}/g")[0]
-        assert re.search(r"\n1m  DiskFull reached ann/sms at .*, after 1m waiting for the escalation step\n", said)
+        assert re.search(r"\n1m  DiskFull reached ann/sms at .*, after 1m waiting for the escalation step or for a digest\n", said)
     finally:
         close()

@@ -310,8 +310,10 @@ static void add_reason(const struct explain_context *s, const struct firing *f,
     } else if (firing_last(f, "step") != NULL) {
         buf_add_str(b, STR("An escalation step started at "));
         history_add_local_time(b, line_time(firing_last(f, "step"), "at_ms"));
-        buf_add_str(b, STR(", but no receiver has accepted its pages. Look for delivery errors in "
-                           "the log of the global node."));
+        buf_add_str(b,
+                    STR(", but no receiver has accepted its pages. A page can wait up to a minute "
+                        "for a digest. After that, look for delivery errors in the log of the "
+                        "global node."));
     } else if (f->resolved_ms != 0) {
         buf_add_str(b, STR("The alert resolved before the first escalation step was due."));
     } else if (vacant_site.n > 0) {

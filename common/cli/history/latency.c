@@ -142,7 +142,7 @@ static void add_wait(const struct sample *w, struct buf *b)
     else if (w->notified->flushed_at_ms != 0 && peers_ms > w->ms[STAGE_WAITED] / 2)
         buf_add_str(b, STR("waiting for another edge to send the notification"));
     else if (w->notified->page)
-        buf_add_str(b, STR("waiting for the escalation step"));
+        buf_add_str(b, STR("waiting for the escalation step or for a digest"));
     else if (w->edge_just_started)
         buf_add_str(b, STR("waiting for the edge to finish starting up"));
     else if (str_eq_c(w->notified->cause, "first notification"))

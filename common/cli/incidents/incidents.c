@@ -7,6 +7,7 @@
 #include "common/cli/lib/human_output.h"
 
 #include <stdio.h>
+#include <unistd.h>
 
 #define API "/api/v1/incidents"
 
@@ -50,6 +51,19 @@ static void complete_title(struct json_object *incident)
     json_object_object_del(incident, "detail");
 }
 
+/* Appends the urgency to the severity if it is low, as in "warning (low urgency)". Scripts that
+ * read the table get the plain severity. */
+static void complete_severity(struct json_object *incident)
+{
+    struct buf text CLEARED = BUF_EMPTY;
+
+    if (!str_eq_c(am_text_of(incident, "urgency"), "low") || !isatty(STDOUT_FILENO))
+        return;
+    buf_add_fmt(&text, STR_FMT " (%s)", STR_ARG(am_text_of(incident, "severity")),
+                json_object_object_get_ex(incident, "deferred", NULL) ? "waiting" : "low urgency");
+    (void)json_object_object_add(incident, "severity", json_object_new_string(text.p));
+}
+
 void incidents_print(struct json_object *list)
 {
     static const struct object_column columns[] = {
@@ -65,8 +79,10 @@ void incidents_print(struct json_object *list)
     };
     size_t n = ARRAY_SIZE(columns) - (add_source_ids(list) ? 0 : 1);
 
-    JSON_EACH (list, it)
+    JSON_EACH (list, it) {
         complete_title(it.o);
+        complete_severity(it.o);
+    }
     objects_print_table(list, columns, n, "no matching incidents");
 }
 

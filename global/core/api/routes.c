@@ -1,6 +1,7 @@
 #include "global/core/api/routes.h"
 
 #include "common/core/api/http_params.h"
+#include "common/core/notify/digest.h"
 #include "common/core/web/assets.h"
 #include "global/core/api/actions_api.h"
 #include "global/core/api/alerts_v2_api.h"
@@ -18,6 +19,7 @@
 #include "global/core/api/test_page.h"
 #include "global/core/api/user_shifts_api.h"
 #include "global/core/health/job_heartbeats.h"
+#include "global/core/incident/digest_members.h"
 #include "global/core/incident/incident_table.h"
 #include "global/core/node/node.h"
 #include "global/core/node/rejected_requests.h"
@@ -195,8 +197,14 @@ static void dispatch_incident_request(struct global *g, const struct engine_requ
     struct incident *i = incident_find(g, id);
     bool post = strcmp(e->method, "POST") == 0;
     struct incident_request a = {.comment = STR_EMPTY};
+    uint64_t digest;
 
-    if (i == NULL)
+    if (i == NULL && digest_id_parse(id, &digest) &&
+        digest_members_find(g, digest, out_arena(out)).n > 0)
+        out_reply_error(out, r->id, 404,
+                        STR_FMT " is a digest, not an incident; use \"tocsinctl digest\"",
+                        STR_ARG(id));
+    else if (i == NULL)
         out_reply_error(out, r->id, 404, "incident " STR_FMT " not found", STR_ARG(id));
     else if (e->on_action != NULL)
         e->on_action(g, r, i, out);

@@ -208,6 +208,19 @@ static void check_last_step(const struct team *t, bool *checked, struct error_li
     reach_clear(&r);
 }
 
+static void check_support_hours(const struct team *t, int64_t from_wall_ms,
+                                struct interval_zones zones, struct error_list *ret)
+{
+    const struct support_hours *h = t->support_hours;
+
+    if (h != NULL && support_hours_next(h, from_wall_ms, zones) == from_wall_ms &&
+        !named_interval_contains(&h->time_intervals, from_wall_ms, zones))
+        error_list_add(ret, h->line,
+                       "team \"" STR_FMT "\": the support hours do not occur in the next 31 days, "
+                       "so they are ignored and incidents page at any time",
+                       STR_ARG(t->name));
+}
+
 void coverage_check(const struct global_config *c, int64_t from_wall_ms,
                     struct interval_zones zones, struct error_list *ret)
 {
@@ -229,6 +242,7 @@ void coverage_check(const struct global_config *c, int64_t from_wall_ms,
     for (size_t i = 0; i < c->teams_n; i++) {
         check_team(c, &c->teams[i], gaps, zones, ret);
         check_last_step(&c->teams[i], checked, ret);
+        check_support_hours(&c->teams[i], from_wall_ms, zones, ret);
     }
     for (size_t i = 0; i < c->schedules_n; i++)
         VEC_CLEAR(&gaps[i]);

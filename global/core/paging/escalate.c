@@ -587,6 +587,15 @@ static bool is_last_silent_round(const struct global *g, const struct incident *
            (begins || i->last_silent_round);
 }
 
+/* Records the severity and the number of sites, so that only a later increase pages again. */
+static void note_paged_extent(const struct global *g, struct incident *i)
+{
+    if (incident_severity(g, i) > i->severity_paged)
+        i->severity_paged = incident_severity(g, i);
+    if (i->sites.n > i->sites_paged)
+        i->sites_paged = i->sites.n;
+}
+
 /* Advances the incident's position to the next step. Returns the reason for that step's pages. */
 static const char *advance_position(struct global *g, struct incident *i, enum pager who,
                                     const struct next_step *next, bool owner_changed,
@@ -622,10 +631,7 @@ static const char *advance_position(struct global *g, struct incident *i, enum p
     incident_raise_rounds(i, i->at.round);
     i->step_wall_ms = node_now(g).wall_ms;
     incident_snapshot_cursors(i, &i->notified_known);
-    if (incident_severity(g, i) > i->severity_paged)
-        i->severity_paged = incident_severity(g, i);
-    if (i->sites.n > i->sites_paged)
-        i->sites_paged = i->sites.n;
+    note_paged_extent(g, i);
     return reason;
 }
 
@@ -796,6 +802,7 @@ static void claim_before_policy(struct global *g, struct incident *i)
     i->at.to_acker = true;
     i->claim = CLAIM_HERE;
     i->step_wall_ms = node_now(g).wall_ms;
+    note_paged_extent(g, i);
     i->step_mono_ms = i->step_received_mono_ms = node_now(g).mono_ms;
     incident_changed(g, i);
 }

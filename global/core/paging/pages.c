@@ -681,7 +681,7 @@ static void write_metrics(const void *g, struct metrics *m)
     metrics_gauge(m, "tocsin_global_pages_queued",
                   "Number of pages that are waiting for a digest or for a provider's rate limit.",
                   (int64_t)outbox(g)->queued_n);
-    metrics_counter(m, "tocsin_global_digests_total",
+    metrics_counter(m, "tocsin_global_page_digests_total",
                     "Total number of digests of pages accepted by a receiver.",
                     outbox(g)->counts.digests);
     attempts_metrics(&outbox(g)->attempts, m);

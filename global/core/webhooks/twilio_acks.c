@@ -177,6 +177,8 @@ static struct str describe_acks(const struct ack_counts *c, enum write_outcome o
 
     if (outcome == WRITE_NOT_STORED)
         return STR("Not acknowledged." NOT_SAVED);
+    if (c->acknowledged == 0 && c->missing == 0)
+        return STR("These incidents are already acknowledged or resolved. No action is needed.");
     buf_add_fmt(&b, "Acknowledged %lu incident%s.", c->acknowledged,
                 c->acknowledged == 1 ? "" : "s");
     if (handled > 0)
@@ -650,7 +652,7 @@ static void handle_text_message(struct global *g, const struct twilio_request *a
         if (!snooze.valid)
             finish_request(g, a, PHONE_UNCLEAR,
                            STR("Nothing was snoozed. Reply with a duration or a time, for example: "
-                               "snooze 2h, or snooze until 09:00"),
+                               "snooze 2h, or snooze until 09:00. A digest cannot be snoozed."),
                            out);
         else if (!reject_if_replayed(g, a, out))
             handle_snooze(g, a, &c, &snooze, out);

@@ -100,7 +100,8 @@
     "{{ else if eq . \"site_silent\" }}site unreachable" \
     "{{ else }}{{ . }}{{ end }}"
 #define INCIDENT_NAME \
-    "{{ if .Digest }}Digest {{ .Incident.ID }}{{ else }}" \
+    "{{ if .Digest }}{{ if .Digest.Triggered }}Digest {{ .Incident.ID }}" \
+    "{{ else }}Digest of updates{{ end }}{{ else }}" \
     "Incident {{ printf \"%.8s\" .Incident.ID }}{{ end }}" \
     "{{ with .PossibleDuplicate }} (possible duplicate: " DUPLICATE_CAUSE "){{ end }}"
 

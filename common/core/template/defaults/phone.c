@@ -9,15 +9,17 @@
 
 /* Ends each line of the summaries with a period, so that the voice pauses between them. */
 #define SPOKEN_SUMMARIES \
-    "{{ __tocsin_include \"__tocsin_spoken\" . | reReplaceAll `([^.!?:\\s])(\\n|$)` `$1.$2` }}"
+    "{{ __tocsin_include \"__tocsin_spoken\" . | reReplaceAll `(?m)^- ` `` " \
+    "| reReplaceAll `([^.!?:\\s])(\\n|$)` `$1.$2` }}"
 #define SPOKEN_BODY IF_PAGE SPOKEN_SUMMARIES "{{ else }}" SUMMARY "{{ end }}"
 
-#define ALL "{{ with .Digest }} all {{ .Count }} incidents{{ end }}"
+#define ALL "{{ with .Digest }} these {{ .Count }} incidents{{ end }}"
 
 const struct defaults_row defaults_phone[] = {
     {"twilio.default.text", PAGE_OR("__tocsin_message", CALL("__subject") "\n" SUMMARY)},
     {"twilio.default.speech", "On-call alert. " CALL("__subject") ". " WARNINGS SPOKEN_BODY},
     {"twilio.default.key", "Press 1 to acknowledge" ALL "."},
-    {"twilio.default.answer", "Reply " IF_DIGEST "{{ .Digest.Code }}{{ else }}1{{ end }} to acknowledge" ALL "."},
+    {"twilio.default.answer",
+     "Reply " IF_DIGEST "{{ .Digest.Code }}{{ else }}1{{ end }} to acknowledge" ALL "."},
     {0},
 };

@@ -1,4 +1,5 @@
 /* Tests low-urgency incidents and support hours. Each test starts on a Tuesday at 22:13:20 UTC. */
+#include "global/core/config/oncall_coverage_check.h"
 #include "global/core/incident/urgency.h"
 #include "tests/lib/config_text.h"
 #include "tests/unit/global/phone_world.h"
@@ -135,6 +136,10 @@ static void a_responder_is_notified_without_a_call_while_the_incident_waits(void
     run_seconds(&w, 20);
     assert_int_equal(pages_to(&w, PUSH), 1);
     assert_int_equal(calls(&w), 0);
+    assert_null(strstr(world_answer(&w, incident_request(&w, newest(&w), "", ""))->body,
+                       "\"what\":\"severity\""));
+    run_seconds(&w, UNTIL_OFFICE_S);
+    assert_int_equal(calls(&w), 1);
     world_clear(&w);
 }
 
@@ -176,11 +181,17 @@ static void escalation_pauses_when_support_hours_end(void **state)
 
 static void support_hours_that_have_ended_permanently_do_not_hold_a_page(void **state)
 {
+    struct error_list found;
     struct world w;
 
     (void)state;
     setup(&w, WITH_HOURS("{years: ['2020']}", PUSH_AND_CALL, "outside_support_hours: wait"));
     assert_int_equal(calls(&w), 1);
+    error_list_init(&found);
+    coverage_check(node_config(global_of_world(&w)), w.now.wall_ms, (struct interval_zones){0},
+                   &found);
+    assert_contains(config_errors_text(w.arena, &found), "do not occur in the next 31 days");
+    error_list_clear(&found);
     world_clear(&w);
 }
 

@@ -91,7 +91,7 @@ static void the_first_page_is_immediate_and_the_rest_follow_in_one_digest(void *
     assert_int_equal(w.sent.n, 2);
     assert_contains(last_page(&w)->body, "29+incidents+at+fra1");
     assert_int_equal(world_metric(&w, "tocsin_global_pages_queued"), 0);
-    assert_int_equal(world_metric(&w, "tocsin_global_digests_total"), 1);
+    assert_int_equal(world_metric(&w, "tocsin_global_page_digests_total"), 1);
     run_seconds(&w, 60);
     FIRE(&w, 31, 31); /* A minute has passed since the last message. */
     assert_int_equal(w.sent.n, 3);
@@ -163,7 +163,7 @@ static void a_reply_code_acknowledges_exactly_its_digest(void **state)
     assert_answer(&w, TEXT(&w, ANN, SM("3"), code), 200, "Acknowledged 9 incidents.");
     assert_int_equal(acknowledged(&w), 9);
     assert_false(incident_acked(incident_first(global_of_world(&w))));
-    assert_answer(&w, TEXT(&w, ANN, SM("4"), code), 200, "9 were already acknowledged");
+    assert_answer(&w, TEXT(&w, ANN, SM("4"), code), 200, "are already acknowledged");
     world_clear(&w);
 }
 
