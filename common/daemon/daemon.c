@@ -579,6 +579,8 @@ static void on_terminate(int signo, void *arg)
         loop_stop(d->loop);
         return;
     }
+    if (d->tearing_down)
+        return; /* The daemon is already exiting because of an error, and must not set a timer. */
     d->stopping = true;
     service_notify("STOPPING=1");
     log_info("stopping", KV("signal", signo),
