@@ -306,9 +306,16 @@ static void on_store_locked(void *arg UNUSED)
     log_out_flush();
 }
 
+/* A program that cannot rewrite rejected rows has to exit if the queue overflows. One of its steps
+ * can change every incident, for example by sending or acknowledging a digest, so the queue must
+ * have room for several steps of any size. */
+#define QUEUE_TXNS_MIN 16
+
 static int open_store(struct daemon *d, struct err *err)
 {
     struct store_options options = {.path = d->settings->storage_path,
+                                    .queue_txns_min =
+                                        d->program->rewrites_rejected_rows ? 0 : QUEUE_TXNS_MIN,
                                     .on_stored = daemon_on_stored,
                                     .wake = post_wake_store,
                                     .on_busy_wait = on_store_locked,

@@ -76,6 +76,18 @@ static int reject_oversized(struct store *s)
     return -EMSGSIZE;
 }
 
+/* Must be called with the lock held. */
+static bool has_room(struct store *s, size_t bytes)
+{
+    size_t limit;
+
+    if (s->queue_bytes == 0 || bytes > s->largest_txn_bytes)
+        s->largest_txn_bytes = bytes;
+    limit = s->largest_txn_bytes * s->queue_txns_min;
+    limit = limit > s->queue_bytes_max ? limit : s->queue_bytes_max;
+    return bytes <= limit && s->queue_bytes <= limit - bytes;
+}
+
 int store_put_within(struct store *s, uint64_t txn, const struct row_op *ops, size_t n,
                      int64_t wait_ms)
 {
@@ -91,7 +103,7 @@ int store_put_within(struct store *s, uint64_t txn, const struct row_op *ops, si
     store_start_writer(s);
     store_lock(s);
     assert(txn > s->put_id);
-    if (bytes > s->queue_bytes_max || s->queue_bytes > s->queue_bytes_max - bytes) {
+    if (!has_room(s, bytes)) {
         s->stats.rejected++;
         s->lost++;
         s->recovered_report_due = true;
@@ -276,6 +288,7 @@ struct store *store_new(const struct store_options *options)
         .arg = options->arg,
         .queue_bytes_max =
             options->queue_bytes_max > 0 ? options->queue_bytes_max : STORE_QUEUE_BYTES_DEFAULT,
+        .queue_txns_min = options->queue_txns_min,
         .manual = options->manual,
         .hwm = {.fd = -1},
         .lock_fd = -1,

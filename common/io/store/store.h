@@ -81,6 +81,9 @@ struct store_options {
     const char *path; /* Data directory, created with mode 0700 if missing. The string is copied. */
     /* Queue limit, including keys, values and overhead. 0 means STORE_QUEUE_BYTES_DEFAULT. */
     size_t queue_bytes_max;
+    /* The limit is raised as far as needed to hold this many transactions of the largest size that
+     * has been queued since the queue was last empty. 0 keeps the limit fixed. */
+    size_t queue_txns_min;
     /* Receives the reports. Called only from store_dispatch. */
     void (*on_stored)(const struct store_report *report, void *arg);
     /* Asks the loop to call store_dispatch soon. Called from the writer thread or from store_put.

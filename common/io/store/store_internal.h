@@ -33,7 +33,8 @@ struct store {
     void (*on_stored)(const struct store_report *report, void *arg);
     void (*wake)(void *arg);
     void *arg;
-    size_t queue_bytes_max;
+    size_t queue_bytes_max, queue_txns_min;
+    size_t largest_txn_bytes; /* Since the queue was last empty. Only store_put uses it. */
     bool manual;
     bool running; /* True once the writer thread has been started. */
     pthread_t thread;

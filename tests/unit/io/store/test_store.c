@@ -634,6 +634,27 @@ static void full_queue_rejects_writes_and_reports_the_loss(void **state)
     assert_true(b->opening.regressed);
 }
 
+static void queue_grows_for_large_transactions_until_it_is_empty(void **state)
+{
+    static char big[KIB(8)];
+    struct store_bench *b = *state;
+    struct row_op op = {.kind = 1, .key = STR("big"), .value = {.p = big, .n = sizeof(big)}};
+    uint64_t id = 4;
+
+    b->options.queue_bytes_max = KIB(4);
+    b->options.queue_txns_min = 3;
+    store_bench_open(b);
+    assert_int_equal(store_put(b->store, 1, &op, 1), 0);
+    assert_int_equal(store_bench_put(b, 2, 1, "k", "small"), 0);
+    assert_int_equal(store_put(b->store, 3, &op, 1), 0);
+    assert_int_equal(store_put(b->store, 4, &op, 1), -ENOSPC);
+    store_bench_work(b);
+    assert_int_equal(b->result[3], 0);
+    while (store_bench_put(b, ++id, 1, "k", "a value of some length") == 0)
+        continue;
+    assert_in_range(id, 10, 100);
+}
+
 static void oversized_key_or_value_is_rejected(void **state)
 {
     struct store_bench *b = *state;
@@ -750,6 +771,7 @@ int main(void)
         TEST(newer_schema_is_rejected_and_left_unmodified),
         TEST(second_open_of_the_same_store_is_rejected),
         TEST(full_queue_rejects_writes_and_reports_the_loss),
+        TEST(queue_grows_for_large_transactions_until_it_is_empty),
         TEST(oversized_key_or_value_is_rejected),
         TEST(writer_thread_calls_wake_for_reports),
         TEST(delayed_transactions_are_written_by_their_deadline),
