@@ -351,11 +351,14 @@ void standby_timeline_add_notes(struct global *g, struct incident *i, const stru
 }
 
 /* Returns whether this node has received every row that the edge wrote after the member's row, up
- * to its last heartbeat. Earlier rows may still be missing, but they cannot change the member. */
+ * to its last heartbeat. Earlier rows may still be missing, but they cannot change the member.
+ * The last heartbeat of a silent edge is too old to tell. */
 static bool is_up_to_date(const struct member *m)
 {
     const struct stream *s = m->stream;
 
+    if (s->silent)
+        return false;
     if (stream_is_fully_received(s))
         return true;
     return s->high_epoch == s->at.epoch && m->s.epoch == s->at.epoch && s->at.live_to != 0 &&

@@ -550,6 +550,35 @@ static void an_old_ack_does_not_cover_another_nodes_new_generation(void **state)
     pair_free(p);
 }
 
+/* Node g2 had received all rows of the edge before the edge became silent. It learns of the new
+ * generation and of the old ack from the site's other edge. */
+static void an_old_ack_does_not_cover_a_new_generation_through_a_silent_edge(void **state)
+{
+    struct cluster_pair *p = pair_new(TWO_NODE_CONFIG, NULL);
+    struct world *g1 = &p->v[0], *g2 = &p->v[1];
+    struct relay through_e2 = {0};
+
+    (void)state;
+    pair_grant_duty(p);
+    PAIR_SEND_ALERT(p, .seq = 1);
+    p->partitioned = true;
+    (void)world_heartbeat(g2, fra_e1, UUID_A, 1, "");
+    assert_int_equal(post_standby_record(g2, fra_e1, "fra1", 0, ACK("1")), 200);
+    SEND_ALERT(g1, fra_e1, UUID_A, .seq = 2, .state = "resolved");
+    pair_run(p, 10 * MS_PER_MIN);
+    SEND_ALERT(g1, fra_e1, UUID_A, .seq = 3, .episode = 3, .starts_ms = g1->now.wall_ms,
+               .first_seen_ms = g1->now.wall_ms);
+    grant(g1, fra_e1, UUID_A);
+    pair_run(p, 5 * MS_PER_S);
+    assert_int_equal(world_member(g1, UUID_A, 1)->incident->generation, 2);
+    (void)world_heartbeat(g1, fra_e2, UUID_C, 0, "");
+    relay(&through_e2, g1, g2, fra_e2, UUID_C);
+    assert_int_equal(world_member(g2, UUID_A, 1)->incident->generation, 2);
+    assert_true(world_member(g2, UUID_A, 1)->stream->silent);
+    assert_int_equal(world_member(g2, UUID_A, 1)->incident->acks.n, 0);
+    pair_free(p);
+}
+
 /* The alert fires (row 1), resolves (row 2), fires again (row 3) and is acknowledged on standby.
  * Node g2 has only row 1, so it adds the ack to generation 1 before it learns that g1 has opened
  * generation 2. It then receives row 3 ahead of row 2 and acquires paging duty. `high` is the last
@@ -804,6 +833,7 @@ int main(void)
         cmocka_unit_test(a_standby_ack_survives_a_restart_of_the_node),
         cmocka_unit_test(an_old_ack_does_not_cover_another_nodes_new_generation),
         cmocka_unit_test(a_missing_earlier_row_does_not_delay_an_ack),
+        cmocka_unit_test(an_old_ack_does_not_cover_a_new_generation_through_a_silent_edge),
         cmocka_unit_test(a_missing_later_row_delays_an_ack),
         cmocka_unit_test(an_old_ack_does_not_apply_to_the_next_incident),
         cmocka_unit_test(an_ack_at_one_site_does_not_cover_another_site),
