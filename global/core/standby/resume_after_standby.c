@@ -4,6 +4,7 @@
 #include "common/base/vec.h"
 #include "common/core/escalation/snooze.h"
 #include "common/core/escalation/standby_id.h"
+#include "common/core/notify/digest.h"
 #include "global/core/config/config.h"
 #include "global/core/incident/ack_coverage.h"
 #include "global/core/incident/ack_list.h"
@@ -16,6 +17,7 @@
 #include "global/core/paging/ack_revoke.h"
 #include "global/core/paging/escalate.h"
 #include "global/core/paging/pages.h"
+#include "global/core/paging/targets.h"
 #include "global/core/sites/reported_alerts.h"
 #include "global/core/sites/stream_cursor_snapshot.h"
 #include "global/core/standby/journal.h"
@@ -79,15 +81,36 @@ static void write_alerts(const struct global *g, const struct incident *i, const
     json_close_array(w);
 }
 
+static bool has_sent_page(const struct incident *i)
+{
+    VEC_EACH (&i->marks, const struct mark, m) {
+        if (m->done)
+            return true;
+    }
+    return false;
+}
+
+/* Returns the time from the last step until the edges must page on standby, or -1 if they need not.
+ * If the step's pages are all waiting for a digest, the edges wait only until that digest is due,
+ * because it is lost if the global tier fails. */
+static int64_t standby_wait_ms(const struct global *g, const struct incident *i)
+{
+    struct next_step next = escalate_after(g, i);
+    int64_t digest_ms = DIGEST_INTERVAL_MS + TAKEOVER_MS;
+
+    if (!has_sent_page(i) && !incident_acked(i) && marks_may_await_digest(g, i))
+        return next.exists ? min_i64(next.delay_ms, digest_ms) : digest_ms;
+    return next.exists ? next.delay_ms : -1;
+}
+
 /* Writes the incident's escalation timing and the standby IDs of its alerts at `site`. */
 static void write_hint_fields(const struct global *g, const struct incident *i,
                               const struct site *site, struct json_writer *w)
 {
-    struct next_step next = escalate_after(g, i);
     struct standby_key seen[HINT_IDS_MAX];
     size_t n = 0;
 
-    json_put_i64(w, "next_ms", next.exists ? next.delay_ms : -1);
+    json_put_i64(w, "next_ms", standby_wait_ms(g, i));
     json_put_i64(w, "ack_timeout_ms", escalate_policy(g, i, i->at.phase)->ack_timeout_ms);
     /* This node took the step, so it knows the step's age without using wall clocks. */
     if (i->at.step >= 0 && i->claim >= CLAIM_TAKEN_OVER)

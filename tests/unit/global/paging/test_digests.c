@@ -314,6 +314,30 @@ static void an_incident_that_resolves_in_the_queue_is_not_sent(void **state)
     world_clear(&w);
 }
 
+static bool has_hint(struct world *w, const char *text)
+{
+    uint64_t id = world_request(w, fra_e1, "GET", "/federation/v1/directives",
+                                "stream=" UUID_A "&epoch=0&since=0", "");
+
+    return strstr(world_answer(w, id)->body, text) != NULL;
+}
+
+/* If the global tier fails, the edges must not wait 30 minutes for the next step. */
+static void standby_does_not_count_a_queued_page_as_sent(void **state)
+{
+    struct world w;
+
+    (void)state;
+    setup(&w, CONFIG(SMS));
+    FIRE(&w, 1, 2);
+    run_seconds(&w, 5);
+    assert_true(has_hint(&w, "next_ms\\\":65000,"));
+    run_seconds(&w, 60);
+    assert_false(has_hint(&w, "next_ms\\\":65000,"));
+    assert_true(has_hint(&w, "next_ms\\\":1800000,"));
+    world_clear(&w);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -329,6 +353,7 @@ int main(void)
         cmocka_unit_test(an_undelivered_digest_falls_back_for_all_its_incidents),
         cmocka_unit_test(a_failed_digest_is_retried_together_with_newer_pages),
         cmocka_unit_test(queued_pages_survive_a_restart),
+        cmocka_unit_test(standby_does_not_count_a_queued_page_as_sent),
         cmocka_unit_test(follow_ups_are_combined_and_do_not_delay_a_page),
         cmocka_unit_test(an_incident_that_resolves_in_the_queue_is_not_sent),
     };
