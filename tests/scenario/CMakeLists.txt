@@ -8,3 +8,11 @@ foreach(file IN LISTS scenarios)
     add_test(NAME scenario_${name} COMMAND scenario ${file})
     set_tests_properties(scenario_${name} PROPERTIES LABELS scenario TIMEOUT 120 PROCESSORS 2)
 endforeach()
+
+# A simulated week takes too long under sanitizers, so only the release build runs it.
+add_executable(support_week support_week.c)
+target_link_libraries(support_week PRIVATE sim_lib)
+if(CMAKE_BUILD_TYPE STREQUAL "Release")
+    add_test(NAME sim_support_week COMMAND support_week)
+    set_tests_properties(sim_support_week PROPERTIES LABELS sim TIMEOUT 600 PROCESSORS 2)
+endif()

@@ -77,6 +77,19 @@ int64_t config_delay_ms(const struct sim *s, const struct h_page *p)
     return (p->step == 0 ? 2 : 5) * MS_PER_MIN;
 }
 
+static void add_globals(struct buf *b, const struct sim *s)
+{
+    for (int i = 1; i <= s->globals_n; i++)
+        buf_add_fmt(b, "- {name: g%d, url: 'https://g%d:9193'}\n", i, i);
+}
+
+static void add_setup_yml(struct buf *b, const struct sim *s)
+{
+    s->o.setup->add_global_yml(b, s);
+    buf_add_str(b, STR("cluster: {secret_file: cluster.key}\nglobals:\n"));
+    add_globals(b, s);
+}
+
 void config_make(struct sim *s)
 {
     static const char *const team_receivers[] = {"sre-pager",  "plat-pager",  "plat-lead",
@@ -87,8 +100,8 @@ void config_make(struct sim *s)
     struct buf b;
 
     buf_init(&b, 0);
-    if (s->o.escalation) {
-        esc_add_global_yml(&b, s);
+    if (s->o.escalation || s->o.setup != NULL) {
+        (s->o.escalation ? esc_add_global_yml : add_setup_yml)(&b, s);
         free(s->global_yml);
         s->global_yml = xstrndup(b.p, b.n);
         buf_clear(&b);
@@ -103,8 +116,7 @@ void config_make(struct sim *s)
     buf_add_str(&b, str_from(s->o.people ? shifts_yml
                              : s->o.cuts ? global_head_cuts
                                          : global_head));
-    for (int i = 0; i < s->globals_n; i++)
-        buf_add_fmt(&b, "- {name: g%d, url: 'https://g%d:9193'}\n", i + 1, i + 1);
+    add_globals(&b, s);
     s->global_yml = xstrndup(b.p, b.n);
     buf_clear(&b);
     if (s->o.verdicts)
@@ -171,6 +183,8 @@ struct edge_config *config_edge(const struct sim *s, const struct sim_node *n)
         buf_add_str(&f, str_from(standby_yml));
     if (s->o.escalation)
         esc_add_standby_yml(&f, s);
+    if (s->o.setup != NULL && s->o.setup->add_standby_yml != NULL)
+        s->o.setup->add_standby_yml(&f, s);
     if (s->o.heartbeats)
         buf_add_str(&f, str_from(heartbeats_yml));
     config_report_init(&am, STR("alertmanager.yml"));

@@ -29,6 +29,7 @@ static const char *mode_flag(const struct sim_options *o)
     return o->people       ? " --people"
            : o->cuts       ? " --cuts"
            : o->verdicts   ? " --verdicts"
+           : o->digests    ? " --digests"
            : o->inhibition ? " --inhibition"
            : o->escalation ? " --escalation"
                            : "";
@@ -183,8 +184,9 @@ static bool detect_bug(struct sim_options o, enum bug bug, uint64_t seeds)
     o.faults = o.faults && !needs_resolve_workload;
     o.cuts = needs_cuts_mode(bug);
     o.people = needs_people_mode(bug);
-    o.escalation = bug >= BUG_waits_for_site;
-    o.inhibition = bug >= BUG_unreached_source;
+    o.digests = bug >= BUG_interval_ignored;
+    o.escalation = bug >= BUG_waits_for_site && !o.digests;
+    o.inhibition = bug >= BUG_unreached_source && !o.digests;
     o.verdicts = strcmp("verdict ", bugs[bug].checker) == 0;
     if (o.cuts) /* These seeds are cheap, and one bug needs a rare order of pages. */
         seeds *= 10;
@@ -266,22 +268,33 @@ static void summary(const struct totals *t, int64_t took_ms)
            t->packets, t->notes, t->notifications_repeated, t->notifications_concurrent);
 }
 
+/* Sets the range of the marks that the mode must reach. */
+static void marks_of_mode(const struct sim_options *o, int *ret_from, int *ret_to)
+{
+    const struct {
+        bool selected;
+        int first;
+    } modes[] = {{true, 0},
+                 {o->cuts, MARK_STANDBY},
+                 {o->people, MARK_SHIFT_OVERRIDE},
+                 {o->verdicts, MARK_VERDICT_MUTED},
+                 {o->escalation, MARK_ESC_PARTITION},
+                 {o->inhibition, MARK_INHIBIT_ESCALATING},
+                 {o->digests, MARK_DIGEST_SMS},
+                 {false, MARKS}};
+    size_t i = ARRAY_SIZE(modes) - 1;
+
+    while (!modes[i].selected)
+        i--;
+    *ret_from = modes[i].first;
+    *ret_to = modes[i + 1].first;
+}
+
 static int report_marks(const struct totals *t, const struct sim_options *o, bool required)
 {
-    int from = o->inhibition   ? MARK_INHIBIT_ESCALATING
-               : o->escalation ? MARK_ESC_PARTITION
-               : o->verdicts   ? MARK_VERDICT_MUTED
-               : o->people     ? MARK_SHIFT_OVERRIDE
-               : o->cuts       ? MARK_STANDBY
-                               : 0;
-    int to = o->inhibition   ? MARKS
-             : o->escalation ? MARK_INHIBIT_ESCALATING
-             : o->verdicts   ? MARK_ESC_PARTITION
-             : o->people     ? MARK_VERDICT_MUTED
-             : o->cuts       ? MARK_SHIFT_OVERRIDE
-                             : MARK_STANDBY;
-    int missing = 0;
+    int missing = 0, from, to;
 
+    marks_of_mode(o, &from, &to);
     printf("marks:\n");
     for (int i = from; i < to; i++) {
         printf("  %8lu %s%s\n", t->marks[i], mark_names[i], t->marks[i] == 0 ? "  <- never" : "");
@@ -366,22 +379,30 @@ static bool bug_exists(const char *name)
 static int usage(void)
 {
     printf("usage: sim [--seeds N] [--first N] [--seed N] [--trace] [--twice] [--no-faults]\n"
-           "           [--cuts | --people | --verdicts | --escalation | --inhibition]\n"
+           "           [--cuts | --people | --verdicts | --escalation | --inhibition | --digests]\n"
            "           [--marks] [--jobs N] [--bugs | --bug NAME]\n");
     return 2;
 }
 
 int main(int argc, char **argv)
 {
-    static const struct option options[] = {
-        {"seeds", required_argument, NULL, 'n'}, {"first", required_argument, NULL, 'f'},
-        {"seed", required_argument, NULL, 's'},  {"trace", no_argument, NULL, 't'},
-        {"twice", no_argument, NULL, '2'},       {"no-faults", no_argument, NULL, 'c'},
-        {"cuts", no_argument, NULL, 'u'},        {"marks", no_argument, NULL, 'm'},
-        {"bugs", no_argument, NULL, 'b'},        {"bug", required_argument, NULL, 'B'},
-        {"jobs", required_argument, NULL, 'j'},  {"people", no_argument, NULL, 'p'},
-        {"verdicts", no_argument, NULL, 'v'},    {"escalation", no_argument, NULL, 'e'},
-        {"inhibition", no_argument, NULL, 'i'},  {0}};
+    static const struct option options[] = {{"seeds", required_argument, NULL, 'n'},
+                                            {"first", required_argument, NULL, 'f'},
+                                            {"seed", required_argument, NULL, 's'},
+                                            {"trace", no_argument, NULL, 't'},
+                                            {"twice", no_argument, NULL, '2'},
+                                            {"no-faults", no_argument, NULL, 'c'},
+                                            {"cuts", no_argument, NULL, 'u'},
+                                            {"marks", no_argument, NULL, 'm'},
+                                            {"bugs", no_argument, NULL, 'b'},
+                                            {"bug", required_argument, NULL, 'B'},
+                                            {"jobs", required_argument, NULL, 'j'},
+                                            {"people", no_argument, NULL, 'p'},
+                                            {"verdicts", no_argument, NULL, 'v'},
+                                            {"escalation", no_argument, NULL, 'e'},
+                                            {"inhibition", no_argument, NULL, 'i'},
+                                            {"digests", no_argument, NULL, 'd'},
+                                            {0}};
     struct arguments a = {.o = {.faults = true}, .seeds = 10, .first = 1, .jobs = 1};
     /* Some bugs need a rare situation. The search stops early once the bug is detected. */
     uint64_t bug_seeds = 40;
@@ -405,6 +426,7 @@ int main(int argc, char **argv)
         a.o.verdicts |= c == 'v';
         a.o.escalation |= c == 'e' || c == 'i';
         a.o.inhibition |= c == 'i';
+        a.o.digests |= c == 'd';
         a.marks_required |= c == 'm';
         a.bugs |= c == 'b' || c == 'B';
         if (c == 'B')

@@ -208,7 +208,11 @@ static struct engine *make_engine(struct sim *s, struct sim_node *n)
         return edge_new(&o);
     }
     return global_new(&(struct global_options){
-        .node = n->name, .external_url = url, .version = "sim", .cluster = cluster_global(s, n)});
+        .node = n->name,
+        .external_url = url,
+        .version = "sim",
+        .cluster = cluster_global(s, n),
+        .zones = s->o.setup != NULL ? s->o.setup->zones : (struct template_zones){0}});
 }
 
 void node_configure(struct sim *s, struct sim_node *n)

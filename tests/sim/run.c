@@ -1,5 +1,6 @@
 /* Runs one seed through its phases: warm-up, faults, recovery, API snapshots and checks. */
 #include "tests/sim/checks/check.h"
+#include "tests/sim/digests/digests.h"
 #include "tests/sim/escalation/escalation.h"
 #include "tests/sim/workloads/verdicts.h"
 
@@ -30,6 +31,8 @@ struct sim *sim_run(const struct sim_options *o)
         return cuts_run(o);
     if (o->escalation)
         return escalation_run(o);
+    if (o->digests)
+        return digests_run(o);
     if (o->verdicts)
         return verdicts_run(o);
     s = sim_new(o);

@@ -17,6 +17,7 @@
 #include "common/base/rand.h"
 #include "common/base/vec.h"
 #include "common/core/engine/engine.h"
+#include "common/core/template/template.h"
 #include "tests/sim/disk.h"
 #include "tests/sim/history.h"
 
@@ -144,6 +145,18 @@ struct sim_link {
     int64_t clog_ms;
 };
 
+/* Replaces the default configuration and receivers of a simulation. */
+struct sim_setup {
+    /* Adds everything in global.yml except for the cluster settings and the list of nodes. */
+    void (*add_global_yml)(struct buf *b, const struct sim *s);
+    /* Adds the standby settings to federation.yml. May be NULL. */
+    void (*add_standby_yml)(struct buf *b, const struct sim *s);
+    /* Receives each request to a receiver. */
+    void (*receive)(struct sim *s, struct sim_node *from, const struct engine_send *send);
+    struct template_zones zones; /* The time zones of the global nodes. */
+    int64_t start_ms;            /* The simulation time at which the nodes start. */
+};
+
 struct sim_options {
     uint64_t seed;
     bool trace;
@@ -154,12 +167,15 @@ struct sim_options {
     bool quiet;      /* Generate no random alerts, user actions or faults. */
     bool heartbeats; /* Each site expects a heartbeat alert named Watchdog. */
     int sites, edges, globals;
-    bool standby;    /* The edges are configured with standby.steps. */
-    bool cuts;       /* Run workloads/site_partitions.c. */
-    bool people;     /* Escalation steps page the users on call. */
-    bool verdicts;   /* Run workloads/verdicts.c. */
-    bool escalation; /* Run escalation/world.c. */
-    bool inhibition; /* Add inhibition rules to `escalation`. */
+    bool standby;                  /* The edges are configured with standby.steps. */
+    bool cuts;                     /* Run workloads/site_partitions.c. */
+    bool people;                   /* Escalation steps page the users on call. */
+    bool verdicts;                 /* Run workloads/verdicts.c. */
+    bool escalation;               /* Run escalation/world.c. */
+    bool inhibition;               /* Add inhibition rules to `escalation`. */
+    bool digests;                  /* Run digests/world.c. */
+    const struct sim_setup *setup; /* NULL for the default setup. */
+    void *state;                   /* Borrowed state for the callbacks in `setup`. */
 };
 
 struct sim_fault {

@@ -162,6 +162,7 @@ struct sim *sim_new(const struct sim_options *o)
     char name[16];
 
     s->o = *o;
+    s->now = o->setup != NULL ? o->setup->start_ms : 0;
     heap_init(&s->heap);
     seed_all(s);
     s->arena = arena_new(0);

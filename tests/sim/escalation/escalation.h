@@ -90,7 +90,6 @@ struct esc_plan {
 extern const char *const esc_user_names[ESC_USERS];
 extern const char *const esc_method_names[ESC_METHODS];
 extern const char *const esc_schedule_names[ESC_SCHEDULES];
-extern const char esc_twilio_token[];
 
 void esc_plan_draw(struct esc_plan *ret, uint64_t seed);
 const struct esc_version *esc_version_at(const struct esc_plan *plan, int64_t t);

@@ -1,6 +1,8 @@
 /* Generates a random configuration, and writes it as YAML for the production loaders. */
 #include "tests/sim/escalation/escalation.h"
 
+#include "tests/sim/twilio.h"
+
 /* Number of users in the owning team. The remaining users belong to root. */
 #define OWNER_USERS 6
 
@@ -8,7 +10,6 @@ const char *const esc_user_names[ESC_USERS] = {"ann", "bob", "cleo", "dan",
                                                "eve", "fay", "rita", "sam"};
 const char *const esc_method_names[ESC_METHODS] = {"push", "sms", "call"};
 const char *const esc_schedule_names[ESC_SCHEDULES] = {"front", "back", "sre"};
-const char esc_twilio_token[] = "simulated-token";
 
 /* ---- Generating a plan ---- */
 
@@ -177,7 +178,7 @@ static void add_receivers(struct buf *b, const struct esc_plan *plan)
                     "  - {api_url: 'http://%s', way: %s, account_sid: AC%032d, secret: %s,\n"
                     "     from: '+14155550100', to: '{{ .User.phone }}', send_interval: 0s, %s\n"
                     "     %s: " PAGE_TEXT "}\n",
-                    name, name, name, 0, esc_twilio_token,
+                    name, name, name, 0, TWILIO_TOKEN,
                     plan->reports ? "answer_url: 'https://tocsin.example.org/api/v1/twilio'," : "",
                     method == ESC_SMS ? "text" : "speech");
     }

@@ -2,8 +2,8 @@
  * its delivery reports. */
 #include "tests/sim/escalation/escalation.h"
 
-#include "common/base/ascii_and_encodings.h"
 #include "common/core/api/http_params.h"
+#include "tests/sim/twilio.h"
 
 #include <assert.h>
 #include <stdio.h>
@@ -16,18 +16,6 @@ static const char *const outcome_names[] = {
     [ESC_VOICEMAIL] = "voicemail"};
 
 /* ---- Parsing a request ---- */
-
-/* Returns the substring between two markers, or an empty string if either is missing. */
-static struct str between(struct str text, struct str open, struct str close)
-{
-    const char *from = text.n > 0 ? memmem(text.p, text.n, open.p, open.n) : NULL, *to;
-
-    if (from == NULL)
-        return STR_EMPTY;
-    from += open.n;
-    to = memmem(from, (size_t)(text.p + text.n - from), close.p, close.n);
-    return to != NULL ? (struct str){from, (size_t)(to - from)} : STR_EMPTY;
-}
 
 static int index_of(struct str name, const char *const *names, int n)
 {
@@ -48,7 +36,7 @@ static int number_of(struct str text)
  * itself. */
 static bool parse_page(struct sim *s, struct str text, int method, struct esc_page *p)
 {
-    struct str rest = between(text, STR("BEGIN,"), STR("END")), v[FIELDS];
+    struct str rest = text_between(text, STR("BEGIN,"), STR("END")), v[FIELDS];
 
     for (int i = 0; i < FIELDS; i++) {
         if (!str_split(&rest, ',', &v[i]))
@@ -75,29 +63,6 @@ static bool parse_page(struct sim *s, struct str text, int method, struct esc_pa
 }
 
 /* ---- Twilio's callbacks ---- */
-
-/* Posts a form with a Twilio signature, as described in
- * https://www.twilio.com/docs/usage/security#validating-requests. The fields must be sorted by
- * name. */
-static struct sim_call *post_signed(struct sim *s, int node, const char *url, const char *form)
-{
-    struct http_params fields = http_query_parse(str_from(form), s->arena);
-    struct sim_call *c =
-        net_web(s, node, "POST", "/api/v1/twilio", strchr(url, '?') + 1, form, NULL);
-    struct buf text CLEARED = BUF_EMPTY, signature CLEARED = BUF_EMPTY;
-    uint8_t digest[SHA1_BYTES];
-
-    buf_add_str(&text, str_from(url));
-    for (size_t i = 0; i < fields.n; i++) {
-        buf_add_str(&text, fields.v[i].name);
-        buf_add_str(&text, fields.v[i].value);
-    }
-    if (!hmac_sha1(str_from(esc_twilio_token), buf_str(&text), digest))
-        abort();
-    base64_add(&signature, (struct str){(const char *)digest, sizeof(digest)}, false);
-    (void)snprintf(c->signature, sizeof(c->signature), "%s", signature.p);
-    return c;
-}
 
 static enum esc_method method_of(const struct sim *s, const struct esc_page *p)
 {
@@ -137,7 +102,7 @@ static void on_report(struct sim *s, struct sim_event *e)
                        outcome_names[p->outcome], p->user);
     sim_trace(s, "twilio   reports #%lu of %s to %s: %s", e->a, s->alerts.v[p->alert].aid,
               s->nodes[node].id, outcome_names[p->outcome]);
-    c = post_signed(s, node, e->text, form);
+    c = twilio_post(s, node, e->text, form);
     c->on_answer = on_reported;
     c->arg = xmalloc(sizeof(size_t));
     *(size_t *)c->arg = e->a;
@@ -153,20 +118,8 @@ static void on_key_press(struct sim *s, struct sim_event *e)
     (void)snprintf(form, sizeof(form), "CallSid=CA%032lu&Digits=1&To=%%2B1415555011%d", e->a,
                    p->user);
     history_mark(s, MARK_ESC_KEY_PRESS);
-    esc_action_track(s, post_signed(s, p->node, e->text, form),
+    esc_action_track(s, twilio_post(s, p->node, e->text, form),
                      (struct esc_action){.verb = ESC_ACK, .alert = p->alert, .user = p->user});
-}
-
-static char *xml_unescape(struct str text)
-{
-    struct buf b CLEARED = BUF_EMPTY;
-
-    for (size_t i = 0; i < text.n; i++) {
-        buf_add_char(&b, text.p[i]);
-        if (str_starts(str_sub(text, i, text.n), STR("&amp;")))
-            i += 4;
-    }
-    return xstrndup(b.p, b.n);
 }
 
 static void plan_callback(struct sim *s, int64_t at, sim_event_fn fn, size_t page, char *url)
@@ -181,18 +134,19 @@ static void plan_callbacks(struct sim *s, size_t page, const struct http_params 
 {
     struct rand *r = &s->rand.human;
     struct str report = http_param_get(form, "StatusCallback");
-    struct str key = between(http_param_get(form, "Twiml"), STR("action=\""), STR("\""));
+    char *key = twilio_key_press_url(http_param_get(form, "Twiml"));
     int64_t at = s->now + rand_between(r, 3 * MS_PER_S, 40 * MS_PER_S);
 
-    if (key.n > 0 && s->escalation->pages.v[page].outcome == ESC_DELIVERED) {
-        plan_callback(s, at, on_key_press, page, xml_unescape(key));
+    if (key != NULL && s->escalation->pages.v[page].outcome == ESC_DELIVERED) {
+        plan_callback(s, at, on_key_press, page, xstrdup(key));
         at += rand_between(r, 5 * MS_PER_S, 10 * MS_PER_S);
-    } else if (key.n == 0 && rand_chance(r, 1500)) {
+    } else if (key == NULL && rand_chance(r, 1500)) {
         /* A carrier can take minutes to report the result. */
         at += rand_between(r, 0, 5 * MS_PER_MIN);
     }
     if (report.n > 0)
         plan_callback(s, at, on_report, page, xstrndup(report.p, report.n));
+    free(key);
 }
 
 /* ---- Receiving a page ---- */
@@ -219,24 +173,18 @@ static enum esc_outcome draw_outcome(struct sim *s, const struct esc_page *p)
 
 static void on_answer(struct sim *s, struct sim_event *e)
 {
-    struct engine_input in = {.kind = ENGINE_DELIVERED,
-                              .delivery = {.send_id = e->a,
-                                           .outcome = SEND_ANSWERED,
-                                           .status = e->b > 0 ? 400 : 201,
-                                           .retry_after_ms = -1,
-                                           .body = STR("{}")}};
-
     if (e->b > 0) {
         s->escalation->pages.v[e->b - 1].reported_at = s->now;
         s->escalation->pages.v[e->b - 1].reported_to = e->node;
     }
-    node_step(s, &s->nodes[e->node], &in);
+    provider_respond(s, e->node, e->a, e->b > 0 ? 400 : 201);
 }
 
 void esc_provider_receive(struct sim *s, struct sim_node *from, const struct engine_send *send)
 {
     struct http_params form = http_query_parse(send->body, s->arena);
-    int method = index_of(between(send->url, STR("//"), STR("/")), esc_method_names, ESC_METHODS);
+    int method =
+        index_of(text_between(send->url, STR("//"), STR("/")), esc_method_names, ESC_METHODS);
     struct esc_page p = {.t = s->now, .node = from->index, .reported_at = ESC_NEVER};
     size_t index = s->escalation->pages.n;
     struct sim_event *answer =

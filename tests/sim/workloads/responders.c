@@ -242,6 +242,10 @@ static void on_follow_up_accepted(struct sim *s, struct sim_event *e)
 
 void receiver_send(struct sim *s, struct sim_node *from, const struct engine_send *send)
 {
+    if (s->o.setup != NULL) {
+        s->o.setup->receive(s, from, send);
+        return;
+    }
     if (s->o.escalation) {
         esc_provider_receive(s, from, send);
         return;
