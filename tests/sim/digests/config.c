@@ -32,12 +32,13 @@ enum dig_user dig_step_user(const struct sim_alert *a, unsigned phase, unsigned 
     return strcmp(a->team, "storage") == 0 ? DIG_CLEO : DIG_ANN;
 }
 
-/* The template of all messages. provider.c splits the message at the commas. */
+/* The template of all messages. provider.c splits the message at the commas. The end marker has
+ * parentheses, because the key of a link can contain any word. */
 #define TEXT \
     "'BEGIN,{{ .Incident.ID }},{{ .Incident.URL }},{{ .Incident.Urgency }},{{ if .Digest }}" \
     "{{ if .Digest.Triggered }}page{{ else }}resolved{{ end }},{{ .Digest.Code }}," \
     "{{ range .Digest.Incidents }}{{ .Title }} {{ end }}" \
-    "{{ else }}{{ .Incident.Reason }},,{{ .Incident.Title }}{{ end }},END'"
+    "{{ else }}{{ .Incident.Reason }},,{{ .Incident.Title }}{{ end }},(END)'"
 
 /* Digests and pacing have their default settings. */
 static void add_receiver(struct buf *b, const char *name, enum dig_method method, const char *to,

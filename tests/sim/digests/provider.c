@@ -35,7 +35,7 @@ static void parse_message(struct sim *s, const struct http_params *form, struct 
 {
     struct str twiml = http_param_get(form, "Twiml"), to = http_param_get(form, "To"), v[FIELDS];
     struct str text = twiml.n > 0 ? twiml : http_param_get(form, "Body");
-    struct str rest = text_between(text, STR("BEGIN,"), STR("END"));
+    struct str rest = text_between(text, STR("BEGIN,"), STR("(END)"));
     char *key_press_url = twilio_key_press_url(twiml);
 
     for (int i = 0; i < FIELDS; i++) {
