@@ -143,7 +143,7 @@ class Story:
         self.cluster.write_configs(json.dumps(self.config()), ALERTMANAGER_YML)
 
     def receiver(self, who: str) -> dict[str, Any]:
-        receiver: dict[str, Any] = {"name": who}
+        receiver: dict[str, Any] = {"name": who, "digest": False}  # The story needs a separate message for each incident.
         for name, kind in self.kinds.items():
             entry = next(iter(kind.variants.values()))(self.caught[who, name].url) | {"send_resolved": True}
             own = ("summary", "description")  # Jira's; the others have the default texts
