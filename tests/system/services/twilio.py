@@ -3,6 +3,7 @@ https://www.twilio.com/docs/voice/api/call-resource"""
 import base64
 import json
 import re
+import time
 import urllib.parse
 import xml.etree.ElementTree
 
@@ -82,7 +83,10 @@ class Service:
                 return refuse(21617, "The concatenated message body exceeds the 1600 character limit")
             assert text.strip(), form
         status = "acknowledged" if text.startswith("Acknowledged") else "resolved" if text.startswith("Resolved: ") else "firing"
-        self.seen.append({"status": status, "text": text, "to": form["To"], "sid": sid, "action": action, "report": report})
+        if re.match(r"\d+ incident updates", text):
+            status = "updated"
+        self.seen.append({"status": status, "text": text, "to": form["To"], "sid": sid, "action": action, "report": report,
+                          "at": time.time()})
         return 201, {"Content-Type": "application/json"}, json.dumps({"sid": sid, "status": "queued", "error_code": None})
 
     def said(self):
