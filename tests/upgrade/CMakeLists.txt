@@ -15,6 +15,9 @@ tocsin_upgrade_test(offers test_offers.py)
 tocsin_upgrade_test(downgrade test_downgrade.py)
 tocsin_upgrade_test(job_failures test_job_failures.py)
 tocsin_upgrade_test(manual_incidents test_manual_incidents.py)
+# Most cases of test_digests.py wait for a lease to expire, so they are split into two tests that run in parallel.
+tocsin_upgrade_test(digests test_digests.py -k "not the_release_sends")
+tocsin_upgrade_test(digests_failover test_digests.py -k the_release_sends)
 # test_nodes.py spends most of its time waiting, so the cases for the oldest release are a separate test that runs in parallel.
 tocsin_upgrade_test(nodes test_nodes.py -k "not d703e0e")
 tocsin_upgrade_test(nodes_d703e0e test_nodes.py -k d703e0e)

@@ -7,6 +7,7 @@ import pytest
 from released import RELEASES, Release
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "../../deploy/lib"))
+sys.path.append(os.path.join(os.path.dirname(os.path.abspath(__file__)), "../system"))  # For the fake services.
 
 
 @pytest.fixture(params=RELEASES, ids=lambda release: release.commit)
