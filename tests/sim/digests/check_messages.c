@@ -53,8 +53,9 @@ static void check_interval(struct sim *s, const struct dig_message *m)
 
     if (m->refused || p == NULL || m->t - p->t >= INTERVAL_MS - DRIFT_MS)
         return;
-    /* The policy sets the pace of text messages that continue to escalate a single incident. */
-    if (!dig_is_digest(m) && m->id == p->id && m->method == DIG_SMS)
+    /* The policy sets the pace of messages that continue to escalate a single incident, but a call
+     * must not overlap the previous one. */
+    if (!dig_is_digest(m) && m->id == p->id && (m->method == DIG_SMS || p->reported_at <= m->t))
         return;
     history_violation(s, m->t, "I14", "%s sends message #%td to %s only %.1f s after #%td",
                       s->nodes[m->node].id, m - digests_of(s)->messages.v, dig_user_names[m->user],
@@ -178,17 +179,29 @@ static void check_escalation(struct sim *s, int alert)
     }
 }
 
+/* Nodes that cannot reach each other may take the same step, and its pages are needed only once. */
+static int64_t first_taken_at(const struct sim *s, const struct h_ledger *step)
+{
+    const struct h_ledger *l = s->h.ledger.v;
+
+    while (l->verdict != LEDGER_STEP_CLAIMED || l->incident != step->incident ||
+           l->phase != step->phase || l->round != step->round || l->step != step->step)
+        l++;
+    return l->t;
+}
+
 /* Checks that the step reaches its user by both contact methods. */
 static void check_step(struct sim *s, int alert, const struct h_ledger *step)
 {
     const struct dig_plan *plan = &digests_of(s)->plan;
     int user = (int)dig_step_user(&s->alerts.v[alert], step->phase, step->step);
+    int64_t from = first_taken_at(s, step);
 
-    check_due(s, (struct due_page){alert, step->t, step->t, user, DIG_SMS, step->node}, "the SMS");
-    check_due(s,
-              (struct due_page){alert, step->t, step->t + plan->call_after_ms, user, DIG_CALL,
-                                step->node},
-              "the call");
+    check_due(s, (struct due_page){alert, from, step->t, user, DIG_SMS, step->node}, "the SMS");
+    check_due(
+        s,
+        (struct due_page){alert, from, step->t + plan->call_after_ms, user, DIG_CALL, step->node},
+        "the call");
 }
 
 void dig_check_messages(struct sim *s)

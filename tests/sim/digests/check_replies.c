@@ -41,12 +41,22 @@ static void expect_none(struct sim *s, int64_t t, int node, uint64_t alerts, con
                           __builtin_ctzll(alerts), __builtin_popcountll(alerts) - 1, problem);
 }
 
+static bool has_left_standby(const struct sim *s, int node, int64_t from, int64_t to)
+{
+    VEC_EACH (&s->h.standby, const struct h_standby, change) {
+        if (change->node == node && !change->on && change->t >= from && change->t <= to)
+            return true;
+    }
+    return false;
+}
+
 /* Returns whether the node that received the reply must have known of the message. */
 static bool must_succeed(const struct sim *s, const struct dig_reply *r)
 {
     const struct dig_message *m = message_of(s, r);
 
-    if (s->nodes[r->node].edge && r->status == 409)
+    if (s->nodes[r->node].edge &&
+        (r->status == 409 || has_left_standby(s, r->node, m->t, r->answered_at)))
         return false;
     if (r->node == m->node && r->life == m->life && r->life == s->nodes[r->node].life)
         return true;

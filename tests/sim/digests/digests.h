@@ -40,6 +40,7 @@ enum dig_class { DIG_PAGE, DIG_LOW_URGENCY_PAGE, DIG_NOTICE, DIG_LOW_URGENCY_NOT
 /* A request that a node sent to the provider. */
 struct dig_message {
     int64_t t, answered_at;
+    int64_t reported_at; /* When the provider reported it as undelivered, or DIG_NEVER. */
     int node;
     unsigned life;
     enum dig_user user;

@@ -61,7 +61,7 @@ static void parse_message(struct sim *s, const struct http_params *form, struct 
 
 static void on_undelivered(struct sim *s, struct sim_event *e)
 {
-    const struct dig_message *m = &digests_of(s)->messages.v[e->a];
+    struct dig_message *m = &digests_of(s)->messages.v[e->a];
     int node = dig_pick_global(s);
     char form[160];
 
@@ -75,6 +75,7 @@ static void on_undelivered(struct sim *s, struct sim_event *e)
     sim_trace(s, "twilio   reports #%lu to %s as undelivered", e->a, s->nodes[node].id);
     if (dig_is_digest(m))
         history_mark(s, MARK_DIGEST_UNDELIVERED);
+    m->reported_at = s->now;
     (void)twilio_post(s, node, m->report_url, form);
 }
 
@@ -111,7 +112,8 @@ static void on_response(struct sim *s, struct sim_event *e)
 void dig_provider_receive(struct sim *s, struct sim_node *from, const struct engine_send *send)
 {
     struct digests *x = digests_of(s);
-    struct dig_message m = {.t = s->now, .node = from->index, .life = from->life};
+    struct dig_message m = {
+        .t = s->now, .node = from->index, .life = from->life, .reported_at = DIG_NEVER};
     struct http_params form;
     struct sim_event *response;
 
