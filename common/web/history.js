@@ -70,6 +70,7 @@ const PAGE_REASONS = {
   firing_again: "the incident was resolved but is firing again",
   severity: "the severity increased",
   threshold: "the incident spread to more sites",
+  urgency: "the urgency was raised",
   support_hours: "support hours began",
   responder: "asked to respond",
   standby: "sent on standby",

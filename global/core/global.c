@@ -209,6 +209,7 @@ static void on_config(struct global *g, struct global_config *config, struct out
 
     g->context.config = config;
     g->context.configs++;
+    g->context.configured_mono_ms = g->context.now.mono_ms;
     reload_notices_send(g, old, out);
     incident_on_config(g, old, out);
     inhibitions_on_config(g);

@@ -19,6 +19,7 @@ static const char *const page_causes[][2] = {
     {"new_alerts", "new alerts fired after the acknowledgement"},
     {"reopened", "the incident was reopened"},
     {"firing_again", "the incident was resolved but is firing again"},
+    {"urgency", "the urgency was raised"},
     {"support_hours", "support hours began"},
     {"severity", "the severity increased"},
     {"threshold", "the incident spread to more sites"},

@@ -108,11 +108,11 @@ static bool is_set(const struct receiver_integration *to, const char *name)
 }
 
 /* Groups and channels have negative IDs. */
-static bool is_private_telegram_chat(const struct receiver_integration *to)
+static int64_t telegram_chat_id(const struct receiver_integration *to)
 {
     const struct config_field *f;
 
-    return *(const int64_t *)setting(to, "chat_id", &f) > 0;
+    return *(const int64_t *)setting(to, "chat_id", &f);
 }
 
 /* Digests are the default only if the recipient is certainly a person. */
@@ -126,7 +126,7 @@ static enum digest_mode default_digest(const struct receiver_integration *to)
     if (kind->has_free_form_body)
         return DIGEST_NEVER;
     if (kind == &integration_email || destination_of(to).uses_user ||
-        (kind == &integration_telegram && is_private_telegram_chat(to)))
+        (kind == &integration_telegram && telegram_chat_id(to) > 0))
         return DIGEST_FOR_USER;
     return DIGEST_NEVER;
 }
@@ -163,6 +163,9 @@ static struct account_rate rate_of(const struct receiver_integration *to)
             break;
         if (to->integration == &integration_twilio)
             a.rate.interval_ms = ((const struct twilio_config *)to->config)->send_interval_ms;
+        /* A group accepts 20 messages a minute, and each group has a limit of its own. */
+        if (to->integration == &integration_telegram && telegram_chat_id(to) < 0)
+            a.rate = (struct account_rate){4 * MS_PER_S, 5, (uint64_t)telegram_chat_id(to)};
         config_each_text(&to->integration->section, to->config, "http_config", add_account_setting,
                          &a);
         return a.rate;

@@ -22,8 +22,10 @@ static bool find_members(const struct global *g, const struct engine_request *r,
     if (digest_id_parse(str_sub(rest, 0, str_find_char(rest, '/')), ret_id))
         *ret = digest_members_find(g, *ret_id, out_arena(out));
     if (ret->n == 0)
-        out_reply_error(out, r->id, 404,
-                        "digest not found; if it was just sent, try again in a few seconds");
+        out_reply_error(
+            out, r->id, 404,
+            "digest not found; it may have been sent only seconds ago, or by an edge on "
+            "standby");
     return ret->n > 0;
 }
 

@@ -154,7 +154,7 @@ void incident_view_fields(struct json_writer *w, const struct global *g, const s
     if (ack_ends != TIME_NEVER)
         json_put_time(w, "ack_ends_at",
                       node_now(g).wall_ms + max_i64(0, ack_ends - node_now(g).mono_ms));
-    else if (!next.for_support_hours && (i->terminal != NULL || next.paused != NULL))
+    else if (next.urgency_reason == NULL && (i->terminal != NULL || next.paused != NULL))
         json_put_str(w, "terminal", str_from(i->terminal != NULL ? i->terminal : next.paused));
     (void)escalate_pager(g, i, &paging_node);
     json_put_str(w, "paged_by", paging_node);

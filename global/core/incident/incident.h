@@ -232,6 +232,7 @@ struct incident {
     } restart;
     bool
         last_silent_round; /* This round of root's policy began while the sites were unreachable. */
+    bool low_urgency_step; /* The current step began while the incident had low urgency. */
     unsigned severity_paged; /* Highest severity that has been paged. */
     uint64_t sites_paged;
     char *terminal; /* Why the policy has no next step, or NULL if it has one. */

@@ -1,10 +1,13 @@
 #include "global/core/incident/urgency.h"
 
+#include "common/core/notify/digest.h"
 #include "global/core/config/config.h"
 #include "global/core/config/local_time.h"
 #include "global/core/incident/incident.h"
 #include "global/core/incident/system_alert.h"
 #include "global/core/node/node.h"
+
+#define DIGEST_WAIT_MS_MAX (DIGEST_INTERVAL_MS + 10 * MS_PER_S)
 
 static struct interval_zones zones(const struct global *g)
 {
@@ -75,6 +78,12 @@ int64_t urgency_defer_mono(const struct global *g, const struct incident *i, int
 bool incident_is_deferred(const struct global *g, const struct incident *i)
 {
     return urgency_defer_mono(g, i, node_now(g).mono_ms) > node_now(g).mono_ms;
+}
+
+bool incident_pages_are_deferred(const struct global *g, const struct incident *i)
+{
+    return incident_is_deferred(g, i) &&
+           is_outside(g, hours_of(i, rule_of(g, i)), node_now(g).wall_ms - DIGEST_WAIT_MS_MAX);
 }
 
 int64_t urgency_restart_mono(const struct global *g, const struct incident *i, bool has_ended)

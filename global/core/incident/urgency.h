@@ -13,6 +13,9 @@ struct incident;
 bool incident_is_low_urgency(const struct global *g, const struct incident *i);
 /* Returns whether the incident's policy pages no one now, because it waits for support hours. */
 bool incident_is_deferred(const struct global *g, const struct incident *i);
+/* Returns whether the incident has been deferred for so long that no page from within support hours
+ * can still be waiting for a digest. */
+bool incident_pages_are_deferred(const struct global *g, const struct incident *i);
 /* Returns when a step that is due at `mono_ms` may be taken. That is `mono_ms` itself, unless the
  * step has to wait for support hours. */
 int64_t urgency_defer_mono(const struct global *g, const struct incident *i, int64_t mono_ms);

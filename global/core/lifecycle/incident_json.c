@@ -52,6 +52,7 @@ static const struct json_field position[] = {
     FIELD("step_at_ms", step_wall_ms),
     FIELD("in_vain", empty_steps, .optional = true),
     FIELD("last_silent_round", last_silent_round, .optional = true),
+    FIELD("low_urgency_step", low_urgency_step, .optional = true),
     FIELD("to_acker", at.to_acker, .optional = true),
 };
 

@@ -235,6 +235,7 @@ static bool merge_position(struct global *g, struct incident *i, const struct in
         incident_adopt_step(g, i, remote->at, remote->step_wall_ms);
         i->empty_steps = remote->empty_steps;
         i->last_silent_round = remote->last_silent_round;
+        i->low_urgency_step = remote->low_urgency_step;
     }
     stream_cursors_add_all(&i->notified_known, &remote->notified_known);
     ack_coverage_merge_laps(g, i, remote->new_alerts.rounds, remote->new_alerts.wall_ms);

@@ -12,6 +12,7 @@
 #include "global/core/lifecycle/lifecycle_internal.h"
 #include "global/core/node/node.h"
 #include "global/core/paging/escalate.h"
+#include "global/core/paging/pages.h"
 #include "global/core/paging/paging_node_selection.h"
 #include "global/core/paging/responders.h"
 #include "global/core/paging/targets.h"
@@ -115,9 +116,22 @@ static bool is_requester(const struct incident_action *action, struct str target
     return slash < target.n && str_eq_c(str_sub(target, 0, slash), action->by);
 }
 
+static bool is_being_sent(const struct global *g, const struct incident *i, struct mark *m)
+{
+    const struct page *p;
+
+    TAILQ_FOREACH (p, &i->pages, link) {
+        if (strcmp(p->target, m->target) == 0 && strcmp(p->reason, m->reason) == 0 &&
+            p->outgoing.digest != DIGEST_GROUP_NONE && p->outgoing.queue != NULL &&
+            p->outgoing.attempt.tries == 0)
+            return false;
+    }
+    return mark_due_mono(g, m) <= node_now(g).mono_ms;
+}
+
 /* Cancels the pending pages that a user's action has made obsolete. After a reassignment to a user,
  * it cancels the delayed notification rules of the people whom the current step paged, but keeps
- * pages that are already due because they have not been delivered yet. After an escalation, it
+ * pages that are already due, unless they are only waiting for a digest. After an escalation, it
  * cancels the pending pages of the user who escalated. Later steps can page the same people
  * again. */
 static void cancel_obsolete_pages(const struct global *g, struct incident *i)
@@ -130,7 +144,7 @@ static void cancel_obsolete_pages(const struct global *g, struct incident *i)
     VEC_EACH (&i->marks, struct mark, m) {
         if (m->done || m->failed || is_responder_reason(m->reason) ||
             (action_is(action, ACTION_ESCALATED) ? !is_requester(action, str_from(m->target))
-                                                 : mark_due_mono(g, m) <= node_now(g).mono_ms)) {
+                                                 : is_being_sent(g, i, m))) {
             i->marks.v[kept++] = *m;
             continue;
         }

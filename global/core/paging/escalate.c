@@ -305,20 +305,27 @@ static void wait_for_site(const struct incident *i, struct next_step *next)
 }
 
 /* Postpones the next step until support hours begin if the incident waits for them, and replaces
- * the step with a restart of the policy if they begin first. */
-static void apply_support_hours(const struct global *g, const struct incident *i, bool acked,
-                                struct next_step *next)
+ * the step with a restart of the policy if they begin first. The policy also restarts if a reload
+ * has raised the urgency, because the steps so far may have woken no one. */
+static void apply_urgency(const struct global *g, const struct incident *i, bool acked,
+                          struct next_step *next)
 {
-    int64_t restart_ms = TIME_NEVER;
+    const char *reason = "support_hours";
+    int64_t restart_ms;
 
     next->due_mono_ms = urgency_defer_mono(g, i, next->due_mono_ms);
-    if (!acked && i->at.step >= 0 && !escalate_is_restarting(i))
-        restart_ms = urgency_restart_mono(g, i, !next->exists);
+    if (acked || i->at.step < 0 || escalate_is_restarting(i))
+        return;
+    restart_ms = urgency_restart_mono(g, i, !next->exists);
+    if (restart_ms > node_now(g).mono_ms && i->low_urgency_step && !incident_is_low_urgency(g, i)) {
+        reason = "urgency";
+        restart_ms = max_i64(node_context(g)->configured_mono_ms, i->step_mono_ms);
+    }
     if (restart_ms == TIME_NEVER || restart_ms > max_i64(next->due_mono_ms, node_now(g).mono_ms))
         return;
     *next = (struct next_step){.exists = true,
                                .at = {.lap = i->at.lap + 1},
-                               .for_support_hours = true,
+                               .urgency_reason = reason,
                                .due_mono_ms = restart_ms};
     begin_phase(i, &next->at, 0);
 }
@@ -339,7 +346,7 @@ struct next_step escalate_next(const struct global *g, const struct incident *i)
     if (next.exists)
         next.due_mono_ms =
             acked ? ack_coverage_lap_due_mono(g, i) : i->step_mono_ms + next.delay_ms;
-    apply_support_hours(g, i, acked, &next);
+    apply_urgency(g, i, acked, &next);
     if (next.due_mono_ms == TIME_NEVER || (!acked && escalate_is_requested(i)))
         return next;
     if (i->inhibition.wait_until_mono_ms != 0)
@@ -613,10 +620,10 @@ static const char *advance_position(struct global *g, struct incident *i, enum p
     i->claim = classify_claim(g, i, who, next->due_mono_ms);
     if (new_lap)
         notified_clear(&i->notified);
-    if (new_lap && !restarted && !next->for_support_hours)
+    if (new_lap && !restarted && next->urgency_reason == NULL)
         begin_new_alerts_lap(g, i, out);
-    if (next->for_support_hours)
-        reason = "support_hours";
+    if (next->urgency_reason != NULL)
+        reason = next->urgency_reason;
     else if (restarted)
         reason = "ack_ended";
     /* The new-alerts reason applies both to the page to the user who had acknowledged and to the
@@ -625,6 +632,7 @@ static const char *advance_position(struct global *g, struct incident *i, enum p
         reason = new_alerts_reason(i, out);
     leave_step(g, i, !new_lap && !owner_changed, out);
     i->last_silent_round = is_last_silent_round(g, i, &next->at);
+    i->low_urgency_step = incident_is_low_urgency(g, i);
     i->at = next->at;
     if (owner_changed)
         i->at.step = (int)targets_first_step(g, i, escalate_team(g, i, i->at.phase));

@@ -34,8 +34,10 @@ struct next_step {
     /* Why the step waits for a site to reconnect, or NULL. Set only by escalate_next. */
     const char *paused;
     struct position at;
-    bool for_support_hours; /* The step restarts the policy because support hours have begun. */
-    int64_t delay_ms;       /* Time between the current step and this step. */
+    /* The reason for the step's pages if it restarts the policy because support hours have begun or
+     * the urgency has risen, and otherwise NULL. */
+    const char *urgency_reason;
+    int64_t delay_ms; /* Time between the current step and this step. */
     /* When the step is due, or TIME_NEVER if no page is to be sent. Set only by escalate_next. */
     int64_t due_mono_ms;
 };

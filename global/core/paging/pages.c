@@ -122,7 +122,7 @@ static bool is_live(const struct global *g, const struct incident *i)
 static bool is_wanted(const struct global *g, const struct incident *i, const char *reason)
 {
     bool step_is_over =
-        incident_acked(i) || escalate_is_restarting(i) || incident_is_deferred(g, i);
+        incident_acked(i) || escalate_is_restarting(i) || incident_pages_are_deferred(g, i);
 
     return is_live(g, i) &&
            (step_is_over ? responder_waits(i, reason) : !responder_is_done(i, reason));
@@ -339,7 +339,7 @@ static void skip_calls(struct global *g, struct incident *i, struct mark *m, str
         OUT_LOG(out, LOG_WARN, COMPONENT,
                 "skipped a phone call because the incident has low urgency",
                 KV("incident", incident_id(i)), KV("target", str_from(m->target)));
-        person_use_next_method(g, i, str_from(m->target), str_from(m->reason));
+        person_avoid_call(g, i, str_from(m->target), str_from(m->reason));
     }
     incident_changed(g, i);
 }

@@ -115,6 +115,30 @@ static bool use_next_method(struct global *g, struct incident *i, const struct p
     return true;
 }
 
+static bool has_low_urgency_rule(const struct person *p)
+{
+    for (size_t n = 0; n < p->rules_n; n++) {
+        if (p->rules[n].low_urgency)
+            return true;
+    }
+    return false;
+}
+
+void person_avoid_call(struct global *g, struct incident *i, struct str target, struct str reason)
+{
+    const struct person *who = NULL;
+
+    (void)target_receiver(node_config(g), target, &who);
+    if (who != NULL && has_low_urgency_rule(who)) {
+        char *base = xstrndup(reason.p, base_reason(reason).n);
+
+        targets_bind_person(g, i, who, base);
+        free(base);
+    } else {
+        person_use_next_method(g, i, target, reason);
+    }
+}
+
 void person_use_next_method(struct global *g, struct incident *i, struct str target,
                             struct str reason)
 {

@@ -40,3 +40,6 @@ bool round_reached_someone(const struct global *g, const struct incident *i);
  * can wake them is already in use. Does nothing for a shared receiver. */
 void person_use_next_method(struct global *g, struct incident *i, struct str target,
                             struct str reason);
+/* Notifies the user in another way after a call was skipped because the incident has low urgency.
+ * It may move the incident's marks. */
+void person_avoid_call(struct global *g, struct incident *i, struct str target, struct str reason);

@@ -80,7 +80,7 @@ static void digests_are_rejected_where_they_would_lose_an_incident(void **state)
                     "depends on the incident");
 }
 
-static void twilio_limits_calls_by_account_and_texts_by_number(void **state)
+static void each_provider_has_its_own_kind_of_account(void **state)
 {
     (void)state;
     assert_int_equal(limits_of(TWILIO("from: '+1', way: call")).rate.account,
@@ -90,6 +90,9 @@ static void twilio_limits_calls_by_account_and_texts_by_number(void **state)
     assert_int_not_equal(limits_of(TWILIO("from: '+1'")).rate.account,
                          limits_of(TWILIO("from: '+1', way: call")).rate.account);
     assert_int_equal(limits_of(TWILIO("from: '+1', send_interval: 3s")).rate.interval_ms, 3000);
+    assert_int_equal(limits_of(TELEGRAM("7")).rate.account, limits_of(TELEGRAM("8")).rate.account);
+    assert_int_not_equal(limits_of(TELEGRAM("-7")).rate.account,
+                         limits_of(TELEGRAM("-8")).rate.account);
     assert_int_equal(limits_of(WEBHOOK).rate.interval_ms, 0);
 }
 
@@ -115,7 +118,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(digests_are_the_default_only_for_people),
         cmocka_unit_test(digests_are_rejected_where_they_would_lose_an_incident),
-        cmocka_unit_test(twilio_limits_calls_by_account_and_texts_by_number),
+        cmocka_unit_test(each_provider_has_its_own_kind_of_account),
         cmocka_unit_test(notices_leave_part_of_the_burst_to_pages),
     };
 

@@ -179,6 +179,52 @@ static void escalation_pauses_when_support_hours_end(void **state)
     world_clear(&w);
 }
 
+static void pages_that_wait_for_a_digest_outlast_the_support_hours(void **state)
+{
+#define CLOSING "{times: [{start_time: '22:00', end_time: '22:14'}]}"
+#define RULES_WITH_MAIL "{receiver: sms}, " CALL ", {receiver: mail, urgency: low}"
+    static const char *const configs[] = {
+        WITH_HOURS(CLOSING, RULES_WITH_MAIL, "outside_support_hours: wait, dedup: false"),
+        WITH_HOURS(CLOSING, RULES_WITH_MAIL, "outside_support_hours: low, dedup: false")};
+
+    (void)state;
+    for (size_t n = 0; n < ARRAY_SIZE(configs); n++) {
+        struct world w;
+
+        setup(&w, configs[n]);
+        SEND_ALERT(&w, fra_e1, UUID_A, .seq = 2, .fp = 2, .episode = 2);
+        run_seconds(&w, 200);
+        assert_int_equal(calls(&w), 1);
+        assert_int_equal(pages_to(&w, MAIL), 1);
+        assert_int_equal(w.sent.n, 4); /* Each incident has also been sent as a text message. */
+        world_clear(&w);
+    }
+}
+
+static void the_policy_restarts_if_a_reload_raises_the_urgency(void **state)
+{
+    (void)state;
+    for (int by_restart = 0; by_restart < 2; by_restart++) {
+        struct engine_input in = {.kind = ENGINE_CONFIG};
+        struct world w;
+
+        setup(&w, CONFIG(PUSH_AND_CALL, "urgency: low"));
+        run_seconds(&w, 600);
+        w.config_text = CONFIG(PUSH_AND_CALL, "urgency: high");
+        if (by_restart) {
+            world_restart(&w);
+        } else {
+            in.global_config = world_config(&w);
+            world_step(&w, &in);
+        }
+        run_seconds(&w, 120);
+        assert_int_equal(calls(&w), 1);
+        assert_contains(last_to(&w, PUSH), "\"reason\":\"urgency\"");
+        assert_int_equal(pages_to(&w, ROOT), 0);
+        world_clear(&w);
+    }
+}
+
 static void support_hours_that_have_ended_permanently_do_not_hold_a_page(void **state)
 {
     struct error_list found;
@@ -240,6 +286,8 @@ int main(void)
         cmocka_unit_test(a_responder_is_notified_without_a_call_while_the_incident_waits),
         cmocka_unit_test(urgency_rises_when_support_hours_begin),
         cmocka_unit_test(escalation_pauses_when_support_hours_end),
+        cmocka_unit_test(pages_that_wait_for_a_digest_outlast_the_support_hours),
+        cmocka_unit_test(the_policy_restarts_if_a_reload_raises_the_urgency),
         cmocka_unit_test(support_hours_that_have_ended_permanently_do_not_hold_a_page),
         cmocka_unit_test(invalid_settings_are_reported),
     };

@@ -215,6 +215,20 @@ static void an_acknowledgement_cancels_the_queued_calls(void **state)
     world_clear(&w);
 }
 
+static void a_reassignment_cancels_the_queued_page(void **state)
+{
+    struct world w;
+
+    (void)state;
+    setup(&w, CONFIG(SMS));
+    FIRE(&w, 1, 2);
+    (void)incident_request(&w, newest(&w), "reassign", "{\"user\":\"bob\"}");
+    run_seconds(&w, 120);
+    assert_int_equal(w.sent.n, 2);
+    assert_contains(last_page(&w)->body, "To=%2B491712");
+    world_clear(&w);
+}
+
 static void the_api_shows_and_acknowledges_a_digest(void **state)
 {
     struct world w;
@@ -349,6 +363,7 @@ int main(void)
         cmocka_unit_test(a_reply_needs_no_code_if_one_digest_is_outstanding),
         cmocka_unit_test(a_key_press_acknowledges_the_incidents_of_the_call),
         cmocka_unit_test(an_acknowledgement_cancels_the_queued_calls),
+        cmocka_unit_test(a_reassignment_cancels_the_queued_page),
         cmocka_unit_test(the_api_shows_and_acknowledges_a_digest),
         cmocka_unit_test(an_undelivered_digest_falls_back_for_all_its_incidents),
         cmocka_unit_test(a_failed_digest_is_retried_together_with_newer_pages),
