@@ -190,7 +190,8 @@ static bool detect_bug(struct sim_options o, enum bug bug, uint64_t seeds)
     o.verdicts = strcmp("verdict ", bugs[bug].checker) == 0;
     if (o.cuts) /* These seeds are cheap, and one bug needs a rare order of pages. */
         seeds *= 10;
-    if (o.inhibition) /* Few seeds have a source that stops or reaches no one. */
+    /* Few seeds have a source that stops or reaches no one, or a fault that loses a queued page. */
+    if (o.inhibition || o.digests)
         seeds *= 4;
     for (uint64_t i = 0; i < seeds; i++) {
         struct sim *s;
