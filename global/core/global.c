@@ -80,6 +80,11 @@ static struct global *from_engine(struct engine *e)
     return CONTAINER_OF(e, struct global, engine);
 }
 
+static bool is_dry_run(const struct global *g)
+{
+    return g->dry_run.on_tick != NULL;
+}
+
 /* ---- inputs ---- */
 
 static bool restore_meta(struct global *g, const struct row_op *row)
@@ -285,6 +290,8 @@ static int64_t run_background(struct global *g, struct out *out)
         wake = min_i64(wake, shutdown_run(g, out));
     global_cluster_run(g, out);
     wake = min_i64(wake, members_tick(g, out));
+    if (is_dry_run(g)) /* The remaining checks look for failures, which a dry run does not have. */
+        return wake;
     wake = min_i64(wake, unreachable_run(g, out));
     /* These checks can open system incidents. */
     wake = min_i64(wake, job_heartbeats_run(g, out));
@@ -306,7 +313,8 @@ static int64_t run_decisions(struct global *g, struct out *out)
     wake = min_i64(wake, owners_step(g, out));
     wake = min_i64(wake, incidents_purge(g, out));
     wake = min_i64(wake, recovery_step(g, out));
-    wake = min_i64(wake, oncall_gaps_run(g, out));
+    if (!is_dry_run(g))
+        wake = min_i64(wake, oncall_gaps_run(g, out));
     wake = min_i64(wake, shift_changes_run(g));
     wake = min_i64(wake, shift_notices_run(g, out));
     opt_outs_step(g, out);
@@ -407,8 +415,11 @@ static int64_t step(struct engine *e, const struct engine_input *in, struct out 
     case ENGINE_CLUSTER:
         global_cluster_input(g, &in->cluster);
         break;
-    case ENGINE_IMPORT: /* Only edges handle this input. */
     case ENGINE_TICK:
+        if (is_dry_run(g))
+            g->dry_run.on_tick(g, g->dry_run.arg, out);
+        break;
+    case ENGINE_IMPORT: /* Only edges handle this input. */
         break;
     }
     if (!g->context.started)
@@ -591,6 +602,9 @@ struct engine *global_new(const struct global_options *options)
     g->context.deferred = deferred_new();
     g->context.events = &events;
     g->context.mirror_kinds = mirror_kinds;
+    g->dry_run = options->dry_run;
     new_modules(g, options);
+    if (is_dry_run(g))
+        outboxes_set_dry_run(g);
     return &g->engine;
 }

@@ -10,24 +10,7 @@
  * HTTP while the engine's output has `keep_http` set. */
 #pragma once
 
-#include "common/core/engine/cluster_driver.h"
-#include "common/core/template/template.h"
-#include "global/core/node/limits.h"
-
-struct aws_environment;
-
-struct global_options {       /* global_new copies these options. */
-    const char *node;         /* The node's name, as in its certificate. */
-    const char *external_url; /* Public URL of the web listener, used in links and 421 responses. */
-    const char *version;
-    const char *host;            /* This machine's host name, used in Message-Id headers. */
-    struct template_zones zones; /* The time zone database. Without it, every location is UTC. */
-    const struct aws_environment *aws; /* May be NULL. Otherwise it must outlive the engine. */
-    struct global_limits limits;
-    /* Options for the cluster of global nodes. An empty name disables the cluster. The engine sets
-     * seed, expected and local_state itself. */
-    struct cluster_options cluster;
-};
+#include "global/core/node/options.h"
 
 /* Creates the engine. Free it with engine_free. */
 struct engine *global_new(const struct global_options *options);

@@ -283,6 +283,18 @@ static void remember_alerts_fit(struct attempt *a)
         a->call->omitted_alerts > 0 ? a->call->notice->alerts_n - a->call->omitted_alerts : 0;
 }
 
+/* Sets the results of integration_build that do not depend on templates or secrets. */
+static enum attempt_state begin_dry_run(struct attempts *m, struct attempt *a, struct out *out)
+{
+    const struct notice_page *page = a->call->notice->page;
+
+    a->call->escalates_ms = a->to->integration->keeps_pages ? TIME_NEVER : 0;
+    a->call->continues_open_page = page != NULL && page->repeats_open;
+    a->send_id = out_send(out, &(struct engine_send){.kind = SEND_RECEIVER});
+    HASH_ADD(hh, m->by_send, send_id, sizeof(a->send_id), a);
+    return ATTEMPT_IN_FLIGHT;
+}
+
 enum attempt_state attempt_begin(struct attempts *m, struct attempt *a, struct now now,
                                  struct out *out)
 {
@@ -295,6 +307,8 @@ enum attempt_state attempt_begin(struct attempts *m, struct attempt *a, struct n
     a->began_mono_ms = now.mono_ms;
     a->unanswered = false;
     a->opted_out = false;
+    if (m->dry_run)
+        return begin_dry_run(m, a, out);
     a->env->now = now;
     a->env->rand = m->rand;
     a->env->files = m->files;
@@ -333,6 +347,8 @@ enum attempt_state attempts_delivered(struct attempts *m, const struct engine_de
     }
     *ret = a;
     clear_in_flight(m, a);
+    if (m->dry_run)
+        return handle_accepted(m, a);
     a->env->files = m->files; /* the files used to build the request may have been freed */
     j = integration_handle_response(a->to->integration, a->call, d, &next);
     remember_alerts_fit(a);

@@ -38,6 +38,7 @@ struct attempts { /* Shared by all attempts of one engine. Their owners may read
     struct attempt *by_send;
     struct rand *rand;                /* borrowed */
     const struct secret_files *files; /* borrowed; the owner replaces it when the files change */
+    bool dry_run;                     /* requests are empty, and any response accepts them */
 };
 
 struct attempt {

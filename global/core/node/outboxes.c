@@ -93,6 +93,14 @@ void outboxes_free(struct global *g)
     free(all);
 }
 
+void outboxes_set_dry_run(struct global *g)
+{
+    struct outboxes *all = node_outboxes(g);
+
+    for (size_t i = 0; i < all->n; i++)
+        all->v[i].outbox.attempts.dry_run = true;
+}
+
 struct outbox *outbox_of(const struct global *g, const struct outbox_kind *kind)
 {
     struct outboxes *all = node_outboxes(g);

@@ -15,6 +15,8 @@ struct outboxes;
 struct outboxes *outboxes_new(struct global *g, const struct outbox_kind *const *kinds,
                               uint64_t seed);
 void outboxes_free(struct global *g);
+/* Replaces all requests with empty ones, which any response accepts. */
+void outboxes_set_dry_run(struct global *g);
 
 /* Returns the outbox for a kind, which must be in the table. */
 __attribute__((pure, returns_nonnull)) struct outbox *outbox_of(const struct global *g,

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "global/core/node/node.h"
+#include "global/core/node/options.h"
 
 struct ack_links;
 struct alerts_api;
@@ -64,6 +65,7 @@ struct global {
         size_t n, cap;
     } replies; /* Replies that wait for the transaction of this engine step. Their strings are
                   borrowed until the step ends. */
+    struct global_dry_run dry_run;
 
     /* node/ */
     struct table_limits *table_limits;

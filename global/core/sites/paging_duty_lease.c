@@ -202,6 +202,13 @@ bool duty_grant(struct global *g, struct stream *s, struct str node, struct str 
     return true;
 }
 
+void duty_make_permanent(struct global *g, struct stream *s)
+{
+    s->duty_until_mono_ms = TIME_NEVER;
+    heap_remove(&node_streams(g)->duty, &s->duty);
+    heap_remove(&node_streams(g)->silence, &s->silence);
+}
+
 void duty_tick(struct global *g, struct out *out)
 {
     struct heap *h = &node_streams(g)->duty;

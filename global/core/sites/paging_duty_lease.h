@@ -67,6 +67,8 @@ bool peer_heard_lately(const struct global *g, struct str name);
  * another boot, is dated in the future or has already expired, or if this node is stopping. */
 bool duty_grant(struct global *g, struct stream *s, struct str node, struct str boot,
                 int64_t token_mono_ms, struct out *out);
+/* Keeps the stream live and its term running without heartbeats. Only a dry run uses this. */
+void duty_make_permanent(struct global *g, struct stream *s);
 void duty_release(struct global *g, struct out *out); /* Gives up all duty, on ENGINE_STOP. */
 void duty_tick(struct global *g, struct out *out);    /* Ends the terms that have expired. */
 /* Returns the number of streams that currently grant duty to this node. */

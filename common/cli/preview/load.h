@@ -1,0 +1,13 @@
+/* Loads global.yml for the commands that preview what it would do. */
+#pragma once
+
+#include "common/base/buf.h"
+
+struct global_config;
+struct zoneinfo;
+
+/* Reads and validates the configuration as a global node would, but reads no secret or template
+ * file. Returns NULL on failure, after appending one line for each error to `errors`. Release the
+ * result with global_config_unref. */
+struct global_config *preview_load_config(const char *path, struct zoneinfo *zones,
+                                          struct buf *errors);
