@@ -72,6 +72,9 @@ def test_the_incident_survives_the_node_that_created_it(nodes):
         wait_for(f"{node} to accept an incident", PATIENCE_S, lambda n=node, b=body: cluster.ask(n, "/api/v1/incidents", b)[0] == 200)
     assert 'user "eve" is not defined' in cluster.tocsinctl("incidents", "create", "A", "--to-user", "eve", check=False).stderr
     assert "exactly one of --to-team" in cluster.tocsinctl("incidents", "create", "A", check=False).stderr
+    for command in ("create", "page", "reassign"):
+        out = cluster.tocsinctl("incidents", command, "A", "--to-user", "bob", "--to-user", "carol", check=False)
+        assert out.returncode == 1 and "--to-user can be specified only once" in out.stderr
 
     proxy = node_that_fails(cluster)
     try:

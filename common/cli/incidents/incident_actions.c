@@ -59,6 +59,7 @@ static void add_unreachable_sites(struct buf *b, struct json_object *response)
 static int print_result(const char *id, const struct action *v, const struct cli_response *response)
 {
     struct buf unreachable CLEARED = BUF_EMPTY;
+    struct str node = STR_EMPTY;
     bool snoozes = strcmp(v->name, "snooze") == 0, acks = snoozes || strcmp(v->name, "ack") == 0;
 
     if (response->status == 200) {
@@ -71,6 +72,13 @@ static int print_result(const char *id, const struct action *v, const struct cli
                "there are on standby, they will keep paging until you also %s the "
                "incident on one of them.\n",
                id, v->done, unreachable.p, snoozes ? "snooze" : "acknowledge");
+        return 0;
+    }
+    if (response->status == 202 && acks && response->json != NULL &&
+        json_get_str(response->json, "unreachable_node", &node, NULL) == 0 && node.n > 0) {
+        printf("incident %s: %s, but global node " STR_FMT " is unreachable. If that node is still "
+               "running, it may keep paging.\n",
+               id, v->done, STR_ARG(node));
         return 0;
     }
     if (response->status == 202) {
@@ -441,18 +449,24 @@ static const struct cli_option snooze_options[] = {
 static const struct cli_option page_options[] = {
     {.name = "to-user",
      .value = "USER",
+     .once = true,
      .help = "Page this user according to their notification rules"},
     {.name = "to-schedule",
      .value = "SCHEDULE",
+     .once = true,
      .help = "Page the current on-call engineer of this schedule"},
     {.name = "to-team",
      .value = "TEAM",
+     .once = true,
      .help = "Page the first step of this team's escalation policy"},
     COMMENT,
 };
 static const struct cli_option reassign_options[] = {
-    {.name = "to-team", .value = "TEAM", .help = "Team that becomes the owner of the incident"},
-    {.name = "to-user", .value = "USER", .help = "User to assign the incident to"},
+    {.name = "to-team",
+     .value = "TEAM",
+     .once = true,
+     .help = "Team that becomes the owner of the incident"},
+    {.name = "to-user", .value = "USER", .once = true, .help = "User to assign the incident to"},
     COMMENT,
 };
 static const struct cli_option resolve_options[] = {

@@ -178,12 +178,14 @@ static int run_create(const struct cli_args *a)
 }
 
 static const struct cli_option options[] = {
-    {.name = "to-team", .value = "TEAM", .help = "Run this team's escalation policy"},
+    {.name = "to-team", .value = "TEAM", .once = true, .help = "Run this team's escalation policy"},
     {.name = "to-schedule",
      .value = "SCHEDULE",
+     .once = true,
      .help = "Page the current on-call engineer of this schedule"},
     {.name = "to-user",
      .value = "USER",
+     .once = true,
      .help = "Page this user according to their notification rules"},
     {.name = "description",
      .letter = 'd',

@@ -69,6 +69,10 @@ bool cli_takes_next(const struct cli_table *const *tables, size_t tables_n, cons
 
 static bool add_given(struct cli_args *a, const struct cli_option *o, const char *value)
 {
+    if (o->once && cli_get_given(a, o->name) != NULL) {
+        cli_fail("option --%s can be specified only once", o->name);
+        return false;
+    }
     if (a->given_n == CLI_GIVEN_MAX) {
         cli_fail("too many options (maximum %d)", CLI_GIVEN_MAX);
         return false;

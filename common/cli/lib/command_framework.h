@@ -12,6 +12,7 @@ struct cli_option {
     const char *value; /* Placeholder for the value, such as "FILE". NULL for a boolean switch. */
     const char *help;  /* One line of help text. */
     bool repeat; /* Whether the option can have several values. If false, the last value wins. */
+    bool once;   /* Whether repeating the option is an error. */
     bool required;
     /* Default value, which --help shows, or NULL if there is none. For a switch it is either "true"
      * or NULL. */

@@ -222,6 +222,10 @@ void action_post_reassign(struct global *g, const struct engine_request *r, stru
                         "an incident can be reassigned to a team or a user, but not to a schedule");
     else if (i->resolved)
         out_reply_error(out, r->id, 409, "the incident is already resolved");
+    else if (i->inhibition.active)
+        out_reply_error(out, r->id, 409,
+                        "cannot reassign the incident because another incident inhibits it; to "
+                        "page someone, create a manual incident instead");
     else if (may_reassign(g, r, i, &d, out) && pending_write_may_begin(g, r, out)) {
         if (strcmp(d.target_kind, "user") == 0) {
             responder_prepare(g, i, &d);

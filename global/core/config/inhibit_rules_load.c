@@ -79,9 +79,9 @@ static void visit(struct global_loader *l, struct rule_node *nodes, size_t at)
             visit(l, nodes, i);
         } else if (!warned) {
             config_warn(&l->base, rules[at].line,
-                        "this inhibition rule and the rule on line %d can form a cycle, and "
-                        "incidents that would inhibit each other are all paged; make the matchers "
-                        "more specific, for example by adding alertname",
+                        "this inhibition rule and the rule on line %d can form a cycle, so "
+                        "the order in which the alerts arrive decides which incidents are paged; "
+                        "make the matchers more specific, for example by adding alertname",
                         rules[i].line);
             warned = true;
         }

@@ -155,7 +155,7 @@ static void update_entry(struct global *g, struct inhibitions *t, struct inhibit
     if (i->resolved)
         rule_index_remove(t->index, &e->index);
     else
-        rule_index_update(t->index, &e->index, may_be_inhibited(g, i));
+        rule_index_update(g, t->index, &e->index, may_be_inhibited(g, i));
     is_source = e->index.sources.n > 0;
     e->state = is_source && !t->suspended ? source_state_of(g, i) : SOURCE_NONE;
     if (e->state != before)

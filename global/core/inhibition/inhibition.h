@@ -3,7 +3,7 @@
  *
  * A source is shadowed if all of its own alerts have a source whose state is at least as high. A
  * shadowed source inhibits nothing, whether or not it is inhibited itself. The source of an
- * inhibited incident is therefore never inhibited, and incidents in a cycle are all paged. The
+ * inhibited incident is therefore never inhibited, and active sources in a cycle are all paged. The
  * result does not depend on the order of events, so two nodes with the same information never pause
  * each other's sources.
  *

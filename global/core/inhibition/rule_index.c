@@ -266,7 +266,16 @@ static struct labels system_labels(struct rule_index *ix, struct labels l)
     return labels_with(ix->arena, l, STR(TARGET_SITE_LABEL), site);
 }
 
-void rule_index_update(struct rule_index *ix, struct index_entry *e, bool may_be_target)
+/* Returns whether another edge of the site has resolved the alert. An unreachable edge's copy keeps
+ * the incident open, which is safe, but it must not keep other incidents from paging. An alert that
+ * only timed out at the other edge counts once its own edge is silent. */
+static bool is_outdated(const struct global *g, const struct member *m)
+{
+    return (m->doubted && member_stale(m)) || member_resolved_elsewhere(g, m) != NULL;
+}
+
+void rule_index_update(const struct global *g, struct rule_index *ix, struct index_entry *e,
+                       bool may_be_target)
 {
     const struct member *m;
     bool is_target = may_be_target;
@@ -276,13 +285,15 @@ void rule_index_update(struct rule_index *ix, struct index_entry *e, bool may_be
     if (e->incident->system != NULL) {
         struct labels l = system_labels(ix, e->incident->system->labels);
 
-        add_source_alert(ix, e, l);
+        if (!system_alert_is_manual(e->incident->system))
+            add_source_alert(ix, e, l);
         is_target = is_target && add_target_alert(ix, e, l);
     }
     TAILQ_FOREACH (m, &e->incident->holding, holding_link) {
         if (member_suppressed(m))
             continue;
-        add_source_alert(ix, e, m->s.labels);
+        if (!is_outdated(g, m))
+            add_source_alert(ix, e, m->s.labels);
         is_target = is_target && add_target_alert(ix, e, m->s.labels);
     }
     end_sources(ix, e);

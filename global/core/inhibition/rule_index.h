@@ -15,6 +15,7 @@
  * label. An alert from another site has its own `site` label, so `equal` needs a different name. */
 #define TARGET_SITE_LABEL "target_site"
 
+struct global;
 struct incident;
 struct rule_index;
 struct source_link;
@@ -61,8 +62,10 @@ struct rule_index *rule_index_new(const struct global_config *c);
 void rule_index_free(struct rule_index *ix);
 
 /* Adds or updates the entry from its incident's unsuppressed alerts. If `may_be_target` is false,
- * the incident is indexed only as a source. */
-void rule_index_update(struct rule_index *ix, struct index_entry *e, bool may_be_target);
+ * the incident is indexed only as a source. Manual incidents, and alerts that another edge of their
+ * site has resolved, are never sources. */
+void rule_index_update(const struct global *g, struct rule_index *ix, struct index_entry *e,
+                       bool may_be_target);
 void rule_index_remove(struct rule_index *ix, struct index_entry *e);
 void rule_index_set_rank(struct rule_index *ix, struct index_entry *e, enum source_rank rank);
 /* Calls on_target for each entry for which the result of rule_index_covers may have changed since

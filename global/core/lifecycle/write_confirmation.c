@@ -72,6 +72,12 @@ static struct incident *incident_of(const struct global *g, const struct pending
     return incident_get(g, str_from(((const struct incident_write *)write)->incident));
 }
 
+/* Returns the name of an unreachable node that may still be paging the manual incident, or "". */
+static struct str unreachable_node_of(const struct global *g, const struct incident *i)
+{
+    return system_alert_is_manual(i->system) ? pager_unreachable_node(g) : STR_EMPTY;
+}
+
 /* ---- responses ---- */
 
 /* Responds with 200 and {"effective":true} if the change is confirmed. Otherwise responds with 202,
@@ -97,6 +103,8 @@ static void answer_json(struct global *g, const struct pending_write *write,
     if (pager != NULL) {
         JSON_PUT(&json, KV("node", pager->name), KV("url", pager->url));
     }
+    if (!confirmed && i != NULL && unreachable_node_of(g, i).n > 0)
+        json_put_str(&json, "unreachable_node", unreachable_node_of(g, i));
     if (!confirmed && i != NULL)
         (void)ack_propagation_write_sites(g, i, false, &json);
     out_reply_json(out, write->request_id, confirmed ? 200 : 202, wire_close(&json, &b, out));
@@ -207,7 +215,8 @@ static bool is_alone(const struct global *g, struct str winner)
 /* Returns whether the ack has reached the edges from which the next paging node would learn of it.
  * These are the edges that grant this node paging duty, so the result is false if the duty has
  * moved to another node. At least one edge must have the ack, even if none is connected yet after a
- * start, because the ack would otherwise be lost with this node's database. */
+ * start, because the ack would otherwise be lost with this node's database. A manual incident
+ * needs no paging duty, and its mirror goes to every edge. */
 static bool is_replicated(const struct global *g, const struct incident *i)
 {
     struct str winner;
@@ -217,8 +226,8 @@ static bool is_replicated(const struct global *g, const struct incident *i)
         return true; /* A local system incident is not replicated. */
     return mirror_confirmed_by_any_edge(g, incident_id(i)) &&
            (is_alone(g, winner) ||
-            (who == PAGER_SELF && duty_count(g) > 0 && mirror_confirmed(g, incident_id(i)) &&
-             !pager_may_be_partitioned(g, i)));
+            (who == PAGER_SELF && (duty_count(g) > 0 || system_alert_is_manual(i->system)) &&
+             mirror_confirmed(g, incident_id(i)) && !pager_may_be_partitioned(g, i)));
 }
 
 /* Asks the other nodes for a confirmation, once. Returns false if none of them can be asked. */
@@ -234,7 +243,7 @@ static bool may_be_confirmed(struct global *g, struct incident_write *w, const s
 {
     struct str winner = STR_EMPTY;
 
-    if (i == NULL || incident_is_unreachable(g, i))
+    if (i == NULL || incident_is_unreachable(g, i) || unreachable_node_of(g, i).n > 0)
         return false;
     if (escalate_pager(g, i, &winner) == PAGER_SELF || is_alone(g, winner))
         return true; /* An edge may be about to connect and confirm the mirror. */

@@ -423,7 +423,8 @@ static void update_terminal(struct global *g, struct incident *i, struct out *ou
 }
 
 /* Returns when this node takes over the step from `winner`, the preferred node. If that node is
- * known to be gone, this is as soon as the step is due. Otherwise it is TAKEOVER_MS later.
+ * known to be gone, this is as soon as the step is due. Otherwise it is TAKEOVER_MS later, plus
+ * the same time for each node whose turn comes first.
  *
  * The step's delay is measured from when this node learned of the previous step, so wall clocks
  * play no part. If a due time in the past becomes relevant again, for example because a silence has
@@ -436,7 +437,8 @@ static int64_t takeover_mono(const struct global *g, const struct incident *i, i
         due = max_i64(due, i->step_received_mono_ms + escalate_next(g, i).delay_ms);
     if (global_node_gone(g, winner))
         return due;
-    return max_i64(due, i->other_since_mono_ms) + TAKEOVER_MS;
+    return max_i64(due, i->other_since_mono_ms) +
+           (int64_t)(1 + pager_takeover_rank(g, i)) * TAKEOVER_MS;
 }
 
 static int64_t next_due(const struct global *g, const struct incident *i)

@@ -154,6 +154,21 @@ enum pager escalate_pager(const struct global *g, const struct incident *i, stru
     return str_eq_c(c.winner, node_name(g)) ? PAGER_SELF : PAGER_OTHER;
 }
 
+/* Unreachable nodes count too, because the remaining nodes detect a failure at different times and
+ * must still agree on their order. */
+size_t pager_takeover_rank(const struct global *g, const struct incident *i)
+{
+    uint64_t own;
+    size_t ahead = 0;
+
+    if (i->system == NULL)
+        return 0;
+    own = rendezvous_weight(str_from(node_name(g)), incident_id(i));
+    for (size_t n = 0; n < node_config(g)->nodes_n; n++)
+        ahead += rendezvous_weight(node_config(g)->nodes[n].name, incident_id(i)) > own;
+    return ahead > 0 ? ahead - 1 : 0;
+}
+
 /* Returns whether this node has been running long enough to page a system incident, which may have
  * been acknowledged or resolved while the node was down. For other incidents, an edge grants paging
  * duty only after the node has received the other nodes' updates. System incidents need no paging
@@ -195,22 +210,20 @@ static bool others_may_page(const struct global *g, const struct incident *i)
     return false;
 }
 
-/* Returns whether any other global node appears to be down. That node may only be partitioned, in
- * which case it does not receive acknowledgements and continues to page. */
-static bool is_any_node_down(const struct global *g)
+struct str pager_unreachable_node(const struct global *g)
 {
     for (size_t n = 0; n < node_config(g)->nodes_n; n++) {
         struct str name = node_config(g)->nodes[n].name;
 
         if (!str_eq_c(name, node_name(g)) && !global_peer_alive(g, name))
-            return true;
+            return name;
     }
-    return false;
+    return STR_EMPTY;
 }
 
 bool pager_may_be_partitioned(const struct global *g, const struct incident *i)
 {
-    return others_may_page(g, i) && is_any_node_down(g);
+    return others_may_page(g, i) && pager_unreachable_node(g).n > 0;
 }
 
 /* Returns whether the live edges in the stream's site and group disagree about who has paging duty,
@@ -284,7 +297,7 @@ static bool may_be_opened_elsewhere(const struct global *g, const struct inciden
  * transit, or may arrive late because the node is down. */
 static bool may_have_unreported_page(const struct global *g, const struct incident *i)
 {
-    bool any_gone = is_any_node_down(g);
+    bool any_gone = pager_unreachable_node(g).n > 0;
     const struct member *m;
 
     if (i->at.step >= 0 || node_config(g)->nodes_n <= 1)

@@ -22,6 +22,12 @@ enum pager {
 /* Returns this node's role in paging the incident. Sets *ret_winner to the borrowed name of the
  * preferred node, or to "" if that node is unknown. */
 enum pager escalate_pager(const struct global *g, const struct incident *i, struct str *ret_winner);
+/* Returns how many other nodes may take over a step from the preferred node before this node does.
+ * Every node can page a system incident, so the nodes take turns. For other incidents it is 0. */
+size_t pager_takeover_rank(const struct global *g, const struct incident *i);
+/* Returns the name of a global node that appears to be down, or "". That node may only be
+ * partitioned, in which case it does not receive acknowledgements and continues to page. */
+struct str pager_unreachable_node(const struct global *g);
 /* Returns whether another node may also be paging the incident without receiving this node's claims
  * and acknowledgements. */
 bool pager_may_be_partitioned(const struct global *g, const struct incident *i);

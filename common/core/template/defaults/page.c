@@ -98,7 +98,7 @@
     "{{ if eq . \"ambiguous_send\" }}delivery was retried" \
     "{{ else if eq . \"restart\" }}node restarted" \
     "{{ else if eq . \"takeover\" }}failover" \
-    "{{ else if eq . \"dc_split\" }}network partition" \
+    "{{ else if eq . \"dc_split\" }}node unreachable" \
     "{{ else if eq . \"site_silent\" }}site unreachable" \
     "{{ else }}{{ . }}{{ end }}"
 #define INCIDENT_NAME \

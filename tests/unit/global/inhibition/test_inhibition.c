@@ -55,10 +55,11 @@ static void add_row(struct buf *b, uint64_t seq, struct alert a)
     buf_add_fmt(b,
                 "%s{\"seq\":%lu,\"kind\":\"episode\",\"fp\":\"%016lx\",\"episode\":1,"
                 "\"state\":\"%s\",\"reason\":\"%s\",\"suppressed\":\"%s\",\"labels\":{%s},"
-                "\"annotations\":{},\"starts_at_ms\":1,\"first_seen_ms\":1,\"transitions\":1}",
+                "\"annotations\":{},\"starts_at_ms\":1,\"ends_at_ms\":%d,\"first_seen_ms\":1,"
+                "\"transitions\":1}",
                 b->n > 0 ? "," : "", seq, xxh64(labels.p, labels.n, 0),
                 a.resolved ? "resolved" : "firing", a.resolved ? "explicit" : "open",
-                a.suppressed != NULL ? a.suppressed : "", labels.p);
+                a.suppressed != NULL ? a.suppressed : "", labels.p, a.resolved ? 2 : 0);
 }
 
 /* Sends the alerts in one batch to each of the nodes. */
@@ -206,6 +207,36 @@ static void a_silenced_source_releases_its_target(void **state UNUSED)
     assert_released(&w);
 }
 
+static void a_source_that_another_edge_resolved_releases_its_target(void **state UNUSED)
+{
+    struct buf firing CLEARED = BUF_EMPTY, resolved CLEARED = BUF_EMPTY;
+    struct world w;
+
+    setup_inhibited(&w, NULL);
+    add_row(&firing, 1, (struct alert){"Source"});
+    add_row(&resolved, 2, (struct alert){"Source", .resolved = true});
+    (void)world_batch(&w, fra_e2, UUID_C, 1, "backlog", false, 1, 1, firing.p, "");
+    (void)incident_request(&w, named(&w, "Source"), "ack", "");
+    assert_int_equal(inhibited(&w), 1);
+    (void)world_batch(&w, fra_e2, UUID_C, 1, "backlog", false, 2, 2, resolved.p, "");
+    assert_false(named(&w, "Source")->resolved);
+    assert_released(&w);
+}
+
+static void a_manual_incident_is_no_source(void **state UNUSED)
+{
+    struct world w;
+
+    setup(&w, CONFIG("{source_matchers: [site=fra1], target_matchers: [site=ams1]}"));
+    (void)web(&w, "POST", "/api/v1/incidents", "",
+              "{\"title\":\"Help\",\"team\":\"plat\",\"labels\":{\"site\":\"fra1\"}}");
+    accept_pages(&w);
+    AMS(&w, {"Target"});
+    assert_int_equal(pages(&w, "Help"), 1);
+    assert_int_equal(pages(&w, "Target"), 1);
+    world_clear(&w);
+}
+
 static void a_stopped_policy_releases_its_target(void **state UNUSED)
 {
     struct world w;
@@ -346,6 +377,20 @@ static void an_added_responder_is_paged_anyway(void **state UNUSED)
     accept_pages(&w);
     assert_int_equal(inhibited(&w), 0);
     world_clear(&w);
+}
+
+static void an_inhibited_incident_cannot_be_reassigned(void **state UNUSED)
+{
+    static const char *const bodies[] = {"{\"user\":\"ann\"}", "{\"team\":\"plat\"}"};
+    struct world w;
+
+    setup_inhibited(&w, NULL);
+    for (size_t n = 0; n < ARRAY_SIZE(bodies); n++)
+        assert_answer(&w, incident_request(&w, named(&w, "Target"), "reassign", bodies[n]), 409,
+                      "another incident inhibits it");
+    assert_int_equal(w.sent.n, 1);
+    FRA(&w, {"Source", .resolved = true});
+    assert_released(&w);
 }
 
 static void a_manual_incident_is_paged_anyway(void **state UNUSED)
@@ -526,7 +571,7 @@ static void a_change_visits_only_the_targets_that_it_affects(void **state UNUSED
             v[n].incident->team = config->root;
             v[n].incident->system = ARENA_NEW(a, struct system_alert);
             v[n].incident->system->labels = labels_copy(a, (struct labels){l, ARRAY_SIZE(l)});
-            rule_index_update(ix, &v[n], true);
+            rule_index_update(NULL, ix, &v[n], true);
             rule_index_set_rank(ix, &v[n], RANK_ACTIVE);
             rule_index_take_changes(ix, count_target, &visited);
         }
@@ -584,6 +629,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(an_inhibition_outlasts_rounds_acks_reloads_and_restarts),
         cmocka_unit_test(a_silenced_source_releases_its_target),
+        cmocka_unit_test(a_source_that_another_edge_resolved_releases_its_target),
+        cmocka_unit_test(a_manual_incident_is_no_source),
         cmocka_unit_test(a_stopped_policy_releases_its_target),
         cmocka_unit_test(an_undelivered_page_releases_its_target),
         cmocka_unit_test(a_reload_releases_the_target),
@@ -594,6 +641,7 @@ int main(void)
         cmocka_unit_test(every_unsuppressed_alert_must_be_inhibited),
         cmocka_unit_test(a_team_inhibits_only_its_own_incidents),
         cmocka_unit_test(an_added_responder_is_paged_anyway),
+        cmocka_unit_test(an_inhibited_incident_cannot_be_reassigned),
         cmocka_unit_test(a_manual_incident_is_paged_anyway),
         cmocka_unit_test(an_unreachable_site_inhibits_alerts_about_it),
         cmocka_unit_test(an_inhibited_incident_is_no_source),

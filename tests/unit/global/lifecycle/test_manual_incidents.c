@@ -17,6 +17,11 @@
     CONFIG "cluster: {secret_file: key}\n" \
            "globals: [{name: g1, url: 'https://g1:9193'}, {name: g2, url: 'https://g2:9193'}]\n"
 
+#define THREE_NODES \
+    CONFIG "cluster: {secret_file: key}\n" \
+           "globals: [{name: g1, url: 'https://g1:9193'}, {name: g2, url: 'https://g2:9193'},\n" \
+           "  {name: g3, url: 'https://g3:9193'}]\n"
+
 #define BODY(more) "{\"title\":\"Water leak\",\"idempotency_key\":\"k\"," more "}"
 #define TO_TEAM BODY("\"team\":\"plat\"")
 #define TO_USER BODY("\"user\":\"bob\",\"labels\":{\"team\":\"plat\"}")
@@ -496,6 +501,74 @@ static void the_other_node_returns_the_incident_after_a_database_loss(void **sta
     }
 }
 
+static void an_ack_is_confirmed_without_paging_duty(void **state UNUSED)
+{
+    for (int n = 0; n < 2; n++) {
+        struct cluster_pair *p = pair_new(PAIR_CONFIG, NULL);
+        uint64_t request;
+
+        (void)create(&p->v[0], TO_USER);
+        run_pair(p, MS_PER_S);
+        request = incident_request(&p->v[n], manual(&p->v[n]), "ack", "");
+        for (int k = 0; k < 3; k++) {
+            pair_run(p, 300);
+            pair_confirm_mirrors(p);
+        }
+        assert_answer(&p->v[n], request, 200, "\"effective\":true");
+        pair_free(p);
+    }
+}
+
+/* g3 never runs, but an edge can report that it has responded. */
+static struct cluster_pair *two_of_three_nodes(void)
+{
+    struct cluster_pair *p = pair_new(THREE_NODES, NULL);
+
+    for (int n = 0; n < 2; n++)
+        relay_mirror_body(&p->v[n], "g3", 1, "node", "{\"duty\":[],\"manual_incidents\":true}");
+    return p;
+}
+
+static void an_ack_does_not_wait_for_an_unreachable_node(void **state UNUSED)
+{
+    struct cluster_pair *p = two_of_three_nodes();
+
+    run_pair(p, MS_PER_MIN);
+    (void)create(&p->v[0], TO_USER);
+    run_pair(p, MS_PER_S);
+    for (struct world *w = p->v; w < p->v + 2; w++)
+        assert_answer(w, incident_request(w, manual(w), "ack", ""), 202,
+                      "\"unreachable_node\":\"g3\"");
+    pair_free(p);
+}
+
+static void one_of_two_remaining_nodes_takes_over(void **state UNUSED)
+{
+    size_t takeovers = 0;
+
+    /* The key determines the incident's ID, and therefore the preferred node. */
+    for (int key = 0; key < 8; key++) {
+        struct cluster_pair *p = two_of_three_nodes();
+        char body[128];
+
+        (void)snprintf(body, sizeof(body),
+                       "{\"title\":\"Water leak\",\"team\":\"plat\",\"idempotency_key\":\"%d\"}",
+                       key);
+        for (int s = 0; s < 30; s++) {
+            for (int n = 0; n < 2; n++)
+                (void)world_heartbeat(&p->v[n], fra_e1, UUID_A, 0,
+                                      ",\"globals\":[{\"name\":\"g3\",\"heard_ms\":0}]");
+            for (int n = 0; s == 0 && n < 2; n++) /* Both nodes start their timers together. */
+                (void)create(&p->v[n], body);
+            run_pair(p, MS_PER_S);
+        }
+        assert_int_equal(pair_pages(p, PAGER), 1);
+        takeovers += strstr(shown(&p->v[0]), "takeover") != NULL;
+        pair_free(p);
+    }
+    assert_true(takeovers > 0);
+}
+
 static void a_node_without_support_blocks_creation(void **state UNUSED)
 {
     struct world w;
@@ -529,6 +602,9 @@ int main(void)
         cmocka_unit_test(one_node_pages_and_either_node_resolves),
         cmocka_unit_test(the_other_node_continues_when_the_creator_dies),
         cmocka_unit_test(the_other_node_returns_the_incident_after_a_database_loss),
+        cmocka_unit_test(an_ack_is_confirmed_without_paging_duty),
+        cmocka_unit_test(an_ack_does_not_wait_for_an_unreachable_node),
+        cmocka_unit_test(one_of_two_remaining_nodes_takes_over),
         cmocka_unit_test(a_node_without_support_blocks_creation),
     };
 
