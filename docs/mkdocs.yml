@@ -50,6 +50,7 @@ nav:
       - team-leads/escalation-policies.md
       - team-leads/urgency.md
       - team-leads/inhibition.md
+      - team-leads/simulate.md
       - team-leads/phone.md
       - team-leads/heartbeats.md
       - team-leads/own-edges.md

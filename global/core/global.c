@@ -51,6 +51,7 @@
 #include "global/core/paging/responders.h"
 #include "global/core/paging/shift_changes.h"
 #include "global/core/paging/unreachable_sites.h"
+#include "global/core/preview/simulate_api.h"
 #include "global/core/replication/cluster.h"
 #include "global/core/replication/mirror_kind.h"
 #include "global/core/replication/mirrors.h"
@@ -253,6 +254,7 @@ static void on_client_gone(struct global *g, uint64_t request_id)
     pending_writes_client_gone(g, request_id);
     bulk_actions_client_gone(g, request_id);
     alerts_view_client_gone(g, request_id);
+    simulations_client_gone(g, request_id);
 }
 
 /* ---- the engine step ---- */
@@ -427,6 +429,7 @@ static int64_t step(struct engine *e, const struct engine_input *in, struct out 
     wake = run_background(g, out);
     wake = min_i64(wake, run_incidents(g, out));
     wake = min_i64(wake, end_step(g, out));
+    wake = min_i64(wake, simulations_run(g, in->kind != ENGINE_TICK || out_has_rows(out), out));
     g->wake_mono_ms = max_i64(wake, g->context.now.mono_ms);
     return wake;
 }
@@ -456,6 +459,7 @@ static const struct global_events events = {
     .on_opt_out = incident_on_opt_out,
     .standby_delays_step = standby_delays_step,
     .standby_may_have_paged = standby_may_have_paged,
+    .new_engine = global_new,
 };
 
 static void new_modules(struct global *g, const struct global_options *options)
@@ -499,6 +503,7 @@ static void new_modules(struct global *g, const struct global_options *options)
     g->twilio_acks = twilio_acks_new();
     g->bulk_actions = bulk_actions_new();
     g->alerts_api = alerts_api_new();
+    g->simulations = simulations_new();
     g->test_pages = test_pages_new();
     g->alerts_view = alerts_view_new();
 }
@@ -513,6 +518,7 @@ static void free_modules(struct global *g)
     alerts_view_free(g);
     alerts_api_free(g);
     test_pages_free(g);
+    simulations_free(g);
     bulk_actions_free(g);
     twilio_acks_free(g);
     pagerduty_acks_free(g);

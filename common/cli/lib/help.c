@@ -52,7 +52,7 @@ static const char general_help[] =
     "A time without a time zone is in local time, and the command prints the zone\n"
     "that it used to standard error. However, schedule commands use the\n"
     "schedule's time zone, and maintenance commands use --time-zone if it is set.\n"
-    "Times in certificates and route tests require a date and default to UTC.\n\n"
+    "Times in certificates and test files require a date and default to UTC.\n\n"
     "Config files:\n\n"
     "You can set default values for options in a YAML file, with lines such as\n"
     "\"global.url: https://g1:9193\". The command line takes precedence, followed\n"
@@ -83,7 +83,7 @@ static const struct {
 } sections[] = {
     {"Alerts and silences", "alert silence maintenance heartbeats"},
     {"Incidents", "incidents digest"},
-    {"Teams and on-call schedules", "teams oncall schedule test-page"},
+    {"Teams and on-call schedules", "teams oncall schedule test-page simulate"},
     {"Status and troubleshooting", "explain history duplicates latency sites cluster"},
     {"Setup and configuration", "init check-config config config-reference config-schema template "
                                 "receivers hash-password capacity"},

@@ -15,6 +15,7 @@
 #include "global/core/node/node.h"
 #include "global/core/node/outboxes.h"
 #include "global/core/oncall/overrides.h"
+#include "global/core/preview/simulate_api.h"
 #include "global/core/replication/cluster.h"
 #include "global/core/silences/silences.h"
 #include "global/core/sites/clock_skew.h"
@@ -67,6 +68,7 @@ static void alerting_metrics(const struct global *g, struct metrics *m)
     overrides_metrics(g, m);
     shift_notices_metrics(g, m);
     actions_metrics(g, m);
+    simulations_metrics(g, m);
 }
 
 void global_metrics(const struct global *g, struct buf *b)

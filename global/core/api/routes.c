@@ -24,6 +24,7 @@
 #include "global/core/node/node.h"
 #include "global/core/node/rejected_requests.h"
 #include "global/core/paging/ack_links.h"
+#include "global/core/preview/simulate_api.h"
 #include "global/core/webhooks/pagerduty_acks.h"
 #include "global/core/webhooks/twilio_acks.h"
 
@@ -121,6 +122,7 @@ static const struct endpoint {
     {"GET", "/api/v1/shifts", PERSON, user_shifts_list},
     {"GET", "/api/v1/silences", PERSON, global_silences_overview},
     {"POST", "/api/v1/silences/preview", PERSON, global_silences_preview},
+    {"POST", "/api/v1/simulate", PERSON, simulate_post},
     {"GET", "/api/v1/sites", PERSON, sites_list},
     {"DELETE", "/api/v1/sites/{site}", PERSON, site_delete},
     {"GET", "/api/v1/teams", PERSON, teams_list},

@@ -10,7 +10,9 @@
 #include "common/base/str.h"
 
 struct arena;
+struct engine;
 struct global;
+struct global_options;
 struct incident;
 struct json_object;
 struct json_writer;
@@ -108,4 +110,9 @@ struct global_events {
     bool (*standby_delays_step)(struct global *g, struct incident *i, struct out *out);
     /* Returns whether an edge on standby may already have delivered a page for the incident. */
     bool (*standby_may_have_paged)(const struct global *g, const struct incident *i);
+
+    /* ---- from preview/ ---- */
+
+    /* Creates the second engine that a simulation needs. */
+    struct engine *(*new_engine)(const struct global_options *options);
 };

@@ -237,6 +237,11 @@ struct alerts_view *node_alerts_view(const struct global *g)
     return g->alerts_view;
 }
 
+struct simulations *node_simulations(const struct global *g)
+{
+    return g->simulations;
+}
+
 struct test_pages *node_test_pages(const struct global *g)
 {
     return g->test_pages;

@@ -44,6 +44,7 @@ struct responders;
 struct retention;
 struct shift_changes;
 struct shift_notices;
+struct simulations;
 struct snitch;
 struct standby_timeline;
 struct streams;
@@ -215,5 +216,6 @@ NODE_STATE struct twilio_acks *node_twilio_acks(const struct global *g);
 /* api/ */
 NODE_STATE struct bulk_actions *node_bulk_actions(const struct global *g);
 NODE_STATE struct alerts_api *node_alerts_api(const struct global *g);
+NODE_STATE struct simulations *node_simulations(const struct global *g);
 NODE_STATE struct test_pages *node_test_pages(const struct global *g);
 NODE_STATE struct alerts_view *node_alerts_view(const struct global *g);

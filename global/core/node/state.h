@@ -37,6 +37,7 @@ struct responders;
 struct retention;
 struct shift_changes;
 struct shift_notices;
+struct simulations;
 struct snitch;
 struct standby_timeline;
 struct streams;
@@ -129,6 +130,7 @@ struct global {
     /* api/ */
     struct bulk_actions *bulk_actions;
     struct alerts_api *alerts_api;
+    struct simulations *simulations;
     struct test_pages *test_pages;
     struct alerts_view *alerts_view;
 };

@@ -94,6 +94,7 @@ static void report_page(const struct dry_run *d, const struct ledger_row *row)
                                  .incident_id = row->incident,
                                  .team = p->incident->team,
                                  .at = position_of(d->node, p->incident, &p->at),
+                                 .position = &p->at,
                                  .integration = p->outgoing.attempt.to,
                                  .method = method_of(p->outgoing.attempt.to),
                                  .reason = row->reason,

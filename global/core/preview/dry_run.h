@@ -1,5 +1,5 @@
-/* Runs a second instance of the global engine in virtual time, to find out whom a configuration
- * would page. Like the engine itself, it performs no I/O, so it never sends anything.
+/* Runs a second instance of the global engine in virtual time, to find out who would be
+ * paged. Like the engine itself, it performs no I/O, so it never sends anything.
  *
  * The instance is the only global node. Each site has one edge, which is always connected and has
  * assigned paging duty to it. Every commit succeeds and every receiver accepts every message, both
@@ -20,6 +20,7 @@ struct global_options;
 struct incident;
 struct person;
 struct policy;
+struct position;
 struct receiver;
 struct receiver_integration;
 struct silence;
@@ -40,7 +41,8 @@ struct dry_run_page {
     struct str incident_id; /* Can be used again more than a day after the incident has resolved. */
     const struct team *team; /* The team that owns the incident. */
     struct dry_run_position at;
-    const struct person *user; /* NULL if the page goes to a shared receiver. */
+    const struct position *position; /* The same step in the form that the engine orders. */
+    const struct person *user;       /* NULL if the page goes to a shared receiver. */
     const struct receiver *receiver;
     const struct receiver_integration *integration;
     const char *method; /* "call", "sms", or else the integration's name, such as "email". */
