@@ -121,7 +121,7 @@ def test_how_the_timeline_ends(tmp_path, changes, timeline, end):
 
 SITES = ["fra1", "ams1"]
 STEP_S = 2  # Notification rules have odd delays, so they are never due together with a step.
-HORIZON_MS = 60000  # Later pages wait for support hours.
+HORIZON_MS = 60000  # Later pages wait for support hours or a shift change.
 
 
 @contextmanager
@@ -251,7 +251,7 @@ class Alert:
         key = [self.result["team"]["name"], self.result["rule"]["name"], "alertname", self.name, "service", self.labels["service"], ""]
         assert incident["team"] == key[0] and hashlib.sha256("\xff".join(key).encode("latin-1")).hexdigest()[:32] == incident["dedup_key"]
         assert incident["urgency"] == self.result["urgency"]["name"].replace("wait", "low")
-        later = [e["at"] for e in self.result["timeline"] if e["after_ms"] >= HORIZON_MS]
+        later = [e["at"] for e in self.result["timeline"] if e["after_ms"] >= HORIZON_MS and "shift_change" not in e.get("reason", "")]
         due = incident.get("next_step_at") and datetime.fromisoformat(incident["next_step_at"]).timestamp()
         if self.repeats:
             return due and due > self.fired + self.result["end"]["after_ms"] / 1000 + STEP_S / 2
