@@ -30,6 +30,7 @@ static const struct cli_table *const tables[] = {
     &cli_export,
     &cli_backup,
     &cli_capacity,
+    &cli_plan,
 };
 
 int main(int argc, char **argv)

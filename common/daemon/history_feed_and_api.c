@@ -9,6 +9,7 @@
 
 #define RECORDED_MAX 100000 /* Maximum number of entries remembered for deduplication. */
 #define CAUSE_BYTES_MAX 300
+#define EXPORT_TYPES_BYTES_MAX 500
 /* Interval at which the configuration entry is repeated, because old entries expire. */
 #define CONFIG_REPEAT_MS MS_PER_DAY
 /* Minimum interval between entries for the same sender and rejection reason. */
@@ -369,6 +370,14 @@ static int read_query(struct str text, struct history_query *q, struct err *err)
     q->id = arena_str(q->arena, http_param_get(&params, "silence"));
     if (q->id.n == 0)
         q->id = arena_str(q->arena, http_param_get(&params, "incident"));
+    q->export_types = arena_str(q->arena, http_param_get(&params, "export"));
+    if (q->export_types.n > EXPORT_TYPES_BYTES_MAX)
+        return err_set(err, -EINVAL, "\"export\" is too long (maximum %d bytes)",
+                       EXPORT_TYPES_BYTES_MAX);
+    if (q->export_types.n > 0 && (q->matchers.n > 0 || q->id.n > 0))
+        return err_set(
+            err, -EINVAL,
+            "\"export\" cannot be combined with \"filter\", \"silence\" or \"incident\"");
     if (read_time(&params, "since", &q->since_wall_ms, err) < 0 ||
         read_time(&params, "until", &q->until_wall_ms, err) < 0 ||
         read_position(&params, "after", &q->after, err) < 0 ||

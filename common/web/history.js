@@ -243,6 +243,7 @@ const RENDERERS = {
     ` for ${l.matchers} ${labelOf(SILENCE_CHANGES, l.cause || "")}${l.by ? ` by ${l.by}` : ""}`,
     l.created_by && l.created_by !== l.by ? ` (creator: ${l.created_by})` : "", l.comment ? `: ${l.comment}` : ""],
   site: (_, l) => ["Site ", element("strong", {}, l.site || ""), l.cause === "silent" ? " became unreachable" : " is reachable again"],
+  dropped: (_, l) => [`History entries that could not be written: ${l.entries}`],
   configuration: (_, l) => [`Configuration ${l.hash} ${labelOf(CONFIGURATION_CHANGES, l.cause || "loaded")}`],
 };
 

@@ -33,7 +33,7 @@ COMPONENTS = {
     "global/io": (f"{RUNTIME} global/core", "."),
     "edge": (f"{RUNTIME} common/daemon edge/core", "io ."),
     "global": (f"{RUNTIME} common/daemon global/core global/io", "."),
-    "common/cli": (f"{RUNTIME} common/daemon edge/core global/core global/io", "lib preview config alerts history incidents admin init ."),
+    "common/cli": (f"{RUNTIME} common/daemon edge/core global/core global/io", "lib preview plan config alerts history incidents admin init ."),
 }
 
 MAX_SOURCES = 21

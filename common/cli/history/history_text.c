@@ -134,7 +134,7 @@ struct line {
     struct str what, fp, to, cause, by, from, id, hash, created_by, comment, matchers,
         duplicate_cause;
     struct json_object *firing, *ended;
-    int64_t firing_n, ended_n, tries, ends_at_ms;
+    int64_t firing_n, ended_n, tries, ends_at_ms, entries;
 };
 
 static void add_sent(struct buf *b, const struct line *l)
@@ -217,6 +217,12 @@ static void add_duty(struct buf *b, const struct line *l)
         buf_add_str(b, STR("no global node has paging duty for this site"));
 }
 
+static void add_dropped(struct buf *b, const struct line *l)
+{
+    buf_add_fmt(b, "the node could not write %ld earlier history %s", l->entries,
+                l->entries == 1 ? "entry" : "entries");
+}
+
 static const struct {
     const char *what;
     void (*add)(struct buf *b, const struct line *l);
@@ -231,6 +237,7 @@ static const struct {
     {"silence", add_silence},
     {"configuration", add_configuration},
     {"duty", add_duty},
+    {"dropped", add_dropped},
 };
 
 /* ---- Alert state changes and dispatch ---- */
@@ -288,7 +295,7 @@ void history_add_text(struct buf *b, struct json_object *line, struct json_objec
                     INTO("maybe_twice", &l.duplicate_cause), INTO_ARRAY("alerts", &l.firing),
                     INTO_ARRAY("ended", &l.ended), INTO("alerts_n", &l.firing_n),
                     INTO("ended_n", &l.ended_n), INTO("tries", &l.tries),
-                    INTO("ends_at_ms", &l.ends_at_ms));
+                    INTO("ends_at_ms", &l.ends_at_ms), INTO("entries", &l.entries));
     for (size_t i = 0; i < ARRAY_SIZE(kinds); i++) {
         if (str_eq_c(l.what, kinds[i].what)) {
             kinds[i].add(b, &l);

@@ -369,7 +369,7 @@ int cli_main(const struct cli_table *const *tables, size_t tables_n, const char 
         status = run_line(&l);
     }
     free(l.rest);
-    if ((fflush(stdout) != 0 || ferror(stdout)) && status == 0)
+    if ((fflush(stdout) != 0 || ferror(stdout)) && status != 1)
         status = cli_fail("cannot write to standard output");
     return status;
 }

@@ -74,7 +74,8 @@ static const char general_help[] =
     "--completion-script-zsh in ~/.zshrc.\n\n"
     "  eval \"$(tocsinctl --completion-script-bash)\"\n\n"
     "Exit status:\n\n"
-    "The exit status is 0 on success and 1 on failure.";
+    "The exit status is 0 on success and 1 on failure. The \"plan\" command exits\n"
+    "with status 2 if it finds a change.";
 
 /* Headings of the command list. A command belongs to the section that lists the first word of its
  * name, and otherwise to the last section. */
@@ -83,7 +84,7 @@ static const struct {
 } sections[] = {
     {"Alerts and silences", "alert silence maintenance heartbeats"},
     {"Incidents", "incidents digest"},
-    {"Teams and on-call schedules", "teams oncall schedule test-page simulate"},
+    {"Teams and on-call schedules", "teams oncall schedule test-page simulate plan"},
     {"Status and troubleshooting", "explain history duplicates latency sites cluster"},
     {"Setup and configuration", "init check-config config config-reference config-schema template "
                                 "receivers hash-password capacity"},

@@ -95,9 +95,27 @@ static const char *find_url(const struct cli_args *a)
     return url != NULL && url[0] != '\0' ? url : NULL;
 }
 
+bool cli_http_is_configured(const struct cli_args *a)
+{
+    return find_url(a) != NULL;
+}
+
+static int apply_output(const struct cli_args *a, struct cli_http *h, struct err *err)
+{
+    const char *output = cli_get(a, "output");
+
+    h->json = strcmp(output, "json") == 0;
+    if (!h->json && strcmp(output, "table") != 0 && strcmp(output, "simple") != 0 &&
+        strcmp(output, "extended") != 0)
+        return err_set(err, -EINVAL, "invalid --output \"%s\": expected table, extended or json",
+                       output);
+    table_set_extended(strcmp(output, "extended") == 0);
+    return 0;
+}
+
 static int apply_options(const struct cli_args *a, struct cli_http *h, struct err *err)
 {
-    const char *url = find_url(a), *output = cli_get(a, "output"), *user = cli_get(a, "user");
+    const char *url = find_url(a), *user = cli_get(a, "user");
     const char *timeout = cli_get(a, "timeout"), *password_file = cli_get(a, "password-file");
 
     if (url == NULL)
@@ -106,12 +124,6 @@ static int apply_options(const struct cli_args *a, struct cli_http *h, struct er
                        "global.url in ~/.config/tocsin/tocsinctl.yml");
     if (cli_http_set_url(h, str_from(url), err) < 0)
         return err_wrap(err, "invalid global node URL");
-    h->json = strcmp(output, "json") == 0;
-    if (!h->json && strcmp(output, "table") != 0 && strcmp(output, "simple") != 0 &&
-        strcmp(output, "extended") != 0)
-        return err_set(err, -EINVAL, "invalid --output \"%s\": expected table, extended or json",
-                       output);
-    table_set_extended(strcmp(output, "extended") == 0);
     if (cli_http_timeout(timeout, &h->timeout_ms, err) < 0)
         return err->code;
     /* A complete login in the URL takes precedence over the settings file, but not over options. */
@@ -192,7 +204,7 @@ int cli_http_set_url(struct cli_http *h, struct str url, struct err *err)
     return 0;
 }
 
-int cli_http_open(const struct cli_args *a, struct cli_http *ret, struct err *err)
+int cli_http_connect(const struct cli_args *a, struct cli_http *ret, struct err *err)
 {
     struct cli_http h = {.arena = arena_new(0)};
     int rc = apply_options(a, &h, err);
@@ -201,6 +213,18 @@ int cli_http_open(const struct cli_args *a, struct cli_http *ret, struct err *er
         cli_http_close(&h);
     else
         *ret = h;
+    return rc;
+}
+
+int cli_http_open(const struct cli_args *a, struct cli_http *ret, struct err *err)
+{
+    int rc = cli_http_connect(a, ret, err);
+
+    if (rc < 0)
+        return rc;
+    rc = apply_output(a, ret, err);
+    if (rc < 0)
+        cli_http_close(ret);
     return rc;
 }
 
@@ -400,6 +424,8 @@ static int call_once(const struct cli_http *h, const char *method, const char *u
             strstr(why, "wrong version number") != NULL
                 ? "; the server does not appear to use TLS, so try http:// instead of https://"
                 : "");
+    if (h->skip_parsing && ret->status == 200)
+        return 0;
     if (json_parse(buf_str(&ret->body), (struct json_opt){0}, &ret->json, NULL) < 0)
         ret->json = NULL;
     return 0;

@@ -10,6 +10,7 @@
 
 /* Options of every command that calls the global API, for use as an entry of cli_command.sets. */
 #define CLI_HTTP_OPTIONS_N 8
+#define CLI_HTTP_CONNECTION_OPTIONS_N 7 /* All options except the last one, which is --output. */
 extern const struct cli_option cli_http_options[CLI_HTTP_OPTIONS_N];
 
 struct cli_tls {
@@ -37,6 +38,7 @@ struct cli_http {
     int64_t deadline_mono_ms; /* Deadline for all requests, or 0 for none. */
     bool json;                /* Set by -o json. Responses are printed unchanged. */
     bool verbose;             /* Whether to log each request to stderr. */
+    bool skip_parsing;        /* Leave the body of a response with status 200 to the caller. */
 };
 
 struct cli_response {
@@ -50,6 +52,10 @@ struct cli_response {
 /* Sets up a client for the global API. The URL comes from --global.url, TOCSIN_GLOBAL_URL or the
  * settings files, in that order of precedence. */
 MUST_CHECK int cli_http_open(const struct cli_args *a, struct cli_http *ret, struct err *err);
+/* Like cli_http_open, for a command that interprets --output itself. */
+MUST_CHECK int cli_http_connect(const struct cli_args *a, struct cli_http *ret, struct err *err);
+/* Returns whether the URL of a global node is set in any of these places. */
+bool cli_http_is_configured(const struct cli_args *a);
 void cli_http_close(struct cli_http *h);
 /* Sets up a client for the global API in a command that also calls an edge. Such a command has only
  * the global.url option, so the credentials and TLS files come from the settings files. The client

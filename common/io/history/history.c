@@ -42,6 +42,7 @@ struct history {
     size_t lines;
     struct loop_timer due;
     struct reload_status state;
+    struct history_block lost; /* Describes the dropped lines that no line reports yet. */
     unsigned pending_queries;
     struct {
         uint64_t lines, dropped;
@@ -120,6 +121,29 @@ static void work(void *arg)
 
 /* ---- Event loop thread ---- */
 
+static void count_dropped(struct history *h, const struct history_block *b)
+{
+    if (h->lost.lines == 0)
+        h->lost = (struct history_block){.from_wall_ms = b->from_wall_ms};
+    h->lost.from_wall_ms = min_i64(h->lost.from_wall_ms, b->from_wall_ms);
+    h->lost.to_wall_ms = max_i64(h->lost.to_wall_ms, b->to_wall_ms);
+    h->lost.lines += b->lines;
+    h->count.dropped += b->lines;
+}
+
+/* Marks the gap in the history, so that readers do not mistake it for a quiet period. */
+static void record_dropped(struct history *h)
+{
+    struct history_block lost = h->lost;
+
+    if (lost.lines == 0 || atomic_load(&h->give_up_mono_ms) != 0)
+        return;
+    h->lost.lines = 0;
+    JSON_PUT(history_begin(h, "dropped", h->head.now), KV("entries", lost.lines),
+             KV("from_ms", lost.from_wall_ms), KV("until_ms", lost.to_wall_ms));
+    history_end(h);
+}
+
 static void done(void *arg)
 {
     struct block_job *j = arg;
@@ -136,11 +160,12 @@ static void done(void *arg)
         h->count.lines += j->block.lines;
         h->count.bytes = j->bytes;
         h->count.oldest_wall_ms = j->oldest_wall_ms;
+        record_dropped(h);
     } else {
         if (reload_status_record_failure(&h->state, j->err.text))
             log_error("failed to write the history; alerting and paging are not affected",
                       KV("err", (const char *)j->err.text));
-        h->count.dropped += j->block.lines;
+        count_dropped(h, &j->block);
     }
     buf_clear(&j->text);
     free(j);
@@ -160,7 +185,7 @@ static void submit_block(struct history *h)
                                       .lines = h->lines,
                                       .text = buf_str(&j->text)};
     if (worker_submit(h->writer, work, done, j) < 0) {
-        h->count.dropped += h->lines;
+        count_dropped(h, &j->block);
         buf_clear(&j->text);
         free(j);
     }

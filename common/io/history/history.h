@@ -55,6 +55,9 @@ struct history_query {
     int64_t since_wall_ms, until_wall_ms;
     /* Exclusive limits. A `before` of {0, 0} means no upper limit. */
     struct history_position after, before;
+    /* If not empty, selects the lines of these comma-separated types and returns them as they are
+     * stored. Only the size of the response limits their number. */
+    struct str export_types;
     size_t limit;
     size_t names; /* Maximum number of alerts listed per line. The others are only counted. */
 };

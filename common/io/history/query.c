@@ -9,6 +9,7 @@
 #include <errno.h>
 
 #define RESPONSE_BYTES_MAX MIB(8)
+#define EXPORT_BYTES_MAX MIB(2)
 #define SILENCED_MAX 100 /* Maximum number of matching alerts that a silence is tested against. */
 #define ALERT_HEAD ",\"what\":\"alert\",\"fp\":\""
 /* ALERT_HEAD occurs within this many bytes from the start of a line. */
@@ -341,6 +342,41 @@ out:
     json_object_put(o);
 }
 
+/* Returns the text between `key` and the character `end` at the start of a line, or "". */
+static struct str head_field(struct str line, struct str key, char end)
+{
+    struct str head = str_sub(line, 0, ALERT_HEAD_WITHIN);
+    const char *at = memmem(head.p, head.n, key.p, key.n);
+    struct str rest = at != NULL ? str_sub(line, (size_t)(at - line.p) + key.n, line.n) : STR_EMPTY;
+
+    return str_sub(rest, 0, str_find_char(rest, end));
+}
+
+static bool is_exported(const struct history_query *q, struct str line)
+{
+    struct str what = head_field(line, STR("\"what\":\""), '"'), type;
+    int64_t at_ms = 0;
+
+    for (struct str rest = q->export_types; str_split(&rest, ',', &type);) {
+        if (str_eq(type, what))
+            return str_to_i64(head_field(line, STR("\"at_ms\":"), ','), &at_ms) &&
+                   at_ms >= q->since_wall_ms && at_ms <= q->until_wall_ms;
+    }
+    return false;
+}
+
+/* Copies the line without parsing it, because an export can have millions of lines. */
+static void export_line(struct query_state *r, struct str line, struct history_position at)
+{
+    if (!is_exported(r->q, line))
+        return;
+    r->more = r->w.out->n > EXPORT_BYTES_MAX;
+    if (r->more)
+        return;
+    json_add_raw(&r->w, line);
+    r->last = at;
+}
+
 /* Returns false if the line cannot be relevant, which avoids parsing it. If only a few alerts
  * match, most lines contain none of their fingerprints or incident IDs. */
 static bool may_be_relevant(const struct query_state *r, struct str line)
@@ -389,7 +425,9 @@ static bool emit_block(const struct history_block *b, void *arg)
             continue;
         if (!is_before(r->q->after, at))
             break;
-        if (may_be_relevant(r, lines.v[lines.n - 1]))
+        if (r->q->export_types.n > 0)
+            export_line(r, lines.v[lines.n - 1], at);
+        else if (may_be_relevant(r, lines.v[lines.n - 1]))
             emit_line(r, lines.v[lines.n - 1], at);
     }
     VEC_CLEAR(&lines);

@@ -267,6 +267,8 @@ static void add_owner(struct json_writer *w, const struct global *g, const struc
         json_put_str(w, "team_because", owner_reason(g, i, a));
     if (i->owner.n > 0)
         json_put_u64(w, "team_changes", i->owner.n);
+    if (i->owner.lap > 0)
+        json_put_bool(w, "reassigned", true);
     if (i->owner.user[0] != '\0')
         json_put_str(w, "given_to", str_from(i->owner.user));
     arena_free(a);
@@ -295,6 +297,8 @@ void incident_view_details(struct json_writer *w, const struct global *g, const 
 {
     if (system_alert_is_manual(i->system))
         add_manual(w, i->system);
+    else if (i->system != NULL)
+        labels_put_json(w, "alarm_labels", i->system->labels);
     add_next(w, g, i);
     add_owner(w, g, i);
     add_members(w, g, i);

@@ -198,7 +198,7 @@ void incident_raise_rounds(struct incident *i, uint64_t rounds)
         i->rounds = (unsigned)rounds;
 }
 
-static const struct team *common_ancestor(const struct team *a, const struct team *b)
+const struct team *team_common_ancestor(const struct team *a, const struct team *b)
 {
     while (a != b) {
         if (a->depth >= b->depth)
@@ -225,7 +225,7 @@ const struct team *incident_expected_owner(const struct global *g, const struct 
         t = team_owner(node_config(g), m->s.labels);
         if (t == current)
             return current;
-        all = all == NULL ? t : common_ancestor(all, t);
+        all = all == NULL ? t : team_common_ancestor(all, t);
     }
     return all;
 }

@@ -330,6 +330,8 @@ bool incident_acked(const struct incident *i);
 /* Returns whether the incident has an ack that is not revoked. It may still be paging for alerts
  * that the ack does not cover. */
 bool incident_has_ack(const struct incident *i);
+/* Returns the deepest team that both teams are in or below. */
+const struct team *team_common_ancestor(const struct team *a, const struct team *b);
 /* Returns "triggered", "acknowledged" or "resolved". */
 const char *incident_state(const struct incident *i);
 /* Returns the highest severity among the firing members that are not suppressed. For a system

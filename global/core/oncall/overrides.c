@@ -317,14 +317,13 @@ void override_cancel(struct global *g, struct str id, struct out *out)
 
 /* ---- determining who is on call ---- */
 
-struct schedule_overrides overrides_for_config(const struct global *g,
-                                               const struct global_config *c,
-                                               const struct schedule *s, struct arena *a)
+struct schedule_overrides overrides_select(struct override_list all, const struct global_config *c,
+                                           const struct schedule *s, struct arena *a)
 {
-    struct schedule_override *v = ARENA_ARRAY(a, struct schedule_override, state_of(g)->n);
+    struct schedule_override *v = ARENA_ARRAY(a, struct schedule_override, all.n);
     size_t n = 0;
 
-    VEC_EACH (state_of(g), const struct override, o) {
+    VEC_EACH (&all, const struct override, o) {
         const struct person *person, *instead;
 
         if (o->cancelled || !str_eq_c(s->name, o->schedule))
@@ -340,6 +339,13 @@ struct schedule_overrides overrides_for_config(const struct global *g,
                                             .ends_wall_ms = o->ends_wall_ms};
     }
     return (struct schedule_overrides){.v = v, .n = n};
+}
+
+struct schedule_overrides overrides_for_config(const struct global *g,
+                                               const struct global_config *c,
+                                               const struct schedule *s, struct arena *a)
+{
+    return overrides_select(overrides_all(g), c, s, a);
 }
 
 struct schedule_overrides overrides_of(const struct global *g, const struct schedule *s,

@@ -61,6 +61,9 @@ struct schedule_overrides overrides_of(const struct global *g, const struct sche
 struct schedule_overrides overrides_for_config(const struct global *g,
                                                const struct global_config *c,
                                                const struct schedule *s, struct arena *a);
+/* Works like overrides_for_config for any list of overrides. */
+struct schedule_overrides overrides_select(struct override_list all, const struct global_config *c,
+                                           const struct schedule *s, struct arena *a);
 /* Returns the schedule's current shift, with overrides applied. */
 struct shift on_call(const struct global *g, const struct schedule *s);
 

@@ -9,6 +9,8 @@
 #include "global/core/lifecycle/force_resolve.h"
 #include "global/core/node/node.h"
 #include "global/core/node/options.h"
+#include "global/core/paging/ack_revoke.h"
+#include "global/core/paging/escalate.h"
 #include "global/core/paging/pages.h"
 #include "global/core/paging/targets.h"
 #include "global/core/silences/silences.h"
@@ -371,6 +373,20 @@ static bool act(struct dry_run *d, struct str incident_id, struct user_input in)
 bool dry_run_acknowledge(struct dry_run *d, struct str incident_id, struct str user)
 {
     return act(d, incident_id, (struct user_input){.apply = incident_acknowledge, .user = user});
+}
+
+static void unacknowledge(struct global *g, struct incident *i, struct str user, struct str comment,
+                          struct out *out)
+{
+    if (!incident_acked(i))
+        return;
+    incident_revoke_acks(g, i, user, comment.p, out);
+    escalate_restart(g, i, user);
+}
+
+bool dry_run_unacknowledge(struct dry_run *d, struct str incident_id, struct str user)
+{
+    return act(d, incident_id, (struct user_input){.apply = unacknowledge, .user = user});
 }
 
 bool dry_run_resolve(struct dry_run *d, struct str incident_id, struct str user)

@@ -96,6 +96,7 @@ int64_t dry_run_now(const struct dry_run *d);
 const struct incident *dry_run_alert(struct dry_run *d, const struct dry_run_alert *alert);
 /* These functions return false if the incident does not exist or is already resolved. */
 bool dry_run_acknowledge(struct dry_run *d, struct str incident_id, struct str user);
+bool dry_run_unacknowledge(struct dry_run *d, struct str incident_id, struct str user);
 bool dry_run_resolve(struct dry_run *d, struct str incident_id, struct str user);
 
 /* Returns the simulated node, for queries such as incident_get. */

@@ -401,6 +401,28 @@ static void missing_directory_only_drops_history_events(void **state)
     teardown(&w);
 }
 
+static void dropped_events_are_recorded_once_writes_succeed(void **state)
+{
+    struct fixture w;
+    char moved[1000];
+
+    (void)state;
+    setup(&w);
+    (void)snprintf(moved, sizeof(moved), "%s.moved", w.folder);
+    assert_int_equal(rename(w.folder, moved), 0);
+    add_alert(&w, 1, "\"alertname\":\"Lost\"", true);
+    add_alert(&w, 2, "\"alertname\":\"Lost\"", true);
+    assert_int_equal(count(query(&w, NULL, 10), "\"at_ms\""), 0);
+    assert_int_equal(rename(moved, w.folder), 0);
+    for (int i = 0; i < 3; i++) {
+        add_alert(&w, 3, "\"alertname\":\"DiskFull\"", true);
+        (void)query(&w, NULL, 10);
+    }
+    assert_int_equal(count(w.result_json, "\"what\":\"dropped\""), 1);
+    assert_int_equal(count(w.result_json, "\"entries\":2,"), 1);
+    teardown(&w);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -414,6 +436,7 @@ int main(void)
         cmocka_unit_test(corrupt_file_is_set_aside),
         cmocka_unit_test(file_corrupted_while_in_use_is_set_aside),
         cmocka_unit_test(missing_directory_only_drops_history_events),
+        cmocka_unit_test(dropped_events_are_recorded_once_writes_succeed),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,0 +1,266 @@
+/* Implements "tocsinctl plan", which compares two global configurations in terms of people. */
+#include "common/base/text/time_text.h"
+#include "common/base/vec.h"
+#include "common/cli/lib/time_args.h"
+#include "common/cli/plan/live_state.h"
+#include "common/cli/plan/replay.h"
+#include "common/cli/preview/load.h"
+#include "common/io/sys/clock_and_entropy.h"
+#include "common/io/sys/template_files.h"
+#include "common/io/sys/zoneinfo.h"
+
+#include <fcntl.h>
+#include <unistd.h>
+
+#define EXIT_CHANGES 2
+#define PERIOD_MS_MAX (366 * MS_PER_DAY)
+
+static const struct cli_option options[] = {
+    {.name = "from",
+     .value = "TIME",
+     .help = "Start of the period in which to compare shifts (default: now)"},
+    {.name = "for",
+     .value = "DURATION",
+     .help = "Length of that period, up to 366d",
+     .fallback = "30d"},
+    {.name = "replay",
+     .value = "DURATION",
+     .help = "Also replay this much of the node's history, such as 7d (maximum 60d)"},
+    {.name = "list-pages", .help = "With --replay, also list every page"},
+    {.name = "limit",
+     .value = "N",
+     .help = "Maximum number of rows in each section, or 0 for all; JSON always has all",
+     .fallback = "25"},
+    {.name = "output",
+     .letter = 'o',
+     .value = "FORMAT",
+     .help = "Output format: text, markdown or json",
+     .fallback = "text"},
+};
+
+struct request {
+    enum report_format format;
+    size_t limit;
+    int64_t now_wall_ms, replay_ms;
+    bool list_pages;
+};
+
+/* ---- options ---- */
+
+static int parse_output(const struct cli_args *a, struct request *q, struct err *err)
+{
+    const char *output = cli_get(a, "output");
+    uint64_t limit = 0;
+
+    if (strcmp(output, "json") == 0)
+        q->format = REPORT_JSON;
+    else if (strcmp(output, "markdown") == 0)
+        q->format = REPORT_MARKDOWN;
+    /* A config file can name a format that only other commands have. */
+    else if (strcmp(output, "text") != 0 && cli_get_given(a, "output") != NULL)
+        return err_set(err, -EINVAL, "invalid --output \"%s\": expected text, markdown or json",
+                       output);
+    if (!str_to_u64(str_from(cli_get(a, "limit")), &limit))
+        return err_set(err, -EINVAL, "--limit must be a number");
+    q->limit = limit > 0 ? limit : SIZE_MAX;
+    return 0;
+}
+
+static int parse_duration(const struct cli_args *a, const char *name, int64_t max_ms,
+                          int64_t *ret_ms, struct err *err)
+{
+    const char *text = cli_get(a, name);
+
+    if (text != NULL &&
+        (duration_parse(str_from(text), ret_ms, NULL) < 0 || *ret_ms == 0 || *ret_ms > max_ms))
+        return err_set(err, -EINVAL,
+                       "invalid --%s \"%s\": expected a duration such as 7d (maximum %ldd)", name,
+                       text, max_ms / MS_PER_DAY);
+    return 0;
+}
+
+static int parse_options(const struct cli_args *a, struct request *q, struct comparison *c,
+                         struct err *err)
+{
+    struct time_context context = {.flag = "from", .now_wall_ms = q->now_wall_ms};
+    const char *from = cli_get(a, "from");
+    int64_t period_ms = 0;
+    struct go_time t;
+
+    if (parse_output(a, q, err) < 0 || parse_duration(a, "for", PERIOD_MS_MAX, &period_ms, err) < 0 ||
+        parse_duration(a, "replay", REPLAY_MS_MAX, &q->replay_ms, err) < 0)
+        return err->code;
+    q->list_pages = cli_on(a, "list-pages");
+    if (q->list_pages && q->replay_ms == 0)
+        return err_set(err, -EINVAL, "--list-pages requires --replay");
+    if (from != NULL && time_arg(&context, str_from(from), &t, err) < 0)
+        return err_wrap(err, "--from");
+    c->from_wall_ms = from != NULL ? t.sec * MS_PER_S : q->now_wall_ms;
+    c->until_wall_ms = c->from_wall_ms + period_ms;
+    return 0;
+}
+
+/* ---- files ---- */
+
+static struct global_config *load_with_templates(const char *path, struct zoneinfo *zones,
+                                                 struct buf *errors)
+{
+    struct global_config *c = preview_load_config(path, zones, errors);
+    struct template_set *templates;
+    struct error_list list;
+
+    if (c == NULL)
+        return NULL;
+    error_list_init(&list);
+    if (template_files_load(c->template_files, &templates, &list) == 0) {
+        global_config_set_templates(c, templates);
+    } else {
+        VEC_EACH (&list, const struct error_entry, e)
+            buf_add_fmt(errors, "%s\n", e->text);
+        global_config_unref(c);
+        c = NULL;
+    }
+    error_list_clear(&list);
+    return c;
+}
+
+/* Loads the file from within its directory. Relative paths in the file then stay relative, so they
+ * are equal in two checkouts of the same repository. Prints an error and returns NULL on failure.
+ */
+static struct global_config *load(const char *path, struct zoneinfo *zones)
+{
+    const char *slash = strrchr(path, '/'), *name = slash != NULL ? slash + 1 : path;
+    struct buf directory CLEARED = BUF_EMPTY;
+    struct buf errors CLEARED = BUF_EMPTY;
+    int previous = open(".", O_PATH | O_CLOEXEC);
+    struct global_config *c = NULL;
+
+    buf_add_fmt(&directory, "%.*s.", (int)(name - path), path);
+    if (previous < 0 || chdir(directory.p) < 0)
+        buf_add_fmt(&errors, "%s", strerror(errno));
+    else
+        c = load_with_templates(name, zones, &errors);
+    if (previous >= 0 && fchdir(previous) < 0) {
+        buf_add_fmt(&errors, "%s", strerror(errno));
+        global_config_unref(c);
+        c = NULL;
+    }
+    if (previous >= 0)
+        close(previous);
+    if (c == NULL)
+        (void)cli_fail("cannot load %s:\n" STR_FMT, path, STR_ARG(str_trim(buf_str(&errors))));
+    return c;
+}
+
+/* ---- the comparison ---- */
+
+static void compare_files(const struct comparison *c)
+{
+    struct str zone = c->configs[SIDE_NEW]->time_zone;
+
+    compare_settings(c);
+    compare_shifts(c);
+    compare_gaps(c);
+    if (report_has_changes(c->report))
+        (void)report_add(c->report, PART_NOTES, "Shifts and gaps were compared from %s until %s.",
+                         comparison_time(c, zone, c->from_wall_ms),
+                         comparison_time(c, zone, c->until_wall_ms));
+}
+
+static int compare_with_node(const struct cli_http *h, const struct request *q, struct comparison c,
+                             struct err *err)
+{
+    struct replay replay = {.comparison = &c,
+                            .from_wall_ms = q->now_wall_ms - q->replay_ms,
+                            .until_wall_ms = q->now_wall_ms,
+                            .list_pages = q->list_pages};
+    struct override_vec overrides = {0};
+    int rc = live_read_overrides(h, min_i64(c.from_wall_ms, replay.from_wall_ms), &overrides, err);
+
+    c.overrides = (struct override_list){overrides.v, overrides.n};
+    if (rc == 0) {
+        compare_files(&c);
+        compare_overrides(&c);
+        rc = live_compare_incidents(h, &c, err);
+    }
+    if (rc == 0)
+        rc = live_compare_silences(h, &c, err);
+    if (rc == 0 && q->replay_ms > 0)
+        rc = replay_history(h, replay, err);
+    VEC_CLEAR(&overrides);
+    return rc;
+}
+
+static int compare(const struct cli_args *a, const struct request *q, const struct comparison *c,
+                   struct err *err)
+{
+    struct cli_http h;
+    int rc;
+
+    if (!cli_http_is_configured(a) && q->replay_ms == 0) {
+        compare_files(c);
+        (void)report_add(c->report, PART_NOTES,
+                         "Open incidents, overrides and silences were not checked. To check them, "
+                         "give the URL of a global node with --global.url.");
+        return 0;
+    }
+    if (cli_http_connect(a, &h, err) < 0)
+        return err->code;
+    rc = compare_with_node(&h, q, *c, err);
+    cli_http_close(&h);
+    return rc;
+}
+
+static int run_plan(const struct cli_args *a)
+{
+    struct request q = {.now_wall_ms = clock_wall_ms()};
+    struct comparison c = {.zones = {.at = zoneinfo_at}};
+    int status = 1;
+    struct err err;
+
+    if (parse_options(a, &q, &c, &err) < 0)
+        return cli_fail("%s", err.text);
+    c.zones.arg = zoneinfo_new(NULL);
+    c.report = report_new();
+    for (enum side side = 0; side < SIDES; side++)
+        c.configs[side] = load(a->args[side], c.zones.arg);
+    if (c.configs[SIDE_OLD] != NULL && c.configs[SIDE_NEW] != NULL) {
+        if (compare(a, &q, &c, &err) < 0) {
+            (void)cli_fail("%s", err.text);
+        } else {
+            report_print(c.report, q.format, q.limit);
+            status = report_has_changes(c.report) ? EXIT_CHANGES : 0;
+        }
+    }
+    global_config_unref(c.configs[SIDE_OLD]);
+    global_config_unref(c.configs[SIDE_NEW]);
+    report_free(c.report);
+    zoneinfo_free(c.zones.arg);
+    return status;
+}
+
+static const struct cli_command commands[] = {
+    {.name = "plan",
+     .args = "OLD NEW",
+     .args_min = 2,
+     .args_max = 2,
+     .summary = "Show how a change to global.yml affects who is paged",
+     .text = "Compares two versions of global.yml. Lists the settings that affect paging,\n"
+             "the shifts that change and any new gaps in coverage. The command needs no\n"
+             "secret files, prints no contact details and sends no notifications.\n\n"
+             "If a global node is given, the command also lists the open incidents that\n"
+             "change owner, and the overrides and silences that lose their effect. To\n"
+             "ignore the node in your config file, use --global.url=\"\".\n\n"
+             "With --replay, the command runs the alerts in the node's history through both\n"
+             "configurations, and compares the pages and night-time wake-ups.\n\n"
+             "The exit status is 0 if paging does not change, 2 if it changes, and 1 on\n"
+             "failure.\n\n"
+             "Examples:\n\n"
+             "  tocsinctl plan global.yml new.yml\n"
+             "  tocsinctl plan global.yml new.yml --replay 7d -o markdown",
+     .settings = CLI_SETTINGS_OWN,
+     .sets = {CLI_SET(options), {cli_http_options, CLI_HTTP_CONNECTION_OPTIONS_N}},
+     .run = run_plan},
+};
+
+const struct cli_table cli_plan = {commands, ARRAY_SIZE(commands)};

@@ -1,0 +1,382 @@
+#include "common/cli/plan/facts.h"
+
+#include "common/base/text/time_text.h"
+#include "common/base/vec.h"
+#include "common/core/integrations/integration.h"
+#include "common/core/schema/schema_string_visitor.h"
+#include "common/core/schema/schema_to_yaml.h"
+
+struct builder {
+    struct facts facts;
+    struct arena *arena;
+    struct fact subject;
+    struct buf value;    /* The value of the next fact. */
+    bool *used_receivers; /* By receiver index. */
+};
+
+/* ---- building facts ---- */
+
+/* Adds a fact with the value that has been collected, unless that value is empty. */
+static void commit(struct builder *b, bool hidden, const char *attribute)
+{
+    struct fact f = b->subject;
+
+    if (b->value.n == 0)
+        return;
+    f.attribute = str_from(attribute);
+    f.value = arena_str(b->arena, buf_str(&b->value));
+    f.hidden = hidden;
+    f.order = b->facts.n;
+    *VEC_PUSH(&b->facts) = f;
+    buf_reset(&b->value);
+}
+
+static void show(struct builder *b, const char *attribute, struct str value)
+{
+    buf_add_str(&b->value, value);
+    commit(b, false, attribute);
+}
+
+static void hide(struct builder *b, const char *attribute, struct str value)
+{
+    buf_add_str(&b->value, value);
+    commit(b, true, attribute);
+}
+
+static void begin_subject(struct builder *b, enum fact_kind kind, struct str name)
+{
+    b->subject = (struct fact){.kind = kind, .name = name};
+    hide(b, "", STR("exists"));
+}
+
+static void add_item(struct builder *b, struct str item)
+{
+    buf_add_str(&b->value, b->value.n > 0 ? STR(", ") : STR_EMPTY);
+    buf_add_str(&b->value, item);
+}
+
+static int cmp_str(const void *a, const void *b)
+{
+    return str_cmp(*(const struct str *)a, *(const struct str *)b);
+}
+
+static void show_set(struct builder *b, const char *attribute, const struct str *v, size_t n)
+{
+    struct str *sorted = ARENA_ARRAY(b->arena, struct str, n);
+
+    for (size_t i = 0; i < n; i++)
+        sorted[i] = v[i];
+    qsort(sorted, n, sizeof(*sorted), cmp_str);
+    for (size_t i = 0; i < n; i++)
+        add_item(b, sorted[i]);
+    commit(b, false, attribute);
+}
+
+static void show_duration(struct builder *b, const char *attribute, int64_t ms)
+{
+    if (ms != 0)
+        duration_add(&b->value, ms);
+    commit(b, false, attribute);
+}
+
+static void show_matchers(struct builder *b, const char *attribute, const struct matchers *m)
+{
+    struct matchers sorted = {ARENA_ARRAY(b->arena, struct matcher, m->n), m->n};
+
+    for (size_t i = 0; i < m->n; i++)
+        sorted.v[i] = m->v[i];
+    matchers_sort(&sorted);
+    if (m->n > 0)
+        matchers_add_text(&b->value, &sorted);
+    commit(b, false, attribute);
+}
+
+static void add_local_time(struct builder *b, int64_t local_ms)
+{
+    struct str text = time_rfc3339_ms(b->arena, local_ms);
+
+    buf_add_fmt(&b->value, "%.10s %.*s", text.p, local_ms % MS_PER_MIN == 0 ? 5 : 8, text.p + 11);
+}
+
+static void hide_intervals(struct builder *b, const char *attribute, const struct named_interval *n)
+{
+    for (const struct interval *i = n->v; n->n > 0 && i < n->v + n->n; i++) {
+        buf_add_fmt(&b->value, "[" STR_FMT, STR_ARG(i->location));
+        for (const struct interval_field *f = i->fields; f < i->fields + INTERVAL_FIELDS; f++) {
+            buf_add_fmt(&b->value, ";%d", f->present);
+            for (size_t k = 0; k < f->n; k++)
+                buf_add_fmt(&b->value, " %ld-%ld/%u", f->v[k].begin, f->v[k].end, f->v[k].weekdays);
+        }
+    }
+    commit(b, true, attribute);
+}
+
+static void add_text(const struct config_field *f UNUSED, struct str text, void *arg)
+{
+    buf_add_fmt(arg, "%zu:" STR_FMT, text.n, STR_ARG(text));
+}
+
+static void hide_section(struct builder *b, const char *attribute,
+                         const struct config_section *section, const void *config)
+{
+    /* config_write redacts secrets, so the next call adds the raw strings. */
+    config_write(&b->value, 0, section, config);
+    config_each_text(section, config, NULL, add_text, &b->value);
+    commit(b, true, attribute);
+}
+
+/* ---- teams ---- */
+
+static struct str describe_target(struct builder *b, const struct team *t,
+                                  const struct policy_target *to)
+{
+    struct team_role holder = {
+        .receiver = to->receiver, .person = to->person, .schedule = to->schedule};
+
+    if (to->kind == TARGET_PARENT)
+        return STR("the parent team");
+    if (to->kind == TARGET_ROLE)
+        holder = *team_role(t, to->role);
+    if (holder.receiver != NULL)
+        b->used_receivers[holder.receiver->index] = true;
+    return arena_fmt(b->arena, "%s " STR_FMT,
+                     holder.schedule != NULL ? "schedule"
+                     : holder.person != NULL ? "user"
+                                             : "receiver",
+                     STR_ARG(team_role_holder(&holder)));
+}
+
+static void describe_policy(struct builder *b, const struct team *t)
+{
+    const struct policy *p = t->policy;
+
+    for (size_t i = 0; i < p->steps_n; i++) {
+        for (size_t k = 0; k < p->steps[i].targets_n; k++)
+            add_item(b, describe_target(b, t, &p->steps[i].targets[k]));
+        buf_add_str(&b->value, STR(" (wait "));
+        duration_add(&b->value, p->steps[i].delay_ms);
+        buf_add_char(&b->value, ')');
+        commit(b, false, arena_fmt(b->arena, "escalation step %zu", i + 1).p);
+    }
+    if (p->repeat > 0)
+        show(b, "repeat", arena_fmt(b->arena, "%lu", p->repeat));
+    show_duration(b, "ack_timeout", p->ack_timeout_ms);
+    show(b, "on_exhausted", p->on_exhausted == EXHAUSTED_STOP ? STR("stop") : STR("root"));
+}
+
+static void describe_team(struct builder *b, const struct team *t)
+{
+    begin_subject(b, FACT_TEAM, t->name);
+    show(b, "parent", t->parent != NULL ? t->parent->name : STR_EMPTY);
+    show_matchers(b, "owns", &t->owns);
+    describe_policy(b, t);
+    /* The root team's policy also runs for the incidents of other teams, and a step can page a
+     * parent team, so a role can matter even if the team's own policy does not use it. */
+    for (const struct team_role *r = t->roles; t->roles_n > 0 && r < t->roles + t->roles_n; r++) {
+        show(b, arena_fmt(b->arena, "role " STR_FMT, STR_ARG(r->role)).p,
+             describe_target(b, t, &(struct policy_target){.kind = TARGET_ROLE, .role = r->role}));
+    }
+    show_set(b, "members", t->members.v, t->members.n);
+    if (t->support_hours != NULL) {
+        show(b, "time zone of support_hours", t->support_hours->time_zone);
+        hide_intervals(b, "support_hours", &t->support_hours->time_intervals);
+    }
+}
+
+/* ---- schedules and users ---- */
+
+static const char *of_layer(struct builder *b, size_t layer, const char *key)
+{
+    return arena_fmt(b->arena, "layer %zu %s", layer + 1, key).p;
+}
+
+static void show_dates(struct builder *b, const char *attribute, const struct member_dates *dates)
+{
+    for (size_t i = 0; i < dates->n; i++) {
+        add_item(b, dates->v[i].person->user.name);
+        buf_add_str(&b->value, STR(" on "));
+        add_local_time(b, dates->v[i].local_ms);
+    }
+    commit(b, false, attribute);
+}
+
+static void show_local_time(struct builder *b, const char *attribute, int64_t local_ms)
+{
+    if (local_ms != 0)
+        add_local_time(b, local_ms);
+    commit(b, false, attribute);
+}
+
+static void describe_layer(struct builder *b, const struct schedule_layer *l, size_t index)
+{
+    for (const struct layer_entry *e = l->entries; e < l->entries + l->entries_n; e++) {
+        add_item(b, e->n > 0 ? e->people[0]->user.name : STR("(no one)"));
+        for (size_t k = 1; k < e->n; k++)
+            buf_add_fmt(&b->value, " + " STR_FMT, STR_ARG(e->people[k]->user.name));
+    }
+    commit(b, false, of_layer(b, index, "users"));
+    show_local_time(b, of_layer(b, index, "start"), l->start_local_ms);
+    show_local_time(b, of_layer(b, index, "end"), l->end_local_ms);
+    if (l->every_months > 0)
+        show(b, of_layer(b, index, "every"), arena_fmt(b->arena, "%ldmo", l->every_months));
+    else
+        show_duration(b, of_layer(b, index, "every"), l->every_ms);
+    hide_intervals(b, of_layer(b, index, "time_intervals"), &l->time_intervals);
+    if (l->advance == ADVANCE_WHEN_ACTIVE)
+        show(b, of_layer(b, index, "advance"), STR("when_active"));
+    show_dates(b, of_layer(b, index, "joins"), &l->joins);
+    show_dates(b, of_layer(b, index, "leaves"), &l->leaves);
+}
+
+static void describe_schedule(struct builder *b, const struct schedule *s)
+{
+    begin_subject(b, FACT_SCHEDULE, s->name);
+    show(b, "time_zone", s->time_zone);
+    for (size_t i = 0; i < s->layers_n; i++)
+        describe_layer(b, &s->layers[i], i);
+    hide_intervals(b, "intended_gaps", &s->intended_gaps);
+}
+
+static void describe_user(struct builder *b, const struct person *p)
+{
+    begin_subject(b, FACT_USER, p->user.name);
+    for (const struct user_rule *r = p->rules; r < p->rules + p->rules_n; r++) {
+        b->used_receivers[r->receiver->index] = true;
+        add_item(b, r->receiver->name);
+        if (r->after_ms > 0) {
+            buf_add_str(&b->value, STR(" after "));
+            duration_add(&b->value, r->after_ms);
+        }
+        buf_add_str(&b->value, r->low_urgency ? STR(" (low urgency)") : STR_EMPTY);
+    }
+    commit(b, false, "notify");
+    LABELS_EACH (&p->user.contacts, it)
+        hide(b, arena_fmt(b->arena, "contact " STR_FMT, STR_ARG(it->name)).p, it->value);
+    show(b, "time_zone", p->user.time_zone);
+}
+
+/* ---- rules ---- */
+
+/* `previous` is the rule before `r`, or NULL. */
+static void describe_rule(struct builder *b, const struct rule *r, const struct rule *previous)
+{
+    static const char *const outside_hours[] = {
+        [OUTSIDE_HOURS_PAGE] = "", [OUTSIDE_HOURS_LOW] = "low", [OUTSIDE_HOURS_WAIT] = "wait"};
+
+    begin_subject(b, FACT_RULE, r->name);
+    show_matchers(b, "matchers", &r->matchers);
+    show(b, "position",
+         previous != NULL ? arena_fmt(b->arena, "after " STR_FMT, STR_ARG(previous->name))
+                          : STR("first"));
+    show_set(b, "by", r->by, r->by_n);
+    show(b, "mode", r->mode == RULE_PER_SITE ? STR("per-site") : STR_EMPTY);
+    show(b, "dedup", r->dedup ? STR_EMPTY : STR("false"));
+    show(b, "ack_covers", r->ack_covers_all ? STR("incident") : STR_EMPTY);
+    show(b, "on_site_silent", r->hold_on_site_silent ? STR("hold") : STR_EMPTY);
+    show(b, "urgency", r->low_urgency ? STR("low") : STR("high"));
+    show(b, "outside_support_hours", str_from(outside_hours[r->outside_hours]));
+    for (size_t i = 0; i < r->on_sites_n; i++)
+        add_item(b, arena_fmt(b->arena, "%lu", r->on_sites[i]));
+    commit(b, false, "on_sites");
+}
+
+static void describe_inhibition(struct builder *b, const struct global_inhibit_rule *r)
+{
+    begin_subject(b, FACT_INHIBITION, r->name);
+    show(b, "team", r->team->name);
+    show_matchers(b, "source", &r->rule->source);
+    show_matchers(b, "target", &r->rule->target);
+    show_set(b, "equal", r->rule->equal, r->rule->equal_n);
+}
+
+/* ---- everything else ---- */
+
+static void describe_receiver(struct builder *b, const struct receiver *r)
+{
+    begin_subject(b, FACT_RECEIVER, r->name);
+    for (size_t i = 0; i < r->n; i++)
+        add_item(b, str_from(r->v[i].integration->name));
+    commit(b, false, "integrations");
+    buf_add_hex_u64(&b->value, r->settings_hash);
+    labels_add_text(&b->value, r->labels);
+    for (const struct receiver_integration *to = r->v; to < r->v + r->n; to++)
+        buf_add_fmt(&b->value, " %d %d %ld %d %ld %ld", to->send_resolved, to->send_acknowledged,
+                    to->retrigger_ms, to->limits.digest, to->limits.rate.interval_ms,
+                    to->limits.rate.burst);
+    commit(b, true, "a setting");
+}
+
+static void describe_heartbeat(struct builder *b, const struct monitor_rule *m)
+{
+    begin_subject(b, FACT_HEARTBEAT, m->name);
+    show_duration(b, "every", m->every_ms);
+    show(b, "cron", m->cron);
+    show(b, "time_zone", m->time_zone);
+    show_duration(b, "grace", m->grace_ms);
+    show(b, "severity", m->severity);
+    if (m->labels.n > 0)
+        labels_add_text(&b->value, m->labels);
+    commit(b, false, "labels");
+}
+
+static void describe_settings(struct builder *b, const struct global_config *c)
+{
+    begin_subject(b, FACT_SETTING, STR_EMPTY);
+    show_duration(b, "reopen_window", c->reopen_window_ms);
+    show_duration(b, "silent_after", c->silent_after_ms);
+    show_duration(b, "retention", c->retention_ms);
+    show(b, "time_zone", c->time_zone);
+    show_duration(b, "shift_notices.reminder", c->shift_notices.reminder_ms);
+    show(b, "shift_notices.handover", c->shift_notices.handover ? STR("true") : STR("false"));
+    for (size_t i = 0; i < c->nodes_n; i++)
+        buf_add_fmt(&b->value, STR_FMT " " STR_FMT "\n", STR_ARG(c->nodes[i].name),
+                    STR_ARG(c->nodes[i].url));
+    commit(b, true, "globals");
+    hide(b, "web_url", c->web_url);
+    hide(b, "cluster.secret_file", c->secret_file);
+    hide_section(b, "snitch", &snitch_section, &c->snitch);
+    hide_section(b, "pagerduty", &pagerduty_acks_section, &c->pagerduty);
+    /* A template can compute the address that a page is sent to. */
+    buf_add_hex_u64(&b->value, template_set_hash(c->templates));
+    commit(b, true, "a template file");
+}
+
+int fact_cmp_subject(const struct fact *a, const struct fact *b)
+{
+    return a->kind != b->kind ? (int)a->kind - (int)b->kind : str_cmp(a->name, b->name);
+}
+
+static int cmp_fact(const void *pa, const void *pb)
+{
+    const struct fact *a = pa, *b = pb;
+    int c = fact_cmp_subject(a, b);
+
+    return c != 0 ? c : (a->order > b->order) - (a->order < b->order);
+}
+
+struct facts facts_of(const struct global_config *c, struct arena *a)
+{
+    struct builder b = {
+        .arena = a, .value = BUF_EMPTY, .used_receivers = ARENA_ARRAY(a, bool, c->receivers.n)};
+
+    for (size_t i = 0; i < c->teams_n; i++)
+        describe_team(&b, &c->teams[i]);
+    for (size_t i = 0; i < c->schedules_n; i++)
+        describe_schedule(&b, &c->schedules[i]);
+    for (size_t i = 0; i < c->users_n; i++)
+        describe_user(&b, &c->users[i]);
+    for (size_t i = 0; i + 1 < c->rules_n; i++) /* The last rule is built in. */
+        describe_rule(&b, &c->rules[i], i > 0 ? &c->rules[i - 1] : NULL);
+    for (size_t i = 0; i < c->inhibitions_n; i++)
+        describe_inhibition(&b, &c->inhibitions[i]);
+    for (size_t i = 0; i < c->receivers.n; i++) {
+        if (b.used_receivers[i])
+            describe_receiver(&b, &c->receivers.v[i]);
+    }
+    for (size_t i = 0; i < c->heartbeats.n; i++)
+        describe_heartbeat(&b, &c->heartbeats.v[i]);
+    describe_settings(&b, c);
+    buf_clear(&b.value);
+    qsort(b.facts.v, b.facts.n, sizeof(*b.facts.v), cmp_fact);
+    return b.facts;
+}

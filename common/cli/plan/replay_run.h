@@ -1,0 +1,47 @@
+/* Runs a recording through one configuration on a dry run of the engine, and counts its pages. */
+#pragma once
+
+#include "common/cli/plan/comparison.h"
+#include "common/cli/plan/progress.h"
+#include "common/cli/plan/recording.h"
+#include "global/core/incident/incident.h"
+
+#define NIGHT_FROM_H 22
+#define NIGHT_UNTIL_H 7
+#define AWAKE_MS MS_PER_H /* A user who was paged this recently is assumed to be awake. */
+
+struct replay {
+    const struct comparison *comparison;
+    const struct recording *recording;
+    int64_t from_wall_ms, until_wall_ms;
+    bool list_pages;
+};
+
+struct page_count {
+    uint64_t pages, wake_ups;
+};
+
+struct replayed_incident {
+    char id[INCIDENT_ID_N + 1];
+    const struct team *team;
+    struct {
+        uint32_t *v; /* The recipients that were paged, without duplicates. */
+        size_t n, cap;
+    } recipients;
+};
+
+/* A recipient is the index of a user, or the number of users plus the index of a receiver. */
+struct replay_result {
+    struct page_count *by_recipient, *by_team;
+    struct {
+        struct replayed_incident *v;
+        size_t n, cap;
+    } incidents;
+    /* For each event that made an alert fire, the index of its incident plus one. Otherwise 0. */
+    uint32_t *incident_of_event;
+    size_t ended_without_start; /* Alerts that resolved although the recording never fired them. */
+};
+
+struct replay_result replay_run(const struct replay *replay, enum side side, struct progress *p);
+void replay_result_clear(struct replay_result *r);
+struct str replay_recipient_name(const struct global_config *c, uint32_t recipient);

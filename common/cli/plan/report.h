@@ -1,0 +1,48 @@
+/* Collects the findings of "tocsinctl plan", and prints them as text, Markdown or JSON.
+ *
+ * A report has a fixed list of parts. Each part is a list of sentences or a table, and each of its
+ * rows has a text for people and an object for scripts. */
+#pragma once
+
+#include "common/base/json/json.h"
+
+enum report_part {
+    PART_CHANGES,
+    PART_SHIFTS,
+    PART_HOURS,
+    PART_GAPS,
+    PART_INCIDENTS,
+    PART_OVERRIDES,
+    PART_SILENCES,
+    PART_REPLAY_PEOPLE,
+    PART_REPLAY_TEAMS,
+    PART_REPLAY_INCIDENTS,
+    PART_REPLAY_PAGES,
+    PART_HISTORY_GAPS,
+    PART_NOTES,
+    REPORT_PARTS
+};
+
+enum report_format { REPORT_TEXT, REPORT_MARKDOWN, REPORT_JSON };
+
+struct report;
+
+struct report *report_new(void);
+void report_free(struct report *r);
+/* Returns an arena that lives as long as the report. */
+struct arena *report_arena(struct report *r);
+
+/* Marks text from a configuration, an alert or a node, so that no output format interprets it. All
+ * such text must pass through this function before it is used in report_add. */
+const char *report_quote(struct report *r, struct str text);
+
+/* Adds a row. In a table, tabs separate the cells. Add the fields of the row's JSON object to the
+ * returned writer before the next call. */
+struct json_writer *report_add(struct report *r, enum report_part part, const char *fmt, ...)
+    PRINTF_LIKE(3, 4);
+/* Records that a part was checked, so that the JSON has an empty list for it instead of null. */
+void report_checked(struct report *r, enum report_part part);
+
+bool report_has_changes(const struct report *r);
+/* Prints to stdout. Text and Markdown show at most `limit` rows of each part. */
+void report_print(const struct report *r, enum report_format format, size_t limit);
