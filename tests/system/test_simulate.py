@@ -107,6 +107,8 @@ def minutes(result):
     ({"rule": {"outside_support_hours": "low"}}, [(0, "ann"), (360, "ann")], ("repeats", 365)),
     ({"rule": {"outside_support_hours": "wait"}, "policy": {"steps": [{"notify": [{"user": "ann"}], "delay": "12h"}]}},
      [(360, "ann"), (1800, "ann")], ("repeats", 3240)),
+    ({"rule": {"outside_support_hours": "low"}, "policy": {"steps": [{"notify": [{"user": "ann"}], "delay": "12h"}]}},
+     [(0, "ann"), (360, "ann")], ("repeats", 1800)),
     ({"policy": {"steps": [{"notify": [{"user": "ann"}], "delay": "7d"}] * 7}}, [(n * 10080, "ann") for n in range(6)], ("limit", 50400)),
 ])
 def test_how_the_timeline_ends(tmp_path, changes, timeline, end):

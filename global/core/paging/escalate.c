@@ -312,11 +312,15 @@ static void apply_urgency(const struct global *g, const struct incident *i, bool
 {
     const char *reason = "support_hours";
     int64_t restart_ms;
+    bool has_ended;
 
     next->due_mono_ms = urgency_defer_mono(g, i, next->due_mono_ms);
     if (acked || i->at.step < 0 || escalate_is_restarting(i))
         return;
-    restart_ms = urgency_restart_mono(g, i, !next->exists);
+    /* A policy that lacks a next step only because the urgency has dropped has not ended. */
+    has_ended = !next->exists &&
+                (i->low_urgency_step || may_stop(g, i, escalate_policy(g, i, i->at.phase)));
+    restart_ms = urgency_restart_mono(g, i, has_ended);
     if (restart_ms > node_now(g).mono_ms && i->low_urgency_step && !incident_is_low_urgency(g, i)) {
         reason = "urgency";
         restart_ms = max_i64(node_context(g)->configured_mono_ms, i->step_mono_ms);
