@@ -140,7 +140,7 @@ target_link_libraries(tocsinctl PRIVATE cli)
 install(TARGETS tocsin-edge tocsin-global tocsinctl RUNTIME)
 install(FILES docs/man/tocsin-edge.1 docs/man/tocsin-global.1 docs/man/tocsinctl.1
     DESTINATION share/man/man1)
-install(FILES docs/schemas/global.schema.json docs/schemas/federation.schema.json
+install(FILES docs/schemas/global.schema.json docs/schemas/federation.schema.json docs/schemas/team.schema.json
     DESTINATION share/tocsin/schemas)
 add_subdirectory(deploy)
 

@@ -1,19 +1,15 @@
 /* Entry point of tocsin-global. Parses the options, loads the configuration files and runs the
  * global engine in the daemon. */
-#include "common/core/config/template_check.h"
 #include "common/daemon/cluster_options.h"
 #include "common/daemon/daemon.h"
 #include "common/daemon/version.h"
 #include "common/io/sys/aws_env.h"
-#include "common/io/sys/clock_and_entropy.h"
 #include "common/io/sys/log_writer.h"
-#include "common/io/sys/template_files.h"
 #include "common/io/sys/zoneinfo.h"
-#include "global/core/config/config.h"
+#include "global/config_reload.h"
 #include "global/core/global.h"
 #include "global/history_lines.h"
 #include "global/io/postgres_export.h"
-#include "global/single_node_key.h"
 
 #include <unistd.h>
 
@@ -24,6 +20,7 @@ struct settings {
     struct cluster_settings cluster;
     struct cluster_self self;
     const char *config_file;
+    struct config_reload reload;
     const char *federation_address, *trust_domain;
     const char *cert_file, *key_file, *ca_file, *crl_file;
     int64_t alerts_max;
@@ -34,58 +31,6 @@ struct settings {
     struct history_copy *copy;
     struct history_repeats *repeats;
 };
-
-static int read_secret(struct settings *s, struct global_config *config, struct arena *a,
-                       struct err *err)
-{
-    struct str secret;
-
-    if (config->secret_file.n == 0) {
-        secret = cluster_key(s->config_file, s->daemon.storage_path, s->node, a);
-        return secret.n > 0 ? global_config_set_secret(config, secret, err) : 0;
-    }
-    if (daemon_read_file(daemon_path_beside(a, s->config_file, config->secret_file), a, &secret,
-                         err) < 0 ||
-        global_config_set_secret(config, secret, err) < 0)
-        return err_wrap(err, "cluster.secret_file");
-    return 0;
-}
-
-/* Checks that `globals`, if it is set, lists this node. Otherwise API responses could not direct
- * clients to this node. */
-static int check_node(const struct settings *s, const struct global_config *config, struct err *err)
-{
-    if (config->nodes_n == 0 || global_config_find_node(config, str_from(s->node)) != NULL)
-        return 0;
-    return err_set(err, -EINVAL,
-                   "%s: \"globals\" must include this node, which is named %s in its certificate",
-                   s->config_file, s->node);
-}
-
-static int load_templates(struct global_config *config, struct config_report *report)
-{
-    struct template_set *set;
-    int r = template_files_load(config->template_files, &set, &report->errors);
-
-    if (r == 0)
-        global_config_set_templates(config, set);
-    return r;
-}
-
-/* Test-renders the receivers' templates and adds a warning for each failure. Returns the number of
- * failures. */
-static size_t check_templates(const struct global_config *config, struct str text,
-                              struct zoneinfo *zones, struct config_report *report)
-{
-    struct template_check_input subject = {.receivers = &config->receivers,
-                                           .templates = config->templates,
-                                           .zones = {.at = zoneinfo_at, .arg = zones},
-                                           .now = clock_now(),
-                                           .text = text,
-                                           .texts_max = TEMPLATE_TEXTS_AT_RELOAD};
-
-    return template_check_config(&subject, &report->warnings);
-}
 
 /* Opens the gossip cluster of the global nodes, which is separate from the clusters of the
  * edges. */
@@ -98,52 +43,34 @@ static int open_cluster(struct daemon *d, struct settings *s, struct err *err)
     return daemon_open_cluster(d, &s->cluster, &s->self, err);
 }
 
+static void read_config(void *arg)
+{
+    config_reload_run(&((struct settings *)arg)->reload);
+}
+
 static int configure(struct daemon *d, bool first, struct engine_input *ret, struct err *err,
                      void *arg)
 {
     struct settings *s = arg;
-    struct arena *a = arena_new(0);
-    struct global_config *config = NULL;
-    struct config_report report;
-    struct str text;
-    /* A separate copy, so that the active time zones are kept if the new configuration is
-     * rejected. */
-    struct zoneinfo *zones = zoneinfo_new(NULL);
-    size_t template_faults = 0;
-    int r = daemon_read_file(s->config_file, a, &text, err);
+    struct config_reload *r = &s->reload;
 
-    if (r == 0) {
-        config_report_init(&report, str_from(s->config_file));
-        r = global_config_parse(text, MATCHER_FALLBACK, &config, &report);
-        if (r == 0)
-            r = global_config_check_zones(config, &report, zoneinfo_known, zones);
-        if (r == 0)
-            r = load_templates(config, &report);
-        if (r == 0)
-            template_faults = check_templates(config, text, zones, &report);
-        daemon_log_report(&report);
-        if (r < 0)
-            daemon_first_error(s->config_file, &report.errors, r, err);
-        config_report_clear(&report);
+    /* A rejected global.yml may not have got as far as its team files, so keep watching those. */
+    if (r->config != NULL || r->watched.n > 0)
+        daemon_watch_files(d, &r->watched);
+    if (r->config == NULL) {
+        *err = r->err;
+        return err->code;
     }
-    if (r == 0)
-        r = read_secret(s, config, a, err);
-    if (r == 0)
-        r = check_node(s, config, err);
-    if (r == 0 && first)
-        r = open_cluster(d, s, err);
-    if (r == 0) {
-        aws_env_read(s->aws, &config->receivers);
-        history_copy_configure(s->copy, &config->history.postgres);
-        daemon_set_template_faults(d, template_faults);
-        zoneinfo_replace(s->zones, zones);
-        ret->global_config = config;
-    } else {
-        global_config_unref(config);
-        zoneinfo_free(zones);
-    }
-    arena_free(a);
-    return r;
+    if (first && open_cluster(d, s, err) < 0)
+        return err->code;
+    aws_env_read(s->aws, &r->config->receivers);
+    history_copy_configure(s->copy, &r->config->history.postgres);
+    daemon_set_template_faults(d, r->template_faults);
+    zoneinfo_replace(s->zones, r->zones);
+    ret->global_config = r->config;
+    r->config = NULL;
+    r->zones = NULL;
+    return 0;
 }
 
 static void discard(struct engine_input *config)
@@ -261,6 +188,7 @@ int main(int argc, char **argv)
     struct daemon_program program = {.name = "tocsin-global",
                                      .user_agent = "tocsin-global/" TOCSIN_VERSION,
                                      .arg = &s,
+                                     .read_config = read_config,
                                      .configure = configure,
                                      .config_files = {&s.config_file},
                                      .discard = discard,
@@ -298,7 +226,10 @@ int main(int argc, char **argv)
     s.copy = history_copy_new(&(struct history_copy_options){
         .directory = s.daemon.storage_path, .node = s.node, .config_file = s.config_file});
     s.repeats = history_repeats_new();
+    s.reload = (struct config_reload){
+        .config_file = s.config_file, .storage_path = s.daemon.storage_path, .node = s.node};
     r = daemon_run(&s.daemon, &program);
+    config_reload_clear(&s.reload);
     zoneinfo_free(s.zones);
     destinations_clear(&s.daemon.destinations);
     regex_free(s.daemon.cors_origins);

@@ -22,7 +22,7 @@ static void on_timer(void *arg)
     struct config_watch *f = arg;
 
     loop_timer_set(&f->timer, loop_now(f->loop).mono_ms + CONFIG_WATCH_MS);
-    if (poll_files(f))
+    if (poll_files(f) || stamped_files_poll(&f->others))
         f->on_change(f->arg);
 }
 
@@ -44,4 +44,5 @@ void config_watch_stop(struct config_watch *f)
 {
     if (f->loop != NULL)
         loop_timer_cancel(&f->timer);
+    stamped_files_clear(&f->others);
 }

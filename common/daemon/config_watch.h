@@ -16,6 +16,7 @@ struct config_watch {
     void *arg;
     const char *paths[CONFIG_FILES_MAX]; /* Borrowed. Unused entries are NULL or "". */
     struct file_stamp marks[CONFIG_FILES_MAX];
+    struct stamped_files others; /* The files that those files refer to. */
 };
 
 /* Starts polling. *f must be zeroed except for `paths`. on_change must call config_watch_snapshot.
@@ -24,5 +25,5 @@ void config_watch_start(struct config_watch *f, struct loop *loop, loop_fn on_ch
 /* Records the current state of the files. Call it just before reading them, so that any later
  * change is detected. */
 void config_watch_snapshot(struct config_watch *f);
-/* Stops polling. Does nothing if polling was never started. */
+/* Stops polling. Polling need not have been started. */
 void config_watch_stop(struct config_watch *f);

@@ -179,87 +179,15 @@ static void on_watchdog(void *arg)
 
 /* ---- Configuration ---- */
 
-static void pass_files_to_engine(struct secret_files *files, void *arg)
+static void on_hangup(int signo UNUSED, void *arg)
 {
-    struct engine_input in = {.kind = ENGINE_FILES, .files = files};
-
-    daemon_step(arg, &in);
-}
-
-/* Passes a configuration to the engine. The secret files go first, because the new configuration
- * may immediately trigger sends that need them. */
-static void pass_config_to_engine(struct daemon *d, struct engine_input *config)
-{
-    pass_files_to_engine(secret_watch_set(d->secrets, d->program->receivers(config)), d);
-    daemon_step(d, config);
-}
-
-/* Reloads the revocation list, certificates and web configuration. Each is reloaded independently,
- * so valid files apply even if others fail. *err receives the first error. */
-static void reload_tls_and_web(struct daemon *d, struct err *err)
-{
-    struct err e;
-
-    revocations_reload(d->revocations);
-    if (d->uplink_tls != NULL && tls_client_reload(d->uplink_tls, &e) < 0)
-        *err = e;
-    if (d->federation_tls != NULL && tls_server_reload(d->federation_tls, &e) < 0 && err->code == 0)
-        *err = e;
-    if (web_config_reload(d->web, &e) < 0 && err->code == 0)
-        *err = e;
-}
-
-static int reload_files(struct daemon *d, struct err *err)
-{
-    struct engine_input in = {.kind = ENGINE_CONFIG, .edge_config = NULL};
-    struct err other = {0};
-
-    if (d->program->configure(d, false, &in, err, d->program->arg) < 0) {
-        (void)reload_status_record_failure(&d->config_load, err->text);
-        log_error("failed to reload the configuration; the previous configuration stays active",
-                  KV("err", err->text));
-        return err->code;
-    }
-    reload_status_record_success(&d->config_load);
-    d->config_taken_wall_ms = loop_now(d->loop).wall_ms;
-    reload_tls_and_web(d, &other);
-    pass_config_to_engine(d, &in);
-    if (other.code < 0) {
-        *err = other;
-        log_error("configuration reloaded, but the certificates or the web configuration failed to "
-                  "reload; their previous versions stay active",
-                  KV("err", err->text));
-        return err->code;
-    }
-    log_info("configuration reloaded");
-    return 0;
-}
-
-int daemon_reload(struct daemon *d, struct err *err)
-{
-    int r;
-
-    service_notify_reloading();
-    config_watch_snapshot(&d->follow);
-    r = reload_files(d, err);
-    service_notify("READY=1");
-    return r;
-}
-
-static void on_hangup(int signo, void *arg)
-{
-    struct err err;
-
-    (void)signo;
-    (void)daemon_reload(arg, &err);
+    daemon_reload(arg, NULL);
 }
 
 static void on_config_change(void *arg)
 {
-    struct err err;
-
     log_info("configuration files changed; reloading");
-    (void)daemon_reload(arg, &err);
+    daemon_reload(arg, NULL);
 }
 
 /* ---- Startup ---- */
@@ -530,6 +458,8 @@ static int start(struct daemon *d, struct err *err)
     struct engine_input config = {.kind = ENGINE_CONFIG};
 
     stamp_config_files(d);
+    if (d->program->read_config != NULL)
+        d->program->read_config(d->program->arg);
     if (d->program->configure(d, true, &config, err, d->program->arg) < 0)
         return err->code;
     d->config_taken_wall_ms = d->start_wall_ms;
@@ -538,8 +468,8 @@ static int start(struct daemon *d, struct err *err)
         return err->code;
     }
     d->engine = d->program->make_engine(d, d->program->arg);
-    d->secrets = secret_watch_new(d->loop, pass_files_to_engine, d);
-    pass_config_to_engine(d, &config);
+    d->secrets = secret_watch_new(d->loop, daemon_pass_files, d);
+    daemon_pass_config(d, &config);
     if (load_rows(d, err) < 0)
         return err->code;
     /* Opened after loading, because the restored rows are already in the history. */
@@ -612,6 +542,7 @@ static void tear_down(struct daemon *d)
     loop_timer_cancel(&d->watchdog);
     loop_timer_cancel(&d->web_timeout);
     secret_watch_free(d->secrets);
+    daemon_reload_clear(d);
     cluster_close(d);
     history = d->history;
     /* Clear the pointer first, because the event loop may still deliver history requests. */

@@ -70,7 +70,8 @@ struct daemon_settings {
 /* Option table rows for struct daemon_settings. */
 #define DAEMON_OPTIONS(s, default_web_address) \
     {"config.auto-reload", OPTION_BOOL, &(s)->auto_reload, NULL, \
-     "Reload automatically when a configuration file given on the command line changes."}, \
+     "Reload automatically when a configuration file given on the command line, or a team file, " \
+     "changes."}, \
         {"storage.path", OPTION_TEXT, &(s)->storage_path, "data/", \
          "Path to the data directory. It is created if it does not exist."}, \
         {"web.listen-address", OPTION_LIST, &(s)->web_addresses, default_web_address, \
@@ -110,6 +111,10 @@ struct daemon_program {
     const char *name;       /* Binary name, such as "tocsin-edge". */
     const char *user_agent; /* User-Agent for requests to receivers. */
     void *arg;
+
+    /* Optional. Does the slow part of `configure` just before it. While the program has files in
+     * daemon_watch_files, it runs on another thread. */
+    void (*read_config)(void *arg);
 
     /* Reads and validates the configuration, logs all errors in it, and builds the ENGINE_CONFIG
      * input. The first call may also set the uplink's TLS client with daemon_set_uplink_tls. Later
@@ -183,6 +188,8 @@ MUST_CHECK int daemon_read_file(const char *path, struct arena *a, struct str *r
 /* Resolves a file name relative to the directory of the configuration file. Returns a
  * NUL-terminated path in the arena. */
 const char *daemon_path_beside(struct arena *a, const char *config_file, struct str name);
+/* Replaces the further files that --config.auto-reload watches, and takes ownership of the list. */
+void daemon_watch_files(struct daemon *d, struct stamped_files *files);
 /* Sets the number of failing templates in the active configuration, which is reported in
  * /metrics. */
 void daemon_set_template_faults(struct daemon *d, size_t n);

@@ -31,6 +31,17 @@ struct sending {
     UT_hash_handle hh;
 };
 
+struct request_ids {
+    uint64_t *v;
+    size_t n, cap;
+};
+
+struct reload {
+    struct worker_pool *worker; /* NULL until it is first needed. */
+    bool is_running, is_requested;
+    struct request_ids current, next; /* The requests that wait for this reload and the next. */
+};
+
 struct daemon {
     const struct daemon_settings *settings;
     const struct daemon_program *program;
@@ -48,6 +59,7 @@ struct daemon {
     struct client *client;
     struct secret_watch *secrets;
     struct config_watch follow;
+    struct reload reload;
     struct store *store;
     struct history_feed *history; /* NULL if the history is disabled. */
     struct recorder *events;      /* NULL unless the event recorder feature is enabled. */
@@ -91,7 +103,15 @@ void daemon_step(struct daemon *d, struct engine_input *in);
 /* Queues a zeroed input and returns it for the caller to fill in. */
 struct pending_input *daemon_queue_input(struct daemon *d);
 void daemon_pending_free(struct pending_input *p);
-int daemon_reload(struct daemon *d, struct err *err);
+
+/* ---- reload.c ---- */
+/* Starts a reload, or another one after the reload in progress. If `e` is not NULL, that request is
+ * answered with the result. */
+void daemon_reload(struct daemon *d, const struct active_request *e);
+/* Waits for a reload in progress, and discards its result. */
+void daemon_reload_clear(struct daemon *d);
+void daemon_pass_files(struct secret_files *files, void *arg);
+void daemon_pass_config(struct daemon *d, struct engine_input *config);
 
 /* ---- apply_output.c ---- */
 void daemon_apply_output(struct daemon *d, const struct engine_output *o);

@@ -119,8 +119,6 @@ static void redirect(struct daemon *d, struct active_request *e, int status, str
 static void reload(struct daemon *d, const struct http_request *req, struct active_request *e)
 {
     static const struct http_header allow = {STR_INIT("Allow"), STR_INIT("POST")};
-    struct err err;
-    struct buf b CLEARED = BUF_EMPTY;
 
     if (!str_eq_c(req->method, "POST")) {
         daemon_reply_direct(d, e,
@@ -131,12 +129,7 @@ static void reload(struct daemon *d, const struct http_request *req, struct acti
                                                  .body = STR("Method Not Allowed\n")});
         return;
     }
-    if (daemon_reload(d, &err) == 0) {
-        daemon_reply_direct(d, e, &(struct http_reply){.status = 200});
-        return;
-    }
-    buf_add_fmt(&b, "failed to reload config: %s\n", err.text);
-    reply_text(d, e, 500, buf_str(&b));
+    daemon_reload(d, e);
 }
 
 static void reply_json(struct daemon *d, struct active_request *e, const struct buf *b)

@@ -14,6 +14,7 @@
 #include "global/core/federation/mirror_exchange.h"
 #include "global/core/federation/routes.h"
 #include "global/core/handover/shift_notices.h"
+#include "global/core/health/file_alarms.h"
 #include "global/core/health/job_heartbeats.h"
 #include "global/core/health/oncall_gaps.h"
 #include "global/core/health/snitch.h"
@@ -187,6 +188,8 @@ static void on_start(struct global *g, const struct engine_start *start, struct 
     incident_start(g, out);
     system_incidents_start(g, out);
     oncall_gaps_start(g);
+    if (!is_dry_run(g))
+        file_alarms_on_config(g, NULL, out);
     job_heartbeats_start(g);
     global_cluster_start(g, start, out);
     record_config(g, "start", out);
@@ -221,6 +224,8 @@ static void on_config(struct global *g, struct global_config *config, struct out
     inhibitions_on_config(g);
     on_schedules_changed(g);
     job_heartbeats_config(g);
+    if (g->context.started)
+        file_alarms_on_config(g, old, out);
     global_retire_config(g, old);
     if (g->context.started)
         record_config(g, "reload", out);
@@ -299,6 +304,7 @@ static int64_t run_background(struct global *g, struct out *out)
     wake = min_i64(wake, job_heartbeats_run(g, out));
     wake = min_i64(wake, node_status_check_silent(g, out));
     wake = min_i64(wake, clocks_run(g, out));
+    wake = min_i64(wake, file_alarms_run(g, out));
     wake = min_i64(wake, alerts_view_run(g, out));
     return min_i64(wake, table_limits_run(g, out));
 }
@@ -496,6 +502,7 @@ static void new_modules(struct global *g, const struct global_options *options)
     g->job_heartbeats = job_heartbeats_new();
     g->snitch = global_snitch_new();
     g->oncall_gaps = oncall_gaps_new();
+    g->file_alarms = file_alarms_new();
     g->ingest = ingest_new();
     g->federation_counts = federation_counts_new();
     g->pagerduty_lookups = pagerduty_lookups_new();
@@ -526,6 +533,7 @@ static void free_modules(struct global *g)
     federation_counts_free(g);
     ingest_free(g);
     oncall_gaps_free(g);
+    file_alarms_free(g);
     global_snitch_free(g);
     job_heartbeats_free(g);
     standby_timeline_free(g);

@@ -5,12 +5,14 @@
 #include "global/core/lifecycle/incident_mirror.h"
 #include "global/core/oncall/overrides.h"
 #include "global/core/paging/phone_events_mirror.h"
+#include "global/core/replication/file_hashes.h"
 #include "global/core/replication/node_status.h"
 #include "global/core/silences/silences.h"
 
 /* The `start` and `step` callbacks of the kinds run in this order. A mirror belongs to the first
  * kind that matches its name. docs/formats/federation.md specifies the mirror bodies. */
 const struct mirror_kind *const mirror_kinds[] = {
+    &file_hashes_mirror_kind,
     &override_mirror_kind,
     &silence_mirror_kind,
     &phone_mirror_kind,

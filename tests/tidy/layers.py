@@ -26,14 +26,15 @@ COMPONENTS = {
     "common/core": ("common/base", ("metrics model escalation schema mute gossip/wire gossip engine template/defaults template "
                     "integrations integrations/services receivers route config alerts group notify monitoring api api/overview web")),
     "edge/core": (SHARED, "config node spool uplink alerts cluster standby standby_api health api ."),
-    "global/core": (SHARED, ("config node sites replication oncall silences incident paging inhibition handover lifecycle standby "
+    "global/core": (SHARED, ("config delegation node sites replication oncall silences incident paging inhibition handover lifecycle standby "
                              "health federation webhooks preview api .")),
     "common/io": (SHARED, "sys tls store history server client cluster recorder"),
     "common/daemon": (RUNTIME, "."),
     "global/io": (f"{RUNTIME} global/core", "."),
     "edge": (f"{RUNTIME} common/daemon edge/core", "io ."),
     "global": (f"{RUNTIME} common/daemon global/core global/io", "."),
-    "common/cli": (f"{RUNTIME} common/daemon edge/core global/core global/io", "lib preview plan config alerts history incidents admin init ."),
+    "common/cli": (f"{RUNTIME} common/daemon edge/core global/core global/io",
+                   "lib preview plan config check alerts history incidents admin init ."),
 }
 
 MAX_SOURCES = 21

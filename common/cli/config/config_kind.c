@@ -2,12 +2,13 @@
 
 #include "common/base/yaml/yaml.h"
 #include "common/cli/lib/am_client.h"
+#include "common/cli/preview/scenario.h"
 #include "common/core/config/am_config.h"
 #include "common/core/schema/http_config.h"
 #include "common/io/cluster/transport_tls.h"
 #include "common/io/server/web_config_parse.h"
 #include "edge/core/config/federation_load.h"
-#include "global/core/config/config.h"
+#include "global/core/delegation/config_tree.h"
 
 #define AS_ARGUMENT "; pass it to tocsinctl check-config as an argument, without an option"
 
@@ -31,6 +32,9 @@ static const struct {
     [CONFIG_OF_HTTP] = {&http_config_section, "an HTTP client configuration file" AS_ARGUMENT},
     [CONFIG_OF_SETTINGS] = {NULL, "a settings file for tocsinctl" AS_ARGUMENT},
     [CONFIG_OF_ROUTE_TESTS] = {NULL, "a file of route tests" AS_ARGUMENT},
+    [CONFIG_OF_TEAM] = {&team_file_section, "a team file" AS_ARGUMENT},
+    [CONFIG_OF_USERS] = {&user_file_section, "a user file" AS_ARGUMENT},
+    [CONFIG_OF_SCENARIOS] = {NULL, "a file of paging scenarios" AS_ARGUMENT},
 };
 
 /* Any option can be a key in a settings file, but only the usual ones count here. Otherwise a
@@ -69,6 +73,8 @@ static size_t count_known(enum config_kind_of kind, const struct yaml_node *root
     const struct config_section *s = kinds[kind].section;
     size_t known = 0;
 
+    if (kind == CONFIG_OF_SCENARIOS)
+        return 0; /* config_kind_detect recognizes these. */
     if (s == NULL)
         return kind == CONFIG_OF_SETTINGS ? count_settings(root) : count_route_tests(root);
     for (size_t i = 0; i < s->fields_n; i++)
@@ -79,11 +85,10 @@ static size_t count_known(enum config_kind_of kind, const struct yaml_node *root
 /* Returns the kind that usually has this file name, for a file without any known key. */
 static enum config_kind_of kind_by_name(const char *path)
 {
-    static const char *const names[CONFIG_KINDS] = {[CONFIG_OF_WATCH] = "heartbeats.yml",
-                                                    [CONFIG_OF_FEDERATION] = "federation.yml",
-                                                    [CONFIG_OF_GLOBAL] = "global.yml",
-                                                    [CONFIG_OF_WEB] = "web.yml",
-                                                    [CONFIG_OF_SETTINGS] = "tocsinctl.yml"};
+    static const char *const names[CONFIG_KINDS] = {
+        [CONFIG_OF_WATCH] = "heartbeats.yml", [CONFIG_OF_FEDERATION] = "federation.yml",
+        [CONFIG_OF_GLOBAL] = "global.yml",    [CONFIG_OF_TEAM] = "team.yml",
+        [CONFIG_OF_WEB] = "web.yml",          [CONFIG_OF_SETTINGS] = "tocsinctl.yml"};
     const char *slash = strrchr(path, '/');
 
     for (enum config_kind_of kind = 0; kind < CONFIG_KINDS; kind++) {
@@ -109,6 +114,15 @@ enum config_kind_of config_kind_detect(const char *path, struct str text,
         }
         if (count_known(best, root) == 0 && expected == CONFIG_OF_EDGE)
             best = kind_by_name(path);
+        /* All other keys of these files are also keys of global.yml. */
+        if (yaml_find(root, "team") != NULL && best != CONFIG_OF_SETTINGS)
+            best = CONFIG_OF_TEAM;
+        else if (root->n == 1 && yaml_find(root, "users") != NULL)
+            best = CONFIG_OF_USERS;
+        else if (scenarios_detect(text))
+            best = CONFIG_OF_SCENARIOS;
+    } else if (expected == CONFIG_OF_EDGE && kind_by_name(path) == CONFIG_OF_TEAM) {
+        best = CONFIG_OF_TEAM;
     }
     error_list_clear(&m);
     arena_free(a);

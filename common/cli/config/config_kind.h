@@ -14,6 +14,9 @@ enum config_kind_of {
     CONFIG_OF_HTTP,     /* The file of tocsinctl's --http.config.file. */
     CONFIG_OF_SETTINGS, /* tocsinctl.yml, or amtool's equivalent. */
     CONFIG_OF_ROUTE_TESTS,
+    CONFIG_OF_TEAM,
+    CONFIG_OF_USERS,
+    CONFIG_OF_SCENARIOS,
     CONFIG_KINDS
 };
 

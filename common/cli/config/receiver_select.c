@@ -2,7 +2,9 @@
 
 #include "common/io/sys/files.h"
 #include "common/io/sys/template_files.h"
+#include "common/io/sys/zoneinfo.h"
 #include "edge/core/config/config.h"
+#include "global/io/config_loader.h"
 
 #include <errno.h>
 
@@ -46,17 +48,19 @@ static int load_edge(struct receiver_selection *s, const char *path, const char 
 
 static int load_global(struct receiver_selection *s, const char *path, struct err *err)
 {
+    const struct config_load_options options = {.mode = MATCHER_FALLBACK,
+                                                .zones = zoneinfo_new(NULL)};
     struct config_report report;
-    struct template_set *set;
     int rc;
 
     config_report_init(&report, str_from(path));
-    rc = global_config_parse(buf_str(&s->text), MATCHER_FALLBACK, &s->global, &report);
+    rc = global_files_load(buf_str(&s->text), &options, &s->global, &report);
+    zoneinfo_free(options.zones);
     if (rc == 0)
-        rc = template_files_load(s->global->template_files, &set, &report.errors);
-    if (rc == 0) {
-        global_config_set_templates(s->global, set);
         s->templates = s->global->templates;
+    for (size_t i = 0; rc == 0 && i < s->global->files_n; i++) {
+        if (s->global->files[i]->error.n > 0)
+            cli_warn("ignoring a rejected file: " STR_FMT, STR_ARG(s->global->files[i]->error));
     }
     return report_error(&report, rc, err);
 }

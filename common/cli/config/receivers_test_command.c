@@ -320,6 +320,7 @@ static bool test_integrations(const struct cli_args *a, const struct receiver_se
         struct integration_call call = {
             .config = r->v[i].config, .notice = n, .env = &env, .arena = arena};
 
+        env.templates = r->v[i].templates != NULL ? r->v[i].templates : s->templates;
         if (n->resolved && !r->v[i].send_resolved)
             (void)printf("# %s[%zu]\n"
                          "=> skipped because send_resolved is false\n\n",

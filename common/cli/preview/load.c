@@ -2,13 +2,16 @@
 
 #include "common/daemon/daemon.h"
 #include "common/io/sys/zoneinfo.h"
-#include "global/core/config/config.h"
+#include "global/io/config_loader.h"
 
 struct global_config *preview_load_config(const char *path, struct zoneinfo *zones,
                                           struct buf *errors)
 {
     struct arena *a CLEARED_ARENA = arena_new(0);
     struct global_config *c = NULL;
+    const struct config_load_options options = {
+        .mode = MATCHER_FALLBACK, .zones = zones, .skip_root_templates = true};
+    size_t errors_before = errors->n;
     struct config_report report;
     struct str text;
     struct err err;
@@ -18,12 +21,14 @@ struct global_config *preview_load_config(const char *path, struct zoneinfo *zon
         return NULL;
     }
     config_report_init(&report, str_from(path));
-    if (global_config_parse(text, MATCHER_FALLBACK, &c, &report) < 0 ||
-        global_config_check_zones(c, &report, zoneinfo_known, zones) < 0) {
+    if (global_files_load(text, &options, &c, &report) < 0)
         config_report_add_errors(errors, &report);
-        global_config_unref(c);
-        c = NULL;
-    }
     config_report_clear(&report);
-    return c;
+    /* A node would use the last good version of a rejected file, which is not available here. */
+    for (size_t i = 0; c != NULL && i < c->files_n; i++)
+        config_report_add_errors(errors, &c->files[i]->report);
+    if (errors->n == errors_before)
+        return c;
+    global_config_unref(c);
+    return NULL;
 }

@@ -6,8 +6,8 @@
 struct global_config;
 struct zoneinfo;
 
-/* Reads and validates the configuration as a global node would, but reads no secret or template
- * file. Returns NULL on failure, after appending one line for each error to `errors`. Release the
- * result with global_config_unref. */
+/* Reads and validates the configuration and its team files as a global node would, but reads no
+ * secret file and no template file of global.yml. Returns NULL on failure, after appending one line
+ * for each error to `errors`. Release the result with global_config_unref. */
 struct global_config *preview_load_config(const char *path, struct zoneinfo *zones,
                                           struct buf *errors);

@@ -31,10 +31,14 @@ static const char *after(struct json_object *o, struct arena *a)
 /* Prints a decision, such as the owning team, with its reason. */
 static void print_decision(const char *title, struct json_object *o, struct arena *a)
 {
-    const char *line = text(o, "line");
+    const char *line = text(o, "line"), *file = text(o, "file"), *where = "";
 
-    table_print_line(stdout, "%-9s %s%s, because %s", title, text(o, "name"),
-                     line[0] != '\0' ? arena_fmt(a, " (line %s)", line).p : "", text(o, "why"));
+    if (file[0] != '\0')
+        where = arena_fmt(a, " (%s:%s)", file, line).p;
+    else if (line[0] != '\0')
+        where = arena_fmt(a, " (line %s)", line).p;
+    table_print_line(stdout, "%-9s %s%s, because %s", title, text(o, "name"), where,
+                     text(o, "why"));
 }
 
 static void print_head(struct json_object *result, struct arena *a)

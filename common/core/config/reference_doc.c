@@ -420,8 +420,34 @@ static void add_receivers(struct page *p)
     arena_free(a);
 }
 
-void config_reference_add(struct buf *b, const struct config_section *federation,
+/* The nested keys of a team file are those of global.yml, so the table links to them. */
+static void add_team_file(struct buf *b, const struct config_section *file,
                           const struct config_section *global)
+{
+    char heading[128];
+
+    buf_add_str(b, STR("## Team files\n\n"
+                       "A team's `delegate` key names a [team file](../team-leads/team-files.md) "
+                       "with the following keys. Paths are relative to the team file and must stay "
+                       "inside its directory.\n\n" TABLE_HEAD));
+    for (size_t i = 0; i < file->fields_n; i++) {
+        const struct config_field *f = &file->fields[i];
+
+        buf_add_fmt(b, "| `%s` | ", f->name);
+        if (f->section != NULL) {
+            (void)snprintf(heading, sizeof(heading), "%s in %s",
+                           config_find_field(global, f->name) != NULL ? f->name : "teams",
+                           global->name);
+            add_link(b, container_name(f), heading);
+        } else {
+            add_type(b, f);
+        }
+        end_row(b, file, i);
+    }
+}
+
+void config_reference_add(struct buf *b, const struct config_section *federation,
+                          const struct config_section *global, const struct config_section *team)
 {
     struct page p = {.b = b};
 
@@ -443,6 +469,7 @@ void config_reference_add(struct buf *b, const struct config_section *federation
                        "A global node reads this file from `--config.file`. Use the same file on "
                        "every global node.\n\n"));
     add_tocsin_file(b, global);
+    add_team_file(b, team, global);
     add_receivers(&p);
     buf_add_str(b, STR("## HTTP and TLS settings\n\n"));
     add_section(&p, http_config_section.name, NULL, &http_config_section);

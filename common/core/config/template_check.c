@@ -173,8 +173,11 @@ static struct str find_error(struct checker *f, struct str text, enum template_m
     struct template *t = NULL;
     struct str ret = STR_EMPTY;
     struct err err = {0};
-    int r = mode == TEMPLATE_HTML ? template_parse_html(&t, f->subject->templates, text, &err)
-                                  : template_parse(&t, f->subject->templates, text, &err);
+    const struct template_set *set = f->entry != NULL && f->entry->templates != NULL
+                                         ? f->entry->templates
+                                         : f->subject->templates;
+    int r = mode == TEMPLATE_HTML ? template_parse_html(&t, set, text, &err)
+                                  : template_parse(&t, set, text, &err);
 
     if (r < 0)
         return arena_fmt(f->arena, ": %s", err.text);

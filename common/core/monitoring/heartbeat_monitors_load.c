@@ -180,6 +180,20 @@ void monitor_rules_clear(struct monitor_rules *r)
         matchers_clear(&r->v[i].matchers);
 }
 
+struct labels monitor_job_labels(const struct monitor_rule *r, struct str name,
+                                 struct str alertname, struct arena *a)
+{
+    size_t more = r != NULL ? r->labels.n : 0, n = 0;
+    struct label *v = ARENA_ARRAY(a, struct label, 3 + more);
+
+    v[n++] = (struct label){STR("alertname"), alertname};
+    v[n++] = (struct label){STR("name"), name};
+    v[n++] = (struct label){STR("severity"), r != NULL ? r->severity : STR("critical")};
+    for (size_t i = 0; i < more; i++)
+        v[n++] = r->labels.v[i];
+    return (struct labels){.v = v, .n = labels_sort(v, n)};
+}
+
 static bool has_word(struct str title, struct str word)
 {
     struct str rest = title, part;

@@ -41,6 +41,9 @@ void monitor_rules_parse(struct config_loader *l, const struct yaml_node *n, voi
 void monitor_jobs_parse(struct config_loader *l, const struct yaml_node *n, void *ret);
 void monitor_rules_clear(struct monitor_rules *r);
 
+/* Returns the labels of a job's alert. `r` is NULL if the monitor is no longer configured. */
+struct labels monitor_job_labels(const struct monitor_rule *r, struct str name,
+                                 struct str alertname, struct arena *a);
 /* Returns the title of an incident after an alert with this alertname and `name` label has joined
  * it. `title` is the current title, or "" if there is none. For TocsinHeartbeatMissing, the title
  * lists the names of the missing heartbeats. For other alerts, it is the first alertname. The

@@ -151,6 +151,8 @@ void outbox_begin_try(struct outbox *o, struct outbox_message *m, struct now now
         m->call.arena = arena_new(0);
     arena_reset(m->call.arena);
     m->env = o->host->env(o->engine, m->config);
+    if (m->attempt.to->templates != NULL)
+        m->env.templates = m->attempt.to->templates;
     m->call.config = m->attempt.to->config;
 }
 

@@ -7,6 +7,7 @@
 #include "common/core/schema/am_global_section.h"
 
 struct integration;
+struct template_set;
 
 struct receiver_integration {
     const struct integration *integration;
@@ -17,6 +18,8 @@ struct receiver_integration {
     int64_t retrigger_ms;
     bool is_call;                 /* The integration makes phone calls. */
     struct message_limits limits; /* They do not apply to Alertmanager notifications. */
+    /* The templates of the team file that defines the receiver, or NULL for the main set. */
+    const struct template_set *templates;
     /* Index among the receiver's integrations of the same type, such as 0 in "webhook[0]". */
     size_t index;
 };

@@ -62,7 +62,8 @@ static void set_list(struct config_loader *l, const struct config_field *f,
 {
     *to = config_str_list(l, n, f->name);
     for (size_t i = 0; i < to->n && f->kind == CONFIG_PATH_LIST; i++)
-        to->v[i] = config_path(l, to->v[i]);
+        to->v[i] = l->resolve_path != NULL ? l->resolve_path(l, n->line, to->v[i])
+                                           : config_path(l, to->v[i]);
 }
 
 static struct yaml_node *copy_tree(struct arena *a, const struct yaml_node *n)
@@ -113,7 +114,9 @@ static void set_sections(struct config_loader *l, const struct config_field *f,
 
     if (!config_is_list(l, n, f->name) || !check_list_length(l, f, n))
         return;
-    v = arena_alloc_array(l->arena, n->n, f->section->size);
+    v = l->allocate != NULL ? l->allocate(l, f->section, n->n) : NULL;
+    if (v == NULL)
+        v = arena_alloc_array(l->arena, n->n, f->section->size);
     for (size_t i = 0; i < n->n; i++) {
         if (n->items[i]->kind == YAML_NULL && !f->null_items)
             config_error(l, n->items[i]->line, "missing %s", f->section->name);

@@ -212,6 +212,10 @@ struct config_loader {
     /* Prefix, such as "slack", for validation errors from the next config_load. May be NULL. */
     const char *error_prefix;
     const struct config_field *field; /* Field that the current custom parser was called for. */
+    /* Optional. Validates and resolves every file path, in place of config_path. */
+    struct str (*resolve_path)(struct config_loader *l, int line, struct str written);
+    /* Optional. Returns zeroed storage for a CONFIG_SECTIONS list, or NULL to use the arena. */
+    void *(*allocate)(struct config_loader *l, const struct config_section *section, size_t n);
 };
 
 /* Sets every field to its default and then loads the values in the YAML map. If `node` is NULL,

@@ -366,6 +366,10 @@ void config_set_value(struct config_loader *l, const struct config_field *f,
 {
     if (!is_scalar(l, n, f->name))
         return;
+    if (l->resolve_path != NULL && (f->kind == CONFIG_PATH || f->kind == CONFIG_FILE)) {
+        *(struct str *)to = l->resolve_path(l, n->line, n->text);
+        return;
+    }
     switch (f->kind) {
     case CONFIG_BOOL:
         *(bool *)to = config_bool(l, n, f->name);

@@ -80,6 +80,8 @@ const struct template_warning *template_set_warnings(const struct template_set *
 /* The following functions build a set one file at a time, as an alternative to
  * template_set_load. */
 struct template_set *template_set_new(void);
+/* Creates a set that starts with the templates of `base`, which must outlive it. */
+struct template_set *template_set_derive(const struct template_set *base);
 void template_set_free(struct template_set *s);
 
 /* Adds the defines of a file to the set, and the file's remaining text as a template called `name`

@@ -34,6 +34,16 @@ struct template_set *template_set_new(void)
     return s;
 }
 
+struct template_set *template_set_derive(const struct template_set *base)
+{
+    struct template_set *s = template_set_new();
+
+    s->hash = base->hash;
+    for (size_t i = 0; i < base->trees.n; i++)
+        *VEC_PUSH(&s->trees) = base->trees.v[i];
+    return s;
+}
+
 void template_set_free(struct template_set *s)
 {
     if (s == NULL)

@@ -1,5 +1,7 @@
 #include "common/io/sys/file_stamp.h"
 
+#include "common/base/vec.h"
+
 #include <sys/stat.h>
 
 void file_stamp_read(const char *path, struct file_stamp *ret)
@@ -19,4 +21,32 @@ bool file_stamp_eq(const struct file_stamp *a, const struct file_stamp *b)
 {
     return a->device == b->device && a->inode == b->inode && a->size == b->size &&
            a->modified.tv_sec == b->modified.tv_sec && a->modified.tv_nsec == b->modified.tv_nsec;
+}
+
+void stamped_files_add(struct stamped_files *files, const char *path)
+{
+    struct stamped_file *f = VEC_PUSH(files);
+
+    f->path = xstrdup(path);
+    file_stamp_read(path, &f->stamp);
+}
+
+bool stamped_files_poll(struct stamped_files *files)
+{
+    bool changed = false;
+
+    VEC_EACH (files, struct stamped_file, f) {
+        struct file_stamp before = f->stamp;
+
+        file_stamp_read(f->path, &f->stamp);
+        changed |= !file_stamp_eq(&before, &f->stamp);
+    }
+    return changed;
+}
+
+void stamped_files_clear(struct stamped_files *files)
+{
+    VEC_EACH (files, struct stamped_file, f)
+        free(f->path);
+    VEC_CLEAR(files);
 }

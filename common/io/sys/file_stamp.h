@@ -18,3 +18,17 @@ struct file_stamp { /* All zero if the file does not exist. */
 /* Reads the file's stamp, following symbolic links. A NULL path is treated as a missing file. */
 void file_stamp_read(const char *path, struct file_stamp *ret);
 bool file_stamp_eq(const struct file_stamp *a, const struct file_stamp *b);
+
+struct stamped_files {
+    struct stamped_file {
+        char *path;
+        struct file_stamp stamp;
+    } * v;
+    size_t n, cap;
+};
+
+/* Adds a path with its current stamp. Call it before reading the file. */
+void stamped_files_add(struct stamped_files *files, const char *path);
+/* Updates the stamps, and returns whether any of them has changed. */
+bool stamped_files_poll(struct stamped_files *files);
+void stamped_files_clear(struct stamped_files *files);

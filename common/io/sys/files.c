@@ -1,9 +1,13 @@
 #include "common/io/sys/files.h"
 
+#include "common/base/confined_path.h"
+
 #include <errno.h>
 #include <fcntl.h>
 #include <libgen.h>
+#include <limits.h>
 #include <pwd.h>
+#include <stdlib.h>
 #include <sys/file.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -146,10 +150,76 @@ static int read_and_close(int fd, const char *path, size_t max_bytes, struct buf
     return fail(err, error, "read", path);
 }
 
+/* ---- confined paths ---- */
+
+/* Resolves all links in a confined path. Returns 0 or an errno value, which is EXDEV if the file is
+ * outside one of the marked directories. */
+static int resolve_confined(const char *path, char ret[PATH_MAX])
+{
+    char directory[PATH_MAX], resolved[PATH_MAX];
+
+    if (realpath(path, ret) == NULL)
+        return errno;
+    for (const char *mark = strstr(path, CONFINED_MARK); mark != NULL;
+         mark = strstr(mark + strlen(CONFINED_MARK) - 1, CONFINED_MARK)) {
+        size_t n;
+
+        (void)snprintf(directory, sizeof(directory), "%.*s", (int)(mark - path), path);
+        if (realpath(directory, resolved) == NULL)
+            return errno;
+        n = strlen(resolved);
+        if (strncmp(ret, resolved, n) != 0 || ret[n] != '/')
+            return EXDEV;
+    }
+    return 0;
+}
+
+bool path_is_inside(const char *path)
+{
+    char resolved[PATH_MAX];
+
+    return resolve_confined(path, resolved) != EXDEV;
+}
+
+static int read_regular(const char *path, const char *shown, int flags, size_t max_bytes,
+                        struct buf *ret, struct err *err)
+{
+    int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK | flags);
+    struct stat st;
+
+    if (fd < 0)
+        return open_error(shown, errno, err);
+    if (fstat(fd, &st) < 0 || !S_ISREG(st.st_mode)) {
+        close(fd);
+        return err_set(err, -EINVAL, "%s is not a regular file", shown);
+    }
+    return read_and_close(fd, shown, max_bytes, ret, err);
+}
+
+static int read_confined(const char *path, size_t max_bytes, struct buf *ret, struct err *err)
+{
+    struct buf shown CLEARED = BUF_EMPTY;
+    char resolved[PATH_MAX];
+    int error = resolve_confined(path, resolved);
+
+    path_add_unmarked(&shown, path);
+    if (error == EXDEV)
+        return err_set(err, -EACCES, "%s is a link to a file outside the team's directory",
+                       shown.p);
+    if (error != 0)
+        return open_error(shown.p, error, err);
+    return read_regular(resolved, shown.p, O_NOFOLLOW, max_bytes, ret, err);
+}
+
+/* ---- whole files ---- */
+
 int file_read(const char *path, size_t max_bytes, struct buf *ret, struct err *err)
 {
-    int fd = open(path, O_RDONLY | O_CLOEXEC);
+    int fd;
 
+    if (strstr(path, CONFINED_MARK) != NULL)
+        return read_confined(path, max_bytes, ret, err);
+    fd = open(path, O_RDONLY | O_CLOEXEC);
     if (fd < 0)
         return open_error(path, errno, err);
     return read_and_close(fd, path, max_bytes, ret, err);
@@ -157,16 +227,9 @@ int file_read(const char *path, size_t max_bytes, struct buf *ret, struct err *e
 
 int file_read_regular(const char *path, size_t max_bytes, struct buf *ret, struct err *err)
 {
-    int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
-    struct stat st;
-
-    if (fd < 0)
-        return open_error(path, errno, err);
-    if (fstat(fd, &st) < 0 || !S_ISREG(st.st_mode)) {
-        close(fd);
-        return err_set(err, -EINVAL, "%s is not a regular file", path);
-    }
-    return read_and_close(fd, path, max_bytes, ret, err);
+    if (strstr(path, CONFINED_MARK) != NULL)
+        return read_confined(path, max_bytes, ret, err);
+    return read_regular(path, path, 0, max_bytes, ret, err);
 }
 
 static int write_all(int fd, struct str content)

@@ -27,6 +27,10 @@ MUST_CHECK int file_read(const char *path, size_t max_bytes, struct buf *ret, st
 MUST_CHECK int file_read_regular(const char *path, size_t max_bytes, struct buf *ret,
                                  struct err *err);
 
+/* Both functions above reject a confined path (common/base/confined_path.h) that leads out of its
+ * directory. path_is_inside returns false for such a path, and true if the file does not exist. */
+bool path_is_inside(const char *path);
+
 /* Returns true if the file is world-readable or world-writable. Used to warn about private keys. */
 bool file_is_public(const char *path);
 

@@ -6,6 +6,7 @@
 #include "global/core/config/config.h"
 #include "global/core/federation/federation_metrics.h"
 #include "global/core/handover/shift_notices.h"
+#include "global/core/health/file_alarms.h"
 #include "global/core/health/job_heartbeats.h"
 #include "global/core/health/oncall_gaps.h"
 #include "global/core/health/snitch.h"
@@ -61,6 +62,7 @@ static void alerting_metrics(const struct global *g, struct metrics *m)
     global_snitch_metrics(g, m);
     pagerduty_metrics(g, m);
     oncall_gaps_metrics(g, m);
+    file_alarms_metrics(g, m);
     incident_metrics(g, m);
     manual_incidents_metrics(g, m);
     outboxes_metrics(g, m);

@@ -14,9 +14,17 @@ static void parse_global(struct config_loader *l, const struct yaml_node *n, voi
     am_global_load(l, n, ret);
 }
 
-static void parse_receivers(struct config_loader *l, const struct yaml_node *n, void *ret)
+void receivers_parse(struct config_loader *l, const struct yaml_node *n, void *ret)
 {
     receivers_load(l, n, ret);
+}
+
+void user_files_parse(struct config_loader *base, const struct yaml_node *n, void *ret UNUSED)
+{
+    struct global_loader *l = (struct global_loader *)base;
+
+    if (l->load_user_files != NULL)
+        l->load_user_files(l, n);
 }
 
 static void parse_globals(struct config_loader *l, const struct yaml_node *n, void *ret)
@@ -48,7 +56,7 @@ static const struct config_field fields[] = {
     KEY(receivers, CUSTOM,
         "Receivers, in the same format as in `alertmanager.yml`. A receiver that is used by a "
         "role, a step or a user must have at least one integration.",
-        .type = "list of [receivers](#receivers)", .parse = parse_receivers),
+        .type = "list of [receivers](#receivers)", .parse = receivers_parse),
     KEY_WHOLE(globals, CUSTOM,
               "Names and API URLs of all global nodes (maximum 16). API responses use these URLs "
               "to direct clients to another node. Optional if there is only one node.",
@@ -65,6 +73,10 @@ static const struct config_field fields[] = {
     KEY_LIST(users, users, SECTIONS,
              "People who can be paged, with their contact details and notification rules.",
              .max = USERS_MAX, .section = &user_section),
+    KEY_WHOLE(user_files, CUSTOM,
+              "Files that each contain a `users` list with further users. Paths are relative to "
+              "this file, and file names can contain wildcards, as in `users/*.yml`.",
+              .type = "list of strings", .parse = user_files_parse),
     KEY_LIST(schedules, schedules, SECTIONS,
              "On-call schedules, which determine who is on call at any given time.",
              .max = SCHEDULES_MAX, .section = &schedule_section),
@@ -132,18 +144,77 @@ bool global_name_check(struct global_loader *l, int line, const char *what, stru
     return valid;
 }
 
+const char *name_kind_text(enum name_kind kind)
+{
+    static const char *const texts[] = {
+        [NAME_RECEIVER] = "receiver", [NAME_USER] = "user",
+        [NAME_SCHEDULE] = "schedule", [NAME_POLICY] = "escalation policy",
+        [NAME_TEAM] = "team",         [NAME_HEARTBEAT] = "heartbeat monitor"};
+
+    return texts[kind];
+}
+
+const struct policy *global_config_find_policy(const struct global_config *c, struct str name)
+{
+    for (size_t i = c->policies_n; i-- > 0;) {
+        if (str_eq(c->policies[i].name, name))
+            return &c->policies[i];
+    }
+    return NULL;
+}
+
+const void *global_loader_find(struct global_loader *l, enum name_kind kind, struct str name)
+{
+    const void *found;
+
+    if (kind == NAME_USER) {
+        global_loader_index_users(l);
+        found = global_config_find_user(l->c, name);
+    } else if (kind == NAME_RECEIVER) {
+        found = receivers_find(&l->c->receivers, name);
+    } else if (kind == NAME_SCHEDULE) {
+        found = global_config_find_schedule(l->c, name);
+    } else {
+        found = global_config_find_policy(l->c, name);
+    }
+    return found != NULL || l->find_elsewhere == NULL ? found : l->find_elsewhere(l, kind, name);
+}
+
+const void *global_loader_require(struct global_loader *l, enum name_kind kind, struct str name,
+                                  int line)
+{
+    const void *found = global_loader_find(l, kind, name);
+
+    if (found == NULL && l->assume != NULL)
+        return l->assume(l, kind, name, line);
+    if (found == NULL)
+        config_error(&l->base, line, "undefined %s \"" STR_FMT "\"%s", name_kind_text(kind),
+                     STR_ARG(str_sub(name, 0, 70)), l->file != NULL ? ONLY_NAMES_ABOVE : "");
+    return found;
+}
+
 const struct receiver *global_loader_receiver(struct global_loader *l, int line, struct str name)
 {
-    const struct receiver *r = receivers_find(&l->c->receivers, name);
+    const struct receiver *r = global_loader_require(l, NAME_RECEIVER, name, line);
 
-    if (r == NULL)
-        config_error(&l->base, line, "undefined receiver \"" STR_FMT "\"",
-                     STR_ARG(str_sub(name, 0, 100)));
-    else if (r->n == 0)
+    if (r != NULL && r->n == 0)
         config_error(&l->base, line,
                      "receiver \"" STR_FMT "\" has no integrations, so it cannot page anyone",
                      STR_ARG(str_sub(name, 0, 100)));
     return r;
+}
+
+void global_loader_check(struct global_loader *l, int teams_line)
+{
+    /* Get writable pointers to the const arrays, which the checks below still modify. */
+    l->policies = unconst(l->c->policies);
+    l->teams = unconst(l->c->teams);
+    people_check(l);
+    policies_check(l);
+    teams_check(l, teams_line);
+    rules_check(l);
+    inhibit_rules_check(l);
+    urgency_check(l);
 }
 
 static void load(struct global_loader *l, const struct yaml_node *root)
@@ -152,19 +223,11 @@ static void load(struct global_loader *l, const struct yaml_node *root)
 
     am_global_load(&l->base, NULL, &l->c->global);
     config_load(&l->base, root, &global_section, l->c);
-    /* Get writable pointers to the const arrays, which the checks below still modify. */
-    l->policies = unconst(l->c->policies);
-    l->teams = unconst(l->c->teams);
     if (l->c->nodes_n > 1 && l->c->secret_file.n == 0)
         config_error(&l->base, yaml_find(root, "globals")->line,
                      "cluster.secret_file is required with more than one global node, because the "
                      "nodes use the secret to sign their messages");
-    people_check(l);
-    policies_check(l);
-    teams_check(l, teams != NULL ? teams->line : 0);
-    rules_check(l);
-    inhibit_rules_check(l);
-    urgency_check(l);
+    global_loader_check(l, teams != NULL ? teams->line : 0);
 }
 
 static void add_text(struct buf *b, struct str s)
@@ -182,7 +245,7 @@ static void add_inhibit_rule(struct buf *b, const struct global_inhibit_rule *r)
         add_text(b, r->rule->equal[i]);
 }
 
-static uint64_t hash_owners(const struct global_config *c)
+uint64_t global_config_hash_owners(const struct global_config *c)
 {
     struct buf b CLEARED = BUF_EMPTY;
 
@@ -207,37 +270,53 @@ static uint64_t hash_owners(const struct global_config *c)
     return xxh64(b.p, b.n, 0);
 }
 
-int global_config_parse(struct str text, enum matcher_mode mode, struct global_config **ret,
-                        struct config_report *report)
+void global_loader_begin(struct global_loader *l, enum matcher_mode mode,
+                         struct config_report *report)
 {
-    struct arena *arena = arena_new(0), *tree = arena_new(0);
-    struct global_config *c = ARENA_NEW(arena, struct global_config);
-    struct global_loader l = {.base = {.arena = arena,
-                                       .errors = &report->errors,
-                                       .warnings = &report->warnings,
-                                       .mode = mode,
-                                       .tocsin_format = true,
-                                       .directory = config_report_directory(report),
-                                       .global = &c->global},
-                              .c = c};
+    struct arena *arena = arena_new(0);
+
+    l->c = ARENA_NEW(arena, struct global_config);
+    l->c->arena = arena;
+    l->c->refs = 1;
+    l->base = (struct config_loader){.arena = arena,
+                                     .errors = &report->errors,
+                                     .warnings = &report->warnings,
+                                     .mode = mode,
+                                     .tocsin_format = true,
+                                     .directory = config_report_directory(report),
+                                     .global = &l->c->global};
+}
+
+int global_loader_load_root(struct global_loader *l, struct str text, struct config_report *report)
+{
+    struct arena *tree CLEARED_ARENA = arena_new(0);
+    struct global_config *c = l->c;
     struct yaml_node *root;
 
-    c->arena = arena;
-    c->refs = 1;
     c->templates = template_set_load(NULL, 0, NULL);
     c->hash = xxh64(text.p, text.n, 0);
     if (config_report_parse(report, text, true, tree, &root) == 0)
-        load(&l, root);
-    arena_free(tree);
+        load(l, root);
     config_report_sort(report);
-    if (report->errors.n > 0) {
-        global_config_unref(c);
+    if (report->errors.n > 0)
         return -EINVAL;
-    }
     while (str_ends(c->web_url, STR("/")))
         c->web_url.n--;
-    c->ownership_hash = hash_owners(c);
-    *ret = c;
+    c->ownership_hash = c->root_ownership_hash = global_config_hash_owners(c);
+    return 0;
+}
+
+int global_config_parse(struct str text, enum matcher_mode mode, struct global_config **ret,
+                        struct config_report *report)
+{
+    struct global_loader l = {.c = NULL};
+
+    global_loader_begin(&l, mode, report);
+    if (global_loader_load_root(&l, text, report) < 0) {
+        global_config_unref(l.c);
+        return -EINVAL;
+    }
+    *ret = l.c;
     return 0;
 }
 
@@ -272,6 +351,32 @@ static void clear_matchers(const struct matchers *m)
     matchers_clear(&copy);
 }
 
+static void clear_part(struct global_config *c)
+{
+    for (size_t i = 0; i < c->teams_n; i++) {
+        clear_matchers(&c->teams[i].written_owns);
+        inhibit_rules_clear(unconst(&c->teams[i].inhibit_rules));
+    }
+    inhibit_rules_clear(&c->inhibit_rules);
+    for (size_t i = 0; i < c->rules_n; i++)
+        clear_matchers(&c->rules[i].matchers);
+    template_set_free(c->templates);
+}
+
+/* The parts keep their users, schedules, policies and teams in arrays that the combination owns. */
+static void clear_combination(struct global_config *c)
+{
+    for (size_t i = c->files_n; i-- > 0;) {
+        global_config_unref(c->files[i]->part);
+        config_report_clear(&c->files[i]->report);
+    }
+    global_config_unref(c->root_part);
+    free(unconst(c->users));
+    free(unconst(c->schedules));
+    free(unconst(c->policies));
+    free(unconst(c->teams));
+}
+
 void global_config_unref(struct global_config *c)
 {
     if (c == NULL)
@@ -279,19 +384,39 @@ void global_config_unref(struct global_config *c)
     assert(c->refs > 0);
     if (--c->refs > 0)
         return;
-    template_set_free(c->templates);
-    for (size_t i = 0; i < c->teams_n; i++) {
-        clear_matchers(&c->teams[i].owns);
-        inhibit_rules_clear(unconst(&c->teams[i].inhibit_rules));
-    }
-    inhibit_rules_clear(&c->inhibit_rules);
-    for (size_t i = 0; i < c->rules_n; i++)
-        clear_matchers(&c->rules[i].matchers);
+    if (c->root_part != NULL)
+        clear_combination(c);
+    else
+        clear_part(c);
     arena_free(c->arena);
+}
+
+/* Searches a sorted array of pointers to structs whose first member is their name. */
+static const void *find_sorted(const void *const *v, size_t n, struct str name)
+{
+    static_assert(offsetof(struct team, name) == 0 && offsetof(struct schedule, name) == 0 &&
+                      offsetof(struct person, user.name) == 0,
+                  "the name must be the first member");
+    size_t from = 0, to = n;
+
+    while (from < to) {
+        size_t middle = from + (to - from) / 2;
+        int r = str_cmp(*(const struct str *)v[middle], name);
+
+        if (r == 0)
+            return v[middle];
+        if (r < 0)
+            from = middle + 1;
+        else
+            to = middle;
+    }
+    return NULL;
 }
 
 const struct team *global_config_find_team(const struct global_config *c, struct str name)
 {
+    if (c->teams_by_name != NULL)
+        return find_sorted((const void *const *)c->teams_by_name, c->teams_n, name);
     for (size_t i = 0; i < c->teams_n; i++) {
         if (str_eq(c->teams[i].name, name))
             return &c->teams[i];
@@ -301,24 +426,13 @@ const struct team *global_config_find_team(const struct global_config *c, struct
 
 const struct person *global_config_find_user(const struct global_config *c, struct str name)
 {
-    size_t from = 0, to = c->users_n;
-
-    while (from < to) {
-        size_t middle = from + (to - from) / 2;
-        int r = str_cmp(c->users_by_name[middle]->user.name, name);
-
-        if (r == 0)
-            return c->users_by_name[middle];
-        if (r < 0)
-            from = middle + 1;
-        else
-            to = middle;
-    }
-    return NULL;
+    return find_sorted((const void *const *)c->users_by_name, c->users_n, name);
 }
 
 const struct schedule *global_config_find_schedule(const struct global_config *c, struct str name)
 {
+    if (c->schedules_by_name != NULL)
+        return find_sorted((const void *const *)c->schedules_by_name, c->schedules_n, name);
     for (size_t i = 0; i < c->schedules_n; i++) {
         if (str_eq(c->schedules[i].name, name))
             return &c->schedules[i];
@@ -341,7 +455,7 @@ const struct team *team_owner(const struct global_config *c, struct labels label
         if (matchers_match(&c->deepest_first[i]->owns, labels))
             return c->deepest_first[i];
     }
-    return c->root; /* Not reached, because root comes last and matches everything. */
+    return c->root;
 }
 
 const struct team_role *team_role(const struct team *t, struct str role)
@@ -364,9 +478,34 @@ struct str team_role_holder(const struct team_role *r)
 
 const struct rule *rule_for(const struct global_config *c, struct labels labels)
 {
+    const struct config_file *f = c->files_n > 0 ? team_owner(c, labels)->file : NULL;
     size_t i = 0;
 
+    for (; f != NULL; f = f->parent) {
+        for (size_t k = 0; f->part != NULL && k < f->part->rules_n; k++) {
+            if (matchers_match(&f->part->rules[k].matchers, labels))
+                return &f->part->rules[k];
+        }
+    }
     while (i + 1 < c->rules_n && !matchers_match(&c->rules[i].matchers, labels))
         i++;
     return &c->rules[i]; /* The last rule matches every alert. */
+}
+
+static const struct rule *find_rule(const struct global_config *c, const char *name)
+{
+    for (size_t i = 0; c != NULL && i < c->rules_n; i++) {
+        if (str_eq_c(c->rules[i].name, name))
+            return &c->rules[i];
+    }
+    return NULL;
+}
+
+const struct rule *rule_named(const struct global_config *c, const struct team *t, const char *name)
+{
+    for (const struct config_file *f = t->file; f != NULL; f = f->parent) {
+        if (find_rule(f->part, name) != NULL)
+            return find_rule(f->part, name);
+    }
+    return find_rule(c, name);
 }

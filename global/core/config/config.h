@@ -2,7 +2,11 @@
  *
  * All references in a snapshot are resolved. Each team has its parent, its depth and its effective
  * escalation policy, and every target of a step is guaranteed to resolve for every team that uses
- * the policy. */
+ * the policy.
+ *
+ * If global.yml refers to team files or user files, each file is first loaded into a struct
+ * global_config of its own, called a part, and the snapshot combines the parts. See
+ * global/core/delegation/config_tree.h. */
 #pragma once
 
 #include "common/core/config/inhibit_load.h"
@@ -13,6 +17,7 @@
 #include "common/core/schema/diagnostics.h"
 #include "common/core/schema/node_list_load.h"
 #include "common/core/template/template.h"
+#include "global/core/config/config_file.h"
 #include "global/core/config/history_config.h"
 #include "global/core/config/pagerduty_config.h"
 #include "global/core/config/people.h"
@@ -84,7 +89,15 @@ struct team {
     struct str parent_name;    /* The parent's name from the file. Defaults to root. */
     const struct team *parent; /* NULL only for root. */
     size_t depth;              /* 0 for root. */
-    struct matchers owns; /* The team owns alerts that match all of these. Empty only for root. */
+    size_t rank;               /* Index in global_config.deepest_first. */
+    /* The team can own only alerts that match all of these. They are written_owns plus the matchers
+     * of the delegated teams above it. Empty only for root. */
+    struct matchers owns;
+    struct matchers written_owns;
+    struct str delegate; /* The path of the team's own file as written, or "". */
+    /* The file that declares the team, and the file that configures it. They differ only for a
+     * delegated team. NULL stands for global.yml. */
+    const struct config_file *declared_in, *file;
     const struct policy *policy;   /* The team's policy or its nearest ancestor's. Never NULL. */
     const struct team_role *roles; /* Excludes inherited roles, which team_role() finds. */
     size_t roles_n;
@@ -116,6 +129,7 @@ struct rule {
     /* Numbers of affected sites at which the incident pages again. Ascending, and at least 2. */
     const uint64_t *on_sites;
     size_t on_sites_n;
+    const struct config_file *file; /* NULL for global.yml. */
     int line;
 };
 
@@ -131,6 +145,11 @@ struct global_config {
     /* Hash of the teams, their members, the rules and the inhibition rules. These determine an
      * alert's owner and incident, the teams that a silence covers, and what is inhibited. */
     uint64_t ownership_hash;
+    uint64_t root_ownership_hash; /* The same hash for global.yml alone. */
+    /* The team files and user files. A file comes after the file that refers to it. */
+    struct config_file *const *files;
+    size_t files_n;
+    struct global_config *root_part; /* global.yml alone, or NULL if this is not a combination. */
     struct am_global global;
     struct receivers receivers;
     const struct config_node *nodes; /* The `globals` list. May be empty for a single node. */
@@ -147,14 +166,19 @@ struct global_config {
     size_t schedules_n;
     const struct team *teams;
     size_t teams_n;
-    const struct team *root;
+    /* Sorted indexes, which only a combination of parts has. */
+    const struct schedule *const *schedules_by_name;
+    const struct team *const *teams_by_name;
+    const struct team *root;         /* In the part of a team file, this is the delegated team. */
     const struct team_login *logins; /* Team memberships, sorted by login. See permissions.h. */
     size_t logins_n;
-    /* All teams, by descending depth and then in file order. */
+    /* All teams in order of precedence. The teams of a file are sorted by descending depth and then
+     * in file order, and the teams of a team file directly precede its delegated team. */
     const struct team *const *deepest_first;
     const struct policy *policies;
     size_t policies_n;
-    const struct rule *rules; /* At least one, because the default rule comes last. */
+    /* The rules of global.yml. There is at least one, because the default rule comes last. */
+    const struct rule *rules;
     size_t rules_n;
     struct inhibit_rules inhibit_rules; /* The top-level rules. */
     /* The top-level rules followed by those of the teams, without empty rules. */
@@ -178,6 +202,7 @@ struct global_config {
 /* Schema of the whole file, used to generate the reference document. */
 extern const struct config_section global_section;
 
+/* Parses global.yml without reading its team files and user files. */
 MUST_CHECK int global_config_parse(struct str text, enum matcher_mode mode,
                                    struct global_config **ret, struct config_report *report);
 /* Reports an error for each unknown time zone. `known` is the same callback as in
@@ -200,14 +225,20 @@ void global_config_unref(struct global_config *c);
 const struct team *global_config_find_team(const struct global_config *c, struct str name);
 const struct person *global_config_find_user(const struct global_config *c, struct str name);
 const struct schedule *global_config_find_schedule(const struct global_config *c, struct str name);
+const struct policy *global_config_find_policy(const struct global_config *c, struct str name);
 const struct config_node *global_config_find_node(const struct global_config *c, struct str name);
 
-/* Returns the team that owns an alert with these labels. This is the deepest team whose `owns`
- * matchers all match, or root if no other team matches. */
+/* Returns the team that owns an alert with these labels. This is the deepest team of global.yml
+ * whose `owns` matchers all match, or root. If that team is delegated, the search continues in its
+ * file. */
 const struct team *team_owner(const struct global_config *c, struct labels labels);
 /* Looks up a role in the team and then in its ancestors, nearest first. Returns NULL if none of
  * them defines it. Parsing guarantees that every role in the team's policy is defined. */
 const struct team_role *team_role(const struct team *t, struct str role);
 /* Returns the name of the receiver, user or schedule that holds the role. */
 struct str team_role_holder(const struct team_role *r);
+/* Returns the first matching rule, searching from the owning team's file up to global.yml. */
 const struct rule *rule_for(const struct global_config *c, struct labels labels);
+/* Returns the nearest rule with this name that can apply to the team's alerts, or NULL. */
+const struct rule *rule_named(const struct global_config *c, const struct team *t,
+                              const char *name);

@@ -174,8 +174,11 @@ void rules_check(struct global_loader *l)
     l->c->rules = v;
     for (size_t i = 0; i < n; i++) {
         v[i].index = i;
+        v[i].file = l->file;
         check_rule(l, &v[i]);
     }
+    if (l->file != NULL)
+        return; /* Only global.yml has the default rule. */
     v[n] = (struct rule){.name = STR("default"),
                          .index = n,
                          .by = default_by,

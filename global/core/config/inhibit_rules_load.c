@@ -11,6 +11,7 @@ void inhibit_rules_parse(struct config_loader *l, const struct yaml_node *n, voi
 static size_t add_rules(struct global_loader *l, const struct inhibit_rules *from,
                         const struct team *team, struct global_inhibit_rule *to)
 {
+    struct str file = l->file != NULL ? l->file->name : STR("global.yml");
     size_t n = 0;
 
     for (size_t i = 0; i < from->n; i++) {
@@ -21,8 +22,9 @@ static size_t add_rules(struct global_loader *l, const struct inhibit_rules *fro
         to[n++] = (struct global_inhibit_rule){
             .rule = r,
             .team = team,
-            .name = r->name.n > 0 ? str_sub(r->name, 0, 100)
-                                  : arena_fmt(l->base.arena, "global.yml:%d", from->lines[i]),
+            .name = r->name.n > 0
+                        ? str_sub(r->name, 0, 100)
+                        : arena_fmt(l->base.arena, STR_FMT ":%d", STR_ARG(file), from->lines[i]),
             .line = from->lines[i]};
     }
     return n;

@@ -221,6 +221,34 @@ static void check_support_hours(const struct team *t, int64_t from_wall_ms,
                        STR_ARG(t->name));
 }
 
+/* Returns the list for warnings about an element of `c`'s schedules or policies. */
+static struct error_list *warnings_for(const struct global_config *c, const struct schedule *s,
+                                       const struct policy *p, struct error_list *root)
+{
+    for (size_t i = 0; i < c->files_n; i++) {
+        const struct global_config *part = c->files[i]->part;
+
+        if (part != NULL && ((s != NULL && part->schedules_n > 0 && s >= part->schedules &&
+                              s < part->schedules + part->schedules_n) ||
+                             (p != NULL && part->policies_n > 0 && p >= part->policies &&
+                              p < part->policies + part->policies_n)))
+            return &c->files[i]->report.warnings;
+    }
+    return root;
+}
+
+static void check_schedule(const struct schedule *s, int64_t from_wall_ms,
+                           struct interval_zones zones, struct error_list *ret)
+{
+    check_distant_starts(s, from_wall_ms, zones, ret);
+    check_skipped_starts(s, zones, ret);
+    for (size_t k = 0; k < s->layers_n; k++) {
+        check_shadowed_layer(s, k, ret);
+        if (may_skip_users(&s->layers[k]))
+            check_never_on_call(s, &s->layers[k], from_wall_ms, zones, ret);
+    }
+}
+
 void coverage_check(const struct global_config *c, int64_t from_wall_ms,
                     struct interval_zones zones, struct error_list *ret)
 {
@@ -228,21 +256,19 @@ void coverage_check(const struct global_config *c, int64_t from_wall_ms,
     bool *checked = xcalloc(c->policies_n, sizeof(*checked));
 
     for (size_t i = 0; i < c->schedules_n; i++) {
-        check_distant_starts(&c->schedules[i], from_wall_ms, zones, ret);
-        check_skipped_starts(&c->schedules[i], zones, ret);
-        for (size_t k = 0; k < c->schedules[i].layers_n; k++) {
-            const struct schedule_layer *l = &c->schedules[i].layers[k];
-
-            check_shadowed_layer(&c->schedules[i], k, ret);
-            if (may_skip_users(l))
-                check_never_on_call(&c->schedules[i], l, from_wall_ms, zones, ret);
-        }
+        check_schedule(&c->schedules[i], from_wall_ms, zones,
+                       warnings_for(c, &c->schedules[i], NULL, ret));
         gaps[i] = schedule_gaps(&c->schedules[i], from_wall_ms, zones);
     }
     for (size_t i = 0; i < c->teams_n; i++) {
-        check_team(c, &c->teams[i], gaps, zones, ret);
-        check_last_step(&c->teams[i], checked, ret);
-        check_support_hours(&c->teams[i], from_wall_ms, zones, ret);
+        struct team t = c->teams[i];
+        struct error_list *own = t.file != NULL ? unconst(&t.file->report.warnings) : ret;
+
+        if (t.file != t.declared_in)
+            t.line = 1; /* The team's line belongs to the file above. */
+        check_team(c, &t, gaps, zones, own);
+        check_last_step(&t, checked, warnings_for(c, NULL, t.policy, ret));
+        check_support_hours(&t, from_wall_ms, zones, own);
     }
     for (size_t i = 0; i < c->schedules_n; i++)
         VEC_CLEAR(&gaps[i]);

@@ -12,5 +12,6 @@
 
 /* Appends each finding to *ret with its line number. Gaps are searched for in the COVERAGE_MS that
  * follow `from_wall_ms`, and users who are never on call in the following year. */
+/* Warnings about a team file go to the report of that file instead of `ret`. */
 void coverage_check(const struct global_config *c, int64_t from_wall_ms,
                     struct interval_zones zones, struct error_list *ret);

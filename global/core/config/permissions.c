@@ -15,15 +15,16 @@ static int cmp_login(const void *pa, const void *pb)
 
 /* Adds a note if the member's name looks like a misspelled user name. This is not an error, because
  * a member is a login and does not have to be a configured user. */
-static void note_similar_user(struct global_loader *l, const struct team *t, struct str member)
+static void note_similar_user(struct global_loader *l, const struct team *t, struct str member,
+                              int line)
 {
-    if (global_loader_find_user(l, member) != NULL)
+    if (global_loader_find(l, NAME_USER, member) != NULL)
         return;
     for (size_t i = 0; i < l->c->users_n; i++) {
         struct str user = l->c->users[i].user.name;
 
         if (str_eq_nocase(member, user) || word_is_typo(member, user)) {
-            config_note(&l->base, t->line,
+            config_note(&l->base, line,
                         "team \"" STR_FMT "\": member \"" STR_FMT
                         "\" is not a user; did you mean \"" STR_FMT "\"?",
                         STR_ARG(t->name), STR_ARG(member), STR_ARG(user));
@@ -32,34 +33,39 @@ static void note_similar_user(struct global_loader *l, const struct team *t, str
     }
 }
 
-void permissions_load(struct global_loader *l)
+void permissions_check_members(struct global_loader *l, const struct team *t, int line)
 {
-    struct global_config *c = l->c;
+    for (size_t k = 0; k < t->members.n; k++) {
+        if (t->members.v[k].n == 0)
+            config_error(&l->base, line, "team \"" STR_FMT "\": \"members\" contains an empty name",
+                         STR_ARG(t->name));
+        note_similar_user(l, t, t->members.v[k], line);
+    }
+}
+
+void permissions_index(struct global_config *c, struct error_list *warnings)
+{
     struct team_login *v;
     size_t n = 0;
 
     for (size_t i = 0; i < c->teams_n; i++)
         n += c->teams[i].members.n;
-    v = ARENA_ARRAY(l->base.arena, struct team_login, n);
+    v = ARENA_ARRAY(c->arena, struct team_login, n);
+    c->logins_n = 0;
     for (size_t i = 0; i < c->teams_n; i++) {
         const struct team *t = &c->teams[i];
 
-        for (size_t k = 0; k < t->members.n; k++) {
-            if (t->members.v[k].n == 0)
-                config_error(&l->base, t->line,
-                             "team \"" STR_FMT "\": \"members\" contains an empty name",
-                             STR_ARG(t->name));
-            note_similar_user(l, t, t->members.v[k]);
+        for (size_t k = 0; k < t->members.n; k++)
             v[c->logins_n++] = (struct team_login){.login = t->members.v[k], .team = t};
-        }
     }
     if (n > 1)
         qsort(v, n, sizeof(*v), cmp_login);
     c->logins = v;
-    if (n > 0 && c->root != NULL && c->root->members.n == 0)
-        config_warn(&l->base, c->root->line,
-                    "the root team has no members, so any user who is not a member of a team has "
-                    "permissions for all teams; add members to the root team to prevent this");
+    if (n > 0 && c->root->members.n == 0 && warnings != NULL)
+        error_list_add(
+            warnings, c->root->line,
+            "the root team has no members, so any user who is not a member of a team "
+            "has permissions for all teams; add members to the root team to prevent this");
 }
 
 /* Returns the index of the login's first entry, or the index at which it would be inserted. */

@@ -12,8 +12,11 @@ struct team_login {
 
 struct global_loader;
 
-/* Builds the sorted index of logins. Call it after the team tree is linked. */
-void permissions_load(struct global_loader *l);
+/* Validates the team's members, and reports problems at `line`. */
+void permissions_check_members(struct global_loader *l, const struct team *t, int line);
+/* Builds the sorted index of logins. Call it after the team tree is linked. `warnings` may be
+ * NULL. */
+void permissions_index(struct global_config *c, struct error_list *warnings);
 
 /* Returns whether the login is a member of the team or of one of its ancestors. A login that no
  * team lists is authorized only if root has no members. */

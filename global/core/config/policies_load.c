@@ -35,10 +35,7 @@ static void parse_schedule(struct config_loader *l, const struct yaml_node *n, v
     struct policy_target *t = ret;
 
     t->kind = TARGET_SCHEDULE;
-    t->schedule = global_config_find_schedule(((struct global_loader *)l)->c, name);
-    if (t->schedule == NULL)
-        config_error(l, n->line, "undefined schedule \"" STR_FMT "\"",
-                     STR_ARG(str_sub(name, 0, 70)));
+    t->schedule = global_loader_require((struct global_loader *)l, NAME_SCHEDULE, name, n->line);
 }
 
 static int check_target(void *config, struct arena *a UNUSED, struct err *err)

@@ -11,9 +11,11 @@
 /* Resolves the name of a role's holder to a receiver, a user or a schedule. */
 static void find_holder(struct global_loader *l, int line, struct str name, struct team_role *ret)
 {
-    ret->receiver = receivers_find(&l->c->receivers, name);
-    ret->person = global_loader_find_user(l, name);
-    ret->schedule = global_config_find_schedule(l->c, name);
+    ret->receiver = global_loader_find(l, NAME_RECEIVER, name);
+    ret->person = global_loader_find(l, NAME_USER, name);
+    ret->schedule = global_loader_find(l, NAME_SCHEDULE, name);
+    if (ret->receiver == NULL && ret->person == NULL && ret->schedule == NULL && l->assume != NULL)
+        ret->person = l->assume(l, NAME_USER, name, line);
     if ((ret->receiver != NULL) + (ret->person != NULL) + (ret->schedule != NULL) > 1)
         config_error(&l->base, line,
                      "role \"" STR_FMT "\": the name \"" STR_FMT
@@ -22,8 +24,8 @@ static void find_holder(struct global_loader *l, int line, struct str name, stru
                      SHOWN(ret->role), SHOWN(name));
     else if (ret->receiver == NULL && ret->person == NULL && ret->schedule == NULL)
         config_error(&l->base, line,
-                     "role \"" STR_FMT "\": undefined receiver, user or schedule \"" STR_FMT "\"",
-                     SHOWN(ret->role), SHOWN(name));
+                     "role \"" STR_FMT "\": undefined receiver, user or schedule \"" STR_FMT "\"%s",
+                     SHOWN(ret->role), SHOWN(name), l->file != NULL ? ONLY_NAMES_ABOVE : "");
     else if (ret->receiver != NULL && ret->receiver->n == 0)
         config_error(&l->base, line,
                      "role \"" STR_FMT "\": receiver \"" STR_FMT
@@ -31,7 +33,7 @@ static void find_holder(struct global_loader *l, int line, struct str name, stru
                      SHOWN(ret->role), SHOWN(name));
 }
 
-static void parse_roles(struct config_loader *base, const struct yaml_node *map, void *ret)
+void team_roles_parse(struct config_loader *base, const struct yaml_node *map, void *ret)
 {
     struct global_loader *l = (struct global_loader *)base;
     struct team_role *v;
@@ -49,19 +51,13 @@ static void parse_roles(struct config_loader *base, const struct yaml_node *map,
     t->roles_n = map->n;
 }
 
-static void parse_policy(struct config_loader *l, const struct yaml_node *n, void *ret)
+void team_policy_parse(struct config_loader *l, const struct yaml_node *n, void *ret)
 {
-    const struct global_config *c = ((struct global_loader *)l)->c;
     struct str name = config_str(l, n, "escalation_policy");
     const struct policy **to = ret;
 
-    for (size_t i = 0; i < c->policies_n && name.n > 0; i++) {
-        if (str_eq(c->policies[i].name, name))
-            *to = &c->policies[i];
-    }
-    if (name.n > 0 && *to == NULL)
-        config_error(l, n->line, "undefined escalation policy \"" STR_FMT "\"",
-                     STR_ARG(str_sub(name, 0, 70)));
+    if (name.n > 0)
+        *to = global_loader_require((struct global_loader *)l, NAME_POLICY, name, n->line);
 }
 
 #define KEYS_OF struct team
@@ -70,20 +66,27 @@ static const struct config_field fields[] = {
         "Unique name of the team. One team must be named `root`, and it owns all alerts that no "
         "other team owns.",
         .required = true),
-    KEY_AT(parent, parent_name, STR, "Name of the parent team. Defaults to `root`."),
-    KEY(owns, MATCHERS,
+    KEY_AT(
+        parent, parent_name, STR,
+        "Name of the parent team. Defaults to `root`, or in a team file to the team of that file."),
+    KEY_AT(
+        owns, written_owns, MATCHERS,
         "Matchers that select the alerts that this team owns. An alert must satisfy all of them. "
         "If several teams match, the team that is deepest in the tree owns the alert. Required for "
         "every team except `root`, where it is not allowed."),
+    KEY(delegate, STR,
+        "[Team file](#team-files) that configures this team and its subteams. The path is relative "
+        "to this file. A delegated team can set only `name`, `parent` and `owns` here.",
+        .type = "path"),
     KEY_WHOLE(
         roles, CUSTOM,
         "Roles that escalation policies can page. Each role name maps to the name of a receiver, "
         "user or schedule. The team inherits any other roles from its parent teams.",
-        .type = "map of strings", .parse = parse_roles),
+        .type = "map of strings", .parse = team_roles_parse),
     KEY_AT(escalation_policy, policy, CUSTOM,
            "Name of the team's escalation policy. Required for the root team. Other teams inherit "
            "their parent's policy by default.",
-           .type = "policy name", .parse = parse_policy),
+           .type = "policy name", .parse = team_policy_parse),
     KEY(members, STR_LIST,
         "Login names of the team's members, who can silence alerts, reassign incidents and "
         "override schedules for this team and its subteams. If the root team has no members, users "
@@ -100,6 +103,21 @@ static const struct config_field fields[] = {
 const struct config_section team_section = {"team", KEYS(fields),
                                             .line = offsetof(struct team, line)};
 
+static bool is_own(const struct global_loader *l, const struct team *t)
+{
+    return t->declared_in == l->file;
+}
+
+static void check_delegation(struct global_loader *l, const struct team *t)
+{
+    if (t->delegate.n > 0 && (t->roles_n > 0 || t->policy != NULL || t->members.n > 0 ||
+                              t->support_hours != NULL || t->inhibit_rules.n > 0))
+        config_error(&l->base, t->line,
+                     "team \"" STR_FMT "\" is delegated, so it can set only name, parent and owns "
+                     "here; move the other settings to " STR_FMT,
+                     STR_ARG(t->name), SHOWN(t->delegate));
+}
+
 static void check_team(struct global_loader *l, struct team *t)
 {
     if (t->name.n == 0 || !global_name_check(l, t->line, "team", t->name))
@@ -107,10 +125,11 @@ static void check_team(struct global_loader *l, struct team *t)
     if (global_config_find_team(l->c, t->name) != t)
         config_error(&l->base, t->line, "team \"" STR_FMT "\" is defined more than once",
                      STR_ARG(t->name));
-    if (!str_eq(t->name, STR(TEAM_ROOT))) {
+    check_delegation(l, t);
+    if (l->file != NULL || !str_eq(t->name, STR(TEAM_ROOT))) {
         if (t->parent_name.n == 0)
-            t->parent_name = STR(TEAM_ROOT);
-        if (t->owns.n == 0)
+            t->parent_name = l->file != NULL ? l->c->root->name : STR(TEAM_ROOT);
+        if (t->written_owns.n == 0)
             config_error(&l->base, t->line,
                          "team \"" STR_FMT
                          "\" owns no alerts; add at least one matcher to \"owns\"",
@@ -119,11 +138,21 @@ static void check_team(struct global_loader *l, struct team *t)
     }
     if (t->parent_name.n > 0)
         config_error(&l->base, t->line, "the root team cannot have a parent");
-    if (t->owns.n > 0)
+    if (t->delegate.n > 0)
+        config_error(&l->base, t->line, "the root team cannot be delegated");
+    if (t->written_owns.n > 0)
         config_error(&l->base, t->line,
                      "the root team cannot set \"owns\", because it automatically owns all alerts "
                      "that no other team owns");
     t->parent_name = STR_EMPTY;
+}
+
+/* Restricts a team of a team file to the alerts that the file's team can own. */
+static void set_owns(struct global_loader *l, struct team *t)
+{
+    t->owns = t->written_owns;
+    if (l->file != NULL)
+        t->owns = scope_restrict(l, &t->written_owns, "team", t->name, t->line);
 }
 
 /* Attaches a team with an invalid parent to root, so that the other teams can still be validated.
@@ -141,12 +170,24 @@ static void link_parent(struct global_loader *l, struct team *t)
 
     if (parent.n == 0)
         return;
-    t->parent = global_config_find_team(l->c, parent);
+    t->parent = l->file != NULL && str_eq(parent, l->c->root->name)
+                    ? l->c->root
+                    : global_config_find_team(l->c, parent);
+    if (t->parent != NULL && is_own(l, t->parent) && t->parent->delegate.n > 0)
+        config_error(&l->base, t->line,
+                     "team \"" STR_FMT "\": the parent team is delegated, so its subteams belong "
+                     "in " STR_FMT,
+                     SHOWN(t->name), SHOWN(t->parent->delegate));
     if (t->parent != NULL)
         return;
     attach_to_root(l, t);
+    if (l->file != NULL)
+        config_error(&l->base, t->line,
+                     "team \"" STR_FMT "\": the parent must be \"" STR_FMT
+                     "\" or another team in this file",
+                     SHOWN(t->name), STR_ARG(l->c->root->name));
     /* A missing root team is reported only once, by teams_check. */
-    if (!str_eq(parent, STR(TEAM_ROOT)))
+    else if (!str_eq(parent, STR(TEAM_ROOT)))
         config_error(&l->base, t->line,
                      "team \"" STR_FMT "\": undefined parent team \"" STR_FMT "\"",
                      STR_ARG(str_sub(t->name, 0, 70)), STR_ARG(str_sub(parent, 0, 70)));
@@ -202,6 +243,8 @@ static void sort_by_depth(struct global_loader *l)
     if (n > 1)
         /* NOLINTNEXTLINE(bugprone-sizeof-expression): the array elements are pointers */
         qsort(v, n, sizeof(*v), cmp_deepest);
+    for (size_t i = 0; i < n; i++)
+        l->teams[v[i]->index].rank = i;
     l->c->deepest_first = v;
 }
 
@@ -216,9 +259,9 @@ static void inherit_policies(struct global_loader *l)
             continue;
         if (t->policy == NULL)
             t->policy = t->parent->policy;
-        l->misplaced[t->index] |= l->misplaced[t->parent->index];
+        l->misplaced[t->index] |= is_own(l, t->parent) && l->misplaced[t->parent->index];
     }
-    if (l->c->root->policy == NULL)
+    if (l->file == NULL && l->c->root->policy == NULL)
         config_error(
             &l->base, l->c->root->line,
             "the root team must have an escalation_policy, because other teams fall back to it");
@@ -237,7 +280,7 @@ static bool role_is_defined(const struct team *t, struct str role)
     return false;
 }
 
-static void check_step(struct global_loader *l, const struct team *t, size_t step)
+static void check_step(struct global_loader *l, const struct team *t, size_t step, int line)
 {
     const struct policy_step *s = &t->policy->steps[step];
 
@@ -246,12 +289,12 @@ static void check_step(struct global_loader *l, const struct team *t, size_t ste
 
         if (target->kind == TARGET_PARENT && t->parent == NULL)
             config_error(
-                &l->base, t->line,
+                &l->base, line,
                 "the root team cannot use escalation policy \"" STR_FMT
                 "\", because step %zu pages the parent team and the root team has no parent",
                 STR_ARG(t->policy->name), step + 1);
-        if (target->kind == TARGET_ROLE && !role_is_defined(t, target->role))
-            config_error(&l->base, t->line,
+        if (target->kind == TARGET_ROLE && l->assume == NULL && !role_is_defined(t, target->role))
+            config_error(&l->base, line,
                          "team \"" STR_FMT "\" does not define or inherit the role \"" STR_FMT
                          "\", which is required by step %zu of its escalation policy \"" STR_FMT
                          "\"",
@@ -260,20 +303,33 @@ static void check_step(struct global_loader *l, const struct team *t, size_t ste
     }
 }
 
+void team_check_policy(struct global_loader *l, const struct team *t, int line)
+{
+    for (size_t step = 0; t->policy != NULL && step < t->policy->steps_n; step++)
+        check_step(l, t, step, line);
+}
+
+static void mark_used(const struct global_loader *l, const struct policy *p, bool *used)
+{
+    if (p != NULL && p->index < l->c->policies_n && p == &l->policies[p->index])
+        used[p->index] = true;
+}
+
 static void check_policies(struct global_loader *l)
 {
     bool *used = xcalloc(l->c->policies_n + 1, sizeof(*used));
+    bool delegates = false; /* A team file may use any policy. */
 
+    mark_used(l, l->c->root->policy, used);
     for (size_t i = 0; i < l->c->teams_n; i++) {
         const struct team *t = &l->teams[i];
 
-        if (t->policy == NULL)
-            continue;
-        used[t->policy->index] = true;
-        for (size_t step = 0; step < t->policy->steps_n && !l->misplaced[i]; step++)
-            check_step(l, t, step);
+        delegates |= t->delegate.n > 0;
+        mark_used(l, t->policy, used);
+        if (!l->misplaced[i])
+            team_check_policy(l, t, t->line);
     }
-    for (size_t i = 0; i < l->c->policies_n; i++) {
+    for (size_t i = 0; i < l->c->policies_n && !delegates; i++) {
         if (!used[i])
             config_note(&l->base, l->policies[i].line,
                         "escalation policy \"" STR_FMT "\" is not used by any team",
@@ -289,9 +345,12 @@ void teams_check(struct global_loader *l, int line)
     l->misplaced = ARENA_ARRAY(l->base.arena, bool, n);
     for (size_t i = 0; i < n; i++) {
         l->teams[i].index = i;
+        l->teams[i].declared_in = l->teams[i].file = l->file;
         check_team(l, &l->teams[i]);
+        set_owns(l, &l->teams[i]);
     }
-    l->c->root = global_config_find_team(l->c, STR(TEAM_ROOT));
+    if (l->file == NULL)
+        l->c->root = global_config_find_team(l->c, STR(TEAM_ROOT));
     if (l->c->root == NULL)
         config_error(&l->base, line,
                      "the root team is missing; add a team named \"root\" to handle alerts that no "
@@ -305,7 +364,10 @@ void teams_check(struct global_loader *l, int line)
     for (size_t i = 0; i < n; i++)
         set_depth(l, &l->teams[i]);
     sort_by_depth(l);
-    permissions_load(l);
+    for (size_t i = 0; i < n; i++)
+        permissions_check_members(l, &l->teams[i], l->teams[i].line);
+    if (l->file == NULL)
+        permissions_index(l->c, l->base.warnings);
     inherit_policies(l);
     check_policies(l);
     teams_check_overlap(l);

@@ -1,5 +1,6 @@
-/* Checks that two teams at the same depth can never own the same alert. This must be provable from
- * their matchers, so for at least one label no value may match both teams. */
+/* Checks that two teams of one file at the same depth can never own the same alert. This must be
+ * provable from their matchers, so for at least one label no value may match both teams. Also
+ * checks that the matchers of a team file overlap with the alerts that were delegated to it. */
 #include "common/core/model/matcher_contradictions.h"
 #include "global/core/config/sections.h"
 
@@ -41,4 +42,27 @@ void teams_check_overlap(struct global_loader *l)
         }
     }
     arena_free(scratch);
+}
+
+struct matchers scope_restrict(struct global_loader *l, const struct matchers *m, const char *what,
+                               struct str name, int line)
+{
+    const struct team *scope = l->c->root;
+    struct arena *scratch CLEARED_ARENA = arena_new(0);
+    struct buf text CLEARED = BUF_EMPTY;
+    struct matchers ret = {0};
+
+    for (size_t i = 0; i < scope->owns.n; i++)
+        matchers_add(&ret, scope->owns.v[i], l->base.arena);
+    for (size_t i = 0; i < m->n; i++)
+        matchers_add(&ret, m->v[i], l->base.arena);
+    if (matchers_contradiction(&ret, scratch).n == 0 || matchers_contradiction(m, scratch).n > 0 ||
+        matchers_contradiction(&scope->owns, scratch).n > 0)
+        return ret;
+    matchers_add_text(&text, &scope->owns);
+    config_error(&l->base, line,
+                 "%s \"" STR_FMT "\" matches only alerts outside this file's scope, which is "
+                 "limited to " STR_FMT,
+                 what, STR_ARG(str_sub(name, 0, 70)), STR_ARG(str_sub(buf_str(&text), 0, 200)));
+    return ret;
 }

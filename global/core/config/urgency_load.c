@@ -91,7 +91,12 @@ void urgency_check(struct global_loader *l)
     const struct global_config *c = l->c;
     bool has_hours = false, is_used = false;
 
+    for (const struct team *t = l->file != NULL ? c->root : NULL; t != NULL; t = t->parent)
+        has_hours |= t->support_hours != NULL || l->assume != NULL;
+    if (l->file != NULL && c->root != NULL && c->root->support_hours != NULL)
+        check_hours(l, c->root);
     for (size_t n = 0; n < c->teams_n; n++) {
+        has_hours |= c->teams[n].delegate.n > 0; /* The team's file may set them. */
         if (c->teams[n].support_hours == NULL)
             continue;
         has_hours = true;

@@ -103,11 +103,14 @@ static int cmp_person(const void *pa, const void *pb)
     return c != 0 ? c : a < b ? -1 : a > b; /* Equal names stay in file order. */
 }
 
-static void sort_users(struct global_loader *l)
+void global_loader_index_users(struct global_loader *l)
 {
     size_t n = l->c->users_n;
-    const struct person **v = ARENA_ARRAY(l->base.arena, const struct person *, n);
+    const struct person **v;
 
+    if (l->c->users_by_name != NULL)
+        return;
+    v = ARENA_ARRAY(l->base.arena, const struct person *, n);
     for (size_t i = 0; i < n; i++)
         v[i] = &l->c->users[i];
     if (n > 1)
@@ -116,16 +119,9 @@ static void sort_users(struct global_loader *l)
     l->c->users_by_name = v;
 }
 
-const struct person *global_loader_find_user(struct global_loader *l, struct str name)
-{
-    if (l->c->users_by_name == NULL) /* Build the index on first use. */
-        sort_users(l);
-    return global_config_find_user(l->c, name);
-}
-
 const struct person *global_loader_user(struct global_loader *l, int line, struct str name)
 {
-    const struct person *p = global_loader_find_user(l, name);
+    const struct person *p = global_loader_find(l, NAME_USER, name);
 
     if (p != NULL || name.n == 0)
         return p;
@@ -134,12 +130,10 @@ const struct person *global_loader_user(struct global_loader *l, int line, struc
             str_eq_nocase(name, l->c->users[i].user.name))
             p = &l->c->users[i];
     }
-    if (p != NULL)
-        config_error(&l->base, line,
-                     "undefined user \"" STR_FMT "\"; did you mean \"" STR_FMT "\"?", SHOWN(name),
-                     SHOWN(p->user.name));
-    else
-        config_error(&l->base, line, "undefined user \"" STR_FMT "\"", SHOWN(name));
+    if (p == NULL || l->assume != NULL)
+        return global_loader_require(l, NAME_USER, name, line);
+    config_error(&l->base, line, "undefined user \"" STR_FMT "\"; did you mean \"" STR_FMT "\"?",
+                 SHOWN(name), SHOWN(p->user.name));
     return NULL;
 }
 
@@ -225,8 +219,7 @@ void people_check(struct global_loader *l)
 {
     const struct global_config *c = l->c;
 
-    if (c->users_by_name == NULL)
-        sort_users(l);
+    global_loader_index_users(l);
     for (size_t i = 0; i < c->users_n; i++)
         check_user(l, &c->users[i]);
     for (size_t i = 1; i < c->users_n; i++) {
@@ -273,6 +266,8 @@ int global_config_check_zones(const struct global_config *c, struct config_repor
         check_zone(&check, c->heartbeats.v[i].time_zone, c->heartbeats.v[i].line);
     for (size_t i = 0; i < c->users_n; i++)
         check_zone(&check, c->users[i].user.time_zone, c->users[i].line);
+    if (c->root != NULL && c->root->parent != NULL && c->root->support_hours != NULL)
+        check_locations(&check, c->root->support_hours->time_intervals); /* A delegated team. */
     for (size_t i = 0; i < c->teams_n; i++) {
         if (c->teams[i].support_hours != NULL)
             check_locations(&check, c->teams[i].support_hours->time_intervals);

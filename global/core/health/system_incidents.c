@@ -128,15 +128,7 @@ void incident_on_clock(struct global *g, struct str site, struct str node, bool 
 static struct labels heartbeat_labels(const struct monitor *m, struct str alertname,
                                       struct arena *a)
 {
-    size_t more = m->rule != NULL ? m->rule->labels.n : 0, n = 0;
-    struct label *v = ARENA_ARRAY(a, struct label, 3 + more);
-
-    v[n++] = (struct label){STR("alertname"), alertname};
-    v[n++] = (struct label){STR("name"), str_from(m->name)};
-    v[n++] = (struct label){STR("severity"), m->rule != NULL ? m->rule->severity : STR("critical")};
-    for (size_t i = 0; i < more; i++)
-        v[n++] = m->rule->labels.v[i];
-    return (struct labels){.v = v, .n = labels_sort(v, n)};
+    return monitor_job_labels(m->rule, str_from(m->name), alertname, a);
 }
 
 static struct str heartbeat_summary(const struct global *g, const struct monitor *m,
@@ -191,13 +183,8 @@ static void update_job_failure(struct global *g, const struct monitor *m, struct
         m->rule != NULL ? "the job reported a success" : MONITOR_REMOVED, out);
 
     /* Later pages show the message of the latest failure. */
-    if (failed && !i->resolved && !str_eq(i->system->summary, alert.summary)) {
-        struct system_alert *updated = system_alert_new(i->system->labels, alert.summary);
-
-        system_alert_free(i->system);
-        i->system = updated;
-        incident_changed(g, i);
-    }
+    if (failed)
+        incident_set_system_summary(g, i, alert.summary);
 }
 
 void incident_on_job_failure(struct global *g, const struct monitor *m, bool is_new,

@@ -230,15 +230,6 @@ const struct team *incident_expected_owner(const struct global *g, const struct 
     return all;
 }
 
-static const struct rule *find_rule(const struct global_config *c, const char *name)
-{
-    for (size_t n = 0; n < c->rules_n; n++) {
-        if (str_eq_c(c->rules[n].name, name))
-            return &c->rules[n];
-    }
-    return NULL;
-}
-
 /* Returns the rule that matches the first firing member, or NULL if no member is firing. */
 static const struct rule *rule_of_firing(const struct global *g, const struct incident *i)
 {
@@ -260,7 +251,7 @@ void incident_bind(struct global *g, struct incident *i)
         i->team = incident_expected_owner(g, i);
     if (i->team == NULL)
         i->team = node_config(g)->root;
-    i->rule = find_rule(node_config(g), i->rule_name);
+    i->rule = rule_named(node_config(g), i->team, i->rule_name);
     if (i->rule == NULL)
         i->rule = rule_of_firing(g, i);
     ack_coverage_review(g, i);

@@ -33,9 +33,12 @@ bool system_alert_local(const struct system_alert *s)
 
 const struct team *system_alert_team(const struct global_config *c, struct labels labels)
 {
-    bool is_gap = str_eq(labels_get(labels, STR("alertname")), STR(ONCALL_GAP_ALERTNAME));
+    struct str name = labels_get(labels, STR("alertname"));
+    bool names_team = str_eq_c(name, ONCALL_GAP_ALERTNAME) ||
+                      str_eq_c(name, FILE_REJECTED_ALERTNAME) ||
+                      str_eq_c(name, FILE_MISMATCH_ALERTNAME);
     const struct team *t =
-        is_gap ? global_config_find_team(c, labels_get(labels, STR("team"))) : NULL;
+        names_team ? global_config_find_team(c, labels_get(labels, STR("team"))) : NULL;
 
     return t != NULL ? t : team_recipient_or_owner(c, labels);
 }

@@ -462,3 +462,15 @@ struct incident *incident_update_system(struct global *g, struct str key_text,
     incident_changed(g, i);
     return i;
 }
+
+void incident_set_system_summary(struct global *g, struct incident *i, struct str summary)
+{
+    struct system_alert *updated;
+
+    if (i->resolved || str_eq(i->system->summary, summary))
+        return;
+    updated = system_alert_new(i->system->labels, summary);
+    system_alert_free(i->system);
+    i->system = updated;
+    incident_changed(g, i);
+}

@@ -49,3 +49,5 @@ void incident_on_member(struct global *g, struct member *m, enum member_change c
  * before its current episode began. */
 void incident_on_past_end(struct global *g, struct member *m, int64_t ended_wall_ms,
                           struct out *out);
+/* Replaces the summary of an open system incident, so that later pages show the new text. */
+void incident_set_system_summary(struct global *g, struct incident *i, struct str summary);

@@ -16,6 +16,7 @@
 #include "global/core/paging/paging_node_selection.h"
 #include "global/core/paging/responders.h"
 #include "global/core/paging/targets.h"
+#include "global/core/replication/file_hashes.h"
 #include "global/core/replication/node_status.h"
 #include "global/core/sites/paging_duty_lease.h"
 #include "global/core/sites/reported_alerts.h"
@@ -27,6 +28,7 @@
 
 struct owners {
     uint64_t agreed; /* The last global_config.ownership_hash that all live nodes agreed on. */
+    uint64_t files_generation; /* The file_hashes_generation at that time. */
     int64_t check_mono_ms;
 };
 
@@ -166,6 +168,8 @@ void owner_review(struct global *g, struct incident *i, struct out *out)
         escalate_pager(g, i, &winner) != PAGER_SELF)
         return;
     owner = incident_expected_owner(g, i);
+    if (!file_hashes_agree_for(g, i->team) || !file_hashes_agree_for(g, owner))
+        return;
     i->owner.config_hash = node_config(g)->ownership_hash;
     if (owner == NULL || str_eq_c(owner->name, i->team_name) || is_manually_assigned(g, i))
         return;
@@ -189,7 +193,8 @@ int64_t owners_step(struct global *g, struct out *out)
     struct owners *t = node_owners(g);
     struct incident *i;
 
-    if (t->agreed == node_config(g)->ownership_hash)
+    if (t->agreed == node_config(g)->ownership_hash &&
+        t->files_generation == file_hashes_generation(g))
         return TIME_NEVER;
     if (node_now(g).mono_ms < t->check_mono_ms)
         return t->check_mono_ms;
@@ -198,6 +203,7 @@ int64_t owners_step(struct global *g, struct out *out)
         return t->check_mono_ms;
     }
     t->agreed = node_config(g)->ownership_hash;
+    t->files_generation = file_hashes_generation(g);
     for (i = incident_first(g); i != NULL; i = incident_next(i))
         owner_review(g, i, out);
     return TIME_NEVER;

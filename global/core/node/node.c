@@ -192,6 +192,11 @@ struct snitch *node_snitch(const struct global *g)
     return g->snitch;
 }
 
+struct file_alarms *node_file_alarms(const struct global *g)
+{
+    return g->file_alarms;
+}
+
 struct oncall_gaps *node_oncall_gaps(const struct global *g)
 {
     return g->oncall_gaps;

@@ -202,6 +202,7 @@ NODE_STATE struct standby_timeline *node_standby_timeline(const struct global *g
 /* health/ */
 NODE_STATE struct monitors *node_job_heartbeats(const struct global *g);
 NODE_STATE struct snitch *node_snitch(const struct global *g);
+NODE_STATE struct file_alarms *node_file_alarms(const struct global *g);
 NODE_STATE struct oncall_gaps *node_oncall_gaps(const struct global *g);
 
 /* federation/ */

@@ -117,6 +117,7 @@ struct global {
     struct monitors *job_heartbeats;
     struct snitch *snitch;
     struct oncall_gaps *oncall_gaps;
+    struct file_alarms *file_alarms;
 
     /* federation/ */
     struct ingest *ingest;

@@ -31,6 +31,8 @@ static void put_team(struct json_writer *w, const struct team *t)
     }
     json_key_object(w, "team");
     JSON_PUT(w, KV("name", t->name), KV("why", buf_str(&why)), KV("line", t->line));
+    if (t->declared_in != NULL)
+        json_put_str(w, "file", t->declared_in->name);
     put_matchers(w, "owns", &t->owns);
     json_key_array(w, "path");
     add_path(w, t);
@@ -52,6 +54,8 @@ static void put_rule(struct json_writer *w, const struct rule *r)
     JSON_PUT(w, KV("name", r->name), KV("why", buf_str(&why)));
     if (r->line > 0)
         json_put_i64(w, "line", r->line);
+    if (r->file != NULL)
+        json_put_str(w, "file", r->file->name);
     put_matchers(w, "matchers", &r->matchers);
     json_close_object(w);
 }

@@ -19,9 +19,9 @@
 
 struct node_status {
     char name[IDENTITY_NAME_MAX + 1];
-    uint64_t
-        ownership_hash; /* The node's global_config.ownership_hash, or 0 if it reported none. */
-    char *duty;         /* The sites for which the node has duty, in the form "\nfra1\nams1\n". */
+    uint64_t ownership_hash; /* The node's global_config.root_ownership_hash, or 0 if it reported
+                                none. */
+    char *duty; /* The sites for which the node has duty, in the form "\nfra1\nams1\n". */
     /* The edge groups for which the node has duty, in the form "\nfra1/storage\n". A site that is
      * listed only in `duty` stands for its default group. */
     char *group_duty;
@@ -166,7 +166,7 @@ static void add_body(struct buf *b, struct global *g)
     struct json_writer w = {.out = b};
 
     json_open_object(&w);
-    JSON_PUT(&w, KV_HEX("owners", node_config(g)->ownership_hash), kv_bool("snooze", true),
+    JSON_PUT(&w, KV_HEX("owners", node_config(g)->root_ownership_hash), kv_bool("snooze", true),
              kv_bool("manual_incidents", true));
     json_key_array(&w, "duty");
     for (const struct site *s = site_first(g); s != NULL; s = site_next(s)) {
@@ -279,7 +279,7 @@ bool node_status_configs_agree(const struct global *g)
         const struct node_status *f = find_status(g, name);
 
         if (!str_eq_c(name, node_name(g)) && global_peer_alive(g, name) &&
-            (f == NULL || f->ownership_hash != node_config(g)->ownership_hash))
+            (f == NULL || f->ownership_hash != node_config(g)->root_ownership_hash))
             return false;
     }
     return true;

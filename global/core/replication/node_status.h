@@ -1,6 +1,6 @@
 /* Publishes this node's status to the other global nodes, and owns the table of their statuses. A
- * status contains the node's global_config.ownership_hash, the sites and edge groups for which it
- * has paging duty, and the job heartbeats that it has received. It is replicated as a mirror
+ * status contains the node's global_config.root_ownership_hash, the sites and edge groups for which
+ * it has paging duty, and the job heartbeats that it has received. It is replicated as a mirror
  * (mirrors.h) named NODE_STATUS_KEY. A node without other configured nodes publishes no status, and
  * neither do older versions of tocsin.
  *

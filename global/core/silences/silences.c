@@ -10,6 +10,7 @@
 #include "global/core/node/node.h"
 #include "global/core/node/pending_writes.h"
 #include "global/core/oncall/user_notices.h"
+#include "global/core/replication/file_hashes.h"
 #include "global/core/replication/mirror_kind.h"
 #include "global/core/replication/mirrors.h"
 #include "global/core/replication/node_status.h"
@@ -545,7 +546,8 @@ static void queue_all_if_teams_changed(struct global *g, struct out *out)
     const struct silence *const *v;
     size_t n;
 
-    if (t->compiled_hash == node_config(g)->ownership_hash || !node_status_configs_agree(g))
+    if (t->compiled_hash == node_config(g)->ownership_hash || !node_status_configs_agree(g) ||
+        file_hashes_differing(g) > 0)
         return;
     t->compiled_hash = node_config(g)->ownership_hash;
     t->compile.n = 0;

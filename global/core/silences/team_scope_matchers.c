@@ -155,17 +155,30 @@ static bool all_disjoint(const struct sets *s, const struct team_terms *o)
     return true;
 }
 
-/* Removes from `now` the alerts owned by teams that are deeper than `t` and not covered by the
- * silence. */
+/* Returns whether the alerts of `other`, which takes precedence over `t`, must be subtracted. */
+static bool must_subtract(const struct team *other, const struct team *t, const struct work *w)
+{
+    const struct team *scope = other->declared_in != NULL ? other->declared_in->team : NULL;
+
+    if (w->covered[other->index] || !w->teams[other->index].possible)
+        return false;
+    if (other->declared_in == t->declared_in && other->depth == t->depth)
+        return false; /* Such teams never match the same alert. */
+    /* Subtracting a delegated team also removes the teams in its file. */
+    return scope == NULL || scope->rank >= t->rank || w->covered[scope->index];
+}
+
+/* Removes from `now` the alerts owned by teams that take precedence over `t` and are not covered by
+ * the silence. */
 static void subtract_deeper_teams(struct sets *now, const struct team *t, struct work *w)
 {
     const struct team *const *deeper = w->c->deepest_first;
 
-    for (; (*deeper)->depth > t->depth && !now->too_many; deeper++) {
+    for (; *deeper != t && !now->too_many; deeper++) {
         const struct team_terms *o = &w->teams[(*deeper)->index];
         struct sets next;
 
-        if (w->covered[(*deeper)->index] || !o->possible)
+        if (!must_subtract(*deeper, t, w))
             continue;
         now->too_many = w->left < now->n;
         w->left -= now->too_many ? 0 : now->n;

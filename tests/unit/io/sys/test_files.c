@@ -1,11 +1,13 @@
 /* Tests reading, atomic writing and locking of files, directory creation, and the clocks. */
 #include "common/io/sys/files.h"
 
+#include "common/base/confined_path.h"
 #include "common/io/sys/clock_and_entropy.h"
 #include "tests/lib/temp_dir.h"
 #include "tests/lib/test.h"
 
 #include <errno.h>
+#include <limits.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -145,12 +147,46 @@ static void clocks_are_consistent(void **state)
     assert_true(entropy_seed() != entropy_seed());
 }
 
+static void confined_path_cannot_lead_out_of_its_directory(void **state)
+{
+    static const struct {
+        const char *path;
+        int result;
+    } cases[] = {{"team" CONFINED_MARK "own", 0},
+                 {"team" CONFINED_MARK "to-own", 0},
+                 {"alias" CONFINED_MARK "own", 0},
+                 {"team" CONFINED_MARK "none", -ENOENT},
+                 {"team" CONFINED_MARK "to-secret", -EACCES},
+                 {"team" CONFINED_MARK "up/team-secret", -EACCES},
+                 {"team" CONFINED_MARK "up" CONFINED_MARK "team-secret", -EACCES},
+                 {"team" CONFINED_MARK "pipe", -EINVAL},
+                 {"team/to-secret", 0}};
+    char before[PATH_MAX];
+
+    assert_non_null(getcwd(before, sizeof(before)));
+    assert_int_equal(chdir(*state) | mkdir("team", 0700) | mkfifo("team/pipe", 0600), 0);
+    assert_int_equal(file_write_atomic("team-secret", STR("x"), 0600, NULL), 0);
+    assert_int_equal(file_write_atomic("team/own", STR("x"), 0600, NULL), 0);
+    assert_int_equal(symlink("own", "team/to-own") | symlink("../team-secret", "team/to-secret") |
+                         symlink("..", "team/up") | symlink("team", "alias"),
+                     0);
+    for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+        struct buf b CLEARED = BUF_EMPTY;
+
+        assert_int_equal(file_read(cases[i].path, 10, &b, NULL), cases[i].result);
+        assert_int_equal(file_read_regular(cases[i].path, 10, &b, NULL), cases[i].result);
+        assert_int_equal(path_is_inside(cases[i].path), cases[i].result != -EACCES);
+    }
+    assert_int_equal(chdir(before), 0);
+}
+
 #define TEST(f) cmocka_unit_test_setup_teardown(f, set_up, tear_down)
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(written_file_can_be_read_back),
+        TEST(confined_path_cannot_lead_out_of_its_directory),
         TEST(world_accessible_files_are_detected),
         TEST(failed_read_leaves_the_buffer_unchanged),
         TEST(failed_write_leaves_no_temporary_file),

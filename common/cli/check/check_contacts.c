@@ -1,4 +1,4 @@
-#include "common/cli/config/check_contacts.h"
+#include "common/cli/check/check_contacts.h"
 
 #include "common/base/ascii_and_encodings.h"
 #include "common/core/integrations/mail_address.h"

@@ -1,4 +1,4 @@
-#include "common/cli/config/check_client_files.h"
+#include "common/cli/check/check_client_files.h"
 
 #include "common/base/text/typo.h"
 #include "common/cli/lib/http_config_file.h"

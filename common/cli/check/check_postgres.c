@@ -1,4 +1,4 @@
-#include "common/cli/config/check_postgres.h"
+#include "common/cli/check/check_postgres.h"
 
 #include "global/io/postgres_dsn.h"
 

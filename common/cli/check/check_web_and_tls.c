@@ -1,4 +1,4 @@
-#include "common/cli/config/check_web_and_tls.h"
+#include "common/cli/check/check_web_and_tls.h"
 
 #include "common/io/cluster/transport_tls.h"
 #include "common/io/server/web_config.h"

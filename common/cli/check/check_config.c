@@ -1,11 +1,9 @@
 /* Implements "tocsinctl check-config", which validates configuration files as the daemons would,
  * without starting one. Also implements "config-reference" and "config-schema". */
 #include "common/base/vec.h"
-#include "common/cli/config/check_client_files.h"
-#include "common/cli/config/check_contacts.h"
-#include "common/cli/config/check_file_list.h"
-#include "common/cli/config/check_postgres.h"
-#include "common/cli/config/check_web_and_tls.h"
+#include "common/cli/check/check_client_files.h"
+#include "common/cli/check/check_global.h"
+#include "common/cli/check/check_web_and_tls.h"
 #include "common/cli/config/route_test_runner.h"
 #include "common/cli/lib/am_client.h"
 #include "common/core/config/json_schema.h"
@@ -18,8 +16,7 @@
 #include "common/io/sys/zoneinfo.h"
 #include "edge/core/config/config.h"
 #include "edge/core/config/federation_load.h"
-#include "global/core/config/config.h"
-#include "global/core/config/oncall_coverage_check.h"
+#include "global/core/delegation/config_tree.h"
 
 #include <poll.h>
 #include <stdio.h>
@@ -27,85 +24,12 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-/* Errors always fail the check. --strict adds warnings, and --pedantic adds warnings and notes. */
-enum strictness { CHECK_LENIENT, CHECK_STRICT, CHECK_PEDANTIC };
-
-static bool passes(const struct error_list *warnings, enum strictness strict)
-{
-    return strict == CHECK_LENIENT ||
-           warnings->n == (strict == CHECK_PEDANTIC ? 0 : warnings->notes);
-}
-
-/* Prints the errors of the report, followed by its warnings, which are labeled as such. */
-static void print_reports(const struct config_report *r)
-{
-    struct buf b CLEARED = BUF_EMPTY;
-
-    config_report_add_errors(&b, r);
-    (void)fwrite(b.p, 1, b.n, stdout);
-    buf_reset(&b);
-    config_report_add_warnings(&b, r);
-    (void)fwrite(b.p, 1, b.n, stdout);
-}
-
 /* Returns whether the file was read, and prints a failed result if it was not. */
 static bool check_readable(const struct named_file *f)
 {
     if (f->read_error.code != 0)
         (void)printf("Checking '%s'  FAILED: %s\n\n", f->path, f->read_error.text);
     return f->read_error.code == 0;
-}
-
-/* Prints the result line and the report for one file. Returns false if the report fails the check
- * at this strictness. */
-static bool print_result(const struct named_file *f, const struct config_report *r,
-                         enum strictness strict)
-{
-    const char *other =
-        r->errors.n > 0 ? config_kind_other(f->path, buf_str(&f->text), f->kind) : NULL;
-
-    /* amtool prints its only error directly after "FAILED: ", so our first error goes there too. */
-    (void)printf("Checking '%s'  %s", f->path, r->errors.n > 0 ? "FAILED: " : "SUCCESS\n");
-    print_reports(r);
-    if (other != NULL)
-        (void)printf("%s: this looks like %s\n", f->path, other);
-    return r->errors.n == 0 && passes(&r->warnings, strict);
-}
-
-/* Loads the templates and prints a separate result for them, as amtool does. Returns NULL on
- * error. */
-static struct template_set *print_templates(struct str_list patterns)
-{
-    struct template_set *set = NULL;
-    struct error_list m;
-    int rc;
-
-    error_list_init(&m);
-    rc = template_files_load(patterns, &set, &m);
-    (void)printf(" - %zu templates\n", patterns.n);
-    if (patterns.n > 0 && rc == 0)
-        (void)printf("  SUCCESS\n");
-    VEC_EACH (&m, struct error_entry, it)
-        (void)printf("  FAILED: %s\n", it->text);
-    error_list_clear(&m);
-    return set;
-}
-
-/* Prints findings that are valid but probably unintended, and clears `found`. Returns false if they
- * fail the check at this strictness. */
-static bool print_warnings(const char *path, struct error_list *found, enum strictness strict)
-{
-    bool good = passes(found, strict);
-
-    VEC_EACH (found, struct error_entry, it)
-        (void)printf("%s:%d: %s%s\n", path, it->line, it->text,
-                     it->note ? " (note)"
-                     : strict ? ""
-                              : " (warning)");
-    if (found->left_out > 0)
-        (void)printf("%s: %zu more warnings are not shown\n", path, found->left_out);
-    error_list_clear(found);
-    return good;
 }
 
 static bool print_lints(const char *path, const struct am_config *c, bool federated,
@@ -117,28 +41,6 @@ static bool print_lints(const char *path, const struct am_config *c, bool federa
     error_list_init(&found);
     config_lint(c, options, &found);
     return print_warnings(path, &found, strict);
-}
-
-/* Parses the template files and test-renders every templated field. The caller fills in `s` except
- * for the templates, the time zones and the current time. */
-static bool check_templates(const char *path, struct str_list patterns,
-                            struct template_check_input s, enum strictness strict)
-{
-    struct template_set *set = print_templates(patterns);
-    struct zoneinfo *zones = zoneinfo_new(NULL);
-    struct error_list found;
-    bool good = set != NULL;
-
-    error_list_init(&found);
-    s.templates = set;
-    s.zones = (struct template_zones){.at = zoneinfo_at, .arg = zones};
-    s.now = clock_now();
-    if (set != NULL)
-        (void)template_check_config(&s, &found);
-    good = print_warnings(path, &found, strict) && good;
-    zoneinfo_free(zones);
-    template_set_free(set);
-    return good;
 }
 
 static bool print_found(const char *path, const struct am_config *c, struct str text,
@@ -188,27 +90,6 @@ static bool check_standby_logins(const char *path, const struct federation_confi
                  path);
     return !strict;
 }
-
-static bool print_receiver_lints(const char *path, const struct receivers *all,
-                                 enum strictness strict)
-{
-    struct error_list found;
-
-    error_list_init(&found);
-    for (size_t i = 0; i < all->n; i++)
-        lint_receiver(&all->v[i], &found);
-    return print_warnings(path, &found, strict);
-}
-
-/* The options and files of one check-config command. */
-struct check {
-    const struct cli_args *args;
-    struct file_list files;
-    /* Value of --cluster.listen-address, or NULL if it is not given. */
-    const char *cluster_address;
-    enum matcher_mode mode;
-    enum strictness strict;
-};
 
 /* The Alertmanager file that other files of an edge are checked against. */
 struct alertmanager {
@@ -425,126 +306,6 @@ static bool check_alertmanager(const struct named_file *f, struct alertmanager *
     return good;
 }
 
-static bool print_coverage(const char *path, const struct global_config *c, struct zoneinfo *zones,
-                           enum strictness strict)
-{
-    struct error_list found;
-
-    error_list_init(&found);
-    coverage_check(c, clock_wall_ms(),
-                   (struct interval_zones){.offset_s = zoneinfo_offset_s, .arg = zones}, &found);
-    return print_warnings(path, &found, strict);
-}
-
-/* Adds a missing-contact finding with the template position removed from the message. The result
- * looks like 'receiver "mail": email[0]: to: user ann has no contact named "email"'. */
-static void add_missing_contact(const struct person *p, const char *text, const char *missing,
-                                struct error_list *ret)
-{
-    const char *where = strstr(text, ": template: ");
-    const char *user = missing;
-
-    while (user > text && !str_starts(str_from(user), STR(": " TEMPLATE_USER_PREFIX)))
-        user--;
-    if (where != NULL && where < user)
-        error_list_add(ret, p->line, "%.*s%s", (int)(where - text), text, user);
-    else
-        error_list_add(ret, p->line, "%s", text);
-}
-
-/* Finds contacts that the user's receivers need but the user does not have. Other template errors
- * affect every user and have already been reported. */
-static void find_missing_contacts(const struct person *p, struct template_check_input s,
-                                  struct error_list *ret)
-{
-    struct receiver own[USER_RULES_MAX];
-    struct receivers receivers = {.v = own, .n = p->rules_n};
-    struct error_list found;
-
-    for (size_t i = 0; i < p->rules_n; i++)
-        own[i] = *p->rules[i].receiver;
-    s.receivers = &receivers;
-    s.user = &p->user;
-    error_list_init(&found);
-    (void)template_check_config(&s, &found);
-    VEC_EACH (&found, struct error_entry, it) {
-        const char *missing = strstr(it->text, TEMPLATE_NO_CONTACT);
-
-        if (missing != NULL)
-            add_missing_contact(p, it->text, missing, ret);
-    }
-    error_list_clear(&found);
-}
-
-static bool print_contacts(const char *path, const struct global_config *c, struct zoneinfo *zones,
-                           enum strictness strict)
-{
-    struct template_check_input s = {.zones = {.at = zoneinfo_at, .arg = zones},
-                                     .now = clock_now()};
-    struct template_set *set = NULL;
-    struct error_list missing;
-
-    error_list_init(&missing);
-    if (template_files_load(c->template_files, &set, &missing) == 0) {
-        s.templates = set;
-        for (size_t i = 0; i < c->users_n; i++) {
-            find_missing_contacts(&c->users[i], s, &missing);
-            check_contacts(&c->users[i], &missing);
-        }
-    }
-    template_set_free(set);
-    return print_warnings(path, &missing, strict);
-}
-
-static bool print_postgres(const char *path, const struct postgres_config *c,
-                           enum strictness strict)
-{
-    struct error_list warnings;
-    struct err err = {0};
-    bool good;
-
-    if (!postgres_is_configured(c))
-        return true;
-    (void)printf(" - PostgreSQL history\n");
-    error_list_init(&warnings);
-    good = check_postgres(c, path, &warnings, &err);
-    if (!good)
-        (void)printf("%s:%d: %s\n", path, c->line, err.text);
-    return print_warnings(path, &warnings, strict) && good;
-}
-
-static bool check_global(const struct named_file *f, const struct check *check,
-                         struct config_report *report)
-{
-    const char *path = f->path;
-    enum strictness strict = check->strict;
-    struct zoneinfo *zones = zoneinfo_new(NULL);
-    struct global_config *c = NULL;
-    bool valid = global_config_parse(buf_str(&f->text), check->mode, &c, report) == 0 &&
-                 global_config_check_zones(c, report, zoneinfo_known, zones) == 0;
-    bool good = print_result(f, report, strict);
-
-    if (valid) {
-        struct template_check_input s = {.receivers = &c->receivers, .text = buf_str(&f->text)};
-
-        (void)printf("Found:\n - %zu teams\n - %zu escalation policies\n - %zu rules\n"
-                     " - %zu receivers\n",
-                     c->teams_n, c->policies_n, c->rules_n - 1, c->receivers.n);
-        if (c->users_n > 0)
-            (void)printf(" - %zu users\n - %zu schedules\n", c->users_n, c->schedules_n);
-        if (c->inhibitions_n > 0)
-            (void)printf(" - %zu inhibit rules\n", c->inhibitions_n);
-        good = check_templates(path, c->template_files, s, strict) && good;
-        good = print_postgres(path, &c->history.postgres, strict) && good;
-        good = print_receiver_lints(path, &c->receivers, strict) && good;
-        good = print_contacts(path, c, zones, strict) && good;
-        good = print_coverage(path, c, zones, strict) && good;
-    }
-    global_config_unref(c);
-    zoneinfo_free(zones);
-    return good;
-}
-
 /* Checks a file that has no summary and does not depend on other files. */
 static bool check_simple(const struct named_file *f, const struct check *check,
                          struct config_report *report)
@@ -588,6 +349,13 @@ static bool check_file(const struct named_file *f, struct alertmanager *am,
     case CONFIG_OF_GLOBAL:
         good = check_global(f, check, &report);
         break;
+    case CONFIG_OF_TEAM:
+    case CONFIG_OF_USERS:
+        good = check_team_file(f, check);
+        break;
+    case CONFIG_OF_SCENARIOS:
+        good = check_scenarios(f, check, &report);
+        break;
     default:
         good = check_simple(f, check, &report);
     }
@@ -625,6 +393,14 @@ static bool has_option(const struct file_list *files, enum config_kind_of kind)
     return false;
 }
 
+/* Returns whether the file was passed only so that a team's files can be checked against it. Errors
+ * in the files of other teams must not fail that check. */
+static bool is_only_context(const struct named_file *f, const struct file_list *files)
+{
+    return f->kind == CONFIG_OF_GLOBAL && f->by_option && f->read_error.code == 0 &&
+           files->of_kind[CONFIG_OF_TEAM] > 0;
+}
+
 static int check_files(const struct check *check)
 {
     const struct file_list *files = &check->files;
@@ -641,7 +417,7 @@ static int check_files(const struct check *check)
     }
     failed += check_edge(NULL, check);
     VEC_EACH (files, const struct named_file, f) {
-        if (f->kind != CONFIG_OF_EDGE && !needs_alertmanager(f))
+        if (f->kind != CONFIG_OF_EDGE && !needs_alertmanager(f) && !is_only_context(f, files))
             failed += !check_file(f, &none, check);
     }
     return failed > 0 ? cli_fail("failed to validate %zu file(s)", failed) : 0;
@@ -693,7 +469,7 @@ static int print_reference(const struct cli_args *a)
     struct buf b CLEARED = BUF_EMPTY;
 
     (void)a;
-    config_reference_add(&b, &federation_section, &global_section);
+    config_reference_add(&b, &federation_section, &global_section, &team_file_section);
     (void)fwrite(b.p, 1, b.n, stdout);
     return 0;
 }
@@ -706,8 +482,10 @@ static int print_schema(const struct cli_args *a)
         config_json_schema_add(&b, "tocsin global.yml", &global_section);
     else if (strcmp(a->args[0], "federation") == 0)
         config_json_schema_add(&b, "tocsin federation file", &federation_section);
+    else if (strcmp(a->args[0], "team") == 0)
+        config_json_schema_add(&b, "tocsin team file", &team_file_section);
     else
-        return cli_fail("unknown schema \"%s\"; expected global or federation", a->args[0]);
+        return cli_fail("unknown schema \"%s\"; expected global, team or federation", a->args[0]);
     (void)fwrite(b.p, 1, b.n, stdout);
     return 0;
 }
@@ -745,9 +523,15 @@ static const struct cli_command commands[] = {
         .text = "Validates configuration files and their templates in the same way as the\n"
                 "daemons, without starting a daemon. The kind of each FILE is detected from its\n"
                 "keys. It can be an Alertmanager configuration, a federation file, a heartbeats\n"
-                "file, global.yml, a web configuration, a cluster TLS configuration, route\n"
-                "tests, tocsinctl.yml or an HTTP client configuration. If you specify no files,\n"
-                "the command reads standard input.\n\n"
+                "file, global.yml, a team file, a user file, paging scenarios, a web\n"
+                "configuration, a cluster TLS configuration, route tests, tocsinctl.yml or an\n"
+                "HTTP client configuration. If you specify no files, the command reads standard\n"
+                "input.\n\n"
+                "global.yml is checked together with all its team files. A team file is checked\n"
+                "against the file given with --global.config, or else the nearest global.yml in\n"
+                "a directory above it. Errors in other teams' files are then ignored, and no\n"
+                "secret file is read. Without a global.yml, notes list the names that could not\n"
+                "be checked. Paging scenarios are run against the same global.yml.\n\n"
                 "A federation file is checked against the Alertmanager configuration file, and\n"
                 "route tests are run against it. If you pass several Alertmanager files, the\n"
                 "file in the same directory is used. If there is none, a note says what was not\n"
@@ -760,6 +544,7 @@ static const struct cli_command commands[] = {
                 "docs/operate/configuration.md.\n\n"
                 "Examples:\n"
                 "  tocsinctl check-config alertmanager.yml federation.yml\n"
+                "  tocsinctl check-config teams/storage/team.yml\n"
                 "  tocsinctl check-config --strict */*.yml",
         .sets = {CLI_SET(options), CLI_SET(am_options)},
         .settings = CLI_SETTINGS_AMTOOL,
@@ -781,8 +566,8 @@ static const struct cli_command commands[] = {
         .args_max = 1,
         .summary = "Print a JSON Schema for editors",
         .text = "Prints a JSON Schema (draft-07) that editors can use to complete and validate\n"
-                "a configuration file. KIND is \"global\" for global.yml, or \"federation\" for\n"
-                "the federation file.\n\n"
+                "a configuration file. KIND is \"global\" for global.yml, \"team\" for a team\n"
+                "file, or \"federation\" for the federation file.\n\n"
                 "The schemas are also installed in /usr/share/tocsin/schemas. To use a schema\n"
                 "with the YAML language server, add a comment at the top of the file:\n"
                 "  # yaml-language-server: $schema=/usr/share/tocsin/schemas/global.schema.json\n\n"

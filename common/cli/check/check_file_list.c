@@ -1,4 +1,4 @@
-#include "common/cli/config/check_file_list.h"
+#include "common/cli/check/check_file_list.h"
 
 #include "common/base/vec.h"
 #include "common/base/yaml/yaml.h"

@@ -1,0 +1,412 @@
+#include "common/cli/check/check_global.h"
+
+#include "common/base/vec.h"
+#include "common/cli/check/check_contacts.h"
+#include "common/cli/check/check_postgres.h"
+#include "common/cli/preview/scenario.h"
+#include "common/io/sys/clock_and_entropy.h"
+#include "common/io/sys/files.h"
+#include "common/io/sys/template_files.h"
+#include "common/io/sys/zoneinfo.h"
+#include "global/core/config/oncall_coverage_check.h"
+#include "global/io/config_loader.h"
+
+#include <stdio.h>
+#include <unistd.h>
+
+#define DIRECTORIES_ABOVE_MAX 32
+
+/* ---- findings in a valid file ---- */
+
+/* Adds a missing-contact finding with the template position removed from the message. The result
+ * looks like 'receiver "mail": email[0]: to: user ann has no contact named "email"'. */
+static void add_missing_contact(const struct person *p, const char *text, const char *missing,
+                                struct error_list *ret)
+{
+    const char *where = strstr(text, ": template: ");
+    const char *user = missing;
+
+    while (user > text && !str_starts(str_from(user), STR(": " TEMPLATE_USER_PREFIX)))
+        user--;
+    if (where != NULL && where < user)
+        error_list_add(ret, p->line, "%.*s%s", (int)(where - text), text, user);
+    else
+        error_list_add(ret, p->line, "%s", text);
+}
+
+/* Finds contacts that the user's receivers need but the user does not have. Other template errors
+ * affect every user and have already been reported. */
+static void find_missing_contacts(const struct person *p, struct template_check_input s,
+                                  struct error_list *ret)
+{
+    struct receiver own[USER_RULES_MAX];
+    struct receivers receivers = {.v = own, .n = p->rules_n};
+    struct error_list found;
+
+    for (size_t i = 0; i < p->rules_n; i++)
+        own[i] = *p->rules[i].receiver;
+    s.receivers = &receivers;
+    s.user = &p->user;
+    error_list_init(&found);
+    (void)template_check_config(&s, &found);
+    VEC_EACH (&found, struct error_entry, it) {
+        const char *missing = strstr(it->text, TEMPLATE_NO_CONTACT);
+
+        if (missing != NULL)
+            add_missing_contact(p, it->text, missing, ret);
+    }
+    error_list_clear(&found);
+}
+
+static bool print_contacts(const char *path, const struct global_config *part,
+                           struct template_check_input s, enum strictness strict)
+{
+    struct error_list missing;
+
+    error_list_init(&missing);
+    for (size_t i = 0; i < part->users_n; i++) {
+        find_missing_contacts(&part->users[i], s, &missing);
+        check_contacts(&part->users[i], &missing);
+    }
+    return print_warnings(path, &missing, strict);
+}
+
+static bool print_postgres(const char *path, const struct postgres_config *c,
+                           enum strictness strict)
+{
+    struct error_list warnings;
+    struct err err = {0};
+    bool good;
+
+    if (!postgres_is_configured(c))
+        return true;
+    (void)printf(" - PostgreSQL history\n");
+    error_list_init(&warnings);
+    good = check_postgres(c, path, &warnings, &err);
+    if (!good)
+        (void)printf("%s:%d: %s\n", path, c->line, err.text);
+    return print_warnings(path, &warnings, strict) && good;
+}
+
+/* A loaded configuration and what is needed to examine it. */
+struct loaded {
+    struct global_config *c;
+    struct zoneinfo *zones;
+    const struct check *check;
+    struct error_list coverage; /* The warnings about coverage that concern global.yml. */
+};
+
+static void loaded_clear(struct loaded *l)
+{
+    error_list_clear(&l->coverage);
+    global_config_unref(l->c);
+    zoneinfo_free(l->zones);
+}
+
+static struct template_check_input template_input(const struct loaded *l,
+                                                  const struct template_set *templates)
+{
+    return (struct template_check_input){
+        .templates = templates, .zones = {.at = zoneinfo_at, .arg = l->zones}, .now = clock_now()};
+}
+
+static void find_gaps(struct loaded *l)
+{
+    coverage_check(l->c, clock_wall_ms(),
+                   (struct interval_zones){.offset_s = zoneinfo_offset_s, .arg = l->zones},
+                   &l->coverage);
+}
+
+/* Prints the result for a team file or user file. */
+static bool print_file(const struct loaded *l, struct config_file *f)
+{
+    const struct named_file named = {.path = f->report.name.p, .kind = CONFIG_OF_TEAM};
+    struct template_check_input s = template_input(l, l->c->templates);
+    enum strictness strict = l->check->strict;
+    struct error_list found;
+    bool good;
+
+    config_report_sort(&f->report);
+    good = print_result(&named, &f->report, strict);
+    if (f->part == NULL)
+        return false;
+    good = print_receiver_lints(named.path, &f->part->receivers, strict) && good;
+    good = print_contacts(named.path, f->part, s, strict) && good;
+    s.receivers = &f->part->receivers;
+    s.text = f->version->inputs[0].text;
+    error_list_init(&found);
+    (void)template_check_config(&s, &found);
+    return print_warnings(named.path, &found, strict) && good;
+}
+
+/* ---- global.yml ---- */
+
+static bool print_root(const struct named_file *f, struct loaded *l)
+{
+    const struct global_config *c = l->c, *root = c->root_part;
+    struct template_check_input s = {.receivers = &root->receivers, .text = buf_str(&f->text)};
+    enum strictness strict = l->check->strict;
+    size_t rules_n = c->rules_n - 1;
+    bool good;
+
+    for (size_t i = 0; i < c->files_n; i++)
+        rules_n += c->files[i]->part != NULL ? c->files[i]->part->rules_n : 0;
+    (void)printf("Found:\n - %zu teams\n - %zu escalation policies\n - %zu rules\n"
+                 " - %zu receivers\n",
+                 c->teams_n, c->policies_n, rules_n, c->receivers.n);
+    if (c->users_n > 0)
+        (void)printf(" - %zu users\n - %zu schedules\n", c->users_n, c->schedules_n);
+    if (c->inhibitions_n > 0)
+        (void)printf(" - %zu inhibit rules\n", c->inhibitions_n);
+    if (c->files_n > 0)
+        (void)printf(" - %zu team files and user files\n", c->files_n);
+    good = check_templates(f->path, c->template_files, s, strict);
+    good = print_postgres(f->path, &c->history.postgres, strict) && good;
+    good = print_receiver_lints(f->path, &root->receivers, strict) && good;
+    good = print_contacts(f->path, root, template_input(l, c->templates), strict) && good;
+    return print_warnings(f->path, &l->coverage, strict) && good;
+}
+
+/* If the templates are invalid, the file is loaded without them, so that print_root reports them
+ * separately, as amtool does. */
+static int load_root(struct loaded *l, struct str text, struct config_load_options options,
+                     struct config_report *report)
+{
+    l->zones = options.zones = zoneinfo_new(NULL);
+    options.mode = l->check->mode;
+    error_list_init(&l->coverage);
+    if (global_files_load(text, &options, &l->c, report) == 0)
+        return 0;
+    config_report_clear(report);
+    config_report_init(report, report->name);
+    options.skip_root_templates = true;
+    return global_files_load(text, &options, &l->c, report);
+}
+
+bool check_global(const struct named_file *f, const struct check *check,
+                  struct config_report *report)
+{
+    struct loaded l = {.check = check};
+    bool valid = load_root(&l, buf_str(&f->text), (struct config_load_options){0}, report) == 0;
+    bool good = print_result(f, report, check->strict);
+
+    if (valid) {
+        find_gaps(&l);
+        good = print_root(f, &l) && good;
+        for (size_t i = 0; i < l.c->files_n; i++)
+            good = print_file(&l, l.c->files[i]) && good;
+    }
+    loaded_clear(&l);
+    return good;
+}
+
+/* ---- files that belong to a global.yml ---- */
+
+/* Returns the path of the nearest global.yml in the file's directory or above it, or NULL. */
+static const char *find_global_above(const char *path, struct arena *a)
+{
+    struct str directory = config_report_directory(&(struct config_report){.name = str_from(path)});
+
+    for (size_t n = 0; n < DIRECTORIES_ABOVE_MAX; n++) {
+        const char *candidate = arena_fmt(a, STR_FMT "global.yml", STR_ARG(directory)).p;
+        struct str above = config_report_directory(&(struct config_report){
+            .name = str_sub(directory, 0, directory.n - (directory.n > 0))});
+
+        if (access(candidate, F_OK) == 0)
+            return candidate;
+        if (str_eq_c(directory, "/"))
+            break;
+        directory = directory.n == 0 || str_ends(directory, STR("./"))
+                        ? arena_fmt(a, STR_FMT "../", STR_ARG(directory))
+                        : above;
+    }
+    return NULL;
+}
+
+/* Reads the global.yml that `f` belongs to. Its path is NULL if there is none. The caller clears
+ * its text. */
+static struct named_file read_context(const struct named_file *f, const struct check *check,
+                                      struct arena *a)
+{
+    struct named_file ret = {.kind = CONFIG_OF_GLOBAL, .text = BUF_UP_TO(YAML_BYTES_MAX + 1)};
+
+    VEC_EACH (&check->files, const struct named_file, it) {
+        if (it->kind != CONFIG_OF_GLOBAL ||
+            (!it->by_option && check->files.of_kind[CONFIG_OF_GLOBAL] > 1))
+            continue;
+        ret.path = it->path;
+        ret.read_error = it->read_error;
+        buf_add_str(&ret.text, buf_str(&it->text));
+        return ret;
+    }
+    ret.path = find_global_above(f->path, a);
+    if (ret.path != NULL)
+        ret.read_error.code = file_read(ret.path, YAML_BYTES_MAX, &ret.text, &ret.read_error);
+    return ret;
+}
+
+/* Loads the context of `f`, and prints the reason if that fails. */
+static bool load_context(struct loaded *l, const struct named_file *f,
+                         const struct named_file *global, struct config_load_options options)
+{
+    struct buf errors CLEARED = BUF_EMPTY;
+    struct config_report report;
+
+    config_report_init(&report, str_from(global->path));
+    if (global->read_error.code != 0)
+        buf_add_fmt(&errors, "%s\n", global->read_error.text);
+    else if (load_root(l, buf_str(&global->text), options, &report) < 0)
+        config_report_add_errors(&errors, &report);
+    config_report_clear(&report);
+    if (errors.n > 0)
+        (void)printf("Checking '%s'  FAILED: cannot load %s\n%s", f->path, global->path, errors.p);
+    return errors.n == 0;
+}
+
+static struct str team_named_in(const struct named_file *f, struct arena *a)
+{
+    const struct yaml_node *name = NULL;
+    struct yaml_node *root;
+    struct error_list ignored;
+
+    error_list_init(&ignored);
+    if (f->kind == CONFIG_OF_TEAM &&
+        yaml_parse_standard(buf_str(&f->text), a, &root, &ignored) == 0)
+        name = yaml_find(root, "team");
+    error_list_clear(&ignored);
+    return name != NULL && name->kind == YAML_SCALAR ? name->text : STR_EMPTY;
+}
+
+static struct config_file *find_file(const struct global_config *c, const char *path)
+{
+    for (size_t i = 0; i < c->files_n; i++) {
+        if (file_id_eq(file_id(c->files[i]->report.name.p), file_id(path)))
+            return c->files[i];
+    }
+    return NULL;
+}
+
+/* Returns whether `other` depends on the checked file, or was rejected because of a name in it. */
+static bool is_affected(const struct config_file *other, const struct config_file *checked,
+                        struct arena *a)
+{
+    for (const struct config_file *f = other; f != NULL; f = f->parent) {
+        if (f == checked)
+            return true;
+    }
+    return str_contains(other->error,
+                        arena_fmt(a, "already defined at " STR_FMT ":", STR_ARG(checked->name)));
+}
+
+static bool print_affected(const struct loaded *l, const struct config_file *checked,
+                           struct arena *a)
+{
+    bool good = true;
+
+    for (size_t i = 0; i < l->c->files_n; i++) {
+        if (is_affected(l->c->files[i], checked, a))
+            good = print_file(l, l->c->files[i]) && good;
+    }
+    return good;
+}
+
+static bool check_alone(const struct named_file *f, const struct check *check, struct arena *a)
+{
+    struct loaded l = {.check = check, .zones = zoneinfo_new(NULL)};
+    bool good;
+
+    l.c = global_files_load_alone(
+        f->path, f->kind == CONFIG_OF_USERS,
+        &(struct config_load_options){.mode = check->mode, .zones = l.zones});
+    error_list_add_note(&l.c->files[0]->report.warnings, 0,
+                        "the file was checked by itself; pass --global.config to also check it "
+                        "against the files above it");
+    good = print_affected(&l, l.c->files[0], a);
+    loaded_clear(&l);
+    return good;
+}
+
+/* The file may be a copy from the team's own repository. In that case it replaces the file that its
+ * team is delegated to. */
+static bool check_in_context(const struct named_file *f, const struct named_file *global,
+                             const struct check *check, struct arena *a)
+{
+    struct config_load_options options = {.substitute_team = STR_EMPTY};
+    struct str team = team_named_in(f, a);
+    struct loaded l = {.check = check};
+    struct config_file *found = NULL;
+    bool good = load_context(&l, f, global, options);
+
+    if (good && (found = find_file(l.c, f->path)) == NULL && team.n > 0) {
+        loaded_clear(&l);
+        l = (struct loaded){.check = check};
+        options.substitute_team = team;
+        options.substitute_path = str_from(f->path);
+        good = load_context(&l, f, global, options);
+        found = good ? find_file(l.c, f->path) : NULL;
+    }
+    if (found != NULL) {
+        found->report.name = str_from(f->path);
+        find_gaps(&l);
+        good = print_affected(&l, found, a);
+    } else if (good && team.n > 0) {
+        (void)printf("Checking '%s'  FAILED: %s has no delegated team \"" STR_FMT
+                     "\", or the file that declares the team has errors\n",
+                     f->path, global->path, STR_ARG(str_sub(team, 0, 70)));
+        good = false;
+    } else if (good) {
+        good = check_alone(f, check, a);
+    }
+    loaded_clear(&l);
+    return good;
+}
+
+bool check_team_file(const struct named_file *f, const struct check *check)
+{
+    struct arena *a CLEARED_ARENA = arena_new(0);
+    struct named_file global = read_context(f, check, a);
+    bool good =
+        global.path != NULL ? check_in_context(f, &global, check, a) : check_alone(f, check, a);
+
+    buf_clear(&global.text);
+    return good;
+}
+
+/* A team file on the command line replaces the file of its team, as in check_in_context. */
+static struct config_load_options scenario_options(const struct check *check, struct arena *a)
+{
+    VEC_EACH (&check->files, const struct named_file, f) {
+        if (f->kind == CONFIG_OF_TEAM && check->files.of_kind[CONFIG_OF_TEAM] == 1)
+            return (struct config_load_options){.substitute_team = team_named_in(f, a),
+                                                .substitute_path = str_from(f->path)};
+    }
+    return (struct config_load_options){.substitute_team = STR_EMPTY};
+}
+
+bool check_scenarios(const struct named_file *f, const struct check *check,
+                     struct config_report *report)
+{
+    struct arena *a CLEARED_ARENA = arena_new(0);
+    struct named_file global = read_context(f, check, a);
+    struct buf out CLEARED = BUF_EMPTY;
+    struct loaded l = {.check = check};
+    bool good = global.path == NULL || load_context(&l, f, &global, scenario_options(check, a));
+
+    if (good) {
+        const struct scenario_env env = {
+            .config = l.c,
+            .zones = {.at = l.zones != NULL ? zoneinfo_at : NULL, .arg = l.zones},
+            .now_wall_ms = clock_wall_ms()};
+
+        if (global.path == NULL)
+            error_list_add_note(&report->warnings, 0,
+                                "the scenarios were not run; also pass global.yml");
+        if (scenarios_run(buf_str(&f->text), &env, report, &out) > 0)
+            error_list_add(&report->errors, 0, "not all scenarios pass");
+        good = print_result(f, report, check->strict);
+        (void)fwrite(out.p, 1, out.n, stdout);
+    }
+    buf_clear(&global.text);
+    loaded_clear(&l);
+    return good;
+}

@@ -1,0 +1,12 @@
+/* Checks global.yml, its team files and user files, and paging scenarios. Each function prints its
+ * result, and returns false if the file fails the check. */
+#pragma once
+
+#include "common/cli/check/check_output.h"
+
+bool check_global(const struct named_file *f, const struct check *check,
+                  struct config_report *report);
+/* Checks a team file or user file, and the files below it. */
+bool check_team_file(const struct named_file *f, const struct check *check);
+bool check_scenarios(const struct named_file *f, const struct check *check,
+                     struct config_report *report);

@@ -1,0 +1,104 @@
+#include "common/cli/check/check_output.h"
+
+#include "common/base/vec.h"
+#include "common/core/config/lint_receivers.h"
+#include "common/io/sys/clock_and_entropy.h"
+#include "common/io/sys/template_files.h"
+#include "common/io/sys/zoneinfo.h"
+
+#include <stdio.h>
+
+static bool passes(const struct error_list *warnings, enum strictness strict)
+{
+    return strict == CHECK_LENIENT ||
+           warnings->n == (strict == CHECK_PEDANTIC ? 0 : warnings->notes);
+}
+
+/* Prints the errors of the report, followed by its warnings, which are labeled as such. */
+static void print_reports(const struct config_report *r)
+{
+    struct buf b CLEARED = BUF_EMPTY;
+
+    config_report_add_errors(&b, r);
+    (void)fwrite(b.p, 1, b.n, stdout);
+    buf_reset(&b);
+    config_report_add_warnings(&b, r);
+    (void)fwrite(b.p, 1, b.n, stdout);
+}
+
+bool print_result(const struct named_file *f, const struct config_report *r, enum strictness strict)
+{
+    const char *other =
+        r->errors.n > 0 ? config_kind_other(f->path, buf_str(&f->text), f->kind) : NULL;
+
+    /* amtool prints its only error directly after "FAILED: ", so our first error goes there too. */
+    (void)printf("Checking '%s'  %s", f->path, r->errors.n > 0 ? "FAILED: " : "SUCCESS\n");
+    print_reports(r);
+    if (other != NULL)
+        (void)printf("%s: this looks like %s\n", f->path, other);
+    return r->errors.n == 0 && passes(&r->warnings, strict);
+}
+
+/* Loads the templates and prints a separate result for them, as amtool does. Returns NULL on
+ * error. */
+static struct template_set *print_templates(struct str_list patterns)
+{
+    struct template_set *set = NULL;
+    struct error_list m;
+    int rc;
+
+    error_list_init(&m);
+    rc = template_files_load(patterns, &set, &m);
+    (void)printf(" - %zu templates\n", patterns.n);
+    if (patterns.n > 0 && rc == 0)
+        (void)printf("  SUCCESS\n");
+    VEC_EACH (&m, struct error_entry, it)
+        (void)printf("  FAILED: %s\n", it->text);
+    error_list_clear(&m);
+    return set;
+}
+
+bool print_warnings(const char *path, struct error_list *found, enum strictness strict)
+{
+    bool good = passes(found, strict);
+
+    VEC_EACH (found, struct error_entry, it)
+        (void)printf("%s:%d: %s%s\n", path, it->line, it->text,
+                     it->note ? " (note)"
+                     : strict ? ""
+                              : " (warning)");
+    if (found->left_out > 0)
+        (void)printf("%s: %zu more warnings are not shown\n", path, found->left_out);
+    error_list_clear(found);
+    return good;
+}
+
+bool check_templates(const char *path, struct str_list patterns, struct template_check_input s,
+                     enum strictness strict)
+{
+    struct template_set *set = print_templates(patterns);
+    struct zoneinfo *zones = zoneinfo_new(NULL);
+    struct error_list found;
+    bool good = set != NULL;
+
+    error_list_init(&found);
+    s.templates = set;
+    s.zones = (struct template_zones){.at = zoneinfo_at, .arg = zones};
+    s.now = clock_now();
+    if (set != NULL)
+        (void)template_check_config(&s, &found);
+    good = print_warnings(path, &found, strict) && good;
+    zoneinfo_free(zones);
+    template_set_free(set);
+    return good;
+}
+
+bool print_receiver_lints(const char *path, const struct receivers *all, enum strictness strict)
+{
+    struct error_list found;
+
+    error_list_init(&found);
+    for (size_t i = 0; i < all->n; i++)
+        lint_receiver(&all->v[i], &found);
+    return print_warnings(path, &found, strict);
+}

@@ -1,0 +1,187 @@
+#include "global/config_reload.h"
+
+#include "common/core/config/template_check.h"
+#include "common/daemon/daemon.h"
+#include "common/io/sys/clock_and_entropy.h"
+#include "common/io/sys/files.h"
+#include "common/io/sys/log_writer.h"
+#include "common/io/sys/zoneinfo.h"
+#include "global/io/config_loader.h"
+#include "global/single_node_key.h"
+
+#include <unistd.h>
+
+#define LOG_COMPONENT "config"
+#define LAST_GOOD_NAME "last-good-files"
+#define LAST_GOOD_BYTES_MAX MIB(512)
+
+/* ---- last good versions ---- */
+
+static const char *last_good_path(const struct config_reload *r, struct arena *a)
+{
+    return arena_fmt(a, "%s/" LAST_GOOD_NAME, r->storage_path).p;
+}
+
+static struct file_versions read_last_good(struct config_reload *r, struct arena *a)
+{
+    struct file_versions ret;
+    struct err err;
+
+    if (!r->has_last_good) {
+        buf_init(&r->last_good, LAST_GOOD_BYTES_MAX + 1);
+        r->has_last_good = r->is_saved = true;
+        if (file_read_regular(last_good_path(r, a), LAST_GOOD_BYTES_MAX, &r->last_good, &err) < 0 &&
+            err.code != -ENOENT)
+            log_error("cannot read the last good versions of the team files", KV("err", err.text));
+    }
+    if (!file_versions_parse(buf_str(&r->last_good), a, &ret))
+        log_error("the last good versions of the team files are damaged; using the readable part",
+                  KV("path", last_good_path(r, a)));
+    return ret;
+}
+
+/* The file can contain secrets, because team files can. */
+static void save_last_good(struct config_reload *r, const struct file_versions *previous,
+                           struct arena *a)
+{
+    struct buf b = BUF_UP_TO(LAST_GOOD_BYTES_MAX);
+    struct err err;
+
+    config_tree_write_versions(&b, r->config, previous);
+    r->is_saved &= str_eq(buf_str(&b), buf_str(&r->last_good));
+    buf_clear(&r->last_good);
+    r->last_good = b;
+    if (r->is_saved)
+        return;
+    r->is_saved = dir_make(r->storage_path, 0700, &err) == 0 &&
+                  file_write_atomic(last_good_path(r, a), buf_str(&b), 0600, &err) == 0;
+    if (!r->is_saved)
+        log_error("cannot save the last good versions of the team files, so a restart may fall "
+                  "back to older versions",
+                  KV("err", err.text));
+}
+
+/* ---- checks that need I/O ---- */
+
+static int read_secret(const struct config_reload *r, struct arena *a, struct err *err)
+{
+    struct str secret;
+
+    if (r->config->secret_file.n == 0) {
+        secret = cluster_key(r->config_file, r->storage_path, r->node, a);
+        return secret.n > 0 ? global_config_set_secret(r->config, secret, err) : 0;
+    }
+    if (daemon_read_file(daemon_path_beside(a, r->config_file, r->config->secret_file), a, &secret,
+                         err) < 0 ||
+        global_config_set_secret(r->config, secret, err) < 0)
+        return err_wrap(err, "cluster.secret_file");
+    return 0;
+}
+
+/* Checks that `globals`, if it is set, lists this node. Otherwise API responses could not direct
+ * clients to this node. */
+static int check_node(const struct config_reload *r, struct err *err)
+{
+    if (r->config->nodes_n == 0 || global_config_find_node(r->config, str_from(r->node)) != NULL)
+        return 0;
+    return err_set(err, -EINVAL,
+                   "%s: \"globals\" must include this node, which is named %s in its certificate",
+                   r->config_file, r->node);
+}
+
+/* Test-renders the templates of one file's receivers, and adds a warning for each failure. */
+static void check_templates(struct config_reload *r, const struct global_config *part,
+                            struct str text, struct config_report *report)
+{
+    struct template_check_input subject = {.receivers = &part->receivers,
+                                           .templates = r->config->templates,
+                                           .zones = {.at = zoneinfo_at, .arg = r->zones},
+                                           .now = clock_now(),
+                                           .text = text,
+                                           .texts_max = TEMPLATE_TEXTS_AT_RELOAD};
+
+    r->template_faults += template_check_config(&subject, &report->warnings);
+}
+
+static bool is_unchanged(const struct config_file *f, const struct file_versions *previous)
+{
+    const struct file_version *before = file_versions_find(previous, f->name);
+
+    return before != NULL && file_version_hash(before) == f->hash;
+}
+
+static void report_file(struct config_reload *r, struct config_file *f,
+                        const struct file_versions *previous)
+{
+    if (f->state == CONFIG_FILE_CURRENT && f->part->receivers.n > 0)
+        check_templates(r, f->part, f->version->inputs[0].text, &f->report);
+    if (f->error.n > 0 || !is_unchanged(f, previous))
+        daemon_log_report(&f->report);
+    if (f->error.n > 0)
+        log_error(f->state == CONFIG_FILE_LAST_GOOD
+                      ? "file rejected; its last good version stays active"
+                      : "file rejected, and there is no usable earlier version",
+                  KV("file", f->name), KV("team", f->team->name));
+}
+
+/* ---- loading ---- */
+
+static int load(struct config_reload *r, const struct file_versions *last_good, struct arena *a)
+{
+    const struct config_load_options options = {.mode = MATCHER_FALLBACK,
+                                                .zones = r->zones,
+                                                .last_good = *last_good,
+                                                .watched = &r->watched};
+    struct config_report report;
+    struct str text;
+    int rc = daemon_read_file(r->config_file, a, &text, &r->err);
+
+    if (rc < 0)
+        return rc;
+    config_report_init(&report, str_from(r->config_file));
+    rc = global_files_load(text, &options, &r->config, &report);
+    if (rc == 0)
+        check_templates(r, r->config->root_part, text, &report);
+    else
+        daemon_first_error(r->config_file, &report.errors, rc, &r->err);
+    daemon_log_report(&report);
+    config_report_clear(&report);
+    return rc;
+}
+
+static void clear_result(struct config_reload *r)
+{
+    global_config_unref(r->config);
+    r->config = NULL;
+    zoneinfo_free(r->zones);
+    r->zones = NULL;
+    stamped_files_clear(&r->watched);
+    r->template_faults = 0;
+    r->err = (struct err){0};
+}
+
+void config_reload_run(struct config_reload *r)
+{
+    struct arena *a CLEARED_ARENA = arena_new(0);
+    struct file_versions last_good = read_last_good(r, a);
+
+    clear_result(r);
+    /* A separate copy, so that the active time zones are kept if the configuration is rejected. */
+    r->zones = zoneinfo_new(NULL);
+    if (load(r, &last_good, a) < 0)
+        return;
+    if (read_secret(r, a, &r->err) < 0 || check_node(r, &r->err) < 0) {
+        global_config_unref(r->config);
+        r->config = NULL;
+        return;
+    }
+    for (size_t i = 0; i < r->config->files_n; i++)
+        report_file(r, r->config->files[i], &last_good);
+    save_last_good(r, &last_good, a);
+}
+
+void config_reload_clear(struct config_reload *r)
+{
+    clear_result(r);
+    buf_clear(&r->last_good);
+}
