@@ -51,6 +51,7 @@ nav:
       - team-leads/urgency.md
       - team-leads/inhibition.md
       - team-leads/simulate.md
+      - team-leads/plan.md
       - team-leads/phone.md
       - team-leads/heartbeats.md
       - team-leads/own-edges.md

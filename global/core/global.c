@@ -84,7 +84,7 @@ static struct global *from_engine(struct engine *e)
 
 static bool is_dry_run(const struct global *g)
 {
-    return g->dry_run.on_tick != NULL;
+    return g->context.dry_run;
 }
 
 /* ---- inputs ---- */
@@ -617,6 +617,7 @@ struct engine *global_new(const struct global_options *options)
     g->context.events = &events;
     g->context.mirror_kinds = mirror_kinds;
     g->dry_run = options->dry_run;
+    g->context.dry_run = options->dry_run.on_tick != NULL;
     new_modules(g, options);
     if (is_dry_run(g))
         outboxes_set_dry_run(g);

@@ -223,6 +223,7 @@ users:
   - {name: bob, notify: [{receiver: push}]}
   - {name: carol, notify: [{receiver: push}]}
 schedules: [{name: sre, time_zone: UTC, layers: [{users: [alice]}]}]
+heartbeats: [{name: backup, every: 1d, labels: {team: storage}}]
 escalation_policies:
   - {name: slow, steps: [{notify: [{schedule: sre}], delay: 1h}, {notify: [{user: bob}], delay: 1d}]}
   - {name: fast, steps: [{notify: [{user: bob}], delay: 1s}, {notify: [{receiver: room}], delay: 1d}]}
@@ -299,6 +300,11 @@ def test_incidents_overrides_and_silences_of_a_node(make_cluster, tmp_path):
     report = check({"users": config["users"][:2]})
     assert rows(report, "overrides", "id") == [(override,)] and rows(report, "shifts", "old", "new") == [(["carol"], ["alice"])]
     assert "is not on call" in check({"schedules.0.layers.0.users": ["bob"]})["overrides"][0]["text"]
+
+    assert cluster.ask("g1", "/api/v1/heartbeats/backup/fail", {})[0] == 200
+    alarm = wait_for("the alarm", PATIENCE_S, lambda: [i for i in cluster.incidents("g1") if "backup" in str(i)])[0]["id"]
+    assert (alarm, "storage", "root") in rows(check({"teams.1.owns": ['team="other"']}), "incidents", "id", "old", "new")
+    assert ("alarms", 1) in rows(plan(tmp_path, {}, node_flag(cluster), "--replay=1h", old=config, status=0), "notes", "kind", "count")
 
 
 def test_a_replay_reproduces_a_recorded_run(make_cluster, tmp_path):
@@ -387,7 +393,7 @@ def test_wake_ups_lost_pages_and_gaps_in_a_long_history(make_cluster, tmp_path):
     text = run(f"{tmp_path}/old/global.yml", f"{tmp_path}/new/global.yml", node_flag(cluster), "--replay=7d", status=2, stderr=stderr)
     assert "no one (team storage)" in text and "acknowledged when it really was" in text and "%" not in text
     shown = ""
-    while not re.search(r"Reading the history: \d+%.*Replaying the new configuration: \d+%.*\r +\r$", shown):
+    while not re.search(r"Reading the history: \d+%.*Replaying the alerts: \d+%.*\r +\r$", shown):
         assert select.select([terminal], [], [], PATIENCE_S)[0], shown
         shown += os.read(terminal, 65536).decode()
     os.close(terminal)

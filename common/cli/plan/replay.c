@@ -4,6 +4,8 @@
 #include "common/base/json/json_fields.h"
 #include "common/base/text/time_text.h"
 #include "common/cli/plan/replay_report.h"
+#include "common/io/sys/thread.h"
+#include "common/io/sys/zoneinfo.h"
 
 #define PATH "/api/v1/history"
 
@@ -150,17 +152,36 @@ static int read_peers(const struct cli_http *h, const struct replay *replay,
     return rc;
 }
 
+struct old_run {
+    const struct replay *replay;
+    struct replay_result *result;
+};
+
+static void *run_old(void *arg)
+{
+    const struct old_run *run = arg;
+    struct template_zones zones = {zoneinfo_at, zoneinfo_new(NULL)};
+
+    *run->result = replay_run(run->replay, SIDE_OLD, zones, &(struct progress){.task = NULL});
+    zoneinfo_free(zones.arg);
+    return NULL;
+}
+
+/* The two engines share nothing that they change, so they run in parallel. */
 static void run_both(const struct replay *replay)
 {
+    struct progress progress = progress_begin("Replaying the alerts");
     struct replay_result results[SIDES];
+    struct old_run old = {replay, &results[SIDE_OLD]};
+    pthread_t thread;
+    bool in_parallel = thread_start(&thread, run_old, &old) == 0;
 
-    for (enum side side = 0; side < SIDES; side++) {
-        struct progress p = progress_begin(side == SIDE_OLD ? "Replaying the old configuration"
-                                                            : "Replaying the new configuration");
-
-        results[side] = replay_run(replay, side, &p);
-        progress_end(&p);
-    }
+    results[SIDE_NEW] = replay_run(replay, SIDE_NEW, replay->comparison->zones, &progress);
+    if (in_parallel)
+        (void)pthread_join(thread, NULL);
+    else
+        (void)run_old(&old);
+    progress_end(&progress);
     replay_report(replay, results);
     replay_result_clear(&results[SIDE_OLD]);
     replay_result_clear(&results[SIDE_NEW]);

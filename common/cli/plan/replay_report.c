@@ -115,6 +115,22 @@ static void report_tallies(const struct replay *replay, const struct replay_resu
     id_map_clear(&all.by_name);
 }
 
+static void report_page(const struct comparison *c, enum side side, const struct replayed_page *p)
+{
+    const char *name = side == SIDE_OLD ? "old" : "new";
+    struct str user = p->user != NULL ? p->user->user.name : STR_EMPTY;
+    struct report *r = c->report;
+
+    JSON_PUT(report_add(r, PART_REPLAY_PAGES, "%s\t%s\t%s\t%s\t%s\t%s\t%u", name,
+                        comparison_time(c, c->configs[SIDE_NEW]->time_zone, p->wall_ms),
+                        report_quote(r, p->title), report_quote(r, p->team->name),
+                        user.n > 0 ? report_quote(r, user) : "-",
+                        report_quote(r, p->receiver->name), p->step),
+             KV("configuration", name), KV_TIME("at", p->wall_ms), KV("title", p->title),
+             KV("team", p->team->name), KV("user", user), KV("receiver", p->receiver->name),
+             KV("step", p->step), KV("reason", p->reason));
+}
+
 /* ---- incidents ---- */
 
 /* Returns a hash of the incident's recipients that does not depend on their order. */
@@ -165,11 +181,12 @@ static void report_incident(const struct replay *replay, const struct event *e,
     const struct recorded_alert *alert = &replay->recording->alerts.v[e->alert];
     const struct comparison *c = replay->comparison;
     struct report *r = c->report;
-    struct json_writer *w = report_add(
-        r, PART_REPLAY_INCIDENTS, "%s\t%s in %s\t%s\t%s",
-        comparison_time(c, c->configs[SIDE_NEW]->time_zone, e->wall_ms),
-        report_quote(r, labels_get(alert->labels, STR("alertname"))), report_quote(r, alert->site),
-        recipients_text(r, c->configs[SIDE_OLD], old), recipients_text(r, c->configs[SIDE_NEW], new));
+    struct json_writer *w =
+        report_add(r, PART_REPLAY_INCIDENTS, "%s\t%s in %s\t%s\t%s",
+                   comparison_time(c, c->configs[SIDE_NEW]->time_zone, e->wall_ms),
+                   report_quote(r, labels_get(alert->labels, STR("alertname"))),
+                   report_quote(r, alert->site), recipients_text(r, c->configs[SIDE_OLD], old),
+                   recipients_text(r, c->configs[SIDE_NEW], new));
 
     JSON_PUT(w, KV_TIME("at", e->wall_ms));
     labels_put_json(w, "labels", alert->labels);
@@ -279,8 +296,8 @@ static void report_limitations(const struct replay *replay, const struct replay_
                      "the same alerts as they really did.");
     (void)report_add(r, PART_NOTES,
                      "A wake-up is a high-urgency page, other than email or chat, between %02d:00 "
-                     "and %02d:00 in the user's time zone. Pages that are less than an hour apart "
-                     "count once.",
+                     "and %02d:00 in the user's time zone. Further pages in the next hour "
+                     "do not count again.",
                      NIGHT_FROM_H, NIGHT_UNTIL_H);
     report_count(r, PART_NOTES, "alarms", "Alarms and manual incidents that were not replayed",
                  counts[EVENT_ALARM]);
@@ -299,6 +316,10 @@ void replay_report(const struct replay *replay, const struct replay_result resul
     report_checked(r, PART_HISTORY_GAPS);
     if (replay->list_pages)
         report_checked(r, PART_REPLAY_PAGES);
+    for (enum side side = 0; side < SIDES; side++) {
+        VEC_EACH (&results[side].pages, const struct replayed_page, page)
+            report_page(replay->comparison, side, page);
+    }
     report_tallies(replay, results);
     report_incidents(replay, results, true);
     report_incidents(replay, results, false);

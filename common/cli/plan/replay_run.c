@@ -11,7 +11,7 @@
 struct run {
     const struct replay *replay;
     const struct recording *recording;
-    enum side side;
+    struct template_zones zones;
     struct global_config *config;
     struct dry_run *engine;
     struct replay_result result;
@@ -50,8 +50,7 @@ static uint32_t track_incident(struct run *r, const struct incident *i)
 static bool is_night(const struct run *r, const struct person *p, int64_t wall_ms)
 {
     struct str zone = p->user.time_zone.n > 0 ? p->user.time_zone : r->config->time_zone;
-    int64_t offset_ms =
-        interval_offset_ms(zone, wall_ms, zones_of_templates(&r->replay->comparison->zones));
+    int64_t offset_ms = interval_offset_ms(zone, wall_ms, zones_of_templates(&r->zones));
     int64_t hour = (wall_ms + offset_ms) % MS_PER_DAY / MS_PER_H;
 
     return hour >= NIGHT_FROM_H || hour < NIGHT_UNTIL_H;
@@ -59,29 +58,23 @@ static bool is_night(const struct run *r, const struct person *p, int64_t wall_m
 
 static bool wakes_up(struct run *r, const struct dry_run_page *page, uint32_t user)
 {
-    bool was_asleep = page->wall_ms >= r->awake_until_ms[user];
-
-    if (page->low_urgency || page->continues_open_page || !receiver_wakes(page->receiver))
+    if (page->low_urgency || page->continues_open_page || page->wall_ms < r->awake_until_ms[user] ||
+        !receiver_wakes(page->receiver) || !is_night(r, page->user, page->wall_ms))
         return false;
     r->awake_until_ms[user] = page->wall_ms + AWAKE_MS;
-    return was_asleep && is_night(r, page->user, page->wall_ms);
+    return true;
 }
 
-static void list_page(const struct run *r, const struct dry_run_page *page, struct str recipient)
+static void list_page(struct run *r, const struct dry_run_page *page)
 {
-    const struct comparison *c = r->replay->comparison;
-    const char *side = r->side == SIDE_OLD ? "old" : "new";
-    struct str title = str_from(page->incident->title);
-
-    JSON_PUT(report_add(c->report, PART_REPLAY_PAGES, "%s\t%s\t%s\t%s\t%s\t%s\t%u", side,
-                        comparison_time(c, r->config->time_zone, page->wall_ms),
-                        report_quote(c->report, title), report_quote(c->report, page->team->name),
-                        report_quote(c->report, recipient),
-                        report_quote(c->report, page->receiver->name), page->at.step),
-             KV("configuration", side), KV_TIME("at", page->wall_ms), KV("title", title),
-             KV("team", page->team->name), KV("user", page->user != NULL ? recipient : STR_EMPTY),
-             KV("receiver", page->receiver->name), KV("step", page->at.step),
-             KV("reason", page->reason));
+    *VEC_PUSH(&r->result.pages) =
+        (struct replayed_page){.wall_ms = page->wall_ms,
+                               .title = arena_str(r->result.arena, str_from(page->incident->title)),
+                               .reason = arena_str(r->result.arena, page->reason),
+                               .team = page->team,
+                               .user = page->user,
+                               .receiver = page->receiver,
+                               .step = page->at.step};
 }
 
 static void on_page(const struct dry_run_page *page, void *arg)
@@ -89,8 +82,9 @@ static void on_page(const struct dry_run_page *page, void *arg)
     struct run *r = arg;
     uint32_t index = track_incident(r, page->incident) - 1;
     struct replayed_incident *incident = &r->result.incidents.v[index];
-    uint32_t recipient = (uint32_t)(page->user != NULL ? (size_t)(page->user - r->config->users)
-                                                       : r->config->users_n + page->receiver->index);
+    uint32_t recipient =
+        (uint32_t)(page->user != NULL ? (size_t)(page->user - r->config->users)
+                                      : r->config->users_n + page->receiver->index);
     bool wakes = page->user != NULL && wakes_up(r, page, recipient);
 
     r->result.by_recipient[recipient].pages++;
@@ -98,7 +92,7 @@ static void on_page(const struct dry_run_page *page, void *arg)
     r->result.by_team[page->team->index].pages++;
     r->result.by_team[page->team->index].wake_ups += wakes;
     if (r->replay->list_pages)
-        list_page(r, page, replay_recipient_name(r->config, recipient));
+        list_page(r, page);
     VEC_EACH (&incident->recipients, const uint32_t, known) {
         if (*known == recipient)
             return;
@@ -161,23 +155,23 @@ static void change_alert(struct run *r, const struct event *e)
 static void apply_action(struct run *r, const struct event *action,
                          bool (*apply)(struct dry_run *d, struct str incident_id, struct str user))
 {
-    struct id_map done = {0};
-
     for (uint32_t *link = &r->first_event[action->incident]; *link != 0;) {
-        uint32_t index = *link - 1, incident = r->result.incident_of_event[index];
+        uint32_t index = *link - 1;
+        struct replayed_incident *i =
+            &r->result.incidents.v[r->result.incident_of_event[index] - 1];
+        char id[sizeof(i->id)]; /* The action can cause a page, which can move the incidents. */
 
         if (r->firing_event[r->recording->events.v[index].alert] != *link) {
             *link = r->next_event[index];
             continue;
         }
         link = &r->next_event[index];
-        if (id_map_find(&done, hash_mix(incident, 0)) != 0)
+        if (i->last_action == action)
             continue;
-        id_map_add(&done, hash_mix(incident, 0), 1);
-        (void)apply(r->engine, str_from(r->result.incidents.v[incident - 1].id),
-                    r->recording->names.v[action->name]);
+        i->last_action = action;
+        memcpy(id, i->id, sizeof(id));
+        (void)apply(r->engine, str_from(id), r->recording->names.v[action->name]);
     }
-    id_map_clear(&done);
 }
 
 static void apply_event(struct run *r, uint32_t index)
@@ -199,7 +193,8 @@ static void apply_event(struct run *r, uint32_t index)
         change_alert(r, e);
 }
 
-struct replay_result replay_run(const struct replay *replay, enum side side, struct progress *p)
+struct replay_result replay_run(const struct replay *replay, enum side side,
+                                struct template_zones zones, struct progress *p)
 {
     const struct recording *recording = replay->recording;
     struct global_config *config = replay->comparison->configs[side];
@@ -207,9 +202,10 @@ struct replay_result replay_run(const struct replay *replay, enum side side, str
     struct run r = {
         .replay = replay,
         .recording = recording,
-        .side = side,
+        .zones = zones,
         .config = config,
-        .result = {.by_recipient = xcalloc(config->users_n + config->receivers.n + 1,
+        .result = {.arena = arena_new(0),
+                   .by_recipient = xcalloc(config->users_n + config->receivers.n + 1,
                                            sizeof(struct page_count)),
                    .by_team = xcalloc(config->teams_n, sizeof(struct page_count)),
                    .incident_of_event = xcalloc(recording->events.n + 1, sizeof(uint32_t))},
@@ -221,7 +217,7 @@ struct replay_result replay_run(const struct replay *replay, enum side side, str
 
     r.engine = dry_run_new(&(struct dry_run_options){.new_engine = global_new,
                                                      .config = config,
-                                                     .zones = replay->comparison->zones,
+                                                     .zones = zones,
                                                      .start_wall_ms = replay->from_wall_ms,
                                                      .overrides = replay->comparison->overrides,
                                                      .on_page = on_page,
@@ -241,6 +237,8 @@ void replay_result_clear(struct replay_result *r)
     VEC_EACH (&r->incidents, struct replayed_incident, i)
         VEC_CLEAR(&i->recipients);
     VEC_CLEAR(&r->incidents);
+    VEC_CLEAR(&r->pages);
+    arena_free(r->arena);
     free(r->by_recipient);
     free(r->by_team);
     free(r->incident_of_event);

@@ -8,7 +8,7 @@
 
 #define NIGHT_FROM_H 22
 #define NIGHT_UNTIL_H 7
-#define AWAKE_MS MS_PER_H /* A user who was paged this recently is assumed to be awake. */
+#define AWAKE_MS MS_PER_H /* Further pages this soon after a wake-up do not count again. */
 
 struct replay {
     const struct comparison *comparison;
@@ -28,6 +28,16 @@ struct replayed_incident {
         uint32_t *v; /* The recipients that were paged, without duplicates. */
         size_t n, cap;
     } recipients;
+    const struct event *last_action;
+};
+
+struct replayed_page {
+    int64_t wall_ms;
+    struct str title, reason;
+    const struct team *team;
+    const struct person *user; /* NULL for a shared receiver. */
+    const struct receiver *receiver;
+    unsigned step;
 };
 
 /* A recipient is the index of a user, or the number of users plus the index of a receiver. */
@@ -39,9 +49,16 @@ struct replay_result {
     } incidents;
     /* For each event that made an alert fire, the index of its incident plus one. Otherwise 0. */
     uint32_t *incident_of_event;
+    struct {
+        struct replayed_page *v; /* Empty unless replay.list_pages is set. */
+        size_t n, cap;
+    } pages;
+    struct arena *arena;
     size_t ended_without_start; /* Alerts that resolved although the recording never fired them. */
 };
 
-struct replay_result replay_run(const struct replay *replay, enum side side, struct progress *p);
+/* Both sides can run at the same time if each has its own `zones` and progress. */
+struct replay_result replay_run(const struct replay *replay, enum side side,
+                                struct template_zones zones, struct progress *p);
 void replay_result_clear(struct replay_result *r);
 struct str replay_recipient_name(const struct global_config *c, uint32_t recipient);

@@ -44,7 +44,7 @@ static const struct part_format {
     [PART_REPLAY_PAGES] = {"replay_pages",
                            "Replay: all pages",
                            false,
-                           {"Configuration", "Time", "Incident", "Team", "Recipient", "Receiver",
+                           {"Configuration", "Time", "Incident", "Team", "User", "Receiver",
                             "Step"}},
     [PART_HISTORY_GAPS] = {"history_gaps", "Replay: gaps in the history", false},
     [PART_NOTES] = {"notes", "Notes", false},

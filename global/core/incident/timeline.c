@@ -84,10 +84,13 @@ static struct str row_key(struct arena *a, const struct incident *i, uint64_t n)
 static void put_row(const struct global *g, const struct incident *i,
                     const struct timeline_entry *e, struct out *out)
 {
-    struct timeline_event event = timeline_read_entry(e);
+    struct timeline_event event;
     struct json_writer w;
     struct buf b;
 
+    if (node_context(g)->dry_run)
+        return;
+    event = timeline_read_entry(e);
     json_begin(&w, &b);
     JSON_PUT(&w, KV_TIME("at", e->at_wall_ms), KV("what", event.what));
     if (event.who.n > 0)
@@ -174,6 +177,8 @@ void timeline_clear(struct timeline *t)
 
 void timeline_forget(struct global *g, struct incident *i, struct out *out)
 {
+    if (node_context(g)->dry_run)
+        return;
     VEC_EACH (&i->timeline, struct timeline_entry, e)
         out_delete(out, GLOBAL_ROW_TIMELINE, row_key(out_arena(out), i, e->n));
     mirror_forget(g, arena_fmt(out_arena(out), TIMELINE_KEY "%s", i->id), out);

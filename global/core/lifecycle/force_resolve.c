@@ -49,7 +49,7 @@ void incident_move_unforced_alerts(struct global *g, struct incident *i,
             (known != NULL ? was_known(g, m, known) : m->s.first_seen_wall_ms <= since_wall_ms))
             continue;
         lifecycle_join(g, m, out);
-        member_put(m, out);
+        member_put(g, m, out);
     }
 }
 
@@ -69,7 +69,7 @@ void incident_adopt_forced_alerts(struct global *g, struct incident *i, struct i
         if (!member_holds_open(g, m) || !forced_alerts_contain(i, m))
             continue;
         lifecycle_join(g, m, out);
-        member_put(m, out);
+        member_put(g, m, out);
     }
 }
 

@@ -229,7 +229,7 @@ static void move_firing_members(struct global *g, struct incident *i, struct inc
         incident_remove_member(m);
         add_member(g, i, m, out);
         m->carried_over = member_resolved_elsewhere(g, m) != NULL;
-        member_put(m, out);
+        member_put(g, m, out);
     }
 }
 
@@ -307,7 +307,7 @@ struct incident *incident_for_resolved_member(struct global *g, struct member *m
     }
     add_member(g, i, m, out);
     incident_record_end(g, i, m);
-    member_put(m, out);
+    member_put(g, m, out);
     incident_changed(g, i);
     incident_resolve_if_idle(g, i, "the alerts resolved before the site reconnected", out);
     return i;

@@ -49,7 +49,7 @@ static void reopen_lost_incidents(struct global *g, struct out *out)
     for (struct member *m = member_first(g); m != NULL; m = member_next(m)) {
         if (m->incident == NULL && member_holds_open(g, m)) {
             lifecycle_join(g, m, out);
-            member_put(m, out);
+            member_put(g, m, out);
         }
     }
 }

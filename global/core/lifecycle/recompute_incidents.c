@@ -127,6 +127,8 @@ static void flush_changed(struct global *g, struct out *out)
             continue;
         }
         i->as_restored = false;
+        if (node_context(g)->dry_run)
+            continue;
         if (decision.publish)
             incident_put(g, i, out); /* Write one row and one mirror update for all changes. */
         /* A new site must be stored in the same transaction as its alert. */

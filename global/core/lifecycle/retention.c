@@ -30,6 +30,8 @@
 
 #define PURGE_EVERY_MS (10 * MS_PER_MIN)
 #define EVICTED_LOG_EVERY_MS MS_PER_H
+/* A dry run skips most scans of the dedup keys, because a day passes in a second. */
+#define DRY_RUN_PURGES_PER_SCAN 72
 #define PURGE_BATCH 100
 #define PURGE_MEMBERS_BATCH 1000
 
@@ -40,6 +42,7 @@ struct retention {
     /* The members_version at the last search that found no member to evict, or 0. */
     uint64_t searched_version;
     int64_t purge_mono_ms;
+    uint64_t purges;         /* Counted only in a dry run. */
     int64_t evicted_wall_ms; /* Latest opening time of any incident that was evicted early, or 0. */
     int64_t evicted_log_mono_ms; /* Earliest time for the next warning about early evictions. */
 };
@@ -238,7 +241,8 @@ int64_t incidents_purge(struct global *g, struct out *out)
     t->purge_mono_ms = node_now(g).mono_ms + PURGE_EVERY_MS;
     incidents_purge_by(g, mirror_kinds_expire(g, out));
     recovery_buffer_purge(g);
-    dedups_purge(g);
+    if (!node_context(g)->dry_run || ++t->purges % DRY_RUN_PURGES_PER_SCAN == 0)
+        dedups_purge(g);
     return t->purge_mono_ms;
 }
 

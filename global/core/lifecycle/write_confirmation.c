@@ -187,7 +187,8 @@ static void track_change(struct global *g, const struct pending_write_ops *ops, 
 
 void confirmation_note_ack(struct global *g, struct incident *i, struct str ack, struct out *out)
 {
-    track_change(g, &ack_ops, i, ack, 0, out);
+    if (!node_context(g)->dry_run)
+        track_change(g, &ack_ops, i, ack, 0, out);
 }
 
 void confirmation_note_unack(struct global *g, struct incident *i, uint64_t request_id,

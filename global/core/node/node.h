@@ -72,6 +72,9 @@ struct node_context {
     struct template_zones zones;
     const struct aws_environment *aws;
     struct global_limits limits;
+    /* The node is a dry run (preview/dry_run.h). Nothing reads its rows, mirrors or links, and
+     * producing them would take most of its time. */
+    bool dry_run;
 
     /* Startup and shutdown state of this process. */
     char boot[17];

@@ -33,10 +33,12 @@ struct str link_base(const struct global *g)
 struct str link_url(const struct global *g, const char *view, struct str id,
                     const struct person *to, struct arena *a)
 {
-    struct str key = to != NULL
-                         ? ack_link_key(a, node_config(g)->secret, id, to->user.name, node_now(g))
-                         : STR_EMPTY;
+    struct str key = STR_EMPTY;
 
+    if (node_context(g)->dry_run)
+        return STR_EMPTY;
+    if (to != NULL)
+        key = ack_link_key(a, node_config(g)->secret, id, to->user.name, node_now(g));
     return arena_fmt(a, STR_FMT "/#/%s/" STR_FMT "%s" STR_FMT, STR_ARG(link_base(g)), view,
                      STR_ARG(id), key.n > 0 ? "?key=" : "", STR_ARG(key));
 }

@@ -302,7 +302,7 @@ static void update_holds_open(struct global *g, struct member *m, struct out *ou
         return;
     m->holds_open = holds;
     node_events(g)->on_member(g, m, holds ? MEMBER_HELD : MEMBER_RELEASED, out);
-    member_put(m, out);
+    member_put(g, m, out);
 }
 
 static void update_stream_members(struct global *g, struct stream *s, struct out *out)
@@ -361,7 +361,7 @@ static void doubt_others(struct global *g, const struct member *m, struct out *o
             continue;
         set_doubt(same, true);
         if (!stream_live(other))
-            member_put(same, out);
+            member_put(g, same, out);
     }
 }
 
@@ -375,7 +375,7 @@ void members_on_heard(struct global *g, struct stream *s, bool was_silent, struc
                 continue;
             set_doubt(m, false);
             if (was_silent) /* The flag is stored only for silent streams. */
-                member_put(m, out);
+                member_put(g, m, out);
         }
     }
     if (was_silent)
@@ -389,7 +389,7 @@ void members_on_silent_stream(struct global *g, struct stream *s, struct out *ou
     if (s->doubted_n > 0) {
         TAILQ_FOREACH (m, &s->members, stream_link) {
             if (m->doubted)
-                member_put(m, out);
+                member_put(g, m, out);
         }
     }
     update_stream_members(g, s, out);
@@ -487,7 +487,7 @@ static void record_change(struct global *g, struct member *m, enum member_change
                         .cause = str_from(change_names[change]),
                         .reason = m->s.reason});
     update_eviction_lists(g, m);
-    member_put(m, out);
+    member_put(g, m, out);
 }
 
 bool member_apply(struct global *g, struct stream *s, uint64_t fp, const struct member_state *row,
@@ -521,12 +521,14 @@ static struct str row_key(const struct member *m, char *b, size_t size)
 
 #define MEMBER_KEY_SIZE (STREAM_UUID_MAX + 1 + 16 + 1)
 
-void member_put(struct member *m, struct out *out)
+void member_put(const struct global *g, struct member *m, struct out *out)
 {
     char key[MEMBER_KEY_SIZE];
     struct buf b;
     struct json_writer w;
 
+    if (node_context(g)->dry_run)
+        return;
     buf_init(&b, 0);
     json_writer_init(&w, &b);
     json_open_object(&w);
@@ -585,7 +587,7 @@ void member_move(struct global *g, struct member *m, struct stream *to, struct o
     m->joined.episode = m->s.episode;
     add_to_stream(g, m, to);
     set_doubt(m, doubted);
-    member_put(m, out);
+    member_put(g, m, out);
 }
 
 int64_t members_tick(struct global *g, struct out *out)

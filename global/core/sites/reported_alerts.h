@@ -177,7 +177,7 @@ static inline void member_set_silenced(struct member *m, bool silenced)
 struct str member_site(const struct member *m);
 
 /* Stores the member. Call it after changing m->incident outside an event handler. */
-void member_put(struct member *m, struct out *out);
+void member_put(const struct global *g, struct member *m, struct out *out);
 /* Frees a resolved member and deletes its row. The incident code calls this when it purges
  * members. */
 void member_delete(struct global *g, struct member *m, struct out *out);

@@ -95,7 +95,7 @@ static int64_t write_all(struct engine *e, const struct engine_input *in, struct
     for (struct stream *s = stream_first(g); s != NULL; s = stream_next(s))
         stream_put(s, out);
     for (struct member *m = member_first(g); m != NULL; m = member_next(m))
-        member_put(m, out);
+        member_put(g, m, out);
     for (struct incident *i = incident_first(g); i != NULL; i = incident_next(i)) {
         i->row_hash = 0;
         incident_put(g, i, out);
