@@ -88,8 +88,8 @@ CHANGES = {
     "heartbeats.1.grace": "7m", "heartbeats.0.severity": "warning", "heartbeats.0.labels": {"team": "storage"},
     "snitch.url": "https://example.org/SECRET2", "pagerduty.webhook_secrets": ["SECRET-fedcba9876543210"], "templates": [],
 }
-# Keys that cannot affect paging, and names that can only change together with their references.
-OTHER_KEYS = {"history", "users.calendar", "schedules.calendar", "users.name", "escalation_policies.name"}
+# Keys that cannot affect paging, names that can only change together with their references, and keys that test_team_files covers.
+OTHER_KEYS = {"history", "users.calendar", "schedules.calendar", "users.name", "escalation_policies.name", "user_files", "teams.delegate"}
 
 
 def changed(config, changes):
@@ -166,6 +166,36 @@ def test_changes_that_do_not_affect_paging(tmp_path):
     assert re.match(r"No changes to paging\.\n.*overrides and silences were not checked", run(*files, status=0), re.DOTALL)
     (tmp_path / "new/a.tmpl").write_text('{{ define "a" }}b{{ end }}')
     assert "a template file changes" in run(*files, status=2)
+
+
+def test_team_files(tmp_path):
+    root = changed(BASE, {"teams.2.delegate": "network/team.yml", "user_files": ["dan.yml"]})
+    files = {"dan.yml": "users: [{name: dan, notify: [{receiver: push, after: 0s}]}]", "network/a.tmpl": '{{ define "n" }}a{{ end }}',
+             "network/team.yml": """\
+team: network
+roles: {primary: own}
+escalation_policy: single
+templates: [a.tmpl]
+receivers: [{name: own, webhook_configs: [{url_file: missing.url}]}]
+rules: [{name: first, matchers: [x=y], urgency: high}]
+inhibit_rules: [{source_matchers: [a=b], target_matchers: [c=d]}]
+"""}
+
+    def changes(old, new, status=2):
+        paths = write_pair(tmp_path, root, root)
+        for name, text in files.items():
+            for side, content in (("old", text), ("new", text.replace(old, new))):
+                (tmp_path / side / name).parent.mkdir(exist_ok=True)
+                (tmp_path / side / name).write_text(content)
+        output = run(*paths, "-ojson", status=status)
+        return output if status == 1 else rows(json.loads(output), "changes", "kind", "name")
+
+    assert changes("team: network", "# A comment moves every line.\nteam: network", status=0) == []
+    assert changes("after: 0s", "after: 1s") == [("user", "dan")]
+    assert changes("urgency: high", "urgency: low") == [("rule", "network/first")]
+    assert changes("c=d", "c=e") == [("inhibit_rule", "network/(unnamed)")]
+    assert changes("missing.url", "other.url") == changes("}}a{{", "}}b{{") == [("receiver", "own")]
+    assert "network/team.yml:2" in changes("roles:", "rolls:", status=1)
 
 
 def test_removing_a_leaver(tmp_path):

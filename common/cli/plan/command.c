@@ -6,7 +6,6 @@
 #include "common/cli/plan/replay.h"
 #include "common/cli/preview/load.h"
 #include "common/io/sys/clock_and_entropy.h"
-#include "common/io/sys/template_files.h"
 #include "common/io/sys/zoneinfo.h"
 
 #include <fcntl.h>
@@ -87,7 +86,8 @@ static int parse_options(const struct cli_args *a, struct request *q, struct com
     int64_t period_ms = 0;
     struct go_time t;
 
-    if (parse_output(a, q, err) < 0 || parse_duration(a, "for", PERIOD_MS_MAX, &period_ms, err) < 0 ||
+    if (parse_output(a, q, err) < 0 ||
+        parse_duration(a, "for", PERIOD_MS_MAX, &period_ms, err) < 0 ||
         parse_duration(a, "replay", REPLAY_MS_MAX, &q->replay_ms, err) < 0)
         return err->code;
     q->list_pages = cli_on(a, "list-pages");
@@ -101,28 +101,6 @@ static int parse_options(const struct cli_args *a, struct request *q, struct com
 }
 
 /* ---- files ---- */
-
-static struct global_config *load_with_templates(const char *path, struct zoneinfo *zones,
-                                                 struct buf *errors)
-{
-    struct global_config *c = preview_load_config(path, zones, errors);
-    struct template_set *templates;
-    struct error_list list;
-
-    if (c == NULL)
-        return NULL;
-    error_list_init(&list);
-    if (template_files_load(c->template_files, &templates, &list) == 0) {
-        global_config_set_templates(c, templates);
-    } else {
-        VEC_EACH (&list, const struct error_entry, e)
-            buf_add_fmt(errors, "%s\n", e->text);
-        global_config_unref(c);
-        c = NULL;
-    }
-    error_list_clear(&list);
-    return c;
-}
 
 /* Loads the file from within its directory. Relative paths in the file then stay relative, so they
  * are equal in two checkouts of the same repository. Prints an error and returns NULL on failure.
@@ -139,7 +117,7 @@ static struct global_config *load(const char *path, struct zoneinfo *zones)
     if (previous < 0 || chdir(directory.p) < 0)
         buf_add_fmt(&errors, "%s", strerror(errno));
     else
-        c = load_with_templates(name, zones, &errors);
+        c = preview_load_with_templates(name, zones, &errors);
     if (previous >= 0 && fchdir(previous) < 0) {
         buf_add_fmt(&errors, "%s", strerror(errno));
         global_config_unref(c);

@@ -1,5 +1,7 @@
 #include "common/cli/plan/facts.h"
 
+#include "common/base/hash.h"
+#include "common/base/id_map.h"
 #include "common/base/text/time_text.h"
 #include "common/base/vec.h"
 #include "common/core/integrations/integration.h"
@@ -10,8 +12,8 @@ struct builder {
     struct facts facts;
     struct arena *arena;
     struct fact subject;
-    struct buf value;    /* The value of the next fact. */
-    bool *used_receivers; /* By receiver index. */
+    struct buf value;             /* The value of the next fact. */
+    struct id_map used_receivers; /* By the hash of their names. */
 };
 
 /* ---- building facts ---- */
@@ -125,6 +127,17 @@ static void hide_section(struct builder *b, const char *attribute,
     commit(b, true, attribute);
 }
 
+static bool is_used(const struct builder *b, const struct receiver *r)
+{
+    return id_map_find(&b->used_receivers, xxh64(r->name.p, r->name.n, 0)) != 0;
+}
+
+static void mark_used(struct builder *b, const struct receiver *r)
+{
+    if (!is_used(b, r))
+        id_map_add(&b->used_receivers, xxh64(r->name.p, r->name.n, 0), 1);
+}
+
 /* ---- teams ---- */
 
 static struct str describe_target(struct builder *b, const struct team *t,
@@ -138,7 +151,7 @@ static struct str describe_target(struct builder *b, const struct team *t,
     if (to->kind == TARGET_ROLE)
         holder = *team_role(t, to->role);
     if (holder.receiver != NULL)
-        b->used_receivers[holder.receiver->index] = true;
+        mark_used(b, holder.receiver);
     return arena_fmt(b->arena, "%s " STR_FMT,
                      holder.schedule != NULL ? "schedule"
                      : holder.person != NULL ? "user"
@@ -169,6 +182,9 @@ static void describe_team(struct builder *b, const struct team *t)
     begin_subject(b, FACT_TEAM, t->name);
     show(b, "parent", t->parent != NULL ? t->parent->name : STR_EMPTY);
     show_matchers(b, "owns", &t->owns);
+    /* The files determine which team takes precedence, and which rules apply to its alerts. */
+    show(b, "declared by team", t->declared_in != NULL ? t->declared_in->team->name : STR_EMPTY);
+    show(b, "delegated", t->file != t->declared_in ? STR("true") : STR_EMPTY);
     describe_policy(b, t);
     /* The root team's policy also runs for the incidents of other teams, and a step can page a
      * parent team, so a role can matter even if the team's own policy does not use it. */
@@ -241,7 +257,7 @@ static void describe_user(struct builder *b, const struct person *p)
 {
     begin_subject(b, FACT_USER, p->user.name);
     for (const struct user_rule *r = p->rules; r < p->rules + p->rules_n; r++) {
-        b->used_receivers[r->receiver->index] = true;
+        mark_used(b, r->receiver);
         add_item(b, r->receiver->name);
         if (r->after_ms > 0) {
             buf_add_str(&b->value, STR(" after "));
@@ -263,7 +279,10 @@ static void describe_rule(struct builder *b, const struct rule *r, const struct 
     static const char *const outside_hours[] = {
         [OUTSIDE_HOURS_PAGE] = "", [OUTSIDE_HOURS_LOW] = "low", [OUTSIDE_HOURS_WAIT] = "wait"};
 
-    begin_subject(b, FACT_RULE, r->name);
+    begin_subject(b, FACT_RULE,
+                  r->file != NULL ? arena_fmt(b->arena, STR_FMT "/" STR_FMT,
+                                              STR_ARG(r->file->team->name), STR_ARG(r->name))
+                                  : r->name);
     show_matchers(b, "matchers", &r->matchers);
     show(b, "position",
          previous != NULL ? arena_fmt(b->arena, "after " STR_FMT, STR_ARG(previous->name))
@@ -280,9 +299,19 @@ static void describe_rule(struct builder *b, const struct rule *r, const struct 
     commit(b, false, "on_sites");
 }
 
+static void describe_rules(struct builder *b, const struct rule *v, size_t n)
+{
+    for (size_t i = 0; i < n; i++)
+        describe_rule(b, &v[i], i > 0 ? &v[i - 1] : NULL);
+}
+
 static void describe_inhibition(struct builder *b, const struct global_inhibit_rule *r)
 {
-    begin_subject(b, FACT_INHIBITION, r->name);
+    /* r->name can contain a line number, which changes with any edit above the rule. */
+    begin_subject(b, FACT_INHIBITION,
+                  r->rule->name.n > 0
+                      ? r->rule->name
+                      : arena_fmt(b->arena, STR_FMT "/(unnamed)", STR_ARG(r->team->name)));
     show(b, "team", r->team->name);
     show_matchers(b, "source", &r->rule->source);
     show_matchers(b, "target", &r->rule->target);
@@ -304,6 +333,11 @@ static void describe_receiver(struct builder *b, const struct receiver *r)
                     to->retrigger_ms, to->limits.digest, to->limits.rate.interval_ms,
                     to->limits.rate.burst);
     commit(b, true, "a setting");
+    for (const struct receiver_integration *to = r->v; to < r->v + r->n; to++) {
+        if (to->templates != NULL)
+            buf_add_hex_u64(&b->value, template_set_hash(to->templates));
+    }
+    commit(b, true, "a template file");
 }
 
 static void describe_heartbeat(struct builder *b, const struct monitor_rule *m)
@@ -356,8 +390,7 @@ static int cmp_fact(const void *pa, const void *pb)
 
 struct facts facts_of(const struct global_config *c, struct arena *a)
 {
-    struct builder b = {
-        .arena = a, .value = BUF_EMPTY, .used_receivers = ARENA_ARRAY(a, bool, c->receivers.n)};
+    struct builder b = {.arena = a, .value = BUF_EMPTY};
 
     for (size_t i = 0; i < c->teams_n; i++)
         describe_team(&b, &c->teams[i]);
@@ -365,18 +398,22 @@ struct facts facts_of(const struct global_config *c, struct arena *a)
         describe_schedule(&b, &c->schedules[i]);
     for (size_t i = 0; i < c->users_n; i++)
         describe_user(&b, &c->users[i]);
-    for (size_t i = 0; i + 1 < c->rules_n; i++) /* The last rule is built in. */
-        describe_rule(&b, &c->rules[i], i > 0 ? &c->rules[i - 1] : NULL);
+    describe_rules(&b, c->rules, c->rules_n - 1); /* The last rule is built in. */
+    for (size_t i = 0; i < c->files_n; i++) {
+        if (c->files[i]->part != NULL)
+            describe_rules(&b, c->files[i]->part->rules, c->files[i]->part->rules_n);
+    }
     for (size_t i = 0; i < c->inhibitions_n; i++)
         describe_inhibition(&b, &c->inhibitions[i]);
     for (size_t i = 0; i < c->receivers.n; i++) {
-        if (b.used_receivers[i])
+        if (is_used(&b, &c->receivers.v[i]))
             describe_receiver(&b, &c->receivers.v[i]);
     }
     for (size_t i = 0; i < c->heartbeats.n; i++)
         describe_heartbeat(&b, &c->heartbeats.v[i]);
     describe_settings(&b, c);
     buf_clear(&b.value);
+    id_map_clear(&b.used_receivers);
     qsort(b.facts.v, b.facts.n, sizeof(*b.facts.v), cmp_fact);
     return b.facts;
 }

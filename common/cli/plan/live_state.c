@@ -181,11 +181,17 @@ int live_compare_incidents(const struct cli_http *h, const struct comparison *c,
 
 /* ---- silences ---- */
 
+static struct str declarer(const struct team *t)
+{
+    return t->declared_in != NULL ? t->declared_in->team->name : STR_EMPTY;
+}
+
 /* Returns whether the other configuration gives the team the same alerts to own. */
 static bool keeps_scope(const struct team *t, const struct global_config *other)
 {
     const struct team *same = global_config_find_team(other, t->name);
-    bool equal = same != NULL && same->depth == t->depth && same->owns.n == t->owns.n;
+    bool equal = same != NULL && same->depth == t->depth && same->owns.n == t->owns.n &&
+                 str_eq(declarer(same), declarer(t));
 
     for (size_t i = 0; equal && i < t->owns.n; i++)
         equal = matcher_eq(&t->owns.v[i], &same->owns.v[i]);
@@ -219,10 +225,11 @@ static bool gets_covered_alerts(const struct comparison *c, const struct scopes 
     const struct global_config *old = c->configs[SIDE_OLD];
 
     for (const struct team *was = old->teams; was < old->teams + old->teams_n; was++) {
-        /* The deepest matching team owns an alert. An alert therefore moves only to a team whose
-         * scope changes and that is at least as deep, or away from a team whose scope changes. */
+        /* An alert moves only away from a team whose scope changes, or to a team whose scope
+         * changes and that takes precedence. */
         bool may_move = str_eq(was->name, t->name) || scopes->changed[SIDE_OLD][was->index] ||
-                        (scopes->changed[SIDE_NEW][t->index] && t->depth >= was->depth);
+                        (scopes->changed[SIDE_NEW][t->index] &&
+                         t->rank < global_config_find_team(c->configs[SIDE_NEW], was->name)->rank);
 
         if (covered[was->index] && may_move && may_overlap(silence, &was->owns, &t->owns))
             return true;

@@ -26,7 +26,24 @@ struct run {
 struct str replay_recipient_name(const struct global_config *c, uint32_t recipient)
 {
     return recipient < c->users_n ? c->users[recipient].user.name
-                                  : c->receivers.v[recipient - c->users_n].name;
+                                  : c->receivers.by_name[recipient - c->users_n]->name;
+}
+
+static uint32_t recipient_of(const struct global_config *c, const struct dry_run_page *page)
+{
+    size_t from = 0, to = c->receivers.n;
+
+    if (page->user != NULL)
+        return (uint32_t)(page->user - c->users);
+    while (from + 1 < to) {
+        size_t middle = from + (to - from) / 2;
+
+        if (str_cmp(c->receivers.by_name[middle]->name, page->receiver->name) <= 0)
+            from = middle;
+        else
+            to = middle;
+    }
+    return (uint32_t)(c->users_n + from);
 }
 
 /* Returns the incident's index plus one. */
@@ -82,9 +99,7 @@ static void on_page(const struct dry_run_page *page, void *arg)
     struct run *r = arg;
     uint32_t index = track_incident(r, page->incident) - 1;
     struct replayed_incident *incident = &r->result.incidents.v[index];
-    uint32_t recipient =
-        (uint32_t)(page->user != NULL ? (size_t)(page->user - r->config->users)
-                                      : r->config->users_n + page->receiver->index);
+    uint32_t recipient = recipient_of(r->config, page);
     bool wakes = page->user != NULL && wakes_up(r, page, recipient);
 
     r->result.by_recipient[recipient].pages++;

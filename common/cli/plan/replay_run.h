@@ -40,7 +40,8 @@ struct replayed_page {
     unsigned step;
 };
 
-/* A recipient is the index of a user, or the number of users plus the index of a receiver. */
+/* A recipient is the index of a user, or the number of users plus an index in
+ * receivers.by_name. */
 struct replay_result {
     struct page_count *by_recipient, *by_team;
     struct {

@@ -4,13 +4,13 @@
 #include "common/io/sys/zoneinfo.h"
 #include "global/io/config_loader.h"
 
-struct global_config *preview_load_config(const char *path, struct zoneinfo *zones,
-                                          struct buf *errors)
+static struct global_config *load(const char *path, struct zoneinfo *zones, bool with_templates,
+                                  struct buf *errors)
 {
     struct arena *a CLEARED_ARENA = arena_new(0);
     struct global_config *c = NULL;
     const struct config_load_options options = {
-        .mode = MATCHER_FALLBACK, .zones = zones, .skip_root_templates = true};
+        .mode = MATCHER_FALLBACK, .zones = zones, .skip_root_templates = !with_templates};
     size_t errors_before = errors->n;
     struct config_report report;
     struct str text;
@@ -31,4 +31,16 @@ struct global_config *preview_load_config(const char *path, struct zoneinfo *zon
         return c;
     global_config_unref(c);
     return NULL;
+}
+
+struct global_config *preview_load_config(const char *path, struct zoneinfo *zones,
+                                          struct buf *errors)
+{
+    return load(path, zones, false, errors);
+}
+
+struct global_config *preview_load_with_templates(const char *path, struct zoneinfo *zones,
+                                                  struct buf *errors)
+{
+    return load(path, zones, true, errors);
 }

@@ -11,3 +11,6 @@ struct zoneinfo;
  * for each error to `errors`. Release the result with global_config_unref. */
 struct global_config *preview_load_config(const char *path, struct zoneinfo *zones,
                                           struct buf *errors);
+/* Like preview_load_config, but also reads the template files of global.yml. */
+struct global_config *preview_load_with_templates(const char *path, struct zoneinfo *zones,
+                                                  struct buf *errors);

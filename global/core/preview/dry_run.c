@@ -165,6 +165,9 @@ static void tick(struct dry_run *d, action_fn action, void *arg)
     d->action_arg = arg;
     feed(d, (struct engine_input){.kind = ENGINE_TICK});
     d->action_arg = NULL;
+    /* The input can make a step due, which must run before the next input at the same time. */
+    if (action != NULL && d->wake_mono_ms <= d->now.mono_ms)
+        feed(d, (struct engine_input){.kind = ENGINE_TICK});
     settle(d);
 }
 
