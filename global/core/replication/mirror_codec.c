@@ -81,9 +81,12 @@ static struct str secret(const struct global *g)
 
 void global_mac_compute(const struct global *g, struct str text, char ret[MIRROR_MAC_HEX + 1])
 {
-    uint8_t mac[SHA256_BYTES];
+    uint8_t mac[SHA256_BYTES] = {0};
 
-    hmac_sha256(secret(g), text, mac);
+    /* A dry run has no peers. It can also run on a short-lived thread, which would leak the context
+     * that hmac_sha256 keeps for each thread. */
+    if (!node_context(g)->dry_run)
+        hmac_sha256(secret(g), text, mac);
     hex_text(mac, sizeof(mac), ret);
 }
 
