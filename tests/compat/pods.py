@@ -24,7 +24,7 @@ class Volume:
     def __init__(self, folder, group, files=None):
         self.folder, self.versions = folder, itertools.count()
         os.makedirs(folder)
-        os.chown(folder, 0, group)
+        os.chown(folder, -1, group)
         os.chmod(folder, 0o2775)
         if files is not None:
             self.write(files)
@@ -145,11 +145,14 @@ class Objects:
         return found["stringData"]
 
     def files(self, volume):
-        """Of a secret or several, by path."""
+        """Returns the files of a volume's Secrets and ConfigMaps, by path."""
         found = {}
         sources = volume["projected"]["sources"] if "projected" in volume else [{"secret": volume["secret"]}]
-        for source in (s["secret"] for s in sources):
-            data = self.secret(source.get("name") or source["secretName"])
+        for key, source in (item for s in sources for item in s.items()):
+            kind, field = {"secret": ("Secret", "stringData"), "configMap": ("ConfigMap", "data")}[key]
+            name = source.get("name") or source["secretName"]
+            matches = [o[field] for o in self.of(kind) if o["metadata"]["name"] == name]
+            (data,) = matches or ([{}] if source.get("optional") else [])
             items = source.get("items") or [{"key": key, "path": key} for key in data]
             found.update({item["path"]: data[item["key"]] for item in items})
         return found

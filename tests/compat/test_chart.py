@@ -10,6 +10,7 @@ import shutil
 import subprocess
 import sys
 import textwrap
+from pathlib import Path
 
 import pytest
 import yaml
@@ -19,7 +20,7 @@ sys.path[:0] = [os.path.join(ROOT, "deploy/lib"), os.path.join(ROOT, "tests/syst
 
 import netns
 from cluster import Receiver, wait_for
-from pods import Objects, image, probe, scrape
+from pods import Objects, Volume, image, probe, scrape
 
 CHART = os.path.join(ROOT, "deploy/kubernetes/tocsin")
 SCHEMAS = os.path.join(ROOT, "tests/compat/schemas")
@@ -175,6 +176,8 @@ def test_schema_errors_are_found(schema_errors):
     ({"edge.site": '"fra1"', "federation.trustDomain": '"example.org"'}, "there are no global nodes"),
     ({"edge.enabled": "false"}, "nothing to install"),
     ({"globalNode.enabled": "true", "federation.trustDomain": '"example.org"'}, "globalNode.config"),
+    ({"globalNode.directories": '{"../storage": {}}'}, "../storage"),
+    ({"globalNode.directories": '{"storage": {"files": {"backup/team.yml": ""}}}'}, "backup/team.yml"),
 ])
 def test_bad_values_are_refused(helm, values, says):
     made = render(helm, **values)
@@ -210,6 +213,79 @@ def test_probes_use_http_unless_it_needs_credentials(helm, tmp_path, web_config,
     for stateful_set, expected in zip(objects_of(helm, tmp_path, values).of("StatefulSet"), (edge, global_node), strict=True):
         (container,) = stateful_set["spec"]["template"]["spec"]["containers"]
         assert all(expected in container[kind] for kind in PROBES), stateful_set["metadata"]["name"]
+
+
+# ---- team files ----
+
+def global_pod(objects):
+    (stateful_set,) = [s for s in objects.of("StatefulSet") if s["metadata"]["name"] == "tocsin-global"]
+    return stateful_set["spec"]["template"]["spec"]
+
+
+def mount_config(objects, root):
+    """Creates a global node's /etc/tocsin below `root`, with the same links as the kubelet."""
+    pod = global_pod(objects)
+    volumes = {volume["name"]: volume for volume in pod["volumes"]}
+    for mount in pod["containers"][0]["volumeMounts"]:
+        if Path(mount["mountPath"]).is_relative_to("/etc/tocsin"):
+            described = volumes[mount["name"]]
+            objects.volumes.append((Volume(f"{root}{mount['mountPath']}", os.getgid(), objects.files(described)), described))
+    return root / "etc/tocsin"
+
+
+def check_config(directory):
+    return subprocess.run([f"{os.environ['PROGRAMS']}/tocsinctl", "check-config", "--strict", directory / "global.yml"],
+                          stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, check=False)
+
+
+def example_repository():
+    """Returns chart values for the example repository. The network team keeps its files in its own ConfigMap and Secret."""
+    repository = Path(ROOT, "deploy/examples/config-repository")
+    directories = {path: {"files": {file.name: file.read_text() for file in (repository / path).iterdir() if file.is_file()}}
+                   for path in ("users", "teams/network", "teams/storage", "teams/storage/backup")}
+    config_map = {"kind": "ConfigMap", "metadata": {"name": "network"}, "data": directories["teams/network"]["files"]}
+    secret = {"kind": "Secret", "metadata": {"name": "network"}, "stringData": {"slack.secret": "https://chat.example.org/network"}}
+    directories["teams/network"] = {"configMaps": ["network"], "secrets": ["network"]}
+    config = yaml.safe_load((repository / "global.yml").read_text())
+    del config["globals"], config["cluster"]
+    return {**HIERARCHY, "globalNode": {**HIERARCHY["globalNode"], "config": config, "directories": directories}}, [config_map, secret]
+
+
+def test_team_files_load_from_the_kubelets_volumes(helm, tmp_path):
+    values, own_objects = example_repository()
+    objects = objects_of(helm, tmp_path, values)
+    objects.objects += own_objects
+    directory = mount_config(objects, tmp_path)
+    assert os.readlink(directory / "teams/network/slack.secret") == "..data/slack.secret"
+    done = check_config(directory)
+    assert done.returncode == 0 and "5 team files and user files" in done.stdout, done.stdout
+
+    own_objects[0]["data"]["team.yml"] += "typo: 1\n"
+    objects.update()
+    (failed,) = [line for line in check_config(directory).stdout.splitlines() if "FAILED" in line]
+    assert "teams/network/team.yml" in failed and "typo" in failed
+
+
+def test_a_missing_config_map_affects_only_its_team(helm, tmp_path):
+    values, _ = example_repository()
+    directory = mount_config(objects_of(helm, tmp_path, values), tmp_path)
+    (failed,) = [line for line in check_config(directory).stdout.splitlines() if "FAILED" in line]
+    assert "teams/network/team.yml" in failed
+
+
+def test_changing_the_files_in_a_directory_does_not_restart_pods(helm, tmp_path):
+    values, _ = example_repository()
+    before = global_pod(objects_of(helm, tmp_path, values))
+    values["globalNode"]["directories"]["users"]["files"] = {"grace.yml": "users: []"}
+    assert global_pod(objects_of(helm, tmp_path, values)) == before
+
+
+def test_the_guides_team_files_are_valid(helm, tmp_path):
+    (example,) = [values["globalNode"] for values in guide_values() if "directories" in values.get("globalNode", {})]
+    (first,) = [values for values in guide_values() if "clusterSecret" in values.get("globalNode", {})]
+    first["globalNode"] |= {**example, "config": first["globalNode"]["config"] | example["config"]}
+    done = check_config(mount_config(objects_of(helm, tmp_path, first), tmp_path))
+    assert done.returncode == 0, done.stdout
 
 
 # ---- run ----

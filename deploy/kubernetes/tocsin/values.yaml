@@ -70,6 +70,10 @@ globalNode:
   # Name of an existing Secret that contains global.yml and any templates. If set, config and templates are ignored.
   configSecret: ""
   templates: {}
+  # Directories below /etc/tocsin for team files and user files, as a map from a path such as teams/storage to its contents:
+  #   files: a map from file name to contents
+  #   configMaps, secrets: names of existing objects whose keys become files. A missing object does not prevent a pod from starting.
+  directories: {}
   # Name of an existing Secret that contains cluster.key, which all global nodes share. Required for more than one global node.
   clusterSecret: ""
   webConfig: {}

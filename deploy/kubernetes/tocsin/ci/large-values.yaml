@@ -55,8 +55,17 @@ globalNode:
       - {name: sre-pager, webhook_configs: [{url: "http://pager.example.org/sre"}]}
     teams:
       - {name: root, escalation_policy: default, roles: {primary: sre-pager}}
+      - {name: storage, owns: ['team="storage"'], delegate: teams/storage/team.yml}
     escalation_policies:
       - {name: default, steps: [{notify: [{role: primary}], delay: 10m}], repeat: 5}
+  directories:
+    teams/storage:
+      files:
+        team.yml: |
+          team: storage
+          escalation_policy: default
+      configMaps: [storage-templates]
+      secrets: [storage-secrets]
   webConfig:
     basic_auth_users: {ann: $2y$10$N9qo8uLOickgx2ZMRZoMyeIjZAgcfl7p92ldGxad68LJZdL17lhWy}
   externalUrl: https://tocsin.example.org

@@ -60,3 +60,8 @@ helm.sh/chart: {{ .root.Chart.Name }}-{{ .root.Chart.Version | replace "+" "_" }
 {{- define "tocsin.scheme" -}}
 {{- if hasKey .v.webConfig "tls_server_config" }}https{{ else }}http{{ end }}
 {{- end }}
+
+{{/* The name of the volume for a path in globalNode.directories. A path can contain characters that are invalid in a name. */}}
+{{- define "tocsin.directoryVolume" -}}
+dir-{{ sha256sum . | trunc 12 }}
+{{- end }}

@@ -13,5 +13,15 @@ metadata:
     {{- include "tocsin.labels" $t | nindent 4 }}
 stringData:
   {{- include "tocsin.files" $t | trim | default "{}" | nindent 2 }}
+{{- range $path, $directory := $v.directories }}
+---
+apiVersion: v1
+kind: Secret
+metadata:
+  name: {{ $name }}-{{ include "tocsin.directoryVolume" $path }}
+  labels:
+    {{- include "tocsin.labels" $t | nindent 4 }}
+stringData: {{ $directory.files | default dict | toJson }}
+{{- end }}
 {{- end }}
 {{- end }}

@@ -164,6 +164,9 @@ spec:
             capabilities: {drop: [ALL]}
           volumeMounts:
             - {name: config, mountPath: /etc/tocsin, readOnly: true}
+            {{- range $path, $_ := $v.directories }}
+            - {name: {{ include "tocsin.directoryVolume" $path }}, mountPath: /etc/tocsin/{{ $path }}, readOnly: true}
+            {{- end }}
             - {name: state, mountPath: /var/lib/tocsin-{{ $tier }}}
             {{- if include "tocsin.federated" $t }}
             - {name: pki, mountPath: /etc/tocsin-pki, readOnly: true}
@@ -183,6 +186,20 @@ spec:
               {{- with $v.configSecret }}
               - secret: {name: {{ . }}}
               {{- end }}
+        {{- /* Each directory has its own volume, so the kubelet's links stay inside the directory that a team file may read. */}}
+        {{- range $path, $directory := $v.directories }}
+        - name: {{ include "tocsin.directoryVolume" $path }}
+          projected:
+            defaultMode: 0440
+            sources:
+              - secret: {name: {{ $name }}-{{ include "tocsin.directoryVolume" $path }}}
+              {{- range $directory.configMaps }}
+              - configMap: {name: {{ quote . }}, optional: true}
+              {{- end }}
+              {{- range $directory.secrets }}
+              - secret: {name: {{ quote . }}, optional: true}
+              {{- end }}
+        {{- end }}
         {{- if include "tocsin.federated" $t }}
         - name: pki
           projected:
