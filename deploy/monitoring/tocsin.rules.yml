@@ -43,12 +43,14 @@ groups:
 
       - alert: TocsinFilesNotTaken
         # Allows time for someone to finish editing the files.
-        expr: tocsin_files_failing == 1
+        expr: |
+          tocsin_files_failing == 1
+            or label_replace(tocsin_global_team_files_rejected > 0, "files", "teams", "", "")
         for: 10m
         labels: {severity: warning}
         annotations:
           summary: '{{ $labels.instance }} failed to reload its files ({{ $labels.files }})'
-          description: '{{ $labels.instance }} cannot load the changed files ({{ $labels.files }}) and is still using the previous versions. It may fail to start if it is restarted.'
+          description: '{{ $labels.instance }} cannot load the changed files ({{ $labels.files }}) and is still using any previous versions. Unless only team files are affected, it may fail to start if it is restarted.'
           runbook_url: https://runbooks.example.org/tocsin/runbooks.md#tocsinfilesnottaken
 
       - alert: TocsinDiskFills
