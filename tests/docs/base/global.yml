@@ -10,6 +10,7 @@ users:
   - {name: alice, contacts: {email: alice@example.org, phone: "+12025550101"}, notify: [{receiver: sms}]}
   - {name: bob, contacts: {email: bob@example.org, phone: "+12025550102"}, notify: [{receiver: sms}]}
   - {name: carol, contacts: {email: carol@example.org, phone: "+12025550103"}, notify: [{receiver: sms}]}
+  - {name: dave, contacts: {email: dave@example.org, phone: "+12025550104"}, notify: [{receiver: sms}]}
 schedules:
   - {name: sre, time_zone: UTC, layers: [{users: [alice]}]}
 escalation_policies:

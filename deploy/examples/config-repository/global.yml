@@ -1,0 +1,23 @@
+# The central SRE team maintains this file. It assigns alerts to teams, and each team configures its own paging in teams/.
+globals:
+  - {name: g1, url: "https://g1.example.org:9193"}
+  - {name: g2, url: "https://g2.example.org:9193"}
+cluster: {secret_file: cluster.key}
+
+receivers: # Every team can use these receivers.
+  - name: push
+    pushover_configs: [{user_key: "{{ .User.pushover }}", token_file: /etc/tocsin/pushover.token, priority: "1"}]
+  - name: email
+    email_configs: [{to: "{{ .User.email }}", from: tocsin@example.org, smarthost: "smtp.example.org:587"}]
+
+user_files: [users/*.yml] # Every team can page these users.
+
+escalation_policies:
+  - name: default
+    steps:
+      - {notify: [{role: primary}], delay: 10m}
+
+teams:
+  - {name: root, members: [alice], escalation_policy: default, roles: {primary: alice}}
+  - {name: network, owns: ['team="network"'], delegate: teams/network/team.yml}
+  - {name: storage, owns: ['team="storage"'], delegate: teams/storage/team.yml}

@@ -1,0 +1,2 @@
+users:
+  - {name: frank, contacts: {pushover: frank-key}, notify: [{receiver: push}]}
