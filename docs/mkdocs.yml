@@ -45,6 +45,7 @@ nav:
       - on-call/explain.md
   - Team leads:
       - team-leads/teams.md
+      - team-leads/team-files.md
       - team-leads/users.md
       - team-leads/schedules.md
       - team-leads/escalation-policies.md
