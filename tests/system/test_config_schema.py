@@ -113,7 +113,7 @@ def test_the_schema_is_valid_and_up_to_date(kind: str) -> None:
 
 def test_an_unknown_kind_is_an_error() -> None:
     done = run("config-schema", "edge")
-    assert done.returncode == 1 and done.stdout == "" and "expected global or federation" in done.stderr
+    assert done.returncode == 1 and done.stdout == "" and "expected global, team or federation" in done.stderr
 
 
 def test_defaults_are_those_of_the_tocsin_formats() -> None:

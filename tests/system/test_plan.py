@@ -197,6 +197,11 @@ inhibit_rules: [{source_matchers: [a=b], target_matchers: [c=d]}]
     assert changes("missing.url", "other.url") == changes("}}a{{", "}}b{{") == [("receiver", "own")]
     assert "network/team.yml:2" in changes("roles:", "rolls:", status=1)
 
+    # A file that was already broken blocks neither another change nor its own repair.
+    files["network/team.yml"] += "oops: 1\n"
+    assert changes("after: 0s", "after: 1s") == [("user", "dan")]
+    assert ("receiver", "own") in changes("oops: 1", "")
+
 
 def test_removing_a_leaver(tmp_path):
     def shifts(changes):

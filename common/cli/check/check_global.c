@@ -290,7 +290,9 @@ static struct config_file *find_file(const struct global_config *c, const char *
 static bool is_affected(const struct config_file *other, const struct config_file *checked,
                         struct arena *a)
 {
-    for (const struct config_file *f = other; f != NULL; f = f->parent) {
+    if (other == checked)
+        return true;
+    for (const struct config_file *f = other->parent; f != NULL; f = f->parent) {
         if (f == checked)
             return true;
     }

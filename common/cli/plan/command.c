@@ -130,6 +130,36 @@ static struct global_config *load(const char *path, struct zoneinfo *zones)
     return c;
 }
 
+static bool has_error(const struct global_config *c, struct str error)
+{
+    for (size_t i = 0; i < c->files_n; i++) {
+        if (str_eq(c->files[i]->error, error))
+            return true;
+    }
+    return false;
+}
+
+/* Prints an error and returns false if the change breaks a team file. A file that was broken before
+ * the change only causes a warning. */
+static bool check_team_files(const struct cli_args *a, const struct comparison *c)
+{
+    const struct global_config *changed = c->configs[SIDE_NEW];
+    struct buf errors CLEARED = BUF_EMPTY;
+
+    for (size_t i = 0; i < changed->files_n; i++) {
+        const struct config_file *f = changed->files[i];
+
+        if (f->error.n > 0 && !has_error(c->configs[SIDE_OLD], f->error))
+            config_report_add_errors(&errors, &f->report);
+    }
+    if (errors.n > 0)
+        (void)cli_fail("cannot load %s:\n" STR_FMT, a->args[SIDE_NEW],
+                       STR_ARG(str_trim(buf_str(&errors))));
+    else
+        preview_warn_rejected(c->configs[SIDE_OLD], a->args[SIDE_OLD]);
+    return errors.n == 0;
+}
+
 /* ---- the comparison ---- */
 
 static void compare_files(const struct comparison *c)
@@ -202,7 +232,7 @@ static int run_plan(const struct cli_args *a)
     c.report = report_new();
     for (enum side side = 0; side < SIDES; side++)
         c.configs[side] = load(a->args[side], c.zones.arg);
-    if (c.configs[SIDE_OLD] != NULL && c.configs[SIDE_NEW] != NULL) {
+    if (c.configs[SIDE_OLD] != NULL && c.configs[SIDE_NEW] != NULL && check_team_files(a, &c)) {
         if (compare(a, &q, &c, &err) < 0) {
             (void)cli_fail("%s", err.text);
         } else {

@@ -1,5 +1,6 @@
 #include "common/cli/preview/load.h"
 
+#include "common/cli/lib/command_framework.h"
 #include "common/daemon/daemon.h"
 #include "common/io/sys/zoneinfo.h"
 #include "global/io/config_loader.h"
@@ -11,7 +12,6 @@ static struct global_config *load(const char *path, struct zoneinfo *zones, bool
     struct global_config *c = NULL;
     const struct config_load_options options = {
         .mode = MATCHER_FALLBACK, .zones = zones, .skip_root_templates = !with_templates};
-    size_t errors_before = errors->n;
     struct config_report report;
     struct str text;
     struct err err;
@@ -24,13 +24,16 @@ static struct global_config *load(const char *path, struct zoneinfo *zones, bool
     if (global_files_load(text, &options, &c, &report) < 0)
         config_report_add_errors(errors, &report);
     config_report_clear(&report);
-    /* A node would use the last good version of a rejected file, which is not available here. */
-    for (size_t i = 0; c != NULL && i < c->files_n; i++)
-        config_report_add_errors(errors, &c->files[i]->report);
-    if (errors->n == errors_before)
-        return c;
-    global_config_unref(c);
-    return NULL;
+    return c;
+}
+
+void preview_warn_rejected(const struct global_config *c, const char *path)
+{
+    for (size_t i = 0; i < c->files_n; i++) {
+        if (c->files[i]->error.n > 0)
+            cli_warn("a file of %s has errors and is left out: " STR_FMT, path,
+                     STR_ARG(c->files[i]->error));
+    }
 }
 
 struct global_config *preview_load_config(const char *path, struct zoneinfo *zones,

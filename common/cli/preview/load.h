@@ -14,3 +14,7 @@ struct global_config *preview_load_config(const char *path, struct zoneinfo *zon
 /* Like preview_load_config, but also reads the template files of global.yml. */
 struct global_config *preview_load_with_templates(const char *path, struct zoneinfo *zones,
                                                   struct buf *errors);
+
+/* A rejected team file does not make loading fail, so that it does not block other teams. A node
+ * would use its last good version, which is not available here. This prints a warning for each. */
+void preview_warn_rejected(const struct global_config *c, const char *path);

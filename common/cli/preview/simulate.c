@@ -86,6 +86,7 @@ static int simulate_config(const struct simulation_request *r, struct global_con
 {
     struct simulation *s = simulation_new(
         r, (struct dry_run_options){.new_engine = global_new, .config = c, .zones = zones});
+    const struct config_file *file;
     struct json_object *parsed = NULL;
     struct json_writer w;
     struct str json;
@@ -95,6 +96,12 @@ static int simulate_config(const struct simulation_request *r, struct global_con
 
     while (simulation_step(s))
         continue;
+    file = simulation_result(s)->team->file;
+    if (file != NULL && file->error.n > 0) {
+        simulation_free(s);
+        return cli_fail("the file of the team that owns the alert has errors: " STR_FMT,
+                        STR_ARG(file->error));
+    }
     json_begin(&w, &b);
     json_put_i64(&w, "v", 1);
     simulation_write(&w, simulation_result(s), STR_EMPTY);
@@ -147,6 +154,8 @@ static int simulate_on_files(const struct cli_args *args, const struct simulatio
                           STR_ARG(str_trim(buf_str(&errors))));
     else if (r != NULL)
         status = simulate_config(r, c, zones, as_json);
+    if (c != NULL && status == 0)
+        preview_warn_rejected(c, cli_get(args, "global.config"));
     for (size_t at = 0; c != NULL && (path = cli_next(args, "tests", &at)) != NULL;)
         status |= !run_test_file(path, c, zones);
     global_config_unref(c);

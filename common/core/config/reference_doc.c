@@ -444,6 +444,7 @@ static void add_team_file(struct buf *b, const struct config_section *file,
         }
         end_row(b, file, i);
     }
+    buf_add_char(b, '\n');
 }
 
 void config_reference_add(struct buf *b, const struct config_section *federation,

@@ -1,5 +1,7 @@
 #include "common/core/integrations/secret_file_table.h"
 
+#include "common/base/confined_path.h"
+
 #include <errno.h>
 #include <stdlib.h>
 
@@ -46,9 +48,12 @@ int secret_files_get(const struct secret_files *files, struct str path, struct s
                 : NULL;
     if (found == NULL)
         return err_set(err, -ENOENT, "secret file " STR_FMT " has not been loaded", STR_ARG(path));
-    if (found->error.n > 0)
-        return err_set(err, -ENOENT, "could not read " STR_FMT ": " STR_FMT, STR_ARG(path),
-                       STR_ARG(found->error));
+    if (found->error.n > 0) {
+        struct buf shown CLEARED = BUF_EMPTY;
+
+        path_add_unmarked(&shown, found->path.p);
+        return err_set(err, -ENOENT, "could not read %s: " STR_FMT, shown.p, STR_ARG(found->error));
+    }
     *ret = found->content;
     return 0;
 }

@@ -125,6 +125,7 @@ static void drop_replaced(struct edge *e, struct standby *s, struct standby_inci
     struct standby_page *p, *next;
 
     TAILQ_FOREACH_SAFE (p, &i->pages, link, next) {
+        ANALYZER_ASSUME(p->incident == i);
         if (p->step != i->r.steps && str_eq(p->receiver->name, r->name) &&
             !outbox_is_in_flight(&p->outgoing))
             cancel_page(e, s, p, out);

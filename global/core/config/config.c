@@ -333,6 +333,7 @@ int global_config_set_secret(struct global_config *c, struct str secret, struct 
 
 void global_config_set_templates(struct global_config *c, struct template_set *set)
 {
+    assert(c->root_part == NULL); /* A combination borrows the templates of its root part. */
     template_set_free(c->templates);
     c->templates = set;
 }

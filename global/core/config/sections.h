@@ -42,8 +42,8 @@ uint64_t global_config_hash_owners(const struct global_config *c);
 
 /* Custom parsers that global.yml and team files share. */
 void receivers_parse(struct config_loader *l, const struct yaml_node *n, void *ret);
-void user_files_parse(struct config_loader *l, const struct yaml_node *n, void *ret);
-void team_roles_parse(struct config_loader *l, const struct yaml_node *map, void *ret);
+void user_files_parse(struct config_loader *base, const struct yaml_node *n, void *ret);
+void team_roles_parse(struct config_loader *base, const struct yaml_node *map, void *ret);
 void team_policy_parse(struct config_loader *l, const struct yaml_node *n, void *ret);
 
 extern const struct config_section user_section, layer_section, schedule_section, policy_section,

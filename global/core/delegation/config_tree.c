@@ -236,7 +236,7 @@ static void load_team_file(struct load *d, struct config_file *f, struct team *t
     f->team = team;
     team->file = f;
     load_best_version(d, f);
-    if (f->part != NULL)
+    if (f->state != CONFIG_FILE_NOT_LOADED)
         load_delegated_files(d);
 }
 

@@ -103,7 +103,9 @@ void file_alarms_on_config(struct global *g, const struct global_config *old, st
 
         if (f->error.n > 0)
             update(g, &rejected, f->name, f->team->name,
-                   arena_fmt(a, STR_FMT ". %s", STR_ARG(f->error), consequence(f)), out);
+                   arena_fmt(a, STR_FMT "%s %s", STR_ARG(f->error),
+                             str_ends(f->error, STR("?")) ? "" : ".", consequence(f)),
+                   out);
     }
     node_file_alarms(g)->check_mono_ms = node_context(g)->started_mono_ms + STARTUP_DELAY_MS;
 }

@@ -466,7 +466,7 @@ static bool is_confirmed_here(const struct global *g, const struct incident_writ
     const struct ack *a = i != NULL ? ack_find(i, str_from(w->id)) : NULL;
     const struct mirror *m = mirror_find(g, str_from(node_name(g)), str_from(w->incident));
 
-    if (strcmp(w->id, CREATION_ID) == 0)
+    if (str_eq_c(str_from(w->id), CREATION_ID))
         return i != NULL && m != NULL && !m->pending;
     if (i != NULL && action_is_stored(g, i, str_from(w->id)))
         return true;
