@@ -2,6 +2,7 @@
  * configuration and cluster status of a running server. Also defines the "config routes" commands,
  * which routes.c implements. */
 #include "common/cli/config/routes.h"
+#include "common/cli/config/team_files.h"
 #include "common/cli/lib/am_client.h"
 #include "common/cli/lib/amtool_columns.h"
 #include "common/cli/lib/amtool_list_helpers.h"
@@ -88,6 +89,21 @@ static bool all_applied(struct json_object *files)
     return all;
 }
 
+/* Returns the exit status. */
+static int print_files(const struct am *am, struct json_object *files)
+{
+    bool is_applied = all_applied(files);
+    int status;
+
+    if (am->output != AM_JSON)
+        objects_print_table(files, file_columns, ARRAY_SIZE(file_columns),
+                            "the server reported no configuration files");
+    status = team_files_report(am, files);
+    if (am->output == AM_JSON)
+        list_print_json(files);
+    return is_applied ? status : FILES_REJECTED;
+}
+
 static int run_files(const struct cli_args *a)
 {
     struct cli_response response = {0};
@@ -106,13 +122,8 @@ static int run_files(const struct cli_args *a)
         rc = json_get_array(response.json, "files", &files, &err);
     if (rc == 0 && files == NULL)
         rc = err_set(&err, -EIO, "the server's response has no \"files\" field");
-    if (rc == 0 && am.output == AM_JSON)
-        list_print_json(files);
-    else if (rc == 0)
-        objects_print_table(files, file_columns, ARRAY_SIZE(file_columns),
-                            "the server reported no configuration files");
-    if (rc == 0 && !all_applied(files))
-        rc = 1;
+    if (rc == 0)
+        rc = print_files(&am, files);
     cli_response_clear(&response);
     am_close(&am);
     return rc < 0 ? cli_fail("%s", err.text) : rc;
@@ -304,6 +315,13 @@ static const struct cli_command config_commands[] = {
                 "configuration files. If a file is unreadable or invalid, the node keeps\n"
                 "using the previous version. In that case, the command shows why and since\n"
                 "when the file has failed to load, and exits with status 1.\n\n"
+                "On a global node, the command also compares the team files and user files of\n"
+                "all global nodes. A file's state is current, last_good (rejected, and its last\n"
+                "good version is active), not_loaded (rejected, with no usable earlier version)\n"
+                "or absent (not in that node's configuration). If there are more than 20 files,\n"
+                "only the first 20 with problems are listed, unless you use -o extended or\n"
+                "-o json. The exit status is 1 if any node has rejected a file. Otherwise, it is\n"
+                "2 if the nodes have different versions or another node cannot be checked.\n\n"
                 "Without --alertmanager.url, the command queries the global node that is set\n"
                 "in TOCSIN_GLOBAL_URL or as global.url in tocsinctl.yml. If that file also sets\n"
                 "alertmanager.url, select the global node with an empty --alertmanager.url=.\n\n"

@@ -3,11 +3,9 @@
 #include "common/base/json/json_fields.h"
 #include "common/base/vec.h"
 #include "common/cli/config/routes.h"
+#include "common/cli/lib/discovered_node.h"
 
 #include <errno.h>
-
-/* Short timeout for automatically discovered nodes, because they may no longer exist. */
-#define DISCOVERED_TIMEOUT_MS (5 * MS_PER_S)
 
 /* ---- Discovering the nodes ---- */
 
@@ -22,20 +20,15 @@ static struct history_source *add(struct history_sources *w, bool global, struct
     return x;
 }
 
-/* Adds a node at the URL that another node of its tier reported. It is never queried over http if
- * the first node uses https, because the same credentials are sent. */
+/* Adds a node at the URL that another node of its tier reported. */
 static void add_discovered_node(struct history_sources *w, bool global, struct str name,
                                 struct str url, const struct cli_http *first)
 {
     struct history_source *x = add(w, global, name, first);
 
-    x->http.timeout_ms = min_i64(x->http.timeout_ms, DISCOVERED_TIMEOUT_MS);
-    x->http.url = arena_str(w->am->arena, url).p;
+    x->unavailable_reason = discovered_node_open(first, url, &x->http);
     if (url.n == 0)
         x->unavailable_reason = STR("it is an Alertmanager or an older edge that keeps no history");
-    else if (str_starts(str_from(first->url), STR("https://")) && !str_starts(url, STR("https://")))
-        x->unavailable_reason =
-            STR("its URL does not use HTTPS, so credentials cannot be sent to it safely");
 }
 
 static void add_peers(struct history_sources *w, struct json_object *status)

@@ -37,22 +37,6 @@ static bool has_site(const struct incident *i, struct str site)
     return false;
 }
 
-/* Writes this node's name, and the names and URLs of all global nodes, so that a client can query
- * the other nodes too. */
-static void add_globals(struct json_writer *w, const struct global *g)
-{
-    json_put_str(w, "node", str_from(node_name(g)));
-    json_key(w, "globals");
-    json_open_array(w);
-    for (size_t n = 0; n < node_config(g)->nodes_n; n++) {
-        json_open_object(w);
-        json_put_str(w, "name", node_config(g)->nodes[n].name);
-        json_put_str(w, "url", node_config(g)->nodes[n].url);
-        json_close_object(w);
-    }
-    json_close_array(w);
-}
-
 void incidents_list(struct global *g, const struct engine_request *r, struct out *out)
 {
     struct http_params q = http_query_parse(r->query, out_arena(out));
@@ -89,7 +73,7 @@ void incidents_list(struct global *g, const struct engine_request *r, struct out
     }
     json_close_array(&b.w);
     json_put_u64(&b.w, "matching", matching);
-    add_globals(&b.w, g);
+    body_add_globals(&b.w, g);
     body_reply(&b, out, r->id, 200);
 }
 

@@ -125,6 +125,7 @@ static const struct endpoint {
     {"POST", "/api/v1/simulate", PERSON, simulate_post},
     {"GET", "/api/v1/sites", PERSON, sites_list},
     {"DELETE", "/api/v1/sites/{site}", PERSON, site_delete},
+    {"GET", "/api/v1/team-files", PERSON, team_files_list},
     {"GET", "/api/v1/teams", PERSON, teams_list},
     {"POST", "/api/v1/test-page", PERSON, test_page_post},
     {"GET", "/api/v1/users/{name}/calendar", PERSON, calendar_user_url},

@@ -5,6 +5,7 @@
 #include "global/core/config/config.h"
 #include "global/core/node/node.h"
 #include "global/core/replication/cluster.h"
+#include "global/core/replication/file_hashes.h"
 #include "global/core/sites/paging_duty_lease.h"
 #include "global/core/sites/site_liveness.h"
 #include "global/core/sites/stream_site_tables.h"
@@ -86,6 +87,36 @@ void teams_list(struct global *g, const struct engine_request *r, struct out *ou
         json_close_object(&b.w);
         buf_clear(&owns);
     }
+    json_close_array(&b.w);
+    body_reply(&b, out, r->id, 200);
+}
+
+static void add_file(struct json_writer *w, const struct global *g, const struct config_file *f)
+{
+    json_open_object(w);
+    JSON_PUT(w, KV("name", f->name), KV("kind", f->has_only_users ? STR("users") : STR("team")),
+             KV("team", f->team->name), KV("state", config_file_state_name(f->state)),
+             kv_bool("differs", file_differs_since(g, f->name) != TIME_NEVER));
+    if (f->hash != 0) {
+        json_key(w, "hash");
+        json_add_hex(w, f->hash);
+    }
+    if (f->error.n > 0)
+        json_put_str(w, "error", f->error);
+    json_close_object(w);
+}
+
+void team_files_list(struct global *g, const struct engine_request *r, struct out *out)
+{
+    const struct global_config *c = node_config(g);
+    struct body b;
+
+    body_begin(&b);
+    body_add_globals(&b.w, g);
+    json_put_u64(&b.w, "differing", file_hashes_differing(g));
+    json_key_array(&b.w, "files");
+    for (size_t i = 0; i < c->files_n; i++)
+        add_file(&b.w, g, c->files[i]);
     json_close_array(&b.w);
     body_reply(&b, out, r->id, 200);
 }

@@ -1,4 +1,4 @@
-/* The read-only endpoints for sites, teams, the cluster status and health checks. */
+/* The read-only endpoints for sites, teams, team files, the cluster status and health checks. */
 #pragma once
 
 #include "common/base/base.h"
@@ -9,5 +9,6 @@ struct out;
 
 void sites_list(struct global *g, const struct engine_request *r, struct out *out);
 void teams_list(struct global *g, const struct engine_request *r, struct out *out);
+void team_files_list(struct global *g, const struct engine_request *r, struct out *out);
 void status_show(struct global *g, const struct engine_request *r, struct out *out);
 void health_show(struct global *g, const struct engine_request *r, struct out *out);
