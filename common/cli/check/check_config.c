@@ -457,9 +457,11 @@ static int run(const struct cli_args *a)
         (files->n == 0 || stdin_has_data()))
         file_list_add(files, "/dev/stdin");
     file_list_pair(files);
+    check.contexts = check_contexts_new();
     status = files->n > 0
                  ? check_files(&check)
                  : cli_fail("no files to check; pass a file as an argument or on standard input");
+    check_contexts_free(check.contexts);
     file_list_clear(files);
     return status;
 }

@@ -245,22 +245,82 @@ static struct named_file read_context(const struct named_file *f, const struct c
     return ret;
 }
 
-/* Loads the context of `f`, and prints the reason if that fails. */
-static bool load_context(struct loaded *l, const struct named_file *f,
-                         const struct named_file *global, struct config_load_options options)
+/* A global.yml with all its team files, loaded in order to check other files against it. */
+struct context {
+    struct arena *arena; /* NULL if nothing is loaded. */
+    struct str path, substitute_path;
+    struct str errors; /* Why it could not be loaded, or "". */
+    struct loaded l;
+    struct file_id *ids; /* One for each of l.c->files. */
+};
+
+struct check_contexts {
+    struct context on_disk, substituted;
+};
+
+static void context_clear(struct context *x)
 {
-    struct buf errors CLEARED = BUF_EMPTY;
+    if (x->arena == NULL)
+        return;
+    loaded_clear(&x->l);
+    arena_free(x->arena);
+}
+
+struct check_contexts *check_contexts_new(void)
+{
+    return xcalloc(1, sizeof(struct check_contexts));
+}
+
+void check_contexts_free(struct check_contexts *all)
+{
+    context_clear(&all->on_disk);
+    context_clear(&all->substituted);
+    free(all);
+}
+
+static void load_context(struct context *x, const struct named_file *global,
+                         struct config_load_options options)
+{
+    struct buf errors = BUF_EMPTY;
     struct config_report report;
 
-    config_report_init(&report, str_from(global->path));
+    config_report_init(&report, x->path);
     if (global->read_error.code != 0)
         buf_add_fmt(&errors, "%s\n", global->read_error.text);
-    else if (load_root(l, buf_str(&global->text), options, &report) < 0)
+    else if (load_root(&x->l, buf_str(&global->text), options, &report) < 0)
         config_report_add_errors(&errors, &report);
     config_report_clear(&report);
-    if (errors.n > 0)
-        (void)printf("Checking '%s'  FAILED: cannot load %s\n%s", f->path, global->path, errors.p);
-    return errors.n == 0;
+    x->errors = buf_take(&errors, x->arena);
+    if (x->errors.n > 0)
+        return;
+    find_gaps(&x->l);
+    x->ids = ARENA_ARRAY(x->arena, struct file_id, x->l.c->files_n);
+    for (size_t i = 0; i < x->l.c->files_n; i++)
+        x->ids[i] = file_id(x->l.c->files[i]->report.name.p);
+}
+
+/* Returns the context of `f`. Prints the reason and returns NULL if it cannot be loaded. */
+static const struct context *get_context(const struct named_file *f,
+                                         const struct named_file *global,
+                                         struct config_load_options options,
+                                         const struct check *check)
+{
+    struct context *x =
+        options.substitute_team.n > 0 ? &check->contexts->substituted : &check->contexts->on_disk;
+
+    if (x->arena == NULL || !str_eq_c(x->path, global->path) ||
+        !str_eq(x->substitute_path, options.substitute_path)) {
+        context_clear(x);
+        *x = (struct context){.arena = arena_new(0), .l.check = check};
+        x->path = arena_str(x->arena, str_from(global->path));
+        x->substitute_path = arena_str(x->arena, options.substitute_path);
+        load_context(x, global, options);
+    }
+    if (x->errors.n == 0)
+        return x;
+    (void)printf("Checking '%s'  FAILED: cannot load %s\n" STR_FMT, f->path, global->path,
+                 STR_ARG(x->errors));
+    return NULL;
 }
 
 static struct str team_named_in(const struct named_file *f, struct arena *a)
@@ -277,11 +337,13 @@ static struct str team_named_in(const struct named_file *f, struct arena *a)
     return name != NULL && name->kind == YAML_SCALAR ? name->text : STR_EMPTY;
 }
 
-static struct config_file *find_file(const struct global_config *c, const char *path)
+static struct config_file *find_file(const struct context *x, const char *path)
 {
-    for (size_t i = 0; i < c->files_n; i++) {
-        if (file_id_eq(file_id(c->files[i]->report.name.p), file_id(path)))
-            return c->files[i];
+    struct file_id id = file_id(path);
+
+    for (size_t i = 0; x != NULL && i < x->l.c->files_n; i++) {
+        if (file_id_eq(x->ids[i], id))
+            return x->l.c->files[i];
     }
     return NULL;
 }
@@ -296,7 +358,8 @@ static bool is_affected(const struct config_file *other, const struct config_fil
         if (f == checked)
             return true;
     }
-    return str_contains(other->error,
+    return other->error.n > 0 &&
+           str_contains(other->error,
                         arena_fmt(a, "already defined at " STR_FMT ":", STR_ARG(checked->name)));
 }
 
@@ -335,32 +398,27 @@ static bool check_in_context(const struct named_file *f, const struct named_file
 {
     struct config_load_options options = {.substitute_team = STR_EMPTY};
     struct str team = team_named_in(f, a);
-    struct loaded l = {.check = check};
-    struct config_file *found = NULL;
-    bool good = load_context(&l, f, global, options);
+    const struct context *x = get_context(f, global, options, check);
+    struct config_file *found = find_file(x, f->path);
 
-    if (good && (found = find_file(l.c, f->path)) == NULL && team.n > 0) {
-        loaded_clear(&l);
-        l = (struct loaded){.check = check};
+    if (x != NULL && found == NULL && team.n > 0) {
         options.substitute_team = team;
         options.substitute_path = str_from(f->path);
-        good = load_context(&l, f, global, options);
-        found = good ? find_file(l.c, f->path) : NULL;
+        x = get_context(f, global, options, check);
+        found = find_file(x, f->path);
     }
+    if (x == NULL)
+        return false;
     if (found != NULL) {
         found->report.name = str_from(f->path);
-        find_gaps(&l);
-        good = print_affected(&l, found, a);
-    } else if (good && team.n > 0) {
-        (void)printf("Checking '%s'  FAILED: %s has no delegated team \"" STR_FMT
-                     "\", or the file that declares the team has errors\n",
-                     f->path, global->path, STR_ARG(str_sub(team, 0, 70)));
-        good = false;
-    } else if (good) {
-        good = check_alone(f, check, a);
+        return print_affected(&x->l, found, a);
     }
-    loaded_clear(&l);
-    return good;
+    if (team.n == 0)
+        return check_alone(f, check, a);
+    (void)printf("Checking '%s'  FAILED: %s has no delegated team \"" STR_FMT
+                 "\", or the file that declares the team has errors\n",
+                 f->path, global->path, STR_ARG(str_sub(team, 0, 70)));
+    return false;
 }
 
 bool check_team_file(const struct named_file *f, const struct check *check)
@@ -391,8 +449,10 @@ bool check_scenarios(const struct named_file *f, const struct check *check,
     struct arena *a CLEARED_ARENA = arena_new(0);
     struct named_file global = read_context(f, check, a);
     struct buf out CLEARED = BUF_EMPTY;
-    struct loaded l = {.check = check};
-    bool good = global.path == NULL || load_context(&l, f, &global, scenario_options(check, a));
+    const struct context *x =
+        global.path != NULL ? get_context(f, &global, scenario_options(check, a), check) : NULL;
+    const struct loaded l = x != NULL ? x->l : (struct loaded){.check = check};
+    bool good = global.path == NULL || x != NULL;
 
     if (good) {
         const struct scenario_env env = {
@@ -409,6 +469,5 @@ bool check_scenarios(const struct named_file *f, const struct check *check,
         (void)fwrite(out.p, 1, out.n, stdout);
     }
     buf_clear(&global.text);
-    loaded_clear(&l);
     return good;
 }

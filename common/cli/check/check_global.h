@@ -10,3 +10,7 @@ bool check_global(const struct named_file *f, const struct check *check,
 bool check_team_file(const struct named_file *f, const struct check *check);
 bool check_scenarios(const struct named_file *f, const struct check *check,
                      struct config_report *report);
+
+/* Keeps the most recently loaded global.yml, so that checking many files loads it only once. */
+struct check_contexts *check_contexts_new(void);
+void check_contexts_free(struct check_contexts *all);

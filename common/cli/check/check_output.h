@@ -16,6 +16,7 @@ struct check {
     const char *cluster_address;
     enum matcher_mode mode;
     enum strictness strict;
+    struct check_contexts *contexts;
 };
 
 /* Prints the result line and the report for one file. Returns false if the report fails the check
