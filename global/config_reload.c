@@ -149,6 +149,24 @@ static int load(struct config_reload *r, const struct file_versions *last_good, 
     return rc;
 }
 
+static void compile_regexes(const struct matchers *m)
+{
+    for (size_t i = 0; i < m->n; i++) {
+        if (m->v[i].regex != NULL)
+            (void)regex_match(m->v[i].regex, STR("x"));
+    }
+}
+
+/* A regex is compiled on first use. The engine matches all open incidents against the new
+ * configuration in one step, so it would otherwise compile those of all teams while pages wait. */
+static void prepare_matchers(const struct global_config *part)
+{
+    for (size_t i = 0; part != NULL && i < part->teams_n; i++)
+        compile_regexes(&part->teams[i].written_owns);
+    for (size_t i = 0; part != NULL && i < part->rules_n; i++)
+        compile_regexes(&part->rules[i].matchers);
+}
+
 static void clear_result(struct config_reload *r)
 {
     global_config_unref(r->config);
@@ -175,8 +193,12 @@ void config_reload_run(struct config_reload *r)
         r->config = NULL;
         return;
     }
-    for (size_t i = 0; i < r->config->files_n; i++)
+    for (size_t i = 0; i < r->config->files_n; i++) {
         report_file(r, r->config->files[i], &last_good);
+        prepare_matchers(r->config->files[i]->part);
+    }
+    if (r->config->files_n > 0)
+        prepare_matchers(r->config->root_part);
     save_last_good(r, &last_good, a);
 }
 

@@ -1,4 +1,5 @@
 #include "global/core/config/config.h"
+#include "common/core/route/route_index.h"
 
 #include "common/base/ascii_and_encodings.h"
 #include "common/base/hash.h"
@@ -371,6 +372,7 @@ static void clear_combination(struct global_config *c)
         global_config_unref(c->files[i]->part);
         config_report_clear(&c->files[i]->report);
     }
+    route_index_clear(c->owner_index);
     global_config_unref(c->root_part);
     free(unconst(c->users));
     free(unconst(c->schedules));
@@ -450,8 +452,23 @@ const struct config_node *global_config_find_node(const struct global_config *c,
     return NULL;
 }
 
+static const struct team *indexed_owner(const struct global_config *c, struct labels labels)
+{
+    struct arena *a CLEARED_ARENA = arena_new(512);
+    struct route_walk w;
+
+    route_walk_begin(&w, c->owner_index, labels, a);
+    for (size_t i; (i = route_walk_next(&w)) != ROUTE_WALK_END;) {
+        if (matchers_match(&c->deepest_first[i]->owns, labels))
+            return c->deepest_first[i];
+    }
+    return c->root;
+}
+
 const struct team *team_owner(const struct global_config *c, struct labels labels)
 {
+    if (c->owner_index != NULL)
+        return indexed_owner(c, labels);
     for (size_t i = 0; i < c->teams_n; i++) {
         if (matchers_match(&c->deepest_first[i]->owns, labels))
             return c->deepest_first[i];

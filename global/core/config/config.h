@@ -175,6 +175,7 @@ struct global_config {
     /* All teams in order of precedence. The teams of a file are sorted by descending depth and then
      * in file order, and the teams of a team file directly precede its delegated team. */
     const struct team *const *deepest_first;
+    struct route_index *owner_index; /* Indexes deepest_first by `owns`. May be NULL. */
     const struct policy *policies;
     size_t policies_n;
     /* The rules of global.yml. There is at least one, because the default rule comes last. */

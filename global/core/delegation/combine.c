@@ -1,6 +1,8 @@
 /* Combines the loaded parts into the one configuration that the engine uses. */
 #include "common/base/hash.h"
 #include "common/base/vec.h"
+#include "common/core/route/route.h"
+#include "common/core/route/route_index.h"
 #include "global/core/config/permissions.h"
 #include "global/core/delegation/tree_internal.h"
 
@@ -57,6 +59,19 @@ static size_t rank_teams(const struct global_config *part, const struct team **t
         to[rank++] = t;
     }
     return rank;
+}
+
+/* Finding an alert's owner is the same problem as finding the first matching child of a route. */
+static void index_owners(struct global_config *c)
+{
+    struct route *routes = ARENA_ARRAY(c->arena, struct route, c->teams_n);
+    const struct route **children = ARENA_ARRAY(c->arena, const struct route *, c->teams_n);
+
+    for (size_t i = 0; i < c->teams_n; i++) {
+        routes[i].matchers = c->deepest_first[i]->owns;
+        children[i] = &routes[i];
+    }
+    c->owner_index = route_index_new(children, c->teams_n, c->arena);
 }
 
 struct lists {
@@ -134,6 +149,8 @@ struct global_config *tree_combine(struct tree *t, struct error_list *root_warni
     combine_lists(c, t);
     (void)rank_teams(t->root, ranked, 0);
     c->deepest_first = ranked;
+    if (c->teams_n >= ROUTE_INDEX_CHILDREN_MIN)
+        index_owners(c);
     /* This includes the members of the delegated teams, which no part lists. */
     c->ownership_hash = global_config_hash_owners(c);
     adopt_files(c, t);
