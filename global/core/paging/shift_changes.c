@@ -40,6 +40,7 @@ struct shift_change {
     struct shift_users on_call, outgoing;
     bool observed;   /* False until the schedule is first looked up. */
     int64_t wall_ms; /* Time of the latest change, or 0 if no change is known. */
+    bool is_new;     /* The last check found that change. */
 };
 
 struct shift_changes {
@@ -144,20 +145,20 @@ static bool observe(struct shift_change *c, const struct people_set *people, int
     return c->wall_ms != 0;
 }
 
-/* Updates the schedule's entry, and returns when the current shift ends. Sets *changed if other
- * people are on call than before. */
+/* Updates the schedule's entry, and returns when the current shift ends. */
 static int64_t update_schedule(const struct global *g, const struct schedule *s,
-                               struct shift_change *c, bool *changed)
+                               struct shift_change *c)
 {
     struct arena *a CLEARED_ARENA = arena_new(0);
     struct schedule_overrides overrides = overrides_of(g, s, a);
     int64_t at = node_now(g).wall_ms - (c->observed ? 0 : LOOK_BACK_MS);
 
+    c->is_new = false;
     do {
         struct shift shift =
             schedule_at(s, overrides, at, zones_of_templates(&node_context(g)->zones));
 
-        *changed |= observe(c, &shift.people, at);
+        c->is_new |= observe(c, &shift.people, at);
         at = shift.until_wall_ms;
     } while (at <= node_now(g).wall_ms);
     return at;
@@ -183,12 +184,48 @@ static bool update_all_schedules(const struct global *g, struct shift_changes *t
         } else {
             c->schedule = xstrndup(s->name.p, s->name.n);
         }
-        updated.next_wall_ms = min_i64(updated.next_wall_ms, update_schedule(g, s, c, &changed));
+        updated.next_wall_ms = min_i64(updated.next_wall_ms, update_schedule(g, s, c));
+        changed |= c->is_new;
         updated.latest_wall_ms = max_i64(updated.latest_wall_ms, c->wall_ms);
     }
     clear_changes(t);
     *t = updated;
     return changed;
+}
+
+static bool root_schedule_has_changed(const struct global_config *c, const struct shift_changes *t)
+{
+    for (size_t n = 0; n < (c->root_part != NULL ? c->root_part : c)->schedules_n; n++) {
+        if (t->v[n].is_new)
+            return true;
+    }
+    return false;
+}
+
+/* Returns whether the policy of the team or of a team above it uses a schedule that has changed. */
+static bool uses_changed_schedule(const struct global *g, const struct team *team)
+{
+    struct reach r = {.wakes = true}; /* Setting `wakes` skips its computation. */
+    bool found = false;
+
+    for (; team != NULL; team = team->parent)
+        reach_add_policy(&r, team);
+    VEC_EACH (&r.schedules, const struct schedule *, s)
+        found |= node_shift_changes(g)->v[*s - node_config(g)->schedules].is_new;
+    reach_clear(&r);
+    return found;
+}
+
+/* A review is expensive, so a change in a team file's schedule is kept away from the incidents of
+ * other teams. An action, such as adding a responder, can involve any schedule. */
+static void review_incidents(struct global *g)
+{
+    bool all = root_schedule_has_changed(node_config(g), node_shift_changes(g));
+
+    for (struct incident *i = incident_first(g); i != NULL; i = incident_next(i)) {
+        if (!i->resolved && (all || i->actions.n > 0 || uses_changed_schedule(g, i->team)))
+            incident_changed(g, i);
+    }
 }
 
 int64_t shift_changes_run(struct global *g)
@@ -200,12 +237,8 @@ int64_t shift_changes_run(struct global *g)
 
     t->started = true;
     if ((node_now(g).wall_ms >= t->next_wall_ms || node_now(g).wall_ms < t->checked_wall_ms) &&
-        update_all_schedules(g, t) && !is_start) {
-        for (struct incident *i = incident_first(g); i != NULL; i = incident_next(i)) {
-            if (!i->resolved)
-                incident_changed(g, i);
-        }
-    }
+        update_all_schedules(g, t) && !is_start)
+        review_incidents(g);
     return t->n == 0 ? TIME_NEVER : node_now(g).mono_ms + (t->next_wall_ms - node_now(g).wall_ms);
 }
 
