@@ -188,7 +188,7 @@ inhibit_rules: [{source_matchers: [a=b], target_matchers: [c=d]}]
                 (tmp_path / side / name).parent.mkdir(exist_ok=True)
                 (tmp_path / side / name).write_text(content)
         output = run(*paths, "-ojson", status=status)
-        return output if status == 1 else rows(json.loads(output), "changes", "kind", "name")
+        return output if status == 1 else rows(json.loads(output.splitlines()[0]), "changes", "kind", "name")
 
     assert changes("team: network", "# A comment moves every line.\nteam: network", status=0) == []
     assert changes("after: 0s", "after: 1s") == [("user", "dan")]

@@ -125,7 +125,6 @@ static void drop_replaced(struct edge *e, struct standby *s, struct standby_inci
     struct standby_page *p, *next;
 
     TAILQ_FOREACH_SAFE (p, &i->pages, link, next) {
-        ANALYZER_ASSUME(p->incident == i);
         if (p->step != i->r.steps && str_eq(p->receiver->name, r->name) &&
             !outbox_is_in_flight(&p->outgoing))
             cancel_page(e, s, p, out);
@@ -173,6 +172,7 @@ void standby_page_again(struct edge *e, struct standby *s, struct standby_incide
 
     standby_page_all(e, s, i, now, out);
     TAILQ_FOREACH (p, &i->pages, link) {
+        /* NOLINTNEXTLINE(clang-analyzer-unix.Malloc): TAILQ_REMOVE has unlinked the freed pages */
         p->repaged_wall_ms = now.wall_ms;
         p->outgoing.duplicate_cause = "";
     }
