@@ -25,11 +25,14 @@
 
 /* Interval between checks of whether the other nodes have the same configuration. */
 #define CHECK_INTERVAL_MS MS_PER_S
+/* After a change of ownership, this many incidents are reviewed in each engine step. */
+#define REVIEWS_PER_STEP 250
 
 struct owners {
     uint64_t agreed; /* The last global_config.ownership_hash that all live nodes agreed on. */
     uint64_t files_generation; /* The file_hashes_generation at that time. */
     int64_t check_mono_ms;
+    bool is_reviewing; /* Some incidents have not been reviewed since `agreed` was set. */
 };
 
 struct owners *owners_new(void)
@@ -188,14 +191,32 @@ static bool nodes_agree(const struct global *g)
             node_status_configs_agree(g));
 }
 
+/* Reviews the next incidents whose owner was decided under another configuration. */
+static int64_t review_slice(struct global *g, struct out *out)
+{
+    size_t reviewed = 0;
+
+    for (struct incident *i = incident_first(g); i != NULL; i = incident_next(i)) {
+        uint64_t before = i->owner.config_hash;
+
+        if (before == node_config(g)->ownership_hash)
+            continue;
+        if (reviewed == REVIEWS_PER_STEP)
+            return node_now(g).mono_ms;
+        owner_review(g, i, out);
+        reviewed += i->owner.config_hash != before;
+    }
+    node_owners(g)->is_reviewing = false;
+    return TIME_NEVER;
+}
+
 int64_t owners_step(struct global *g, struct out *out)
 {
     struct owners *t = node_owners(g);
-    struct incident *i;
 
     if (t->agreed == node_config(g)->ownership_hash &&
         t->files_generation == file_hashes_generation(g))
-        return TIME_NEVER;
+        return t->is_reviewing ? review_slice(g, out) : TIME_NEVER;
     if (node_now(g).mono_ms < t->check_mono_ms)
         return t->check_mono_ms;
     if (!nodes_agree(g)) {
@@ -204,9 +225,8 @@ int64_t owners_step(struct global *g, struct out *out)
     }
     t->agreed = node_config(g)->ownership_hash;
     t->files_generation = file_hashes_generation(g);
-    for (i = incident_first(g); i != NULL; i = incident_next(i))
-        owner_review(g, i, out);
-    return TIME_NEVER;
+    t->is_reviewing = true;
+    return review_slice(g, out);
 }
 
 void owners_on_config(struct global *g)
