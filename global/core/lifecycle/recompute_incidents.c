@@ -52,9 +52,10 @@ void incident_on_duty_change(struct global *g, struct site *site, struct out *ou
 
 void incident_on_config(struct global *g, const struct global_config *old, struct out *out)
 {
+    if (old != NULL)
+        pages_on_config(g, old);
     for (struct incident *i = incident_first(g); i != NULL; i = incident_next(i)) {
         incident_bind(g, i);
-        pages_on_config(g, i, old);
         if (node_context(g)->started && old->ownership_hash != node_config(g)->ownership_hash)
             owner_link_keys(g, i, out);
         if (node_context(g)->started && !i->resolved) {

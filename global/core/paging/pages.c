@@ -9,6 +9,7 @@
 #include "global/core/incident/urgency.h"
 #include "global/core/node/node.h"
 #include "global/core/node/outboxes.h"
+#include "global/core/paging/changed_names.h"
 #include "global/core/paging/deliveries.h"
 #include "global/core/paging/escalate.h"
 #include "global/core/paging/followups.h"
@@ -435,14 +436,20 @@ static bool same_receiver(const struct global_config *a, const struct global_con
     return x != NULL && y != NULL && x->settings_hash == y->settings_hash;
 }
 
-void pages_on_config(const struct global *g, struct incident *i, const struct global_config *old)
+void pages_on_config(const struct global *g, const struct global_config *old)
 {
-    VEC_EACH (&i->marks, struct mark, m) {
-        if (m->accepted_by == 0 || same_receiver(old, node_config(g), str_from(m->target)))
-            continue;
-        m->accepted_by = 0;
-        m->maybe_sent = true;
+    struct changed_names changed = changed_names_between(old, node_config(g));
+
+    for (struct incident *i = incident_first(g); i != NULL && changed.n > 0; i = incident_next(i)) {
+        VEC_EACH (&i->marks, struct mark, m) {
+            if (m->accepted_by == 0 || !changed_names_affect(&changed, str_from(m->target)) ||
+                same_receiver(old, node_config(g), str_from(m->target)))
+                continue;
+            m->accepted_by = 0;
+            m->maybe_sent = true;
+        }
     }
+    VEC_CLEAR(&changed);
 }
 
 static const char *digest_remark(const struct page *p, struct arena *a)

@@ -60,7 +60,7 @@ void page_key(const struct incident *i, const struct mark *m, size_t integration
 void pages_review(struct global *g, struct incident *i, struct out *out);
 /* Updates the marks after a reload. If a receiver's settings have changed, its marks forget which
  * of its integrations have accepted the page. */
-void pages_on_config(const struct global *g, struct incident *i, const struct global_config *old);
+void pages_on_config(const struct global *g, const struct global_config *old);
 void pages_drop(struct global *g, struct incident *i, const char *cause, struct out *out);
 /* Drops the pages whose mark is done, has failed or has been removed. */
 void pages_drop_done(struct global *g, struct incident *i, struct out *out);
