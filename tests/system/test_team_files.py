@@ -198,6 +198,19 @@ def check_half_written_file(c):
     c.reload()
 
 
+def check_open_incident_follows_its_alerts(c):
+    """A further alert joins the open incident after a new subteam has taken it over."""
+    name = c.fire("a", service="db")
+    c.paged_for(name)
+    write(c.file("teams/a/team.yml"), team_yml("a") + "teams: [{name: db, owns: [service=db]}]\n")
+    c.reload()
+    c.fire("a", service="db", alertname=name, instance="second")
+    c.check_paged(["a"])
+    assert [i["team"] for i in c.incidents("g1") if i["title"] == name] == ["db"]
+    write(c.file("teams/a/team.yml"), team_yml("a"))
+    c.reload()
+
+
 def check_templates(c):
     """Both teams define the same template name."""
     for team in "ab":
@@ -238,6 +251,7 @@ def test_half_written_files_templates_and_links(tmp_path):
     with installation(tmp_path, "ab") as c:
         c.run()
         check_half_written_file(c)
+        check_open_incident_follows_its_alerts(c)
         check_templates(c)
         check_secret_replaced_by_link(c)
 

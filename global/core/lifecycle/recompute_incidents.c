@@ -16,6 +16,53 @@
 #include "global/core/sites/reported_alerts.h"
 
 #define RESTORED_BATCH 200
+#define CHANGED_TEAMS_MAX 32
+
+/* ---- the scope of a reload ---- */
+
+/* The alerts whose owner or rule a reload may have changed. A team file affects only the alerts
+ * that are delegated to it. */
+struct reload_scope {
+    bool is_everything;
+    const struct team *teams[CHANGED_TEAMS_MAX]; /* The teams whose files have changed. */
+    size_t teams_n;
+};
+
+static struct reload_scope scope_of_reload(const struct global_config *old,
+                                           const struct global_config *c)
+{
+    struct reload_scope ret = {.is_everything = true};
+
+    if (old == NULL || c->files_n == 0 || old->files_n == 0 ||
+        old->root_part->hash != c->root_part->hash)
+        return ret;
+    for (size_t n = 0; n < c->files_n; n++) {
+        const struct config_file *f = c->files[n];
+        const struct team *before = global_config_find_team(old, f->team->name);
+
+        if (f->has_only_users ||
+            (before != NULL && before->file != NULL && before->file->hash == f->hash))
+            continue;
+        if (ret.teams_n == CHANGED_TEAMS_MAX)
+            return ret;
+        ret.teams[ret.teams_n++] = f->team;
+    }
+    ret.is_everything = false;
+    return ret;
+}
+
+static bool is_in_scope(const struct reload_scope *s, const struct incident *i)
+{
+    const struct member *m;
+
+    TAILQ_FOREACH (m, &i->members, incident_link) {
+        for (size_t n = 0; n < s->teams_n && !s->is_everything; n++) {
+            if (matchers_match(&s->teams[n]->owns, m->s.labels))
+                return true;
+        }
+    }
+    return s->is_everything;
+}
 
 /* ---- changes that affect many incidents ---- */
 
@@ -52,11 +99,14 @@ void incident_on_duty_change(struct global *g, struct site *site, struct out *ou
 
 void incident_on_config(struct global *g, const struct global_config *old, struct out *out)
 {
+    const struct reload_scope scope = scope_of_reload(old, node_config(g));
+
     if (old != NULL)
         pages_on_config(g, old);
     for (struct incident *i = incident_first(g); i != NULL; i = incident_next(i)) {
         incident_bind(g, i);
-        if (node_context(g)->started && old->ownership_hash != node_config(g)->ownership_hash)
+        if (node_context(g)->started && old->ownership_hash != node_config(g)->ownership_hash &&
+            is_in_scope(&scope, i))
             owner_link_keys(g, i, out);
         if (node_context(g)->started && !i->resolved) {
             /* The new policy ends at this step although the old one continued, or the reverse. */
