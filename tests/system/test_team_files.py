@@ -455,3 +455,14 @@ def test_check_several_team_files(repository):
     files = ["org/teams/b/team.yml", "org/teams/a/team.yml", "own/team.yml", "org/teams/a/team.yml"]
     status, text = check_config(repository, "--global.config", "org/global.yml", *files)
     assert status == 1 and re.findall(r"Checking '(.*)' +(\w+)", text) == list(zip(files, ["FAILED", "SUCCESS"] * 2, strict=True))
+
+
+@pytest.mark.parametrize("checked, other", ["ab", "ba"])
+def test_a_name_conflict_is_an_error_in_the_checked_file(repository, checked, other):
+    for team in "ab":
+        write(repository / f"org/teams/{team}/team.yml",
+              f"team: {team}\nescalation_policy: own\nreceivers: [{{name: same, webhook_configs: [{{url: 'http://r/'}}]}}]\n"
+              "escalation_policies: [{name: own, steps: [{notify: [{receiver: same}]}]}]\n")
+    status, text = check_config(repository / "org", f"teams/{checked}/team.yml")
+    assert status == 1 and "SUCCESS" not in text, text
+    assert re.search(rf'{checked}/team.yml:3: receiver "same" is \w+ defined at teams/{other}/team.yml:3', text), text

@@ -12,6 +12,7 @@
 #include "global/io/config_loader.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 #include <unistd.h>
 
 #define DIRECTORIES_ABOVE_MAX 32
@@ -348,28 +349,42 @@ static struct config_file *find_file(const struct context *x, const char *path)
     return NULL;
 }
 
-/* Returns whether `other` depends on the checked file, or was rejected because of a name in it. */
-static bool is_affected(const struct config_file *other, const struct config_file *checked,
-                        struct arena *a)
+static bool is_at_or_below(const struct config_file *f, const struct config_file *top)
 {
-    if (other == checked)
-        return true;
-    for (const struct config_file *f = other->parent; f != NULL; f = f->parent) {
-        if (f == checked)
-            return true;
-    }
-    return other->error.n > 0 &&
-           str_contains(other->error,
-                        arena_fmt(a, "already defined at " STR_FMT ":", STR_ARG(checked->name)));
+    while (f != NULL && f != top)
+        f = f->parent;
+    return f != NULL;
 }
 
-static bool print_affected(const struct loaded *l, const struct config_file *checked,
-                           struct arena *a)
+/* Of two files with the same name, the one that is loaded later is rejected here. A node rejects
+ * the file that has changed, which is normally the checked one, so report the error for that. */
+static void add_name_conflicts(const struct global_config *c, struct config_file *checked,
+                               struct arena *a)
+{
+    struct str marker = arena_fmt(a, "already defined at " STR_FMT ":", STR_ARG(checked->name));
+
+    for (size_t i = 0; i < c->files_n; i++) {
+        const struct config_file *other = c->files[i];
+
+        VEC_EACH (&other->report.errors, const struct error_entry, e) {
+            const char *at = strstr(e->text, marker.p);
+
+            if (at != NULL && !is_at_or_below(other, checked))
+                error_list_add(&checked->report.errors, (int)strtol(at + marker.n, NULL, 10),
+                               "%.*salso defined at " STR_FMT ":%d; choose another name",
+                               (int)(at - e->text), e->text, STR_ARG(other->name), e->line);
+        }
+    }
+}
+
+static bool print_affected(const struct loaded *l, struct config_file *checked, struct arena *a)
 {
     bool good = true;
 
+    if (checked->report.errors.n == 0)
+        add_name_conflicts(l->c, checked, a);
     for (size_t i = 0; i < l->c->files_n; i++) {
-        if (is_affected(l->c->files[i], checked, a))
+        if (is_at_or_below(l->c->files[i], checked))
             good = print_file(l, l->c->files[i]) && good;
     }
     return good;

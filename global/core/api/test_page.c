@@ -332,8 +332,8 @@ void test_page_post(struct global *g, const struct engine_request *r, struct out
 
     if (p == NULL)
         out_reply_error(out, r->id, 404,
-                        "your login \"" STR_FMT "\" has no contact methods, because global.yml has "
-                        "no user with that name",
+                        "your login \"" STR_FMT "\" has no contact methods, because the active "
+                        "configuration has no user with that name",
                         STR_ARG(r->who.user));
     else if (find_test(g, p->user.name) != NULL)
         out_reply_error(out, r->id, 429,

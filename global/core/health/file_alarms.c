@@ -28,12 +28,15 @@ void file_alarms_free(struct global *g)
 }
 
 struct alarm {
-    const char *alertname, *rule, *resolve_cause;
+    const char *alertname, *state, *rule, *resolve_cause;
 };
 
-static const struct alarm rejected = {FILE_REJECTED_ALERTNAME, "file-rejected",
-                                      "the file was loaded or is no longer used"};
-static const struct alarm mismatch = {FILE_MISMATCH_ALERTNAME, "file-mismatch",
+/* Each state has its own incident, so that someone is notified again if the last good version of a
+ * rejected file is lost. */
+static const struct alarm rejected[] = {
+    {FILE_REJECTED_ALERTNAME, "last_good", "file-rejected", "the state of the file has changed"},
+    {FILE_REJECTED_ALERTNAME, "not_loaded", "file-rejected", "the state of the file has changed"}};
+static const struct alarm mismatch = {FILE_MISMATCH_ALERTNAME, "differing", "file-mismatch",
                                       "the global nodes have the same version of the file"};
 
 /* Opens or updates the file's incident, or resolves it if `summary` is empty. */
@@ -44,12 +47,13 @@ static void update(struct global *g, const struct alarm *alarm, struct str file,
     struct label v[] = {{STR_INIT("alertname"), str_from(alarm->alertname)},
                         {STR_INIT("file"), file},
                         {STR_INIT("severity"), STR_INIT("warning")},
+                        {STR_INIT("state"), str_from(alarm->state)},
                         {STR_INIT("team"), team}};
     struct system_alert alert = {
         .labels = {v, ARRAY_SIZE(v)}, .summary = summary, .resolved = summary.n == 0};
     struct incident *i = incident_update_system(
-        g, arena_fmt(a, "%s\xff" STR_FMT, alarm->alertname, STR_ARG(file)), &alert,
-        str_from(alarm->rule), arena_fmt(a, "%s " STR_FMT, alarm->alertname, STR_ARG(file)),
+        g, arena_fmt(a, "%s\xff%s\xff" STR_FMT, alarm->alertname, alarm->state, STR_ARG(file)),
+        &alert, str_from(alarm->rule), arena_fmt(a, "%s " STR_FMT, alarm->alertname, STR_ARG(file)),
         alarm->resolve_cause, out);
 
     if (summary.n > 0)
@@ -60,18 +64,24 @@ static void update(struct global *g, const struct alarm *alarm, struct str file,
 static struct str file_of(const struct incident *i, const struct alarm *alarm, struct arena *a)
 {
     if (i->system == NULL || i->system->resolved ||
-        !str_eq_c(labels_get(i->system->labels, STR("alertname")), alarm->alertname))
+        !str_eq_c(labels_get(i->system->labels, STR("alertname")), alarm->alertname) ||
+        !str_eq_c(labels_get(i->system->labels, STR("state")), alarm->state))
         return STR_EMPTY;
     return arena_str(a, labels_get(i->system->labels, STR("file")));
 }
 
 /* ---- rejected files ---- */
 
-static bool is_rejected(const struct global_config *c, struct str name)
+static const struct alarm *alarm_of(const struct config_file *f)
+{
+    return &rejected[f->state == CONFIG_FILE_NOT_LOADED];
+}
+
+static bool has_alarm(const struct global_config *c, struct str name, const struct alarm *alarm)
 {
     for (size_t i = 0; i < c->files_n; i++) {
         if (c->files[i]->error.n > 0 && str_eq(c->files[i]->name, name))
-            return true;
+            return alarm_of(c->files[i]) == alarm;
     }
     return false;
 }
@@ -93,16 +103,20 @@ void file_alarms_on_config(struct global *g, const struct global_config *old, st
     struct arena *a = out_arena(out);
 
     for (const struct incident *i = incident_first(g); i != NULL; i = incident_next(i)) {
-        struct str file = file_of(i, &rejected, a);
+        for (const struct alarm *alarm = rejected; alarm < rejected + ARRAY_SIZE(rejected);
+             alarm++) {
+            struct str file = file_of(i, alarm, a);
 
-        if (file.n > 0 && !is_rejected(c, file) && (old == NULL || is_rejected(old, file)))
-            update(g, &rejected, file, STR_EMPTY, STR_EMPTY, out);
+            if (file.n > 0 && !has_alarm(c, file, alarm) &&
+                (old == NULL || has_alarm(old, file, alarm)))
+                update(g, alarm, file, STR_EMPTY, STR_EMPTY, out);
+        }
     }
     for (size_t i = 0; i < c->files_n; i++) {
         const struct config_file *f = c->files[i];
 
         if (f->error.n > 0)
-            update(g, &rejected, f->name, f->team->name,
+            update(g, alarm_of(f), f->name, f->team->name,
                    arena_fmt(a, STR_FMT "%s %s", STR_ARG(f->error),
                              str_ends(f->error, STR("?")) ? "" : ".", consequence(f)),
                    out);

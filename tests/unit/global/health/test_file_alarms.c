@@ -86,6 +86,23 @@ static void the_team_is_notified_once_of_its_rejected_file(void **state UNUSED)
     teardown(p);
 }
 
+static void the_parent_team_is_notified_if_the_last_good_version_is_lost(void **state UNUSED)
+{
+    struct cluster_pair *p = setup();
+
+    for (int round = 0; round < 2; round++) {
+        for (int node = 0; node < 2; node++) {
+            reload(p, node, ROOT("app"), TEAM "oops: 1\n");
+            buf_clear(&disks[node].last_good);
+        }
+        run_seconds(p, 30);
+    }
+    assert_int_equal(team_pages(p), 1);
+    assert_contains(last_to(&p->v[0], "http://sre/"), "no usable earlier version");
+    assert_true(incident_first(global_of_world(&p->v[0]))->resolved);
+    teardown(p);
+}
+
 static void a_lasting_difference_raises_an_alarm(void **state UNUSED)
 {
     struct cluster_pair *p = setup();
@@ -128,6 +145,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_team_is_notified_once_of_its_rejected_file),
+        cmocka_unit_test(the_parent_team_is_notified_if_the_last_good_version_is_lost),
         cmocka_unit_test(a_lasting_difference_raises_an_alarm),
         cmocka_unit_test(a_difference_holds_back_only_that_teams_change_of_owner),
     };
