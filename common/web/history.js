@@ -9,7 +9,7 @@ import { exact } from "./times.js";
 
 /**
  * @typedef {{at_ms: number, what: string, fp?: string, to?: string, cause?: string, by?: string, from?: string, id?: string, hash?: string,
- *   created_by?: string, comment?: string, matchers?: string, maybe_twice?: string, tries?: number, alerts?: string[], alerts_n?: number,
+ *   created_by?: string, comment?: string, matchers?: string, maybe_twice?: string, tries?: number, entries?: number, alerts?: string[], alerts_n?: number,
  *   ended?: string[], ended_n?: number, incident?: string, title?: string, site?: string, user?: string, team?: string, round?: number,
  *   step?: number}} Line
  * @typedef {{lines: Line[], alerts: Record<string, Record<string, string>>, more: boolean, next?: string}} HistoryResponse

@@ -42,9 +42,9 @@ static const struct fact *find_attribute(struct subject s, struct str attribute)
 static struct json_writer *add_change(struct report *r, const struct fact *f, const char *action,
                                       const char *text)
 {
-    struct json_writer *w = report_add(r, PART_CHANGES, "%s%s%s%s.", kinds[f->kind].title,
-                                       f->name.n > 0 ? " " : "",
-                                       f->name.n > 0 ? report_quote(r, f->name) : "", text);
+    struct json_writer *w =
+        report_add(r, PART_CHANGES, "%s%s%s%s.", kinds[f->kind].title, f->name.n > 0 ? " " : "",
+                   f->name.n > 0 ? report_quote(r, f->name) : "", text);
 
     JSON_PUT(w, KV("kind", kinds[f->kind].key), KV("name", f->name), KV("action", action));
     return w;

@@ -10,7 +10,7 @@ enum side { SIDE_OLD, SIDE_NEW, SIDES };
 
 struct comparison {
     struct global_config *configs[SIDES];
-    struct override_list overrides; /* The node's overrides. Empty if no node was given. */
+    struct override_list overrides;      /* The node's overrides. Empty if no node was given. */
     int64_t from_wall_ms, until_wall_ms; /* The period in which shifts are compared. */
     struct template_zones zones;
     struct report *report;

@@ -29,7 +29,8 @@ size_t page_fields(const struct notice *n, struct page_field *ret)
     size_t found = 0;
 
     for (size_t i = 0; p != NULL && i < ARRAY_SIZE(fields); i++) {
-        if ((p->digest != NULL && !fields[i].in_digest) || (fields[i].firing && p->event != NOTICE_PAGE) ||
+        if ((p->digest != NULL && !fields[i].in_digest) ||
+            (fields[i].firing && p->event != NOTICE_PAGE) ||
             (fields[i].resolved && p->ended_wall_ms <= p->opened_wall_ms))
             continue;
         ret[found] = fields[i].field;

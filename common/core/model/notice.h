@@ -32,8 +32,8 @@ enum notice_event {
 /* The incidents of a digest, which replaces several pages or follow-ups (notify/digest.h). */
 struct notice_digest {
     uint64_t id;
-    unsigned code; /* Reply code for text messages. */
-    size_t count;  /* Number of incidents. */
+    unsigned code;                           /* Reply code for text messages. */
+    size_t count;                            /* Number of incidents. */
     size_t counts[NOTICE_REOPENED + 1];      /* Number of incidents for each event. */
     const struct notice_page *const *listed; /* The most important incidents, in that order. */
     size_t listed_n;

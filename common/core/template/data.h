@@ -22,8 +22,8 @@ struct tv data_kv(struct arena *a, struct labels l);
 #define DATA_ALERT_FIELDS 7
 
 /* Five hidden slots follow the fields of template.Data: .Incident, .PossibleDuplicate, .User, the
- * number of omitted alerts, and .Digest. Only methods read them, so printing the whole data gives the same
- * output as in Alertmanager. A slot that does not apply to the notice is zeroed. */
+ * number of omitted alerts, and .Digest. Only methods read them, so printing the whole data gives
+ * the same output as in Alertmanager. A slot that does not apply to the notice is zeroed. */
 #define DATA_PLACES (DATA_FIELDS + 5)
 
 /* Formats a KV or Pairs value like its String method, for example "a=1, b=2". */

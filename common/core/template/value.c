@@ -30,12 +30,12 @@ static const char *const data_json[] = {"receiver",
                                         "routeLabels",
                                         "externalURL",
                                         NULL};
-static const char *const incident_fields[] = {"ID",       "Title",    "URL",     "Sites", "Team",
-                                              "Severity", "OpenedAt", "Step",    "Round", "Reason",
-                                              "By",       "Comment",  "EndedAt", "Phase", "Detail", "Urgency", NULL};
-static const char *const incident_json[] = {"id",       "title",    "url",     "sites", "team",
-                                            "severity", "openedAt", "step",    "round", "reason",
-                                            "by",       "comment",  "endedAt", "phase", "detail", "urgency", NULL};
+static const char *const incident_fields[] = {
+    "ID",     "Title", "URL",     "Sites",   "Team",  "Severity", "OpenedAt", "Step", "Round",
+    "Reason", "By",    "Comment", "EndedAt", "Phase", "Detail",   "Urgency",  NULL};
+static const char *const incident_json[] = {
+    "id",     "title", "url",     "sites",   "team",  "severity", "openedAt", "step", "round",
+    "reason", "by",    "comment", "endedAt", "phase", "detail",   "urgency",  NULL};
 
 const struct tv_type_row *tv_row(enum tv_type type)
 {

@@ -101,8 +101,8 @@ static int render_texts(struct message *m, const struct pushover_config *c, stru
     ret->title = service_text(m, "title", c->title);
     ret->message = render_message(m, c);
     ret->url = service_text(m, "url", c->url);
-    ret->url_title =
-        service_text(m, "url_title", page_text(m, c->url_title, "", TEMPLATE_CALL("__tocsin_open")));
+    ret->url_title = service_text(m, "url_title",
+                                  page_text(m, c->url_title, "", TEMPLATE_CALL("__tocsin_open")));
     ret->priority =
         service_value(m->call, "priority", str_trim(message_text_all_alerts(m, c->priority)));
     /* Lower a "reopened" follow-up from priority 2, which repeats until the user responds, because
@@ -151,7 +151,9 @@ static void add_query(struct buf *b, const struct integration_call *call, const 
     struct arena *a = call->arena;
 
     query_add(b, "device", t->device);
-    add_seconds(b, a, "expire", min_i64(c->expire_ms, is_digest(call->notice) ? DIGEST_EXPIRE_MS_MAX : EXPIRE_MS_MAX));
+    add_seconds(
+        b, a, "expire",
+        min_i64(c->expire_ms, is_digest(call->notice) ? DIGEST_EXPIRE_MS_MAX : EXPIRE_MS_MAX));
     if (c->html)
         query_add(b, "html", STR("1"));
     query_add(b, "message", t->message);

@@ -50,8 +50,9 @@ static struct config_list page_actions(const struct message *m, const struct sla
     if (p == NULL || p->url.n == 0 || c->actions.n > 0 || !str_eq_c(c->text, DEFAULT_TEXT))
         return c->actions;
     open = ARENA_NEW(m->call->arena, struct slack_action);
-    *open = (struct slack_action){
-        .type = STR("button"), .text = STR(TEMPLATE_CALL("__tocsin_open")), .url = STR("{{ .Incident.URL }}")};
+    *open = (struct slack_action){.type = STR("button"),
+                                  .text = STR(TEMPLATE_CALL("__tocsin_open")),
+                                  .url = STR("{{ .Incident.URL }}")};
     return (struct config_list){.v = open, .n = 1};
 }
 

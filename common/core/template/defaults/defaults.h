@@ -38,9 +38,9 @@ struct defaults_row {
 };
 
 /* Each table is terminated by an entry without a name. */
-extern const struct defaults_row defaults_page[];  /* Templates for pages and follow-ups. */
+extern const struct defaults_row defaults_page[];   /* Templates for pages and follow-ups. */
 extern const struct defaults_row defaults_digest[]; /* Templates for digests. */
-extern const struct defaults_row defaults_phone[]; /* Templates for SMS and voice calls. */
+extern const struct defaults_row defaults_phone[];  /* Templates for SMS and voice calls. */
 /* Appends the alert summary template in each service's markup. */
 void defaults_add_styles(struct buf *b);
 

@@ -72,8 +72,12 @@ static bool is_committing(const void *f, uint64_t txn)
     return ((const struct fixture *)f)->stored_txn < txn;
 }
 
-static const struct outbox_host host = {.current_config = current_config, .secret_files = secret_files,
-    .ref_config = ref_config, .retire_config = retire_config, .env = env, .is_committing = is_committing};
+static const struct outbox_host host = {.current_config = current_config,
+                                        .secret_files = secret_files,
+                                        .ref_config = ref_config,
+                                        .retire_config = retire_config,
+                                        .env = env,
+                                        .is_committing = is_committing};
 
 /* ---- the kind ---- */
 
