@@ -100,13 +100,14 @@ void incident_on_duty_change(struct global *g, struct site *site, struct out *ou
 void incident_on_config(struct global *g, const struct global_config *old, struct out *out)
 {
     const struct reload_scope scope = scope_of_reload(old, node_config(g));
+    bool owners_changed = old != NULL && node_context(g)->started &&
+                          old->ownership_hash != node_config(g)->ownership_hash;
 
     if (old != NULL)
         pages_on_config(g, old);
     for (struct incident *i = incident_first(g); i != NULL; i = incident_next(i)) {
         incident_bind(g, i);
-        if (node_context(g)->started && old->ownership_hash != node_config(g)->ownership_hash &&
-            is_in_scope(&scope, i))
+        if (owners_changed && is_in_scope(&scope, i))
             owner_link_keys(g, i, out);
         if (node_context(g)->started && !i->resolved) {
             /* The new policy ends at this step although the old one continued, or the reverse. */
