@@ -18,8 +18,8 @@ static bool is_credential(const struct config_field *f)
 /* Returns whether the key determines where a request goes or who can read it on the way. */
 static bool is_address(const struct config_field *f)
 {
-    static const char *const names[] = {"http_config", "tls_config", "require_tls",
-                                        "force_implicit_tls"};
+    static const char *const names[] = {"api_url",    "sigv4",       "http_config",
+                                        "tls_config", "require_tls", "force_implicit_tls"};
 
     for (size_t i = 0; i < ARRAY_SIZE(names); i++) {
         if (strcmp(f->name, names[i]) == 0)
@@ -55,6 +55,21 @@ static void search_global(const struct config_field *f UNUSED, struct str text, 
     config_each_text(&am_global_section, s->global, NULL, compare_global, s);
 }
 
+static void note_credential(const struct config_field *f, struct str text UNUSED, void *arg)
+{
+    if (is_credential(f))
+        ((struct inherited_search *)arg)->found = f->name;
+}
+
+/* Some integrations use the global HTTP settings without copying them into their own. */
+static bool inherits_http_config(const struct config_section *section, const struct yaml_node *node)
+{
+    const struct yaml_node *own = yaml_find(node, "http_config");
+
+    return config_find_field(section, "http_config") != NULL &&
+           (own == NULL || own->kind == YAML_NULL);
+}
+
 static void check_inherited(struct load *d, const struct receiver_integration *to,
                             const struct yaml_node *node)
 {
@@ -67,6 +82,9 @@ static void check_inherited(struct load *d, const struct receiver_integration *t
         if (address == NULL || !is_address(&section->fields[i]))
             continue;
         config_each_text(section, to->config, NULL, search_global, &search);
+        if (inherits_http_config(section, node))
+            config_each_text(&http_config_section, search.global->http_config, NULL,
+                             note_credential, &search);
         if (search.found != NULL)
             config_error(&d->l.base, address->line,
                          "%s: cannot set %s, because the integration inherits the credential "

@@ -195,6 +195,29 @@ static void each_bad_file_is_rejected_with_its_line_and_affects_no_other_team(vo
     assert_str_eq(file(DB)->error, "");
 }
 
+static void no_integration_sends_the_global_http_credentials_elsewhere(void **state UNUSED)
+{
+    static const char *const receivers[] = {
+        RECEIVER("webhook_configs: [{url_file: url}]"),
+        RECEIVER("webhook_configs: [{url: 'http://x/', http_config: null}]"),
+        RECEIVER("request_configs: [{url: 'http://x/'}]"),
+        RECEIVER("slack_configs: [{api_url: 'http://x/'}]"),
+        RECEIVER("incidentio_configs: [{url: 'http://x/'}]"),
+        RECEIVER(
+            "sns_configs: [{api_url: x, topic_arn: a, sigv4: {access_key: a, secret_key: b}}]")};
+
+    set("global.yml",
+        arena_fmt(arena, "global: {http_config: {bearer_token: t}}%s", strchr(ROOT(""), '\n')).p);
+    for (size_t i = 0; i < ARRAY_SIZE(receivers); i++) {
+        set(DB, receivers[i]);
+        load();
+        assert_contains(file(DB)->error.n > 0 ? file(DB)->error.p : receivers[i], "inherits the");
+    }
+    set(DB, RECEIVER("webhook_configs: [{url: 'http://x/', http_config: {}}]"));
+    load();
+    assert_str_eq(file(DB)->error, "");
+}
+
 static void the_parent_policy_applies_without_a_good_version(void **state UNUSED)
 {
     set(DB, GOOD_DB "members: [bob]\nteams: [{name: x}]\n");
@@ -325,6 +348,7 @@ int main(void)
         TEST(a_team_file_configures_its_team_and_subteams),
         TEST(a_deep_subteam_cannot_take_alerts_from_outside),
         TEST(each_bad_file_is_rejected_with_its_line_and_affects_no_other_team),
+        TEST(no_integration_sends_the_global_http_credentials_elsewhere),
         TEST(the_parent_policy_applies_without_a_good_version),
         TEST(the_last_good_version_includes_templates_and_user_files),
         TEST(a_broken_user_file_does_not_block_global_yml),
