@@ -54,6 +54,7 @@ def test_an_ack_holds_whichever_node_took_it(tmp_path):
         assert metric(cluster, pager, 'tocsin_global_mesh_mirrors_total{direction="in"}') >= 1
         assert len(receiver.pages()) == 1
 
+        wait_for("the cluster to settle", 90, lambda: cluster.ask(other, "/api/v2/status")[1]["cluster"]["status"] == "ready")
         out = cluster.tocsinctl("--alertmanager.url", cluster.global_url(other, credentials=True), "cluster", "show", "-o", "extended").stdout
         assert "ready" in out and f"{HOST}:{cluster.port(f'{pager}/cluster')}" in out
     finally:
