@@ -77,7 +77,7 @@ def run_times(expression: str, wildcard: Lookups, fixed: Lookups) -> list[int]:
 
 @pytest.mark.parametrize("zone", ZONES)
 def test_a_year_of_run_times_matches_the_daemon(zone: str) -> None:
-    expressions = EXPRESSIONS + random_expressions(zone, 500 if os.environ.get("TOCSIN_LONG") else 15)
+    expressions = EXPRESSIONS + random_expressions(zone, 500 if os.environ.get("TOCSIN_LONG") == "1" else 15)
     output = subprocess.run([PROBE, zone, str(FROM - 1), str(TO), *expressions], capture_output=True, text=True, check=True).stdout
     lookups = run_daemon(zone)
     for expression, line in zip(expressions, output.splitlines(), strict=True):

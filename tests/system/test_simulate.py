@@ -285,7 +285,7 @@ def compare_configuration(cluster, receiver, seed, alerts_n):
 
 
 def test_running_daemons_do_what_was_simulated(tmp_path):
-    workers, configurations, alerts_n = (16, 200, 3) if os.environ.get("TOCSIN_LONG") else (2, 4, 5)
+    workers, configurations, alerts_n = (16, 200, 3) if os.environ.get("TOCSIN_LONG") == "1" else (2, 4, 5)
     first = int(os.environ.get("SEED", "1"))
     port_bases = [free_port_base(12) for _ in range(workers)]
 

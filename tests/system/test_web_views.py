@@ -12,7 +12,7 @@ from hostile_front import Front
 from web_world import World, alert
 
 SEED, VALUES = int(os.environ.get("SEED", "1")), 500
-STEP = 5 if os.environ.get("TOCSIN_LONG") else 50  # from one answer to the next: all texts in it are other values then
+STEP = 5 if os.environ.get("TOCSIN_LONG") == "1" else 50  # from one answer to the next: all texts in it are other values then
 NEW, NEW_SILENCE = "PowerLost", "silences/new?filter=%7Ba%3D%22b%22%7D"
 pytestmark = pytest.mark.skipif(browser.missing != "", reason=browser.missing)
 

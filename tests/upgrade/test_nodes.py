@@ -14,7 +14,7 @@ from released import Release
 NEW = os.environ["PROGRAMS"]
 SITES = {"fra1": ["e1", "e2"], "ams1": ["e1"]}
 # Each entry switches the version of a node, so a second entry takes it back to the release.
-ORDER = (["fra1/e1", "g1", "fra1/e1", "g1", "fra1/e1", "g1", "fra1/e2", "ams1/e1", "g2"] if os.environ.get("TOCSIN_LONG")
+ORDER = (["fra1/e1", "g1", "fra1/e1", "g1", "fra1/e1", "g1", "fra1/e2", "ams1/e1", "g2"] if os.environ.get("TOCSIN_LONG") == "1"
          else ["fra1/e1", "g1", "g1", "g1", "fra1/e1", "g2"])
 PATIENCE_S = 120
 GLOBAL_YML = """\

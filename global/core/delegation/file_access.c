@@ -120,6 +120,12 @@ static struct str_list split_lines(struct str text, struct arena *a)
     return ret;
 }
 
+static bool has_wildcard(struct str path)
+{
+    return str_find_char(path, '*') < path.n || str_find_char(path, '?') < path.n ||
+           str_find_char(path, '[') < path.n;
+}
+
 /* A path without wildcards is returned even if the file is missing, so that reading it fails. */
 struct str_list load_list(struct load *d, int line, struct str pattern)
 {
@@ -128,9 +134,9 @@ struct str_list load_list(struct load *d, int line, struct str pattern)
     struct str path = load_check_path(d, line, pattern);
     struct file_input input = {arena_fmt(a, "/" STR_FMT, STR_ARG(path)), path};
 
-    if (path.n == 0 || strpbrk(path.p, "*?[") == NULL)
+    if (path.n == 0 || !has_wildcard(path))
         return split_lines(path, a);
-    if (strpbrk(arena_str(a, path_directory(path)).p, "*?[") != NULL) {
+    if (has_wildcard(path_directory(path))) {
         config_error(&d->l.base, line, "\"" STR_FMT "\": only the file name can contain wildcards",
                      SHOWN(pattern));
         return (struct str_list){.n = 0};

@@ -275,7 +275,7 @@ static struct esc_incident collect_incident(struct sim *s, int alert)
 
 void esc_check(struct sim *s)
 {
-    struct esc_incident all[ESC_ALERTS_MAX];
+    struct esc_incident all[ESC_ALERTS_MAX] = {0};
     size_t n = s->alerts.n;
 
     for (size_t i = 0; i < n; i++)

@@ -231,7 +231,7 @@ static void compare(const struct outcome *before, const struct outcome *after, u
 
 static void a_team_file_cannot_change_pages_outside_its_scope(void **state UNUSED)
 {
-    const uint64_t seeds = getenv("TOCSIN_LONG") != NULL ? 2000 : 25;
+    const uint64_t seeds = str_eq_c(str_from(getenv("TOCSIN_LONG")), "1") ? 2000 : 25;
 
     for (uint64_t seed = 1; seed <= seeds; seed++) {
         struct outcome before, after;

@@ -5,8 +5,10 @@
 #include "global/core/oncall/overrides.h"
 #include "global/core/paging/phone_events_mirror.h"
 #include "global/core/paging/phone_opt_outs.h"
+#include "global/core/replication/file_hashes.h"
 #include "global/core/replication/node_status.h"
 #include "global/core/silences/silences.h"
+#include "tests/lib/memory_files.h"
 #include "tests/unit/global/phone_world.h"
 
 #define CONFIG \
@@ -63,6 +65,31 @@ static bool has_duty(struct world *w)
     return m != NULL && str_contains(m->body, STR("ams1"));
 }
 
+static struct memory_files files;
+
+static void add_user_file(struct world *w)
+{
+    struct engine_input in = {.kind = ENGINE_CONFIG};
+    struct config_report report;
+
+    memory_files_set(&files, STR("global.yml"), STR(CONFIG "user_files: [cy.yml]\n"));
+    memory_files_set(&files, STR("cy.yml"), STR("users: [{name: cy, notify: [{receiver: sms}]}]"));
+    config_report_init(&report, STR("global.yml"));
+    in.global_config = memory_files_load(&files, &report);
+    config_report_clear(&report);
+    buf_clear(&files.last_good);
+    assert_int_equal(global_config_set_secret(in.global_config, str_from(w->secret), NULL), 0);
+    world_step(w, &in);
+}
+
+static bool has_file_hash(struct world *w)
+{
+    const struct mirror *m =
+        mirror_find_own(global_of_world(w), &file_hashes_mirror_kind, STR_EMPTY);
+
+    return m != NULL && !str_contains(m->body, STR("\"\""));
+}
+
 static void add_note(struct world *w)
 {
     (void)incident_request(w, newest(w), "note", "{\"comment\":\"first\"}");
@@ -103,8 +130,9 @@ static const struct kind_case {
     const struct mirror_kind *kind;
     void (*add)(struct world *w);
     bool (*has)(struct world *w);
-    bool derived; /* The node rebuilds the state from what its edges report, not from the mirror. */
+    bool derived; /* The node rebuilds the state from its edges or files, not from the mirror. */
 } cases[] = {
+    {&file_hashes_mirror_kind, add_user_file, has_file_hash, .derived = true},
     {&override_mirror_kind, add_override, has_override},
     {&silence_mirror_kind, add_silence, has_silence},
     {&phone_mirror_kind, add_opt_out, has_opt_out},
