@@ -310,7 +310,7 @@ static int report_marks(const struct totals *t, const struct sim_options *o, boo
 struct arguments {
     struct sim_options o;
     uint64_t seeds, first, jobs;
-    bool twice, marks_required, bugs;
+    bool marks_required, bugs;
     const char *bug;
 };
 
@@ -337,7 +337,7 @@ static void run_seed(size_t i, void *ret, const void *arg)
                digest, s->events, s->h.faults.n, s->h.episodes, s->h.pages_accepted);
     row->of = totals_of_run(s);
     sim_free(s);
-    if (a->twice) {
+    if (o.twice) {
         s = sim_run(&o);
         row->differs = s->digest != digest;
         if (row->differs)
@@ -420,7 +420,7 @@ int main(int argc, char **argv)
         if (c == 's' || c == 'n')
             bug_seeds = a.seeds;
         a.o.trace |= c == 't';
-        a.twice |= c == '2';
+        a.o.twice |= c == '2';
         a.o.faults &= c != 'c';
         a.o.cuts |= c == 'u' || c == 'p';
         a.o.people |= c == 'p';

@@ -91,15 +91,18 @@ static void schedule_wake_up(struct sim *s, struct sim_node *n, int64_t mono_ms)
 {
     int64_t at;
 
-    if (n->wake != NULL) {
-        heap_remove(&s->heap, &n->wake->at);
+    if (mono_ms == TIME_NEVER) {
+        if (n->wake != NULL)
+            heap_remove(&s->heap, &n->wake->at);
         free(n->wake);
         n->wake = NULL;
-    }
-    if (mono_ms == TIME_NEVER)
         return;
+    }
     at = max_i64(node_mono_to_true(n, mono_ms), s->now);
-    n->wake = sim_schedule_for(s, at, on_wake, n);
+    if (n->wake != NULL)
+        heap_set(&s->heap, &n->wake->at, at);
+    else
+        n->wake = sim_schedule_for(s, at, on_wake, n);
 }
 
 static void show_logs(struct sim *s, const struct sim_node *n, const struct engine_output *o)

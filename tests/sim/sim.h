@@ -161,6 +161,7 @@ struct sim_options {
     uint64_t seed;
     bool trace;
     bool faults;
+    bool twice; /* The run is repeated, to check that both runs have the same digest. */
     /* Length of the fault phase, or 0 for the default. */
     int64_t fault_phase_ms;
     /* The following options select a scenario or a simulation mode. */

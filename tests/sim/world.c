@@ -6,7 +6,7 @@
 #include <stdarg.h>
 #include <stdio.h>
 
-/* The engines' state is mixed into the digest after this many events. */
+/* With --twice, the engines' state is mixed into the digest after this many events. */
 #define DIGEST_EVERY 2000
 /* More events than this in one millisecond mean that a node is stuck in a busy loop. */
 #define EVENTS_PER_MS_MAX 100000
@@ -31,10 +31,9 @@ void sim_trace(struct sim *s, const char *fmt, ...)
 
 struct sim_event *sim_schedule(struct sim *s, int64_t at, sim_event_fn fn)
 {
-    struct sim_event *e = xcalloc(1, sizeof(*e));
+    struct sim_event *e = xmalloc(sizeof(*e)); /* Unlike calloc, this uses glibc's thread cache. */
 
-    e->fn = fn;
-    e->node = -1;
+    *e = (struct sim_event){.fn = fn, .node = -1};
     heap_set(&s->heap, &e->at, max_i64(at, s->now));
     return e;
 }
@@ -73,7 +72,7 @@ static void run_one(struct sim *s, struct sim_event *e)
     sim_mix(s, (uint64_t)s->now ^ (uint64_t)(e->node + 1) << 56);
     e->fn(s, e);
     free_event(e);
-    if (s->events % DIGEST_EVERY == 0) {
+    if (s->o.twice && s->events % DIGEST_EVERY == 0) {
         for (int i = 0; i < s->nodes_n; i++) {
             if (s->nodes[i].engine != NULL)
                 sim_mix(s, engine_digest(s->nodes[i].engine));
@@ -165,7 +164,7 @@ struct sim *sim_new(const struct sim_options *o)
     s->now = o->setup != NULL ? o->setup->start_ms : 0;
     heap_init(&s->heap);
     seed_all(s);
-    s->arena = arena_new(0);
+    s->arena = arena_new(KIB(256));
     s->sites_n = o->sites > 0 ? o->sites : (int)rand_between(&s->rand.topology, 3, 4);
     s->edges_n = o->edges > 0 ? o->edges : rand_chance(&s->rand.topology, 1500) ? 3 : 2;
     s->globals_n = o->globals > 0 ? o->globals : (int)rand_between(&s->rand.topology, 2, 3);

@@ -59,15 +59,15 @@ static bool has_entry(const struct h_page *p, char what, const char *aid)
  * 0 if there is none. */
 static char last_notified_state(const struct notifications *w, const char *aid, int64_t by)
 {
-    char last = 0;
-
-    for (size_t i = 0; i < w->n && w->v[i]->got_at <= by; i++) {
+    for (size_t i = w->n; i-- > 0;) {
+        if (w->v[i]->got_at > by)
+            continue;
         if (has_entry(w->v[i], '+', aid))
-            last = '+';
-        else if (has_entry(w->v[i], '-', aid))
-            last = '-';
+            return '+';
+        if (has_entry(w->v[i], '-', aid))
+            return '-';
     }
-    return last;
+    return 0;
 }
 
 static bool was_notified(const struct notifications *w, char what, const char *aid, int64_t from,
