@@ -15,6 +15,10 @@
 
 #include <unistd.h>
 
+/* If this node loses its network, another node sends its pages. The kernel must have stopped
+ * retransmitting them by then, or they would arrive a second time when the network returns. */
+#define UNACKNOWLEDGED_MS (5 * MS_PER_S)
+
 #define LOG_COMPONENT "global"
 
 struct settings {
@@ -215,6 +219,7 @@ int main(int argc, char **argv)
         .rows_n = ARRAY_SIZE(rows)};
     struct daemon_program program = {.name = "tocsin-global",
                                      .user_agent = "tocsin-global/" TOCSIN_VERSION,
+                                     .unacknowledged_ms = UNACKNOWLEDGED_MS,
                                      .arg = &s,
                                      .read_config = read_config,
                                      .configure = configure,

@@ -442,6 +442,7 @@ static int open_io(struct daemon *d, struct err *err)
 {
     struct http_server_options http_options = {0};
     struct client_options client_options = {.user_agent = d->program->user_agent,
+                                            .unacknowledged_ms = d->program->unacknowledged_ms,
                                             .destinations = &d->settings->destinations};
 
     if (open_store(d, err) < 0 || load_revocations(d, err) < 0 || load_web_config(d, err) < 0 ||

@@ -109,8 +109,9 @@ struct file_digests;
 
 /* The callbacks and settings that differ between the edge and global daemons. */
 struct daemon_program {
-    const char *name;       /* Binary name, such as "tocsin-edge". */
-    const char *user_agent; /* User-Agent for requests to receivers. */
+    const char *name;          /* Binary name, such as "tocsin-edge". */
+    const char *user_agent;    /* User-Agent for requests to receivers. */
+    int64_t unacknowledged_ms; /* As in struct client_options. */
     void *arg;
 
     /* Optional. Does the slow part of `configure` just before it. While the program has files in

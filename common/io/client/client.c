@@ -7,6 +7,7 @@
 #include <locale.h>
 
 #define QUEUE_CONNECTIONS_DEFAULT 8
+#define UNACKNOWLEDGED_DEFAULT_MS (20 * MS_PER_S)
 #define PATIENCE_DEFAULT_MS (10 * MS_PER_S)
 #define IN_FLIGHT_DEFAULT 1024
 #define QUEUE_DEFAULT 16384
@@ -146,6 +147,7 @@ struct client_pool *client_pool_for(struct client *c, const struct request_queue
         .user_agent = c->user_agent,
         .idle_max = c->opt.in_flight_max,
         .patience_ms = c->opt.slow_after_ms,
+        .unacknowledged_ms = c->opt.unacknowledged_ms,
         .on_end = client_on_transfer_end,
         .on_idle = on_idle,
         .arg = c,
@@ -514,6 +516,8 @@ int client_new(struct loop *loop, const struct client_options *opt, struct clien
         c->opt.queue_connections = QUEUE_CONNECTIONS_DEFAULT;
     if (c->opt.slow_after_ms == 0)
         c->opt.slow_after_ms = PATIENCE_DEFAULT_MS;
+    if (c->opt.unacknowledged_ms == 0)
+        c->opt.unacknowledged_ms = UNACKNOWLEDGED_DEFAULT_MS;
     if (c->opt.in_flight_max == 0)
         c->opt.in_flight_max = IN_FLIGHT_DEFAULT;
     if (c->opt.queue_max == 0)

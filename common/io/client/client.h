@@ -129,6 +129,10 @@ struct client_options {
     /* Time after which a request counts as slow, and timeout for a receiver's stalled response
      * body. 0 means 10 s. */
     int64_t slow_after_ms;
+    /* A connection to a receiver is considered dead if sent data stays unacknowledged for this
+     * long, for example after a network failover. A slow receiver is not affected, because its TCP
+     * stack still acknowledges the data. 0 means 20 s. */
+    int64_t unacknowledged_ms;
     size_t in_flight_max; /* Maximum requests in flight in total. 0 means 1024. */
     size_t queue_max; /* Maximum queued requests, not counting those in flight. 0 means 16,384. */
     /* Maximum total size of queued requests. 0 means 256 MiB. A single queue may use at most half

@@ -18,18 +18,14 @@
 /* A response buffer up to this size is kept for the next transfer. */
 #define BODY_KEPT_BYTES KIB(64)
 
-/* A connection to a receiver is considered dead if sent data stays unacknowledged for this long,
- * for example after a network failover. A slow receiver is not affected, because its TCP stack
- * still acknowledges the data. */
-#define UNACKNOWLEDGED_MS (20 * MS_PER_S)
-/* UNACKNOWLEDGED_MS is applied only to request bodies up to this size, which the receiver's kernel
+/* unacknowledged_ms is applied only to request bodies up to this size, which the receiver's kernel
  * can buffer while the application is busy. A larger body could close the TCP receive window, and
  * Linux counts that toward the timeout even if the window probes are answered. */
 #define SMALL_BODY_BYTES KIB(32)
 #define KEEPALIVE_S 15L
-/* Keepalive probes for connections without the UNACKNOWLEDGED_MS timeout. */
+/* Keepalive probes for connections without the unacknowledged_ms timeout. */
 #define KEEPALIVE_PROBES 2
-/* SYN retries for connections without the UNACKNOWLEDGED_MS timeout. The kernel waits 1 s at first
+/* SYN retries for connections without the unacknowledged_ms timeout. The kernel waits 1 s at first
  * and doubles the wait each time. */
 #define CONNECT_RETRIES 3
 /* Maximum idle time for reusing a connection to a receiver, in whole seconds as libcurl requires.
@@ -85,6 +81,7 @@ struct client_pool {
     const struct destinations *destinations;
     uint64_t generation; /* Generation of `tls` or `transport` when the pool was created. */
     long stall_timeout_s;
+    unsigned unacknowledged_ms;
     char *user_agent;
     struct transfer_list free, busy;
     size_t busy_n;
@@ -174,9 +171,9 @@ static size_t on_header(char *data, size_t size, size_t n, void *arg)
 
 /* Sets TCP timeouts so that a dead connection is detected sooner than with the kernel's
  * defaults. */
-static void set_tcp_timeouts(int fd, bool may_stall)
+static void set_tcp_timeouts(int fd, bool may_stall, unsigned unacknowledged_ms)
 {
-    unsigned unacknowledged_ms = UNACKNOWLEDGED_MS, probes = KEEPALIVE_PROBES;
+    unsigned probes = KEEPALIVE_PROBES;
     int retries = CONNECT_RETRIES;
 
     if (may_stall) {
@@ -209,7 +206,7 @@ static curl_socket_t on_open_socket(void *arg, curlsocktype purpose UNUSED,
     if (fd < 0)
         return CURL_SOCKET_BAD;
     if (p->transport != NULL)
-        set_tcp_timeouts(fd, t->may_stall);
+        set_tcp_timeouts(fd, t->may_stall, p->unacknowledged_ms);
     client_socket_opened(p->sockets, fd, &t->use);
     return fd;
 }
@@ -811,6 +808,7 @@ int client_pool_new(const struct client_pool_options *opt, struct client_pool **
     p->tls = opt->tls != NULL ? tls_client_ref(opt->tls) : NULL;
     p->transport = opt->transport != NULL ? client_transport_ref(opt->transport) : NULL;
     p->destinations = opt->destinations;
+    p->unacknowledged_ms = (unsigned)opt->unacknowledged_ms;
     p->stall_timeout_s = (long)max_i64(opt->patience_ms / MS_PER_S, 1);
     p->generation = opt->tls != NULL         ? tls_client_generation(opt->tls)
                     : opt->transport != NULL ? client_transport_generation(opt->transport)

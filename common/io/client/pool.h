@@ -76,8 +76,9 @@ struct client_pool_options {
     /* Enforced only if `transport` is set. Must outlive the pool. */
     const struct destinations *destinations;
     const char *user_agent;
-    size_t idle_max;     /* Maximum number of idle connections to keep. */
-    int64_t patience_ms; /* Timeout for a receiver's response body that has stalled. */
+    size_t idle_max;           /* Maximum number of idle connections to keep. */
+    int64_t patience_ms;       /* Timeout for a receiver's response body that has stalled. */
+    int64_t unacknowledged_ms; /* As in struct client_options. */
     client_on_end on_end;
     /* Called after each batch of libcurl events, when it is safe to free pools. */
     void (*on_idle)(void *arg);
