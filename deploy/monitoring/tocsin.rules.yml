@@ -194,7 +194,7 @@ groups:
           runbook_url: https://runbooks.example.org/tocsin/runbooks.md#tocsinnobodyreached
 
       - alert: TocsinSiteWithoutDuty
-        # A normal failover to another global node takes up to 40 seconds.
+        # A failover to another global node can take up to 40 seconds.
         expr: |
           max by (job, site) (tocsin_global_site_duty) == 0
           unless

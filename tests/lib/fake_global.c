@@ -307,6 +307,15 @@ static int on_digest(struct fake_global *g, struct json_object *o, struct buf *b
         if (r->firing)
             expected[r->fp % 256] += hash_mix(r->fp, r->seq);
     }
+    if (json_object_object_get_ex(o, "total", &received)) {
+        uint64_t total;
+
+        assert_true(str_to_hex_u64(json_str(received), &total));
+        for (size_t i = 0; i < 256; i++)
+            total -= expected[i];
+        buf_add_fmt(b, "{\"v\":1,\"match\":%s}", total == 0 ? "true,\"totals\":true" : "null");
+        return 200;
+    }
     assert_int_equal(json_get_array(o, "buckets", &received, NULL), 0);
     assert_int_equal(json_object_array_length(received), 256);
     buf_add_str(b, STR("{\"v\":1,\"match\":false,\"have\":{"));
@@ -324,7 +333,7 @@ static int on_digest(struct fake_global *g, struct json_object *o, struct buf *b
     g->mismatches += differ > 0;
     if (differ == 0) {
         buf_reset(b);
-        buf_add_str(b, STR("{\"v\":1,\"match\":true}"));
+        buf_add_str(b, STR("{\"v\":1,\"match\":true,\"totals\":true}"));
     }
     return 200;
 }

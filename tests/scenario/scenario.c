@@ -299,6 +299,7 @@ int main(int argc, char **argv)
     o.trace = argc > 2;
     o.standby = has_line(f, "with standby");
     o.heartbeats = has_line(f, "with heartbeats");
+    o.clusters = has_line(f, "with clusters");
     o.people = has_line(f, "with people");
     sc.s = sim_new(&o);
     for (int line = 1; fgets(text, sizeof(text), f) != NULL; line++)

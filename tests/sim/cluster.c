@@ -49,7 +49,7 @@ struct sim_conn {
 
 bool cluster_is_on(const struct sim *s)
 {
-    return !s->o.quiet && s->edges_n > 1;
+    return (!s->o.quiet || s->o.clusters) && s->edges_n > 1;
 }
 
 bool cluster_of_globals(const struct sim *s)

@@ -166,6 +166,7 @@ struct sim_options {
     int64_t fault_phase_ms;
     /* The following options select a scenario or a simulation mode. */
     bool quiet;      /* Generate no random alerts, user actions or faults. */
+    bool clusters;   /* The edges form clusters even though `quiet` is set. */
     bool heartbeats; /* Each site expects a heartbeat alert named Watchdog. */
     int sites, edges, globals;
     bool standby;                  /* The edges are configured with standby.steps. */

@@ -231,6 +231,10 @@ void edge_cluster_run_duty(struct edge *e, struct out *out)
         d->turn_ms = turn_ms(m);
         d->must_announce = true; /* a peer may have joined, so announce the grant again */
     }
+    /* A peer that has lost contact with this edge grants full leases, and this edge does not
+     * receive their announcements. */
+    if (m->peers_changed || m->base.leaving || !edge_cluster_ready(e))
+        edge_duty_assume_full_lease(d, m->base.now.mono_ms);
     wait_for_peers(e, d);
     edge_duty_check_granter(d, is_alive(m, (struct str){m->duty.granter, m->duty.granter_n}),
                             m->base.now.mono_ms);

@@ -78,6 +78,7 @@ struct federation_config {
     uint64_t spool_bytes_max;
     int64_t lease_ms;     /* length of a paging duty term; the uplink uses at least 30 s */
     int64_t heartbeat_ms; /* heartbeat interval, from 1 s to 10 s */
+    bool fast_failover;
     struct {
         size_t expected; /* Number of edges at this site, including this one. 0 if not set. */
         int line;        /* line of the `peers` key in the file */

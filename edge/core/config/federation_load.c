@@ -393,14 +393,19 @@ static const struct config_section spool_section = {"spool", KEYS(spool_fields)}
 static const struct config_field duty_fields[] = {
     KEY_AT(lease, lease_ms, DURATION,
            "How long the edge waits for an unreachable global node before it assigns paging duty "
-           "to another node. Must be at least three times `heartbeat`, and values below `30s` are "
-           "treated as `30s`. A longer lease delays failover, because a global node always loses "
-           "paging duty after 30 seconds without a heartbeat.",
+           "to another node, if a fast failover is not possible. Must be at least three times "
+           "`heartbeat`, and values below `30s` are treated as `30s`. A longer lease disables "
+           "`fast_failover` and delays every failover, because a global node always loses paging "
+           "duty after 30 seconds without a heartbeat.",
            .fallback = "30s", .min = LEASE_HEARTBEATS_MIN * HEARTBEAT_MS_MIN, .max = LEASE_MS_MAX),
     KEY_AT(heartbeat, heartbeat_ms, DURATION,
-           "Interval between the edge's heartbeats to the global nodes. Each heartbeat renews the "
-           "paging duty lease.",
-           .fallback = "10s", .min = HEARTBEAT_MS_MIN, .max = HEARTBEAT_MS_MAX),
+           "Interval between the edge's heartbeats to the global nodes.", .fallback = "10s",
+           .min = HEARTBEAT_MS_MIN, .max = HEARTBEAT_MS_MAX),
+    KEY_AT(fast_failover, fast_failover, BOOL,
+           "Whether to move paging duty within about 7 seconds when a global node fails. This "
+           "costs one small request every 2 seconds for each site. If any edge disables it, the "
+           "whole site waits for `lease`.",
+           .fallback = "true"),
 };
 static const struct config_section duty_section = {"duty", KEYS(duty_fields)};
 

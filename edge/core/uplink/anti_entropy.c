@@ -22,6 +22,24 @@ static void add_to_bucket(const struct spool_row *row, void *arg)
     buckets[row->fp % DIGEST_BUCKETS] += hash_mix(row->fp, row->seq);
 }
 
+static void write_total(struct json_writer *w, const uint64_t buckets[DIGEST_BUCKETS])
+{
+    uint64_t total = 0;
+
+    for (size_t i = 0; i < DIGEST_BUCKETS; i++)
+        total += buckets[i];
+    json_key(w, "total");
+    json_add_hex(w, total);
+}
+
+static void write_buckets(struct json_writer *w, const uint64_t buckets[DIGEST_BUCKETS])
+{
+    json_key_array(w, "buckets");
+    for (size_t i = 0; i < DIGEST_BUCKETS; i++)
+        json_add_hex(w, buckets[i]);
+    json_close_array(w);
+}
+
 static void send_digest(struct uplink *u, struct uplink_node *n, struct now now, struct out *out)
 {
     uint64_t buckets[DIGEST_BUCKETS] = {0};
@@ -31,10 +49,10 @@ static void send_digest(struct uplink *u, struct uplink_node *n, struct now now,
     spool_each_firing(u->spool, add_to_bucket, buckets);
     uplink_open_body(u, &b, &w);
     JSON_PUT(&w, KV("high", spool_high(u->spool)), kv_bool("settled", uplink_settled(u, now)));
-    json_key_array(&w, "buckets");
-    for (size_t i = 0; i < DIGEST_BUCKETS; i++)
-        json_add_hex(&w, buckets[i]);
-    json_close_array(&w);
+    if (n->digest_as_total)
+        write_total(&w, buckets);
+    else
+        write_buckets(&w, buckets);
     json_close_object(&w);
     n->channels[CHANNEL_DIGEST].high = spool_high(u->spool);
     n->count.digests++;
@@ -229,8 +247,9 @@ void digest_answered(struct uplink *u, struct uplink_node *n, const struct chann
 {
     struct channel *c = &n->channels[CHANNEL_DIGEST];
     struct json_object *o = d->status == 200 ? uplink_answer(u, n, d->body, out) : NULL;
-    bool match = false;
+    bool match = false, was_total = n->digest_as_total;
 
+    n->digest_as_total = false;
     channel_ok(c, now);
     c->next_ms = now.mono_ms + DIGEST_INTERVAL_MS - rand_between(&u->rand, 0, 3 * MS_PER_S);
     /* After a data loss, compare more often, because the senders are still repeating the forgotten
@@ -248,6 +267,9 @@ void digest_answered(struct uplink *u, struct uplink_node *n, const struct chann
     } else {
         VEC_CLEAR(&n->suspects);
         n->lost = 0;
+        (void)!json_get_bool(o, "totals", &n->digest_as_total, NULL);
     }
+    if (was_total && !match)
+        c->next_ms = now.mono_ms; /* Only the buckets can show which alerts differ. */
     json_object_put(o);
 }

@@ -2,6 +2,7 @@
 
 #include "edge/core/spool/spool_query.h"
 #include "edge/core/uplink/batches.h"
+#include "edge/core/uplink/fast_failover.h"
 #include "edge/core/uplink/paging_duty_grant.h"
 #include "edge/core/uplink/status.h"
 #include "edge/core/uplink/uplink_internal.h"
@@ -37,7 +38,13 @@ static void send_heartbeat(struct uplink *u, struct uplink_node *n, size_t i, st
     JSON_PUT(&w, KV("boot", u->boot), KV("high", spool_high(u->spool)),
              kv_bool("settled", uplink_settled(u, now)), KV("firing", spool_stats(u->spool).firing),
              kv_bool("snooze", true));
-    n->echoed = edge_duty_may_echo(&u->duty, i, now.mono_ms);
+    if (u->duty.fast.enabled)
+        json_put_bool(&w, "short_lease", true);
+    if (failover_is_recent(&u->duty, now.mono_ms))
+        json_put_bool(&w, "failover", true);
+    u->duty.nodes[i].needs_heartbeat = false;
+    n->echoed = edge_duty_may_echo(&u->duty, i, now.mono_ms) &&
+                !failover_uses_short_lease(&u->duty, i, now.mono_ms);
     if (n->echoed) {
         write_echo(u, i, &w);
         edge_duty_echo_sent(&u->duty, i, now.mono_ms);
@@ -63,13 +70,15 @@ int64_t heartbeat_run(struct uplink *u, struct uplink_node *n, struct now now, s
 {
     struct channel *c = &n->channels[CHANNEL_HEARTBEAT];
     size_t i = uplink_index(u, n);
-    bool begins = edge_duty_grant_is_urgent(&u->duty, now.mono_ms);
+    bool urgent = edge_duty_grant_is_urgent(&u->duty, now.mono_ms) ||
+                  failover_needs_full_lease(&u->duty, i, now.mono_ms);
 
     if (c->send_id != 0)
         return TIME_NEVER;
     /* If this edge has no running grant, it is possible that no other edge has one either. Send the
      * grant immediately instead of waiting for the heartbeat interval. */
-    if (channel_idle(c, now) || (begins && edge_duty_may_echo(&u->duty, i, now.mono_ms)))
+    if (channel_idle(c, now) || u->duty.nodes[i].needs_heartbeat ||
+        (urgent && edge_duty_may_echo(&u->duty, i, now.mono_ms)))
         send_heartbeat(u, n, i, now, out);
     return c->send_id != 0 ? TIME_NEVER : c->next_ms;
 }
@@ -120,11 +129,11 @@ static void read_streams(struct uplink *u, struct uplink_node *n, struct json_ob
                          struct now now)
 {
     size_t at = uplink_index(u, n);
-    bool *granted_before = &u->duty.nodes[at].granted_by_earlier_edge;
+    struct edge_duty_node *node = &u->duty.nodes[at];
     struct json_object *list = NULL;
 
     n->lowest = (struct edge_duty_other){0};
-    *granted_before = false;
+    node->granted_by_earlier_edge = node->granted_by_other_edge = false;
     if (json_get_array(o, "streams", &list, NULL) < 0)
         return;
     JSON_EACH (list, it) {
@@ -133,7 +142,8 @@ static void read_streams(struct uplink *u, struct uplink_node *n, struct json_ob
 
         if (!parse_other(it.o, &other, &grants) || strcmp(other.node, u->node) == 0)
             continue;
-        *granted_before |= grants && strcmp(other.node, u->node) < 0;
+        node->granted_by_other_edge |= grants;
+        node->granted_by_earlier_edge |= grants && strcmp(other.node, u->node) < 0;
         if (grants)
             edge_duty_confirmed(&u->duty, at, now.mono_ms);
         if (n->lowest.node[0] == '\0' || strcmp(other.node, n->lowest.node) < 0)
@@ -179,10 +189,11 @@ static bool handle_response(struct uplink *u, struct uplink_node *n, const struc
                             struct json_object *o, struct now now, struct out *out)
 {
     struct edge_duty_token token;
-    bool released = false, vacant = false, connected = !n->known;
+    bool released = false, vacant = false, short_lease = false, connected = !n->known;
 
     if (!parse_token(o, n, &token) ||
-        JSON_GET(o, NULL, INTO("released", &released), INTO("vacant", &vacant)) < 0)
+        JSON_GET(o, NULL, INTO("released", &released), INTO("vacant", &vacant),
+                 INTO("short_lease", &short_lease)) < 0)
         return false;
     if (!lanes_position(u, n, sent, o, now, out))
         return false;
@@ -190,6 +201,7 @@ static bool handle_response(struct uplink *u, struct uplink_node *n, const struc
         edge_duty_confirmed(&u->duty, uplink_index(u, n), now.mono_ms);
     edge_duty_answered(&u->duty, uplink_index(u, n), &token, released, now.mono_ms);
     edge_duty_set_vacant(&u->duty, uplink_index(u, n), vacant, now.mono_ms);
+    u->duty.nodes[uplink_index(u, n)].offers_short_lease = short_lease;
     read_streams(u, n, o, now);
     if (JSON_GET(o, NULL, INTO("edges", &n->edges)) < 0)
         n->edges = 0;

@@ -1,6 +1,7 @@
 #include "edge/core/uplink/metrics.h"
 
 #include "edge/core/spool/spool_query.h"
+#include "edge/core/uplink/fast_failover.h"
 #include "edge/core/uplink/mirror_cache.h"
 #include "edge/core/uplink/paging_duty_grant.h"
 #include "edge/core/uplink/status.h"
@@ -173,6 +174,17 @@ void uplink_metrics(const struct uplink *u, struct metrics *m, struct now now)
     metrics_gauge(m, "tocsin_uplink_grants_duty",
                   "Whether this edge is responsible for assigning paging duty for its site.",
                   !edge_duty_grant_is_urgent(&u->duty, now.mono_ms) && u->duty.granter[0] == '\0');
+    metrics_gauge(m, "tocsin_uplink_fast_failover_ready",
+                  "Whether this edge could move paging duty within seconds if its holder failed.",
+                  failover_is_ready(&u->duty, now.mono_ms));
+    metrics_counter(
+        m, "tocsin_uplink_fast_failovers_total",
+        "Total number of times this edge moved paging duty after a short lease expired.",
+        u->duty.fast.moves);
+    metrics_counter(
+        m, "tocsin_uplink_duty_suspicions_total",
+        "Total number of times the global node with a short lease did not respond in time.",
+        u->duty.fast.suspicions);
     metrics_counter(m, "tocsin_uplink_duty_splits_total",
                     "Total number of times another edge at this site had assigned paging duty to a "
                     "different global node (dc_split).",

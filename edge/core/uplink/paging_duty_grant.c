@@ -50,6 +50,15 @@ static bool is_granted(const struct edge_duty *d, size_t i)
     return d->granted[0] != '\0' && strcmp(d->nodes[i].name, d->granted) == 0;
 }
 
+size_t edge_duty_granted_index(const struct edge_duty *d)
+{
+    size_t i = 0;
+
+    while (i < d->nodes_n && !is_granted(d, i))
+        i++;
+    return i;
+}
+
 void edge_duty_answered(struct edge_duty *d, size_t i, const struct edge_duty_token *token,
                         bool released, int64_t now_ms)
 {
@@ -62,8 +71,10 @@ void edge_duty_answered(struct edge_duty *d, size_t i, const struct edge_duty_to
         node->boot_at_ms = now_ms;
     node->responding = true;
     node->released = false;
+    /* The responses to a heartbeat and a renewal can arrive out of order. */
+    if (strcmp(node->token.boot, token->boot) != 0 || token->mono_ms > node->token.mono_ms)
+        node->token = *token;
     node->has_token = true;
-    node->token = *token;
     node->token_at_ms = now_ms;
     if (is_granted(d, i))
         d->unanswered = false;
@@ -124,7 +135,7 @@ void edge_duty_set_others(struct edge_duty *d, const struct edge_duty_other *low
     d->lowest = lowest != NULL ? *lowest : (struct edge_duty_other){0};
 }
 
-static bool usable(const struct edge_duty *d, size_t i)
+bool edge_duty_is_usable(const struct edge_duty *d, size_t i)
 {
     return d->nodes[i].responding && !d->nodes[i].released && !d->nodes[i].left_behind;
 }
@@ -132,7 +143,7 @@ static bool usable(const struct edge_duty *d, size_t i)
 static size_t find_usable(const struct edge_duty *d, const char *name)
 {
     for (size_t i = 0; i < d->nodes_n; i++) {
-        if (name[0] != '\0' && usable(d, i) && strcmp(d->nodes[i].name, name) == 0)
+        if (name[0] != '\0' && edge_duty_is_usable(d, i) && strcmp(d->nodes[i].name, name) == 0)
             return i;
     }
     return d->nodes_n;
@@ -142,10 +153,10 @@ static size_t find_usable(const struct edge_duty *d, const char *name)
  * last. */
 static int64_t may_replace_at(const struct edge_duty *d, size_t i)
 {
-    for (size_t j = 0; j < d->nodes_n; j++) {
-        if (is_granted(d, j) && !d->nodes[j].released)
-            return d->nodes[i].answers_since_ms + DUTY_FAILOVER_WAIT_MS;
-    }
+    size_t holder = edge_duty_granted_index(d);
+
+    if (holder < d->nodes_n && !d->nodes[holder].released)
+        return d->nodes[i].answers_since_ms + DUTY_FAILOVER_WAIT_MS;
     return d->nodes[i].answers_since_ms; /* there is no previous holder to wait for */
 }
 
@@ -183,7 +194,7 @@ size_t edge_duty_choice(const struct edge_duty *d, int64_t now_ms)
         return followed;
     /* There is no usable holder, so choose the first responding node in configuration order. */
     for (size_t i = 0; i < d->nodes_n; i++) {
-        if (usable(d, i) && now_ms >= may_replace_at(d, i))
+        if (edge_duty_is_usable(d, i) && now_ms >= may_replace_at(d, i))
             return i;
     }
     return d->nodes_n;
@@ -192,7 +203,7 @@ size_t edge_duty_choice(const struct edge_duty *d, int64_t now_ms)
 int64_t edge_duty_next_ms(const struct edge_duty *d, int64_t now_ms)
 {
     int64_t lapse = max_i64(d->until_ms, d->others_until_ms), next = TIME_NEVER;
-    int64_t times[8 + 3 * DUTY_NODES_MAX] = {d->until_ms,
+    int64_t times[9 + 3 * DUTY_NODES_MAX] = {d->until_ms,
                                              d->until_ms + DUTY_GATE_WAIT_MS,
                                              d->others_until_ms,
                                              lapse + d->turn_ms,
@@ -202,8 +213,10 @@ int64_t edge_duty_next_ms(const struct edge_duty *d, int64_t now_ms)
                                              d->paused_ms + DUTY_PAUSE_MS};
     size_t n = 8;
 
+    if (d->last_grant == GRANT_ANNOUNCED)
+        times[n++] = d->last_grant_ms + DUTY_ANNOUNCE_MS;
     for (size_t i = 0; i < d->nodes_n; i++) {
-        if (!usable(d, i))
+        if (!edge_duty_is_usable(d, i))
             continue;
         times[n++] = may_replace_at(d, i);
         times[n++] = d->nodes[i].answers_since_ms + DUTY_GATE_WAIT_MS;
@@ -263,6 +276,8 @@ static bool is_safe_to_grant(const struct edge_duty *d, size_t i, int64_t now_ms
         return false;
     if (now_ms < d->until_ms && !is_granted(d, i))
         return false; /* another node's term is still running */
+    if (others && d->last_grant == GRANT_ANNOUNCED)
+        return false; /* Another edge renewed the previous holder's lease at the last moment. */
     /* Extend the running term, which this edge or another one granted. */
     if (now_ms < d->until_ms && d->echoed)
         return may_extend_term(d, now_ms) &&
@@ -317,6 +332,8 @@ static bool is_ready_for(const struct edge_duty *d, size_t i, int64_t now_ms)
 
     if (defers_to_peer(d, i) || (now_ms < d->listen_until_ms && !has_own_term(d, now_ms)))
         return false;
+    if (d->last_grant == GRANT_ANNOUNCED && now_ms < d->last_grant_ms + DUTY_ANNOUNCE_MS)
+        return false;
     return is_safe_to_grant(d, i, now_ms) && is_persisted(d, i) &&
            d->persist == DUTY_PERSIST_DONE && node->has_token &&
            now_ms - node->token_at_ms <= DUTY_TOKEN_AGE_MAX_MS;
@@ -352,9 +369,9 @@ void edge_duty_prepare(struct edge_duty *d, int64_t now_ms)
     }
 }
 
-void edge_duty_echo_sent(struct edge_duty *d, size_t i, int64_t now_ms)
+/* Starts or extends the term of node `i`. A term has its full length for every kind of grant. */
+static void extend_term(struct edge_duty *d, size_t i, enum duty_grant kind, int64_t now_ms)
 {
-    assert(edge_duty_may_echo(d, i, now_ms));
     d->until_before_ms = is_granted(d, i) ? d->until_ms : now_ms;
     d->own_until_before_ms = is_granted(d, i) ? d->own_until_ms : now_ms;
     if (now_ms >= d->until_ms)
@@ -363,7 +380,54 @@ void edge_duty_echo_sent(struct edge_duty *d, size_t i, int64_t now_ms)
     name_set(d->by, str_from(d->self));
     d->own_until_ms = now_ms + edge_duty_term_ms(d->lease_ms);
     d->until_ms = max_i64(d->until_ms, d->own_until_ms);
-    d->unanswered = d->echoed = d->must_announce = true;
+    d->last_grant = kind;
+    d->last_grant_ms = now_ms;
+    d->unanswered = kind != GRANT_ANNOUNCED;
+    d->echoed = true;
+}
+
+static void record_lease(struct edge_duty *d, int64_t until_ms)
+{
+    d->leased_until_ms = max_i64(d->leased_until_ms, until_ms);
+}
+
+void edge_duty_assume_full_lease(struct edge_duty *d, int64_t now_ms)
+{
+    record_lease(d, now_ms + edge_duty_term_ms(d->lease_ms));
+}
+
+void edge_duty_echo_sent(struct edge_duty *d, size_t i, int64_t now_ms)
+{
+    assert(edge_duty_may_echo(d, i, now_ms));
+    extend_term(d, i, GRANT_FULL, now_ms);
+    record_lease(d, d->own_until_ms);
+    d->must_announce = true;
+}
+
+/* The lease is counted from the arrival of the token, because the node issued it before then. A
+ * renewal is not announced, because the term that the last heartbeat announced covers it. */
+void edge_duty_renewal_sent(struct edge_duty *d, size_t i, int64_t now_ms)
+{
+    assert(edge_duty_may_echo(d, i, now_ms));
+    extend_term(d, i, GRANT_SHORT, now_ms);
+    d->fast.renewing = true;
+    record_lease(d, d->nodes[i].token_at_ms + edge_duty_term_ms(DUTY_SHORT_LEASE_MS));
+}
+
+/* Reports a new holder to all nodes, which would otherwise wait for the previous holder to page. */
+static void report_holder(struct edge_duty *d)
+{
+    for (size_t i = 0; i < d->nodes_n; i++)
+        d->nodes[i].needs_heartbeat |= d->nodes[i].responding;
+}
+
+void edge_duty_replace_holder(struct edge_duty *d, size_t i, int64_t now_ms)
+{
+    assert(now_ms >= d->leased_until_ms);
+    d->until_ms = d->confirmed_ms = now_ms;
+    extend_term(d, i, GRANT_ANNOUNCED, now_ms);
+    d->must_announce = true;
+    report_holder(d);
 }
 
 bool edge_duty_grant_is_urgent(const struct edge_duty *d, int64_t now_ms)
@@ -384,13 +448,27 @@ int64_t edge_duty_lapses_ms(const struct edge_duty *d)
 bool edge_duty_has_usable_node(const struct edge_duty *d)
 {
     for (size_t i = 0; i < d->nodes_n; i++) {
-        if (usable(d, i))
+        if (edge_duty_is_usable(d, i))
             return true;
     }
     return false;
 }
 
 /* ---- other edges of the site ---- */
+
+/* Stops deferring to the granting edge. With short leases, the holder must respond again before
+ * this edge renews its lease, because a full lease for a dead node would prevent a fast failover.
+ */
+static void stop_deferring(struct edge_duty *d)
+{
+    size_t holder = edge_duty_granted_index(d);
+
+    d->granter[0] = '\0';
+    if (holder == d->nodes_n || !d->nodes[holder].offers_short_lease)
+        return;
+    edge_duty_failed(d, holder);
+    d->nodes[holder].needs_heartbeat = true;
+}
 
 /* Updates `granter` from a peer's message. This edge defers to the lowest-named granting edge that
  * sorts before it. */
@@ -406,7 +484,7 @@ static void update_granter(struct edge_duty *d, const struct edge_duty_message *
         name_set(d->granter, str_from(w->edge));
         d->granter_message_ms = now_ms;
     } else if (!w->granting && order == 0) {
-        d->granter[0] = '\0'; /* It has stopped granting, and this message covers its last grant. */
+        stop_deferring(d); /* It has stopped granting, and this message covers its last grant. */
     }
 }
 
@@ -434,6 +512,8 @@ static void merge_grant_to_other_node(struct edge_duty *d, const struct edge_dut
     d->own_until_ms = d->own_until_before_ms = now_ms;
     d->unanswered = false;
     d->echoed = true;
+    if (runs && same_edge)
+        report_holder(d);
 }
 
 void edge_duty_receive(struct edge_duty *d, const struct edge_duty_message *w, int64_t now_ms)
@@ -448,6 +528,7 @@ void edge_duty_receive(struct edge_duty *d, const struct edge_duty_message *w, i
         d->confirmed_ms = now_ms;
     if (left_ms == 0)
         return;
+    record_lease(d, until_ms);
     if (strcmp(w->node, d->granted) != 0) {
         merge_grant_to_other_node(d, w, until_ms, now_ms);
         return;
@@ -464,12 +545,18 @@ void edge_duty_receive(struct edge_duty *d, const struct edge_duty_message *w, i
 
 void edge_duty_check_granter(struct edge_duty *d, bool alive, int64_t now_ms)
 {
+    size_t holder;
+
     if (d->granter[0] == '\0' || (alive && now_ms - d->granter_message_ms < DUTY_MESSAGE_MS))
         return;
+    stop_deferring(d);
+    holder = edge_duty_granted_index(d);
+    if (alive && holder < d->nodes_n && d->nodes[holder].released)
+        return; /* The messages have stopped because there is no term to announce. */
     /* The granting edge's last message may have been lost, so assume that it renewed the grant just
      * now. */
     d->until_ms = max_i64(d->until_ms, now_ms + edge_duty_term_ms(d->lease_ms));
-    d->granter[0] = '\0';
+    record_lease(d, d->until_ms);
 }
 
 bool edge_duty_message(const struct edge_duty *d, int64_t now_ms, struct edge_duty_message *ret)

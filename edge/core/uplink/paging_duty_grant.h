@@ -8,11 +8,12 @@
  * able to. It announces its grant (edge_duty_message), and the other edges treat that grant like
  * their own (edge_duty_receive). They send no echoes, but take over immediately if the granting
  * edge disappears. Two grants to the same node are harmless. A different node is granted the duty
- * only after all known terms have expired. */
+ * only after all known terms have expired, or after fast_failover.h has ended the term early. */
 #pragma once
 
 #include "common/base/now.h"
 #include "common/base/str.h"
+#include "common/core/escalation/lease_times.h"
 #include "common/core/model/cert_identity.h"
 
 #define DUTY_NODES_MAX 16
@@ -44,6 +45,10 @@
 /* The first echo of a new term may be lost, so for this long the other edges may repeat the grant
  * too. */
 #define DUTY_BEGIN_MS (12 * MS_PER_S)
+/* When a term ends early, the new holder is announced this long before it is granted the duty.
+ * Another edge may have just renewed the previous holder's lease, and its announcement needs time
+ * to arrive. */
+#define DUTY_ANNOUNCE_MS 250
 
 /* Returns the length of a term as the edge counts it: the lease plus a margin for a drift of 500
  * ppm on each of the two clocks, rounded up. */
@@ -75,6 +80,11 @@ struct edge_duty_node {
     /* The node reports a grant from an edge whose name sorts before this edge's name. */
     bool granted_by_earlier_edge;
     bool vacant; /* The node's latest response confirmed that it has no duty for this site. */
+    bool granted_by_other_edge;  /* The node reports a grant from any other edge. */
+    bool offers_short_lease;     /* The node and all live edges of the site support short leases. */
+    int64_t unreliable_until_ms; /* Until this time, the node gets only full leases. */
+    bool needs_heartbeat;        /* The next heartbeat must not wait for the interval. */
+    bool answered_probe; /* The node responded promptly when the holder was last suspected. */
 };
 
 /* Another edge of this site and the node that it considers the duty holder, as last reported by a
@@ -94,6 +104,12 @@ struct edge_duty_message {
 
 enum duty_persist { DUTY_PERSIST_NO, DUTY_PERSIST_UNDER_WAY, DUTY_PERSIST_DONE };
 
+enum duty_grant {
+    GRANT_FULL,
+    GRANT_SHORT,
+    GRANT_ANNOUNCED /* The new holder has been announced, but has not been sent a lease yet. */
+};
+
 struct edge_duty {
     int64_t lease_ms;
     struct edge_duty_node nodes[DUTY_NODES_MAX]; /* in configuration order */
@@ -109,6 +125,17 @@ struct edge_duty {
     /* The values of `until_ms` and `own_until_ms` before the latest echo. They are restored if that
      * echo could not be sent. */
     int64_t until_before_ms, own_until_before_ms;
+    /* When the last lease of any node expires. With short leases, this is before `until_ms`. */
+    int64_t leased_until_ms;
+    enum duty_grant last_grant; /* The kind of this edge's latest grant. */
+    int64_t last_grant_ms;
+    struct { /* The state of fast_failover.c. */
+        bool enabled;
+        bool renewing;        /* The latest renewal has not been accepted yet. */
+        int64_t suspected_ms; /* Since when the holder has been suspected, or 0. */
+        int64_t moved_ms;     /* When a term last ended early, or 0. */
+        uint64_t suspicions, moves;
+    } fast;
     bool unanswered; /* the latest echo has not been answered yet */
     /* This edge or a peer has sent an echo since startup, so `granted` is not just the value from
      * the database. */
@@ -175,6 +202,10 @@ void edge_duty_set_others(struct edge_duty *d, const struct edge_duty_other *low
 /* Returns when the last term known to this edge expires. After that, no global node can hold paging
  * duty. */
 int64_t edge_duty_lapses_ms(const struct edge_duty *d);
+/* Returns the index of the `granted` node, or `nodes_n` if it is not configured. */
+size_t edge_duty_granted_index(const struct edge_duty *d);
+/* Returns whether node `i` is responding and could be granted the duty. */
+bool edge_duty_is_usable(const struct edge_duty *d, size_t i);
 /* Returns whether any global node is responding and could be granted the duty. */
 bool edge_duty_has_usable_node(const struct edge_duty *d);
 
@@ -182,6 +213,8 @@ bool edge_duty_has_usable_node(const struct edge_duty *d);
 
 /* Merges the grant that another edge of the site has announced. */
 void edge_duty_receive(struct edge_duty *d, const struct edge_duty_message *w, int64_t now_ms);
+/* Records that a full lease may have begun just now, so the term must not end early. */
+void edge_duty_assume_full_lease(struct edge_duty *d, int64_t now_ms);
 /* Stops deferring to the granting edge if it is dead or its messages have stopped. `alive` is that
  * edge's state in the cluster. Called in every step. */
 void edge_duty_check_granter(struct edge_duty *d, bool alive, int64_t now_ms);
@@ -213,6 +246,10 @@ void edge_duty_prepare(struct edge_duty *d, int64_t now_ms);
 /* Records that the heartbeat being sent to node `i` carries an echo, which starts or extends its
  * term. */
 void edge_duty_echo_sent(struct edge_duty *d, size_t i, int64_t now_ms);
+/* Like edge_duty_echo_sent, but for a short lease. */
+void edge_duty_renewal_sent(struct edge_duty *d, size_t i, int64_t now_ms);
+/* Ends the running term and announces a term for node `i`. All leases must have expired. */
+void edge_duty_replace_holder(struct edge_duty *d, size_t i, int64_t now_ms);
 /* Returns whether this edge has no running grant. Its next echo is then urgent and does not wait
  * for the heartbeat interval. */
 bool edge_duty_grant_is_urgent(const struct edge_duty *d, int64_t now_ms);

@@ -6,7 +6,9 @@
 #include "edge/core/spool/spool_restore.h"
 #include "edge/core/uplink/anti_entropy.h"
 #include "edge/core/uplink/batches.h"
+#include "edge/core/uplink/fast_failover.h"
 #include "edge/core/uplink/heartbeat.h"
+#include "edge/core/uplink/lease_renewal.h"
 #include "edge/core/uplink/mirror_cache.h"
 #include "edge/core/uplink/mirror_relay.h"
 #include "edge/core/uplink/paging_duty_grant.h"
@@ -24,7 +26,7 @@ struct uplink *uplink_new(struct uplink_standby_hooks standby)
     u->spool = spool_new(0);
     u->mirrors = edge_mirrors_new();
     u->standby = standby;
-    edge_duty_init(&u->duty, UPLINK_LEASE_MIN_MS);
+    edge_duty_init(&u->duty, DUTY_LEASE_MS);
     return u;
 }
 
@@ -134,7 +136,9 @@ void uplink_configure(struct uplink *u, const struct federation_config *federati
     name_set(u->duty.self, node);
     /* The global nodes use a fixed lease, so the edge must never assume a shorter one. */
     if (federation != NULL) {
-        u->duty.lease_ms = max_i64(federation->lease_ms, UPLINK_LEASE_MIN_MS);
+        u->duty.lease_ms = max_i64(federation->lease_ms, DUTY_LEASE_MS);
+        u->duty.fast.enabled =
+            federation->fast_failover && u->duty.lease_ms == DUTY_LEASE_MS && n > 1;
         spool_set_bytes_max(u->spool, federation->spool_bytes_max);
     }
     edge_duty_set_nodes(&u->duty, names, n);
@@ -276,8 +280,8 @@ void uplink_send(struct uplink *u, struct uplink_node *n, enum channel_kind kind
                  const char *method, struct str path, struct buf *body, struct now now,
                  struct out *out)
 {
-    static const char *const lanes[CHANNELS] = {"backlog", "live", "heartbeat",
-                                                "digest",  "poll", "journal"};
+    static const char *const lanes[CHANNELS] = {"backlog", "live",    "heartbeat", "digest",
+                                                "poll",    "journal", "renewal"};
     struct channel *c = &n->channels[kind];
     struct arena *a = out_arena(out);
 
@@ -452,6 +456,7 @@ static void check_heartbeat_status(struct uplink_node *n, const struct engine_de
 static void back_off_overloaded(struct uplink *u, struct uplink_node *n, struct now now)
 {
     n->overloaded_until_ms = now.mono_ms + UPLINK_OVERLOADED_MS;
+    u->duty.nodes[uplink_index(u, n)].unreliable_until_ms = now.mono_ms + FAILOVER_UNRELIABLE_MS;
     n->channels[CHANNEL_POLL].next_ms =
         now.mono_ms + rand_between(&u->rand, UPLINK_OVERLOADED_MS / 6, UPLINK_OVERLOADED_MS / 2);
 }
@@ -470,7 +475,7 @@ static void on_outcome(struct uplink *u, struct uplink_node *n, enum channel_kin
     adapt_body_limit(n, &sent, d->outcome, now);
     if (d->outcome == SEND_ANSWERED) {
         node_answered(n, now, out);
-    } else {
+    } else if (kind != CHANNEL_RENEWAL) { /* A heartbeat probes the node after a failed renewal. */
         /* An interrupted long poll does not show that the node is unreachable. */
         if (kind != CHANNEL_POLL || d->outcome == SEND_NOT_SENT) {
             node_failed(n, d->error, now, out);
@@ -486,6 +491,8 @@ static void on_outcome(struct uplink *u, struct uplink_node *n, enum channel_kin
     }
     if (slow_reconnect && n->edges > UPLINK_OVERLOAD_EDGES)
         back_off_overloaded(u, n, now);
+    if (kind == CHANNEL_RENEWAL)
+        renewal_delivered(u, n, &sent, d, now, out);
     if (kind == CHANNEL_JOURNAL)
         relay_journal_delivered(u, n, d, now, out);
     if (d->outcome != SEND_ANSWERED)
@@ -612,6 +619,19 @@ static void free_rows(struct uplink *u, struct now now, struct out *out)
     }
 }
 
+static void run_fast_failover(struct uplink *u, struct now now, struct out *out)
+{
+    enum failover_event event = failover_run(&u->duty, now.mono_ms);
+
+    if (event == FAILOVER_SUSPECTED)
+        OUT_LOG(out, LOG_WARN, "duty",
+                "global node with paging duty did not respond in time; checking all global nodes",
+                KV("node", u->duty.granted));
+    if (event == FAILOVER_MOVED)
+        OUT_LOG(out, LOG_WARN, "duty", "failing over paging duty to another global node",
+                KV("from", u->recorded_holder), KV("node", u->duty.granted));
+}
+
 /* Updates what each node lacks, so that paging duty goes to a node that knows the firing alerts,
  * and then writes the chosen node to the database. The choice must be stored before a heartbeat
  * grants the duty, because after a restart the edge must know which node may still hold it. */
@@ -636,6 +656,7 @@ static void choose_holder(struct uplink *u, struct now now, struct out *out)
                     KV("high", spool_high(u->spool)));
         d->left_behind = behind;
     }
+    run_fast_failover(u, now, out);
     choice = edge_duty_choice(&u->duty, now.mono_ms);
     if (u->duty_txn != 0 && now.mono_ms >= u->duty_put_ms + SPOOL_COMMIT_WAIT_MS)
         finish_duty_write(u, false, out); /* the disk is hung, so stop waiting for it */
@@ -684,10 +705,12 @@ static int64_t run_duty(struct uplink *u, struct now now, struct out *out)
     choose_holder(u, now, out);
     edge_duty_prepare(&u->duty, now.mono_ms);
     wake = min_i64(wake, next_deadline(u, now));
-    for (size_t i = 0; i < u->nodes_n; i++)
+    for (size_t i = 0; i < u->nodes_n; i++) {
         wake = min_i64(wake, heartbeat_run(u, u->nodes[i], now, out));
+        wake = min_i64(wake, renewal_run(u, u->nodes[i], now, out));
+    }
     record_holder(u, now, out);
-    return wake;
+    return min_i64(wake, failover_next_ms(&u->duty, now.mono_ms));
 }
 
 /* Runs the mirror relay and the digest comparison for each node. */

@@ -57,7 +57,6 @@ struct spool;
 /* Maximum time that polling waits for a node to get its own mirrors back. */
 #define UPLINK_OWN_WAIT_MS (30 * MS_PER_S)
 #define UPLINK_RETRY_HEARTBEAT_MS (2 * MS_PER_S)
-#define UPLINK_LEASE_MIN_MS (30 * MS_PER_S) /* the fixed lease that the global nodes use */
 #define DIGEST_INTERVAL_MS (60 * MS_PER_S)
 #define DIGEST_BUCKETS 256
 #define DIGEST_REPAIR_MAX 2000 /* maximum number of alerts resent or resolved per digest */
@@ -71,6 +70,7 @@ enum channel_kind {
     CHANNEL_DIGEST,
     CHANNEL_POLL,
     CHANNEL_JOURNAL,
+    CHANNEL_RENEWAL,
     CHANNELS
 };
 
@@ -146,6 +146,8 @@ struct uplink_node {
     /* Approximate limit for the body size. Halved after a timeout, and doubled after a fast
      * response. */
     size_t bytes_max;
+    /* The last digest matched and the node supports totals, so the next one omits its buckets. */
+    bool digest_as_total;
     bool echoed; /* the heartbeat in flight carries a paging duty grant */
     /* The site's other live edge with the lowest name, according to this node. */
     struct edge_duty_other lowest;

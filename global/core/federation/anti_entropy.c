@@ -10,18 +10,28 @@
 
 #define DIGEST_BYTES_MAX KIB(64)
 
-static int read_buckets(const struct json_view *o, uint64_t ret[DIGEST_BUCKETS], struct err *err)
+/* The checksums that an edge has sent: either one for each bucket, or only their sum. */
+struct checksums {
+    bool only_total;
+    uint64_t total, buckets[DIGEST_BUCKETS];
+};
+
+static int read_checksums(const struct json_view *o, struct checksums *ret, struct err *err)
 {
     const struct json_view *v = NULL;
+    struct str total = STR_EMPTY;
 
-    if (JSON_GET(o, err, INTO_ARRAY("buckets", &v)) < 0)
+    if (JSON_GET(o, err, INTO_ARRAY("buckets", &v), INTO("total", &total)) < 0)
         return -EINVAL;
+    ret->only_total = v == NULL && str_to_hex_u64(total, &ret->total);
+    if (ret->only_total)
+        return 0;
     if (v == NULL || v->n != DIGEST_BUCKETS)
         return err_set(err, -EINVAL, "buckets: must be an array of %d elements", DIGEST_BUCKETS);
     for (size_t i = 0; i < DIGEST_BUCKETS; i++) {
         const struct json_view *sum = &v->v[i];
 
-        if (!json_view_is(sum, JSON_STRING) || !str_to_hex_u64(sum->text, &ret[i]))
+        if (!json_view_is(sum, JSON_STRING) || !str_to_hex_u64(sum->text, &ret->buckets[i]))
             return err_set(err, -EINVAL,
                            "buckets: each element must be a string of 16 hexadecimal digits");
     }
@@ -37,6 +47,17 @@ static void sum_buckets(const struct stream *s, uint64_t ret[DIGEST_BUCKETS])
         if (m->s.firing)
             ret[m->fp % DIGEST_BUCKETS] += hash_mix(m->fp, m->s.seq);
     }
+}
+
+static bool checksums_match(const struct checksums *edge, const uint64_t local[DIGEST_BUCKETS])
+{
+    uint64_t total = 0;
+
+    if (!edge->only_total)
+        return memcmp(local, edge->buckets, sizeof(edge->buckets)) == 0;
+    for (size_t i = 0; i < DIGEST_BUCKETS; i++)
+        total += local[i];
+    return total == edge->total;
 }
 
 static void put_member(struct json_writer *w, const struct member *m)
@@ -79,8 +100,7 @@ static void put_have(struct json_writer *w, const struct stream *s,
 }
 
 static void send_response(struct global *g, const struct engine_request *r, const struct stream *s,
-                          bool comparable, const uint64_t edge_sums[DIGEST_BUCKETS],
-                          struct out *out)
+                          bool comparable, const struct checksums *edge, struct out *out)
 {
     uint64_t local_sums[DIGEST_BUCKETS];
     struct json_writer w;
@@ -89,16 +109,17 @@ static void send_response(struct global *g, const struct engine_request *r, cons
     sum_buckets(s, local_sums);
     wire_open(&w, &b);
     json_key(&w, "match");
-    if (!comparable) {
-        node_federation_counts(g)->digests_deferred++;
-        json_add_null(&w);
-    } else if (memcmp(local_sums, edge_sums, sizeof(local_sums)) == 0) {
+    if (comparable && checksums_match(edge, local_sums)) {
         node_federation_counts(g)->digests_matched++;
         json_add_bool(&w, true);
+        json_put_bool(&w, "totals", true);
+    } else if (!comparable || edge->only_total) {
+        node_federation_counts(g)->digests_deferred++;
+        json_add_null(&w);
     } else {
         node_federation_counts(g)->digests_differed++;
         json_add_bool(&w, false);
-        put_have(&w, s, edge_sums, local_sums);
+        put_have(&w, s, edge->buckets, local_sums);
     }
     out_reply_json(out, r->id, 200, wire_close(&w, &b, out));
 }
@@ -107,18 +128,19 @@ void digest_request(struct global *g, const struct engine_request *r, struct out
 {
     const struct json_view *body = NULL;
     struct stream *s = wire_request(g, r, DIGEST_BYTES_MAX, out_arena(out), &body, out);
-    uint64_t edge_sums[DIGEST_BUCKETS], epoch = 0, high = 0;
+    uint64_t epoch = 0, high = 0;
+    struct checksums edge = {0};
     struct err err;
 
     if (s == NULL)
         return;
     if (JSON_GET(body, &err, INTO("epoch", &epoch), INTO("high", &high)) < 0 ||
-        read_buckets(body, edge_sums, &err) < 0) {
+        read_checksums(body, &edge, &err) < 0) {
         wire_bad_request(g, r, &err, out);
     } else {
         bool comparable = s->at.live_to == 0 && ((s->at.epoch == epoch && s->at.cursor == high) ||
                                                  (s->at.epoch < epoch && high == 0));
 
-        send_response(g, r, s, comparable, edge_sums, out);
+        send_response(g, r, s, comparable, &edge, out);
     }
 }

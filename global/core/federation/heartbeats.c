@@ -2,6 +2,7 @@
 
 #include "global/core/federation/federation_internal.h"
 #include "global/core/federation/ingest.h"
+#include "global/core/node/events.h"
 #include "global/core/node/node.h"
 #include "global/core/node/rejected_requests.h"
 #include "global/core/sites/clock_skew.h"
@@ -23,7 +24,7 @@ struct heartbeat {
     uint64_t epoch, high, firing;
     /* Both are 0 if the edge runs an older version that does not report its clock. */
     int64_t wall_ms, corrected_ms;
-    bool settled, supports_snooze;
+    bool settled, supports_snooze, supports_short_lease, failover;
     struct str boot, holder, granter;
     struct {
         bool present;
@@ -89,7 +90,8 @@ static int read_heartbeat(const struct json_view *o, struct now now, struct hear
                  INTO("firing", &h->firing), INTO("wall_ms", &h->wall_ms),
                  INTO("corrected_ms", &h->corrected_ms), INTO("settled", &h->settled),
                  INTO("boot", &h->boot), INTO("holder", &h->holder), INTO("granter", &h->granter),
-                 INTO("snooze", &h->supports_snooze)) < 0 ||
+                 INTO("snooze", &h->supports_snooze), INTO("short_lease", &h->supports_short_lease),
+                 INTO("failover", &h->failover)) < 0 ||
         read_echo(o, h, err) < 0 || read_peers(o, now, h, err) < 0)
         return -EINVAL;
     h->boot = wire_str_or_empty(h->boot, STREAM_BOOT_MAX);
@@ -122,11 +124,23 @@ static void apply_heartbeat(const struct global *g, struct stream *s, const stru
         memcpy(s->site->other_holder, s->holder, sizeof(s->holder));
     clocks_on_heartbeat(g, s, h->wall_ms, h->corrected_ms);
     s->settled = h->settled;
+    s->supports_short_lease = h->supports_short_lease;
+    if (h->failover)
+        s->site->failover_mono_ms = node_now(g).mono_ms;
     s->high_epoch = h->epoch;
     s->high = h->high;
     s->firing = h->firing;
     memcpy(s->peers, h->peers, sizeof(s->peers));
     s->peers_n = h->peers_n;
+}
+
+/* Returns whether the edge has just replaced another node as the holder. This node may be waiting
+ * for that node to page an incident. */
+static bool replaces_other_holder(const struct global *g, const struct stream *s,
+                                  const struct heartbeat *h)
+{
+    return s->holder[0] != '\0' && strcmp(s->holder, node_name(g)) != 0 && h->holder.n > 0 &&
+           !str_eq_c(h->holder, s->holder);
 }
 
 static void put_streams(struct json_writer *w, const struct global *g, const struct stream *self)
@@ -163,6 +177,8 @@ static void send_response(struct global *g, const struct engine_request *r, cons
              KV("released", node_context(g)->handed_over), KV("edges", (uint64_t)stream_count(g)));
     if (duty_is_vacant(g, s))
         json_put_bool(&w, "vacant", true);
+    if (duty_offers_short_lease(s))
+        json_put_bool(&w, "short_lease", true);
     ingest_put_kinds(&w);
     put_streams(&w, g, s);
     out_reply_json(out, r->id, 200, wire_close(&w, &b, out));
@@ -184,6 +200,8 @@ void heartbeat_request(struct global *g, const struct engine_request *r, struct 
         /* Ignore a heartbeat with an older epoch, because it comes from a copy or backup of the
          * edge's database. The edge detects this from the epoch in the response. */
         if (h.epoch >= s->at.epoch) {
+            bool moved = replaces_other_holder(g, s, &h);
+
             apply_heartbeat(g, s, &h);
             if (s->supports_snooze != h.supports_snooze) {
                 s->supports_snooze = h.supports_snooze;
@@ -194,6 +212,8 @@ void heartbeat_request(struct global *g, const struct engine_request *r, struct 
             else if (h.echo.present && !node_context(g)->stopping)
                 global_count_rejection(g, out, r, REJECTED_ECHO);
             members_review_site(g, s->site, out);
+            if (moved)
+                node_events(g)->on_duty_change(g, s->site, out);
         }
         send_response(g, r, s, h.epoch, out);
     }

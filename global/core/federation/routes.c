@@ -4,6 +4,7 @@
 #include "global/core/federation/heartbeats.h"
 #include "global/core/federation/ingest.h"
 #include "global/core/federation/mirror_exchange.h"
+#include "global/core/federation/renewals.h"
 #include "global/core/node/rejected_requests.h"
 
 static const struct route {
@@ -12,6 +13,7 @@ static const struct route {
 } routes[] = {
     {"POST", "/federation/v1/batches", ingest_request},
     {"POST", "/federation/v1/heartbeats", heartbeat_request},
+    {"POST", "/federation/v1/renewals", renewal_request},
     {"POST", "/federation/v1/digests", digest_request},
     {"GET", "/federation/v1/directives", directives_request},
     {"POST", "/federation/v1/journal", journal_request},

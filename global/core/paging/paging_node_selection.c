@@ -187,7 +187,7 @@ bool escalate_may_send(const struct global *g, const struct incident *i)
         return !node_context(g)->stopping && has_caught_up(g, i);
     VEC_EACH (&i->firing_sites, const struct firing_site, first) {
         for (const struct member *m = NULL; (m = next_group_to_page(g, first, m)) != NULL;) {
-            if (duty_until_for_group(g, m->stream) > node_now(g).mono_ms + PAGE_TERM_MS)
+            if (duty_allows_send(g, m->stream))
                 return true;
         }
     }

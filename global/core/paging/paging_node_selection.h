@@ -5,9 +5,6 @@
 
 #include "common/base/base.h"
 
-/* A page is sent only if more than this much of the paging duty term is left. */
-#define PAGE_TERM_MS 8000
-
 struct global;
 struct incident;
 struct str;
@@ -31,8 +28,8 @@ struct str pager_unreachable_node(const struct global *g);
 /* Returns whether another node may also be paging the incident without receiving this node's claims
  * and acknowledgements. */
 bool pager_may_be_partitioned(const struct global *g, const struct incident *i);
-/* Returns whether this node may start sending a page now. This normally requires that more than
- * PAGE_TERM_MS of its paging duty term is left. */
+/* Returns whether this node may start sending a page now. This normally requires that enough
+ * of its paging duty lease is left. */
 bool escalate_may_send(const struct global *g, const struct incident *i);
 bool pager_may_be_duplicated(const struct global *g, const struct incident *i);
 bool pager_may_have_missed_claim(const struct global *g, const struct incident *i,

@@ -35,6 +35,29 @@ int64_t duty_until_for_group(const struct global *g, const struct stream *of)
     return until;
 }
 
+bool duty_allows_send(const struct global *g, const struct stream *of)
+{
+    const struct stream *s;
+
+    TAILQ_FOREACH (s, &of->site->streams, site_link) {
+        if (duty_for_stream(g, s) && s->send_until_mono_ms > node_now(g).mono_ms &&
+            stream_same_group(s, of))
+            return true;
+    }
+    return false;
+}
+
+bool duty_offers_short_lease(const struct stream *asking)
+{
+    const struct stream *s;
+
+    TAILQ_FOREACH (s, &asking->site->streams, site_link) {
+        if (!s->supports_short_lease && stream_live(s) && stream_same_group(s, asking))
+            return false;
+    }
+    return true;
+}
+
 bool duty_is_vacant(const struct global *g, const struct stream *asking)
 {
     const struct stream *s;
@@ -136,13 +159,17 @@ bool peer_heard_lately(const struct global *g, struct str name)
 bool duty_may_have_unreported_page(const struct global *g, const struct site *site,
                                    int64_t due_mono_ms, int64_t known_mono_ms)
 {
+    /* After a fast failover, the previous holder has not been silent for PEER_ALIVE_MS yet. */
+    bool failed_over =
+        site->failover_mono_ms != 0 &&
+        site->failover_mono_ms > site->duty_since_mono_ms - DUTY_TAKEOVER_TOLERANCE_MS;
     int64_t heard;
 
     if (!site->duty || site->duty_from[0] == '\0' ||
         due_mono_ms > site->duty_since_mono_ms + DUTY_TAKEOVER_TOLERANCE_MS)
         return false;
     heard = peer_heard_mono(g, str_from(site->duty_from));
-    return node_now(g).mono_ms - heard > PEER_ALIVE_MS &&
+    return (failed_over || node_now(g).mono_ms - heard > PEER_ALIVE_MS) &&
            known_mono_ms <= heard + DUTY_TAKEOVER_TOLERANCE_MS;
 }
 
@@ -177,18 +204,19 @@ static void report_duty_change(struct global *g, const struct stream *s, bool ha
     node_events(g)->on_duty_change(g, site, out);
 }
 
-bool duty_grant(struct global *g, struct stream *s, struct str node, struct str boot,
-                int64_t token_mono_ms, struct out *out)
+static bool accept_lease(struct global *g, struct stream *s, struct str boot, int64_t token_mono_ms,
+                         int64_t lease_ms, int64_t send_margin_ms, struct out *out)
 {
     bool had_duty = duty_until_for_group(g, s) > node_now(g).mono_ms;
     int64_t until;
 
-    if (!str_eq_c(node, node_name(g)) || !str_eq_c(boot, node_context(g)->boot) ||
-        token_mono_ms < 0 || token_mono_ms > node_now(g).mono_ms || node_context(g)->stopping)
+    if (!str_eq_c(boot, node_context(g)->boot) || token_mono_ms < 0 ||
+        token_mono_ms > node_now(g).mono_ms || node_context(g)->stopping)
         return false;
-    until = token_mono_ms + DUTY_LEASE_MS;
+    until = token_mono_ms + lease_ms;
     if (until <= node_now(g).mono_ms)
         return false;
+    s->send_until_mono_ms = max_i64(s->send_until_mono_ms, until - send_margin_ms);
     if (until <= s->duty_until_mono_ms)
         return true; /* A newer echo has already extended the term. */
     s->duty_until_mono_ms = until;
@@ -202,9 +230,22 @@ bool duty_grant(struct global *g, struct stream *s, struct str node, struct str 
     return true;
 }
 
+bool duty_grant(struct global *g, struct stream *s, struct str node, struct str boot,
+                int64_t token_mono_ms, struct out *out)
+{
+    return str_eq_c(node, node_name(g)) &&
+           accept_lease(g, s, boot, token_mono_ms, DUTY_LEASE_MS, PAGE_TERM_MS, out);
+}
+
+bool duty_grant_short(struct global *g, struct stream *s, struct str boot, int64_t token_mono_ms,
+                      struct out *out)
+{
+    return accept_lease(g, s, boot, token_mono_ms, DUTY_SHORT_LEASE_MS, PAGE_SHORT_TERM_MS, out);
+}
+
 void duty_make_permanent(struct global *g, struct stream *s)
 {
-    s->duty_until_mono_ms = TIME_NEVER;
+    s->duty_until_mono_ms = s->send_until_mono_ms = TIME_NEVER;
     heap_remove(&node_streams(g)->duty, &s->duty);
     heap_remove(&node_streams(g)->silence, &s->silence);
 }

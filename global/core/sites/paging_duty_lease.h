@@ -7,8 +7,11 @@
 #pragma once
 
 #include "common/base/str.h"
+#include "common/core/escalation/lease_times.h"
 
-#define DUTY_LEASE_MS (30 * MS_PER_S)
+/* A page is started only if more than this much of a full or a short lease is left. */
+#define PAGE_TERM_MS 8000
+#define PAGE_SHORT_TERM_MS 1000
 #define PEER_ALIVE_MS (25 * MS_PER_S)
 
 struct global;
@@ -19,9 +22,12 @@ struct stream;
 /* Returns the monotonic time at which this node's duty for the site ends. The result is 0 or in the
  * past if the node has no duty. */
 int64_t duty_until(const struct global *g, const struct site *site);
-/* Like duty_until, but only for the stream's edge group. A send may start only if it would time out
- * before that time. */
+/* Like duty_until, but only for the stream's edge group. */
 int64_t duty_until_for_group(const struct global *g, const struct stream *of);
+/* Returns whether enough of the lease for the stream's edge group is left to start a page. */
+bool duty_allows_send(const struct global *g, const struct stream *of);
+/* Returns whether this edge and all other live edges of its group support short leases. */
+bool duty_offers_short_lease(const struct stream *asking);
 bool duty_for_stream(const struct global *g, const struct stream *s);
 /* Returns whether this node can confirm to the edge that it has no duty for the edge's site, and
  * cannot get it from an echo that the same edge sent before its database was replaced. */
@@ -67,6 +73,9 @@ bool peer_heard_lately(const struct global *g, struct str name);
  * another boot, is dated in the future or has already expired, or if this node is stopping. */
 bool duty_grant(struct global *g, struct stream *s, struct str node, struct str boot,
                 int64_t token_mono_ms, struct out *out);
+/* Like duty_grant, but for a short lease. A longer lease that is still running is not shortened. */
+bool duty_grant_short(struct global *g, struct stream *s, struct str boot, int64_t token_mono_ms,
+                      struct out *out);
 /* Keeps the stream live and its term running without heartbeats. Only a dry run uses this. */
 void duty_make_permanent(struct global *g, struct stream *s);
 void duty_release(struct global *g, struct out *out); /* Gives up all duty, on ENGINE_STOP. */

@@ -67,6 +67,7 @@ struct site {
     int64_t outage_end_mono_ms;
     bool duty; /* This node has the site's duty, as last reported to the incident code. */
     int64_t duty_since_mono_ms; /* When this node last gained the duty. */
+    int64_t failover_mono_ms;   /* When an edge last reported a recent fast failover, or 0. */
     /* Previous holder of the duty, or "" if none is known. */
     char duty_from[IDENTITY_NAME_MAX + 1];
     /* The other node that a stream most recently reported as the holder. Cleared when this node
@@ -123,7 +124,7 @@ struct stream {
     /* Holder that the edge reported before it restarted. That node may still have a term. */
     char former_holder[IDENTITY_NAME_MAX + 1];
     int64_t former_until_mono_ms; /* Latest possible end of the term of `former_holder`. */
-    bool settled;
+    bool settled, supports_short_lease;
     uint64_t high, firing;
     /* Epoch that `high` refers to, or 0 if the stream has sent no heartbeat since it was last
      * silent. */
@@ -137,6 +138,7 @@ struct stream {
 
     /* End of the term that this edge granted, or 0. See paging_duty_lease.h. */
     int64_t duty_until_mono_ms;
+    int64_t send_until_mono_ms; /* Until when a page may be started in that term. */
     struct heap_node duty;
 
     /* The edge has stored all mirrors up to this version of this node's directive epoch. */

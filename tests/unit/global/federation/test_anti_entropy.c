@@ -35,7 +35,7 @@ static void test_digest_reports_a_match_or_the_differing_buckets(void **state)
     (void)world_send_row(&w, fra_e1, UUID_A, 2, 0x207, "firing");
     (void)world_send_row(&w, fra_e1, UUID_A, 3, 0x107, "resolved");
     s.v[7] = hash_mix(0x207, 2);
-    assert_answer(&w, send_digest(&w, &s, 1, 3), 200, "{\"v\":1,\"match\":true}");
+    assert_answer(&w, send_digest(&w, &s, 1, 3), 200, "{\"v\":1,\"match\":true,\"totals\":true}");
     s.v[7] += hash_mix(0x107, 1);
     s.v[9] = 1;
     assert_answer(&w, send_digest(&w, &s, 1, 3), 200,
@@ -79,6 +79,25 @@ static void test_response_lists_at_most_16_buckets(void **state)
     world_clear(&w);
 }
 
+static void test_total_can_only_confirm_a_match(void **state UNUSED)
+{
+    struct world w;
+    char body[200];
+
+    world_init(&w);
+    (void)world_send_row(&w, fra_e1, UUID_A, 1, 0x107, "firing");
+    (void)world_send_row(&w, fra_e1, UUID_A, 2, 0x208, "firing");
+    for (uint64_t error = 0; error < 2; error++) {
+        (void)snprintf(body, sizeof(body),
+                       "{\"v\":1,\"stream\":\"" UUID_A
+                       "\",\"epoch\":1,\"high\":2,\"total\":\"%016lx\"}",
+                       hash_mix(0x107, 1) + hash_mix(0x208, 2) + error);
+        assert_answer(&w, world_post(&w, fra_e1, "digests", body), 200,
+                      error == 0 ? "\"match\":true" : "\"match\":null");
+    }
+    world_clear(&w);
+}
+
 static void test_malformed_digests_are_rejected(void **state)
 {
     static const char *const bodies[] = {
@@ -101,6 +120,7 @@ int main(void)
         cmocka_unit_test(test_digest_reports_a_match_or_the_differing_buckets),
         cmocka_unit_test(test_new_empty_epoch_lists_the_old_members),
         cmocka_unit_test(test_response_lists_at_most_16_buckets),
+        cmocka_unit_test(test_total_can_only_confirm_a_match),
         cmocka_unit_test(test_malformed_digests_are_rejected),
     };
 

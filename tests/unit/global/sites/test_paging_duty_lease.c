@@ -56,6 +56,67 @@ static void test_echoed_token_grants_duty_for_one_term(void **state)
     world_clear(&w);
 }
 
+static uint64_t renew(struct world *w, const char *boot, int64_t mono_ms)
+{
+    char body[256];
+
+    (void)snprintf(body, sizeof(body),
+                   "{\"v\":1,\"stream\":\"" UUID_A
+                   "\",\"epoch\":1,\"boot\":\"%s\",\"mono_ms\":%ld}",
+                   boot, mono_ms);
+    return world_post(w, fra_e1, "renewals", body);
+}
+
+static void test_renewal_grants_a_short_lease(void **state UNUSED)
+{
+    const struct stream *s;
+    struct world w;
+    int64_t t;
+
+    world_init(&w);
+    t = w.now.mono_ms;
+    assert_answer(&w, renew(&w, "another", t), 409, "echo");
+    assert_answer(&w, renew(&w, BOOT, t + 1), 409, "echo");
+    assert_answer(&w, renew(&w, BOOT, t - DUTY_SHORT_LEASE_MS), 409, "echo");
+    assert_int_equal(duty_of(&w, "fra1"), 0);
+    world_run_to(&w, t + 2000);
+    assert_answer(&w, renew(&w, BOOT, t), 200, "mono_ms");
+    assert_int_equal(duty_of(&w, "fra1"), t + DUTY_SHORT_LEASE_MS);
+    s = stream_find(world_global(&w), STR(UUID_A));
+    assert_true(duty_allows_send(world_global(&w), s));
+    world_run_to(&w, t + DUTY_SHORT_LEASE_MS - PAGE_SHORT_TERM_MS);
+    (void)world_heartbeat(&w, fra_e1, UUID_A, 0, "");
+    assert_false(duty_allows_send(world_global(&w), s));
+    /* A short lease allows pages during the last seconds of a full lease, and does not shorten it.
+     */
+    (void)send_echo(&w, fra_e1, UUID_A, "g1", BOOT, t);
+    world_run_to(&w, t + DUTY_LEASE_MS - PAGE_TERM_MS);
+    (void)renew(&w, BOOT, w.now.mono_ms);
+    assert_true(duty_allows_send(world_global(&w), s));
+    assert_int_equal(duty_of(&w, "fra1"), t + DUTY_LEASE_MS);
+    world_clear(&w);
+}
+
+static bool offers_short_lease(struct world *w, struct peer peer, const char *uuid, bool supported)
+{
+    uint64_t id = world_heartbeat(w, peer, uuid, 0, supported ? ",\"short_lease\":true" : "");
+
+    return strstr(world_answer(w, id)->body, "\"short_lease\":true") != NULL;
+}
+
+static void test_short_lease_needs_all_live_edges(void **state UNUSED)
+{
+    struct world w;
+
+    world_init(&w);
+    assert_true(offers_short_lease(&w, fra_e1, UUID_A, true));
+    assert_false(offers_short_lease(&w, fra_e2, UUID_B, false));
+    assert_false(offers_short_lease(&w, fra_e1, UUID_A, true));
+    world_run_to(&w, w.now.mono_ms + 2 * MS_PER_MIN);
+    assert_true(offers_short_lease(&w, fra_e1, UUID_A, true));
+    world_clear(&w);
+}
+
 static void test_invalid_echoes_grant_no_duty(void **state)
 {
     struct world w;
@@ -228,6 +289,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_echoed_token_grants_duty_for_one_term),
+        cmocka_unit_test(test_renewal_grants_a_short_lease),
+        cmocka_unit_test(test_short_lease_needs_all_live_edges),
         cmocka_unit_test(test_invalid_echoes_grant_no_duty),
         cmocka_unit_test(test_vacant_means_no_duty_and_no_echo_in_flight),
         cmocka_unit_test(test_duty_does_not_survive_a_restart),

@@ -1,0 +1,41 @@
+#include "global/core/federation/renewals.h"
+
+#include "global/core/federation/federation_internal.h"
+#include "global/core/node/node.h"
+#include "global/core/node/rejected_requests.h"
+#include "global/core/sites/federation_codec.h"
+#include "global/core/sites/paging_duty_lease.h"
+#include "global/core/sites/stream_site_tables.h"
+
+#define RENEWAL_BYTES_MAX KIB(4)
+
+void renewal_request(struct global *g, const struct engine_request *r, struct out *out)
+{
+    const struct json_view *body = NULL;
+    struct stream *s = wire_request(g, r, RENEWAL_BYTES_MAX, out_arena(out), &body, out);
+    struct str boot = STR_EMPTY;
+    int64_t token_mono_ms = -1;
+    uint64_t epoch = 0;
+    struct json_writer w;
+    struct buf b;
+    struct err err;
+
+    if (s == NULL)
+        return;
+    if (JSON_GET(body, &err, INTO("epoch", &epoch), INTO("boot", &boot),
+                 INTO("mono_ms", &token_mono_ms)) < 0) {
+        wire_bad_request(g, r, &err, out);
+        return;
+    }
+    /* A node that is shutting down responds normally without taking the lease, so that the edge
+     * waits for the handover instead of treating the node as failed. */
+    if (epoch >= s->at.epoch && duty_grant_short(g, s, boot, token_mono_ms, out)) {
+        node_federation_counts(g)->grants++;
+    } else if (!node_context(g)->stopping || !str_eq_c(boot, node_context(g)->boot)) {
+        global_reject(g, out, r, REJECTED_ECHO, 409, NULL);
+        return;
+    }
+    wire_open(&w, &b);
+    json_put_i64(&w, "mono_ms", node_now(g).mono_ms);
+    out_reply_json(out, r->id, 200, wire_close(&w, &b, out));
+}
