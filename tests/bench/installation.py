@@ -39,7 +39,6 @@ receivers: [{name: standby, webhook_configs: [{url: "@RECEIVER@/standby"}]}]
 standby: {steps: [%s]}
 """
 ALERTMANAGER_YML = "route: {receiver: nobody}\nreceivers: [{name: nobody}]\n"
-LEASE_METRIC = "tocsin_uplink_duty_lease_seconds"
 interrupted = threading.Event()
 
 
@@ -169,11 +168,11 @@ class Installation(Cluster):
         return sums
 
     def lease(self, site: str) -> str:
-        """Returns the length of the lease according to the edge that assigns paging duty."""
+        """Returns the kind of lease according to the edge that assigns paging duty."""
         for edge in EDGES:
             metrics = self.metrics(f"{site}/{edge}")
             if metrics["tocsin_uplink_grants_duty"]:
-                return f"{metrics[LEASE_METRIC]:g} s" if LEASE_METRIC in metrics else "not exported"
+                return "short" if metrics.get("tocsin_uplink_fast_failover_ready") else "full"
         return "not assigned"
 
     def duty_log(self, site: str) -> list[tuple[float, str, bool]]:
