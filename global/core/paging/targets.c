@@ -480,8 +480,8 @@ void marks_leave_step(const struct global *g, struct incident *i, bool policy_co
         if (responder_waits(i, m->reason) ||
             (!m->done && !m->failed &&
              (is_responder_reason(m->reason) ||
-              (policy_continues &&
-               (p != NULL || target_gets_digests(node_config(g), str_from(m->target))))))) {
+              (policy_continues && (p != NULL || !m->own ||
+                                    target_gets_digests(node_config(g), str_from(m->target))))))) {
             i->marks.v[kept++] = *m;
             continue;
         }

@@ -85,6 +85,25 @@ static void a_pending_page_is_sent_by_the_next_node(void **state)
     pair_clear(&p);
 }
 
+static void a_pending_page_is_sent_even_if_the_next_step_is_overdue(void **state UNUSED)
+{
+    struct pair p;
+
+    pair_init(&p);
+    BOTH(&p, .seq = 1);
+    relay_both_ways(&p);
+    world_run_to(&p.b, p.b.now.mono_ms + 25000);
+    for (int n = 0; n < 5; n++) {
+        (void)world_heartbeat(&p.b, fra_e1, UUID_A, 1, "");
+        world_run_to(&p.b, p.b.now.mono_ms + 25000);
+    }
+    grant(&p.b, fra_e1, UUID_A);
+    advance_with_duty(&p.b, fra_e1, UUID_A, 1000);
+    assert_int_equal(pages_to(&p.b, "http://lead/"), 1);
+    assert_int_equal(pages_to(&p.b, "http://pager/"), 1);
+    pair_clear(&p);
+}
+
 /* The policy has on_exhausted: stop, and g1 crashes after paging. If every integration rejected the
  * page, the node that takes over pages root. */
 static void the_next_node_knows_that_a_page_was_rejected(void **state)
@@ -802,6 +821,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(nodes_agree_on_the_id_and_take_over_the_position),
         cmocka_unit_test(a_pending_page_is_sent_by_the_next_node),
+        cmocka_unit_test(a_pending_page_is_sent_even_if_the_next_step_is_overdue),
         cmocka_unit_test(the_next_node_knows_that_a_page_was_rejected),
         cmocka_unit_test(the_next_node_flags_a_page_that_may_have_arrived),
         cmocka_unit_test(an_ack_returns_200_once_replicated_and_survives_failover),
