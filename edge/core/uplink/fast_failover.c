@@ -93,7 +93,6 @@ static bool try_move(struct edge_duty *d, int64_t now_ms)
         d->nodes[next].mirrors_lacking)
         return false;
     edge_duty_replace_holder(d, next, now_ms);
-    d->fast.moved_ms = now_ms;
     d->fast.moves++;
     return true;
 }

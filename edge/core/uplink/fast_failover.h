@@ -28,7 +28,7 @@ bool failover_uses_short_lease(const struct edge_duty *d, size_t i, int64_t now_
 bool failover_needs_full_lease(const struct edge_duty *d, size_t i, int64_t now_ms);
 /* Returns whether short leases are in use and every full lease has expired. */
 bool failover_is_ready(const struct edge_duty *d, int64_t now_ms);
-/* Returns whether this edge ended a term early less than a full lease ago. */
+/* Returns whether this edge replaced a failed holder less than a full lease ago. */
 bool failover_is_recent(const struct edge_duty *d, int64_t now_ms);
 /* Records that node `i` has accepted a renewal and has returned the time of a new token. */
 void failover_renewed(struct edge_duty *d, size_t i, int64_t token_mono_ms, int64_t now_ms);

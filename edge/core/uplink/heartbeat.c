@@ -40,8 +40,6 @@ static void send_heartbeat(struct uplink *u, struct uplink_node *n, size_t i, st
              kv_bool("snooze", true));
     if (u->duty.fast.enabled)
         json_put_bool(&w, "short_lease", true);
-    if (failover_is_recent(&u->duty, now.mono_ms))
-        json_put_bool(&w, "failover", true);
     u->duty.nodes[i].needs_heartbeat = false;
     n->echoed = edge_duty_may_echo(&u->duty, i, now.mono_ms) &&
                 !failover_uses_short_lease(&u->duty, i, now.mono_ms);
@@ -55,6 +53,8 @@ static void send_heartbeat(struct uplink *u, struct uplink_node *n, size_t i, st
                                              .stream = spool_stream(u->spool),
                                              .until_mono_ms = u->duty.until_ms});
     }
+    if (failover_is_recent(&u->duty, now.mono_ms))
+        json_put_bool(&w, "failover", true);
     /* With each heartbeat, also gossip the state of the grant to the site's other edges. */
     u->duty.must_announce = true;
     JSON_PUT(&w, KV("holder", uplink_holder(u, now)),

@@ -372,6 +372,10 @@ void edge_duty_prepare(struct edge_duty *d, int64_t now_ms)
 /* Starts or extends the term of node `i`. A term has its full length for every kind of grant. */
 static void extend_term(struct edge_duty *d, size_t i, enum duty_grant kind, int64_t now_ms)
 {
+    size_t previous = edge_duty_granted_index(d);
+
+    if (previous < d->nodes_n && !d->nodes[previous].responding && !d->nodes[previous].released)
+        d->fast.moved_ms = now_ms;
     d->until_before_ms = is_granted(d, i) ? d->until_ms : now_ms;
     d->own_until_before_ms = is_granted(d, i) ? d->own_until_ms : now_ms;
     if (now_ms >= d->until_ms)
@@ -512,8 +516,7 @@ static void merge_grant_to_other_node(struct edge_duty *d, const struct edge_dut
     d->own_until_ms = d->own_until_before_ms = now_ms;
     d->unanswered = false;
     d->echoed = true;
-    if (runs && same_edge)
-        report_holder(d);
+    report_holder(d);
 }
 
 void edge_duty_receive(struct edge_duty *d, const struct edge_duty_message *w, int64_t now_ms)

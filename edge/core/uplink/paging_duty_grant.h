@@ -133,7 +133,7 @@ struct edge_duty {
         bool enabled;
         bool renewing;        /* The latest renewal has not been accepted yet. */
         int64_t suspected_ms; /* Since when the holder has been suspected, or 0. */
-        int64_t moved_ms;     /* When a term last ended early, or 0. */
+        int64_t moved_ms;     /* When this edge last replaced a failed holder, or 0. */
         uint64_t suspicions, moves;
     } fast;
     bool unanswered; /* the latest echo has not been answered yet */

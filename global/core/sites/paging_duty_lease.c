@@ -159,7 +159,7 @@ bool peer_heard_lately(const struct global *g, struct str name)
 bool duty_may_have_unreported_page(const struct global *g, const struct site *site,
                                    int64_t due_mono_ms, int64_t known_mono_ms)
 {
-    /* After a fast failover, the previous holder has not been silent for PEER_ALIVE_MS yet. */
+    /* After a failover, the previous holder may not have been silent for PEER_ALIVE_MS yet. */
     bool failed_over =
         site->failover_mono_ms != 0 &&
         site->failover_mono_ms > site->duty_since_mono_ms - DUTY_TAKEOVER_TOLERANCE_MS;

@@ -104,6 +104,10 @@ static void outage_of_the_whole_site_does_not_move_duty(void **state UNUSED)
     respond(&e1, G2, SUSPECTED_MS + FAILOVER_PROBE_MS + 1);
     assert_int_equal(failover_run(&e1, EXPIRED_MS), FAILOVER_NONE);
     assert_true(edge_duty_lapses_ms(&e1) > LAST_RESPONSE_MS + DUTY_LEASE_MS);
+    for (int64_t t = EXPIRED_MS; !grant(&e1, G2, t); t += 1000)
+        respond(&e1, G2, t);
+    assert_true(e1.begun_ms > LAST_RESPONSE_MS + DUTY_LEASE_MS);
+    assert_true(failover_is_recent(&e1, e1.begun_ms));
 }
 
 static void replacement_must_have_all_mirrors(void **state UNUSED)
