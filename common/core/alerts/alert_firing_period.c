@@ -138,7 +138,11 @@ static bool repeats_resolve(const struct alert *a, const struct alert_input *in)
 {
     const struct alert_track *t = in->from_prometheus ? find_track(a, in) : NULL;
 
-    return t != NULL && !a->firing && t->resolved && advance_ms(t, in) == 0;
+    if (!in->from_prometheus || a == NULL || a->firing)
+        return false;
+    /* The track does not show the resolve after a restart, or if it arrived before its endsAt. */
+    return (a->starts_wall_ms == in->starts_wall_ms && a->ends_wall_ms == in->ends_wall_ms) ||
+           (t != NULL && t->resolved && advance_ms(t, in) == 0);
 }
 
 struct alert_reading alert_read(const struct alert *a, const struct alert_input *in, struct now now)

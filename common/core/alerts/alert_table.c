@@ -304,9 +304,9 @@ static void merge(const struct alert *old, const struct alert_input *in, bool en
         return;
     /* If both end times have passed, keep the later one. If the old end time is still in the
      * future, accept the sender's resolve, even if a temporarily wrong clock made the alert expire
-     * before. A lapsed alert has not been resolved yet, so the sender's end time applies to it as
-     * well. */
-    if (ended ? old->ends_wall_ms <= now.wall_ms && !old->lapsed : !old->timeout)
+     * before. A lapsed or extended alert has not been resolved yet, so the sender's end time
+     * applies to it as well. */
+    if (ended ? old->ends_wall_ms <= now.wall_ms && !old->lapsed && !old->extended : !old->timeout)
         *ends = old->ends_wall_ms;
 }
 

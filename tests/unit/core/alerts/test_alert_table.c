@@ -299,10 +299,30 @@ static void labels_and_annotations_are_encoded_as_json(void **state)
     }
 }
 
+/* The local clock is an hour ahead, so the grace period ends long after the sender's resolve. */
+static void extended_alert_keeps_the_end_time_of_its_sender(void **state)
+{
+    struct alerts *t = alerts_new(10);
+    struct alert_input in = input(0, 240, false);
+    enum alert_change change;
+    struct alert *a;
+
+    (void)state;
+    assert_int_equal(alerts_restore(t, &in, true, 0, at(3600), &a), 0);
+    a->extended = true;
+    alerts_grant_grace(t, a, 0, at(3600));
+    in = input(0, 1000, false);
+    assert_int_equal(alerts_put(t, &in, at(4600), &a, &change), 0);
+    assert_int_equal(change, ALERT_RESOLVED);
+    assert_int_equal(a->ends_wall_ms, in.ends_wall_ms);
+    alerts_free(t);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(overlapping_updates_are_merged),
+        cmocka_unit_test(extended_alert_keeps_the_end_time_of_its_sender),
         cmocka_unit_test(alert_expires_on_the_monotonic_clock),
         cmocka_unit_test(forward_clock_jump_advances_explicit_end_times),
         cmocka_unit_test(a_resolve_in_the_grace_period_keeps_its_own_end),

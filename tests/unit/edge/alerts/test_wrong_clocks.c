@@ -315,18 +315,21 @@ static void no_alert_is_missed_when_a_clock_jumps(void **state)
  * keeps resending is in the future on the edge's clock. */
 static void resolved_alert_stays_resolved_when_the_edge_clock_steps_back(void **state)
 {
-    struct prometheus p = {.url = "http://prom:9090"};
-    struct world w;
-
     (void)state;
-    setup(&w, &p, 1, 0);
-    run_until(&w, 14);
-    assert_int_equal(w.ended[0], 1);
-    w.d.now.wall_ms -= 10 * MS_PER_MIN;
-    run_until(&w, 30);
-    assert_int_equal(w.notified[0], 1);
-    assert_int_equal(w.ended[0], 1);
-    edge_teardown(&w.d);
+    /* If Prometheus is a second ahead, the resolve arrives before its end time. */
+    for (int64_t ahead_ms = 0; ahead_ms <= MS_PER_S; ahead_ms += MS_PER_S) {
+        struct prometheus p = {.url = "http://prom:9090", .ahead_ms = ahead_ms};
+        struct world w;
+
+        setup(&w, &p, 1, 0);
+        run_until(&w, 14);
+        assert_int_equal(w.ended[0], 1);
+        w.d.now.wall_ms -= 10 * MS_PER_MIN;
+        run_until(&w, 30);
+        assert_int_equal(w.notified[0], 1);
+        assert_int_equal(w.ended[0], 1);
+        edge_teardown(&w.d);
+    }
 }
 
 static void no_alert_is_missed_after_a_restart_with_a_wrong_clock(void **state)
