@@ -379,6 +379,24 @@ bool fault_begin(struct sim *s, const struct sim_fault *f, int64_t until)
     return true;
 }
 
+/* Records a clock fault for each edge if the wrong clock of global node `n` agrees with that of
+ * another one. An edge adopts the time of the majority, and compares the clocks once a minute. */
+static void record_outvoted_clocks(struct sim *s, const struct sim_node *n, int64_t until)
+{
+    int edges_n = s->sites_n * s->edges_n, agreeing = 0;
+
+    for (int i = edges_n; i < s->nodes_n; i++)
+        agreeing += llabs(s->nodes[i].wall_offset_ms - n->wall_offset_ms) < MS_PER_MIN;
+    if (n->edge || agreeing < 2 || llabs(n->wall_offset_ms) < MS_PER_MIN)
+        return;
+    for (int i = 0; i < edges_n; i++)
+        *VEC_PUSH(&s->h.faults) = (struct h_fault){.from = s->now,
+                                                   .to = until + 2 * MS_PER_MIN,
+                                                   .kind = MARK_FAULT_WALL,
+                                                   .node = i,
+                                                   .other = n->index};
+}
+
 /* e->a is the kind of fault, and e->b is the time by which it must end. */
 static void on_begin(struct sim *s, struct sim_event *e)
 {
@@ -386,8 +404,12 @@ static void on_begin(struct sim *s, struct sim_event *e)
         struct sim_fault f;
         int64_t until = s->now + choose_fault(s, (enum mark_kind)e->a, &f);
 
-        if (fault_begin(s, &f, min_i64(until, (int64_t)e->b)))
-            return;
+        until = min_i64(until, (int64_t)e->b);
+        if (!fault_begin(s, &f, until))
+            continue;
+        if (f.kind == MARK_FAULT_WALL)
+            record_outvoted_clocks(s, &s->nodes[f.node], until);
+        return;
     }
 }
 

@@ -330,6 +330,16 @@ void history_posted(struct sim *s, const struct sim_node *n, const struct sim_ca
     }
 }
 
+/* Returns whether the edge's own clock is wrong, or may be outvoted by wrong clocks. */
+static bool has_wrong_time(const struct sim *s, const struct sim_node *n)
+{
+    VEC_EACH (&s->h.faults, const struct h_fault, f) {
+        if (f->kind == MARK_FAULT_WALL && f->node == n->index && f->other >= 0 && s->now <= f->to)
+            return true;
+    }
+    return llabs(n->wall_offset_ms) > 2000;
+}
+
 void history_answer(struct sim *s, struct sim_node *n, const struct sim_call *c)
 {
     const struct post *p = c->arg;
@@ -351,8 +361,7 @@ void history_answer(struct sim *s, struct sim_node *n, const struct sim_call *c)
                               .fp = a->fp,
                               .aid = history_text(&s->h, str_from(a->aid)),
                               .firing = p->v[i].firing,
-                              .durable = is_on_disk(n, a, p->v[i].firing) ||
-                                         n->wall_offset_ms > 2000 || n->wall_offset_ms < -2000};
+                              .durable = is_on_disk(n, a, p->v[i].firing) || has_wrong_time(s, n)};
     }
 }
 

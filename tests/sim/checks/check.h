@@ -82,10 +82,9 @@ bool inc_other_open(const struct inc *table, const struct inc *i, int64_t t);
  * assign a different generation than the paging node, and it does not have to page that generation
  * without duty. */
 bool inc_in_duty(const struct sim *s, const struct inc *i, int64_t from, int64_t to);
-/* Returns whether a silent-site incident was orphaned by time `by`: all nodes that had it open lost
- * their database and then received messages from the site again. Each node opens such an incident
- * independently, so no node is left to resolve it. A site that is still silent causes a new
- * incident. Always returns false for an incident with members. */
+/* Returns whether an alarm was orphaned by time `by`: all nodes that had it open lost their
+ * database, and its cause has ended. Each node opens such an incident independently, so no node is
+ * left to resolve it. Always returns false for an incident with members. */
 bool inc_forgotten(const struct sim *s, const struct inc *i, int64_t by);
 /* Returns whether all nodes that had the incident open lost their database while the other nodes
  * had the same alerts open under another generation. */

@@ -8,7 +8,7 @@ static bool is_row_of_node(const struct h_ledger *l, int node, int64_t from, int
     return l->node == node && l->t >= from && l->t <= to;
 }
 
-/* ---- Silent-site incidents known only to the lost database ---- */
+/* ---- Alarms known only to the lost database ---- */
 
 static bool site_reported(const struct sim *s, int node, const char *site, int64_t from, int64_t to)
 {
@@ -22,10 +22,8 @@ static bool site_reported(const struct sim *s, int node, const char *site, int64
 
 /* Returns whether the node received messages in [from, to] from every site that became silent at
  * time `opened`. All such sites are checked, because the ledger does not record which site an
- * incident is about. Returns false if no site became silent then, because the incident has another
- * cause. */
-static bool silent_sites_returned(const struct sim *s, int node, int64_t opened, int64_t from,
-                                  int64_t to)
+ * incident is about. The other alarms last only as long as the fault that caused them. */
+static bool alarm_has_ended(const struct sim *s, int node, int64_t opened, int64_t from, int64_t to)
 {
     bool any = false;
 
@@ -37,6 +35,21 @@ static bool silent_sites_returned(const struct sim *s, int node, int64_t opened,
         if (!site_reported(s, node, l->site, from, to))
             return false;
     }
+    return any || !check_fault_near(s, to, to);
+}
+
+/* Returns whether any generation of the incident has had members. */
+static bool has_members(const struct sim *s, const struct inc *i)
+{
+    struct inc *table = inc_table(s);
+    bool any = false;
+
+    VEC_EACH (&s->h.ledger, const struct h_ledger, l) {
+        const struct inc *of = l->verdict == LEDGER_APPLIED ? inc_find(table, l->incident) : NULL;
+
+        any |= of != NULL && of->key == i->key;
+    }
+    inc_free(table);
     return any;
 }
 
@@ -67,10 +80,8 @@ bool inc_forgotten(const struct sim *s, const struct inc *i, int64_t by)
     int64_t opened[SIM_NODES_MAX] = {0};
     bool any = false;
 
-    VEC_EACH (&s->h.ledger, const struct h_ledger, l) {
-        if (l->verdict == LEDGER_APPLIED && l->incident == i->id)
-            return false; /* The incident has members, which the edges will send again. */
-    }
+    if (has_members(s, i))
+        return false; /* The edges will send the alerts again. */
     open_since(i, by, opened);
     for (int node = 0; node < s->nodes_n; node++) {
         int64_t next;
@@ -79,7 +90,7 @@ bool inc_forgotten(const struct sim *s, const struct inc *i, int64_t by)
             continue;
         any = true;
         next = wiped_after(s, node, opened[node], by);
-        if (next < 0 || !silent_sites_returned(s, node, opened[node], next, by))
+        if (next < 0 || !alarm_has_ended(s, node, opened[node], next, by))
             return false;
     }
     return any;

@@ -102,6 +102,12 @@ static int64_t first_received_at(const struct sim *s, const struct h_transition 
 {
     int64_t up = all_edges_down_until(s, site, t->t);
 
+    /* The same applies if the last edge crashes before it has stored the alert and responded. */
+    VEC_EACH (&s->h.ledger, const struct h_ledger, l) {
+        if (up == 0 && l->lost && l->verdict == LEDGER_ACCEPTED &&
+            l->fp == s->alerts.v[t->alert].fp && l->t == t->received_at[l->node % s->edges_n])
+            up = all_edges_down_until(s, site, check_stopped_at(s, l->node, l->life));
+    }
     return up > 0 ? up + RESEND_MS : t->t;
 }
 
