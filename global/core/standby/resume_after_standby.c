@@ -399,6 +399,10 @@ static bool may_be_for_previous(const struct global *g, const struct incident *i
 
     if (i->generation <= 1 || is_up_to_date(m))
         return false;
+    /* The edge has just reconnected and sent this firing, and has announced no later rows. */
+    if (!m->stream->silent && m->stream->high_epoch == 0 && m->stream->reconnected_mono_ms > 0 &&
+        m->opened_mono_ms >= m->stream->reconnected_mono_ms)
+        return false;
     incident_make_id(id, str_from(i->dedup_key), i->generation - 1);
     previous = incident_get(g, str_from(id));
     return previous != NULL && ack_find(previous, str_from(d->r.ack.id)) != NULL;

@@ -642,6 +642,28 @@ static void a_missing_later_row_delays_an_ack(void **state)
     pair_free(p);
 }
 
+/* The alert fired again and was acknowledged on standby. The node adds the ack to generation 1,
+ * because it has only the first firing. Edge e2 then sends its rows before its first heartbeat. */
+static void an_ack_applies_to_the_rows_of_a_reconnecting_edge(void **state)
+{
+    char more[600];
+    struct world w;
+
+    (void)state;
+    page_and_partition(&w);
+    (void)world_heartbeat(&w, fra_e2, UUID_C, 0, "");
+    advance(&w, 100 * MS_PER_S);
+    (void)snprintf(more, sizeof(more), ACK("3") ",\"covered\":[\"%016lx\"]",
+                   standby_firing_id(1, MS_PER_H));
+    assert_int_equal(post_standby_record(&w, fra_e1, "fra1", 0, more), 200);
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 2, .state = "resolved");
+    advance_with_duty(&w, fra_e1, UUID_A, 10 * MS_PER_MIN);
+    SEND_ALERT(&w, fra_e2, UUID_C, .seq = 1, .starts_ms = MS_PER_H);
+    assert_int_equal(newest(&w)->generation, 2);
+    assert_string_equal(incident_state(newest(&w)), "acknowledged");
+    world_clear(&w);
+}
+
 static void an_old_ack_does_not_apply_to_the_next_incident(void **state)
 {
     struct world w;
@@ -835,6 +857,7 @@ int main(void)
         cmocka_unit_test(a_missing_earlier_row_does_not_delay_an_ack),
         cmocka_unit_test(an_old_ack_does_not_cover_a_new_generation_through_a_silent_edge),
         cmocka_unit_test(a_missing_later_row_delays_an_ack),
+        cmocka_unit_test(an_ack_applies_to_the_rows_of_a_reconnecting_edge),
         cmocka_unit_test(an_old_ack_does_not_apply_to_the_next_incident),
         cmocka_unit_test(an_ack_at_one_site_does_not_cover_another_site),
         cmocka_unit_test(a_site_cannot_report_on_another_sites_alerts),
