@@ -25,6 +25,8 @@ struct dedup {
     bool mirror_own; /* The only report is this node's own mirror from before a database loss. */
     /* When the reported generation resolved, by the reporting node's clock. */
     int64_t mirror_resolved_wall_ms;
+    /* When its last alert resolved, by the sender's clock, or 0 if that is unknown. */
+    int64_t mirror_ended_wall_ms;
     UT_hash_handle hh;
 };
 

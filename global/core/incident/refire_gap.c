@@ -3,10 +3,15 @@
 #include "common/base/vec.h"
 #include "global/core/config/config.h"
 #include "global/core/incident/incident.h"
+#include "global/core/incident/incident_table.h"
 #include "global/core/node/node.h"
+#include "global/core/sites/clock_skew.h"
 #include "global/core/sites/reported_alerts.h"
 #include "global/core/sites/site_liveness.h"
 #include "global/core/sites/stream_cursor_snapshot.h"
+
+/* Clock error that an edge can have before its timestamps are corrected. */
+#define CLOCK_ERROR_MS MS_PER_MIN
 
 /* Records when the incident's last alert resolved, by the sender's clock. After an outage, a
  * resolution and a new firing may arrive together, hours after they happened. The senders'
@@ -26,8 +31,12 @@ static void record_end(const struct global *g, struct incident *i, const struct 
 void incident_record_end(const struct global *g, struct incident *i, const struct member *m)
 {
     const struct member *ended = m->s.firing ? member_resolved_elsewhere(g, m) : m;
+    int64_t ended_wall_ms = ended != NULL ? ended->s.ends_wall_ms : 0;
 
-    record_end(g, i, m->stream->site, ended != NULL ? ended->s.ends_wall_ms : 0);
+    /* At a silent site, only a mirror can have released the member. Pass on that mirror's time. */
+    if (ended == NULL && !m->holds_open && m->stream->site->silent)
+        ended_wall_ms = dedup_find(g, str_from(i->dedup_key))->mirror_ended_wall_ms;
+    record_end(g, i, m->stream->site, ended_wall_ms);
 }
 
 void incident_record_late_end(const struct global *g, struct incident *i, const struct site *site,
@@ -104,6 +113,14 @@ static bool is_quiet_since(const struct incident *i, int64_t mono_ms)
     return i->at.step < 0 || i->step_mono_ms < mono_ms;
 }
 
+/* Returns whether the alert has fired only once and its start time has not come yet, so that it
+ * proves no pause. An alert that is sent without `startsAt` gets its end time as its start time. */
+static bool starts_in_future(const struct global *g, const struct member *m)
+{
+    return m->joined.episode == m->s.episode &&
+           clocks_translate(m->stream, m->s.starts_wall_ms) > node_now(g).wall_ms + CLOCK_ERROR_MS;
+}
+
 /* This handles a resolution that arrives after the new firing, which has so far been treated as
  * part of the old incident and covered by its ack. */
 bool incident_is_new_after_late_end(const struct global *g, const struct incident *i)
@@ -116,7 +133,7 @@ bool incident_is_new_after_late_end(const struct global *g, const struct inciden
     TAILQ_FOREACH (m, &i->holding, holding_link) {
         if (member_resolved_elsewhere(g, m))
             continue;
-        if (incident_pause_ms(g, i, m) < window_ms)
+        if (incident_pause_ms(g, i, m) < window_ms || starts_in_future(g, m))
             return false;
         first = min_i64(first, m->opened_mono_ms);
     }

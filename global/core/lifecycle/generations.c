@@ -33,9 +33,12 @@ bool incident_ended_since(const struct global *g, const struct member *m, struct
 {
     const struct dedup *d = dedup_find(g, incident_key_of(g, m, a));
 
-    return d != NULL && d->mirror_generation > 0 && d->mirror_generation >= d->generation &&
-           !d->mirror_open && !d->mirror_forced &&
-           d->mirror_resolved_wall_ms > m->s.first_seen_wall_ms;
+    /* A node that is catching up resolves the incident long after its alerts resolved, and may not
+     * have received a later firing yet. */
+    if (d == NULL || (d->mirror_ended_wall_ms > 0 && m->s.starts_wall_ms > d->mirror_ended_wall_ms))
+        return false;
+    return d->mirror_generation > 0 && d->mirror_generation >= d->generation && !d->mirror_open &&
+           !d->mirror_forced && d->mirror_resolved_wall_ms > m->s.first_seen_wall_ms;
 }
 
 /* This applies only to incidents with a single site. With several sites, the other node may have

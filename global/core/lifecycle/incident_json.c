@@ -246,6 +246,8 @@ void incident_write_mirrored(struct json_writer *w, const struct incident *i, en
     JSON_PUT_FIELDS(w, identity_fields, i);
     JSON_PUT(w, KV("opened_at_ms", i->opened_wall_ms), KV("state", incident_state(i)),
              KV("resolved_at_ms", i->resolved ? i->resolved_wall_ms : 0));
+    if (i->resolved && i->ended_site != NULL)
+        JSON_PUT(w, KV("ended_at_ms", i->ended_wall_ms));
     put_sites(w, i, brevity < NO_SITES);
     if (i->at.lap > 0) {
         JSON_PUT_FIELDS(w, lap, i);
@@ -427,6 +429,7 @@ bool incident_read_mirrored(const struct json_view *o, struct incident *remote)
     if (!read_common(o, "known", remote, &all) ||
         JSON_GET(o, NULL, INTO("opened_at_ms", &remote->opened_wall_ms), INTO("state", &state),
                  INTO("resolved_at_ms", &remote->resolved_wall_ms),
+                 INTO("ended_at_ms", &remote->ended_wall_ms),
                  INTO("severity", &remote->severity_paged),
                  INTO("sites_paged", &remote->sites_paged), INTO("told", &remote->page_accepted),
                  INTO("title", &remote->title), INTO_ARRAY("revoked", &revoked)) < 0)

@@ -72,7 +72,7 @@ void incident_send_mirror(struct global *g, struct incident *i, struct out *out)
     i->mirrored_ack_timeout_ms = escalate_policy(g, i, i->at.phase)->ack_timeout_ms;
     /* There is nothing to replicate yet if every node opens the incident independently. If an edge
      * has paged for it on standby, the nodes still exchange their timelines, to agree on them. */
-    if (i->at.step < 0 && i->acks.n == 0 && !i->forced && i->owner.n == 0 &&
+    if (i->at.step < 0 && i->at.lap == 0 && i->acks.n == 0 && !i->forced && i->owner.n == 0 &&
         !incident_is_manual(i)) {
         i->timeline.omitted_from_mirror = i->known_as.n > 0;
         return;
@@ -208,7 +208,7 @@ static bool merge_position(struct global *g, struct incident *i, const struct in
     int order;
 
     incident_raise_rounds(i, remote->rounds);
-    if (remote->at.lap > i->at.lap)
+    if (remote->at.lap > i->at.lap && remote->at.step >= 0)
         notified_clear(&i->notified);
     if (remote->at.lap >= i->at.lap) {
         VEC_EACH (&remote->notified, const struct notified_receiver, r)
@@ -338,6 +338,7 @@ static struct dedup *record_generation(struct global *g, const struct incident *
         d->mirror_open = !remote->resolved;
         d->mirror_forced = remote->forced;
         d->mirror_resolved_wall_ms = remote->resolved_wall_ms;
+        d->mirror_ended_wall_ms = remote->ended_wall_ms;
     }
     return d;
 }

@@ -260,6 +260,17 @@ static void replace_with_next_generation(struct global *g, struct incident *old,
     incident_changed(g, i);
 }
 
+/* Returns whether the incident's policy had ended without an ack before the alert began to fire. */
+static bool policy_ended_before(const struct global *g, const struct incident *i,
+                                const struct member *m)
+{
+    struct next_step next = escalate_after(g, i);
+
+    return !next.exists && !i->resolved && !incident_has_ack(i) &&
+           !incident_has_paged_or_acked(i, m) &&
+           m->s.first_seen_wall_ms > i->step_wall_ms + next.delay_ms;
+}
+
 void lifecycle_join(struct global *g, struct member *m, struct out *out)
 {
     struct subject subject = subject_of(g, m, out_arena(out));
@@ -275,6 +286,10 @@ void lifecycle_join(struct global *g, struct member *m, struct out *out)
         generation_adjust_resolved_time(g, last, m);
     i = stays_resolved ? last : incident_for(g, d, &subject, out);
     ANALYZER_ASSUME(i != NULL);
+    /* This node knows the incident only from mirrors, for example after a database loss, so it may
+     * have missed a resolve. Restart the policy as lifecycle_reopen does. */
+    if (i->members_n == 0 && policy_ended_before(g, i, m))
+        escalate_begin_lap(g, i, out);
     if (over && i == last && !stays_resolved)
         ack_reopen_mark_outlived(i, m);
     /* Remove and re-add the member if it stays resolved by force, or if the incident has restarted

@@ -13,6 +13,7 @@
 #include "global/core/incident/action_log.h"
 #include "global/core/incident/incident.h"
 #include "global/core/incident/incident_table.h"
+#include "global/core/incident/system_alert.h"
 #include "global/core/incident/timeline.h"
 #include "global/core/incident/urgency.h"
 #include "global/core/node/events.h"
@@ -517,6 +518,9 @@ void escalate_schedule(struct global *g, struct incident *i)
 
 /* ---- claiming a step ---- */
 
+/* A node detects wrong clocks and unreachable nodes within this time after it starts. */
+#define ALARM_DETECTION_MS (3 * MS_PER_MIN)
+
 /* Returns whether the previous process may already have claimed the next step before it crashed. If
  * the database was failing or was restored from a backup, this process can open or reopen an
  * incident that the previous one was already escalating. That process had the time from the first
@@ -531,6 +535,10 @@ static bool may_have_claimed_before_crash(const struct global *g, const struct i
 
     if (i->begun_mono_ms == 0 || urgency_defer_mono(g, i, started_mono_ms) > started_mono_ms)
         return false;
+    /* An alarm has no start time, so only a lost database could tell whether it is new. */
+    if (i->system != NULL)
+        return node_context(g)->fresh && !system_alert_is_manual(i->system) &&
+               i->begun_mono_ms - started_mono_ms <= ALARM_DETECTION_MS;
     TAILQ_FOREACH (m, &i->members, incident_link) {
         if (m->holds_open)
             fired_wall_ms = min_i64(fired_wall_ms, m->s.first_seen_wall_ms);

@@ -30,9 +30,27 @@ static void add_candidate(struct choice *c, struct str node)
     }
 }
 
+/* Returns whether the stale member is the only information about its alert, although other edges
+ * of its group are live. The group is not unreachable then, so the node with paging duty pages. */
+static bool is_only_report(const struct global *g, const struct member *m)
+{
+    const struct stream *s;
+
+    if (m->doubted || group_silent(m->stream) || member_resolved_elsewhere(g, m) != NULL)
+        return false;
+    TAILQ_FOREACH (s, &m->stream->site->streams, site_link) {
+        const struct member *same = stream_live(s) ? member_find(g, s, m->fp) : NULL;
+
+        if (same != NULL && same->s.firing)
+            return false;
+    }
+    return true;
+}
+
 static bool needs_paging(const struct global *g, const struct member *m)
 {
-    return member_holds_open(g, m) && !member_suppressed(m) && stream_live(m->stream);
+    return member_holds_open(g, m) && !member_suppressed(m) &&
+           (stream_live(m->stream) || is_only_report(g, m));
 }
 
 /* Iterates over one member that needs paging for each edge group of the site. Pass NULL as `after`

@@ -46,8 +46,8 @@ static void escalation_runs_all_steps_and_rounds_then_pages_root(void **state)
     world_clear(&w);
 }
 
-/* Only edge e2 has reported the alert, and e2 is silent when the step is due. Edge e1 keeps
- * renewing the node's paging duty. */
+/* Only edge e2 reports the alert as unsuppressed, and e2 is silent when the step is due. Edge e1
+ * keeps renewing the node's paging duty. */
 static void an_overdue_step_is_paged_when_its_silent_edge_returns(void **state)
 {
     struct world w;
@@ -58,6 +58,7 @@ static void an_overdue_step_is_paged_when_its_silent_edge_returns(void **state)
     SEND_ALERT(&w, fra_e2, UUID_B, .seq = 1);
     deliver_all(&w);
     assert_int_equal(w.sent.n, 1);
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1, .suppressed = "silence:1");
     advance_with_duty(&w, fra_e1, UUID_A, 5 * MS_PER_MIN);
     assert_int_equal(w.sent.n, 1);
     grant(&w, fra_e2, UUID_B);

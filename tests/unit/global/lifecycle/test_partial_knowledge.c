@@ -1,0 +1,178 @@
+/* Tests incidents at a global node that has only part of the information, because an edge is down,
+ * rows are still in transit, or the node has lost its database. */
+#include "tests/unit/global/incident_world.h"
+
+/* Sends the row that resolves the first firing of the default alert. */
+static void resolve_at(struct world *w, struct peer peer, const char *uuid, int64_t ends_ms)
+{
+    char row[512];
+
+    (void)snprintf(row, sizeof(row),
+                   "{\"seq\":2,\"kind\":\"episode\",\"fp\":\"0000000000000001\",\"episode\":1,"
+                   "\"state\":\"resolved\",\"reason\":\"explicit\",\"labels\":{\"alertname\":\"A\","
+                   "\"severity\":\"critical\",\"team\":\"plat\"},\"annotations\":{},"
+                   "\"starts_at_ms\":1,\"ends_at_ms\":%ld,\"first_seen_ms\":1}",
+                   ends_ms);
+    assert_int_equal(
+        world_status(w, world_batch(w, peer, uuid, 1, "backlog", false, 2, 2, row, "")), 200);
+}
+
+static struct incident *incident_of_alert(struct world *w)
+{
+    return world_member(w, UUID_A, 1)->incident;
+}
+
+static const struct mirror *own_mirror(struct world *w)
+{
+    return mirror_find(global_of_world(w), str_from(w->options.node),
+                       incident_id(incident_of_alert(w)));
+}
+
+static void escalation_continues_if_the_only_edge_with_the_alert_dies(void **state)
+{
+    struct world w;
+
+    (void)state;
+    world_init_config(&w, "g1", ONE_NODE_CONFIG);
+    grant(&w, fra_e2, UUID_B);
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1);
+    deliver_all(&w);
+    advance_with_duty(&w, fra_e2, UUID_B, 130 * MS_PER_S);
+    assert_true(member_stale(world_member(&w, UUID_A, 1)));
+    assert_int_equal(pages_to(&w, "http://lead/"), 1);
+    world_clear(&w);
+}
+
+static void a_start_time_in_the_future_does_not_open_a_second_incident(void **state)
+{
+    struct world w;
+
+    (void)state;
+    world_init_config(&w, "g1", ONE_NODE_CONFIG);
+    grant(&w, fra_e1, UUID_A);
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1, .starts_ms = w.now.wall_ms + MS_PER_H);
+    deliver_all(&w);
+    advance(&w, MS_PER_S);
+    (void)incident_request(&w, newest(&w), "ack", "");
+    advance(&w, MS_PER_S);
+    SEND_ALERT(&w, fra_e2, UUID_B, .seq = 1, .starts_ms = w.now.wall_ms + MS_PER_H);
+    resolve_at(&w, fra_e1, UUID_A, w.now.wall_ms);
+    resolve_at(&w, fra_e2, UUID_B, w.now.wall_ms);
+    assert_int_equal(count(&w), 1);
+    assert_true(newest(&w)->resolved);
+    assert_int_equal(pages_to(&w, "http://pager/"), 1);
+    world_clear(&w);
+}
+
+/* g1 receives the resolve late, while g2 cannot reach the site. */
+static void a_late_resolve_at_another_node_applies_only_to_earlier_firings(void **state)
+{
+    (void)state;
+    for (int refired = 0; refired < 2; refired++) {
+        struct world a, b;
+        int64_t ends_ms;
+
+        world_init_config(&a, "g1", TWO_NODE_CONFIG);
+        world_init_config(&b, "g2", TWO_NODE_CONFIG);
+        ends_ms = a.now.wall_ms;
+        grant(&a, ams_e1, UUID_A);
+        SEND_ALERT(&a, ams_e1, UUID_A, .seq = 1);
+        deliver_all(&a);
+        SEND_ALERT(&b, ams_e1, UUID_B, .seq = 1);
+        if (refired) {
+            resolve_at(&b, ams_e1, UUID_B, ends_ms);
+            SEND_ALERT(&b, ams_e1, UUID_B, .seq = 3, .episode = 3, .starts_ms = ends_ms + 1);
+        }
+        advance(&a, 100 * MS_PER_S);
+        advance(&b, 100 * MS_PER_S);
+        resolve_at(&a, ams_e1, UUID_A, ends_ms);
+        relay_mirror(&b, own_mirror(&a));
+        assert_int_equal(world_member(&b, UUID_B, 1)->incident->resolved, !refired);
+        if (!refired) /* A third node may learn of the resolve only from g2. */
+            assert_int_equal(world_member(&b, UUID_B, 1)->incident->ended_wall_ms, ends_ms);
+        world_clear(&a);
+        world_clear(&b);
+    }
+}
+
+/* Starts g1 and lets it page a policy with `on_exhausted: stop` to its end. */
+static void exhaust_policy(struct world *w)
+{
+    world_init_config(w, "g1", TWO_NODE_CONFIG);
+    grant(w, fra_e1, UUID_A);
+    SEND_ALERT(w, fra_e1, UUID_A, .seq = 1, .team = "quiet");
+    deliver_all(w);
+    advance_with_duty(w, fra_e1, UUID_A, 3 * MS_PER_MIN);
+    assert_non_null(incident_of_alert(w)->terminal);
+}
+
+static void an_ended_policy_from_a_mirror_restarts_for_a_new_firing(void **state)
+{
+    (void)state;
+    for (int refired = 0; refired < 2; refired++) {
+        struct world a, b;
+
+        exhaust_policy(&a);
+        world_init_config(&b, "g2", TWO_NODE_CONFIG);
+        b.now.wall_ms = a.now.wall_ms;
+        relay_mirror(&b, own_mirror(&a));
+        SEND_ALERT(&b, fra_e1, UUID_A, .seq = 3, .live = true, .episode = refired ? 3 : 1,
+                   .team = "quiet", .first_seen_ms = refired ? b.now.wall_ms : 1);
+        advance_with_duty(&b, fra_e1, UUID_A, 20 * MS_PER_S);
+        assert_int_equal(pages_to(&b, "http://one/"), refired);
+        world_clear(&a);
+        world_clear(&b);
+    }
+}
+
+static void a_node_without_paging_duty_replicates_that_it_reopened(void **state)
+{
+    struct world w;
+
+    (void)state;
+    exhaust_policy(&w);
+    advance(&w, MS_PER_MIN);
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 2, .team = "quiet", .state = "resolved");
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 3, .episode = 3, .team = "quiet");
+    advance(&w, 20 * MS_PER_S);
+    assert_int_equal(incident_of_alert(&w)->at.step, -1);
+    assert_true(str_contains(own_mirror(&w)->body, STR("\"state\":\"triggered\"")));
+    world_clear(&w);
+}
+
+static void an_alarm_soon_after_a_database_loss_is_a_possible_duplicate(void **state)
+{
+    (void)state;
+    for (int lost = 0; lost < 2; lost++) {
+        struct world before, w;
+        struct engine_input in = {
+            .kind = ENGINE_HEALTH,
+            .health = {.ca_ends_wall_ms = TIME_NEVER, .crl_ends_wall_ms = TIME_NEVER}};
+
+        exhaust_policy(&before);
+        world_init_config(&w, "g1", TWO_NODE_CONFIG);
+        if (lost)
+            relay_mirror(&w, own_mirror(&before));
+        advance(&w, 10 * MS_PER_S);
+        in.health.cert_ends_wall_ms = w.now.wall_ms + MS_PER_H;
+        world_step(&w, &in);
+        assert_int_equal(
+            strstr(last_to(&w, "http://sre/"), "\"possible_duplicate\":\"restart\"") != NULL, lost);
+        world_clear(&before);
+        world_clear(&w);
+    }
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(escalation_continues_if_the_only_edge_with_the_alert_dies),
+        cmocka_unit_test(a_start_time_in_the_future_does_not_open_a_second_incident),
+        cmocka_unit_test(a_late_resolve_at_another_node_applies_only_to_earlier_firings),
+        cmocka_unit_test(an_ended_policy_from_a_mirror_restarts_for_a_new_firing),
+        cmocka_unit_test(a_node_without_paging_duty_replicates_that_it_reopened),
+        cmocka_unit_test(an_alarm_soon_after_a_database_loss_is_a_possible_duplicate),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
