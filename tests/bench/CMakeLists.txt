@@ -11,6 +11,9 @@ target_link_libraries(bench_route PRIVATE core)
 add_executable(bench_template template.c)
 target_link_libraries(bench_template PRIVATE core)
 
+add_test(NAME bench_loads COMMAND /usr/bin/python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/loads/test_generators.py)
+set_tests_properties(bench_loads PROPERTIES LABELS unit TIMEOUT 120)
+
 # Instruction counts do not depend on the load of the machine, so a test can compare them with expected values. The test only runs
 # in release builds, because valgrind does not work with sanitizers.
 add_executable(bench_counted counted.c)

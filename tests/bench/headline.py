@@ -20,15 +20,15 @@ NOTIFY_CONFIG = """route:
 receivers: [{name: nobody}, {name: hook, webhook_configs: [{url: "http://127.0.0.1:%d/"}]}]
 """
 ROWS = [
-    ("ingest", "new", "ingest CPU, new, 64 a POST", "us/alert"),
-    ("ingest", "again", "ingest CPU, re-sent for the first time", "us/alert"),
-    ("ingest", "later", "ingest CPU, re-sent later", "us/alert"),
+    ("ingest", "new", "uniform: CPU, new", "us/alert"),
+    ("ingest", "again", "uniform: CPU, first resend", "us/alert"),
+    ("ingest", "later", "uniform: CPU, second resend", "us/alert"),
     ("ingest", "single", "ingest CPU, one alert a POST", "us/alert"),
     ("ingest", "new_rate", "ingest rate, new, 4 connections", "alerts/s"),
     ("ingest", "new_p99", "p99 of a POST of 64 new", "ms"),
     ("ingest", "again_p99", "p99 of a POST of 64 re-sent", "ms"),
-    ("ingest", "rss_new", "RSS per active alert, after the fill", "bytes"),
-    ("ingest", "rss", "RSS per active alert, once re-sent", "bytes"),
+    ("ingest", "rss_new", "uniform: RSS per alert, after the first post", "bytes"),
+    ("ingest", "rss", "uniform: RSS per alert, after one resend", "bytes"),
     ("ingest", "rss_all", "RSS of the process then", "MiB"),
     ("ingest", "get_s", "GET all alerts", "s"),
     ("ingest", "get_cpu", "GET all alerts, CPU", "s"),

@@ -4,6 +4,7 @@
 #include "tests/bench/http.h"
 
 #include "common/base/text/time_text.h"
+#include "common/base/vec.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -26,6 +27,7 @@
 
 struct settings {
     const char *host, *path, *file;
+    const char *bodies; /* A file with one request body per line, or NULL for the uniform load. */
     int port, sink_port;
     int alerts, batch, connections, first;
     int critical_permille; /* Number of alerts per 1,000 that have severity="critical". */
@@ -278,11 +280,41 @@ static void job_make(struct job *job, const struct settings *s)
     }
 }
 
+static void job_read(struct job *job, const struct settings *s)
+{
+    FILE *file = fopen(s->bodies, "re");
+    struct {
+        struct buf *v;
+        size_t n, cap;
+    } requests = {0};
+    char *line = NULL;
+    size_t cap = 0;
+    ssize_t n;
+
+    if (file == NULL)
+        die("%s: %s", s->bodies, strerror(errno));
+    while ((n = getline(&line, &cap, file)) > 0) {
+        struct buf *request = VEC_PUSH(&requests);
+
+        buf_init(request, 0);
+        add_post(request, "/api/v2/alerts", (struct str){line, (size_t)n});
+    }
+    free(line);
+    (void)fclose(file);
+    *job = (struct job){.s = s,
+                        .n = requests.n,
+                        .requests = requests.v,
+                        .ns = xcalloc(requests.n, sizeof(*job->ns))};
+}
+
 static void run_ingest(const struct settings *s)
 {
     struct job job;
 
-    job_make(&job, s);
+    if (s->bodies != NULL)
+        job_read(&job, s);
+    else
+        job_make(&job, s);
     job_run(&job);
     job_clear(&job);
 }
@@ -580,7 +612,7 @@ static const struct mode {
     void (*run)(const struct settings *s);
     const char *help;
 } modes[] = {
-    {"ingest", run_ingest, "POST --alerts alerts, --batch at a time; the same ones again: re-sent"},
+    {"ingest", run_ingest, "POST --alerts alerts, --batch at a time, or each line of --bodies"},
     {"silences", run_silences,
      "POST --alerts silences, for the instances of the alerts of that number"},
     {"get", run_get, "GET --path, --alerts times on one connection"},
@@ -598,7 +630,7 @@ static void usage(FILE *to)
     fprintf(to, "usage: bench_loadgen MODE [--host A] [--port P] [--alerts N] [--batch N]\n"
                 "           [--connections N] [--first ID] [--critical-permille N] [--path P]\n"
                 "           [--sink-port P] [--file F] [--teams N] [--limit-ms N] [--ended 1]\n"
-                "           [--text N] [--per-s N]\nmodes:\n");
+                "           [--text N] [--per-s N] [--bodies FILE]\nmodes:\n");
     for (size_t i = 0; i < ARRAY_SIZE(modes); i++)
         fprintf(to, "  %-8s %s\n", modes[i].name, modes[i].help);
 }
@@ -615,14 +647,12 @@ static int number(const char *name, const char *text, int most)
 static void parse(struct settings *s, int argc, char **argv)
 {
     static const struct option names[] = {
-        {"host", 1, NULL, 'h'},        {"port", 1, NULL, 'p'},
-        {"alerts", 1, NULL, 'n'},      {"batch", 1, NULL, 'b'},
-        {"first", 1, NULL, 'f'},       {"critical-permille", 1, NULL, 'c'},
-        {"connections", 1, NULL, 'k'}, {"path", 1, NULL, 'u'},
-        {"sink-port", 1, NULL, 's'},   {"file", 1, NULL, 'o'},
-        {"teams", 1, NULL, 't'},       {"limit-ms", 1, NULL, 'l'},
-        {"ended", 1, NULL, 'e'},       {"text", 1, NULL, 'x'},
-        {"per-s", 1, NULL, 'r'},       {NULL, 0, NULL, 0},
+        {"host", 1, NULL, 'h'},        {"port", 1, NULL, 'p'},  {"alerts", 1, NULL, 'n'},
+        {"batch", 1, NULL, 'b'},       {"first", 1, NULL, 'f'}, {"critical-permille", 1, NULL, 'c'},
+        {"connections", 1, NULL, 'k'}, {"path", 1, NULL, 'u'},  {"sink-port", 1, NULL, 's'},
+        {"file", 1, NULL, 'o'},        {"teams", 1, NULL, 't'}, {"limit-ms", 1, NULL, 'l'},
+        {"ended", 1, NULL, 'e'},       {"text", 1, NULL, 'x'},  {"per-s", 1, NULL, 'r'},
+        {"bodies", 1, NULL, 'd'},      {NULL, 0, NULL, 0},
     };
     int which, i = 0;
 
@@ -633,6 +663,9 @@ static void parse(struct settings *s, int argc, char **argv)
             break;
         case 'u':
             s->path = optarg;
+            break;
+        case 'd':
+            s->bodies = optarg;
             break;
         case 'o':
             s->file = optarg;
