@@ -1,6 +1,7 @@
 #include "common/core/group/groups_internal.h"
 
 #include "common/base/hash.h"
+#include "common/base/poison.h"
 
 #include <assert.h>
 #include <errno.h>
@@ -12,6 +13,7 @@ struct groups *groups_new(size_t groups_max)
     struct groups *g = xcalloc(1, sizeof(*g));
 
     g->max = groups_max;
+    g->members = arena_new(0);
     heap_init(&g->timers);
     groups_order_init(g);
     TAILQ_INIT(&g->all);
@@ -105,13 +107,31 @@ void groups_prefetch_of(const struct alert *a)
     __builtin_prefetch((const char *)a->text->form + 64);
 }
 
-static void member_add(const struct groups *g, struct group *group, struct alert *a)
+static struct group_alert *member_alloc(struct groups *g)
+{
+    struct group_alert *m = g->free_members;
+
+    if (m == NULL)
+        return arena_alloc_raw(g->members, sizeof(*m));
+    UNPOISON(m, sizeof(*m));
+    g->free_members = m->next;
+    return m;
+}
+
+static void member_free(struct groups *g, struct group_alert *m)
+{
+    m->next = g->free_members;
+    g->free_members = m;
+    POISON(m, sizeof(*m));
+}
+
+static void member_add(struct groups *g, struct group *group, struct alert *a)
 {
     struct group_alert *m, **tail = &a->groups;
 
     while (*tail != NULL && (*tail)->group->route->index < group->route->index)
         tail = &(*tail)->next;
-    m = xmalloc(sizeof(*m));
+    m = member_alloc(g);
     *m = (struct group_alert){.alert = a, .group = group};
     /* the sender is repeating a resolved alert, which needs no ledger verdict */
     if (!a->firing)
@@ -168,7 +188,7 @@ void groups_alert_remove(struct groups *g, struct group_alert *m)
         if (group->flush.v[i].group_alert == m)
             group->flush.v[i].group_alert = NULL;
     }
-    free(m);
+    member_free(g, m);
 }
 
 void groups_drop(struct groups *g, struct group *group)
@@ -189,6 +209,7 @@ void groups_free(struct groups *g)
         return;
     TAILQ_FOREACH_SAFE (group, &g->all, link, next)
         groups_drop(g, group);
+    arena_free(g->members);
     id_map_clear(&g->by_id);
     heap_clear(&g->timers);
     groups_rows_clear(g);

@@ -71,6 +71,10 @@ struct group_timer {
 struct groups {
     TAILQ_HEAD(, group) all; /* oldest first */
     struct id_map by_id;
+    /* Memberships come from an arena, because malloc would add a third to their size. Removed ones
+     * are linked by `next` and reused. */
+    struct arena *members;
+    struct group_alert *free_members;
     struct skip sorted;
     uint64_t serial; /* the last serial number that was assigned */
     struct heap timers;
