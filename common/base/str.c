@@ -10,8 +10,11 @@ static bool is_space(char c)
 int str_cmp(struct str a, struct str b)
 {
     size_t n = a.n < b.n ? a.n : b.n;
-    int order = n != 0 ? memcmp(a.p, b.p, n) : 0;
+    int order;
 
+    if (n != 0 && a.p[0] != b.p[0]) /* Fast path for label names, which mostly differ here. */
+        return (uint8_t)a.p[0] - (uint8_t)b.p[0];
+    order = n != 0 ? memcmp(a.p, b.p, n) : 0;
     return order != 0 ? order : (a.n > b.n) - (a.n < b.n);
 }
 

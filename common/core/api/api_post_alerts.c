@@ -259,13 +259,24 @@ static bool is_hex(char c)
     return (c >= '0' && c <= '9') || (c >= 'a' && c <= 'f') || (c >= 'A' && c <= 'F');
 }
 
+static bool is_control(char c)
+{
+    return (unsigned char)c < 0x20 || c == 0x7f;
+}
+
 static bool has_control(struct str s)
 {
-    for (size_t i = 0; i < s.n; i++) {
-        if ((unsigned char)s.p[i] < 0x20 || s.p[i] == 0x7f)
-            return true;
+    unsigned char found = 0;
+    size_t i = 0;
+
+    /* The inner loop has a fixed length and no early exit, so the compiler vectorizes it. */
+    for (; s.n - i >= 16; i += 16) {
+        for (size_t k = 0; k < 16; k++)
+            found |= is_control(s.p[i + k]);
     }
-    return false;
+    for (; i < s.n; i++)
+        found |= is_control(s.p[i]);
+    return found != 0;
 }
 
 static bool escapes_valid(struct str s)

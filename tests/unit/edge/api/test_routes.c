@@ -176,6 +176,8 @@ static void alert_is_kept_without_its_invalid_fields(void **state)
         int status;
     } cases[] = {
         {"\"generatorURL\":\"no uri\"", "0.generatorURL in body must be of type uri", 422},
+        {"\"generatorURL\":\"http://a\\u007f.example.org/graph\"", "must be of type uri", 422},
+        {"\"generatorURL\":\"http://a.example.org/graph\\n\"", "must be of type uri", 422},
         {"\"annotations\":{\"\":\"x\",\"c\":\"d\"}",
          "\"invalid annotations: invalid name \\\"\\\"\"\n", 400},
         /* The sender's clock is three hours ahead. */
