@@ -32,7 +32,7 @@ static void check_round_trip(uint64_t fp, struct alert_row *row, void *arg)
     assert(alert_log_read(&reader, buf_str(&block.bytes), assert_same, row, NULL) == 0);
     assert(row->forwarded);
     alert_log_reader_clear(&reader);
-    buf_clear(&block.bytes);
+    alert_log_block_clear(&block);
     alerts_free(t);
 }
 

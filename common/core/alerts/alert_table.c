@@ -276,12 +276,10 @@ void alerts_remove(struct alerts *t, struct alert *a)
 
 static void set_text(struct alerts *t, struct alert *a, const struct alert_strings *words)
 {
-    struct alert_text *old = a->text;
-
     t->changes++;
-    a->text = alert_text_new(&t->texts, words);
+    a->text = a->text != NULL ? alert_text_replace(&t->texts, a->text, words)
+                              : alert_text_new(&t->texts, words);
     a->text_logged = false;
-    alert_text_free(&t->texts, old); /* freed last because the old and new text may share a form */
 }
 
 /* Merges the time ranges of a post and an existing alert by Alertmanager's rules. Overlapping
@@ -468,6 +466,7 @@ struct alerts_stats alerts_stats(const struct alerts *t)
                                  .firing = t->firing,
                                  .max = t->max,
                                  .text_bytes = t->texts.bytes,
+                                 .referenced_bytes = t->texts.referenced_bytes,
                                  .index_bytes = indexed_labels_bytes(t->lookup),
                                  .collisions = t->collisions,
                                  .refused_full = t->refused_full};

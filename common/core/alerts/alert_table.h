@@ -202,10 +202,11 @@ bool alerts_has_room(const struct alerts *t, size_t more);
 struct alerts_stats {
     size_t count, firing; /* current number of all alerts and of firing alerts */
     size_t max;
-    size_t text_bytes;     /* total size of the packed strings */
-    size_t index_bytes;    /* size of the label index */
-    uint64_t collisions;   /* alerts rejected because of a fingerprint collision */
-    uint64_t refused_full; /* alerts rejected because the table was full */
+    size_t text_bytes;       /* total size of the packed strings */
+    size_t referenced_bytes; /* additional size of those strings in the database format */
+    size_t index_bytes;      /* size of the label index */
+    uint64_t collisions;     /* alerts rejected because of a fingerprint collision */
+    uint64_t refused_full;   /* alerts rejected because the table was full */
 };
 struct alerts_stats alerts_stats(const struct alerts *t);
 

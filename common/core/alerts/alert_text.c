@@ -73,6 +73,8 @@ static struct alert_form *form_new(const struct alert_strings *words)
     f->pattern.labels = (struct labels){.v = f->v, .n = words->labels.n};
     f->pattern.annotations =
         (struct labels){.v = f->v + words->labels.n, .n = words->annotations.n};
+    f->mentions =
+        label_mentions_find(f->pattern.labels, f->pattern.annotations, f->pattern.generator_url);
     f->plain_labels = json_plain((struct str){texts, f->label_bytes});
     f->plain_annotations = json_plain((struct str){texts + f->label_bytes, f->annotation_bytes});
     return f;
@@ -95,37 +97,48 @@ static uint64_t names_hash(struct labels l, uint64_t h)
     return l.n > 0 ? xxh64(names, (size_t)(to - names), h) : h + 1;
 }
 
+/* `similar` is a form that has the same names as `words`, or NULL. */
 static struct alert_form *form_find(const struct alert_texts *t, uint64_t id,
-                                    const struct alert_strings *words)
+                                    const struct alert_strings *words, struct alert_form *similar)
 {
     for (struct id_slot *s = NULL; id != 0 && (s = id_map_next(&t->forms, id, s)) != NULL;) {
         struct alert_form *f = id_slot_pointer(s);
 
-        if (alert_strings_same_names(&f->pattern, words))
+        if (similar != NULL && f->names_id == similar->names_id)
             return f;
+        if (!alert_strings_same_names(&f->pattern, words))
+            continue;
+        if (similar != NULL) /* The lower ID wins, so that all such forms end up with one ID. */
+            f->names_id = similar->names_id = min_i64(f->names_id, similar->names_id);
+        return f;
     }
     return NULL;
 }
 
 /* Finds or creates a form that has the same names and probably belongs to the same rule. It first
- * looks up generatorURL, where Prometheus identifies the rule. It then tries alertname, because
- * other senders put a per-alert URL there, or none. */
+ * looks up alertname. It then tries generatorURL, in case the sender gives each alert its own name.
+ */
 static struct alert_form *form_for(struct alert_texts *t, const struct alert_strings *words)
 {
-    struct str url = words->generator_url, name;
-    struct alert_form *f = t->last;
+    struct str url = words->generator_url, name = labels_get(words->labels, STR("alertname"));
+    struct alert_form *f, *similar = t->last;
     uint64_t names, ids[2];
 
-    if (f != NULL && url.n > 0 && bytes_eq_str(f->pattern.generator_url, url) &&
-        alert_strings_same_names(&f->pattern, words))
+    if (similar != NULL && !alert_strings_same_names(&similar->pattern, words))
+        similar = NULL;
+    if (similar != NULL && url.n > 0 && bytes_eq_str(similar->pattern.generator_url, url))
+        return similar;
+    names = similar != NULL ? similar->names_hash
+                            : names_hash(words->annotations, names_hash(words->labels, 0));
+    ids[0] = xxh64(name.p, name.n, ~names);
+    if ((f = form_find(t, ids[0], words, similar)) != NULL)
         return f;
-    name = labels_get(words->labels, STR("alertname"));
-    names = names_hash(words->annotations, names_hash(words->labels, 0));
-    ids[0] = url.n > 0 ? xxh64(url.p, url.n, names) : 0;
-    ids[1] = xxh64(name.p, name.n, ~names);
-    if ((f = form_find(t, ids[0], words)) != NULL || (f = form_find(t, ids[1], words)) != NULL)
+    ids[1] = url.n > 0 ? xxh64(url.p, url.n, names) : 0;
+    if ((f = form_find(t, ids[1], words, similar)) != NULL)
         return f;
     f = form_new(words);
+    f->names_hash = names;
+    f->names_id = similar != NULL ? similar->names_id : ++t->last_names_id;
     t->bytes += f->bytes;
     for (size_t i = 0; i < ARRAY_SIZE(ids); i++) {
         f->ids[i] = ids[i];
@@ -163,21 +176,42 @@ static size_t text_bytes(size_t packed_n)
     return n > sizeof(struct alert_text) ? n : sizeof(struct alert_text);
 }
 
-struct alert_text *alert_text_new(struct alert_texts *t, const struct alert_strings *words)
+static struct alert_text *text_new(struct alert_texts *t, struct alert_form *f,
+                                   const struct alert_strings *words)
 {
-    struct alert_form *f = t->last = form_for(t, words);
-    struct alert_packed p = alert_pack(&t->packer, &f->pattern, words);
+    struct alert_packed p = alert_pack(&t->packer, &f->pattern, &f->mentions, words);
+    bool plain_values = json_plain(p.label_bytes);
     struct alert_text *text = xmalloc(text_bytes(p.bytes.n));
 
     assert(p.bytes.n < BIT(30));
     f->refs++;
     *text = (struct alert_text){.form = f,
                                 .n = p.bytes.n & (BIT(30) - 1),
-                                .plain_labels = f->plain_labels && json_plain(p.label_bytes),
-                                .plain_annotations =
-                                    f->plain_annotations && json_plain(p.annotation_bytes)};
+                                .plain_labels = f->plain_labels && plain_values,
+                                .plain_annotations = f->plain_annotations &&
+                                                     json_plain(p.annotation_bytes) &&
+                                                     (plain_values || p.referenced_bytes == 0),
+                                .referenced_bytes = (uint16_t)p.referenced_bytes};
     memcpy(text->packed, p.bytes.p, p.bytes.n);
     t->bytes += text_bytes(text->n);
+    t->referenced_bytes += text->referenced_bytes;
+    return text;
+}
+
+struct alert_text *alert_text_new(struct alert_texts *t, const struct alert_strings *words)
+{
+    t->last = form_for(t, words);
+    return text_new(t, t->last, words);
+}
+
+struct alert_text *alert_text_replace(struct alert_texts *t, struct alert_text *old,
+                                      const struct alert_strings *words)
+{
+    struct alert_text *text = alert_strings_same_names(&old->form->pattern, words)
+                                  ? text_new(t, old->form, words)
+                                  : alert_text_new(t, words);
+
+    alert_text_free(t, old); /* freed last because the old and new text may share a form */
     return text;
 }
 
@@ -186,6 +220,7 @@ void alert_text_free(struct alert_texts *t, struct alert_text *text)
     if (text == NULL)
         return;
     t->bytes -= text_bytes(text->n);
+    t->referenced_bytes -= text->referenced_bytes;
     form_unref(t, text->form);
     free(text);
 }
@@ -207,6 +242,8 @@ enum alert_likeness alert_text_compare(const struct alert_text *text,
     }
     if (pattern->annotations.n != words->annotations.n)
         return ALERT_OTHER_STRINGS;
+    u.labels = words->labels;
+    u.pattern_labels = pattern->labels;
     for (size_t i = 0; i < words->annotations.n; i++) {
         const struct label *stored = &pattern->annotations.v[i], *given = &words->annotations.v[i];
 
@@ -257,7 +294,8 @@ struct str alert_text_label(const struct alert_text *text, struct str name)
 /* Returns an upper bound on the size of the JSON object {"name":"value",…}. */
 static size_t object_size_max(const struct alert_text *text, size_t pairs, size_t pattern_bytes)
 {
-    return pattern_bytes + text->n + pairs * (sizeof("\"\":\"\",") - 1) + 2;
+    return pattern_bytes + text->n + text->referenced_bytes + pairs * (sizeof("\"\":\"\",") - 1) +
+           2;
 }
 
 static char *put_name(char *to, char before, struct str name)
@@ -358,6 +396,10 @@ struct alert_json alert_text_json(const struct alert_text *text, struct arena *a
     struct buf b = BUF_EMPTY;
     struct str url;
 
+    if (text->referenced_bytes > 0) {
+        u.labels = alert_text_labels(text, arena);
+        u.pattern_labels = f->pattern.labels;
+    }
     json.annotations = annotations_json(text, &u, arena);
     url = alert_unpack_text(&u, f->pattern.generator_url, arena);
     if (url.p == f->pattern.generator_url.p && f->url_json.n > 0) {

@@ -15,32 +15,44 @@ struct alert_form {
     size_t label_bytes, annotation_bytes; /* total size of the pattern's names and values */
     bool plain_labels, plain_annotations; /* the names and values need no JSON escaping */
     uint64_t ids[2];                      /* lookup keys in alert_texts.forms; 0 if unused */
+    uint64_t names_hash;
+    /* Forms with the same value are known to have the same label and annotation names, which saves
+     * comparing them. Forms with different values may have the same names too. */
+    int64_t names_id;
     size_t refs, bytes;
     struct {
-        uint64_t block; /* the last block of the alert log that contains this form */
-        size_t number;  /* the form's number in that block */
+        uint64_t block; /* the last block of the alert log that has an alert with this form */
+        size_t alerts;  /* the number of such alerts in that block */
+        size_t number;  /* the form's number in that block + 1, or 0 if the block lacks the form */
     } written;          /* used by the edge */
-    struct label v[];   /* the pattern's labels and annotations, followed by their strings */
+    struct label_mentions mentions;
+    struct label v[]; /* the pattern's labels and annotations, followed by their strings */
 };
 
 struct alert_text {
     struct alert_form *form;
     uint32_t n : 30;
     bool plain_labels : 1, plain_annotations : 1;
+    uint16_t referenced_bytes; /* see struct alert_packed */
     char packed[];
 };
 
 struct alert_texts {
     struct id_map forms;
     struct alert_form *last; /* the most recently used form; NULL if it has been freed */
+    int64_t last_names_id;
     struct alert_packer packer;
-    size_t bytes; /* total size of all texts and forms */
+    size_t bytes;            /* total size of all texts and forms */
+    size_t referenced_bytes; /* total of all texts */
 };
 
 /* Frees the container. All texts must already have been freed. */
 void alert_texts_clear(struct alert_texts *t);
 
 struct alert_text *alert_text_new(struct alert_texts *t, const struct alert_strings *words);
+/* Frees `old` and returns a text for `words`, which must have the same labels. */
+struct alert_text *alert_text_replace(struct alert_texts *t, struct alert_text *old,
+                                      const struct alert_strings *words);
 /* Frees a text. `text` may be NULL. */
 void alert_text_free(struct alert_texts *t, struct alert_text *text);
 

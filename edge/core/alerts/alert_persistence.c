@@ -35,10 +35,13 @@ struct edge_alert_rows {
     uint64_t bytes, rewrite_bytes;
     struct {
         bool running;
+        /* A compaction is not urgent, so each slice waits until the previous one is committed.
+         * Otherwise the slices would pile up in the write queue, whose memory the process keeps. */
+        bool paced;
         size_t position; /* iteration position for alerts_next */
         uint64_t before; /* blocks below this number are obsolete once the rewrite is done */
         uint64_t gone;   /* blocks below this number are deleted once `txn` is committed */
-        uint64_t txn;    /* must be committed before more blocks are deleted */
+        uint64_t txn;    /* must be committed before the next paced slice or deletion */
         uint64_t times;
     } rewrite;
     size_t postponed_n;        /* number of alerts whose write has been postponed */
@@ -64,7 +67,7 @@ void edge_alert_rows_free(struct edge_alert_rows *rows)
 {
     if (rows == NULL)
         return;
-    buf_clear(&rows->block.bytes);
+    alert_log_block_clear(&rows->block);
     alert_log_reader_clear(&rows->reader);
     VEC_CLEAR(&rows->gone);
     free(rows);
@@ -207,12 +210,13 @@ static bool write_postponed(struct edge *e, struct now now, struct out *out)
 
 /* ---- rewriting the log ---- */
 
-static void begin_rewrite(struct edge *e, struct out *out)
+static void begin_rewrite(struct edge *e, bool paced, struct out *out)
 {
     struct edge_alert_rows *r = edge_alert_rows_state(e);
 
     edge_alert_rows_end_step(e, out);
     r->rewrite.running = true;
+    r->rewrite.paced = paced;
     r->rewrite.position = 0;
     r->rewrite.before = r->next;
     r->rewrite.gone = r->first;
@@ -230,8 +234,16 @@ static bool needs_rewrite(const struct edge *e)
 
     if (s.count == 0)
         return r->bytes > 0;
-    return r->bytes >
-           REWRITE_BYTES_MIN + 2 * (r->rewrite_bytes + s.text_bytes + STATE_BYTES * s.count);
+    return r->bytes > REWRITE_BYTES_MIN + 2 * (r->rewrite_bytes + s.text_bytes +
+                                               s.referenced_bytes + STATE_BYTES * s.count);
+}
+
+static bool is_rewrite_due(struct edge *e)
+{
+    const struct edge_alert_rows *r = edge_alert_rows_state(e);
+
+    return r->rewrite.running &&
+           (!r->rewrite.paced || deferred_stored_txn(edge_deferred_replies(e)) >= r->rewrite.txn);
 }
 
 static void continue_rewrite(struct edge *e, struct now now, struct out *out)
@@ -247,11 +259,11 @@ static void continue_rewrite(struct edge *e, struct now now, struct out *out)
             edge_put_alert_row(e, a, now, out);
         }
     }
+    edge_alert_rows_end_step(e, out);
+    r->rewrite.txn = out_has_rows(out) ? out_txn(out) : out_txn(out) - 1;
     if (found > 0)
         return;
-    edge_alert_rows_end_step(e, out);
     r->rewrite.running = false;
-    r->rewrite.txn = out_has_rows(out) ? out_txn(out) : out_txn(out) - 1;
     r->rewrite_bytes = r->bytes;
 }
 
@@ -289,7 +301,7 @@ void edge_alert_rows_touch_all(struct edge *e, struct out *out)
             v[i]->forward_txn = edge_alert_txn(e, v[i], out);
         }
     }
-    begin_rewrite(e, out);
+    begin_rewrite(e, false, out);
 }
 
 bool edge_alert_rows_write(struct edge *e, struct now now, struct out *out)
@@ -299,12 +311,12 @@ bool edge_alert_rows_write(struct edge *e, struct now now, struct out *out)
 
     done = write_postponed(e, now, out) && done;
     if (!r->rewrite.running && r->first >= r->rewrite.before && needs_rewrite(e))
-        begin_rewrite(e, out);
-    if (r->rewrite.running)
+        begin_rewrite(e, true, out);
+    if (is_rewrite_due(e))
         continue_rewrite(e, now, out);
     if (!r->rewrite.running && r->first < r->rewrite.before)
         remove_old_blocks(e, out);
-    return done && (!r->rewrite.running || edge_must_postpone_writes(e, out));
+    return done && (!is_rewrite_due(e) || edge_must_postpone_writes(e, out));
 }
 
 size_t edge_alert_rows_waiting(const struct edge *e)

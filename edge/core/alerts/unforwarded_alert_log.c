@@ -11,6 +11,8 @@
 #define FP_BYTES 8
 #define HEAD_BYTES (1 + FP_BYTES)
 #define STATE_BYTES_MAX (1 + 3 * BYTES_NUMBER_MAX)
+/* A form takes about as much space as it saves for this many alerts. */
+#define FORM_ALERTS_MIN 3
 #define SEEN_DONE UINT64_MAX
 
 enum record_kind { RECORD_FORM = 'F', RECORD_ALERT = 'A', RECORD_STATE = 'S', RECORD_GONE = 'G' };
@@ -70,18 +72,41 @@ static char *put_pairs(char *to, struct labels l)
     return to;
 }
 
-static size_t form_number(struct alert_log_block *b, struct alert_form *f)
+static void add_form(struct alert_log_block *b, struct alert_form *f)
 {
     char *to;
 
-    if (f->written.block == b->serial + 1)
-        return f->written.number;
     /* f->bytes is enough room, because a label takes more space in memory than in this encoding. */
     to = begin_record(b, RECORD_FORM, f->bytes);
     to = put_pairs(put_pairs(to, f->pattern.labels), f->pattern.annotations);
     buf_filled(&b->bytes, bytes_put_text(to, f->pattern.generator_url));
-    f->written.block = b->serial + 1;
-    return f->written.number = b->forms_n++;
+    f->written.number = ++b->forms_n;
+    b->names_id = f->names_id;
+}
+
+/* Packs the text for one of the block's forms, and adds a form if necessary. A block with alerts of
+ * many rules would consist mostly of forms, so the first alerts of a rule use the block's last form
+ * if it has the same names. */
+static struct str pack_for_block(struct alert_log_block *b, const struct alert_text *text,
+                                 size_t *ret_form)
+{
+    struct alert_form *f = text->form;
+
+    if (f->written.block != b->serial + 1) {
+        f->written.block = b->serial + 1;
+        f->written.alerts = f->written.number = 0;
+    }
+    if (f->written.number == 0) {
+        if (++f->written.alerts < FORM_ALERTS_MIN && b->forms_n > 0 && b->names_id == f->names_id) {
+            *ret_form = b->forms_n - 1;
+            return alert_repack(&b->packer, &f->pattern, alert_text_packed(text), REPACK_IN_FULL);
+        }
+        add_form(b, f);
+    }
+    *ret_form = f->written.number - 1;
+    if (text->referenced_bytes == 0)
+        return alert_text_packed(text);
+    return alert_repack(&b->packer, &f->pattern, alert_text_packed(text), REPACK_DIFFERENCE);
 }
 
 static char *put_state(char *to, const struct alert *a, struct now now)
@@ -96,12 +121,12 @@ static char *put_state(char *to, const struct alert *a, struct now now)
 
 void alert_log_add_alert(struct alert_log_block *b, const struct alert *a, struct now now)
 {
-    size_t form = form_number(b, a->text->form);
-    char *to =
-        begin_record(b, RECORD_ALERT, STATE_BYTES_MAX + 2 * BYTES_NUMBER_MAX + (size_t)a->text->n);
+    size_t form;
+    struct str packed = pack_for_block(b, a->text, &form);
+    char *to = begin_record(b, RECORD_ALERT, STATE_BYTES_MAX + 2 * BYTES_NUMBER_MAX + packed.n);
 
     to = bytes_put_number(put_state(put_u64(to, a->fp), a, now), form);
-    buf_filled(&b->bytes, bytes_put_text(to, alert_text_packed(a->text)));
+    buf_filled(&b->bytes, bytes_put_text(to, packed));
 }
 
 void alert_log_add_state(struct alert_log_block *b, const struct alert *a, struct now now)
@@ -122,6 +147,12 @@ void alert_log_next_block(struct alert_log_block *b)
     buf_reset(&b->bytes);
     b->serial++;
     b->forms_n = 0;
+}
+
+void alert_log_block_clear(struct alert_log_block *b)
+{
+    buf_clear(&b->bytes);
+    alert_packer_clear(&b->packer);
 }
 
 /* ---- reading ---- */

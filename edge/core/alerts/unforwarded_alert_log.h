@@ -22,8 +22,11 @@ struct alert_log_block {
     struct buf bytes; /* empty if the block has no records */
     uint64_t serial;  /* must differ between all blocks written for the same alert table */
     size_t forms_n;
+    int64_t names_id; /* alert_form.names_id of the block's last form, if it has one */
+    struct alert_packer packer;
 };
 
+void alert_log_block_clear(struct alert_log_block *b);
 void alert_log_add_alert(struct alert_log_block *b, const struct alert *a, struct now now);
 /* Adds a record with only the alert's state. An earlier record must contain its current labels and
  * annotations. */

@@ -83,6 +83,29 @@ static void assert_object(struct str got, struct labels l)
     assert_str_eq(got, want.p);
 }
 
+/* Reads the database format without the labels that references need, as earlier releases do. */
+static void assert_repacks(const struct alert_text *text, const struct alert_strings *w,
+                           enum alert_repacking how)
+{
+    const struct alert_strings *pattern = &text->form->pattern;
+    struct alert_packer packer = {0};
+    struct alert_unpacker u =
+        alert_unpacker(alert_repack(&packer, pattern, alert_text_packed(text), how));
+    bool full = how == REPACK_IN_FULL;
+
+    for (size_t i = 0; i < w->labels.n; i++)
+        assert_true(str_eq(alert_unpack_label(&u, full ? STR("?") : pattern->labels.v[i].value),
+                           w->labels.v[i].value));
+    for (size_t i = 0; i < w->annotations.n; i++)
+        assert_true(alert_unpack_equals(&u, full ? STR("?") : pattern->annotations.v[i].value,
+                                        w->annotations.v[i].value));
+    assert_true(
+        alert_unpack_equals(&u, full ? STR("?") : pattern->generator_url, w->generator_url));
+    assert_false(u.numbers.broken || u.texts.broken);
+    assert_int_equal(bytes_left(&u.numbers) + bytes_left(&u.texts), 0);
+    alert_packer_clear(&packer);
+}
+
 static void assert_round_trip(const struct alert_text *text, const struct alert_strings *w,
                               struct arena *a)
 {
@@ -94,6 +117,8 @@ static void assert_round_trip(const struct alert_text *text, const struct alert_
     assert_int_equal(alert_text_compare(text, w), ALERT_SAME_STRINGS);
     assert_true(labels_eq(alert_text_labels(text, a), w->labels));
     assert_true(str_eq(alert_text_label(text, STR("c")), labels_get(w->labels, STR("c"))));
+    assert_repacks(text, w, REPACK_DIFFERENCE);
+    assert_repacks(text, w, REPACK_IN_FULL);
     assert_object(json.labels, w->labels);
     assert_object(json.annotations, w->annotations);
     if (w->generator_url.n > 0)
@@ -146,19 +171,99 @@ static void only_differences_from_the_pattern_are_stored(void **state)
     struct label other_note = {note.name, STR("The disk of node-4 is 97% full, and grows.")};
     struct alert_strings pattern = {{&label, 1}, {&note, 1}, STR("http://prometheus/graph")};
     struct alert_strings w = {{&other_label, 1}, {&other_note, 1}, pattern.generator_url};
+    struct label_mentions none = {0};
     struct alert_packer packer = {0};
 
     (void)state;
-    assert_str_eq(alert_pack(&packer, &pattern, &w).annotation_bytes, "47");
-    assert_str_eq(alert_pack(&packer, &pattern, &w).label_bytes, "node-4:9100");
-    assert_int_equal(alert_pack(&packer, &pattern, &pattern).bytes.n, 4);
+    assert_str_eq(alert_pack(&packer, &pattern, &none, &w).annotation_bytes, "47");
+    assert_str_eq(alert_pack(&packer, &pattern, &none, &w).label_bytes, "node-4:9100");
+    assert_int_equal(alert_pack(&packer, &pattern, &none, &pattern).bytes.n, 4);
     alert_packer_clear(&packer);
+}
+
+/* Expands the template that `seed` selects, which consists of fixed text, label values and measured
+ * values. */
+static struct str expand_template(uint64_t seed, struct labels labels, struct rand *values,
+                                  struct arena *a)
+{
+    struct buf b = BUF_EMPTY;
+    struct rand r;
+
+    rand_seed(&r, seed);
+    for (uint64_t n = rand_below(&r, 30); n > 0; n--) {
+        if (rand_chance(&r, 5000))
+            buf_add_str(&b, labels.v[rand_below(&r, labels.n)].value);
+        else
+            buf_add_str(&b, random_text(rand_chance(&r, 1000) ? values : &r, a));
+    }
+    return buf_take(&b, a);
+}
+
+static void texts_that_mention_labels_round_trip(void **state)
+{
+    struct arena *a = arena_new(0);
+    struct alert_texts texts = {0};
+    size_t with_references = 0;
+    struct rand r;
+
+    (void)state;
+    rand_seed(&r, 37);
+    for (uint64_t rule = 0; rule < 400; rule++, arena_reset(a)) {
+        struct label labels[MENTION_LABELS_MAX + 3], note = {.name = STR("description")};
+        struct alert_strings w = {.labels = {labels, rule % 10 == 0 ? ARRAY_SIZE(labels) : 3},
+                                  .annotations = {&note, 1}};
+        struct alert_text *stored[4];
+
+        for (size_t i = 0; i < ARRAY_SIZE(stored); i++) {
+            for (size_t k = 0; k < w.labels.n; k++)
+                labels[k] = (struct label){arena_fmt(a, "l%02zu", k), random_text(&r, a)};
+            for (size_t send = 0; send < 2; send++) {
+                note.value = expand_template(rule, w.labels, &r, a);
+                w.generator_url = expand_template(~rule, w.labels, &r, a);
+                w.annotations.n = rand_chance(&r, 9000);
+                stored[i] = send == 0 ? alert_text_new(&texts, &w)
+                                      : alert_text_replace(&texts, stored[i], &w);
+                assert_round_trip(stored[i], &w, a);
+            }
+            with_references += stored[i]->referenced_bytes > 0;
+        }
+        for (size_t i = 0; i < ARRAY_SIZE(stored); i++)
+            alert_text_free(&texts, stored[i]);
+    }
+    assert_true(with_references > 600);
+    assert_int_equal(texts.bytes + texts.referenced_bytes, 0);
+    alert_texts_clear(&texts);
+    arena_free(a);
+}
+
+static void mentioned_label_value_is_stored_once(void **state)
+{
+    struct label pod = {STR("pod"), STR("web-x7k2p")};
+    struct label note = {STR("description"), STR("Pod shop/web-x7k2p uses 91% of its memory.")};
+    struct alert_strings w = {{&pod, 1}, {&note, 1}, STR("/graph?pod=%22web-x7k2p%22")};
+    struct alert_texts texts = {0};
+    struct alert_text *first = alert_text_new(&texts, &w), *second;
+
+    (void)state;
+    pod.value = STR("worker-0");
+    note.value = STR("Pod shop/worker-0 uses 87% of its memory.");
+    w.generator_url = STR("/graph?pod=%22worker-0%22");
+    second = alert_text_new(&texts, &w);
+    assert_true(str_ends(alert_text_packed(second), STR("worker-087")));
+    assert_int_equal(second->referenced_bytes, 2 * pod.value.n);
+    note.value = STR("Pod shop/worker-1 uses 87% of its memory.");
+    assert_int_equal(alert_text_compare(second, &w), ALERT_OTHER_STRINGS);
+    alert_text_free(&texts, first);
+    alert_text_free(&texts, second);
+    alert_texts_clear(&texts);
 }
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(stored_text_round_trips),
+        cmocka_unit_test(texts_that_mention_labels_round_trip),
+        cmocka_unit_test(mentioned_label_value_is_stored_once),
         cmocka_unit_test(only_differences_from_the_pattern_are_stored),
     };
 

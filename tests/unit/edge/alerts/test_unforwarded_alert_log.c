@@ -77,6 +77,52 @@ static void malformed_block_yields_the_records_before_the_error(void **state)
     }
 }
 
+static void remove_equal_alert(uint64_t fp, struct alert_row *row, void *table)
+{
+    struct alert_strings words = {row->in.labels, row->in.annotations, row->in.generator_url};
+    struct alert *a = alerts_find(table, fp);
+
+    assert_int_equal(alert_text_compare(a->text, &words), ALERT_SAME_STRINGS);
+    alerts_remove(table, a);
+}
+
+static void rules_with_few_alerts_share_a_form(void **state)
+{
+    static const struct {
+        size_t rules, label_sets, forms;
+    } cases[] = {{1, 1, 1}, {4, 1, 4}, {40, 1, 1}, {40, 2, 40}};
+
+    (void)state;
+    for (size_t c = 0; c < ARRAY_SIZE(cases); c++) {
+        struct alert_log_block block = {.bytes = BUF_EMPTY};
+        struct alert_log_reader reader = {0};
+        struct alerts *table = alerts_new(40);
+        struct arena *arena = arena_new(0);
+
+        for (size_t i = 0; i < 40; i++) {
+            struct label labels[] = {
+                {STR("alertname"), arena_fmt(arena, "Rule%zu", i % cases[c].rules)},
+                {arena_fmt(arena, "pod%zu", i % cases[c].label_sets),
+                 arena_fmt(arena, "web-%zu", i)}};
+            struct label note = {STR("summary"), arena_fmt(arena, "Pod web-%zu is down.", i)};
+            struct alert_input in = {
+                .labels = {labels, 2}, .annotations = {&note, 1}, .generator_url = STR_EMPTY};
+            struct alert *a;
+
+            assert_int_equal(alerts_restore(table, &in, true, 1000, (struct now){0}, &a), 0);
+            alert_log_add_alert(&block, a, (struct now){0});
+        }
+        assert_int_equal(block.forms_n, cases[c].forms);
+        assert_int_equal(
+            alert_log_read(&reader, buf_str(&block.bytes), remove_equal_alert, table, NULL), 0);
+        assert_int_equal(alerts_stats(table).count, 0);
+        alert_log_reader_clear(&reader);
+        alert_log_block_clear(&block);
+        alerts_free(table);
+        arena_free(arena);
+    }
+}
+
 /* ---- Crash recovery of an edge ---- */
 
 struct world {
@@ -214,12 +260,37 @@ static void restart_recovers_the_latest_stored_state(void **state)
     }
 }
 
+static void compaction_waits_for_the_commit_of_each_slice(void **state)
+{
+    static struct world w;
+    const struct edge *e;
+
+    (void)state;
+    rand_seed(&w.rand, 1);
+    edge_setup_options.store_queue_bytes = MIB(64);
+    edge_setup(&w.d, CONFIG, NULL);
+    w.d.queue_max = MIB(64);
+    e = edge_of(w.d.engine);
+    while (edge_alert_rows_stats(e).rewrites == 0) {
+        commit_all(&w);
+        post_random_alerts(&w, ALERTS);
+    }
+    driver_settle(&w.d);
+    assert_int_equal(edge_alert_rows_waiting(e), 1);
+    commit_all(&w);
+    assert_int_equal(edge_alert_rows_waiting(e), 0);
+    crash_and_check(&w);
+    edge_teardown(&w.d);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(newest_record_of_an_alert_wins),
         cmocka_unit_test(malformed_block_yields_the_records_before_the_error),
+        cmocka_unit_test(rules_with_few_alerts_share_a_form),
         cmocka_unit_test(restart_recovers_the_latest_stored_state),
+        cmocka_unit_test(compaction_waits_for_the_commit_of_each_slice),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
