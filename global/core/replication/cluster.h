@@ -19,7 +19,7 @@
 /* Delay between sending a change and announcing the latest version again, in case the packet was
  * lost. */
 #define CLUSTER_REANNOUNCE_MS MS_PER_S
-/* Delay before repeating a request for mirrors that made no progress. */
+/* Minimum interval between requests for mirrors, except for the rest of a truncated message. */
 #define CLUSTER_REQUEST_MS MS_PER_S
 /* Delay before requesting mirrors again after the local mirror table was found full. */
 #define CLUSTER_FULL_MS (60 * MS_PER_S)

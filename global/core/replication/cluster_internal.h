@@ -10,12 +10,22 @@ enum cluster_rejection {
     CLUSTER_REJECTIONS
 };
 
+#define CLUSTER_EARLY_RANGES_MAX 32
+
+struct version_range { /* The versions above `since`, up to and including `upto`. */
+    uint64_t since, upto;
+};
+
 struct cluster_node { /* Another global node, as described by its own messages. */
     char name[IDENTITY_NAME_MAX + 1];
     char peer[CLUSTER_PEER_MAX + 1];
     /* This node has received the other node's mirrors over the cluster up to this epoch and
      * version. */
     uint64_t epoch, upto;
+    /* Versions of `epoch` that arrived after a gap. Gaps are common under load, because a short
+     * message in a packet overtakes a long one that needs a connection. */
+    struct version_range early[CLUSTER_EARLY_RANGES_MAX];
+    size_t early_n;
     /* True if the node's mirrors must be requested, because its latest version may differ from
      * (epoch, upto). The node is either ahead or has lost data. */
     bool needs_request;

@@ -9,6 +9,9 @@
 #include "global/core/replication/mirrors.h"
 
 #define MESSAGE_BYTES_MAX POLL_ANSWER_MAX
+/* Received mirrors take effect immediately and are already stored by their origin, so their commit
+ * can wait for the versions that usually follow. */
+#define COMMIT_DELAY_MS 20
 
 static struct cluster_message new_message(const struct global *g, enum cluster_message_kind kind)
 {
@@ -169,6 +172,7 @@ static bool receive_mirrors(struct global *g, const struct cluster_message *w, s
         switch (mirror_receive(g, &w->mirrors[i], out)) {
         case MIRROR_NEW:
             node_cluster(g)->count.mirrors_accepted++;
+            out_delay_rows(out, COMMIT_DELAY_MS);
             break;
         case MIRROR_OLD:
             break;
@@ -191,6 +195,38 @@ static bool is_contiguous(const struct cluster_node *n, const struct cluster_mes
     return w->epoch == n->epoch ? w->since <= n->upto : w->epoch > n->epoch && w->since == 0;
 }
 
+/* Remembers the versions in a message that arrived after a gap. If there is no room, these versions
+ * are requested again later. */
+static void remember_early(struct cluster_node *n, const struct cluster_message *w)
+{
+    if (n->early_n > 0 && n->early[n->early_n - 1].upto == w->since)
+        n->early[n->early_n - 1].upto = w->upto;
+    else if (n->early_n < CLUSTER_EARLY_RANGES_MAX)
+        n->early[n->early_n++] = (struct version_range){w->since, w->upto};
+}
+
+/* Advances the position to the end of a contiguous message, and then past the versions that arrived
+ * early and follow without a gap. */
+static void advance_position(struct cluster_node *n, const struct cluster_message *w)
+{
+    size_t i = 0;
+
+    if (w->epoch != n->epoch)
+        n->early_n = 0;
+    n->epoch = w->epoch;
+    n->upto = w->upto;
+    while (i < n->early_n) {
+        if (n->early[i].since > n->upto) {
+            i++;
+            continue;
+        }
+        if (n->early[i].upto > n->upto)
+            n->upto = n->early[i].upto;
+        n->early[i] = n->early[--n->early_n];
+        i = 0;
+    }
+}
+
 void cluster_mirrors_receive(struct global *g, struct cluster_node *n,
                              const struct cluster_message *w, struct out *out)
 {
@@ -202,10 +238,15 @@ void cluster_mirrors_receive(struct global *g, struct cluster_node *n,
         return;
     }
     if (is_contiguous(n, w) && (w->epoch > n->epoch || w->upto > n->upto)) {
-        n->epoch = w->epoch;
-        n->upto = w->upto;
-        n->request_mono_ms = node_now(g).mono_ms;
+        advance_position(n, w);
+        n->needs_request = w->last > n->upto || n->early_n > 0;
+        /* Request the rest of a truncated message immediately. */
+        n->request_mono_ms = min_i64(
+            n->request_mono_ms, node_now(g).mono_ms + (w->last > n->upto ? 0 : CLUSTER_REQUEST_MS));
+        return;
     }
+    if (w->epoch == n->epoch && w->since > n->upto && w->upto > w->since)
+        remember_early(n, w);
     /* Send a request even if the node is behind the versions received from it. It may have lost its
      * database, and the request lets it detect that. */
     n->needs_request = w->epoch != n->epoch || w->last != n->upto;

@@ -409,6 +409,32 @@ static void a_partition_between_nodes_causes_no_takeover(void **state)
     pair_free(p);
 }
 
+static void reordered_messages_cause_at_most_one_request(void **state)
+{
+    struct cluster_pair *p = pair_new(TWO_NODE_CONFIG, NULL);
+    uint64_t requests = cluster_of(p, 1)->count.requests_out;
+
+    (void)state;
+    pair_grant_duty(p);
+    pair_run(p, SOON_MS);
+    for (uint64_t seq = 1; seq <= 5; seq++) {
+        char name[] = {(char)('A' + seq), '\0'};
+        struct pair_event *claim;
+
+        PAIR_SEND_ALERT(p, .seq = seq, .fp = seq, .name = name);
+        claim = TAILQ_FIRST(&p->events);
+        assert_non_null(claim);
+        TAILQ_REMOVE(&p->events, claim, link);
+        deliver_all(&p->v[0]);
+        TAILQ_INSERT_TAIL(&p->events, claim, link); /* The page's result overtakes its claim. */
+        pair_run(p, SOON_MS);
+        assert_int_equal(cluster_of(p, 1)->nodes[0].upto,
+                         mirrors_sent_ver(global_of_world(&p->v[0])));
+    }
+    assert_int_equal(cluster_of(p, 1)->count.requests_out, requests + 1);
+    pair_free(p);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -428,6 +454,7 @@ int main(void)
         cmocka_unit_test(invalid_messages_are_ignored),
         cmocka_unit_test(an_unreachable_node_is_taken_over_immediately),
         cmocka_unit_test(a_partition_between_nodes_causes_no_takeover),
+        cmocka_unit_test(reordered_messages_cause_at_most_one_request),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
