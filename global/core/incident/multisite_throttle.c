@@ -53,6 +53,14 @@ struct throttle_decision throttle_decide(struct global *g, struct incident *i)
     return decision;
 }
 
+bool throttle_postpone(struct global *g, struct incident *i, int64_t until_mono_ms)
+{
+    if (node_context(g)->stopping || node_now(g).mono_ms >= until_mono_ms)
+        return false;
+    heap_set(&node_throttle(g)->delayed, &i->throttle.due, until_mono_ms);
+    return true;
+}
+
 void throttle_tick(struct global *g)
 {
     struct heap *delayed = &node_throttle(g)->delayed;

@@ -38,6 +38,9 @@ bool throttle_applies(const struct incident *i);
 /* Returns which work to do now for a changed incident. If any work is delayed, throttle_tick marks
  * the incident as changed again when that work is due. */
 struct throttle_decision throttle_decide(struct global *g, struct incident *i);
+/* Postpones an update that throttle_decide has just allowed. Returns false if the update must be
+ * published now, because `until_mono_ms` has passed or the node is shutting down. */
+bool throttle_postpone(struct global *g, struct incident *i, int64_t until_mono_ms);
 /* Marks incidents as changed when their delay has passed. During shutdown, it marks all delayed
  * incidents. */
 void throttle_tick(struct global *g);

@@ -14,6 +14,7 @@
 #include "global/core/incident/timeline_mirror.h"
 #include "global/core/lifecycle/force_resolve.h"
 #include "global/core/lifecycle/incident_json.h"
+#include "global/core/lifecycle/incident_rows.h"
 #include "global/core/lifecycle/lifecycle.h"
 #include "global/core/lifecycle/lifecycle_internal.h"
 #include "global/core/lifecycle/manual_incidents.h"
@@ -57,6 +58,21 @@ static size_t mirror_sites(const struct global *g, const struct incident *i, str
     return n;
 }
 
+/* Returns whether the incident's mirror would only repeat that another node is sending pages, which
+ * that node has already reported to the same edges. With several sites the mirror is needed anyway,
+ * because the nodes may reach different sites. */
+static bool only_repeats_claim(const struct incident *i)
+{
+    if (i->claim != CLAIM_OTHER || i->sites.n != 1 || i->system != NULL || i->resolved ||
+        i->acks.n > 0 || i->owner.n > 0 || i->actions.n > 0 || i->known_as.n > 0)
+        return false;
+    VEC_EACH (&i->marks, const struct mark, m) {
+        if (m->own || m->done || m->failed)
+            return false;
+    }
+    return i->marks.n > 0;
+}
+
 void incident_send_mirror(struct global *g, struct incident *i, struct out *out)
 {
     struct site **sites;
@@ -78,6 +94,10 @@ void incident_send_mirror(struct global *g, struct incident *i, struct out *out)
         return;
     }
     if (i->system != NULL ? system_alert_local(i->system) : n == 0)
+        return;
+    /* Wait for the result of the pages, because every node and edge processes each version. */
+    if (sent == NULL && !to_all && only_repeats_claim(i) &&
+        throttle_postpone(g, i, i->step_received_mono_ms + THROTTLE_PUBLISH_MAX_MS))
         return;
     for (enum brevity brevity = FULL_BODY; !fits && brevity < BREVITY_LEVELS; brevity++) {
         buf_init(&b, MIRROR_BODY_MAX);
@@ -297,7 +317,10 @@ static void merge(struct global *g, struct incident *i, const struct incident *r
     if (remote->opened_wall_ms < i->opened_wall_ms &&
         remote->opened_wall_ms > i->opened_wall_ms - MS_PER_DAY) {
         i->opened_wall_ms = remote->opened_wall_ms;
-        changed = true;
+        /* Nodes nearly always open an incident at slightly different times. That alone needs no new
+         * version of this node's mirror, because the other nodes receive `remote` too. */
+        if (!changed && !i->dirty)
+            incident_put_row(i, out);
     }
     if (changed)
         incident_changed(g, i);

@@ -816,6 +816,56 @@ static void malformed_mirror_bodies_are_ignored(void **state)
     pair_clear(&p);
 }
 
+static const struct mirror *own_mirror(struct world *w)
+{
+    return mirror_find(global_of_world(w), str_from(w->options.node), incident_id(newest(w)));
+}
+
+static void a_claim_is_repeated_only_after_a_result_an_ack_or_a_timeout(void **state)
+{
+    enum { RESULT, ACK, TIMEOUT, CAUSES };
+
+    (void)state;
+    for (int cause = 0; cause < CAUSES; cause++) {
+        struct pair p;
+
+        pair_init(&p);
+        BOTH(&p, .seq = 1);
+        relay_both_ways(&p);
+        assert_int_equal(newest(&p.b)->at.step, 0);
+        assert_null(own_mirror(&p.b));
+        if (cause == RESULT) {
+            deliver_all(&p.a);
+            relay_both_ways(&p);
+        } else if (cause == ACK) {
+            (void)incident_request(&p.a, newest(&p.a), "ack", "");
+            relay_both_ways(&p);
+        } else {
+            advance(&p.b, THROTTLE_PUBLISH_MAX_MS);
+        }
+        assert_non_null(own_mirror(&p.b));
+        pair_clear(&p);
+    }
+}
+
+static void an_earlier_opening_time_is_adopted_without_a_new_version(void **state)
+{
+    struct pair p;
+    uint64_t ver;
+
+    (void)state;
+    pair_init(&p);
+    advance(&p.a, 5);
+    BOTH(&p, .seq = 1);
+    deliver_all(&p.a);
+    assert_true(newest(&p.a)->opened_wall_ms > newest(&p.b)->opened_wall_ms);
+    ver = own_mirror(&p.a)->ver;
+    relay_both_ways(&p);
+    assert_int_equal(newest(&p.a)->opened_wall_ms, newest(&p.b)->opened_wall_ms);
+    assert_int_equal(own_mirror(&p.a)->ver, ver);
+    pair_clear(&p);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -848,6 +898,8 @@ int main(void)
         cmocka_unit_test(a_recovered_ack_covers_only_alerts_that_kept_firing),
         cmocka_unit_test(an_orphaned_resolved_mirror_is_purged_after_retention),
         cmocka_unit_test(malformed_mirror_bodies_are_ignored),
+        cmocka_unit_test(a_claim_is_repeated_only_after_a_result_an_ack_or_a_timeout),
+        cmocka_unit_test(an_earlier_opening_time_is_adopted_without_a_new_version),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
