@@ -278,8 +278,6 @@ static void write_mirror(struct json_writer *w, const struct cached_mirror *r)
     JSON_PUT(w, KV("incident", mirror_incident(r)), KV("origin", mirror_origin(r)),
              KV("epoch", r->epoch), KV("ver", r->ver),
              kv_str("body", (struct str){r->body, r->body_n}), KV("mac", r->mac));
-    if (r->hint_n > 0)
-        json_put_str(w, "hint", (struct str){r->hint, r->hint_n});
 }
 
 static void put_mirror(const struct cached_mirror *r, struct out *out)
@@ -288,6 +286,8 @@ static void put_mirror(const struct cached_mirror *r, struct out *out)
     struct json_writer w = {.out = &b};
 
     write_mirror(&w, r);
+    if (r->hint_n > 0)
+        json_put_str(&w, "hint", (struct str){r->hint, r->hint_n});
     json_put_i64(&w, "taken_ms", r->taken.wall_ms);
     json_close_object(&w);
     out_put(out, EDGE_ROW_MIRROR, (struct str){r->key, r->key_n}, buf_str(&b));
