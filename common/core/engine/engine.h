@@ -424,7 +424,7 @@ uint64_t out_send(struct out *out, const struct engine_send *send);
 /* Reserves a send ID, so that the caller can record it before adding the send. */
 uint64_t out_next_send_id(struct out *out);
 
-#define ENGINE_ROW_DELAY_MS 50 /* How long rows added with out_put_delayed may be delayed. */
+#define ENGINE_ROW_DELAY_MS 1000 /* How long rows added with out_put_delayed may be delayed. */
 /* Bytes of overhead that each transaction takes in the store's queue. Each row operation adds
  * sizeof(struct row_op). */
 #define ENGINE_TXN_BYTES 64

@@ -14,8 +14,8 @@
 #define APPLICATION_ID 0x746f6368 /* "toch" in ASCII. */
 #define BUSY_MS 2000
 #define TRIM_BLOCKS 16 /* Maximum number of blocks deleted per statement. */
-/* Use large database pages, because writing each page costs four system calls. */
-#define PAGE_BYTES "16384"
+/* Each block rewrites at least one whole page, and the blocks of a quiet node are small. */
+#define PAGE_BYTES "4096"
 #define WAL_BYTES MIB(4)
 
 struct history_file {

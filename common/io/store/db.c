@@ -12,6 +12,9 @@
 
 #define APPLICATION_ID 0x746f6373 /* "tocs" in ASCII. */
 #define BUSY_MS 50 /* Retry interval while another program is reading the database. */
+/* Page size of a new database. A commit writes at least one whole page for each kind of row that it
+ * changes, and most commits change only one or two rows of each kind. */
+#define PAGE_BYTES "1024"
 #define CACHE_KIB 2048
 /* Size of a SQLite lookaside slot. Most rows fit, and larger ones are allocated separately. */
 #define LOOKASIDE_SLOT_BYTES 4096
@@ -165,7 +168,7 @@ static int on_wal(void *arg, sqlite3 *handle UNUSED, const char *name UNUSED, in
 {
     struct store_db *d = arg;
 
-    d->wal_pages = pages;
+    d->wal_bytes = (uint64_t)(pages * d->page_bytes);
     return SQLITE_OK;
 }
 
@@ -193,6 +196,7 @@ static int configure(struct store_db *d, struct err *err)
     sqlite3_db_config(d->handle, SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE, 1, NULL);
     rc =
         store_db_run(d,
+                     "PRAGMA page_size=" PAGE_BYTES ";"
                      "PRAGMA locking_mode=EXCLUSIVE; PRAGMA cell_size_check=ON; PRAGMA mmap_size=0;"
                      "PRAGMA temp_store=MEMORY; PRAGMA secure_delete=FAST;",
                      err);
@@ -209,6 +213,8 @@ static int use_wal(struct store_db *d, struct err *err)
 {
     int rc = store_db_run(d, "PRAGMA journal_mode=WAL; PRAGMA wal_autocheckpoint=0;", err);
 
+    if (rc == 0)
+        rc = query_number(d, "PRAGMA page_size", &d->page_bytes, err);
     if (rc < 0)
         return rc;
     sqlite3_wal_hook(d->handle, on_wal, d);
@@ -388,7 +394,7 @@ int store_db_open(struct store_db *d, struct err *err)
     if (rc < 0)
         return rc;
     d->seq = 0;
-    d->wal_pages = 0;
+    d->wal_bytes = 0;
     d->created = false;
     d->hash_seed = entropy_seed();
     create_file(d);
@@ -498,6 +504,6 @@ int store_db_checkpoint(struct store_db *d, bool truncate, struct err *err)
 
     if (rc != SQLITE_OK)
         return store_db_fail(d, rc, "checkpoint failed", err);
-    d->wal_pages = left - moved;
+    d->wal_bytes = (uint64_t)((left - moved) * d->page_bytes);
     return 0;
 }

@@ -33,7 +33,8 @@ struct store_db {
     sqlite3_stmt *insert, *update, *remove, *set_meta, *begin, *commit;
     uint8_t id[STORE_ID_BYTES]; /* Random ID, generated when the database was created. */
     uint64_t seq;               /* Sequence number of the last committed operation. */
-    int wal_pages;              /* Number of WAL pages not yet checkpointed. */
+    int64_t page_bytes;         /* Page size, which is fixed when the database is created. */
+    uint64_t wal_bytes;         /* Size of the WAL pages not yet checkpointed. */
     bool created;               /* True if this open created the database. */
     int64_t version;            /* Schema version. */
     bool keyed;                 /* True if the rows table has the indexed layout of schema 1. */

@@ -6,7 +6,7 @@
  * daemon's flock, in shared mode. The writer needs that lock exclusively for a checkpoint, and
  * postpones the checkpoint while a copier holds it. Commits continue and the WAL grows.
  *
- * If the WAL reaches STORE_POSTPONED_WAL_PAGES_MAX pages, or after a disk error, the writer
+ * If the WAL reaches STORE_POSTPONED_WAL_BYTES_MAX, or after a disk error, the writer
  * checkpoints anyway. The copier detects this from the file's modification time and starts again.
  */
 #pragma once
@@ -14,7 +14,7 @@
 #include "common/base/err.h"
 #include "common/io/store/db.h"
 
-#define STORE_POSTPONED_WAL_PAGES_MAX 65536 /* 256 MiB of WAL. */
+#define STORE_POSTPONED_WAL_BYTES_MAX MIB(256)
 
 /* Used by the writer to acquire and release the checkpoint lock, where lock_fd is the open file
  * `lock`. Acquiring does not block, and returns false while a copy is in progress. */

@@ -14,7 +14,7 @@
  * store_put rejected.
  *
  * Batching. Transactions queued with store_put_within are delayed for up to their wait_ms, or
- * until 1 MiB is queued or store_put queues an urgent one. This saves work because each commit
+ * until a batch is full or store_put queues an urgent one. This saves work because each commit
  * costs a sync and writes whole pages, even for a small change.
  *
  * Failure. After an error at COMMIT, the rows may or may not survive a crash. The store then enters

@@ -16,8 +16,8 @@
 #define RETRY_MAX_MS 5000
 #define HWM_EVERY_MS 100
 #define IDLE_CHECKPOINT_MS 1000
-#define IDLE_CHECKPOINT_PAGES 64
-#define FULL_CHECKPOINT_PAGES 1024 /* 4 MiB of WAL. */
+#define IDLE_CHECKPOINT_BYTES KIB(256)
+#define FULL_CHECKPOINT_BYTES MIB(4)
 #define MEASURE_EVERY_MS 10000
 #define CORRUPTION_ERRORS_MAX 3
 
@@ -235,7 +235,8 @@ bool store_is_due_locked(const struct store *s)
 {
     return !TAILQ_EMPTY(&s->queue) &&
            (s->urgent_id > s->durable_id || s->recovered_report_due ||
-            s->queue_bytes >= STORE_BATCH_BYTES || clock_mono_ms() >= s->batch_deadline_ms);
+            s->queue_bytes >= STORE_BATCH_BYTES || s->queue_txns >= STORE_BATCH_TXNS ||
+            clock_mono_ms() >= s->batch_deadline_ms);
 }
 
 /* Performs one group commit. Returns false if the queue is empty, or if nothing is due and `now` is
@@ -288,7 +289,7 @@ static void checkpoint(struct store *s)
     struct err err = {0};
     int rc;
 
-    if (!store_checkpoint_trylock(s->lock_fd) && s->db.wal_pages < STORE_POSTPONED_WAL_PAGES_MAX)
+    if (!store_checkpoint_trylock(s->lock_fd) && s->db.wal_bytes < STORE_POSTPONED_WAL_BYTES_MAX)
         return;
     set_busy(s, true);
     rc = store_db_checkpoint(&s->db, false, &err);
@@ -366,7 +367,7 @@ bool store_work_round(struct store *s, bool now)
         return true;
     if (!s->seq_marked && clock_mono_ms() >= s->hwm_next_ms)
         store_write_mark(s, false);
-    if (s->db.wal_pages >= FULL_CHECKPOINT_PAGES)
+    if (s->db.wal_bytes >= FULL_CHECKPOINT_BYTES)
         checkpoint(s);
     return worked;
 }
@@ -382,7 +383,7 @@ bool store_work_idle(struct store *s, bool long_idle)
         if (s->seq_marked)
             return true;
     }
-    if (long_idle && !s->idle_checkpointed && s->db.wal_pages >= IDLE_CHECKPOINT_PAGES) {
+    if (long_idle && !s->idle_checkpointed && s->db.wal_bytes >= IDLE_CHECKPOINT_BYTES) {
         s->idle_checkpointed = true;
         checkpoint(s);
         return true;
@@ -403,7 +404,7 @@ static bool has_new_work_locked(const struct store *s, bool queued, int64_t batc
 /* Waits for work. Returns true if the wait timed out after at least IDLE_CHECKPOINT_MS. */
 static bool wait_for_work(struct store *s, bool *ret_stop)
 {
-    int64_t wait_ms = s->idle_checkpointed || s->db.wal_pages < IDLE_CHECKPOINT_PAGES
+    int64_t wait_ms = s->idle_checkpointed || s->db.wal_bytes < IDLE_CHECKPOINT_BYTES
                           ? MEASURE_EVERY_MS
                           : IDLE_CHECKPOINT_MS;
     struct timespec until;

@@ -176,10 +176,11 @@ void spool_delete_row(struct spool *s, uint64_t seq, struct out *out)
     *VEC_PUSH(&s->deletions) = (struct spool_deletion){.txn = out_txn(out), .seq = seq};
 }
 
+/* The write may be delayed, because an outdated floor only makes confirmed rows pending again. */
 static void put_floor(const struct spool *s, struct out *out)
 {
-    out_put(out, EDGE_ROW_NODE, SPOOL_KEY_FLOOR,
-            arena_fmt(out_arena(out), "%llu", (unsigned long long)s->floor));
+    out_put_delayed(out, EDGE_ROW_NODE, SPOOL_KEY_FLOOR,
+                    arena_fmt(out_arena(out), "%llu", (unsigned long long)s->floor));
 }
 
 /* ---- modification ---- */

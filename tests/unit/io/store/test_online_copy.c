@@ -1,6 +1,7 @@
 /* Tests copying the database while the store is writing to it. */
 #include "common/io/store/online_copy.h"
 
+#include "common/io/sys/files.h"
 #include "tests/lib/store_bench.h"
 #include "tests/lib/temp_dir.h"
 #include "tests/lib/test.h"
@@ -215,6 +216,8 @@ static void corruption_in_a_copy_is_detected(void **state)
     char *to = temp_dir_file(b->directory, "copy.db"), *none = temp_dir_file(b->directory, "none");
     struct store_contents c;
     struct err err = {0};
+    struct buf content CLEARED = BUF_EMPTY;
+    const char *row;
     int fd;
 
     assert_int_equal(store_copy(b->directory, to, &err), -ENOENT);
@@ -225,7 +228,11 @@ static void corruption_in_a_copy_is_detected(void **state)
     assert_int_equal(store_examine(to, &c, NULL, NULL, &err), 0);
     fd = open(to, O_RDWR | O_CLOEXEC);
     /* Corrupt one byte of a row's value. */
-    assert_int_equal(pwrite(fd, "y", 1, 20 * 4096 + 3000), 1);
+    assert_int_equal(file_read(to, MIB(64), &content, NULL), 0);
+    row = memmem(content.p, content.n, "k0200", 5);
+    assert_non_null(row);
+    assert_int_equal(row[20], 'x');
+    assert_int_equal(pwrite(fd, "y", 1, row + 20 - content.p), 1);
     close(fd);
     assert_int_equal(store_examine(to, &c, NULL, NULL, &err), -EBADMSG);
     free(to);

@@ -744,6 +744,44 @@ static void delayed_transactions_are_written_by_their_deadline(void **state)
     close(fd);
 }
 
+static void full_batch_is_written_without_delay(void **state)
+{
+    struct store_bench *b = *state;
+
+    b->options.manual = false;
+    store_bench_open(b);
+    for (uint64_t id = 1; id <= STORE_BATCH_TXNS; id++)
+        assert_int_equal(store_put_within(b->store, id, NULL, 0, MS_PER_H), 0);
+    assert_int_equal(store_wait(b->store, MS_PER_MIN), 0);
+}
+
+static void only_a_new_database_gets_small_pages(void **state)
+{
+    struct store_bench *b = *state;
+    char *path = temp_dir_file(b->directory, "tocsin.db");
+    sqlite3 *db = NULL;
+
+    store_bench_open(b);
+    put_and_work(b, 1, 5);
+    assert_int_equal(store_bench_close(b), 0);
+    assert_int_equal(run_sql(b, "PRAGMA page_size"), 1024);
+    assert_int_equal(sqlite3_open(path, &db), SQLITE_OK);
+    assert_int_equal(
+        sqlite3_exec(
+            db,
+            "PRAGMA journal_mode=DELETE; PRAGMA page_size=4096; VACUUM; PRAGMA journal_mode=WAL",
+            NULL, NULL, NULL),
+        SQLITE_OK);
+    sqlite3_close(db);
+    store_bench_open(b);
+    assert_true(b->opening.clean);
+    put_and_work(b, 6, 9);
+    assert_int_equal(store_bench_close(b), 0);
+    assert_int_equal(run_sql(b, "PRAGMA page_size"), 4096);
+    assert_int_equal(run_sql(b, "SELECT count(*) FROM rows"), 9);
+    free(path);
+}
+
 #define TEST(f) cmocka_unit_test_setup_teardown(f, set_up, tear_down)
 
 int main(void)
@@ -775,6 +813,8 @@ int main(void)
         TEST(oversized_key_or_value_is_rejected),
         TEST(writer_thread_calls_wake_for_reports),
         TEST(delayed_transactions_are_written_by_their_deadline),
+        TEST(full_batch_is_written_without_delay),
+        TEST(only_a_new_database_gets_small_pages),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
