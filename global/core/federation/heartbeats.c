@@ -5,6 +5,7 @@
 #include "global/core/node/events.h"
 #include "global/core/node/node.h"
 #include "global/core/node/rejected_requests.h"
+#include "global/core/replication/node_status.h"
 #include "global/core/sites/clock_skew.h"
 #include "global/core/sites/federation_codec.h"
 #include "global/core/sites/paging_duty_lease.h"
@@ -200,7 +201,7 @@ void heartbeat_request(struct global *g, const struct engine_request *r, struct 
         /* Ignore a heartbeat with an older epoch, because it comes from a copy or backup of the
          * edge's database. The edge detects this from the epoch in the response. */
         if (h.epoch >= s->at.epoch) {
-            bool moved = replaces_other_holder(g, s, &h);
+            bool moved = replaces_other_holder(g, s, &h), had_duty = s->site->duty;
 
             apply_heartbeat(g, s, &h);
             if (s->supports_snooze != h.supports_snooze) {
@@ -212,7 +213,10 @@ void heartbeat_request(struct global *g, const struct engine_request *r, struct 
             else if (h.echo.present && !node_context(g)->stopping)
                 global_count_rejection(g, out, r, REJECTED_ECHO);
             members_review_site(g, s->site, out);
-            if (moved)
+            if (h.failover && !had_duty && s->site->duty)
+                node_status_took_over(g);
+            /* If this node is the new holder, the incidents are reviewed when its lease arrives. */
+            if (moved && (had_duty || !str_eq_c(h.holder, node_name(g))))
                 node_events(g)->on_duty_change(g, s->site, out);
         }
         send_response(g, r, s, h.epoch, out);

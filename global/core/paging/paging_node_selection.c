@@ -136,6 +136,24 @@ static void add_remote_site_candidates(const struct global *g, const struct inci
     }
 }
 
+/* Adds the nodes that have taken over one of the incident's sites since this node lost contact with
+ * it. Such a node has no mirror of the incident until it takes its first step. */
+static void add_successor_candidates(const struct global *g, const struct incident *i,
+                                     struct choice *c)
+{
+    VEC_EACH (&i->firing_sites, const struct firing_site, first) {
+        struct str site = str_from(first->site->name);
+        const struct node_status *f = NULL;
+
+        if (first->site->duty || node_hears_site(g, site))
+            continue;
+        while ((f = node_status_next_on_duty(g, site, f)) != NULL) {
+            if (mirror_find(g, node_status_name(f), incident_id(i)) == NULL)
+                add_candidate(c, node_status_name(f));
+        }
+    }
+}
+
 /* Each node decides from its own information, because seeking agreement would delay the page for as
  * long as any node fails to respond. Nodes with the same information choose the same node. If their
  * information differs, two nodes may page and mark the pages as possible duplicates
@@ -159,6 +177,7 @@ enum pager escalate_pager(const struct global *g, const struct incident *i, stru
     if (self && i->system == NULL) {
         add_candidate(&c, str_from(node_name(g)));
         add_remote_site_candidates(g, i, &c);
+        add_successor_candidates(g, i, &c);
     } else if (incident_is_unreachable(g, i)) {
         c.winner = STR_EMPTY;
         add_remote_site_candidates(g, i, &c);

@@ -38,7 +38,8 @@ struct node_status {
 struct node_statuses {
     struct node_status *v;
     size_t n, cap;
-    bool changed; /* True if this node's status must be published again. */
+    bool changed;   /* True if this node's status must be published again. */
+    bool took_over; /* The changes include paging duty from a failed node. */
     int64_t published_mono_ms, watch_mono_ms;
 };
 
@@ -183,13 +184,13 @@ int64_t node_status_publish(struct global *g, struct out *out)
 {
     struct node_statuses *t = state_of(g);
     struct buf b CLEARED = BUF_UP_TO(MIRROR_BODY_MAX);
+    int64_t interval_ms = t->took_over ? NODE_STATUS_FAILOVER_MS : NODE_STATUS_INTERVAL_MS;
 
     if (!t->changed || node_config(g)->nodes_n <= 1)
         return TIME_NEVER;
-    if (t->published_mono_ms > 0 &&
-        node_now(g).mono_ms < t->published_mono_ms + NODE_STATUS_INTERVAL_MS)
-        return t->published_mono_ms + NODE_STATUS_INTERVAL_MS;
-    t->changed = false;
+    if (t->published_mono_ms > 0 && node_now(g).mono_ms < t->published_mono_ms + interval_ms)
+        return t->published_mono_ms + interval_ms;
+    t->changed = t->took_over = false;
     t->published_mono_ms = node_now(g).mono_ms;
     add_body(&b, g);
     mirror_publish(g, &node_status_mirror_kind, STR_EMPTY, buf_str(&b), out);
@@ -199,6 +200,11 @@ int64_t node_status_publish(struct global *g, struct out *out)
 void node_status_changed(struct global *g)
 {
     state_of(g)->changed = true;
+}
+
+void node_status_took_over(struct global *g)
+{
+    state_of(g)->changed = state_of(g)->took_over = true;
 }
 
 void node_status_changed_urgently(struct global *g)
@@ -335,7 +341,7 @@ bool node_hears_site(const struct global *g, struct str site)
     const struct site *s = site_find(g, site);
 
     return s != NULL && s->last_heard_mono_ms >= 0 &&
-           node_now(g).mono_ms - s->last_heard_mono_ms < DUTY_LEASE_MS;
+           node_now(g).mono_ms - s->last_heard_mono_ms < DUTY_LEASE_MS && !duty_has_lapsed(g, s);
 }
 
 static bool has_duty_for_unheard_site(const struct global *g, const struct node_status *f)

@@ -13,6 +13,7 @@
 /* Minimum interval between status updates. It combines the many changes at startup, when duty is
  * granted one site at a time. */
 #define NODE_STATUS_INTERVAL_MS (10 * MS_PER_S)
+#define NODE_STATUS_FAILOVER_MS MS_PER_S
 
 struct global;
 struct node_status;
@@ -25,6 +26,9 @@ extern const struct mirror_kind node_status_mirror_kind;
 int64_t node_status_publish(struct global *g, struct out *out);
 /* Marks this node's status as changed, so that it is published again. */
 void node_status_changed(struct global *g);
+/* Publishes the status within NODE_STATUS_FAILOVER_MS. The previous holder of a site's duty may
+ * still page for other sites of the same incidents, so it must learn of the failover quickly. */
+void node_status_took_over(struct global *g);
 /* Like node_status_changed, but does not wait for NODE_STATUS_INTERVAL_MS to pass. */
 void node_status_changed_urgently(struct global *g);
 
@@ -53,6 +57,6 @@ struct str node_status_name(const struct node_status *f);
  * Pass NULL as `after` to start. Returns NULL at the end. */
 const struct node_status *node_status_next_with_unheard_site(const struct global *g,
                                                              const struct node_status *after);
-/* Returns whether this node has received a request from the site within the last lease period. If
- * not, only the other nodes know which node has the site's duty. */
+/* Returns whether this node has received a request from the site within the last lease period, and
+ * has not lost its duty since. If not, only the other nodes know which node has the site's duty. */
 bool node_hears_site(const struct global *g, struct str site);

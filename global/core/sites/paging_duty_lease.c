@@ -106,6 +106,17 @@ bool duty_recognized_by_edge(const struct global *g, const struct stream *s)
             duty_reported_lately(g, s));
 }
 
+bool duty_has_lapsed(const struct global *g, const struct site *site)
+{
+    const struct stream *s;
+
+    TAILQ_FOREACH (s, &site->streams, site_link) {
+        if (!site->duty && duty_recognized_by_edge(g, s))
+            return true;
+    }
+    return false;
+}
+
 bool duty_granted_by_other_edge(const struct stream *s)
 {
     return s->granter[0] != '\0' && strcmp(s->granter, s->node) != 0;

@@ -51,6 +51,9 @@ struct str duty_granter(const struct site *site);
  * the holder. Such an edge either grants the duty itself or will do so if the granting edge
  * fails. */
 bool duty_recognized_by_edge(const struct global *g, const struct stream *s);
+/* Returns whether this node's lease has expired although an edge last named it as the holder. The
+ * site may have moved its duty without being able to inform this node. */
+bool duty_has_lapsed(const struct global *g, const struct site *site);
 /* Returns whether the stream last reported that another edge of its site grants the duty. */
 bool duty_granted_by_other_edge(const struct stream *s);
 
