@@ -1,10 +1,12 @@
 #include "edge/core/uplink/fast_failover.h"
 
+/* Returns whether a node is ready to replace the holder. That node must support short leases too,
+ * because it would otherwise not expect the holder to have paged only seconds earlier. */
 static bool has_alternative(const struct edge_duty *d, size_t holder)
 {
     for (size_t i = 0; i < d->nodes_n; i++) {
         if (i != holder && edge_duty_is_usable(d, i))
-            return true;
+            return d->nodes[i].offers_short_lease;
     }
     return false;
 }
@@ -90,17 +92,30 @@ static bool try_move(struct edge_duty *d, int64_t now_ms)
     size_t next = edge_duty_choice(d, now_ms);
 
     if (now_ms < earliest_move_ms(d) || next == d->nodes_n || !d->nodes[next].answered_probe ||
-        d->nodes[next].mirrors_lacking)
+        !d->nodes[next].offers_short_lease || d->nodes[next].mirrors_lacking)
         return false;
     edge_duty_replace_holder(d, next, now_ms);
     d->fast.moves++;
     return true;
 }
 
+/* A peer may be about to end a term early, so it must learn of this edge's new grant within
+ * seconds, even if some datagrams are lost. */
+static int64_t next_announcement_ms(const struct edge_duty *d)
+{
+    return d->fast.announced_ms < d->fast.announce_until_ms
+               ? d->fast.announced_ms + FAILOVER_REANNOUNCE_MS
+               : TIME_NEVER;
+}
+
 enum failover_event failover_run(struct edge_duty *d, int64_t now_ms)
 {
     size_t holder = has_short_lease(d, now_ms) ? edge_duty_granted_index(d) : d->nodes_n;
 
+    if (now_ms >= next_announcement_ms(d)) {
+        d->fast.announced_ms = now_ms;
+        d->must_announce = true;
+    }
     if (holder == d->nodes_n || (d->nodes[holder].responding && now_ms < overdue_ms(d))) {
         d->fast.suspected_ms = 0;
         return FAILOVER_NONE;
@@ -117,5 +132,6 @@ int64_t failover_next_ms(const struct edge_duty *d, int64_t now_ms)
 {
     int64_t next_ms = d->fast.suspected_ms != 0 ? earliest_move_ms(d) : overdue_ms(d);
 
-    return has_short_lease(d, now_ms) && next_ms > now_ms ? next_ms : TIME_NEVER;
+    return min_i64(has_short_lease(d, now_ms) && next_ms > now_ms ? next_ms : TIME_NEVER,
+                   next_announcement_ms(d));
 }

@@ -17,6 +17,7 @@
 #define FAILOVER_PROBE_MS (2 * MS_PER_S)
 /* The holder gets at least this long to respond, even if the edge itself was stalled. */
 #define FAILOVER_SUSPECT_MS (3 * MS_PER_S)
+#define FAILOVER_REANNOUNCE_MS 500
 /* A node that was suspected gets only full leases for this long. */
 #define FAILOVER_UNRELIABLE_MS (2 * MS_PER_MIN)
 

@@ -376,6 +376,11 @@ static void extend_term(struct edge_duty *d, size_t i, enum duty_grant kind, int
 
     if (previous < d->nodes_n && !d->nodes[previous].responding && !d->nodes[previous].released)
         d->fast.moved_ms = now_ms;
+    if (kind == GRANT_ANNOUNCED ||
+        (!has_own_term(d, now_ms) && now_ms < d->until_ms && d->nodes[i].offers_short_lease)) {
+        d->fast.announced_ms = now_ms;
+        d->fast.announce_until_ms = now_ms + DUTY_SHORT_LEASE_MS;
+    }
     d->until_before_ms = is_granted(d, i) ? d->until_ms : now_ms;
     d->own_until_before_ms = is_granted(d, i) ? d->own_until_ms : now_ms;
     if (now_ms >= d->until_ms)

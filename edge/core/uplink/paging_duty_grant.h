@@ -134,6 +134,8 @@ struct edge_duty {
         bool renewing;        /* The latest renewal has not been accepted yet. */
         int64_t suspected_ms; /* Since when the holder has been suspected, or 0. */
         int64_t moved_ms;     /* When this edge last replaced a failed holder, or 0. */
+        /* When a new grant was last announced, and until when the announcement is repeated. */
+        int64_t announced_ms, announce_until_ms;
         uint64_t suspicions, moves;
     } fast;
     bool unanswered; /* the latest echo has not been answered yet */

@@ -145,7 +145,13 @@ static void peer_renews_only_if_the_holder_responds_to_it(void **state UNUSED)
     assert_true(e2.nodes[G1].needs_heartbeat);
     respond(&e2, G1, SUSPECTED_MS + 1);
     assert_true(grant(&e2, G1, SUSPECTED_MS + 1));
-    announce(&e2, &e1, SUSPECTED_MS + 1);
+    /* Only the last of the repeated announcements arrives. */
+    for (int64_t t = SUSPECTED_MS + 1; (t = failover_next_ms(&e2, t)) < EXPIRED_MS;) {
+        e2.must_announce = false;
+        (void)failover_run(&e2, t);
+        if (e2.must_announce && t + FAILOVER_REANNOUNCE_MS >= EXPIRED_MS)
+            announce(&e2, &e1, t);
+    }
     assert_int_equal(failover_run(&e1, EXPIRED_MS), FAILOVER_NONE);
 }
 
@@ -185,11 +191,12 @@ static void stalled_edge_gives_the_holder_time_to_respond(void **state UNUSED)
 
 static void short_leases_need_support_one_granter_and_a_second_node(void **state UNUSED)
 {
-    struct edge_duty cases[] = {e1, e1, e1, e1};
+    struct edge_duty cases[] = {e1, e1, e1, e1, e1};
 
     cases[0].fast.enabled = false;
     cases[1].nodes[G1].offers_short_lease = false;
     cases[2].nodes[G1].granted_by_other_edge = true;
+    cases[4].nodes[G2].offers_short_lease = false;
     cases[3].nodes[G2].responding = cases[3].nodes[G3].responding = false;
     assert_false(failover_needs_full_lease(&e1, G1, LAST_RESPONSE_MS));
     for (size_t i = 0; i < ARRAY_SIZE(cases); i++)
