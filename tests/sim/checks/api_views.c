@@ -154,6 +154,11 @@ static bool was_force_resolved(const struct sim *s, const char *incident)
         if (a->incident == incident && strcmp(a->verb, "resolve") == 0)
             return true;
     }
+    /* An action is recorded with its response, which may be in transit when the run ends. */
+    for (const struct sim_call *c = s->calls; c != NULL; c = c->hh.next) {
+        if (strstr(c->path, incident) != NULL && strstr(c->path, "/resolve") != NULL)
+            return true;
+    }
     return false;
 }
 
