@@ -43,6 +43,8 @@ struct alert_state {
     /* When an edge accepted the resolve and the firing, or -1 if none has. */
     int64_t resolved_at, fired_at;
     int64_t applied_at; /* When the global node last applied a row for the alert. */
+    /* The process that applied that row but ended without storing it, or 0. */
+    unsigned lost_by_life;
     /* The incident and site to which the global node assigned the alert. */
     const char *incident, *site;
     UT_hash_handle hh;
@@ -112,6 +114,7 @@ static void apply_ledger_row(struct tables *w, const struct h_ledger *l)
         m->incident = l->incident;
         m->site = l->site;
         m->applied_at = l->t;
+        m->lost_by_life = l->lost ? l->life : 0;
         if (!is_resolve(l->reason) && row_of(w, l)->t > m->fired_at)
             m->fired_at = row_of(w, l)->t;
     }
@@ -141,6 +144,8 @@ static void check_resolve(struct sim *s, struct tables *w, const struct h_ledger
             continue;
         if (check_store_lost(s, (int)l->node, m->applied_at, l->t))
             continue; /* The node lost its database and has not received the alert again yet. */
+        if (m->lost_by_life != 0 && m->lost_by_life != l->life)
+            continue; /* The node never confirmed the row, so the edge is still sending it. */
         if (!site_resolved(s, w, m))
             history_violation(s, l->t, "I7",
                               "%s resolved incident %.8s, and no edge of %s has resolved fp %016lx",
