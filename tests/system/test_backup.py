@@ -119,7 +119,7 @@ def test_what_is_no_good_backup_is_refused(folder: str) -> None:
 
     os.mkdir(f"{folder}/newer")
     with tarfile.open(f"{folder}/b.tar") as tar:
-        tar.extractall(f"{folder}/newer", filter="data")
+        tar.extractall(f"{folder}/newer")
     with sqlite3.connect(f"{folder}/newer/tocsin.db") as db:
         db.execute("PRAGMA user_version=99")
     db.close()
