@@ -27,19 +27,27 @@ static uint64_t alert_hash(const struct member *m)
     return standby_site_firing_id(str_from(m->stream->site->name), m->fp, 0);
 }
 
-static bool is_listed_by_ack(const struct incident *i, uint64_t hash)
+static bool lists_alert(const struct ack *a, uint64_t hash)
 {
-    VEC_EACH (&i->acks, const struct ack, a) {
-        for (size_t n = 0; !a->revoked && n < a->alerts.n; n++) {
-            if (a->alerts.v[n] == hash)
-                return true;
-        }
+    VEC_EACH (&a->alerts, const uint64_t, listed) {
+        if (*listed == hash)
+            return true;
     }
     return false;
 }
 
-/* Lists the incident's alerts in `a`, except those that another active ack already lists. */
-static void list_alerts(const struct incident *i, struct ack *a)
+static bool is_listed_by_ack(const struct incident *i, uint64_t hash)
+{
+    VEC_EACH (&i->acks, const struct ack, a) {
+        if (!a->revoked && lists_alert(a, hash))
+            return true;
+    }
+    return false;
+}
+
+/* Lists the incident's alerts in `a`, except those that another active ack already lists. With
+ * `only_known`, it also skips the alerts that the cursors of `a` do not cover. */
+static void list_alerts(const struct incident *i, struct ack *a, bool only_known)
 {
     const struct member *m;
     size_t listed = 0;
@@ -47,6 +55,9 @@ static void list_alerts(const struct incident *i, struct ack *a)
     VEC_EACH (&i->acks, const struct ack, other)
         listed += other->revoked ? 0 : other->alerts.n;
     TAILQ_FOREACH (m, &i->members, incident_link) {
+        if (only_known &&
+            !stream_cursors_has(&a->known, m->stream->uuid, m->joined.epoch, m->joined.episode))
+            continue;
         if (listed < ACK_ALERTS_MAX && !is_listed_by_ack(i, alert_hash(m))) {
             *VEC_PUSH(&a->alerts) = alert_hash(m);
             listed++;
@@ -166,7 +177,7 @@ void ack_coverage_set_paged(const struct incident *i, struct ack *a)
 void ack_coverage_set_received(const struct incident *i, struct ack *a)
 {
     incident_snapshot_cursors(i, &a->known);
-    list_alerts(i, a);
+    list_alerts(i, a, false);
     ack_coverage_set_paged(i, a);
 }
 
@@ -193,9 +204,10 @@ bool ack_coverage_merge(struct ack *a, const struct ack *remote)
 
     if (changed)
         a->lap = remote->lap;
-    if (!a->revoked && a->alerts.n == 0 && remote->alerts.n > 0) {
-        VEC_EACH (&remote->alerts, const uint64_t, hash)
-            *VEC_PUSH(&a->alerts) = *hash;
+    VEC_EACH (&remote->alerts, const uint64_t, hash) {
+        if (a->revoked || a->alerts.n >= ACK_ALERTS_MAX || lists_alert(a, *hash))
+            continue;
+        *VEC_PUSH(&a->alerts) = *hash;
         changed = true;
     }
     if (!remote->bounded || (a->bounded && stream_cursors_has_all(&a->known, &remote->known)))
@@ -203,6 +215,12 @@ bool ack_coverage_merge(struct ack *a, const struct ack *remote)
     stream_cursors_add_all(&a->known, &remote->known);
     a->bounded = true;
     return true;
+}
+
+void ack_coverage_complete_list(const struct incident *i, struct ack *a)
+{
+    if (a->alerts.n > 0)
+        list_alerts(i, a, true);
 }
 
 /* ---- laps for new alerts ---- */

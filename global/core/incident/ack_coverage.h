@@ -49,6 +49,10 @@ void ack_coverage_set_paged(const struct incident *i, struct ack *a);
 /* Merges another node's copy of an ack into `a`, and returns whether `a` changed. A copy without
  * recorded coverage never overrides one that has it. */
 bool ack_coverage_merge(struct ack *a, const struct ack *remote);
+/* Adds the covered alerts that are missing from the list in another node's ack. A node that has
+ * lost its database does not know the resolved alerts, and would treat them as new if they fired
+ * again. */
+void ack_coverage_complete_list(const struct incident *i, struct ack *a);
 
 /* Returns whether the ack covers every alert of the incident, including alerts that join later. */
 bool ack_coverage_is_total(const struct incident *i, const struct ack *a);

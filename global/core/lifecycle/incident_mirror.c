@@ -141,6 +141,7 @@ static bool merge_ack(struct global *g, struct incident *i, const struct ack *re
     a->snooze_ms = remote->snooze_ms;
     comment_set(&a->comment, str_from(remote->comment));
     (void)ack_coverage_merge(a, remote);
+    ack_coverage_complete_list(i, a);
     out_ledger(out, &(struct ledger_row){.verdict = LEDGER_ACK,
                                          .incident = incident_id(i),
                                          .generation = i->generation,

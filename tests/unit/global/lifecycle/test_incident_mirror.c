@@ -750,6 +750,26 @@ static void a_recovered_ack_covers_only_alerts_that_kept_firing(void **state)
     }
 }
 
+/* g2 acknowledges without ever having received alert 2, which is resolved and later fires again. */
+static void nodes_agree_that_an_ack_covers_a_resolved_alert(void **state UNUSED)
+{
+    struct pair p;
+
+    pair_init(&p);
+    BOTH(&p, .seq = 1);
+    SEND_ALERT(&p.a, fra_e1, UUID_A, .seq = 2, .fp = 2, .episode = 2);
+    SEND_ALERT(&p.a, fra_e1, UUID_A, .seq = 3, .fp = 2, .episode = 2, .state = "resolved");
+    (void)world_batch(&p.b, fra_e1, UUID_A, 1, "backlog", false, 2, 3, "", "[2,3]");
+    deliver_all(&p.a);
+    (void)incident_request(&p.b, newest(&p.b), "ack", "");
+    relay_both_ways(&p);
+    BOTH(&p, .seq = 4, .fp = 2, .episode = 4);
+    assert_true(incident_acked(newest(&p.a)));
+    assert_int_equal(newest(&p.a)->new_alerts.n, 0);
+    assert_int_equal(newest(&p.b)->new_alerts.n, 0);
+    pair_clear(&p);
+}
+
 static size_t count_incident_mirrors(struct world *w)
 {
     size_t n = 0;
@@ -896,6 +916,7 @@ int main(void)
         cmocka_unit_test(an_old_own_mirror_does_not_override_newer_state),
         cmocka_unit_test(an_ack_from_a_removed_node_does_not_cover_new_alerts),
         cmocka_unit_test(a_recovered_ack_covers_only_alerts_that_kept_firing),
+        cmocka_unit_test(nodes_agree_that_an_ack_covers_a_resolved_alert),
         cmocka_unit_test(an_orphaned_resolved_mirror_is_purged_after_retention),
         cmocka_unit_test(malformed_mirror_bodies_are_ignored),
         cmocka_unit_test(a_claim_is_repeated_only_after_a_result_an_ack_or_a_timeout),
