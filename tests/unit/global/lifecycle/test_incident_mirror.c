@@ -761,6 +761,7 @@ static void nodes_agree_that_an_ack_covers_a_resolved_alert(void **state UNUSED)
     SEND_ALERT(&p.a, fra_e1, UUID_A, .seq = 3, .fp = 2, .episode = 2, .state = "resolved");
     (void)world_batch(&p.b, fra_e1, UUID_A, 1, "backlog", false, 2, 3, "", "[2,3]");
     deliver_all(&p.a);
+    advance(&p.b, 40000); /* g2 accepts the ack once it does not know the paging node. */
     (void)incident_request(&p.b, newest(&p.b), "ack", "");
     relay_both_ways(&p);
     BOTH(&p, .seq = 4, .fp = 2, .episode = 4);
