@@ -71,7 +71,10 @@ static struct alert_track next_track(const struct alert *a, const struct alert_t
     if (old == NULL) {
         evidence = first_evidence(a, left);
     } else if (advance_ms(old, in) == 0) {
-        return *old;
+        /* Prometheus resends an unchanged endsAt only for a resolved alert. The track can still
+         * have evidence if it began with that resolve, for example after a restart. */
+        t = *old;
+        evidence = elapsed_ms(old, now) > JITTER_MAX_MS ? 0 : old->evidence;
     } else if (old->resolved || advance_ms(old, in) < 0) {
         t.resolved = left <= 0;
         evidence = 0;

@@ -181,6 +181,29 @@ static void only_prometheus_alerts_are_extended(void **state)
     }
 }
 
+static void extended_alert_resolves_after_a_restart(void **state UNUSED)
+{
+    struct world w;
+    int64_t resolved_s;
+
+    setup(&w);
+    for (int n = 0; n < 5; n++) {
+        post(&w, PROMETHEUS, "Job", -600, now_s(&w) - 600 + VALID_S);
+        run_seconds(&w, 60);
+    }
+    resolved_s = now_s(&w) - 600;
+    restart_after(&w, 1);
+    /* One post could also be a firing alert, even if it is delivered twice. */
+    for (int n = 0; n < 2; n++) {
+        post(&w, PROMETHEUS, "Job", -600, resolved_s);
+        run_seconds(&w, 30);
+        assert_true(is_firing(&w, "Job"));
+    }
+    post(&w, PROMETHEUS, "Job", -600, resolved_s);
+    assert_false(is_firing(&w, "Job"));
+    edge_teardown(&w.d);
+}
+
 static void repeated_events_expire_at_their_end_time(void **state)
 {
     struct world w;
@@ -455,6 +478,7 @@ int main(void)
         cmocka_unit_test(senders_never_change_the_edge_clock),
         cmocka_unit_test(repeated_resolve_with_a_newer_end_stays_resolved),
         cmocka_unit_test(only_prometheus_alerts_are_extended),
+        cmocka_unit_test(extended_alert_resolves_after_a_restart),
         cmocka_unit_test(repeated_events_expire_at_their_end_time),
         cmocka_unit_test(alert_fires_until_an_end_less_than_a_second_away),
         cmocka_unit_test(resolve_after_a_near_end_applies_immediately),
