@@ -11,13 +11,23 @@ static bool has_alternative(const struct edge_duty *d, size_t holder)
     return false;
 }
 
+/* Returns whether the switch from full to short leases must wait for the next heartbeat. The token
+ * of the previous heartbeat could expire before a renewal arrives, so the holder would reject the
+ * renewal and be suspected. */
+static bool awaits_fresh_token(const struct edge_duty *d, size_t i, int64_t now_ms)
+{
+    return d->last_grant == GRANT_FULL &&
+           now_ms - d->nodes[i].token_at_ms > DUTY_SHORT_LEASE_MS - FAILOVER_OVERDUE_MS;
+}
+
 bool failover_uses_short_lease(const struct edge_duty *d, size_t i, int64_t now_ms)
 {
     const struct edge_duty_node *node = &d->nodes[i];
 
     return d->fast.enabled && node->offers_short_lease && !node->granted_by_other_edge &&
            now_ms >= node->unreliable_until_ms && d->last_grant != GRANT_ANNOUNCED &&
-           now_ms < d->own_until_ms && i == edge_duty_granted_index(d) && has_alternative(d, i);
+           now_ms < d->own_until_ms && i == edge_duty_granted_index(d) && has_alternative(d, i) &&
+           !awaits_fresh_token(d, i, now_ms);
 }
 
 bool failover_needs_full_lease(const struct edge_duty *d, size_t i, int64_t now_ms)

@@ -134,7 +134,11 @@ static void slow_holder_keeps_duty_with_full_leases(void **state UNUSED)
         assert_int_equal(e1.last_grant, GRANT_FULL);
         respond(&e1, G1, t);
     }
-    assert_true(failover_uses_short_lease(&e1, G1, t));
+    /* The holder would reject a renewal with the token of the previous heartbeat. */
+    assert_true(grant(&e1, G1, t));
+    assert_int_equal(e1.last_grant, GRANT_FULL);
+    respond(&e1, G1, t);
+    assert_true(failover_uses_short_lease(&e1, G1, t + FAILOVER_RENEW_MS));
 }
 
 static void peer_renews_only_if_the_holder_responds_to_it(void **state UNUSED)
