@@ -210,10 +210,25 @@ static bool open_elsewhere(const struct inc *i, const struct h_page *p, const st
     return open;
 }
 
+/* Returns whether the page reports an alert that Prometheus has fired since the resolve, and that
+ * is still firing. */
+static bool reports_new_firing(const struct sim *s, const struct h_page *p,
+                               const struct inc_event *end)
+{
+    for (size_t i = 0; i < s->h.transitions.n; i++) {
+        const struct h_transition *t = &s->h.transitions.v[i];
+
+        if (t->firing && t->t > end->t && t->t <= p->sent_at &&
+            check_reports_firing(p, &s->alerts.v[t->alert]) && p->sent_at < check_episode_end(s, i))
+            return true;
+    }
+    return false;
+}
+
 /* Returns whether the page is allowed because the node's database lost the resolve. The node then
  * treats the alert as firing, and pages to be safe, until two digests from the edges, a minute
  * apart, have corrected it. If the incident has opened again meanwhile, only the other nodes record
- * that. */
+ * that, and only if they saw it resolve. */
 static bool lost_the_resolve(const struct sim *s, const struct inc *i, const struct h_page *p,
                              const struct inc_event *end)
 {
@@ -223,7 +238,7 @@ static bool lost_the_resolve(const struct sim *s, const struct inc *i, const str
         if (l->node == p->node && (l->regressed || l->wiped) && l->from > end->t)
             return p->sent_at >= l->from &&
                    (p->sent_at <= check_deadline(s, l->from, ANTI_ENTROPY_MS) ||
-                    open_elsewhere(i, p, end));
+                    open_elsewhere(i, p, end) || reports_new_firing(s, p, end));
     }
     return false;
 }
