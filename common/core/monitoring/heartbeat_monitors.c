@@ -257,7 +257,7 @@ static void put_row(struct monitor *m, uint32_t kind, struct out *out)
 
     json_begin(&w, &b);
     JSON_PUT_FIELDS(&w, row_fields, &row);
-    out_put_delayed(out, kind, str_from(m->name), json_end(&w));
+    out_put(out, kind, str_from(m->name), json_end(&w));
     buf_clear(&b);
     m->stored_wall_ms = m->since_wall_ms;
     m->stored_missing = m->missing;
