@@ -887,6 +887,28 @@ static void an_earlier_opening_time_is_adopted_without_a_new_version(void **stat
     pair_clear(&p);
 }
 
+/* Other nodes need this time to recognize a firing that began after the incident. */
+static void a_recovered_incident_replicates_the_end_time_of_its_alerts(void **state UNUSED)
+{
+    struct pair p;
+    const char *field = "\"ended_at_ms\":12345";
+
+    pair_init(&p);
+    SEND_ALERT(&p.a, fra_e1, UUID_A, .seq = 1);
+    deliver_all(&p.a);
+    (void)incident_request(&p.a, newest(&p.a), "ack", "");
+    (void)world_batch(&p.a, fra_e1, UUID_A, 1, "backlog", false, 2, 2,
+                      "{\"seq\":2,\"kind\":\"episode\",\"fp\":\"0000000000000001\",\"episode\":1,"
+                      "\"state\":\"resolved\",\"starts_at_ms\":1,\"ends_at_ms\":12345}",
+                      "");
+    relay_mirror(&p.b, own_mirror(&p.a));
+    advance(&p.b, MS_PER_H);
+    assert_true(newest(&p.b)->recovered);
+    assert_non_null(
+        memmem(own_mirror(&p.b)->body.p, own_mirror(&p.b)->body.n, field, strlen(field)));
+    pair_clear(&p);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -922,6 +944,7 @@ int main(void)
         cmocka_unit_test(malformed_mirror_bodies_are_ignored),
         cmocka_unit_test(a_claim_is_repeated_only_after_a_result_an_ack_or_a_timeout),
         cmocka_unit_test(an_earlier_opening_time_is_adopted_without_a_new_version),
+        cmocka_unit_test(a_recovered_incident_replicates_the_end_time_of_its_alerts),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
