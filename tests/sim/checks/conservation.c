@@ -110,7 +110,8 @@ struct newest {
         int64_t node;
     } key;
     uint64_t epoch, seq;
-    bool ended; /* The row resolved the alert. */
+    bool ended;                       /* The row resolved the alert. */
+    const struct h_ledger *overruled; /* The last row that the node correctly ignored, or NULL. */
     UT_hash_handle hh;
 };
 
@@ -137,6 +138,12 @@ static bool is_overruled(const struct newest *known, const struct h_ledger *row)
     return (known->ended || known->epoch == 0) && strcmp(row->cause, "overruled") == 0;
 }
 
+/* The edge sends an ignored row again if it gets no receipt. */
+static bool is_same_row(const struct h_ledger *a, const struct h_ledger *b)
+{
+    return a != NULL && a->epoch == b->epoch && a->seq == b->seq;
+}
+
 static void check_dropped_rows(struct sim *s)
 {
     struct newest *table = NULL, *w, *next;
@@ -161,9 +168,11 @@ static void check_dropped_rows(struct sim *s)
             w->seq = l->seq;
             w->ended = strcmp(l->cause, "resolved") == 0;
         }
+        if (is_overruled(w, l))
+            w->overruled = l;
         if (l->verdict == LEDGER_DUPLICATE &&
             (l->epoch > w->epoch || (l->epoch == w->epoch && l->seq > w->seq)) &&
-            !was_replaced(s, l) && !is_overruled(w, l))
+            !was_replaced(s, l) && !is_same_row(w->overruled, l))
             history_violation(s, l->t, "I11", "%s dropped row %lu/%lu of %.8s unapplied",
                               s->nodes[l->node].id, l->epoch, l->seq, l->stream);
     }
