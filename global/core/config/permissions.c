@@ -196,6 +196,9 @@ void permissions_add_text(struct buf *b, const struct global_config *c)
     buf_add_str(b, c->access != NULL ? STR("access\n") : STR("logins\n"));
     add_entries(b, c->logins, c->logins_n);
     add_entries(b, c->group_roles, c->group_roles_n);
+    /* A user without an entry can still have a role through a group, until the user is removed. */
+    for (size_t i = 0; c->group_roles_n > 0 && i < c->users_n; i++)
+        buf_add_fmt(b, STR_FMT "\n", STR_ARG(c->users[i].user.name));
 }
 
 /* ---- lookups ---- */

@@ -546,8 +546,12 @@ static void queue_all_if_teams_changed(struct global *g, struct out *out)
     const struct silence *const *v;
     size_t n;
 
-    if (t->compiled_hash == node_config(g)->ownership_hash || !node_status_configs_agree(g) ||
-        file_hashes_differing(g) > 0)
+    if (t->compiled_hash == node_config(g)->ownership_hash)
+        return;
+    /* Silences that are created during the wait must be recompiled even if the change is reverted.
+     */
+    t->compiled_hash = 0;
+    if (!node_status_configs_agree(g) || file_hashes_differing(g) > 0)
         return;
     t->compiled_hash = node_config(g)->ownership_hash;
     t->compile.n = 0;

@@ -154,6 +154,42 @@ static void a_silence_for_all_teams_shrinks_with_its_author(void **state)
     world_clear(&w);
 }
 
+#define WITH_PEER \
+    "cluster: {secret_file: key}\n" \
+    "globals: [{name: g1, url: 'https://g1:9193'}, {name: g2, url: 'https://g2:9193'}]\n"
+
+static void
+a_change_that_is_reverted_before_the_nodes_agree_narrows_the_silence(void **state UNUSED)
+{
+    struct world w;
+
+    world_init_config(&w, "g1", WITH_PEER PAT_IN_QUIET);
+    (void)world_heartbeat(&w, fra_e1, UUID_A, 0, ",\"globals\":[{\"name\":\"g2\",\"heard_ms\":0}]");
+    reload(&w, WITH_PEER PAT_IN_PLAT);
+    (void)create(&w, "pat", SITE, "");
+    reload(&w, WITH_PEER PAT_IN_QUIET);
+    advance(&w, MS_PER_MIN);
+    assert_covers_only_plat(&w, false);
+    world_clear(&w);
+}
+
+#define WITH_USERS(users) \
+    PAT_IN_PLAT \
+        "access: {oidc: {issuer: 'https://id.example.org', client_id: c, client_secret: s},\n" \
+        "  grants: [{role: responder, team: plat, groups: [ops]}]}\nusers: [" users "]\n"
+
+static void removing_a_user_who_may_be_in_a_group_counts_as_a_change(void **state UNUSED)
+{
+    struct world w;
+    uint64_t before;
+
+    world_init_config(&w, "g1", WITH_USERS("{name: dave, notify: [{receiver: pager}]}"));
+    before = node_config(global_of_world(&w))->ownership_hash;
+    reload(&w, WITH_USERS(""));
+    assert_int_not_equal(node_config(global_of_world(&w))->ownership_hash, before);
+    world_clear(&w);
+}
+
 static void edits_add_no_teams(void **state)
 {
     struct world w;
@@ -410,6 +446,8 @@ int main(void)
         cmocka_unit_test(a_silence_for_all_teams_shrinks_with_its_author),
         cmocka_unit_test(preview_response_and_list_report_the_same_teams),
         cmocka_unit_test(a_silence_recovered_from_an_edge_survives_a_restart),
+        cmocka_unit_test(a_change_that_is_reverted_before_the_nodes_agree_narrows_the_silence),
+        cmocka_unit_test(removing_a_user_who_may_be_in_a_group_counts_as_a_change),
         cmocka_unit_test(edits_add_no_teams),
         cmocka_unit_test(moving_to_another_team_does_not_allow_edits_for_it),
         cmocka_unit_test(a_client_can_only_narrow_the_teams),
