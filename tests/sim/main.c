@@ -190,8 +190,9 @@ static bool detect_bug(struct sim_options o, enum bug bug, uint64_t seeds)
     o.verdicts = strcmp("verdict ", bugs[bug].checker) == 0;
     if (o.cuts) /* These seeds are cheap, and one bug needs a rare order of pages. */
         seeds *= 10;
-    /* Few seeds have a source that stops or reaches no one, or a fault that loses a queued page. */
-    if (o.inhibition || o.digests)
+    /* Few seeds have a source that stops or reaches no one, or a fault that loses a queued page.
+     * Only every fourth seed has the resolve workload, and the others are skipped. */
+    if (o.inhibition || o.digests || needs_resolve_workload)
         seeds *= 4;
     for (uint64_t i = 0; i < seeds; i++) {
         struct sim *s;
