@@ -33,6 +33,10 @@ void incident_record_end(const struct global *g, struct incident *i, const struc
     const struct member *ended = m->s.firing ? member_resolved_elsewhere(g, m) : m;
     int64_t ended_wall_ms = ended != NULL ? ended->s.ends_wall_ms : 0;
 
+    /* Keep the evidence of a long pause, because an ack from before the pause may still arrive. */
+    if (ended == NULL && m->holds_open &&
+        incident_pause_ms(g, i, m) >= max_i64(node_config(g)->reopen_window_ms, 1))
+        return;
     /* At a silent site, only a mirror can have released the member. Pass on that mirror's time. */
     if (ended == NULL && !m->holds_open && m->stream->site->silent)
         ended_wall_ms = dedup_find(g, str_from(i->dedup_key))->mirror_ended_wall_ms;

@@ -338,6 +338,12 @@ static void review_pause(struct global *g, struct incident *i, struct out *out)
         ack_reopen_review(g, i);
 }
 
+void lifecycle_review_late_ack(struct global *g, struct incident *i, struct out *out)
+{
+    if (node_config(g)->reopen_window_ms > 0 && incident_is_new_after_late_end(g, i))
+        replace_with_next_generation(g, i, out);
+}
+
 /* Checks, after a member has changed, whether the incident is now resolved or had already been
  * resolved for a while. */
 static void review_end(struct global *g, struct member *m, enum member_change change,

@@ -163,6 +163,33 @@ static void an_alarm_soon_after_a_database_loss_is_a_possible_duplicate(void **s
     }
 }
 
+/* g1 receives the new firing first, then the old resolve, and finally the old ack from g2. */
+static void a_late_ack_does_not_cover_a_firing_after_a_long_pause(void **state UNUSED)
+{
+    struct world a, b;
+    int64_t ends_ms;
+
+    world_init_config(&a, "g1", TWO_NODE_CONFIG);
+    world_init_config(&b, "g2", TWO_NODE_CONFIG);
+    ends_ms = a.now.wall_ms;
+    grant(&a, fra_e1, UUID_A);
+    SEND_ALERT(&a, fra_e1, UUID_A, .seq = 1);
+    SEND_ALERT(&b, fra_e1, UUID_A, .seq = 1);
+    deliver_all(&a);
+    (void)incident_request(&b, newest(&b), "ack", "");
+    advance_with_duty(&a, fra_e1, UUID_A, 20 * MS_PER_S);
+    a.now.wall_ms += MS_PER_H;
+    SEND_ALERT(&a, fra_e2, UUID_B, .seq = 1, .starts_ms = a.now.wall_ms);
+    resolve_at(&a, fra_e1, UUID_A, ends_ms);
+    SEND_ALERT(&a, fra_e1, UUID_A, .seq = 3, .episode = 3, .starts_ms = a.now.wall_ms);
+    assert_int_equal(world_member(&a, UUID_B, 1)->incident->generation, 1);
+    relay_mirror(&a, own_mirror(&b));
+    assert_int_equal(world_member(&a, UUID_B, 1)->incident->generation, 2);
+    assert_int_equal(pages_to(&a, "http://pager/"), 2);
+    world_clear(&a);
+    world_clear(&b);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -172,6 +199,7 @@ int main(void)
         cmocka_unit_test(an_ended_policy_from_a_mirror_restarts_for_a_new_firing),
         cmocka_unit_test(a_node_without_paging_duty_replicates_that_it_reopened),
         cmocka_unit_test(an_alarm_soon_after_a_database_loss_is_a_possible_duplicate),
+        cmocka_unit_test(a_late_ack_does_not_cover_a_firing_after_a_long_pause),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
