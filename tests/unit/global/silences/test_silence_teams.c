@@ -175,8 +175,8 @@ a_change_that_is_reverted_before_the_nodes_agree_narrows_the_silence(void **stat
 
 #define WITH_USERS(users) \
     PAT_IN_PLAT \
-        "access: {oidc: {issuer: 'https://id.example.org', client_id: c, client_secret: s},\n" \
-        "  grants: [{role: responder, team: plat, groups: [ops]}]}\nusers: [" users "]\n"
+    "access: {oidc: {issuer: 'https://id.example.org', client_id: c, client_secret: s},\n" \
+    "  grants: [{role: responder, team: plat, groups: [ops]}]}\nusers: [" users "]\n"
 
 static void removing_a_user_who_may_be_in_a_group_counts_as_a_change(void **state UNUSED)
 {
