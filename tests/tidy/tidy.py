@@ -16,7 +16,7 @@ import sys
 import tempfile
 
 # A commit on which the check `clang` passed. After a large change, run that check and move this forward.
-LINT_BASE = "dc5a51a6"
+LINT_BASE = "409dfcd4"
 
 PURE_ARCHIVES = ["libbase.a", "libcore.a", "libedge_core.a", "libglobal_core.a"]
 
