@@ -45,7 +45,7 @@ static bool is_listed_by_ack(const struct incident *i, uint64_t hash)
     return false;
 }
 
-/* Lists the incident's alerts in `a`, except those that another active ack already lists. With
+/* Lists the incident's alerts in `a`, unless another active ack already lists them. With
  * `only_known`, it also skips the alerts that the cursors of `a` do not cover. */
 static void list_alerts(const struct incident *i, struct ack *a, bool only_known)
 {

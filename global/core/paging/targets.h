@@ -49,8 +49,8 @@ void mark_remove(struct incident *i, size_t n);
 void marks_cancel_pending(struct incident *i);
 /* Removes the marks of the current step before the next step is taken. The marks of added
  * responders are kept. If the policy continues, the marks for users' pending notification rules are
- * kept too, and so are those of pages that may be waiting for a digest, or that were left unsent by
- * another node or before a restart. */
+ * kept too. The same applies to pages that may be waiting for a digest, and to pages that another
+ * node or an earlier process left unsent. */
 void marks_leave_step(const struct global *g, struct incident *i, bool policy_continues);
 /* Returns when the mark's page is due, or 0 if it has no delay. */
 int64_t mark_due_mono(const struct global *g, struct mark *m);
