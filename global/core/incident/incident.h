@@ -84,6 +84,8 @@ struct mark {
     /* The page may have arrived already, for example because its request was canceled in flight.
      * This is sent in the mirror, but not stored in the row. */
     bool maybe_sent;
+    /* The previous process of this node was responsible for the page, and may have sent it. */
+    bool interrupted;
     /* Earliest time to send the page under the user's notification rules, or 0 to send it
      * immediately. */
     int64_t due_wall_ms, due_mono_ms;

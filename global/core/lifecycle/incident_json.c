@@ -184,6 +184,8 @@ void incident_write_row(struct json_writer *w, const struct incident *i)
         json_open_object(w);
         JSON_PUT_FIELDS(w, mark_fields, m);
         JSON_PUT(w, KV("failed", m->failed));
+        if (i->claim == CLAIM_OTHER && !m->done && (m->own || m->interrupted))
+            JSON_PUT(w, kv_bool("added_here", true));
         json_close_object(w);
     }
     json_close_array(w);
@@ -354,7 +356,8 @@ static bool read_marks(const struct json_view *list, struct incident *i)
 
         if (JSON_GET_FIELDS(it, mark_fields, &m, NULL) == 0 &&
             JSON_GET_FIELDS(it, mirror_mark_fields, &m, NULL) == 0 &&
-            JSON_GET(it, NULL, INTO("failed", &m.failed)) == 0) {
+            JSON_GET(it, NULL, INTO("failed", &m.failed), INTO("added_here", &m.interrupted)) ==
+                0) {
             *VEC_PUSH(&i->marks) = m;
             continue;
         }
@@ -416,6 +419,8 @@ bool incident_read_row(const struct json_view *o, struct incident *i)
     }
     deliveries_read(o, i);
     i->claim = claimed_here ? CLAIM_RESTORED : CLAIM_OTHER;
+    VEC_EACH (&i->marks, struct mark, m)
+        m->interrupted |= claimed_here;
     return true;
 }
 

@@ -249,6 +249,7 @@ static bool merge_position(struct global *g, struct incident *i, const struct in
     if (order < 0)
         return merge_marks(i, remote, true);
     if (order > 0) {
+        pages_record_interrupted(g, i, out);
         if (responders_wait(i)) {
             marks_leave_step(g, i, false);
             pages_drop_done(g, i, out);

@@ -594,6 +594,8 @@ static void begin_new_alerts_lap(struct global *g, struct incident *i, struct ou
  * have already been paged. */
 static void leave_step(struct global *g, struct incident *i, bool policy_continues, struct out *out)
 {
+    if (!policy_continues)
+        pages_record_interrupted(g, i, out);
     if (policy_continues || responders_wait(i)) {
         marks_leave_step(g, i, policy_continues);
         pages_drop_done(g, i, out);
@@ -784,7 +786,7 @@ void escalate_fire(struct global *g, struct incident *i, struct out *out)
     reason = advance_position(g, i, who, &next, owner_changed, out);
     targets_bind(g, i, reason, owner_changed);
     if (continues)
-        shift_changes_apply(g, i, previous_step_wall_ms);
+        shift_changes_apply(g, i, previous_step_wall_ms, out);
     record_claim(g, i, out);
 }
 
@@ -895,7 +897,7 @@ void escalate_review(struct global *g, struct incident *i, struct out *out)
         return;
     responders_review(g, i, out);
     undelivered_review(g, i, out);
-    shift_changes_apply(g, i, i->step_wall_ms);
+    shift_changes_apply(g, i, i->step_wall_ms, out);
     /* Runs on every node, because the node that claimed the step may not be the preferred one. */
     update_terminal(g, i, out);
     if (incident_acked(i) || escalate_pager(g, i, &winner) != PAGER_SELF)

@@ -280,8 +280,15 @@ void sent_pages_read(const struct json_view *list, struct sent_page_list *ret)
     }
 }
 
-/* For each page, the record with the higher page count wins. If the counts are equal, the record
- * with the later follow-up in enum notice_event wins. */
+/* The record with the higher page count wins, and then the one with the later follow-up in enum
+ * notice_event. If two nodes sent the page, the first by name wins, so that only one follows up. */
+static bool supersedes(const struct sent_page *a, const struct sent_page *b)
+{
+    if (a->page_count != b->page_count)
+        return a->page_count > b->page_count;
+    return a->last_sent != b->last_sent ? a->last_sent > b->last_sent : strcmp(a->by, b->by) < 0;
+}
+
 bool sent_pages_merge(struct incident *i, const struct sent_page_list *incoming)
 {
     bool changed = false;
@@ -298,8 +305,7 @@ bool sent_pages_merge(struct incident *i, const struct sent_page_list *incoming)
             p->triggered_wall_ms = other->triggered_wall_ms;
             changed = true;
         }
-        if (p != NULL && (other->page_count < p->page_count ||
-                          (other->page_count == p->page_count && other->last_sent <= p->last_sent)))
+        if (p != NULL && !supersedes(other, p))
             continue;
         if (p == NULL) {
             if (i->paged.n >= SENT_PAGES_MAX)

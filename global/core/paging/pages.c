@@ -67,6 +67,8 @@ static void drop_page(struct global *g, struct page *p, const char *cause, struc
 
     if (m != NULL && (outbox_is_in_flight(&p->outgoing) || p->outgoing.duplicate_cause[0] != '\0'))
         m->maybe_sent = true;
+    if (m != NULL && attempt_may_have_arrived(&p->outgoing.attempt))
+        m->interrupted = false;
     if (out != NULL && attempt_may_have_arrived(&p->outgoing.attempt))
         sent_pages_add_own(g, p, out);
     if (out != NULL)
@@ -251,28 +253,29 @@ static bool was_attempted(const struct incident *i, const struct mark *m)
     return false;
 }
 
-/* Handles pages that this node claimed before a crash and that are no longer needed. They may have
- * been delivered before the crash, so they are recorded as sent and their recipients get the
- * follow-ups. */
-static void record_pages_before_crash(struct global *g, struct incident *i, struct out *out)
+void page_record_interrupted(struct global *g, struct incident *i, struct mark *m, struct out *out)
 {
-    if (!node_context(g)->crashed || i->claim != CLAIM_RESTORED)
+    const struct receiver *r;
+
+    if (!node_context(g)->crashed || !m->interrupted || m->done || m->failed ||
+        was_attempted(i, m) || mark_due_mono(g, m) > node_context(g)->started_mono_ms)
         return;
-    VEC_EACH (&i->marks, struct mark, m) {
-        const struct receiver *r = target_receiver(node_config(g), str_from(m->target), NULL);
+    r = target_receiver(node_config(g), str_from(m->target), NULL);
+    for (size_t n = 0; r != NULL && n < r->n; n++) {
+        char key[DEDUP_KEY_N + 1];
 
-        if (m->own || m->done || m->failed || m->maybe_sent || was_attempted(i, m) ||
-            mark_due_mono(g, m) > node_context(g)->started_mono_ms)
-            continue;
-        for (size_t n = 0; r != NULL && n < r->n; n++) {
-            char key[DEDUP_KEY_N + 1];
-
-            page_key(i, m, n, out_arena(out), key);
-            if ((m->accepted_by & integration_bit(n)) == 0)
-                sent_pages_add(g, i, str_from(m->target), &r->v[n], str_from(key), out);
-        }
-        m->maybe_sent = true; /* If the page becomes due again, it is a possible duplicate. */
+        page_key(i, m, n, out_arena(out), key);
+        if ((m->accepted_by & integration_bit(n)) == 0)
+            sent_pages_add(g, i, str_from(m->target), &r->v[n], str_from(key), out);
     }
+    m->interrupted = false;
+    m->maybe_sent = true; /* If the page becomes due again, it is a possible duplicate. */
+}
+
+void pages_record_interrupted(struct global *g, struct incident *i, struct out *out)
+{
+    VEC_EACH (&i->marks, struct mark, m)
+        page_record_interrupted(g, i, m, out);
 }
 
 /* Drops the pages that are no longer needed. Returns false if no new pages should be created. */
@@ -284,7 +287,7 @@ static bool drop_unneeded(struct global *g, struct incident *i, struct out *out)
         return false;
     if (is_wanted(g, i, "step"))
         return true;
-    record_pages_before_crash(g, i, out);
+    pages_record_interrupted(g, i, out);
     pages_drop_waiting(g, i,
                        i->resolved         ? "resolved"
                        : incident_acked(i) ? "acked"

@@ -68,6 +68,11 @@ void pages_drop_done(struct global *g, struct incident *i, struct out *out);
  * whether they must be sent again if the incident reopens, so canceling them could cause a needless
  * duplicate. */
 void pages_drop_waiting(struct global *g, struct incident *i, const char *cause, struct out *out);
+/* Call this when a mark's page is no longer needed. If a crash interrupted the page, it may have
+ * been delivered, so it is recorded as sent and its recipient gets the follow-ups. */
+void page_record_interrupted(struct global *g, struct incident *i, struct mark *m, struct out *out);
+/* Does the same for all marks of the incident. */
+void pages_record_interrupted(struct global *g, struct incident *i, struct out *out);
 
 /* Returns with which other messages the incident's messages to this integration are combined. */
 enum digest_group digest_group_of(const struct global *g, const struct incident *i,

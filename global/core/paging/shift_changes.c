@@ -12,6 +12,7 @@
 #include "global/core/node/node.h"
 #include "global/core/oncall/overrides.h"
 #include "global/core/paging/escalate.h"
+#include "global/core/paging/pages.h"
 #include "global/core/paging/paging_node_selection.h"
 #include "global/core/paging/responders.h"
 #include "global/core/paging/targets.h"
@@ -285,7 +286,7 @@ static bool may_be_outgoing(const struct mark *m, const struct shift_change *c)
 }
 
 static void cancel_outgoing(struct global *g, struct incident *i, const struct shift_change *c,
-                            const struct incident_action *request)
+                            const struct incident_action *request, struct out *out)
 {
     for (size_t n = i->marks.n; c->wall_ms != 0 && n-- > 0;) {
         const struct mark *m = &i->marks.v[n];
@@ -293,6 +294,7 @@ static void cancel_outgoing(struct global *g, struct incident *i, const struct s
         if (m->done || m->failed || !may_be_outgoing(m, c) || !belongs_to(i, m, request) ||
             is_still_named(g, i, m, request))
             continue;
+        page_record_interrupted(g, i, &i->marks.v[n], out);
         mark_remove(i, n);
         incident_changed(g, i);
     }
@@ -349,14 +351,14 @@ static void page_incoming(struct global *g, struct incident *i, const struct shi
 /* Applies the shift changes of the schedules in `reach` to the incident, and then clears
  * `reach`. */
 static void apply(struct global *g, struct incident *i, struct reach *reach,
-                  const struct incident_action *request, int64_t since_wall_ms)
+                  const struct incident_action *request, int64_t since_wall_ms, struct out *out)
 {
     VEC_EACH (&reach->schedules, const struct schedule *, s) {
         const struct shift_change *c = find(g, *s);
 
         if (c == NULL)
             continue;
-        cancel_outgoing(g, i, c, request);
+        cancel_outgoing(g, i, c, request, out);
         VEC_EACH (&c->on_call, const struct shift_user, u) {
             if (u->since_wall_ms > since_wall_ms)
                 page_incoming(g, i, u, request);
@@ -365,7 +367,8 @@ static void apply(struct global *g, struct incident *i, struct reach *reach,
     reach_clear(reach);
 }
 
-static void apply_to_policy(struct global *g, struct incident *i, int64_t since_wall_ms)
+static void apply_to_policy(struct global *g, struct incident *i, int64_t since_wall_ms,
+                            struct out *out)
 {
     const struct team *team = escalate_team(g, i, i->at.phase);
     struct reach reached = {0}, all = {0};
@@ -373,17 +376,18 @@ static void apply_to_policy(struct global *g, struct incident *i, int64_t since_
     reach_add_policy(&all, team);
     /* Cancel outgoing users in all steps, because notification rules may be left over from the
      * previous round. INT64_MAX ensures that this call pages no one. */
-    apply(g, i, &all, NULL, INT64_MAX);
+    apply(g, i, &all, NULL, INT64_MAX, out);
     if (i->at.to_acker) /* The policy has not started yet in this lap. */
         return;
     if (i->at.phase > 0)
         reach_add_policy(&reached, i->team);
     for (size_t n = 0; n <= (size_t)i->at.step && n < team->policy->steps_n; n++)
         reach_add_step(&reached, team, &team->policy->steps[n]);
-    apply(g, i, &reached, NULL, since_wall_ms);
+    apply(g, i, &reached, NULL, since_wall_ms, out);
 }
 
-static void apply_to_request(struct global *g, struct incident *i, const struct incident_action *d)
+static void apply_to_request(struct global *g, struct incident *i, const struct incident_action *d,
+                             struct out *out)
 {
     const struct schedule *s = global_config_find_schedule(node_config(g), str_from(d->name));
     const struct team *team = global_config_find_team(node_config(g), str_from(d->name));
@@ -393,10 +397,11 @@ static void apply_to_request(struct global *g, struct incident *i, const struct 
         *VEC_PUSH(&reach.schedules) = s;
     else if (strcmp(d->target_kind, "team") == 0 && team != NULL)
         reach_add_step(&reach, team, &team->policy->steps[0]);
-    apply(g, i, &reach, d, d->at_wall_ms);
+    apply(g, i, &reach, d, d->at_wall_ms, out);
 }
 
-void shift_changes_apply(struct global *g, struct incident *i, int64_t since_wall_ms)
+void shift_changes_apply(struct global *g, struct incident *i, int64_t since_wall_ms,
+                         struct out *out)
 {
     const struct shift_changes *t = node_shift_changes(g);
 
@@ -407,9 +412,9 @@ void shift_changes_apply(struct global *g, struct incident *i, int64_t since_wal
      * schedules itself. */
     if (!incident_acked(i) && !escalate_is_restarting(i) && actions_step_override(i) == NULL &&
         i->empty_steps == 0)
-        apply_to_policy(g, i, since_wall_ms);
+        apply_to_policy(g, i, since_wall_ms, out);
     VEC_EACH (&i->actions, const struct incident_action, d) {
         if (d->paged && responder_request_waits(i, d))
-            apply_to_request(g, i, d);
+            apply_to_request(g, i, d, out);
     }
 }

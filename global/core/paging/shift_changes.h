@@ -11,6 +11,7 @@
 
 struct global;
 struct incident;
+struct out;
 struct shift_changes;
 
 struct shift_changes *shift_changes_new(void);
@@ -24,4 +25,5 @@ void shift_changes_recheck(struct global *g);
 int64_t shift_changes_run(struct global *g);
 /* Cancels the incident's pending pages to people who went off call, and pages the people who came
  * on call after `since_wall_ms`. */
-void shift_changes_apply(struct global *g, struct incident *i, int64_t since_wall_ms);
+void shift_changes_apply(struct global *g, struct incident *i, int64_t since_wall_ms,
+                         struct out *out);

@@ -1,5 +1,7 @@
 /* Tests schedules that have several people on call at once, people who join or leave, and intended
  * gaps, as they affect pages, notices and the API. Tests start on 14 November 2023 at 22:13:20. */
+#include "global/core/paging/followups.h"
+#include "global/core/paging/pages.h"
 #include "tests/unit/global/cluster_pair.h"
 
 #define RECEIVER(name) "- {name: " name ", webhook_configs: [{url: 'http://" name "/'}]}\n"
@@ -116,6 +118,88 @@ static void a_person_who_stays_on_call_keeps_their_notification_rules(void **sta
     assert_messages(&w, 1, 1, 0);
     assert_int_equal(pages_to(&w, "http://call/"), 1);
     world_clear(&w);
+}
+
+#define RESOLVED "\"event\":\"resolved\""
+
+/* The pages arrive, but the node crashes before it receives the responses. */
+static void crash_while_paging(struct world *w)
+{
+    VEC_EACH (&w->sent, struct page_sent, sent)
+        sent->done = true;
+    world_restart(w);
+}
+
+static void resolve_alert(struct world *w)
+{
+    SEND_ALERT(w, fra_e1, UUID_A, .seq = 2, .state = "resolved");
+    for (int n = 0; n < 12; n++)
+        run(w, 10 * MS_PER_S);
+}
+
+static void an_interrupted_page_is_followed_up_after_the_shift_ends(void **state)
+{
+    struct world w;
+
+    (void)state;
+    setup(&w, LAYER("users: [uann]"));
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1);
+    crash_while_paging(&w);
+    advance(&w, MS_PER_S);
+    assert_answer(&w, override(&w, "{\"user\":\"ubob\",\"for\":\"1h\"}"), 200, "ubob");
+    run(&w, MS_PER_MIN);
+    resolve_alert(&w);
+    assert_contains(last_to(&w, "http://ann/"), RESOLVED);
+    assert_int_equal(pages_to(&w, "http://call/"), 0);
+    world_clear(&w);
+}
+
+static void an_interrupted_page_in_another_nodes_step_is_followed_up(void **state)
+{
+    struct relay ab = {0};
+    struct world a, b;
+
+    (void)state;
+    setup(&a, LAYER("users: [uann]") NODES);
+    world_init_config(&b, "g2", a.config_text);
+    heartbeat_with_holder(&b, fra_e1, UUID_A, "g1", "");
+    SEND_ALERT(&a, fra_e1, UUID_A, .seq = 1);
+    SEND_ALERT(&b, fra_e1, UUID_A, .seq = 1);
+    deliver_all(&a);
+    run(&a, 2 * MS_PER_S);
+    relay(&ab, &a, &b, fra_e1, UUID_A);
+    run(&b, MS_PER_MIN);
+    (void) override(&b, "{\"user\":\"ubob\",\"for\":\"1h\"}");
+    advance(&b, MS_PER_S);
+    assert_int_equal(newest(&b)->claim, CLAIM_OTHER);
+    assert_string_equal(TAILQ_FIRST(&newest(&b)->pages)->target, "ubob/bob");
+    crash_while_paging(&b);
+    resolve_alert(&b);
+    assert_contains(last_to(&b, "http://bob/"), RESOLVED);
+    world_clear(&a);
+    world_clear(&b);
+}
+
+static void one_node_follows_up_a_page_that_two_nodes_sent(void **state)
+{
+    struct relay relays[2] = {{0}};
+    struct world w[2];
+
+    (void)state;
+    for (int n = 0; n < 2; n++) {
+        world_init_config(&w[n], n == 0 ? "g1" : "g2", LAYER("users: [uann]") NODES);
+        grant(&w[n], fra_e1, UUID_A);
+        SEND_ALERT(&w[n], fra_e1, UUID_A, .seq = 1);
+        deliver_all(&w[n]);
+        run(&w[n], 2 * MS_PER_S);
+        assert_messages(&w[n], 1, 0, 0);
+    }
+    for (int n = 0; n < 2; n++)
+        relay(&relays[n], &w[n], &w[1 - n], fra_e1, UUID_A);
+    for (int n = 0; n < 2; n++) {
+        assert_string_equal(newest(&w[n])->paged.v[0]->by, "g1");
+        world_clear(&w[n]);
+    }
 }
 
 static void two_nodes_page_each_person_once(void **state)
@@ -265,6 +349,9 @@ int main(void)
         cmocka_unit_test(everyone_in_a_shift_is_paged_and_one_ack_is_enough),
         cmocka_unit_test(a_handoff_affects_only_the_people_who_change),
         cmocka_unit_test(a_person_who_stays_on_call_keeps_their_notification_rules),
+        cmocka_unit_test(an_interrupted_page_is_followed_up_after_the_shift_ends),
+        cmocka_unit_test(an_interrupted_page_in_another_nodes_step_is_followed_up),
+        cmocka_unit_test(one_node_follows_up_a_page_that_two_nodes_sent),
         cmocka_unit_test(two_nodes_page_each_person_once),
         cmocka_unit_test(an_override_replaces_one_person_or_everyone),
         cmocka_unit_test(a_reload_notifies_only_the_people_who_change),
