@@ -13,6 +13,7 @@
 #include "global/core/incident/timeline_mirror.h"
 #include "global/core/paging/deliveries.h"
 #include "global/core/paging/followups.h"
+#include "global/core/paging/pages.h"
 #include "global/core/paging/targets.h"
 #include "global/core/sites/stream_cursor_snapshot.h"
 
@@ -184,8 +185,8 @@ void incident_write_row(struct json_writer *w, const struct incident *i)
         json_open_object(w);
         JSON_PUT_FIELDS(w, mark_fields, m);
         JSON_PUT(w, KV("failed", m->failed));
-        if (i->claim == CLAIM_OTHER && !m->done && (m->own || m->interrupted))
-            JSON_PUT(w, kv_bool("added_here", true));
+        if (!m->done && !m->failed && page_is_sent_from_here(i, m))
+            JSON_PUT(w, kv_bool("sending", true));
         json_close_object(w);
     }
     json_close_array(w);
@@ -356,8 +357,7 @@ static bool read_marks(const struct json_view *list, struct incident *i)
 
         if (JSON_GET_FIELDS(it, mark_fields, &m, NULL) == 0 &&
             JSON_GET_FIELDS(it, mirror_mark_fields, &m, NULL) == 0 &&
-            JSON_GET(it, NULL, INTO("failed", &m.failed), INTO("added_here", &m.interrupted)) ==
-                0) {
+            JSON_GET(it, NULL, INTO("failed", &m.failed), INTO("sending", &m.interrupted)) == 0) {
             *VEC_PUSH(&i->marks) = m;
             continue;
         }
@@ -419,8 +419,9 @@ bool incident_read_row(const struct json_view *o, struct incident *i)
     }
     deliveries_read(o, i);
     i->claim = claimed_here ? CLAIM_RESTORED : CLAIM_OTHER;
+    /* Rows from older versions have no `sending` field. */
     VEC_EACH (&i->marks, struct mark, m)
-        m->interrupted |= claimed_here;
+        m->interrupted |= claimed_here && !i->resolved && i->acks.n == 0;
     return true;
 }
 

@@ -10,6 +10,7 @@
 #include "global/core/node/node.h"
 #include "global/core/paging/escalate.h"
 #include "global/core/paging/followups.h"
+#include "global/core/paging/pages.h"
 #include "global/core/replication/mirror_kind.h"
 #include "global/core/sites/reported_alerts.h"
 
@@ -75,6 +76,7 @@ void incident_start(struct global *g, struct out *out)
         if (i->owner.linked || i->owner.config_hash != node_config(g)->ownership_hash)
             owner_link_keys(g, i, out);
         if (i->resolved) {
+            pages_record_interrupted(g, i, out);
             followups_review(g, i, out);
         } else {
             bool changed;

@@ -228,6 +228,11 @@ static bool has_pages(const struct incident *i, const struct mark *m)
     return false;
 }
 
+bool page_is_sent_from_here(const struct incident *i, const struct mark *m)
+{
+    return m->interrupted || ((m->own || i->claim != CLAIM_OTHER) && has_pages(i, m));
+}
+
 void pages_drop_done(struct global *g, struct incident *i, struct out *out)
 {
     struct page *p, *next;
@@ -256,9 +261,11 @@ static bool was_attempted(const struct incident *i, const struct mark *m)
 void page_record_interrupted(struct global *g, struct incident *i, struct mark *m, struct out *out)
 {
     const struct receiver *r;
+    bool interrupted = m->interrupted && node_context(g)->crashed;
 
-    if (!node_context(g)->crashed || !m->interrupted || m->done || m->failed ||
-        was_attempted(i, m) || mark_due_mono(g, m) > node_context(g)->started_mono_ms)
+    m->interrupted = false;
+    if (!interrupted || m->done || m->failed || was_attempted(i, m) ||
+        mark_due_mono(g, m) > node_context(g)->started_mono_ms)
         return;
     r = target_receiver(node_config(g), str_from(m->target), NULL);
     for (size_t n = 0; r != NULL && n < r->n; n++) {
@@ -268,7 +275,6 @@ void page_record_interrupted(struct global *g, struct incident *i, struct mark *
         if ((m->accepted_by & integration_bit(n)) == 0)
             sent_pages_add(g, i, str_from(m->target), &r->v[n], str_from(key), out);
     }
-    m->interrupted = false;
     m->maybe_sent = true; /* If the page becomes due again, it is a possible duplicate. */
 }
 

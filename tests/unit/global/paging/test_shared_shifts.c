@@ -180,6 +180,29 @@ static void an_interrupted_page_in_another_nodes_step_is_followed_up(void **stat
     world_clear(&b);
 }
 
+static void an_interrupted_page_of_a_resolved_incident_is_followed_up_once(void **state)
+{
+    (void)state;
+    for (int crashes = 1; crashes <= 2; crashes++) {
+        struct world w;
+
+        setup(&w, LAYER("users: [uann]"));
+        SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1);
+        SEND_ALERT(&w, fra_e1, UUID_A, .seq = 2, .state = "resolved");
+        for (int n = 0; n < crashes; n++)
+            crash_while_paging(&w);
+        for (int n = 0; n < 12; n++)
+            run(&w, 10 * MS_PER_S);
+        assert_contains(last_to(&w, "http://ann/"), RESOLVED);
+        assert_int_equal(w.sent.n, 2);
+        run(&w, 15 * MS_PER_MIN);
+        world_restart(&w);
+        run(&w, 2 * MS_PER_MIN);
+        assert_int_equal(w.sent.n, 2);
+        world_clear(&w);
+    }
+}
+
 static void one_node_follows_up_a_page_that_two_nodes_sent(void **state)
 {
     struct relay relays[2] = {{0}};
@@ -351,6 +374,7 @@ int main(void)
         cmocka_unit_test(a_person_who_stays_on_call_keeps_their_notification_rules),
         cmocka_unit_test(an_interrupted_page_is_followed_up_after_the_shift_ends),
         cmocka_unit_test(an_interrupted_page_in_another_nodes_step_is_followed_up),
+        cmocka_unit_test(an_interrupted_page_of_a_resolved_incident_is_followed_up_once),
         cmocka_unit_test(one_node_follows_up_a_page_that_two_nodes_sent),
         cmocka_unit_test(two_nodes_page_each_person_once),
         cmocka_unit_test(an_override_replaces_one_person_or_everyone),
