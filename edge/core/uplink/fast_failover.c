@@ -23,10 +23,12 @@ static bool awaits_fresh_token(const struct edge_duty *d, size_t i, int64_t now_
 bool failover_uses_short_lease(const struct edge_duty *d, size_t i, int64_t now_ms)
 {
     const struct edge_duty_node *node = &d->nodes[i];
+    /* A renewal is not announced, so its lease must end within the term that the peers know. */
+    bool fits_in_term = now_ms + edge_duty_term_ms(DUTY_SHORT_LEASE_MS) < d->own_until_ms;
 
     return d->fast.enabled && node->offers_short_lease && !node->granted_by_other_edge &&
            now_ms >= node->unreliable_until_ms && d->last_grant != GRANT_ANNOUNCED &&
-           now_ms < d->own_until_ms && i == edge_duty_granted_index(d) && has_alternative(d, i) &&
+           fits_in_term && i == edge_duty_granted_index(d) && has_alternative(d, i) &&
            !awaits_fresh_token(d, i, now_ms);
 }
 

@@ -141,6 +141,16 @@ static void slow_holder_keeps_duty_with_full_leases(void **state UNUSED)
     assert_true(failover_uses_short_lease(&e1, G1, t + FAILOVER_RENEW_MS));
 }
 
+static void a_lease_that_outlasts_the_announced_term_is_announced(void **state UNUSED)
+{
+    int64_t t = e1.own_until_ms - MS_PER_S;
+
+    respond(&e1, G1, t);
+    e1.must_announce = false;
+    assert_true(grant(&e1, G1, t));
+    assert_true(e1.must_announce);
+}
+
 static void peer_renews_only_if_the_holder_responds_to_it(void **state UNUSED)
 {
     lose_renewal();
@@ -221,6 +231,7 @@ int main(void)
         cmocka_unit_test_setup(outage_of_the_whole_site_does_not_move_duty, setup),
         cmocka_unit_test_setup(replacement_must_have_all_mirrors, setup),
         cmocka_unit_test_setup(slow_holder_keeps_duty_with_full_leases, setup),
+        cmocka_unit_test_setup(a_lease_that_outlasts_the_announced_term_is_announced, setup),
         cmocka_unit_test_setup(peer_renews_only_if_the_holder_responds_to_it, setup),
         cmocka_unit_test_setup(last_moment_renewal_by_a_peer_blocks_the_grant, setup),
         cmocka_unit_test_setup(possible_full_lease_prevents_a_fast_failover, setup),
