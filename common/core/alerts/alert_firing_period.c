@@ -109,6 +109,15 @@ void alert_track(struct alert *a, const struct alert_input *in, struct now now)
     a->tracks[0] = t;
 }
 
+bool alert_senders_are_on_time(const struct alert *a)
+{
+    for (size_t i = 0; i < ARRAY_SIZE(a->tracks); i++) {
+        if (a->tracks[i].evidence > 0)
+            return false;
+    }
+    return a->tracks[0].key != 0;
+}
+
 /* Returns how long the post extends the alert, or 0 if it does not. */
 static int64_t extension_ms(const struct alert *a, const struct alert_input *in, struct now now)
 {

@@ -31,3 +31,5 @@ struct alert_reading alert_read(const struct alert *a, const struct alert_input 
 
 /* Records the post for later calls of alert_read. Call it before the post changes `a`. */
 void alert_track(struct alert *a, const struct alert_input *in, struct now now);
+/* Returns true if the alert has recorded posts, and none of their senders appears to be behind. */
+bool alert_senders_are_on_time(const struct alert *a);

@@ -324,6 +324,16 @@ static void set_firing(struct alerts *t, struct alert *a, bool firing, int64_t u
         t->firing--;
 }
 
+/* A firing stays extended until two posts in a row show that the clock has been corrected. */
+static void update_extended(struct alert *a, const struct alert_reading *reading, bool was_on_time)
+{
+    bool continues = a->extended && a->firing && reading->left_ms > 0;
+    bool corrected = continues && was_on_time && alert_senders_are_on_time(a);
+
+    a->leapt = a->leapt || corrected || (reading->extended && !a->extended);
+    a->extended = reading->extended || (continues && !corrected);
+}
+
 int alerts_put(struct alerts *t, const struct alert_input *in, struct now now, struct alert **ret,
                enum alert_change *ret_change)
 {
@@ -332,7 +342,7 @@ int alerts_put(struct alerts *t, const struct alert_input *in, struct now now, s
     int64_t starts = in->starts_wall_ms, ends = in->ends_wall_ms, until;
     struct alert_reading reading;
     const struct alert_strings words = {in->labels, in->annotations, in->generator_url};
-    bool known = a != NULL, was_firing;
+    bool known = a != NULL, was_on_time, was_firing;
     enum alert_likeness likeness =
         known ? alert_text_compare(a->text, &words) : ALERT_OTHER_STRINGS;
 
@@ -348,6 +358,7 @@ int alerts_put(struct alerts *t, const struct alert_input *in, struct now now, s
     reading = alert_read(a, in, now);
     if (!known)
         a = insert(t, fp);
+    was_on_time = a->extended && alert_senders_are_on_time(a);
     alert_track(a, in, now);
     if (reading.ignored) {
         *ret = a;
@@ -364,8 +375,7 @@ int alerts_put(struct alerts *t, const struct alert_input *in, struct now now, s
     a->moved = was_firing && a->ends_wall_ms != ends;
     a->leapt = a->moved &&
                (ends > a->ends_wall_ms + ALERT_LEAP_MS || ends < a->ends_wall_ms - ALERT_LEAP_MS);
-    a->leapt = a->leapt || (reading.extended && !a->extended);
-    a->extended = reading.extended || (a->extended && was_firing && reading.left_ms > 0);
+    update_extended(a, &reading, was_on_time);
     a->lapsed = false;
     a->grace_ms = 0;
     t->changes += a->starts_wall_ms != starts;

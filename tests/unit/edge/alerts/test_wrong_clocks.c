@@ -395,6 +395,29 @@ static void no_alert_is_missed_after_a_restart_with_a_skewed_replica(void **stat
     assert_int_equal(failures, 0);
 }
 
+static void a_corrected_clock_does_not_delay_a_resolve_after_a_restart(void **state)
+{
+    struct prometheus p = {.url = "http://prom:9090"};
+    struct world w;
+
+    (void)state;
+    setup(&w, &p, 1, 0);
+    run_until(&w, 30);
+    w.d.now.wall_ms += MS_PER_H;
+    run_until(&w, 35);
+    w.d.now.wall_ms -= MS_PER_H;
+    run_until(&w, 65);
+    w.n = 0; /* The first post after the restart must be the resolve. */
+    run_until(&w, 66);
+    edge_restart(&w.d, CONFIG, NULL);
+    w.n = 1;
+    run_until(&w, 67);
+    assert_contains(edge_call_api(&w.d, "GET", "/metrics", "", "")->body.p,
+                    "\ntocsin_senders_clock_wrong 0\n");
+    assert_int_equal(w.ended[2], 1);
+    edge_teardown(&w.d);
+}
+
 static void slow_prometheus_clock_shows_in_the_metrics(void **state)
 {
     struct prometheus p = {.url = "http://prom:9090", .from = "10.0.0.1", .ahead_ms = -MS_PER_H};
@@ -442,6 +465,7 @@ int main(void)
         cmocka_unit_test_setup(no_alert_is_missed_after_a_restart_with_a_skewed_replica,
                                reset_failures),
         cmocka_unit_test(edge_that_restarts_with_a_fast_clock_keeps_notifying),
+        cmocka_unit_test(a_corrected_clock_does_not_delay_a_resolve_after_a_restart),
         cmocka_unit_test(slow_prometheus_clock_shows_in_the_metrics),
         cmocka_unit_test(fast_prometheus_clock_shows_in_the_metrics),
     };
