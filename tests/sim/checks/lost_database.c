@@ -63,6 +63,23 @@ static int64_t wiped_after(const struct sim *s, int node, int64_t from, int64_t 
     return -1;
 }
 
+/* Works like wiped_after, and also finds a database that was rolled back to a time before the node
+ * opened the incident. */
+static int64_t opening_lost_at(const struct sim *s, const struct inc *i, int node, int64_t opened,
+                               int64_t by)
+{
+    bool rolled_back = false;
+
+    VEC_EACH (&i->events, const struct inc_event, e)
+        rolled_back |= e->node == node && e->t == opened && e->what == INC_OPENED && e->forgotten;
+    VEC_EACH (&s->h.lives, const struct h_life, l) {
+        if (l->node == node && (l->wiped || (l->regressed && rolled_back)) && l->from > opened &&
+            l->from <= by)
+            return l->from;
+    }
+    return -1;
+}
+
 /* Sets opened[node] to the time at which each node opened the incident, or to 0 if it is not open
  * at that node at time `by`. */
 static void open_since(const struct inc *i, int64_t by, int64_t opened[SIM_NODES_MAX])
@@ -89,7 +106,7 @@ bool inc_forgotten(const struct sim *s, const struct inc *i, int64_t by)
         if (opened[node] == 0)
             continue;
         any = true;
-        next = wiped_after(s, node, opened[node], by);
+        next = opening_lost_at(s, i, node, opened[node], by);
         if (next < 0 || !alarm_has_ended(s, node, opened[node], next, by))
             return false;
     }
