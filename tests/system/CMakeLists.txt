@@ -127,6 +127,13 @@ tocsin_pytest(postgres_operations)
 tocsin_pytest(pki_renew)
 tocsin_pytest(lifecycle)
 
+# A directory whose tests need their own tools registers the tests itself.
+file(GLOB lists CONFIGURE_DEPENDS */CMakeLists.txt)
+foreach(list IN LISTS lists)
+    get_filename_component(directory ${list} DIRECTORY)
+    add_subdirectory(${directory})
+endforeach()
+
 tocsin_pytest(mesh_netns)
 tocsin_pytest(cuts)
 tocsin_pytest(watch)
