@@ -85,7 +85,7 @@ static const char general_help[] =
 static const struct {
     const char *title, *words;
 } sections[] = {
-    {"Alerts and silences", "alert silence maintenance heartbeats"},
+    {"Alerts and silences", "alert silence maintenance heartbeats sender"},
     {"Incidents", "incidents digest"},
     {"Teams and on-call schedules", "teams oncall schedule test-page simulate plan report"},
     {"Status and troubleshooting", "explain history audit duplicates latency sites cluster"},
@@ -93,7 +93,7 @@ static const struct {
                                 "receivers hash-password capacity"},
     {"Logins and API tokens", "login logout whoami token"},
     {"Certificates", "pki"},
-    {"Backups and migration", "backup restore downgrade export-alertmanager"},
+    {"Backups and migration", "backup restore downgrade export-alertmanager import"},
     {"Other commands", ""},
 };
 
