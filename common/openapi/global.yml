@@ -901,6 +901,52 @@ paths:
         202: {description: The node is looking up the incident in PagerDuty., content: *webhook_result}
         400: *error
         404: *error
+  /api/v1/ntfy:
+    post:
+      <<: *public
+      operationId: receiveNtfyPress
+      tags: [Webhooks]
+      summary: Acknowledge with the signed token from an ntfy notification
+      requestBody:
+        required: true
+        content: {application/json: {schema: {type: object, required: [user, token], properties: {user: *text, token: *text}}}}
+      responses:
+        <<: *rejections
+        200:
+          description: The incidents are acknowledged or resolved.
+          content: &press_result {application/json: {schema: {type: object, required: [message], properties: {message: *text}}}}
+        202: {description: The acknowledgement is stored but not confirmed., content: *press_result}
+        400: *error
+        404: *error
+        409: *error
+        413: *error
+  /api/v1/slack:
+    post:
+      <<: *public
+      operationId: receiveSlackPress
+      tags: [Webhooks]
+      summary: Receive a signed button press from Slack
+      parameters:
+        - {name: X-Slack-Signature, in: header, required: true, schema: *text}
+        - {name: X-Slack-Request-Timestamp, in: header, required: true, schema: *text}
+      requestBody: {required: true, content: {application/x-www-form-urlencoded: {schema: {type: object, properties: {payload: *text}}}}}
+      responses: {<<: *rejections, 200: {description: The result goes to the response URL.}, 400: *error, 404: *error, 413: *error}
+  /api/v1/telegram:
+    post:
+      <<: *public
+      operationId: receiveTelegramPress
+      tags: [Webhooks]
+      summary: Receive a button press from Telegram
+      parameters: [{name: X-Telegram-Bot-Api-Secret-Token, in: header, required: true, schema: *text}]
+      requestBody: {required: true, content: {application/json: {schema: {type: object}}}}
+      responses:
+        <<: *rejections
+        200:
+          description: A call of `answerCallbackQuery` with the result, or an empty object if the update is not a button press.
+          content: {application/json: {schema: {type: object}}}
+        400: *error
+        404: *error
+        413: *error
   /api/v1/twilio:
     post:
       <<: *public

@@ -69,8 +69,10 @@
 #include "global/core/standby/journal_timeline.h"
 #include "global/core/standby/resume_after_standby.h"
 #include "global/core/state_digest.h"
+#include "global/core/webhooks/button_press.h"
 #include "global/core/webhooks/pagerduty_acks.h"
 #include "global/core/webhooks/pagerduty_lookups.h"
+#include "global/core/webhooks/pushover_receipts.h"
 #include "global/core/webhooks/twilio_acks.h"
 
 #include <assert.h>
@@ -249,7 +251,8 @@ static void on_stored(struct global *g, uint64_t txn, enum store_result result, 
 static void on_delivered(struct global *g, const struct engine_delivery *d, struct out *out)
 {
     if (!global_snitch_delivered(g, d, out) && !pagerduty_lookup_on_response(g, d, out) &&
-        !oidc_on_delivered(g, d, out))
+        !oidc_on_delivered(g, d, out) && !button_presses_on_delivered(g, d, out) &&
+        !pushover_receipts_on_delivered(g, d, out))
         outboxes_delivered(g, d, out);
 }
 
@@ -303,6 +306,7 @@ static int64_t run_background(struct global *g, struct out *out)
     if (is_dry_run(g)) /* The remaining checks look for failures, which a dry run does not have. */
         return wake;
     wake = min_i64(wake, unreachable_run(g, out));
+    wake = min_i64(wake, pushover_receipts_run(g, out));
     /* These checks can open system incidents. */
     wake = min_i64(wake, job_heartbeats_run(g, out));
     wake = min_i64(wake, node_status_check_silent(g, out));
@@ -368,6 +372,7 @@ static int64_t end_step(struct global *g, struct out *out)
     for (size_t i = 0; i < g->replies.n; i++)
         deferred_reply(g->context.deferred, out, global_txn(g, out), &g->replies.v[i]);
     g->replies.n = 0;
+    wake = min_i64(wake, button_presses_answer(g, out));
     bulk_actions_collect(g, out);
     /* Wake up in time for the timers that begin_step runs. */
     return min_i64(wake, streams_next_ms(g));
@@ -511,6 +516,8 @@ static void new_modules(struct global *g, const struct global_options *options)
     g->pagerduty_lookups = pagerduty_lookups_new();
     g->pagerduty_acks = pagerduty_acks_new();
     g->twilio_acks = twilio_acks_new();
+    g->button_presses = button_presses_new();
+    g->pushover_receipts = pushover_receipts_new();
     g->oidc_exchanges = oidc_exchanges_new();
     g->bulk_actions = bulk_actions_new();
     g->alerts_api = alerts_api_new();
@@ -532,6 +539,8 @@ static void free_modules(struct global *g)
     simulations_free(g);
     bulk_actions_free(g);
     oidc_exchanges_free(g);
+    pushover_receipts_free(g);
+    button_presses_free(g);
     twilio_acks_free(g);
     pagerduty_acks_free(g);
     pagerduty_lookups_free(g);

@@ -68,6 +68,7 @@ static const struct {
     {"msteams", "to Microsoft Teams through an Office 365 connector. Microsoft has retired these "
                 "connectors, so use `msteamsv2_configs` instead"},
     {"msteamsv2", "to Microsoft Teams through a workflow"},
+    {"ntfy", "to an ntfy server"},
     {"opsgenie", "to Opsgenie"},
     {"pagerduty", "to PagerDuty"},
     {"pushover", "to Pushover"},

@@ -112,6 +112,9 @@ struct engine_request {
     struct str cors_method, cors_headers;
     struct str signature;           /* X-Twilio-Signature header. */
     struct str pagerduty_signature; /* X-PagerDuty-Signature header. */
+    struct str slack_signature;     /* X-Slack-Signature header. */
+    struct str slack_timestamp;     /* X-Slack-Request-Timestamp header. */
+    struct str telegram_secret;     /* X-Telegram-Bot-Api-Secret-Token header. */
     struct str cookies;             /* Cookie header. */
     struct str bearer;              /* The token in an Authorization header of the type Bearer. */
     bool tls;                       /* True if the connection is encrypted. */

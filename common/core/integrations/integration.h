@@ -41,6 +41,16 @@ struct integration_env {
     struct integration_memory *memory;
 };
 
+/* What a global node supplies to an integration that has buttons (see buttons.h). */
+struct message_buttons {
+    struct str token; /* Sent back with each press. Empty if the message gets no buttons. */
+    struct str url;   /* Where a phone posts the token. */
+    int64_t snooze_ms;
+    struct str page_handle; /* For a follow-up, the `handle` of the latest page, or "". */
+};
+
+#define MESSAGE_HANDLE_MAX 128
+
 /* The state of one attempt, from building the first request to handling the last response. All
  * results are allocated in `arena`, which lives as long as the attempt. */
 struct integration_call {
@@ -69,6 +79,11 @@ struct integration_call {
     /* How long the service keeps escalating by itself. TIME_NEVER means until the page is closed,
      * and 0 means that the service does not escalate. */
     int64_t escalates_ms;
+    bool is_informational; /* Set by the sender for a notice that must not wake its recipient. */
+    struct message_buttons buttons; /* Set by the sender. */
+    /* Identifies the accepted page at the service, so that it can be updated or polled later. It is
+     * empty unless the integration needs it, and has at most MESSAGE_HANDLE_MAX bytes. */
+    struct str handle;
     /* The remaining members are internal state of integration_build. */
     const struct integration *integration;
     struct str template_error; /* Error from the first template that failed. */

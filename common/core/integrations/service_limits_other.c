@@ -122,6 +122,16 @@ const struct service services_incident[] = {
      .body_bytes_max = 512000,
      .words = pagerduty_words},
 
+    /* ntfy accepts messages of 4096 bytes, but the phones' push services allow only about 4000 for
+     * the whole notification. Error 42908 means that the daily quota is used up. */
+    {.name = "ntfy",
+     .documents = {"https://docs.ntfy.sh/publish/#limitations"},
+     .texts = {{"title", 250, SERVICE_BYTES},
+               {"message", 2500, SERVICE_BYTES, .lists = true},
+               {"click", 512, SERVICE_BYTES}},
+     .body_bytes_max = 8000,
+     .error_rules = {{429, "42908", SERVICE_PERMANENT}}},
+
     {.name = "pushover",
      .documents = {"https://pushover.net/api"},
      .texts = {{"title", 250, SERVICE_RUNES},

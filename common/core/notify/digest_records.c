@@ -14,6 +14,7 @@ static const struct json_field fields[] = {
     FIELD("reason", reason, .max = 64),
     FIELD("page", key, .max = 32),
     FIELD("integration", integration, .optional = true),
+    FIELD("button_epoch", button_epoch, .optional = true),
 };
 
 static void record_clear(struct digest_record *r)

@@ -154,6 +154,15 @@ void outbox_begin_try(struct outbox *o, struct outbox_message *m, struct now now
     if (m->attempt.to->templates != NULL)
         m->env.templates = m->attempt.to->templates;
     m->call.config = m->attempt.to->config;
+    m->call.is_informational = o->kind->is_informational;
+    m->call.handle = STR_EMPTY;
+    m->call.buttons = (struct message_buttons){.token = STR_EMPTY};
+}
+
+void outbox_add_buttons(struct outbox *o, struct outbox_message *m, struct integration_call *call)
+{
+    if (o->kind->buttons != NULL && m->attempt.to->has_buttons)
+        call->buttons = o->kind->buttons(o->engine, m, call);
 }
 
 /* The content is built for each try, because the incident or the configuration may have changed. */
@@ -163,6 +172,7 @@ void outbox_send(struct outbox *o, struct outbox_message *m, struct now now, str
 
     outbox_begin_try(o, m, now);
     m->call.notice = o->kind->build(o->engine, m, now, out);
+    outbox_add_buttons(o, m, &m->call);
     state = attempt_begin(&o->attempts, &m->attempt, now, out);
     if (state == ATTEMPT_IN_FLIGHT || state == ATTEMPT_ACCEPTED)
         outbox_report_sent(o, m, out);

@@ -67,6 +67,7 @@ struct outbox_kind {
     /* The integration decides whether to retry a request that got no response. Otherwise such a
      * request is always retried, at the risk of a duplicate. */
     bool best_effort;
+    bool is_informational; /* The messages must not wake their recipients. */
     bool is_page; /* The messages go before those of other kinds when requests are paced. */
 
     /* Runs in each step before messages are sent, and may add or remove messages. Returns when it
@@ -84,6 +85,10 @@ struct outbox_kind {
      * sender sets `digest` in any message. */
     const struct notice *(*build_digest)(void *engine, struct outbox_message *const *v, size_t n,
                                          struct arena *a, struct now now, struct out *out);
+    /* Returns the buttons for call->notice, if the integration has any. For a digest, `m` is its
+     * first message. */
+    struct message_buttons (*buttons)(void *engine, struct outbox_message *m,
+                                      const struct integration_call *call);
     /* Reports that a message has to wait in its queue. The callback must not remove messages. */
     void (*held)(void *engine, struct outbox_message *m, struct out *out);
     /* Reports that a try has left this node. The callback must not remove messages. */

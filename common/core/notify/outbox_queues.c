@@ -192,6 +192,7 @@ static void finish_request(struct outbox *o, struct outbox_queue *q, enum attemp
                            bool was_sent, struct now now, struct out *out)
 {
     struct attempt result = q->request.attempt;
+    struct str digest_handle = arena_str(out_arena(out), q->request.call.handle);
     struct outbox_message *m;
 
     o->counts.digests += state == ATTEMPT_ACCEPTED && q->last_subject == NULL;
@@ -203,6 +204,8 @@ static void finish_request(struct outbox *o, struct outbox_queue *q, enum attemp
     while ((m = TAILQ_FIRST(&q->sending)) != NULL) {
         unlink_message(o, m);
         copy_result(&m->attempt, &result);
+        if (state == ATTEMPT_ACCEPTED && digest_handle.n > 0)
+            m->call.handle = digest_handle; /* It is valid only during the callback. */
         outbox_report_result(o, m, state, now, out);
     }
 }
@@ -291,6 +294,7 @@ static void send_request(struct outbox *o, struct outbox_queue *q, struct now no
         build_single(o, q, first, now, out);
     else
         build_digest(o, q, now, out);
+    outbox_add_buttons(o, first, r->attempt.call);
     state = attempt_begin(&o->attempts, &r->attempt, now, out);
     TAILQ_FOREACH (m, &q->sending, queue_link) {
         m->attempt.tries++;

@@ -34,6 +34,7 @@ void outbox_queue_result(struct outbox *o, struct outbox_message *request, enum 
 bool outbox_prepare(struct outbox *o, struct outbox_message *m, struct now now, struct out *out);
 /* Resets the message's arena and environment for a new try. */
 void outbox_begin_try(struct outbox *o, struct outbox_message *m, struct now now);
+void outbox_add_buttons(struct outbox *o, struct outbox_message *m, struct integration_call *call);
 void outbox_send(struct outbox *o, struct outbox_message *m, struct now now, struct out *out);
 void outbox_report_sent(struct outbox *o, struct outbox_message *m, struct out *out);
 void outbox_report_result(struct outbox *o, struct outbox_message *m, enum attempt_state state,

@@ -11,8 +11,9 @@
 #define TWILIO_BURST 5 /* Twilio queues these requests, and we cannot cancel them there. */
 
 static const char *const destination_keys[] = {
-    "to",           "channel",   "room_id",    "to_user",  "to_party", "to_tag", "agent_id",
-    "phone_number", "topic_arn", "target_arn", "user_key", "device",   "token",  NULL};
+    "to",       "channel",  "room_id",      "to_user",   "to_party",
+    "to_tag",   "agent_id", "phone_number", "topic_arn", "target_arn",
+    "user_key", "device",   "token",        "topic",     NULL};
 
 static const struct {
     const struct integration *integration;
@@ -120,7 +121,7 @@ static enum digest_mode default_digest(const struct receiver_integration *to)
 {
     const struct integration *kind = to->integration;
 
-    if (kind == &integration_twilio || kind == &integration_pushover ||
+    if (kind == &integration_twilio || kind == &integration_pushover || kind == &integration_ntfy ||
         (kind == &integration_sns && is_set(to, "phone_number")))
         return DIGEST_ALWAYS;
     if (kind->has_free_form_body)

@@ -15,14 +15,20 @@ static size_t error_count(const struct config_loader *l)
     return l->errors->n + l->errors->left_out;
 }
 
+static bool bool_setting(const struct integration *kind, const void *config, const char *name,
+                         bool otherwise)
+{
+    const struct config_field *f = config_find_field(&kind->section, name);
+
+    return f != NULL ? *(const bool *)((const char *)config + f->offset) : otherwise;
+}
+
 /* Returns whether the integration is notified when a page is acknowledged. Without a
  * send_acknowledged setting, integrations read by programs (is_itemized) are not, because they
  * might treat the message as an alert. */
 static bool sends_acknowledged(const struct integration *kind, const void *config)
 {
-    const struct config_field *f = config_find_field(&kind->section, "send_acknowledged");
-
-    return f != NULL ? *(const bool *)((const char *)config + f->offset) : !kind->is_itemized;
+    return bool_setting(kind, config, "send_acknowledged", !kind->is_itemized);
 }
 
 static int64_t retrigger_ms(const struct integration *kind, const void *config)
@@ -72,6 +78,8 @@ static void load_integration(struct config_loader *l, const struct yaml_node *no
     ret->send_resolved = sends_resolved(l, node, kind, config);
     ret->send_acknowledged = sends_acknowledged(kind, config);
     ret->retrigger_ms = retrigger_ms(kind, config);
+    ret->has_buttons = kind == &integration_ntfy || bool_setting(kind, config, "buttons", false) ||
+                       bool_setting(kind, config, "read_receipts", false);
     ret->is_call =
         kind == &integration_twilio && ((const struct twilio_config *)config)->way == TWILIO_CALL;
 }

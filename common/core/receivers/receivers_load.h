@@ -16,7 +16,8 @@ struct receiver_integration {
     bool send_acknowledged; /* Whether to send a follow-up when a page is acknowledged. */
     /* Value of retrigger_after, or 0 if the service does not escalate by itself. */
     int64_t retrigger_ms;
-    bool is_call;                 /* The integration makes phone calls. */
+    bool is_call;     /* The integration makes phone calls. */
+    bool has_buttons; /* Recipients can respond from the message (integrations/buttons.h). */
     struct message_limits limits; /* They do not apply to Alertmanager notifications. */
     /* The templates of the team file that defines the receiver, or NULL for the main set. */
     const struct template_set *templates;

@@ -6,7 +6,7 @@
 #include "global/core/incident/incident_table.h"
 #include "global/core/incident/system_alert.h"
 #include "global/core/node/node.h"
-#include "global/core/paging/followups.h"
+#include "global/core/paging/responders.h"
 
 #define ADMINS_NAMED_MAX 3
 
@@ -63,27 +63,6 @@ struct need {
     const struct team *team; /* NULL if the role may be for any team. */
 };
 
-static bool is_target_of(const char *target, struct str user)
-{
-    struct str text = str_from(target);
-
-    return text.n > user.n && str_starts(text, user) && text.p[user.n] == '/';
-}
-
-static bool was_paged(const struct incident *i, struct str user)
-{
-    for (size_t n = 0; n < i->paged.n; n++) {
-        if (is_target_of(i->paged.v[n]->target, user))
-            return true;
-    }
-    /* A page may arrive before the receiver has confirmed it. */
-    for (size_t n = 0; n < i->marks.n; n++) {
-        if (is_target_of(i->marks.v[n].target, user))
-            return true;
-    }
-    return false;
-}
-
 static bool was_paged_for_digest(struct global *g, struct str id, struct str user, struct arena *a)
 {
     struct digest_members members = {.n = 0};
@@ -92,7 +71,7 @@ static bool was_paged_for_digest(struct global *g, struct str id, struct str use
     if (digest_id_parse(id, &digest))
         members = digest_members_find(g, digest, a);
     for (size_t n = 0; n < members.n; n++) {
-        if (!was_paged(members.v[n], user))
+        if (!incident_has_paged(members.v[n], user))
             return false;
     }
     return members.n > 0;
@@ -110,9 +89,9 @@ static struct need need_of(struct global *g, const struct endpoint_match *m, str
     if (p == PERMISSION_OWN_TEAM && i != NULL && system_alert_is_manual(i->system) &&
         str_ends(path, STR("/resolve")))
         p = PERMISSION_RESPOND;
-    if (p == PERMISSION_RESPOND &&
-        ((i != NULL && was_paged(i, user)) || (str_starts(path, STR("/api/v1/digests/{id}")) &&
-                                               was_paged_for_digest(g, m->object, user, a))))
+    if (p == PERMISSION_RESPOND && ((i != NULL && incident_has_paged(i, user)) ||
+                                    (str_starts(path, STR("/api/v1/digests/{id}")) &&
+                                     was_paged_for_digest(g, m->object, user, a))))
         return (struct need){ROLE_VIEWER, NULL};
     if (p == PERMISSION_ADMIN || (p == PERMISSION_OWN_USER && !str_eq(m->object, user)))
         return (struct need){ROLE_ADMIN, node_config(g)->root};

@@ -12,13 +12,11 @@
 #include "global/core/config/permissions.h"
 #include "global/core/incident/action_log.h"
 #include "global/core/incident/incident.h"
-#include "global/core/incident/urgency.h"
 #include "global/core/lifecycle/reassign.h"
 #include "global/core/lifecycle/write_confirmation.h"
 #include "global/core/node/node.h"
 #include "global/core/paging/ack_links.h"
 #include "global/core/paging/ack_revoke.h"
-#include "global/core/paging/escalate.h"
 #include "global/core/paging/responders.h"
 #include "global/core/paging/targets.h"
 
@@ -80,45 +78,19 @@ void action_post_note(struct global *g, const struct engine_request *r, struct i
         (void)apply_and_respond(g, r, i, &d, out);
 }
 
-static void record_position(const struct incident *i, struct incident_action *d)
-{
-    d->at.lap = i->at.lap;
-    d->at.phase = i->at.phase;
-    d->at.round = i->at.round;
-    d->at.step = i->at.step;
-}
-
-/* Pages the next escalation step immediately. Existing acknowledgements are revoked, because the
- * policy would otherwise page one more step and then stop. */
 void action_post_escalate(struct global *g, const struct engine_request *r, struct incident *i,
                           struct out *out)
 {
     struct incident_action d = init_action(r, ACTION_ESCALATED);
-    bool is_exhausted = !escalate_after(g, i).exists;
+    const char *obstacle = incident_escalation_obstacle(g, i);
 
-    record_position(i, &d);
     if (!read_comment(g, r, 0, &d, out))
         return;
-    if (i->resolved)
-        out_reply_error(out, r->id, 409, "the incident is already resolved");
-    else if (incident_suppressed(g, i))
-        out_reply_error(out, r->id, 409,
-                        "cannot escalate the incident because all of its alerts are silenced, "
-                        "inhibited or muted");
-    else if (incident_is_deferred(g, i))
-        out_reply_error(
-            out, r->id, 409,
-            "cannot escalate the incident because it is waiting for support hours; add a "
-            "responder or create a manual incident instead");
-    else if (is_exhausted && !incident_has_ack(i))
-        out_reply_error(
-            out, r->id, 409,
-            "the escalation policy has no more steps; page a user, a schedule or a team instead");
-    else if (pending_write_may_begin(g, r, out) && apply_and_respond(g, r, i, &d, out) &&
-             incident_has_ack(i)) {
-        incident_revoke_acks(g, i, r->who.user, "the incident was escalated", out);
-        if (is_exhausted)
-            escalate_restart(g, i, r->who.user);
+    if (obstacle != NULL) {
+        out_reply_error(out, r->id, 409, "%s", obstacle);
+    } else if (pending_write_may_begin(g, r, out)) {
+        incident_escalate_manually(g, i, &d, out);
+        action_answer_later(g, r->id, i, &d);
     }
 }
 
@@ -218,7 +190,7 @@ void action_post_reassign(struct global *g, const struct engine_request *r, stru
 {
     struct incident_action d = init_action(r, ACTION_REASSIGNED);
 
-    record_position(i, &d);
+    action_set_position(i, &d);
     if (!read_comment(g, r, 0, &d, out) || !read_target(g, r, &d, out))
         return;
     if (strcmp(d.target_kind, "schedule") == 0)

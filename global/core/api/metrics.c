@@ -24,7 +24,9 @@
 #include "global/core/sites/paging_duty_lease.h"
 #include "global/core/sites/reported_alerts.h"
 #include "global/core/sites/stream_site_tables.h"
+#include "global/core/webhooks/button_press.h"
 #include "global/core/webhooks/pagerduty_acks.h"
+#include "global/core/webhooks/pushover_receipts.h"
 #include "global/core/webhooks/twilio_acks.h"
 
 #define NAME(rest) "tocsin_global_" rest
@@ -62,6 +64,8 @@ static void alerting_metrics(const struct global *g, struct metrics *m)
     twilio_acks_metrics(g, m);
     global_snitch_metrics(g, m);
     pagerduty_metrics(g, m);
+    button_presses_metrics(g, m);
+    pushover_receipts_metrics(g, m);
     oncall_gaps_metrics(g, m);
     file_alarms_metrics(g, m);
     incident_metrics(g, m);

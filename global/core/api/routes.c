@@ -35,6 +35,7 @@
 #include "global/core/node/rejected_requests.h"
 #include "global/core/paging/ack_links.h"
 #include "global/core/preview/simulate_api.h"
+#include "global/core/webhooks/button_webhooks.h"
 #include "global/core/webhooks/pagerduty_acks.h"
 #include "global/core/webhooks/twilio_acks.h"
 
@@ -183,6 +184,9 @@ static const struct route_row {
     /* These handlers verify a signature or a key in the URL. */
     ROUTE("POST", "/api/v1/pagerduty", PUBLIC, "webhook.pagerduty", ANY_METHOD, pagerduty_webhook_post),
     ROUTE("POST", "/api/v1/twilio", PUBLIC, "webhook.twilio", ANY_METHOD, twilio_webhook_post),
+    ROUTE("POST", "/api/v1/ntfy", PUBLIC, "webhook.ntfy", ANY_METHOD, ntfy_button_post),
+    ROUTE("POST", "/api/v1/slack", PUBLIC, "webhook.slack", ANY_METHOD, slack_button_post),
+    ROUTE("POST", "/api/v1/telegram", PUBLIC, "webhook.telegram", ANY_METHOD, telegram_button_post),
     ROUTE("GET", "/calendar.ics", PUBLIC, "calendar.show", ANY_METHOD, calendar_get),
 
     ROUTE("GET", "/", PUBLIC, "web.show", ANY_METHOD, serve_web_asset),

@@ -139,6 +139,8 @@ static const struct config_field fields[] = {
         .section = &snitch_section),
     KEY(pagerduty, SECTION, "Settings for receiving acknowledgements from PagerDuty.",
         .section = &pagerduty_acks_section),
+    KEY(buttons, SECTION, "Settings for the buttons in Slack and Telegram messages.",
+        .section = &buttons_section),
     KEY(history, SECTION, "Settings for copying the history to an external database.",
         .section = &history_section),
     KEY_AT(templates, template_files, PATH_LIST,

@@ -20,6 +20,7 @@
 #include "global/core/config/config_file.h"
 #include "global/core/config/people.h"
 #include "global/core/config/settings/access_config.h"
+#include "global/core/config/settings/buttons_config.h"
 #include "global/core/config/settings/history_config.h"
 #include "global/core/config/settings/pagerduty_config.h"
 #include "global/core/config/settings/shift_notices_config.h"
@@ -193,6 +194,7 @@ struct global_config {
     struct monitor_rules heartbeats;
     struct snitch_config snitch;
     struct pagerduty_acks_config pagerduty;
+    struct buttons_config buttons;
     struct history_config history;
     struct shift_notices_config shift_notices;
     int64_t reopen_window_ms;       /* Defaults to 5m. */

@@ -164,7 +164,7 @@ find_duplicate(const struct global *g, const struct incident *i, const struct in
 
 bool action_record(struct global *g, struct incident *i, struct incident_action *d, struct out *out)
 {
-    const struct incident_action *duplicate = find_duplicate(g, i, d);
+    const struct incident_action *duplicate = d->id[0] == '\0' ? find_duplicate(g, i, d) : NULL;
     struct timeline_event event;
     char hex[2 * SHA256_BYTES + 1];
     struct str text;
@@ -176,7 +176,8 @@ bool action_record(struct global *g, struct incident *i, struct incident_action 
     text = arena_fmt(out_arena(out), "%s\n%s\n%s\n%lu\ndeed", i->id, node_name(g),
                      node_context(g)->boot, actions_next_number(g));
     sha256_hex(text.p, text.n, hex);
-    memcpy(d->id, hex, sizeof(d->id) - 1);
+    if (d->id[0] == '\0')
+        memcpy(d->id, hex, sizeof(d->id) - 1);
     d->at_wall_ms = node_now(g).wall_ms;
     if (i->actions.n > 0) /* Sort after all known actions, even if the clocks disagree. */
         d->at_wall_ms = max_i64(d->at_wall_ms, i->actions.v[i->actions.n - 1].at_wall_ms + 1);
@@ -386,4 +387,12 @@ void actions_metrics(const struct global *g, struct metrics *m)
         metrics_u64(m, "tocsin_global_acts_total",
                     &(struct metric_label){"what", str_from(action_kind_name(k))}, 1,
                     state_of(g)->counts[k]);
+}
+
+void action_set_position(const struct incident *i, struct incident_action *d)
+{
+    d->at.lap = i->at.lap;
+    d->at.phase = i->at.phase;
+    d->at.round = i->at.round;
+    d->at.step = i->at.step;
 }

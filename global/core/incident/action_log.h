@@ -80,7 +80,8 @@ const struct incident_action *action_find(const struct incident *i, struct str i
 
 /* Records a new action. The caller sets `what`, `by` and `text`, and this function fills in the ID
  * and the times. If the same user has just taken an identical action, it copies that action to *d
- * and returns false without adding anything. */
+ * and returns false without adding anything. A caller that detects duplicates itself sets the ID.
+ */
 bool action_record(struct global *g, struct incident *i, struct incident_action *d,
                    struct out *out);
 
@@ -88,6 +89,8 @@ bool action_record(struct global *g, struct incident *i, struct incident_action 
  * does not count in the metrics. */
 void action_add_derived(struct incident *i, const struct incident_action *d);
 
+/* Copies the incident's current escalation position to the action. */
+void action_set_position(const struct incident *i, struct incident_action *d);
 bool action_is(const struct incident_action *d, enum incident_action_kind kind);
 /* Returns the timeline entry that describes the action. */
 struct timeline_event action_timeline_entry(const struct incident_action *d, struct arena *a);

@@ -227,6 +227,16 @@ struct twilio_acks *node_twilio_acks(const struct global *g)
     return g->twilio_acks;
 }
 
+struct button_presses *node_button_presses(const struct global *g)
+{
+    return g->button_presses;
+}
+
+struct pushover_receipts *node_pushover_receipts(const struct global *g)
+{
+    return g->pushover_receipts;
+}
+
 struct oidc_exchanges *node_oidc_exchanges(const struct global *g)
 {
     return g->oidc_exchanges;

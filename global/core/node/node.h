@@ -38,6 +38,8 @@ struct pagerduty_acks;
 struct pagerduty_lookups;
 struct pending_writes;
 struct twilio_acks;
+struct button_presses;
+struct pushover_receipts;
 struct recovery;
 struct recovery_buffer;
 struct global_rejections;
@@ -217,6 +219,8 @@ NODE_STATE struct federation_counts *node_federation_counts(const struct global 
 NODE_STATE struct pagerduty_lookups *node_pagerduty_lookups(const struct global *g);
 NODE_STATE struct pagerduty_acks *node_pagerduty_acks(const struct global *g);
 NODE_STATE struct twilio_acks *node_twilio_acks(const struct global *g);
+NODE_STATE struct button_presses *node_button_presses(const struct global *g);
+NODE_STATE struct pushover_receipts *node_pushover_receipts(const struct global *g);
 
 /* access/ */
 NODE_STATE struct oidc_exchanges *node_oidc_exchanges(const struct global *g);

@@ -128,6 +128,8 @@ struct global {
     struct pagerduty_lookups *pagerduty_lookups;
     struct pagerduty_acks *pagerduty_acks;
     struct twilio_acks *twilio_acks;
+    struct button_presses *button_presses;
+    struct pushover_receipts *pushover_receipts;
 
     /* access/ */
     struct oidc_exchanges *oidc_exchanges;

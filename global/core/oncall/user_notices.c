@@ -251,6 +251,7 @@ static void write_metrics(const void *g, struct metrics *m)
 }
 
 const struct outbox_kind user_notice_kind = {.component = COMPONENT,
+                                             .is_informational = true,
                                              .about_key = "id",
                                              .best_effort = true,
                                              .build = build,

@@ -6,6 +6,7 @@
 
 struct global;
 struct incident;
+struct incident_action;
 struct out;
 
 /* Revokes the acknowledgements whose ID starts with `prefix` and that were given before
@@ -18,3 +19,10 @@ bool incident_revoke_foreign_acks(struct global *g, struct incident *i, struct s
 void incident_drop_ack(struct global *g, struct incident *i, struct str id, struct out *out);
 void incident_revoke_acks(struct global *g, struct incident *i, struct str who, const char *why,
                           struct out *out);
+
+/* Returns the error message if a user cannot escalate the incident, and otherwise NULL. */
+const char *incident_escalation_obstacle(const struct global *g, const struct incident *i);
+/* Records the action, which pages the next escalation step immediately. Existing acknowledgements
+ * are revoked, because the policy would otherwise page one more step and then stop. */
+void incident_escalate_manually(struct global *g, struct incident *i, struct incident_action *d,
+                                struct out *out);

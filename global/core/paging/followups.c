@@ -12,6 +12,7 @@
 #include "global/core/incident/timeline.h"
 #include "global/core/node/node.h"
 #include "global/core/node/outboxes.h"
+#include "global/core/paging/button_tokens.h"
 #include "global/core/paging/escalate.h"
 #include "global/core/paging/open_service_pages.h"
 #include "global/core/paging/page_content.h"
@@ -181,10 +182,12 @@ void sent_pages_add_own(struct global *g, const struct page *page, struct out *o
     struct sent_page *p =
         add(g, page->incident, str_from(page->target), page->outgoing.attempt.to, key, out);
 
-    if (page->outgoing.call.continues_open_page || page->outgoing.digest_id != 0)
-        return;
-    service_page_begin(g, page, p);
-    p->self_repeating |= p->key[0] == '\0' && page->outgoing.call.escalates_ms > 0;
+    if (!page->outgoing.call.continues_open_page && page->outgoing.digest_id == 0) {
+        service_page_begin(g, page, p);
+        p->self_repeating |= p->key[0] == '\0' && (page->outgoing.call.escalates_ms > 0 ||
+                                                   page->outgoing.call.handle.n > 0);
+    }
+    service_page_set_handle(g, p, page->outgoing.call.handle, out_arena(out));
 }
 
 /* ---- serialization and merging ---- */
@@ -379,6 +382,14 @@ static bool has_acked_last(const struct incident *i, const struct sent_page *p)
            str_eq_c(str_sub(str_from(p->target), 0, user_n), last->user);
 }
 
+/* Returns whether the page has an Acknowledge button that a follow-up has to remove. */
+static bool shows_button(const struct global *g, const struct sent_page *p)
+{
+    const struct receiver_integration *to = p->self_repeating ? sent_page_integration(g, p) : NULL;
+
+    return to != NULL && to->has_buttons;
+}
+
 /* Returns whether the recipient is still responsible for the incident after a reassignment. */
 static bool is_still_responsible(const struct global *g, const struct incident *i,
                                  const struct sent_page *p)
@@ -408,7 +419,7 @@ static struct followup due_followup(const struct global *g, const struct inciden
         .wants_resolved = i->resolved && sent_page_wants_resolved(g, p),
         .reopen_window_ms = node_config(g)->reopen_window_ms,
         .acknowledged = incident_acked(i) && !responder_target_is_pending(i, p->target) &&
-                        !has_acked_last(i, p),
+                        (!has_acked_last(i, p) || shows_button(g, p)),
         .acknowledged_mono_ms = acked_mono_ms(i),
         .reopened = reopened_mono_ms != TIME_NEVER,
         .reopened_mono_ms = reopened_mono_ms});
@@ -431,6 +442,13 @@ static bool is_preferred_live_node(const struct global *g, const struct incident
             return false;
     }
     return true;
+}
+
+bool sent_page_belongs_here(const struct global *g, const struct incident *i,
+                            const struct sent_page *p)
+{
+    return was_paged_by_this_node(g, p) ||
+           (!global_peer_alive(g, str_from(p->by)) && is_preferred_live_node(g, i));
 }
 
 /* Returns whether any site of the incident has given its paging duty to a node other than
@@ -571,6 +589,7 @@ static void on_accepted(struct global *g, struct followup_message *m, struct out
     struct str what = str_from(notice_event_name(m->event));
 
     node_followups(g)->counts.sent[m->event]++;
+    service_page_set_handle(g, m->to, m->outgoing.call.handle, out_arena(out));
     OUT_LOG(out, LOG_INFO, COMPONENT, "follow-up notification sent",
             KV("incident", incident_id(m->incident)), KV("target", str_from(m->to->target)),
             KV("what", what), KV("possible_duplicate", m->outgoing.duplicate_cause));
@@ -684,6 +703,17 @@ static const struct notice *build_digest(void *g, struct outbox_message *const *
     return digest_for_target(g, entries, n, a);
 }
 
+static struct message_buttons buttons(void *g, struct outbox_message *outgoing,
+                                      const struct integration_call *call)
+{
+    const struct followup_message *m = message_of(outgoing);
+    struct message_buttons ret = buttons_for_message(g, m->incident, outgoing->attempt.to, call);
+
+    if (call->notice->page->digest == NULL)
+        ret.page_handle = service_page_handle(g, m->to, call->arena);
+    return ret;
+}
+
 static int64_t prepare(void *g, struct outbox_message *outgoing, struct now now, struct out *out)
 {
     struct followup_message *m = message_of(outgoing);
@@ -737,6 +767,7 @@ const struct outbox_kind followup_kind = {.component = COMPONENT,
                                           .prepare = prepare,
                                           .build = build,
                                           .build_digest = build_digest,
+                                          .buttons = buttons,
                                           .is_expired = is_expired,
                                           .retrying = on_retrying,
                                           .finished = on_finished,

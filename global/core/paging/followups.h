@@ -58,9 +58,11 @@ struct sent_page {
     int64_t triggered_wall_ms;
     /* Destination of the page as encoded by open_service_pages.c, or NULL if none is stored. */
     char *address;
-    /* The recipient's app repeats the page until a follow-up cancels it, so follow-ups are not
-     * combined into digests. */
+    /* The recipient's app repeats the page until a follow-up cancels it, or follow-ups update the
+     * page in place. Either way, they are not combined into digests. */
     bool self_repeating;
+    /* The page count when webhooks/pushover_receipts.c last read the handle. Not stored. */
+    uint64_t polled_n;
     /* The follow-up that is scheduled or in flight, or NULL if there is none. */
     struct followup_message *message;
 };
@@ -87,6 +89,9 @@ bool sent_page_is_replaced(const struct incident *i, const struct sent_page *p);
 /* Returns the integration that `p` was sent to, or NULL if it is no longer in the configuration. */
 const struct receiver_integration *sent_page_integration(const struct global *g,
                                                          const struct sent_page *p);
+/* Returns whether this node sent the page, or stands in for the failed node that sent it. */
+bool sent_page_belongs_here(const struct global *g, const struct incident *i,
+                            const struct sent_page *p);
 bool sent_page_wants_resolved(const struct global *g, const struct sent_page *p);
 /* Returns whether any recipient in the list is still waiting for a resolved notification. */
 bool sent_pages_await_resolved(const struct global *g, const struct sent_page_list *l);

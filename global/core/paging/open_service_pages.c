@@ -12,6 +12,8 @@
 /* The first character of a stored address indicates how the rest is encoded. */
 #define ENCRYPTED 'e'
 #define PLAIN 'p'
+/* The handle follows the address's last terminator (pinned_destination.c) and this character. */
+#define HANDLE_MARK '\x1e'
 
 /* ---- storing the page's address ---- */
 
@@ -38,7 +40,7 @@ bool service_page_address_is_encrypted(const struct sent_page *p)
     return p->address != NULL && p->address[0] == ENCRYPTED;
 }
 
-struct str service_page_address(const struct global *g, const struct sent_page *p, struct arena *a)
+static struct str stored_text(const struct global *g, const struct sent_page *p, struct arena *a)
 {
     struct buf b CLEARED = BUF_EMPTY;
 
@@ -48,6 +50,37 @@ struct str service_page_address(const struct global *g, const struct sent_page *
         aead_decrypt(&b, node_config(g)->secret, PURPOSE, str_from(p->address + 1)))
         return arena_str(a, buf_str(&b));
     return STR_EMPTY;
+}
+
+static size_t address_length(struct str text)
+{
+    return str_ends(text, STR("\x1f")) ? text.n : str_find_char(text, HANDLE_MARK);
+}
+
+struct str service_page_address(const struct global *g, const struct sent_page *p, struct arena *a)
+{
+    struct str text = stored_text(g, p, a);
+
+    return str_sub(text, 0, address_length(text));
+}
+
+struct str service_page_handle(const struct global *g, const struct sent_page *p, struct arena *a)
+{
+    struct str text = stored_text(g, p, a);
+
+    return str_sub(text, address_length(text) + 1, text.n);
+}
+
+void service_page_set_handle(const struct global *g, struct sent_page *p, struct str handle,
+                             struct arena *a)
+{
+    struct str address;
+
+    if (handle.n == 0)
+        return;
+    address = service_page_address(g, p, a);
+    set_address(g, p,
+                arena_fmt(a, STR_FMT "%c" STR_FMT, STR_ARG(address), HANDLE_MARK, STR_ARG(handle)));
 }
 
 /* ---- repeating an open page ---- */

@@ -34,3 +34,9 @@ void service_page_resume(const struct global *g, const struct incident *i, struc
  * different cluster secret. */
 struct str service_page_address(const struct global *g, const struct sent_page *p, struct arena *a);
 bool service_page_address_is_encrypted(const struct sent_page *p);
+
+/* The handle of the latest message (integration_call.handle) is stored and encrypted together with
+ * the address. Setting an empty handle has no effect. */
+struct str service_page_handle(const struct global *g, const struct sent_page *p, struct arena *a);
+void service_page_set_handle(const struct global *g, struct sent_page *p, struct str handle,
+                             struct arena *a);

@@ -9,6 +9,7 @@
 #include "global/core/incident/urgency.h"
 #include "global/core/node/node.h"
 #include "global/core/node/outboxes.h"
+#include "global/core/paging/button_tokens.h"
 #include "global/core/paging/changed_names.h"
 #include "global/core/paging/deliveries.h"
 #include "global/core/paging/escalate.h"
@@ -621,18 +622,26 @@ static const struct notice *build_digest(void *g, struct outbox_message *const *
     ret = digest_for_target(g, entries, n, a);
     for (size_t k = 0; k < n; k++) {
         struct page *p = page_of(v[k]);
+        unsigned epoch = v[k]->attempt.to->has_buttons ? incident_button_epoch(p->incident) : 0;
         const struct digest_record record = {.id = ret->page->digest->id,
                                              .count = ret->page->digest->count,
                                              .at_wall_ms = now.wall_ms,
                                              .target = p->target,
                                              .reason = p->reason,
                                              .key = p->dedup_key,
-                                             .integration = p->integration};
+                                             .integration = p->integration,
+                                             .button_epoch = epoch};
 
         if (digest_records_add(&p->incident->digests, &record))
             incident_changed(g, p->incident);
     }
     return ret;
+}
+
+static struct message_buttons buttons(void *g, struct outbox_message *m,
+                                      const struct integration_call *call)
+{
+    return buttons_for_message(g, page_of(m)->incident, m->attempt.to, call);
 }
 
 static void on_sent(void *g UNUSED, struct outbox_message *m, struct out *out)
@@ -710,6 +719,7 @@ const struct outbox_kind page_kind = {.component = COMPONENT,
                                       .prepare = prepare,
                                       .build = build,
                                       .build_digest = build_digest,
+                                      .buttons = buttons,
                                       .sent = on_sent,
                                       .is_expired = is_expired,
                                       .retrying = on_retrying,

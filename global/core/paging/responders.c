@@ -12,6 +12,7 @@
 #include "global/core/node/node.h"
 #include "global/core/paging/deliveries.h"
 #include "global/core/paging/escalate.h"
+#include "global/core/paging/followups.h"
 #include "global/core/paging/paging_node_selection.h"
 #include "global/core/paging/targets.h"
 
@@ -354,4 +355,25 @@ void responders_view(struct json_writer *w, const struct incident *i)
                         kv_bool("waits", responder_request_waits(i, d)));
     }
     json_close_array(w);
+}
+
+static bool is_target_of(const char *target, struct str user)
+{
+    struct str text = str_from(target);
+
+    return text.n > user.n && str_starts(text, user) && text.p[user.n] == '/';
+}
+
+bool incident_has_paged(const struct incident *i, struct str user)
+{
+    for (size_t n = 0; n < i->paged.n; n++) {
+        if (is_target_of(i->paged.v[n]->target, user))
+            return true;
+    }
+    /* A page may arrive before the receiver has confirmed it. */
+    for (size_t n = 0; n < i->marks.n; n++) {
+        if (is_target_of(i->marks.v[n].target, user))
+            return true;
+    }
+    return false;
 }

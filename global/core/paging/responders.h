@@ -68,3 +68,6 @@ void responders_review_later(struct global *g, struct incident *i);
 void responders_tick(struct global *g);
 int64_t responders_next_ms(const struct global *g);
 void responders_view(struct json_writer *w, const struct incident *i);
+
+/* Returns whether the user was paged for the incident, which lets them respond without a role. */
+bool incident_has_paged(const struct incident *i, struct str user);

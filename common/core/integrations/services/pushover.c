@@ -3,8 +3,10 @@
  *
  * A priority 2 message repeats until the user acknowledges it in Pushover, so a follow-up first
  * cancels the page by its tag. See https://pushover.net/api/receipts#cancel_by_tag */
+#include "common/core/integrations/services/pushover.h"
 #include "common/base/hash.h"
 #include "common/core/integrations/form_encoding.h"
+#include "common/core/integrations/message_url.h"
 #include "common/core/integrations/page_details.h"
 #include "common/core/integrations/pinned_destination.h"
 #include "common/core/integrations/service_limits.h"
@@ -15,7 +17,6 @@
 #define PUSHOVER_URL "https://api.pushover.net/1/"
 #define QUERY_BYTES_MAX 6000
 #define RETRY_MS_MIN (30 * MS_PER_S)
-#define EXPIRE_MS_MAX (3 * MS_PER_H)
 /* No follow-up cancels a digest, so it repeats only for long enough to wake the user. */
 #define DIGEST_EXPIRE_MS_MAX (3 * MS_PER_MIN)
 
@@ -25,7 +26,7 @@ struct pushover_config {
     struct str user_key, user_key_file, token, token_file, title, message, url;
     struct str url_title, device, sound, priority;
     int64_t retry_ms, expire_ms, ttl_ms, retrigger_ms;
-    bool html, monospace;
+    bool html, monospace, read_receipts;
 };
 
 #define KEYS_OF struct pushover_config
@@ -62,12 +63,18 @@ static const struct config_field fields[] = {
     KEY(monospace, BOOL,
         "Whether to show the message in a monospace font. Cannot be combined with `html`."),
     RETRIGGER_AFTER,
+    KEY(read_receipts, BOOL,
+        "Whether acknowledging an emergency (priority 2) page in Pushover also acknowledges the "
+        "incident. Not allowed in `alertmanager.yml`.",
+        .omit_default = true, .tocsin_only = true),
 };
 
 static int check(void *config, struct arena *a UNUSED, struct err *err)
 {
     const struct pushover_config *c = config;
 
+    if (c->read_receipts && str_contains(c->token, STR("{{")))
+        return err_set(err, -EINVAL, "read_receipts requires a token that is not a template");
     if (c->html && c->monospace)
         return err_set(err, -EINVAL, "at most one of monospace & html must be configured");
     return 0;
@@ -151,9 +158,9 @@ static void add_query(struct buf *b, const struct integration_call *call, const 
     struct arena *a = call->arena;
 
     query_add(b, "device", t->device);
-    add_seconds(
-        b, a, "expire",
-        min_i64(c->expire_ms, is_digest(call->notice) ? DIGEST_EXPIRE_MS_MAX : EXPIRE_MS_MAX));
+    add_seconds(b, a, "expire",
+                min_i64(c->expire_ms,
+                        is_digest(call->notice) ? DIGEST_EXPIRE_MS_MAX : PUSHOVER_EXPIRE_MS_MAX));
     if (c->html)
         query_add(b, "html", STR("1"));
     query_add(b, "message", t->message);
@@ -213,7 +220,7 @@ static int pushover_build(struct integration_call *call, struct engine_send *ret
     if (is_page(call->notice) && call->notice->page->repeats_open)
         return 1;
     if (str_eq_c(t.priority, "2"))
-        call->escalates_ms = min_i64(c->expire_ms, EXPIRE_MS_MAX);
+        call->escalates_ms = min_i64(c->expire_ms, PUSHOVER_EXPIRE_MS_MAX);
     add_query(&query, call, &t);
     *ret = (struct engine_send){.method = "POST", .http = c->http_config};
     if (query.n <= QUERY_BYTES_MAX) {
@@ -230,6 +237,65 @@ static int pushover_build(struct integration_call *call, struct engine_send *ret
     if (query.overflow)
         r = err_set(err, -E2BIG, "the message is too large (maximum %zu bytes)", MESSAGE_BYTES_MAX);
     return r;
+}
+
+/* The handle consists of the receipt, a space and the button token. */
+static void save_receipt(struct integration_call *call, struct str body)
+{
+    struct str receipt = STR_EMPTY, token = call->buttons.token;
+    const struct message_member member = {"receipt", MESSAGE_TEXT, &receipt};
+    struct err err;
+
+    if (token.n == 0 || !is_page(call->notice) ||
+        message_read_response(call, body, &member, 1, &err) < 0)
+        return;
+    receipt = url_segment(call->arena, receipt);
+    if (receipt.n > 0 && receipt.n + token.n < MESSAGE_HANDLE_MAX)
+        call->handle =
+            arena_fmt(call->arena, STR_FMT " " STR_FMT, STR_ARG(receipt), STR_ARG(token));
+}
+
+struct str pushover_handle_token(struct str handle)
+{
+    return str_sub(handle, str_find_char(handle, ' ') + 1, handle.n);
+}
+
+int pushover_receipt_request(const struct integration_call *call, struct engine_send *ret,
+                             struct err *err)
+{
+    const struct pushover_config *c = call->config;
+    struct str token, receipt = str_sub(call->handle, 0, str_find_char(call->handle, ' '));
+    struct str url =
+        arena_fmt(call->arena, PUSHOVER_URL "receipts/" STR_FMT ".json", STR_ARG(receipt));
+
+    if (message_secret(call, c->token, c->token_file, &token, err) < 0)
+        return err_wrap(err, "read token_file");
+    *ret = (struct engine_send){.method = "GET",
+                                .http = c->http_config,
+                                .url = url_with_parameter(call->arena, url, "token", token)};
+    return 0;
+}
+
+bool pushover_receipt_parse(struct str body, struct arena *a, struct pushover_receipt *ret)
+{
+    int64_t status = 0, acknowledged = 0, expired = 0, at_s = 0;
+    struct str user_key = STR_EMPTY;
+    const struct message_member members[] = {{"status", MESSAGE_NUMBER, &status},
+                                             {"acknowledged", MESSAGE_NUMBER, &acknowledged},
+                                             {"acknowledged_at", MESSAGE_NUMBER, &at_s},
+                                             {"acknowledged_by", MESSAGE_TEXT, &user_key},
+                                             {"expired", MESSAGE_NUMBER, &expired}};
+    const struct integration_call call = {.arena = a};
+    struct err err;
+
+    if (message_read_response(&call, body, members, ARRAY_SIZE(members), &err) < 0 || status != 1)
+        return false;
+    *ret =
+        (struct pushover_receipt){.acknowledged = acknowledged == 1,
+                                  .expired = expired == 1,
+                                  .acknowledged_wall_ms = clamp_i64(at_s, 0, UINT32_MAX) * MS_PER_S,
+                                  .user_key = user_key};
+    return true;
 }
 
 static struct integration_result pushover_handle_response(struct integration_call *call,
@@ -255,6 +321,8 @@ static struct integration_result pushover_handle_response(struct integration_cal
         return message_failure(call->arena, VERDICT_GIVE_UP, "clientError",
                                "error response from Pushover: " STR_FMT,
                                STR_ARG(str_sub(d->body, 0, 900)));
+    if (j.verdict == VERDICT_SENT)
+        save_receipt(call, d->body);
     return j;
 }
 

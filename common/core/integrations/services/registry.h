@@ -26,7 +26,8 @@
     ROW(rocketchat, 16) \
     ROW(mattermost, 17) \
     ROW(twilio, 18) \
-    ROW(request, 19)
+    ROW(request, 19) \
+    ROW(ntfy, 20)
 
 #define INTEGRATION_DECLARE(name, place) extern const struct integration integration_##name;
 INTEGRATIONS(INTEGRATION_DECLARE)

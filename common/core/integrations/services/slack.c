@@ -1,14 +1,16 @@
 /* The Slack integration. It posts a message with one attachment, either to an incoming webhook or
  * as a bot through chat.postMessage. With update_message, later notifications edit that message
- * through chat.update. With post_updates_to_thread, they are posted as replies to it. */
+ * through chat.update. With post_updates_to_thread, they are posted as replies to it. With
+ * buttons, the follow-ups of a page that a bot has posted always edit the page. */
 #include "common/core/integrations/services/slack.h"
+#include "common/core/integrations/buttons.h"
 #include "common/core/integrations/field_sanitizers.h"
 #include "common/core/integrations/page_details.h"
 #include "common/core/integrations/services/registry.h"
 
 #include <errno.h>
 
-#define SLACK_UPDATE_URL "https://slack.com/api/chat.update"
+#define POST_METHOD "chat.postMessage"
 
 /* ---- rendering into a copy of the settings ---- */
 
@@ -155,8 +157,38 @@ static void put_attachment(struct json_writer *w, const struct slack_config *c)
     json_close_object(w);
 }
 
-static void put_message(struct json_writer *w, const struct slack_config *c, const char *ts_key,
-                        struct str ts)
+/* The buttons get an attachment of their own, because top-level blocks appear above the text. */
+static void put_buttons(struct json_writer *w, const struct integration_call *call,
+                        struct str fallback)
+{
+    struct button v[BUTTON_ACTIONS];
+    size_t n = buttons_of(call, v);
+
+    if (n == 0)
+        return;
+    json_open_object(w);
+    json_put_str(w, "fallback", fallback);
+    json_key_array(w, "blocks");
+    json_open_object(w);
+    JSON_PUT(w, KV("type", STR("actions")), KV("block_id", STR(BUTTONS_SLACK_BLOCK_ID)));
+    json_key_array(w, "elements");
+    for (size_t i = 0; i < n; i++) {
+        json_open_object(w);
+        JSON_PUT(w, KV("type", STR("button")), KV("action_id", v[i].label), KV("value", v[i].data));
+        if (v[i].action == BUTTON_ACK)
+            json_put_str(w, "style", STR("primary"));
+        json_key(w, "text");
+        JSON_OBJECT(w, KV("type", STR("plain_text")), KV("text", v[i].label));
+        json_close_object(w);
+    }
+    json_close_array(w);
+    json_close_object(w);
+    json_close_array(w);
+    json_close_object(w);
+}
+
+static void put_message(struct json_writer *w, const struct integration_call *call,
+                        const struct slack_config *c, const char *ts_key, struct str ts)
 {
     json_open_object(w);
     message_put_nonempty(w, "channel", c->channel);
@@ -169,6 +201,7 @@ static void put_message(struct json_writer *w, const struct slack_config *c, con
     message_put_nonempty(w, "text", c->message_text);
     json_key_array(w, "attachments");
     put_attachment(w, c);
+    put_buttons(w, call, c->fallback);
     json_close_array(w);
     json_close_object(w);
 }
@@ -203,6 +236,7 @@ enum step { STEP_POST, STEP_COPY, STEP_UPDATE, STEP_REPLY };
 struct flow {
     struct str channel; /* Must be the first member, because chat_prefix_channel reads it. */
     enum step step;
+    bool is_web_api; /* The URL is that of chat.postMessage, so the message can be updated. */
 };
 
 static bool has_first_message(const struct integration_call *call)
@@ -219,11 +253,17 @@ static struct flow *flow_of(struct integration_call *call)
     if (flow != NULL)
         return flow;
     call->flow = flow = ARENA_NEW(call->arena, struct flow);
-    if (has_first_message(call) && c->update_message)
+    if (message_to_update(call).n > 0 || (has_first_message(call) && c->update_message))
         flow->step = STEP_UPDATE;
     else if (has_first_message(call) && c->post_updates_to_thread)
         flow->step = STEP_REPLY;
     return flow;
+}
+
+static struct str update_url(struct str post_url, struct arena *a)
+{
+    post_url.n -= strlen(POST_METHOD);
+    return arena_fmt(a, STR_FMT "chat.update", STR_ARG(post_url));
 }
 
 int slack_build(struct integration_call *call, struct engine_send *ret, struct err *err)
@@ -244,15 +284,21 @@ int slack_build(struct integration_call *call, struct engine_send *ret, struct e
     r = find_target(call, &c, &url, &bearer, err);
     if (r < 0)
         return r;
+    flow->is_web_api = str_ends(url, STR(POST_METHOD));
+    if (!flow->is_web_api)
+        flow->step = STEP_POST;
     if (flow->step == STEP_UPDATE)
-        url = STR(SLACK_UPDATE_URL);
-    if (flow->step != STEP_POST) {
+        url = update_url(url, call->arena);
+    if (flow->step != STEP_POST && message_to_update(call).n > 0) {
+        ts = message_to_update(call);
+        (void)str_split(&ts, ' ', &c.channel);
+    } else if (flow->step != STEP_POST) {
         c.channel = labels_get(call->receiver_data, STR(KEPT_CHANNEL));
         ts = labels_get(call->receiver_data, STR(KEPT_TS));
     }
     flow->channel = c.channel;
     message_json_init(&body);
-    put_message(&body.w, &c, flow->step == STEP_UPDATE ? "ts" : "thread_ts", ts);
+    put_message(&body.w, call, &c, flow->step == STEP_UPDATE ? "ts" : "thread_ts", ts);
     r = message_json_post(&body, call, url, c.http_config, ret, err);
     if (r < 0)
         return r;
@@ -351,6 +397,9 @@ read_response(struct integration_call *c, const struct engine_delivery *d, struc
     }
     if (!ok)
         return rejected(c, "error response from Slack", error);
+    if (config->buttons && flow_of(c)->is_web_api && notice_starts_message(c->notice) &&
+        channel.n > 0 && ts.n > 0 && channel.n + ts.n < MESSAGE_HANDLE_MAX)
+        c->handle = arena_fmt(c->arena, STR_FMT " " STR_FMT, STR_ARG(channel), STR_ARG(ts));
     if (step == STEP_POST && (config->update_message || config->post_updates_to_thread))
         save_first_message(c, channel, ts);
     if (step == STEP_UPDATE && config->post_updates_to_thread)

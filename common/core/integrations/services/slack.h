@@ -27,7 +27,7 @@ struct slack_config {
     bool link_names;
     struct str_list mrkdwn_in;
     struct config_list actions; /* Items are struct slack_action. */
-    bool update_message, post_updates_to_thread;
+    bool update_message, post_updates_to_thread, buttons;
     int64_t timeout_ms;
 };
 

@@ -117,6 +117,10 @@ static const struct config_field fields[] = {
     KEY(post_updates_to_thread, BOOL,
         "Whether to post later notifications as replies to the first message. Requires a bot "
         "token."),
+    KEY(buttons, BOOL,
+        "Whether pages have buttons to acknowledge, snooze and escalate. Requires `buttons.slack` "
+        "in `global.yml`. Not allowed in `alertmanager.yml`.",
+        .omit_default = true, .tocsin_only = true),
     KEY_AT(timeout, timeout_ms, GO_DURATION,
            "Timeout for one delivery attempt. If unset or `0`, the timeout is 30 seconds for "
            "pages. For other notifications, it starts at 1 minute and doubles with each retry.",

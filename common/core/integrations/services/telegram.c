@@ -1,5 +1,6 @@
 /* The Telegram integration. It sends a message as a bot. See
  * https://core.telegram.org/bots/api#sendmessage */
+#include "common/core/integrations/buttons.h"
 #include "common/core/integrations/field_sanitizers.h"
 #include "common/core/integrations/services/chat_common.h"
 #include "common/core/integrations/services/registry.h"
@@ -20,7 +21,7 @@ struct telegram_config {
     struct str chat_id_file;
     int64_t message_thread_id;
     struct str message;
-    bool disable_notifications;
+    bool disable_notifications, buttons;
     struct str parse_mode;
     int64_t timeout_ms;
 };
@@ -49,6 +50,10 @@ static const struct config_field fields[] = {
         "Format of the message: `Markdown`, `MarkdownV2`, `HTML`, or an empty string for plain "
         "text.",
         .fallback = "HTML", .words = {"Markdown", "MarkdownV2", "HTML"}),
+    KEY(buttons, BOOL,
+        "Whether pages have buttons to acknowledge, snooze and escalate. Requires "
+        "`buttons.telegram` in `global.yml`. Not allowed in `alertmanager.yml`.",
+        .omit_default = true, .tocsin_only = true),
     KEY_AT(timeout, timeout_ms, GO_DURATION,
            "Timeout for one delivery attempt. If unset or `0`, the timeout is 30 seconds for "
            "pages. For other notifications, it starts at 1 minute and doubles with each retry."),
@@ -125,7 +130,24 @@ static int read_chat_id(const struct integration_call *call, const struct telegr
     return 0;
 }
 
-/* Writes the request body. All values are JSON strings, and the keys are sorted. */
+static void put_buttons(struct json_writer *w, const struct integration_call *call)
+{
+    struct button v[BUTTON_ACTIONS];
+    size_t n = buttons_of(call, v);
+
+    if (n == 0)
+        return;
+    json_key_object(w, "reply_markup");
+    json_key_array(w, "inline_keyboard");
+    json_open_array(w);
+    for (size_t i = 0; i < n; i++)
+        JSON_OBJECT(w, KV("text", v[i].label), KV("callback_data", v[i].data));
+    json_close_array(w);
+    json_close_array(w);
+    json_close_object(w);
+}
+
+/* Writes the request body. All scalars are JSON strings, and the keys are sorted. */
 static void put_message(struct json_writer *w, const struct telegram_config *c,
                         const struct integration_call *call, int64_t chat_id, struct str text)
 {
@@ -138,6 +160,7 @@ static void put_message(struct json_writer *w, const struct telegram_config *c,
         json_put_str(w, "message_thread_id",
                      arena_fmt(call->arena, "%lld", (long long)c->message_thread_id));
     message_put_nonempty(w, "parse_mode", c->parse_mode);
+    put_buttons(w, call);
     json_put_str(w, "text", text);
     json_close_object(w);
 }

@@ -1,0 +1,22 @@
+/* The `buttons` section of global.yml, which configures button presses from Slack and Telegram. */
+#pragma once
+
+#include "common/core/schema/schema.h"
+
+struct integration;
+
+struct chat_buttons_config {
+    struct str_list secrets;
+    struct str contact;      /* The key in a user's `contacts` that has their ID at the service. */
+    struct str response_url; /* Only for Slack. */
+};
+
+struct buttons_config {
+    int64_t snooze_ms;
+    const struct chat_buttons_config *slack, *telegram; /* NULL if presses are not accepted. */
+};
+
+extern const struct config_section buttons_section;
+
+/* Returns false if presses from the integration's service need settings that are missing. */
+bool buttons_config_accepts(const struct buttons_config *c, const struct integration *service);

@@ -1,0 +1,283 @@
+#include "global/core/webhooks/button_actions.h"
+
+#include "common/base/hash.h"
+#include "common/base/text/time_text.h"
+#include "common/core/escalation/snooze.h"
+#include "common/core/notify/digest.h"
+#include "global/core/config/permissions.h"
+#include "global/core/incident/ack_list.h"
+#include "global/core/incident/digest_members.h"
+#include "global/core/incident/incident_table.h"
+#include "global/core/lifecycle/acknowledge.h"
+#include "global/core/node/node.h"
+#include "global/core/paging/ack_revoke.h"
+#include "global/core/paging/responders.h"
+#include "global/core/webhooks/service_audit.h"
+
+#include <stdio.h>
+
+#define RECORD_ID_N 16
+
+static const struct {
+    const char *name, *comment;
+} services[BUTTON_SERVICES] = {
+    [BUTTONS_NTFY] = {"ntfy", "via ntfy"},
+    [BUTTONS_PUSHOVER] = {"pushover", "via Pushover"},
+    [BUTTONS_SLACK] = {"slack", "via Slack"},
+    [BUTTONS_TELEGRAM] = {"telegram", "via Telegram"},
+};
+
+static const struct {
+    const char *audit, *applied, *repeated;
+} actions[BUTTON_ACTIONS] = {
+    [BUTTON_ACK] = {"incident.ack", "Acknowledged", "already acknowledged"},
+    [BUTTON_SNOOZE] = {"incident.snooze", "Snoozed", "already snoozed from this message"},
+    [BUTTON_ESCALATE] = {"incident.escalate", "Escalated", "already escalated from this message"},
+};
+
+/* The progress of one press through its incidents. */
+struct tally {
+    size_t counts[PRESS_RESULTS];
+    struct str obstacle; /* The reason for PRESS_REJECTED. */
+    const struct incident_action *escalation;
+};
+
+const char *button_service_name(enum button_service s)
+{
+    return services[s].name;
+}
+
+/* ---- checks ---- */
+
+static unsigned epoch_when_sent(const struct button_token *t, const struct incident *i)
+{
+    const struct digest_record *record;
+    uint64_t digest;
+
+    if (!digest_id_parse(t->subject, &digest))
+        return t->epoch;
+    record = digest_records_find(&i->digests, digest);
+    return record != NULL ? record->button_epoch : 0;
+}
+
+bool button_token_is_current(const struct global *g, const struct button_token *t,
+                             const struct incident *i)
+{
+    return epoch_when_sent(t, i) >= incident_button_epoch(i) &&
+           node_now(g).wall_ms - t->sent_wall_ms < BUTTON_LIFETIME_MS;
+}
+
+/* Returns whether the message reflects changes that have not reached this node yet. */
+static bool is_ahead_of_node(const struct button_press *p, const struct incident *i)
+{
+    return epoch_when_sent(&p->token, i) > incident_button_epoch(i);
+}
+
+static bool may_respond(const struct global *g, const struct button_press *p,
+                        const struct incident *i)
+{
+    return p->is_recipient || node_config(g)->access == NULL || incident_has_paged(i, p->user) ||
+           subject_role(node_config(g), (struct subject){.name = p->user}, NULL) >= ROLE_RESPONDER;
+}
+
+/* ---- actions ---- */
+
+/* A message escalates only once, even if several users press its button. */
+static struct str record_id(const struct button_press *p, const struct incident *i, struct arena *a)
+{
+    struct str user = p->action == BUTTON_ESCALATE ? STR_EMPTY : p->user;
+    struct str text = arena_fmt(a, "button\n%s\n" STR_FMT "\n%u\n%ld\n%u\n" STR_FMT, i->id,
+                                STR_ARG(p->token.subject), p->token.epoch, p->token.sent_wall_ms,
+                                p->action, STR_ARG(user));
+    char hex[2 * SHA256_BYTES + 1];
+
+    sha256_hex(text.p, text.n, hex);
+    return arena_str(a, (struct str){hex, RECORD_ID_N});
+}
+
+static void add_snooze(struct global *g, struct incident *i, struct external_ack ack,
+                       struct out *out)
+{
+    int64_t snooze_ms = node_config(g)->buttons.snooze_ms;
+    const struct ack *previous = ack_current_snooze(i);
+    struct str comment = ack.comment;
+    struct ack *added;
+
+    /* Only the newest snooze counts, so make this one newer even if the clocks disagree. */
+    if (previous != NULL && previous->at_wall_ms < INT64_MAX)
+        ack.at_wall_ms = max_i64(ack.at_wall_ms, previous->at_wall_ms + 1);
+    ack.comment = snooze_describe_utc(out_arena(out), node_now(g).wall_ms + snooze_ms, comment);
+    incident_acknowledge_external(g, i, &ack, out);
+    added = ack_find(i, ack.id);
+    if (added == NULL)
+        return;
+    added->snooze_ms = snooze_ms;
+    comment_set(&added->comment, comment);
+}
+
+static enum press_result acknowledge(struct global *g, const struct button_press *p,
+                                     struct incident *i, struct tally *t, struct out *out)
+{
+    const struct external_ack ack = {.id = record_id(p, i, out_arena(out)),
+                                     .user = p->user,
+                                     .comment = str_from(services[p->service].comment),
+                                     .at_wall_ms = node_now(g).wall_ms,
+                                     .late = p->late};
+    const struct ack *known = ack_find(i, ack.id);
+    struct err err;
+
+    if (known != NULL)
+        return known->revoked || incident_awaits_ack(i, p->user) ? PRESS_OUTDATED : PRESS_REPEATED;
+    if (p->action == BUTTON_ACK) {
+        if (!incident_awaits_ack(i, p->user) && !is_ahead_of_node(p, i))
+            return PRESS_REPEATED;
+        incident_acknowledge_external(g, i, &ack, out);
+    } else if (incident_check_snooze_support(g, i, &err) < 0) {
+        t->obstacle = arena_str(out_arena(out), str_from(err.text));
+        return PRESS_REJECTED;
+    } else {
+        add_snooze(g, i, ack, out);
+    }
+    if (ack_find(i, ack.id) != NULL)
+        return PRESS_APPLIED;
+    t->obstacle = STR("the incident has too many acknowledgements");
+    return PRESS_REJECTED;
+}
+
+static enum press_result escalate(struct global *g, const struct button_press *p,
+                                  struct incident *i, struct tally *t, struct out *out)
+{
+    struct incident_action *d = ARENA_NEW(out_arena(out), struct incident_action);
+    struct str id = record_id(p, i, out_arena(out));
+
+    t->escalation = action_find(i, id);
+    if (t->escalation != NULL)
+        return PRESS_REPEATED;
+    if (is_ahead_of_node(p, i))
+        return PRESS_UNKNOWN;
+    t->obstacle = str_from(incident_escalation_obstacle(g, i));
+    if (t->obstacle.n > 0)
+        return PRESS_REJECTED;
+    (void)snprintf(d->id, sizeof(d->id), STR_FMT, STR_ARG(id));
+    (void)snprintf(d->what, sizeof(d->what), "%s", action_kind_name(ACTION_ESCALATED));
+    (void)snprintf(d->by, sizeof(d->by), STR_FMT, STR_ARG(p->user));
+    (void)snprintf(d->text, sizeof(d->text), "%s", services[p->service].comment);
+    incident_escalate_manually(g, i, d, out);
+    t->escalation = d;
+    return PRESS_APPLIED;
+}
+
+static enum press_result apply_to(struct global *g, const struct button_press *p,
+                                  struct incident *i, struct tally *t, struct out *out)
+{
+    if (!may_respond(g, p, i))
+        return PRESS_DENIED;
+    if (i->resolved)
+        return PRESS_RESOLVED;
+    if (!button_token_is_current(g, &p->token, i))
+        return PRESS_OUTDATED;
+    return p->action == BUTTON_ESCALATE ? escalate(g, p, i, t, out) : acknowledge(g, p, i, t, out);
+}
+
+/* ---- the answer ---- */
+
+static const struct {
+    const char *sentence, *label; /* The label follows a number of incidents. */
+} reasons[PRESS_RESULTS] = {
+    [PRESS_DENIED] = {"You need the responder role, because you were not paged.", "not permitted"},
+    [PRESS_UNKNOWN] =
+        {"This node has no current record of the message. Try again, or open its link.",
+         "not found"},
+    [PRESS_OUTDATED] = {"This button is outdated. Use the latest page, or open the link.",
+                        "outdated"},
+    [PRESS_REJECTED] = {NULL, "not possible"},
+    [PRESS_REPEATED] = {NULL, "already acknowledged"},
+    [PRESS_RESOLVED] = {"The incident is already resolved.", "resolved"},
+};
+
+static void add_applied(struct buf *b, const struct global *g, const struct button_press *p)
+{
+    buf_add_fmt(b, "%s by " STR_FMT, actions[p->action].applied, STR_ARG(p->user));
+    if (p->action == BUTTON_SNOOZE) {
+        buf_add_str(b, STR(" for "));
+        duration_add(b, node_config(g)->buttons.snooze_ms);
+    }
+}
+
+static struct str describe(const struct global *g, const struct button_press *p,
+                           const struct tally *t, enum press_result result, size_t total,
+                           struct arena *a)
+{
+    struct buf b = BUF_EMPTY;
+    const char *separator = result == PRESS_APPLIED ? ", " : ": ";
+
+    if (result == PRESS_APPLIED)
+        add_applied(&b, g, p);
+    else
+        buf_add_str(&b, STR("Nothing was changed"));
+    if (total > 1 && result == PRESS_APPLIED)
+        buf_add_fmt(&b, ": %zu of %zu incidents", t->counts[PRESS_APPLIED], total);
+    for (enum press_result r = PRESS_DENIED; total > 1 && r <= PRESS_RESOLVED; r++) {
+        if (t->counts[r] > 0) {
+            buf_add_fmt(&b, "%s%zu %s", separator, t->counts[r], reasons[r].label);
+            separator = ", ";
+        }
+    }
+    if (result == PRESS_REJECTED)
+        buf_add_fmt(&b, ": " STR_FMT, STR_ARG(t->obstacle));
+    buf_add_char(&b, '.');
+    if (result == PRESS_REPEATED && total == 1)
+        buf_add_fmt(&b, " The incident was %s.", actions[p->action].repeated);
+    else if (reasons[result].sentence != NULL && (total == 1 || result != PRESS_RESOLVED))
+        buf_add_fmt(&b, " %s", reasons[result].sentence);
+    return buf_take(&b, a);
+}
+
+static struct digest_members incidents_of(const struct global *g, struct str subject,
+                                          struct arena *a)
+{
+    struct digest_members ret = {.v = ARENA_NEW(a, struct incident *)};
+    uint64_t digest;
+
+    if (digest_id_parse(subject, &digest)) {
+        ret = digest_members_find(g, digest, a);
+    } else {
+        ret.v[0] = incident_get(g, subject);
+        ret.n = ret.v[0] != NULL;
+    }
+    if (ret.n == 0)
+        ret.missing = 1;
+    return ret;
+}
+
+struct press_effect button_press_apply(struct global *g, const struct button_press *p,
+                                       struct out *out)
+{
+    struct digest_members all = incidents_of(g, p->token.subject, out_arena(out));
+    struct press_effect ret = {.result = PRESS_APPLIED, .incidents = all.v};
+    struct tally t = {.counts[PRESS_UNKNOWN] = all.missing};
+
+    /* Digests have no such button, but a Telegram client can send any data. */
+    if (p->action == BUTTON_ESCALATE && p->token.subject.n == DIGEST_ID_N)
+        return (struct press_effect){.result = PRESS_REJECTED,
+                                     .text = STR("A digest cannot be escalated.")};
+    for (size_t n = 0; n < all.n; n++) {
+        enum press_result result = apply_to(g, p, all.v[n], &t, out);
+
+        t.counts[result]++;
+        if (result == PRESS_APPLIED)
+            service_audit(out, services[p->service].name, actions[p->action].audit, p->user,
+                          incident_id(all.v[n]));
+        if (result == PRESS_APPLIED || result == PRESS_REPEATED)
+            ret.incidents[ret.incidents_n++] = all.v[n];
+    }
+    if (t.counts[PRESS_DENIED] > 0)
+        service_audit_denial(out, services[p->service].name, actions[p->action].audit, p->user,
+                             p->token.subject, "the user needs the responder role");
+    while (ret.result < PRESS_RESOLVED && t.counts[ret.result] == 0)
+        ret.result++;
+    ret.text = describe(g, p, &t, ret.result, all.n + all.missing, out_arena(out));
+    ret.is_complete = ret.incidents_n + t.counts[PRESS_RESOLVED] == all.n + all.missing;
+    ret.escalation = t.escalation;
+    return ret;
+}
