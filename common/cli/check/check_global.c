@@ -2,6 +2,7 @@
 
 #include "common/base/vec.h"
 #include "common/cli/check/check_access.h"
+#include "common/cli/check/check_buttons.h"
 #include "common/cli/check/check_contacts.h"
 #include "common/cli/check/check_postgres.h"
 #include "common/cli/preview/scenario.h"
@@ -139,6 +140,7 @@ static bool print_file(const struct loaded *l, struct config_file *f)
     error_list_init(&found);
     (void)template_check_config(&s, &found);
     check_responders(l->c, f, &found);
+    check_buttons(l->c, f->part, &found);
     return print_warnings(named.path, &found, strict) && good;
 }
 
@@ -151,6 +153,7 @@ static bool print_access(const char *path, const struct global_config *c, enum s
     error_list_init(&notes);
     check_global_access(c, path, &notes);
     check_responders(c, NULL, &notes);
+    check_buttons(c, c->root_part, &notes);
     return print_warnings(path, &notes, strict);
 }
 

@@ -43,10 +43,8 @@ static const char *pki_prefix(const struct plan *p)
 static const char *contact_name(const struct plan *p)
 {
     static const char *const names[] = {
-        [CONTACT_LOG] = "page-log",
-        [CONTACT_EMAIL] = "email",
-        [CONTACT_SLACK] = "slack",
-        [CONTACT_WEBHOOK] = "webhook",
+        [CONTACT_LOG] = "page-log",    [CONTACT_EMAIL] = "email", [CONTACT_SLACK] = "slack",
+        [CONTACT_WEBHOOK] = "webhook", [CONTACT_NTFY] = "ntfy",
     };
 
     return names[p->contact];
@@ -76,6 +74,25 @@ static void add_email(struct buf *b, const struct plan *p, const char *to)
 
 enum receiver_use { FOR_USERS, FOR_STANDBY, FOR_SITE };
 
+/* Alertmanager's file has no ntfy_configs, but ntfy can format Alertmanager's webhook itself. */
+static void add_ntfy(struct buf *b, const struct plan *p, enum receiver_use use)
+{
+    if (use == FOR_SITE)
+        buf_add_fmt(b,
+                    "    webhook_configs:\n"
+                    "      - url: %s\n"
+                    "        max_alerts: 5\n",
+                    quoted(p, arena_fmt(p->arena, "%s?template=alertmanager", p->address).p));
+    else
+        buf_add_fmt(b,
+                    "    ntfy_configs:\n"
+                    "      - url: %s\n"
+                    "        topic: %s\n"
+                    "        # If the server requires a login, set token or token_file.\n",
+                    quoted(p, p->ntfy_server),
+                    quoted(p, use == FOR_USERS ? "{{ .User.ntfy }}" : p->ntfy_topic));
+}
+
 /* Appends the integration that reaches the user's contact method. */
 static void add_integration(struct buf *b, const struct plan *p, enum receiver_use use)
 {
@@ -100,6 +117,9 @@ static void add_integration(struct buf *b, const struct plan *p, enum receiver_u
                     "      - api_url: %s # To keep it out of Git, use api_url_file.\n",
                     quoted(p, p->address));
         break;
+    case CONTACT_NTFY:
+        add_ntfy(b, p, use);
+        break;
     case CONTACT_WEBHOOK:
         buf_add_fmt(b, "    webhook_configs:\n      - url: %s\n", quoted(p, p->address));
         break;
@@ -121,6 +141,10 @@ static void add_people(struct buf *b, const struct plan *p)
         user);
     if (p->contact == CONTACT_EMAIL)
         buf_add_fmt(b, "    contacts: {email: %s}\n", quoted(p, p->address));
+    if (p->contact == CONTACT_NTFY)
+        buf_add_fmt(b,
+                    "    contacts: {ntfy: %s} # Anyone who can read this topic can acknowledge.\n",
+                    quoted(p, p->ntfy_topic));
     if (p->contact == CONTACT_EMAIL || p->contact == CONTACT_SLACK)
         buf_add_str(b, STR("    # Email and chat are unlikely to wake anyone, so add SMS or calls "
                            "before you go on call.\n"));

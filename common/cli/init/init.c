@@ -45,8 +45,10 @@ static int read_smtp_options(const struct cli_args *a, struct plan *p, struct er
 
 static int read_contact_options(const struct cli_args *a, struct plan *p, struct err *err)
 {
-    static const char *const names[] = {
-        [CONTACT_EMAIL] = "email", [CONTACT_SLACK] = "slack", [CONTACT_WEBHOOK] = "webhook"};
+    static const char *const names[] = {[CONTACT_EMAIL] = "email",
+                                        [CONTACT_SLACK] = "slack",
+                                        [CONTACT_WEBHOOK] = "webhook",
+                                        [CONTACT_NTFY] = "ntfy"};
 
     for (size_t i = CONTACT_EMAIL; i < ARRAY_SIZE(names); i++) {
         const char *address = cli_get(a, names[i]);
@@ -55,8 +57,8 @@ static int read_contact_options(const struct cli_args *a, struct plan *p, struct
             continue;
         if (p->contact != CONTACT_LOG)
             return err_set(err, -EINVAL,
-                           "use only one of --email, --slack and --webhook; you can add more "
-                           "contact methods to global.yml later");
+                           "use only one of --email, --ntfy, --slack and --webhook; you can add "
+                           "more contact methods to global.yml later");
         if (plan_set_contact(p, (enum plan_contact)i, address, err) < 0)
             return err_wrap(err, "--%s", names[i]);
     }
@@ -133,6 +135,9 @@ static const struct cli_option options[] = {
     {.name = "smtp-password-file",
      .value = "FILE",
      .help = "File that contains the password for --smtp-user"},
+    {.name = "ntfy",
+     .value = "URL",
+     .help = "Page the user's phone through the ntfy topic at this URL"},
     {.name = "slack",
      .value = "URL",
      .help = "Page the user through a Slack webhook that posts only to that user"},

@@ -13,6 +13,7 @@
 #define FEDERATION_PORT 9195
 #define LOG_PORT 9199 /* The second and later edges on this machine use the ports after it. */
 #define HOST_MAX 253
+#define NTFY_TOPIC_MAX 64
 #define ADDRESS_MAX 2000
 #define NAME_RULE "use 1 to 63 lowercase letters, digits or hyphens"
 
@@ -176,6 +177,21 @@ static bool is_url(const char *url)
            consists_of(str_from(rest + 3), "-._~:/?#[]@!$&'()*+,;=%");
 }
 
+static int set_ntfy_topic(struct plan *p, const char *url, struct err *err)
+{
+    const char *slash = is_url(url) ? strchr(strstr(url, "://") + 3, '/') : NULL;
+
+    if (slash == NULL || !consists_of(str_from(slash + 1), "-_") ||
+        strlen(slash + 1) > NTFY_TOPIC_MAX)
+        return err_set(err, -EINVAL,
+                       "invalid topic URL; use the form https://ntfy.example.org/TOPIC, where the "
+                       "topic has up to %d letters, digits, \"-\" and \"_\"",
+                       NTFY_TOPIC_MAX);
+    p->ntfy_server = arena_str(p->arena, (struct str){url, (size_t)(slash - url)}).p;
+    p->ntfy_topic = slash + 1;
+    return 0;
+}
+
 int plan_set_contact(struct plan *p, enum plan_contact contact, const char *address,
                      struct err *err)
 {
@@ -183,6 +199,8 @@ int plan_set_contact(struct plan *p, enum plan_contact contact, const char *addr
         return err_set(err, -E2BIG, "the address is too long (maximum %d bytes)", ADDRESS_MAX);
     if (contact == CONTACT_EMAIL && !is_email(str_from(address)))
         return err_set(err, -EINVAL, "\"%.100s\" is not an email address", address);
+    if (contact == CONTACT_NTFY && set_ntfy_topic(p, address, err) < 0)
+        return -EINVAL;
     if (contact != CONTACT_EMAIL && !is_url(address))
         return err_set(err, -EINVAL,
                        "invalid webhook URL; it must start with http:// or https://, and special "
@@ -225,8 +243,8 @@ static int check_hosts(const struct plan *p, unsigned port_base, struct err *err
         return err_set(err, -EINVAL, "--port-base applies only to a setup on one machine");
     if (!p->local && p->contact == CONTACT_LOG)
         return err_set(err, -EINVAL,
-                       "a setup on several machines needs a contact method; add --email, --slack "
-                       "or --webhook");
+                       "a setup on several machines needs a contact method; add --email, --ntfy, "
+                       "--slack or --webhook");
     return 0;
 }
 

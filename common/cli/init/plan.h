@@ -17,7 +17,7 @@ struct plan_node {
     unsigned web_port;
 };
 
-enum plan_contact { CONTACT_LOG, CONTACT_EMAIL, CONTACT_SLACK, CONTACT_WEBHOOK };
+enum plan_contact { CONTACT_LOG, CONTACT_EMAIL, CONTACT_SLACK, CONTACT_WEBHOOK, CONTACT_NTFY };
 
 struct plan {
     struct arena *arena;
@@ -29,7 +29,8 @@ struct plan {
     unsigned federation_port, log_port;
     const char *trust_domain, *user;
     enum plan_contact contact;
-    const char *address; /* Email address or URL of the contact method. */
+    const char *address;                  /* Email address or URL of the contact method. */
+    const char *ntfy_server, *ntfy_topic; /* The parts of `address` for CONTACT_NTFY. */
     const char *smtp_server, *smtp_user, *smtp_password; /* The last two may be NULL. */
 };
 

@@ -81,10 +81,8 @@ static int ask_sites(struct plan *p, struct err *err)
 static int accept_method(struct plan *p, const char *answer, struct err *err)
 {
     static const char *const names[] = {
-        [CONTACT_LOG] = "log",
-        [CONTACT_EMAIL] = "email",
-        [CONTACT_SLACK] = "slack",
-        [CONTACT_WEBHOOK] = "webhook",
+        [CONTACT_LOG] = "log",         [CONTACT_EMAIL] = "email", [CONTACT_SLACK] = "slack",
+        [CONTACT_WEBHOOK] = "webhook", [CONTACT_NTFY] = "ntfy",
     };
 
     for (size_t i = p->globals_n == 0 ? CONTACT_LOG : CONTACT_EMAIL; i < ARRAY_SIZE(names); i++) {
@@ -113,12 +111,15 @@ static int ask_contact(struct plan *p, struct err *err)
     bool local = p->globals_n == 0;
 
     if (ask(p,
-            local ? "Contact method for your pages (email, slack, webhook, or log for a file)"
-                  : "Contact method for your pages (email, slack or webhook)",
+            local ? "Contact method for your pages (email, ntfy, slack, webhook, or log for a file)"
+                  : "Contact method for your pages (email, ntfy, slack or webhook)",
             local ? "log" : "email", accept_method, err) < 0)
         return -EINVAL;
     if (p->contact == CONTACT_LOG)
         return 0;
+    if (p->contact == CONTACT_NTFY)
+        return ask(p, "URL of your topic, such as https://ntfy.example.org/TOPIC", "",
+                   accept_address, err);
     if (p->contact != CONTACT_EMAIL)
         return ask(p, "Webhook URL", "", accept_address, err);
     if (ask(p, "Your email address", "", accept_address, err) < 0 ||

@@ -474,6 +474,7 @@ static void describe_settings(struct builder *b, const struct global_config *c)
     hide(b, "cluster.secret_file", c->secret_file);
     hide_section(b, "snitch", &snitch_section, &c->snitch);
     hide_section(b, "pagerduty", &pagerduty_acks_section, &c->pagerduty);
+    hide_section(b, "buttons", &buttons_section, &c->buttons);
     /* A template can compute the address that a page is sent to. */
     buf_add_hex_u64(&b->value, template_set_hash(c->templates));
     commit(b, true, "a template file");

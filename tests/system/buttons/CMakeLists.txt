@@ -1,0 +1,2 @@
+tocsin_pytest(ntfy)
+tocsin_pytest(button_settings)
