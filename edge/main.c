@@ -451,8 +451,9 @@ static const struct option_row rows[] = {
      "Path to the federation file, which connects this edge to the global nodes. Without it, the "
      "edge runs as a standalone Alertmanager."},
     {"heartbeats.config", OPTION_TEXT, &settings.heartbeats_file, "",
-     "Path to a file that configures heartbeat monitors (heartbeats) and a dead man's switch "
-     "(snitch). Cannot be used with --federation.config."},
+     "Path to a file that configures heartbeat monitors (heartbeats), a dead man's switch "
+     "(snitch) and keys for other monitoring tools (senders). Cannot be used with "
+     "--federation.config."},
     DAEMON_OPTIONS(&settings.daemon, ":9093"),
     {"web.systemd-socket", OPTION_BOOL, &settings.daemon.systemd_socket, NULL,
      "Use systemd socket activation instead of --web.listen-address."},

@@ -55,6 +55,21 @@ static struct str query_for(const struct daemon *d, const struct http_request *r
     return buf_str(b);
 }
 
+static bool takes_sender_key(const struct daemon *d, const struct http_request *req)
+{
+    const struct endpoint *e = daemon_endpoint_of(d, req);
+
+    return e != NULL && (e->flags & ENDPOINT_SENDER_KEY) != 0;
+}
+
+static struct str bearer_for(const struct daemon *d, const struct http_request *req, struct buf *b)
+{
+    struct str header = http_request_header(req, "authorization");
+
+    return header.n > 0 && takes_sender_key(d, req) ? login_sender_key(header, b)
+                                                    : web_request_bearer(req);
+}
+
 static bool origin_allowed(const struct daemon *d, const struct http_request *req)
 {
     return cors_origin_allowed(d->settings->cors_origins, http_request_header(req, "origin"));
@@ -63,7 +78,7 @@ static bool origin_allowed(const struct daemon *d, const struct http_request *re
 static void pass_to_engine(struct daemon *d, const struct http_request *req,
                            enum engine_listener listener, struct principal who, struct str path)
 {
-    struct buf key CLEARED = BUF_EMPTY;
+    struct buf key CLEARED = BUF_EMPTY, bearer CLEARED = BUF_EMPTY;
     struct engine_input in = {
         .kind = ENGINE_REQUEST,
         .request = {.id = req->id,
@@ -86,7 +101,7 @@ static void pass_to_engine(struct daemon *d, const struct http_request *req,
                     .signature = http_request_header(req, "x-twilio-signature"),
                     .pagerduty_signature = http_request_header(req, "x-pagerduty-signature"),
                     .cookies = http_request_header(req, "cookie"),
-                    .bearer = web_request_bearer(req),
+                    .bearer = bearer_for(d, req, &bearer),
                     .tls = req->peer.tls,
                     .has_login_form =
                         listener == LISTENER_WEB && web_config_has_login_form(d->web, req),
@@ -446,14 +461,14 @@ static bool has_login(const struct daemon *d, const struct http_request *req)
 }
 
 /* Like Alertmanager, an edge without an `access` section requires a password for every path, except
- * for the links in its pages and the logout. */
+ * for the links in its pages, the logout and the endpoints that verify a sender's key. */
 static bool is_public(const struct daemon *d, const struct http_request *req, struct str path)
 {
     const struct endpoint *e;
 
     if (!d->program->requires_login && web_config_logins(d->web)->access == NULL &&
         !str_starts(path, STR(ACK_LINK_PATH_PREFIX "/")) && !str_eq_c(path, LOGOUT_PATH))
-        return false;
+        return takes_sender_key(d, req);
     e = daemon_endpoint_of(d, req);
     if (e != NULL && (e->flags & ENDPOINT_LINK) != 0)
         return has_link_key(d, req) && !has_login(d, req);

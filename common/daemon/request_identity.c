@@ -46,6 +46,20 @@ struct principal login_principal(const struct daemon *d, const struct http_reque
     return (struct principal){.kind = PRINCIPAL_NONE};
 }
 
+struct str login_sender_key(struct str header, struct buf *b)
+{
+    size_t space = str_find_char(header, ' '), colon;
+    struct str value = str_trim(str_sub(header, space, header.n));
+
+    if (!str_eq_nocase(str_sub(header, 0, space), STR("Basic")))
+        return value;
+    if (!base64_read(b, value, false, NULL))
+        return STR_EMPTY;
+    value = buf_str(b);
+    colon = str_find_char(value, ':');
+    return colon + 1 < value.n ? str_sub(value, colon + 1, value.n) : str_sub(value, 0, colon);
+}
+
 bool login_is_logout_user(const struct http_request *req)
 {
     static const char user[] = LOGOUT_USER ":";

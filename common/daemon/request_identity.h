@@ -17,3 +17,6 @@ struct principal login_principal(const struct daemon *d, const struct http_reque
 #define LOGOUT_CHECK "check"
 bool login_is_logout_user(const struct http_request *req);
 void login_logout_json(const struct http_request *req, struct buf *b);
+/* Returns a sender's key from an Authorization header. For basic authentication, the key is the
+ * password, or the user name if there is no password. The result may point into `b`. */
+struct str login_sender_key(struct str header, struct buf *b);

@@ -62,6 +62,22 @@ x-anchors:
       400: *connect_error
       415: {description: The encoding is neither JSON nor protobuf.}
 
+  - &api_key {name: apiKey, in: query, description: "The sender's key, if it is not in the Authorization header.", schema: *text}
+  - &by_sender {tags: [Senders], x-permission: public, security: [{senderKey: []}], parameters: [*api_key]}
+  - &event_error {$ref: "#/components/responses/EventRejected"}
+  - &event_errors
+    {400: *event_error, 401: *event_error, 403: *event_error, 404: *event_error, 413: *event_error, 422: *event_error, 429: *event_error,
+     503: *event_error}
+  - &pagerduty_result {$ref: "#/components/responses/PagerDutyResult"}
+  - &pagerduty {tags: [Senders], x-permission: public, security: [], responses: {<<: *event_errors, 202: *pagerduty_result}}
+  - &opsgenie {<<: *by_sender, responses: {<<: *event_errors, 202: {$ref: "#/components/responses/OpsgenieResult"}}}
+  - &opsgenie_query {<<: *by_sender, responses: {<<: *event_errors, 200: {$ref: "#/components/responses/OpsgenieData"}}}
+  - &webhook {<<: *by_sender, responses: {<<: *event_errors, 200: {$ref: "#/components/responses/WebhookResult"}}}
+  - &opsgenie_id
+    - {name: id, in: path, required: true, description: The ID or alias of the alert., schema: *text}
+    - {name: identifierType, in: query, description: The kind of identifier., schema: {type: string, enum: [id, alias]}}
+  - &event_action {type: string, enum: [trigger, acknowledge, resolve]}
+  - &priority {type: string, enum: [P1, P2, P3, P4, P5]}
 info:
   title: tocsin edge API
   description: >-
@@ -284,10 +300,194 @@ paths:
   /act/api/v1/digests/{id}/ack:
     post: {<<: [*by_link, *ack_digest], operationId: acknowledgeDigestByLink}
 
+  /v2/enqueue:
+    post:
+      <<: *pagerduty
+      operationId: sendPagerDutyEvent
+      summary: Send a PagerDuty event
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/PagerDutyEvent"}}}}
+  /v2/change/enqueue:
+    post:
+      <<: *pagerduty
+      operationId: sendPagerDutyChange
+      summary: Send a PagerDuty change event (no effect)
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/PagerDutyChange"}}}}
+  /generic/2010-04-15/create_event.json:
+    post:
+      <<: *pagerduty
+      operationId: sendPagerDutyEventV1
+      summary: Send a PagerDuty v1 event
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/PagerDutyEventV1"}}}}
+      responses: {<<: *event_errors, 200: *pagerduty_result}
+  /v2/alerts:
+    post:
+      <<: *opsgenie
+      operationId: opsgenieCreate
+      summary: Create an Opsgenie alert
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/OpsgenieAlert"}}}}
+  /v2/alerts/requests/{id}:
+    parameters: [{name: id, in: path, required: true, description: The ID of the request., schema: *text}]
+    get: {<<: *opsgenie_query, operationId: opsgenieRequest, summary: Get the status of a request}
+  /v2/alerts/{id}:
+    parameters: *opsgenie_id
+    get: {<<: *opsgenie_query, operationId: opsgenieGet, summary: Get an alert}
+    delete: {<<: *opsgenie, operationId: opsgenieDelete, summary: Resolve an alert}
+  /v2/alerts/{id}/close:
+    parameters: *opsgenie_id
+    post: {<<: *opsgenie, operationId: opsgenieClose, summary: Resolve an alert}
+  /v2/alerts/{id}/acknowledge:
+    parameters: *opsgenie_id
+    post: {<<: *opsgenie, operationId: opsgenieAcknowledge, summary: Acknowledge an alert (no effect)}
+  /v2/alerts/{id}/unacknowledge:
+    parameters: *opsgenie_id
+    post: {<<: *opsgenie, operationId: opsgenieUnacknowledge, summary: Unacknowledge an alert (no effect)}
+  /v2/alerts/{id}/snooze:
+    parameters: *opsgenie_id
+    post: {<<: *opsgenie, operationId: opsgenieSnooze, summary: Snooze an alert (no effect)}
+  /v2/alerts/{id}/notes:
+    parameters: *opsgenie_id
+    post: {<<: *opsgenie, operationId: opsgenieNotes, summary: Add a note (no effect)}
+  /v2/alerts/{id}/tags:
+    parameters: *opsgenie_id
+    post: {<<: *opsgenie, operationId: opsgenieTags, summary: Add tags (no effect)}
+  /v2/alerts/{id}/message:
+    parameters: *opsgenie_id
+    put:
+      <<: *opsgenie
+      operationId: opsgenieMessage
+      summary: Change the message of an open alert
+      requestBody: {required: true, content: {application/json: {schema: {type: object, properties: {message: *text}}}}}
+  /v2/alerts/{id}/description:
+    parameters: *opsgenie_id
+    put:
+      <<: *opsgenie
+      operationId: opsgenieDescription
+      summary: Change the description of an open alert
+      requestBody: {required: true, content: {application/json: {schema: {type: object, properties: {description: *text}}}}}
+  /v2/alerts/{id}/priority:
+    parameters: *opsgenie_id
+    put:
+      <<: *opsgenie
+      operationId: opsgeniePriority
+      summary: Change the priority of an open alert
+      requestBody: {required: true, content: {application/json: {schema: {type: object, properties: {priority: *priority}}}}}
+  /v2/heartbeats:
+    get: {<<: *opsgenie_query, operationId: opsgenieHeartbeats, summary: List the sender's heartbeats}
+  /v2/heartbeats/{name}/ping:
+    parameters: [{name: name, in: path, required: true, description: The name of the heartbeat., schema: *text}]
+    get: {<<: *opsgenie, operationId: opsgeniePingGet, summary: Send a heartbeat}
+    post: {<<: *opsgenie, operationId: opsgeniePingPost, summary: Send a heartbeat}
+    put: {<<: *opsgenie, operationId: opsgeniePingPut, summary: Send a heartbeat}
+    patch: {<<: *opsgenie, operationId: opsgeniePingPatch, summary: Send a heartbeat}
+  /webhooks/grafana:
+    post:
+      <<: *webhook
+      operationId: sendGrafanaWebhook
+      summary: Send alerts from Grafana
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/GrafanaWebhook"}}}}
+  /webhooks/json:
+    post:
+      <<: *webhook
+      operationId: sendJsonWebhook
+      summary: Send JSON for the sender's mapping
+      requestBody: {required: true, content: {application/json: {schema: {anyOf: [{type: object}, {type: array, items: {}}]}}}}
+  /api/tocsin/v1/senders/alerts:
+    get:
+      operationId: listSenderAlerts
+      tags: [Senders]
+      summary: List the open alerts of senders
+      x-permission: view
+      parameters: [{name: sender, in: query, description: The name of one sender., schema: *text}]
+      responses:
+        <<: *rejections
+        200:
+          description: Up to 1,000 alerts, and the total number.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [alerts, total]
+                properties: {total: *integer, alerts: {type: array, items: {$ref: "#/components/schemas/SenderAlert"}}}
+  /api/tocsin/v1/senders/resolve:
+    post:
+      operationId: resolveSenderAlerts
+      tags: [Senders]
+      summary: Resolve one alert of a sender, or up to 1,000 with `all`
+      x-permission: own_team
+      requestBody:
+        required: true
+        content:
+          application/json: {schema: {type: object, required: [sender], properties: {sender: *text, dedup_key: *text, all: *boolean}}}
+      responses:
+        <<: *rejections
+        200:
+          description: The number of alerts that were resolved, and the number that the sender still has open.
+          content: {application/json: {schema: {type: object, properties: {resolved: *integer, open: *integer}}}}
+        400: *error
+        404: *error
 components:
+  responses:
+    EventRejected:
+      description: The request was rejected. The body gives the reason in the format of the protocol.
+      content: {application/json: {schema: {type: object}}, text/plain: {schema: *text}}
+    PagerDutyResult:
+      description: The event is accepted.
+      content:
+        application/json: {schema: {type: object, properties: {status: *text, message: *text, dedup_key: *text, incident_key: *text}}}
+    OpsgenieResult:
+      description: The request is accepted.
+      content: {application/json: {schema: {type: object, properties: {result: *text, took: {type: number}, requestId: *text}}}}
+    OpsgenieData:
+      description: The object.
+      content: {application/json: {schema: {type: object, properties: {data: {type: object}, took: {type: number}, requestId: *text}}}}
+    WebhookResult:
+      description: All events are accepted.
+      content: {application/json: {schema: {type: object, required: [dedup_keys], properties: {dedup_keys: *texts}}}}
   securitySchemes:
+    senderKey: {type: apiKey, in: header, name: Authorization, description: "`GenieKey KEY` or `Bearer KEY`, with the key of a sender."}
     session: {name: tocsin-edge-session}
   schemas:
+    PagerDutyEvent:
+      type: object
+      required: [routing_key, event_action]
+      properties:
+        routing_key: *text
+        event_action: *event_action
+        dedup_key: {type: string, maxLength: 255}
+        client_url: *text
+        payload:
+          type: object
+          required: [summary, source, severity]
+          properties:
+            {summary: *text, source: *text, severity: {type: string, enum: [critical, error, warning, info]}, component: *text,
+             group: *text, class: *text, custom_details: {}}
+    PagerDutyChange:
+      type: object
+      required: [routing_key, payload]
+      properties: {routing_key: *text, payload: {type: object, required: [summary], properties: {summary: *text}}}
+    PagerDutyEventV1:
+      type: object
+      required: [service_key, event_type]
+      properties: {service_key: *text, event_type: *event_action, incident_key: *text, description: *text, details: {}, client_url: *text}
+    OpsgenieAlert:
+      type: object
+      required: [message]
+      properties:
+        {message: *text, alias: *text, description: *text, priority: *priority, source: *text, entity: *text, tags: *texts, details: *labels}
+    GrafanaWebhook:
+      type: object
+      required: [alerts]
+      properties:
+        alerts:
+          type: array
+          items:
+            type: object
+            required: [status, labels]
+            properties: {status: {type: string, enum: [firing, resolved]}, labels: *labels, annotations: *labels, fingerprint: *text}
+    SenderAlert:
+      type: object
+      properties:
+        {sender: *text, dedup_key: *text, alertname: *text, severity: *text, configured: *boolean, starts_at: *time, triggered_at: *time}
     Incident:
       properties:
         alerts: {type: integer, description: The number of firing alerts.}

@@ -38,6 +38,9 @@
 #include "edge/core/node/node.h"
 #include "edge/core/node/node_internal.h"
 #include "edge/core/node/rows.h"
+#include "edge/core/sender_alerts/peer_sync.h"
+#include "edge/core/sender_alerts/replies.h"
+#include "edge/core/sender_alerts/sender_alerts.h"
 #include "edge/core/standby/gossip.h"
 #include "edge/core/standby/journal_upload.h"
 #include "edge/core/standby/spool_rejected_alerts.h"
@@ -131,11 +134,17 @@ static void on_spool_full(struct edge *e, const struct alert *a, struct now now)
     standby_overflow_add(e, e->standby, a, now);
 }
 
+static void on_rows_lost(struct edge *e, struct out *out)
+{
+    edge_cluster_put_rows(e, out);
+    sender_alerts_rewrite_rows(e);
+}
+
 static const struct alert_hooks alert_hooks = {
     .on_source_begun = edge_cluster_source_begun,
     .on_source_ended = edge_cluster_source_ended,
     .on_org_silence = edge_cluster_send_silence,
-    .on_rows_lost = edge_cluster_put_rows,
+    .on_rows_lost = on_rows_lost,
     .on_spool_full = on_spool_full,
     .cluster_position = edge_cluster_position,
 };
@@ -149,6 +158,7 @@ static const struct gossip_part_type gossip_parts[] = {
     {PART_NFLOG, edge_cluster_receive_nflog, edge_cluster_send_bulk_nflog},
     {PART_HEARTBEATS, edge_monitors_receive, edge_monitors_send},
     {PART_SOURCES, edge_cluster_receive_sources, edge_cluster_send_sources},
+    {PART_SENDERS, sender_sync_receive, sender_sync_send},
     {PART_STANDBY, standby_gossip_receive, NULL},
 };
 
@@ -184,6 +194,7 @@ static void apply_config(struct edge *e, struct edge_config *config, struct now 
     if (old != NULL)
         edge_regroup(e, now, out);
     edge_monitors_config(e, now, out);
+    sender_alerts_config(e, out);
     notifier_set_config(e->notifier, config, now);
     groups_retry_failed(e->groups, settings_of, e, now);
     api_v2_set_templates(e->api, config->templates, e->options.template_zones);
@@ -213,6 +224,8 @@ static void restore_row(struct edge *e, const struct row_op *row, struct now now
         edge_cluster_restore(e);
     else if (row->kind == EDGE_ROW_MONITOR)
         r = edge_monitors_restore(e, row->key, row->value, now, &err);
+    else if (row->kind == EDGE_ROW_SENDER_ALERT)
+        r = sender_alerts_restore(e, row->value, now, &err);
     else if (row->kind == EDGE_ROW_ALERT)
         r = edge_restore_alert(e, row->key, row->value, now, &err);
     else if (row->kind == EDGE_ROW_ALERT_LOG)
@@ -262,6 +275,7 @@ static void start(struct edge *e, const struct engine_start *s, struct now now, 
     e->started = true;
     edge_alarms_resolve_renamed(e, e->config->federation, now, out);
     edge_monitors_start(e, now, out);
+    sender_alerts_start(e, now, out);
     record_config(e, "start", out);
 }
 
@@ -271,6 +285,7 @@ static void handle_stored(struct edge *e, uint64_t txn, enum store_result result
     store_backlog_stored(e, txn, result, now);
     deferred_stored(e->deferred, out, txn, result);
     edge_silences_stored(e, txn, result, now, out);
+    sender_replies_stored(e, txn, result, out);
     /* Transactions before the start come from the Alertmanager import and do not concern the
      * uplink. */
     if (e->started)
@@ -405,6 +420,7 @@ static int64_t run_periodic(struct edge *e, struct now now, struct out *out)
     wake = min_i64(wake, edge_clocks_run(e, now, out));
     wake = min_i64(wake, edge_receivers_run(e, now, out));
     wake = min_i64(wake, edge_monitors_run(e, now, out));
+    wake = min_i64(wake, sender_alerts_run(e, now, out));
     return min_i64(wake, edge_snitch_run(e, now, out));
 }
 
@@ -412,8 +428,11 @@ static int64_t run_periodic(struct edge *e, struct now now, struct out *out)
  * wake-up time. */
 static int64_t run_federation(struct edge *e, struct now now, struct out *out)
 {
-    int64_t wake = forward_run(e, now, out);
+    int64_t wake = sender_sync_startup_wait_ms(e);
 
+    if (now.mono_ms < wake && !e->stopping)
+        return wake;
+    wake = forward_run(e, now, out);
     edge_alarm_uplink(e, now, out);
     /* Standby runs after the uplink, because a paging duty grant sent in this step ends standby. */
     wake = min_i64(wake, standby_run(e, e->standby, now, out));
@@ -430,10 +449,12 @@ static int64_t finish_output(struct edge *e, struct now now, struct out *out)
      * write queue. */
     if (e->started && !store_backlog_write(e, now, out))
         wake = now.mono_ms;
+    sender_alerts_write_rows(e, now, out);
     if (alerts_index_more(e->alerts))
         wake = now.mono_ms;
     /* Send all changes of this step to the peers together, at the end. */
     wake = min_i64(wake, edge_cluster_end(e, out));
+    wake = min_i64(wake, sender_replies_run(e, now, out));
     edge_alert_rows_end_step(e, out);
     store_backlog_count(e, now, out);
     return wake;
@@ -490,6 +511,7 @@ static int64_t edge_step(struct engine *engine, const struct engine_input *input
         api_v2_gone(e->api, in.request_id);
         edge_silences_gone(e, in.request_id);
         edge_overview_gone(e, in.request_id);
+        sender_replies_gone(e, in.request_id);
         deferred_gone(e->deferred, in.request_id);
         break;
     case ENGINE_STORED:
@@ -529,6 +551,7 @@ static void free_modules(struct edge *e)
     edge_metrics_free(e->metrics);
     edge_silences_free(e->silences);
     edge_routes_free(e->routes);
+    sender_alerts_free(e->sender_alerts);
     edge_snitch_free(e->snitch);
     edge_monitors_free(e->monitors);
     edge_receivers_free(e->receivers);
@@ -637,6 +660,7 @@ static void new_modules(struct edge *e)
     e->receivers = edge_receivers_new();
     e->monitors = edge_monitors_new();
     e->snitch = edge_snitch_new();
+    e->sender_alerts = sender_alerts_new();
     e->routes = edge_routes_new();
     e->silences = edge_silences_new(e->options.seed);
     e->metrics = edge_metrics_new();

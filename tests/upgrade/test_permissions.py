@@ -13,7 +13,7 @@ from released import Release
 OLD_CALLERS = [caller for caller in CALLERS if "session" not in caller and caller not in TOKENS[1:]]
 # The routes that the release does not have.
 NEW = re.compile(r"/digests/|/session|/auth/|/audit|/openapi|/team-files|/simulate|/fail|/snooze|/shifts|/test-page|/GetStatus"
-                 r"|/teams/|/team-tree|/incident-counts|/me$|/targets$|/node$|/report$"
+                 r"|/teams/|/team-tree|/incident-counts|/me$|/targets$|/node$|/report$|/senders/|^edge \w+ /(v2|generic|webhooks)/"
                  r"|^global POST /api/v1/incidents$|^edge POST .*/acts$")
 
 

@@ -12,18 +12,21 @@ static struct str without_trailing_slashes(struct str path)
     return path;
 }
 
-static bool path_matches(struct str path, struct str pattern, struct str *ret_object)
+static bool path_matches(struct str path, const struct endpoint *e, struct str *ret_object)
 {
+    struct str pattern = str_from(e->path), suffix;
     size_t at = str_find_char(pattern, '{');
     struct str rest = str_sub(path, at, path.n);
 
     *ret_object = STR_EMPTY;
     if (at == pattern.n)
         return str_eq(path, pattern);
+    suffix = str_sub(pattern, str_find_char(pattern, '}') + 1, pattern.n);
     *ret_object = str_sub(rest, 0, str_find_char(rest, '/'));
+    if ((e->flags & ENDPOINT_SLASHES) != 0 && rest.n > suffix.n)
+        *ret_object = str_sub(rest, 0, rest.n - suffix.n);
     return str_starts(path, str_sub(pattern, 0, at)) &&
-           str_eq(str_sub(rest, ret_object->n, rest.n),
-                  str_sub(pattern, str_find_char(pattern, '}') + 1, pattern.n));
+           str_eq(str_sub(rest, ret_object->n, rest.n), suffix);
 }
 
 struct endpoint_match endpoint_find(const struct endpoint_table *t, struct str method,
@@ -36,7 +39,7 @@ struct endpoint_match endpoint_find(const struct endpoint_table *t, struct str m
         const struct endpoint *e = row_at(t, i);
         struct str object;
 
-        if (!path_matches(path, str_from(e->path), &object))
+        if (!path_matches(path, e, &object))
             continue;
         if (str_eq_c(method, e->method) || (e->flags & ENDPOINT_ANY_METHOD) != 0)
             m.exact = e;
@@ -55,7 +58,7 @@ struct str endpoint_methods(const struct endpoint_table *t, struct str path, str
     for (size_t i = 0; i < t->n; i++) {
         const struct endpoint *e = row_at(t, i);
 
-        if (path_matches(without_trailing_slashes(path), str_from(e->path), &object))
+        if (path_matches(without_trailing_slashes(path), e, &object))
             buf_add_fmt(&b, "%s%s", b.n > 0 ? ", " : "", e->method);
     }
     return buf_take(&b, a);

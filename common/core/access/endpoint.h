@@ -20,6 +20,10 @@ enum endpoint_flag {
     ENDPOINT_ANY_METHOD = 1 << 2,
     ENDPOINT_POLLED = 1 << 3, /* The web interface polls the endpoint, so responses get an ETag. */
     ENDPOINT_SECRET_BODY = 1 << 4, /* The audit log must not record the request body. */
+    /* The handler verifies a sender's key, so the endpoint never requires a login. The request's
+     * `bearer` is the key in the Authorization header, whatever its type. */
+    ENDPOINT_SENDER_KEY = 1 << 5,
+    ENDPOINT_SLASHES = 1 << 6, /* The path's parameter may contain slashes. */
 };
 
 struct endpoint {

@@ -1,6 +1,7 @@
 /* The TCP side of the gossip protocol. It handles full state exchanges (on join and periodically),
  * messages that are too long for a packet, and fallback pings when UDP fails. */
 #include "common/core/gossip/gossip_state.h"
+#include "common/core/gossip/unicast.h"
 
 #include <assert.h>
 
@@ -589,6 +590,19 @@ bool gossip_send_all(struct gossip *g, struct str bytes, struct gossip_output *o
         send_single(g, &to->m.address, to, &m, true, out);
         count(&g->stats.updates_out, bytes.n);
     }
+    return true;
+}
+
+bool gossip_send_packet(struct gossip *g, struct str peer, struct str bytes,
+                        struct gossip_output *out)
+{
+    struct wire_message m = {.type = WIRE_USER, .user = bytes};
+    const struct peer *to = peer_find(g, peer);
+
+    if (to == NULL || !is_present(to) || bytes.n > GOSSIP_SINGLE_PACKET_MAX)
+        return false;
+    send_single(g, &to->m.address, to, &m, true, out);
+    count(&g->stats.updates_out, bytes.n);
     return true;
 }
 

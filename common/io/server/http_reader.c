@@ -103,10 +103,21 @@ static bool version_parse(struct http_reader *r, struct str v)
     return true;
 }
 
+/* Opsgenie's clients put free text, such as the alias "disk /var", into these paths. Only endpoints
+ * that require a sender's key are below them, so a slash cannot lead to any other endpoint. */
+static bool allows_encoded_slash(struct str before)
+{
+    return (str_contains(before, STR("/v2/alerts/")) ||
+            str_contains(before, STR("/v2/heartbeats/"))) &&
+           !str_contains(before, STR("/api/v2/"));
+}
+
 /* Percent-decodes the path. Rejects encoded control characters, including NUL, and encoded slashes,
  * because they could bypass checks on the path. */
 static bool path_decode(struct http_reader *r, struct str raw)
 {
+    bool slashes = allows_encoded_slash(str_sub(raw, 0, str_find_char(raw, '%')));
+
     buf_reserve(&r->path_text, raw.n);
     for (size_t i = 0; i < raw.n; i++) {
         unsigned char c = (unsigned char)raw.p[i];
@@ -118,7 +129,7 @@ static bool path_decode(struct http_reader *r, struct str raw)
             if (high < 0 || low < 0)
                 return false;
             c = (unsigned char)(high << 4 | low);
-            if (c < 0x20 || c == 0x7f || c == '/')
+            if (c < 0x20 || c == 0x7f || (c == '/' && !slashes))
                 return false;
             i += 2;
         }

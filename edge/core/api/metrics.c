@@ -22,6 +22,7 @@
 #include "edge/core/health/missing_peers.h"
 #include "edge/core/health/snitch.h"
 #include "edge/core/node/node.h"
+#include "edge/core/sender_alerts/status_api.h"
 #include "edge/core/standby/standby.h"
 #include "edge/core/uplink/metrics.h"
 
@@ -268,6 +269,7 @@ static void write_metrics(const struct edge *e, struct metrics *m, struct now no
     edge_mute_metrics(e, m, now);
     edge_import_metrics(e, m);
     edge_monitors_metrics(e, m);
+    sender_alerts_metrics(e, m);
     edge_snitch_metrics(e, m);
     own_metrics(e, m);
     edge_senders_metrics(e, m, now);

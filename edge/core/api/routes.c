@@ -24,6 +24,9 @@
 #include "edge/core/cluster/cluster.h"
 #include "edge/core/health/heartbeat_monitors.h"
 #include "edge/core/node/node.h"
+#include "edge/core/sender_alerts/ingest.h"
+#include "edge/core/sender_alerts/opsgenie_queries.h"
+#include "edge/core/sender_alerts/status_api.h"
 #include "edge/core/standby_api/bulk_actions.h"
 #include "edge/core/standby_api/incidents_api.h"
 #include "edge/core/standby_api/links.h"
@@ -236,7 +239,7 @@ static uint64_t apply_post(struct edge *e, const struct engine_request *r,
             edge_alert_changed(e, a, change, admitted, now, out);
             edge_events_alert(e, a, change);
             if (a->firing)
-                edge_monitors_refreshed(e, post->v[i].labels, now);
+                (void)edge_monitors_refreshed(e, post->v[i].labels, now);
         }
         if (edge_alert_txn(e, a, out) > wait)
             wait = edge_alert_txn(e, a, out);
@@ -586,6 +589,9 @@ static void reply_unknown_path(struct edge *e, const struct engine_request *r, s
         ENDPOINT(method, path, permission, action, flags), handler \
     }
 
+#define BY_SENDER \
+    (ENDPOINT_SENDER_KEY | ENDPOINT_SLASHES | ENDPOINT_UNAUDITED | ENDPOINT_SECRET_BODY)
+
 /* The route table. A request reaches a handler only through a row. The handler also answers the
  * methods that its path does not support, because Alertmanager's responses differ by path.
  * tests/tidy/endpoints.py compares the rows with common/openapi and docs/reference/edge-api.md. */
@@ -630,6 +636,8 @@ static const struct route_row {
     ROUTE("GET", "/api/tocsin/v1/labels", VIEW, "alerts.list", 0, serve_own_api),
     ROUTE("GET", "/api/tocsin/v1/node", VIEW, "status.show", 0, edge_node_info_request),
     ROUTE("GET", "/api/tocsin/v1/heartbeats", VIEW, "heartbeat.list", 0, serve_own_api),
+    ROUTE("GET", "/api/tocsin/v1/senders/alerts", VIEW, "alerts.list", 0, sender_serve_list),
+    ROUTE("POST", "/api/tocsin/v1/senders/resolve", OWN_TEAM, "sender.resolve", 0, sender_serve_resolve),
     ROUTE("GET", "/api/tocsin/v1/openapi.json", VIEW, "openapi.show", 0, serve_openapi),
     ROUTE("GET", "/api/tocsin/v1/files", VIEW, "config.show", 0, by_daemon),
     ROUTE("GET", "/api/tocsin/v1/history", VIEW, "history.query", 0, by_daemon),
@@ -647,6 +655,30 @@ static const struct route_row {
     ROUTE("GET", "/", PUBLIC, "web.show", 0, request_other_path),
     ROUTE("GET", "/web/{file}", PUBLIC, "web.show", 0, request_other_path),
     ROUTE("GET", "/robots.txt", PUBLIC, "web.show", 0, request_other_path),
+
+    ROUTE("POST", "/v2/enqueue", PUBLIC, "events.send", BY_SENDER, sender_serve_pagerduty_v2),
+    ROUTE("POST", "/v2/change/enqueue", PUBLIC, "events.send", BY_SENDER, sender_serve_pagerduty_change),
+    ROUTE("POST", "/generic/2010-04-15/create_event.json", PUBLIC, "events.send", BY_SENDER, sender_serve_pagerduty_v1),
+    ROUTE("POST", "/v2/alerts", PUBLIC, "events.send", BY_SENDER, sender_serve_opsgenie_alerts),
+    ROUTE("GET", "/v2/alerts/requests/{id}", PUBLIC, "events.show", BY_SENDER, sender_serve_opsgenie_request),
+    ROUTE("POST", "/v2/alerts/{id}/close", PUBLIC, "events.send", BY_SENDER, sender_serve_opsgenie_alerts),
+    ROUTE("POST", "/v2/alerts/{id}/acknowledge", PUBLIC, "events.send", BY_SENDER, sender_serve_opsgenie_alerts),
+    ROUTE("POST", "/v2/alerts/{id}/unacknowledge", PUBLIC, "events.send", BY_SENDER, sender_serve_opsgenie_alerts),
+    ROUTE("POST", "/v2/alerts/{id}/snooze", PUBLIC, "events.send", BY_SENDER, sender_serve_opsgenie_alerts),
+    ROUTE("POST", "/v2/alerts/{id}/notes", PUBLIC, "events.send", BY_SENDER, sender_serve_opsgenie_alerts),
+    ROUTE("POST", "/v2/alerts/{id}/tags", PUBLIC, "events.send", BY_SENDER, sender_serve_opsgenie_alerts),
+    ROUTE("PUT", "/v2/alerts/{id}/message", PUBLIC, "events.send", BY_SENDER, sender_serve_opsgenie_alerts),
+    ROUTE("PUT", "/v2/alerts/{id}/description", PUBLIC, "events.send", BY_SENDER, sender_serve_opsgenie_alerts),
+    ROUTE("PUT", "/v2/alerts/{id}/priority", PUBLIC, "events.send", BY_SENDER, sender_serve_opsgenie_alerts),
+    ROUTE("GET", "/v2/alerts/{id}", PUBLIC, "events.show", BY_SENDER, sender_serve_opsgenie_alert),
+    ROUTE("DELETE", "/v2/alerts/{id}", PUBLIC, "events.send", BY_SENDER, sender_serve_opsgenie_alerts),
+    ROUTE("GET", "/v2/heartbeats", PUBLIC, "events.show", BY_SENDER, sender_serve_opsgenie_heartbeats),
+    ROUTE("GET", "/v2/heartbeats/{name}/ping", PUBLIC, "events.send", BY_SENDER, sender_serve_opsgenie_ping),
+    ROUTE("POST", "/v2/heartbeats/{name}/ping", PUBLIC, "events.send", BY_SENDER, sender_serve_opsgenie_ping),
+    ROUTE("PUT", "/v2/heartbeats/{name}/ping", PUBLIC, "events.send", BY_SENDER, sender_serve_opsgenie_ping),
+    ROUTE("PATCH", "/v2/heartbeats/{name}/ping", PUBLIC, "events.send", BY_SENDER, sender_serve_opsgenie_ping),
+    ROUTE("POST", "/webhooks/grafana", PUBLIC, "events.send", BY_SENDER, sender_serve_grafana),
+    ROUTE("POST", "/webhooks/json", PUBLIC, "events.send", BY_SENDER, sender_serve_json),
     /* clang-format on */
 };
 
@@ -667,7 +699,9 @@ void edge_request(struct edge *e, const struct engine_request *r, struct now now
     }
     if (!edge_authorize(&edge_routes_state(e)->sessions, &m, &authorized, now, out))
         return;
-    if (row != NULL)
+    if (row != NULL && m.exact == NULL && (row->endpoint.flags & ENDPOINT_SENDER_KEY) != 0)
+        reply_not_allowed(out, r, endpoint_methods(&edge_endpoints, r->path, out_arena(out)).p);
+    else if (row != NULL)
         row->handle(e, &authorized, now, out);
     else
         reply_unknown_path(e, &authorized, now, out);

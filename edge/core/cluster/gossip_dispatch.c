@@ -1,5 +1,6 @@
 #include "edge/core/cluster/gossip_dispatch.h"
 
+#include "common/core/gossip/unicast.h"
 #include "edge/core/cluster/cluster_internal.h"
 #include "edge/core/node/node.h"
 
@@ -73,4 +74,31 @@ bool gossip_parts_can_send(const struct edge *e)
 void gossip_parts_send_to_all(struct edge *e, struct str name, struct str data)
 {
     (void)cluster_send_all(&edge_cluster_state(e)->base, name, data);
+}
+
+bool gossip_parts_send_to(struct edge *e, struct str peer, struct str name, struct str data,
+                          bool allow_packet)
+{
+    struct cluster *c = &edge_cluster_state(e)->base;
+    struct buf part CLEARED = BUF_EMPTY;
+
+    part_add(&part, name, data);
+    if (allow_packet && gossip_send_packet(c->gossip, peer, buf_str(&part), &c->out))
+        return true;
+    (void)gossip_send(c->gossip, c->now, peer, buf_str(&part), &c->out);
+    return false;
+}
+
+size_t gossip_parts_peers(const struct edge *e, struct arena *a, const struct str **ret)
+{
+    const struct gossip_peer **peers;
+    size_t all = gossip_peers(edge_cluster_state(e)->base.gossip, false, a, &peers), n = 0;
+    struct str *names = ARENA_ARRAY(a, struct str, all);
+
+    for (size_t i = 0; i < all; i++) {
+        if (peers[i]->is_tocsin && !peers[i]->self)
+            names[n++] = peers[i]->name;
+    }
+    *ret = names;
+    return n;
 }

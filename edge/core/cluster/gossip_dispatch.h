@@ -36,3 +36,9 @@ bool gossip_parts_can_send(const struct edge *e);
 /* Sends a part to all peers that are tocsin edges. Delivery is not guaranteed, so callers must
  * repeat their messages. */
 void gossip_parts_send_to_all(struct edge *e, struct str name, struct str data);
+/* Sends a part to one peer, in a packet if that is allowed and it fits, and otherwise over a
+ * connection. Returns true if it used a packet. Delivery is not guaranteed. */
+bool gossip_parts_send_to(struct edge *e, struct str peer, struct str name, struct str data,
+                          bool allow_packet);
+/* Lists the names of the other tocsin edges that are present. */
+size_t gossip_parts_peers(const struct edge *e, struct arena *a, const struct str **ret);

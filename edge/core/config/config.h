@@ -8,6 +8,7 @@
 #include "common/core/monitoring/snitch.h"
 #include "common/core/schema/node_list_load.h"
 #include "common/core/template/template.h"
+#include "edge/core/config/senders_load.h"
 
 #define UPLINK_GLOBALS_MAX CONFIG_NODES_MAX
 #define SPOOL_BYTES_MIN MIB(1)
@@ -44,12 +45,13 @@ struct standby_config {
     size_t steps_n; /* 0 if standby paging is not configured */
 };
 
-/* The heartbeats that this edge expects to receive, and the snitch (an external dead man's switch)
- * that it reports to. They are set in the federation file or, for an edge without one, in the file
- * given by --heartbeats.config. */
+/* The heartbeats and events that this edge expects to receive, and the snitch (an external dead
+ * man's switch) that it reports to. They are set in the federation file or, for an edge without
+ * one, in the file given by --heartbeats.config. */
 struct watch_config {
     struct monitor_rules heartbeats;
     struct snitch_config snitch;
+    struct sender_configs senders;
 };
 
 /* The contents of the file given by --federation.config. File names are stored as written, and are

@@ -319,20 +319,24 @@ static void parse_matchers(struct config_loader *l, const struct yaml_node *n, v
     check_satisfiable(l, n->line, m);
 }
 
-/* ---- heartbeats and snitch (in the federation file or in a separate file) ---- */
+/* ---- heartbeats, snitch and senders (in the federation file or in a separate file) ---- */
 
-#define WATCH_KEYS(heartbeats_, snitch_) \
+#define WATCH_KEYS(heartbeats_, snitch_, senders_) \
     KEY_AT(heartbeats, heartbeats_, CUSTOM, \
            "Heartbeat monitors (maximum 256). Each monitor raises an alarm if an always-firing " \
            "alert, such as Watchdog, stops arriving.", \
            .type = "list", .section = &monitor_section, .parse = monitor_rules_parse), \
         KEY_AT(snitch, snitch_, SECTION, \
                "External dead man's switch that the edge pings while it is healthy.", \
-               .section = &snitch_section)
+               .section = &snitch_section), \
+        KEY_AT(senders, senders_, CUSTOM, \
+               "Tools that send PagerDuty events, Opsgenie alerts or webhooks to this edge " \
+               "(maximum 1,000).", \
+               .type = "list", .section = &sender_section, .parse = sender_configs_parse)
 
 #undef KEYS_OF
 #define KEYS_OF struct watch_config
-static const struct config_field watch_fields[] = {WATCH_KEYS(heartbeats, snitch)};
+static const struct config_field watch_fields[] = {WATCH_KEYS(heartbeats, snitch, senders)};
 const struct config_section watch_section = {"the heartbeats file", KEYS(watch_fields)};
 
 /* ---- top-level keys ---- */
@@ -453,7 +457,7 @@ static const struct config_field fields[] = {
               .type = "map", .has_short_form = true, .section = &fallback_section,
               .parse = parse_fallback),
     KEY_WHOLE(peers, PART, "Settings for this site's cluster of edges.", .section = &peers_section),
-    WATCH_KEYS(watch.heartbeats, watch.snitch),
+    WATCH_KEYS(watch.heartbeats, watch.snitch, watch.senders),
     KEY_WHOLE(covers, CUSTOM, "Reserved for future use and has no effect.",
               .type = "list of site names", .parse = check_covers),
 };
@@ -512,4 +516,6 @@ void federation_load(struct config_loader *l, const struct yaml_node *root,
     if (ret->forward.n == 0 && l->errors->n == before &&
         matcher_make(MATCH_EQ, STR("severity"), STR("critical"), l->arena, &critical, NULL) == 0)
         matchers_add(&ret->forward, critical, l->arena);
+    if (l->errors->n == before)
+        sender_configs_note_unforwarded(l, &ret->watch.senders, &ret->forward);
 }

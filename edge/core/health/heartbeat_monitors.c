@@ -141,16 +141,20 @@ void edge_monitors_grant_grace(struct edge *e, struct now now)
     monitors_grant_grace(&edge_monitors_state(e)->all, now);
 }
 
-void edge_monitors_refreshed(struct edge *e, struct labels labels, struct now now)
+bool edge_monitors_refreshed(struct edge *e, struct labels labels, struct now now)
 {
     struct edge_monitors *monitors = edge_monitors_state(e);
+    bool matched = false;
 
     for (size_t i = 0; i < monitors->all.n; i++) {
         struct monitor *m = &monitors->all.v[i];
 
-        if (m->rule != NULL && matchers_match(&m->rule->matchers, labels))
+        if (m->rule != NULL && matchers_match(&m->rule->matchers, labels)) {
             monitors_record_heartbeat(&monitors->all, m, now);
+            matched = true;
+        }
     }
+    return matched;
 }
 
 /* Retries forwarding a heartbeat alert that did not fit into the spool. Ordinary alerts are retried

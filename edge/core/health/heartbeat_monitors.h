@@ -30,8 +30,9 @@ void edge_monitors_start(struct edge *e, struct now now, struct out *out);
 /* Grants a grace period to each monitor whose heartbeat is not already missing, after the edge was
  * stopped or suspended. */
 void edge_monitors_grant_grace(struct edge *e, struct now now);
-/* Records a heartbeat for each monitor that matches the labels of a posted firing alert. */
-void edge_monitors_refreshed(struct edge *e, struct labels labels, struct now now);
+/* Records a heartbeat for each monitor that matches the labels of a posted firing alert or
+ * of a ping. Returns whether any monitor matches. */
+bool edge_monitors_refreshed(struct edge *e, struct labels labels, struct now now);
 /* Raises and resolves the alerts for missing heartbeats. Called in every step, before the uplink
  * runs. Returns the next wake-up time (monotonic). */
 int64_t edge_monitors_run(struct edge *e, struct now now, struct out *out);

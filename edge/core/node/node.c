@@ -185,6 +185,11 @@ struct edge_snitch *edge_snitch_state(const struct edge *e)
     return e->snitch;
 }
 
+struct sender_alerts *edge_sender_alerts_state(const struct edge *e)
+{
+    return e->sender_alerts;
+}
+
 struct edge_routes *edge_routes_state(const struct edge *e)
 {
     return e->routes;

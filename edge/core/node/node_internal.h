@@ -50,6 +50,7 @@ struct edge {
     struct edge_receivers *receivers;
     struct edge_monitors *monitors;
     struct edge_snitch *snitch;
+    struct sender_alerts *sender_alerts;
     struct edge_routes *routes;
     struct edge_silences *silences;
     struct edge_overview *overview;

@@ -59,6 +59,11 @@ struct edge_duty *uplink_duty(struct uplink *u)
     return &u->duty;
 }
 
+uint64_t uplink_mirrors_received(const struct uplink *u)
+{
+    return edge_mirrors_stats(u->mirrors).taken;
+}
+
 void uplink_each_mirror(const struct uplink *u, int64_t since_mono_ms, on_edge_mirror *fn,
                         void *arg)
 {

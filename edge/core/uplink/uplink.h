@@ -90,6 +90,8 @@ struct spool *uplink_spool(struct uplink *u);
 /* Returns the paging duty state (paging_duty_grant.h), which is valid as long as the uplink exists.
  */
 struct edge_duty *uplink_duty(struct uplink *u);
+/* Returns a counter that increases whenever a new or newer mirror arrives. */
+uint64_t uplink_mirrors_received(const struct uplink *u);
 /* Calls `fn` for each cached mirror, from any global node, that was received at or after
  * `since_mono_ms`. */
 void uplink_each_mirror(const struct uplink *u, int64_t since_mono_ms,

@@ -2,6 +2,7 @@
 
 import base64
 import contextlib
+import hashlib
 import http.client
 import json
 import re
@@ -25,6 +26,14 @@ duty: {lease: 10s, heartbeat: 1s}
 standby: {steps: [{notify: [{receiver: hook, user: carol}, {receiver: batch, user: carol}], delay: 1h}]}
 """
 
+SENDER_KEY = "5e" * 16
+SENDERS = f"senders: [{{name: tool, key_hashes: ['sha256:{hashlib.sha256(SENDER_KEY.encode()).hexdigest()}'], mapping: {{summary: Probe}},"
+SENDERS += " default_severity: info}]\n"
+SENDER_PATHS = ("/v2/", "/generic/", "/webhooks/")
+# A body that is valid in every sender protocol.
+EVENT = {"routing_key": SENDER_KEY, "event_action": "trigger", "payload": {"summary": "Probe", "source": "test", "severity": "info"},
+         "service_key": SENDER_KEY, "event_type": "trigger", "description": "Probe", "message": "Probe", "alerts": []}
+
 # The incident, the silence and the schedule belong to the team storage. The session, the proxy user and the certificate are Alice's.
 PASSWORDS = {"unknown login": "stranger", "viewer": "dave", "other responder": "bob", "paged user": "carol", "own responder": "alice",
              "team admin": "lead", "root admin": USER}
@@ -36,12 +45,13 @@ SILENCE = {"matchers": [{"name": "team", "value": "storage", "isRegex": False}, 
            "startsAt": "2020-01-01T00:00:00Z", "endsAt": "2099-01-01T00:00:00Z", "createdBy": "someone", "comment": "test"}
 # The request bodies and queries, by the end of the path.
 BODIES = {"/v1/incidents": {"title": "Manual", "team": "network", "idempotency_key": "once"}, "/snooze": {"duration": "1h"},
-          "/note": {"comment": "test"}, "/resolve": {"force": True}, "/reassign": {"team": "office"}, "/responders": {"user": "bob"},
+          "/note": {"comment": "test"}, "/senders/resolve": {"sender": "tool", "all": True},
+          "/resolve": {"force": True}, "/reassign": {"team": "office"}, "/responders": {"user": "bob"},
           "/silences": SILENCE, "/preview": SILENCE, "/simulate": {"labels": {"team": "storage"}},
           "/v2/alerts": [{"labels": {"alertname": "Probe"}}]}
 QUERIES = {"/logout": "?check", "GET /api/status.v3.StatusService/GetStatus": "?encoding=json&message=%7B%7D", "/shifts": "?user=alice"}
 # The object that a successful change uses up.
-USES_UP = {"/resolve": "incident", "/reassign": "incident", "/silence/{id}": "silence", "/overrides/{id}": "override",
+USES_UP = {"}/resolve": "incident", "/reassign": "incident", "/silence/{id}": "silence", "/overrides/{id}": "override",
            "/session": "session"}
 
 
@@ -73,7 +83,7 @@ class ApiWorld(World):
         self.connections, self.objects, self.edge_passwords, self.edge_access = {}, {}, False, None
         self.tocsinctl("pki", "issue", "user", "alice", "--dir", self.path("pki"))
         self.programs = programs or self.programs
-        self.federation_extra = STANDBY.replace("DIGEST", ", digest: true" if digests else "")
+        self.federation_extra = STANDBY.replace("DIGEST", ", digest: true" if digests else "") + ("" if programs else SENDERS)
         self.write("fra1-e1.yml", self.federation_yml("fra1", "e1"))
         self.global_access = self.config.pop("access") | {"tokens": tokens("global")}
         self.config["users"] = [{"name": user["name"], "notify": user["notify"]} for user in self.config["users"]]
@@ -216,6 +226,12 @@ class ApiWorld(World):
     def new_override(self):
         return self.ask("g1", "/api/v1/schedules/storage/overrides", self.override_request())[1]["id"]
 
+    def new_request(self):
+        return self.ask(self.node, f"/v2/alerts?apiKey={SENDER_KEY}", EVENT)[1]["requestId"]
+
+    def new_alert(self):
+        return self.get("request").removesuffix("-create")
+
     def new_calendar(self):
         return "?" + self.ask("g1", "/api/v1/schedules/storage/calendar")[1]["url"].partition("?")[2]
 
@@ -263,6 +279,8 @@ class ApiWorld(World):
         target = re.sub(r"\{\w+\}", lambda _: self.parameter(path), path)
         target += self.get("calendar") if path == "/calendar.ics" else by_suffix(QUERIES, f"{method} {path}", "")
         body = self.body(path) if method == "POST" else None
+        if path.startswith(SENDER_PATHS):
+            target, body = f"{target}?apiKey={SENDER_KEY}", None if method == "GET" else EVENT
         # Each caller has its own address, so that the failures of one caller do not slow down the others.
         sender = {"source": f"127.0.1.{CALLERS.index(caller) + 1}"} | self.credentials(caller, path)
         response = self.call(self.node, method, target, body=body, **sender)

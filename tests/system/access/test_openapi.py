@@ -5,7 +5,7 @@ import os
 import subprocess
 
 import pytest
-from api_world import both_tiers, routes
+from api_world import SENDER_KEY, SENDER_PATHS, both_tiers, routes
 from cluster import PASSWORD, USER
 
 DOCUMENT = "/api/tocsin/v1/openapi.json"
@@ -27,6 +27,10 @@ def real_objects(world):
     """Returns the configuration that makes schemathesis use existing objects, so that requests get past the lookup."""
     lines = []
     for method, path in routes(world.tier):
+        if path.startswith(SENDER_PATHS):
+            path_id = f', "path.id" = "{world.parameter(path)}"' if "{id}" in path else ""
+            lines += ["[[operations]]", f'include-name = "{method} {path}"', f'parameters = {{"query.apiKey" = "{SENDER_KEY}"{path_id}}}']
+            continue
         if "{" not in path:
             continue
         if path.endswith(("/resolve", "/reassign")):

@@ -20,7 +20,7 @@ ACTIVITIES = {
     "own login": r"GET /api/tocsin/v1/login|(POST|DELETE) .*/session",
     "read": r"GET /api/(tocsin/)?v[12]/(incidents|heartbeats|oncall|schedules.*|shifts|silence.*|sites|team-files|teams|alerts.*|status"
             r"|teams/.*|team-tree|incident-counts|me|receivers|labels|node|targets|files|history|report|openapi.json)"
-            r"|.*/GetStatus|POST .*/(simulate|test-page)",
+            r"|GET .*/senders/alerts|.*/GetStatus|POST .*/(simulate|test-page)",
     "read incident": rf"GET {INCIDENT}|GET /api/v1/digests/.*",
     "read metrics": r"GET /metrics",
     "read Alice's calendar": r"GET /api/v1/users/.*/calendar",
@@ -29,8 +29,9 @@ ACTIVITIES = {
     "link only": r"\w+ /act/api/.*",
     "cause a page": r"POST /api/v1/incidents|DELETE /api/v2/silence/.*",
     "send alerts": r"POST /api/v2/alerts",
+    "send events with a key": r"\w+ /(v2|generic|webhooks)/.*",
     "send heartbeats": r"POST /api/v1/heartbeats/.*",
-    "resolve": rf"POST {INCIDENT}/resolve",
+    "resolve": rf"POST {INCIDENT}/resolve|POST .*/senders/resolve",
     "silence or reassign": rf"POST {INCIDENT}/reassign|POST .*/silences(/preview)?",
     "override": r"(POST|DELETE) .*/overrides.*",
     "reload": r"POST /-/reload",
@@ -40,7 +41,7 @@ ACTIVITIES = {
 EVERYONE = set(CALLERS)
 ALICE = {"own responder", "session", "proxy user", "user certificate"}
 LINK = {"link key"}
-OPEN = dict.fromkeys(("public", "open a link", "log in", "log out", "signed"), EVERYONE)
+OPEN = dict.fromkeys(("public", "open a link", "log in", "log out", "signed", "send events with a key"), EVERYONE)
 
 
 def global_with_roles():
@@ -71,7 +72,7 @@ def edge_with_roles():
     admins = {"root admin", "team admin", "admin token"}
     responders = admins | ALICE | {"other responder", "responder token"}
     viewers = responders | {"viewer", "paged user", "unknown login", "viewer token"}
-    return dict.fromkeys(("help by link", "help", "cause a page", "silence or reassign"), responders) | {
+    return dict.fromkeys(("help by link", "help", "cause a page", "silence or reassign", "resolve"), responders) | {
         **OPEN, "own login": viewers | {"alerts token", "metrics token"}, "read": viewers,
         "read incident": viewers, "read metrics": viewers | {"metrics token"}, "link only": LINK,
         "send alerts": responders | {"alerts token"}, "reload": admins, "administer": admins}
@@ -80,7 +81,8 @@ def edge_with_roles():
 def edge_with_passwords():
     """As in Alertmanager, even health checks and clients with a certificate need a password."""
     logins = {"own responder", "proxy user", "root admin", "team admin", "other responder", "paged user", "viewer", "unknown login"}
-    return dict.fromkeys(ACTIVITIES, logins) | {"open a link": EVERYONE, "log out": EVERYONE, "link only": LINK}
+    return dict.fromkeys(ACTIVITIES, logins) | {"open a link": EVERYONE, "log out": EVERYONE, "link only": LINK,
+                                                "send events with a key": EVERYONE}
 
 
 def edge_without_passwords():

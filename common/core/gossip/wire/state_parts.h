@@ -14,6 +14,7 @@
 #define PART_DUTY "tocsin/duty"
 #define PART_HEARTBEATS "tocsin/heartbeats"
 #define PART_STANDBY "tocsin/standby"
+#define PART_SENDERS "tocsin/senders"
 
 struct part {
     struct str key;

@@ -180,6 +180,9 @@ static const struct bad bad[] = {
     /* Invalid request targets. */
     {"GET * HTTP/1.1\r\n" H "\r\n", 0, 400},
     {"GET x HTTP/1.1\r\n" H "\r\n", 0, 400},
+    {"GET /v2/alerts/..%2f..%2fmetrics HTTP/1.1\r\n" H "\r\n", 0, 400},
+    {"GET /api/v2/alerts/groups%2f HTTP/1.1\r\n" H "\r\n", 0, 400},
+    {"GET /a%2fb/v2/alerts/c HTTP/1.1\r\n" H "\r\n", 0, 400},
     {"GET /a%2fb HTTP/1.1\r\n" H "\r\n", 0, 400},
     {"GET /a%2Fb HTTP/1.1\r\n" H "\r\n", 0, 400},
     {"GET /a%00 HTTP/1.1\r\n" H "\r\n", 0, 400},

@@ -1,0 +1,272 @@
+#include "edge/core/sender_alerts/ingest.h"
+
+#include "common/core/alerts/alert_table.h"
+#include "edge/core/alerts/store_backlog.h"
+#include "edge/core/health/heartbeat_monitors.h"
+#include "edge/core/sender_alerts/opsgenie_queries.h"
+#include "edge/core/sender_alerts/replies.h"
+#include "edge/core/sender_alerts/sender_alerts_internal.h"
+
+#define LOG_EVERY_MS (10 * MS_PER_S)
+#define US_PER_MIN (1000 * MS_PER_MIN)
+/* A trigger counts as one more event for each this many bytes. This bounds the memory of resolved
+ * alerts, which stay in the alert table for a while. */
+#define BYTES_PER_EVENT KIB(2)
+/* An event writes its record, its alert and a spool row. */
+#define QUEUE_BYTES(alert_bytes) (4 * (alert_bytes) + KIB(16))
+
+struct ingest {
+    struct edge *e;
+    struct sender_request q;
+    struct sender_account *account;
+    bool rate_limited;
+    struct now now;
+    struct out *out;
+};
+
+static enum sender_outcome reject(struct ingest *in, enum sender_outcome outcome, const char *why)
+{
+    (void)err_set(&in->q.err, -EBUSY, "%s", why);
+    return outcome;
+}
+
+static bool may_log(int64_t *next_mono_ms, struct now now)
+{
+    if (now.mono_ms < *next_mono_ms)
+        return false;
+    *next_mono_ms = now.mono_ms + LOG_EVERY_MS;
+    return true;
+}
+
+/* Returns the rate limit's state after one more event. Each event uses up its share of a minute. */
+static int64_t rate_after_event_us(const struct ingest *in)
+{
+    return max_i64(in->account->rate_used_mono_us, in->now.mono_ms * 1000) +
+           US_PER_MIN / in->q.sender->max_events_per_minute;
+}
+
+static enum sender_outcome check_queue(struct ingest *in, size_t alert_bytes)
+{
+    if (edge_store_queue_is_full(in->e, out_row_bytes(in->out) + QUEUE_BYTES(alert_bytes), in->now))
+        return reject(in, SENDER_UNAVAILABLE, "the database write queue is full; retry later");
+    return SENDER_ACCEPTED;
+}
+
+static enum sender_outcome check_room(struct ingest *in, size_t old_bytes, size_t bytes,
+                                      uint64_t fp)
+{
+    const struct sender_config *config = in->q.sender;
+    const struct alerts *alerts = edge_alerts(in->e);
+
+    if (old_bytes == 0 && in->account->open_n >= (size_t)config->max_open_alerts)
+        return reject(in, SENDER_FULL,
+                      "the sender has reached max_open_alerts; resolve some of its alerts or raise "
+                      "the limit");
+    if (bytes > old_bytes && in->account->open_bytes + bytes - old_bytes > config->max_bytes)
+        return reject(
+            in, SENDER_FULL,
+            "the sender has reached max_bytes; resolve some of its alerts or raise the limit");
+    /* Resolved alerts stay in the table for a while, so keep a reserve for Prometheus. */
+    if (alerts_find(alerts, fp) == NULL &&
+        !alerts_has_room(alerts, 1 + edge_options(in->e)->alerts_max / 10))
+        return reject(in, SENDER_UNAVAILABLE, "the edge is close to its --alerts.max limit");
+    return check_queue(in, bytes);
+}
+
+/* `open` is the alert's entry if the alert is open, and NULL otherwise. */
+static enum sender_outcome trigger(struct ingest *in, const struct sender_event *ev,
+                                   const struct sender_entry *open)
+{
+    struct sender_alerts *s = edge_sender_alerts_state(in->e);
+    struct arena *a CLEARED_ARENA = arena_new(0);
+    struct alert_strings old =
+        open != NULL ? record_content(record_current(&open->record), a) : (struct alert_strings){0};
+    struct alert_strings alert =
+        sender_event_alert(ev, in->q.sender, open != NULL ? &old : NULL, a);
+    struct str content = record_content_encode(&alert, a);
+    uint64_t fp = labels_fingerprint(alert.labels);
+    enum sender_outcome outcome = check_room(in, open != NULL ? open->bytes : 0, content.n, fp);
+    struct sender_entry *entry;
+
+    if (outcome != SENDER_ACCEPTED)
+        return outcome;
+    for (size_t i = 0; i < content.n / BYTES_PER_EVENT; i++)
+        in->account->rate_used_mono_us = rate_after_event_us(in);
+    entry = sender_entry_ensure(&s->table, in->account, ev->alert_id);
+    record_trigger(&entry->record, &s->author, content, fp, in->now);
+    sender_alerts_publish(in->e, entry, in->now, in->out);
+    sender_entry_write(&s->table, entry, in->now, in->out);
+    return SENDER_ACCEPTED;
+}
+
+static enum sender_outcome resolve(struct ingest *in, const struct sender_event *ev,
+                                   const struct sender_entry *open)
+{
+    struct sender_table *t = &edge_sender_alerts_state(in->e)->table;
+    enum sender_outcome outcome = check_queue(in, open != NULL ? open->bytes : 0);
+
+    if (outcome == SENDER_ACCEPTED)
+        sender_alerts_resolve(in->e, sender_entry_ensure(t, in->account, ev->alert_id), in->now,
+                              in->out);
+    return outcome;
+}
+
+/* Like Opsgenie, the edge also accepts a ping for an unknown heartbeat. */
+static enum sender_outcome ping(struct ingest *in, struct str name)
+{
+    if (edge_monitors_refreshed(in->e, sender_ping_labels(in->q.sender->name, name, in->q.arena),
+                                in->now))
+        return SENDER_ACCEPTED;
+    in->account->unmatched_pings++;
+    if (may_log(&in->account->log_mono_ms, in->now))
+        OUT_LOG(in->out, LOG_WARN, "senders", "no heartbeat monitor matches a ping",
+                KV("sender", in->q.sender->name), KV("heartbeat", str_sub(name, 0, 200)));
+    return SENDER_ACCEPTED;
+}
+
+static void identify_alert(struct ingest *in, struct sender_event *ev)
+{
+    char uuid[37];
+
+    if (ev->action == SENDER_TRIGGER && ev->dedup_key.n == 0) {
+        rand_uuid(&edge_sender_alerts_state(in->e)->rand, uuid);
+        ev->dedup_key = arena_str(in->q.arena, str_from(uuid));
+    }
+    if (ev->alert_id.n == 0)
+        ev->alert_id = sender_alert_id(in->q.sender->name, ev->dedup_key, in->q.arena);
+}
+
+/* Pings and resolves of open alerts are exempt from the rate limit, because rejecting them would
+ * cause false pages. */
+static enum sender_outcome apply_event(struct ingest *in, struct sender_event *ev)
+{
+    const struct sender_entry *open;
+
+    if (ev->action == SENDER_PING)
+        return ping(in, ev->summary);
+    identify_alert(in, ev);
+    open = sender_entry_find(in->account, ev->alert_id);
+    if (open != NULL && open->bytes == 0)
+        open = NULL;
+    if (ev->action == SENDER_RESOLVE && open != NULL)
+        return resolve(in, ev, open);
+    if (in->rate_limited)
+        return reject(in, SENDER_RATE_LIMITED,
+                      "the sender has reached max_events_per_minute; retry later");
+    in->account->rate_used_mono_us = rate_after_event_us(in);
+    if (ev->action == SENDER_RESOLVE)
+        return resolve(in, ev, NULL);
+    if (ev->action == SENDER_TRIGGER || (ev->action == SENDER_UPDATE && open != NULL))
+        return trigger(in, ev, open);
+    in->account->ignored++;
+    return SENDER_ACCEPTED;
+}
+
+/* Applies every event that fits, and returns the last rejection. The rate limit is checked once, so
+ * that retries of a large request do not always fail at the same event. */
+static enum sender_outcome apply_events(struct ingest *in)
+{
+    enum sender_outcome result = SENDER_ACCEPTED;
+
+    if (edge_is_stopping(in->e))
+        return reject(in, SENDER_UNAVAILABLE, "the edge is shutting down; retry the request");
+    in->rate_limited = rate_after_event_us(in) - in->now.mono_ms * 1000 > US_PER_MIN;
+    for (size_t i = 0; i < in->q.events_n; i++) {
+        enum sender_outcome outcome = apply_event(in, &in->q.events[i]);
+
+        if (outcome != SENDER_ACCEPTED)
+            result = outcome;
+    }
+    return result;
+}
+
+static void report_rejection(struct ingest *in, enum sender_outcome outcome)
+{
+    struct sender_alerts *s = edge_sender_alerts_state(in->e);
+    /* The JSON parser's message may quote the body, which can contain the key. */
+    struct str why =
+        outcome == SENDER_MALFORMED ? STR("the body is not valid JSON") : str_from(in->q.err.text);
+
+    if (!may_log(in->account != NULL ? &in->account->log_mono_ms : &s->log_mono_ms, in->now))
+        return;
+    OUT_LOG(in->out, LOG_WARN, "senders", "rejected an event",
+            KV("sender", in->q.sender != NULL ? in->q.sender->name : STR_EMPTY),
+            KV("protocol", in->q.protocol->name), KV("remote", in->q.http->from),
+            KV("reason", why));
+    out_ledger(in->out, &(struct ledger_row){
+                            .verdict = LEDGER_REJECTED, .cause = why, .target = in->q.http->from});
+}
+
+static void serve(struct edge *e, const struct sender_protocol *protocol,
+                  const struct engine_request *r, struct now now, struct out *out)
+{
+    struct sender_alerts *s = edge_sender_alerts_state(e);
+    struct ingest in = {.e = e,
+                        .now = now,
+                        .out = out,
+                        .q = {.protocol = protocol,
+                              .http = r,
+                              .env = {.now = now, .zones = edge_options(e)->template_zones},
+                              .arena = out_arena(out)}};
+    enum sender_outcome outcome = sender_request_parse(&in.q, &edge_config(e)->watch.senders);
+    struct engine_reply reply;
+
+    if (in.q.sender != NULL) {
+        in.account = sender_account_ensure(&s->table, in.q.sender->name);
+        if (outcome == SENDER_ACCEPTED)
+            outcome = apply_events(&in);
+        in.account->requests[outcome]++;
+    } else {
+        s->unidentified++;
+    }
+    if (outcome == SENDER_ACCEPTED) {
+        reply = sender_success_reply(&in.q);
+        sender_reply_when_safe(e, protocol, &reply, now, out);
+        return;
+    }
+    report_rejection(&in, outcome);
+    reply = sender_error_reply(protocol, r->id, outcome, in.q.err.text, out_arena(out));
+    out_reply(out, &reply);
+}
+
+void sender_serve_pagerduty_v2(struct edge *e, const struct engine_request *r, struct now now,
+                               struct out *out)
+{
+    serve(e, &protocol_pagerduty_v2, r, now, out);
+}
+
+void sender_serve_pagerduty_change(struct edge *e, const struct engine_request *r, struct now now,
+                                   struct out *out)
+{
+    serve(e, &protocol_pagerduty_change, r, now, out);
+}
+
+void sender_serve_pagerduty_v1(struct edge *e, const struct engine_request *r, struct now now,
+                               struct out *out)
+{
+    serve(e, &protocol_pagerduty_v1, r, now, out);
+}
+
+void sender_serve_opsgenie_alerts(struct edge *e, const struct engine_request *r, struct now now,
+                                  struct out *out)
+{
+    serve(e, &protocol_opsgenie, r, now, out);
+}
+
+void sender_serve_opsgenie_ping(struct edge *e, const struct engine_request *r, struct now now,
+                                struct out *out)
+{
+    serve(e, &protocol_opsgenie_ping, r, now, out);
+}
+
+void sender_serve_grafana(struct edge *e, const struct engine_request *r, struct now now,
+                          struct out *out)
+{
+    serve(e, &protocol_grafana, r, now, out);
+}
+
+void sender_serve_json(struct edge *e, const struct engine_request *r, struct now now,
+                       struct out *out)
+{
+    serve(e, &protocol_json, r, now, out);
+}

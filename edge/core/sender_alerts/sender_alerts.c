@@ -1,0 +1,207 @@
+#include "edge/core/sender_alerts/sender_alerts.h"
+
+#include "edge/core/alerts/store_backlog.h"
+#include "edge/core/sender_alerts/manual_resolves.h"
+#include "edge/core/sender_alerts/peer_sync.h"
+#include "edge/core/sender_alerts/raise.h"
+#include "edge/core/sender_alerts/replies.h"
+#include "edge/core/sender_alerts/sender_alerts_internal.h"
+
+#define REVIEW_MS (5 * MS_PER_S)
+#define ROWS_PER_STEP 2000
+/* Records from peers are exempt from a sender's limits, because an edge has already accepted them.
+ * These limits for the whole table apply instead. */
+#define MERGED_RECORDS_MAX 2000000
+#define MERGED_BYTES_MAX MIB(1024)
+#define MERGED_ACCOUNTS_MAX (2 * SENDER_CONFIGS_MAX)
+
+struct sender_alerts *sender_alerts_new(void)
+{
+    struct sender_alerts *s = xcalloc(1, sizeof(*s));
+
+    sender_table_init(&s->table);
+    s->sync = sender_sync_new();
+    s->replies = sender_replies_new();
+    s->mirrors_seen = UINT64_MAX;
+    s->mirrors_seen_mono_ms = INT64_MIN;
+    return s;
+}
+
+void sender_alerts_free(struct sender_alerts *s)
+{
+    if (s == NULL)
+        return;
+    sender_replies_free(s->replies);
+    sender_sync_free(s->sync);
+    sender_table_clear(&s->table);
+    free(s);
+}
+
+/* ---- changes ---- */
+
+void sender_alerts_publish(struct edge *e, struct sender_entry *entry, struct now now,
+                           struct out *out)
+{
+    struct sender_table *t = &edge_sender_alerts_state(e)->table;
+
+    entry->record.changed_mono_ms = now.mono_ms;
+    sender_entry_changed(t, entry);
+    sender_entry_write_later(t, entry);
+    sender_raise(e, entry, now, out);
+}
+
+void sender_alerts_resolve(struct edge *e, struct sender_entry *entry, struct now now,
+                           struct out *out)
+{
+    entry->record.resolved_mono_ms = entry->record.changed_mono_ms = now.mono_ms;
+    if (record_close(&entry->record))
+        sender_alerts_publish(e, entry, now, out);
+    sender_entry_write(&edge_sender_alerts_state(e)->table, entry, now, out);
+}
+
+static bool has_room_to_merge(const struct sender_table *t, const struct sender_account *account)
+{
+    return t->n < MERGED_RECORDS_MAX && t->open_bytes < MERGED_BYTES_MAX &&
+           (account != NULL || HASH_COUNT(t->accounts) < MERGED_ACCOUNTS_MAX);
+}
+
+void sender_alerts_merge(struct edge *e, const struct named_record *r, uint64_t from_run,
+                         struct now now, struct out *out)
+{
+    struct sender_alerts *s = edge_sender_alerts_state(e);
+    struct sender_account *account = sender_account_find(&s->table, r->sender);
+    struct sender_entry *entry = sender_entry_find(account, r->id);
+    bool is_new = entry == NULL, is_open = record_current(&r->record) != NULL;
+
+    if (r->record.n == 0 || (is_new && !is_open && account != NULL &&
+                             r->record.changed_mono_ms <= account->evicted_mono_ms))
+        return;
+    if ((is_new || is_open) && !has_room_to_merge(&s->table, account)) {
+        s->dropped++;
+        if ((s->dropped & (s->dropped - 1)) == 0)
+            OUT_LOG(
+                out, LOG_ERROR, "senders",
+                "dropped an event from a peer because this edge has too many alerts from senders",
+                KV("sender", r->sender), KV("dropped", s->dropped));
+        return;
+    }
+    entry = sender_entry_ensure(&s->table, sender_account_ensure(&s->table, r->sender), r->id);
+    if (record_merge(&entry->record, &r->record))
+        sender_alerts_publish(e, entry, now, out);
+    if (is_new)
+        entry->record.changed_mono_ms = r->record.changed_mono_ms;
+    if (record_eq(&entry->record, &r->record))
+        entry->known_by = from_run;
+}
+
+/* ---- life cycle ---- */
+
+static const struct sender_config *config_of(const struct edge *e,
+                                             const struct sender_account *account)
+{
+    return sender_find(&edge_config(e)->watch.senders, str_from(account->name));
+}
+
+void sender_alerts_config(struct edge *e, struct out *out)
+{
+    const struct sender_configs *all = &edge_config(e)->watch.senders;
+    struct sender_table *t = &edge_sender_alerts_state(e)->table;
+
+    for (size_t i = 0; i < all->n; i++)
+        (void)sender_account_ensure(t, all->v[i].name);
+    for (const struct sender_account *it = t->accounts; it != NULL; it = it->hh.next) {
+        if (it->open_n > 0 && config_of(e, it) == NULL)
+            OUT_LOG(out, LOG_WARN, "senders",
+                    "a sender that is not configured has open alerts; resolve them with "
+                    "\"tocsinctl sender resolve\"",
+                    KV("sender", str_from(it->name)), KV("alerts", it->open_n));
+    }
+}
+
+int sender_alerts_restore(struct edge *e, struct str value, struct now now, struct err *err)
+{
+    struct sender_table *t = &edge_sender_alerts_state(e)->table;
+    struct arena *a CLEARED_ARENA = arena_new(0);
+    struct sender_entry *entry;
+    struct named_record r;
+
+    if (record_decode(value, RECORD_FOR_STORE, now, a, &r, err) < 0)
+        return -EINVAL;
+    entry = sender_entry_ensure(t, sender_account_ensure(t, r.sender), r.id);
+    if (record_merge(&entry->record, &r.record))
+        sender_entry_changed(t, entry);
+    entry->record.changed_mono_ms = r.record.changed_mono_ms;
+    entry->record.resolved_mono_ms = r.record.resolved_mono_ms;
+    entry->restored = true;
+    return 0;
+}
+
+void sender_alerts_start(struct edge *e, struct now now, struct out *out)
+{
+    struct sender_alerts *s = edge_sender_alerts_state(e);
+    const char *boot = edge_start_info(e)->boot;
+
+    rand_seed(&s->rand,
+              hash_mix(xxh64(boot, strlen(boot), edge_options(e)->seed), (uint64_t)now.wall_ms));
+    s->author.run = rand_u64(&s->rand) | 1;
+    if (s->table.n == 0)
+        return;
+    sender_alerts_config(e, out);
+    sender_raise_restored(e, now, out);
+    if (!TAILQ_EMPTY(&s->table.open))
+        sender_sync_begin_startup_wait(e, now);
+}
+
+/* ---- timers and rows ---- */
+
+static void evict_tombstones(struct edge *e, struct now now, struct out *out)
+{
+    struct sender_alerts *s = edge_sender_alerts_state(e);
+    bool expire = now.mono_ms >= s->expire_mono_ms;
+
+    for (struct sender_account *it = s->table.accounts; it != NULL; it = it->hh.next) {
+        const struct sender_config *config = it->entries != NULL ? config_of(e, it) : NULL;
+        size_t max = config != NULL ? (size_t)config->max_resolved_alerts : SENDER_RESOLVED_DEFAULT;
+
+        if ((expire || sender_account_tombstones(it) > max) &&
+            !sender_account_evict(&s->table, it, max, now, out)) {
+            s->review_mono_ms = now.mono_ms + 100;
+            return;
+        }
+    }
+    if (expire)
+        s->expire_mono_ms = now.mono_ms + MS_PER_H;
+}
+
+int64_t sender_alerts_run(struct edge *e, struct now now, struct out *out)
+{
+    struct sender_alerts *s = edge_sender_alerts_state(e);
+
+    if (s->table.n == 0)
+        return TIME_NEVER;
+    if (now.mono_ms >= s->review_mono_ms) {
+        s->review_mono_ms = now.mono_ms + REVIEW_MS;
+        sender_raise_review(e, now, out);
+        evict_tombstones(e, now, out);
+    }
+    return min_i64(s->review_mono_ms, sender_manual_resolves_run(e, now, out));
+}
+
+void sender_alerts_write_rows(struct edge *e, struct now now, struct out *out)
+{
+    struct sender_table *t = &edge_sender_alerts_state(e)->table;
+
+    for (size_t n = 0;
+         n < ROWS_PER_STEP && !TAILQ_EMPTY(&t->unwritten) && !edge_must_postpone_writes(e, out);
+         n++)
+        sender_entry_write(t, TAILQ_FIRST(&t->unwritten), now, out);
+}
+
+void sender_alerts_rewrite_rows(struct edge *e)
+{
+    struct sender_table *t = &edge_sender_alerts_state(e)->table;
+    struct sender_entry *entry;
+
+    TAILQ_FOREACH (entry, &t->by_change, change_link)
+        sender_entry_write_later(t, entry);
+}
