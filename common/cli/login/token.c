@@ -1,9 +1,12 @@
-/* The command "token create", which generates an API token and its configuration entry. */
+/* The command "token create", which generates an API token and its configuration entry, and the
+ * table that it shares with the "sender" commands. */
 #include "common/base/ascii_and_encodings.h"
 #include "common/base/json/json.h"
 #include "common/base/text/time_text.h"
+#include "common/cli/lib/am_client.h"
 #include "common/cli/lib/command_framework.h"
 #include "common/cli/lib/time_args.h"
+#include "common/cli/login/sender.h"
 #include "common/core/access/tokens.h"
 #include "common/io/sys/clock_and_entropy.h"
 
@@ -219,6 +222,36 @@ static const struct cli_option options[] = {
      .fallback = "text"},
 };
 
+static const struct cli_option sender_create_options[] = {
+    {.name = "label",
+     .value = "NAME=VALUE",
+     .help = "Label for all alerts of the sender, such as team=storage",
+     .repeat = true},
+    {.name = "key-file",
+     .value = "FILE",
+     .help = "Use the existing key in this file instead of a new one"},
+    {.name = "output",
+     .letter = 'o',
+     .value = "FORMAT",
+     .help = "Output format: text or json",
+     .fallback = "text"},
+};
+
+static const struct cli_option sender_test_options[] = {
+    {.name = "federation.config",
+     .value = "FILE",
+     .help = "Federation file or heartbeats file that defines the sender",
+     .fallback = "federation.yml"},
+    {.name = "format",
+     .value = "FORMAT",
+     .help = "Request format: json, grafana, pagerduty, pagerduty-v1 or opsgenie",
+     .fallback = "json"},
+};
+
+static const struct cli_option sender_resolve_options[] = {
+    {.name = "all", .help = "Resolve all open alerts of the sender"},
+};
+
 static const struct cli_command commands[] = {
     {
         .name = "token create",
@@ -236,6 +269,57 @@ static const struct cli_command commands[] = {
                 "  tocsinctl token create backup --purpose heartbeats --heartbeat nightly-backup",
         .sets = {CLI_SET(options)},
         .run = run_create,
+    },
+    {
+        .name = "sender create",
+        .args = "NAME",
+        .args_min = 1,
+        .args_max = 1,
+        .summary = "Create a key for a monitoring tool",
+        .text = "Prints a new key and the YAML to add to the edge's configuration, which contains\n"
+                "only the key's hash. The key works for PagerDuty events, Opsgenie alerts and\n"
+                "webhooks. The command does not contact a node.\n\n"
+                "  tocsinctl sender create zabbix --label team=network",
+        .sets = {CLI_SET(sender_create_options)},
+        .run = sender_create_run,
+    },
+    {
+        .name = "sender test",
+        .args = "NAME [FILE]",
+        .args_min = 1,
+        .args_max = 2,
+        .summary = "Show the alerts that a sample request would produce",
+        .text = "Reads a request body from FILE or standard input, and prints its events with\n"
+                "their labels and annotations. The command does not contact a node.\n\n"
+                "  tocsinctl sender test backups sample.json\n"
+                "  tocsinctl sender test zabbix alert.json --format opsgenie",
+        .sets = {CLI_SET(sender_test_options)},
+        .run = sender_test_run,
+    },
+    {
+        .name = "sender alerts",
+        .args = "[NAME]",
+        .args_max = 1,
+        .summary = "List the open alerts of senders",
+        .text = "Lists an edge's open alerts from one sender or from all senders, including\n"
+                "senders that have been removed from the configuration.\n\n"
+                "  tocsinctl sender alerts zabbix --alertmanager.url http://edge-1:9093",
+        .sets = {CLI_SET(am_options)},
+        .settings = CLI_SETTINGS_AMTOOL,
+        .run = sender_alerts_list_run,
+    },
+    {
+        .name = "sender resolve",
+        .args = "NAME [DEDUP_KEY]",
+        .args_min = 1,
+        .args_max = 2,
+        .summary = "Resolve alerts that a sender has left open",
+        .text = "Resolves the alert at all edges of the site, as if the sender had resolved it.\n"
+                "The sender's next trigger opens a new alert.\n\n"
+                "  tocsinctl sender resolve zabbix 4711 --alertmanager.url http://edge-1:9093",
+        .sets = {CLI_SET(sender_resolve_options), CLI_SET(am_options)},
+        .settings = CLI_SETTINGS_AMTOOL,
+        .run = sender_resolve_run,
     },
 };
 
