@@ -1,0 +1,106 @@
+"""Follows events from two edges with passwords to the incidents and pages of a global node."""
+
+import json
+import os
+import signal
+
+import pytest
+from cluster import PASSWORD, USER, Cluster, Receiver, free_port_base, request, wait_for
+from sender_world import ALERTMANAGER_YML, PATIENCE_S, event, sender
+
+GLOBAL_YML = """\
+globals: @GLOBALS@
+cluster: {secret_file: cluster.key}
+silent_after: 10s
+receivers: [{name: pager, webhook_configs: [{url: "@RECEIVER@/pager", send_resolved: false}]}]
+teams: [{name: root, escalation_policy: default}]
+escalation_policies: [{name: default, steps: [{notify: [{receiver: pager}], delay: 1h}]}]
+"""
+
+
+class Site(Cluster):
+    def __init__(self, directory):
+        super().__init__(directory, os.environ["PROGRAMS"], free_port_base(20), {"fra1": ["e1", "e2"]}, ["g1"])
+        self.mesh, self.global_mesh, self.edge_user = True, False, f"{USER}:{PASSWORD}"
+        self.federation_extra = f"duty: {{heartbeat: 1s}}\npeers: {{expected: 2}}\nsenders: {json.dumps([sender('tool')])}\n"
+        self.receiver = Receiver(self.port("receiver"), self.path("pages.jsonl"))
+
+    def restart(self, edge):
+        self.start_edge("fra1", edge)
+        self.wait_ready(f"fra1/{edge}", PATIENCE_S)
+
+    def send(self, edge, action, dedup_key):
+        assert request(self.edge_url("fra1", edge) + "/v2/enqueue", event(action, dedup_key), timeout=PATIENCE_S)[0] == 202
+
+    def open_keys(self, edge):
+        body = request(self.edge_url("fra1", edge) + "/api/tocsin/v1/senders/alerts", user=self.edge_user)[1]
+        return [alert["dedup_key"] for alert in body["alerts"]]
+
+    def paged(self, dedup_key):
+        """Returns the incident of each page for the key."""
+        return [page["body"]["tocsin"]["incident"] for page in self.receiver.pages()
+                if page["body"]["commonLabels"].get("dedup_key") == dedup_key]
+
+    def wait_for_page(self, dedup_key, number=1):
+        return wait_for(f"page {number} for {dedup_key}", PATIENCE_S, lambda: self.paged(dedup_key)[number - 1:])[0]
+
+    def state(self, incident):
+        return self.ask("g1", f"/api/v1/incidents/{incident}")[1]["state"]
+
+
+@pytest.fixture(scope="module")
+def site(tmp_path_factory):
+    site = Site(tmp_path_factory.mktemp("site"))
+    try:
+        site.make_pki()
+        site.write_configs(GLOBAL_YML, ALERTMANAGER_YML)
+        site.start_all()
+        yield site
+    finally:
+        site.stop()
+        site.receiver.close()
+
+
+def test_keys_with_the_same_text_page_separately(site):
+    site.send("e1", "trigger", "first")
+    first = site.wait_for_page("first")
+    assert site.ask("g1", f"/api/v1/incidents/{first}/ack", {})[0] in (200, 202)
+    site.send("e2", "trigger", "first")
+    site.send("e2", "trigger", "second")
+    assert site.wait_for_page("second") != first
+    assert site.state(first) == "acknowledged" and site.paged("first") == [first]
+
+
+def test_a_trigger_after_a_manual_resolve_opens_a_new_incident(site):
+    incidents = set()
+    for number, edge in enumerate(["e1", "e2", "e1"], 1):
+        site.send(edge, "trigger", "manual")
+        incident = site.wait_for_page("manual", number)
+        incidents.add(incident)
+        assert site.ask("g1", f"/api/v1/incidents/{incident}/resolve", {"force": True})[0] in (200, 202)
+    assert len(incidents) == 3
+    wait_for("the edges to resolve the alert", PATIENCE_S, lambda: "manual" not in site.open_keys("e1") + site.open_keys("e2"))
+
+
+def test_a_resolve_at_the_peer_of_a_killed_edge_resolves_the_incident(site):
+    # The global tier trusts an edge with a new database only after some minutes, or after a clean restart.
+    site.kill("fra1/e2", signal.SIGTERM)
+    site.restart("e2")
+    site.send("e1", "trigger", "forwarded")
+    site.wait_for_page("forwarded")
+    site.cut("fra1")
+    site.send("e1", "trigger", "unforwarded")
+    site.kill("fra1/e1")
+    site.heal("fra1")
+    incidents = {dedup_key: site.wait_for_page(dedup_key) for dedup_key in ("forwarded", "unforwarded")}
+    for dedup_key, incident in incidents.items():
+        site.send("e2", "resolve", dedup_key)
+        wait_for("the incident to resolve", PATIENCE_S, lambda i=incident: site.state(i) == "resolved")
+
+    site.restart("e1")
+    site.kill("fra1/e2", signal.SIGTERM)
+    site.send("e1", "trigger", "later")
+    site.wait_for_page("later")  # The global node has now received the whole spool of e1.
+    for dedup_key, incident in incidents.items():
+        assert dedup_key not in site.open_keys("e1") and site.state(incident) == "resolved" and site.paged(dedup_key) == [incident]
+        assert "reopened" not in json.dumps(site.ask("g1", f"/api/v1/incidents/{incident}")[1]["timeline"])
