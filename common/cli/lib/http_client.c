@@ -515,6 +515,22 @@ static void describe_rejection(const struct cli_http *h, struct cli_response *a)
     (void)snprintf(a->rejection, sizeof(a->rejection), "%s%s", text, reason != NULL ? reason : "");
 }
 
+static int64_t retry_after_s(CURL *easy)
+{
+    struct curl_header *header;
+    curl_off_t parsed = 0;
+    int64_t reset;
+
+    if (curl_easy_header(easy, "Retry-After", 0, CURLH_HEADER, -1, &header) == CURLHE_OK) {
+        curl_easy_getinfo(easy, CURLINFO_RETRY_AFTER, &parsed);
+        return max_i64(parsed, 0);
+    }
+    if (curl_easy_header(easy, "RateLimit-Reset", 0, CURLH_HEADER, -1, &header) == CURLHE_OK &&
+        str_to_i64(str_from(header->value), &reset))
+        return max_i64(reset, 0);
+    return -1;
+}
+
 static int call_once(const struct cli_http *h, const char *method, const char *url,
                      const char *body, struct cli_response *ret, struct err *err)
 {
@@ -536,6 +552,7 @@ static int call_once(const struct cli_http *h, const char *method, const char *u
         curl_easy_setopt(easy, CURLOPT_WRITEDATA, &ret->body);
         rc = curl_easy_perform(easy);
         curl_easy_getinfo(easy, CURLINFO_RESPONSE_CODE, &ret->status);
+        ret->retry_after_s = retry_after_s(easy);
     }
     curl_easy_cleanup(easy);
     curl_slist_free_all(headers);
@@ -560,7 +577,7 @@ static int call_once(const struct cli_http *h, const char *method, const char *u
 
 static void response_init(struct cli_response *a)
 {
-    *a = (struct cli_response){0};
+    *a = (struct cli_response){.retry_after_s = -1};
     buf_init(&a->body, RESPONSE_BYTES_MAX);
 }
 
@@ -618,7 +635,7 @@ int cli_http_call(const struct cli_http *h, const char *method, const char *path
     if (rc == 0)
         rc = call_once(h, method, url.p, body, ret, err);
     buf_reset(&url);
-    if (rc == 0 && find_redirect_url(h, ret, path, &url)) {
+    if (rc == 0 && !h->third_party && find_redirect_url(h, ret, path, &url)) {
         rc = check_destination(h, url.p, err);
         if (rc < 0)
             return rc;

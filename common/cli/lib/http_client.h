@@ -43,10 +43,12 @@ struct cli_http {
     bool json;                /* Set by -o json. Responses are printed unchanged. */
     bool verbose;             /* Whether to log each request to stderr. */
     bool skip_parsing;        /* Leave the body of a response with status 200 to the caller. */
+    bool third_party;         /* The server is not a tocsin node, so it cannot name another node. */
 };
 
 struct cli_response {
     long status;
+    int64_t retry_after_s; /* From Retry-After or RateLimit-Reset, or -1 if neither is set. */
     /* Whether the request had basic authentication or an Authorization header. */
     bool sent_credentials;
     char rejection[512]; /* The error message for status 401. */
