@@ -29,6 +29,7 @@ static const struct cli_table *const tables[] = {
     &cli_maintenance,
     &cli_history,
     &cli_explain,
+    &cli_import,
     &cli_export,
     &cli_backup,
     &cli_capacity,

@@ -1,0 +1,151 @@
+/* Translates escalation policies and teams, and decides which file defines each object. A tocsin
+ * team has exactly one policy, so a team's other policies get subteams, and a policy without a team
+ * gets a team of its own. */
+#include "common/cli/import/model/translate.h"
+#include "global/core/config/config.h"
+
+/* Returns whether the step still has a recipient. */
+static bool translate_step(struct account *a, struct import_policy *p, struct import_step *step)
+{
+    size_t room = POLICY_TARGETS_MAX, kept = 0;
+
+    VEC_EACH (&step->schedules, struct import_schedule *, s) {
+        if ((*s)->parts.n == 0 || (*s)->parts.n > room) {
+            account_note(a, &p->o, "The schedule %s is not paged, because %s.", (*s)->o.name,
+                         (*s)->parts.n == 0 ? "it was left out"
+                                            : "its step has too many recipients");
+            continue;
+        }
+        room -= (*s)->parts.n;
+        step->schedules.v[kept++] = *s;
+    }
+    step->schedules.n = kept;
+    if (step->users.n > room) {
+        account_note(a, &p->o, "Only the first %d recipients of a step were kept.",
+                     POLICY_TARGETS_MAX);
+        step->users.n = room;
+    }
+    if (step->delay_ms > STEP_DELAY_MS_MAX)
+        account_note(a, &p->o, "The delay of a step was shortened to one week.");
+    step->delay_ms = clamp_i64(step->delay_ms, STEP_DELAY_MS_MIN, STEP_DELAY_MS_MAX);
+    return step->users.n + step->schedules.n > 0;
+}
+
+static void translate_policy(struct account *a, struct import_policy *p)
+{
+    size_t kept = 0;
+
+    for (size_t i = 0; i < p->steps.n; i++) {
+        if (!translate_step(a, p, &p->steps.v[i]))
+            account_note(a, &p->o,
+                         "Step %zu only waits and pages no one, so it was left out and later steps "
+                         "begin earlier.",
+                         i + 1);
+        else if (kept == POLICY_STEPS_MAX)
+            account_note(a, &p->o, "Only the first %d steps were kept.", POLICY_STEPS_MAX);
+        else
+            p->steps.v[kept++] = p->steps.v[i];
+    }
+    p->steps.n = kept;
+    if (kept == 0)
+        account_note(a, &p->o,
+                     "The policy pages no one, so the root team's policy is used instead.");
+    if (p->repeat > POLICY_REPEAT_MAX)
+        account_note(a, &p->o, "The policy repeats only %d times.", POLICY_REPEAT_MAX);
+    if (p->ack_timeout_ms > ACK_TIMEOUT_MS_MAX)
+        account_note(a, &p->o, "The acknowledgement timeout was shortened to 30 days.");
+    p->repeat = min_i64(p->repeat, POLICY_REPEAT_MAX);
+    p->ack_timeout_ms = min_i64(p->ack_timeout_ms, ACK_TIMEOUT_MS_MAX);
+}
+
+static void add_schedule_users(struct arena *a, struct import_group *to,
+                               const struct import_schedule *s)
+{
+    VEC_EACH (&s->rotations, const struct import_rotation, r) {
+        VEC_EACH (&r->turns, const struct import_group, turn)
+            import_group_merge(a, to, *turn);
+    }
+}
+
+/* Returns the policy's team. If it has none, creates a team of the users that it pages. */
+static struct import_team *team_of(struct account *a, struct import_policy *p)
+{
+    if (p->team != NULL)
+        return p->team;
+    p->team = account_add(a, IMPORT_TEAM, STR_EMPTY, STR_EMPTY, str_from(p->o.name));
+    p->team->o.title = p->o.title;
+    VEC_EACH (&p->steps, const struct import_step, step) {
+        import_group_merge(a->arena, &p->team->members, step->users);
+        VEC_EACH (&step->schedules, struct import_schedule *, s)
+            add_schedule_users(a->arena, &p->team->members, *s);
+    }
+    return p->team;
+}
+
+static void use_policy(struct import_team *team, struct import_policy *p)
+{
+    if (team->policy == NULL)
+        team->policy = p;
+    p->has_route = true;
+    import_object_use(&p->o, team);
+    VEC_EACH (&p->steps, const struct import_step, step) {
+        VEC_EACH (&step->schedules, struct import_schedule *, s)
+            import_object_use(&(*s)->o, team);
+    }
+}
+
+static void place_route(struct account *a, struct import_route *r)
+{
+    if (r->team == NULL)
+        r->team = team_of(a, r->policy);
+    use_policy(r->team, r->policy);
+    if (r->policy != r->team->policy || r->support_hours.n > 0)
+        r->subteam = account_new_name(a, IMPORT_TEAM,
+                                      arena_fmt(a->arena, "%s-%s", r->team->o.name, r->o.name));
+}
+
+static void place_policies(struct account *a)
+{
+    VEC_EACH (&a->teams, struct import_team *, team) {
+        if ((*team)->policy != NULL)
+            use_policy(*team, (*team)->policy);
+    }
+    VEC_EACH (&a->routes, struct import_route *, r)
+        place_route(a, *r);
+    VEC_EACH (&a->policies, struct import_policy *, p) {
+        struct import_route *r;
+
+        if ((*p)->has_route)
+            continue;
+        r = account_add(a, IMPORT_ROUTE, STR_EMPTY, STR_EMPTY, str_from((*p)->o.name));
+        r->o.title = (*p)->o.title;
+        r->policy = *p;
+        place_route(a, r);
+    }
+}
+
+void translate_account(struct account *a)
+{
+    VEC_EACH (&a->users, struct import_user *, u) {
+        translate_user(a, *u);
+        if ((*u)->admin && a->last_resort.n < POLICY_TARGETS_MAX)
+            import_group_add(a->arena, &a->last_resort, *u);
+    }
+    if (a->last_resort.n == 0 && a->users.v != NULL) {
+        account_note(a, NULL,
+                     "The account has no administrator, so the root team pages the first user.");
+        import_group_add(a->arena, &a->last_resort, a->users.v[0]);
+    }
+    VEC_EACH (&a->schedules, struct import_schedule *, s)
+        translate_schedule(a, *s);
+    VEC_EACH (&a->policies, struct import_policy *, p)
+        translate_policy(a, *p);
+    place_policies(a);
+    VEC_EACH (&a->teams, struct import_team *, team) {
+        VEC_EACH (&(*team)->members, struct import_user *, u)
+            import_object_use(&(*u)->o, *team);
+        if ((*team)->policy == NULL)
+            account_note(a, &(*team)->o,
+                         "The team has no escalation policy, so the root team's policy is used.");
+    }
+}
