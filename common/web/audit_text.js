@@ -57,6 +57,9 @@ export const ACTIONS = Object.assign({
   "team.list": "List teams",
   "team.show": "View team",
   "user.show": "View profile",
+  "webhook.ntfy": "ntfy button",
+  "webhook.slack": "Slack button",
+  "webhook.telegram": "Telegram button",
   "webhook.pagerduty": "PagerDuty webhook",
   "webhook.twilio": "Twilio webhook",
 }, ...ACTION_GROUPS.map(group => group[2]));

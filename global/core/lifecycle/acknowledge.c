@@ -52,6 +52,7 @@ void incident_acknowledge_external(struct global *g, struct incident *i,
 
     if (a == NULL)
         return;
+    a->snooze_ms = f->snooze_ms;
     comment_set(&a->comment, f->comment);
     if (f->late)
         ack_coverage_set_paged(i, a);

@@ -14,6 +14,7 @@ struct out;
 struct external_ack {
     struct str id, user, comment;
     int64_t at_wall_ms;
+    int64_t snooze_ms; /* 0 for a plain ack. */
     /* The ack is reported late, so it covers only the alerts that people have been paged for, not
      * all alerts received so far. */
     bool late;

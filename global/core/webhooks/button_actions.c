@@ -2,7 +2,6 @@
 
 #include "common/base/hash.h"
 #include "common/base/text/time_text.h"
-#include "common/core/escalation/snooze.h"
 #include "common/core/notify/digest.h"
 #include "global/core/config/permissions.h"
 #include "global/core/incident/ack_list.h"
@@ -98,21 +97,13 @@ static struct str record_id(const struct button_press *p, const struct incident 
 static void add_snooze(struct global *g, struct incident *i, struct external_ack ack,
                        struct out *out)
 {
-    int64_t snooze_ms = node_config(g)->buttons.snooze_ms;
     const struct ack *previous = ack_current_snooze(i);
-    struct str comment = ack.comment;
-    struct ack *added;
 
     /* Only the newest snooze counts, so make this one newer even if the clocks disagree. */
     if (previous != NULL && previous->at_wall_ms < INT64_MAX)
         ack.at_wall_ms = max_i64(ack.at_wall_ms, previous->at_wall_ms + 1);
-    ack.comment = snooze_describe_utc(out_arena(out), node_now(g).wall_ms + snooze_ms, comment);
+    ack.snooze_ms = node_config(g)->buttons.snooze_ms;
     incident_acknowledge_external(g, i, &ack, out);
-    added = ack_find(i, ack.id);
-    if (added == NULL)
-        return;
-    added->snooze_ms = snooze_ms;
-    comment_set(&added->comment, comment);
 }
 
 static enum press_result acknowledge(struct global *g, const struct button_press *p,

@@ -16,7 +16,7 @@ ACTIVITIES = {
     "open a link": r"GET /act/(web/.*|robots.txt)?",
     "log out": r"POST .*/logout",
     "log in": r"GET /auth/.*|GET .*/session|POST .*/session/device.*",
-    "signed": r"POST .*/(pagerduty|twilio)|GET /calendar.ics",
+    "signed": r"POST .*/(pagerduty|twilio|ntfy|slack|telegram)|GET /calendar.ics",
     "own login": r"GET /api/tocsin/v1/login|(POST|DELETE) .*/session",
     "read": r"GET /api/(tocsin/)?v[12]/(incidents|heartbeats|oncall|schedules.*|shifts|silence.*|sites|team-files|teams|alerts.*|status"
             r"|teams/.*|team-tree|incident-counts|me|receivers|labels|node|targets|files|history|report|openapi.json)"
@@ -91,8 +91,9 @@ def edge_without_passwords():
 
 # A request that is allowed must succeed. These routes may also have another status, for a reason other than permissions.
 OTHER_STATUSES = {
-    r".*/(pagerduty|twilio|device|device/token|auth/.*)": {404},  # These services are not configured.
+    r".*/(pagerduty|twilio|slack|telegram|device|device/token|auth/.*)": {404},  # These services are not configured.
     r"(POST|DELETE) .*/session": {400, 404},  # Only a password creates a session, and only on a node that has sessions.
+    r".*/ntfy": {400},  # The request has no token.
     r".*/test-page": {404, 429},  # Only users have contact methods, and they can test them once a minute.
     r".*/(unack|escalate)": {409},  # An earlier caller has already performed the action.
     r"POST /act/.*/escalate": {405},
