@@ -26,7 +26,7 @@ COMPONENTS = {
     "common/core": ("common/base", ("metrics model escalation schema mute gossip/wire gossip engine template/defaults template "
                     "integrations integrations/services receivers route config alerts group notify monitoring api "
                     "api/overview access web")),
-    "edge/core": (SHARED, "config node spool uplink alerts cluster standby standby_api health api ."),
+    "edge/core": (SHARED, "config node spool uplink alerts cluster standby standby_api health senders sender_alerts api ."),
     "global/core": (SHARED, ("config/settings config delegation node sites replication oncall silences incident paging inhibition handover "
                              "lifecycle standby health federation webhooks preview report listing directory access api .")),
     "common/io": (SHARED, "sys tls store history server client cluster recorder"),
@@ -35,7 +35,7 @@ COMPONENTS = {
     "edge": (f"{RUNTIME} common/daemon edge/core", "io ."),
     "global": (f"{RUNTIME} common/daemon global/core global/io", "."),
     "common/cli": (f"{RUNTIME} common/daemon edge/core global/core global/io",
-                   "sessions lib preview plan config check alerts history incidents admin init login ."),
+                   "sessions lib preview plan config check alerts history incidents admin init login import/model import/readers import ."),
 }
 
 MAX_SOURCES = 21
