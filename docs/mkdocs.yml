@@ -64,10 +64,18 @@ nav:
           - operate/kubernetes.md
           - operate/migration.md
           - operate/compatibility.md
+      - Switch from a paging service:
+          - operate/import.md
+          - operate/migrate-pagerduty.md
+          - operate/migrate-opsgenie.md
+          - operate/migrate-oncall.md
       - Configuration:
           - operate/configuration.md
           - operate/route-tests.md
           - operate/templates.md
+          - operate/senders.md
+          - operate/sender-recipes.md
+          - operate/buttons.md
       - Availability:
           - operate/high-availability.md
           - operate/cluster.md

@@ -48,6 +48,7 @@ export const ACTIONS = Object.assign({
   "report.show": "View report",
   "schedule.list": "List schedules",
   "schedule.show": "View schedule",
+  "sender.resolve": "Resolve a sender's alerts",
   "silence.list": "List silences",
   "silence.preview": "Preview silence",
   "silence.show": "View silence",
