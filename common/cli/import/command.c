@@ -110,6 +110,11 @@ static int import(const struct cli_args *args, struct reader *r)
         read_service(args, r, cli_get(args, "save"), &err) < 0)
         return cli_fail("%s", err.text);
     translate_account(r->a);
+    if (r->rendering.n == 0)
+        account_note(r->a, NULL,
+                     "%s returned no shifts to compare. If the account has active schedules, check "
+                     "the permissions of the API key.",
+                     r->service->title);
     if (import_output_write(r, directory, buf_str(&base), &report, &differences, &err) < 0)
         return cli_fail("%s", err.text);
     printf("%sWrote the configuration and this report to %s\n", report.p, directory);
@@ -120,7 +125,7 @@ static int verify(const struct cli_args *args, struct reader *r)
 {
     struct import_comparison c __attribute__((cleanup(import_comparison_close))) = {0};
     struct buf report CLEARED = BUF_EMPTY;
-    size_t differences;
+    struct import_comparison_result result;
     struct err err;
 
     if (import_comparison_open(&c, r->a, args->args[0], cli_get(args, "global.config"), &err) < 0)
@@ -132,9 +137,13 @@ static int verify(const struct cli_args *args, struct reader *r)
                         " must be pagerduty, opsgenie or oncall");
     if (read_service(args, r, NULL, &err) < 0)
         return cli_fail("%s", err.text);
-    differences = import_comparison_run(&c, r->a, r->rendering, &report);
+    result = import_comparison_run(&c, r->a, r->rendering, &report);
     fputs(report.p, stdout);
-    return differences > 0 ? EXIT_DIFFERENCES : 0;
+    if (result.compared == 0)
+        return cli_fail(
+            "nothing was verified, because no schedule has shifts to compare; check the "
+            "permissions of the API key and the ignored schedules in " IMPORT_NAMES_FILE);
+    return result.differences > 0 ? EXIT_DIFFERENCES : 0;
 }
 
 static int with_reader(const struct cli_args *args,

@@ -174,8 +174,20 @@ static size_t compare_schedule(const struct import_comparison *c, struct sides s
     return compare_shifts(&s, out);
 }
 
-size_t import_comparison_run(const struct import_comparison *c, const struct account *a,
-                             struct rendering rendering, struct buf *out)
+static bool has_shifts(const struct account *a, const struct import_schedule *s,
+                       struct rendering rendering)
+{
+    VEC_EACH (&rendering, const struct rendered_shift, shift) {
+        if (shift->schedule == s && shift->period.until_wall_ms > a->from_wall_ms &&
+            shift->period.from_wall_ms < a->from_wall_ms + IMPORT_PROOF_DAYS * MS_PER_DAY)
+            return true;
+    }
+    return false;
+}
+
+struct import_comparison_result import_comparison_run(const struct import_comparison *c,
+                                                      const struct account *a,
+                                                      struct rendering rendering, struct buf *out)
 {
     const struct json_view *listed = read_any(c->names, "schedules");
     size_t differences = 0, compared = 0, matching = 0;
@@ -192,6 +204,12 @@ size_t import_comparison_run(const struct import_comparison *c, const struct acc
         }
         differences +=
             compare_schedule(c, (struct sides){a, *it, scratch}, names, rendering, &lines);
+        if (lines.n == 0 && !has_shifts(a, *it, rendering)) {
+            buf_add_fmt(
+                out, "Schedule %s is not verified, because no one is on call in either system.\n",
+                o->title);
+            continue;
+        }
         compared++;
         matching += lines.n == 0;
         if (lines.n > 0)
@@ -212,5 +230,5 @@ size_t import_comparison_run(const struct import_comparison *c, const struct acc
         "On-call comparison for %d days from %s: %zu of %zu schedules match, %zu difference%s.\n",
         IMPORT_PROOF_DAYS, zone_rfc3339(a->arena, STR("UTC"), a->from_wall_ms, a->zones).p,
         matching, compared, differences, differences == 1 ? "" : "s");
-    return differences;
+    return (struct import_comparison_result){.compared = compared, .differences = differences};
 }

@@ -16,6 +16,12 @@ MUST_CHECK int import_comparison_open(struct import_comparison *c, const struct 
                                       struct err *err);
 void import_comparison_close(struct import_comparison *c);
 
-/* Appends each difference and a summary to `out`, and returns the number of differences. */
-size_t import_comparison_run(const struct import_comparison *c, const struct account *a,
-                             struct rendering rendering, struct buf *out);
+struct import_comparison_result {
+    size_t compared; /* Schedules, except those that are ignored or empty on both sides. */
+    size_t differences;
+};
+
+/* Appends each difference and a summary to `out`. */
+struct import_comparison_result import_comparison_run(const struct import_comparison *c,
+                                                      const struct account *a,
+                                                      struct rendering rendering, struct buf *out);

@@ -38,6 +38,11 @@ static int write_file(struct arena *a, const char *directory, struct generated_f
     return rc < 0 ? rc : file_write_atomic(path, file.text, FILE_MODE, err);
 }
 
+static const char *policy_title(const struct import_policy *p)
+{
+    return p != NULL && p->steps.n > 0 ? p->o.title : IMPORT_ROOT_POLICY;
+}
+
 static void add_findings(struct buf *b, const struct reader *r, bool has_base)
 {
     const struct account *a = r->a;
@@ -50,11 +55,11 @@ static void add_findings(struct buf *b, const struct reader *r, bool has_base)
         const struct import_team *team = *it;
 
         buf_add_fmt(b, "  team=%s for %s (policy %s)\n", team->o.name, team->o.title,
-                    team->policy != NULL ? team->policy->o.title : IMPORT_ROOT_POLICY);
+                    policy_title(team->policy));
         VEC_EACH (&a->routes, struct import_route *, route) {
             if ((*route)->team == team && ((*route)->subteam != NULL || (*route)->o.id[0] != '\0'))
                 buf_add_fmt(b, "  team=%s service=%s for %s (policy %s)\n", team->o.name,
-                            (*route)->o.name, (*route)->o.title, (*route)->policy->o.title);
+                            (*route)->o.name, (*route)->o.title, policy_title((*route)->policy));
         }
     }
     if (a->notes.n > 0)
@@ -66,8 +71,11 @@ static void add_findings(struct buf *b, const struct reader *r, bool has_base)
         buf_add_str(
             b,
             STR("  Replace the placeholder receivers in global.yml. They cannot deliver pages.\n"));
-    buf_add_str(b, STR("  Review who is paged by the policy " IMPORT_ROOT_POLICY " in global.yml.\n"
-                       "  Run \"tocsinctl check-config\" on global.yml.\n\n"));
+    buf_add_str(
+        b, STR("  Review who is paged by the policy " IMPORT_ROOT_POLICY " in global.yml.\n"
+               "  Check that each login in web.yml is an imported user or is in access.accounts.\n"
+               "  Review the standby steps of the edges, which do not use these schedules.\n"
+               "  Run \"tocsinctl check-config\" on global.yml.\n\n"));
 }
 
 static int write_and_compare(const struct reader *r, const char *directory, struct str base,
@@ -84,7 +92,7 @@ static int write_and_compare(const struct reader *r, const char *directory, stru
     rc = import_comparison_open(&c, r->a, directory, NULL, err);
     if (rc == 0) {
         add_findings(report, r, base.n > 0);
-        *ret_differences = import_comparison_run(&c, r->a, r->rendering, report);
+        *ret_differences = import_comparison_run(&c, r->a, r->rendering, report).differences;
         rc = write_file(r->a->arena, directory,
                         (struct generated_file){IMPORT_REPORT_FILE, buf_str(report)}, err);
     } else if (base.n > 0) {

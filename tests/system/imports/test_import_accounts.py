@@ -4,10 +4,12 @@ import json
 import os
 import shutil
 
+import pytest
 import yaml
 from accounts import complex_oncall, complex_opsgenie, complex_pagerduty, each_service
 from cluster import Cluster, Receiver, free_port_base, wait_for
 from mock_oncall import OnCall
+from mock_opsgenie import Opsgenie
 from mock_pagerduty import PagerDuty, ref
 from vendor import KEY, NAMES, files_in, tocsinctl
 
@@ -88,7 +90,47 @@ def test_pagerduty_teams_services_and_contacts(tmp_path):
     result.check_notes(("policy network", '"GONE"'), ("policy backups", "round-robin"), ("policy backups", "timeouts"),
                        ("service tapes", "resolve"), ("service office", "support hours"), ("The service", '"Retired"'),
                        ("user hal", "push_notification"), ("user hal", "never make calls"), ("schedule empty", "no shifts"),
-                       ("policy nobody", "empty"), ("policy nobody", "Step 1"), ("policy nobody", "root team"))
+                       ("policy nobody", "empty"), ("policy nobody", "Step 1"), ("policy nobody", "root team"),
+                       ("service reports", "not escalate"), ("service office", "not escalate"), ("Users without", "low-urgency"))
+    assert 'service=nobody for "Nobody" (policy last-resort)' in result.report
+
+
+def test_push_is_not_replaced_by_sms_to_a_voice_number(tmp_path):
+    v = PagerDuty()
+    v.add_rule("BOB", "sms", "1715550188", minutes=9)
+    for user in ("ANN", "BOB"):
+        v.add_rule(user, "push_notification", "device-token")
+    result = Imported(v, tmp_path, 3)
+    assert result.rules("ann") == ["email", "call", "call 5m"]
+    assert result.rules("bob") == ["email", "sms2", "call 5m", "sms2 9m"]
+
+
+def test_low_urgency_does_not_use_pagerdutys_urgent_rules(tmp_path):
+    v = PagerDuty()
+    v.add_rule("BOB", "sms", "1715550101")
+    v.lists["services"][0]["incident_urgency_rule"] = {"type": "constant", "urgency": "low"}
+    result = Imported(v, tmp_path, 3)
+    assert result.pages("team=storage", "service=disks") == ["bob/email", "cem/email"]
+    assert "bob/sms" in result.pages("team=storage")
+
+
+@pytest.mark.parametrize(("order", "rules"), [(0, ["call 5m"]), (2, ["email"])])
+def test_opsgenies_rule_that_wakes_the_user_is_preferred_if_it_can_apply(order, rules, tmp_path):
+    v = Opsgenie()
+    default = v.lists["users/BOB/notification-rules"][0]
+    urgent = {"id": "P1", "order": order, "criteria": {"type": "match-all-conditions"}, "steps": [default["steps"].pop()]}
+    v.lists["users/BOB/notification-rules"].append(default | urgent)
+    assert Imported(v, tmp_path, 3).rules("bob") == rules
+
+
+def test_oncalls_wait_without_a_duration_delays_only_chains(tmp_path):
+    v = OnCall()
+    wait, page = {"type": "wait", "duration": None}, {"type": "notify_persons", "persons_to_notify": ["ANN"], "important": True}
+    v.add_rules("ANN", True, wait, "notify_by_email")
+    v.add_chain("Other", page, wait, page, 60)
+    result = Imported(v, tmp_path, 3)
+    assert result.rules("ann")[0] == "email"
+    assert result.steps("other") == [(["ann"], "5m"), (["ann"], "1m")]
 
 
 def test_opsgenie_escalations_and_routing_rules(tmp_path):

@@ -134,6 +134,7 @@ def test_odd_values_give_a_clear_error_or_a_valid_configuration(service, tmp_pat
             v.add_random_schedule()
         v.run(tmp_path / "out", "--save", saved)
     original, rendered = saved.read_text(), ("rendered_schedule_entries", "computed_shift_assignments", "periods")
+    imported = 0
     for n in range(400 if os.environ.get("TOCSIN_LONG") else 10):
         # The rendered shifts are shortened, because they would otherwise receive most of the changes.
         account = json.loads(original, object_hook=lambda o: o | {k: o[k][:3] for k in (*rendered, "results") if k in o})
@@ -142,3 +143,5 @@ def test_odd_values_give_a_clear_error_or_a_valid_configuration(service, tmp_pat
         saved.write_text(json.dumps(account))
         done = tocsinctl("import", v.name, tmp_path / str(n), "--load", saved)
         assert done.returncode in (0, 2, 3) or (done.returncode == 1 and "cannot read from" in done.stderr), done.stderr
+        imported += done.returncode != 1
+    assert imported > 0

@@ -30,7 +30,9 @@ def test_random_schedules_match(service, seed, tmp_path):
         for _ in range(8):
             v.add_random_schedule()
         done = v.run(tmp_path / "out")
-        count = 17 if service is PagerDuty else 9
+        empty = done.stdout.count("is not verified")
+        count = (17 if service is PagerDuty else 9) - empty
+        assert count > empty
         assert f"{count} of {count} schedules match, 0 differences" in done.stdout, done.stdout + done.stderr
         assert done.returncode in (0, 3)
         assert tocsinctl("check-config", tmp_path / "out/global.yml").returncode == 0
@@ -99,6 +101,20 @@ def test_monthly_shifts_differ_only_where_a_month_has_another_length(tmp_path):
                                  "2025-05-01T00:00:00Z to 2025-05-02T00:00:00Z  Grafana OnCall: ann, bob; tocsin: ann"]
 
 
+def test_a_comparison_without_shifts_is_not_a_match(tmp_path):
+    with PagerDuty() as v:
+        v.add_schedule("Future", "UTC", [v.layer(["ANN"], v.now + 100 * DAY)])
+        done = v.run(tmp_path / "some")
+        assert '"Future" is not verified' in done.stdout and "1 of 1 schedules match" in done.stdout
+        edit(tmp_path / "some/import-names.json", '["future"]', '"ignore"')
+        assert v.verify(tmp_path / "some").returncode == 0
+        v.schedules[v.primary]["schedule_layers"] = [v.layer(["BOB"], v.now + 100 * DAY)]
+        done = v.run(tmp_path / "none")
+        assert done.returncode == 3 and "no shifts to compare" in done.stdout
+        done = v.verify(tmp_path / "none")
+        assert done.returncode == 1 and "nothing was verified" in done.stderr
+
+
 def test_verify_follows_changes_on_both_sides(tmp_path):
     out = tmp_path / "out"
     team, names = out / "teams/storage/team.yml", out / "import-names.json"
@@ -116,7 +132,7 @@ def test_verify_follows_changes_on_both_sides(tmp_path):
         v.add_override(v.primary, "NEW", v.now, v.now + HOUR)
         expect(2, '(ID "NEW", not a tocsin user); tocsin: bob')
         edit(names, '["first"]', '"ignore"')
-        expect(0, 'Schedule "Primary" is ignored')
+        expect(1, 'Schedule "Primary" is ignored')
         edit(names, '"ignore"', '["first"]')
         v.schedules.clear()
         expect(2, "is deleted in PagerDuty")

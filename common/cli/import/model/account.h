@@ -56,6 +56,7 @@ struct import_rule {
 
 struct import_addresses {
     struct str v[IMPORT_ADDRESSES_MAX];
+    bool receives_sms[IMPORT_ADDRESSES_MAX];
     size_t n;
 };
 

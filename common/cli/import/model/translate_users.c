@@ -22,6 +22,7 @@ int import_user_address(struct account *a, struct import_user *u, enum import_me
                         struct str address)
 {
     struct import_addresses *known = method == IMPORT_EMAIL ? &u->emails : &u->phones;
+    size_t i = 0;
 
     if (method == IMPORT_OTHER_METHOD || address.n == 0)
         return -1;
@@ -32,24 +33,44 @@ int import_user_address(struct account *a, struct import_user *u, enum import_me
     }
     if (method != IMPORT_EMAIL)
         address = phone_number(address, a->arena);
-    for (size_t i = 0; i < known->n; i++) {
-        if (str_eq_nocase(known->v[i], address))
-            return (int)i;
-    }
-    if (known->n == IMPORT_ADDRESSES_MAX) {
+    while (i < known->n && !str_eq_nocase(known->v[i], address))
+        i++;
+    if (i == IMPORT_ADDRESSES_MAX) {
         account_note(a, &u->o,
                      "The contact %s was left out, because only %d of each kind are imported.",
                      account_quote(a, address), IMPORT_ADDRESSES_MAX);
         return -1;
     }
-    known->v[known->n] = address;
-    return (int)known->n++;
+    if (i == known->n)
+        known->v[known->n++] = address;
+    known->receives_sms[i] |= method == IMPORT_SMS;
+    return (int)i;
+}
+
+/* Returns the name of the new method. A number that the service only calls may be a landline, so it
+ * gets no SMS. */
+static const char *replace_method(const struct import_user *u, struct import_rule *r)
+{
+    r->replaced = true;
+    if (u->phones.n == 0 || r->low_urgency) {
+        r->method = IMPORT_EMAIL;
+        return "email";
+    }
+    for (size_t i = 0; i < u->phones.n; i++) {
+        if (u->phones.receives_sms[i]) {
+            r->method = IMPORT_SMS;
+            r->address_index = i;
+            return "SMS";
+        }
+    }
+    r->method = IMPORT_CALL;
+    return "a call";
 }
 
 static void translate_rule(struct account *a, struct import_user *u, struct import_rule *r)
 {
     int index = import_user_address(a, u, r->method, r->address);
-    const char *reason;
+    const char *reason, *replacement;
 
     if (r->after_ms > USER_AFTER_MS_MAX) {
         account_note(a, &u->o, "The delay of a notification rule was shortened to one day.");
@@ -65,10 +86,8 @@ static void translate_rule(struct account *a, struct import_user *u, struct impo
         r->address_index = (size_t)index;
         return;
     }
-    r->method = u->phones.n > 0 && !r->low_urgency ? IMPORT_SMS : IMPORT_EMAIL;
-    r->replaced = true;
-    account_note(a, &u->o, "%s was replaced by %s, because %s.", r->original,
-                 r->method == IMPORT_SMS ? "SMS" : "email", reason);
+    replacement = replace_method(u, r);
+    account_note(a, &u->o, "%s was replaced by %s, because %s.", r->original, replacement, reason);
 }
 
 static bool has_rule(const struct import_user *u, const struct import_rule *r)

@@ -3,16 +3,16 @@
 #include "global/core/config/config.h"
 
 #define REPEATS 5 /* How often the step "repeat_escalation" restarts a chain. */
-#define WAIT_S_DEFAULT 300
+#define CHAIN_WAIT_S_DEFAULT 300
 
 /* The number of steps that use each of a user's two lists of notification rules. */
 struct importance {
     size_t important, ordinary;
 };
 
-static int64_t read_wait(struct reader *r, const struct json_view *o)
+static int64_t read_wait(struct reader *r, const struct json_view *o, int64_t default_s)
 {
-    return read_int(r, o, "duration", 0, INT32_MAX, WAIT_S_DEFAULT) * MS_PER_S;
+    return read_int(r, o, "duration", 0, INT32_MAX, default_s) * MS_PER_S;
 }
 
 static void read_one_user(struct reader *r, const struct json_view *o)
@@ -52,7 +52,7 @@ static void read_rule_list(struct reader *r, struct import_user *u, const struct
         if (rule.method == IMPORT_EMAIL) /* The API does not reveal phone numbers. */
             rule.address = u->login;
         if (read_is(it, "type", "wait"))
-            after_ms = min_i64(after_ms + read_wait(r, it), MS_PER_WEEK);
+            after_ms = min_i64(after_ms + read_wait(r, it, 0), MS_PER_WEEK);
         else
             LIST_ADD(r->a->arena, &u->rules, rule);
     }
@@ -120,7 +120,8 @@ static void read_chain(struct reader *r, const struct json_view *o, struct impor
                          "The steps after \"repeat_escalation\" run in every round instead of "
                          "after the last round.");
         if (read_is(it, "type", "wait")) {
-            step.delay_ms = min_i64(step.delay_ms + read_wait(r, it), 2 * STEP_DELAY_MS_MAX);
+            step.delay_ms = min_i64(step.delay_ms + read_wait(r, it, CHAIN_WAIT_S_DEFAULT),
+                                    2 * STEP_DELAY_MS_MAX);
             continue;
         }
         if (read_is(it, "type", "repeat_escalation")) {

@@ -42,12 +42,37 @@ static struct import_rule read_contact(struct reader *r, const struct json_view 
     return rule;
 }
 
-/* tocsin has one list of rules for each user. This returns the first rule for new alerts that
- * always applies, or else the first one with conditions. */
-static const struct json_view *choose_rule(struct reader *r, struct import_user *u, const char *id)
+static bool step_is_enabled(struct reader *r, const struct json_view *step,
+                            const struct json_view *contacts)
+{
+    READ_EACH (contacts, it) {
+        if (read_is(it, "method", read_text(r, step, "contact.method").p) &&
+            read_is(it, "to", read_text(r, step, "contact.to").p) &&
+            !read_flag(it, "status.enabled", true))
+            return false;
+    }
+    return read_flag(step, "enabled", true);
+}
+
+/* Ranks rules first by whether they can wake the user, and then by whether they always apply. */
+static int rule_rank(struct reader *r, const struct json_view *rule,
+                     const struct json_view *contacts)
+{
+    bool wakes = false;
+
+    READ_EACH (read_array(r, rule, "steps"), step)
+        wakes |= step_is_enabled(r, step, contacts) && !read_is(step, "contact.method", "email");
+    return 2 * wakes + !is_conditional(rule);
+}
+
+/* tocsin has one list of rules for each user, so this returns the best rule for new alerts.
+ * Opsgenie uses the first match, so rules after an unconditional rule never apply. */
+static const struct json_view *choose_rule(struct reader *r, struct import_user *u, const char *id,
+                                           const struct json_view *contacts)
 {
     const struct json_view *chosen = NULL;
     struct buf others CLEARED = BUF_EMPTY;
+    bool reachable = true;
 
     READ_EACH (
         read_sorted(r, reader_list(r, "data", "/v2/users/%s/notification-rules", id), "order"),
@@ -59,10 +84,12 @@ static const struct json_view *choose_rule(struct reader *r, struct import_user 
         if (read_is(it, "actionType", "create-alert")) {
             rule = reader_get(r, "data", "/v2/users/%s/notification-rules/%s", id,
                               reader_escape(r, read_id(r, it, "id")));
-            if (chosen == NULL || (is_conditional(chosen) && !is_conditional(rule))) {
+            if (chosen == NULL ||
+                (reachable && rule_rank(r, rule, contacts) > rule_rank(r, chosen, contacts))) {
                 unused = chosen;
                 chosen = rule;
             }
+            reachable &= is_conditional(rule);
         }
         if (read_is(unused, "actionType", "create-alert"))
             account_note(r->a, &u->o,
@@ -82,7 +109,7 @@ static void read_notification_rules(struct reader *r, struct import_user *u)
 {
     const char *id = reader_escape(r, str_from(u->o.id));
     const struct json_view *contacts = reader_list(r, "data", "/v2/users/%s/contacts", id);
-    const struct json_view *chosen = choose_rule(r, u, id);
+    const struct json_view *chosen = choose_rule(r, u, id, contacts);
 
     READ_EACH (contacts, it) {
         struct import_rule contact = read_contact(r, it);
@@ -103,15 +130,9 @@ static void read_notification_rules(struct reader *r, struct import_user *u)
                      read_quoted(r, chosen, "name"));
     READ_EACH (read_array(r, chosen, "steps"), step) {
         struct import_rule rule = read_contact(r, read_any(step, "contact"));
-        bool enabled = read_flag(step, "enabled", true);
 
-        READ_EACH (contacts, it) {
-            if (read_is(it, "method", read_text(r, step, "contact.method").p) &&
-                read_is(it, "to", read_text(r, step, "contact.to").p))
-                enabled &= read_flag(it, "status.enabled", true);
-        }
         rule.after_ms = read_duration(r, read_any(step, "sendAfter"));
-        if (enabled)
+        if (step_is_enabled(r, step, contacts))
             LIST_ADD(r->a->arena, &u->rules, rule);
     }
 }
@@ -320,7 +341,8 @@ const struct import_service service_opsgenie = {
     .key_prefix = "GenieKey ",
     .accept = "application/json",
     .not_read = "integrations, heartbeats, alert and notification policies, maintenance windows, "
-                "services, custom roles, disabled notification rules, and alerts",
+                "services, custom roles, central notification templates, quiet hours, disabled "
+                "notification rules, and alerts",
     .add_page_query = add_page_query,
     .has_more = has_more,
     .read = read_account,

@@ -138,6 +138,33 @@ static void read_urgency(struct reader *r, struct import_route *route, const str
                      "do not in PagerDuty.");
 }
 
+/* Without a low-urgency rule, tocsin would send the user's urgent text messages instead. */
+static void ensure_low_urgency_rule(struct account *a, struct import_user *u)
+{
+    VEC_EACH (&u->rules, const struct import_rule, rule) {
+        if (rule->low_urgency)
+            return;
+    }
+    if (u->emails.n == 0)
+        return;
+    LIST_ADD(a->arena, &u->rules,
+             (struct import_rule){
+                 .method = IMPORT_EMAIL, .address = u->emails.v[0], .low_urgency = true});
+    account_note(
+        a, NULL,
+        "Users without a low-urgency notification rule receive low-urgency pages by email.");
+}
+
+static void prepare_low_urgency(struct account *a, struct import_route *route)
+{
+    if (route->policy->steps.n > 1 || route->policy->repeat > 0)
+        account_note(a, &route->o,
+                     "Low-urgency incidents follow the whole policy, whereas PagerDuty does not "
+                     "escalate them.");
+    VEC_EACH (&a->users, struct import_user *, u)
+        ensure_low_urgency_rule(a, *u);
+}
+
 static void read_service(struct reader *r, const struct json_view *o)
 {
     struct import_policy *p =
@@ -161,6 +188,8 @@ static void read_service(struct reader *r, const struct json_view *o)
         p->ack_timeout_ms = timeout_ms;
     p->has_route = true;
     read_urgency(r, route, o);
+    if (route->low_urgency || route->support_hours.n > 0)
+        prepare_low_urgency(r->a, route);
     if (read_int(r, o, "auto_resolve_timeout", 0, INT32_MAX, 0) > 0)
         account_note(r->a, &route->o, "Incidents do not resolve automatically after a timeout.");
     if (read_any(o, "alert_grouping") != NULL ||
@@ -217,7 +246,8 @@ const struct import_service service_pagerduty = {
     .key_prefix = "Token token=",
     .accept = "application/vnd.pagerduty+json;version=2",
     .not_read = "integrations, event orchestrations, maintenance windows, workflows, handoff "
-                "notifications, team roles, incidents, and overrides more than 360 days ahead",
+                "notifications, auto-pause settings, team roles, incidents, and overrides more "
+                "than 360 days ahead",
     .add_page_query = add_page_query,
     .has_more = has_more,
     .read = read_account,
