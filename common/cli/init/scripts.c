@@ -261,6 +261,9 @@ void init_next_steps(struct buf *b, const struct plan *p, const char *directory)
                 dir);
     if (p->contact == CONTACT_LOG)
         buf_add_fmt(b, "Read the page:\n  cat %s/pages.log\n", dir);
+    if (p->contact == CONTACT_NTFY && p->local)
+        buf_add_str(b, STR("The page's button and link do not work on a phone, because this setup "
+                           "listens only on 127.0.0.1.\n"));
     buf_add_fmt(b,
                 "Acknowledge it:\n"
                 "  %s/tocsinctl incidents ack --yes alertname=TestPage\n"

@@ -110,7 +110,7 @@ def test_a_test_page_is_loud_and_has_no_button(server, world):
 
 
 def test_the_receivers_from_init_deliver(server, world, tmp_path):
-    world.tocsinctl("init", str(tmp_path / "s"), "--user=ann", f"--ntfy={server}/open")
+    assert "do not work on a phone" in world.tocsinctl("init", str(tmp_path / "s"), "--user=ann", f"--ntfy={server}/open").stdout
     global_yml, edge_yml = (str(next(tmp_path.rglob(name))) for name in ("global.yml", "alertmanager.yml"))
     world.tocsinctl("check-config", "--strict", global_yml, edge_yml, str(next(tmp_path.rglob("federation.yml"))))
     world.tocsinctl("receivers", "test", "site-team", "--config.file", edge_yml, "--send")
