@@ -87,19 +87,33 @@ def services():
 
 @pytest.fixture(scope="module")
 def world(services, tmp_path_factory):
-    directory, pushover = tmp_path_factory.mktemp("world"), loopback.load("pushover")
-    proxy, close = pushover.serve(services.on_pushover)
+    directory = tmp_path_factory.mktemp("world")
     config = configuration(
         {"ann": {"slack_configs": [{"app_url": services.url + "/chat.postMessage", "app_token": "xoxb-1", "channel": "{{ .User.slack }}",
                                     "buttons": True}]},
          "hook": {"slack_configs": [{"api_url": services.url + "/hook", "buttons": True}]},
-         "telegram": {"telegram_configs": [{"api_url": services.url, "bot_token": "1:a", "chat_id": 1, "buttons": True}]},
-         "pushover": {"pushover_configs": [{**pushover.ENTRY(proxy), "token": "app", "read_receipts": True}]}},
+         "telegram": {"telegram_configs": [{"api_url": services.url, "bot_token": "1:a", "chat_id": 1, "buttons": True}]}},
         buttons={"slack": {"signing_secrets": ["the-previous-secret", SECRET], "response_url": services.url + "/actions"},
                  "telegram": {"webhook_secrets": [SECRET]}})
     environment = {"LD_PRELOAD": os.environ["CRASHVFS"], "ASAN_OPTIONS": "verify_asan_link_order=0",
                    "CRASHVFS_STALL_WHILE": str(directory / "stall")}
     with running(directory, config, ("g1", "g2"), environment) as w:
+        yield w
+
+
+@pytest.fixture(scope="module", autouse=True)
+def failed_over(services, tmp_path_factory):
+    """A second cluster, whose paging node is killed after a Pushover page. The failover takes 30 seconds, so it starts first."""
+    pushover = loopback.load("pushover")
+    proxy, close = pushover.serve(services.on_pushover)
+    config = configuration({"pushover": {"pushover_configs": [{**pushover.ENTRY(proxy), "token": "app", "read_receipts": True}]}})
+    with running(tmp_path_factory.mktemp("failed_over"), config, ("g1", "g2")) as w:
+        w.fire("Emergency", "pushover")
+        w.wait_paged("Emergency")
+        holder = wait_for("paging duty", PATIENCE_S, lambda: w.duty_holder(SITE))
+        w.kill(holder)
+        w.globals.remove(holder)
+        services.acknowledged = 1
         yield w
     close()
 
@@ -185,11 +199,5 @@ def test_presses_are_answered_in_a_storm_without_the_disks_and_the_site(services
         world.wait_state(f"Telegram{node}", "acknowledged")
 
 
-def test_a_pushover_receipt_is_read_after_the_paging_node_is_killed(services, world):
-    world.fire("Emergency", "pushover")
-    world.wait_paged("Emergency")
-    holder = wait_for("paging duty", PATIENCE_S, lambda: world.duty_holder(SITE))
-    world.kill(holder)
-    world.globals.remove(holder)
-    services.acknowledged = 1
-    world.wait_state("Emergency", "acknowledged")
+def test_a_pushover_receipt_is_read_after_the_paging_node_is_killed(failed_over):
+    failed_over.wait_state("Emergency", "acknowledged")
