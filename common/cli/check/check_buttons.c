@@ -1,7 +1,7 @@
 #include "common/cli/check/check_buttons.h"
 
 #include "common/core/integrations/integration.h"
-#include "global/core/config/logins.h"
+#include "global/core/config/config.h"
 
 static void check_receiver(const struct global_config *c, const struct receiver *r,
                            struct error_list *ret)
@@ -15,25 +15,33 @@ static void check_receiver(const struct global_config *c, const struct receiver 
     }
 }
 
+static bool is_shared(const struct global_config *c, struct str contact, struct str id)
+{
+    size_t n = 0;
+
+    for (size_t i = 0; i < c->users_n; i++)
+        n += str_eq(labels_get(c->users[i].user.contacts, contact), id);
+    return n > 1;
+}
+
 static void check_user(const struct global_config *c, const struct chat_buttons_config *chat,
                        const char *service, const struct person *p, struct error_list *ret)
 {
     struct str id = labels_get(p->user.contacts, chat->contact);
-    const struct person *first;
     const char *problem;
 
     if (id.n == 0)
         problem = "is not set";
     else if (id.p[0] == '@' || id.p[0] == '#')
         problem = "is a name instead of an ID";
-    else if (users_with_contact(c, chat->contact, id, &first) > 1)
+    else if (is_shared(c, chat->contact, id))
         problem = "is the same as another user's";
     else
         return;
     error_list_add_note(ret, p->line,
-                        "user " STR_FMT
-                        " cannot use the buttons in %s, because the contact \"" STR_FMT "\" %s",
-                        STR_ARG(p->user.name), service, STR_ARG(chat->contact), problem);
+                        "the buttons in %s may not work for user " STR_FMT
+                        ", because the contact \"" STR_FMT "\" %s",
+                        service, STR_ARG(p->user.name), STR_ARG(chat->contact), problem);
 }
 
 void check_buttons(const struct global_config *c, const struct global_config *part,

@@ -114,17 +114,3 @@ struct str login_owner(const struct global_config *c, struct str login, struct a
     p = global_config_find_user(c, login);
     return p != NULL ? p->user.name : STR_EMPTY;
 }
-
-size_t users_with_contact(const struct global_config *c, struct str key, struct str value,
-                          const struct person **ret)
-{
-    size_t n = 0;
-
-    for (size_t i = 0; value.n > 0 && i < c->users_n; i++) {
-        const struct person *p = c->users_by_name[i];
-
-        if (str_eq(labels_get(p->user.contacts, key), value) && n++ == 0)
-            *ret = p;
-    }
-    return n;
-}

@@ -31,7 +31,3 @@ bool login_is_valid(struct str login);
 struct str login_owner(const struct global_config *c, struct str login, struct arena *a);
 /* Returns whether the name is that of a user or an account. */
 bool login_is_user(const struct global_config *c, struct str name);
-
-/* Counts the users whose contact `key` has this value, and stores the first of them in *ret. */
-size_t users_with_contact(const struct global_config *c, struct str key, struct str value,
-                          const struct person **ret);

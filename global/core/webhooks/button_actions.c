@@ -2,10 +2,10 @@
 
 #include "common/base/hash.h"
 #include "common/base/text/time_text.h"
+#include "common/base/vec.h"
 #include "common/core/notify/digest.h"
 #include "global/core/config/permissions.h"
 #include "global/core/incident/ack_list.h"
-#include "global/core/incident/digest_members.h"
 #include "global/core/incident/incident_table.h"
 #include "global/core/lifecycle/acknowledge.h"
 #include "global/core/node/node.h"
@@ -79,6 +79,32 @@ static bool may_respond(const struct global *g, const struct button_press *p,
            subject_role(node_config(g), (struct subject){.name = p->user}, NULL) >= ROLE_RESPONDER;
 }
 
+/* Returns the time of the latest active ack if all of them were given before the incident reopened,
+ * and TIME_NEVER otherwise. Such acks end unless a user acknowledges again. */
+static int64_t outlived_ack_wall_ms(const struct incident *i)
+{
+    int64_t latest = 0;
+
+    VEC_EACH (&i->acks, const struct ack, a) {
+        if (!a->revoked)
+            latest = max_i64(latest, a->outlived ? a->at_wall_ms : TIME_NEVER);
+    }
+    return incident_has_ack(i) ? latest : TIME_NEVER;
+}
+
+/* Returns whether an escalation from this message would still be in the incident's list of actions.
+ * A full list evicts the oldest action that requests no responders. */
+static bool would_remember_escalation(const struct incident *i, const struct button_token *t)
+{
+    size_t n = 0;
+
+    if (i->actions.n < INCIDENT_ACTIONS_MAX)
+        return true;
+    while (n + 1 < i->actions.n && i->actions.v[n].n > 0)
+        n++;
+    return i->actions.v[n].at_wall_ms < t->sent_wall_ms;
+}
+
 /* ---- actions ---- */
 
 /* A message escalates only once, even if several users press its button. */
@@ -115,13 +141,16 @@ static enum press_result acknowledge(struct global *g, const struct button_press
                                      .at_wall_ms = node_now(g).wall_ms,
                                      .late = p->late};
     const struct ack *known = ack_find(i, ack.id);
+    bool is_awaited = incident_awaits_ack(i, p->user);
+    int64_t outlived_wall_ms = outlived_ack_wall_ms(i);
     struct err err;
 
     if (known != NULL)
-        return known->revoked || incident_awaits_ack(i, p->user) ? PRESS_OUTDATED : PRESS_REPEATED;
+        return known->revoked || known->outlived || is_awaited ? PRESS_OUTDATED : PRESS_REPEATED;
     if (p->action == BUTTON_ACK) {
-        if (!incident_awaits_ack(i, p->user) && !is_ahead_of_node(p, i))
-            return PRESS_REPEATED;
+        /* Only a later message can renew an outlived ack, so that a replay cannot. */
+        if (!is_awaited && !is_ahead_of_node(p, i) && p->token.sent_wall_ms <= outlived_wall_ms)
+            return outlived_wall_ms == TIME_NEVER ? PRESS_REPEATED : PRESS_OUTDATED;
         incident_acknowledge_external(g, i, &ack, out);
     } else if (incident_check_snooze_support(g, i, &err) < 0) {
         t->obstacle = arena_str(out_arena(out), str_from(err.text));
@@ -146,6 +175,8 @@ static enum press_result escalate(struct global *g, const struct button_press *p
         return PRESS_REPEATED;
     if (is_ahead_of_node(p, i))
         return PRESS_UNKNOWN;
+    if (!would_remember_escalation(i, &p->token))
+        return PRESS_OUTDATED;
     t->obstacle = str_from(incident_escalation_obstacle(g, i));
     if (t->obstacle.n > 0)
         return PRESS_REJECTED;
@@ -224,8 +255,7 @@ static struct str describe(const struct global *g, const struct button_press *p,
     return buf_take(&b, a);
 }
 
-static struct digest_members incidents_of(const struct global *g, struct str subject,
-                                          struct arena *a)
+struct digest_members button_incidents(const struct global *g, struct str subject, struct arena *a)
 {
     struct digest_members ret = {.v = ARENA_NEW(a, struct incident *)};
     uint64_t digest;
@@ -244,7 +274,7 @@ static struct digest_members incidents_of(const struct global *g, struct str sub
 struct press_effect button_press_apply(struct global *g, const struct button_press *p,
                                        struct out *out)
 {
-    struct digest_members all = incidents_of(g, p->token.subject, out_arena(out));
+    struct digest_members all = button_incidents(g, p->token.subject, out_arena(out));
     struct press_effect ret = {.result = PRESS_APPLIED, .incidents = all.v};
     struct tally t = {.counts[PRESS_UNKNOWN] = all.missing};
 

@@ -7,6 +7,7 @@
 #pragma once
 
 #include "common/core/integrations/buttons.h"
+#include "global/core/incident/digest_members.h"
 #include "global/core/paging/button_tokens.h"
 
 enum button_service {
@@ -51,6 +52,8 @@ struct press_effect {
 
 /* Returns the name for metrics and the audit log, such as "slack". */
 const char *button_service_name(enum button_service s);
+/* Returns the incidents that a token's subject refers to. */
+struct digest_members button_incidents(const struct global *g, struct str subject, struct arena *a);
 /* The result is valid during this engine step. */
 struct press_effect button_press_apply(struct global *g, const struct button_press *p,
                                        struct out *out);

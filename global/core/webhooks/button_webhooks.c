@@ -3,12 +3,12 @@
 #include "common/base/ascii_and_encodings.h"
 #include "common/base/hash.h"
 #include "common/base/json/json_fields.h"
-#include "global/core/config/logins.h"
 #include "global/core/incident/incident_table.h"
 #include "global/core/node/node.h"
 #include "global/core/paging/followups.h"
 #include "global/core/paging/open_service_pages.h"
 #include "global/core/webhooks/button_press.h"
+#include "global/core/webhooks/button_users.h"
 #include "global/core/webhooks/chat_payloads.h"
 #include "global/core/webhooks/service_audit.h"
 
@@ -59,7 +59,7 @@ static bool identify_press(struct global *g, const struct chat_buttons_config *c
                            struct button_press *ret, struct out *out)
 {
     const struct person *person = NULL;
-    size_t matches = users_with_contact(node_config(g), c->contact, in->user_id, &person);
+    size_t matches;
     struct arena *a = out_arena(out);
     struct str token, text;
 
@@ -69,6 +69,8 @@ static bool identify_press(struct global *g, const struct chat_buttons_config *c
         button_press_reject(g, o, PRESS_FORGED, STR(INVALID_BUTTON), out);
         return false;
     }
+    matches = button_users_find(node_config(g), button_incidents(g, ret->token.subject, a),
+                                c->contact, in->user_id, &person);
     if (matches == 1) {
         ret->user = person->user.name;
         return true;

@@ -4,7 +4,6 @@
 #include "common/core/integrations/services/pushover.h"
 #include "common/core/integrations/services/registry.h"
 #include "common/core/metrics/metrics_writer.h"
-#include "global/core/config/logins.h"
 #include "global/core/incident/incident_table.h"
 #include "global/core/node/node.h"
 #include "global/core/paging/followups.h"
@@ -12,6 +11,7 @@
 #include "global/core/paging/responders.h"
 #include "global/core/paging/targets.h"
 #include "global/core/webhooks/button_press.h"
+#include "global/core/webhooks/button_users.h"
 
 #define COMPONENT "pushover"
 #define TIMEOUT_MS (10 * MS_PER_S)
@@ -29,15 +29,16 @@ struct receipt {
     struct {
         struct str *v;
         size_t n, cap;
-    } incidents;      /* The IDs of the message's incidents. */
-    uint64_t send_id; /* 0 if no request is in flight. */
+    } incidents; /* The IDs of the message's incidents. */
     int64_t due_mono_ms, retry_ms;
     UT_hash_handle hh;
 };
 
 struct pushover_receipts {
     struct receipt *by_handle; /* Ordered by the time of the last request. */
-    struct receipt *in_flight[PUSHOVER_REQUESTS_MAX];
+    /* Pushover allows two concurrent requests, so polling uses one and leaves one for pages. */
+    struct receipt *in_flight;
+    uint64_t send_id;
     uint64_t configs; /* The configuration for which `is_enabled` was computed. */
     bool is_enabled;
     int64_t scan_mono_ms, poll_mono_ms;
@@ -180,8 +181,7 @@ static void retry_later(struct global *g, struct receipt *r, int status, struct 
     r->due_mono_ms = node_now(g).mono_ms + r->retry_ms;
 }
 
-static void send_request(struct global *g, struct receipt *r, struct receipt **slot,
-                         struct out *out)
+static void send_request(struct global *g, struct receipt *r, struct out *out)
 {
     const struct integration_env env = {.files = node_context(g)->files};
     const struct integration_call call = {.config = sent_page_integration(g, &r->page)->config,
@@ -198,41 +198,28 @@ static void send_request(struct global *g, struct receipt *r, struct receipt **s
     send.kind = SEND_RECEIVER;
     send.queue = STR(COMPONENT);
     send.timeout_ms = TIMEOUT_MS;
-    r->send_id = out_send(out, &send);
-    *slot = r;
-}
-
-/* Returns the slot of the request with this ID, or a free slot for the ID 0. May return NULL. */
-static struct receipt **find_slot(struct pushover_receipts *t, uint64_t send_id)
-{
-    for (size_t n = 0; n < ARRAY_SIZE(t->in_flight); n++) {
-        if ((t->in_flight[n] != NULL ? t->in_flight[n]->send_id : 0) == send_id)
-            return &t->in_flight[n];
-    }
-    return NULL;
+    node_pushover_receipts(g)->send_id = out_send(out, &send);
+    node_pushover_receipts(g)->in_flight = r;
 }
 
 static void poll_due(struct global *g, struct out *out)
 {
     struct pushover_receipts *t = node_pushover_receipts(g);
-    struct receipt *r, *next, **slot;
+    struct receipt *r, *next;
 
     t->poll_mono_ms = TIME_NEVER; /* A response or a scan resets this time. */
     HASH_ITER (hh, t->by_handle, r, next) {
         enum receipt_state state;
 
-        slot = find_slot(t, 0);
-        if (slot == NULL)
+        if (t->in_flight != NULL)
             return;
-        if (r->send_id != 0)
-            continue;
         if (r->due_mono_ms > node_now(g).mono_ms) {
             t->poll_mono_ms = min_i64(t->poll_mono_ms, r->due_mono_ms);
             continue;
         }
         state = state_of(g, r);
         if (state == RECEIPT_WANTED)
-            send_request(g, r, slot, out);
+            send_request(g, r, out);
         else if (state == RECEIPT_OBSOLETE)
             drop(t, r);
     }
@@ -268,7 +255,8 @@ static struct str user_of(const struct global *g, const struct receipt *r, struc
 
     (void)target_receiver(node_config(g), str_from(r->page.target), &person);
     if (person != NULL ||
-        users_with_contact(node_config(g), STR("pushover"), user_key, &person) == 1)
+        button_users_find(node_config(g), button_incidents(g, r->token.subject, a), STR("pushover"),
+                          user_key, &person) == 1)
         return person->user.name;
     return arena_fmt(a, "a recipient of %s", r->page.target);
 }
@@ -296,7 +284,7 @@ static bool handle_response(struct global *g, struct receipt *r, const struct en
     if (d->status != 200 || !pushover_receipt_parse(d->body, out_arena(out), &state)) {
         retry_later(g, r, d->status, d->error, out);
         /* Pushover blocks clients that repeat invalid requests. */
-        return d->status != 400 && d->status != 404;
+        return d->status / 100 != 4 || d->status == 408 || d->status == 429;
     }
     r->retry_ms = 0;
     r->due_mono_ms = node_now(g).mono_ms + PUSHOVER_POLL_MS;
@@ -312,12 +300,11 @@ bool pushover_receipts_on_delivered(struct global *g, const struct engine_delive
                                     struct out *out)
 {
     struct pushover_receipts *t = node_pushover_receipts(g);
-    struct receipt **slot = find_slot(t, d->send_id), *r = slot != NULL ? *slot : NULL;
+    struct receipt *r = t->in_flight;
 
-    if (r == NULL)
+    if (r == NULL || d->send_id != t->send_id)
         return false;
-    *slot = NULL;
-    r->send_id = 0;
+    t->in_flight = NULL;
     t->poll_mono_ms = 0;
     if (handle_response(g, r, d, out)) {
         HASH_DEL(t->by_handle, r); /* Move it to the end, so that every receipt gets its turn. */

@@ -8,7 +8,6 @@
 #include "common/core/engine/engine.h"
 
 #define PUSHOVER_POLL_MS (5 * MS_PER_S) /* Pushover's minimum interval for one receipt. */
-#define PUSHOVER_REQUESTS_MAX 2         /* Pushover's limit for concurrent requests. */
 #define PUSHOVER_RECEIPTS_MAX 1000      /* Further receipts wait until there is room. */
 
 struct global;

@@ -15,14 +15,15 @@
     "- {name: viewer, contacts: {telegram: '3'}, notify: [{receiver: lead}]}\n" \
     "- {name: twin1, contacts: {telegram: '4'}, notify: [{receiver: lead}]}\n" \
     "- {name: twin2, contacts: {telegram: '4'}, notify: [{receiver: lead}]}\n" \
-    "teams: [{name: root, escalation_policy: p, members: [bob]}]\n" \
     "escalation_policies:\n" \
     "- name: p\n" \
     "  ack_timeout: 10m\n" \
     "  repeat: 9\n" \
     "  steps:\n" \
     "  - {notify: [{user: ann}], delay: 5m}\n" \
-    "  - {notify: [{receiver: lead}], delay: 5m}\n"
+    "  - {notify: [{receiver: lead}], delay: 5m}\n" \
+    "teams:\n" \
+    "- {name: root, escalation_policy: p, members: [bob]}\n"
 #define BUTTONS "buttons: {telegram: {webhook_secrets: [" WEBHOOK_SECRET "]}}\n"
 #define CLUSTER \
     "cluster: {secret_file: key}\n" \

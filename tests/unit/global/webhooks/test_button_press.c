@@ -1,4 +1,5 @@
 /* Tests the path that all button presses share, and the messages that carry the buttons. */
+#include "tests/lib/memory_files.h"
 #include "tests/unit/global/webhooks/button_world.h"
 
 #define TELEGRAM \
@@ -305,6 +306,85 @@ static void slack_updates_the_latest_message_or_else_posts_a_new_one(void **stat
     world_clear(&w);
 }
 
+static void an_evicted_escalation_cannot_be_replayed(void **state UNUSED)
+{
+    struct world w;
+    struct token t;
+
+    start_paged(&w, CONFIG);
+    t = latest_token(&w);
+    (void)press(&w, ANN, 'e', t);
+    for (int n = 0; n < INCIDENT_ACTIONS_MAX; n++) {
+        char body[32];
+
+        (void)snprintf(body, sizeof(body), "{\"comment\":\"%d\"}", n);
+        (void)incident_request(&w, newest(&w), "note", body);
+    }
+    run(&w, 6 * MS_PER_MIN);
+    assert_answer(&w, press(&w, BOB, 'a', t), 200, "Acknowledged by bob");
+    assert_answer(&w, press(&w, ANN, 'e', t), 200, "outdated");
+    assert_states(&w, "a");
+    assert_answer(&w, press(&w, ANN, 'e', latest_token(&w)), 200, "Escalated by ann");
+    world_clear(&w);
+}
+
+static void only_a_new_button_acknowledges_a_reopened_incident_again(void **state UNUSED)
+{
+    struct world w;
+    struct token old, renewal;
+
+    start_paged(&w, CONFIG);
+    old = latest_token(&w);
+    (void)press(&w, ANN, 'a', old);
+    assert_answer(&w, press(&w, BOB, 'a', old), 200, "already acknowledged");
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 2, .name = "A1", .state = "resolved");
+    run(&w, 2 * MS_PER_MIN);
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 3, .name = "A1", .episode = 2);
+    run(&w, MS_PER_MIN);
+    assert_has(last_to(&w, TELEGRAM_URL), "firing again");
+    renewal = token_after(last_to(&w, TELEGRAM_URL), "\"callback_data\":\"a:");
+    for (int user = ANN; user <= BOB; user++)
+        assert_answer(&w, press(&w, user, 'a', old), 200, "outdated");
+    assert_answer(&w, press(&w, ANN, 'a', renewal), 200, "Acknowledged by ann");
+    assert_answer(&w, press(&w, ANN, 'a', renewal), 200, "already acknowledged");
+    run(&w, 6 * MS_PER_MIN);
+    assert_states(&w, "a");
+    world_clear(&w);
+}
+
+static void an_id_repeated_in_a_team_file_affects_only_that_team(void **state UNUSED)
+{
+    static struct memory_files disk;
+    struct engine_input in = {.kind = ENGINE_CONFIG};
+    struct config_report report;
+    struct world w;
+
+    start_paged(&w, CONFIG);
+    memory_files_set(
+        &disk, STR("global.yml"),
+        STR(TELEGRAM "- {name: db, owns: [alertname=A2], delegate: db/team.yml}\n" BUTTONS));
+    memory_files_set(
+        &disk, STR("db/team.yml"),
+        STR("team: db\nescalation_policy: own\n"
+            "escalation_policies: [{name: own, steps: [{notify: [{user: al}], delay: 1h}]}]\n"
+            "users:\n"
+            "- {name: al, contacts: {telegram: '1'}, notify: [{receiver: phone}]}\n"
+            "- {name: bo, contacts: {telegram: '2'}, notify: [{receiver: phone}]}\n"));
+    config_report_init(&report, STR("global.yml"));
+    in.global_config = memory_files_load(&disk, &report);
+    config_report_clear(&report);
+    assert_int_equal(global_config_set_secret(in.global_config, str_from(w.secret), NULL), 0);
+    world_step(&w, &in);
+    assert_answer(&w, press(&w, BOB, 'e', latest_token(&w)), 200, "Escalated by bob.");
+    assert_answer(&w, press(&w, ANN, 'a', latest_token(&w)), 200, "Acknowledged by ann.");
+    run(&w, 2 * MS_PER_MIN);
+    fire(&w, 2, 2);
+    assert_answer(&w, press(&w, BOB, 'a', latest_token(&w)), 200, "several tocsin users");
+    assert_answer(&w, press(&w, ANN, 'a', latest_token(&w)), 200, "Acknowledged by al.");
+    world_clear(&w);
+    buf_clear(&disk.last_good);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -321,6 +401,9 @@ int main(void)
         cmocka_unit_test(no_buttons_are_sent_if_presses_are_not_accepted),
         cmocka_unit_test(ntfy_sends_digests_with_a_button),
         cmocka_unit_test(slack_updates_the_latest_message_or_else_posts_a_new_one),
+        cmocka_unit_test(an_evicted_escalation_cannot_be_replayed),
+        cmocka_unit_test(only_a_new_button_acknowledges_a_reopened_incident_again),
+        cmocka_unit_test(an_id_repeated_in_a_team_file_affects_only_that_team),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

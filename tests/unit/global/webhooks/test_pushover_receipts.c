@@ -103,9 +103,9 @@ static void concurrent_requests_are_limited_and_take_turns(void **state UNUSED)
     start_paged(&w, PAGED_BY(PUSHOVER ", digest: false"));
     fire(&w, 2, 4);
     run(&w, PUSHOVER_POLL_MS);
-    assert_int_equal(answer_polls(&w, "", 200, WAITING), PUSHOVER_REQUESTS_MAX);
-    assert_int_equal(answer_polls(&w, "", 200, ACKNOWLEDGED), PUSHOVER_REQUESTS_MAX);
-    assert_states(&w, "aatt");
+    assert_int_equal(answer_polls(&w, "", 200, WAITING), 1);
+    assert_int_equal(answer_polls(&w, "", 200, ACKNOWLEDGED), 1);
+    assert_states(&w, "ttat");
     world_clear(&w);
 }
 
@@ -119,6 +119,22 @@ static void receipts_are_not_read_by_default(void **state UNUSED)
     world_clear(&w);
 }
 
+static void a_rejected_request_is_not_repeated(void **state UNUSED)
+{
+    for (int status = 400; status <= 404; status++) {
+        struct world w;
+
+        start_paged(&w, CONFIG);
+        run(&w, PUSHOVER_POLL_MS);
+        assert_int_equal(answer_polls(&w, "", 429, ""), 1);
+        run(&w, PUSHOVER_POLL_MS);
+        assert_int_equal(answer_polls(&w, "", status, "{\"status\":0}"), 1);
+        run(&w, 2 * MS_PER_MIN);
+        assert_int_equal(answer_polls(&w, "", 200, WAITING), 0);
+        world_clear(&w);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -128,6 +144,7 @@ int main(void)
         cmocka_unit_test(the_receipt_of_a_digest_acknowledges_exactly_its_incidents),
         cmocka_unit_test(concurrent_requests_are_limited_and_take_turns),
         cmocka_unit_test(receipts_are_not_read_by_default),
+        cmocka_unit_test(a_rejected_request_is_not_repeated),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
