@@ -1,6 +1,7 @@
 #include "edge/core/sender_alerts/peer_sync.h"
 
 #include "common/base/vec.h"
+#include "edge/core/alerts/transitions.h"
 #include "edge/core/cluster/cluster.h"
 #include "edge/core/cluster/gossip_dispatch.h"
 #include "edge/core/sender_alerts/sender_alerts_internal.h"
@@ -12,6 +13,7 @@
 #define DELAYED_MS 250 /* A batch counts as delayed if it took this much longer than usual. */
 #define FULL_EXCHANGE_MS (10 * MS_PER_MIN)
 #define STARTUP_WAIT_MS (15 * MS_PER_S)
+#define STARTUP_WAIT_ALONE_MS (3 * MS_PER_S)
 
 /* The field numbers of a message. The fields before FIELD_FROM are integers. */
 enum {
@@ -53,7 +55,7 @@ struct sender_sync {
     struct sync_peer *v;
     size_t n, cap;
     int64_t startup_mono_ms;
-    uint64_t startup_change;
+    uint64_t startup_change, startup_forwarded;
 };
 
 struct sender_sync *sender_sync_new(void)
@@ -232,6 +234,23 @@ static bool has_synced_at_startup(const struct sender_sync *sync, struct now now
     return any;
 }
 
+/* Returns when the startup wait ends. The wait holds back all alerts, which is harmless only while
+ * a peer is up and forwards them. */
+static int64_t startup_deadline_ms(const struct edge *e, struct now now)
+{
+    const struct sender_sync *sync = edge_sender_alerts_state(e)->sync;
+
+    if (edge_cluster_ready(e) || has_synced_at_startup(sync, now))
+        return now.mono_ms;
+    VEC_EACH (sync, const struct sync_peer, p) {
+        if (!is_silent(p, now))
+            return edge_started_at(e).mono_ms + STARTUP_WAIT_MS;
+    }
+    if (edge_transition_counts(e).forwarded_opened > sync->startup_forwarded)
+        return now.mono_ms;
+    return edge_started_at(e).mono_ms + STARTUP_WAIT_ALONE_MS;
+}
+
 int64_t sender_sync_send(struct edge *e, struct now now, struct out *out)
 {
     struct sender_alerts *s = edge_sender_alerts_state(e);
@@ -242,10 +261,9 @@ int64_t sender_sync_send(struct edge *e, struct now now, struct out *out)
     update_peers(e, now, out_arena(out));
     VEC_EACH (s->sync, struct sync_peer, p)
         wake = min_i64(wake, run_peer(e, p, now));
-    if (now.mono_ms < s->sync->startup_mono_ms &&
-        (edge_cluster_ready(e) || has_synced_at_startup(s->sync, now))) {
-        s->sync->startup_mono_ms = INT64_MIN;
-        return now.mono_ms;
+    if (now.mono_ms < s->sync->startup_mono_ms) {
+        s->sync->startup_mono_ms = startup_deadline_ms(e, now);
+        wake = min_i64(wake, s->sync->startup_mono_ms);
     }
     return wake;
 }
@@ -256,7 +274,8 @@ void sender_sync_begin_startup_wait(struct edge *e, struct now now)
 
     if (edge_cluster_ready(e))
         return;
-    s->sync->startup_mono_ms = now.mono_ms + STARTUP_WAIT_MS;
+    s->sync->startup_mono_ms = now.mono_ms + STARTUP_WAIT_ALONE_MS;
+    s->sync->startup_forwarded = edge_transition_counts(e).forwarded_opened;
     s->sync->startup_change = s->table.last_change;
 }
 

@@ -25,7 +25,7 @@ enum sender_sync_state { SYNC_CONFIRMED, SYNC_PENDING, SYNC_TIMED_OUT };
 enum sender_sync_state sender_sync_state(const struct edge *e, uint64_t change, struct now now);
 
 /* An edge that starts with open alerts must not forward them before it has asked its peers, because
- * they may have been resolved. sender_sync_startup_wait_ms returns when that wait ends at the
- * latest, or INT64_MIN if it has ended. */
+ * they may have been resolved. sender_sync_startup_wait_ms returns when that wait ends, which is in
+ * the past if the edge is not waiting. */
 void sender_sync_begin_startup_wait(struct edge *e, struct now now);
 int64_t sender_sync_startup_wait_ms(const struct edge *e);

@@ -210,6 +210,31 @@ static void test_all_edges_converge_on_the_last_event(void **state UNUSED)
         run_seed(seed);
 }
 
+static void test_a_restart_without_peers_does_not_delay_new_alerts(void **state UNUSED)
+{
+    for (size_t posted = 0; posted <= 1; posted++) {
+        struct cluster_net *net = start(0);
+        struct fake_global g;
+
+        (void)trigger(EDGE(0), 1);
+        for (size_t i = 0; i < EDGES; i++)
+            cluster_net_kill(net, i);
+        cluster_net_start(net, 0);
+        fake_global_init(&g, "g1");
+        if (posted > 0)
+            assert_int_equal(edge_post(EDGE(0), "[{\"labels\":{\"severity\":\"critical\"}}]"), 200);
+        else
+            cluster_net_advance(net, 3 * MS_PER_S);
+        for (int ms = 0; ms < 500; ms++) {
+            fake_globals_serve(&g, 1, EDGE(0));
+            cluster_net_advance(net, 1);
+        }
+        assert_int_equal(fake_global_firing(&g), 1 + posted);
+        fake_global_clear(&g);
+        cluster_net_free(net);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -221,6 +246,7 @@ int main(void)
         cmocka_unit_test(test_an_edge_without_senders_receives_the_full_state),
         cmocka_unit_test(test_a_cluster_without_senders_exchanges_nothing),
         cmocka_unit_test(test_all_edges_converge_on_the_last_event),
+        cmocka_unit_test(test_a_restart_without_peers_does_not_delay_new_alerts),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
