@@ -33,6 +33,7 @@ const struct alarm_kind alarm_kinds[ALARM_KINDS] = {
     [ALARM_ALERTS_REJECTED] = {STR_INIT("TocsinAlertsRejected"), STR_INIT("warning"),
                                STR_INIT(
                                    "This edge is no longer rejecting alerts from any sender.")},
+    [ALARM_EVENTS_REJECTED] = {STR_INIT("TocsinEventsRejected"), STR_INIT("warning"), STR_INIT("")},
     [ALARM_CERTIFICATE] = {STR_INIT("TocsinCertificateExpiring"), STR_INIT(""), STR_INIT("")},
 };
 

@@ -2,6 +2,7 @@
 
 #include "common/base/text/time_text.h"
 #include "edge/core/alerts/alarm_kinds.h"
+#include "edge/core/alerts/forward.h"
 #include "edge/core/alerts/recorder_events.h"
 #include "edge/core/alerts/transitions.h"
 #include "edge/core/node/node.h"
@@ -12,6 +13,8 @@
 /* Alarms get a distant end time, so that they fire until the edge resolves them. */
 #define ALARM_ENDS_MS (365 * MS_PER_DAY)
 #define ALARM_SETTLE_MS (60 * MS_PER_S)
+#define ALARM_EXPIRY_MS MS_PER_H
+#define ALARM_RENEW_MS MS_PER_MIN
 #define ALARM_LABELS_MAX 6
 
 /* Thresholds for certificate expiry, from the longest to the shortest. Only the shortest one that
@@ -50,7 +53,7 @@ static struct labels alarm_labels(const struct edge *e, unsigned which, struct s
     return (struct labels){.v = v, .n = labels_sort(v, n)};
 }
 
-void edge_alarm_raise(struct edge *e, struct labels labels, struct str summary, bool firing,
+static void put_alarm(struct edge *e, struct labels labels, struct str summary, int64_t lasts_ms,
                       bool admitted, struct now now, struct out *out)
 {
     struct label annotation = {STR("summary"), summary};
@@ -58,8 +61,9 @@ void edge_alarm_raise(struct edge *e, struct labels labels, struct str summary, 
         .labels = labels,
         .annotations = {.v = &annotation, .n = 1},
         .starts_wall_ms = now.wall_ms,
-        .ends_wall_ms = firing ? now.wall_ms + ALARM_ENDS_MS : now.wall_ms,
+        .ends_wall_ms = now.wall_ms + lasts_ms,
     };
+    bool firing = lasts_ms > 0;
     bool warns = str_eq_c(labels_get(labels, STR("severity")), "warning");
     enum alert_change change;
     struct alert *a;
@@ -78,6 +82,24 @@ void edge_alarm_raise(struct edge *e, struct labels labels, struct str summary, 
                     : LOG_ERROR,
             "alarm", firing ? "alarm firing" : "alarm resolved",
             KV("alertname", labels_get(labels, STR("alertname"))), KV("alarm", summary));
+}
+
+void edge_alarm_raise(struct edge *e, struct labels labels, struct str summary, bool firing,
+                      bool admitted, struct now now, struct out *out)
+{
+    put_alarm(e, labels, summary, firing ? ALARM_ENDS_MS : 0, admitted, now, out);
+}
+
+void edge_alarm_raise_expiring(struct edge *e, struct labels labels, struct str summary,
+                               struct now now, struct out *out)
+{
+    const struct alert *a = alerts_find(edge_alerts(e), labels_fingerprint(labels));
+
+    if (a == NULL && !alerts_has_room(edge_alerts(e), 1))
+        return; /* Otherwise every call would log an error. */
+    if (a == NULL || !a->firing ||
+        a->until_mono_ms - now.mono_ms <= ALARM_EXPIRY_MS - ALARM_RENEW_MS)
+        put_alarm(e, labels, summary, ALARM_EXPIRY_MS, forward_admits(e, 1, out), now, out);
 }
 
 static void set_alarm(struct edge *e, struct labels labels, struct str summary, bool firing,
@@ -262,6 +284,17 @@ void edge_alarm_resolve_receivers(struct edge *e, edge_alarm_fails fails, struct
                       STR("The receiver is accepting notifications again, or is no longer in use."),
                       false, now, out);
     }
+}
+
+/* ---- senders ---- */
+
+void edge_alarm_events_rejected(struct edge *e, struct str sender, struct str summary,
+                                struct now now, struct out *out)
+{
+    struct arena *a = out_arena(out);
+    struct labels labels = alarm_labels(e, ALARM_EVENTS_REJECTED, STR_EMPTY, NULL, a);
+
+    edge_alarm_raise_expiring(e, labels_with(a, labels, STR("sender"), sender), summary, now, out);
 }
 
 /* ---- alarms about the local process ---- */

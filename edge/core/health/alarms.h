@@ -10,6 +10,7 @@
  *   TocsinReceiverFailing     {node, receiver, severity=warning, site}
  *   TocsinWebConfigRejected   {node, severity=warning, site}
  *   TocsinAlertsRejected      {node, severity=warning, site}
+ *   TocsinEventsRejected      {node, sender, severity=warning, site}
  *   TocsinCertificateExpiring {node, severity, site, what, within}
  *
  * An alarm that is the same for all edges of a cluster has no `node` label, so all edges raise the
@@ -30,6 +31,9 @@ struct out;
  * forwarded if it matches forward.matchers. The alarms listed above are never forwarded. */
 void edge_alarm_raise(struct edge *e, struct labels labels, struct str summary, bool firing,
                       bool admitted, struct now now, struct out *out);
+/* Fires an alert that resolves about an hour after the last call. Frequent calls are cheap. */
+void edge_alarm_raise_expiring(struct edge *e, struct labels labels, struct str summary,
+                               struct now now, struct out *out);
 /* Returns whether the alert is firing and was raised by the edge itself, not by a sender. */
 bool edge_alarm_is_own(const struct alert *a);
 
@@ -67,3 +71,7 @@ void edge_alarm_receiver(struct edge *e, struct str entry, struct str summary, s
 typedef bool (*edge_alarm_fails)(const struct edge *e, struct str entry, struct now now);
 void edge_alarm_resolve_receivers(struct edge *e, edge_alarm_fails fails, struct now now,
                                   struct out *out);
+
+/* Raises TocsinEventsRejected. `sender` is empty if the request had no valid key. */
+void edge_alarm_events_rejected(struct edge *e, struct str sender, struct str summary,
+                                struct now now, struct out *out);

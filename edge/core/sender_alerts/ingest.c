@@ -4,6 +4,7 @@
 #include "edge/core/alerts/store_backlog.h"
 #include "edge/core/health/heartbeat_monitors.h"
 #include "edge/core/sender_alerts/opsgenie_queries.h"
+#include "edge/core/sender_alerts/rejection_alarms.h"
 #include "edge/core/sender_alerts/replies.h"
 #include "edge/core/sender_alerts/sender_alerts_internal.h"
 
@@ -162,6 +163,33 @@ static enum sender_outcome apply_event(struct ingest *in, struct sender_event *e
     return SENDER_ACCEPTED;
 }
 
+/* A rejected trigger loses no page if its alert is already open with the same severity. */
+static void alarm_if_lost(struct ingest *in, const struct sender_event *ev,
+                          enum sender_outcome outcome)
+{
+    struct str severity = sender_event_severity(ev, in->q.sender);
+    const struct sender_entry *entry = sender_entry_find(
+        in->account, sender_alert_id(in->q.sender->name, ev->dedup_key, in->q.arena));
+    const struct alert *open =
+        entry != NULL ? alerts_find(edge_alerts(in->e), entry->raised_fp) : NULL;
+
+    if (ev->action == SENDER_TRIGGER &&
+        (open == NULL || !str_eq(alert_label(open, STR("severity")), severity)))
+        sender_alarm_trigger(in->e, &in->q, outcome, severity, in->now, in->out);
+}
+
+/* An unreadable request counts as a trigger with the default severity. */
+static void alarm_for_invalid_request(struct ingest *in, enum sender_outcome outcome)
+{
+    if (in->q.events_n == 0)
+        alarm_if_lost(in,
+                      &(struct sender_event){
+                          .action = SENDER_TRIGGER, .dedup_key = STR_EMPTY, .severity = STR_EMPTY},
+                      outcome);
+    for (size_t i = 0; i < in->q.events_n; i++)
+        alarm_if_lost(in, &in->q.events[i], outcome);
+}
+
 /* Applies every event that fits, and returns the last rejection. The rate limit is checked once, so
  * that retries of a large request do not always fail at the same event. */
 static enum sender_outcome apply_events(struct ingest *in)
@@ -174,8 +202,10 @@ static enum sender_outcome apply_events(struct ingest *in)
     for (size_t i = 0; i < in->q.events_n; i++) {
         enum sender_outcome outcome = apply_event(in, &in->q.events[i]);
 
-        if (outcome != SENDER_ACCEPTED)
+        if (outcome != SENDER_ACCEPTED) {
+            alarm_if_lost(in, &in->q.events[i], outcome);
             result = outcome;
+        }
     }
     return result;
 }
@@ -183,10 +213,10 @@ static enum sender_outcome apply_events(struct ingest *in)
 static void report_rejection(struct ingest *in, enum sender_outcome outcome)
 {
     struct sender_alerts *s = edge_sender_alerts_state(in->e);
-    /* The JSON parser's message may quote the body, which can contain the key. */
-    struct str why =
-        outcome == SENDER_MALFORMED ? STR("the body is not valid JSON") : str_from(in->q.err.text);
+    struct str why = sender_rejection_reason(&in->q, outcome);
 
+    if (s->table.accounts != NULL && !edge_is_stopping(in->e))
+        sender_alarm_request(in->e, &in->q, outcome, in->now, in->out);
     if (!may_log(in->account != NULL ? &in->account->log_mono_ms : &s->log_mono_ms, in->now))
         return;
     OUT_LOG(in->out, LOG_WARN, "senders", "rejected an event",
@@ -215,6 +245,8 @@ static void serve(struct edge *e, const struct sender_protocol *protocol,
         in.account = sender_account_ensure(&s->table, in.q.sender->name);
         if (outcome == SENDER_ACCEPTED)
             outcome = apply_events(&in);
+        else
+            alarm_for_invalid_request(&in, outcome);
         in.account->requests[outcome]++;
     } else {
         s->unidentified++;

@@ -66,8 +66,12 @@ bool sender_alert_id_valid(struct str id)
     return id.n == SENDER_ALERT_ID_CHARS;
 }
 
-static struct str severity_of(const struct sender_event *ev, const struct sender_config *s)
+struct str sender_event_severity(const struct sender_event *ev, const struct sender_config *s)
 {
+    struct str fixed = labels_get(s->labels, STR("severity"));
+
+    if (fixed.n > 0)
+        return fixed;
     LABELS_EACH (&s->severities, it) {
         if (str_eq_nocase(it->name, ev->severity))
             return it->value;
@@ -126,7 +130,7 @@ struct alert_strings sender_event_alert(const struct sender_event *ev,
 
     alert.labels = open != NULL ? open->labels : first_labels(ev, s, a);
     if (!is_update || ev->severity.n > 0)
-        alert.labels = labels_with(a, alert.labels, STR("severity"), severity_of(ev, s));
+        alert.labels = labels_with(a, alert.labels, STR("severity"), sender_event_severity(ev, s));
     alert.labels = overlay(alert.labels, s->labels.v, s->labels.n, a);
     alert.annotations = overlay(alert.annotations, ev->annotations.v, ev->annotations.n, a);
     alert.annotations = overlay(alert.annotations, texts, ARRAY_SIZE(texts), a);

@@ -12,7 +12,7 @@
 #define SENDER_FIELDS_BYTES_MAX KIB(32)
 
 enum sender_action {
-    SENDER_TRIGGER,
+    SENDER_TRIGGER, /* also the action of an event that could not be parsed */
     SENDER_RESOLVE,
     SENDER_UPDATE, /* changes the text or severity of an alert only if it is open */
     SENDER_IGNORE, /* valid, but without an effect, such as an acknowledgement */
@@ -43,6 +43,9 @@ void sender_event_annotate(struct sender_event *ev, struct str name, struct str 
 /* Returns the ID of an alert, which has the form of a UUID and is the same at every edge. */
 struct str sender_alert_id(struct str sender, struct str dedup_key, struct arena *a);
 bool sender_alert_id_valid(struct str id);
+
+/* Returns the `severity` label for the event's alert. */
+struct str sender_event_severity(const struct sender_event *ev, const struct sender_config *s);
 
 /* Returns the alert for a trigger or an update. `open` is the open alert with the same key, and may
  * be NULL for a trigger. An open alert keeps the labels from its first event, because different

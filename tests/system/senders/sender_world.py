@@ -72,7 +72,7 @@ class SenderEdge(Edge):
         return request(self.url + path, body, method=method, timeout=PATIENCE_S, headers={"Authorization": f"GenieKey {key(name)}"})
 
     def alerts(self):
-        return [alert for alert in self.call("/api/v2/alerts")[1] if "sender" in alert["labels"]]
+        return [alert for alert in self.call("/api/v2/alerts")[1] if "dedup_key" in alert["labels"]]
 
     def reload(self, config):
         self.file.write_text(json.dumps(config))

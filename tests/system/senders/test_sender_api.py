@@ -51,6 +51,8 @@ def test_errors_have_the_format_of_the_protocol(edge, path, field, statuses):
     assert broken.status == 400 and json.loads(broken.body)[field]
     assert edge.call(path, any_event("tool", "a"), method="PUT")[0] == 405
     assert edge.alerts() == []
+    assert [a["labels"] for a in edge.call("/api/v2/alerts")[1] if a["labels"]["severity"] == "critical"] == [
+        {"alertname": "TocsinTriggerRejected", "sender": "tool", "severity": "critical", "team": "storage"}]
     for name in ("slow", "small"):
         assert [send(name, "a"), send(name, "b")] == [accepted, limited]
         assert edge.call(V2, event("resolve", "a", name))[0] == 202

@@ -82,6 +82,13 @@ def test_a_trigger_after_a_manual_resolve_opens_a_new_incident(site):
     wait_for("the edges to resolve the alert", PATIENCE_S, lambda: "manual" not in site.open_keys("e1") + site.open_keys("e2"))
 
 
+def test_a_rejected_trigger_pages(site):
+    assert request(site.edge_url("fra1", "e2") + "/v2/enqueue", event("trigger", "invalid", source=None), timeout=PATIENCE_S)[0] == 400
+    [page] = wait_for("the page", PATIENCE_S, lambda: [
+        page["body"] for page in site.receiver.pages() if page["body"]["commonLabels"]["alertname"] == "TocsinTriggerRejected"])
+    assert page["commonLabels"]["sender"] == "tool" and "payload.source" in page["commonAnnotations"]["summary"]
+
+
 def test_a_resolve_at_the_peer_of_a_killed_edge_resolves_the_incident(site):
     # The global tier trusts an edge with a new database only after some minutes, or after a clean restart.
     site.kill("fra1/e2", signal.SIGTERM)

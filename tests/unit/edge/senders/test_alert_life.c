@@ -139,6 +139,61 @@ test_a_trigger_before_the_mirror_of_a_manual_resolve_starts_a_new_firing(void **
     }
 }
 
+static const char *alerts(struct driver *d)
+{
+    return edge_call_api(d, "GET", "/api/v2/alerts", "", "")->body.p;
+}
+
+static void test_a_rejected_trigger_is_replaced_by_an_alarm(void **state UNUSED)
+{
+    struct fake_global g;
+    struct driver d;
+
+    edge_setup(&d, AM, SITE_WITH("max_events_per_minute: 1,"));
+    fake_global_init(&g, "g1");
+    (void)trigger(&d, 1);
+    /* None of these events would have paged. */
+    assert_int_equal(status(&d, trigger(&d, 1)), 429);
+    assert_int_equal(status(&d, resolve(&d, 2)), 429);
+    assert_int_equal(status(&d, trigger_with(&d, 2, "P5", 1)), 429);
+    assert_int_equal(edge_call_api(&d, "POST", "/v2/alerts/1/close", "apiKey=abc", "{}")->status,
+                     422);
+    fake_globals_run(&g, 1, &d, 5 * MS_PER_S);
+    assert_int_equal(fake_global_firing(&g), 1);
+
+    assert_int_equal(status(&d, trigger(&d, 2)), 429);
+    assert_int_equal(status(&d, trigger(&d, 3)), 429);
+    fake_globals_run(&g, 1, &d, 50 * MS_PER_MIN);
+    assert_int_equal(fake_global_firing(&g), 2);
+    assert_int_equal(edge_call_api(&d, "POST", "/v2/alerts", "apiKey=abc", "{")->status, 400);
+    edge_restart(&d, AM, SITE_WITH(""));
+    fake_globals_run(&g, 1, &d, 50 * MS_PER_MIN);
+    assert_int_equal(fake_global_firing(&g), 2);
+    fake_globals_run(&g, 1, &d, 20 * MS_PER_MIN);
+    assert_int_equal(fake_global_firing(&g), 1);
+    assert_null(strstr(alerts(&d), "Rejected"));
+    fake_global_clear(&g);
+    edge_teardown(&d);
+}
+
+static void test_an_unknown_key_raises_only_a_local_alarm(void **state UNUSED)
+{
+    struct fake_global g;
+    struct driver d;
+
+    edge_setup(&d, AM, SITE);
+    assert_int_equal(status(&d, trigger(&d, 1)), 401);
+    assert_null(strstr(alerts(&d), "Rejected"));
+    edge_reconfigure(&d, AM, SITE_WITH("") "forward: {matchers: ['severity=~\".+\"']}\n");
+    assert_int_equal(edge_call_api(&d, "POST", "/v2/alerts", "apiKey=wrong", "{}")->status, 401);
+    assert_contains(alerts(&d), "TocsinEventsRejected");
+    fake_global_init(&g, "g1");
+    fake_globals_run(&g, 1, &d, 5 * MS_PER_S);
+    assert_int_equal(fake_global_firing(&g), 0);
+    fake_global_clear(&g);
+    edge_teardown(&d);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -148,6 +203,8 @@ int main(void)
         cmocka_unit_test(test_bytes_and_tombstones_are_limited),
         cmocka_unit_test(test_alerts_are_forwarded_once_the_spool_has_room),
         cmocka_unit_test(test_a_trigger_before_the_mirror_of_a_manual_resolve_starts_a_new_firing),
+        cmocka_unit_test(test_a_rejected_trigger_is_replaced_by_an_alarm),
+        cmocka_unit_test(test_an_unknown_key_raises_only_a_local_alarm),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
