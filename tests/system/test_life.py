@@ -86,7 +86,7 @@ def test_without_a_cluster_the_status_says_so(edge):
 
 
 def test_the_address_of_the_cluster_can_be_told(edge):
-    e = edge("--cluster.listen-address=0.0.0.0:30999", "--cluster.advertise-address=192.0.2.7:9094", "--cluster.peer-name=fra-1").ready()
+    e = edge("--cluster.listen-address=127.0.0.1:0", "--cluster.advertise-address=192.0.2.7:9094", "--cluster.peer-name=fra-1").ready()
     assert json.loads(e.ask("GET", "/api/v2/status")[1])["cluster"] == {
         "name": "fra-1", "peers": [{"address": "192.0.2.7:9094", "name": "fra-1"}], "status": "ready"}
     assert e.end() == 0
