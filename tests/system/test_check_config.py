@@ -71,7 +71,7 @@ def test_heartbeats_without_a_federation_have_a_file_of_their_own(check):
     good = check("--heartbeats.config", "h", "am", am=EDGE, h=watch)
     assert good.returncode == 0 and "Checking 'h'  SUCCESS\nFound:\n - 1 heartbeat monitors\n - dead man's switch\n" in good.stdout
     bad = check("--heartbeats.config", "h", "am", am=EDGE, h=watch + "site: fra1\n")
-    assert bad.returncode == 1 and "h:3: field site not found in the heartbeats file; valid fields: heartbeats, snitch\n" in bad.stdout
+    assert bad.returncode == 1 and "h:3: field site not found in the heartbeats file; valid fields: heartbeats, snitch, senders\n" in bad.stdout
     assert check("--heartbeats.config", "h").returncode == 1
     often = "heartbeats: [{name: w, matchers: [a=b], every: 1m}]\n"
     assert check("--heartbeats.config", "h", "am", h=often).returncode == 0

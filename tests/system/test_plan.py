@@ -59,6 +59,9 @@ heartbeats:
   - {name: nightly, cron: "0 2 * * *", grace: 1h}
 snitch: {url: "https://example.org/SECRET"}
 pagerduty: {webhook_secrets: [SECRET-0123456789abcdef]}
+buttons:
+  slack: {signing_secrets: [SECRET-0123456789abcdef]}
+  telegram: {webhook_secrets: [SECRET-0123456789abcdef]}
 access:
   grants: [{role: admin, team: root, users: [alice]}]
   tokens:
@@ -93,6 +96,9 @@ CHANGES = {
     "heartbeats.0.name": "other", "heartbeats.0.every": "2h", "heartbeats.1.cron": "0 3 * * *", "heartbeats.1.time_zone": "Asia/Tokyo",
     "heartbeats.1.grace": "7m", "heartbeats.0.severity": "warning", "heartbeats.0.labels": {"team": "storage"},
     "snitch.url": "https://example.org/SECRET2", "pagerduty.webhook_secrets": ["SECRET-fedcba9876543210"], "templates": [],
+    "buttons.snooze": "2h", "buttons.slack.contact": "other", "buttons.slack.signing_secrets": ["SECRET-fedcba9876543210"],
+    "buttons.telegram.contact": "other", "buttons.telegram.webhook_secrets": ["SECRET-fedcba9876543210"],
+    "buttons.slack.response_url": "https://SECRET.example.org",
     "users.0.logins": ["SECRET@example.org"], "access.accounts": ["dan"], "access.logins": {"SECRET@example.org": "bob"},
     "access.login_domains": ["example.org"], "access.session_lifetime": "1h", "access.grants.0.role": "responder",
     "access.grants.0.team": "storage", "access.grants.0.users": ["bob"], "access.grants.0.groups": ["sre"], "access.tokens.0.name": "cd",

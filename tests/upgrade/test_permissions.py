@@ -14,7 +14,7 @@ OLD_CALLERS = [caller for caller in CALLERS if "session" not in caller and calle
 # The routes that the release does not have.
 NEW = re.compile(r"/digests/|/session|/auth/|/audit|/openapi|/team-files|/simulate|/fail|/snooze|/shifts|/test-page|/GetStatus"
                  r"|/teams/|/team-tree|/incident-counts|/me$|/targets$|/node$|/report$|/senders/|^edge \w+ /(v2|generic|webhooks)/"
-                 r"|^global POST /api/v1/incidents$|^edge POST .*/acts$")
+                 r"|^global POST /api/v1/(incidents|ntfy|slack|telegram)$|^edge POST .*/acts$")
 
 
 def statuses(directory: Path, programs: str) -> dict[tuple[str, str, str, str], int]:
