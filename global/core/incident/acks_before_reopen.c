@@ -1,6 +1,7 @@
 #include "global/core/incident/acks_before_reopen.h"
 
 #include "common/base/vec.h"
+#include "global/core/config/config.h"
 #include "global/core/incident/incident.h"
 #include "global/core/incident/incident_table.h"
 #include "global/core/incident/refire_gap.h"
@@ -12,6 +13,15 @@
 static bool is_for_current_firing(const struct ack *a, const struct member *m)
 {
     return a->bounded && stream_cursors_has(&a->known, m->stream->uuid, m->s.epoch, m->s.episode);
+}
+
+bool ack_reopen_needs_renewal(const struct incident *i)
+{
+    VEC_EACH (&i->acks, const struct ack, a) {
+        if (!a->revoked && !a->outlived)
+            return false;
+    }
+    return !i->resolved && incident_has_ack(i) && (i->rule == NULL || !i->rule->ack_covers_all);
 }
 
 void ack_reopen_mark_outlived(struct incident *i, const struct member *m)

@@ -4,6 +4,7 @@
 #include "common/core/escalation/snooze.h"
 #include "global/core/incident/ack_coverage.h"
 #include "global/core/incident/ack_list.h"
+#include "global/core/incident/acks_before_reopen.h"
 #include "global/core/incident/action_log.h"
 #include "global/core/incident/digest_members.h"
 #include "global/core/incident/incident.h"
@@ -95,7 +96,8 @@ void incident_acknowledge(struct global *g, struct incident *i, struct str user,
 
 bool incident_awaits_ack(const struct incident *i, struct str user)
 {
-    return !i->resolved && (!incident_acked(i) || responders_await_user(i, user));
+    return !i->resolved &&
+           (!incident_acked(i) || responders_await_user(i, user) || ack_reopen_needs_renewal(i));
 }
 
 /* The answer also waits for earlier acknowledgements, so that a retry after status 202 is not

@@ -25,7 +25,8 @@ void incident_acknowledge(struct global *g, struct incident *i, struct str user,
 void incident_acknowledge_external(struct global *g, struct incident *i,
                                    const struct external_ack *f, struct out *out);
 
-/* Returns whether the incident is paging anyone whom the user's acknowledgement would relieve. */
+/* Returns whether the user's acknowledgement would stop pages, or renew one from before the
+ * incident reopened. */
 bool incident_awaits_ack(const struct incident *i, struct str user);
 /* Acknowledges the incidents of a digest that await it, and answers the request with `answer`. */
 void digest_acknowledge(struct global *g, const struct digest_members *members, struct str user,

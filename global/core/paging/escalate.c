@@ -10,6 +10,7 @@
 #include "global/core/config/policy_reach.h"
 #include "global/core/incident/ack_coverage.h"
 #include "global/core/incident/ack_list.h"
+#include "global/core/incident/acks_before_reopen.h"
 #include "global/core/incident/action_log.h"
 #include "global/core/incident/incident.h"
 #include "global/core/incident/incident_table.h"
@@ -393,13 +394,8 @@ int64_t escalate_ack_ends_mono(const struct global *g, const struct incident *i)
  * lasts only for one more reopen_window. */
 static int64_t reopened_ack_expiry_mono(const struct global *g, const struct incident *i)
 {
-    if (i->resolved || !incident_has_ack(i) || incident_suppressed(g, i) ||
-        (i->rule != NULL && i->rule->ack_covers_all))
+    if (!ack_reopen_needs_renewal(i) || incident_suppressed(g, i))
         return TIME_NEVER;
-    VEC_EACH (&i->acks, struct ack, a) {
-        if (!a->revoked && !a->outlived)
-            return TIME_NEVER;
-    }
     return reopen_ack_ends_mono(i->reopened_mono_ms, node_config(g)->reopen_window_ms);
 }
 

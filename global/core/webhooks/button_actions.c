@@ -141,15 +141,15 @@ static enum press_result acknowledge(struct global *g, const struct button_press
                                      .at_wall_ms = node_now(g).wall_ms,
                                      .late = p->late};
     const struct ack *known = ack_find(i, ack.id);
-    bool is_awaited = incident_awaits_ack(i, p->user);
+    bool is_paging = !incident_acked(i) || responders_await_user(i, p->user);
     int64_t outlived_wall_ms = outlived_ack_wall_ms(i);
     struct err err;
 
     if (known != NULL)
-        return known->revoked || known->outlived || is_awaited ? PRESS_OUTDATED : PRESS_REPEATED;
+        return known->revoked || known->outlived || is_paging ? PRESS_OUTDATED : PRESS_REPEATED;
     if (p->action == BUTTON_ACK) {
         /* Only a later message can renew an outlived ack, so that a replay cannot. */
-        if (!is_awaited && !is_ahead_of_node(p, i) && p->token.sent_wall_ms <= outlived_wall_ms)
+        if (!is_paging && !is_ahead_of_node(p, i) && p->token.sent_wall_ms <= outlived_wall_ms)
             return outlived_wall_ms == TIME_NEVER ? PRESS_REPEATED : PRESS_OUTDATED;
         incident_acknowledge_external(g, i, &ack, out);
     } else if (incident_check_snooze_support(g, i, &err) < 0) {

@@ -280,7 +280,7 @@ static void acknowledge(struct global *g, const struct twilio_request *a, struct
                        arena_fmt(out_arena(out), "%s is already resolved. No action is needed.",
                                  title_of(i, out)),
                        out);
-    } else if (a->snooze_ms == 0 && incident_acked(i) && !responders_await_user(i, user)) {
+    } else if (a->snooze_ms == 0 && !incident_awaits_ack(i, user)) {
         finish_request(
             g, a, PHONE_NOTHING_TO_ACK,
             arena_fmt(out_arena(out), "%s was already acknowledged by %s.", title_of(i, out), who),

@@ -332,6 +332,24 @@ static void the_response_warns_if_a_site_has_not_received_the_ack(void **state)
     world_clear(&w);
 }
 
+static void a_reply_renews_the_ack_of_a_reopened_incident(void **state UNUSED)
+{
+    struct world w;
+    char id[9];
+
+    setup(&w, CONFIG("{receiver: sms}"));
+    (void)snprintf(id, sizeof(id), "%s", newest(&w)->id);
+    assert_answer(&w, TEXT(&w, ANN, SM("1"), id), 200, "Acknowledged: A.");
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 2, .state = "resolved");
+    advance_with_duty(&w, fra_e1, UUID_A, 2 * MS_PER_MIN);
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 3, .episode = 2);
+    assert_answer(&w, TEXT(&w, ANN, SM("2"), id), 200, "Acknowledged: A.");
+    assert_answer(&w, TEXT(&w, ANN, SM("3"), id), 200, "already acknowledged");
+    advance_with_duty(&w, fra_e1, UUID_A, 6 * MS_PER_MIN);
+    assert_true(incident_acked(incident_find(global_of_world(&w), str_from(id))));
+    world_clear(&w);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -346,6 +364,7 @@ int main(void)
         cmocka_unit_test(a_reply_after_a_reassignment_needs_the_incident_id),
         cmocka_unit_test(a_reply_to_a_notice_acknowledges_nothing),
         cmocka_unit_test(a_reply_needs_an_id_if_the_latest_message_is_unconfirmed),
+        cmocka_unit_test(a_reply_renews_the_ack_of_a_reopened_incident),
         cmocka_unit_test(yes_after_stop_only_opts_in),
         cmocka_unit_test(the_response_warns_if_a_site_has_not_received_the_ack),
     };
