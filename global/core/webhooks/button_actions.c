@@ -59,10 +59,23 @@ static unsigned epoch_when_sent(const struct button_token *t, const struct incid
     return record != NULL ? record->button_epoch : 0;
 }
 
+/* The epoch stops counting revoked acks once the list is full, so their times are compared instead.
+ */
+static bool predates_uncounted_ack(const struct button_token *t, const struct incident *i)
+{
+    if (i->acks.n < INCIDENT_ACKS_MAX)
+        return false;
+    VEC_EACH (&i->acks, const struct ack, a) {
+        if (a->revoked && a->at_wall_ms >= t->sent_wall_ms + MS_PER_S)
+            return true;
+    }
+    return false;
+}
+
 bool button_token_is_current(const struct global *g, const struct button_token *t,
                              const struct incident *i)
 {
-    return epoch_when_sent(t, i) >= incident_button_epoch(i) &&
+    return epoch_when_sent(t, i) >= incident_button_epoch(i) && !predates_uncounted_ack(t, i) &&
            node_now(g).wall_ms - t->sent_wall_ms < BUTTON_LIFETIME_MS;
 }
 

@@ -328,6 +328,27 @@ static void an_evicted_escalation_cannot_be_replayed(void **state UNUSED)
     world_clear(&w);
 }
 
+static void buttons_become_outdated_even_if_acks_are_evicted(void **state UNUSED)
+{
+    struct world w;
+    struct token old;
+
+    start_paged(&w, CONFIG);
+    for (int n = 0; n <= INCIDENT_ACKS_MAX; n++) {
+        old = latest_token(&w);
+        assert_answer(&w, press(&w, ANN, 'a', old), 200, "Acknowledged by ann");
+        (void)incident_request(&w, newest(&w), "unack", "{}");
+        run(&w, 5 * MS_PER_MIN - MS_PER_S);
+    }
+    assert_answer(&w, press(&w, ANN, 'a', latest_token(&w)), 200, "Acknowledged by ann");
+    assert_answer(&w, press(&w, BOB, 'a', old), 200, "outdated");
+    old = latest_token(&w);
+    assert_answer(&w, press(&w, ANN, 'e', old), 200, "Escalated by ann");
+    assert_answer(&w, press(&w, BOB, 'a', old), 200, "outdated");
+    assert_states(&w, "t");
+    world_clear(&w);
+}
+
 static void only_a_new_button_acknowledges_a_reopened_incident_again(void **state UNUSED)
 {
     struct world w;
@@ -402,6 +423,7 @@ int main(void)
         cmocka_unit_test(ntfy_sends_digests_with_a_button),
         cmocka_unit_test(slack_updates_the_latest_message_or_else_posts_a_new_one),
         cmocka_unit_test(an_evicted_escalation_cannot_be_replayed),
+        cmocka_unit_test(buttons_become_outdated_even_if_acks_are_evicted),
         cmocka_unit_test(only_a_new_button_acknowledges_a_reopened_incident_again),
         cmocka_unit_test(an_id_repeated_in_a_team_file_affects_only_that_team),
     };
