@@ -55,19 +55,20 @@ static struct str query_for(const struct daemon *d, const struct http_request *r
     return buf_str(b);
 }
 
-static bool takes_sender_key(const struct daemon *d, const struct http_request *req)
+static bool endpoint_has_flag(const struct daemon *d, const struct http_request *req, unsigned flag)
 {
     const struct endpoint *e = daemon_endpoint_of(d, req);
 
-    return e != NULL && (e->flags & ENDPOINT_SENDER_KEY) != 0;
+    return e != NULL && (e->flags & flag) != 0;
 }
 
 static struct str bearer_for(const struct daemon *d, const struct http_request *req, struct buf *b)
 {
     struct str header = http_request_header(req, "authorization");
 
-    return header.n > 0 && takes_sender_key(d, req) ? login_sender_key(header, b)
-                                                    : web_request_bearer(req);
+    return header.n > 0 && endpoint_has_flag(d, req, ENDPOINT_SENDER_KEY)
+               ? login_sender_key(header, b)
+               : web_request_bearer(req);
 }
 
 static bool origin_allowed(const struct daemon *d, const struct http_request *req)
@@ -311,7 +312,8 @@ void daemon_on_web_request(const struct http_request *req, void *arg)
         web_health_answered(d, req, 404);
     if (cors_rejects(req->method, http_request_header(req, "origin"),
                      http_request_header(req, "host"), str_from(d->external_url),
-                     d->settings->cors_allow_writes || origin_allowed(d, req)))
+                     d->settings->cors_allow_writes || origin_allowed(d, req)) &&
+        !endpoint_has_flag(d, req, ENDPOINT_ANY_ORIGIN))
         reject_cross_origin(d, req, e);
     else if (path.p == NULL && str_eq_c(req->path, "/") && get)
         redirect(d, e, 302, STR(""), STR_EMPTY);
@@ -471,7 +473,7 @@ static bool is_public(const struct daemon *d, const struct http_request *req, st
 
     if (!d->program->requires_login && web_config_logins(d->web)->access == NULL &&
         !str_starts(path, STR(ACK_LINK_PATH_PREFIX "/")) && !str_eq_c(path, LOGOUT_PATH))
-        return takes_sender_key(d, req);
+        return endpoint_has_flag(d, req, ENDPOINT_SENDER_KEY);
     e = daemon_endpoint_of(d, req);
     if (e != NULL && (e->flags & ENDPOINT_LINK) != 0)
         return has_link_key(d, req) && !has_login(d, req);

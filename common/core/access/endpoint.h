@@ -24,6 +24,8 @@ enum endpoint_flag {
      * `bearer` is the key in the Authorization header, whatever its type. */
     ENDPOINT_SENDER_KEY = 1 << 5,
     ENDPOINT_SLASHES = 1 << 6, /* The path's parameter may contain slashes. */
+    /* The only credential is in the body, so scripts from any origin may post to the endpoint. */
+    ENDPOINT_ANY_ORIGIN = 1 << 7,
 };
 
 struct endpoint {

@@ -184,7 +184,7 @@ static const struct route_row {
     /* These handlers verify a signature or a key in the URL. */
     ROUTE("POST", "/api/v1/pagerduty", PUBLIC, "webhook.pagerduty", ANY_METHOD, pagerduty_webhook_post),
     ROUTE("POST", "/api/v1/twilio", PUBLIC, "webhook.twilio", ANY_METHOD, twilio_webhook_post),
-    ROUTE("POST", "/api/v1/ntfy", PUBLIC, "webhook.ntfy", ANY_METHOD, ntfy_button_post),
+    ROUTE("POST", "/api/v1/ntfy", PUBLIC, "webhook.ntfy", ANY_METHOD | ENDPOINT_ANY_ORIGIN, ntfy_button_post),
     ROUTE("POST", "/api/v1/slack", PUBLIC, "webhook.slack", ANY_METHOD, slack_button_post),
     ROUTE("POST", "/api/v1/telegram", PUBLIC, "webhook.telegram", ANY_METHOD, telegram_button_post),
     ROUTE("GET", "/calendar.ics", PUBLIC, "calendar.show", ANY_METHOD, calendar_get),

@@ -93,7 +93,8 @@ static bool identify_press(struct global *g, const struct chat_buttons_config *c
 
 /* ---- ntfy ---- */
 
-/* The app clears the notification after a 2xx response, and otherwise shows the status. */
+/* The app clears the notification after a 2xx response, and otherwise shows the status. The web app
+ * needs the CORS header to read the status. */
 static uint64_t answer_ntfy(struct global *g UNUSED, const struct press_origin *o,
                             const struct press_answer *a, struct out *out)
 {
@@ -103,7 +104,12 @@ static uint64_t answer_ntfy(struct global *g UNUSED, const struct press_origin *
     json_begin(&w, &b);
     json_put_str(&w, a->status < 400 ? "message" : "error", a->text);
     (void)json_end(&w);
-    out_reply_json(out, o->request_id, a->status, buf_take(&b, out_arena(out)));
+    out_reply(out, &(struct engine_reply){.request_id = o->request_id,
+                                          .status = a->status,
+                                          .content_type = "application/json",
+                                          .headers = {{"Cache-Control", STR("no-store")},
+                                                      {"Access-Control-Allow-Origin", STR("*")}},
+                                          .body = buf_take(&b, out_arena(out))});
     return 0;
 }
 

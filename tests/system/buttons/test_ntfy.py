@@ -6,6 +6,7 @@ import os
 import shutil
 import subprocess
 
+import browser
 import pytest
 from button_world import CONTACTS, PATIENCE_S, configuration, running, send
 from cluster import USER, free_port_base, request, wait_for
@@ -85,6 +86,22 @@ def test_the_action_acknowledges_once(server, world):
     with open(world.path("g1.log"), encoding="utf-8") as log:
         recorded = log.read() + json.dumps(audit)
     assert not [secret for secret in (TOKEN, CONTACTS["ntfy"], json.loads(action["body"])["token"]) if secret in recorded]
+
+
+@pytest.mark.skipif(bool(browser.missing), reason=browser.missing)
+def test_a_browser_can_send_the_action_from_the_origin_of_ntfy(server, world, tmp_path):
+    world.fire("Browser", "ann")
+    [action] = notification(server, "Browser")["actions"]
+    screen = browser.Browser(str(tmp_path))
+    try:
+        screen.open(f"{server}/v1/health")
+        press = "const [action] = arguments; return (await fetch(action.url, action)).ok"
+        wait_for("the confirmation", PATIENCE_S, lambda: screen.run_async(press, action))
+    finally:
+        screen.close()
+    assert world.incident("Browser")["acked_by"] == "ann"
+    assert send(action["url"], action["body"].replace('"ann"', '"bob"'), {"Origin": server})[0] == 401
+    assert send(f"{world.global_url('g1')}/api/v1/slack", "{}", {"Origin": server})[0] == 403
 
 
 def test_a_follow_up_can_clear_the_notification(server, world):

@@ -102,7 +102,8 @@ static void put_action(struct json_writer *w, const struct integration_call *cal
     json_open_object(w);
     JSON_PUT(w, KV("action", STR("http")), KV("label", buttons[0].label), KV("method", STR("POST")),
              KV("url", call->buttons.url), kv_bool("clear", true));
-    json_put_raw(w, "headers", STR("{\"Content-Type\":\"application/json\"}"));
+    /* With this content type, ntfy's web app sends no CORS preflight request. */
+    json_put_raw(w, "headers", STR("{\"Content-Type\":\"text/plain\"}"));
     json_put_str(w, "body", json_end(&press));
     json_close_object(w);
     json_close_array(w);
