@@ -58,10 +58,10 @@ struct alert {
     bool grouped;      /* set by groups.c if the alert is in the groups of all its routes */
     bool forwarded;    /* set by the edge while a forwarded episode of the alert is open */
     bool timeout : 1;  /* endsAt was derived from resolve_timeout */
-    bool extended : 1; /* this firing has been extended past its endsAt (alert_firing_period.h) */
+    bool extended : 1; /* kept firing past its endsAt for a slow clock (alert_firing_period.h) */
     bool lapsed : 1;   /* the alert fires only because of the grace period, and inhibits nothing */
-    bool leapt : 1; /* the last put moved endsAt by over ALERT_LEAP_MS, or newly set `extended` */
-    bool moved : 1; /* the last put changed the endsAt of a firing alert */
+    bool leapt : 1;    /* the last put moved endsAt by over ALERT_LEAP_MS, or changed `extended` */
+    bool moved : 1;    /* the last put changed the endsAt of a firing alert */
     /* set by the edge if the alert has a database row, possibly an outdated one */
     bool own_row : 1;
     bool logged : 1; /* set by the edge if the alert log has a record of it, possibly outdated */

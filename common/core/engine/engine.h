@@ -116,7 +116,7 @@ struct engine_request {
     struct str slack_timestamp;     /* X-Slack-Request-Timestamp header. */
     struct str telegram_secret;     /* X-Telegram-Bot-Api-Secret-Token header. */
     struct str cookies;             /* Cookie header. */
-    struct str bearer;              /* The token in an Authorization header of the type Bearer. */
+    struct str bearer;              /* The Authorization header's bearer token or sender key. */
     bool tls;                       /* True if the connection is encrypted. */
     /* True if the client shows its own login form, so a 401 must not open the browser's dialog. */
     bool has_login_form;
