@@ -104,6 +104,20 @@ bool incident_has_unreported_end(const struct global *g, const struct incident *
     return true;
 }
 
+bool incident_has_hidden_pause(const struct global *g, const struct incident *i,
+                               const struct member *m)
+{
+    const struct member *other;
+
+    if (i->resolved || incident_pause_ms(g, i, m) <= 0)
+        return false;
+    TAILQ_FOREACH (other, &i->holding, holding_link) {
+        if (other != m && !(other->doubted && is_outdated(g, other, m, i->ended_wall_ms)))
+            return false;
+    }
+    return true;
+}
+
 /* Returns whether there has been no page or ack since `mono_ms`, and no further page will follow
  * because the incident is acknowledged or its policy has ended. */
 static bool is_quiet_since(const struct incident *i, int64_t mono_ms)

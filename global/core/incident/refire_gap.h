@@ -32,6 +32,10 @@ bool incident_may_pause(const struct incident *i, int64_t ms);
  * only still open because other edges have not yet reported the resolution. */
 bool incident_has_unreported_end(const struct global *g, const struct incident *i,
                                  const struct member *m);
+/* Returns whether `m` is firing again after a pause, and the incident is only still open because of
+ * edges that have sent nothing since the resolution. They may have failed, and never report it. */
+bool incident_has_hidden_pause(const struct global *g, const struct incident *i,
+                               const struct member *m);
 /* Returns whether a late report shows that the firing alerts belong to a new incident. That is the
  * case if all of them began at least reopen_window after the last resolution, and there has been no
  * page or ack since they began. */

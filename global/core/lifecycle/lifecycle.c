@@ -271,6 +271,17 @@ static bool policy_ended_before(const struct global *g, const struct incident *i
            m->s.first_seen_wall_ms > i->step_wall_ms + next.delay_ms;
 }
 
+/* Applies the rules for a reopened incident to one that never appeared to be resolved. */
+static void continue_after_pause(struct global *g, struct incident *i, const struct member *m,
+                                 struct out *out)
+{
+    ack_reopen_mark_outlived(i, m);
+    i->reopened_mono_ms = node_now(g).mono_ms;
+    if (policy_ended_before(g, i, m))
+        escalate_begin_lap(g, i, out);
+    incident_changed(g, i);
+}
+
 void lifecycle_join(struct global *g, struct member *m, struct out *out)
 {
     struct subject subject = subject_of(g, m, out_arena(out));
@@ -282,6 +293,8 @@ void lifecycle_join(struct global *g, struct member *m, struct out *out)
 
     if (last != NULL && incident_has_unreported_end(g, last, m))
         replace_with_next_generation(g, last, out);
+    else if (last != NULL && m->incident == last && incident_has_hidden_pause(g, last, m))
+        continue_after_pause(g, last, m, out);
     else if (last != NULL && last->resolved)
         generation_adjust_resolved_time(g, last, m);
     i = stays_resolved ? last : incident_for(g, d, &subject, out);

@@ -83,9 +83,11 @@ static void send_episode(struct world *w, struct peer peer, const char *uuid, ui
     (void)snprintf(row, sizeof(row),
                    "{\"seq\":%lu,\"kind\":\"episode\",\"fp\":\"%016x\",\"episode\":%lu,"
                    "\"state\":\"%s\",\"reason\":\"%s\",\"starts_at_ms\":%ld,\"ends_at_ms\":%ld,"
+                   "\"first_seen_ms\":%ld,"
                    "\"labels\":{\"alertname\":\"A\",\"severity\":\"critical\",\"team\":\"plat\"}}",
                    seq, fp, episode, ends_s > 0 ? "resolved" : "firing",
-                   ends_s > 0 ? "explicit" : "open", 1000 * starts_s, 1000 * ends_s);
+                   ends_s > 0 ? "explicit" : "open", 1000 * starts_s, 1000 * ends_s,
+                   w->now.wall_ms);
     assert_answer(w, world_batch(w, peer, uuid, 1, "backlog", false, seq, seq, row, ""), 200,
                   "cursor");
 }
@@ -118,6 +120,69 @@ static void an_ack_does_not_cover_an_alert_left_open_by_a_stale_edge(void **stat
     world_clear(&w);
 }
 
+/* Both edges report the alert, but only the first one reports that it resolves and fires again. */
+static void refire_at_first_edge(struct world *w, bool second_edge_is_up)
+{
+    const long day = 1700000000;
+
+    send_episode(w, fra_e1, UUID_A, 2, 1, 1, 1, day);
+    advance_with_duty(w, fra_e1, UUID_A, 10 * MS_PER_S);
+    if (second_edge_is_up)
+        (void)world_heartbeat(w, fra_e2, UUID_B, 1, "");
+    send_episode(w, fra_e1, UUID_A, 3, 1, 3, day + 10, 0);
+}
+
+static void a_failed_edge_does_not_hide_a_refire(void **state UNUSED)
+{
+    for (int is_up = 0; is_up <= 1; is_up++) {
+        struct world w;
+
+        setup(&w, 2);
+        refire_at_first_edge(&w, is_up);
+        advance_with_duty(&w, fra_e1, UUID_A, 5 * MS_PER_MIN - MS_PER_S);
+        assert_int_equal(pages_to(&w, "http://pager/"), 1);
+        advance_with_duty(&w, fra_e1, UUID_A, 2 * MS_PER_S);
+        assert_int_equal(pages_to(&w, "http://pager/"), is_up ? 1 : 2);
+        world_clear(&w);
+    }
+}
+
+static void a_renewed_ack_survives_the_return_of_the_failed_edge(void **state UNUSED)
+{
+    struct world w;
+
+    setup(&w, 2);
+    refire_at_first_edge(&w, false);
+    (void)incident_request(&w, world_member(&w, UUID_A, 1)->incident, "ack", "{}");
+    advance_with_duty(&w, fra_e1, UUID_A, 2 * MS_PER_MIN);
+    send_refire_batch(&w, fra_e2, UUID_B);
+    advance_with_duty(&w, fra_e1, UUID_A, 10 * MS_PER_MIN);
+    assert_int_equal(pages_to(&w, "http://pager/"), 1);
+    world_clear(&w);
+}
+
+static void a_refire_restarts_an_ended_policy_despite_a_failed_edge(void **state UNUSED)
+{
+    struct world w;
+
+    world_init_config(
+        &w, "g1",
+        "receivers: [{name: r, webhook_configs: [{url: 'http://pager/'}]}]\n"
+        "escalation_policies:\n"
+        "- {name: p, on_exhausted: stop, steps: [{notify: [{receiver: r}], delay: 30s}]}\n"
+        "teams: [{name: root, escalation_policy: p}]\n");
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1);
+    SEND_ALERT(&w, fra_e2, UUID_B, .seq = 1);
+    grant(&w, fra_e1, UUID_A);
+    deliver_all(&w);
+    advance_with_duty(&w, fra_e1, UUID_A, MS_PER_MIN);
+    assert_int_equal(pages_to(&w, "http://pager/"), 1);
+    refire_at_first_edge(&w, false);
+    advance_with_duty(&w, fra_e1, UUID_A, 5 * MS_PER_S);
+    assert_int_equal(pages_to(&w, "http://pager/"), 2);
+    world_clear(&w);
+}
+
 static void an_ack_stays_active_while_another_alert_keeps_firing(void **state)
 {
     struct world w;
@@ -142,6 +207,9 @@ int main(void)
         cmocka_unit_test(an_ack_expires_after_a_refire_with_one_or_two_edges),
         cmocka_unit_test(an_ack_ends_even_if_the_resolve_arrives_late),
         cmocka_unit_test(an_ack_does_not_cover_an_alert_left_open_by_a_stale_edge),
+        cmocka_unit_test(a_failed_edge_does_not_hide_a_refire),
+        cmocka_unit_test(a_renewed_ack_survives_the_return_of_the_failed_edge),
+        cmocka_unit_test(a_refire_restarts_an_ended_policy_despite_a_failed_edge),
         cmocka_unit_test(an_ack_stays_active_while_another_alert_keeps_firing),
     };
 
