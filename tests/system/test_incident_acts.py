@@ -137,6 +137,7 @@ def test_a_snooze_at_another_node_ends_with_a_page(tmp_path):
         assert "must end in the future" in incidents("snooze", incident, "--until", "2020-01-01T00:00:00Z")
         wait_for("all nodes to report support", 30, lambda: "snoozed until" in incidents("snooze", incident, "--until", "09:00"))
         assert all(text in incidents("show", incident) for text in ("This incident is snoozed.", "Snoozed until", "snoozed until"))
+        assert not [line for line in incidents("show", incident).splitlines() if line.startswith(("denied", "escalation"))]
         assert "snoozed for 1s" in incidents("snooze", "alertname=DiskFull", "--for", "1s", "--yes")
         wait_for("the page after the snooze", 30, lambda: any(r["body"]["tocsin"]["reason"] == "ack_ended" for r in receiver.pages()))
     finally:

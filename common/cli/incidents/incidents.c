@@ -179,8 +179,8 @@ static int run_list(const struct cli_args *a)
  * programs, facts that the timeline already describes, and counts that are 0. */
 static void drop_details(struct json_object *o)
 {
-    static const char *const details[] = {"dedup_key", "phase",   "round", "step",
-                                          "notified",  "by_link", "you",   "called"};
+    static const char *const details[] = {"dedup_key", "phase", "round",  "step",   "notified",
+                                          "by_link",   "you",   "called", "denied", "escalation"};
     static const char *const counts[] = {"stale_members", "members_left_out", "alerts_left_out",
                                          "inhibits_left_out", "timeline_left_out"};
 

@@ -24,7 +24,6 @@
 #include "global/core/paging/page_content.h"
 #include "global/core/paging/phone_events_mirror.h"
 #include "global/core/paging/phone_opt_outs.h"
-#include "global/core/paging/responders.h"
 #include "global/core/webhooks/service_audit.h"
 #include "global/core/webhooks/sms_candidates.h"
 #include "global/core/webhooks/sms_reply.h"
