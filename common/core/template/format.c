@@ -724,7 +724,8 @@ static bool json_composite(struct json_writer *w, struct tv v, unsigned depth)
         json_open_array(w);
         for (size_t i = 0; good && i < v.list.n; i++)
             good = json_value(w, v.list.v[i], depth + 1);
-        json_close_array(w);
+        if (good)
+            json_close_array(w);
         return good;
     }
     json_open_object(w);
@@ -736,7 +737,8 @@ static bool json_composite(struct json_writer *w, struct tv v, unsigned depth)
         json_key(w, names[i]);
         good = json_value(w, v.fields[i], depth + 1);
     }
-    json_close_object(w);
+    if (good)
+        json_close_object(w);
     return good;
 }
 

@@ -327,6 +327,8 @@ static void alertmanager_data_is_available(void **state)
 static void alertmanager_functions_are_available(void **state)
 {
     static const struct render_case cases[] = {
+        {"{{ $d := 1 }}{{ range 60 }}{{ $d = dict \"k\" $d }}{{ end }}{{ toJson $d }}",
+         "!json: unsupported value"},
         {"{{ toUpper \"stra\xc3\x9f"
          "e \xc3\xa4\" }} {{ toLower \"\xc3\x84Q\" }}",
          "STRA\xc3\x9f"
