@@ -13,8 +13,9 @@ const char json_too_deep[] = "nested too deeply";
 
 void json_reader_init(struct json_reader *r, struct str text, bool allow_lone_surrogates)
 {
-    *r = (struct json_reader){
-        .at = text.p, .end = text.p + text.n, .allow_lone_surrogates = allow_lone_surrogates};
+    *r = (struct json_reader){.at = text.p,
+                              .end = text.n > 0 ? text.p + text.n : text.p,
+                              .allow_lone_surrogates = allow_lone_surrogates};
     buf_init(&r->text, text.n + 1);
     /* Skip the byte order mark that Windows editors add. */
     if (str_starts(text, STR("\xef\xbb\xbf")))
