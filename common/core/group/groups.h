@@ -141,6 +141,8 @@ void group_flush_within(struct groups *g, struct group *group, int64_t delay_ms,
     BIT(31) /* flag in group_alert.verdict_bits: muted during this firing */
 /* flag in group_alert.verdict_bits: firing since before the restart */
 #define GROUP_ALERT_FROM_STORE BIT(30)
+/* flag in group_alert.verdict_bits: this node or a peer has notified this firing */
+#define GROUP_ALERT_NOTIFIED BIT(29)
 void groups_mark(struct groups *g, const struct flush *f);
 /* Stores a copy of the names of the time intervals that muted the group's last flush. The list is
  * empty if the flush was not muted. */

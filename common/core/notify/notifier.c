@@ -87,11 +87,25 @@ static void job_retract_announcement(struct notifier *n, struct job *j)
     j->announced_early = false;
 }
 
+static void mark_notified(const struct flush *f)
+{
+    for (size_t i = 0; i < f->n; i++) {
+        const struct flush_item *item = &f->v[i];
+        struct group_alert *m = item->group_alert;
+
+        if (m != NULL && !item->resolved && !item->muted &&
+            m->alert->changed_state_mono_ms == item->since_mono_ms)
+            m->verdict_bits |= GROUP_ALERT_NOTIFIED;
+    }
+}
+
 static void job_finish(struct notifier *n, struct job *j, struct now now)
 {
     struct flush *f = j->flush;
     bool success = !j->failed;
 
+    if (success)
+        mark_notified(f);
     job_retract_announcement(n, j);
     job_free(n, j);
     f->job = NULL;

@@ -83,7 +83,10 @@ void content_read(const struct flush *f, struct arena *a, struct content *c)
         hash = labels_xxh64(alert.labels);
         if (item->group_alert->alert->firing == item->resolved)
             c->changed_alerts[c->changed_alerts_n++] = (struct changed_alert){
-                .at = c->n, .hash = hash, .since_mono_ms = item->since_mono_ms};
+                .at = c->n,
+                .hash = hash,
+                .since_mono_ms = item->since_mono_ms,
+                .was_notified = (item->group_alert->verdict_bits & GROUP_ALERT_NOTIFIED) != 0};
         content_add(c, &alert, hash);
     }
     content_sort(c->muted_hashes, c->muted_n);
@@ -170,7 +173,8 @@ static bool is_left_to_next_flush(const struct notifier *n, const struct job *j,
         return true;
     if (alert->resolved)
         return false;
-    return (entry != NULL && (nflog_knows_firing(entry, t->hash) || is_resolved_sent(t, entry))) ||
+    return t->was_notified ||
+           (entry != NULL && (nflog_knows_firing(entry, t->hash) || is_resolved_sent(t, entry))) ||
            (n->options.turns != NULL &&
             turns_peer_saw_resolved(n->options.turns, turn_alert(j, t->hash), t->since_mono_ms));
 }
@@ -181,8 +185,8 @@ static bool is_left_to_next_flush(const struct notifier *n, const struct job *j,
  * If a peer has sent a notification since the flush, all changed alerts are left out because that
  * notification may include them. An alert that has resolved since the flush is still sent as firing
  * if the receiver would otherwise never learn of it, because waiting for peers must not suppress a
- * notification. It is left out if the entry lists it as firing or resolved, or if another peer saw
- * it resolve before that peer's flush. */
+ * notification. It is left out if an earlier flush notified it, if the entry lists it as firing or
+ * resolved, or if another peer saw it resolve before that peer's flush. */
 static const struct content *content_to_send(const struct notifier *n, const struct job *j,
                                              const struct content *all,
                                              const struct nflog_entry *entry, struct arena *a)

@@ -10,6 +10,7 @@ struct changed_alert {
     size_t at;             /* index in content.alerts */
     uint64_t hash;         /* hash used by the notification log */
     int64_t since_mono_ms; /* when the alert entered the state that it had at the flush */
+    bool was_notified;     /* an earlier flush included this firing and succeeded */
 };
 
 /* The data of one flush that all its integrations share. It is allocated in the job's arena. */

@@ -5,7 +5,7 @@
 
 /* Number of integrations per receiver that are tracked separately. Any others share the last
  * bit. */
-#define TRACKED_INTEGRATIONS_MAX 30
+#define TRACKED_INTEGRATIONS_MAX 29
 /* A log entry that is older than this when it arrives may predate this node's start. */
 #define FRESH_MS (2 * MS_PER_MIN)
 

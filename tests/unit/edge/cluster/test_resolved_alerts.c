@@ -238,6 +238,31 @@ static void resolved_alert_gets_no_repeat_notification(void **state)
     cluster_net_free(net);
 }
 
+/* When e1 receives the resolve, a later notification has replaced the log entry that listed it. */
+static void late_resolve_is_not_followed_by_firing(void **state)
+{
+    struct cluster_net *net = cluster_net_new(2, CONFIG_WITH("30s"));
+    const struct now *now = &cluster_net_node(net, 0)->now;
+    unsigned group = group_owned_by(0);
+    int64_t starts;
+
+    (void)state;
+    cluster_net_start_all(net);
+    starts = now->wall_ms;
+    post(net, 0, group, "a", starts, 0);
+    assert_string_equal(run_and_record(net, 10 * MS_PER_S), "F");
+    post(net, 1, group, "a", now->wall_ms, 0);
+    post(net, 0, group, "a", starts, now->wall_ms);
+    assert_string_equal(run_and_record(net, 23 * MS_PER_S), "R");
+    post(net, 0, group, "b", now->wall_ms, 0);
+    post(net, 1, group, "b", now->wall_ms, 0);
+    assert_string_equal(run_and_record(net, 9 * MS_PER_S), "");
+    assert_contains(get_body(net, 1, "/metrics"), "\ntocsin_notifications_waiting 1\n");
+    post(net, 1, group, "a", starts, now->wall_ms);
+    assert_null(strchr(run_and_record(net, 2 * MS_PER_MIN), 'F'));
+    cluster_net_free(net);
+}
+
 /* A failed repeat notification is not retried after the alert resolves. A failed first notification
  * is still retried as firing. */
 static void failed_repeat_is_not_retried_after_the_resolve(void **state)
@@ -338,6 +363,7 @@ int main(void)
         cmocka_unit_test(resolve_near_a_flush_is_sent_once_and_last),
         cmocka_unit_test(short_second_firing_is_notified_after_the_owner_dies),
         cmocka_unit_test(resolved_alert_gets_no_repeat_notification),
+        cmocka_unit_test(late_resolve_is_not_followed_by_firing),
         cmocka_unit_test(failed_repeat_is_not_retried_after_the_resolve),
         cmocka_unit_test(resolve_sent_by_an_alertmanager_is_not_followed_by_firing),
         cmocka_unit_test(refiring_after_a_muted_resolve_is_notified_once),
