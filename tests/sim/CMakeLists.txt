@@ -55,6 +55,8 @@ set_tests_properties(sim_without_jobs PROPERTIES LABELS sim PASS_REGULAR_EXPRESS
 if(CMAKE_BUILD_TYPE STREQUAL "Release")
     add_test(NAME sim_bugs COMMAND sim --bugs --seeds 30 --jobs 2)
     add_test(NAME sim_seeds_optimised COMMAND sim --seeds 64 --jobs 2)
+    # Some checks apply only after minutes without a late packet, which is rare in runs with faults.
+    add_test(NAME sim_without_faults COMMAND sim --seeds 6 --no-faults --jobs 2)
     add_test(NAME sim_cuts COMMAND sim --cuts --seeds ${cuts} --jobs 2)
     add_test(NAME sim_people COMMAND sim --people --seeds ${people} --jobs 2)
     add_test(NAME sim_verdicts COMMAND sim --verdicts --seeds ${verdicts} --jobs 2)
@@ -63,7 +65,7 @@ if(CMAKE_BUILD_TYPE STREQUAL "Release")
     add_test(NAME sim_digests COMMAND sim --digests --seeds ${digests} --marks --jobs 2)
     add_test(NAME sim_same_seed_same_digest COMMAND sim --first 1001 --seeds 2 --jobs 2 --twice)
     set_tests_properties(sim_bugs sim_seeds_optimised sim_cuts sim_people sim_verdicts sim_escalation sim_inhibition sim_digests
-        sim_same_seed_same_digest PROPERTIES LABELS sim TIMEOUT 1800 PROCESSORS 4)
+        sim_without_faults sim_same_seed_same_digest PROPERTIES LABELS sim TIMEOUT 1800 PROCESSORS 4)
 else()
     add_test(NAME sim_seeds COMMAND sim --seeds ${seeds} --jobs 2)
     add_test(NAME sim_without_faults COMMAND sim --first 2001 --seeds 1 --no-faults)

@@ -70,8 +70,10 @@ static int64_t delay(struct sim *s, int from, int to)
     int64_t ms =
         rand_between(&s->rand.cluster, 1, LATENCY_MAX_MS) + (s->nodes[to].edge ? 0 : s->latency_ms);
 
-    if (rand_chance(&s->rand.cluster, 100))
-        ms += rand_between(&s->rand.cluster, 0, 400); /* Occasional long delays reorder packets. */
+    /* Occasional long delays reorder packets. They count as faults, because each one suspends some
+     * checks at the site for several minutes. */
+    if (s->o.faults && rand_chance(&s->rand.cluster, 100))
+        ms += rand_between(&s->rand.cluster, 0, 400);
     if (l->clog_until > s->now)
         ms += rand_between(&s->rand.cluster, 0, l->clog_ms);
     return ms;

@@ -130,8 +130,9 @@ static void report(const struct sim *s, const char *bug)
     if (shown > SHOWN_MAX)
         printf("seed %lu: … and %zu more\n", seed, shown - SHOWN_MAX);
     if (shown > 0)
-        printf("seed %lu: replay: tests/sim/run --seed %lu%s%s%s --trace\n", seed, seed,
-               mode_flag(&s->o), bug != NULL ? " --bug " : "", bug != NULL ? bug : "");
+        printf("seed %lu: replay: tests/sim/run --seed %lu%s%s%s%s --trace\n", seed, seed,
+               mode_flag(&s->o), s->o.faults ? "" : " --no-faults", bug != NULL ? " --bug " : "",
+               bug != NULL ? bug : "");
 }
 
 /* ---- Planted bugs ---- */

@@ -234,12 +234,28 @@ struct group {
     UT_hash_handle hh;
 };
 
+/* Returns whether p reports a new firing of an alert that is sometimes muted. A muted resolve is
+ * not sent, so two firings can produce identical notifications in a row. */
+static bool reports_new_firing(const struct sim *s, const struct h_page *first,
+                               const struct h_page *p)
+{
+    VEC_EACH (&s->h.transitions, const struct h_transition, t) {
+        const struct sim_alert *a = &s->alerts.v[t->alert];
+
+        if (a->muted && t->firing && t->t > first->sent_at && t->t < p->sent_at &&
+            has_entry(p, '+', a->aid))
+            return true;
+    }
+    return false;
+}
+
 static void check_duplicate(struct sim *s, const struct h_page *first, const struct h_page *p)
 {
     int64_t from = min_i64(first->sent_at, p->sent_at), to = max_i64(first->sent_at, p->sent_at);
     int site = p->node / s->edges_n;
 
-    if (first->alert_list != p->alert_list || p->got_at - first->got_at >= REPEAT_MS)
+    if (first->alert_list != p->alert_list || p->got_at - first->got_at >= REPEAT_MS ||
+        reports_new_firing(s, first, p))
         return;
     s->h.notifications_repeated++;
     if (check_site_fault(s, site, from - NEAR_MS, to, 0) || check_message_lost(s, site, from, to))
