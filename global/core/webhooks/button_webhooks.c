@@ -128,7 +128,7 @@ void ntfy_button_post(struct global *g, const struct engine_request *r, struct o
         out_reply_error(out, r->id, 400,
                         "the request body must be a JSON object with \"user\" and \"token\"");
     else if (!button_token_read(g, token, p.user, out_arena(out), &p.token))
-        reject_forged(g, r, o.service, INVALID_BUTTON, out);
+        button_press_reject(g, &o, PRESS_FORGED, STR(INVALID_BUTTON), out);
     else if (global_config_find_user(node_config(g), p.user) == NULL)
         button_press_reject(g, &o, PRESS_DENIED,
                             STR("Nothing was changed, because your user was removed."), out);

@@ -95,12 +95,12 @@ def test_a_browser_can_send_the_action_from_the_origin_of_ntfy(server, world, tm
     screen = browser.Browser(str(tmp_path))
     try:
         screen.open(f"{server}/v1/health")
-        press = "const [action] = arguments; return (await fetch(action.url, action)).ok"
-        wait_for("the confirmation", PATIENCE_S, lambda: screen.run_async(press, action))
+        press = "const [action] = arguments; return (await fetch(action.url, action)).status"
+        assert screen.run_async(press, {**action, "body": action["body"].replace('"ann"', '"bob"')}) == 401
+        wait_for("the confirmation", PATIENCE_S, lambda: screen.run_async(press, action) < 300)
     finally:
         screen.close()
     assert world.incident("Browser")["acked_by"] == "ann"
-    assert send(action["url"], action["body"].replace('"ann"', '"bob"'), {"Origin": server})[0] == 401
     assert send(f"{world.global_url('g1')}/api/v1/slack", "{}", {"Origin": server})[0] == 403
 
 
