@@ -50,6 +50,9 @@ target_compile_options(tocsin_flags INTERFACE ${warnings}
 if(TOCSIN_SANITIZE)
     target_compile_options(tocsin_flags INTERFACE -fsanitize=address,undefined -fno-sanitize-recover=all -fno-omit-frame-pointer)
     target_link_options(tocsin_flags INTERFACE -fsanitize=address,undefined)
+    # The tests start thousands of processes, and each would have to relocate the sanitizers' metadata.
+    target_compile_options(tocsin_flags INTERFACE -fno-pie)
+    target_link_options(tocsin_flags INTERFACE -no-pie)
 endif()
 if(TOCSIN_FUZZ)
     target_compile_options(tocsin_flags INTERFACE -fsanitize=fuzzer-no-link)
