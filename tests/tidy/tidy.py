@@ -15,8 +15,8 @@ import subprocess
 import sys
 import tempfile
 
-# A commit on which the check `clang` passed. After a large change, run that check and move this forward.
-LINT_BASE = "409dfcd4"
+# A commit up to which every changed C file has passed clang-tidy. After a large change, run `clang_changed` and move this forward.
+LINT_BASE = "b43d1aa0"
 
 PURE_ARCHIVES = ["libbase.a", "libcore.a", "libedge_core.a", "libglobal_core.a"]
 
