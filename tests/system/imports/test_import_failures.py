@@ -135,7 +135,7 @@ def test_odd_values_give_a_clear_error_or_a_valid_configuration(service, tmp_pat
         v.run(tmp_path / "out", "--save", saved)
     original, rendered = saved.read_text(), ("rendered_schedule_entries", "computed_shift_assignments", "periods")
     imported = 0
-    for n in range(400 if os.environ.get("TOCSIN_LONG") else 10):
+    for n in range(400 if os.environ.get("TOCSIN_LONG") == "1" else 10):
         # The rendered shifts are shortened, because they would otherwise receive most of the changes.
         account = json.loads(original, object_hook=lambda o: o | {k: o[k][:3] for k in (*rendered, "results") if k in o})
         for parent, key in v.random.sample([(p, k) for p, k in places(account["responses"]) if type(p[k]) in odd], 5):
