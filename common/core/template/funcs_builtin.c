@@ -46,8 +46,19 @@ static bool same_struct(struct tv a, struct tv b)
     }
 }
 
+static void unify_numbers(const struct tv_call *c, struct tv *a, struct tv *b)
+{
+    if (!c->x->env->mixed_numbers)
+        return;
+    if (tv_kind(*a) == TV_INT && tv_kind(*b) == TV_FLOAT)
+        *a = tv_float((double)a->i);
+    else if (tv_kind(*a) == TV_FLOAT && tv_kind(*b) == TV_INT)
+        *b = tv_float((double)b->i);
+}
+
 static int equal(struct tv_call *c, struct tv a, struct tv b, bool *ret)
 {
+    unify_numbers(c, &a, &b);
     if (absent(a) || absent(b)) {
         *ret = absent(a) && absent(b);
         return 0;
@@ -118,6 +129,7 @@ static int order(struct tv_call *c, bool *less, bool *same)
     struct tv a = c->args[0], b = c->args[1];
     int by;
 
+    unify_numbers(c, &a, &b);
     if (!basic(a) || !basic(b))
         return tv_fail(c, "invalid type for comparison");
     if (tv_kind(a) != tv_kind(b))

@@ -44,6 +44,8 @@ struct template_env {
     /* If not NULL, set to true when the template calls .AlertsBeyond, which means that it reports
      * omitted alerts itself. */
     bool *counted;
+    /* Allows comparing integers with floats, which Go rejects. JSON has only one number type. */
+    bool mixed_numbers;
     struct template_limits limits;
 };
 

@@ -63,6 +63,7 @@ static int render(struct sender_request *q, struct str template, struct tv data,
     struct str text;
     int rc;
 
+    env.mixed_numbers = true;
     env.limits = (struct template_limits){.output_bytes = SENDER_WEBHOOK_BYTES_MAX,
                                           .steps = STEPS_PER_TEMPLATE / q->events_n};
     rc = template_execute(no_files, TEMPLATE_TEXT, template, data, &env, scratch, &text, &q->err);

@@ -110,6 +110,16 @@ def test_tocsinctl_shows_what_the_mapping_produces(edge):
     assert [list(alert["annotations"]) for alert in edge.alerts()] == [["mapping_error"]] * 2
 
 
+@pytest.mark.parametrize(("condition", "expected"), [
+    ("gt .v 90", {"90.5", "91"}), ("le .v 90.5", {"89.5", "90", "90.0", "90.5"}), ("eq .v 90", {"90", "90.0"}),
+])
+def test_a_mapping_compares_integers_with_decimals(condition, expected, tmp_path):
+    mapping = {"action": "{{ if " + condition + " }}trigger{{ else }}ignore{{ end }}", "dedup_key": "{{ .id }}", "summary": "Full"}
+    with SenderEdge(tmp_path, {"senders": [sender("tool", mapping=mapping)]}) as edge:
+        assert edge.call("/webhooks/json", [{"id": str(v), "v": v} for v in (89.5, 90, 90.0, 90.5, 91)])[0] == 200
+        assert {alert["labels"]["dedup_key"] for alert in edge.alerts()} == expected
+
+
 def test_the_mapping_in_the_guide_has_the_output_that_it_shows(tmp_path):
     section = (ROOT / "docs/operate/senders.md").read_text().partition("## Map a JSON webhook")[2]
     config, command, output = re.findall(r"```\w+\n(.*?)```", section, re.DOTALL)[:3]
