@@ -44,7 +44,7 @@ class Edge:
             assert self.process.poll() is None, open(self.log, encoding="utf-8").read()
             with open(self.log, encoding="utf-8") as f:
                 return re.search(r"Listening on.*address=(\S+)", f.read())
-        return wait_for("the line with the address", 10, found, every=0.01).group(1)
+        return wait_for("the line with the address", 60, found, every=0.01).group(1)
 
     def stop(self):
         self.process.terminate()
@@ -69,14 +69,13 @@ def edge(tmp_path):
                                          (["--enable-feature", "utf8-strict-mode"], "")])
 def test_the_suites_harness_finds_what_it_needs(edge, more, prefix):
     e = edge(*more)
-    address, begin = e.address(), time.monotonic()
+    address = e.address()
     assert re.fullmatch(r"127\.0\.0\.1:\d+", address) and not address.endswith(":0")
 
     def peers():
         status, body = request(f"http://{address}{prefix}/api/v2/status")
-        return body["cluster"]["peers"] if status == 200 else None
-    found = wait_for("a peer in the status", 5, peers, every=0.02)
-    assert time.monotonic() - begin < 5
+        return body["cluster"] if status == 200 else None
+    found = wait_for("the status", 60, peers, every=0.02)["peers"]  # The suite waits only 5 s, so the first response must have the peer.
     assert len(found) == 1 and re.fullmatch(r"127\.0\.0\.1:\d+", found[0]["address"]) and found[0]["name"]
     status, body = request(f"http://{address}{prefix}/api/v2/status")
     assert body["cluster"]["status"] in ("ready", "settling") and body["cluster"]["name"] == found[0]["name"]

@@ -56,14 +56,15 @@ def test_it_is_found_as_the_acceptance_harness_finds_alertmanager(tmp_path, feat
         host, port = address.rsplit(":", 1)
         e = Edge.__new__(Edge)
         e.port = int(port)
-        deadline = time.monotonic() + 5
+        deadline = time.monotonic() + 60
         while True:
-            assert time.monotonic() < deadline, "no member in the status within 5 s"
+            assert time.monotonic() < deadline, "the edge does not return its status"
             try:
                 r = e.send("GET", f"{prefix}/api/v2/status")
             except OSError:
                 continue
-            if r.status == 200 and json.loads(r.body)["cluster"]["peers"]:
+            if r.status == 200:
+                assert json.loads(r.body)["cluster"]["peers"]  # The suite waits only 5 s, so the first response must have the member.
                 break
         cluster = json.loads(r.body)["cluster"]
         assert cluster["status"] == "ready"

@@ -5,6 +5,7 @@ import os
 import re
 import urllib.parse
 from collections.abc import Iterator
+from datetime import UTC, datetime
 from pathlib import Path
 from typing import Any
 
@@ -118,22 +119,37 @@ def test_hostile_values_stay_text(night: Night) -> None:
     assert not problems, "\n".join([f"SEED={SEED}", *problems])
 
 
+def history_at(world: World, what: str, **fields: str) -> tuple[str, str]:
+    """Returns the address and the node of the history that ends with the first such event.
+
+    The view shows only the latest 100 events, and the escalations add more of them the longer the other tests take."""
+    def find() -> tuple[str, str] | None:
+        for node in world.cluster.globals:
+            for line in reversed(world.cluster.ask(node, "/api/v1/history?limit=1000")[1]["lines"]):
+                if line["what"] == what and fields.items() <= line.items():
+                    return f"history?until={datetime.fromtimestamp((line['at_ms'] + 2) / 1000, UTC):%FT%T.%f}Z", node
+        return None
+    return wait_for(f"the event {what} with {fields}", 60, find, every=1)
+
+
 def test_views_report_failures_and_responders(night: Night) -> None:
     night.screen.emulate(*PHONE)
     night.world.until_unreachable()
-    for (address, node), texts in {
-        ("sites", "g1"): ["1 of 3 sites unreachable", "2 triggered"],
-        ("teams", "g1"): ["carol"],
-        ("teams/network", "g1"): ["role primary · schedule network · until ", "RackDown"],
-        (f"incidents/{night.world.incident('TocsinSiteSilent')}", "g1"): ["This site is unreachable", "Open incidents in lon1"],
-        ("history?site=lon1", "g1"): ["Site lon1 became unreachable"],
-        ("history", "g1"): ["Paged carol via push (step 1)", "Acknowledged by felix: Rolling back release", "Affected site: ams1"],
-        ("status", "g1"): ["g1", "g2"],
-        ("status", "fra1/e1"): ["g1", "Reachable"],
-    }.items():
+    for (address, node), texts in [
+        (("sites", "g1"), ["1 of 3 sites unreachable", "2 triggered"]),
+        (("teams", "g1"), ["carol"]),
+        (("teams/network", "g1"), ["role primary · schedule network · until ", "RackDown"]),
+        ((f"incidents/{night.world.incident('TocsinSiteSilent')}", "g1"), ["This site is unreachable", "Open incidents in lon1"]),
+        (history_at(night.world, "site", site="lon1", cause="silent"), ["Site lon1 became unreachable"]),
+        (history_at(night.world, "paged", user="carol", cause="step"), ["Paged carol via push (step 1)"]),
+        (history_at(night.world, "acknowledged", user="felix"), ["Acknowledged by felix: Rolling back release"]),
+        (history_at(night.world, "site_affected", site="ams1"), ["Affected site: ams1"]),
+        (("status", "g1"), ["g1", "g2"]),
+        (("status", "fra1/e1"), ["g1", "Reachable"]),
+    ]:
         night.show(address, node)
         for text in texts:
-            night.screen.until(text, 10)
+            night.screen.until(text)
 
 
 def test_axe_reports_a_violation(night: Night) -> None:
