@@ -1,5 +1,5 @@
-# Tests upgrades from and downgrades to each released commit. The executables of those releases are built from git, once per build
-# directory.
+# Tests upgrades from and downgrades to the released commits. The executables of the latest release are built from git, once per build
+# directory. TOCSIN_LONG=1 adds the older releases.
 set(released ${CMAKE_CURRENT_BINARY_DIR}/released)
 add_test(NAME upgrade_build COMMAND python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/released.py ${released})
 set_tests_properties(upgrade_build PROPERTIES LABELS upgrade TIMEOUT 1800 FIXTURES_SETUP released SKIP_RETURN_CODE 77
@@ -7,9 +7,12 @@ set_tests_properties(upgrade_build PROPERTIES LABELS upgrade TIMEOUT 1800 FIXTUR
 
 function(tocsin_upgrade_test name file)
     add_test(NAME upgrade_${name} COMMAND python3 -B -m pytest -q -rs -p no:cacheprovider ${CMAKE_CURRENT_SOURCE_DIR}/${file} ${ARGN})
-    set_tests_properties(upgrade_${name} PROPERTIES LABELS upgrade TIMEOUT 900 COST 100 FIXTURES_REQUIRED released
+    set_tests_properties(upgrade_${name} PROPERTIES LABELS upgrade TIMEOUT 1800 COST 600 FIXTURES_REQUIRED released
         ENVIRONMENT "PROGRAMS=${CMAKE_BINARY_DIR};RELEASED=${released}")
 endfunction()
+
+add_test(NAME upgrade_stores COMMAND python3 -B -m pytest -q -p no:cacheprovider ${CMAKE_CURRENT_SOURCE_DIR}/test_stores.py)
+set_tests_properties(upgrade_stores PROPERTIES LABELS upgrade TIMEOUT 900 COST 100 ENVIRONMENT "PROGRAMS=${CMAKE_BINARY_DIR}")
 
 tocsin_upgrade_test(offers test_offers.py)
 tocsin_upgrade_test(downgrade test_downgrade.py)
@@ -19,6 +22,4 @@ tocsin_upgrade_test(manual_incidents test_manual_incidents.py)
 # Most cases of test_digests.py wait for a lease to expire, so they are split into two tests that run in parallel.
 tocsin_upgrade_test(digests test_digests.py -k "not the_release_sends")
 tocsin_upgrade_test(digests_failover test_digests.py -k the_release_sends)
-# test_nodes.py spends most of its time waiting, so the cases for the oldest release are a separate test that runs in parallel.
-tocsin_upgrade_test(nodes test_nodes.py -k "not d703e0e")
-tocsin_upgrade_test(nodes_d703e0e test_nodes.py -k d703e0e)
+tocsin_upgrade_test(nodes test_nodes.py)

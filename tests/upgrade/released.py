@@ -1,6 +1,7 @@
 """Builds the programs of the released commits, unoptimized: FOLDER/COMMIT/source is the tree, and FOLDER/COMMIT/build has the programs.
 
 usage: released.py FOLDER
+Builds only the latest release, unless TOCSIN_LONG is 1.
 Exits 77, which skips the tests, if the clone lacks a commit (a shallow clone).
 """
 
@@ -29,7 +30,10 @@ class Release(NamedTuple):
         return all(os.path.exists(os.path.join(self.programs, name)) for name in PROGRAMS)
 
 
-RELEASES = [Release("d703e0e", needs_downgrade=True), Release("bb1f43ce", needs_downgrade=False)]
+RELEASES = [Release("d703e0e", needs_downgrade=True), Release("bb1f43ce", needs_downgrade=False),
+            Release("f9fec7c1", needs_downgrade=False)]
+# The releases whose programs the tests run. test_stores.py opens the databases of all releases without their programs.
+RUN = RELEASES if os.environ.get("TOCSIN_LONG") == "1" else RELEASES[-1:]
 
 
 def build(release: Release) -> int:
@@ -54,5 +58,5 @@ if __name__ == "__main__":
     if len(sys.argv) != 2:
         sys.exit(__doc__)
     os.environ["RELEASED"] = os.path.abspath(sys.argv[1])
-    results = {build(release) for release in RELEASES}
+    results = {build(release) for release in RUN}
     sys.exit(1 if results - {0, 77} else max(results))

@@ -12,7 +12,7 @@ import phones
 import pytest
 from cluster import Receiver, wait_for
 from phones import NUMBERS, Phones, names
-from released import RELEASES
+from released import RELEASES, RUN
 from test_nodes import PATIENCE_S, Mixed
 
 RELEASE = next(release for release in RELEASES if release.commit == "bb1f43ce")
@@ -34,8 +34,8 @@ escalation_policies: [{name: default, steps: [{notify: [{role: primary}, {user: 
 
 @pytest.fixture(name="c")
 def make_cluster(tmp_path: Path) -> Iterator[Mixed]:
-    if not RELEASE.is_built():
-        pytest.skip("the released programs were not built")
+    if RELEASE not in RUN or not RELEASE.is_built():
+        pytest.skip("needs TOCSIN_LONG=1 and the programs of bb1f43ce")
     c = Mixed(tmp_path, RELEASE)
     c.sites, c.federation_extra = {SITE: c.sites[SITE]}, DUTY
     c.make_pki()

@@ -13,7 +13,7 @@ from pathlib import Path
 
 import pytest
 from cluster import Cluster, Receiver, free_port_base, request, wait_for
-from released import RELEASES, Release
+from released import RUN, Release
 
 NEW = os.environ["PROGRAMS"]
 GLOBAL_YML = """\
@@ -164,7 +164,7 @@ def look(folder: Path, programs: str, port_base: int) -> Observed:
 @pytest.fixture(scope="module")
 def observed(tmp_path_factory: pytest.TempPathFactory) -> dict[str, Observed]:
     """By directory of the programs. The versions run at the same time, because each mostly waits for its first paging duty."""
-    versions = [NEW, *(release.programs for release in RELEASES if release.is_built())]
+    versions = [NEW, *(release.programs for release in RUN if release.is_built())]
     folders, base = [tmp_path_factory.mktemp("look") for _ in versions], free_port_base(10 * len(versions))
     with ThreadPoolExecutor() as pool:
         return dict(zip(versions, pool.map(look, folders, versions, count(base, 10)), strict=True))

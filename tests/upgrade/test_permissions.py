@@ -1,4 +1,4 @@
-"""A configuration without an "access" section gives every caller the same status for every route as the previous release."""
+"""A configuration without an "access" section gives every caller the same status for every route as a release."""
 
 import os
 import re
@@ -9,20 +9,20 @@ import pytest
 from api_world import CALLERS, CERTIFICATES, TOKENS, both_tiers, routes
 from released import Release
 
-# The release has neither sessions nor tokens, so one token stands for all credentials that it does not know.
+# bb1f43ce has neither sessions nor tokens, so one token stands for all credentials that it does not know.
 OLD_CALLERS = [caller for caller in CALLERS if "session" not in caller and caller not in TOKENS[1:]]
-# The routes that the release does not have.
+# The routes that bb1f43ce does not have.
 NEW = re.compile(r"/digests/|/session|/auth/|/audit|/openapi|/team-files|/simulate|/fail|/snooze|/shifts|/test-page|/GetStatus"
                  r"|/teams/|/team-tree|/incident-counts|/me$|/targets$|/node$|/report$|/senders/|^edge \w+ /(v2|generic|webhooks)/"
                  r"|^global POST /api/v1/(incidents|ntfy|slack|telegram)$|^edge POST .*/acts$")
 
 
-def statuses(directory: Path, programs: str) -> dict[tuple[str, str, str, str], int]:
+def statuses(directory: Path, programs: str, release: Release) -> dict[tuple[str, str, str, str], int]:
     found = {}
     with both_tiers(directory, programs=programs, digests=False) as worlds:
         def record(tier: str, setup: str, callers: Iterable[str] = OLD_CALLERS) -> None:
             for method, path in routes(tier):
-                if not NEW.search(f"{tier} {method} {path}"):
+                if release.commit != "bb1f43ce" or not NEW.search(f"{tier} {method} {path}"):
                     found.update({(setup, method, path, c): worlds[tier].attempt(c, method, path).status for c in callers})
 
         record("global", "root has members")
@@ -41,7 +41,7 @@ def statuses(directory: Path, programs: str) -> dict[tuple[str, str, str, str], 
 def test_every_caller_gets_the_same_status_as_before(tmp_path: Path, release: Release) -> None:
     if release.commit == "d703e0e":
         pytest.skip("this release has no standby and no team members")
-    before, after = statuses(tmp_path / "before", release.programs), statuses(tmp_path / "after", os.environ["PROGRAMS"])
+    before, after = statuses(tmp_path / "before", release.programs, release), statuses(tmp_path / "after", os.environ["PROGRAMS"], release)
     print(f"compared {len(before)} statuses")
     changes = [f"{request}: {before[request]} became {after[request]}" for request in before if before[request] != after[request]]
     assert not changes, "\n".join(changes)
