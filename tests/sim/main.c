@@ -172,10 +172,10 @@ static bool needs_people_mode(enum bug bug)
 }
 
 /* Runs seeds with the bug enabled and returns whether its checker detects it. Also prints which
- * other checkers detect it, and whether a single checker was the only one to do so in some seed. */
+ * other checkers detect it. */
 static bool detect_bug(struct sim_options o, enum bug bug, uint64_t seeds)
 {
-    char all[64] = "", first[64] = "", alone[64] = "";
+    char all[64] = "";
     uint64_t found = 0;
     /* This bug appears only with the workload in workloads/resolving_alerts.c, and only without
      * faults. */
@@ -195,34 +195,25 @@ static bool detect_bug(struct sim_options o, enum bug bug, uint64_t seeds)
      * Only every fourth seed has the resolve workload, and the others are skipped. */
     if (o.inhibition || o.digests || needs_resolve_workload)
         seeds *= 4;
-    for (uint64_t i = 0; i < seeds; i++) {
+    for (uint64_t i = 0; i < seeds && found == 0; i++) {
         struct sim *s;
-        char names[64] = "";
 
         if (needs_resolve_workload && !resolving_alerts_in_seed(i + 1))
             continue;
         o.seed = i + 1;
         prepare_abort_message(&o);
         s = sim_run(&o);
-        add_failed_checkers(s, names, sizeof(names));
         add_failed_checkers(s, all, sizeof(all));
-        if (strstr(names, bugs[bug].checker) != NULL && found == 0) {
+        if (strstr(all, bugs[bug].checker) != NULL)
             found = i + 1;
-            memcpy(first, names, sizeof(first));
-        }
-        if (names[0] != '\0' && strchr(names, ' ') == strrchr(names, ' '))
-            memcpy(alone, names, sizeof(alone));
         sim_free(s);
-        if (found > 0 && (alone[0] != '\0' || i + 1 > found))
-            break;
     }
     bug_selected = BUG_none;
     if (found == 0)
         printf("%-22s NOT CAUGHT by %sin %lu seeds; by others: %s\n", bugs[bug].name,
                bugs[bug].checker, seeds, all[0] != '\0' ? all : "-");
     else
-        printf("%-22s seed %-4lu first by %-16s only by %-6s all %s\n", bugs[bug].name, found,
-               first, alone[0] != '\0' ? alone : "-", all);
+        printf("%-22s seed %-4lu by %s\n", bugs[bug].name, found, all);
     (void)fflush(stdout);
     return found > 0;
 }
