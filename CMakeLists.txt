@@ -118,6 +118,12 @@ target_link_libraries(global_io PUBLIC global_core io PkgConfig::PQ)
 set_source_files_properties(global/io/postgres_schema.c PROPERTIES OBJECT_DEPENDS
     ${CMAKE_SOURCE_DIR}/global/io/postgres_schema.sql)
 
+# These files embed other files with .incbin, which ccache's depend mode cannot see. ccache never caches a command with this option.
+if(CMAKE_C_COMPILER_LAUNCHER AND CMAKE_C_COMPILER_ID STREQUAL "GNU")
+    set_property(SOURCE common/core/web/assets.c common/core/web/openapi.c global/io/postgres_schema.c APPEND PROPERTY
+        COMPILE_OPTIONS -save-temps=obj)
+endif()
+
 set(TOCSIN_COMMIT "" CACHE STRING "The commit that --version prints, if the sources are neither a clone nor from git archive")
 add_custom_target(find_commit BYPRODUCTS ${CMAKE_BINARY_DIR}/commit.c
     COMMAND ${CMAKE_COMMAND} -DSOURCE=${CMAKE_SOURCE_DIR} -DOUTPUT=${CMAKE_BINARY_DIR}/commit.c -DCOMMIT=${TOCSIN_COMMIT}

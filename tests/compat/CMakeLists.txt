@@ -12,12 +12,10 @@ add_test(NAME compat_prometheus
 set_tests_properties(compat_prometheus PROPERTIES LABELS compat TIMEOUT 900
     ENVIRONMENT "PROGRAMS=${CMAKE_BINARY_DIR};FETCHED=${CMAKE_BINARY_DIR}/tests/compat/debian")
 
-# This test spends most of its time waiting, so it has a separate copy of the Debian packages and can run in parallel with the
-# tests that share the `debian` resource lock.
 add_test(NAME compat_senders
     COMMAND python3 -B -m pytest -q -p no:cacheprovider ${CMAKE_CURRENT_SOURCE_DIR}/senders/test_senders.py)
 set_tests_properties(compat_senders PROPERTIES LABELS compat TIMEOUT 3600
-    ENVIRONMENT "PROGRAMS=${CMAKE_BINARY_DIR};FETCHED=${CMAKE_BINARY_DIR}/tests/compat/debian-senders")
+    ENVIRONMENT "PROGRAMS=${CMAKE_BINARY_DIR};FETCHED=${CMAKE_BINARY_DIR}/tests/compat/debian")
 
 add_test(NAME compat_heartbeats
     COMMAND python3 -B -m pytest -q -p no:cacheprovider ${CMAKE_CURRENT_SOURCE_DIR}/test_heartbeats.py)
@@ -80,7 +78,7 @@ set_tests_properties(compat_chart PROPERTIES LABELS compat TIMEOUT 3600
     ENVIRONMENT "PROGRAMS=${CMAKE_BINARY_DIR};FETCHED=${CMAKE_BINARY_DIR}/tests/compat/chart")
 
 add_test(NAME compat_amtool
-    COMMAND python3 -B -m pytest -q -rs -p no:cacheprovider ${CMAKE_CURRENT_SOURCE_DIR}/test_amtool.py)
+    COMMAND ${CMAKE_SOURCE_DIR}/tests/unsanitized python3 -B -m pytest -q -rs -p no:cacheprovider ${CMAKE_CURRENT_SOURCE_DIR}/test_amtool.py)
 set_tests_properties(compat_amtool PROPERTIES LABELS compat TIMEOUT 900
     ENVIRONMENT "TOCSINCTL=$<TARGET_FILE:tocsinctl>;PROGRAMS=${CMAKE_BINARY_DIR};FETCHED=${CMAKE_BINARY_DIR}/tests/compat/debian")
 
@@ -110,7 +108,7 @@ set_tests_properties(compat_gossip_conformance PROPERTIES LABELS compat TIMEOUT 
 set_tests_properties(compat_template_conformance compat_gossip_records compat_gossip_conformance
                      PROPERTIES SKIP_REGULAR_EXPRESSION "SKIPPED TEST")
 
-# These tests unpack Debian packages into the same directory, so they must not run concurrently.
+# These tests mostly wait, so they start early.
 set_tests_properties(compat_prometheus compat_heartbeats compat_import compat_cluster compat_rolling compat_differential compat_amtool compat_global_silences
-                     compat_receivers_compare PROPERTIES RESOURCE_LOCK debian COST 500)
+                     compat_receivers_compare compat_senders PROPERTIES COST 500)
 set_tests_properties(compat_amtool PROPERTIES PROCESSORS 2)

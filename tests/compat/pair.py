@@ -23,19 +23,8 @@ def fetch_alertmanager(folder):
     """The path of Debian's Alertmanager, unpacked below the folder and not installed. Debian's build reads its default template
     from /usr/share, where nothing is: the copy that runs has that path made relative, to its working folder."""
     folder = os.path.abspath(folder)
-    os.makedirs(folder, exist_ok=True)
-    subprocess.run(["bash", "-ec", '. deploy/lib/packages.sh; fetch_package prometheus-alertmanager "$1"', "fetch", folder],
-                   check=True, cwd=ROOT)
-    usr = os.path.join(folder, "prometheus-alertmanager", "usr")
-    program = os.path.join(usr, "alertmanager")
-    if not os.path.exists(program):
-        with open(os.path.join(usr, "bin", "prometheus-alertmanager"), "rb") as f:
-            code = f.read()
-        with open(program + ".new", "wb") as f:
-            f.write(code.replace(b"/usr/share/prometheus", b"././/share/prometheus"))
-        os.chmod(program + ".new", 0o755)
-        os.rename(program + ".new", program)
-    return program
+    subprocess.run(["bash", "-ec", '. deploy/lib/packages.sh; fetch_alertmanager "$1"', "fetch", folder], check=True, cwd=ROOT)
+    return os.path.join(folder, "prometheus-alertmanager", "usr", "alertmanager")
 
 
 class Connection:

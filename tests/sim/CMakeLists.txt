@@ -71,4 +71,7 @@ else()
     add_test(NAME sim_without_faults COMMAND sim --first 2001 --seeds 1 --no-faults)
     set_tests_properties(sim_seeds sim_without_faults PROPERTIES LABELS sim TIMEOUT 7200 PROCESSORS 2)
     set_tests_properties(sim_seeds PROPERTIES PROCESSORS 4)
+    # A quick sample of the paging modes, which tests/run --changed always runs.
+    add_test(NAME sim_few_seeds COMMAND sh -ec "for mode in people escalation digests; do $0 --$mode --seeds 2; done" $<TARGET_FILE:sim>)
+    set_tests_properties(sim_few_seeds PROPERTIES LABELS sim TIMEOUT 600 PROCESSORS 2)
 endif()

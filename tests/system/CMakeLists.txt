@@ -16,11 +16,22 @@ target_link_libraries(quiet_week PRIVATE sim_lib)
 add_executable(copy_history copy_history.c)
 target_link_libraries(copy_history PRIVATE global_io)
 
+# tests/run runs these tests of the web interface, the CLI and the import with the release build. README.md names the tests that cover
+# the same code under sanitizers.
+set(unsanitized
+    audit_and_reports digest_web edge_web frame incident list login_view many_alerts schedule_views sso_browser web_files web_links
+    web_login web_presence web_proxy web_teams web_views
+    check_config config_schema init manuals plan terminal_tables tocsinctl_am tutorial
+    import_failures import_schedules import_schemas)
+
 # Registers test_<stem>.py, a pytest file that runs the built executables, as one ctest test. The optional second argument is the
 # subdirectory that contains the file.
 function(tocsin_pytest stem)
+    if(stem IN_LIST unsanitized)
+        set(launcher ${CMAKE_SOURCE_DIR}/tests/unsanitized)
+    endif()
     add_test(NAME system_${stem}
-        COMMAND python3 -B -m pytest -q -rs -p no:cacheprovider ${CMAKE_CURRENT_SOURCE_DIR}/${ARGN}/test_${stem}.py)
+        COMMAND ${launcher} python3 -B -m pytest -q -rs -p no:cacheprovider ${CMAKE_CURRENT_SOURCE_DIR}/${ARGN}/test_${stem}.py)
     set_tests_properties(system_${stem} PROPERTIES LABELS system TIMEOUT 900 COST 100
         ENVIRONMENT "TOCSINCTL=$<TARGET_FILE:tocsinctl>;PROGRAMS=${CMAKE_BINARY_DIR};CRASHVFS=$<TARGET_FILE:crashvfs>;FETCHED=${CMAKE_BINARY_DIR}/tests/system/debian")
 endfunction()
@@ -138,6 +149,9 @@ tocsin_pytest(mesh_netns)
 tocsin_pytest(cuts)
 tocsin_pytest(watch)
 set_tests_properties(system_watch system_monitoring system_restores system_web_views PROPERTIES TIMEOUT 5400)
+# The longest tests start first.
+set_tests_properties(system_web_views system_outages system_openapi system_permission_matrix system_restores system_lifecycle
+    system_digests system_mesh_netns system_reports PROPERTIES COST 500)
 set_tests_properties(system_mesh_netns system_cuts PROPERTIES TIMEOUT 1800 SKIP_REGULAR_EXPRESSION "network namespaces need root: ")
 
 # These tests measure the timing of daemons under load, so no other test may run at the same time. The high COST schedules them
