@@ -50,6 +50,9 @@ void incident_metrics(const struct global *g, struct metrics *m)
                     "Total number of escalation steps that this node took over because the "
                     "responsible node did not run them.",
                     steps->takeovers);
+    metrics_counter(m, "tocsin_global_invariant_violations_total",
+                    "Total number of times that an incident was found in an inconsistent state.",
+                    t->counts.violations);
     metrics_counter(m, "tocsin_global_acks_total",
                     "Total number of acknowledgements accepted by this node.", t->counts.acks);
     metrics_counter(m, "tocsin_global_snoozes_total",

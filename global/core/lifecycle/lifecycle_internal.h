@@ -14,8 +14,9 @@ struct lifecycle {
     struct {
         uint64_t opened, resolved, reopened, superseded;
         uint64_t acks, snoozes, acks_in_transit;
-        uint64_t mirrors_cut, members_forgotten, owners_changed;
+        uint64_t mirrors_cut, members_forgotten, owners_changed, violations;
     } counts;
+    int64_t violation_mono_ms; /* When a violated invariant was last logged. */
 };
 
 void lifecycle_reopen(struct global *g, struct incident *i, struct out *out);

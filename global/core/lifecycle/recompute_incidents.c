@@ -6,6 +6,7 @@
 #include "global/core/incident/multisite_throttle.h"
 #include "global/core/inhibition/inhibition.h"
 #include "global/core/lifecycle/incident_rows.h"
+#include "global/core/lifecycle/invariants.h"
 #include "global/core/lifecycle/lifecycle_internal.h"
 #include "global/core/lifecycle/reassign.h"
 #include "global/core/node/node.h"
@@ -174,6 +175,8 @@ static void flush_changed(struct global *g, struct out *out)
 
         if (decision.review)
             review(g, i, out);
+        if (decision.review && !i->dirty)
+            invariants_check(g, i, out);
         if (i->as_restored && TAILQ_EMPTY(&i->pages)) {
             incident_queue_restored(g, i);
             continue;
