@@ -13,3 +13,6 @@ enum bug {
 
 extern enum bug bug_selected;
 #define BUG(name) (bug_selected == BUG_##name)
+
+/* Returns BUG_none if no planted bug has the name. */
+enum bug bug_named(const char *name);

@@ -427,7 +427,7 @@ void cluster_execute_output(struct sim *s, struct sim_node *n, const struct engi
 static void set_timers(const struct sim *s, struct gossip_timing *timing,
                        int64_t *settle_timeout_ms)
 {
-    if (s->o.seed % SEEDS_WITH_DEFAULT_TIMERS != 5) {
+    if (!s->o.exact && s->o.seed % SEEDS_WITH_DEFAULT_TIMERS != 5) {
         /* Most seeds use slower timers, because gossip costs CPU time in every run. */
         timing->gossip_interval_ms = MS_PER_S;
         timing->probe_interval_ms = 4 * MS_PER_S;

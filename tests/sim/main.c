@@ -3,6 +3,7 @@
 #include "tests/sim/checks/check.h"
 
 #include "tests/sim/bugs.h"
+#include "tests/sim/combined/combined.h"
 #include "tests/sim/parallel.h"
 
 #include <getopt.h>
@@ -137,8 +138,6 @@ static void report(const struct sim *s, const char *bug)
 
 /* ---- Planted bugs ---- */
 
-enum bug bug_selected;
-
 static const struct {
     const char *name, *checker;
 } bugs[BUGS] = {
@@ -230,7 +229,8 @@ static void detect_bug_task(size_t i, void *row, const void *arg)
     enum bug bug = (enum bug)(BUG_none + 1 + i);
     bool *missed = row;
 
-    *missed = (h->name == NULL || strcmp(h->name, bugs[bug].name) == 0) &&
+    *missed = (h->name == NULL ? strcmp(bugs[bug].checker, "oracle ") != 0
+                               : strcmp(h->name, bugs[bug].name) == 0) &&
               !detect_bug(*h->o, bug, h->seeds);
 }
 
@@ -361,20 +361,12 @@ static int run_seeds(const struct arguments *a)
     return !ok;
 }
 
-static bool bug_exists(const char *name)
-{
-    for (enum bug b = BUG_none + 1; b < BUGS; b++) {
-        if (strcmp(name, bugs[b].name) == 0)
-            return true;
-    }
-    return false;
-}
-
 static int usage(void)
 {
     printf("usage: sim [--seeds N] [--first N] [--seed N] [--trace] [--twice] [--no-faults]\n"
            "           [--cuts | --people | --verdicts | --escalation | --inhibition | --digests]\n"
-           "           [--marks] [--jobs N] [--bugs | --bug NAME]\n");
+           "           [--marks] [--jobs N] [--bugs | --bug NAME]\n"
+           "       sim --oracle --help\n");
     return 2;
 }
 
@@ -402,6 +394,8 @@ int main(int argc, char **argv)
     uint64_t bug_seeds = 40;
     int c;
 
+    if (argc > 1 && strcmp(argv[1], "--oracle") == 0)
+        return oracle_command(argc - 1, argv + 1);
     while ((c = getopt_long(argc, argv, "", options, NULL)) != -1) {
         if ((c == 'n' && !str_to_u64(str_from(optarg), &a.seeds)) ||
             ((c == 'f' || c == 's') && !str_to_u64(str_from(optarg), &a.first)) ||
@@ -426,7 +420,7 @@ int main(int argc, char **argv)
         if (c == 'B')
             a.bug = optarg;
     }
-    if (a.bug != NULL && !bug_exists(a.bug)) {
+    if (a.bug != NULL && bug_named(a.bug) == BUG_none) {
         printf("no planted bug is called %s: see tests/sim/bugs.def\n", a.bug);
         return 2;
     }

@@ -67,7 +67,7 @@ static int64_t delay(struct sim *s, const struct sim_link *l)
 {
     int64_t ms = rand_between(&s->rand.net, s->latency_ms, 2 * s->latency_ms);
 
-    if (!s->o.quiet && rand_chance(&s->rand.net, 100))
+    if (!s->o.quiet && !s->o.exact && rand_chance(&s->rand.net, 100))
         ms += rand_between(&s->rand.net, 0, 2000); /* Occasional long delays reorder requests. */
     if (l->clog_until > s->now)
         ms += rand_between(&s->rand.net, 0, l->clog_ms);
@@ -227,7 +227,7 @@ void net_reply(struct sim *s, struct sim_node *n, const struct engine_reply *r)
     if (strcmp(c->path, "/federation/v1/directives") == 0 &&
         str_contains((struct str){c->answer, c->answer_n}, STR("\"mirrors\":[{")))
         history_mark(s, MARK_MIRROR);
-    if (strcmp(c->path, "/federation/v1/batches") == 0)
+    if (!s->o.exact && strcmp(c->path, "/federation/v1/batches") == 0)
         history_receipt(s, n, (struct str){c->answer, c->answer_n}, c);
     back = link_of(s, c->to, c->from);
     if (c->done)

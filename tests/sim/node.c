@@ -5,6 +5,7 @@
 #include "edge/core/edge.h"
 #include "edge/core/node/rows.h"
 #include "global/core/global.h"
+#include "tests/sim/bugs.h"
 
 #include <assert.h>
 #include <stdio.h>
@@ -119,6 +120,21 @@ static void show_logs(struct sim *s, const struct sim_node *n, const struct engi
     }
 }
 
+/* Without sanitizers, an engine only logs a violation. A planted bug may cause one, and must then
+ * be caught by its checker. */
+static void abort_on_violated_invariant(struct sim *s, const struct sim_node *n,
+                                        const struct engine_output *o)
+{
+    for (size_t i = 0; i < o->logs_n && bug_selected == BUG_none; i++) {
+        if (o->logs[i].level == LOG_ERROR && strstr(o->logs[i].msg, "inconsistent state") != NULL) {
+            s->o.trace = true;
+            show_logs(s, n, o);
+            (void)fflush(stdout);
+            abort();
+        }
+    }
+}
+
 /* Executes the engine's output in the order that engine.h requires: rows, sends, replies, and the
  * next wake-up. */
 static void execute_output(struct sim *s, struct sim_node *n, const struct engine_output *o)
@@ -142,9 +158,12 @@ static void execute_output(struct sim *s, struct sim_node *n, const struct engin
     for (size_t i = 0; i < o->replies_n; i++)
         net_reply(s, n, &o->replies[i]);
     cluster_execute_output(s, n, &o->cluster);
-    history_logs(s, n, o);
     show_logs(s, n, o);
-    history_ledger(s, n, o);
+    abort_on_violated_invariant(s, n, o);
+    if (!s->o.exact) {
+        history_logs(s, n, o);
+        history_ledger(s, n, o);
+    }
     schedule_wake_up(s, n, o->wake_mono_ms);
 }
 

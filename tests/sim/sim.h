@@ -99,7 +99,8 @@ struct sim_call {
     int status;
     /* Completion callback for requests from external clients. */
     void (*on_answer)(struct sim *s, struct sim_call *c, enum send_outcome outcome);
-    void *arg; /* Argument for on_answer that is freed with the call. */
+    void *arg;  /* Argument for on_answer that is freed with the call. */
+    size_t tag; /* Another argument for on_answer. */
     UT_hash_handle hh;
 };
 
@@ -165,8 +166,11 @@ struct sim_options {
     /* Length of the fault phase, or 0 for the default. */
     int64_t fault_phase_ms;
     /* The following options select a scenario or a simulation mode. */
-    bool quiet;      /* Generate no random alerts, user actions or faults. */
-    bool clusters;   /* The edges form clusters even though `quiet` is set. */
+    bool quiet;    /* Generate no random alerts, user actions or faults. */
+    bool clusters; /* The edges form clusters even though `quiet` is set. */
+    /* Clocks are exact and the network is reliable, so that the injected faults are the only ones.
+     * All nodes form clusters with the default timers, and no history is recorded. */
+    bool exact;
     bool heartbeats; /* Each site expects a heartbeat alert named Watchdog. */
     int sites, edges, globals;
     bool standby;                  /* The edges are configured with standby.steps. */

@@ -137,8 +137,9 @@ static struct sim_node *add_node(struct sim *s, bool edge, const char *site, con
     (void)snprintf(n->site, sizeof(n->site), "%s", site);
     (void)snprintf(n->id, sizeof(n->id), "%s%s%s", site, edge ? "/" : "", name);
     n->mono_offset_ms = rand_between(&s->rand.clock, 100 * MS_PER_S, 90 * MS_PER_DAY);
-    n->drift_ppm = s->o.quiet ? 0 : rand_between(&s->rand.clock, -500, 500);
-    n->wall_offset_ms = s->o.quiet || s->o.verdicts ? 0 : rand_between(&s->rand.clock, -2000, 2000);
+    n->drift_ppm = s->o.quiet || s->o.exact ? 0 : rand_between(&s->rand.clock, -500, 500);
+    n->wall_offset_ms =
+        s->o.quiet || s->o.exact || s->o.verdicts ? 0 : rand_between(&s->rand.clock, -2000, 2000);
     n->disk_min_ms = 1;
     n->disk_max_ms = s->o.quiet ? 1 : rand_between(&s->rand.topology, 2, 20);
     return n;
@@ -168,7 +169,7 @@ struct sim *sim_new(const struct sim_options *o)
     s->sites_n = o->sites > 0 ? o->sites : (int)rand_between(&s->rand.topology, 3, 4);
     s->edges_n = o->edges > 0 ? o->edges : rand_chance(&s->rand.topology, 1500) ? 3 : 2;
     s->globals_n = o->globals > 0 ? o->globals : (int)rand_between(&s->rand.topology, 2, 3);
-    s->latency_ms = o->quiet ? 1 : rand_between(&s->rand.topology, 1, 60);
+    s->latency_ms = o->quiet ? 1 : o->exact ? 10 : rand_between(&s->rand.topology, 1, 60);
     s->loss_per_10000 = o->faults ? rand_between(&s->rand.topology, 0, 30) : 0;
     s->dup_per_10000 = o->faults ? rand_between(&s->rand.topology, 0, 60) : 0;
     for (int i = 0; i < s->sites_n; i++) {

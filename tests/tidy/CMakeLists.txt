@@ -9,7 +9,8 @@ add_test(NAME tidy_layers COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/layers.py 
 add_test(NAME tidy_layers_can_fail COMMAND python3 -B -m pytest -q -p no:cacheprovider ${CMAKE_CURRENT_SOURCE_DIR}/test_layers.py)
 set_tests_properties(tidy_layers tidy_layers_can_fail PROPERTIES LABELS tidy TIMEOUT 300 PROCESSORS 2)
 add_test(NAME tidy_endpoints COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/endpoints.py ${CMAKE_SOURCE_DIR})
-set_tests_properties(tidy_endpoints PROPERTIES LABELS tidy TIMEOUT 60)
+add_test(NAME tidy_oracle COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/oracle.py ${CMAKE_SOURCE_DIR})
+set_tests_properties(tidy_endpoints tidy_oracle PROPERTIES LABELS tidy TIMEOUT 60)
 add_test(NAME tidy_can_fail COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/test_tidy.py)
 set_tests_properties(tidy_can_fail PROPERTIES LABELS tidy TIMEOUT 120 PROCESSORS 2)
 

@@ -1,0 +1,250 @@
+/* The command line of `sim --oracle`. */
+#include "tests/sim/combined/combined.h"
+
+#include "tests/sim/bugs.h"
+#include "tests/sim/parallel.h"
+
+#include <getopt.h>
+
+static const char usage[] =
+    "usage: sim --oracle [--seed N | --seeds N [--first N] | --timeline FILE] [OPTION...]\n"
+    "  --no-faults      Generate no faults.\n"
+    "  --trace, --logs  Print the timeline with all messages, or also with the nodes' logs.\n"
+    "  --shrink TEXT    Reduce each failure whose name starts with TEXT, and print its timeline.\n"
+    "  --expected FILE  Require exactly the listed failures.\n"
+    "  --coverage       Ignore failures, and check the excuses' shares and the pairs of features.\n"
+    "  --bug NAME       Enable a planted bug, and require a failure that only the bug causes.\n"
+    "  --jobs N         Use N processes.\n";
+
+struct command {
+    uint64_t first, seeds, jobs;
+    bool faults, coverage;
+    enum detail detail;
+    const char *timeline, *shrink, *expected_path;
+    struct buf expected;
+    enum bug bug;
+};
+
+struct row {
+    struct tally tally;
+    unsigned unexpected;
+    bool is_wrong;
+};
+
+static bool is_same(const struct failure *a, const struct failure *b)
+{
+    return a->rule == b->rule && strcmp(a->check, b->check) == 0 && a->incident == b->incident;
+}
+
+static const struct failure *find(const struct verdict *v, const struct failure *f)
+{
+    for (size_t i = 0; i < v->failures_n; i++) {
+        if (is_same(&v->failures[i], f))
+            return &v->failures[i];
+    }
+    return NULL;
+}
+
+static void judge_with(const struct record *timeline, enum bug bug, enum detail detail,
+                       struct verdict *ret)
+{
+    bug_selected = bug;
+    timeline_judge(timeline, detail, ret);
+    bug_selected = BUG_none;
+}
+
+struct target {
+    struct failure failure;
+    enum bug bug;
+};
+
+static int still_fails(const struct record *timeline, void *arg)
+{
+    const struct target *target = arg;
+    const struct failure *f;
+    struct verdict v;
+    int t;
+
+    judge_with(timeline, target->bug, SHOW_NOTHING, &v);
+    f = find(&v, &target->failure);
+    t = f != NULL ? f->t : 0;
+    if (t == 0 || target->bug == BUG_none)
+        return t;
+    judge_with(timeline, BUG_none, SHOW_NOTHING, &v);
+    return find(&v, &target->failure) == NULL ? t : 0;
+}
+
+static void print_failure(const char *prefix, const struct failure *f)
+{
+    printf("%s %s.%s at %d s", prefix, rule_names[f->rule], f->check, f->t);
+    if (f->incident != 0)
+        printf(", incident %d", f->incident);
+    printf("%s%s\n", f->user != NOBODY ? ", " : "", user_names[f->user]);
+}
+
+/* The output is a timeline again, with the messages and the failures as comments. */
+static void show(const struct record *timeline, enum bug bug, enum detail detail,
+                 struct verdict *ret)
+{
+    organization_print(&timeline->org);
+    judge_with(timeline, bug, detail, ret);
+    printf("%d end\n", timeline->end);
+    for (size_t i = 0; i < ret->failures_n; i++)
+        print_failure("# fails", &ret->failures[i]);
+}
+
+static void shrink(const struct record *timeline, struct target target)
+{
+    struct record small = timeline_copy(timeline);
+    struct verdict v;
+
+    timeline_shrink(&small, &target.failure, still_fails, &target);
+    show(&small, target.bug, SHOW_MESSAGES, &v);
+    timeline_release(&small);
+}
+
+/* Returns whether the list has a failure of the seed that did not occur. `seen` has the start of
+ * the line for each failure that occurred. */
+static bool has_stale_line(const struct command *c, const char *seed, struct str seen)
+{
+    struct str rest = buf_str(&c->expected), line;
+    bool is_stale = false;
+
+    while (str_split(&rest, '\n', &line)) {
+        const char *cases = str_starts(line, str_from(seed)) ? memrchr(line.p, ' ', line.n) : NULL;
+
+        if (cases != NULL &&
+            !str_contains(seen, (struct str){line.p - 1, (size_t)(cases - line.p) + 2})) {
+            printf("%s: this failure did not occur, so remove it: " STR_FMT "\n", c->expected_path,
+                   STR_ARG(line));
+            is_stale = true;
+        }
+    }
+    return is_stale;
+}
+
+static void run_one(size_t index, void *ret, const void *arg)
+{
+    const struct command *c = arg;
+    struct row *row = ret;
+    struct record timeline;
+    struct verdict v, without_bug = {0};
+    struct buf seen CLEARED = BUF_EMPTY;
+    char seed[24], prefix[32], line[96];
+    bool has_faults = false;
+
+    if (c->timeline == NULL)
+        timeline = timeline_generate(c->first + index, c->faults);
+    else if (!timeline_read(c->timeline, &timeline))
+        exit(2);
+    (void)snprintf(seed, sizeof(seed), "%lu ", c->first + index);
+    (void)snprintf(prefix, sizeof(prefix), c->timeline == NULL ? "# seed %lu:" : "#",
+                   c->first + index);
+    if (c->detail != SHOW_NOTHING)
+        show(&timeline, c->bug, c->detail, &v);
+    else
+        judge_with(&timeline, c->bug, SHOW_NOTHING, &v);
+    if (c->bug != BUG_none && v.failures_n > 0)
+        judge_with(&timeline, BUG_none, SHOW_NOTHING, &without_bug);
+    for (const struct failure *f = v.failures; f < v.failures + v.failures_n; f++) {
+        (void)snprintf(line, sizeof(line), "\n%s%s.%s ", seed, rule_names[f->rule], f->check);
+        if (str_contains(buf_str(&seen), str_from(line)) || find(&without_bug, f) != NULL)
+            continue;
+        buf_add_str(&seen, str_from(line));
+        if (str_contains(buf_str(&c->expected), str_from(line)))
+            continue;
+        row->unexpected++;
+        print_failure(prefix, f);
+        if (c->shrink != NULL && str_starts(str_from(line + 1 + strlen(seed)), str_from(c->shrink)))
+            shrink(&timeline, (struct target){*f, c->bug});
+    }
+    VEC_EACH (&timeline.events, const struct event, e)
+        has_faults |= e->verb >= KILL;
+    row->tally = v.tally;
+    row->is_wrong = has_stale_line(c, seed, buf_str(&seen));
+    if (!has_faults && tally_has_excuses(&v.tally)) {
+        printf("%s an excuse was used without a fault\n", prefix);
+        row->is_wrong = true;
+    }
+    timeline_release(&timeline);
+    (void)fflush(stdout);
+}
+
+static bool read_expected(struct command *c)
+{
+    FILE *f = fopen(c->expected_path, "re");
+    char line[256];
+
+    if (f == NULL) {
+        perror(c->expected_path);
+        return false;
+    }
+    buf_add_char(&c->expected, '\n');
+    while (fgets(line, sizeof(line), f) != NULL)
+        buf_add_str(&c->expected, str_from(line));
+    return fclose(f) == 0;
+}
+
+static int run_all(const struct command *c)
+{
+    struct row *rows = parallel_rows(c->seeds, sizeof(*rows));
+    bool ok = parallel_run(c->jobs, c->seeds, run_one, rows, sizeof(*rows), c), within_shares;
+    struct tally total = {0};
+    unsigned unexpected = 0;
+
+    for (size_t i = 0; i < c->seeds; i++) {
+        tally_add(&total, &rows[i].tally);
+        unexpected += rows[i].unexpected;
+        ok &= !rows[i].is_wrong;
+    }
+    parallel_rows_free(rows, c->seeds, sizeof(*rows));
+    within_shares = tally_report(&total);
+    if (c->coverage)
+        return !(tally_has_all_pairs(&total) && within_shares && ok);
+    printf("%u %s\n", unexpected,
+           c->bug != BUG_none ? "failures are caused by the planted bug"
+                              : "failures are not expected");
+    return !(ok && (unexpected > 0) == (c->bug != BUG_none));
+}
+
+static bool parse_option(struct command *c, int option)
+{
+    c->faults &= option != 'c';
+    c->coverage |= option == 'C';
+    c->detail = option == 't' ? SHOW_MESSAGES : option == 'l' ? SHOW_LOGS : c->detail;
+    c->timeline = option == 'T' ? optarg : c->timeline;
+    c->shrink = option == 'S' ? optarg : c->shrink;
+    c->expected_path = option == 'e' ? optarg : c->expected_path;
+    if (option == 'b')
+        return (c->bug = bug_named(optarg)) != BUG_none;
+    if (option == 'f' || option == 'n' || option == 'j')
+        return str_to_u64(str_from(optarg), option == 'f'   ? &c->first
+                                            : option == 'n' ? &c->seeds
+                                                            : &c->jobs);
+    return option != '?';
+}
+
+int oracle_command(int argc, char **argv)
+{
+    static const struct option options[] = {
+        {"seed", required_argument, NULL, 'f'},   {"first", required_argument, NULL, 'f'},
+        {"seeds", required_argument, NULL, 'n'},  {"jobs", required_argument, NULL, 'j'},
+        {"no-faults", no_argument, NULL, 'c'},    {"trace", no_argument, NULL, 't'},
+        {"logs", no_argument, NULL, 'l'},         {"timeline", required_argument, NULL, 'T'},
+        {"shrink", required_argument, NULL, 'S'}, {"expected", required_argument, NULL, 'e'},
+        {"bug", required_argument, NULL, 'b'},    {"coverage", no_argument, NULL, 'C'},
+        {"help", no_argument, NULL, '?'},         {0}};
+    struct command c = {.first = 1, .seeds = 1, .jobs = 1, .faults = true, .expected = BUF_EMPTY};
+    int option, status;
+
+    while ((option = getopt_long(argc, argv, "", options, NULL)) != -1 && parse_option(&c, option))
+        continue;
+    if (option != -1 || optind < argc || c.seeds == 0 || c.jobs == 0) {
+        fputs(usage, stderr);
+        return 2;
+    }
+    (void)setvbuf(stdout, NULL, _IOFBF, KIB(64)); /* Each process writes whole seeds. */
+    status = c.expected_path == NULL || read_expected(&c) ? run_all(&c) : 2;
+    buf_clear(&c.expected);
+    return status;
+}

@@ -1,0 +1,629 @@
+/* Derives the expected state of an incident from what senders and users did. R1 to R9 are the rules
+ * in README.md. */
+#include "tests/sim/oracle/watch.h"
+
+enum {
+    NOTICE_DUE_S = 15,
+    NOTICE_MAX_S = 30,
+    NEW_ALERTS_WAIT_S = 30,
+    NEW_ALERTS_INTERVAL_S = 300,
+    RETRY_S = 10,
+    SOURCE_WAIT_S = 10,
+    INHIBITION_LINGERS_S = 60,
+    UNCONFIRMED_MAX_S = 600,
+    STANDBY_HOLD_S = 120, /* A hold lasts at most 10 minutes, so only its beginning is certain. */
+};
+
+static void uses(struct watch *w, enum feature f)
+{
+    w->features |= w->is_open ? ONE(f) : 0;
+}
+
+/* ---- People ---- */
+
+/* Returns the latest reload with this verb, user and team. A zero matches every value. */
+static const struct event *reload(const struct watch *w, int verb, int user, int team)
+{
+    const struct event *found = NULL;
+
+    VEC_EACH (&w->record->events, const struct event, e) {
+        if (e->t > w->now)
+            break;
+        if (e->verb == verb && (user == 0 || e->user == user) && (team == 0 || e->team == team))
+            found = e;
+    }
+    return found;
+}
+
+bool is_removed(const struct watch *w, int user)
+{
+    return reload(w, REMOVE_USER, user, 0) != NULL;
+}
+
+static int find_primary(const struct watch *w, const struct event **ret_cause)
+{
+    const struct event *role = reload(w, SET_PRIMARY, 0, w->team);
+    int first = FIRST_MEMBER(w->team), handoff = w->record->org.handoff;
+    int user = role != NULL ? role->user : first + (handoff > 0 && w->now >= handoff);
+
+    VEC_EACH (&w->record->events, const struct event, e) {
+        if (e->verb != OVERRIDE || e->team != w->team || e->response != ACCEPTED || role != NULL ||
+            w->now < e->t || w->now >= e->t + e->span || is_removed(w, e->user))
+            continue;
+        user = e->user;
+        *ret_cause = e;
+    }
+    return is_removed(w, user) ? 2 * first + 1 - user : user;
+}
+
+unsigned people_at(const struct watch *w, unsigned levels)
+{
+    int people[LEVELS] = {[PRIMARY] = w->primary,
+                          [SECONDARY] = w->team != TEAM_ROOT ? FIRST_MEMBER(w->team) + 2 : NOBODY,
+                          [ROOT] = RITA,
+                          [ASSIGNEE] = w->assignee,
+                          [ACKNOWLEDGER] = w->ack != NULL ? w->ack->by : NOBODY};
+    unsigned set = 0;
+
+    EACH_IN (levels, level)
+        set |= ONE(people[level]);
+    return set & ~ONE(NOBODY);
+}
+
+enum level first_level(const struct watch *w)
+{
+    return w->assignee != NOBODY ? ASSIGNEE : w->team == TEAM_ROOT ? ROOT : PRIMARY;
+}
+
+/* ---- Acknowledgements and requests ---- */
+
+/* Allows a page to the users at these levels, because it may already be waiting for a digest. */
+static void allow_page(struct watch *w, unsigned levels)
+{
+    EACH_IN (people_at(w, levels), user)
+        promise(w, ESCALATES, "", ONE(user), w->now)->is_optional = true;
+}
+
+static void restart(struct watch *w, enum rule rule, const char *check)
+{
+    w->ack = NULL;
+    w->is_snoozed = w->reached_in_round = w->goes_to_root = false;
+    w->covered = w->maybe_covered = w->covered_on_standby = w->paged = 0;
+    w->level = NO_LEVEL;
+    w->round = 0;
+    promise_step(w, rule, check, ONE(first_level(w)), w->now);
+}
+
+/* R5: Returns the alerts that an answer covers in this incident. */
+static unsigned answered_alerts(struct watch *w, const struct event *e)
+{
+    const struct message *first = w->record->messages.v, *m = first + e->message;
+    const struct message *opener = m;
+    int changed_at = (int)max_i64(w->opened_at - 1, max_i64(w->reopened_at, w->reassigned_at));
+    unsigned alerts = m->alerts[w->declared.incident];
+
+    for (const struct message *o = m; opener->is_digest && o-- > first;) {
+        if (o->to == m->to && o->method == m->method && o->node == m->node && o->is_page &&
+            o->delivery == DELIVERED && opener->t - o->t <= DIGEST_S + SLACK_S)
+            opener = o;
+    }
+    if (!HAS(m->incidents, w->declared.incident)) {
+        if (opener->is_digest || !HAS(opener->incidents, w->declared.incident) ||
+            w->acknowledged_at >= opener->t)
+            return 0;
+        changed_at += m->t - opener->t; /* The opener counts only if it is still current. */
+    }
+    if (changed_at > m->t + 1 ||
+        (changed_at >= m->t && changed_at > w->opened_at && other_reading(w)))
+        return 0;
+    EACH_IN (m->is_digest || w->declared.verb == CREATE ? w->members : 0, a) {
+        if (w->posts[a]->t < m->t || (w->posts[a]->t == m->t && !other_reading(w)) ||
+            w->declared.verb == CREATE)
+            alerts |= ONE(a);
+    }
+    EACH_IN (w->firing & ~alerts, a) /* The alert was on its way while the page was written. */
+        w->maybe_covered |= w->posts[a]->t + 1 >= m->t && w->posts[a]->t <= m->t ? ONE(a) : 0;
+    uses(w, FEATURE_REPLIES);
+    return alerts;
+}
+
+/* R4: Returns whether an acknowledgement on standby also stops the team's escalation. */
+static bool counts_for_team(const struct watch *w, const struct event *e, const struct message *m)
+{
+    bool is_shared = !m->is_digest && __builtin_popcount(m->incidents) > 1;
+
+    return !is_removed(w, e->by) && (!is_shared || (e->by - ANN) / 3 == w->team - TEAM_DB);
+}
+
+static void acknowledge(struct watch *w, const struct event *e)
+{
+    unsigned alerts = e->verb == ANSWER ? answered_alerts(w, e) : w->firing | !w->is_open;
+    int timeout = w->record->org.ack_timeout, node = __builtin_ctz(e->nodes);
+
+    if (alerts == 0 || (e->response == NO_RESPONSE && other_reading(w)))
+        return;
+    if (node < G1) {
+        alerts &= sites_of(e->nodes);
+        w->covered_on_standby |= alerts;
+        if (!counts_for_team(w, e, &w->record->messages.v[e->message]))
+            return;
+    }
+    /* The rules leave open whether resolved alerts, and those of another site, are covered. */
+    w->maybe_covered |=
+        w->members & ~alerts & (node < G1 ? ~sites_of(e->nodes) | ~w->firing : ~w->firing);
+    EACH_IN (alerts & w->firing, a) {
+        if (known_at(w->paths, w->posts[a], node) + EARLY_S > w->now) {
+            w->maybe_covered |= ONE(a);
+            alerts &= ~ONE(a);
+        }
+    }
+    if (e->verb == SNOOZE)
+        w->ack_ends = w->now + e->span;
+    else if (w->ack == NULL ||
+             (!w->is_snoozed && timeout > 0 && other_reading(w) == (e->verb == ANSWER)))
+        w->ack_ends = timeout > 0 ? w->now + timeout : NEVER;
+    w->is_snoozed |= e->verb == SNOOZE;
+    w->features |= e->verb == SNOOZE ? ONE(FEATURE_SNOOZES) : 0;
+    w->ack = w->cause = e;
+    w->acknowledged_at = w->now;
+    w->covered |= alerts;
+    w->reopened_ack_ends = NEVER;
+    w->outranks = false;
+    w->step.check = NULL;
+    w->paged = 0;
+    for (size_t i = 0; i < ARRAY_SIZE(w->promises); i++) {
+        const struct promise *p = &w->promises[i];
+
+        if (p->is_requested ? HAS(p->people, e->by) || e->verb == ANSWER : p->what == A_CALL)
+            w->promises[i].is_optional = true;
+    }
+}
+
+static void escalate(struct watch *w)
+{
+    bool was_acknowledged = w->ack != NULL;
+    /* A step may have begun without a page that the provider has seen. */
+    unsigned levels = w->level == NO_LEVEL || w->level >= ASSIGNEE
+                          ? ONE(PRIMARY) | ONE(SECONDARY) | ONE(ROOT)
+                          : w->next | (w->step.due <= w->now + DIGEST_S || w->next == 0
+                                           ? ONE(PRIMARY) | ONE(SECONDARY) | ONE(ROOT)
+                                           : 0);
+
+    if (w->step.check != NULL && w->step.due <= w->now + DIGEST_S)
+        allow_page(w, w->next);
+    w->ack = NULL;
+    w->is_snoozed = false;
+    w->covered = w->maybe_covered = w->covered_on_standby = 0;
+    w->goes_to_root |= was_acknowledged;
+    for (struct promise *p = w->promises; p < w->promises + ARRAY_SIZE(w->promises); p++)
+        p->is_optional |= p->what == A_CALL && !p->is_requested; /* The user may have been paged. */
+    promise_step(w, TRUTHFUL, "escalate", levels, w->now);
+}
+
+/* R7: A request pages someone, or fails and changes nothing. */
+static void request(struct watch *w, const struct event *e)
+{
+    const struct event *last = w->request;
+    bool is_retry = last != NULL && last->verb == e->verb && last->by == e->by &&
+                    last->user == e->user && last->team == e->team &&
+                    (w->ack == NULL || w->ack < last) &&
+                    e->t - last->t <= (e->verb == RESPONDER ? 3 * RETRY_S : RETRY_S);
+
+    if (e->response == CONFLICT && w->suppressed == YES && (e->verb != ESCALATE || w->next != 0))
+        judge(w, TRUTHFUL, "request_rejected", e->by,
+              is_unaware(w, __builtin_ctz(e->nodes)) ? SENDER_UNAWARE : FAILED);
+    if (e->response > ACCEPTED || (is_retry && !other_reading(w)) ||
+        (e->response == NO_RESPONSE && other_reading(w)))
+        return;
+    w->request = w->cause = e;
+    if (e->verb == RESPONDER) {
+        struct promise *p = promise(w, TRUTHFUL, "responder", ONE(e->user), w->now);
+
+        p->is_requested = true;
+        uses(w, FEATURE_RESPONDERS);
+        return;
+    }
+    w->outranks = true;
+    if (e->verb == ESCALATE) {
+        escalate(w);
+        return;
+    }
+    w->team = e->team != NO_TEAM ? e->team : w->team;
+    w->is_reassigned |= e->team != NO_TEAM;
+    w->assignee = e->user;
+    w->reassigned_at = w->now;
+    uses(w, FEATURE_REASSIGNMENT);
+    restart(w, TRUTHFUL, "reassign");
+}
+
+/* ---- Firings ---- */
+
+static void resolve(struct watch *w, const struct event *e)
+{
+    w->is_open = false;
+    w->resolved_at = w->now;
+    w->reopened_ack_ends = NEVER;
+    w->cause = e;
+}
+
+static void open_incident(struct watch *w, const struct event *e)
+{
+    w->is_open = true;
+    w->is_flapping = w->is_reassigned = w->reached = false;
+    w->outranks = e->verb == CREATE;
+    w->opened_at = w->now;
+    w->members = w->path = w->new_alerts_interval = 0;
+    w->assignee = e->user;
+    w->team = e->verb == CREATE && e->team != NO_TEAM ? e->team
+              : e->verb == CREATE                     ? TEAM_ROOT
+                                                      : NO_TEAM;
+    w->request = NULL;
+    memset(w->last_page, 0, sizeof(w->last_page));
+    memset(w->promises, 0, sizeof(w->promises));
+    restart(w, e->verb == CREATE ? TRUTHFUL : PAGED, e->verb == CREATE ? "create" : "first_page");
+}
+
+/* R6: The length of the gap decides what remains of the previous firing. */
+static void fire_again(struct watch *w, const struct event *e)
+{
+    int gap = w->now - w->resolved_at, notice_due = w->is_flapping ? REOPEN_WINDOW_S : NOTICE_DUE_S;
+    bool is_hidden = false;
+
+    EACH_IN (w->record->org.nodes &GLOBALS, node)
+        is_hidden |= known_at(w->paths, w->cause, (int)node) > w->resolved_at + EARLY_S;
+    if (is_hidden && gap >= notice_due && other_reading(w)) {
+        judge(w, PAGED, "", NOBODY, HIDDEN_GAP);
+        gap = gap > REOPEN_WINDOW_S && other_reading(w) ? notice_due : 0;
+    } else if ((abs(gap - notice_due) <= EARLY_S || abs(gap - REOPEN_WINDOW_S) <= EARLY_S) &&
+               other_reading(w)) {
+        gap += gap < notice_due || (gap > notice_due + EARLY_S && gap <= REOPEN_WINDOW_S) ? 5 : -5;
+    }
+    if (gap > REOPEN_WINDOW_S || w->cause->verb == FORCE_RESOLVE) {
+        w->cause = e;
+        open_incident(w, e);
+        return;
+    }
+    w->is_open = true;
+    w->reopened_at = w->now;
+    w->is_flapping |= gap >= notice_due;
+    w->cause = e;
+    if (w->ack != NULL && (w->is_snoozed || gap < notice_due)) {
+        w->reopened_ack_ends = w->is_snoozed ? NEVER : w->now + REOPEN_WINDOW_S;
+    } else if (w->ack != NULL) {
+        restart(w, PAGED, "fires_after_acknowledgement");
+    } else if (w->step.check == NULL && w->level_at + w->record->org.delay[w->team] <= w->now) {
+        restart(w, PAGED, "fires_after_policy");
+    } else if (gap >= notice_due && w->level != NO_LEVEL) {
+        w->covered_on_standby = 0;
+        w->may_repeat = true;
+        allow_page(w, ONE(w->level));
+        promise(w, PAGED, "fires_again", ANYONE, w->now)->is_optional =
+            w->notified_at < w->resolved_at;
+    }
+}
+
+static void post(struct watch *w, const struct event *e)
+{
+    unsigned changed = e->alerts & (e->verb == FIRE ? ~w->firing : w->firing);
+    bool is_accepted = e->response == ACCEPTED;
+
+    if (e->response == NO_RESPONSE && changed != 0 && other_reading(w))
+        is_accepted = true;
+    /* R1: An edge that is cut off from its peer misses a resolve that is posted only once. */
+    if (w->declared.once && e->verb == RESOLVE && is_accepted && changed != 0) {
+        const struct second *s = &w->paths->at[w->now];
+
+        is_accepted = !(sites_of(e->nodes) & s->connected & ~e->nodes &
+                        ~s->steady[__builtin_ctz(e->nodes)]) ||
+                      !other_reading(w);
+    }
+    w->doubtful = (w->doubtful & ~e->alerts) | (e->verb == RESOLVE && !is_accepted ? changed : 0);
+    if (!is_accepted || changed == 0)
+        return;
+    w->firing ^= changed;
+    w->dismissed &= ~changed;
+    if (e->verb == FIRE && !w->is_open && w->opened_at > 0) {
+        fire_again(w, e);
+    } else if (e->verb == FIRE && !w->is_open) {
+        w->cause = e;
+        open_incident(w, e);
+    } else if (w->is_open && (w->firing & ~w->dismissed) == 0) {
+        resolve(w, e);
+    }
+    w->posts[__builtin_ctz(changed)] = e;
+    w->members |= changed;
+    w->path |= sites_of(changed);
+    w->features |= w->declared.once ? ONE(FEATURE_SENDERS) : 0;
+    w->features |= !w->declared.once && e->others != 0 ? ONE(FEATURE_ONE_EDGE) : 0;
+}
+
+/* Compares what a node shows with the expected state. */
+static void look(struct watch *w, const struct event *e)
+{
+    int node = __builtin_ctz(e->nodes);
+    enum shown_state expected = !w->is_open      ? SHOWN_CLOSED
+                                : w->ack != NULL ? SHOWN_ACKNOWLEDGED
+                                                 : SHOWN_TRIGGERED;
+
+    if (e->t + SLACK_S >= w->record->end && w->doubtful == 0 && w->cause != NULL &&
+        w->step.made + SLACK_S < w->now)
+        judge(w, TRUTHFUL, "nodes_disagree", NOBODY,
+              e->shown == expected  ? MET
+              : is_unaware(w, node) ? SENDER_UNAWARE
+                                    : FAILED);
+    if (e->next_step > w->now && w->paging == YES && !is_unaware(w, node) &&
+        w->cause->t + SLACK_S < w->now && !is_faulty(w->paths, w->path, w->level_at, e->next_step))
+        promise(w, TRUTHFUL, "announced_step", ANYONE, e->next_step);
+}
+
+void expect_event(struct watch *w, const struct event *e)
+{
+    bool is_effective = e->response == ACCEPTED || e->response == NO_RESPONSE;
+
+    if (e->verb == ANSWER && is_effective && w->opened_at > 0)
+        acknowledge(w, e);
+    if (e->incident != w->declared.incident || (e->verb == LOOK && e->response != ACCEPTED))
+        return;
+    if (e->verb == FIRE || e->verb == RESOLVE) {
+        post(w, e);
+    } else if (e->verb == LOOK) {
+        look(w, e);
+    } else if (e->verb == CREATE && is_effective &&
+               (e->response == ACCEPTED || !other_reading(w))) {
+        w->declared = *e;
+        w->cause = w->posts[0] = e;
+        open_incident(w, e);
+        w->firing = w->members = 1;
+        uses(w, FEATURE_MANUAL);
+    } else if ((e->verb == ACK || e->verb == SNOOZE) && is_effective && w->opened_at > 0) {
+        acknowledge(w, e);
+    } else if (w->is_open && (e->verb == ESCALATE || e->verb == REASSIGN || e->verb == RESPONDER)) {
+        request(w, e);
+    } else if (!w->is_open || (e->verb != UNACK && e->verb != FORCE_RESOLVE) || !is_effective ||
+               (e->response == NO_RESPONSE && other_reading(w))) {
+        return;
+    } else if (e->verb == FORCE_RESOLVE) {
+        w->dismissed = w->firing;
+        w->firing = w->declared.once || w->declared.verb == CREATE ? 0 : w->firing;
+        resolve(w, e);
+    } else {
+        w->cause = e;
+        restart(w, TRUTHFUL, "unacknowledge");
+        if (people_at(w, w->next) == ONE(e->by) && w->team != TEAM_ROOT)
+            w->next = w->assignee != NOBODY ? w->next | ONE(PRIMARY) : ONE(SECONDARY);
+    }
+}
+
+/* ---- The passage of time ---- */
+
+/* R8: Follows the holder and the people behind its steps. */
+static void follow_people(struct watch *w)
+{
+    const struct event *cause = NULL;
+    int owner = w->declared.team != TEAM_WEB ? w->declared.team
+                : reload(w, MOVE_WEB, 0, 0)  ? TEAM_NET
+                                             : TEAM_DB;
+    bool is_new = w->team == NO_TEAM,
+         moves = !w->is_reassigned && w->declared.verb != CREATE && w->team != owner;
+    bool lost_assignee = w->assignee != NOBODY && is_removed(w, w->assignee);
+    int primary;
+
+    w->team = moves ? owner : w->team;
+    w->moved_at = moves && !is_new ? w->now : w->moved_at;
+    w->assignee = lost_assignee ? NOBODY : w->assignee;
+    if (w->ack != NULL && is_removed(w, w->ack->by)) {
+        uses(w, FEATURE_RELOADS);
+        restart(w, ESCALATES, "acknowledger_removed");
+    } else if (((moves && !is_new) ||
+                (lost_assignee && (w->level == ASSIGNEE || w->level == NO_LEVEL))) &&
+               w->ack == NULL) {
+        uses(w, FEATURE_RELOADS);
+        restart(w, ESCALATES, moves ? "new_owner" : "successor");
+    }
+    primary = w->team != TEAM_ROOT ? find_primary(w, &cause) : NOBODY;
+    if (primary == w->primary)
+        return;
+    w->former_primary = w->primary;
+    w->primary = primary;
+    w->primary_since = w->now;
+    if (is_new || w->reassigned_at == w->now)
+        return;
+    uses(w, cause != NULL                      ? FEATURE_OVERRIDES
+            : w->now == w->record->org.handoff ? FEATURE_SCHEDULES
+                                               : FEATURE_RELOADS);
+    if (w->ack == NULL && w->level != NO_LEVEL && w->is_open) {
+        struct promise *p = promise(w, ESCALATES, "successor", ONE(primary), w->now);
+
+        p->is_optional = HAS(w->paged, primary) || !HAS(w->paged, w->former_primary) ||
+                         w->step.check == NULL || w->assignee != NOBODY;
+        p->cause = cause;
+    }
+}
+
+static unsigned silenced_alerts(struct watch *w)
+{
+    unsigned alerts = 0;
+
+    VEC_EACH (&w->record->events, const struct event, e) {
+        bool matches = e->incident != 0 ? e->incident == w->declared.incident
+                                        : e->team == w->declared.team && w->declared.verb != CREATE;
+
+        if (e->t > w->now)
+            break;
+        if (e->verb != SILENCE || e->response != ACCEPTED || w->now >= e->t + e->span || !matches)
+            continue;
+        if (e->nodes & EDGES)
+            alerts |= w->declared.verb != CREATE ? sites_of(e->nodes) : 0;
+        else if (e->team == w->team || e->team == TEAM_ROOT)
+            alerts |= EDGES;
+        uses(w, e->nodes & EDGES ? FEATURE_EDGE_SILENCES : FEATURE_GLOBAL_SILENCES);
+    }
+    return alerts;
+}
+
+/* R1 and R9: Records whether this incident inhibits its targets. */
+static void follow_as_source(struct watch *w)
+{
+    uint8_t *inhibits = &w->as_source->inhibits[w->now];
+    bool is_confirmed = next_contact(w->paths, w->path, w->now) == w->now;
+    bool has_responder = w->ack != NULL || (w->reached_in_round && w->step.check != NULL);
+    bool is_starting = w->level == NO_LEVEL ? w->now <= w->step.made + SOURCE_WAIT_S
+                                            : w->now <= w->level_at + SOURCE_WAIT_S;
+    enum answer answer = w->audible == 0                                        ? NO
+                         : has_responder                                        ? YES
+                         : is_starting || (w->reached && w->step.check != NULL) ? MAYBE
+                                                                                : NO;
+
+    if (w->lost_at != NEVER || w->doubtful != 0 ||
+        (answer == YES && (!is_confirmed || w->paging == YES) && w->ack != NULL))
+        answer = MAYBE;
+    if (next_contact(w->paths, w->path, (int)max_i64(0, w->now - UNCONFIRMED_MAX_S)) > w->now)
+        answer = NO;
+    if (answer == NO && inhibits[-1] == NO)
+        return;
+    *inhibits = (uint8_t)max_i64(*inhibits, answer);
+    if (answer == NO && w->now != w->resolved_at)
+        return;
+    /* An inhibition outlasts its source. It may also outlast any other reason to end. */
+    for (int t = 1; t < INHIBITION_LINGERS_S + SLACK_S && w->now + t <= RUN_MAX_S; t++)
+        inhibits[t] =
+            answer == NO && inhibits[-1] == YES && t < INHIBITION_LINGERS_S - EARLY_S ? YES : MAYBE;
+    w->as_source->path |= w->path;
+    w->as_source->features |= w->features;
+}
+
+/* R9: When a suppression ends, the current step is paged, and its delay starts again. */
+static void end_suppression(struct watch *w, bool is_certain)
+{
+    if (w->level == NO_LEVEL || w->ack != NULL || !w->is_open)
+        return;
+    w->may_repeat = true;
+    allow_page(w, ONE(w->level));
+    w->step.due = (int)max_i64(
+        w->step.due, w->now + w->record->org.delay[w->level == ROOT ? TEAM_ROOT : w->team]);
+    if (!is_certain || w->step.check == NULL)
+        return;
+    w->repeat_restarts_delay = true;
+    w->not_before = w->step.due;
+    promise(w, ESCALATES, "suppression_ends", ANYONE, w->now);
+}
+
+static void follow_suppression(struct watch *w)
+{
+    enum kind kind = w->declared.kind;
+    enum answer before = w->suppressed;
+
+    w->audible =
+        w->is_open ? w->firing & ~w->dismissed & (w->outranks ? EDGES : ~silenced_alerts(w)) : 0;
+    w->is_low = kind == KIND_LOW || (kind == KIND_NOISY && reload(w, LOWER_URGENCY, 0, 0));
+    w->is_waiting = kind == KIND_OFFICE && w->now < w->record->org.support_begins;
+    w->inhibited = kind == KIND_SYMPTOM && !w->outranks ? w->source->inhibits[w->now] : NO;
+    if (w->inhibited == YES && w->source->inhibits[w->now + 1] != YES)
+        w->inhibited = MAYBE;
+    w->suppressed =
+        w->is_open && (w->audible == 0 || (w->is_waiting && !w->outranks)) ? YES : w->inhibited;
+    /* Suppressing a page needs agreement between nodes, and sending one does not. */
+    if (w->audible != 0 && w->inhibited == YES &&
+        is_faulty(w->paths, w->source->path | w->path, w->now - DIGEST_S, w->now))
+        w->suppressed = MAYBE;
+    if (w->suppressed != before && before != NO)
+        end_suppression(w, w->suppressed == NO && w->now - w->loud_at[SITES] > 1 &&
+                               !is_faulty(w->paths, w->path, w->loud_at[SITES], w->now));
+    if (kind == KIND_OFFICE && w->now == w->record->org.support_begins && w->outranks &&
+        other_reading(w))
+        restart(w, ESCALATES, "support_hours");
+    if (w->is_low || w->is_waiting)
+        uses(w, FEATURE_URGENCY);
+    if (w->inhibited == YES)
+        w->features |= w->is_open ? ONE(FEATURE_INHIBITION) | w->source->features : 0;
+    if (!w->is_low)
+        w->high_at = w->now;
+}
+
+static void follow_acknowledgement(struct watch *w)
+{
+    EACH_IN (w->audible & w->maybe_covered & ~w->covered, a)
+        w->covered |= other_reading(w) ? 0 : ONE(a);
+    w->maybe_covered &= ~w->audible;
+    if (w->ack != NULL && w->now >= min_i64(w->ack_ends, w->reopened_ack_ends)) {
+        if (w->step.check != NULL && w->step.due <= w->now)
+            allow_page(w, w->next);
+        w->cause = w->ack;
+        restart(w, ESCALATES, w->is_snoozed ? "snooze_ends" : "acknowledgement_ends");
+    }
+    if (w->ack == NULL)
+        return;
+    if ((w->audible & ~w->covered) == 0) {
+        w->step.check = NULL;
+    } else if (w->step.check == NULL) {
+        w->cause = w->posts[__builtin_ctz(w->audible & ~w->covered)];
+        promise_step(
+            w, PAGED, "new_alerts", ONE(ACKNOWLEDGER) | ONE(first_level(w)),
+            (int)max_i64(w->now + NEW_ALERTS_WAIT_S, w->new_alerts_at + w->new_alerts_interval));
+    } else if (w->level == ACKNOWLEDGER && w->level_at >= w->step.made && w->now >= w->step.due) {
+        restart(w, ESCALATES, "new_alerts_unanswered");
+    }
+}
+
+/* R4: Returns whether the global tier had the time to tell the site to hold these alerts. */
+static bool is_held(struct watch *w, int site)
+{
+    int told_at = w->now;
+
+    if (w->outranks || !(w->is_low || w->is_waiting || w->inhibited == YES) || !w->is_open) {
+        w->held_since = w->now;
+        return false;
+    }
+    while (told_at > w->held_since + SLACK_S &&
+           is_faulty(w->paths, OF_SITE(site), told_at, told_at))
+        told_at--;
+    EACH_IN (w->audible &OF_SITE(site), a) {
+        if (w->posts[a]->t + SLACK_S >= told_at)
+            return false;
+    }
+    return told_at > w->held_since + SLACK_S &&
+           (w->inhibited != YES || w->now < told_at + STANDBY_HOLD_S);
+}
+
+void expect_second(struct watch *w)
+{
+    unsigned unanswered;
+    enum answer before = w->paging;
+
+    follow_people(w);
+    follow_suppression(w);
+    follow_acknowledgement(w);
+    unanswered = w->audible & ~w->covered;
+    w->paging = unanswered == 0 || w->suppressed == YES                      ? NO
+                : w->suppressed == MAYBE || (unanswered & ~w->doubtful) == 0 ? MAYBE
+                                                                             : YES;
+    if (w->paging != NO)
+        w->loud_at[SITES] = w->now;
+    for (int site = 0; site < SITES; site++) {
+        if (!is_held(w, site) && (unanswered & ~w->covered_on_standby & OF_SITE(site)))
+            w->loud_at[site] = w->now;
+    }
+    if (w->paging == NO && before != NO) {
+        w->quiet = MET;
+        judge(w, QUIET, "", NOBODY, MET);
+    }
+    if (w->as_source != NULL)
+        follow_as_source(w);
+    for (int user = 0; user < 2 * USERS && w->now == w->resolved_at && !w->is_open; user++) {
+        const struct message *m = w->last_page[user / USERS][user % USERS];
+        struct promise *p;
+
+        if (m == NULL)
+            continue;
+        p = promise(w, ENDS,
+                    m->t <= max_i64(w->reassigned_at, w->moved_at) ? "former_holder_not_notified"
+                                                                   : "not_notified",
+                    ONE(m->to),
+                    w->now + (w->is_flapping ? REOPEN_WINDOW_S : 0) + NOTICE_MAX_S - SLACK_S);
+        p->what = A_NOTICE;
+        /* A standby incident that spans two teams resolves with the last of their alerts. */
+        p->is_optional = !m->is_digest && __builtin_popcount(m->incidents) > 1;
+        p->senders = m->node < G1 ? sites_of(ONE(m->node)) : GLOBALS;
+        p->basis = (struct event){.t = m->t, .nodes = ONE(m->node)};
+    }
+}

@@ -1,0 +1,106 @@
+/* The checks that concern a whole message instead of one incident: the digest limit, the marks of
+ * possible duplicates, and alarms. */
+#include "tests/sim/oracle/watch.h"
+
+/* A fault explains a mark for as long as its consequences may last: the longest step of the
+ * generated policies, and the wait for a digest. */
+#define EXPLAINS_S 300
+
+static bool was_down(const struct paths *p, int node, int from, int to)
+{
+    for (int t = (int)max_i64(from, 0); t <= to; t++) {
+        if (!HAS(p->at[t].up, node))
+            return true;
+    }
+    return false;
+}
+
+/* Each run of a node sends one message a minute to a contact method. Pages and notifications are
+ * limited separately, and the policy sets the pace for a single incident. The retry of a message
+ * whose response was lost does not count. */
+static bool is_too_soon(const struct paths *p, const struct message *m)
+{
+    for (const struct message *o = m;
+         o-- > p->record->messages.v && m->t - o->t < DIGEST_S - EARLY_S;) {
+        if (o->to == m->to && o->method == m->method && o->node == m->node &&
+            o->is_page == m->is_page && o->delivery == DELIVERED && o->subjects != 0)
+            return (m->is_digest || o->is_digest || o->subjects != m->subjects) &&
+                   !was_down(p, m->node, o->t, m->t);
+    }
+    return false;
+}
+
+/* Returns whether the fault can cause the mark. */
+static bool explains(const struct event *e, const struct message *m)
+{
+    if (e->t > m->t || e->t + e->span + EXPLAINS_S < m->t)
+        return false;
+    if (m->mark == MARKED_AMBIGUOUS_SEND)
+        return e->verb == PROVIDER_MUTE || e->verb == PROVIDER_SLOW ||
+               (e->verb == FREEZE && HAS(e->nodes, m->node));
+    if (m->mark == MARKED_RESTART)
+        return e->verb >= KILL && e->verb <= WIPE && HAS(e->nodes, m->node);
+    return is_fault(e) && e->verb < PROVIDER_DOWN;
+}
+
+/* R3: Returns whether no global node that the sender can reach was in contact with any of the
+ * nodes for `span` seconds, shortly before the message. */
+static bool was_unreachable(const struct paths *p, const struct message *m, unsigned nodes,
+                            int span)
+{
+    int since = (int)max_i64(0, m->t - span - EXPLAINS_S);
+
+    for (int t = since; t <= m->t; t++) {
+        unsigned reached = ONE(m->node) | (p->at[t].steady[m->node] & GLOBALS);
+
+        EACH_IN (reached, node)
+            reached |= p->at[t].steady[node];
+        since = reached & nodes ? t : since;
+        if (t - since >= span)
+            return true;
+    }
+    return false;
+}
+
+static bool is_mark_explained(const struct paths *p, const struct message *m)
+{
+    bool is_explained = false;
+
+    VEC_EACH (&p->record->events, const struct event, e)
+        is_explained |= explains(e, m);
+    if (m->mark == MARKED_SITE_SILENT)
+        return was_unreachable(p, m, OF_SITE(0), QUIET_AFTER_S) ||
+               ((p->record->org.nodes & OF_SITE(1)) &&
+                was_unreachable(p, m, OF_SITE(1), QUIET_AFTER_S));
+    return is_explained;
+}
+
+static void check(struct verdict *v, struct failure f, bool on_faulty_path, bool is_met)
+{
+    if (is_met)
+        count(v, f.rule, on_faulty_path, MET);
+    else
+        fail(v, f, on_faulty_path);
+}
+
+void messages_judge(const struct paths *p, struct verdict *v)
+{
+    VEC_EACH (&p->record->messages, const struct message, m) {
+        bool on_faulty_path = is_faulty(p, EDGES, m->t - DIGEST_S, m->t),
+             is_true = !m->has_other_alarm;
+
+        if (p->record->org.digests && m->delivery == DELIVERED && m->subjects != 0 &&
+            m->mark != MARKED_AMBIGUOUS_SEND)
+            check(v, (struct failure){BOUNDED, "too_many_messages", m->t, 0, m->to}, on_faulty_path,
+                  !is_too_soon(p, m));
+        if (m->mark != UNMARKED)
+            check(v, (struct failure){ONCE, "unexplained_mark", m->t, 0, m->to}, on_faulty_path,
+                  is_mark_explained(p, m));
+        EACH_IN (m->alarms, node)
+            is_true &= was_unreachable(p, m, node < G1 ? sites_of(ONE(node)) : ONE(node),
+                                       SILENT_AFTER_S - 2 * SLACK_S);
+        if (m->alarms != 0 || m->has_other_alarm)
+            check(v, (struct failure){QUIET, "false_alarm", m->t, 0, m->to}, on_faulty_path,
+                  is_true);
+    }
+}

@@ -1,0 +1,51 @@
+/* The oracle judges paging from outside. It derives obligations from the record of a run, and
+ * counts each of them as met, excused or failed. See README.md. */
+#pragma once
+
+#include "tests/sim/oracle/record.h"
+
+enum rule { PAGED, ESCALATES, RIGHT_PERSON, QUIET, ONCE, ENDS, BOUNDED, TRUTHFUL, RULES };
+extern const char *const rule_names[RULES];
+
+/* The outcome of an obligation. The values from EXCUSED on select a row of `excuses`. */
+enum outcome {
+    MET,
+    FAILED,
+    EXCUSED,
+    NO_PATH = EXCUSED,
+    NO_PROVIDER,
+    SENDER_UNAWARE,
+    PAGER_UNAWARE,
+    HIDDEN_GAP,
+    SAME_INSTANT,
+    OUTCOMES
+};
+
+struct excuse {
+    const char *name, *condition;
+    double share_max; /* In percent of the obligations with a fault on their path. */
+};
+extern const struct excuse excuses[OUTCOMES];
+
+struct tally {
+    /* The second index is 1 for the obligations with a fault on their path. */
+    uint64_t obligations[RULES][2][OUTCOMES];
+    /* For each feature, the features that affected the same incident. */
+    unsigned combined[FEATURES];
+};
+
+struct failure {
+    enum rule rule;
+    const char *check; /* A static name for the kind of failure within the rule. */
+    int t, incident;
+    enum user user;
+};
+
+struct verdict {
+    struct tally tally;
+    struct failure failures[256];
+    size_t failures_n;
+};
+
+void tally_add(struct tally *total, const struct tally *t);
+void oracle_judge(const struct record *r, struct verdict *ret);

@@ -1,0 +1,361 @@
+/* Judges each message that names an incident, and follows the escalation that the pages show. The
+ * recipient tells the level of a page, because no user is in two steps. */
+#include "tests/sim/oracle/watch.h"
+
+enum {
+    UNDELIVERED_NEXT_S = 30,
+    REPORT_S = 5, /* The provider reports an undelivered call within this time. */
+    NEW_ALERTS_INTERVAL_S = 300,
+    DUTY_RETURNS_S = 300,
+    STANDBY_ENDS_S = 60,
+};
+
+/* Records a failure, unless the sender could not know better. */
+static void object(struct watch *w, const struct message *m, enum rule rule, const char *check)
+{
+    bool is_excused = is_unaware(w, m->node);
+
+    if (rule != QUIET || w->quiet == MET || !is_excused)
+        judge(w, rule, check, m->to, is_excused ? SENDER_UNAWARE : FAILED);
+    if (rule == QUIET)
+        w->quiet = SENDER_UNAWARE;
+    if (!is_excused && rule != ENDS && m->method != BY_CALL)
+        w->lost_at = w->now;
+    /* The sender continues its own escalation, so the next page may be for any level. */
+    if (is_excused && m->is_page && m->method != BY_STANDBY && w->level != NO_LEVEL &&
+        w->ack == NULL) {
+        w->next |= ONE(PRIMARY) | ONE(SECONDARY) | ONE(ROOT);
+        w->paged |= ONE(m->to);
+        w->not_before = 0;
+        w->step.due = (int)max_i64(
+            w->step.due, w->now + w->record->org.delay[m->to == RITA ? TEAM_ROOT : w->team]);
+        w->level = m->to == RITA ? ROOT : w->level;
+    }
+}
+
+/* Marks the promises that the message keeps. Returns whether one of them names its recipient. */
+static bool keep_promises(struct watch *w, const struct message *m)
+{
+    unsigned what = !m->is_page ? A_NOTICE : m->method == BY_CALL ? A_CALL : A_PAGE;
+    bool is_named = false;
+
+    for (struct promise *p = w->promises; p < w->promises + ARRAY_SIZE(w->promises); p++) {
+        if (p->check == NULL || p->what != what || !HAS(p->people, m->to) ||
+            !HAS(p->senders, m->node))
+            continue;
+        if (m->delivery == TO_BE_RETRIED && p->people == ANYONE)
+            continue;
+        promise_kept(w, p);
+        is_named |= p->people != ANYONE;
+        if (p->people == ANYONE || (what != A_CALL && !HAS(people_at(w, w->next), m->to)))
+            p->check = NULL;
+    }
+    return is_named;
+}
+
+/* Returns the latest earlier attempt to send the same page, preferring one that was delivered. */
+static const struct message *earlier_copy(const struct watch *w, const struct message *m)
+{
+    const struct message *found = NULL;
+    int i = w->declared.incident;
+
+    for (const struct message *o = w->record->messages.v; o < m && m->keys[i] != 0; o++) {
+        if (o->is_page && o->keys[i] == m->keys[i] &&
+            (found == NULL || found->delivery != DELIVERED || o->delivery == DELIVERED))
+            found = o;
+    }
+    return found;
+}
+
+static enum outcome judge_copy(const struct watch *w, const struct message *first,
+                               const struct message *m)
+{
+    struct event sent = {.t = first->t, .nodes = ONE(first->node)};
+
+    if (m->mark != UNMARKED || first->delivery != DELIVERED || m->delivery != DELIVERED)
+        return MET;
+    if (first->node != m->node && m->t - first->t <= 1 &&
+        is_faulty(w->paths, w->path, m->t - DUTY_RETURNS_S - DIGEST_S, m->t))
+        return SAME_INSTANT;
+    if (first->mark != UNMARKED && known_at(w->paths, &sent, m->node) > m->t)
+        return SENDER_UNAWARE;
+    return FAILED;
+}
+
+/* Returns whether any of the user's contact methods delivers the page. */
+static bool reaches(const struct watch *w, const struct message *m)
+{
+    const struct message *end = w->record->messages.v + w->record->messages.n;
+
+    for (const struct message *o = m; o < end && o->t <= m->t + DIGEST_S + SLACK_S; o++) {
+        if (o->to == m->to && o->is_page && HAS(o->incidents, w->declared.incident) &&
+            o->delivery != UNDELIVERED && (o == m || o->method == BY_CALL))
+            return true;
+    }
+    return false;
+}
+
+/* Returns the levels that may follow the current one. */
+static unsigned next_levels(const struct watch *w)
+{
+    const struct organization *org = &w->record->org;
+    bool stops = (HAS(org->stops, w->team) && w->reached_in_round && !w->goes_to_root) ||
+                 (w->is_low && w->reached);
+
+    if (w->level == ACKNOWLEDGER)
+        return ONE(first_level(w));
+    if (w->level == ASSIGNEE) /* The policy starts, or continues where it was. */
+        return ONE(ROOT) | (w->team != TEAM_ROOT ? ONE(PRIMARY) | ONE(SECONDARY) : 0);
+    if (w->level == PRIMARY)
+        return ONE(SECONDARY);
+    if (w->level == SECONDARY && w->round < (int)HAS(org->repeats, w->team))
+        return ONE(PRIMARY);
+    return stops && (w->level == SECONDARY || w->is_low) ? 0 : ONE(ROOT);
+}
+
+/* R9: The delay of a step starts at the first attempt to send its page. */
+static void take_step(struct watch *w, const struct message *m, enum level level, bool is_repeat)
+{
+    int delay = w->record->org.delay[level == ROOT ? TEAM_ROOT : w->team],
+        not_before = w->not_before;
+    bool is_reached = reaches(w, m), keeps_timer = is_repeat && !w->repeat_restarts_delay;
+
+    if (!is_repeat)
+        promise_kept(w, &w->step);
+    if (level == ACKNOWLEDGER) {
+        w->new_alerts_at = w->now;
+        w->new_alerts_interval = (int)max_i64(NEW_ALERTS_INTERVAL_S, 2L * w->new_alerts_interval);
+    } else if (w->ack != NULL) { /* The acknowledger is off call, so the policy has restarted. */
+        w->ack = NULL;
+        w->is_snoozed = false;
+        w->covered = w->maybe_covered = w->covered_on_standby = 0;
+        w->round = 0;
+    } else if (level == PRIMARY && w->level == SECONDARY && !is_repeat) {
+        w->round++;
+        w->reached_in_round = false;
+    }
+    w->level = level;
+    w->level_at = w->now;
+    w->step_page = (struct event){.t = m->t, .nodes = ONE(m->node)};
+    w->reached |= is_reached;
+    w->reached_in_round |= is_reached;
+    promise_step(w, ESCALATES, "next_step", next_levels(w), w->now + delay);
+    w->step.cause = NULL;
+    w->not_before = keeps_timer ? not_before : m->delivery == UNDELIVERED ? 0 : w->now + delay;
+    if (!is_reached)
+        w->step.due = (int)min_i64(w->step.due, w->now + UNDELIVERED_NEXT_S + REPORT_S +
+                                                    (w->record->org.call_after > 0 ? DIGEST_S : 0));
+    /* After a reconnect, the global tier may also wait for the next standby step. */
+    w->step.due = (int)max_i64(w->step.due, w->next_standby_step);
+    if (w->next == 0)
+        w->step.check = NULL;
+}
+
+/* Returns the levels that name the user. A page that was being sent at a shift change counts. */
+static unsigned levels_of(const struct watch *w, const struct message *m)
+{
+    unsigned levels = 0;
+
+    for (int level = PRIMARY; level < LEVELS; level++)
+        levels |= HAS(people_at(w, ONE(level)), m->to) ? ONE(level) : 0;
+    if ((int)m->to == w->former_primary && w->now - w->primary_since <= QUIET_AFTER_S &&
+        w->primary_since > w->reassigned_at)
+        levels |= ONE(PRIMARY);
+    return levels;
+}
+
+static void judge_policy_page(struct watch *w, const struct message *m, bool is_named)
+{
+    unsigned levels = levels_of(w, m), next = w->step.check != NULL ? levels & w->next : 0;
+    bool is_early = w->now + EARLY_S < w->not_before;
+    const struct message *last = w->last_page[0][m->to];
+
+    if (w->may_repeat && HAS(levels, w->level) && (next == 0 || is_early)) {
+        take_step(w, m, w->level, true);
+    } else if (next != 0 &&
+               !(is_early && (is_named || (HAS(next, w->level) && m->mark != UNMARKED)))) {
+        if (is_early && !is_unaware(w, m->node))
+            judge(w, RIGHT_PERSON,
+                  w->repeat_restarts_delay ? "step_while_suppressed" : "early_step", m->to, FAILED);
+        take_step(w, m,
+                  HAS(next, ACKNOWLEDGER) &&
+                          !(w->level == ACKNOWLEDGER && w->level_at >= w->step.made)
+                      ? ACKNOWLEDGER
+                      : __builtin_ctz(next),
+                  false);
+        if (is_early)
+            return;
+    } else if (!is_named && w->now - max_i64(w->reassigned_at, w->primary_since) > QUIET_AFTER_S &&
+               w->paging != NO) {
+        if (last == NULL || !(HAS(w->paged, m->to) && (levels & ~ONE(ACKNOWLEDGER))))
+            object(w, m, RIGHT_PERSON, levels != 0 ? "out_of_order" : "not_named");
+        else if (m->mark == UNMARKED)
+            object(w, m, ONCE, "paged_again");
+        return;
+    }
+    judge(w, RIGHT_PERSON, "", m->to, MET);
+}
+
+static void judge_standby_page(struct watch *w, const struct message *m)
+{
+    unsigned site = sites_of(ONE(m->node));
+    int next = w->now + w->record->org.standby_delay;
+
+    w->features |= ONE(FEATURE_STANDBY);
+    w->next_standby_step = next;
+    judge(w, RIGHT_PERSON, "standby_while_connected", m->to,
+          is_faulty(w->paths, site, w->now - STANDBY_ENDS_S, w->now) ? MET : FAILED);
+    promise(w, ESCALATES, "next_standby_step", ANYONE, next)->senders = site;
+    if (w->step.check == NULL || !(w->step.senders & EDGES))
+        return;
+    if (w->level == NO_LEVEL && w->ack == NULL && w->last_page[1][m->to] == NULL) {
+        struct promise *p =
+            promise(w, PAGED, "team_after_standby", ANYONE, next_contact(w->paths, site, w->now));
+
+        p->senders = GLOBALS;
+    }
+    if (w->now + EARLY_S >= w->step.due) {
+        promise_kept(w, &w->step);
+        w->step = (struct promise){.rule = ESCALATES,
+                                   .check = "next_step",
+                                   .senders = w->step.senders,
+                                   .made = w->now,
+                                   .cause = w->step.cause};
+    }
+    w->step.due = (int)max_i64(w->step.due, next);
+}
+
+static bool is_quiet(const struct watch *w, const struct message *m)
+{
+    if (m->method != BY_STANDBY)
+        return w->now - w->loud_at[SITES] > QUIET_AFTER_S;
+    /* Standby merges the incidents of different teams, and then pages for any of them. */
+    return w->now - w->loud_at[m->node / 2] > QUIET_AFTER_S &&
+           (m->is_digest || __builtin_popcount(m->incidents) == 1);
+}
+
+static const char *why_quiet(const struct watch *w, const struct message *m)
+{
+    if (!w->is_open || (m->method == BY_STANDBY && !(w->firing & sites_of(ONE(m->node)))))
+        return "after_resolve";
+    if ((w->ack != NULL && !(w->audible & ~w->covered)) || w->covered_on_standby != 0)
+        return w->is_snoozed ? "while_snoozed" : "after_acknowledgement";
+    return w->audible == 0           ? "while_silenced"
+           : m->method == BY_STANDBY ? "held_on_standby"
+           : w->inhibited != NO      ? "while_inhibited"
+                                     : "before_support_hours";
+}
+
+/* Returns whether a step or a request has paged the user, or is about to. */
+static bool may_be_called(const struct watch *w, const struct message *m)
+{
+    bool is_due =
+        w->step.check != NULL && (w->now + EARLY_S >= w->step.due - DIGEST_S || w->may_repeat);
+
+    for (const struct promise *p = w->promises; p < w->promises + ARRAY_SIZE(w->promises); p++) {
+        if (p->check != NULL && p->people == ONE(m->to) && p->what == A_PAGE)
+            return true;
+    }
+    return w->paging == NO || w->now - max_i64(w->reassigned_at, w->step.made) <= QUIET_AFTER_S ||
+           (levels_of(w, m) != 0 && HAS(w->paged, m->to)) ||
+           (is_due && (levels_of(w, m) & (w->next | ONE(w->level))));
+}
+
+static bool is_responder(const struct watch *w, const struct message *m)
+{
+    for (const struct promise *p = w->promises; p < w->promises + ARRAY_SIZE(w->promises); p++) {
+        if (p->check != NULL && p->is_requested && p->people == ONE(m->to))
+            return m->method != BY_STANDBY &&
+                   (w->is_open || w->now - w->resolved_at <= QUIET_AFTER_S);
+    }
+    return false;
+}
+
+static void promise_call(struct watch *w, const struct message *m, bool is_requested)
+{
+    struct promise *p;
+
+    if (w->record->org.call_after == 0 || m->method != BY_TEXT || m->delivery == TO_BE_RETRIED)
+        return;
+    p = promise(w, is_requested ? TRUTHFUL : ESCALATES, "call", ONE(m->to),
+                w->now + w->record->org.call_after);
+    p->what = A_CALL;
+    p->is_requested = is_requested;
+    /* The rules don't say whether a repeated page starts the notification rules again. */
+    p->is_optional = w->declared.kind == KIND_NOISY ||
+                     (!is_requested && (HAS(w->paged, m->to) || w->level_at != w->now));
+    /* The call can overtake a text that waited for a digest. */
+    for (const struct message *o = w->record->messages.v; o < m; o++)
+        p->is_optional |= o->method == BY_CALL && o->to == m->to &&
+                          HAS(o->incidents, w->declared.incident) &&
+                          m->t - o->t <= DIGEST_S + SLACK_S;
+}
+
+static void judge_notice(struct watch *w, const struct message *m)
+{
+    unsigned own = m->method == BY_STANDBY ? sites_of(ONE(m->node)) : EDGES;
+
+    if (m->delivery == TO_BE_RETRIED)
+        return;
+    (void)keep_promises(w, m);
+    w->notified_at = w->now;
+    w->last_page[m->method == BY_STANDBY][m->to] = NULL;
+    EACH_IN (w->is_open ? w->firing & ~w->doubtful & ~w->dismissed &own : 0, a) {
+        if (w->now - w->posts[a]->t > QUIET_AFTER_S) {
+            object(w, m, ENDS, "resolved_while_firing");
+            return;
+        }
+    }
+}
+
+void pages_judge(struct watch *w, const struct message *m)
+{
+    const struct message *first = earlier_copy(w, m);
+    bool is_requested = is_responder(w, m), is_named;
+    unsigned sites = 0;
+
+    w->features |= m->is_digest ? ONE(FEATURE_DIGESTS) : 0;
+    if (!m->is_page) {
+        judge_notice(w, m);
+        return;
+    }
+    if (is_quiet(w, m) && !is_requested) {
+        object(w, m, QUIET, why_quiet(w, m));
+    } else if (m->method <= BY_CALL && w->now - w->high_at > DIGEST_S + SLACK_S && !w->outranks &&
+               !is_requested) {
+        object(w, m, QUIET, "low_urgency");
+    } else if (m->method == BY_MAIL && !w->is_low && !w->is_waiting &&
+               w->declared.kind != KIND_OFFICE) {
+        object(w, m, RIGHT_PERSON, "high_urgency");
+    } else if (m->method == BY_CALL) {
+        if (!keep_promises(w, m) && !is_requested && !may_be_called(w, m))
+            object(w, m, RIGHT_PERSON, "call_not_named");
+    } else if (first != NULL) {
+        judge(w, ONCE, "unmarked_copy", m->to, judge_copy(w, first, m));
+        if (first->delivery == TO_BE_RETRIED)
+            (void)keep_promises(w, m);
+    } else {
+        is_named = keep_promises(w, m);
+        judge(w, ONCE, "", m->to, MET);
+        if (m->method == BY_STANDBY)
+            judge_standby_page(w, m);
+        else
+            judge_policy_page(w, m, is_named);
+        if (m->delivery == TO_BE_RETRIED)
+            promise(w, PAGED, "retry", ANYONE, w->now);
+        promise_call(w, m, is_requested);
+        w->paged |= m->method != BY_STANDBY && w->paging != NO ? ONE(m->to) : 0;
+    }
+    EACH_IN (m->method != BY_STANDBY && m->method != BY_CALL && w->path != 0 && w->lost_at == NEVER
+                 ? w->audible & ~w->doubtful
+                 : 0,
+             a)
+        sites |= known_at(w->paths, w->posts[a], m->node) + QUIET_AFTER_S < w->now &&
+                         !is_faulty(w->paths, w->path, w->posts[a]->t, w->now)
+                     ? ONE(a / 2)
+                     : 0;
+    if (sites & ~m->sites[w->declared.incident])
+        judge(w, TRUTHFUL, "site_left_out", m->to, FAILED);
+    if (m->delivery == DELIVERED && m->method != BY_CALL)
+        w->last_page[m->method == BY_STANDBY][m->to] = m;
+}

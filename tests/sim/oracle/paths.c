@@ -1,0 +1,218 @@
+#include "tests/sim/oracle/paths.h"
+
+/* These times are in docs/operate/high-availability.md and docs/operate/standby.md. */
+enum {
+    FAST_FAILOVER_S = 7,
+    FAST_FAILOVER_READY_S = 150, /* The time without faults after which fast failover applies. */
+    FULL_FAILOVER_S = 40,
+    HANDOVER_S = 8, /* A global node is stopped, or an edge fails. */
+    REGAIN_S = 20,  /* A node restarts, or a link is repaired. */
+    STARTUP_S = 30,
+    STANDBY_STARTS_S = 41,
+    STANDBY_TAKEOVER_S = 10,
+    RETRY_MAX_S = 90,
+    TRANSFER_S = 2, /* A link must still work this long after an event to have carried it. */
+};
+
+unsigned sites_of(unsigned set)
+{
+    return (set & OF_SITE(0) ? OF_SITE(0) : 0) | (set & OF_SITE(1) ? OF_SITE(1) : 0);
+}
+
+static unsigned bits_of(unsigned path)
+{
+    return path != 0 ? path : GLOBALS;
+}
+
+bool is_fault(const struct event *e)
+{
+    return e->verb >= KILL;
+}
+
+/* NOLINTBEGIN(bugprone-macro-parentheses): `s` is the name of a variable */
+#define DURING(p, from, to, s) \
+    for (struct second *s = (p)->at + max_i64((from), 0); \
+         s < (p)->at + min_i64((to), RUN_MAX_S + 1); s++)
+/* NOLINTEND(bugprone-macro-parentheses) */
+
+/* Returns the paths that the fault is on. */
+static unsigned paths_of(const struct event *e)
+{
+    unsigned edges = (e->nodes | e->others) & EDGES;
+    bool among_globals = (e->nodes & GLOBALS) && (e->others == 0 || (e->others & GLOBALS));
+
+    return among_globals || e->verb >= PROVIDER_DOWN ? EDGES | GLOBALS : sites_of(edges);
+}
+
+static void apply_fault(struct paths *p, const struct event *e)
+{
+    DURING (p, e->t, e->t + e->span, s) {
+        s->faulty |= paths_of(e);
+        if (e->verb <= WIPE)
+            s->up &= ~e->nodes;
+        if (e->verb == WIPE)
+            s->wiped |= e->nodes;
+        EACH_IN (e->verb == CUT || e->verb == CONGEST ? e->nodes | e->others : 0, n)
+            s->links[n] &=
+                ~((HAS(e->nodes, n) ? e->others : 0) | (HAS(e->others, n) ? e->nodes : 0));
+    }
+    if (e->verb == PROVIDER_DOWN) {
+        DURING (p, e->t, e->t + e->span + min_i64(e->span, RETRY_MAX_S), s)
+            s->no_provider = true;
+    }
+}
+
+static void connect_nodes(struct paths *p)
+{
+    int since[NODES][NODES] = {0};
+
+    for (int t = 0; t <= RUN_MAX_S; t++) {
+        struct second *s = &p->at[t];
+        unsigned direct = 0;
+
+        for (int n = 0; n < NODES; n++) {
+            s->links[n] &= HAS(s->up, n) ? s->up : 0;
+            direct |= n < G1 && (s->links[n] & GLOBALS) ? ONE(n) : 0;
+        }
+        for (int n = 0; n < NODES; n++) {
+            s->connected |= n < G1 && ((s->links[n] | ONE(n)) & direct) ? ONE(n) : 0;
+            for (int other = 0; other < NODES; other++) {
+                if (!HAS(s->links[n], other))
+                    since[n][other] = t + 1;
+                else if (t >= TRANSFER_S && since[n][other] + REGAIN_S <= t - TRANSFER_S)
+                    p->at[t - TRANSFER_S].steady[n] |= ONE(other);
+            }
+        }
+    }
+}
+
+static void pause_paging(struct paths *p, unsigned paths, int from, int span)
+{
+    DURING (p, from, from + span, s)
+        s->failing_over |= paths;
+}
+
+static void allow_failover(struct paths *p, const struct event *e)
+{
+    unsigned paths = paths_of(e), involved = e->nodes | e->others;
+    bool at_edge = !(involved & GLOBALS);
+    bool is_fast = __builtin_popcount(involved & GLOBALS) == 1 &&
+                   (p->at[e->t].up & GLOBALS & ~involved) && e->verb != CONGEST;
+    int span;
+
+    VEC_EACH (&p->record->events, const struct event, other) {
+        if (other != e && is_fault(other) && other->verb < PROVIDER_DOWN && other->t <= e->t + 7 &&
+            other->t + other->span + FAST_FAILOVER_READY_S > e->t && (paths_of(other) & paths))
+            is_fast = false;
+    }
+    span = at_edge           ? HANDOVER_S
+           : !is_fast        ? FULL_FAILOVER_S
+           : e->verb == STOP ? HANDOVER_S
+                             : FAST_FAILOVER_S;
+    if (at_edge && (~p->at[e->t].connected & p->at[e->t].up & paths & EDGES))
+        span = STANDBY_TAKEOVER_S;
+    if (!at_edge && e->span <= span)
+        span = e->span + REGAIN_S;
+    pause_paging(p, paths, e->t, e->verb == CONGEST ? e->span + FULL_FAILOVER_S : span);
+}
+
+/* Adds the pauses that follow from a change of the connection between a site and the global
+ * tier. */
+static void allow_tier_change(struct paths *p, int t)
+{
+    const struct second *before = &p->at[t - 1], *now = &p->at[t];
+    unsigned alone = now->up & EDGES & ~now->connected, was_alone = before->up & ~before->connected;
+    unsigned reached = sites_of(now->connected), was_reached = sites_of(before->connected);
+    bool globals_changed = (now->up ^ before->up) & GLOBALS;
+
+    pause_paging(p, sites_of(alone & ~was_alone), t, STANDBY_STARTS_S);
+    pause_paging(p, (reached & ~was_reached) | sites_of(was_alone & now->connected), t, REGAIN_S);
+    if (now->up & ~before->up & GLOBALS)
+        pause_paging(p, GLOBALS | (before->up & GLOBALS ? 0 : EDGES), t, STARTUP_S);
+    DURING (p, t, t + SILENT_AFTER_S, s) {
+        if ((globals_changed ? EDGES : was_reached) & ~reached)
+            s->unreachable |= (globals_changed ? EDGES : was_reached) & ~reached;
+        else
+            break;
+    }
+}
+
+struct paths *paths_new(const struct record *r)
+{
+    struct paths *p = xcalloc(1, sizeof(*p));
+
+    p->record = r;
+    DURING (p, 0, RUN_MAX_S + 1, s) {
+        s->up = r->org.nodes;
+        for (int n = 0; n < NODES; n++)
+            s->links[n] = ((GLOBALS | (n < G1 ? sites_of(ONE(n)) : EDGES)) & ~ONE(n));
+    }
+    VEC_EACH (&r->events, const struct event, e) {
+        if (is_fault(e))
+            apply_fault(p, e);
+    }
+    connect_nodes(p);
+    VEC_EACH (&r->events, const struct event, e) {
+        if (is_fault(e) && e->verb < PROVIDER_DOWN)
+            allow_failover(p, e);
+    }
+    for (int t = 1; t <= RUN_MAX_S; t++)
+        allow_tier_change(p, t);
+    return p;
+}
+
+bool is_faulty(const struct paths *p, unsigned path, int from, int to)
+{
+    for (int t = (int)max_i64(from, 0); t <= min_i64(to, RUN_MAX_S); t++) {
+        if (((p->at[t].faulty | p->at[t].failing_over) & bits_of(path)) || p->at[t].no_provider)
+            return true;
+    }
+    return false;
+}
+
+int known_at(const struct paths *p, const struct event *e, int node)
+{
+    const struct event *next = p->record->events.v, *end = next + p->record->events.n;
+    bool is_repeated = e->verb == FIRE || e->verb == RESOLVE;
+    unsigned knowing = e->nodes;
+    int first = NEVER;
+
+    for (int t = e->t; t <= p->record->end; t++) {
+        for (; is_repeated && next < end && next->t <= t; next++) {
+            if (next->t > e->t && next->incident == e->incident && (next->alerts & e->alerts) &&
+                next->response == ACCEPTED && (next->verb == FIRE || next->verb == RESOLVE)) {
+                is_repeated = next->verb == e->verb;
+                knowing |= is_repeated ? next->nodes : 0;
+            }
+        }
+        knowing &= ~p->at[t].wiped;
+        for (int hop = 0; hop < 3; hop++) {
+            EACH_IN (knowing, n)
+                knowing |= p->at[t].steady[n];
+        }
+        first = !HAS(knowing, node) ? NEVER : first == NEVER ? t : first;
+        if (first != NEVER && node >= G1) /* Only edges lose their databases. */
+            break;
+    }
+    return first;
+}
+
+int after_failover(const struct paths *p, unsigned path, bool standby_serves, int t)
+{
+    /* A fault that begins just after the due time can still interrupt the page. */
+    for (int ahead = t; ahead <= t + TRANSFER_S && ahead <= RUN_MAX_S; ahead++) {
+        const struct second *s = &p->at[ahead];
+        unsigned served = sites_of(s->connected | (standby_serves ? s->up : 0));
+
+        if ((s->failing_over & bits_of(path)) || (s->unreachable & path & ~served))
+            t = ahead + 1;
+    }
+    return t;
+}
+
+int next_contact(const struct paths *p, unsigned path, int t)
+{
+    while (t <= RUN_MAX_S && !(p->at[t].connected & path))
+        t++;
+    return t <= RUN_MAX_S ? t : NEVER;
+}

@@ -1,0 +1,39 @@
+/* What the injected faults allow: which nodes can exchange information, and how long a failover may
+ * take. The times come from the manual. */
+#pragma once
+
+#include "tests/sim/oracle/oracle.h"
+
+/* A path is a set of sites, as a set of their edges. It includes all global nodes and providers. A
+ * manual incident has the empty path. */
+struct second {
+    unsigned up, wiped;
+    unsigned links[NODES];
+    unsigned steady[NODES]; /* The links that the nodes have had the time to use. */
+    unsigned connected; /* The edges that reach a global node, directly or through their peer. */
+    /* The following members have the bits of the affected sites, and GLOBALS for the empty path. */
+    unsigned faulty;       /* A fault is active. */
+    unsigned failing_over; /* Paging may pause. */
+    unsigned unreachable;  /* The global tier may be waiting for silent_after. */
+    bool no_provider;
+};
+
+struct paths {
+    const struct record *record;
+    struct second at[RUN_MAX_S + 1];
+};
+
+/* The caller frees the result. */
+struct paths *paths_new(const struct record *r);
+/* Widens a set of edges or alerts to whole sites. */
+unsigned sites_of(unsigned set);
+bool is_fault(const struct event *e);
+/* Returns whether a fault or a failover affects the path at any time from `from` to `to`. */
+bool is_faulty(const struct paths *p, unsigned path, int from, int to);
+/* Returns the first time at which the node can know of the event, or NEVER. Information spreads
+ * over every working link, and Prometheus repeats its posts. */
+int known_at(const struct paths *p, const struct event *e, int node);
+/* Returns the first time from `t` on at which no failover on the path is in progress. */
+int after_failover(const struct paths *p, unsigned path, bool standby_serves, int t);
+/* Returns the first time from `t` on at which an edge of the path is connected, or NEVER. */
+int next_contact(const struct paths *p, unsigned path, int t);

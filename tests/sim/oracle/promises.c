@@ -1,0 +1,240 @@
+/* Keeps the messages that an incident owes, and decides when each of them is overdue. */
+#include "tests/sim/oracle/watch.h"
+
+#include <assert.h>
+
+/* A node takes over the step of another node when it is overdue by this time. */
+#define TAKEOVER_S 5
+
+static struct promise new_promise(const struct watch *w, enum rule rule, const char *check, int due)
+{
+    return (struct promise){.rule = rule,
+                            .check = check,
+                            .senders = GLOBALS,
+                            .made = w->now,
+                            .due = due,
+                            .cause = w->cause};
+}
+
+struct promise *promise(struct watch *w, enum rule rule, const char *check, unsigned people,
+                        int due)
+{
+    struct promise *p = w->promises;
+
+    while (p->check != NULL && p + 1 < w->promises + ARRAY_SIZE(w->promises))
+        p++;
+    assert(p->check == NULL || p->is_optional);
+    *p = new_promise(w, rule, check, due);
+    p->people = people;
+    p->senders |= people == ANYONE ? EDGES : 0;
+    return p;
+}
+
+void promise_step(struct watch *w, enum rule rule, const char *check, unsigned levels, int due)
+{
+    w->step = new_promise(w, rule, check, due);
+    w->step.senders |= rule != TRUTHFUL ? EDGES : 0;
+    w->next = levels;
+    w->not_before = 0;
+    w->may_repeat = w->repeat_restarts_delay = false;
+}
+
+/* Returns the nodes that may send the message. Standby pages only for its own urgent alerts, and it
+ * does not page separately for twins. */
+static unsigned senders_of(const struct watch *w, const struct promise *p)
+{
+    bool is_held = w->is_low || w->is_waiting || w->record->org.standby_user == NOBODY ||
+                   w->declared.twin != 0;
+    unsigned edges = sites_of(w->audible & ~w->covered & ~w->covered_on_standby) & w->path;
+
+    return p->senders & w->record->org.nodes &
+           (p->what == A_NOTICE ? ~0U : GLOBALS | (is_held ? 0 : edges));
+}
+
+/* Returns the time by which the message must arrive if nothing prevents it from `t` on. */
+static int deadline(const struct watch *w, const struct promise *p, int t)
+{
+    unsigned people = p == &w->step ? people_at(w, w->next) : p->people, senders = senders_of(w, p);
+    bool has_digests = w->record->org.digests || p->what == A_CALL;
+    int ready = after_failover(w->paths, w->path, senders & EDGES, t), digest = ready;
+
+    VEC_EACH (&w->record->messages, const struct message, m) {
+        bool is_recipient =
+            HAS(people, m->to) || (m->method == BY_STANDBY && HAS(senders, m->node));
+
+        if (has_digests && is_recipient && m->t <= ready + SLACK_S &&
+            m->is_page == (p->what != A_NOTICE) && (m->method == BY_CALL) == (p->what == A_CALL))
+            digest = (int)max_i64(digest, m->t + DIGEST_S);
+    }
+    /* A fault during the wait for a digest causes a failover, and may start another digest. */
+    if (is_faulty(w->paths, w->path, ready, digest) && digest > ready) {
+        for (int i = ready + 1; i <= digest; i++) {
+            if (after_failover(w->paths, w->path, senders & EDGES, i) > i)
+                return deadline(w, p, i);
+        }
+    }
+    return digest + SLACK_S + (is_faulty(w->paths, w->path, t - 5 * 60, digest) ? TAKEOVER_S : 0);
+}
+
+/* Returns the first time at which the node can know why the message is owed. */
+static int basis_known_at(const struct watch *w, const struct promise *p, int node)
+{
+    int first = NEVER;
+
+    if (p->what == A_NOTICE)
+        return (int)max_i64(known_at(w->paths, &p->basis, node),
+                            known_at(w->paths, p->cause, node));
+    EACH_IN (p->is_requested ? w->firing
+                             : w->audible & ~w->covered & (node < G1 ? sites_of(ONE(node)) : EDGES),
+             a)
+        first = (int)min_i64(first, known_at(w->paths, w->posts[a], node));
+    return first;
+}
+
+/* Returns the excuse that applies at `t`. `informed` has the times from basis_known_at() and
+ * known_at() for each node. */
+static enum outcome obstacle(const struct watch *w, const struct promise *p, int t,
+                             int informed[2][NODES])
+{
+    const struct second *s = &w->paths->at[t];
+    unsigned able = 0, unaware = 0, in_contact = 0;
+
+    EACH_IN (senders_of(w, p) & s->up, node) {
+        bool may_page = node >= G1 || p->what == A_NOTICE || !HAS(s->connected, node);
+
+        able |= may_page && informed[0][node] <= t ? ONE(node) : 0;
+        unaware |= may_page && informed[1][node] > t ? ONE(node) : 0;
+        in_contact |= node >= G1 && (s->links[node] & w->path) ? ONE(node) : 0;
+    }
+    if (able == 0)
+        return NO_PATH;
+    if (unaware & (in_contact != 0 ? in_contact : able))
+        return PAGER_UNAWARE;
+    return s->no_provider ? NO_PROVIDER : MET;
+}
+
+/* Returns the deadline after all excuses, and sets the first excuse that applies. */
+static int limit(const struct watch *w, const struct promise *p, enum outcome *ret_excuse)
+{
+    bool is_action = p->cause != NULL && p->cause->verb > RESOLVE;
+    int informed[2][NODES] = {0}, end = deadline(w, p, p->due);
+
+    EACH_IN (senders_of(w, p), node) {
+        informed[0][node] = basis_known_at(w, p, (int)node);
+        informed[1][node] = is_action ? known_at(w->paths, p->cause, (int)node) : 0;
+    }
+    *ret_excuse = MET;
+    for (int t = p->due; t <= min_i64(end, w->record->end); t++) {
+        enum outcome excuse = obstacle(w, p, t, informed);
+
+        if (excuse == MET)
+            continue;
+        *ret_excuse = *ret_excuse == MET ? excuse : *ret_excuse;
+        while (t < w->record->end && obstacle(w, p, t + 1, informed) != MET)
+            t++;
+        end = deadline(w, p, t + 1);
+    }
+    return end;
+}
+
+static void settle(struct watch *w, struct promise *p, enum outcome outcome)
+{
+    bool on_faulty_path = is_faulty(w->paths, w->path, p->made, w->now) || outcome >= EXCUSED;
+    unsigned people = p == &w->step ? people_at(w, w->next) : p->people;
+    enum user user = __builtin_popcount(people) == 1 ? __builtin_ctz(people) : NOBODY;
+
+    if (outcome == FAILED)
+        fail(w->verdict, (struct failure){p->rule, p->check, w->now, w->declared.incident, user},
+             on_faulty_path);
+    else if (!p->is_counted)
+        count(w->verdict, p->rule, on_faulty_path, outcome);
+    p->is_counted = true;
+}
+
+void promise_kept(struct watch *w, struct promise *p)
+{
+    if (!p->is_optional)
+        settle(w, p, MET);
+    p->is_optional = true;
+}
+
+static void check(struct watch *w, struct promise *p)
+{
+    enum outcome excuse;
+    int due;
+
+    if (p->is_optional || w->now <= p->due + SLACK_S || w->now < p->judge_at)
+        return;
+    due = deadline(w, p, p->due);
+    if (w->now <= due) {
+        p->judge_at = due + 1;
+        return;
+    }
+    /* The limit depends on the state, so an excuse is examined again from time to time. */
+    p->judge_at = (int)min_i64(limit(w, p, &excuse) + 1, w->now + 30);
+    settle(w, p, w->now < p->judge_at ? excuse : FAILED);
+    p->is_optional = w->now >= p->judge_at;
+    if (p == &w->step && p->is_optional)
+        w->lost_at = w->now;
+}
+
+/* An unreachable site escalates only until the root team was paged. */
+static bool is_paused(const struct watch *w)
+{
+    return w->level == ROOT && w->path != 0 &&
+           next_contact(w->paths, sites_of(w->audible & ~w->covered), w->level_at) > w->now;
+}
+
+void promises_check(struct watch *w)
+{
+    if (w->step.check != NULL && (w->paging != YES || is_paused(w)))
+        w->step.due = (int)max_i64(w->step.due, w->now + 1);
+    if (w->step.check != NULL)
+        check(w, &w->step);
+    for (struct promise *p = w->promises; p < w->promises + ARRAY_SIZE(w->promises); p++) {
+        bool is_owed = p->what == A_NOTICE ? !w->is_open
+                       : p->is_requested   ? w->is_open
+                                           : w->paging == YES;
+        bool is_standby = p->what == A_PAGE && !(p->senders & GLOBALS);
+
+        if (p->check == NULL)
+            continue;
+        if (!is_owed || (p->people != ANYONE && is_removed(w, __builtin_ctz(p->people))) ||
+            (p->what != A_NOTICE && !p->is_requested &&
+             (p->made < w->reassigned_at ||
+              (p->people == ONE(w->former_primary) && w->primary_since == w->now))) ||
+            (is_standby && (next_contact(w->paths, p->senders, w->now) == w->now ||
+                            !(senders_of(w, p) & w->paths->at[w->now].up))))
+            p->is_optional = true;
+        check(w, p);
+        if (p->is_optional &&
+            (p->people == ANYONE || p->what == A_NOTICE || w->now > p->due + 5 * 60))
+            p->check = NULL;
+    }
+}
+
+bool is_unaware(const struct watch *w, int node)
+{
+    if (w->step_page.nodes != 0 &&
+        known_at(w->paths, &w->step_page, node) > max_i64(w->now - QUIET_AFTER_S, w->step_page.t))
+        return true;
+    VEC_EACH (&w->record->events, const struct event, e) {
+        bool is_post = e->verb == FIRE || e->verb == RESOLVE;
+        bool concerns = e->incident == w->declared.incident || e->verb == ANSWER ||
+                        e->verb == OVERRIDE || (e->verb == SILENCE && e->incident == 0);
+
+        if (e->verb == ANSWER)
+            concerns = e == w->ack ||
+                       HAS(w->record->messages.v[e->message].incidents, w->declared.incident);
+        if (e->t >= w->now)
+            break;
+        if (!concerns || e->nodes == 0 || e->verb == LOOK || e->response > ACCEPTED ||
+            e->verb == DECLARE ||
+            (is_post && (e != w->posts[__builtin_ctz(e->alerts)] ||
+                         (node < G1 && !(sites_of(ONE(node)) & e->alerts)))))
+            continue;
+        if (known_at(w->paths, e, node) > max_i64(w->now - QUIET_AFTER_S, e->t))
+            return true;
+    }
+    return false;
+}

@@ -1,0 +1,115 @@
+/* A watch follows the firings of one incident through a run, one second at a time. expect.c derives
+ * the expected state from the events, promises.c keeps the messages that are owed, and pages.c
+ * judges the messages that arrive. */
+#pragma once
+
+#include "tests/sim/oracle/paths.h"
+
+enum {
+    SLACK_S = 5,
+    EARLY_S = 2, /* Rounding to seconds can make a message look this early. */
+    QUIET_AFTER_S = 8,
+    DIGEST_S = 60,
+};
+
+/* A position in the escalation. ACKNOWLEDGER is the page about new alerts. */
+enum level { NO_LEVEL, PRIMARY, SECONDARY, ROOT, ASSIGNEE, ACKNOWLEDGER, LEVELS };
+enum answer { NO, MAYBE, YES };
+#define ANYONE ((1U << USERS) - 1)
+
+/* A message that is owed. */
+struct promise {
+    enum rule rule;
+    const char *check; /* The name of the failure if the promise is broken. NULL if unused. */
+    enum { A_PAGE, A_CALL, A_NOTICE } what;
+    unsigned people; /* A message to any of these users keeps it. */
+    unsigned senders;
+    int made, due;
+    bool is_optional;  /* The message is allowed, but not owed. */
+    bool is_requested; /* The message is for an added responder, whom nothing else stops. */
+    const struct event *cause;
+    struct event basis; /* For A_NOTICE, the page that the sender must know of. */
+    int judge_at;
+    bool is_counted;
+};
+
+/* Whether an incident inhibits others at each second. */
+struct source {
+    uint8_t inhibits[RUN_MAX_S + 2];
+    unsigned path, features;
+};
+
+struct watch {
+    const struct record *record;
+    const struct paths *paths;
+    struct event declared;
+    const struct source *source; /* For KIND_SYMPTOM. */
+    struct source *as_source;    /* For KIND_CAUSE. */
+    struct verdict *verdict;
+    int now;
+    int lost_at; /* When a failure made the expected state useless, or NEVER. */
+    unsigned features;
+    /* Where the record allows two readings, a bit of `readings` selects one. */
+    uint64_t readings;
+    int readings_n;
+
+    /* Sets of alerts. A doubtful alert has resolved, but no edge has accepted that yet. */
+    unsigned firing, doubtful, dismissed, audible, members, path;
+    unsigned covered, maybe_covered, covered_on_standby;
+    const struct event *posts[ALERTS];
+    bool is_open, is_flapping;
+    int opened_at, moved_at, resolved_at, notified_at, acknowledged_at, reopened_at, reassigned_at;
+    const struct event *cause; /* The event that last changed the state. */
+
+    const struct event *ack, *request;
+    int ack_ends, reopened_ack_ends, new_alerts_at, new_alerts_interval;
+    bool is_snoozed;
+    int team, assignee, primary, former_primary, primary_since;
+    bool is_reassigned, outranks, is_low, is_waiting;
+    enum answer inhibited, suppressed, paging;
+    int high_at; /* The last second at which a text or a call was allowed. */
+    /* The last second at which paging was allowed, at each site's edges and at the global tier. */
+    int loud_at[SITES + 1], held_since;
+    enum outcome quiet;
+
+    /* The escalation. `step` is the next page of the policy, to one of the levels in `next`. */
+    enum level level;
+    int round, level_at, not_before, next_standby_step;
+    unsigned next;
+    struct promise step, promises[32];
+    struct event step_page;                 /* When and where the current level was paged. */
+    bool may_repeat, repeat_restarts_delay; /* The current level may be paged again. */
+    bool reached, reached_in_round, goes_to_root;
+    unsigned paged; /* The users who were paged since the policy started. */
+    const struct message *last_page[2][USERS]; /* Unresolved pages, global and on standby. */
+};
+
+/* oracle.c */
+void count(struct verdict *v, enum rule rule, bool on_faulty_path, enum outcome outcome);
+void fail(struct verdict *v, struct failure f, bool on_faulty_path);
+/* Records an outcome at the current time. A failure is named by `check`. */
+void judge(struct watch *w, enum rule rule, const char *check, int user, enum outcome outcome);
+/* Returns whether to take the second of two possible readings. */
+bool other_reading(struct watch *w);
+
+/* expect.c */
+void expect_event(struct watch *w, const struct event *e);
+void expect_second(struct watch *w);
+unsigned people_at(const struct watch *w, unsigned levels);
+enum level first_level(const struct watch *w);
+bool is_removed(const struct watch *w, int user);
+
+/* promises.c */
+struct promise *promise(struct watch *w, enum rule rule, const char *check, unsigned people,
+                        int due);
+void promise_step(struct watch *w, enum rule rule, const char *check, unsigned levels, int due);
+void promise_kept(struct watch *w, struct promise *p);
+void promises_check(struct watch *w);
+/* Returns whether the node may have missed a change of the incident, 8 s ago. */
+bool is_unaware(const struct watch *w, int node);
+
+/* pages.c */
+void pages_judge(struct watch *w, const struct message *m);
+
+/* messages.c */
+void messages_judge(const struct paths *p, struct verdict *v);
