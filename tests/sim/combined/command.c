@@ -235,6 +235,7 @@ int oracle_command(int argc, char **argv)
         {"bug", required_argument, NULL, 'b'},    {"coverage", no_argument, NULL, 'C'},
         {"help", no_argument, NULL, '?'},         {0}};
     struct command c = {.first = 1, .seeds = 1, .jobs = 1, .faults = true, .expected = BUF_EMPTY};
+    static char output[KIB(256)];
     int option, status;
 
     while ((option = getopt_long(argc, argv, "", options, NULL)) != -1 && parse_option(&c, option))
@@ -243,7 +244,7 @@ int oracle_command(int argc, char **argv)
         fputs(usage, stderr);
         return 2;
     }
-    (void)setvbuf(stdout, NULL, _IOFBF, KIB(64)); /* Each process writes whole seeds. */
+    (void)setvbuf(stdout, output, _IOFBF, sizeof(output)); /* Each process writes whole seeds. */
     status = c.expected_path == NULL || read_expected(&c) ? run_all(&c) : 2;
     buf_clear(&c.expected);
     return status;

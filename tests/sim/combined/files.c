@@ -125,12 +125,12 @@ void files_add_global(struct buf *b, const struct sim *s)
     add_team(b, w, TEAM_NET);
     buf_add_fmt(b,
                 "rules:\n"
-                "- {name: low, matchers: ['kind=\"low\"'], urgency: low}\n"
+                "- {name: low, matchers: ['kind=~\"low.*\"'], urgency: low}\n"
                 "- {name: noisy, matchers: ['kind=\"noisy\"'], urgency: %s}\n"
                 "- {name: office, matchers: ['kind=\"office\"'], outside_support_hours: wait}\n"
                 "inhibit_rules:\n"
                 "- {name: cause, source_matchers: ['kind=\"cause\"'], target_matchers: "
-                "['kind=\"symptom\"']}\n",
+                "['kind=~\".*symptom\"']}\n",
                 w->has_low_noise ? "low" : "high");
 }
 

@@ -300,7 +300,7 @@ static void add_stories(struct generator *g)
         for (int i = 0; i < 3; i++) {
             struct event e = a_declaration(g);
 
-            e.kind = i == 0 ? KIND_CAUSE : KIND_SYMPTOM;
+            e.kind = i == 0 ? KIND_CAUSE : e.kind == KIND_LOW ? KIND_LOW_SYMPTOM : KIND_SYMPTOM;
             add_story(g, e, t + i * duration(g, 4, 128), one_of(g, alerts), i == 0 ? 4 : 3);
         }
     }

@@ -3,7 +3,8 @@
 #include "tests/sim/combined/combined.h"
 
 const char *const team_names[TEAMS] = {"", "db", "net", "root", "web"};
-const char *const kind_names[KINDS] = {"plain", "low", "noisy", "office", "cause", "symptom"};
+const char *const kind_names[KINDS] = {"plain", "low",     "noisy",      "office",
+                                       "cause", "symptom", "low-symptom"};
 static const char *const alert_names[ALERTS] = {"ams1-a", "ams1-b", "fra1-a", "fra1-b"};
 static const char *const verb_names[VERBS] = {
     "declare",  "fire",          "resolve",       "ack",           "answer",        "snooze",

@@ -515,9 +515,10 @@ static void follow_suppression(struct watch *w)
 
     w->audible =
         w->is_open ? w->firing & ~w->dismissed & (w->outranks ? EDGES : ~silenced_alerts(w)) : 0;
-    w->is_low = kind == KIND_LOW || (kind == KIND_NOISY && reload(w, LOWER_URGENCY, 0, 0));
+    w->is_low = kind == KIND_LOW || kind == KIND_LOW_SYMPTOM ||
+                (kind == KIND_NOISY && reload(w, LOWER_URGENCY, 0, 0));
     w->is_waiting = kind == KIND_OFFICE && w->now < w->record->org.support_begins;
-    w->inhibited = kind == KIND_SYMPTOM && !w->outranks ? w->source->inhibits[w->now] : NO;
+    w->inhibited = kind >= KIND_SYMPTOM && !w->outranks ? w->source->inhibits[w->now] : NO;
     if (w->inhibited == YES && w->source->inhibits[w->now + 1] != YES)
         w->inhibited = MAYBE;
     w->suppressed =

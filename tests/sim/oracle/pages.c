@@ -142,6 +142,11 @@ static void take_step(struct watch *w, const struct message *m, enum level level
     promise_step(w, ESCALATES, "next_step", next_levels(w), w->now + delay);
     w->step.cause = NULL;
     w->not_before = keeps_timer ? not_before : m->delivery == UNDELIVERED ? 0 : w->now + delay;
+    if (level ==
+        ASSIGNEE) { /* The assignee gets the delay of the current step, which may be root's. */
+        w->step.due = w->now + (int)max_i64(delay, w->record->org.delay[TEAM_ROOT]);
+        w->not_before = (int)min_i64(w->not_before, w->now + w->record->org.delay[TEAM_ROOT]);
+    }
     if (!is_reached)
         w->step.due = (int)min_i64(w->step.due, w->now + UNDELIVERED_NEXT_S + REPORT_S +
                                                     (w->record->org.call_after > 0 ? DIGEST_S : 0));

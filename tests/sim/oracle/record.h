@@ -36,8 +36,17 @@ enum team { NO_TEAM, TEAM_DB, TEAM_NET, TEAM_ROOT, TEAM_WEB, TEAMS };
 #define FIRST_MEMBER(team) (ANN + 3 * ((int)(team)-TEAM_DB))
 
 /* The label `kind` selects the rules in global.yml. A reload can lower the urgency of KIND_NOISY,
- * KIND_OFFICE waits for support hours, and KIND_CAUSE inhibits KIND_SYMPTOM. */
-enum kind { KIND_PLAIN, KIND_LOW, KIND_NOISY, KIND_OFFICE, KIND_CAUSE, KIND_SYMPTOM, KINDS };
+ * KIND_OFFICE waits for support hours, and KIND_CAUSE inhibits both kinds of symptom. */
+enum kind {
+    KIND_PLAIN,
+    KIND_LOW,
+    KIND_NOISY,
+    KIND_OFFICE,
+    KIND_CAUSE,
+    KIND_SYMPTOM,
+    KIND_LOW_SYMPTOM,
+    KINDS
+};
 
 enum feature {
     FEATURE_STANDBY,
