@@ -314,6 +314,7 @@ enum attempt_state attempt_begin(struct attempts *m, struct attempt *a, struct n
     a->env->files = m->files;
     a->env->memory = &a->slot.entry->m;
     a->call->flow = NULL;
+    a->call->retries = a->tries - 1;
     a->call->omitted_alerts = alerts_to_omit(a);
     r = integration_build(a->to->integration, a->call, &s, &err);
     if (r == 0) {

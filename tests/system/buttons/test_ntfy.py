@@ -8,7 +8,7 @@ import subprocess
 
 import browser
 import pytest
-from button_world import CONTACTS, PATIENCE_S, configuration, running, send
+from button_world import CONTACTS, PATIENCE_S, SITE, configuration, running, send
 from cluster import USER, free_port_base, request, wait_for
 
 TOKEN = "tk_" + "a" * 29
@@ -118,6 +118,16 @@ def test_a_long_text_is_shortened(server, world, name, character):
     world.fire(name, "ann", summary=character * 3000)
     page = notification(server, name)
     assert character in page["message"] and page["actions"] and "attachment" not in page
+
+
+def test_no_page_is_lost_when_requests_overlap(server, world):
+    """ntfy responds to some of these pages with status 403, because the polls come from the same address."""
+    names = [f"Overlap{n}x" for n in range(100)]
+    assert world.post_alerts(SITE, "e1", [{"labels": {"alertname": name, "severity": "critical", "team": "bob"}} for name in names]) == 200
+    for _ in range(200):
+        send(f"{server}/open/json?poll=1")
+    for name in names:
+        notification(server, name, "bob")
 
 
 def test_a_test_page_is_loud_and_has_no_button(server, world):

@@ -18,6 +18,7 @@
 #define PRIORITY_SILENT 2
 #define PRIORITY_HIGH 4
 #define PRIORITY_MAX 5
+#define FORBIDDEN_RETRIES_MAX 3
 
 struct ntfy_config {
     bool send_resolved;
@@ -167,10 +168,23 @@ static int ntfy_build(struct integration_call *call, struct engine_send *ret, st
     return r;
 }
 
+/* ntfy keeps the logged-in user for each client address, not for each request. It can therefore
+ * reject a valid token with status 403 while it handles another request from the same address. */
+static struct integration_result ntfy_handle_response(struct integration_call *call,
+                                                      const struct engine_delivery *d,
+                                                      struct engine_send *next)
+{
+    struct integration_result result = chat_handle_response(call, d, next);
+
+    if (d->outcome == SEND_ANSWERED && d->status == 403 && call->retries < FORBIDDEN_RETRIES_MAX)
+        result.verdict = VERDICT_RETRY;
+    return result;
+}
+
 const struct integration integration_ntfy = {
     .name = "ntfy",
     .section = {"ntfy_configs", KEYS(fields), .check = check},
     .is_extension = true,
     .build = ntfy_build,
-    .handle_response = chat_handle_response,
+    .handle_response = ntfy_handle_response,
 };
