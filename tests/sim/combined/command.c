@@ -11,7 +11,7 @@ static const char usage[] =
     "  --no-faults      Generate no faults.\n"
     "  --trace, --logs  Print the timeline with all messages, or also with the nodes' logs.\n"
     "  --shrink TEXT    Reduce each failure whose name starts with TEXT, and print its timeline.\n"
-    "  --expected FILE  Require exactly the listed failures.\n"
+    "  --expected FILE  Require exactly the listed failures, or those in a timeline's comments.\n"
     "  --coverage       Ignore failures, and check the excuses' shares and the pairs of features.\n"
     "  --bug NAME       Enable a planted bug, and require a failure that only the bug causes.\n"
     "  --jobs N         Use N processes.\n";
@@ -180,8 +180,15 @@ static bool read_expected(struct command *c)
         return false;
     }
     buf_add_char(&c->expected, '\n');
-    while (fgets(line, sizeof(line), f) != NULL)
-        buf_add_str(&c->expected, str_from(line));
+    while (fgets(line, sizeof(line), f) != NULL) {
+        const char *name = line + strlen("# fails ");
+
+        if (c->timeline == NULL)
+            buf_add_str(&c->expected, str_from(line));
+        else if (str_starts(str_from(line), STR("# fails ")))
+            buf_add_fmt(&c->expected, "%lu %.*s (timeline)\n", c->first, (int)strcspn(name, " \n"),
+                        name);
+    }
     return fclose(f) == 0;
 }
 

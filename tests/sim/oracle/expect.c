@@ -337,6 +337,26 @@ static void post(struct watch *w, const struct event *e)
     w->features |= !w->declared.once && e->others != 0 ? ONE(FEATURE_ONE_EDGE) : 0;
 }
 
+/* A forced resolve applies to the alerts that its node knew. Any other alert is a new incident. */
+static void force_resolve(struct watch *w, const struct event *e)
+{
+    unsigned unknown = 0;
+
+    EACH_IN (w->declared.verb != CREATE ? w->firing & ~w->dismissed : 0, a) {
+        if (known_at(w->paths, w->posts[a], __builtin_ctz(e->nodes)) > w->now && other_reading(w))
+            unknown |= ONE(a);
+    }
+    w->dismissed = w->firing & ~unknown;
+    w->firing = w->declared.once || w->declared.verb == CREATE ? unknown : w->firing;
+    resolve(w, e);
+    if (unknown == 0)
+        return;
+    w->cause = w->posts[__builtin_ctz(unknown)];
+    open_incident(w, w->cause);
+    w->members = unknown;
+    w->path = sites_of(unknown);
+}
+
 /* Compares what a node shows with the expected state. */
 static void look(struct watch *w, const struct event *e)
 {
@@ -383,9 +403,7 @@ void expect_event(struct watch *w, const struct event *e)
                (e->response == NO_RESPONSE && other_reading(w))) {
         return;
     } else if (e->verb == FORCE_RESOLVE) {
-        w->dismissed = w->firing;
-        w->firing = w->declared.once || w->declared.verb == CREATE ? 0 : w->firing;
-        resolve(w, e);
+        force_resolve(w, e);
     } else {
         w->cause = e;
         restart(w, TRUTHFUL, "unacknowledge");
@@ -482,7 +500,8 @@ static void follow_as_source(struct watch *w)
     if (answer == NO && inhibits[-1] == NO)
         return;
     *inhibits = (uint8_t)max_i64(*inhibits, answer);
-    if (answer == NO && w->now != w->resolved_at)
+    /* A source that has reached no one only delays its targets while its own page is under way. */
+    if ((answer == NO && w->now != w->resolved_at) || (!w->reached && w->ack == NULL))
         return;
     /* An inhibition outlasts its source. It may also outlast any other reason to end. */
     for (int t = 1; t < INHIBITION_LINGERS_S + SLACK_S && w->now + t <= RUN_MAX_S; t++)

@@ -50,6 +50,8 @@ static void apply_fault(struct paths *p, const struct event *e)
         s->faulty |= paths_of(e);
         if (e->verb <= WIPE)
             s->up &= ~e->nodes;
+        if (e->verb == CONGEST || e->verb == FREEZE)
+            s->congested |= e->nodes | e->others;
         if (e->verb == WIPE)
             s->wiped |= e->nodes;
         EACH_IN (e->verb == CUT || e->verb == CONGEST ? e->nodes | e->others : 0, n)

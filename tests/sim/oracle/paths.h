@@ -8,6 +8,7 @@
  * manual incident has the empty path. */
 struct second {
     unsigned up, wiped;
+    unsigned congested; /* Nodes whose links count as cut, but may deliver messages late. */
     unsigned links[NODES];
     unsigned steady[NODES]; /* The links that the nodes have had the time to use. */
     unsigned connected; /* The edges that reach a global node, directly or through their peer. */

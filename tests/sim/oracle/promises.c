@@ -213,8 +213,29 @@ void promises_check(struct watch *w)
     }
 }
 
+/* Returns whether the incident began at a disconnected site, all of whose edges knew of the answer
+ * before the reconnect. Any link that carries the alerts can then carry the answer too. */
+static bool travels_with_alerts(const struct watch *w, const struct event *e)
+{
+    int known = e->t;
+
+    if (e->verb != ANSWER || sites_of(e->nodes) != w->path || w->path == 0)
+        return false;
+    EACH_IN (w->path & w->record->org.nodes, edge)
+        known = (int)max_i64(known, known_at(w->paths, e, (int)edge));
+    for (int t = w->opened_at - EARLY_S; t <= known + EARLY_S; t++) {
+        if (t < 0 || t > w->now || (w->paths->at[t].connected & w->path) ||
+            w->paths->at[t].congested != 0)
+            return false;
+    }
+    return true;
+}
+
 bool is_unaware(const struct watch *w, int node)
 {
+    int known_until =
+        node >= G1 && w->ack != NULL && travels_with_alerts(w, w->ack) ? w->ack->t : 0;
+
     if (w->step_page.nodes != 0 &&
         known_at(w->paths, &w->step_page, node) > max_i64(w->now - QUIET_AFTER_S, w->step_page.t))
         return true;
@@ -233,7 +254,8 @@ bool is_unaware(const struct watch *w, int node)
             (is_post && (e != w->posts[__builtin_ctz(e->alerts)] ||
                          (node < G1 && !(sites_of(ONE(node)) & e->alerts)))))
             continue;
-        if (known_at(w->paths, e, node) > max_i64(w->now - QUIET_AFTER_S, e->t))
+        if (known_at(w->paths, e, node) > max_i64(w->now - QUIET_AFTER_S, e->t) &&
+            !(e->t <= known_until && (e->nodes & w->path)))
             return true;
     }
     return false;
