@@ -112,3 +112,5 @@ set_tests_properties(compat_template_conformance compat_gossip_records compat_go
 set_tests_properties(compat_prometheus compat_heartbeats compat_import compat_cluster compat_rolling compat_differential compat_amtool compat_global_silences
                      compat_receivers_compare compat_senders PROPERTIES COST 500)
 set_tests_properties(compat_amtool PROPERTIES PROCESSORS 2)
+# An Alertmanager repeats a notification if it gets no CPU time for its peer timeout, so no other test may run at the same time.
+set_tests_properties(compat_rolling PROPERTIES RUN_SERIAL TRUE COST 900)
