@@ -50,6 +50,12 @@ static void add_alarm(struct message *m, struct str title)
                          ? ONE(G1 + title.p[title.n - 1] - '1')
                          : 0;
 
+    EACH_IN (str_starts(title, STR("TocsinEdgeMissing ")) ? EDGES : 0, edge) {
+        if (str_ends(title, str_from(node_names[edge]))) {
+            m->missing_edges |= ONE(edge);
+            return;
+        }
+    }
     m->alarms |= nodes;
     m->has_other_alarm |= nodes == 0;
 }
@@ -163,7 +169,7 @@ static void trace(const struct sim *s, const struct message *m)
     static const char *const deliveries[] = {"", ", undelivered", ", status 503"};
 
     if (!world_of(s)->shows_messages ||
-        (m->incidents == 0 && m->alarms == 0 && !m->has_other_alarm))
+        (m->incidents == 0 && m->alarms == 0 && m->missing_edges == 0 && !m->has_other_alarm))
         return;
     printf("#    %d %s sends %s a %s%s %s", m->t, node_names[m->node], user_names[m->to],
            methods[m->method], m->is_digest ? " digest" : "", m->is_page ? "for" : "that resolves");
@@ -171,6 +177,8 @@ static void trace(const struct sim *s, const struct message *m)
         printf(" %u", i);
     EACH_IN (m->alarms, node)
         printf(" alarm:%.*s", node < G1 ? 4 : 2, node_names[node]);
+    EACH_IN (m->missing_edges, edge)
+        printf(" alarm:%s", node_names[edge]);
     printf("%s%s%s\n", m->has_other_alarm ? " alarm:other" : "",
            m->mark != UNMARKED ? ", marked" : "", deliveries[m->delivery]);
 }

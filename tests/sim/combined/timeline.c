@@ -122,6 +122,29 @@ static bool parse_setting(const struct setting *s, struct str word, void *into)
     return true;
 }
 
+/* Returns why the world cannot play the timeline, or NULL. */
+static const char *find_problem(const struct record *r)
+{
+    const struct organization *org = &r->org;
+    unsigned declared = 0;
+
+    if (r->end == 0 || !HAS(org->nodes, AMS_E1) || !HAS(org->nodes, G1))
+        return "it needs an end, and an organization with the nodes ams1/e1 and g1";
+    if (org->delay[TEAM_DB] == 0 || org->delay[TEAM_NET] == 0 || org->delay[TEAM_ROOT] == 0 ||
+        (org->standby_user != NOBODY && org->standby_delay == 0))
+        return "a delay is missing";
+    if (org->handoff % 60 != 0 || org->support_begins % 60 != 0)
+        return "handoff and support_begins must be multiples of 60";
+    VEC_EACH (&r->events, const struct event, e) {
+        declared |= e->verb == DECLARE ? ONE(e->incident) : 0;
+        if (e->verb == FIRE && (e->t == 0 || !HAS(declared, e->incident) || e->alerts == 0))
+            return "fire needs a time after 0, a declared incident and alerts";
+        if (e->verb == REMOVE_USER && (e->user == CLEO || e->user == FINN || e->user == RITA))
+            return "cleo, finn and rita cannot be removed";
+    }
+    return NULL;
+}
+
 static bool parse_line(struct str line, struct record *r)
 {
     struct event e = {0};
@@ -130,7 +153,7 @@ static bool parse_line(struct str line, struct record *r)
     uint64_t t;
     bool is_org;
 
-    if (!str_split(&line, ' ', &word) || !str_to_u64(word, &t) || t > RUN_MAX_S ||
+    if (r->end != 0 || !str_split(&line, ' ', &word) || !str_to_u64(word, &t) || t > RUN_MAX_S ||
         !str_split(&line, ' ', &verb))
         return false;
     is_org = str_eq_c(verb, "organization");
@@ -154,6 +177,7 @@ bool timeline_read(const char *path, struct record *ret)
 {
     FILE *f = fopen(path, "re");
     char text[512];
+    const char *problem;
     int number = 0;
     bool ok = f != NULL;
 
@@ -164,15 +188,16 @@ bool timeline_read(const char *path, struct record *ret)
         number++;
         ok = line.n == 0 || parse_line(line, ret);
     }
-    ok = ok && ret->end > 0 && HAS(ret->org.nodes, AMS_E1) && HAS(ret->org.nodes, G1);
-    if (!ok) {
-        fprintf(stderr, "%s:%d: not a valid timeline; see tests/sim/oracle/README.md\n", path,
-                number);
+    problem = f == NULL ? "the file cannot be opened"
+              : !ok     ? "this line follows the end, or has an unknown verb, setting or value"
+                        : find_problem(ret);
+    if (problem != NULL) {
+        fprintf(stderr, "%s:%d: invalid timeline: %s\n", path, number, problem);
         timeline_release(ret);
     }
     if (f != NULL)
         (void)fclose(f);
-    return ok;
+    return problem == NULL;
 }
 
 struct record timeline_copy(const struct record *timeline)

@@ -5,6 +5,7 @@
 /* A fault explains a mark for as long as its consequences may last: the longest step of the
  * generated policies, and the wait for a digest. */
 #define EXPLAINS_S 300
+#define EDGE_MISSING_S 600 /* R2 */
 
 static bool was_down(const struct paths *p, int node, int from, int to)
 {
@@ -83,8 +84,45 @@ static void check(struct verdict *v, struct failure f, bool on_faulty_path, bool
         fail(v, f, on_faulty_path);
 }
 
+/* Returns whether the site is unreachable while nothing keeps the global tier from reporting it. */
+static bool owes_alarm(const struct paths *p, int site, int t)
+{
+    const struct second *s = &p->at[t];
+
+    return (s->up & GLOBALS) && !(s->connected & OF_SITE(site)) && s->congested == 0 &&
+           !s->no_provider && !(s->failing_over & GLOBALS);
+}
+
+/* The alarm for an unreachable site follows the root team's policy. It is judged until that team
+ * answers any message, because a digest may include the alarm. */
+static void judge_site_alarm(const struct paths *p, int site, struct verdict *v)
+{
+    const struct record *r = p->record;
+    int slack = 3 * SLACK_S + (r->org.digests ? DIGEST_S : 0), due = 0, end = r->end;
+    size_t next = 0;
+
+    VEC_EACH (&r->events, const struct event, e)
+        end = e->verb == ANSWER && e->by == RITA ? (int)min_i64(end, e->t) : end;
+    for (int t = 0; t < end; t++) {
+        if (t == 0 || !owes_alarm(p, site, t))
+            due = (int)max_i64(due, t + SILENT_AFTER_S);
+        for (; next < r->messages.n && r->messages.v[next].t <= t; next++) {
+            if (r->messages.v[next].alarms & OF_SITE(site)) {
+                due = t + r->org.delay[TEAM_ROOT];
+                count(v, ESCALATES, true, MET);
+            }
+        }
+        if (t > due + slack) {
+            fail(v, (struct failure){ESCALATES, "site_alarm", t, 0, RITA}, true);
+            return;
+        }
+    }
+}
+
 void messages_judge(const struct paths *p, struct verdict *v)
 {
+    for (int site = 0; site < SITES && (p->record->org.nodes & OF_SITE(site)); site++)
+        judge_site_alarm(p, site, v);
     VEC_EACH (&p->record->messages, const struct message, m) {
         bool on_faulty_path = is_faulty(p, EDGES, m->t - DIGEST_S, m->t),
              is_true = !m->has_other_alarm;
@@ -99,7 +137,9 @@ void messages_judge(const struct paths *p, struct verdict *v)
         EACH_IN (m->alarms, node)
             is_true &= was_unreachable(p, m, node < G1 ? sites_of(ONE(node)) : ONE(node),
                                        SILENT_AFTER_S - 2 * SLACK_S);
-        if (m->alarms != 0 || m->has_other_alarm)
+        EACH_IN (m->missing_edges, edge)
+            is_true &= was_unreachable(p, m, ONE(edge), EDGE_MISSING_S - 3 * SLACK_S);
+        if (m->alarms != 0 || m->missing_edges != 0 || m->has_other_alarm)
             check(v, (struct failure){QUIET, "false_alarm", m->t, 0, m->to}, on_faulty_path,
                   is_true);
     }

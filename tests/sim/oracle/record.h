@@ -160,7 +160,7 @@ struct message {
     uint8_t sites[INCIDENTS];  /* The affected sites that it names. */
     uint64_t keys[INCIDENTS];  /* The deduplication keys. A call has none. */
     /* The alarms that it pages for, as the nodes that they report as unreachable. */
-    unsigned alarms;
+    unsigned alarms, missing_edges;
     bool has_other_alarm;
 };
 
