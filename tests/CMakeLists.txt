@@ -3,6 +3,9 @@
 # PROCESSORS limits how many tests run at a time: a CPU-bound test counts as 2, and a test that mostly waits counts as 1 (the default).
 # Tests with a higher COST start earlier, so that short tests can fill the gaps that waiting tests leave.
 add_custom_target(unit_tests)
+# tests/run runs the simulator and the benchmarks of the release build at idle priority, so they may have to wait for all other tests.
+set(TOCSIN_IDLE_TIMEOUT 4500)
+
 add_subdirectory(bench)
 
 # A release build works without cmocka, so that users who only want the binaries need not install it.

@@ -12,7 +12,7 @@ add_executable(bench_template template.c)
 target_link_libraries(bench_template PRIVATE core)
 
 add_test(NAME bench_loads COMMAND /usr/bin/python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/loads/test_generators.py)
-set_tests_properties(bench_loads PROPERTIES LABELS unit TIMEOUT 120)
+set_tests_properties(bench_loads PROPERTIES LABELS unit TIMEOUT ${TOCSIN_IDLE_TIMEOUT})
 
 # Instruction counts do not depend on the load of the machine, so a test can compare them with expected values. The test only runs
 # in release builds, because valgrind does not work with sanitizers.
@@ -20,7 +20,7 @@ add_executable(bench_counted counted.c)
 target_link_libraries(bench_counted PRIVATE edge_core io)
 if(CMAKE_BUILD_TYPE STREQUAL "Release")
     add_test(NAME bench_counts COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/count $<TARGET_FILE:bench_counted>)
-    set_tests_properties(bench_counts PROPERTIES LABELS bench TIMEOUT 900 SKIP_RETURN_CODE 77 PROCESSORS 2)
+    set_tests_properties(bench_counts PROPERTIES LABELS bench TIMEOUT ${TOCSIN_IDLE_TIMEOUT} SKIP_RETURN_CODE 77 PROCESSORS 2)
 endif()
 
 add_executable(bench_scale scale.c scale_net.c)
