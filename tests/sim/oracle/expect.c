@@ -485,7 +485,8 @@ static void follow_as_source(struct watch *w)
     uint8_t *inhibits = &w->as_source->inhibits[w->now];
     bool is_confirmed = next_contact(w->paths, w->path, w->now) == w->now;
     bool has_responder = w->ack != NULL || (w->reached_in_round && w->step.check != NULL);
-    bool is_starting = w->level == NO_LEVEL ? w->now <= w->step.made + SOURCE_WAIT_S
+    bool is_starting = w->level == NO_LEVEL ? w->now <= w->step.made + SOURCE_WAIT_S +
+                                                            (w->record->org.digests ? DIGEST_S : 0)
                                             : w->now <= w->level_at + SOURCE_WAIT_S;
     enum answer answer = w->audible == 0                                        ? NO
                          : has_responder                                        ? YES
