@@ -115,7 +115,9 @@ static void apply_ledger_row(struct tables *w, const struct h_ledger *l)
         m->site = l->site;
         m->applied_at = l->t;
         m->lost_by_life = l->lost ? l->life : 0;
-        if (!is_resolve(l->reason) && row_of(w, l)->t > m->fired_at)
+        /* A change of the suppression does not show that the sender has posted the alert again. */
+        if (!is_resolve(l->reason) && (m->fired_at < 0 || strstr(l->cause, "suppressed") == NULL) &&
+            row_of(w, l)->t > m->fired_at)
             m->fired_at = row_of(w, l)->t;
     }
 }

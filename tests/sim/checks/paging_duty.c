@@ -53,7 +53,7 @@ static int64_t held_until(const struct sim *s, const struct hold *h)
 
 static void extend_hold(const struct h_ledger *l, struct hold *h)
 {
-    if (h->life != l->life)
+    if (h->life != l->life || strcmp(l->cause, "yielded") == 0)
         h->until = 0;
     h->life = l->life;
     h->until = max_i64(h->until, l->until);
