@@ -312,7 +312,8 @@ static void event_name(struct str what, char ret[WHAT_MAX])
 static void record_timeline_entry(struct recorder_state *t, const struct row_op *row)
 {
     struct str id = str_sub(row->key, 0, INCIDENT_ID_N), at = STR_EMPTY, what = STR_EMPTY;
-    struct str who = STR_EMPTY, text = STR_EMPTY, as = STR_EMPTY, node = STR_EMPTY;
+    struct str who = STR_EMPTY, text = STR_EMPTY, as = STR_EMPTY, node = STR_EMPTY,
+               entry = STR_EMPTY;
     const struct ledger_row *page = NULL;
     const struct json_view *o = NULL;
     int64_t at_wall_ms = 0;
@@ -324,7 +325,8 @@ static void record_timeline_entry(struct recorder_state *t, const struct row_op 
     arena_reset(t->scratch);
     if (json_view_parse_object(row->value, t->scratch, &o, NULL) < 0 ||
         JSON_GET(o, NULL, INTO("at", &at), INTO("what", &what), INTO("who", &who),
-                 INTO("text", &text), INTO("incident", &as), INTO("node", &node)) < 0 ||
+                 INTO("text", &text), INTO("incident", &as), INTO("id", &entry),
+                 INTO("node", &node)) < 0 ||
         !str_eq_c(node, t->node) || /* Skip entries kept for another node. */
         time_parse(at, &at_wall_ms, NULL) < 0)
         return;
@@ -342,6 +344,9 @@ static void record_timeline_entry(struct recorder_state *t, const struct row_op 
         json_put_str(w, "cause", text);
     if (as.n > 0)
         json_put_str(w, "as", as);
+    /* Every node records the pages from standby, so readers need to recognize the copies. */
+    if (entry.n > 0 && is_message(what))
+        json_put_str(w, "page_id", entry);
     if (at_wall_ms < t->now.wall_ms - LATE_ENTRY_MS)
         json_put_i64(w, "happened_at_ms", at_wall_ms);
     if (page != NULL)

@@ -611,6 +611,16 @@ paths:
       x-permission: admin
       parameters: [{name: site, in: path, required: true, description: The name of the site., schema: *text}]
       responses: {<<: *rejections, 200: *done, 404: *error, 409: *conflict}
+  /api/v1/edges/{site}/{edge}:
+    delete:
+      operationId: retireEdge
+      tags: [Sites and teams]
+      summary: Remove an edge that has been shut down from this node
+      x-permission: admin
+      parameters:
+      - {name: site, in: path, required: true, description: The name of the site., schema: *text}
+      - {name: edge, in: path, required: true, description: The name of the edge., schema: *text}
+      responses: {<<: *rejections, 200: *done, 404: *error, 409: *conflict}
   /api/v1/teams:
     get:
       operationId: listTeams

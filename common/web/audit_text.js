@@ -26,6 +26,7 @@ export const ACTION_GROUPS = [
     "phone.opt_in": "Opt in to text messages",
     "heartbeat.fail": "Report failed job",
     "site.retire": "Retire site",
+    "edge.retire": "Retire edge",
   }],
 ];
 

@@ -22,6 +22,7 @@
 #include "edge/core/api/overview.h"
 #include "edge/core/api/routes.h"
 #include "edge/core/api/silences.h"
+#include "edge/core/cluster/alert_sharing.h"
 #include "edge/core/cluster/cluster.h"
 #include "edge/core/cluster/gossip_dispatch.h"
 #include "edge/core/cluster/inhibit_receive.h"
@@ -159,6 +160,7 @@ static const struct gossip_part_type gossip_parts[] = {
     {PART_HEARTBEATS, edge_monitors_receive, edge_monitors_send},
     {PART_SOURCES, edge_cluster_receive_sources, edge_cluster_send_sources},
     {PART_SENDERS, sender_sync_receive, sender_sync_send},
+    {PART_ALERTS, alert_sharing_receive, alert_sharing_send},
     {PART_STANDBY, standby_gossip_receive, NULL},
 };
 
@@ -421,6 +423,7 @@ static int64_t run_periodic(struct edge *e, struct now now, struct out *out)
     wake = min_i64(wake, edge_receivers_run(e, now, out));
     wake = min_i64(wake, edge_monitors_run(e, now, out));
     wake = min_i64(wake, sender_alerts_run(e, now, out));
+    wake = min_i64(wake, alert_sharing_run(e, now, out));
     return min_i64(wake, edge_snitch_run(e, now, out));
 }
 
@@ -552,6 +555,7 @@ static void free_modules(struct edge *e)
     edge_silences_free(e->silences);
     edge_routes_free(e->routes);
     sender_alerts_free(e->sender_alerts);
+    alert_sharing_free(e->alert_sharing);
     edge_snitch_free(e->snitch);
     edge_monitors_free(e->monitors);
     edge_receivers_free(e->receivers);
@@ -661,6 +665,7 @@ static void new_modules(struct edge *e)
     e->monitors = edge_monitors_new();
     e->snitch = edge_snitch_new();
     e->sender_alerts = sender_alerts_new();
+    e->alert_sharing = alert_sharing_new();
     e->routes = edge_routes_new();
     e->silences = edge_silences_new(e->options.seed);
     e->metrics = edge_metrics_new();

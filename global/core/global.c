@@ -16,6 +16,7 @@
 #include "global/core/federation/mirror_exchange.h"
 #include "global/core/federation/routes.h"
 #include "global/core/handover/shift_notices.h"
+#include "global/core/health/contact_alarms.h"
 #include "global/core/health/file_alarms.h"
 #include "global/core/health/job_heartbeats.h"
 #include "global/core/health/oncall_gaps.h"
@@ -190,7 +191,7 @@ static void on_start(struct global *g, const struct engine_start *start, struct 
     mirrors_start(g, start, out);
     mirror_kinds_start(g, out);
     incident_start(g, out);
-    system_incidents_start(g, out);
+
     oncall_gaps_start(g);
     if (!is_dry_run(g))
         file_alarms_on_config(g, NULL, out);
@@ -308,6 +309,8 @@ static int64_t run_background(struct global *g, struct out *out)
     wake = min_i64(wake, unreachable_run(g, out));
     wake = min_i64(wake, pushover_receipts_run(g, out));
     /* These checks can open system incidents. */
+    g->contact_due_mono_ms = contact_alarms_run(g, g->contact_due_mono_ms, out);
+    wake = min_i64(wake, g->contact_due_mono_ms);
     wake = min_i64(wake, job_heartbeats_run(g, out));
     wake = min_i64(wake, node_status_check_silent(g, out));
     wake = min_i64(wake, clocks_run(g, out));
@@ -457,7 +460,7 @@ static const struct global_events events = {
     .on_heir = incident_on_heir,
     .drop_member = incident_drop_member,
     .resolved_elsewhere = incident_resolved_elsewhere,
-    .on_site = incident_on_site,
+    .on_contact_change = node_status_contact_changed,
     .on_site_heard = unreachable_on_contact,
     .on_duty_change = incident_on_duty_change,
     .on_clock = incident_on_clock,

@@ -239,6 +239,8 @@ static bool check_federation(const struct named_file *f, const struct alertmanag
     if (config_report_parse(report, buf_str(&f->text), true, a, &root) == 0) {
         federation_load(&l, root, am->config, &c);
         incomplete = am->config == NULL && load_without_alertmanager(&l, root, &c);
+        if (report->errors.n == 0)
+            check_standby_users(f, &c.standby, check, &report->warnings);
     }
     config_report_sort(report);
     if (incomplete && report->errors.n == 0)

@@ -10,6 +10,8 @@
 #include "common/io/sys/files.h"
 #include "common/io/sys/template_files.h"
 #include "common/io/sys/zoneinfo.h"
+#include "edge/core/config/config.h"
+#include "global/core/config/logins.h"
 #include "global/core/config/oncall_coverage_check.h"
 #include "global/io/config_loader.h"
 
@@ -316,11 +318,9 @@ static void load_context(struct context *x, const struct named_file *global,
         x->ids[i] = file_id(x->l.c->files[i]->report.name.p);
 }
 
-/* Returns the context of `f`. Prints the reason and returns NULL if it cannot be loaded. */
-static const struct context *get_context(const struct named_file *f,
-                                         const struct named_file *global,
-                                         struct config_load_options options,
-                                         const struct check *check)
+static const struct context *cached_context(const struct named_file *global,
+                                            struct config_load_options options,
+                                            const struct check *check)
 {
     struct context *x =
         options.substitute_team.n > 0 ? &check->contexts->substituted : &check->contexts->on_disk;
@@ -333,6 +333,17 @@ static const struct context *get_context(const struct named_file *f,
         x->substitute_path = arena_str(x->arena, options.substitute_path);
         load_context(x, global, options);
     }
+    return x;
+}
+
+/* Returns the context of `f`. Prints the reason and returns NULL if it cannot be loaded. */
+static const struct context *get_context(const struct named_file *f,
+                                         const struct named_file *global,
+                                         struct config_load_options options,
+                                         const struct check *check)
+{
+    const struct context *x = cached_context(global, options, check);
+
     if (x->errors.n == 0)
         return x;
     (void)printf("Checking '%s'  FAILED: cannot load %s\n" STR_FMT, f->path, global->path,
@@ -501,4 +512,30 @@ bool check_scenarios(const struct named_file *f, const struct check *check,
     }
     buf_clear(&global.text);
     return good;
+}
+
+void check_standby_users(const struct named_file *f, const struct standby_config *standby,
+                         const struct check *check, struct error_list *warnings)
+{
+    struct arena *a CLEARED_ARENA = arena_new(0);
+    struct named_file global;
+    const struct context *x;
+
+    if (standby->steps == NULL || check->files.of_kind[CONFIG_OF_GLOBAL] != 1)
+        return;
+    global = read_context(f, check, a);
+    x = cached_context(&global, (struct config_load_options){0}, check);
+    for (size_t n = 0; n < standby->steps_n && x->errors.n == 0; n++) {
+        for (size_t k = 0; k < standby->steps[n].notify_n; k++) {
+            struct str user = standby->steps[n].users[k];
+
+            if (user.n > 0 && login_owner(x->l.c, user, a).n == 0)
+                error_list_add(warnings, 0,
+                               "standby step %zu pages \"" STR_FMT
+                               "\", who is not a user in %s, so the global tier ignores their "
+                               "acknowledgements; add the user or change the step",
+                               n + 1, STR_ARG(user), global.path);
+        }
+    }
+    buf_clear(&global.text);
 }

@@ -14,3 +14,8 @@ bool check_scenarios(const struct named_file *f, const struct check *check,
 /* Keeps the most recently loaded global.yml, so that checking many files loads it only once. */
 struct check_contexts *check_contexts_new(void);
 void check_contexts_free(struct check_contexts *all);
+
+struct standby_config;
+/* Warns about each user in the standby steps that global.yml lacks, if that file was given too. */
+void check_standby_users(const struct named_file *f, const struct standby_config *standby,
+                         const struct check *check, struct error_list *warnings);

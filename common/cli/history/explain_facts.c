@@ -147,6 +147,18 @@ static bool apply_state_change(struct firing *f, struct json_object *line)
     return true;
 }
 
+/* Every global node records the pages from standby, so only the first copy is added. */
+static void add_line(struct firing *f, struct json_object *line)
+{
+    struct str id = am_text_of(line, "page_id");
+
+    for (size_t n = 0; n < f->lines.n && id.n > 0; n++) {
+        if (str_eq(id, am_text_of(f->lines.v[n], "page_id")))
+            return;
+    }
+    *VEC_PUSH(&f->lines) = line;
+}
+
 static void read_firing(const struct explain_context *s, struct firing *f)
 {
     bool earlier = false;
@@ -167,7 +179,7 @@ static void read_firing(const struct explain_context *s, struct firing *f)
         /* Include all lines of the incident, even from before the alert joined it, because they are
          * part of the explanation. */
         if (about ? !earlier : incident.n > 0 && str_eq(incident, f->incident))
-            *VEC_PUSH(&f->lines) = it.o;
+            add_line(f, it.o);
     }
 }
 

@@ -79,6 +79,17 @@ static bool kind_of(struct str what, enum history_event_kind *ret)
     return false;
 }
 
+/* Returns whether another global node has already reported the same standby page. */
+static bool is_copy(struct history_events *e, struct json_object *line)
+{
+    const char *id = json_object_get_string(json_object_object_get(line, "page_id"));
+
+    if (id == NULL || json_object_object_get_ex(e->page_ids, id, NULL))
+        return id != NULL;
+    (void)json_object_object_add(e->page_ids, id, NULL);
+    return false;
+}
+
 static void add_event(struct history_events *e, unsigned edge, struct json_object *line)
 {
     struct history_event ev = {.edge = edge, .order = SIZE_MAX - e->n};
@@ -90,7 +101,8 @@ static void add_event(struct history_events *e, unsigned edge, struct json_objec
                  INTO("cause", &ev.cause), INTO("maybe_twice", &ev.duplicate_cause),
                  INTO("starts_at_ms", &ev.starts_at_ms), INTO("flushed_at_ms", &ev.flushed_at_ms),
                  INTO("begun_at_ms", &ev.begun_at_ms), INTO("tries", &ev.tries)) < 0 ||
-        !kind_of(what, &ev.kind) || (ev.kind == HISTORY_STARTED && !str_eq_c(ev.cause, "start")))
+        !kind_of(what, &ev.kind) || is_copy(e, line) ||
+        (ev.kind == HISTORY_STARTED && !str_eq_c(ev.cause, "start")))
         return;
     for (size_t i = 0; i < ARRAY_SIZE(texts); i++)
         *texts[i] = arena_str(e->arena, *texts[i]);
@@ -217,7 +229,9 @@ static int collect_events(const struct cli_args *a, struct am *am, struct histor
     struct history_sources w;
     int rc;
 
-    *ret = (struct history_events){.arena = am->arena, .labels = json_object_new_object()};
+    *ret = (struct history_events){.arena = am->arena,
+                                   .labels = json_object_new_object(),
+                                   .page_ids = json_object_new_object()};
     filter.filters = args_expand_matchers(a->args, &filter.filters_n, am->mode, am->arena);
     if (history_time("since", cli_get(a, "since"), &filter.since_wall_ms, err) < 0)
         return err->code;
@@ -271,6 +285,7 @@ int history_events_run(const struct cli_args *a,
         warn(&events);
     }
     json_object_put(events.labels);
+    json_object_put(events.page_ids);
     VEC_CLEAR(&events);
     am_close(&am);
     return rc < 0 ? cli_fail("%s", err.text) : 0;

@@ -34,7 +34,8 @@ struct history_event {
 };
 
 struct history_events {
-    struct history_event *v; /* Oldest first. */
+    struct json_object *page_ids; /* The standby pages so far, as the keys of an object. */
+    struct history_event *v;      /* Oldest first. */
     size_t n, cap;
     struct history_edge {
         struct str name;  /* Display name, such as "edge e1" or "global node g1". */

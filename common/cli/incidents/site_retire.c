@@ -10,6 +10,7 @@
 #include <stdio.h>
 
 struct retire_state {
+    const char *kind; /* "site" or "edge" */
     const char *site, *path;
     size_t done, failed;
 };
@@ -23,10 +24,10 @@ static void retire_on_node(const struct cli_http *http, struct str node, struct 
         (void)cli_fail(STR_FMT ": %s", STR_ARG(node), err.text);
         r->failed++;
     } else if (response.status == 200) {
-        printf(STR_FMT ": retired site %s\n", STR_ARG(node), r->site);
+        printf(STR_FMT ": retired %s %s\n", STR_ARG(node), r->kind, r->site);
         r->done++;
     } else if (response.status == 404) {
-        printf(STR_FMT ": site %s is unknown or already retired\n", STR_ARG(node), r->site);
+        printf(STR_FMT ": %s %s is unknown or already retired\n", STR_ARG(node), r->kind, r->site);
     } else {
         (void)cli_fail(STR_FMT ": %s", STR_ARG(node), cli_response_error(&response));
         r->failed++;
@@ -60,18 +61,20 @@ int cli_site_retire(const struct cli_args *a)
 {
     struct buf path CLEARED = BUF_EMPTY;
     struct json_object *globals = NULL;
-    struct retire_state r = {.site = a->args[0]};
+    const char *slash = strchr(a->args[0], '/');
+    struct retire_state r = {.kind = slash != NULL ? "edge" : "site", .site = a->args[0]};
     struct str self = STR_EMPTY;
     struct cli_response first = {0};
     struct cli_http http;
     struct err err;
     int rc;
 
-    if (!identity_name_valid(str_from(r.site)))
-        return cli_fail("\"%s\" is not a valid site name", r.site);
+    if (!identity_name_valid((struct str){r.site, strcspn(r.site, "/")}) ||
+        (slash != NULL && !identity_name_valid(str_from(slash + 1))))
+        return cli_fail("\"%s\" is not a valid %s name", r.site, r.kind);
     if (cli_http_open(a, &http, &err) < 0)
         return cli_fail("%s", err.text);
-    buf_add_fmt(&path, "/api/v1/sites/%s", r.site);
+    buf_add_fmt(&path, "/api/v1/%ss/%s", r.kind, r.site);
     r.path = path.p;
     rc = cli_http_get(&http, "/api/v1/incidents?limit=1", &first, &err);
     if (rc == 0)
@@ -85,6 +88,6 @@ int cli_site_retire(const struct cli_args *a)
     if (rc < 0)
         return cli_fail("%s", err.text);
     if (r.done == 0 && r.failed == 0)
-        return cli_fail("site %s was not found on any global node", r.site);
+        return cli_fail("%s %s was not found on any global node", r.kind, r.site);
     return r.failed > 0;
 }

@@ -21,7 +21,7 @@ static bool path_matches(struct str path, const struct endpoint *e, struct str *
     *ret_object = STR_EMPTY;
     if (at == pattern.n)
         return str_eq(path, pattern);
-    suffix = str_sub(pattern, str_find_char(pattern, '}') + 1, pattern.n);
+    suffix = str_from(strrchr(e->path, '}') + 1);
     *ret_object = str_sub(rest, 0, str_find_char(rest, '/'));
     if ((e->flags & ENDPOINT_SLASHES) != 0 && rest.n > suffix.n)
         *ret_object = str_sub(rest, 0, rest.n - suffix.n);

@@ -72,8 +72,12 @@ struct alert {
     bool overdue : 1;
     /* set by the edge if the alert was in a group before the current reload */
     bool was_grouped : 1;
-    int64_t ends_wall_ms;    /* as posted, or derived from resolve_timeout */
-    int64_t updated_wall_ms; /* when the last post was received */
+    /* These bits are set by the edge, and are not stored. See edge/core/cluster/alert_sharing.h. */
+    bool posted : 1;          /* The alert has come through API v2, at this edge or at a peer. */
+    bool posted_resolved : 1; /* The last post resolved it. */
+    bool from_peer : 1;       /* The last post went only to a peer. */
+    int64_t ends_wall_ms;     /* as posted, or derived from resolve_timeout */
+    int64_t updated_wall_ms;  /* when the last post was received */
     /* Expiry time, or TIME_NEVER if the alert is not firing. Set it with alert_blocks_set_end. */
     int64_t until_mono_ms;
     int64_t changed_state_mono_ms;           /* when the alert last started firing or resolved */

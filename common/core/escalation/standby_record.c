@@ -18,6 +18,7 @@ static const struct json_field fields[] = {
     JSON_FIELD(struct standby_record, "queued", queued, .optional = true),
     JSON_FIELD(struct standby_record, "ack", ack.id, .optional = true),
     JSON_FIELD(struct standby_record, "ack_by", ack.by, .optional = true),
+    JSON_FIELD(struct standby_record, "ack_by_user", ack.by_user, .optional = true),
     JSON_FIELD(struct standby_record, "ack_comment", ack.comment, .optional = true),
     JSON_FIELD(struct standby_record, "ack_at_ms", ack.at_wall_ms, .optional = true),
     JSON_FIELD(struct standby_record, "ack_timeout_ms", ack.timeout_ms, .optional = true),
@@ -36,6 +37,7 @@ static const struct json_field paged_fields[] = {
     JSON_FIELD(struct standby_sent_page, "at_ms", at_wall_ms),
     JSON_FIELD(struct standby_sent_page, "step", step),
     JSON_FIELD(struct standby_sent_page, "refused", rejected, .optional = true),
+    JSON_FIELD(struct standby_sent_page, "earlier", earlier, .optional = true),
 };
 
 /* Reads an age in milliseconds from the member `key` and converts it to local wall time in

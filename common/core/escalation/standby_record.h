@@ -24,6 +24,7 @@
 struct standby_ack {
     char id[33]; /* "" if there is no acknowledgement. */
     char by[129], comment[STANDBY_COMMENT_MAX + 1];
+    bool by_user; /* A standby step names `by` as a user, so it is not a shared login. */
     int64_t at_wall_ms;
     int64_t timeout_ms; /* Counted from at_wall_ms. 0 if it never times out. */
     bool snoozed;       /* timeout_ms is the end of a snooze (snooze.h), not an ack_timeout. */
@@ -65,6 +66,7 @@ struct standby_sent_page {
     int64_t at_wall_ms;
     uint64_t step;
     bool rejected;
+    unsigned earlier; /* Number of earlier pages to the receiver that are not listed separately. */
 };
 
 enum standby_reader {

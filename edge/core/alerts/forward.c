@@ -29,16 +29,16 @@ void forward_config(struct edge *e, struct now now, struct out *out)
 
 /* ---- alerts ---- */
 
-/* Returns the alert's start time as recorded in the spool row, or 0 if it cannot be read. */
-static int64_t row_starts_wall_ms(const struct spool_row *row)
+/* Returns a time that is recorded in the spool row, or 0 if it is absent. */
+static int64_t row_wall_ms(const struct spool_row *row, const char *key)
 {
     struct json_object *o = NULL;
-    int64_t starts_ms = 0;
+    int64_t wall_ms = 0;
 
     if (json_parse_object(row->json, &o, NULL) == 0)
-        (void)!json_get_i64(o, "starts_at_ms", &starts_ms, NULL);
+        (void)!json_get_i64(o, key, &wall_ms, NULL);
     json_object_put(o);
-    return starts_ms;
+    return wall_ms;
 }
 
 /* Returns the end time to forward for the alert, or WALL_ABSENT if it is firing. The end time can
@@ -56,7 +56,7 @@ static int64_t ended_wall_ms(struct edge *e, const struct alert *a, struct now n
     lasted_ms = now.mono_ms - row.first_seen_mono_ms;
     if (a->ends_wall_ms >= now.wall_ms - lasted_ms)
         return a->ends_wall_ms;
-    starts_ms = row_starts_wall_ms(&row);
+    starts_ms = row_wall_ms(&row, "starts_at_ms");
     return a->ends_wall_ms < starts_ms ? starts_ms + lasted_ms : a->ends_wall_ms;
 }
 
@@ -72,7 +72,11 @@ static uint64_t append(struct edge *e, const struct alert *a, const char *reason
                              .annotations = words.annotations,
                              .generator_url = words.generator_url,
                              .starts_wall_ms = a->starts_wall_ms,
-                             .ends_wall_ms = ended_wall_ms(e, a, now)};
+                             .ends_wall_ms = ended_wall_ms(e, a, now),
+                             .suppressed_until_wall_ms =
+                                 suppressed.n > 0 ? edge_suppress_until(e, a, now, out_arena(out))
+                                                  : 0,
+                             .is_copy = a->firing && a->from_peer};
 
     return spool_append(uplink_spool(edge_uplink(e)), &c, now, out);
 }
@@ -129,6 +133,32 @@ bool forward_last_sent(const struct edge *e, const struct alert *a, struct str *
         return false;
     *ret_suppressed = row.suppressed;
     return true;
+}
+
+int64_t forward_last_sent_until(const struct edge *e, const struct alert *a)
+{
+    struct spool_row row;
+
+    return spool_newest(uplink_spool(edge_uplink(e)), a->fp, &row)
+               ? row_wall_ms(&row, "suppressed_until_ms")
+               : 0;
+}
+
+void forward_no_longer_copy(struct edge *e, const struct alert *a, struct now now, struct out *out)
+{
+    struct spool_row row;
+
+    if (spool_newest(uplink_spool(edge_uplink(e)), a->fp, &row) && row.firing &&
+        str_contains(row.json, STR(",\"copy\":true")))
+        (void)append(e, a, "refresh", arena_str(out_arena(out), row.suppressed), now, out);
+}
+
+void forward_resolved_unseen(struct edge *e, struct alert *a, struct now now, struct out *out)
+{
+    if (!forward_admits(e, 1, out))
+        return;
+    (void)append(e, a, "explicit", STR_EMPTY, now, out);
+    a->forward_txn = out_txn(out);
 }
 
 void forward_suppressed(struct edge *e, const struct alert *a, struct str cause, struct now now,

@@ -42,6 +42,14 @@ void forward_repeated(struct edge *e, const struct alert *a, struct now now, str
  * valid until the spool next changes. Returns false if the spool does not have the alert as
  * firing. */
 bool forward_last_sent(const struct edge *e, const struct alert *a, struct str *ret_suppressed);
+/* Returns the end of the suppression in the alert's newest spool row, or 0. */
+int64_t forward_last_sent_until(const struct edge *e, const struct alert *a);
+/* Forwards the alert again if it was a copy from a peer, because its sender has now posted it here.
+ */
+void forward_no_longer_copy(struct edge *e, const struct alert *a, struct now now, struct out *out);
+/* Forwards the resolve of an alert that this edge has not seen firing. Another edge may have
+ * reported that firing, or this edge before it lost its database. */
+void forward_resolved_unseen(struct edge *e, struct alert *a, struct now now, struct out *out);
 /* Forwards a change in the suppression of an already forwarded alert. `cause` is "" if the alert is
  * not suppressed anymore. */
 void forward_suppressed(struct edge *e, const struct alert *a, struct str cause, struct now now,

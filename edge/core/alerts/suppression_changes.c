@@ -27,10 +27,14 @@
  * regular flush. */
 #define MUTED_MAX 100000
 
+/* A time interval that lasts longer is reported again after this time. */
+#define MUTED_HORIZON_MS (7 * MS_PER_DAY)
+
 /* A route that has time intervals, and the result of their last evaluation. */
 struct timed_route {
     const struct route *route;
     bool muted, changed;
+    int64_t muted_until_wall_ms; /* Cached by route_muted_until, or 0. */
 };
 
 struct edge_suppress {
@@ -137,8 +141,7 @@ void edge_suppress_source(struct edge *e, uint64_t origin, uint64_t fp, struct l
 
 /* ---- time intervals ---- */
 
-static const struct timed_route *find_timed_route(const struct edge_suppress *s,
-                                                  const struct route *r)
+static struct timed_route *find_timed_route(const struct edge_suppress *s, const struct route *r)
 {
     /* The routes are in depth-first order, so they are sorted by index. */
     size_t low = 0, high = s->routes.n;
@@ -184,7 +187,10 @@ static void evaluate_routes(struct edge *e, struct now now)
         bool muted =
             interval_mutes(&t->route->intervals, now.wall_ms, edge_options(e)->zones, NULL, NULL);
 
-        t->changed = muted != t->muted;
+        t->changed = muted != t->muted ||
+                     (t->muted_until_wall_ms != 0 && t->muted_until_wall_ms <= now.wall_ms);
+        if (t->changed)
+            t->muted_until_wall_ms = 0;
         t->muted = muted;
         any = any || t->changed;
     }
@@ -238,6 +244,33 @@ struct str edge_suppress_cause(struct edge *e, const struct alert *a, struct str
     return muted_everywhere(e, a, now, arena, &names) ? interval_cause(names, arena) : STR_EMPTY;
 }
 
+static int64_t route_muted_until(const struct edge *e, const struct route *r, struct now now)
+{
+    struct timed_route *t = find_timed_route(edge_suppress_state(e), r);
+    int64_t until_ms = now.wall_ms - now.wall_ms % MS_PER_MIN;
+
+    if (t == NULL || t->muted_until_wall_ms > now.wall_ms)
+        return t != NULL ? t->muted_until_wall_ms : 0;
+    while (until_ms < now.wall_ms + MUTED_HORIZON_MS &&
+           interval_mutes(&r->intervals, until_ms, edge_options(e)->zones, NULL, NULL))
+        until_ms += MS_PER_MIN;
+    return until_ms > now.wall_ms ? (t->muted_until_wall_ms = until_ms) : 0;
+}
+
+int64_t edge_suppress_until(struct edge *e, const struct alert *a, struct now now,
+                            struct arena *arena)
+{
+    int64_t until_ms = a->groups != NULL && a->grouped ? TIME_NEVER : 0;
+    const struct silence *const *by;
+    size_t n = silence_set_match(edge_silence_set(e), alert_labels(a, arena), now, arena, &by);
+
+    for (const struct group_alert *m = a->groups; m != NULL; m = m->next)
+        until_ms = min_i64(until_ms, route_muted_until(e, group_route(m->group), now));
+    for (size_t i = 0; i < n; i++)
+        until_ms = max_i64(until_ms, by[i]->ends_wall_ms);
+    return until_ms;
+}
+
 static void recheck_alert(struct edge *e, uint64_t fp, struct now now, struct out *out)
 {
     struct edge_suppress *suppress = edge_suppress_state(e);
@@ -248,7 +281,8 @@ static void recheck_alert(struct edge *e, uint64_t fp, struct now now, struct ou
         return;
     sent = arena_str(out_arena(out), sent);
     cause = edge_suppress_cause(e, a, sent, now, out_arena(out));
-    if (str_eq(cause, sent))
+    if (str_eq(cause, sent) && (cause.n == 0 || edge_suppress_until(e, a, now, out_arena(out)) ==
+                                                    forward_last_sent_until(e, a)))
         return;
     if (cause.n > 0)
         suppress->count.suppressed++;

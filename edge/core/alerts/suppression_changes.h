@@ -43,3 +43,7 @@ struct str edge_suppress_cause(struct edge *e, const struct alert *a, struct str
 int64_t edge_suppress_run(struct edge *e, struct now now, struct out *out);
 
 struct suppression_counts edge_suppress_counts(const struct edge *e);
+/* Returns when the silences and time intervals that suppress the alert have all ended, or 0 if
+ * there are none. The global tier needs this time if it loses contact with the edge. */
+int64_t edge_suppress_until(struct edge *e, const struct alert *a, struct now now,
+                            struct arena *arena);

@@ -16,6 +16,7 @@
 #include "edge/core/alerts/transitions.h"
 #include "edge/core/api/overview.h"
 #include "edge/core/api/routes.h"
+#include "edge/core/cluster/alert_sharing.h"
 #include "edge/core/cluster/cluster.h"
 #include "edge/core/health/clock_skew.h"
 #include "edge/core/health/heartbeat_monitors.h"
@@ -270,6 +271,7 @@ static void write_metrics(const struct edge *e, struct metrics *m, struct now no
     edge_import_metrics(e, m);
     edge_monitors_metrics(e, m);
     sender_alerts_metrics(e, m);
+    alert_sharing_metrics(e, m);
     edge_snitch_metrics(e, m);
     own_metrics(e, m);
     edge_senders_metrics(e, m, now);

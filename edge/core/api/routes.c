@@ -21,6 +21,7 @@
 #include "edge/core/api/overview.h"
 #include "edge/core/api/silences.h"
 #include "edge/core/api/status_rpc.h"
+#include "edge/core/cluster/alert_sharing.h"
 #include "edge/core/cluster/cluster.h"
 #include "edge/core/health/heartbeat_monitors.h"
 #include "edge/core/node/node.h"
@@ -236,6 +237,7 @@ static uint64_t apply_post(struct edge *e, const struct engine_request *r,
             record_already_resolved(from, &post->v[i], now, out);
         if (change != ALERT_IGNORED) {
             edge_senders_report(e, r, &post->v[i], a, now, out);
+            alert_sharing_on_post(e, a, change, now, out);
             edge_alert_changed(e, a, change, admitted, now, out);
             edge_events_alert(e, a, change);
             if (a->firing)

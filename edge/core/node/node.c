@@ -185,6 +185,11 @@ struct edge_snitch *edge_snitch_state(const struct edge *e)
     return e->snitch;
 }
 
+struct alert_sharing *edge_alert_sharing(const struct edge *e)
+{
+    return e->alert_sharing;
+}
+
 struct sender_alerts *edge_sender_alerts_state(const struct edge *e)
 {
     return e->sender_alerts;

@@ -79,6 +79,7 @@ struct edge_receivers *edge_receivers_state(const struct edge *e);
 struct edge_monitors *edge_monitors_state(const struct edge *e);
 struct edge_snitch *edge_snitch_state(const struct edge *e);
 struct sender_alerts *edge_sender_alerts_state(const struct edge *e);
+struct alert_sharing *edge_alert_sharing(const struct edge *e);
 struct edge_routes *edge_routes_state(const struct edge *e);
 struct edge_silences *edge_silences_state(const struct edge *e);
 struct edge_overview *edge_overview_state(const struct edge *e);

@@ -51,6 +51,7 @@ struct edge {
     struct edge_monitors *monitors;
     struct edge_snitch *snitch;
     struct sender_alerts *sender_alerts;
+    struct alert_sharing *alert_sharing;
     struct edge_routes *routes;
     struct edge_silences *silences;
     struct edge_overview *overview;

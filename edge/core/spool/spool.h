@@ -71,6 +71,8 @@ struct spool_change {
     struct labels labels, annotations;
     struct str generator_url;
     int64_t starts_wall_ms, ends_wall_ms; /* WALL_ABSENT is sent as 0 */
+    int64_t suppressed_until_wall_ms;     /* The end of the silence or time interval, or 0. */
+    bool is_copy;                         /* The alert came from a peer. */
 };
 
 struct spool *spool_new(uint64_t bytes_max);

@@ -30,3 +30,14 @@ struct str standby_link_url(const struct edge *e, const struct edge_config *c, s
     return arena_fmt(a, STR_FMT ACK_LINK_PATH_PREFIX "/#/%s/" STR_FMT "?key=" STR_FMT,
                      STR_ARG(base), view, STR_ARG(id), STR_ARG(key));
 }
+
+bool standby_names_user(const struct standby_config *c, struct str user)
+{
+    for (size_t i = 0; i < c->steps_n && user.n > 0; i++) {
+        for (size_t k = 0; k < c->steps[i].notify_n; k++) {
+            if (str_eq(c->steps[i].users[k], user))
+                return true;
+        }
+    }
+    return false;
+}

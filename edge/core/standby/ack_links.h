@@ -22,3 +22,4 @@ struct str standby_receiver_user(const struct standby_config *c, struct str rece
  * edge has a site key. */
 struct str standby_link_url(const struct edge *e, const struct edge_config *c, struct str to,
                             const char *view, struct str id, struct now now, struct arena *a);
+bool standby_names_user(const struct standby_config *c, struct str user);

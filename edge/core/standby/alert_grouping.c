@@ -174,13 +174,30 @@ static void review_refired_alerts(struct review *v)
     VEC_CLEAR(&v->refired);
 }
 
+static int64_t last_contact_mono(const struct review *v)
+{
+    return v->s->lapsed_mono_ms - edge_config(v->e)->federation->lease_ms;
+}
+
+/* A held alert counts as suppressed until its hold ends. */
+static void apply_hold(const struct review *v, const struct spool_row *row, struct candidate *f)
+{
+    int64_t until_ms =
+        standby_global_held_until_mono(v->s->global_state, row, last_contact_mono(v));
+
+    f->due_mono_ms = max_i64(f->due_mono_ms, until_ms);
+    if (until_ms <= v->now.mono_ms)
+        return;
+    f->suppressed = true;
+    v->s->acks_end_mono_ms = min_i64(v->s->acks_end_mono_ms, until_ms);
+}
+
 /* Returns whether the alert resolved during the network partition and fired again soon enough to
  * continue the same global incident. */
 static bool refired_within_window(const struct review *v, const struct spool_row *row)
 {
-    int64_t last_contact_ms = v->s->lapsed_mono_ms - edge_config(v->e)->federation->lease_ms;
 
-    return row->refired && row->first_seen_mono_ms - last_contact_ms < v->s->reopen_ms;
+    return row->refired && row->first_seen_mono_ms - last_contact_mono(v) < v->s->reopen_ms;
 }
 
 /* Discards the global tier's acknowledgement of the alert if a snooze on standby has ended since.
@@ -223,6 +240,8 @@ static void review_spool_row(const struct spool_row *row, void *arg)
         (void)standby_global_refired_due(v->s->global_state, id, &f.due_mono_ms);
     drop_ack_ended_by_snooze(v, id, &f);
     f.paged = f.due_mono_ms != row->first_seen_mono_ms;
+    if (uplink_row_is_delivered(edge_uplink(v->e), row->episode))
+        apply_hold(v, row, &f);
     if (f.due_mono_ms == TIME_NEVER && f.ack == NULL)
         return;
     i = add_alert(v, id, &f);

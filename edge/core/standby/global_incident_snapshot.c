@@ -4,7 +4,10 @@
 #include "common/base/vec.h"
 #include "common/core/alerts/alert_table.h"
 #include "common/core/escalation/position.h"
+#include "common/core/escalation/shared_incident_json.h"
 #include "common/core/escalation/snooze.h"
+#include "common/core/escalation/stale_state.h"
+#include "edge/core/config/config.h"
 #include "edge/core/node/node.h"
 #include "edge/core/spool/spool.h"
 #include "edge/core/spool/spool_query.h"
@@ -16,36 +19,24 @@
 
 struct snapshot_ack {
     struct standby_global_ack ack; /* ack.id is "" if this entry represents a forced resolve. */
-    int64_t snooze_ms;             /* Duration of a snooze, or 0 for a plain acknowledgement. */
-    /* If true, the acknowledgement covers only the alerts that its global node knew of. Otherwise
-     * it covers the whole incident. */
-    bool bounded;
-    /* For each stream, the rows that the global node had received when it accepted the
-     * acknowledgement. Borrowed from the snapshot's `objects`. */
-    struct json_object *streams;
-    unsigned lap; /* The lap in which the incident was acknowledged. */
+    const struct ack *shared;
     struct snapshot_ack *next;
 };
 
 struct snapshot_incident {
-    /* `team` is borrowed from the snapshot's `objects`, and is "" if no node has reported it. */
-    struct str id, team;
-    /* Number of times that the team has changed. The mirror with the higher count wins. */
-    uint64_t owner;
-    struct position at;   /* The latest position that any node has reported. */
-    int64_t step_mono_ms; /* When the step at that position was taken. */
+    struct str id;
+    struct shared_incident shared; /* The merge of all nodes' mirrors. */
+    int64_t step_mono_ms;          /* When the latest step was taken. */
     /* step_mono_ms comes from the node that took the step, so it does not depend on wall clocks. */
     bool exact_step_time;
+    bool lists_known; /* False if all mirrors were shortened to omit shared.notified_known. */
     /* When the next step is due, which may be in the past, or TIME_NEVER if no step follows. */
     int64_t due_mono_ms;
-    bool forced;
     /* The policy's ack_timeout. 0 if it has none, and -1 if no node has reported it. */
     int64_t ack_timeout_ms;
-    struct snapshot_ack *acks;
+    struct snapshot_ack *acks; /* The active acknowledgements, with their times at this edge. */
     const struct snapshot_ack *snooze; /* The snooze that determines when `acks` end, or NULL. */
-    /* IDs of revoked acknowledgements, as one borrowed JSON array per mirror. */
-    struct json_object *revoked[EDGE_MIRRORS_NODES_MAX];
-    size_t revoked_n;
+
     UT_hash_handle hh;
 };
 
@@ -63,6 +54,7 @@ struct snapshot_key {
 struct snapshot_alert {
     uint64_t fp;
     struct snapshot_incident *incident;
+    struct standby_hold hold;
     int64_t received_mono_ms;
     UT_hash_handle hh;
 };
@@ -78,12 +70,10 @@ struct standby_global_state {
     struct snapshot_incident *incidents;
     struct snapshot_key *keys;
     struct snapshot_alert *alerts;
-    struct {
-        struct json_object **v;
-        size_t n, cap;
-    } objects;
+
     /* Some mirror came from an older global node, which does not list an incident's standby IDs. */
     bool has_legacy_mirror;
+    struct str site;
     struct now now;
     int64_t ahead_ms; /* How far the global nodes' wall clock is ahead of now.wall_ms. */
 };
@@ -92,13 +82,13 @@ void standby_global_state_free(struct standby_global_state *k)
 {
     if (k == NULL)
         return;
+    for (struct snapshot_incident *i = k->incidents; i != NULL; i = i->hh.next)
+        shared_incident_clear(&i->shared);
     HASH_CLEAR(hh, k->incidents);
     HASH_CLEAR(hh, k->keys);
     HASH_CLEAR(hh, k->alerts);
     HASH_CLEAR(hh, k->forced);
-    VEC_EACH (&k->objects, struct json_object *, o)
-        json_object_put(*o);
-    VEC_CLEAR(&k->objects);
+
     arena_free(k->a);
     free(k);
 }
@@ -114,7 +104,7 @@ static struct snapshot_incident *get_or_add_incident(struct standby_global_state
         return i;
     i = ARENA_NEW(k->a, struct snapshot_incident);
     i->id = arena_str(k->a, id);
-    i->at.step = -1;
+    i->shared.at.step = -1;
     i->ack_timeout_ms = -1;
     i->due_mono_ms = TIME_NEVER;
     HASH_ADD_KEYPTR(hh, k->incidents, i->id.p, i->id.n, i);
@@ -144,7 +134,7 @@ static void add_key(struct standby_global_state *k, struct str id, struct snapsh
 }
 
 static void add_alert(struct standby_global_state *k, uint64_t fp, struct snapshot_incident *i,
-                      int64_t received_mono_ms)
+                      struct standby_hold hold, int64_t received_mono_ms)
 {
     struct snapshot_alert *a;
 
@@ -153,30 +143,27 @@ static void add_alert(struct standby_global_state *k, uint64_t fp, struct snapsh
         a = ARENA_NEW(k->a, struct snapshot_alert);
         a->fp = fp;
         HASH_ADD(hh, k->alerts, fp, sizeof(a->fp), a);
-    } else if (received_mono_ms <= a->received_mono_ms) {
+    } else if (received_mono_ms < a->received_mono_ms ||
+               (received_mono_ms == a->received_mono_ms && hold.for_ms >= a->hold.for_ms)) {
         return;
     }
     a->incident = i;
+    a->hold = hold;
     a->received_mono_ms = received_mono_ms;
 }
 
 static void add_ack(struct standby_global_state *k, struct snapshot_incident *i,
-                    struct json_object *o)
+                    const struct ack *shared)
 {
     struct snapshot_ack *a = ARENA_NEW(k->a, struct snapshot_ack);
+    int64_t age_ms = k->now.wall_ms - (standby_clamp_time(shared->at_wall_ms) - k->ahead_ms);
 
-    a->ack.id = a->ack.by = a->ack.comment = STR_EMPTY;
-    if (!json_object_is_type(o, json_type_object) ||
-        JSON_GET(o, NULL, INTO("id", &a->ack.id), INTO("user", &a->ack.by),
-                 INTO("comment", &a->ack.comment), INTO("at_ms", &a->ack.at_wall_ms),
-                 INTO("lap", &a->lap), INTO("snooze_ms", &a->snooze_ms),
-                 INTO_OBJECT("known", &a->streams)) < 0)
-        return;
-    a->snooze_ms = clamp_i64(a->snooze_ms, 0, SNOOZE_MAX_MS);
-    a->bounded = a->streams != NULL;
-    a->ack.at_mono_ms =
-        k->now.mono_ms -
-        max_i64(k->now.wall_ms - (standby_clamp_time(a->ack.at_wall_ms) - k->ahead_ms), 0);
+    a->ack = (struct standby_global_ack){.id = str_from(shared->id),
+                                         .by = str_from(shared->user),
+                                         .comment = str_from(shared->comment),
+                                         .at_wall_ms = shared->at_wall_ms,
+                                         .at_mono_ms = k->now.mono_ms - max_i64(age_ms, 0)};
+    a->shared = shared;
     a->next = i->acks;
     i->acks = a;
 }
@@ -192,43 +179,36 @@ static int64_t step_mono(const struct standby_global_state *k, int64_t step_wall
     return min_i64(k->now.mono_ms - clamp_i64(age_ms, 0, STANDBY_DELAY_MAX_MS), received_mono_ms);
 }
 
-static void add_position(const struct standby_global_state *k, struct snapshot_incident *i,
-                         struct json_object *o, int64_t received_mono_ms)
+/* Reads the timing from the hint of a mirror that is about to be merged, unless its step is older.
+ */
+static void add_timing(const struct standby_global_state *k, struct snapshot_incident *i,
+                       const struct shared_incident *mirror, const struct json_view *o,
+                       int64_t received_mono_ms)
 {
-    int64_t step_wall_ms = 0, step_ago_ms = -1, delay_ms = -1, ack_timeout_ms = -1;
-    struct position at = {.step = -1};
-    int order;
+    int64_t step_ago_ms = -1, delay_ms = -1, ack_timeout_ms = -1;
+    int order = shared_incident_step_cmp(mirror, &i->shared);
 
-    if (JSON_GET(o, NULL, INTO("lap", &at.lap), INTO("phase", &at.phase), INTO("round", &at.round),
-                 INTO("step", &at.step), INTO("step_at_ms", &step_wall_ms),
-                 INTO("step_ago_ms", &step_ago_ms), INTO("next_ms", &delay_ms),
-                 INTO("ack_timeout_ms", &ack_timeout_ms)) < 0)
+    if (JSON_GET(o, NULL, INTO("step_ago_ms", &step_ago_ms), INTO("next_ms", &delay_ms),
+                 INTO("ack_timeout_ms", &ack_timeout_ms)) < 0 ||
+        order < 0 || (order == 0 && i->exact_step_time && step_ago_ms < 0))
         return;
-    order = position_cmp(&at, &i->at);
-    if (order < 0 || (order == 0 && i->exact_step_time && step_ago_ms < 0))
-        return;
-    i->at = at;
     if (ack_timeout_ms >= 0)
         i->ack_timeout_ms = min_i64(ack_timeout_ms, STANDBY_TIMEOUT_MAX_MS);
     i->exact_step_time = step_ago_ms >= 0;
-    i->step_mono_ms = i->exact_step_time
-                          ? received_mono_ms - clamp_i64(step_ago_ms, 0, STANDBY_DELAY_MAX_MS)
-                          : step_mono(k, standby_clamp_time(step_wall_ms), received_mono_ms);
+    i->step_mono_ms =
+        i->exact_step_time
+            ? received_mono_ms - clamp_i64(step_ago_ms, 0, STANDBY_DELAY_MAX_MS)
+            : step_mono(k, standby_clamp_time(mirror->step_wall_ms), received_mono_ms);
     i->due_mono_ms =
         delay_ms < 0 ? TIME_NEVER : i->step_mono_ms + min_i64(delay_ms, STANDBY_DELAY_MAX_MS);
 }
 
-static void add_forced(struct standby_global_state *k, struct json_object *o)
+static void add_forced(struct standby_global_state *k, const struct json_view *list)
 {
-    struct json_object *list = NULL;
-
-    if (json_get_array(o, "forced_alerts", &list, NULL) < 0)
-        return;
-    JSON_EACH (list, it) {
+    JSON_VIEW_EACH (list, it) {
         struct snapshot_forced *f = ARENA_NEW(k->a, struct snapshot_forced);
 
-        if (json_object_is_type(it.o, json_type_string) &&
-            str_to_hex_u64(json_str(it.o), &f->firing_id))
+        if (json_view_is(it, JSON_STRING) && str_to_hex_u64(it->text, &f->firing_id))
             HASH_ADD(hh, k->forced, firing_id, sizeof(f->firing_id), f);
     }
 }
@@ -240,51 +220,49 @@ static bool is_incident_key(struct str key)
     return !str_contains(key, STR("/")) && !str_eq_c(key, "node");
 }
 
-static void on_mirror(struct str incident, struct str body, int64_t received_mono_ms, void *arg)
+static void add_mirror(struct standby_global_state *k, struct str incident,
+                       const struct shared_incident *mirror, const struct json_view *o,
+                       int64_t received_mono_ms)
 {
-    struct standby_global_state *k = arg;
-    struct json_object *o = NULL, *acks = NULL, *revoked = NULL, *keys = NULL, *alerts = NULL;
-    struct str state = STR_EMPTY, team = STR_EMPTY;
+    const struct json_view *keys = NULL, *alerts = NULL, *forced = NULL, *known = NULL;
+    struct standby_hold hold = {0};
+    struct str state = STR_EMPTY;
     struct snapshot_incident *i;
-    uint64_t owner = 0;
-    bool forced = false;
+    uint64_t fp;
 
-    if (!is_incident_key(incident) || json_parse_object(body, &o, NULL) < 0)
-        return;
-    *VEC_PUSH(&k->objects) = o;
-    if (JSON_GET(o, NULL, INTO("state", &state), INTO("team", &team), INTO("owner", &owner),
-                 INTO_ARRAY("acks", &acks), INTO_ARRAY("revoked", &revoked),
-                 INTO_ARRAY("standby", &keys), INTO_ARRAY("alerts", &alerts)) < 0 ||
-        json_get_bool(o, "forced", &forced, NULL) < 0 || (str_eq_c(state, "resolved") && !forced))
+    if (JSON_GET(o, NULL, INTO("state", &state), INTO("hold_ms", &hold.for_ms),
+                 INTO("hold_until_ms", &hold.until_wall_ms), INTO_ARRAY("standby", &keys),
+                 INTO_ARRAY("alerts", &alerts), INTO_ARRAY("forced_alerts", &forced),
+                 INTO_OBJECT("known", &known)) < 0 ||
+        (str_eq_c(state, "resolved") && !mirror->forced))
         return;
     k->has_legacy_mirror |= keys == NULL;
     i = get_or_add_incident(k, incident);
-    if (i->team.n == 0 || owner > i->owner) {
-        i->team = team;
-        i->owner = owner;
+    i->lists_known |= known != NULL;
+    add_timing(k, i, mirror, o, received_mono_ms);
+    (void)shared_incident_merge(&i->shared, mirror);
+    if (mirror->forced)
+        add_forced(k, forced);
+    JSON_VIEW_EACH (keys, it) {
+        if (json_view_is(it, JSON_STRING))
+            add_key(k, it->text, i);
     }
-    if (forced) {
-        /* A forced resolve stops pages for alerts that are still firing, so it is treated as an
-         * acknowledgement. */
-        add_ack(k, i, o);
-        add_forced(k, o);
-        i->forced = true;
+    JSON_VIEW_EACH (alerts, it) {
+        if (json_view_is(it, JSON_STRING) && str_to_hex_u64(it->text, &fp))
+            add_alert(k, fp, i, hold, received_mono_ms);
     }
-    add_position(k, i, o, received_mono_ms);
-    JSON_EACH (acks, it)
-        add_ack(k, i, it.o);
-    if (revoked != NULL && i->revoked_n < ARRAY_SIZE(i->revoked))
-        i->revoked[i->revoked_n++] = revoked;
-    JSON_EACH (keys, it) {
-        if (json_object_is_type(it.o, json_type_string))
-            add_key(k, json_str(it.o), i);
-    }
-    JSON_EACH (alerts, it) {
-        uint64_t fp;
+}
 
-        if (json_object_is_type(it.o, json_type_string) && str_to_hex_u64(json_str(it.o), &fp))
-            add_alert(k, fp, i, received_mono_ms);
-    }
+static void on_mirror(struct str incident, struct str body, int64_t received_mono_ms, void *arg)
+{
+    struct arena *scratch CLEARED_ARENA = arena_new(0);
+    struct shared_incident mirror = {0};
+    const struct json_view *o = NULL;
+
+    if (is_incident_key(incident) && json_view_parse_object(body, scratch, &o, NULL) == 0 &&
+        shared_incident_read_mirror(o, &mirror))
+        add_mirror(arg, incident, &mirror, o, received_mono_ms);
+    shared_incident_clear(&mirror);
 }
 
 /* Returns how far the wall clock of the global node that last had paging duty is ahead of this
@@ -302,42 +280,31 @@ static int64_t ahead_ms(const struct edge *e, struct now now)
     return 0;
 }
 
-static bool is_revoked(const struct snapshot_incident *i, struct str ack)
-{
-    for (size_t n = 0; n < i->revoked_n; n++) {
-        JSON_EACH (i->revoked[n], it) {
-            if (json_object_is_type(it.o, json_type_string) && str_eq(json_str(it.o), ack))
-                return true;
-        }
-    }
-    return false;
-}
-
-static bool is_newer(const struct standby_global_ack *a, const struct standby_global_ack *b)
-{
-    return a->at_wall_ms != b->at_wall_ms ? a->at_wall_ms > b->at_wall_ms
-                                          : str_cmp(a->id, b->id) > 0;
-}
-
 /* Computes when each acknowledgement of the incident times out. As at the global tier, they all
  * time out together, at the end of the newest snooze or else with the newest acknowledgement. A
  * forced resolve never times out. */
-static void set_ack_ends(struct snapshot_incident *i)
+static void add_acks(struct standby_global_state *k, struct snapshot_incident *i)
 {
+    const struct ack *snooze = i->shared.forced ? NULL : ack_list_snooze(&i->shared.acks);
     int64_t newest_ms = STANDBY_LONG_AGO, ends_ms = TIME_NEVER;
 
-    for (const struct snapshot_ack *a = i->acks; a != NULL; a = a->next) {
-        if (is_revoked(i, a->ack.id))
-            continue;
-        newest_ms = max_i64(newest_ms, a->ack.at_mono_ms);
-        if (a->snooze_ms > 0 && (i->snooze == NULL || is_newer(&a->ack, &i->snooze->ack)))
-            i->snooze = a;
+    /* A forced resolve stops pages for alerts that are still firing, like an acknowledgement. */
+    if (i->shared.forced) {
+        struct ack *a = ARENA_NEW(k->a, struct ack);
+
+        *a = (struct ack){
+            .bounded = i->lists_known, .known = i->shared.notified_known, .lap = i->shared.at.lap};
+        add_ack(k, i, a);
     }
-    if (i->snooze != NULL &&
-        (i->forced || newest_ms >= i->snooze->ack.at_mono_ms + i->snooze->snooze_ms))
-        i->snooze = NULL;
+    VEC_EACH (&i->shared.acks, const struct ack, a) {
+        if (a->revoked || a->id[0] == '\0')
+            continue;
+        add_ack(k, i, a);
+        newest_ms = max_i64(newest_ms, i->acks->ack.at_mono_ms);
+        i->snooze = a == snooze ? i->acks : i->snooze;
+    }
     if (i->snooze != NULL)
-        ends_ms = i->snooze->ack.at_mono_ms + i->snooze->snooze_ms;
+        ends_ms = i->snooze->ack.at_mono_ms + i->snooze->shared->snooze_ms;
     else if (i->ack_timeout_ms > 0)
         ends_ms = newest_ms + i->ack_timeout_ms;
     for (struct snapshot_ack *a = i->acks; a != NULL; a = a->next) {
@@ -353,65 +320,40 @@ struct standby_global_state *standby_global_state_new(const struct edge *e, stru
     k->now = now;
     k->ahead_ms = ahead_ms(e, now);
     k->a = arena_new(0);
+    k->site = arena_str(k->a, edge_config(e)->federation->site);
     uplink_each_mirror(edge_uplink(e), INT64_MIN, on_mirror, k);
     for (struct snapshot_incident *i = k->incidents; i != NULL; i = i->hh.next)
-        set_ack_ends(i);
+        add_acks(k, i);
     return k;
 }
 
 /* ---- queries ---- */
 
-/* Returns whether a stream position belongs to `epoch`. A position is the JSON array [epoch,
- * cursor, from, to, ...], where each from-to pair is a range of rows received beyond the cursor. */
-static bool is_of_epoch(struct json_object *position, uint64_t epoch)
-{
-    return position != NULL && json_object_array_length(position) >= 2 &&
-           json_object_get_uint64(json_object_array_get_idx(position, 0)) == epoch;
-}
-
-static bool has_row(struct json_object *position, uint64_t seq)
-{
-    size_t n = json_object_array_length(position);
-    uint64_t v[2];
-
-    if (seq <= json_object_get_uint64(json_object_array_get_idx(position, 1)))
-        return true;
-    for (size_t i = 2; i + 1 < n; i += 2) {
-        v[0] = json_object_get_uint64(json_object_array_get_idx(position, i));
-        v[1] = json_object_get_uint64(json_object_array_get_idx(position, i + 1));
-        if (seq >= v[0] && seq <= v[1])
-            return true;
-    }
-    return false;
-}
-
 /* Returns whether the acknowledgement covers the alert in `row`, normally by comparing row numbers.
- * Times are compared instead if the acknowledgement does not list this edge's stream, because only
- * other edges had reported the alert, or if it lists another epoch, in which the rows are numbered
- * differently. */
-static bool covers(const struct snapshot_ack *a, const struct spool *spool,
+ * Times and the list of alerts are used instead if the acknowledgement does not list this edge's
+ * stream, because only other edges had reported the alert, or if it lists another epoch, in which
+ * the rows are numbered differently. */
+static bool covers(const struct snapshot_ack *a, struct str site, const struct spool *spool,
                    const struct spool_row *row)
 {
-    struct json_object *position = NULL;
-    char stream[SPOOL_STREAM_CHARS + 1];
-
-    if (!a->bounded)
+    if (!a->shared->bounded)
         return true;
-    (void)snprintf(stream, sizeof(stream), STR_FMT, STR_ARG(spool_stream(spool)));
-    if (json_get_array(a->streams, stream, &position, NULL) == 0 &&
-        is_of_epoch(position, spool_epoch(spool)))
-        return has_row(position, row->episode);
-    return row->first_seen_mono_ms <= a->ack.at_mono_ms;
+    VEC_EACH (&a->shared->known, const struct stream_cursor, c) {
+        if (str_eq_c(spool_stream(spool), c->uuid) && c->epoch == spool_epoch(spool))
+            return stream_cursors_has(&a->shared->known, c->uuid, c->epoch, row->episode);
+    }
+    return row->first_seen_mono_ms <= a->ack.at_mono_ms ||
+           ack_lists_alert(a->shared, standby_site_firing_id(site, row->fp, 0));
 }
 
 static const struct snapshot_ack *find_covering_ack(const struct snapshot_incident *i,
-                                                    const struct spool *spool,
+                                                    struct str site, const struct spool *spool,
                                                     const struct spool_row *row)
 {
     const struct snapshot_ack *longest = NULL;
 
     for (const struct snapshot_ack *a = i->acks; a != NULL; a = a->next) {
-        if (!is_revoked(i, a->ack.id) && covers(a, spool, row) &&
+        if (covers(a, site, spool, row) &&
             (longest == NULL || a->ack.ends_mono_ms > longest->ack.ends_mono_ms))
             longest = a;
     }
@@ -425,7 +367,7 @@ static bool is_unpaged_new_alert(const struct snapshot_incident *i, const struct
     bool acked = false;
 
     for (const struct snapshot_ack *a = i->acks; a != NULL; a = a->next)
-        acked |= a->lap >= i->at.lap && !is_revoked(i, a->ack.id);
+        acked |= a->shared->lap >= i->shared.at.lap;
     return acked && i->step_mono_ms < row->first_seen_mono_ms;
 }
 
@@ -442,10 +384,11 @@ struct str standby_global_team(const struct standby_global_state *k, const char 
     const struct snapshot_key *first = keys_of(k, id);
 
     for (const struct snapshot_key *key = first; key != NULL; key = key->next) {
-        if (!str_eq(key->incident->team, first->incident->team))
+        if (!str_eq(str_from(key->incident->shared.team_name),
+                    str_from(first->incident->shared.team_name)))
             return STR_EMPTY;
     }
-    return first != NULL ? first->incident->team : STR_EMPTY;
+    return first != NULL ? str_from(first->incident->shared.team_name) : STR_EMPTY;
 }
 
 int64_t standby_global_ack_timeout_ms(const struct standby_global_state *k, const char *id)
@@ -464,10 +407,8 @@ int64_t standby_global_ack_timeout_ms(const struct standby_global_state *k, cons
 static bool has_ack(const struct snapshot_key *key, const char *ack)
 {
     for (; key != NULL; key = key->next) {
-        for (const struct snapshot_ack *a = key->incident->acks; a != NULL; a = a->next) {
-            if (str_eq_c(a->ack.id, ack))
-                return true;
-        }
+        if (ack_list_find(&key->incident->shared.acks, str_from(ack)) != NULL)
+            return true;
     }
     return false;
 }
@@ -496,10 +437,11 @@ uint64_t standby_global_position_hash(const struct standby_global_state *k, cons
 
     for (const struct snapshot_key *key = keys_of(k, id); key != NULL; key = key->next) {
         const struct snapshot_incident *i = key->incident;
-        const unsigned at[] = {i->at.lap, i->at.phase, i->at.round, (unsigned)i->at.step};
+        const unsigned at[] = {i->shared.at.lap, i->shared.at.phase, i->shared.at.round,
+                               (unsigned)i->shared.at.step};
 
         /* Add the hashes, so that the order of the incidents does not matter. */
-        if (i->at.step >= 0)
+        if (i->shared.at.step >= 0)
             position += fnv1a_64(fnv1a_64(FNV1A_64_BASIS, i->id.p, i->id.n), at, sizeof(at));
     }
     return position;
@@ -510,7 +452,7 @@ int64_t standby_global_last_step_mono(const struct standby_global_state *k, cons
     int64_t last_ms = STANDBY_LONG_AGO;
 
     for (const struct snapshot_key *key = keys_of(k, id); key != NULL; key = key->next) {
-        if (key->incident->at.step >= 0)
+        if (key->incident->shared.at.step >= 0)
             last_ms = max_i64(last_ms, key->incident->step_mono_ms);
     }
     return last_ms;
@@ -520,7 +462,9 @@ bool standby_global_ack_is_revoked(const struct standby_global_state *k, const c
                                    struct str ack)
 {
     for (const struct snapshot_key *key = keys_of(k, id); key != NULL; key = key->next) {
-        if (is_revoked(key->incident, ack))
+        const struct ack *a = ack_list_find(&key->incident->shared.acks, ack);
+
+        if (a != NULL && a->revoked)
             return true;
     }
     return false;
@@ -548,7 +492,7 @@ bool standby_global_is_forced(const struct standby_global_state *k, struct str s
     const struct snapshot_forced *f;
 
     HASH_FIND(hh, k->forced, &firing_id, sizeof(firing_id), f);
-    return f != NULL && (i == NULL || i->forced);
+    return f != NULL && (i == NULL || i->shared.forced);
 }
 
 void standby_global_alert_due(const struct standby_global_state *k, const char *id,
@@ -570,7 +514,7 @@ void standby_global_alert_due(const struct standby_global_state *k, const char *
 
         if (only != NULL && key->incident != only)
             continue;
-        a = find_covering_ack(key->incident, spool, row);
+        a = find_covering_ack(key->incident, k->site, spool, row);
         if (a != NULL && a->ack.ends_mono_ms > now.mono_ms) {
             ack = a;
             continue;
@@ -580,7 +524,7 @@ void standby_global_alert_due(const struct standby_global_state *k, const char *
         if (a != NULL) {
             paged = true;
             due_ms = min_i64(due_ms, a->ack.ends_mono_ms);
-        } else if (key->incident->at.step >= 0) {
+        } else if (key->incident->shared.at.step >= 0) {
             paged = true;
             due_ms = min_i64(due_ms, is_unpaged_new_alert(key->incident, row)
                                          ? row->first_seen_mono_ms
@@ -601,7 +545,8 @@ bool standby_global_refired_due(const struct standby_global_state *k, const char
     int64_t due_ms = TIME_NEVER;
 
     for (const struct snapshot_key *key = keys_of(k, id); key != NULL; key = key->next) {
-        if (key->incident->acks != NULL || key->incident->at.step < 0)
+        if (key->incident->acks != NULL || key->incident->shared.acks.n > 0 ||
+            key->incident->shared.at.step < 0)
             return false;
         due_ms = min_i64(due_ms, key->incident->due_mono_ms);
     }
@@ -609,4 +554,20 @@ bool standby_global_refired_due(const struct standby_global_state *k, const char
         return false;
     *ret_mono_ms = max_i64(*ret_mono_ms, due_ms);
     return true;
+}
+
+int64_t standby_global_held_until_mono(const struct standby_global_state *k,
+                                       const struct spool_row *row, int64_t contact_mono_ms)
+{
+    const struct snapshot_alert *a;
+    int64_t until_ms;
+
+    HASH_FIND(hh, k->alerts, &row->fp, sizeof(row->fp), a);
+    if (a == NULL || a->hold.for_ms <= 0 || a->received_mono_ms < row->first_seen_mono_ms)
+        return STANDBY_LONG_AGO;
+    until_ms = contact_mono_ms + min_i64(a->hold.for_ms, STANDBY_TIMEOUT_MAX_MS);
+    if (a->hold.until_wall_ms == 0)
+        return until_ms;
+    return min_i64(until_ms, k->now.mono_ms + standby_clamp_time(a->hold.until_wall_ms) -
+                                 k->ahead_ms - k->now.wall_ms);
 }

@@ -66,3 +66,7 @@ int64_t standby_global_last_step_mono(const struct standby_global_state *k, cons
 /* Returns whether the global tier has revoked the acknowledgement whose ID is `ack`. */
 bool standby_global_ack_is_revoked(const struct standby_global_state *k, const char *id,
                                    struct str ack);
+/* Returns until when the global tier has asked to hold back this firing of the alert, which may be
+ * in the past. `contact_mono_ms` is when the site last had a paging node. */
+int64_t standby_global_held_until_mono(const struct standby_global_state *k,
+                                       const struct spool_row *row, int64_t contact_mono_ms);

@@ -4,12 +4,28 @@
 #include "common/core/integrations/message_helpers.h"
 #include "edge/core/standby/standby_internal.h"
 
+/* Removes an entry from the middle, to keep the earliest and the latest pages. The next similar
+ * entry counts its pages, so that the reports still have the right total. */
+static void make_room(struct standby_incident *i)
+{
+    const struct standby_sent_page *old = &i->page_log.v[STANDBY_PAGE_LOG_MAX / 2];
+
+    for (size_t n = STANDBY_PAGE_LOG_MAX / 2 + 1; n < i->page_log.n; n++) {
+        struct standby_sent_page *next = &i->page_log.v[n];
+
+        if (strcmp(next->receiver, old->receiver) == 0 && next->rejected == old->rejected) {
+            next->earlier += old->earlier + 1;
+            break;
+        }
+    }
+    VEC_REMOVE(&i->page_log, STANDBY_PAGE_LOG_MAX / 2);
+}
+
 static void add(struct standby_incident *i, const struct standby_sent_page *p)
 {
-    /* Drop an entry from the middle, to keep the earliest and the latest pages. */
-    if (i->page_log.n >= STANDBY_PAGE_LOG_MAX)
-        VEC_REMOVE(&i->page_log, STANDBY_PAGE_LOG_MAX / 2);
     *VEC_PUSH(&i->page_log) = *p;
+    if (i->page_log.n > STANDBY_PAGE_LOG_MAX)
+        make_room(i);
 }
 
 void standby_page_log_add(struct standby *s, struct standby_incident *i, struct str to,

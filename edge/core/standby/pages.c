@@ -319,7 +319,9 @@ static struct digest_entry digest_entry_of(const struct edge *e, const struct st
         ret.annotations = alert_annotations(first, a);
     }
     set_team_and_severity(edge_standby(e), i, ret.labels, ret.page, a);
-    ret.rank = str_eq_c(ret.page->severity, "critical");
+    /* Incidents that began on standby come first, then first steps, and then critical incidents. */
+    ret.rank = 2 * ((p->step == 1) + 2 * !i->has_global_incident) +
+               str_eq_c(ret.page->severity, "critical");
     return ret;
 }
 

@@ -7,9 +7,11 @@
 #include "common/core/model/ack_link_key.h"
 #include "edge/core/alerts/store_backlog.h"
 #include "edge/core/cluster/cluster.h"
+#include "edge/core/config/config.h"
 #include "edge/core/node/node.h"
 #include "edge/core/spool/spool_query.h"
 #include "edge/core/standby/ack_coverage.h"
+#include "edge/core/standby/ack_links.h"
 #include "edge/core/standby/pages.h"
 #include "edge/core/standby/standby_internal.h"
 #include "edge/core/uplink/uplink.h"
@@ -67,6 +69,7 @@ static void apply_ack(struct edge *e, struct standby *s, struct standby_incident
     (void)snprintf(r->ack.stream, sizeof(r->ack.stream), STR_FMT, STR_ARG(spool_stream(spool)));
     if (r->steps == 0)
         (void)snprintf(r->by, sizeof(r->by), STR_FMT, STR_ARG(edge_options(e)->node));
+    r->ack.by_user = standby_names_user(&edge_config(e)->federation->standby, a->user);
     r->ack.at_wall_ms = now.wall_ms;
     r->ack.snoozed = snooze_ms > 0;
     r->ack.timeout_ms =

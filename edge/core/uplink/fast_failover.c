@@ -147,3 +147,31 @@ int64_t failover_next_ms(const struct edge_duty *d, int64_t now_ms)
     return min_i64(has_short_lease(d, now_ms) && next_ms > now_ms ? next_ms : TIME_NEVER,
                    next_announcement_ms(d));
 }
+
+/* Returns the first node before the holder that has been stable for long enough, or the holder. */
+static size_t preferred_node(const struct edge_duty *d, int64_t now_ms)
+{
+    size_t i = 0, holder = edge_duty_granted_index(d);
+
+    while (i < holder && !(edge_duty_is_usable(d, i) && d->nodes[i].offers_short_lease &&
+                           now_ms >= d->nodes[i].stable_since_ms + FAILOVER_RETURN_MS))
+        i++;
+    return i;
+}
+
+bool failover_wants_return(const struct edge_duty *d, int64_t now_ms)
+{
+    size_t next = preferred_node(d, now_ms);
+
+    return next < edge_duty_granted_index(d) && failover_is_ready(d, now_ms) &&
+           !d->nodes[next].mirrors_lacking;
+}
+
+bool failover_yielded(struct edge_duty *d, size_t i, int64_t now_ms)
+{
+    if (i != edge_duty_granted_index(d) || !failover_wants_return(d, now_ms))
+        return false; /* The next renewal gives the duty back to the same node. */
+    d->leased_until_ms = now_ms;
+    edge_duty_replace_holder(d, preferred_node(d, now_ms), now_ms);
+    return true;
+}

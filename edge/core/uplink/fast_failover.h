@@ -21,6 +21,10 @@
 /* A node that was suspected gets only full leases for this long. */
 #define FAILOVER_UNRELIABLE_MS (2 * MS_PER_MIN)
 
+/* The duty returns to an earlier node in the configuration once it has been stable for this long.
+ */
+#define FAILOVER_RETURN_MS (5 * MS_PER_MIN)
+
 enum failover_event { FAILOVER_NONE, FAILOVER_SUSPECTED, FAILOVER_MOVED };
 
 /* Returns whether the next grant to node `i` is a short lease. */
@@ -37,3 +41,9 @@ void failover_renewed(struct edge_duty *d, size_t i, int64_t token_mono_ms, int6
 enum failover_event failover_run(struct edge_duty *d, int64_t now_ms);
 /* Returns when failover_run must be called next, or TIME_NEVER. */
 int64_t failover_next_ms(const struct edge_duty *d, int64_t now_ms);
+
+/* Returns whether the next renewal should ask the holder to yield the duty, because an earlier node
+ * in the configuration has been stable. All sites do this, so they end up with one paging node. */
+bool failover_wants_return(const struct edge_duty *d, int64_t now_ms);
+/* Records that node `i` has yielded its lease. Returns whether the duty has moved. */
+bool failover_yielded(struct edge_duty *d, size_t i, int64_t now_ms);

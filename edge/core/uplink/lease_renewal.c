@@ -20,6 +20,8 @@ int64_t renewal_run(struct uplink *u, struct uplink_node *n, struct now now, str
         return TIME_NEVER;
     uplink_open_body(u, &b, &w);
     JSON_PUT(&w, KV("boot", token->boot), KV("mono_ms", token->mono_ms));
+    if (failover_wants_return(&u->duty, now.mono_ms))
+        json_put_bool(&w, "yield", true);
     json_close_object(&w);
     edge_duty_renewal_sent(&u->duty, i, now.mono_ms);
     n->count.grants++;
@@ -34,12 +36,19 @@ void renewal_delivered(struct uplink *u, struct uplink_node *n, const struct cha
     size_t i = uplink_index(u, n);
     const struct edge_duty_node *node = &u->duty.nodes[i];
     int64_t token_mono_ms = -1;
+    bool yielded = false;
     const struct json_view *o;
 
     /* A time from before the node's restart must not be combined with its new boot ID. */
     if (d->outcome != SEND_ANSWERED || d->status != 200 || node->boot_at_ms > sent->sent_ms)
         return;
     o = uplink_answer_view(u, n, d->body, out);
-    if (o != NULL && JSON_GET(o, NULL, INTO("mono_ms", &token_mono_ms)) == 0 && token_mono_ms >= 0)
-        failover_renewed(&u->duty, i, token_mono_ms, now.mono_ms);
+    if (o == NULL ||
+        JSON_GET(o, NULL, INTO("mono_ms", &token_mono_ms), INTO("yielded", &yielded)) < 0 ||
+        token_mono_ms < 0)
+        return;
+    failover_renewed(&u->duty, i, token_mono_ms, now.mono_ms);
+    if (yielded && failover_yielded(&u->duty, i, now.mono_ms))
+        OUT_LOG(out, LOG_INFO, "duty", "returning paging duty to the preferred global node",
+                KV("from", node->name), KV("node", u->duty.granted));
 }

@@ -69,6 +69,8 @@ void edge_duty_answered(struct edge_duty *d, size_t i, const struct edge_duty_to
         node->answers_since_ms = now_ms; /* a single lost heartbeat does not reset this time */
     if (node->has_token && strcmp(node->token.boot, token->boot) != 0)
         node->boot_at_ms = now_ms;
+    if (!node->responding || node->released || node->left_behind || node->boot_at_ms == now_ms)
+        node->stable_since_ms = now_ms;
     node->responding = true;
     node->released = false;
     /* The responses to a heartbeat and a renewal can arrive out of order. */

@@ -67,6 +67,7 @@ struct edge_duty_node {
     bool responding; /* the node responded to the last heartbeat */
     /* Since when the node has been responding without a gap longer than DUTY_TOKEN_AGE_MAX_MS. */
     int64_t answers_since_ms;
+    int64_t stable_since_ms; /* Since when the node has responded to every heartbeat. */
     bool released;
     /* The node responds, but does not accept rows that another node already has. */
     bool left_behind;

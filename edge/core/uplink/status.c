@@ -14,6 +14,16 @@ bool uplink_is_reachable(const struct uplink *u)
     return false;
 }
 
+uint64_t uplink_holder_cursor(const struct uplink *u)
+{
+    size_t holder = edge_duty_granted_index(&u->duty);
+    const struct uplink_node *n = holder < u->nodes_n ? u->nodes[holder] : NULL;
+
+    if (n == NULL || !n->known)
+        return spool_floor(u->spool);
+    return n->taken > n->cursor ? n->taken : n->cursor;
+}
+
 bool uplink_row_is_delivered(const struct uplink *u, uint64_t seq)
 {
     bool any = false;

@@ -12,6 +12,8 @@ struct uplink;
  * Until the first node reports its position, all rows from before the restart are assumed to have
  * arrived. */
 bool uplink_row_is_delivered(const struct uplink *u, uint64_t seq);
+/* Returns the row up to which the node that was last granted paging duty has received all rows. */
+uint64_t uplink_holder_cursor(const struct uplink *u);
 
 /* ---- conditions for the uplink alarms, which the edge checks after every step ---- */
 /* Returns whether the uplink is down. That is the case if rows have waited 60 s without reaching

@@ -632,6 +632,7 @@ static void run_fast_failover(struct uplink *u, struct now now, struct out *out)
         OUT_LOG(out, LOG_WARN, "duty",
                 "global node with paging duty did not respond in time; checking all global nodes",
                 KV("node", u->duty.granted));
+
     if (event == FAILOVER_MOVED)
         OUT_LOG(out, LOG_WARN, "duty", "failing over paging duty to another global node",
                 KV("from", u->recorded_holder), KV("node", u->duty.granted));

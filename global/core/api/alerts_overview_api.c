@@ -51,7 +51,7 @@ static bool matches_query(const struct global *g, const struct overview_query *q
                           const struct member *m)
 {
     const struct api_filter *f = &q->filter;
-    struct str cause = m->s.suppressed;
+    struct str cause = member_edge_cause(m);
 
     return member_holds_open(g, m) && (!q->one || m->fp == q->fp) &&
            (f->active || member_suppressed(m)) &&
@@ -165,7 +165,7 @@ static bool write_alert(void *arg, struct overview_ref ref, struct now now UNUSE
         json_put_str(w, "generator_url", m->s.generator_url);
     json_put_str(w, "team", team_of(g, m)->name);
     put_silences(w, g, m);
-    json_put_str(w, "suppressed", m->s.suppressed);
+    json_put_str(w, "suppressed", member_edge_cause(m));
     json_close_object(w);
     return true;
 }

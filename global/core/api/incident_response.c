@@ -66,7 +66,7 @@ static void add_suppressed(struct json_writer *w, const struct global *g, const 
         m = TAILQ_NEXT(m, incident_link);
     if (m == NULL && i->system == NULL)
         return;
-    cause = m != NULL ? m->s.suppressed : STR_EMPTY;
+    cause = m != NULL ? member_edge_cause(m) : STR_EMPTY;
     json_put_str(w, "suppressed",
                  cause.n == 0 || str_starts(cause, STR("silence:")) ? STR("silenced")
                  : str_starts(cause, STR("inhibited:"))             ? STR("inhibited")
@@ -192,12 +192,12 @@ static void add_member(struct json_writer *w, const struct global *g, const stru
                        bool duplicate)
 {
     json_open_object(w);
-    JSON_PUT(w, KV("site", member_site(m)), KV("node", m->stream->node),
-             KV_HEX("fingerprint", m->fp),
-             KV("state", member_stale(m) ? STR("stale")
-                         : m->s.firing   ? STR("firing")
-                                         : STR("resolved")),
-             kv_bool("holds_open", member_holds_open(g, m)), KV("suppressed", m->s.suppressed));
+    JSON_PUT(
+        w, KV("site", member_site(m)), KV("node", m->stream->node), KV_HEX("fingerprint", m->fp),
+        KV("state", member_stale(m) ? STR("stale")
+                    : m->s.firing   ? STR("firing")
+                                    : STR("resolved")),
+        kv_bool("holds_open", member_holds_open(g, m)), KV("suppressed", member_edge_cause(m)));
     if (duplicate)
         json_put_bool(w, "duplicate", true);
     if (m->incident != NULL && incident_has_ack(m->incident))

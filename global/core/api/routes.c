@@ -150,6 +150,7 @@ static const struct route_row {
     ROUTE("POST", "/api/v1/simulate", VIEW, "simulate", UNAUDITED, simulate_post),
     ROUTE("GET", "/api/v1/sites", VIEW, "site.list", 0, sites_list),
     ROUTE("DELETE", "/api/v1/sites/{site}", ADMIN, "site.retire", 0, site_delete),
+    ROUTE("DELETE", "/api/v1/edges/{site}/{edge}", ADMIN, "edge.retire", ENDPOINT_SLASHES, edge_delete),
     ROUTE("GET", "/api/v1/team-files", VIEW, "config.show", 0, team_files_list),
     ROUTE("GET", "/api/v1/teams", VIEW, "team.list", POLLED, teams_list),
     ROUTE("GET", "/api/v1/teams/{name}", VIEW, "team.show", 0, team_show),

@@ -10,3 +10,5 @@ struct global;
 /* Handles DELETE /api/v1/sites/{site}. The user must be authorized for the root team, and the site
  * must be silent, meaning that none of its edges is reporting. */
 void site_delete(struct global *g, const struct engine_request *r, struct out *out);
+/* Handles DELETE /api/v1/edges/SITE/EDGE, which does the same for one silent edge. */
+void edge_delete(struct global *g, const struct engine_request *r, struct out *out);

@@ -11,6 +11,7 @@
 #include "global/core/sites/paging_duty_lease.h"
 #include "global/core/sites/reported_alerts.h"
 #include "global/core/sites/site_liveness.h"
+#include "global/core/sites/stale_reports.h"
 #include "global/core/sites/stream_site_tables.h"
 
 #include <errno.h>
@@ -153,7 +154,7 @@ static void put_streams(struct json_writer *w, const struct global *g, const str
         if (s == self || strcmp(s->group, self->group) != 0)
             continue;
         JSON_OBJECT(w, KV("node", s->node), KV("stream", s->uuid),
-                    kv_bool("live", stream_live(s) && s->last_heard_mono_ms >= 0),
+                    kv_bool("live", stream_connected(s) && s->last_heard_mono_ms >= 0),
                     KV("holder", s->holder),
                     kv_bool("grants", s->duty_until_mono_ms > node_now(g).mono_ms));
     }

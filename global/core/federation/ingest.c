@@ -10,6 +10,7 @@
 #include "global/core/sites/federation_codec.h"
 #include "global/core/sites/reported_alert_row.h"
 #include "global/core/sites/reported_alerts.h"
+#include "global/core/sites/stale_reports.h"
 #include "global/core/sites/stream_site_tables.h"
 
 #include <assert.h>

@@ -1,13 +1,26 @@
 #include "global/core/federation/renewals.h"
 
 #include "global/core/federation/federation_internal.h"
+#include "global/core/incident/incident.h"
+#include "global/core/incident/incident_table.h"
 #include "global/core/node/node.h"
 #include "global/core/node/rejected_requests.h"
+#include "global/core/replication/node_status.h"
 #include "global/core/sites/federation_codec.h"
 #include "global/core/sites/paging_duty_lease.h"
 #include "global/core/sites/stream_site_tables.h"
 
 #define RENEWAL_BYTES_MAX KIB(4)
+
+/* The next holder could not tell whether a page that is under way has been sent. */
+static bool is_paging_for(const struct global *g, const struct site *site)
+{
+    for (const struct incident *i = incident_first(g); i != NULL; i = incident_next(i)) {
+        if (!TAILQ_EMPTY(&i->pages) && incident_has_site(i, str_from(site->name)))
+            return true;
+    }
+    return false;
+}
 
 void renewal_request(struct global *g, const struct engine_request *r, struct out *out)
 {
@@ -16,13 +29,14 @@ void renewal_request(struct global *g, const struct engine_request *r, struct ou
     struct str boot = STR_EMPTY;
     int64_t token_mono_ms = -1;
     uint64_t epoch = 0;
+    bool yield = false;
     struct json_writer w;
     struct buf b;
     struct err err;
 
     if (s == NULL)
         return;
-    if (JSON_GET(body, &err, INTO("epoch", &epoch), INTO("boot", &boot),
+    if (JSON_GET(body, &err, INTO("epoch", &epoch), INTO("yield", &yield), INTO("boot", &boot),
                  INTO("mono_ms", &token_mono_ms)) < 0) {
         wire_bad_request(g, r, &err, out);
         return;
@@ -37,5 +51,9 @@ void renewal_request(struct global *g, const struct engine_request *r, struct ou
     }
     wire_open(&w, &b);
     json_put_i64(&w, "mono_ms", node_now(g).mono_ms);
+    if (yield && !is_paging_for(g, s->site) && duty_yield(g, s, out)) {
+        node_status_took_over(g);
+        json_put_bool(&w, "yielded", true);
+    }
     out_reply_json(out, r->id, 200, wire_close(&w, &b, out));
 }

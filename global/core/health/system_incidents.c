@@ -18,42 +18,6 @@
 #define OPT_OUT_ALERTNAME "TocsinContactUnreachable"
 #define MONITOR_REMOVED "the heartbeat monitor was removed from the configuration"
 
-/* ---- sites ---- */
-
-void incident_on_site(struct global *g, struct site *site, bool silent, struct out *out)
-{
-    struct arena *a = out_arena(out);
-    struct label v[] = {{STR_INIT("alertname"), STR_INIT("TocsinSiteSilent")},
-                        {STR_INIT("severity"), STR_INIT("critical")},
-                        {STR_INIT("site"), str_from(site->name)}};
-    struct str open = silent ? standby_describe_open_incidents(g, site, a) : STR_EMPTY;
-    struct system_alert alert = {
-        .labels = {v, ARRAY_SIZE(v)},
-        .summary = arena_fmt(a,
-                             "Site %s is unreachable: none of its edges is in contact with global "
-                             "node %s.%s" STR_FMT,
-                             site->name, node_name(g),
-                             open.n > 0 ? " Open incidents at the site: " : "", STR_ARG(open)),
-        .resolved = !silent};
-    struct incident *i = incident_update_system(
-        g, arena_fmt(a, "TocsinSiteSilent\xff%s", site->name), &alert, STR("site-silent"),
-        arena_fmt(a, "TocsinSiteSilent %s", site->name),
-        TAILQ_EMPTY(&site->streams) ? "the site was retired" : "the site is reachable again", out);
-
-    if (silent && i != NULL && !i->resolved)
-        (void)incident_add_site(i, str_from(site->name));
-}
-
-void system_incidents_start(struct global *g, struct out *out)
-{
-    for (struct site *s = site_first(g); s != NULL; s = site_next(s)) {
-        if (s->silent) /* This has no effect if the incident already exists. */
-            incident_on_site(g, s, true, out);
-    }
-}
-
-/* ---- global nodes ---- */
-
 static const struct dedup *find_key(const struct global *g, struct str key)
 {
     char hex[2 * SHA256_BYTES + 1];
@@ -66,6 +30,63 @@ static bool was_reported(const struct global *g, struct str key)
 {
     return find_key(g, key) != NULL;
 }
+
+/* ---- sites and edges ---- */
+
+void incident_on_site(struct global *g, struct site *site, bool silent, struct out *out)
+{
+    struct arena *a = out_arena(out);
+    struct label v[] = {{STR_INIT("alertname"), STR_INIT("TocsinSiteSilent")},
+                        {STR_INIT("severity"), STR_INIT("critical")},
+                        {STR_INIT("site"), str_from(site->name)}};
+    struct str open = silent ? standby_describe_open_incidents(g, site, a) : STR_EMPTY;
+    struct system_alert alert = {
+        .labels = {v, ARRAY_SIZE(v)},
+        .summary = arena_fmt(a,
+                             "Site %s is unreachable: none of its edges is in contact with global "
+                             "node %s or its peers.%s" STR_FMT,
+                             site->name, node_name(g),
+                             open.n > 0 ? " Open incidents at the site: " : "", STR_ARG(open)),
+        .resolved = !silent};
+    struct str key = arena_fmt(a, "TocsinSiteSilent\xff%s", site->name);
+    struct incident *i;
+
+    if (!silent && !was_reported(g, key))
+        return;
+    i = incident_update_system(
+        g, key, &alert, STR("site-silent"), arena_fmt(a, "TocsinSiteSilent %s", site->name),
+        TAILQ_EMPTY(&site->streams) ? "the site was retired" : "the site is reachable again", out);
+
+    if (silent && i != NULL && !i->resolved)
+        (void)incident_add_site(i, str_from(site->name));
+}
+
+void incident_on_missing_edge(struct global *g, const struct stream *s, bool missing,
+                              struct out *out)
+{
+    struct arena *a = out_arena(out);
+    struct str edge = arena_fmt(a, "%s/%s", s->site->name, s->node);
+    struct str key = arena_fmt(a, "TocsinEdgeMissing\xff%s\xff%s", edge.p, s->group);
+    struct label v[] = {{STR_INIT("alertname"), STR_INIT("TocsinEdgeMissing")},
+                        {STR_INIT("edge"), str_from(s->node)},
+                        {STR_INIT("severity"), STR_INIT("warning")},
+                        {STR_INIT("site"), str_from(s->site->name)}};
+    struct system_alert alert = {
+        .labels = {v, ARRAY_SIZE(v)},
+        .summary =
+            arena_fmt(a,
+                      "Edge %s has had no contact with the global tier for 10 minutes. Restart it "
+                      "or repair its network. If it was removed, run: tocsinctl sites retire %s",
+                      edge.p, edge.p),
+        .resolved = !missing};
+
+    if (missing || was_reported(g, key))
+        (void)incident_update_system(g, key, &alert, STR("edge-missing"),
+                                     arena_fmt(a, "TocsinEdgeMissing %s", edge.p),
+                                     "the edge is reachable again or was retired", out);
+}
+
+/* ---- global nodes ---- */
 
 void incident_on_silent_node(struct global *g, struct str node, bool silent, struct out *out)
 {

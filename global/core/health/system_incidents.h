@@ -10,13 +10,12 @@ struct monitor;
 struct opt_out;
 struct out;
 struct site;
+struct stream;
 
-/* Opens the missing incidents for sites that were already silent before the node started. */
-void system_incidents_start(struct global *g, struct out *out);
+void incident_on_missing_edge(struct global *g, const struct stream *s, bool missing,
+                              struct out *out);
 
-/* Opens or resolves the incident for a site that has become silent or has reconnected. Sites that
- * were already silent before a restart raise no event, and are handled by
- * system_incidents_start. */
+/* Opens or resolves the incident for a site that no global node can reach (contact_alarms.h). */
 void incident_on_site(struct global *g, struct site *site, bool silent, struct out *out);
 
 /* Opens the incident for a global node with which neither this node nor any edge has contact. If

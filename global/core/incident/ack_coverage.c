@@ -2,6 +2,7 @@
 
 #include "common/base/vec.h"
 #include "common/core/escalation/standby_id.h"
+#include "common/core/escalation/stream_cursor_snapshot.h"
 #include "global/core/config/config.h"
 #include "global/core/config/local_time.h"
 #include "global/core/config/people.h"
@@ -12,8 +13,10 @@
 #include "global/core/incident/incident_table.h"
 #include "global/core/node/node.h"
 #include "global/core/oncall/overrides.h"
+#include "global/core/replication/node_status.h"
 #include "global/core/sites/reported_alerts.h"
-#include "global/core/sites/stream_cursor_snapshot.h"
+
+#include "global/core/incident/firing_by_site.h"
 
 /* ---- coverage ---- */
 
@@ -27,19 +30,10 @@ static uint64_t alert_hash(const struct member *m)
     return standby_site_firing_id(str_from(m->stream->site->name), m->fp, 0);
 }
 
-static bool lists_alert(const struct ack *a, uint64_t hash)
-{
-    VEC_EACH (&a->alerts, const uint64_t, listed) {
-        if (*listed == hash)
-            return true;
-    }
-    return false;
-}
-
 static bool is_listed_by_ack(const struct incident *i, uint64_t hash)
 {
     VEC_EACH (&i->acks, const struct ack, a) {
-        if (!a->revoked && lists_alert(a, hash))
+        if (!a->revoked && ack_lists_alert(a, hash))
             return true;
     }
     return false;
@@ -65,12 +59,32 @@ static void list_alerts(const struct incident *i, struct ack *a, bool only_known
     }
 }
 
+/* In an ack's list of alerts, this hash stands for all alerts that a site had at the time. */
+static uint64_t site_hash(const char *site)
+{
+    return standby_site_firing_id(str_from(site), 0, 0);
+}
+
+void ack_coverage_add_remote_sites(const struct global *g, const struct incident *i, struct ack *a)
+{
+    VEC_EACH (&i->sites, char *const, name) {
+        const struct site *site = site_find(g, str_from(*name));
+
+        if ((site == NULL || (!site->duty && firing_index_first(i, site) == NULL)) &&
+            a->alerts.n < ACK_ALERTS_MAX &&
+            node_status_next_on_duty(g, str_from(*name), NULL) != NULL)
+            *VEC_PUSH(&a->alerts) = site_hash(*name);
+    }
+}
+
 static bool is_covered_by_ack(const struct incident *i, const struct member *m)
 {
     VEC_EACH (&i->acks, const struct ack, a) {
         if (!a->revoked &&
             (ack_coverage_is_total(i, a) ||
-             stream_cursors_has(&a->known, m->stream->uuid, m->joined.epoch, m->joined.episode)))
+             stream_cursors_has(&a->known, m->stream->uuid, m->joined.epoch, m->joined.episode) ||
+             (m->s.first_seen_wall_ms <= a->at_wall_ms &&
+              ack_lists_alert(a, site_hash(m->stream->site->name)))))
             return true;
     }
     return incident_has_ack(i) && is_listed_by_ack(i, alert_hash(m));
@@ -196,25 +210,6 @@ void incident_on_heir(struct global *g, struct member *m, const struct stream *h
     if (stream_cursors_has(&i->notified_known, m->stream->uuid, m->joined.epoch, m->joined.episode))
         stream_cursors_add_row(&i->notified_known, uuid, epoch, episode);
     incident_changed(g, i);
-}
-
-bool ack_coverage_merge(struct ack *a, const struct ack *remote)
-{
-    bool changed = remote->lap > a->lap;
-
-    if (changed)
-        a->lap = remote->lap;
-    VEC_EACH (&remote->alerts, const uint64_t, hash) {
-        if (a->revoked || a->alerts.n >= ACK_ALERTS_MAX || lists_alert(a, *hash))
-            continue;
-        *VEC_PUSH(&a->alerts) = *hash;
-        changed = true;
-    }
-    if (!remote->bounded || (a->bounded && stream_cursors_has_all(&a->known, &remote->known)))
-        return changed;
-    stream_cursors_add_all(&a->known, &remote->known);
-    a->bounded = true;
-    return true;
 }
 
 void ack_coverage_complete_list(const struct incident *i, struct ack *a)

@@ -18,9 +18,6 @@
 /* Minimum interval between laps for new alerts. It doubles with each lap. */
 #define NEW_ALERTS_INTERVAL_MS (5 * MS_PER_MIN)
 #define NEW_ALERTS_INTERVAL_MAX_MS (60 * MS_PER_MIN)
-/* Limit on the alerts that an incident's active acks list by hash. Further alerts may page again
- * after a database loss. */
-#define ACK_ALERTS_MAX 100
 
 struct ack;
 struct global;
@@ -46,9 +43,6 @@ void ack_coverage_set_received(const struct incident *i, struct ack *a);
  * that was given elsewhere some time ago, because its user has not seen newer alerts. */
 void ack_coverage_set_paged(const struct incident *i, struct ack *a);
 
-/* Merges another node's copy of an ack into `a`, and returns whether `a` changed. A copy without
- * recorded coverage never overrides one that has it. */
-bool ack_coverage_merge(struct ack *a, const struct ack *remote);
 /* Adds the covered alerts that are missing from the list in another node's ack. A node that has
  * lost its database does not know the resolved alerts, and would treat them as new if they fired
  * again. */
@@ -83,3 +77,6 @@ size_t ack_coverage_uncovered_count(const struct global *g, const struct inciden
  * too. Called just before the stream of `m` is evicted. */
 void incident_on_heir(struct global *g, struct member *m, const struct stream *heir, uint64_t epoch,
                       uint64_t episode);
+/* Extends the ack to the affected sites that the user was shown, but whose alerts only another node
+ * has received. */
+void ack_coverage_add_remote_sites(const struct global *g, const struct incident *i, struct ack *a);

@@ -2,25 +2,13 @@
 
 #include "common/base/utf8.h"
 #include "common/base/vec.h"
+#include "common/core/escalation/stream_cursor_snapshot.h"
 #include "global/core/incident/incident.h"
 #include "global/core/node/node.h"
-#include "global/core/sites/stream_cursor_snapshot.h"
 
 struct ack *ack_find(struct incident *i, struct str id)
 {
-    VEC_EACH (&i->acks, struct ack, a) {
-        if (str_eq_c(id, a->id))
-            return a;
-    }
-    return NULL;
-}
-
-void ack_clear(struct ack *a)
-{
-    stream_cursors_clear(&a->known);
-    VEC_CLEAR(&a->alerts);
-    free(a->comment);
-    free(a->user);
+    return ack_list_find(&i->acks, id);
 }
 
 void comment_set(char **to, struct str comment)
@@ -51,22 +39,7 @@ int ack_cmp(int64_t at_wall_ms, struct str id, const struct ack *b)
 
 const struct ack *ack_current_snooze(const struct incident *i)
 {
-    const struct ack *snooze = NULL;
-    int64_t newest_wall_ms = INT64_MIN;
-
-    VEC_EACH (&i->acks, const struct ack, a) {
-        if (a->revoked)
-            continue;
-        newest_wall_ms = max_i64(newest_wall_ms, a->at_wall_ms);
-        if (a->snooze_ms > 0 &&
-            (snooze == NULL || ack_cmp(a->at_wall_ms, str_from(a->id), snooze) > 0))
-            snooze = a;
-    }
-    /* The difference is unsigned so that it cannot overflow. */
-    return snooze != NULL && (uint64_t)newest_wall_ms - (uint64_t)snooze->at_wall_ms <
-                                 (uint64_t)snooze->snooze_ms
-               ? snooze
-               : NULL;
+    return ack_list_snooze(&i->acks);
 }
 
 int64_t ack_snooze_end_wall_ms(const struct global *g, const struct ack *snooze)

@@ -13,7 +13,6 @@ struct ack *ack_find(struct incident *i, struct str id);
  * and all of its acks are newer. */
 struct ack *ack_add(const struct global *g, struct incident *i, struct str id, struct str user,
                     int64_t at_wall_ms);
-void ack_clear(struct ack *a);
 /* Compares an ack, given by its time and ID, with `b`. Returns a negative value if it is older than
  * `b` and a positive value if it is newer. The order is the same on all nodes. */
 int ack_cmp(int64_t at_wall_ms, struct str id, const struct ack *b);

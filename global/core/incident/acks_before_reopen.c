@@ -1,13 +1,13 @@
 #include "global/core/incident/acks_before_reopen.h"
 
 #include "common/base/vec.h"
+#include "common/core/escalation/stream_cursor_snapshot.h"
 #include "global/core/config/config.h"
 #include "global/core/incident/incident.h"
 #include "global/core/incident/incident_table.h"
 #include "global/core/incident/refire_gap.h"
 #include "global/core/node/node.h"
 #include "global/core/sites/reported_alerts.h"
-#include "global/core/sites/stream_cursor_snapshot.h"
 
 /* Returns whether the ack was given during the current firing of `m`. */
 static bool is_for_current_firing(const struct ack *a, const struct member *m)

@@ -3,9 +3,9 @@
 #include "common/base/json/json_fields.h"
 #include "common/base/vec.h"
 #include "common/core/escalation/standby_id.h"
+#include "common/core/escalation/stream_cursor_snapshot.h"
 #include "global/core/incident/incident.h"
 #include "global/core/sites/reported_alerts.h"
-#include "global/core/sites/stream_cursor_snapshot.h"
 
 static uint64_t firing_id(const struct member *m)
 {

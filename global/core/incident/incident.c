@@ -2,13 +2,13 @@
 
 #include "common/base/json/json.h"
 #include "common/base/vec.h"
+#include "common/core/escalation/stream_cursor_snapshot.h"
 #include "global/core/config/config.h"
 #include "global/core/incident/ack_coverage.h"
 #include "global/core/incident/system_alert.h"
 #include "global/core/node/node.h"
 #include "global/core/silences/silences.h"
 #include "global/core/sites/reported_alerts.h"
-#include "global/core/sites/stream_cursor_snapshot.h"
 
 #include <assert.h>
 #include <stdio.h>

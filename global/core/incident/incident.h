@@ -32,20 +32,20 @@
 #include "common/base/map.h"
 #include "common/base/queue.h"
 #include "common/core/escalation/position.h"
+#include "common/core/escalation/shared_incident.h"
+#include "common/core/escalation/stale_state.h"
+#include "common/core/escalation/stream_cursor_snapshot.h"
 #include "common/core/notify/digest_records.h"
 #include "global/core/incident/action_log.h"
 #include "global/core/incident/delivery.h"
 #include "global/core/incident/force_resolved_alerts.h"
 #include "global/core/incident/multisite_throttle.h"
 #include "global/core/incident/timeline.h"
-#include "global/core/sites/stream_cursor_snapshot.h"
 
 #define INCIDENT_ID_N 24
 #define DEDUP_KEY_N 32
 /* Maximum number of acks. At the limit, a revoked ack is dropped, or else the oldest ack. */
 #define INCIDENT_ACKS_MAX 64
-#define ACK_USER_MAX 128
-#define MIRROR_COMMENT_MAX 200 /* Maximum bytes in a comment that is replicated to other nodes. */
 #define INCIDENT_MARKS_MAX 256
 /* Receivers beyond this limit are not recorded, so they may be notified again. */
 #define NOTIFIED_MAX 256
@@ -102,30 +102,6 @@ struct notified {
     size_t n, cap;
 };
 
-struct ack {
-    char id[33];
-    char *user;
-    char *comment; /* NULL if there is no comment. */
-    int64_t at_wall_ms;
-    int64_t at_mono_ms; /* Estimate of at_wall_ms on this node's monotonic clock. */
-    /* Duration of a snooze, counted from the time of the ack, or 0 for a plain ack. */
-    int64_t snooze_ms;
-    bool revoked;
-    bool outlived; /* The incident has resolved and reopened since the ack was given. */
-    /* The ack covers only the alerts in `known`. If false, for example because an older version
-     * accepted the ack, it covers the whole incident. */
-    bool bounded;
-    struct stream_cursors
-        known;    /* The rows that the accepting node had received when the ack was given. */
-    unsigned lap; /* The lap in which the ack was given. */
-    /* Hashes of the site and fingerprint of covered alerts. A node that has lost its database needs
-     * them for alerts that have fired again, because it never receives their rows in `known`. */
-    struct {
-        uint64_t *v;
-        size_t n, cap;
-    } alerts;
-};
-
 struct sent_page_list {
     struct sent_page **v; /* The entries are owned, and sorted by the time of their first page. */
     size_t n, cap;
@@ -150,6 +126,14 @@ struct incident_inhibition {
 /* The fields are grouped by the file that maintains them. In addition, the code in lifecycle/
  * writes to most groups when it restores a row or merges a mirror. */
 struct incident {
+    /* ---- the part that is replicated to both tiers ---- */
+    union {
+        struct shared_incident shared;
+        struct {
+            SHARED_INCIDENT_MEMBERS
+        };
+    };
+
     /* ---- incident/incident_table.c: identity, indexes and queues ---- */
     char id[INCIDENT_ID_N + 1];
     char dedup_key[DEDUP_KEY_N + 1];
@@ -190,30 +174,12 @@ struct incident {
     /* Earliest time at which the last alert can have resolved, on this node's clock. */
     int64_t ended_mono_ms;
 
-    /* ---- incident/ack_list.c and incident/ack_coverage.c ---- */
-    struct {
-        struct ack *v;
-        size_t n, cap;
-    } acks;
-    struct {
-        size_t n; /* Number of firing members that no ack covers. 0 if the incident has no ack. */
-        int64_t since_mono_ms; /* When `n` became nonzero, or 0 if there are no uncovered alerts. */
-        unsigned rounds;       /* Number of laps that were started for uncovered alerts. */
-        /* When the last lap for uncovered alerts began, by the claiming node's clock. */
-        int64_t wall_ms;
-        int64_t mono_ms; /* `wall_ms` converted to this node's monotonic clock. */
-    } new_alerts;
-
     /* ---- incident/timeline.c, incident/action_log.c and incident/multisite_throttle.c ---- */
     struct timeline timeline;
     struct incident_actions actions;
     struct incident_throttle throttle;
 
     /* ---- paging/escalate.c: the position in the escalation policy ---- */
-    struct position at;
-    unsigned rounds; /* Highest round number so far, in either phase. */
-    /* When the current step was claimed, by the claiming node's clock. 0 before the first step. */
-    int64_t step_wall_ms;
     int64_t step_mono_ms; /* `step_wall_ms` converted to this node's monotonic clock. */
     /* When this node learned of the current step. Never derived from a wall clock. */
     int64_t step_received_mono_ms;
@@ -224,19 +190,6 @@ struct incident {
     /* Another node may also have had paging duty when the step was claimed, so it may have claimed
      * the same step. */
     bool split;
-    /* The rows that the claiming nodes had received when they claimed steps. People have been paged
-     * for these alerts. */
-    struct stream_cursors notified_known;
-    struct {          /* An acknowledgement has ended, so the policy must start again. */
-        unsigned lap; /* The restart is pending until `at.lap` reaches this lap. */
-        char skip[ACK_USER_MAX + 1]; /* The user who unacknowledged, or "" after a timeout. */
-        int64_t mono_ms;             /* When this node learned of the restart. */
-    } restart;
-    bool
-        last_silent_round; /* This round of root's policy began while the sites were unreachable. */
-    bool low_urgency_step; /* The current step began while the incident had low urgency. */
-    unsigned severity_paged; /* Highest severity that has been paged. */
-    uint64_t sites_paged;
     char *terminal; /* Why the policy has no next step, or NULL if it has one. */
 
     /* ---- paging/targets.c: the recipients of the current step and of earlier steps ---- */
@@ -245,12 +198,9 @@ struct incident {
         size_t n, cap;
     } marks;
     struct notified notified;
-    /* Number of consecutive steps, ending with the current one, that found no one on call. */
-    unsigned empty_steps;
 
     /* ---- paging/pages.c ---- */
     TAILQ_HEAD(, page) pages;
-    bool page_accepted; /* A receiver has accepted a page for this generation. */
 
     /* ---- paging/deliveries.c, paging/followups.c and paging/responders.c ---- */
     struct deliveries deliveries;
@@ -264,7 +214,7 @@ struct incident {
     struct incident_inhibition inhibition;
 
     /* ---- lifecycle/lifecycle.c: subject, members and state ---- */
-    char *team_name, *rule_name, *title;
+    char *rule_name, *title;
     struct system_alert *system; /* Owned. Set only for a system incident, which has no members. */
     TAILQ_HEAD(, member) members;
     size_t members_n;
@@ -282,24 +232,9 @@ struct incident {
     int64_t begun_mono_ms;
 
     /* ---- lifecycle/force_resolve.c and incident/force_resolved_alerts.c ---- */
-    bool forced;
     /* The user who forced the resolve, and the user's comment. Each may be NULL. */
     char *forced_by, *forced_comment;
     struct forced_alerts forced_alerts;
-
-    /* ---- lifecycle/reassign.c ---- */
-    struct {
-        uint64_t n; /* Number of owner changes. In a merge, the higher count wins. */
-        char by[IDENTITY_NAME_MAX + 1]; /* The node that made the last change. */
-        /* The lap that began when a user reassigned the incident to the team, or 0 if the
-         * configuration chose the team. */
-        unsigned lap;
-        /* The user to whom the incident has been reassigned within the team, or "". */
-        char user[129];
-        /* The global_config.ownership_hash under which the owner was last determined. */
-        uint64_t config_hash;
-        bool linked; /* Other dedup keys are linked to this incident (see dedup_link). */
-    } owner;
 
     /* ---- lifecycle/recover_from_mirrors.c ---- */
     /* The incident was already resolved when this process recreated it from a mirror. */
@@ -314,6 +249,7 @@ struct incident {
     uint64_t row_hash;
     /* The ack_timeout in the last mirror, so that a reload that changes it updates the edges. */
     int64_t mirrored_ack_timeout_ms;
+    struct standby_hold hold; /* The hold in the last mirror. */
 
     /* ---- standby/journal_timeline.c ---- */
     struct {

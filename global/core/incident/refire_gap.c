@@ -1,6 +1,7 @@
 #include "global/core/incident/refire_gap.h"
 
 #include "common/base/vec.h"
+#include "common/core/escalation/stream_cursor_snapshot.h"
 #include "global/core/config/config.h"
 #include "global/core/incident/incident.h"
 #include "global/core/incident/incident_table.h"
@@ -8,7 +9,6 @@
 #include "global/core/sites/clock_skew.h"
 #include "global/core/sites/reported_alerts.h"
 #include "global/core/sites/site_liveness.h"
-#include "global/core/sites/stream_cursor_snapshot.h"
 
 /* Clock error that an edge can have before its timestamps are corrected. */
 #define CLOCK_ERROR_MS MS_PER_MIN
@@ -31,14 +31,16 @@ static void record_end(const struct global *g, struct incident *i, const struct 
 void incident_record_end(const struct global *g, struct incident *i, const struct member *m)
 {
     const struct member *ended = m->s.firing ? member_resolved_elsewhere(g, m) : m;
-    int64_t ended_wall_ms = ended != NULL ? ended->s.ends_wall_ms : 0;
+    int64_t ended_wall_ms = ended != NULL   ? ended->s.ends_wall_ms
+                            : m->holds_open ? 0
+                                            : m->ended_elsewhere_wall_ms;
 
     /* Keep the evidence of a long pause, because an ack from before the pause may still arrive. */
     if (ended == NULL && m->holds_open &&
         incident_pause_ms(g, i, m) >= max_i64(node_config(g)->reopen_window_ms, 1))
         return;
     /* At a silent site, only a mirror can have released the member. Pass on that mirror's time. */
-    if (ended == NULL && !m->holds_open && m->stream->site->silent)
+    if (ended_wall_ms == 0 && !m->holds_open && m->stream->site->silent)
         ended_wall_ms = dedup_find(g, str_from(i->dedup_key))->mirror_ended_wall_ms;
     record_end(g, i, m->stream->site, ended_wall_ms);
 }

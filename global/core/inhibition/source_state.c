@@ -9,6 +9,8 @@
 #include "global/core/paging/escalate.h"
 #include "global/core/paging/targets.h"
 #include "global/core/replication/node_status.h"
+#include "global/core/sites/reported_alerts.h"
+#include "global/core/sites/stale_reports.h"
 #include "global/core/sites/stream_site_tables.h"
 
 /* Returns whether the target is a user, or a shared receiver that can wake someone. */
@@ -44,23 +46,22 @@ static bool is_page_under_way(const struct global *g, const struct incident *i, 
     return any;
 }
 
-/* Returns whether a site is unreachable from this node although another node has its paging duty.
- */
-static bool is_site_disputed(const struct global *g, const struct site *site)
+/* Returns whether an edge has recently confirmed an alert of the incident. This node's copy of a
+ * silent site does not count while another node has the site's paging duty. */
+static bool is_confirmed(const struct global *g, const struct incident *i)
 {
-    return site != NULL && site->silent &&
-           node_status_next_on_duty(g, str_from(site->name), NULL) != NULL;
-}
+    const struct member *m;
 
-/* Returns whether another node has newer information about the incident's alerts. */
-static bool is_disputed(const struct global *g, const struct incident *i)
-{
     VEC_EACH (&i->firing_sites, const struct firing_site, first) {
-        if (is_site_disputed(g, first->site))
+        if (first->site->silent &&
+            node_status_next_on_duty(g, str_from(first->site->name), NULL) != NULL)
+            return false;
+    }
+    TAILQ_FOREACH (m, &i->holding, holding_link) {
+        if (reports_inhibit_until_mono(g, m->stream) > node_now(g).mono_ms)
             return true;
     }
-    return i->system != NULL && i->sites.n > 0 &&
-           is_site_disputed(g, site_find(g, str_from(i->sites.v[0])));
+    return i->system != NULL;
 }
 
 static enum source_state active_unless_overdue(const struct global *g, int64_t due_mono_ms)
@@ -73,7 +74,7 @@ static enum source_state state_of(const struct global *g, const struct incident 
     int64_t due_mono_ms;
 
     if (i->resolved || incident_suppressed(g, i) || incident_is_low_urgency(g, i) ||
-        is_disputed(g, i))
+        !is_confirmed(g, i))
         return SOURCE_NONE;
     if (incident_acked(i))
         return active_unless_overdue(g, escalate_ack_ends_mono(g, i));

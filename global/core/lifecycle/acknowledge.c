@@ -85,6 +85,7 @@ static void acknowledge(struct global *g, struct incident *i, struct str user, s
     a->snooze_ms = snooze_ms;
     comment_set(&a->comment, comment);
     ack_coverage_set_received(i, a);
+    ack_coverage_add_remote_sites(g, i, a);
     apply_new_ack(g, i, a, comment, "api", out);
 }
 

@@ -1,12 +1,12 @@
 #include "global/core/lifecycle/force_resolve.h"
 
+#include "common/core/escalation/stream_cursor_snapshot.h"
 #include "global/core/incident/ack_list.h"
 #include "global/core/incident/force_resolved_alerts.h"
 #include "global/core/incident/incident_table.h"
 #include "global/core/lifecycle/lifecycle.h"
 #include "global/core/lifecycle/lifecycle_internal.h"
 #include "global/core/sites/reported_alerts.h"
-#include "global/core/sites/stream_cursor_snapshot.h"
 
 void incident_force_resolve(struct global *g, struct incident *i, struct str user,
                             struct str comment, struct out *out)

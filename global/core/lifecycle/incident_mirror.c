@@ -3,6 +3,7 @@
 #include "global/core/lifecycle/incident_mirror.h"
 
 #include "common/base/vec.h"
+#include "common/core/escalation/stream_cursor_snapshot.h"
 #include "global/core/config/config.h"
 #include "global/core/incident/ack_coverage.h"
 #include "global/core/incident/ack_list.h"
@@ -12,6 +13,7 @@
 #include "global/core/incident/recovered_mirror_buffer.h"
 #include "global/core/incident/system_alert.h"
 #include "global/core/incident/timeline_mirror.h"
+#include "global/core/lifecycle/cleared_streams.h"
 #include "global/core/lifecycle/force_resolve.h"
 #include "global/core/lifecycle/incident_json.h"
 #include "global/core/lifecycle/incident_rows.h"
@@ -21,6 +23,7 @@
 #include "global/core/lifecycle/reassign.h"
 #include "global/core/lifecycle/recover_from_mirrors.h"
 #include "global/core/lifecycle/retention.h"
+#include "global/core/lifecycle/standby_hold.h"
 #include "global/core/node/node.h"
 #include "global/core/paging/deliveries.h"
 #include "global/core/paging/escalate.h"
@@ -33,7 +36,7 @@
 #include "global/core/replication/mirror_kind.h"
 #include "global/core/replication/mirrors.h"
 #include "global/core/sites/reported_alerts.h"
-#include "global/core/sites/stream_cursor_snapshot.h"
+#include "global/core/sites/stale_reports.h"
 #include "global/core/sites/stream_site_tables.h"
 
 #include <assert.h>
@@ -86,10 +89,11 @@ void incident_send_mirror(struct global *g, struct incident *i, struct out *out)
     bool fits = false;
 
     i->mirrored_ack_timeout_ms = escalate_policy(g, i, i->at.phase)->ack_timeout_ms;
+    i->hold = standby_hold_of(g, i);
     /* There is nothing to replicate yet if every node opens the incident independently. If an edge
      * has paged for it on standby, the nodes still exchange their timelines, to agree on them. */
     if (i->at.step < 0 && i->at.lap == 0 && i->acks.n == 0 && !i->forced && i->owner.n == 0 &&
-        !incident_is_manual(i)) {
+        !incident_is_manual(i) && i->hold.for_ms == 0 && sent == NULL) {
         i->timeline.omitted_from_mirror = i->known_as.n > 0;
         return;
     }
@@ -104,6 +108,8 @@ void incident_send_mirror(struct global *g, struct incident *i, struct out *out)
         json_writer_init(&w, &b);
         json_open_object(&w);
         incident_write_mirrored(&w, i, brevity);
+        if (brevity < NO_SITES)
+            cleared_streams_write(&w, g, i);
         if (brevity < NO_KNOWN && incident_is_manual(i))
             manual_incident_write_mirrored(&w, i);
         json_close_object(&w);
@@ -120,62 +126,46 @@ void incident_send_mirror(struct global *g, struct incident *i, struct out *out)
 
 /* ---- merging ---- */
 
-/* Merges one ack from another node's mirror. Returns whether the incident changed. */
-static bool merge_ack(struct global *g, struct incident *i, const struct ack *remote,
-                      struct out *out)
+/* Makes room for the acks that this node lacks, and returns whether there were any. *ret borrows
+ * the acks that the incident has room for. */
+static bool admit_acks(struct global *g, struct incident *i, const struct incident *remote,
+                       struct ack_list *ret, struct out *out)
 {
-    struct str id = str_from(remote->id), user = str_from(remote->user);
-    struct ack *a = ack_find(i, id);
+    bool any = false;
 
-    if (a != NULL) {
-        /* The first copy lacks the duration if it came from a node that runs an older release. */
-        bool becomes_snooze = a->snooze_ms == 0 && remote->snooze_ms > 0;
+    VEC_EACH (&remote->acks, const struct ack, a) {
+        struct str id = str_from(a->id), user = str_from(a->user);
 
-        if (becomes_snooze)
-            a->snooze_ms = remote->snooze_ms;
-        return ack_coverage_merge(a, remote) || becomes_snooze;
+        if (ack_find(i, id) != NULL || ack_add(g, i, id, user, a->at_wall_ms) == NULL)
+            continue;
+        any = true;
+        out_ledger(out, &(struct ledger_row){.verdict = LEDGER_ACK,
+                                             .incident = incident_id(i),
+                                             .generation = i->generation,
+                                             .what = id,
+                                             .target = user,
+                                             .cause = STR("mirror")});
     }
-    a = ack_add(g, i, id, user, remote->at_wall_ms);
-    if (a == NULL)
-        return false;
-    a->snooze_ms = remote->snooze_ms;
-    comment_set(&a->comment, str_from(remote->comment));
-    (void)ack_coverage_merge(a, remote);
-    ack_coverage_complete_list(i, a);
-    out_ledger(out, &(struct ledger_row){.verdict = LEDGER_ACK,
-                                         .incident = incident_id(i),
-                                         .generation = i->generation,
-                                         .what = id,
-                                         .target = user,
-                                         .cause = STR("mirror")});
-    return true;
+    *ret = (struct ack_list){0};
+    VEC_EACH (&remote->acks, const struct ack, a) {
+        if (ack_find(i, str_from(a->id)) != NULL)
+            *VEC_PUSH(ret) = *a;
+    }
+    return any;
 }
 
-static bool merge_acks(struct global *g, struct incident *i, const struct incident *remote,
-                       struct out *out)
+/* Cancels the pages that new acks or revocations have made obsolete. */
+static void follow_acks(struct global *g, struct incident *i, bool was_acked, struct out *out)
 {
-    bool changed = false, was_acked = incident_acked(i);
-
-    VEC_EACH (&remote->acks, const struct ack, a)
-        changed |= merge_ack(g, i, a, out);
-    VEC_EACH (&remote->acks, const struct ack, revoked) {
-        struct ack *a = revoked->revoked ? ack_find(i, str_from(revoked->id)) : NULL;
-
-        if (a != NULL && !a->revoked)
-            a->revoked = changed = true;
+    VEC_EACH (&i->acks, struct ack, a) {
+        if (!a->revoked)
+            ack_coverage_complete_list(i, a);
     }
-    if (changed)
-        ack_coverage_review(g, i);
+    ack_coverage_review(g, i);
     if (!was_acked && incident_acked(i))
         pages_drop(g, i, "acked", out);
     if (was_acked && !incident_has_ack(i))
         marks_cancel_pending(i);
-    if (remote->restart.lap > i->restart.lap) {
-        i->restart = remote->restart;
-        i->restart.mono_ms = node_now(g).mono_ms;
-        changed = true;
-    }
-    return changed;
 }
 
 /* Merges the marks from another node's mirror, and returns whether the incident changed.
@@ -218,17 +208,12 @@ static bool merge_marks(struct incident *i, const struct incident *remote, bool 
     return changed;
 }
 
-/* Merges the owner and the escalation position, and returns whether the position or its marks
- * changed. The owner is merged first, because positions in different teams' policies are not
- * comparable. A later position cancels the pages of the current step. The other node has claimed
- * the later step, so this node sends its remaining pages only if no result is reported within
- * PAGE_TAKEOVER_WAIT_MS. */
-static bool merge_position(struct global *g, struct incident *i, const struct incident *remote,
-                           struct out *out)
+/* Hands the incident over if the other node has a later owner. Returns whether that node's step
+ * then belongs to this incident's policy, and not to an earlier owner or one that has lost a
+ * concurrent reassignment. */
+static bool follow_owner(struct global *g, struct incident *i, const struct incident *remote,
+                         struct out *out)
 {
-    int order;
-
-    incident_raise_rounds(i, remote->rounds);
     if (remote->at.lap > i->at.lap && remote->at.step >= 0)
         notified_clear(&i->notified);
     if (remote->at.lap >= i->at.lap) {
@@ -239,37 +224,54 @@ static bool merge_position(struct global *g, struct incident *i, const struct in
         i->at = remote->at; /* Discard the position that was reached under the previous owner. */
         i->at.step = -1;
     }
-    /* The position belongs to an earlier owner, or to one that lost a concurrent reassignment. */
-    if (remote->owner.n < i->owner.n || (remote->owner.n > 0 && remote->owner.n == i->owner.n &&
-                                         strcmp(remote->team_name, i->team_name) != 0))
-        return false;
-    order = position_cmp(&remote->at, &i->at);
-    if (remote->at.step < 0)
-        return false;
-    if (order < 0)
-        return merge_marks(i, remote, true);
-    if (order > 0) {
-        pages_record_interrupted(g, i, out);
-        if (responders_wait(i)) {
-            marks_leave_step(g, i, false);
-            pages_drop_done(g, i, out);
-        } else {
-            pages_drop(g, i, "superseded", out);
-            marks_clear(i);
-        }
-        i->claim = CLAIM_OTHER;
-        incident_adopt_step(g, i, remote->at, remote->step_wall_ms);
-        i->empty_steps = remote->empty_steps;
-        i->last_silent_round = remote->last_silent_round;
-        i->low_urgency_step = remote->low_urgency_step;
+    return remote->at.step >= 0 && remote->owner.n == i->owner.n &&
+           (i->owner.n == 0 || strcmp(remote->team_name, i->team_name) == 0);
+}
+
+/* Cancels the pages of the current step. Another node has claimed a later step, so this node sends
+ * that step's pages only if no result is reported within PAGE_TAKEOVER_WAIT_MS. */
+static void give_up_step(struct global *g, struct incident *i, struct out *out)
+{
+    pages_record_interrupted(g, i, out);
+    if (responders_wait(i)) {
+        marks_leave_step(g, i, false);
+        pages_drop_done(g, i, out);
+    } else {
+        pages_drop(g, i, "superseded", out);
+        marks_clear(i);
     }
-    stream_cursors_add_all(&i->notified_known, &remote->notified_known);
-    ack_coverage_merge_laps(g, i, remote->new_alerts.rounds, remote->new_alerts.wall_ms);
-    if (remote->severity_paged > i->severity_paged)
-        i->severity_paged = remote->severity_paged;
-    if (remote->sites_paged > i->sites_paged)
-        i->sites_paged = remote->sites_paged;
-    return merge_marks(i, remote, false) || order > 0;
+    i->claim = CLAIM_OTHER;
+}
+
+/* Surrounds the pure merge with its effects on this node's pages and timers. A new owner and a
+ * forced resolve are applied separately, because they move alerts. Returns whether the incident
+ * changed. */
+static bool merge_shared(struct global *g, struct incident *i, const struct incident *remote,
+                         struct out *out)
+{
+    struct shared_incident other = remote->shared;
+    bool was_acked = incident_acked(i), has_step = follow_owner(g, i, remote, out);
+    int order = has_step ? shared_incident_step_cmp(&other, &i->shared) : -1;
+    unsigned changes;
+
+    if (order > 0)
+        give_up_step(g, i, out);
+    else
+        shared_incident_copy_step(&other, &i->shared);
+    other.team_name = i->team_name;
+    other.owner = i->owner;
+    other.forced = false;
+    ack_coverage_merge_laps(g, i, other.new_alerts.rounds, other.new_alerts.wall_ms);
+    changes = admit_acks(g, i, remote, &other.acks, out) ? SHARED_ACKS : 0;
+    changes |= shared_incident_merge(&i->shared, &other);
+    VEC_CLEAR(&other.acks);
+    if (changes & SHARED_ACKS)
+        follow_acks(g, i, was_acked, out);
+    if (changes & SHARED_RESTART)
+        i->restart.mono_ms = node_now(g).mono_ms;
+    if (changes & SHARED_STEP)
+        incident_adopt_step(g, i, i->at, i->step_wall_ms);
+    return (has_step && merge_marks(i, remote, order < 0)) || changes != 0;
 }
 
 /* Applies a forced resolve from another node. Alerts that the other node had not received were not
@@ -280,7 +282,6 @@ static void merge_forced(struct global *g, struct incident *i, const struct inci
     const struct stream_cursors *known =
         remote->notified_known.n > 0 ? &remote->notified_known : NULL;
 
-    stream_cursors_add_all(&i->notified_known, &remote->notified_known);
     forced_alerts_merge(&i->forced_alerts, &remote->forced_alerts);
     incident_force_resolve(
         g, i, remote->forced_by != NULL ? str_from(remote->forced_by) : STR("another node"),
@@ -299,8 +300,7 @@ static void merge(struct global *g, struct incident *i, const struct incident *r
     bool changed;
 
     i->timeline.order_ms = max_i64(i->timeline.order_ms, remote->timeline.order_ms);
-    changed = merge_acks(g, i, remote, out);
-    changed = merge_position(g, i, remote, out) || changed;
+    changed = merge_shared(g, i, remote, out);
     VEC_EACH (&remote->sites, char *, site) {
         /* Pages must list every affected site, even one that this node cannot reach. */
         if (identity_name_valid(str_from(*site)))
@@ -309,8 +309,7 @@ static void merge(struct global *g, struct incident *i, const struct incident *r
     changed = sent_pages_merge(i, &remote->paged) || changed;
     changed = deliveries_merge(i, remote) || changed;
     changed = digest_records_merge(&i->digests, &remote->digests) || changed;
-    if (remote->page_accepted && !i->page_accepted)
-        changed = i->page_accepted = true;
+
     if (remote->forced && !i->forced) {
         merge_forced(g, i, remote, out);
         changed = true;
@@ -465,6 +464,7 @@ static enum merge_result merge_mirror(struct global *g, const struct mirror_upda
             bool was_acked = incident_acked(i);
 
             merge(g, i, remote, out);
+            cleared_streams_apply(g, i, o, out);
             if (remote->resolved && i->firing_sites.n == 1 && i->firing_sites.v[0].site->silent)
                 members_review_site(g, site_find(g, str_from(i->firing_sites.v[0].site->name)),
                                     out);

@@ -9,6 +9,7 @@
 #include "global/core/lifecycle/invariants.h"
 #include "global/core/lifecycle/lifecycle_internal.h"
 #include "global/core/lifecycle/reassign.h"
+#include "global/core/lifecycle/standby_hold.h"
 #include "global/core/node/node.h"
 #include "global/core/paging/escalate.h"
 #include "global/core/paging/followups.h"
@@ -114,7 +115,8 @@ void incident_on_config(struct global *g, const struct global_config *old, struc
             /* The new policy ends at this step although the old one continued, or the reverse. */
             if (escalate_after(g, i).exists == (i->terminal != NULL))
                 incident_changed(g, i);
-            if (escalate_policy(g, i, i->at.phase)->ack_timeout_ms != i->mirrored_ack_timeout_ms)
+            if (escalate_policy(g, i, i->at.phase)->ack_timeout_ms != i->mirrored_ack_timeout_ms ||
+                standby_hold_has_changed(g, i))
                 incident_changed(g, i);
             escalate_schedule(g, i);
         }

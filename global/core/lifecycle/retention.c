@@ -2,6 +2,7 @@
 
 #include "common/base/text/time_text.h"
 #include "common/base/vec.h"
+#include "common/core/escalation/stream_cursor_snapshot.h"
 #include "global/core/config/config.h"
 #include "global/core/incident/ack_list.h"
 #include "global/core/incident/action_log.h"
@@ -23,7 +24,6 @@
 #include "global/core/replication/mirror_kind.h"
 #include "global/core/replication/mirrors.h"
 #include "global/core/sites/reported_alerts.h"
-#include "global/core/sites/stream_cursor_snapshot.h"
 #include "global/core/sites/stream_eviction.h"
 
 #include <assert.h>
@@ -61,10 +61,7 @@ void incident_free(struct incident *i)
 {
     marks_clear(i);
     VEC_CLEAR(&i->marks);
-    VEC_EACH (&i->acks, struct ack, a)
-        ack_clear(a);
-    VEC_CLEAR(&i->acks);
-    stream_cursors_clear(&i->notified_known);
+    shared_incident_clear(&i->shared);
     notified_clear(&i->notified);
     sent_pages_clear(&i->paged);
     deliveries_clear(&i->deliveries);
@@ -78,7 +75,7 @@ void incident_free(struct incident *i)
     timeline_clear(&i->timeline);
     VEC_CLEAR(&i->actions);
     VEC_CLEAR(&i->firing_sites);
-    free(i->team_name);
+
     free(i->rule_name);
     free(i->title);
     system_alert_free(i->system);

@@ -63,8 +63,8 @@ struct global_events {
     /* Returns whether another node saw the alert resolve while this node could not reach its site.
      */
     bool (*resolved_elsewhere)(const struct global *g, const struct member *m, struct arena *a);
-    /* A site has become silent or has reconnected. */
-    void (*on_site)(struct global *g, struct site *site, bool silent, struct out *out);
+    /* A stream or a site has connected, disconnected or become silent. */
+    void (*on_contact_change)(struct global *g);
     /* A request has arrived from one of a site's edges. */
     void (*on_site_heard)(struct global *g, const struct stream *s, struct out *out);
     /* The node that pages for the site may have changed. paging/ raises this event too. */

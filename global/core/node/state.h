@@ -52,8 +52,9 @@ struct global {
     struct engine engine;        /* Must be the first member. */
     struct node_context context; /* Must be the second member, as in `struct node_head`. */
 
-    char uuid[37];        /* Identifies this node's database. */
-    int64_t wake_mono_ms; /* The wake-up time that the previous engine step requested. */
+    char uuid[37];               /* Identifies this node's database. */
+    int64_t wake_mono_ms;        /* The wake-up time that the previous engine step requested. */
+    int64_t contact_due_mono_ms; /* See health/contact_alarms.h. */
     /* When the shutdown began, and the deadline for sending the final mirrors. The deadline is 0
      * while the node still waits for responses from receivers. */
     int64_t stop_mono_ms, send_until_mono_ms;

@@ -496,8 +496,12 @@ void escalate_schedule(struct global *g, struct incident *i)
         i->other_since_mono_ms = 0;
     else if (i->other_since_mono_ms == 0)
         i->other_since_mono_ms = node_now(g).mono_ms;
+    /* The incident is rescheduled when paging duty changes, but the paging node may be rolled back.
+     */
     if (who == PAGER_NONE)
-        due = TIME_NEVER; /* The incident is rescheduled when paging duty changes. */
+        due = ack_current_snooze(i) != NULL
+                  ? max_i64(escalate_ack_ends_mono(g, i), node_now(g).mono_ms + TAKEOVER_MS)
+                  : TIME_NEVER;
     /* Check again within TAKEOVER_MS, because the preferred node may lose paging duty without any
      * event reporting it. */
     else if (who == PAGER_OTHER)
@@ -550,7 +554,8 @@ static bool may_have_claimed_before_crash(const struct global *g, const struct i
 static enum claim classify_claim(const struct global *g, const struct incident *i, enum pager who,
                                  int64_t due_mono_ms)
 {
-    if (who == PAGER_OTHER || pager_may_have_missed_claim(g, i, due_mono_ms) ||
+    if ((who == PAGER_OTHER && !pager_lacks_alarm(g, i)) ||
+        pager_may_have_missed_claim(g, i, due_mono_ms) ||
         node_events(g)->standby_may_have_paged(g, i))
         return CLAIM_TAKEN_OVER;
     /* The previous step had no one to page, so this step inherits its kind of claim. */
@@ -744,11 +749,17 @@ static bool may_claim(struct global *g, struct incident *i, enum pager who, stru
         escalate_schedule(g, i);
         return false;
     }
-    if (who != PAGER_NONE && revoke_expired_acks(g, i, out))
+    if ((who != PAGER_NONE ||
+         (ack_current_snooze(i) != NULL && pager_ignores_snoozes(g, winner))) &&
+        revoke_expired_acks(g, i, out))
         return false;
     *ret = escalate_next(g, i);
     if (ret->due_mono_ms > node_now(g).mono_ms || who == PAGER_NONE || !escalate_may_send(g, i)) {
         escalate_schedule(g, i);
+        return false;
+    }
+    if (pager_first_step_mono(g, i) > node_now(g).mono_ms) {
+        incident_due(g, i, pager_first_step_mono(g, i));
         return false;
     }
     if (node_events(g)->standby_delays_step(g, i, out))

@@ -17,6 +17,7 @@
 #include "global/core/paging/open_service_pages.h"
 #include "global/core/paging/page_content.h"
 #include "global/core/paging/pages.h"
+#include "global/core/paging/paging_node_selection.h"
 #include "global/core/paging/reopen_pages.h"
 #include "global/core/paging/responders.h"
 #include "global/core/paging/targets.h"
@@ -430,14 +431,16 @@ static bool was_paged_by_this_node(const struct global *g, const struct sent_pag
     return str_eq_c(str_from(p->by), node_name(g));
 }
 
-static bool is_preferred_live_node(const struct global *g, const struct incident *i)
+/* Returns whether this node comes first among the live nodes other than `failed`. */
+static bool is_preferred_live_node(const struct global *g, const struct incident *i,
+                                   struct str failed)
 {
     uint64_t own = rendezvous_weight(str_from(node_name(g)), incident_id(i));
 
     for (size_t n = 0; n < node_config(g)->nodes_n; n++) {
         struct str name = node_config(g)->nodes[n].name;
 
-        if (!str_eq_c(name, node_name(g)) && global_peer_alive(g, name) &&
+        if (!str_eq_c(name, node_name(g)) && !str_eq(name, failed) && global_peer_alive(g, name) &&
             rendezvous_weight(name, incident_id(i)) > own)
             return false;
     }
@@ -447,8 +450,8 @@ static bool is_preferred_live_node(const struct global *g, const struct incident
 bool sent_page_belongs_here(const struct global *g, const struct incident *i,
                             const struct sent_page *p)
 {
-    return was_paged_by_this_node(g, p) ||
-           (!global_peer_alive(g, str_from(p->by)) && is_preferred_live_node(g, i));
+    return was_paged_by_this_node(g, p) || (!global_peer_alive(g, str_from(p->by)) &&
+                                            is_preferred_live_node(g, i, str_from(p->by)));
 }
 
 /* Returns whether any site of the incident has given its paging duty to a node other than
@@ -475,9 +478,16 @@ static int64_t earliest_send_mono_ms(const struct global *g, const struct incide
 
     if (node_config(g)->nodes_n > 1 || i->recovered)
         due_mono_ms = max_i64(due_mono_ms, node_context(g)->started_mono_ms + DUTY_LEASE_MS);
+    /* This node has seen only some of the alerts resolve, so it waits for the node that knows more.
+     */
+    if (i->resolved && pager_fires_at_remote_site(g, i))
+        return max_i64(due_mono_ms, node_now(g).mono_ms) + FOLLOWUP_TAKEOVER_MS;
     if (was_paged_by_this_node(g, p))
         return due_mono_ms;
-    if (global_peer_alive(g, by) || !is_preferred_live_node(g, i))
+    /* The cluster and the edges both notice a failure long before PEER_ALIVE_MS has passed. */
+    if ((global_peer_alive(g, by) &&
+         !(global_cluster_liveness(g, by) == CLUSTER_NODE_DEAD && has_lost_duty(g, i, by))) ||
+        !is_preferred_live_node(g, i, by))
         return max_i64(due_mono_ms, node_now(g).mono_ms) + FOLLOWUP_TAKEOVER_MS;
     if (global_node_gone(g, by) || has_lost_duty(g, i, by))
         return due_mono_ms + TAKEOVER_MS;

@@ -5,6 +5,7 @@
 #define PAGE_REMARK_LOW_URGENCY ", low urgency"
 #define PAGE_REMARK_CONTINUES ", the receiving service is still escalating the previous page"
 #define PAGE_REMARK_STANDBY "standby, step " /* Starts the text, and is followed by the number. */
+#define PAGE_REMARK_EARLIER ", earlier pages not listed: " /* Is followed by their number. */
 #define PAGE_REMARK_USER \
     ", for user " /* Ends the text of a standby page, followed by the name. \
                    */

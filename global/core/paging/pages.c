@@ -164,6 +164,15 @@ void pages_drop_waiting(struct global *g, struct incident *i, const char *cause,
 
 /* ---- creating pages ---- */
 
+/* Returns whether the page became due while its incident was resolved, and no other node can have
+ * had paging duty since the incident reopened. */
+static bool was_due_while_resolved(const struct global *g, const struct incident *i, struct mark *m)
+{
+    return m->due_wall_ms != 0 && i->begun_mono_ms == node_now(g).mono_ms &&
+           i->reopened_mono_ms == i->begun_mono_ms && mark_due_mono(g, m) > i->resolved_mono_ms &&
+           !pager_may_have_missed_claim(g, i, i->begun_mono_ms);
+}
+
 /* Returns the reason why the page may be a duplicate, or "" if it cannot have been sent before. */
 static const char *duplicate_cause_of(const struct global *g, const struct incident *i,
                                       struct mark *m)
@@ -172,6 +181,8 @@ static const char *duplicate_cause_of(const struct global *g, const struct incid
         return "";
     if (m->maybe_sent)
         return "ambiguous_send";
+    if (!m->own && i->claim != CLAIM_RESTORED && was_due_while_resolved(g, i, m))
+        return "";
     if (i->claim == CLAIM_TAKEN_OVER || (!m->own && i->claim != CLAIM_RESTORED))
         return "takeover";
     if (!m->own || i->claim == CLAIM_HERE_AGAIN)

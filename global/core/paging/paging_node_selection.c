@@ -5,6 +5,7 @@
 #include "global/core/incident/firing_by_site.h"
 #include "global/core/incident/incident.h"
 #include "global/core/incident/system_alert.h"
+#include "global/core/incident/urgency.h"
 #include "global/core/node/node.h"
 #include "global/core/paging/unreachable_sites.h"
 #include "global/core/replication/cluster.h"
@@ -13,6 +14,8 @@
 #include "global/core/sites/paging_duty_lease.h"
 #include "global/core/sites/reported_alerts.h"
 #include "global/core/sites/site_liveness.h"
+
+#define SHARED_DUTY_WAIT_MS 1500
 
 struct choice {
     struct str incident;
@@ -85,34 +88,14 @@ static bool add_group_candidates(const struct global *g, const struct stream *of
     return self;
 }
 
-/* Returns whether `node` reports that it has paging duty for the site, which implies that it can
- * reach the site. */
-static bool peer_has_duty(const struct global *g, struct str node, struct str site)
+/* Adds the candidates for paging a system incident: this node and every other live node. */
+static void add_live_candidates(const struct global *g, struct choice *c)
 {
-    const struct node_status *f = NULL;
-
-    while ((f = node_status_next_on_duty(g, site, f)) != NULL) {
-        if (str_eq(node_status_name(f), node))
-            return true;
-    }
-    return false;
-}
-
-/* Adds the candidates for paging a system incident: this node and every other live node. For a
- * TocsinSiteSilent incident, nodes that can still reach the site are excluded, because the site is
- * not silent for them. */
-static void add_live_candidates(const struct global *g, const struct incident *i, struct choice *c)
-{
-    struct labels l = i->system->labels;
-    bool is_silent = str_eq_c(labels_get(l, STR("alertname")), "TocsinSiteSilent");
-    struct str site = is_silent ? labels_get(l, STR("site")) : STR_EMPTY;
-
     add_candidate(c, str_from(node_name(g)));
     for (size_t n = 0; n < node_config(g)->nodes_n; n++) {
         struct str name = node_config(g)->nodes[n].name;
 
-        if (!str_eq_c(name, node_name(g)) && global_peer_alive(g, name) &&
-            !peer_has_duty(g, name, site))
+        if (!str_eq_c(name, node_name(g)) && global_peer_alive(g, name))
             add_candidate(c, name);
     }
 }
@@ -168,7 +151,7 @@ enum pager escalate_pager(const struct global *g, const struct incident *i, stru
         if (system_alert_local(i->system))
             add_candidate(&c, str_from(node_name(g)));
         else
-            add_live_candidates(g, i, &c);
+            add_live_candidates(g, &c);
     }
     VEC_EACH (&i->firing_sites, const struct firing_site, first) {
         for (const struct member *m = NULL; (m = next_group_to_page(g, first, m)) != NULL;)
@@ -258,9 +241,43 @@ struct str pager_unreachable_node(const struct global *g)
     return STR_EMPTY;
 }
 
+static bool merges_sites(const struct incident *i)
+{
+    return i->system == NULL && i->rule != NULL && i->rule->mode == RULE_MERGE && i->rule->dedup;
+}
+
+static bool is_in_cluster(const struct global *g, struct str node)
+{
+    return str_eq_c(node, node_name(g)) ||
+           (global_cluster_liveness(g, node) != CLUSTER_NODE_DEAD && global_peer_alive(g, node));
+}
+
+/* Returns whether this node has lost both another node and a site. They may be on the other side of
+ * a partition, and page there for the same incidents. */
+static bool may_have_other_side(const struct global *g)
+{
+    bool lacks_node = false;
+
+    for (size_t n = 0; n < node_config(g)->nodes_n; n++)
+        lacks_node |= !is_in_cluster(g, node_config(g)->nodes[n].name);
+    for (const struct site *s = site_first(g); s != NULL && lacks_node; s = site_next(s)) {
+        const struct node_status *f = NULL;
+
+        if (site_connected(g, s) && !duty_has_lapsed(g, s))
+            continue;
+        do
+            f = node_status_next_on_duty(g, str_from(s->name), f);
+        while (f != NULL && !is_in_cluster(g, node_status_name(f)));
+        if (f == NULL)
+            return true;
+    }
+    return false;
+}
+
 bool pager_may_be_partitioned(const struct global *g, const struct incident *i)
 {
-    return others_may_page(g, i) && pager_unreachable_node(g).n > 0;
+    return (others_may_page(g, i) && pager_unreachable_node(g).n > 0) ||
+           (merges_sites(i) && site_count(g) > 1 && may_have_other_side(g));
 }
 
 /* Returns whether the live edges in the stream's site and group disagree about who has paging duty,
@@ -319,8 +336,7 @@ static bool may_be_opened_elsewhere(const struct global *g, const struct inciden
     uint64_t weight = rendezvous_weight(str_from(node_name(g)), incident_id(i));
     const struct node_status *f = NULL;
 
-    if (i->at.step >= 0 || i->system != NULL || i->rule == NULL || i->rule->mode != RULE_MERGE ||
-        !i->rule->dedup)
+    if (i->at.step >= 0 || !merges_sites(i))
         return false;
     while ((f = node_status_next_with_unheard_site(g, f)) != NULL) {
         if (rendezvous_weight(node_status_name(f), incident_id(i)) > weight)
@@ -374,4 +390,46 @@ bool pager_may_have_missed_claim(const struct global *g, const struct incident *
             return true;
     }
     return false;
+}
+
+bool pager_fires_at_remote_site(const struct global *g, const struct incident *i)
+{
+    struct choice c = {.incident = incident_id(i)};
+
+    if (i->system == NULL && !i->forced)
+        add_remote_site_candidates(g, i, &c);
+    return c.winner.n > 0;
+}
+
+int64_t pager_first_step_mono(const struct global *g, const struct incident *i)
+{
+    uint64_t own;
+
+    if (i->at.step >= 0 || i->begun_mono_ms == 0 || !merges_sites(i) ||
+        node_config(g)->nodes_n <= 1)
+        return 0;
+    own = rendezvous_weight(str_from(node_name(g)), incident_id(i));
+    for (size_t n = 0; n < node_config(g)->nodes_n; n++) {
+        struct str name = node_config(g)->nodes[n].name;
+
+        if (node_status_shares_duty(g, name) && rendezvous_weight(name, incident_id(i)) > own)
+            return i->begun_mono_ms + SHARED_DUTY_WAIT_MS;
+    }
+    return 0;
+}
+
+bool pager_lacks_alarm(const struct global *g, const struct incident *i)
+{
+    struct str winner;
+
+    return i->system != NULL && !system_alert_is_manual(i->system) &&
+           incident_is_low_urgency(g, i) && escalate_pager(g, i, &winner) == PAGER_OTHER &&
+           global_cluster_liveness(g, winner) == CLUSTER_NODE_ALIVE &&
+           mirror_other_of(g, incident_id(i)) == NULL;
+}
+
+bool pager_ignores_snoozes(const struct global *g, struct str winner)
+{
+    return winner.n > 0 && !str_eq_c(winner, node_name(g)) &&
+           !node_status_supports_snooze(g, winner);
 }

@@ -1,5 +1,6 @@
 #include "global/core/replication/node_status.h"
 
+#include "common/base/hash.h"
 #include "common/base/json/json_fields.h"
 #include "common/base/vec.h"
 #include "global/core/config/config.h"
@@ -16,6 +17,8 @@
 
 #define WATCH_MS (10 * MS_PER_S)
 #define GROUP_ENTRY_MAX (2 * IDENTITY_NAME_MAX + 1) /* Length of "SITE/GROUP". */
+#define EDGE_ENTRY_MAX (GROUP_ENTRY_MAX + 1 + IDENTITY_NAME_MAX)
+#define CONTACT_BYTES_MAX (MIRROR_BODY_MAX / 2)
 
 struct node_status {
     char name[IDENTITY_NAME_MAX + 1];
@@ -25,6 +28,10 @@ struct node_status {
     /* The edge groups for which the node has duty, in the form "\nfra1/storage\n". A site that is
      * listed only in `duty` stands for its default group. */
     char *group_duty;
+    /* The sites with an edge that is disconnected from the node. */
+    char *lost;
+    /* The node's connected edges at the sites that another node has lost, as SITE/GROUP/EDGE. */
+    char *heard;
     bool has_unheard_site;   /* True if this node has no contact with one of the sites in `duty`. */
     int64_t recheck_mono_ms; /* When to recompute `has_unheard_site`. */
     /* Last contact of this node or any edge with the node, or the start of the silence timer if
@@ -32,15 +39,17 @@ struct node_status {
     int64_t heard_mono_ms;
     /* `reported` is true once `silent` has been reported since this process started. */
     bool silent, reported;
-    bool supports_snooze, supports_manual_incidents;
+    bool supports_snooze, supports_manual_incidents, reports_contact;
 };
 
 struct node_statuses {
     struct node_status *v;
     size_t n, cap;
     bool changed;   /* True if this node's status must be published again. */
-    bool took_over; /* The changes include paging duty from a failed node. */
+    bool took_over; /* The changes are caused by a failure. */
     int64_t published_mono_ms, watch_mono_ms;
+    bool contact_changed;
+    uint64_t contact_hash; /* Hash of the lists `lost` and `heard` at the last check. */
 };
 
 static struct node_statuses *state_of(const struct global *g)
@@ -60,6 +69,8 @@ static void free_state(void *state)
     VEC_EACH (t, struct node_status, f) {
         free(f->duty);
         free(f->group_duty);
+        free(f->lost);
+        free(f->heard);
     }
     VEC_CLEAR(t);
     free(t);
@@ -98,16 +109,20 @@ static void set_names(char **names, struct json_object *list)
 
 static void parse_status(struct node_status *f, struct json_object *o)
 {
-    struct json_object *duty = NULL, *group_duty = NULL;
+    struct json_object *duty = NULL, *group_duty = NULL, *lost = NULL, *heard = NULL;
 
     f->ownership_hash = 0;
     (void)!JSON_GET(o, NULL, INTO_HEX("owners", &f->ownership_hash), INTO_ARRAY("duty", &duty),
-                    INTO_ARRAY("group_duty", &group_duty));
+                    INTO_ARRAY("group_duty", &group_duty), INTO_ARRAY("lost", &lost),
+                    INTO_ARRAY("heard", &heard));
     f->supports_snooze = f->supports_manual_incidents = false;
     (void)!json_get_bool(o, "snooze", &f->supports_snooze, NULL);
     (void)!json_get_bool(o, "manual_incidents", &f->supports_manual_incidents, NULL);
     set_names(&f->duty, duty);
     set_names(&f->group_duty, group_duty);
+    set_names(&f->lost, lost);
+    set_names(&f->heard, heard);
+    f->reports_contact = lost != NULL;
     f->recheck_mono_ms = 0;
 }
 
@@ -128,6 +143,7 @@ static enum merge_result merge(struct global *g, const struct mirror_update *u, 
     }
     if (f != NULL)
         parse_status(f, o);
+    node_status_contact_changed(g);
     node_events(g)->on_job_heartbeats(g, o);
     json_object_put(o);
     return MERGE_CHANGED;
@@ -162,6 +178,51 @@ static void add_group_duty(struct json_writer *w, const struct global *g)
         json_close_array(w);
 }
 
+/* Returns whether a list from set_names has an entry that starts with `name` and then `end`. */
+static bool lists(const char *names, const char *name, char end)
+{
+    char needle[EDGE_ENTRY_MAX + 3];
+
+    (void)snprintf(needle, sizeof(needle), "\n%s%c", name, end);
+    return strstr(names, needle) != NULL;
+}
+
+static const char *edge_entry(const struct stream *s, char ret[EDGE_ENTRY_MAX + 1])
+{
+    (void)snprintf(ret, EDGE_ENTRY_MAX + 1, "%s/%s/%s", s->site->name, s->group, s->node);
+    return ret;
+}
+
+bool node_status_peer_lost(const struct global *g, const struct site *site)
+{
+    VEC_EACH (state_of(g), const struct node_status, f) {
+        if (f->lost[1] != '\0' && lists(f->lost, site->name, '\n'))
+            return true;
+    }
+    return false;
+}
+
+/* Both lists are empty while every node is in contact with every edge. */
+static void add_contact(struct json_writer *w, const struct global *g)
+{
+    size_t limit = w->out->n + CONTACT_BYTES_MAX;
+    char entry[EDGE_ENTRY_MAX + 1];
+
+    json_key_array(w, "lost");
+    for (const struct site *site = site_first(g); site != NULL; site = site_next(site)) {
+        if (site_lacks_edge(site) && w->out->n < limit)
+            json_add_str(w, str_from(site->name));
+    }
+    json_close_array(w);
+    json_key_array(w, "heard");
+    for (const struct stream *s = stream_first(g); s != NULL; s = stream_next(s)) {
+        if (stream_connected(s) && s->last_heard_mono_ms >= 0 && w->out->n < limit &&
+            node_status_peer_lost(g, s->site))
+            json_add_str(w, str_from(edge_entry(s, entry)));
+    }
+    json_close_array(w);
+}
+
 static void add_body(struct buf *b, struct global *g)
 {
     struct json_writer w = {.out = b};
@@ -169,6 +230,7 @@ static void add_body(struct buf *b, struct global *g)
     json_open_object(&w);
     JSON_PUT(&w, KV_HEX("owners", node_config(g)->root_ownership_hash), kv_bool("snooze", true),
              kv_bool("manual_incidents", true));
+    add_contact(&w, g);
     json_key_array(&w, "duty");
     for (const struct site *s = site_first(g); s != NULL; s = site_next(s)) {
         if (s->duty && b->n + sizeof(s->name) + 8 < MIRROR_BODY_MAX)
@@ -211,6 +273,50 @@ void node_status_changed_urgently(struct global *g)
 {
     state_of(g)->changed = true;
     state_of(g)->published_mono_ms = 0;
+}
+
+/* ---- contact with the edges ---- */
+
+void node_status_contact_changed(struct global *g)
+{
+    state_of(g)->contact_changed = true;
+}
+
+bool node_status_review_contact(struct global *g)
+{
+    struct node_statuses *t = state_of(g);
+    struct buf b CLEARED = BUF_EMPTY;
+    struct json_writer w = {.out = &b};
+    uint64_t before = t->contact_hash;
+
+    if (!t->contact_changed)
+        return false;
+    t->contact_changed = false;
+    json_open_object(&w);
+    add_contact(&w, g);
+    t->contact_hash = xxh64(b.p, b.n, 0);
+    if (before != 0 && t->contact_hash != before)
+        node_status_took_over(g);
+    return true;
+}
+
+/* A node of an older release reports only its paging duty, which outlasts the contact. */
+int64_t node_status_peer_contact_ago(const struct global *g, const struct site *site,
+                                     const struct stream *edge)
+{
+    char entry[EDGE_ENTRY_MAX + 1];
+    int64_t ago_ms = TIME_NEVER;
+
+    VEC_EACH (state_of(g), const struct node_status, f) {
+        bool hears = !f->reports_contact ? lists(f->duty, site->name, '\n')
+                     : edge != NULL      ? lists(f->heard, edge_entry(edge, entry), '\n')
+                                         : lists(f->heard, site->name, '/');
+
+        if (hears && global_peer_alive(g, str_from(f->name)))
+            ago_ms = min_i64(ago_ms, f->reports_contact ? disconnected_after_ms(g)
+                                                        : DUTY_LEASE_MS + NODE_STATUS_INTERVAL_MS);
+    }
+    return ago_ms;
 }
 
 /* ---- detecting silent nodes ---- */
@@ -372,4 +478,18 @@ const struct node_status *node_status_next_with_unheard_site(const struct global
             return f;
     }
     return NULL;
+}
+
+bool node_status_shares_duty(const struct global *g, struct str name)
+{
+    const struct node_status *f = find_status(g, name);
+
+    for (const char *p = f != NULL ? f->duty + 1 : "", *end; (end = strchr(p, '\n')) != NULL;
+         p = end + 1) {
+        const struct site *site = site_find(g, (struct str){p, (size_t)(end - p)});
+
+        if (site == NULL || !site->duty || site->has_groups)
+            return global_peer_alive(g, name) && !global_node_gone(g, name);
+    }
+    return false;
 }

@@ -18,6 +18,7 @@
 struct global;
 struct node_status;
 struct mirror_kind;
+struct site;
 struct stream;
 
 extern const struct mirror_kind node_status_mirror_kind;
@@ -60,3 +61,17 @@ const struct node_status *node_status_next_with_unheard_site(const struct global
 /* Returns whether this node has received a request from the site within the last lease period, and
  * has not lost its duty since. If not, only the other nodes know which node has the site's duty. */
 bool node_hears_site(const struct global *g, struct str site);
+
+/* Notes that the contact of this node or another node with an edge may have changed. */
+void node_status_contact_changed(struct global *g);
+/* Publishes such a change if the other nodes need it. Returns whether one was noted. */
+bool node_status_review_contact(struct global *g);
+/* Returns whether another node has reported that an edge of the site is disconnected from it. */
+bool node_status_peer_lost(const struct global *g, const struct site *site);
+/* Returns TIME_NEVER if no other live node reports contact with the edge, or with any edge of the
+ * site if `edge` is NULL. Otherwise returns the greatest possible age of that contact. The other
+ * nodes report it only for sites that lack an edge here. */
+int64_t node_status_peer_contact_ago(const struct global *g, const struct site *site,
+                                     const struct stream *edge);
+/* Returns whether the named node is alive and has paging duty that this node does not have. */
+bool node_status_shares_duty(const struct global *g, struct str name);

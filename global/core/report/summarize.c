@@ -72,6 +72,8 @@ static int by_time(const void *pa, const void *pb)
     return str_cmp(a->target, b->target);
 }
 
+#define UNLISTED_PAGES_MAX 10000
+
 static unsigned flags_of(const struct timeline_event *e)
 {
     return (str_contains(e->text, STR(PAGE_REMARK_LOW_URGENCY)) ? SUMMARY_PAGE_LOW_URGENCY : 0) |
@@ -90,19 +92,59 @@ static struct str target_of(const struct timeline_event *e, struct arena *a)
                      STR_ARG(e->who));
 }
 
+/* Returns the number of standby pages that the entry stands for, apart from its own. */
+static size_t unlisted_pages(const struct gathered_entry *e)
+{
+    const char *remark = is_a(e, "paged") && e->event.text.n > 0
+                             ? strstr(e->event.text.p, PAGE_REMARK_EARLIER)
+                             : NULL;
+    uint64_t n = 0;
+
+    if (remark == NULL)
+        return 0;
+    remark += strlen(PAGE_REMARK_EARLIER);
+    return str_to_u64((struct str){remark, strcspn(remark, ",")}, &n) && n <= UNLISTED_PAGES_MAX
+               ? n
+               : 0;
+}
+
+/* Standby repeats its steps, so the unlisted pages are spread evenly since the receiver's previous
+ * entry. The last page of the summary must be that of `e`. */
+static void add_unlisted_pages(const struct gathered_entries *all, const struct gathered_entry *e,
+                               struct incident_summary *s)
+{
+    struct summary_page page = s->pages[s->pages_n - 1];
+    int64_t n = (int64_t)unlisted_pages(e), gap_ms = TIME_NEVER;
+
+    if (n == 0)
+        return;
+    VEC_EACH (all, const struct gathered_entry, other) {
+        if (other->event.at_wall_ms < page.wall_ms && str_eq(other->event.who, e->event.who))
+            gap_ms = min_i64(gap_ms, page.wall_ms - other->event.at_wall_ms);
+    }
+    for (int64_t k = 0; k < n; k++) {
+        page.wall_ms -= gap_ms != TIME_NEVER ? gap_ms / (n + 1) : 0;
+        s->pages[s->pages_n++] = page;
+    }
+}
+
 static void add_pages(struct gathered_entries *all, struct arena *a, struct incident_summary *s)
 {
     const struct gathered_entry *last = NULL;
+    size_t n = all->n;
 
+    VEC_EACH (all, const struct gathered_entry, e)
+        n += unlisted_pages(e);
     if (all->n > 0)
         qsort(all->v, all->n, sizeof(*all->v), by_identity);
-    s->pages = ARENA_ARRAY(a, struct summary_page, all->n);
+    s->pages = ARENA_ARRAY(a, struct summary_page, n);
     VEC_EACH (all, const struct gathered_entry, e) {
         if (!is_a(e, "paged") || (last != NULL && cmp_identity(last, e) == 0))
             continue;
         s->pages[s->pages_n++] = (struct summary_page){.wall_ms = e->event.at_wall_ms,
                                                        .target = target_of(&e->event, a),
                                                        .flags = flags_of(&e->event)};
+        add_unlisted_pages(all, e, s);
         last = e;
     }
     qsort(s->pages, s->pages_n, sizeof(*s->pages), by_time);

@@ -215,6 +215,18 @@ static void report_duty_change(struct global *g, const struct stream *s, bool ha
     node_events(g)->on_duty_change(g, site, out);
 }
 
+static void record_term(const struct global *g, const struct stream *s, int64_t until,
+                        struct out *out)
+{
+    out_ledger(
+        out, &(struct ledger_row){.verdict = LEDGER_DUTY,
+                                  .site = str_from(s->site->name),
+                                  .stream = str_from(s->uuid),
+                                  .node = str_from(node_name(g)),
+                                  .cause = s->duty_until_mono_ms == 0 ? STR("yielded") : STR_EMPTY,
+                                  .until_mono_ms = until});
+}
+
 static bool accept_lease(struct global *g, struct stream *s, struct str boot, int64_t token_mono_ms,
                          int64_t lease_ms, int64_t send_margin_ms, struct out *out)
 {
@@ -232,11 +244,7 @@ static bool accept_lease(struct global *g, struct stream *s, struct str boot, in
         return true; /* A newer echo has already extended the term. */
     s->duty_until_mono_ms = until;
     heap_set(&node_streams(g)->duty, &s->duty, until);
-    out_ledger(out, &(struct ledger_row){.verdict = LEDGER_DUTY,
-                                         .site = str_from(s->site->name),
-                                         .stream = str_from(s->uuid),
-                                         .node = str_from(node_name(g)),
-                                         .until_mono_ms = until});
+    record_term(g, s, until, out);
     report_duty_change(g, s, had_duty, out);
     return true;
 }
@@ -254,11 +262,27 @@ bool duty_grant_short(struct global *g, struct stream *s, struct str boot, int64
     return accept_lease(g, s, boot, token_mono_ms, DUTY_SHORT_LEASE_MS, PAGE_SHORT_TERM_MS, out);
 }
 
+bool duty_yield(struct global *g, struct stream *s, struct out *out)
+{
+    const struct stream *other;
+
+    TAILQ_FOREACH (other, &s->site->streams, site_link) {
+        if (stream_same_group(other, s) && duty_for_stream(g, other) != (other == s))
+            return false;
+    }
+    s->duty_until_mono_ms = s->send_until_mono_ms = 0;
+    heap_remove(&node_streams(g)->duty, &s->duty);
+    record_term(g, s, node_now(g).mono_ms, out);
+    report_duty_change(g, s, true, out);
+    return true;
+}
+
 void duty_make_permanent(struct global *g, struct stream *s)
 {
     s->duty_until_mono_ms = s->send_until_mono_ms = TIME_NEVER;
     heap_remove(&node_streams(g)->duty, &s->duty);
     heap_remove(&node_streams(g)->silence, &s->silence);
+    heap_remove(&node_streams(g)->contact, &s->contact_timer);
 }
 
 void duty_tick(struct global *g, struct out *out)

@@ -79,6 +79,9 @@ bool duty_grant(struct global *g, struct stream *s, struct str node, struct str 
 /* Like duty_grant, but for a short lease. A longer lease that is still running is not shortened. */
 bool duty_grant_short(struct global *g, struct stream *s, struct str boot, int64_t token_mono_ms,
                       struct out *out);
+/* Gives up the lease that the stream has granted. Returns false, and keeps it, if another edge of
+ * the group also grants one. */
+bool duty_yield(struct global *g, struct stream *s, struct out *out);
 /* Keeps the stream live and its term running without heartbeats. Only a dry run uses this. */
 void duty_make_permanent(struct global *g, struct stream *s);
 void duty_release(struct global *g, struct out *out); /* Gives up all duty, on ENGINE_STOP. */

@@ -127,7 +127,8 @@ int member_row_read(const struct json_view *o, struct str site, struct arena *ar
                  INTO("reason", &s.reason), INTO("suppressed", &s.suppressed),
                  INTO("generator_url", &s.generator_url), INTO("starts_at_ms", &s.starts_wall_ms),
                  INTO("ends_at_ms", &s.ends_wall_ms), INTO("first_seen_ms", &s.first_seen_wall_ms),
-                 INTO("transitions", &s.transitions)) < 0 ||
+                 INTO("transitions", &s.transitions), INTO("copy", &s.is_copy),
+                 INTO("suppressed_until_ms", &s.suppressed_until_wall_ms)) < 0 ||
         read_labels(o, "labels", arena, label_limits, limits, &s.labels, err) < 0 ||
         read_labels(o, "annotations", arena, annotation_limits, limits, &s.annotations, err) < 0)
         return -EINVAL;
@@ -151,4 +152,8 @@ void member_row_write(struct json_writer *w, const struct member_state *s)
     JSON_PUT(w, KV("generator_url", s->generator_url), KV("starts_at_ms", s->starts_wall_ms),
              KV("ends_at_ms", s->ends_wall_ms), KV("first_seen_ms", s->first_seen_wall_ms),
              KV("transitions", s->transitions));
+    if (s->is_copy)
+        json_put_bool(w, "copy", true);
+    if (s->suppressed_until_wall_ms > 0)
+        json_put_i64(w, "suppressed_until_ms", s->suppressed_until_wall_ms);
 }

@@ -6,6 +6,7 @@
 #include "global/core/node/rows.h"
 #include "global/core/sites/reported_alert_row.h"
 #include "global/core/sites/site_liveness.h"
+#include "global/core/sites/stale_reports.h"
 #include "global/core/sites/stream_site_tables.h"
 
 #include <assert.h>
@@ -179,6 +180,7 @@ static void set_state(struct member *m, const struct member_state *s)
     m->stream->firing_n -= m->s.firing;
     m->stream->firing_n += s->firing;
     m->s = *s;
+    m->edge_suppressed = s->suppressed.n > 0;
     m->s.labels = pack_labels(&p, s->labels);
     m->s.annotations = pack_labels(&p, s->annotations);
     m->s.suppressed = pack_str(&p, s->suppressed);
@@ -195,34 +197,6 @@ bool stream_is_fully_received(const struct stream *s)
     if (s->high_epoch == s->at.epoch)
         return s->at.epoch > 0 && s->at.cursor >= s->high;
     return s->high_epoch > s->at.epoch && s->high == 0;
-}
-
-/* Returns whether the stream `other` releases m, which is a firing member of a silent stream.
- * reported_alerts.h describes the rules. */
-static bool released_by(const struct global *g, const struct member *m, const struct stream *other)
-{
-    const struct member *same;
-
-    if (other == m->stream || !stream_live(other) || !other->settled ||
-        !stream_is_fully_received(other))
-        return false; /* A row that is still in transit may report the alert as firing again. */
-    same = member_find(g, other, m->fp);
-    if (same != NULL && same->s.firing)
-        return false;
-    if (m->doubted && same != NULL)
-        return true;
-    return strcmp(other->node, m->stream->node) == 0 && strcmp(other->group, m->stream->group) == 0;
-}
-
-static bool is_released(const struct global *g, const struct member *m)
-{
-    const struct stream *other;
-
-    TAILQ_FOREACH (other, &m->stream->site->streams, site_link) {
-        if (released_by(g, m, other))
-            return true;
-    }
-    return false;
 }
 
 bool member_holds_open(const struct global *g, const struct member *m)
@@ -284,54 +258,6 @@ struct str member_site(const struct member *m)
     return labels_get(m->s.labels, STR("site"));
 }
 
-/* Recomputes holds_open for a firing member. A released member stays released until its own stream
- * is live again, because a restart or silence of another stream carries no information about the
- * alert. */
-static void update_holds_open(struct global *g, struct member *m, struct out *out)
-{
-    bool holds;
-
-    if (stream_live(m->stream))
-        holds = m->holds_open || m->stream->reconnected_mono_ms == 0 ||
-                !member_resolved_elsewhere(g, m);
-    else
-        holds =
-            m->holds_open && !is_released(g, m) &&
-            !(m->stream->site->silent && node_events(g)->resolved_elsewhere(g, m, out_arena(out)));
-    if (holds == m->holds_open)
-        return;
-    m->holds_open = holds;
-    node_events(g)->on_member(g, m, holds ? MEMBER_HELD : MEMBER_RELEASED, out);
-    member_put(g, m, out);
-}
-
-static void update_stream_members(struct global *g, struct stream *s, struct out *out)
-{
-    struct member *m, *next;
-
-    if (s->firing_n == 0)
-        return;
-    TAILQ_FOREACH_SAFE (m, &s->members, stream_link, next) {
-        if (m->s.firing)
-            update_holds_open(g, m, out);
-    }
-}
-
-void members_review_site(struct global *g, struct site *site, struct out *out)
-{
-    struct stream *s;
-
-    TAILQ_FOREACH (s, &site->streams, site_link) {
-        bool caught_up = s->reconnected_mono_ms > 0 &&
-                         node_now(g).mono_ms - s->reconnected_mono_ms >= MEMBER_CATCH_UP_MS;
-
-        if (caught_up)
-            s->reconnected_mono_ms = 0;
-        if (caught_up || !stream_live(s))
-            update_stream_members(g, s, out);
-    }
-}
-
 static void set_doubt(struct member *m, bool doubted)
 {
     if (m->doubted == doubted)
@@ -378,8 +304,6 @@ void members_on_heard(struct global *g, struct stream *s, bool was_silent, struc
                 member_put(g, m, out);
         }
     }
-    if (was_silent)
-        update_stream_members(g, s, out);
 }
 
 void members_on_silent_stream(struct global *g, struct stream *s, struct out *out)
@@ -392,7 +316,7 @@ void members_on_silent_stream(struct global *g, struct stream *s, struct out *ou
                 member_put(g, m, out);
         }
     }
-    update_stream_members(g, s, out);
+    reports_review_stream(g, s, out);
 }
 
 /* ---- applying rows ---- */
@@ -463,7 +387,7 @@ static enum member_change apply_row(struct global *g, struct member *m,
     m->changed_wall_ms = node_now(g).wall_ms;
     if (change == MEMBER_OPENED)
         m->opened_mono_ms = node_now(g).mono_ms;
-    m->holds_open = row->firing; /* The stream is live, because it has just sent this row. */
+    m->holds_open = report_accept(g, m, change != MEMBER_OPENED);
     return change;
 }
 
@@ -494,20 +418,28 @@ bool member_apply(struct global *g, struct stream *s, uint64_t fp, const struct 
                   struct out *out)
 {
     struct member *m = member_find(g, s, fp);
-    bool known = m != NULL;
+    bool known = m != NULL, was_released = known && m->s.firing && !m->holds_open;
     enum member_change change;
 
     if (known && !newer(row, &m->s)) {
         if (m->s.firing && !row->firing && row->epoch == m->s.epoch &&
-            row->episode < m->s.episode) /* The live lane delivered a later episode first. */
+            row->episode < m->s.episode) { /* The live lane delivered a later episode first. */
             node_events(g)->on_past_end(g, m, row->ends_wall_ms, out);
+            reports_compare(g, m, row, out);
+        }
         return false;
     }
     if (!known)
         m = member_make(g, s, fp);
     change = apply_row(g, m, row, known);
-    node_events(g)->on_member(g, m, change, out);
+    node_events(g)->on_member(g, m,
+                              m->s.firing && !m->holds_open ? MEMBER_RELEASED
+                              : was_released && m->holds_open && change != MEMBER_OPENED
+                                  ? MEMBER_HELD
+                                  : change,
+                              out);
     record_change(g, m, change, out);
+    reports_compare(g, m, &m->s, out);
     return true;
 }
 
@@ -675,10 +607,10 @@ static void restore_doubt(struct global *g, struct member *m)
 void members_start(struct global *g)
 {
     for (struct member *m = member_first(g); m != NULL; m = member_next(m)) {
-        if (m->s.firing && stream_live(m->stream)) {
-            m->holds_open = true;
+        if (m->s.firing && stream_live(m->stream))
             restore_doubt(g, m);
-        }
+        if (m->s.firing)
+            report_find_resolve(g, m);
         /* members_tick skips the members that have rejoined their incident by then. */
         update_eviction_lists(g, m);
     }

@@ -2,25 +2,7 @@
  * and is identified by (site, fingerprint, stream). Only that stream writes it. Updates are ordered
  * by (epoch, seq), so replayed and reordered rows have no effect.
  *
- * These rules decide whether a member holds its incident open (see member_holds_open):
- *   - A resolved member does not.
- *   - A firing member of a live stream does. The exception is a released member whose alert
- *     another edge has reported as resolved. It counts again only with its next row or
- *     MEMBER_CATCH_UP_MS after its stream reconnects, because its edge must first receive the
- *     updates that it missed.
- *   - A firing member of a silent stream is stale, but still does, because silence never resolves
- *     an alert. It is released if another stream of the site is live, settled and fully received,
- *     does not report the alert as firing, and one of the following is true:
- *       a) That stream reported the alert as resolved, and the member's stream has sent nothing
- *          since. Such a member is called "doubted".
- *       b) That stream belongs to the same (site, group, node), which has come back with a new
- *          database.
- *     It is also released if its whole site is silent, its incident has no other site, and a mirror
- *     shows that the incident has resolved (incident_resolved_elsewhere).
- *
- * The release conditions are evaluated after each slice of a batch (see federation/ingest.h), not
- * between its rows. A release is reported as MEMBER_RELEASED. It lasts at least until the member's
- * stream is live again, and its end is reported as MEMBER_HELD.
+ * A firing member holds its incident open unless it is released, which stale_reports.h decides.
  *
  * Resolved members are kept until the incident code deletes them together with their incident, or
  * earlier if the table fills up. Resolved members without an incident are kept for
@@ -63,6 +45,10 @@ struct member_state {
     int64_t starts_wall_ms, ends_wall_ms; /* As reported by the edge, for display. */
     int64_t first_seen_wall_ms;
     uint64_t transitions;
+    /* When the silence or time interval in `suppressed` ends, or 0 if the edge did not report it.
+     */
+    int64_t suppressed_until_wall_ms;
+    bool is_copy; /* The edge has received the alert from a peer, not from its sender. */
 };
 
 struct member {
@@ -71,8 +57,12 @@ struct member {
     uint64_t fp;
     struct member_state s;
     char *texts;
+    /* Another edge has resolved the alert for any reason, and this edge has sent nothing since. */
     bool doubted;
-    bool holds_open; /* Result of member_holds_open, as last reported to the incident code. */
+    /* When this firing ended according to another edge or global node, or 0. It is not stored. */
+    int64_t ended_elsewhere_wall_ms;
+    bool edge_suppressed; /* A suppression at the site applies. See stale_reports.h. */
+    bool holds_open;      /* Result of member_holds_open, as last reported to the incident code. */
     /* Value of the node's change counter at the member's last change. Orders changes without
      * relying on a clock. */
     uint64_t changed_order;
@@ -157,13 +147,16 @@ bool member_is_firing_elsewhere(const struct global *g, const struct member *m);
 /* Returns whether the member is firing and its stream is silent. */
 bool member_stale(const struct member *m);
 /* Returns whether the alert is suppressed by its edge or by a global silence, in which case it does
- * not page. An unreachable edge cannot report that its copy of a global silence has expired, so
- * only the global silence itself counts then. */
+ * not page. */
 static inline bool member_suppressed(const struct member *m)
 {
-    bool is_outdated = m->silenced_by_copy && m->stream->unreachable_pager[0] != '\0';
+    return m->silenced || m->edge_suppressed;
+}
 
-    return m->silenced || (m->s.suppressed.n > 0 && !is_outdated);
+/* Returns the cause of the suppression that the edge has reported, or "" if it has ended. */
+static inline struct str member_edge_cause(const struct member *m)
+{
+    return member_suppressed(m) ? m->s.suppressed : STR_EMPTY;
 }
 
 static inline void member_set_silenced(struct member *m, bool silenced)
@@ -187,9 +180,7 @@ void member_move(struct global *g, struct member *m, struct stream *to, struct o
 
 bool member_restore(struct global *g, const struct row_op *row, struct arena *a);
 void members_start(struct global *g);
-/* Recomputes holds_open for the members of the site's silent streams, and of streams that have just
- * caught up. Call it when the state of a live stream has changed. */
-void members_review_site(struct global *g, struct site *site, struct out *out);
+
 void members_on_heard(struct global *g, struct stream *s, bool was_silent, struct out *out);
 void members_on_silent_stream(struct global *g, struct stream *s, struct out *out);
 /* Deletes expired orphan members. Returns the next wake-up time. */

@@ -7,12 +7,28 @@
 #include "global/core/node/rows.h"
 #include "global/core/sites/reported_alerts.h"
 #include "global/core/sites/site_liveness_internal.h"
+#include "global/core/sites/stale_reports.h"
 #include "global/core/sites/stream_site_tables.h"
 
 /* Interval between updates of a site's row. Its timestamp is only for display, so it may be this
  * old. */
 #define SITE_ROW_EVERY_MS MS_PER_H
 #define OUTAGE_MS (30 * MS_PER_S) /* Three missed heartbeats count as an outage. */
+
+/* An edge sends a heartbeat at least every 10 seconds. */
+#define DISCONNECTED_AFTER_MS (15 * MS_PER_S)
+/* A probe ends the edge's long poll, which the edge repeats after a second. The probe is delayed,
+ * because a connected edge has usually received the same update and is about to send it. */
+#define PROBE_DELAY_MS 500
+#define PROBE_TIMEOUT_MS 2500
+/* Within this time, a returning edge exchanges its state with a peer, and Prometheus repeats its
+ * resolves. */
+#define REJOIN_MS (70 * MS_PER_S)
+
+bool stream_connected(const struct stream *s)
+{
+    return s->contact != CONTACT_LOST;
+}
 
 bool stream_live(const struct stream *s)
 {
@@ -30,11 +46,45 @@ bool group_silent(const struct stream *of)
     return true;
 }
 
+bool stream_is_replaced(const struct stream *of)
+{
+    const struct stream *s;
+
+    TAILQ_FOREACH (s, &of->site->streams, site_link) {
+        if (s->last_heard_mono_ms > of->last_heard_mono_ms && stream_same_edge(s, of))
+            return true;
+    }
+    return false;
+}
+
+bool site_lacks_edge(const struct site *site)
+{
+    const struct stream *s;
+
+    TAILQ_FOREACH (s, &site->streams, site_link) {
+        if (!stream_connected(s) && !stream_is_replaced(s))
+            return true;
+    }
+    return false;
+}
+
 int64_t silent_after_ms(const struct global *g)
 {
     return node_config(g) != NULL && node_config(g)->silent_after_ms > 0
                ? node_config(g)->silent_after_ms
                : SILENT_AFTER_MS;
+}
+
+/* The other global nodes need some of silent_after to report whether they are in contact. */
+int64_t disconnected_after_ms(const struct global *g)
+{
+    return min_i64(DISCONNECTED_AFTER_MS, silent_after_ms(g) * 3 / 4);
+}
+
+bool site_connected(const struct global *g, const struct site *site)
+{
+    return site->last_heard_mono_ms >= 0 &&
+           node_now(g).mono_ms - site->last_heard_mono_ms < disconnected_after_ms(g);
 }
 
 static void site_put(const struct site *site, struct out *out)
@@ -48,9 +98,32 @@ static void site_put(const struct site *site, struct out *out)
     out_put(out, GLOBAL_ROW_SITE, str_from(site->name), buf_str(&b));
 }
 
+static void set_contact(struct global *g, struct stream *s, enum contact_state state,
+                        int64_t for_ms)
+{
+    s->contact = state;
+    heap_set(&node_streams(g)->contact, &s->contact_timer, node_now(g).mono_ms + for_ms);
+}
+
 void sites_watch(struct global *g, struct stream *s)
 {
     heap_set(&node_streams(g)->silence, &s->silence, node_now(g).mono_ms + silent_after_ms(g));
+    set_contact(g, s, stream_connected(s) ? CONTACT_CONNECTED : CONTACT_LOST,
+                stream_connected(s) ? disconnected_after_ms(g) : 0);
+}
+
+void stream_probe(struct global *g, struct stream *s)
+{
+    if (s->contact == CONTACT_CONNECTED && heap_has(&s->contact_timer) &&
+        s->contact_timer.at_ms > node_now(g).mono_ms + PROBE_DELAY_MS + PROBE_TIMEOUT_MS &&
+        (s->names_kinds || s->last_heard_mono_ms < 0))
+        set_contact(g, s, CONTACT_PROBE_DUE, PROBE_DELAY_MS);
+}
+
+void stream_review_by(struct global *g, struct stream *s, int64_t mono_ms)
+{
+    if (mono_ms < (heap_has(&s->contact_timer) ? s->contact_timer.at_ms : TIME_NEVER))
+        heap_set(&node_streams(g)->contact, &s->contact_timer, mono_ms);
 }
 
 void sites_watch_all(struct global *g)
@@ -76,7 +149,7 @@ static void site_changed(struct global *g, struct site *site, bool silent, struc
             silent ? "site is unreachable" : "site is reachable again", KV("site", site->name));
     if (silent)
         members_review_site(g, site, out);
-    node_events(g)->on_site(g, site, silent, out);
+    node_events(g)->on_contact_change(g);
 }
 
 /* A site sends its backlog within minutes of reconnecting, so the outage is irrelevant once
@@ -93,7 +166,7 @@ int64_t site_backlog_since(const struct global *g, const struct site *site)
 void site_heard(struct global *g, struct stream *s, struct out *out)
 {
     struct site *site = s->site;
-    bool was_silent = s->silent;
+    bool was_silent = s->silent, returns = !stream_connected(s) || s->last_heard_mono_ms < 0;
 
     if (site->last_heard_mono_ms >= 0 &&
         node_now(g).mono_ms - site->last_heard_mono_ms >= OUTAGE_MS) {
@@ -107,6 +180,9 @@ void site_heard(struct global *g, struct stream *s, struct out *out)
         site->last_heard_wall_ms = node_now(g).wall_ms;
         site_put(site, out);
     }
+    if (!stream_connected(s))
+        s->returned_wall_ms = node_now(g).wall_ms;
+    s->contact = CONTACT_CONNECTED;
     s->silent = false;
     sites_watch(g, s);
     node_events(g)->on_site_heard(g, s, out);
@@ -119,6 +195,11 @@ void site_heard(struct global *g, struct stream *s, struct out *out)
     if (site->silent)
         site_changed(g, site, false, out);
     members_on_heard(g, s, was_silent, out);
+    if (returns) {
+        s->catch_up_until_mono_ms = node_now(g).mono_ms + REJOIN_MS;
+        reports_review_stream(g, s, out);
+        node_events(g)->on_contact_change(g);
+    }
     if (was_silent) /* Run any step that became due during the silence. */
         node_events(g)->on_duty_change(g, site, out);
 }
@@ -141,11 +222,25 @@ void site_start(struct global *g, struct site *site)
     site->since_wall_ms = site->silent ? site->last_heard_wall_ms : node_now(g).wall_ms;
 }
 
-void site_retire(struct global *g, struct site *site, struct out *out)
+void site_retire(struct global *g, struct site *site)
 {
     node_streams(g)->silent_sites--;
     site->silent = false;
-    node_events(g)->on_site(g, site, false, out);
+    node_events(g)->on_contact_change(g);
+}
+
+static void on_contact_timer(struct global *g, struct stream *s, struct out *out)
+{
+    if (s->contact == CONTACT_PROBE_DUE) {
+        if (s->poll_request != 0)
+            stream_poll_set_due(g, s, node_now(g).mono_ms);
+        set_contact(g, s, CONTACT_PROBED, PROBE_TIMEOUT_MS);
+        return;
+    }
+    heap_remove(&node_streams(g)->contact, &s->contact_timer);
+    s->contact = CONTACT_LOST;
+    members_review_site(g, s->site, out);
+    node_events(g)->on_contact_change(g);
 }
 
 void sites_tick(struct global *g, struct out *out)
@@ -153,6 +248,8 @@ void sites_tick(struct global *g, struct out *out)
     struct heap *h = &node_streams(g)->silence;
     struct heap_node *n;
 
+    while ((n = heap_first(&node_streams(g)->contact)) != NULL && n->at_ms <= node_now(g).mono_ms)
+        on_contact_timer(g, CONTAINER_OF(n, struct stream, contact_timer), out);
     while ((n = heap_first(h)) != NULL && n->at_ms <= node_now(g).mono_ms) {
         struct stream *s = CONTAINER_OF(n, struct stream, silence);
 

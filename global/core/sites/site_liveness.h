@@ -1,6 +1,6 @@
-/* Tracks whether streams and sites are live or silent. A site is silent when none of its streams is
- * live. Each change of a site's state raises the on_site event. The structures are defined in
- * stream_site_tables.h. */
+/* Tracks this node's contact with streams and sites. A stream that sends nothing is disconnected as
+ * soon as it misses a heartbeat or a probe, and silent after silent_after. A site is silent when
+ * all of its streams are. The structures are defined in stream_site_tables.h. */
 #pragma once
 
 #include "common/base/base.h"
@@ -23,7 +23,7 @@ void sites_watch_all(struct global *g); /* Restarts the silence timer of every l
  * restart stays silent. */
 void site_start(struct global *g, struct site *site);
 /* Clears the silent state of a site that is about to be deleted. */
-void site_retire(struct global *g, struct site *site, struct out *out);
+void site_retire(struct global *g, struct site *site);
 /* Marks streams as silent when their timer has expired, and marks sites as silent when they have no
  * live stream left. */
 void sites_tick(struct global *g, struct out *out);
@@ -34,3 +34,17 @@ bool stream_live(const struct stream *s);
 /* Returns whether no stream of the stream's edge group is live. */
 bool group_silent(const struct stream *of);
 int64_t silent_after_ms(const struct global *g);
+
+bool stream_connected(const struct stream *s);
+/* Returns whether any edge of the site has sent a request within disconnected_after_ms. */
+bool site_connected(const struct global *g, const struct site *site);
+/* Returns the time without a request after which a stream is disconnected. */
+int64_t disconnected_after_ms(const struct global *g);
+/* Finds out within a few seconds whether the stream is still connected. */
+void stream_probe(struct global *g, struct stream *s);
+/* Reviews the members of a disconnected stream again, at `mono_ms` at the latest. */
+void stream_review_by(struct global *g, struct stream *s, int64_t mono_ms);
+/* Returns whether the stream's edge has been in contact more recently with another database. */
+bool stream_is_replaced(const struct stream *of);
+/* Returns whether any edge of the site is disconnected. */
+bool site_lacks_edge(const struct site *site);

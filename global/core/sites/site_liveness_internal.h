@@ -10,7 +10,7 @@ struct stream;
 struct streams {
     struct stream *by_uuid; /* Hash table (uthash). */
     struct site *sites;     /* Hash table (uthash), in order of first use. */
-    struct heap silence, duty, poll;
+    struct heap silence, contact, duty, poll;
     TAILQ_HEAD(, stream) dirty;
     size_t silent_sites;
     /* Number of times that a stream has become silent. Orders these events without relying on a

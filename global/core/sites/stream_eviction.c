@@ -6,11 +6,6 @@
 #include "global/core/sites/site_liveness_internal.h"
 #include "global/core/sites/stream_site_tables.h"
 
-static bool same_node(const struct stream *a, const struct stream *b)
-{
-    return strcmp(a->node, b->node) == 0 && strcmp(a->group, b->group) == 0;
-}
-
 /* Returns whether the stream belongs to an earlier database of the newcomer. A node has only one
  * database at a time, so such a stream is obsolete even if it was active recently. */
 static bool is_superseded_by(const struct stream *s, const struct identity *newcomer)
@@ -78,7 +73,7 @@ static struct stream *find_successor(const struct global *g, const struct member
 
     TAILQ_FOREACH (s, &m->stream->site->streams, site_link) {
         const struct member *own = member_find(g, s, m->fp);
-        int rank = 1 + s->silent + 2 * same_node(s, m->stream) + 4 * (own == NULL);
+        int rank = 1 + s->silent + 2 * stream_same_edge(s, m->stream) + 4 * (own == NULL);
 
         if (s != m->stream && rank > best && (own == NULL || (!own->s.firing && !m->doubted))) {
             best = rank;
@@ -111,7 +106,7 @@ static void transfer_member(struct global *g, struct member *m, struct out *out)
     node_events(g)->drop_member(g, m, out);
 }
 
-static void delete_stream(struct global *g, struct stream *s, struct out *out)
+void stream_retire(struct global *g, struct stream *s, struct out *out)
 {
     struct member *m, *next;
 
@@ -126,13 +121,13 @@ static void evict_stream(struct global *g, struct stream *s, struct out *out)
             KV("site", s->site->name), KV("node", s->node), KV("stream", s->uuid),
             KV("firing", s->firing_n));
     node_streams(g)->evicted++;
-    delete_stream(g, s, out);
+    stream_retire(g, s, out);
 }
 
 void streams_delete_all(struct global *g, struct site *site, struct out *out)
 {
     while (!TAILQ_EMPTY(&site->streams))
-        delete_stream(g, TAILQ_FIRST(&site->streams), out);
+        stream_retire(g, TAILQ_FIRST(&site->streams), out);
 }
 
 bool stream_make_room(struct global *g, const struct identity *newcomer, struct out *out)
@@ -156,7 +151,7 @@ static bool has_settled_replacement(const struct stream *s)
     const struct stream *other;
 
     TAILQ_FOREACH (other, &s->site->streams, site_link) {
-        if (!other->silent && other->settled && same_node(s, other))
+        if (!other->silent && other->settled && stream_same_edge(s, other))
             return true;
     }
     return false;

@@ -13,6 +13,7 @@ struct global;
 struct identity;
 struct out;
 struct site;
+struct stream;
 
 /* Evicts a stream if that is necessary to admit a new one. Returns false if the stream table is
  * full, or the site has STREAMS_LIVE_PER_SITE_MAX streams, and no stream can be evicted. A stream
@@ -23,3 +24,6 @@ bool stream_make_room(struct global *g, const struct identity *newcomer, struct 
 void streams_evict_superseded(struct global *g, struct out *out);
 /* Deletes all streams of the site, which resolves the site's firing alerts. */
 void streams_delete_all(struct global *g, struct site *site, struct out *out);
+/* Deletes the stream. Alerts that only this stream holds open move to another stream of its site.
+ */
+void stream_retire(struct global *g, struct stream *s, struct out *out);

@@ -17,6 +17,7 @@ struct streams *streams_new(void)
     struct streams *t = xcalloc(1, sizeof(*t));
 
     heap_init(&t->silence);
+    heap_init(&t->contact);
     heap_init(&t->duty);
     heap_init(&t->poll);
     TAILQ_INIT(&t->dirty);
@@ -30,6 +31,7 @@ void streams_free(struct global *g)
     struct site *site, *site_next_one;
 
     heap_clear(&t->silence);
+    heap_clear(&t->contact);
     heap_clear(&t->duty);
     heap_clear(&t->poll);
     HASH_ITER (hh, t->by_uuid, s, s_next) {
@@ -166,6 +168,7 @@ void stream_delete(struct global *g, struct stream *s, struct out *out)
     TAILQ_REMOVE(&s->site->streams, s, site_link);
     s->site->streams_n--;
     heap_remove(&t->silence, &s->silence);
+    heap_remove(&t->contact, &s->contact_timer);
     heap_remove(&t->duty, &s->duty);
     heap_remove(&t->poll, &s->poll);
     HASH_DEL(t->by_uuid, s);
@@ -326,6 +329,7 @@ static bool restore_stream(struct global *g, struct str uuid, struct json_object
     s = stream_make(g, uuid, site_make(g, site), group, node);
     s->at = s->stored = at;
     s->silent = silent;
+    s->contact = silent ? CONTACT_LOST : CONTACT_CONNECTED;
     s->supports_snooze = supports_snooze;
     s->silence_order = silence_order;
     if (silence_order > node_streams(g)->silences)
@@ -394,5 +398,5 @@ int64_t streams_next_ms(const struct global *g)
     const struct streams *t = node_streams(g);
 
     return min_i64(min_i64(heap_next_ms(&t->silence), heap_next_ms(&t->duty)),
-                   heap_next_ms(&t->poll));
+                   min_i64(heap_next_ms(&t->poll), heap_next_ms(&t->contact)));
 }

@@ -13,6 +13,7 @@
 #include "common/base/map.h"
 #include "common/base/queue.h"
 #include "common/core/engine/engine.h"
+#include "common/core/escalation/stream_cursor_snapshot.h"
 
 struct global;
 struct standby_report;
@@ -23,7 +24,6 @@ void streams_free(struct global *g);
 
 TAILQ_HEAD(mirror_links, mirror_link);
 
-#define STREAM_UUID_MAX 36
 #define STREAM_BOOT_MAX 32
 #define STREAM_PEERS_MAX 16 /* Maximum number of other global nodes in a heartbeat. */
 /* Maximum number of uncommitted positions per stream. Beyond that, the oldest is dropped, because
@@ -32,14 +32,6 @@ TAILQ_HEAD(mirror_links, mirror_link);
 #define STREAMS_PER_SITE_MAX 64        /* Beyond this, the site's silent streams are evicted. */
 #define STREAMS_LIVE_PER_SITE_MAX 1024 /* Prevents one site from filling the whole table. */
 #define SILENT_AFTER_MS (90 * MS_PER_S)
-
-/* The rows of a stream that a node has received. */
-struct stream_position {
-    uint64_t epoch;  /* 0 if nothing has been received yet. */
-    uint64_t cursor; /* All rows up to and including this one have been received. */
-    /* Range of rows received ahead of the cursor. `live_to` is 0 if there is none. */
-    uint64_t live_from, live_to;
-};
 
 struct stream_peer { /* Another global node, as reported by an edge. */
     char name[IDENTITY_NAME_MAX + 1];
@@ -50,6 +42,15 @@ struct stream_peer { /* Another global node, as reported by an edge. */
  * other edges may not have reported their clocks yet. It becomes CLOCK_WRONG if the skew
  * persists. */
 enum clock_verdict { CLOCK_UNKNOWN, CLOCK_RIGHT, CLOCK_SUSPECT, CLOCK_WRONG };
+
+/* The steps by which an edge that sends nothing becomes disconnected. See site_liveness.h. */
+enum contact_state { CONTACT_CONNECTED, CONTACT_PROBE_DUE, CONTACT_PROBED, CONTACT_LOST };
+
+/* The state of health/contact_alarms.c for a site or an edge. */
+struct contact_alarm {
+    int64_t since_mono_ms; /* The time without contact is counted from here at the earliest. */
+    enum { CONTACT_ALARM_UNKNOWN, CONTACT_ALARM_OFF, CONTACT_ALARM_ON } state;
+};
 
 struct site {
     char name[IDENTITY_NAME_MAX + 1];
@@ -82,6 +83,7 @@ struct site {
     UT_hash_handle hh;
     /* Directive version at which the long polls of the site's edges were last checked. */
     uint64_t woken_ver;
+    struct contact_alarm alarm;
 };
 
 struct stream {
@@ -105,13 +107,20 @@ struct stream {
 
     /* Time of the last request, or -1 if there was none since the process started. */
     int64_t last_heard_mono_ms;
-    /* When the stream became live after being silent. Reset to 0 after MEMBER_CATCH_UP_MS. */
+    /* When the stream became live after being silent. Reset to 0 when it has caught up. */
     int64_t reconnected_mono_ms;
     bool silent;          /* No request has arrived for silent_after. Stored in the database. */
     bool supports_snooze; /* As reported in the edge's last heartbeat. Stored in the database. */
     /* Value of streams.silences when the stream last became silent, or 0 if it never did. */
     uint64_t silence_order;
     struct heap_node silence; /* Timer that marks the stream as silent. */
+    enum contact_state contact;
+    /* Timer for the next contact state, or for the end of a disconnected edge's suppression. */
+    struct heap_node contact_timer;
+    /* Until when the edge may lack resolves that it has missed, or 0. */
+    int64_t catch_up_until_mono_ms;
+    int64_t returned_wall_ms; /* When the edge's last disconnection ended, or 0. */
+    struct contact_alarm alarm;
     /* Node that pages for the stream's edge group while it is unreachable, or "" if it is
      * reachable. See paging/unreachable_sites.h. */
     char unreachable_pager[IDENTITY_NAME_MAX + 1];
@@ -184,6 +193,12 @@ static inline struct stream *stream_next(const struct stream *s)
 static inline bool stream_same_group(const struct stream *a, const struct stream *b)
 {
     return a == b || strcmp(a->group, b->group) == 0;
+}
+
+/* Returns whether two streams of one site come from the same edge, with different databases. */
+static inline bool stream_same_edge(const struct stream *a, const struct stream *b)
+{
+    return stream_same_group(a, b) && strcmp(a->node, b->node) == 0;
 }
 
 /* Returns whether the stream is the first one of its edge group. Use it to visit each group once.

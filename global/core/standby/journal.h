@@ -40,6 +40,9 @@ struct standby_report {
     } pages;
     /* The matching alert, whose incident gets the pages. Only set during standby_timeline_run. */
     struct member *member;
+    /* Cached by ack_scope.c for one value of members_version. */
+    uint64_t teams_version, team_hash;
+    bool spans_teams;
     UT_hash_handle hh;
 };
 

@@ -85,9 +85,12 @@ static void add_page_entry(struct global *g, struct incident *i, struct standby_
             .at_wall_ms = p->page.at_wall_ms,
             .what = p->page.rejected ? STR("page refused") : STR("paged"),
             .who = str_from(p->page.receiver),
-            .text =
-                arena_fmt(out_arena(out), PAGE_REMARK_STANDBY "%lu, by %s%s%s", p->page.step,
-                          p->edge, p->page.user[0] != '\0' ? PAGE_REMARK_USER : "", p->page.user),
+            .text = arena_fmt(
+                out_arena(out), PAGE_REMARK_STANDBY "%lu, by %s%s%s%s", p->page.step, p->edge,
+                p->page.earlier > 0
+                    ? arena_fmt(out_arena(out), PAGE_REMARK_EARLIER "%u", p->page.earlier).p
+                    : "",
+                p->page.user[0] != '\0' ? PAGE_REMARK_USER : "", p->page.user),
             .id = str_from(p->page.id),
             .shown_id =
                 strcmp(p->page.shown_id, i->id) == 0 ? STR_EMPTY : str_from(p->page.shown_id)});

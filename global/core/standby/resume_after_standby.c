@@ -4,6 +4,7 @@
 #include "common/base/vec.h"
 #include "common/core/escalation/snooze.h"
 #include "common/core/escalation/standby_id.h"
+#include "common/core/escalation/stream_cursor_snapshot.h"
 #include "common/core/notify/digest.h"
 #include "global/core/config/config.h"
 #include "global/core/incident/ack_coverage.h"
@@ -19,7 +20,7 @@
 #include "global/core/paging/pages.h"
 #include "global/core/paging/targets.h"
 #include "global/core/sites/reported_alerts.h"
-#include "global/core/sites/stream_cursor_snapshot.h"
+#include "global/core/standby/ack_scope.h"
 #include "global/core/standby/journal.h"
 #include "global/core/standby/journal_timeline.h"
 
@@ -212,7 +213,7 @@ int64_t standby_delay_until_mono(const struct global *g, const struct incident *
     TAILQ_FOREACH (m, &i->members, incident_link) {
         struct standby_key x = key_of(m);
 
-        if (!member_holds_open(g, m) || m->s.suppressed.n > 0)
+        if (!member_holds_open(g, m) || m->edge_suppressed)
             continue;
         if (!same_key(&x, &last))
             d = find_report(m->stream->site, &x);
@@ -284,7 +285,7 @@ static bool cover_member(struct global *g, struct incident *i, const struct memb
     struct ack *a = ack_find(i, str_from(d->r.ack.id));
     bool changed = a == NULL;
 
-    if (a == NULL)
+    if (a == NULL && standby_ack_applies(g, m, d, out))
         a = add_standby_ack(g, i, d, out);
     if (a == NULL)
         return false;

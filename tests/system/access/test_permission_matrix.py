@@ -35,7 +35,7 @@ ACTIVITIES = {
     "silence or reassign": rf"POST {INCIDENT}/reassign|POST .*/silences(/preview)?",
     "override": r"(POST|DELETE) .*/overrides.*",
     "reload": r"POST /-/reload",
-    "administer": r"DELETE /api/v1/sites/.*|GET .*/audit",
+    "administer": r"DELETE /api/v1/(sites|edges)/.*|GET .*/audit",
 }
 
 EVERYONE = set(CALLERS)

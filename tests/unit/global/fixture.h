@@ -116,13 +116,12 @@ static void record_member(struct global *g UNUSED, struct member *m UNUSED,
     heard.changes[change]++;
 }
 
-static void record_site(struct global *g UNUSED, struct site *site UNUSED, bool silent,
-                        struct out *out UNUSED)
+static void record_contact(struct global *g)
 {
-    if (silent)
-        heard.site_silent++;
-    else
-        heard.site_heard++;
+    size_t silent = site_silent_count(g), before = heard.site_silent - heard.site_heard;
+
+    heard.site_silent += silent > before;
+    heard.site_heard += silent < before;
 }
 
 static void record_duty_change(struct global *g UNUSED, struct site *site UNUSED,
@@ -176,7 +175,7 @@ static inline void record_events(struct global *g)
 
     test_events = *g->context.events;
     test_events.on_member = record_member;
-    test_events.on_site = record_site;
+    test_events.on_contact_change = record_contact;
     test_events.on_duty_change = record_duty_change;
     g->context.events = &test_events;
     record_incident_mirrors(g);

@@ -15,6 +15,7 @@
 #define PART_HEARTBEATS "tocsin/heartbeats"
 #define PART_STANDBY "tocsin/standby"
 #define PART_SENDERS "tocsin/senders"
+#define PART_ALERTS "tocsin/alerts"
 
 struct part {
     struct str key;

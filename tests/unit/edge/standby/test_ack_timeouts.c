@@ -81,8 +81,11 @@ static void revoked_ack_stays_revoked_in_the_next_partition(void **state)
     fire(&w, "DiskFull", true);
     assert_paged(&w, LAPSE_MS + 5 * MS_PER_S, "sms@0 ");
     acknowledge(&w, 1, id);
-    (void)snprintf(mirror, sizeof(mirror), ",\"next_ms\":180000,\"revoked\":[\"%s\"]%s",
-                   standby_find(standby_of(&w, 1), str_from(id))->r.ack.id, standby_member());
+    (void)snprintf(
+        mirror, sizeof(mirror),
+        ",\"next_ms\":180000,\"acks\":[{\"id\":\"%s\",\"user\":\"alice\"}],\"revoked\":[\"%s\"]%s",
+        standby_find(standby_of(&w, 1), str_from(id))->r.ack.id,
+        standby_find(standby_of(&w, 1), str_from(id))->r.ack.id, standby_member());
     set_partitioned(&w, false);
     run(&w, 2 * MS_PER_MIN);
     for (size_t i = 0; i < w.n; i++)

@@ -121,6 +121,29 @@ static void the_response_waits_for_the_commit(void **state)
     }
 }
 
+static void a_missing_edge_is_reported_until_it_is_retired(void **state UNUSED)
+{
+    static const char title[] = "TocsinEdgeMissing fra1/e2", path[] = "/api/v1/edges/fra1/e2";
+    struct world w;
+
+    world_init_config(&w, "g1", ONE_NODE_CONFIG);
+    grant(&w, fra_e1, UUID_A);
+    grant(&w, fra_e2, UUID_C);
+    assert_answer(&w, web(&w, "DELETE", path, "", ""), 409, "in contact recently");
+    assert_answer(&w, web(&w, "DELETE", "/api/v1/edges/fra1/e3", "", ""), 404, "edge not found");
+    advance_with_duty(&w, fra_e1, UUID_A, 590 * MS_PER_S);
+    assert_null(find_by_title(&w, title));
+    advance_with_duty(&w, fra_e1, UUID_A, 20 * MS_PER_S);
+    assert_string_equal(incident_state(find_by_title(&w, title)), "triggered");
+    assert_answer(&w, web(&w, "DELETE", path, "", ""), 200, "fra1");
+    assert_string_equal(incident_state(find_by_title(&w, title)), "resolved");
+    world_restart(&w);
+    advance_with_duty(&w, fra_e1, UUID_A, 15 * MS_PER_MIN);
+    assert_int_equal(count(&w), 1);
+    assert_true(newest(&w)->resolved);
+    world_clear(&w);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -129,6 +152,7 @@ int main(void)
         cmocka_unit_test(a_returning_edge_recreates_the_site),
         cmocka_unit_test(only_members_of_root_can_delete_a_site),
         cmocka_unit_test(the_response_waits_for_the_commit),
+        cmocka_unit_test(a_missing_edge_is_reported_until_it_is_retired),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -122,7 +122,10 @@ static void a_known_alert_stays_covered(void **state)
     SEND_ALERT(&w, fra_e1, UUID_A, .seq = 3, .episode = 3);
     run(&w, 60000);
     world_restart(&w);
-    run(&w, 10 * MS_PER_MIN);
+    for (int n = 0; n < 2; n++) {
+        (void)world_heartbeat(&w, fra_e2, UUID_C, 1, "");
+        run(&w, 5 * MS_PER_MIN);
+    }
     assert_int_equal(count(&w), 1);
     assert_int_equal(w.sent.n, 1);
     SEND_ALERT(&w, fra_e1, UUID_A, .seq = 4, .fp = 4, .episode = 4);

@@ -125,6 +125,10 @@ static void refire_at_first_edge(struct world *w, bool second_edge_is_up)
 {
     const long day = 1700000000;
 
+    for (int n = 0; n < 9 && second_edge_is_up; n++) {
+        advance_with_duty(w, fra_e1, UUID_A, 10 * MS_PER_S);
+        (void)world_heartbeat(w, fra_e2, UUID_B, 1, "");
+    }
     send_episode(w, fra_e1, UUID_A, 2, 1, 1, 1, day);
     advance_with_duty(w, fra_e1, UUID_A, 10 * MS_PER_S);
     if (second_edge_is_up)

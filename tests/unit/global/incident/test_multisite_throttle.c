@@ -1,7 +1,7 @@
 /* Tests the throttling of reviews and mirror updates for incidents with many sites. */
 #include "tests/unit/global/incident_world.h"
 
-#include "global/core/sites/stream_cursor_snapshot.h"
+#include "common/core/escalation/stream_cursor_snapshot.h"
 
 #define SITES 200 /* Enough sites that a mirror update is delayed longer than a review. */
 

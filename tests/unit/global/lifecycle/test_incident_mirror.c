@@ -471,7 +471,9 @@ static void a_returning_node_adopts_the_generation_of_its_peers(void **state)
         assert_int_equal(newest(&p.b)->generation, 2);
         assert_string_equal(newest(&p.a)->id, newest(&p.b)->id);
         fail_over(&p);
-        advance_with_duty(&p.b, fra_e1, UUID_A, 10 * MS_PER_MIN);
+        for (size_t n = 0; n < 2; n++)
+            advance_with_duty(&p.b, edges[n % edges_n].peer, edges[n % edges_n].uuid,
+                              5 * MS_PER_MIN);
         assert_string_equal(incident_state(newest(&p.b)), "acknowledged");
         assert_int_equal(p.b.sent.n, 0);
         pair_clear(&p);

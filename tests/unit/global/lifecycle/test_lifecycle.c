@@ -377,7 +377,7 @@ static void an_ack_does_not_cover_a_much_later_alert_at_another_site(void **stat
             (void)world_heartbeat(&w, fra_e2, UUID_B, 1, "");
         send_alert_at(&w, fra_e1, UUID_A, 2, false, 1700000000000);
         i = world_member(&w, UUID_A, 1)->incident;
-        assert_int_equal(i->resolved, !stale_edge_returns);
+        assert_true(i->resolved);
         advance_with_duty(&w, ams_e1, UUID_C, 10000);
         send_alert_at(&w, ams_e1, UUID_C, 1, true, 1700000000000 + cases[n / 2].pause_ms);
         tick(&w);
@@ -385,7 +385,7 @@ static void an_ack_does_not_cover_a_much_later_alert_at_another_site(void **stat
         assert_int_equal(i->generation, want);
         assert_int_equal(pages_to(&w, "http://pager/"), want);
         assert_false(i->resolved);
-        assert_int_equal(i->sites.n, want == 1 || stale_edge_returns ? 2 : 1);
+        assert_int_equal(i->sites.n, want == 1 ? 2 : 1);
         world_clear(&w);
     }
 }
@@ -448,12 +448,12 @@ static void a_returning_edge_does_not_page_for_a_resolved_alert(void **state)
     for (int tens = 0; tens < 36; tens++) {
         (void)world_heartbeat(&w, fra_e2, UUID_B, 1, "");
         advance_with_duty(&w, fra_e1, UUID_A, 10000);
-        assert_int_equal(w.sent.n, 1);
+        assert_int_equal(pages_to(&w, "http://pager/"), 1);
     }
     /* The edge still reports the alert, so it is believed. */
     (void)world_heartbeat(&w, fra_e2, UUID_B, 1, "");
     tick(&w);
-    assert_int_equal(w.sent.n, 2);
+    assert_int_equal(pages_to(&w, "http://pager/"), 2);
     world_clear(&w);
 }
 
@@ -733,12 +733,13 @@ static void a_dead_edge_does_not_prevent_a_purge(void **state)
     assert_true(newest(&w)->resolved);
     w.now.wall_ms += 721 * MS_PER_H;
     advance_with_duty(&w, fra_e2, UUID_B, 11 * MS_PER_MIN);
-    assert_int_equal(count(&w), 0);
+    assert_int_equal(count(&w), 1);
+    assert_string_equal(newest(&w)->title, "TocsinEdgeMissing fra1/e1");
     assert_int_equal(count_rows(&w, GLOBAL_ROW_MEMBER), 0);
     /* The key is kept because other nodes may still have the incident. */
-    assert_int_equal(dedup_count(global_of_world(&w)), 1);
+    assert_int_equal(dedup_count(global_of_world(&w)), 2);
     advance_with_duty(&w, fra_e2, UUID_B, 25 * MS_PER_H);
-    assert_int_equal(dedup_count(global_of_world(&w)), 0);
+    assert_int_equal(dedup_count(global_of_world(&w)), 1);
     /* The crashed edge returns and reports the alert as firing. */
     SEND_ALERT(&w, fra_e1, UUID_A, .seq = 2);
     assert_false(newest(&w)->resolved);

@@ -565,17 +565,16 @@ static void only_one_node_pages_when_each_reaches_a_different_site(void **state)
                 unflagged += strstr(p->v[k].sent.v[s].body, "\"possible_duplicate\":\"\"") != NULL;
             assert_int_equal(newest(&p->v[k])->sites.n, 2);
         }
-        assert_int_equal(p->v[0].sent.n + p->v[1].sent.n, POLICY_PAGES + (apart_ms[n] == 0));
+        assert_int_equal(p->v[0].sent.n + p->v[1].sent.n, POLICY_PAGES);
         /* One node may flag its first page as a possible duplicate, because it cannot know that the
          * other node has not paged. */
-        assert_true(apart_ms[n] == 0 ? unflagged == POLICY_PAGES : unflagged >= POLICY_PAGES - 1);
+        assert_true(unflagged >= POLICY_PAGES - 1);
         pair_free(p);
     }
 }
 
-/* A site is partitioned from g1 only. No other node has an incident for that, so g1 pages
- * immediately even if it is not the preferred node. */
-static void a_node_pages_immediately_for_a_site_only_it_cannot_reach(void **state)
+/* The site is partitioned from g1, but g2 is in contact with it. */
+static void a_site_that_only_one_node_cannot_reach_is_not_paged(void **state)
 {
     static const char *const sites[] = {"ams1", "lon1", "nyc1", "sin1"};
 
@@ -591,8 +590,7 @@ static void a_node_pages_immediately_for_a_site_only_it_cannot_reach(void **stat
             grant(&p->v[0], fra_e1, UUID_A);
             pair_run(p, 10 * MS_PER_S);
         }
-        assert_int_equal(pages_to(&p->v[0], "http://sre/"), 1);
-        assert_non_null(strstr(last_page(&p->v[0])->body, "\"possible_duplicate\":\"\""));
+        assert_int_equal(p->v[0].sent.n + p->v[1].sent.n, 0);
         pair_free(p);
     }
 }
@@ -617,7 +615,7 @@ int main(void)
         cmocka_unit_test(a_step_during_a_rolling_rename_pages_the_team),
         cmocka_unit_test(another_nodes_configuration_does_not_cancel_a_page),
         cmocka_unit_test(only_one_node_pages_when_each_reaches_a_different_site),
-        cmocka_unit_test(a_node_pages_immediately_for_a_site_only_it_cannot_reach),
+        cmocka_unit_test(a_site_that_only_one_node_cannot_reach_is_not_paged),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -124,12 +124,25 @@ static void restore(struct world *w, uint32_t kind, const char *key, const char 
     assert_int_equal(node_context(global_of_world(w))->rows_damaged, 0);
 }
 
+/* The order of the keys does not matter. */
+static void assert_same_object(struct str got, const char *want)
+{
+    struct json_object *a = NULL, *b = NULL;
+
+    assert_int_equal(json_parse_object(got, &a, NULL), 0);
+    assert_int_equal(json_parse_object(str_from(want), &b, NULL), 0);
+    if (!json_object_equal(a, b))
+        assert_str_eq(got, want);
+    json_object_put(a);
+    json_object_put(b);
+}
+
 static void assert_written(const struct engine_output *o, uint32_t kind, const char *key,
                            const char *value)
 {
     for (size_t i = 0; i < o->rows_n; i++) {
         if (o->rows[i].kind == kind && str_eq_c(o->rows[i].key, key)) {
-            assert_str_eq(o->rows[i].value, value);
+            assert_same_object(o->rows[i].value, value);
             return;
         }
     }
@@ -171,7 +184,8 @@ static void rows_are_written_as_they_were_read(void **state)
     assert_written(&o, GLOBAL_ROW_INCIDENT, two, full);
     /* This incident has no state to replicate yet. */
     assert_null(mirror_find(global_of_world(&w), STR("g1"), str_from(one)));
-    assert_str_eq(mirror_find(global_of_world(&w), STR("g1"), str_from(two))->body, mirror_body);
+    assert_same_object(mirror_find(global_of_world(&w), STR("g1"), str_from(two))->body,
+                       mirror_body);
     world_clear(&w);
 }
 

@@ -61,8 +61,12 @@ static void an_overdue_step_is_paged_when_its_silent_edge_returns(void **state)
     SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1, .suppressed = "silence:1");
     advance_with_duty(&w, fra_e1, UUID_A, 5 * MS_PER_MIN);
     assert_int_equal(w.sent.n, 1);
-    grant(&w, fra_e2, UUID_B);
-    advance_with_duty(&w, fra_e1, UUID_A, MS_PER_S);
+    /* The edge has 70 seconds to receive the silence from its peer. */
+    for (int tens = 0; tens <= 7; tens++) {
+        assert_int_equal(w.sent.n, 1);
+        grant(&w, fra_e2, UUID_B);
+        advance_with_duty(&w, fra_e1, UUID_A, 10 * MS_PER_S);
+    }
     assert_int_equal(pages_to(&w, "http://lead/"), 1);
     world_clear(&w);
 }

@@ -14,6 +14,7 @@
     "- {name: cto, webhook_configs: [{url: 'http://cto/', send_resolved: false}]}\n" \
     "- {name: app, webhook_configs: [{url: 'http://app/', send_resolved: false}]}\n" \
     "- {name: dc, webhook_configs: [{url: 'http://dc/', send_resolved: false}]}\n" \
+    "- {name: ops, webhook_configs: [{url: 'http://ops/', send_resolved: false}]}\n" \
     "users:\n" \
     "- {name: mia, notify: [{receiver: sms}, {receiver: call, after: 1m}]}\n" \
     "- {name: noah, notify: [{receiver: app}]}\n" \
@@ -21,6 +22,7 @@
     "- name: sre\n" \
     "  steps: [{notify: [{receiver: sre}], delay: 5m}, {notify: [{receiver: cto}], delay: 5m}]\n" \
     "- {name: dc, steps: [{notify: [{receiver: dc}], delay: 12h}]}\n" \
+    "- {name: ops, steps: [{notify: [{receiver: ops}], delay: 12h}]}\n" \
     "- name: p\n" \
     "  ack_timeout: 10m\n" \
     "  steps: [{notify: [{user: mia}], delay: 70s}, {notify: [{receiver: lead}], delay: 5m}]\n" \
@@ -30,6 +32,8 @@
     "- {name: dc, parent: root, owns: ['alertname=\"TocsinSiteSilent\"', 'team=\"\"'], " \
     "escalation_policy: " \
     "dc}\n" \
+    "- {name: ops, parent: root, owns: ['alertname=\"TocsinEdgeMissing\"', 'team=\"\"'], " \
+    "escalation_policy: ops}\n" \
     "rules: [{name: held, matchers: ['alertname=\"Held\"'], on_site_silent: hold}]\n"
 
 /* Advances the time without any heartbeat from the site. */
@@ -295,7 +299,8 @@ static struct cluster_pair *setup_groups(int main_holder, int storage_holder)
     run_groups(p, main_holder, storage_holder, 40 * MS_PER_S);
     assign_duty(p, storage_s1, UUID_B, storage_holder);
     send_storage_alert(p);
-    run(p, SOON_MS);
+    /* A node that shares paging duty first waits for the preferred node. */
+    run(p, main_holder == storage_holder ? SOON_MS : 1500 + SOON_MS);
     assert_int_equal(total_pages_to(p, "http://sms/"), 1);
     return p;
 }

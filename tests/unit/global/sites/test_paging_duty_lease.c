@@ -41,7 +41,7 @@ static void test_echoed_token_grants_duty_for_one_term(void **state)
     assert_int_equal(duty_of(&w, "fra1"), t + DUTY_LEASE_MS);
     assert_int_equal(w.last_duty_until, t + DUTY_LEASE_MS);
     assert_int_equal(heard.duty, 1);
-    assert_int_equal(w.wake, t + DUTY_LEASE_MS);
+    assert_in_range(w.wake, t + 12001, t + DUTY_LEASE_MS);
     /* An older echo that arrives out of order does not shorten the term. */
     (void)send_echo(&w, fra_e1, UUID_A, "g1", BOOT, t + 10000);
     (void)send_echo(&w, fra_e1, UUID_A, "g1", BOOT, t + 5000);

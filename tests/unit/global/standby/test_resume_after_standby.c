@@ -546,7 +546,13 @@ static void an_old_ack_does_not_cover_another_nodes_new_generation(void **state)
     grant(g1, fra_e1, UUID_A);
     pair_run(p, MS_PER_S);
     assert_int_equal(post_standby_record(g2, fra_e1, "fra1", 0, ACK("1")), 200);
-    assert_int_equal(incident_get(global_of_world(g2), incident_id(newest(g1)))->acks.n, 0);
+    SEND_ALERT(g2, fra_e1, UUID_A, .seq = 2, .state = "resolved");
+    SEND_ALERT(g2, fra_e1, UUID_A, .seq = 3, .episode = 3,
+               .first_seen_ms = g1->now.wall_ms - MS_PER_S);
+    pair_run(p, MS_PER_S);
+    assert_int_equal(world_member(g1, UUID_A, 1)->incident->generation, 2);
+    assert_int_equal(world_member(g1, UUID_A, 1)->incident->acks.n, 0);
+    assert_int_equal(world_member(g2, UUID_A, 1)->incident->acks.n, 0);
     pair_free(p);
 }
 
@@ -591,8 +597,12 @@ static struct cluster_pair *reconnect_with_ack_on_previous_generation(uint64_t h
 
     pair_grant_duty(p);
     PAIR_SEND_ALERT(p, .seq = 1);
+    pair_run(p, MS_PER_S);
     SEND_ALERT(g1, fra_e1, UUID_A, .seq = 2, .state = "resolved");
-    pair_run(p, 10 * MS_PER_MIN);
+    for (int tens = 0; tens < 60; tens++) { /* The edge stays connected, so g2 believes row 1. */
+        heartbeat_with_holder(g2, fra_e1, UUID_A, "g1", "");
+        pair_run(p, 10 * MS_PER_S);
+    }
     p->partitioned = true;
     refire.starts_ms = refire.first_seen_ms = g1->now.wall_ms;
     (void)send_alert_row(g1, fra_e1, UUID_A, refire);

@@ -1,5 +1,5 @@
 /* Tests the sets of stream positions that record which rows a node has received. */
-#include "global/core/sites/stream_cursor_snapshot.h"
+#include "common/core/escalation/stream_cursor_snapshot.h"
 #include "tests/lib/test.h"
 
 static struct stream_cursors parse_positions(const char *json)

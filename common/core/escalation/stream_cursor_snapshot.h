@@ -6,12 +6,20 @@
 
 #include "common/base/json/json.h"
 #include "common/base/json/json_arena_tree.h"
-#include "global/core/sites/stream_site_tables.h"
 
+#define STREAM_UUID_MAX 36
 #define CURSORS_MAX 8192
 /* Maximum number of windows per stream. Beyond that, the lowest window is dropped and its alerts
  * are paged again. */
 #define CURSOR_WINDOWS_MAX 32
+
+/* The rows of a stream that a node has received. */
+struct stream_position {
+    uint64_t epoch;  /* 0 if nothing has been received yet. */
+    uint64_t cursor; /* All rows up to and including this one have been received. */
+    /* Range of rows received ahead of the cursor. `live_to` is 0 if there is none. */
+    uint64_t live_from, live_to;
+};
 
 struct cursor_window {
     uint64_t from, to;

@@ -1,7 +1,6 @@
-#include "global/core/sites/stream_cursor_snapshot.h"
+#include "common/core/escalation/stream_cursor_snapshot.h"
 
 #include "common/base/vec.h"
-#include "global/core/sites/stream_site_tables.h"
 
 void stream_cursors_clear(struct stream_cursors *k)
 {

@@ -1,0 +1,197 @@
+#include "common/core/escalation/shared_incident.h"
+
+#include "common/base/vec.h"
+
+#define CMP(a, b) (((a) > (b)) - ((a) < (b)))
+/* Raises a counter or a flag to the value of the other copy, and evaluates to whether it has risen.
+ */
+#define RAISE(to, from) ((from) > (to) ? ((to) = (from), true) : false)
+
+static int first_difference(const int *orders, size_t n)
+{
+    for (size_t i = 0; i < n; i++) {
+        if (orders[i] != 0)
+            return orders[i];
+    }
+    return 0;
+}
+
+static void set_text(char **to, const char *text)
+{
+    free(*to);
+    *to = text != NULL ? xstrdup(text) : NULL;
+}
+
+/* ---- acknowledgements ---- */
+
+struct ack *ack_list_find(const struct ack_list *l, struct str id)
+{
+    VEC_EACH (l, struct ack, a) {
+        if (str_eq_c(id, a->id))
+            return a;
+    }
+    return NULL;
+}
+
+const struct ack *ack_list_snooze(const struct ack_list *l)
+{
+    const struct ack *snooze = NULL;
+    int64_t newest_wall_ms = INT64_MIN;
+
+    VEC_EACH (l, const struct ack, a) {
+        if (a->revoked)
+            continue;
+        newest_wall_ms = max_i64(newest_wall_ms, a->at_wall_ms);
+        if (a->snooze_ms > 0 &&
+            (snooze == NULL || a->at_wall_ms > snooze->at_wall_ms ||
+             (a->at_wall_ms == snooze->at_wall_ms && strcmp(a->id, snooze->id) > 0)))
+            snooze = a;
+    }
+    /* The difference is unsigned so that it cannot overflow. */
+    return snooze != NULL && (uint64_t)newest_wall_ms - (uint64_t)snooze->at_wall_ms <
+                                 (uint64_t)snooze->snooze_ms
+               ? snooze
+               : NULL;
+}
+
+bool ack_lists_alert(const struct ack *a, uint64_t hash)
+{
+    VEC_EACH (&a->alerts, const uint64_t, listed) {
+        if (*listed == hash)
+            return true;
+    }
+    return false;
+}
+
+void ack_clear(struct ack *a)
+{
+    stream_cursors_clear(&a->known);
+    VEC_CLEAR(&a->alerts);
+    free(a->comment);
+    free(a->user);
+}
+
+/* A full list keeps the lowest hashes, so that all nodes keep the same ones. */
+static bool add_alert(struct ack *a, uint64_t hash)
+{
+    size_t highest = 0;
+
+    if (ack_lists_alert(a, hash))
+        return false;
+    if (a->alerts.n < ACK_ALERTS_MAX) {
+        *VEC_PUSH(&a->alerts) = hash;
+        return true;
+    }
+    for (size_t n = 1; n < a->alerts.n; n++)
+        highest = a->alerts.v[n] > a->alerts.v[highest] ? n : highest;
+    if (hash > a->alerts.v[highest])
+        return false;
+    a->alerts.v[highest] = hash;
+    return true;
+}
+
+/* The ID determines the user and the time. A copy may lack the rest, because its mirror was
+ * shortened or came from an older release. */
+static bool merge_ack(struct ack_list *l, const struct ack *other)
+{
+    struct ack *a = ack_list_find(l, str_from(other->id));
+    bool changed = a == NULL;
+
+    if (a == NULL) {
+        a = VEC_PUSH(l);
+        *a = (struct ack){.at_wall_ms = other->at_wall_ms};
+        memcpy(a->id, other->id, sizeof(a->id));
+        set_text(&a->user, other->user);
+    }
+    if (a->comment == NULL)
+        set_text(&a->comment, other->comment);
+    changed |= RAISE(a->revoked, other->revoked);
+    changed |= RAISE(a->snooze_ms, other->snooze_ms);
+    changed |= RAISE(a->lap, other->lap);
+    changed |= RAISE(a->bounded, other->bounded);
+    changed |= !stream_cursors_has_all(&a->known, &other->known);
+    stream_cursors_add_all(&a->known, &other->known);
+    VEC_EACH (&other->alerts, const uint64_t, hash)
+        changed |= add_alert(a, *hash) && !a->revoked;
+    return changed;
+}
+
+/* ---- the owner and the step ---- */
+
+int shared_incident_step_cmp(const struct shared_incident *a, const struct shared_incident *b)
+{
+    return a->owner.n != b->owner.n ? CMP(a->owner.n, b->owner.n) : position_cmp(&a->at, &b->at);
+}
+
+void shared_incident_copy_step(struct shared_incident *to, const struct shared_incident *from)
+{
+    to->at = from->at;
+    to->step_wall_ms = from->step_wall_ms;
+    to->empty_steps = from->empty_steps;
+    to->last_silent_round = from->last_silent_round;
+    to->low_urgency_step = from->low_urgency_step;
+}
+
+/* If two nodes have claimed the same step, the earlier claim wins. */
+static bool merge_step(struct shared_incident *s, const struct shared_incident *other)
+{
+    const int orders[] = {shared_incident_step_cmp(other, s),
+                          CMP(s->step_wall_ms, other->step_wall_ms),
+                          CMP(other->at.first_round, s->at.first_round),
+                          CMP(other->empty_steps, s->empty_steps),
+                          CMP(other->last_silent_round, s->last_silent_round),
+                          CMP(other->low_urgency_step, s->low_urgency_step)};
+
+    if (first_difference(orders, ARRAY_SIZE(orders)) > 0)
+        shared_incident_copy_step(s, other);
+    return orders[0] > 0;
+}
+
+static void merge_owner(struct shared_incident *s, const struct shared_incident *other)
+{
+    const int orders[] = {CMP(other->owner.n, s->owner.n), strcmp(other->owner.by, s->owner.by),
+                          str_cmp(str_from(other->team_name), str_from(s->team_name)),
+                          strcmp(other->owner.user, s->owner.user),
+                          CMP(other->owner.lap, s->owner.lap)};
+
+    if (first_difference(orders, ARRAY_SIZE(orders)) <= 0)
+        return;
+    set_text(&s->team_name, other->team_name);
+    s->owner.n = other->owner.n;
+    s->owner.lap = other->owner.lap;
+    memcpy(s->owner.by, other->owner.by, sizeof(s->owner.by));
+    memcpy(s->owner.user, other->owner.user, sizeof(s->owner.user));
+}
+
+unsigned shared_incident_merge(struct shared_incident *s, const struct shared_incident *other)
+{
+    unsigned changes = merge_step(s, other) ? SHARED_STEP : 0;
+
+    merge_owner(s, other);
+    VEC_EACH (&other->acks, const struct ack, a)
+        changes |= merge_ack(&s->acks, a) ? SHARED_ACKS : 0;
+    changes |= RAISE(s->restart.lap, other->restart.lap) ? SHARED_RESTART : 0;
+    if ((changes & SHARED_RESTART) ||
+        (other->restart.lap == s->restart.lap && strcmp(other->restart.skip, s->restart.skip) > 0))
+        memcpy(s->restart.skip, other->restart.skip, sizeof(s->restart.skip));
+    if (RAISE(s->new_alerts.rounds, other->new_alerts.rounds) ||
+        (other->new_alerts.rounds == s->new_alerts.rounds &&
+         other->new_alerts.wall_ms < s->new_alerts.wall_ms))
+        s->new_alerts.wall_ms = other->new_alerts.wall_ms;
+    stream_cursors_add_all(&s->notified_known, &other->notified_known);
+    if (other->rounds < UINT32_MAX) /* The next round must still have a number. */
+        (void)RAISE(s->rounds, other->rounds);
+    (void)RAISE(s->severity_paged, other->severity_paged);
+    (void)RAISE(s->sites_paged, other->sites_paged);
+    changes |= RAISE(s->page_accepted, other->page_accepted) ? SHARED_ACCEPTED : 0;
+    return changes | (RAISE(s->forced, other->forced) ? SHARED_FORCED : 0);
+}
+
+void shared_incident_clear(struct shared_incident *s)
+{
+    VEC_EACH (&s->acks, struct ack, a)
+        ack_clear(a);
+    VEC_CLEAR(&s->acks);
+    stream_cursors_clear(&s->notified_known);
+    set_text(&s->team_name, NULL);
+}

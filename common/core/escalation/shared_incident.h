@@ -1,0 +1,122 @@
+/* The part of an incident that global nodes replicate to each other and to the edges: its owner,
+ * its acknowledgements and the progress of its escalation. The records of individual pages are not
+ * part of it, because only global nodes use them.
+ *
+ * The nested structures also have a few members that each node derives for itself, such as
+ * monotonic times. The merge leaves those alone. */
+#pragma once
+
+#include "common/core/escalation/position.h"
+#include "common/core/escalation/stream_cursor_snapshot.h"
+#include "common/core/model/cert_identity.h"
+
+#define ACK_USER_MAX 128
+#define MIRROR_COMMENT_MAX 200 /* Maximum bytes in a comment that is replicated to other nodes. */
+/* Limit on the alerts that an incident's active acks list by hash. Further alerts may page again
+ * after a database loss. */
+#define ACK_ALERTS_MAX 100
+
+struct ack {
+    char id[33];
+    char *user;
+    char *comment; /* NULL if there is no comment. */
+    int64_t at_wall_ms;
+    int64_t at_mono_ms; /* Estimate of at_wall_ms on this node's monotonic clock. */
+    /* Duration of a snooze, counted from the time of the ack, or 0 for a plain ack. */
+    int64_t snooze_ms;
+    bool revoked;
+    bool outlived; /* The incident has resolved and reopened since the ack was given. */
+    /* The ack covers only the alerts in `known`. If false, for example because an older version
+     * accepted the ack, it covers the whole incident. */
+    bool bounded;
+    struct stream_cursors
+        known;    /* The rows that the accepting node had received when the ack was given. */
+    unsigned lap; /* The lap in which the ack was given. */
+    /* Hashes of the site and fingerprint of covered alerts. A node that has lost its database needs
+     * them for alerts that have fired again, because it never receives their rows in `known`. */
+    struct {
+        uint64_t *v;
+        size_t n, cap;
+    } alerts;
+};
+
+struct ack_list {
+    struct ack *v;
+    size_t n, cap;
+};
+
+struct incident_owner {
+    uint64_t n; /* Number of owner changes. In a merge, the higher count wins. */
+    char by[IDENTITY_NAME_MAX + 1]; /* The node that made the last change. */
+    /* The lap that began when a user reassigned the incident to the team, or 0 if the
+     * configuration chose the team. */
+    unsigned lap;
+    /* The user to whom the incident has been reassigned within the team, or "". */
+    char user[129];
+    /* The global_config.ownership_hash under which the owner was last determined. */
+    uint64_t config_hash;
+    bool linked; /* Other dedup keys are linked to this incident (see dedup_link). */
+};
+
+struct incident_new_alerts {
+    size_t n; /* Number of firing members that no ack covers. 0 if the incident has no ack. */
+    int64_t since_mono_ms; /* When `n` became nonzero, or 0 if there are no uncovered alerts. */
+    unsigned rounds;       /* Number of laps that were started for uncovered alerts. */
+    /* When the last lap for uncovered alerts began, by the claiming node's clock. */
+    int64_t wall_ms;
+    int64_t mono_ms; /* `wall_ms` converted to this node's monotonic clock. */
+};
+
+/* An acknowledgement has ended, so the policy must start again. */
+struct incident_restart {
+    unsigned lap;                /* The restart is pending until `at.lap` reaches this lap. */
+    char skip[ACK_USER_MAX + 1]; /* The user who unacknowledged, or "" after a timeout. */
+    int64_t mono_ms;             /* When this node learned of the restart. */
+};
+
+/* This is a macro so that struct incident can have these members under their own names. */
+#define SHARED_INCIDENT_MEMBERS \
+    char *team_name; \
+    struct incident_owner owner; \
+    struct ack_list acks; \
+    struct incident_new_alerts new_alerts; \
+    struct incident_restart restart; \
+    struct position at; \
+    int64_t step_wall_ms;   /* When the step was claimed, by the claiming node's clock, or 0. */ \
+    unsigned empty_steps;   /* Consecutive steps up to this one that found no one on call. */ \
+    bool last_silent_round; /* This round of root's policy began at unreachable sites. */ \
+    bool low_urgency_step;  /* The step began while the incident had low urgency. */ \
+    unsigned rounds;        /* The highest round number so far, in either phase. */ \
+    struct stream_cursors notified_known; /* The rows for which people have been paged. */ \
+    unsigned severity_paged;              /* The highest severity that has been paged. */ \
+    uint64_t sites_paged; \
+    bool page_accepted; /* A receiver has accepted a page for this generation. */ \
+    bool forced;        /* A user has resolved the incident while it was firing. */
+
+struct shared_incident {
+    SHARED_INCIDENT_MEMBERS
+};
+
+/* The changes that may need an action from the caller of the merge. */
+enum {
+    SHARED_ACKS = 1,
+    SHARED_RESTART = 2,
+    SHARED_STEP = 4,
+    SHARED_ACCEPTED = 8,
+    SHARED_FORCED = 16
+};
+
+/* Merges another copy into `s`, and returns the changes. It has no other effect. The merge is
+ * commutative, associative and idempotent, apart from the order within lists. */
+unsigned shared_incident_merge(struct shared_incident *s, const struct shared_incident *other);
+/* Compares the steps of two copies. Every step under a later owner counts as later. */
+int shared_incident_step_cmp(const struct shared_incident *a, const struct shared_incident *b);
+void shared_incident_copy_step(struct shared_incident *to, const struct shared_incident *from);
+void shared_incident_clear(struct shared_incident *s);
+
+struct ack *ack_list_find(const struct ack_list *l, struct str id);
+/* Returns the snooze that determines when the acknowledgements end, or NULL. That is the newest
+ * active snooze, unless an acknowledgement was given after its end. */
+const struct ack *ack_list_snooze(const struct ack_list *l);
+bool ack_lists_alert(const struct ack *a, uint64_t hash);
+void ack_clear(struct ack *a);

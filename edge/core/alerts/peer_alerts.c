@@ -1,0 +1,154 @@
+#include "edge/core/alerts/peer_alerts.h"
+
+#include "common/core/escalation/stale_state.h"
+#include "common/core/escalation/standby_record.h"
+#include "common/core/gossip/wire/protobuf.h"
+#include "edge/core/alerts/forward.h"
+#include "edge/core/alerts/forwarded_alert_row.h"
+#include "edge/core/alerts/recorder_events.h"
+#include "edge/core/alerts/transitions.h"
+#include "edge/core/node/node.h"
+#include "edge/core/spool/spool.h"
+#include "edge/core/spool/spool_query.h"
+#include "edge/core/uplink/uplink.h"
+
+enum { FIELD_ROW = 1, FIELD_AGE };
+
+/* A peer's repeat counts only if it outlasts this edge's own by more than a message may take. */
+#define TRANSIT_MS (5 * MS_PER_S)
+
+struct version {
+    int64_t starts_wall_ms, ends_wall_ms;
+    int64_t
+        age_ms; /* The time since the edge first saw the firing, or last received the resolve. */
+};
+
+static struct version version_of(const struct edge *e, const struct alert *a, struct now now)
+{
+    int64_t age_ms =
+        a->firing ? now.mono_ms - a->changed_state_mono_ms : now.wall_ms - a->updated_wall_ms;
+    struct spool_row row;
+
+    /* Only the spool remembers the beginning across a restart. */
+    if (a->firing && spool_newest(uplink_spool(edge_uplink(e)), a->fp, &row) && row.firing)
+        age_ms = now.mono_ms - row.first_seen_mono_ms;
+    return (struct version){a->starts_wall_ms, a->ends_wall_ms, max_i64(age_ms, 0)};
+}
+
+/* A sender may use the same start time again, so the resolve must also be the later event. Equal
+ * end times mean that an edge with a slow clock has received the same resolve, and still counts it
+ * as firing. */
+static bool ends(struct version resolve, struct version firing)
+{
+    return (is_same_firing(resolve.starts_wall_ms, firing.starts_wall_ms) &&
+            firing.starts_wall_ms < resolve.ends_wall_ms) &&
+           (resolve.age_ms <= firing.age_ms || resolve.ends_wall_ms == firing.ends_wall_ms);
+}
+
+void peer_alert_encode(struct buf *b, const struct edge *e, const struct alert *a, struct now now,
+                       struct arena *scratch)
+{
+    size_t opened = pb_open(b, FIELD_ROW);
+
+    alert_row_add(b, a, now, scratch);
+    pb_close(b, opened);
+    pb_put_u64(b, FIELD_AGE, (uint64_t)version_of(e, a, now).age_ms);
+}
+
+static bool is_sorted(struct labels l)
+{
+    for (size_t i = 1; i < l.n; i++) {
+        if (str_cmp(l.v[i - 1].name, l.v[i].name) >= 0)
+            return false;
+    }
+    return true;
+}
+
+static bool decode(struct str bytes, struct arena *a, struct alert_row *row, struct version *ret)
+{
+    struct pb_error fault = {0};
+    struct pb_reader r = pb_reader(bytes, 0, &fault);
+    struct str json = STR("");
+    struct pb_field f;
+    uint64_t age_ms = 0;
+    struct err err;
+
+    while (pb_next(&r, &f)) {
+        if (f.number == FIELD_ROW)
+            (void)pb_get_text(&r, &f, &json);
+        else if (f.number == FIELD_AGE)
+            (void)pb_get_u64(&f, &age_ms);
+    }
+    if (fault.why != NULL || alert_row_read(json, a, row, &err) < 0)
+        return false;
+    *ret =
+        (struct version){standby_clamp_time(row->in.starts_wall_ms),
+                         standby_clamp_time(row->in.ends_wall_ms), (int64_t)(age_ms & INT64_MAX)};
+    row->left_ms = clamp_i64(row->left_ms, 1, STANDBY_TIMEOUT_MAX_MS);
+    return is_sorted(row->in.labels) && is_sorted(row->in.annotations);
+}
+
+static bool put(struct edge *e, struct alert_input in, struct now now, struct alert **ret,
+                struct out *out)
+{
+    enum alert_change change;
+
+    in.starts_wall_ms = min_i64(in.starts_wall_ms, in.ends_wall_ms);
+    if (alerts_put(edge_alerts(e), &in, now, ret, &change) < 0 || change == ALERT_IGNORED)
+        return false;
+    (*ret)->posted = (*ret)->from_peer = true;
+    (*ret)->posted_resolved = !(*ret)->firing;
+    edge_alert_changed(e, *ret, change, forward_admits(e, 1, out), now, out);
+    edge_events_alert(e, *ret, change);
+    return true;
+}
+
+enum peer_alert_result peer_alert_merge(struct edge *e, struct str bytes, struct now now,
+                                        struct alert **ret, struct out *out)
+{
+    struct alert_row row;
+    struct version peer, own = {0};
+    struct alert *a;
+
+    *ret = NULL;
+    if (!decode(bytes, out_arena(out), &row, &peer))
+        return PEER_ALERT_INVALID;
+    if (!edge_forwards(e, row.in.labels) ||
+        (!row.firing && peer.ends_wall_ms - RESOLVE_AHEAD_MAX_MS > now.wall_ms - peer.age_ms))
+        return PEER_ALERT_IGNORED;
+    *ret = a = alerts_find(edge_alerts(e), labels_fingerprint(row.in.labels));
+    if (a != NULL)
+        own = version_of(e, a, now);
+    if (a != NULL && row.firing && !a->firing && a->posted_resolved && ends(own, peer))
+        return PEER_ALERT_OUTDATED;
+    if (a != NULL && row.firing && a->firing &&
+        a->until_mono_ms + TRANSIT_MS >= now.mono_ms + row.left_ms)
+        return PEER_ALERT_IGNORED;
+    /* A copy follows its peer, even if it has missed that the alert fired again in between. */
+    if (a != NULL && !row.firing &&
+        !(a->firing &&
+          (ends(peer, own) || (a->from_peer && own.starts_wall_ms <= peer.starts_wall_ms))))
+        return PEER_ALERT_IGNORED;
+    row.in.starts_wall_ms = peer.starts_wall_ms;
+    row.in.ends_wall_ms =
+        row.firing ? now.wall_ms + row.left_ms : min_i64(peer.ends_wall_ms, now.wall_ms);
+    return put(e, row.in, now, ret, out) ? PEER_ALERT_APPLIED : PEER_ALERT_IGNORED;
+}
+
+void peer_alert_extend(struct edge *e, struct alert *a, int64_t for_ms, struct now now,
+                       struct out *out)
+{
+    struct alert_strings text;
+
+    if (a->until_mono_ms >= now.mono_ms + for_ms)
+        return;
+    text = alert_strings_copy(a, out_arena(out));
+    (void)put(e,
+              (struct alert_input){.labels = text.labels,
+                                   .annotations = text.annotations,
+                                   .generator_url = text.generator_url,
+                                   .starts_wall_ms = a->starts_wall_ms,
+                                   .ends_wall_ms = now.wall_ms + 2 * for_ms,
+                                   .timeout = true},
+              now, &a, out);
+}

@@ -1,0 +1,86 @@
+#include "global/core/standby/ack_scope.h"
+
+#include "common/base/hash.h"
+#include "global/core/config/config.h"
+#include "global/core/config/logins.h"
+
+#include "common/base/vec.h"
+#include "global/core/incident/ack_list.h"
+#include "global/core/incident/incident.h"
+#include "global/core/incident/incident_table.h"
+#include "global/core/node/node.h"
+#include "global/core/sites/reported_alerts.h"
+#include "global/core/standby/journal.h"
+#include "global/core/standby/resume_after_standby.h"
+
+/* Updates all reports of the site in one pass, because a user may have acknowledged thousands. */
+static void count_teams(const struct global *g, const struct site *site)
+{
+    const struct stream *s;
+    const struct member *m;
+
+    TAILQ_FOREACH (s, &site->streams, site_link) {
+        TAILQ_FOREACH (m, &s->members, stream_link) {
+            struct standby_report *d =
+                m->holds_open && m->incident != NULL ? standby_report_of(m) : NULL;
+            uint64_t hash;
+
+            if (d == NULL)
+                continue;
+            hash = xxh64(m->incident->team_name, strlen(m->incident->team_name), 0);
+            d->spans_teams =
+                d->teams_version == members_version(g) && (d->spans_teams || d->team_hash != hash);
+            d->teams_version = members_version(g);
+            d->team_hash = hash;
+        }
+    }
+}
+
+/* An edge of an older release names its users only in the list of its pages. */
+static bool is_by_user(const struct standby_report *d)
+{
+    VEC_EACH (&d->pages, const struct standby_reported_page, p) {
+        if (p->page.user[0] != '\0' && strcmp(p->page.user, d->r.ack.by) == 0)
+            return true;
+    }
+    return d->r.ack.by_user;
+}
+
+static const char *objection(const struct global *g, const struct member *m,
+                             const struct standby_report *d, struct arena *a)
+{
+    struct str user = login_owner(node_config(g), str_from(d->r.ack.by), a);
+    const struct team *team = m->incident->team;
+
+    if (user.n == 0 && is_by_user(d))
+        return "this user does not exist at the global tier";
+    for (size_t n = 0; n < team->members.n && user.n > 0; n++) {
+        if (str_eq(login_owner(node_config(g), team->members.v[n], a), user))
+            return NULL;
+    }
+    if (d->teams_version != members_version(g))
+        count_teams(g, m->stream->site);
+    return d->spans_teams ? "the page had alerts of several teams, and no member of this team has "
+                            "acknowledged it"
+                          : NULL;
+}
+
+bool standby_ack_applies(struct global *g, const struct member *m, const struct standby_report *d,
+                         struct out *out)
+{
+    struct str key = arena_fmt(out_arena(out), "ignored/%s", d->r.ack.id);
+    const char *why = objection(g, m, d, out_arena(out));
+    struct ack *a;
+
+    if (why == NULL)
+        return true;
+    /* The revoked entry makes the other nodes and the next standby period ignore it too. */
+    a = ack_add(g, m->incident, str_from(d->r.ack.id), str_from(d->r.ack.by), d->r.ack.at_wall_ms);
+    if (a != NULL)
+        a->revoked = true;
+    incident_add_entry_once(g, m->incident, out, "standby acknowledgement", str_from(d->r.ack.by),
+                            arena_fmt(out_arena(out), "the escalation continues because %s", why),
+                            key);
+    incident_changed(g, m->incident);
+    return false;
+}

@@ -1,0 +1,16 @@
+/* Decides whether an acknowledgement from standby stops a team's escalation. Standby knows no teams
+ * or users, so one of its incidents can span several teams, and its steps can name a former user.
+ */
+#pragma once
+
+#include "common/base/str.h"
+
+struct global;
+struct member;
+struct out;
+struct standby_report;
+
+/* Returns whether the report's acknowledgement applies to the member's incident. If it does not,
+ * the reason is added to the incident's timeline. */
+bool standby_ack_applies(struct global *g, const struct member *m, const struct standby_report *d,
+                         struct out *out);
