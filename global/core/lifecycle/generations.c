@@ -48,14 +48,20 @@ bool incident_resolved_elsewhere(const struct global *g, const struct member *m,
     return m->incident != NULL && m->incident->sites.n == 1 && incident_ended_since(g, m, a);
 }
 
+bool generation_is_untouched(const struct global *g, const struct incident *i)
+{
+    return node_config(g)->nodes_n > 1 && i->system == NULL && i->at.step < 0 && i->at.lap == 0 &&
+           i->acks.n == 0 && i->owner.n == 0 && i->actions.n == 0 && i->paged.n == 0 &&
+           !i->forced && i->known_as.n == 0 && /* No edge on standby has paged for it either. */
+           !i->recovered;
+}
+
 bool generation_is_unused(const struct global *g, const struct incident *i)
 {
     const struct dedup *d = dedup_find(g, str_from(i->dedup_key));
 
-    return node_config(g)->nodes_n > 1 && i->system == NULL && i->at.step < 0 && i->at.lap == 0 &&
-           i->acks.n == 0 && i->owner.n == 0 && i->actions.n == 0 && i->paged.n == 0 &&
-           !i->forced && i->known_as.n == 0 && /* No edge on standby has paged for it either. */
-           !i->recovered && d != NULL && d->last == i && d->mirror_generation < i->generation;
+    return generation_is_untouched(g, i) && d != NULL && d->last == i &&
+           d->mirror_generation < i->generation;
 }
 
 void generation_reuse(struct global *g, struct incident *i)

@@ -17,9 +17,11 @@ struct member;
 
 /* Returns the generation number for a new incident with this key. */
 uint64_t generation_next(const struct global *g, const struct dedup *d);
-/* Returns whether the incident's generation number can be reused, because no one has been notified
- * of the incident and no other node has reported that number. Always returns false for a system
- * incident, and if there is only one global node. */
+/* Returns whether no one has been notified of the incident or has acted on it. Always returns false
+ * for a system incident, and if there is only one global node. */
+bool generation_is_untouched(const struct global *g, const struct incident *i);
+/* Returns whether the incident's generation number can be reused, because it is untouched and no
+ * other node has reported that number. */
 bool generation_is_unused(const struct global *g, const struct incident *i);
 /* Resets a resolved incident so that a new incident can reuse its generation number. */
 void generation_reuse(struct global *g, struct incident *i);

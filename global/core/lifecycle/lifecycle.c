@@ -248,8 +248,8 @@ static void replace_with_next_generation(struct global *g, struct incident *old,
     struct subject subject = subject_of_incident(old);
     struct incident *i;
 
-    if (generation_is_unused(g, old))
-        return; /* The generation is unused, so `old` can serve as the new incident. */
+    if (generation_is_untouched(g, old))
+        return; /* `old` can serve as the new incident. */
     lifecycle_resolve(
         g, old, "superseded",
         "the alerts had been resolved for longer than reopen_window when they fired again",
