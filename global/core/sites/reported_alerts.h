@@ -61,8 +61,9 @@ struct member {
     bool doubted;
     /* When this firing ended according to another edge or global node, or 0. It is not stored. */
     int64_t ended_elsewhere_wall_ms;
-    bool edge_suppressed; /* A suppression at the site applies. See stale_reports.h. */
-    bool holds_open;      /* Result of member_holds_open, as last reported to the incident code. */
+    int64_t end_learned_wall_ms; /* When this node learned of that. */
+    bool edge_suppressed;        /* A suppression at the site applies. See stale_reports.h. */
+    bool holds_open; /* Result of member_holds_open, as last reported to the incident code. */
     /* Value of the node's change counter at the member's last change. Orders changes without
      * relying on a clock. */
     uint64_t changed_order;

@@ -39,8 +39,7 @@ static bool resolves(const struct global *g, const struct member_state *row, con
 static bool is_overridden(const struct member *m)
 {
     const struct stream *s = m->stream;
-    bool missed_it =
-        s->catch_up_until_mono_ms != 0 && m->ended_elsewhere_wall_ms <= s->returned_wall_ms;
+    bool missed_it = s->catch_up_until_mono_ms != 0 && m->end_learned_wall_ms < s->returned_wall_ms;
 
     return m->ended_elsewhere_wall_ms > 0 && (!stream_connected(s) || m->s.is_copy || missed_it);
 }
@@ -155,8 +154,10 @@ void report_find_resolve(const struct global *g, struct member *m)
 {
     for (const struct member *peer = NULL; (peer = next_peer_report(g, m, peer)) != NULL;) {
         if (resolves(g, &peer->s, m) && (peer->changed_order > m->changed_order ||
-                                         m->s.first_seen_wall_ms < peer->s.ends_wall_ms))
+                                         m->s.first_seen_wall_ms < peer->s.ends_wall_ms)) {
             m->ended_elsewhere_wall_ms = peer->s.ends_wall_ms;
+            m->end_learned_wall_ms = peer->changed_wall_ms;
+        }
     }
 }
 
@@ -174,6 +175,7 @@ void report_ended_elsewhere(struct global *g, struct member *m, int64_t wall_ms,
     if (m->ended_elsewhere_wall_ms != 0)
         return;
     m->ended_elsewhere_wall_ms = wall_ms;
+    m->end_learned_wall_ms = node_now(g).wall_ms;
     stream_probe(g, m->stream);
     review(g, m, out);
 }

@@ -377,7 +377,7 @@ static void an_ack_does_not_cover_a_much_later_alert_at_another_site(void **stat
             (void)world_heartbeat(&w, fra_e2, UUID_B, 1, "");
         send_alert_at(&w, fra_e1, UUID_A, 2, false, 1700000000000);
         i = world_member(&w, UUID_A, 1)->incident;
-        assert_true(i->resolved);
+        assert_int_equal(i->resolved, !stale_edge_returns);
         advance_with_duty(&w, ams_e1, UUID_C, 10000);
         send_alert_at(&w, ams_e1, UUID_C, 1, true, 1700000000000 + cases[n / 2].pause_ms);
         tick(&w);
@@ -385,7 +385,7 @@ static void an_ack_does_not_cover_a_much_later_alert_at_another_site(void **stat
         assert_int_equal(i->generation, want);
         assert_int_equal(pages_to(&w, "http://pager/"), want);
         assert_false(i->resolved);
-        assert_int_equal(i->sites.n, want == 1 ? 2 : 1);
+        assert_int_equal(i->sites.n, want == 1 || stale_edge_returns ? 2 : 1);
         world_clear(&w);
     }
 }
