@@ -7,6 +7,7 @@
 #include "global/core/incident/timeline_mirror.h"
 #include "global/core/node/rows.h"
 #include "global/core/paging/page_remarks.h"
+#include "global/core/standby/ack_scope.h"
 
 const struct global *global_of_engine(const struct engine *e)
 {
@@ -204,8 +205,10 @@ static void set_acknowledged(const struct incident *i, const struct gathered_ent
     }
     if (s->acknowledged_wall_ms != 0)
         return;
-    VEC_EACH (&i->acks, const struct ack, k)
-        keep_first_ack(s, str_from(k->user), k->at_wall_ms);
+    VEC_EACH (&i->acks, const struct ack, k) {
+        if (!standby_ack_was_ignored(i, k))
+            keep_first_ack(s, str_from(k->user), k->at_wall_ms);
+    }
 }
 
 /* Each node records when it saw the incident resolve. The earliest of those times after the last

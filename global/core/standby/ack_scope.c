@@ -13,6 +13,10 @@
 #include "global/core/standby/journal.h"
 #include "global/core/standby/resume_after_standby.h"
 
+#include <stdio.h>
+
+#define IGNORED_KEY "ignored/"
+
 /* Updates all reports of the site in one pass, because a user may have acknowledged thousands. */
 static void count_teams(const struct global *g, const struct site *site)
 {
@@ -68,7 +72,7 @@ static const char *objection(const struct global *g, const struct member *m,
 bool standby_ack_applies(struct global *g, const struct member *m, const struct standby_report *d,
                          struct out *out)
 {
-    struct str key = arena_fmt(out_arena(out), "ignored/%s", d->r.ack.id);
+    struct str key = arena_fmt(out_arena(out), IGNORED_KEY "%s", d->r.ack.id);
     const char *why = objection(g, m, d, out_arena(out));
     struct ack *a;
 
@@ -83,4 +87,12 @@ bool standby_ack_applies(struct global *g, const struct member *m, const struct 
                             key);
     incident_changed(g, m->incident);
     return false;
+}
+
+bool standby_ack_was_ignored(const struct incident *i, const struct ack *a)
+{
+    char key[sizeof(IGNORED_KEY) + sizeof(a->id)];
+
+    (void)snprintf(key, sizeof(key), IGNORED_KEY "%s", a->id);
+    return a->revoked && timeline_has(i, str_from(key));
 }

@@ -14,3 +14,7 @@ struct standby_report;
  * the reason is added to the incident's timeline. */
 bool standby_ack_applies(struct global *g, const struct member *m, const struct standby_report *d,
                          struct out *out);
+
+struct ack;
+struct incident;
+bool standby_ack_was_ignored(const struct incident *i, const struct ack *a);
