@@ -296,5 +296,9 @@ def test_duplicates_and_delays_have_a_reason() -> None:
                          run("duplicates", f"--global.url={url}/g")[0])
         said = run("latency", f"--global.url={url}/g")[0]
         assert re.search(r"\n1m  DiskFull reached ann/sms at .*, after 1m waiting for the escalation step or for a digest\n", said)
+
+        # Every global node records a standby page, under the same ID.
+        histories["g"][1:] = [{**page, "page_id": "0123456789abcdef"} for page in paged]
+        assert run("duplicates", f"--global.url={url}/g")[0].startswith("No duplicates found in 1 ")
     finally:
         close()

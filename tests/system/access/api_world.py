@@ -247,7 +247,8 @@ class ApiWorld(World):
     def parameter(self, path):
         """Returns the value for the parameter in the path."""
         kind = re.search(r"/(\w+)/\{", path)[1]
-        names = {"schedules": "storage", "users": "alice", "heartbeats": "backup", "sites": "fra1", "teams": "storage", "web": "app.js"}
+        names = {"schedules": "storage", "users": "alice", "heartbeats": "backup", "sites": "fra1", "teams": "storage", "web": "app.js",
+                 "edges": "fra1/e1"}
         if kind in ("incidents", "digests"):
             return self.get(kind[:-1])[0]
         return names.get(kind) or self.get(kind.removesuffix("s"))

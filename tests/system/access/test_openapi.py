@@ -2,6 +2,7 @@
 
 import json
 import os
+import re
 import subprocess
 
 import pytest
@@ -35,8 +36,9 @@ def real_objects(world):
             continue
         if path.endswith(("/resolve", "/reassign")):
             del world.objects["incident"]
-        name = path.partition("{")[2].partition("}")[0]
-        lines += ["[[operations]]", f'include-name = "{method} {path}"', f'parameters = {{"path.{name}" = "{world.parameter(path)}"}}']
+        values = zip(re.findall(r"\{(\w+)\}", path), world.parameter(path).split("/"), strict=True)
+        parameters = ", ".join(f'"path.{name}" = "{value}"' for name, value in values)
+        lines += ["[[operations]]", f'include-name = "{method} {path}"', f"parameters = {{{parameters}}}"]
         if path.startswith("/act/api/"):
             lines.append(f'headers = {{Tocsin-Key = "{world.credentials("link key", path)["headers"]["Tocsin-Key"]}"}}')
         if path.endswith(("/resolve", "/reassign")):

@@ -97,7 +97,7 @@ OTHER_STATUSES = {
     r".*/test-page": {404, 429},  # Only users have contact methods, and they can test them once a minute.
     r".*/(unack|escalate)": {409},  # An earlier caller has already performed the action.
     r"POST /act/.*/escalate": {405},
-    r"DELETE .*/sites/.*": {409},  # The site is connected.
+    r"DELETE .*/(sites|edges)/.*": {409},  # The site is connected.
 }
 
 

@@ -1,5 +1,7 @@
 /* Tests acknowledging, adding notes to and viewing incidents at an edge on standby, and the links
  * in its pages. */
+#include "edge/core/node/node.h"
+#include "edge/core/standby/standby_internal.h"
 #include "tests/lib/edge_setup.h"
 #include "tests/unit/edge/standby_world.h"
 
@@ -296,6 +298,27 @@ static void page_history_is_stored_and_sent_to_the_global_tier(void **state)
     teardown(&w);
 }
 
+static void a_full_page_log_still_counts_every_page(void **state UNUSED)
+{
+    const struct standby_incident *i;
+    size_t pages = 0;
+    struct world w;
+
+    setup(&w, 1, FEDERATION "standby: {steps: [{notify: [{receiver: sms}], delay: 10s}]}\n");
+    set_partitioned(&w, true);
+    run(&w, LAPSE_MS + 5 * MS_PER_S);
+    fire(&w, "DiskFull", true);
+    assert_paged(&w, 5 * MS_PER_S, "sms@0 ");
+    for (int n = 1; n < 54; n++)
+        assert_paged(&w, 10 * MS_PER_S, "sms@0 ");
+    i = TAILQ_FIRST(&edge_standby(edge_of(cluster_net_node(w.net, 0)->engine))->incidents);
+    for (size_t n = 0; n < i->page_log.n; n++)
+        pages += 1 + i->page_log.v[n].earlier;
+    assert_int_equal(i->page_log.n, STANDBY_PAGE_LOG_MAX);
+    assert_int_equal(pages, 54);
+    teardown(&w);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -308,6 +331,7 @@ int main(void)
         cmocka_unit_test(note_is_replicated_to_peers_and_the_global_tier),
         cmocka_unit_test(link_in_a_page_acknowledges_at_any_edge),
         cmocka_unit_test(page_to_a_shared_receiver_has_no_link_key),
+        cmocka_unit_test(a_full_page_log_still_counts_every_page),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -92,12 +92,34 @@ static void a_bulk_acknowledgement_cancels_the_queued_pages(void **state)
     teardown(&w);
 }
 
+static void a_digest_names_new_incidents_first(void **state UNUSED)
+{
+    struct world w;
+    char more[128];
+
+    setup(&w, 1, FEDERATION DIGESTS);
+    fire(&w, "DiskFull", true);
+    run(&w, 2 * MS_PER_S);
+    (void)snprintf(more, sizeof(more), ",\"next_ms\":90000%s", standby_member());
+    send_mirror(&w, more);
+    run(&w, 3 * MS_PER_S);
+    set_partitioned(&w, true);
+    run(&w, 70 * MS_PER_S);
+    fire(&w, "First", true);
+    assert_paged(&w, 40 * MS_PER_S, "sms@0 ");
+    fire(&w, "New", true);
+    assert_paged(&w, 30 * MS_PER_S, "sms@0 ");
+    assert_contains(w.last_body, "2 incidents: New, DiskFull");
+    teardown(&w);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(one_edge_sends_the_digest_and_its_peer_acknowledges_it),
         cmocka_unit_test(the_peer_sends_the_queued_pages_of_a_failed_edge),
         cmocka_unit_test(a_bulk_acknowledgement_cancels_the_queued_pages),
+        cmocka_unit_test(a_digest_names_new_incidents_first),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -141,6 +141,19 @@ static void a_difference_holds_back_only_that_teams_change_of_owner(void **state
     teardown(p);
 }
 
+static void an_alarm_that_only_one_node_raises_is_not_marked(void **state UNUSED)
+{
+    for (int node = 0; node < 2; node++) {
+        struct cluster_pair *p = setup();
+
+        reload(p, node, ROOT("app"), "");
+        run_seconds(p, 60);
+        assert_int_equal(team_pages(p), 1);
+        assert_contains(last_to(&p->v[node], "http://pager/"), "\"possible_duplicate\":\"\"");
+        teardown(p);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -148,6 +161,7 @@ int main(void)
         cmocka_unit_test(the_parent_team_is_notified_if_the_last_good_version_is_lost),
         cmocka_unit_test(a_lasting_difference_raises_an_alarm),
         cmocka_unit_test(a_difference_holds_back_only_that_teams_change_of_owner),
+        cmocka_unit_test(an_alarm_that_only_one_node_raises_is_not_marked),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

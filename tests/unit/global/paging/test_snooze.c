@@ -315,6 +315,24 @@ static void an_acknowledgement_after_the_end_is_not_affected(void **state)
     world_clear(&w);
 }
 
+static void a_snooze_ends_after_the_paging_node_is_rolled_back(void **state UNUSED)
+{
+    struct world w;
+
+    setup(&w, TWO_NODES);
+    relay_mirror_body(&w, "g2", 1, "node", "{\"duty\":[],\"snooze\":true}");
+    (void)snooze(&w, FOR("2m"));
+    relay_mirror_body(&w, "g2", 2, "node", "{\"duty\":[\"fra1\"]}");
+    for (int tens = 0; tens < 14; tens++) {
+        assert_true(tens >= 12 || incident_has_ack(newest(&w)));
+        heartbeat_with_last_contact(&w, fra_e1, UUID_A, "g2", 0);
+        advance(&w, 10 * MS_PER_S);
+    }
+    assert_false(incident_has_ack(newest(&w)));
+    assert_int_equal(restarts(&w), 0);
+    world_clear(&w);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -329,6 +347,7 @@ int main(void)
         cmocka_unit_test(a_snooze_survives_a_failover_and_a_database_loss),
         cmocka_unit_test(a_snooze_from_standby_ends_on_time),
         cmocka_unit_test(an_acknowledgement_after_the_end_is_not_affected),
+        cmocka_unit_test(a_snooze_ends_after_the_paging_node_is_rolled_back),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -5,6 +5,7 @@
 
 #include "common/base/text/time_text.h"
 #include "common/core/escalation/standby_id.h"
+#include "global/core/report/summarize.h"
 
 static const char *id_of(const char *site, const char *alertname)
 {
@@ -834,6 +835,43 @@ static void a_newer_but_shorter_list_of_notes_reaches_the_timeline(void **state)
     world_clear(&w);
 }
 
+static void reports_count_the_pages_that_an_edge_no_longer_lists(void **state UNUSED)
+{
+    struct arena *a CLEARED_ARENA = arena_new(0);
+    struct incident_summary summary;
+    struct world w;
+
+    world_init_config(&w, "g1", ONE_NODE_CONFIG);
+    assert_int_equal(
+        post_standby_record(
+            &w, fra_e1, "fra1", 0,
+            PAGED ",\"pages\":[{\"id\":\"0123456789abcdef\",\"to\":\"sms\",\"as\":\"" OTHER_ID
+                  "\",\"at_ms\":1700000000000,\"step\":2,\"earlier\":14}]"),
+        200);
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1);
+    advance_with_duty(&w, fra_e1, UUID_A, 10000);
+    assert_true(incident_summarize(global_of_world(&w), newest(&w), a, &summary));
+    assert_int_equal(summary.pages_n, 15);
+    world_clear(&w);
+}
+
+/* The edges discard a revoked ack, so it cannot silence the next standby period. */
+static void the_ack_of_an_unknown_user_is_revoked(void **state UNUSED)
+{
+    struct world w;
+
+    world_init_config(&w, "g1", ONE_NODE_CONFIG);
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1);
+    assert_int_equal(post_standby_record(&w, fra_e1, "fra1", 0, ACK("1") ",\"ack_by_user\":true"),
+                     200);
+    advance_with_duty(&w, fra_e1, UUID_A, 10000);
+    assert_string_equal(incident_state(newest(&w)), "triggered");
+    assert_true(
+        str_contains(mirror_find(global_of_world(&w), STR("g1"), incident_id(newest(&w)))->body,
+                     STR("\"revoked\":[\"0123456789abcdef")));
+    world_clear(&w);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -876,6 +914,8 @@ int main(void)
         cmocka_unit_test(a_mirror_includes_the_standby_hint_for_the_edge),
         cmocka_unit_test(new_alerts_from_standby_reach_the_team_at_the_reconnect),
         cmocka_unit_test(a_newer_but_shorter_list_of_notes_reaches_the_timeline),
+        cmocka_unit_test(reports_count_the_pages_that_an_edge_no_longer_lists),
+        cmocka_unit_test(the_ack_of_an_unknown_user_is_revoked),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
