@@ -348,5 +348,8 @@ def test_an_unknown_user_is_reported(demo: Demo) -> None:
     text = demo.explain("Disk", "--user=carl", until="alice/page-log was paged")
     assert text.startswith('User "carl" is not defined in global.yml') and "carl was not paged" not in text, text
     assert "not defined" not in demo.explain("Nothing", "--user=alice")
+    demo.explain("Disk", until="accepted an alert update")
     demo.run("stop", "g1")
+    demo.fire("Later")
+    demo.explain("Later", until=CUT)  # The edge has noticed the outage.
     assert "Cannot determine whether carl was paged" in demo.explain("Disk", "--user=carl")
