@@ -7,6 +7,7 @@
 #include "global/core/incident/incident.h"
 #include "global/core/incident/timeline.h"
 #include "global/core/incident/timeline_mirror.h"
+#include "global/core/standby/ack_scope.h"
 
 static int cmp(int64_t a, int64_t b)
 {
@@ -177,7 +178,7 @@ static void add_missing_actions(const struct incident *i, struct arena *a,
                 .event = action_timeline_entry(d, a), .order_ms = d->at_wall_ms, .node = STR_EMPTY};
     }
     VEC_EACH (&i->acks, const struct ack, k) {
-        if (!has_ack(all, k))
+        if (!has_ack(all, k) && !standby_ack_was_ignored(i, k))
             *VEC_PUSH(all) = (struct gathered_entry){.event = {.at_wall_ms = k->at_wall_ms,
                                                                .what = STR("acknowledged"),
                                                                .who = str_from(k->user),
