@@ -32,6 +32,7 @@ def assert_whole(text: str, size: int) -> None:
 @pytest.mark.parametrize("name", NAMES)
 def test_every_group_arrives(name: str, start) -> None:  # noqa: F811
     module = loopback.load(name)
+    module.PARALLEL = len(SIZES)
     service = loopback.Loopback(module, busy=len(SIZES) if hasattr(module, "BUSY") else 0)
     entry = module.ENTRY
     module.ENTRY = lambda url: {**entry(url), **module.CROWDS}

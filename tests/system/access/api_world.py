@@ -277,7 +277,7 @@ class ApiWorld(World):
 
     def attempt(self, caller, method, path):
         """Sends a valid request for the route."""
-        target = re.sub(r"\{\w+\}", lambda _: self.parameter(path), path)
+        target = re.sub(r"\{.+\}", lambda _: self.parameter(path), path)
         target += self.get("calendar") if path == "/calendar.ics" else by_suffix(QUERIES, f"{method} {path}", "")
         body = self.body(path) if method == "POST" else None
         if path.startswith(SENDER_PATHS):

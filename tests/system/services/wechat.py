@@ -12,17 +12,19 @@ def ENTRY(url):
 
 CROWDS = {"message": "{{ .CommonLabels.alertname }}\n{{ range .Alerts }}{{ .Labels.instance }}: {{ .Annotations.summary }}\n{{ end }}"}
 BUSY = (200, {"Content-Type": "application/json"}, '{"errcode": -1, "errmsg": "system busy"}')
+PARALLEL = 1  # Messages that begin together each request a token, and those requests may arrive after the first message.
 
 
 class Service:
     def __init__(self):
-        self.seen, self.token = [], None
+        self.seen, self.token, self.tokens = [], None, 0
 
     def answer(self, method, path, headers, body):
         path, _, query = path.partition("?")
         q = dict(urllib.parse.parse_qsl(query, strict_parsing=True))
         if path == "/cgi-bin/gettoken":
-            assert method == "GET" and not body and not self.seen, f"{method}, or a token that is still good"
+            self.tokens += 1
+            assert method == "GET" and not body and (not self.seen or self.tokens <= PARALLEL), f"{method}, or a token that is still good"
             assert q == {"corpid": CORP, "corpsecret": SECRET}, q
             self.token = "tok/en+=&"
             return 200, {"Content-Type": "application/json"}, json.dumps(
