@@ -388,20 +388,20 @@ static bool step_has_queued_page(const struct standby_incident *i)
 /* Records the result of a page. The step counts as paged only when none of its pages is still
  * queued, so that a peer or the global tier sends them if this edge stops.
  *
- * The step's delay is meant to give people time to respond, so if the step's first page is accepted
- * late, for example after a restart or a takeover from another edge, the delay starts again from
- * that moment. Waiting for a digest does not change the delay. */
-static void update_step(struct standby *s, struct standby_incident *i, struct now now,
-                        struct out *out)
+ * The step's delay is meant to give people time to respond, so if the request that the receiver
+ * accepts was sent late, for example after a restart or a takeover from another edge, the delay
+ * starts again from that request. Waiting for a digest does not change the delay. */
+static void update_step(struct standby *s, struct standby_incident *i, int64_t sent_mono_ms,
+                        struct now now, struct out *out)
 {
     if (i->r.paged || !i->any_accepted || step_has_queued_page(i)) {
         standby_store_incident(i, out);
         return;
     }
     i->r.paged = true;
-    if (!i->r.queued && now.mono_ms - i->step_mono_ms > STANDBY_PROPAGATION_MS) {
-        i->r.step_wall_ms = now.wall_ms;
-        i->step_mono_ms = now.mono_ms;
+    if (!i->r.queued && sent_mono_ms - i->step_mono_ms > STANDBY_PROPAGATION_MS) {
+        i->r.step_wall_ms = now.wall_ms - (now.mono_ms - sent_mono_ms);
+        i->step_mono_ms = sent_mono_ms;
     }
     standby_incident_changed(s, i, out);
 }
@@ -411,6 +411,7 @@ static void on_accepted(struct edge *e, struct standby *s, struct standby_page *
 {
     const struct edge_config *config = p->outgoing.config;
     struct standby_incident *i = p->incident;
+    int64_t sent_mono_ms = p->outgoing.attempt.began_mono_ms;
 
     OUT_LOG(out, LOG_INFO, COMPONENT, "page sent", KV("incident", (const char *)i->r.id),
             KV("target", p->receiver->name), KV("step", p->step),
@@ -422,7 +423,7 @@ static void on_accepted(struct edge *e, struct standby *s, struct standby_page *
     standby_followups_track(e, s->followups, i, p->receiver, &p->outgoing, now, out);
     i->any_accepted |= p->step == i->r.steps;
     free_page(s, p, out);
-    update_step(s, i, now, out);
+    update_step(s, i, sent_mono_ms, now, out);
 }
 
 static void on_rejected(struct standby *s, struct standby_page *p, struct now now, struct out *out)
@@ -433,7 +434,7 @@ static void on_rejected(struct standby *s, struct standby_page *p, struct now no
     attempt_log_lost(&s->pages.attempts, &p->outgoing.attempt, "giving up on a page", now, out);
     standby_page_log_add(s, i, p->receiver->name, p->step, true, now);
     free_page(s, p, out);
-    update_step(s, i, now, out);
+    update_step(s, i, now.mono_ms, now, out);
     if (is_of_last_step)
         i->all_rejected = !standby_step_has_pages(i) && !i->r.paged;
     /* Recompute the due times, because the next step comes sooner if all pages were rejected. */

@@ -319,6 +319,22 @@ static void a_full_page_log_still_counts_every_page(void **state UNUSED)
     teardown(&w);
 }
 
+static void a_slow_response_does_not_delay_the_next_step(void **state UNUSED)
+{
+    struct world w;
+
+    setup(&w, 1, FEDERATION STANDBY);
+    set_partitioned(&w, true);
+    run(&w, LAPSE_MS + 5 * MS_PER_S);
+    w.sms_hangs = true;
+    fire(&w, "DiskFull", true);
+    run(&w, 9 * MS_PER_S);
+    w.sms_hangs = false;
+    assert_paged(&w, 289 * MS_PER_S, "sms@0 ");
+    assert_paged(&w, 4 * MS_PER_S, "boss@0 ");
+    teardown(&w);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -332,6 +348,7 @@ int main(void)
         cmocka_unit_test(link_in_a_page_acknowledges_at_any_edge),
         cmocka_unit_test(page_to_a_shared_receiver_has_no_link_key),
         cmocka_unit_test(a_full_page_log_still_counts_every_page),
+        cmocka_unit_test(a_slow_response_does_not_delay_the_next_step),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
