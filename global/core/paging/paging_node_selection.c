@@ -405,8 +405,8 @@ int64_t pager_first_step_mono(const struct global *g, const struct incident *i)
 {
     uint64_t own;
 
-    if (i->at.step >= 0 || i->begun_mono_ms == 0 || !merges_sites(i) ||
-        node_config(g)->nodes_n <= 1)
+    if ((i->at.step >= 0 && i->reopened_mono_ms != i->begun_mono_ms) || i->begun_mono_ms == 0 ||
+        !merges_sites(i) || node_config(g)->nodes_n <= 1)
         return 0;
     own = rendezvous_weight(str_from(node_name(g)), incident_id(i));
     for (size_t n = 0; n < node_config(g)->nodes_n; n++) {

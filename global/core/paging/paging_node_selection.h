@@ -37,9 +37,9 @@ bool pager_may_have_missed_claim(const struct global *g, const struct incident *
 /* Returns whether a live node has the incident open, and has paging duty for one of its sites that
  * this node cannot reach. */
 bool pager_fires_at_remote_site(const struct global *g, const struct incident *i);
-/* Returns the earliest time for this node to take the incident's first step, or 0. While a
- * preferred node pages for other sites, this node waits briefly, because the same alert may be
- * arriving there. */
+/* Returns the earliest time for this node to take the first step since the incident opened or
+ * reopened, or 0. While a preferred node pages for other sites, this node waits briefly, because
+ * the same alert may be arriving there. */
 int64_t pager_first_step_mono(const struct global *g, const struct incident *i);
 /* Returns whether the preferred node is running, but has not raised this low-urgency alarm. It may
  * not have read a changed file yet, for example. Paging in its place cannot cause a duplicate. */
