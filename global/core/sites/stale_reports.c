@@ -28,10 +28,13 @@ static struct member *next_peer_report(const struct global *g, const struct memb
 
 /* ---- whether a report holds its incident open ---- */
 
-static bool resolves(const struct global *g, const struct member_state *row, const struct member *m)
+/* An edge has one state for each label set, so its replacement also speaks for earlier firings. */
+static bool resolves(const struct global *g, const struct stream *from,
+                     const struct member_state *row, const struct member *m)
 {
     return !row->firing && str_eq_c(row->reason, "explicit") &&
-           is_same_firing(row->starts_wall_ms, m->s.starts_wall_ms) &&
+           (is_same_firing(row->starts_wall_ms, m->s.starts_wall_ms) ||
+            (stream_same_edge(from, m->stream) && row->starts_wall_ms > m->s.starts_wall_ms)) &&
            m->s.starts_wall_ms < row->ends_wall_ms &&
            row->ends_wall_ms <= node_now(g).wall_ms + RESOLVE_AHEAD_MAX_MS;
 }
@@ -153,8 +156,9 @@ static void review(struct global *g, struct member *m, struct out *out)
 void report_find_resolve(const struct global *g, struct member *m)
 {
     for (const struct member *peer = NULL; (peer = next_peer_report(g, m, peer)) != NULL;) {
-        if (resolves(g, &peer->s, m) && (peer->changed_order > m->changed_order ||
-                                         m->s.first_seen_wall_ms < peer->s.ends_wall_ms)) {
+        if (resolves(g, peer->stream, &peer->s, m) &&
+            (peer->changed_order > m->changed_order ||
+             m->s.first_seen_wall_ms < peer->s.ends_wall_ms)) {
             m->ended_elsewhere_wall_ms = peer->s.ends_wall_ms;
             m->end_learned_wall_ms = peer->changed_wall_ms;
         }
@@ -184,7 +188,7 @@ void reports_compare(struct global *g, const struct member *m, const struct memb
                      struct out *out)
 {
     for (struct member *peer = NULL; (peer = next_peer_report(g, m, peer)) != NULL;) {
-        if (peer->s.firing && resolves(g, row, peer))
+        if (peer->s.firing && resolves(g, m->stream, row, peer))
             report_ended_elsewhere(g, peer, row->ends_wall_ms, out);
         else if (peer->holds_open && stream_connected(peer->stream) && follows_peer(peer))
             review(g, peer, out);

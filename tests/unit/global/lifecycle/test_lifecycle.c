@@ -879,6 +879,25 @@ static void the_oldest_resolved_incidents_are_evicted_at_the_limit(void **state)
     world_clear(&w);
 }
 
+/* The edge has lost its database and has missed the first resolve. */
+static void a_replacement_edge_resolves_an_earlier_firing(void **state UNUSED)
+{
+    struct world w;
+
+    setup(&w);
+    send_alert_at(&w, fra_e1, UUID_A, 1, true, 1700000000000);
+    advance(&w, MS_PER_MIN);
+    assert_answer(&w,
+                  world_batch(&w, fra_e1, UUID_B, 1, "backlog", false, 1, 1,
+                              "{\"seq\":1,\"kind\":\"episode\",\"fp\":\"0000000000000001\","
+                              "\"episode\":1,\"state\":\"resolved\",\"reason\":\"explicit\","
+                              "\"starts_at_ms\":1700000040000,\"ends_at_ms\":1700000050000}",
+                              ""),
+                  200, "cursor");
+    assert_true(newest(&w)->resolved);
+    world_clear(&w);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -906,6 +925,7 @@ int main(void)
         cmocka_unit_test(resolved_members_are_evicted_from_an_open_incident),
         cmocka_unit_test(a_full_member_table_accepts_alerts_after_a_resolve),
         cmocka_unit_test(a_dead_edge_does_not_prevent_a_purge),
+        cmocka_unit_test(a_replacement_edge_resolves_an_earlier_firing),
         cmocka_unit_test(the_timeline_length_is_limited),
         cmocka_unit_test(a_long_timeline_keeps_its_milestones_and_last_entries),
         cmocka_unit_test(an_incident_without_members_is_resolved),
