@@ -88,6 +88,23 @@ static bool decode(struct str bytes, struct arena *a, struct alert_row *row, str
     return is_sorted(row->in.labels) && is_sorted(row->in.annotations);
 }
 
+/* Only the spool remembers across a restart where an alert's state came from. */
+static void restore_origin(const struct edge *e, struct alert *a)
+{
+    struct spool_row row;
+
+    if (a->posted || !spool_newest(uplink_spool(edge_uplink(e)), a->fp, &row))
+        return;
+    a->from_peer = a->firing && str_contains(row.json, STR(",\"copy\":true"));
+    a->posted_resolved = !a->firing && str_contains(row.json, STR(",\"reason\":\"explicit\""));
+}
+
+/* A copy must not replace another sender's firing, which would then resolve with the copy. */
+static bool is_separate_firing(const struct alert *a, struct version peer)
+{
+    return !a->from_peer && !is_same_firing(a->starts_wall_ms, peer.starts_wall_ms);
+}
+
 static bool put(struct edge *e, struct alert_input in, struct now now, struct alert **ret,
                 struct out *out)
 {
@@ -117,12 +134,14 @@ enum peer_alert_result peer_alert_merge(struct edge *e, struct str bytes, struct
         (!row.firing && peer.ends_wall_ms - RESOLVE_AHEAD_MAX_MS > now.wall_ms - peer.age_ms))
         return PEER_ALERT_IGNORED;
     *ret = a = alerts_find(edge_alerts(e), labels_fingerprint(row.in.labels));
-    if (a != NULL)
+    if (a != NULL) {
+        restore_origin(e, a);
         own = version_of(e, a, now);
+    }
     if (a != NULL && row.firing && !a->firing && a->posted_resolved && ends(own, peer))
         return PEER_ALERT_OUTDATED;
     if (a != NULL && row.firing && a->firing &&
-        a->until_mono_ms + TRANSIT_MS >= now.mono_ms + row.left_ms)
+        (is_separate_firing(a, peer) || a->until_mono_ms + TRANSIT_MS >= now.mono_ms + row.left_ms))
         return PEER_ALERT_IGNORED;
     /* A copy follows its peer, even if it has missed that the alert fired again in between. */
     if (a != NULL && !row.firing &&

@@ -48,6 +48,7 @@ static void a_restarted_edge_receives_the_resolve_that_it_missed(void **state UN
     post(net, 1, 1, "critical", FIRING);
     cluster_net_kill(net, 1);
     post(net, 0, 1, "critical", RESOLVED);
+    cluster_net_node(net, 1)->boot = "00000000000000bb";
     cluster_net_start(net, 1);
     cluster_net_advance(net, 10 * MS_PER_S);
     assert_null(firing(cluster_net_node(net, 0), 1));
@@ -80,6 +81,38 @@ static void a_copy_outlives_its_edge_by_an_hour(void **state UNUSED)
     cluster_net_free(net);
 }
 
+static void a_resolve_does_not_end_the_firing_of_another_sender(void **state UNUSED)
+{
+    struct cluster_net *net = setup();
+
+    (void)driver_request(cluster_net_node(net, 1), "POST", "/api/v2/alerts", "",
+                         "[{\"labels\":{\"alertname\":\"A\",\"dedup_key\":\"1\",\"severity\":"
+                         "\"critical\"},\"startsAt\":\"2019-01-01T00:00:00Z\"}]");
+    post(net, 0, 1, "critical", FIRING);
+    cluster_net_advance(net, MS_PER_MIN);
+    post(net, 0, 1, "critical", FIRING);
+    post(net, 0, 1, "critical", RESOLVED);
+    assert_non_null(firing(cluster_net_node(net, 1), 1));
+    cluster_net_free(net);
+}
+
+static void a_copy_does_not_undo_a_resolve_from_before_a_crash(void **state UNUSED)
+{
+    struct cluster_net *net = setup();
+
+    post(net, 0, 1, "critical", FIRING);
+    cluster_net_partition(net, 0, true);
+    post(net, 0, 1, "critical", RESOLVED);
+    cluster_net_kill(net, 0);
+    cluster_net_partition(net, 0, false);
+    cluster_net_node(net, 0)->boot = "00000000000000bb";
+    cluster_net_start(net, 0);
+    cluster_net_advance(net, 20 * MS_PER_S);
+    assert_null(firing(cluster_net_node(net, 0), 1));
+    assert_null(firing(cluster_net_node(net, 1), 1));
+    cluster_net_free(net);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -87,6 +120,8 @@ int main(void)
         cmocka_unit_test(a_restarted_edge_receives_the_resolve_that_it_missed),
         cmocka_unit_test(a_copy_expires_with_its_original),
         cmocka_unit_test(a_copy_outlives_its_edge_by_an_hour),
+        cmocka_unit_test(a_resolve_does_not_end_the_firing_of_another_sender),
+        cmocka_unit_test(a_copy_does_not_undo_a_resolve_from_before_a_crash),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
