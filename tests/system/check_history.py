@@ -110,8 +110,11 @@ def state_faults(last_words, node, incidents):
             faults.append(f"lost at {node}: {alert} of {edge} was answered 200 as firing and is not open")
         if state == "resolved" and here is not None:
             faults.append(f"lost at {node}: {alert} of {edge} was answered 200 as resolved and is {here}")
+    # An edge may report a copy of an alert for as long as that alert fires at another edge of its site.
+    fires = {(alert, edge.split("/")[0]) for (alert, edge), state in last_words.items() if state == "firing"}
     faults += [f"ghost at {node}: {alert} of {edge} never fired"
-               for alert, edge in sorted(shown) if (alert, edge) not in last_words and not alert.startswith(OF_ITSELF)]
+               for alert, edge in sorted(shown) if (alert, edge) not in last_words and not alert.startswith(OF_ITSELF)
+               and (alert, edge.split("/")[0]) not in fires]
     return faults
 
 

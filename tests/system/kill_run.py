@@ -106,11 +106,12 @@ class Load(threading.Thread):
                 "endsAt": rfc3339(at + 36000 if firing else at), "generatorURL": "http://load.example/"}
 
     def fresh(self):
-        """Every alert is at one edge at least; those at several show how edges and sites are merged."""
+        """Every alert is at one edge at least; those at several show how edges and sites are merged. Edges in a mesh
+        share their alerts, so independent senders must not use the same labels there."""
         while True:
             self.next += 1
             edges = self.run_.edges
-            if self.next % len(edges) == edges.index(self.edge) or self.random.random() < 0.3:
+            if self.next % len(edges) == edges.index(self.edge) or (not self.run_.cluster.mesh and self.random.random() < 0.3):
                 return f"Alert{self.next}"
 
     def changes(self):

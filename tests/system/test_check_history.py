@@ -52,6 +52,14 @@ def test_a_sound_history_passes():
     assert faults(*sound()) == []
 
 
+@pytest.mark.parametrize("alert, site, is_ghost", [("A", "fra1", False), ("B", "fra1", True), ("A", "ams1", True)])
+def test_a_copy_needs_a_firing_original_at_its_site(alert, site, is_ghost):
+    rows, pages = sound()
+    members = rows[-1]["incidents"][0]["members"]
+    members.append(members[0] | {"site": site, "node": "e2", "labels": {"alertname": alert}})
+    assert bool(faults(rows, pages)) == is_ghost
+
+
 def test_facts_are_counted():
     facts = check(*sound(), 10.0)[1]
     assert (facts["answered 200"], facts["marked repeats"], facts["kills of globals"], facts["acks"]) == (3, 1, 1, 1)
