@@ -140,6 +140,11 @@ enum peer_alert_result peer_alert_merge(struct edge *e, struct str bytes, struct
     }
     if (a != NULL && row.firing && !a->firing && a->posted_resolved && ends(own, peer))
         return PEER_ALERT_OUTDATED;
+    /* A peer that has missed a pause still has the earlier start time, and may be about to apply
+     * the same resolve. Its next repeat shows whether the alert still fires there. */
+    if (a != NULL && row.firing && !a->firing && a->posted_resolved && own.age_ms < TRANSIT_MS &&
+        own.age_ms <= peer.age_ms && peer.starts_wall_ms < own.starts_wall_ms)
+        return PEER_ALERT_IGNORED;
     if (a != NULL && row.firing && a->firing &&
         (is_separate_firing(a, peer) || a->until_mono_ms + TRANSIT_MS >= now.mono_ms + row.left_ms))
         return PEER_ALERT_IGNORED;
