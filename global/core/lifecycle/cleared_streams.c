@@ -1,6 +1,7 @@
 #include "global/core/lifecycle/cleared_streams.h"
 
 #include "common/base/json/json_fields.h"
+#include "common/base/vec.h"
 #include "global/core/config/config.h"
 #include "global/core/incident/firing_by_site.h"
 #include "global/core/incident/incident.h"
@@ -57,8 +58,14 @@ void cleared_streams_apply(struct global *g, struct incident *i, const struct js
         return;
     stream_cursors_read(o, &cleared);
     TAILQ_FOREACH_SAFE (m, &i->holding, holding_link, next) {
-        if (stream_cursors_has(&cleared, m->stream->uuid, m->s.epoch, m->s.seq))
-            report_ended_elsewhere(g, m, ended_wall_ms, out);
+        if (m->ended_elsewhere_wall_ms != 0 ||
+            !stream_cursors_has(&cleared, m->stream->uuid, m->s.epoch, m->s.seq))
+            continue;
+        VEC_EACH (&cleared, const struct stream_cursor, c) {
+            if (strcmp(c->uuid, m->stream->uuid) == 0 && c->epoch == m->s.epoch)
+                m->ended_by_seq = c->cursor;
+        }
+        report_ended_elsewhere(g, m, ended_wall_ms, out);
     }
     stream_cursors_clear(&cleared);
 }

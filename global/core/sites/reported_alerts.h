@@ -62,8 +62,9 @@ struct member {
     /* When this firing ended according to another edge or global node, or 0. It is not stored. */
     int64_t ended_elsewhere_wall_ms;
     int64_t end_learned_wall_ms; /* When this node learned of that. */
-    bool edge_suppressed;        /* A suppression at the site applies. See stale_reports.h. */
-    bool holds_open; /* Result of member_holds_open, as last reported to the incident code. */
+    uint64_t ended_by_seq; /* Another node has claimed that a row up to this one ends it, or 0. */
+    bool edge_suppressed;  /* A suppression at the site applies. See stale_reports.h. */
+    bool holds_open;       /* Result of member_holds_open, as last reported to the incident code. */
     /* Value of the node's change counter at the member's last change. Orders changes without
      * relying on a clock. */
     uint64_t changed_order;

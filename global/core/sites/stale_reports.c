@@ -135,8 +135,15 @@ static int64_t suppressed_until_mono(const struct global *g, const struct member
 static void review(struct global *g, struct member *m, struct out *out)
 {
     int64_t until_ms = suppressed_until_mono(g, m);
-    bool holds = holds_open(g, m, out_arena(out)), was_suppressed = m->edge_suppressed;
+    bool holds, was_suppressed = m->edge_suppressed;
 
+    /* None of those rows has ended the alert, so the other node has it in a different incident. */
+    if (m->ended_by_seq > m->s.seq && m->stream->at.cursor >= m->ended_by_seq) {
+        m->ended_by_seq = 0;
+        m->ended_elsewhere_wall_ms = 0;
+        report_find_resolve(g, m);
+    }
+    holds = holds_open(g, m, out_arena(out));
     m->edge_suppressed = until_ms > node_now(g).mono_ms;
     if (holds && m->edge_suppressed)
         stream_review_by(g, m->stream, until_ms);
