@@ -51,7 +51,7 @@ struct incident_owner {
     /* The lap that began when a user reassigned the incident to the team, or 0 if the
      * configuration chose the team. */
     unsigned lap;
-    /* The user to whom the incident has been reassigned within the team, or "". */
+    /* The assigned user after a reassignment within the team, or "". */
     char user[129];
     /* The global_config.ownership_hash under which the owner was last determined. */
     uint64_t config_hash;

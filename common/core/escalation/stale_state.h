@@ -19,7 +19,7 @@ struct standby_hold {
 };
 
 /* Returns whether two edges' start times of an alert belong to the same firing. They are equal,
- * unless the sender has omitted startsAt and each edge has used the time of its own request. */
+ * unless the sender has omitted startsAt and each edge has used the arrival time instead. */
 static inline bool is_same_firing(int64_t a_wall_ms, int64_t b_wall_ms)
 {
     return (uint64_t)max_i64(a_wall_ms, b_wall_ms) - (uint64_t)min_i64(a_wall_ms, b_wall_ms) <

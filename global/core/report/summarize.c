@@ -110,7 +110,7 @@ static size_t unlisted_pages(const struct gathered_entry *e)
 }
 
 /* Standby repeats its steps, so the unlisted pages are spread evenly since the receiver's previous
- * entry. The last page of the summary must be that of `e`. */
+ * entry. Call it right after adding the page for `e`. */
 static void add_unlisted_pages(const struct gathered_entries *all, const struct gathered_entry *e,
                                struct incident_summary *s)
 {

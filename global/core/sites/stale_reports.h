@@ -37,6 +37,6 @@ void report_ended_elsewhere(struct global *g, struct member *m, int64_t wall_ms,
 /* Returns when an inhibition ends that depends on the stream, or TIME_NEVER if it is connected. */
 int64_t reports_inhibit_until_mono(const struct global *g, const struct stream *s);
 void reports_review_stream(struct global *g, struct stream *s, struct out *out);
-/* Reviews the site's disconnected streams, and those that have just caught up. Call it when the
+/* Reviews the site's streams that are disconnected or have just caught up. Call it when the
  * state of one of its streams has changed. */
 void members_review_site(struct global *g, struct site *site, struct out *out);
