@@ -159,7 +159,10 @@ bool attempt_request_slot(struct attempts *m, struct attempt *a, struct now now)
         return !attempt_waits(a);
     a->began_mono_ms = now.mono_ms;
     return slot_acquire(&m->slots, &a->slot, slots_entry(&m->slots, a->entry),
-                        a->repeats ? SLOT_REPEAT : SLOT_NEW, now);
+                        a->repeats     ? SLOT_REPEAT
+                        : a->tries > 0 ? SLOT_RETRY
+                                       : SLOT_NEW,
+                        now);
 }
 
 struct attempt *attempts_next(struct attempts *m, struct now now)

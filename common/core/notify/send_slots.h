@@ -4,9 +4,9 @@
  * Each integration has SLOTS_EACH slots, and there are SLOTS_ALL slots in total. If no slot is
  * free, a sender waits in the integration's FIFO queue, and the integrations are served
  * round-robin. As a result, a request with a slot is sent immediately and no try is wasted. The
- * message's content, and whether it is still needed, are decided only at that time. Repeats wait
- * behind new messages, because otherwise a slow receiver could be kept busy with repeats and never
- * get the new ones.
+ * message's content, and whether it is still needed, are decided only at that time. Retries and
+ * repeats wait behind new messages, because otherwise a slow receiver could be kept busy with
+ * repeats and never get the new ones.
  *
  * A request without a response after SLOTS_SLOW_MS stops counting against its integration's
  * limit, because only one of several servers behind a name may be hanging. Such slow requests may
@@ -31,7 +31,7 @@
 
 struct entry;
 
-enum slot_rank { SLOT_NEW, SLOT_REPEAT, SLOT_RANKS };
+enum slot_rank { SLOT_NEW, SLOT_RETRY, SLOT_REPEAT, SLOT_RANKS };
 
 /* A sender's claim on a slot, owned by the sender. A zeroed struct neither holds a slot nor waits
  * for one. */

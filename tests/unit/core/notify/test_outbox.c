@@ -268,6 +268,23 @@ static void canceled_message_is_not_sent(void **state)
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
+static void new_message_goes_ahead_of_retries_to_a_failing_receiver(void **state)
+{
+    struct fixture *f = *state;
+    const struct outbox_message *latest;
+
+    for (size_t i = 0; i < SLOTS_FAILURES; i++) {
+        add(f);
+        assert_int_equal(run_at(f, f->now.mono_ms), 1);
+        respond(f, 503);
+    }
+    assert_int_equal(run_at(f, f->now.mono_ms + MS_PER_MIN), 1);
+    latest = add(f);
+    respond(f, 503);
+    assert_int_equal(run_at(f, f->now.mono_ms + SLOTS_PROBE_MS), 1);
+    assert_true(outbox_is_in_flight(latest));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -276,6 +293,7 @@ int main(void)
         TEST(message_waits_for_a_commit_but_not_indefinitely),
         TEST(message_that_waited_for_a_slot_is_checked_again),
         TEST(canceled_message_is_not_sent),
+        TEST(new_message_goes_ahead_of_retries_to_a_failing_receiver),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
