@@ -209,11 +209,17 @@ static int64_t run_incident(struct edge *e, struct standby *s, struct standby_in
 {
     int64_t turn_ms = uplink_duty(edge_uplink(e))->turn_ms, resend_ms = resend_mono(e, i), next_ms;
 
-    if (i->unsuppressed == 0)
+    if (i->unsuppressed == 0) {
+        i->pageable_mono_ms = 0;
         return TIME_NEVER;
+    }
+    if (i->pageable_mono_ms == 0)
+        i->pageable_mono_ms = now.mono_ms;
     /* Add turn_ms so that edges earlier in the order page first, even for a step that was already
-     * overdue when standby began. */
-    next_ms = max_i64(standby_next_mono(e, i), listen_end_mono(e, s)) + turn_ms;
+     * overdue when standby began or the alert fired again. */
+    next_ms =
+        max_i64(max_i64(standby_next_mono(e, i), listen_end_mono(e, s)), i->pageable_mono_ms) +
+        turn_ms;
     if (next_ms <= now.mono_ms) {
         take_step(e, s, i, false, now, out);
         return standby_next_mono(e, i) + turn_ms;

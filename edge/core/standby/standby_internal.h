@@ -92,6 +92,7 @@ struct standby_incident {
     /* Earliest value of due_mono_ms since the incident began to need a page, or 0 if it needs
      * none. */
     int64_t due_since_mono_ms;
+    int64_t pageable_mono_ms; /* Since when an alert has been unsuppressed, or 0 if none is. */
     /* The incident's ID at the global tier, or "" if it has none. */
     char global_id[STANDBY_ID_N + 1];
     /* The last review found a global incident for one of the firing alerts. */

@@ -437,6 +437,21 @@ static void alerts_rejected_by_a_full_spool_are_escalated(void **state)
     teardown(&w);
 }
 
+static void only_one_edge_pages_a_step_that_is_overdue_after_a_refire(void **state UNUSED)
+{
+    struct world w;
+
+    setup(&w, 2, FEDERATION STANDBY);
+    set_partitioned(&w, true);
+    fire(&w, "DiskFull", true);
+    assert_paged(&w, LAPSE_MS + 4 * MS_PER_MIN, "sms@0 ");
+    fire(&w, "DiskFull", false);
+    run(&w, 2 * MS_PER_MIN);
+    fire(&w, "DiskFull", true);
+    assert_paged(&w, MS_PER_MIN, "boss@0 ");
+    teardown(&w);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -460,6 +475,7 @@ int main(void)
         cmocka_unit_test(permanent_page_failure_does_not_delay_the_next_step),
         cmocka_unit_test(one_edge_pages_and_the_next_takes_over),
         cmocka_unit_test(alerts_rejected_by_a_full_spool_are_escalated),
+        cmocka_unit_test(only_one_edge_pages_a_step_that_is_overdue_after_a_refire),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
