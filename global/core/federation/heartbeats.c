@@ -214,7 +214,7 @@ void heartbeat_request(struct global *g, const struct engine_request *r, struct 
             else if (h.echo.present && !node_context(g)->stopping)
                 global_count_rejection(g, out, r, REJECTED_ECHO);
             members_review_site(g, s->site, out);
-            if (h.failover && !had_duty && s->site->duty)
+            if (!had_duty && s->site->duty)
                 node_status_took_over(g);
             /* If this node is the new holder, the incidents are reviewed when its lease arrives. */
             if (moved && (had_duty || !str_eq_c(h.holder, node_name(g))))

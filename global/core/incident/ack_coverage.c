@@ -17,6 +17,10 @@
 #include "global/core/sites/reported_alerts.h"
 
 #include "global/core/incident/firing_by_site.h"
+#include "global/core/incident/refire_gap.h"
+
+/* Alerts from a backlog wait at least this long, because their ack may be in the same backlog. */
+#define CATCH_UP_MS (10 * MS_PER_S)
 
 /* ---- coverage ---- */
 
@@ -105,7 +109,9 @@ static void update_uncovered_count(struct global *g, struct incident *i, struct 
     if (i->new_alerts.n == 0)
         i->new_alerts.since_mono_ms = 0;
     else if (i->new_alerts.since_mono_ms == 0)
-        i->new_alerts.since_mono_ms = node_now(g).mono_ms;
+        i->new_alerts.since_mono_ms =
+            max_i64(1, node_now(g).mono_ms -
+                           min_i64(member_backlog_ms(g, m), NEW_ALERTS_WAIT_MS - CATCH_UP_MS));
 }
 
 /* Extends the coverage of `m` to the members that represent the same alert at the site's other

@@ -24,25 +24,28 @@ bool ack_reopen_needs_renewal(const struct incident *i)
     return !i->resolved && incident_has_ack(i) && (i->rule == NULL || !i->rule->ack_covers_all);
 }
 
-void ack_reopen_mark_outlived(struct incident *i, const struct member *m)
+void ack_reopen_mark_outlived(const struct global *g, struct incident *i, const struct member *m)
 {
+    i->reopen_backlog_ms = member_backlog_ms(g, m);
     VEC_EACH (&i->acks, struct ack, a)
         a->outlived = !is_for_current_firing(a, m);
 }
 
-static bool paused_before_firing(const struct global *g, const struct incident *i)
+/* Returns the member that began to fire first if all firing members began after a pause, and NULL
+ * otherwise. */
+static const struct member *first_after_pause(const struct global *g, const struct incident *i)
 {
-    const struct member *m;
-    bool fires = false;
+    const struct member *m, *first = NULL;
 
     TAILQ_FOREACH (m, &i->holding, holding_link) {
         if (member_resolved_elsewhere(g, m) != NULL)
             continue;
         if (incident_pause_ms(g, i, m) <= 0)
-            return false;
-        fires = true;
+            return NULL;
+        if (first == NULL || m->s.starts_wall_ms < first->s.starts_wall_ms)
+            first = m;
     }
-    return fires;
+    return first;
 }
 
 static bool is_for_any_current_firing(const struct incident *i, const struct ack *a)
@@ -58,10 +61,13 @@ static bool is_for_any_current_firing(const struct incident *i, const struct ack
 
 void ack_reopen_review(struct global *g, struct incident *i)
 {
+    const struct member *first;
     bool changed = false;
 
-    if (i->resolved || !incident_has_ack(i) || !incident_may_pause(i, 1) ||
-        !paused_before_firing(g, i))
+    if (i->resolved || !incident_has_ack(i) || !incident_may_pause(i, 1))
+        return;
+    first = first_after_pause(g, i);
+    if (first == NULL)
         return;
     VEC_EACH (&i->acks, struct ack, a) {
         if (a->revoked || a->outlived || is_for_any_current_firing(i, a))
@@ -71,5 +77,6 @@ void ack_reopen_review(struct global *g, struct incident *i)
     if (!changed)
         return;
     i->reopened_mono_ms = node_now(g).mono_ms;
+    i->reopen_backlog_ms = member_backlog_ms(g, first);
     incident_changed(g, i);
 }

@@ -16,7 +16,7 @@ struct member;
 
 /* Marks the acks as outlived after member `m` has reopened the incident, except those that were
  * given for the current firing of `m`. */
-void ack_reopen_mark_outlived(struct incident *i, const struct member *m);
+void ack_reopen_mark_outlived(const struct global *g, struct incident *i, const struct member *m);
 /* Returns whether the incident's acks will end unless a user acknowledges it again. */
 bool ack_reopen_needs_renewal(const struct incident *i);
 /* Handles a resolution that is reported late. If it shows that the incident was resolved before all

@@ -227,6 +227,7 @@ struct incident {
     /* When the incident last reopened, or 0 if it has not. Restored incidents use the time of the
      * restart. */
     int64_t reopened_mono_ms;
+    int64_t reopen_backlog_ms; /* How long the alert had been firing at its site by then. */
     /* When this process opened or reopened the incident, or 0 if that happened before the process
      * started. */
     int64_t begun_mono_ms;

@@ -52,6 +52,14 @@ void incident_record_late_end(const struct global *g, struct incident *i, const 
         record_end(g, i, site, ended_wall_ms);
 }
 
+int64_t member_backlog_ms(const struct global *g, const struct member *m)
+{
+    int64_t age_ms = node_now(g).wall_ms - clocks_translate(m->stream, m->s.first_seen_wall_ms);
+    int64_t outage_ms = node_now(g).mono_ms - site_backlog_since(g, m->stream->site);
+
+    return m->opened_mono_ms != 0 && age_ms > 0 && age_ms <= outage_ms ? age_ms : 0;
+}
+
 bool incident_has_paged_or_acked(const struct incident *i, const struct member *m)
 {
     if (stream_cursors_has(&i->notified_known, m->stream->uuid, m->s.epoch, m->s.episode))
@@ -120,12 +128,9 @@ bool incident_has_hidden_pause(const struct global *g, const struct incident *i,
     return true;
 }
 
-/* Returns whether there has been no page or ack since `mono_ms`, and no further page will follow
- * because the incident is acknowledged or its policy has ended. */
+/* Returns whether there has been no page or ack since `mono_ms`. */
 static bool is_quiet_since(const struct incident *i, int64_t mono_ms)
 {
-    if (i->terminal == NULL && !incident_acked(i))
-        return false;
     VEC_EACH (&i->acks, struct ack, a) {
         if (!a->revoked && a->at_mono_ms >= mono_ms)
             return false;

@@ -17,6 +17,10 @@ void incident_record_end(const struct global *g, struct incident *i, const struc
  * again. */
 void incident_record_late_end(const struct global *g, struct incident *i, const struct site *site,
                               int64_t ended_wall_ms);
+/* Returns how long `m` has been firing if it began during an outage that has just ended, and 0
+ * otherwise. Timers that start with the firing subtract this time, so that an outage does not
+ * extend them. */
+int64_t member_backlog_ms(const struct global *g, const struct member *m);
 /* Returns whether the current firing of `m` has been paged or acknowledged as part of incident
  * `i`. */
 bool incident_has_paged_or_acked(const struct incident *i, const struct member *m);

@@ -461,8 +461,6 @@ static enum merge_result merge_mirror(struct global *g, const struct mirror_upda
         if (i == NULL && remote->resolved)
             recovery_schedule_history(g, remote);
         if (i != NULL && !is_older_with_same_id(i, remote)) {
-            bool was_acked = incident_acked(i);
-
             merge(g, i, remote, out);
             cleared_streams_apply(g, i, o, out);
             if (remote->resolved && i->firing_sites.n == 1 && i->firing_sites.v[0].site->silent)
@@ -472,8 +470,6 @@ static enum merge_result merge_mirror(struct global *g, const struct mirror_upda
                 incident_adopt_forced_alerts(g, i, last, out);
             if (u->own)
                 timeline_recover_own(g, i, o, out);
-            if (!was_acked && incident_acked(i))
-                lifecycle_review_late_ack(g, i, out);
         }
     }
     incident_free(remote);

@@ -71,7 +71,7 @@ static struct incident *open_incident(struct global *g, struct dedup *d,
 void lifecycle_reopen(struct global *g, struct incident *i, struct out *out)
 {
     i->resolved = i->history_only = false;
-    i->resolved_wall_ms = 0;
+    i->resolved_wall_ms = i->reopen_backlog_ms = 0;
     i->begun_mono_ms = i->reopened_mono_ms = node_now(g).mono_ms;
     node_lifecycle(g)->open_n++;
     node_lifecycle(g)->counts.reopened++;
@@ -275,7 +275,7 @@ static bool policy_ended_before(const struct global *g, const struct incident *i
 static void continue_after_pause(struct global *g, struct incident *i, const struct member *m,
                                  struct out *out)
 {
-    ack_reopen_mark_outlived(i, m);
+    ack_reopen_mark_outlived(g, i, m);
     i->reopened_mono_ms = node_now(g).mono_ms;
     if (policy_ended_before(g, i, m))
         escalate_begin_lap(g, i, out);
@@ -304,7 +304,7 @@ void lifecycle_join(struct global *g, struct member *m, struct out *out)
     if (i->members_n == 0 && policy_ended_before(g, i, m))
         escalate_begin_lap(g, i, out);
     if (over && i == last && !stays_resolved)
-        ack_reopen_mark_outlived(i, m);
+        ack_reopen_mark_outlived(g, i, m);
     /* Remove and re-add the member if it stays resolved by force, or if the incident has restarted
      * since the member joined, either under a reused generation number or without this alert. */
     if (m->incident == i &&
@@ -351,12 +351,6 @@ static void review_pause(struct global *g, struct incident *i, struct out *out)
         ack_reopen_review(g, i);
 }
 
-void lifecycle_review_late_ack(struct global *g, struct incident *i, struct out *out)
-{
-    if (node_config(g)->reopen_window_ms > 0 && incident_is_new_after_late_end(g, i))
-        replace_with_next_generation(g, i, out);
-}
-
 /* Checks, after a member has changed, whether the incident is now resolved or had already been
  * resolved for a while. */
 static void review_end(struct global *g, struct member *m, enum member_change change,
@@ -364,10 +358,10 @@ static void review_end(struct global *g, struct member *m, enum member_change ch
 {
     if (!m->incident->resolved)
         incident_record_end(g, m->incident, m);
-    if (change == MEMBER_RESOLVED) {
+    if (change == MEMBER_RESOLVED)
         forced_alerts_remove_resolved(m->incident, m);
+    if (change == MEMBER_RESOLVED || change == MEMBER_RELEASED)
         review_pause(g, m->incident, out);
-    }
     incident_resolve_if_idle(g, m->incident,
                              change == MEMBER_RELEASED
                                  ? "no reachable edge reports the alerts as firing"

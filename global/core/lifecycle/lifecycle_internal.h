@@ -24,9 +24,6 @@ void lifecycle_reopen(struct global *g, struct incident *i, struct out *out);
  * "superseded". */
 void lifecycle_resolve(struct global *g, struct incident *i, const char *change, const char *cause,
                        struct str who, struct out *out);
-/* Starts the next generation if an ack that has just arrived from another node was given for an
- * earlier firing, which had been resolved for longer than reopen_window. */
-void lifecycle_review_late_ack(struct global *g, struct incident *i, struct out *out);
 /* Adds a firing member to the incident that it belongs to, which is opened if necessary. */
 void lifecycle_join(struct global *g, struct member *m, struct out *out);
 /* Links a member that has no incident to `i`, without any further effect. */

@@ -396,7 +396,8 @@ static int64_t reopened_ack_expiry_mono(const struct global *g, const struct inc
 {
     if (!ack_reopen_needs_renewal(i) || incident_suppressed(g, i))
         return TIME_NEVER;
-    return reopen_ack_ends_mono(i->reopened_mono_ms, node_config(g)->reopen_window_ms);
+    return reopen_ack_ends_mono(i->reopened_mono_ms - i->reopen_backlog_ms,
+                                node_config(g)->reopen_window_ms);
 }
 
 bool escalate_retries_expired(const struct global *g, const struct incident *i)

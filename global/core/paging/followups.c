@@ -484,6 +484,8 @@ static int64_t earliest_send_mono_ms(const struct global *g, const struct incide
         return max_i64(due_mono_ms, node_now(g).mono_ms) + FOLLOWUP_TAKEOVER_MS;
     if (was_paged_by_this_node(g, p))
         return due_mono_ms;
+    if (i->resolved && pager_may_miss_reopening(g, i))
+        return max_i64(due_mono_ms, node_now(g).mono_ms) + FOLLOWUP_TAKEOVER_MS;
     /* The cluster and the edges both notice a failure long before PEER_ALIVE_MS has passed. */
     if ((global_peer_alive(g, by) &&
          !(global_cluster_liveness(g, by) == CLUSTER_NODE_DEAD && has_lost_duty(g, i, by))) ||

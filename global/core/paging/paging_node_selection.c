@@ -16,6 +16,7 @@
 #include "global/core/sites/site_liveness.h"
 
 #define SHARED_DUTY_WAIT_MS 1500
+#define REOPENING_WAIT_MS (10 * MS_PER_MIN)
 
 struct choice {
     struct str incident;
@@ -252,23 +253,48 @@ static bool is_in_cluster(const struct global *g, struct str node)
            (global_cluster_liveness(g, node) != CLUSTER_NODE_DEAD && global_peer_alive(g, node));
 }
 
+static bool lacks_node(const struct global *g)
+{
+    for (size_t n = 0; n < node_config(g)->nodes_n; n++) {
+        if (!is_in_cluster(g, node_config(g)->nodes[n].name))
+            return true;
+    }
+    return false;
+}
+
+/* Returns whether this node receives the site's alerts neither directly nor through a peer. */
+static bool lacks_site(const struct global *g, const struct site *s)
+{
+    const struct node_status *f = NULL;
+
+    if (site_connected(g, s) && !duty_has_lapsed(g, s))
+        return false;
+    do
+        f = node_status_next_on_duty(g, str_from(s->name), f);
+    while (f != NULL && !is_in_cluster(g, node_status_name(f)));
+    return f == NULL;
+}
+
 /* Returns whether this node has lost both another node and a site. They may be on the other side of
  * a partition, and page there for the same incidents. */
 static bool may_have_other_side(const struct global *g)
 {
-    bool lacks_node = false;
+    for (const struct site *s = lacks_node(g) ? site_first(g) : NULL; s != NULL; s = site_next(s)) {
+        if (lacks_site(g, s))
+            return true;
+    }
+    return false;
+}
 
-    for (size_t n = 0; n < node_config(g)->nodes_n; n++)
-        lacks_node |= !is_in_cluster(g, node_config(g)->nodes[n].name);
-    for (const struct site *s = site_first(g); s != NULL && lacks_node; s = site_next(s)) {
-        const struct node_status *f = NULL;
+bool pager_may_miss_reopening(const struct global *g, const struct incident *i)
+{
+    if (i->system != NULL || i->forced || !lacks_node(g) ||
+        node_now(g).mono_ms - i->resolved_mono_ms >= REOPENING_WAIT_MS)
+        return false;
+    VEC_EACH (&i->sites, char *const, name) {
+        const struct site *s = site_find(g, str_from(*name));
 
-        if (site_connected(g, s) && !duty_has_lapsed(g, s))
-            continue;
-        do
-            f = node_status_next_on_duty(g, str_from(s->name), f);
-        while (f != NULL && !is_in_cluster(g, node_status_name(f)));
-        if (f == NULL)
+        if (s != NULL && lacks_site(g, s))
             return true;
     }
     return false;

@@ -9,6 +9,7 @@
 #include "global/core/paging/followups.h"
 #include "global/core/paging/pagerduty_ack_id.h"
 #include "global/core/paging/paging_node_selection.h"
+#include "global/core/paging/responders.h"
 #include "global/core/paging/targets.h"
 #include "global/core/sites/reported_alerts.h"
 #include "global/core/sites/site_liveness.h"
@@ -98,6 +99,10 @@ void reopen_pages_review(struct global *g, struct incident *i, struct out *out)
     if (!needed || incident_acked(i) || !is_known_to_fire(g, i) ||
         escalate_pager(g, i, &winner) != PAGER_SELF)
         return;
+    if (pager_first_step_mono(g, i) > node_now(g).mono_ms) {
+        responders_review_by(g, i, pager_first_step_mono(g, i));
+        return;
+    }
     VEC_EACH (&i->paged, struct sent_page *, p) {
         if (believes_resolved(g, i, *p))
             (*p)->reopened_n = (*p)->page_count;

@@ -323,11 +323,15 @@ int64_t responders_next_ms(const struct global *g)
     return at == 0 ? TIME_NEVER : at;
 }
 
-void responders_review_later(struct global *g, struct incident *i)
+void responders_review_by(struct global *g, struct incident *i, int64_t mono_ms)
 {
     i->review_later = true;
-    node_responders(g)->review_mono_ms =
-        min_i64(responders_next_ms(g), node_now(g).mono_ms + TAKEOVER_MS);
+    node_responders(g)->review_mono_ms = min_i64(responders_next_ms(g), mono_ms);
+}
+
+void responders_review_later(struct global *g, struct incident *i)
+{
+    responders_review_by(g, i, node_now(g).mono_ms + TAKEOVER_MS);
 }
 
 /* Triggers the delayed reviews. They are rare, so scanning all incidents is acceptable. */

@@ -65,6 +65,7 @@ void responders_review(struct global *g, struct incident *i, struct out *out);
 /* Schedules another review of the incident within TAKEOVER_MS. Call it when a page is left to
  * another node, because no event is raised if this node later becomes the paging node. */
 void responders_review_later(struct global *g, struct incident *i);
+void responders_review_by(struct global *g, struct incident *i, int64_t mono_ms);
 void responders_tick(struct global *g);
 int64_t responders_next_ms(const struct global *g);
 void responders_view(struct json_writer *w, const struct incident *i);

@@ -205,6 +205,61 @@ static void an_ack_stays_active_while_another_alert_keeps_firing(void **state)
     world_clear(&w);
 }
 
+static void an_outage_does_not_extend_the_ack_of_a_reopened_incident(void **state UNUSED)
+{
+    struct world w;
+
+    setup(&w, 1);
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 2, .state = "resolved");
+    world_restart(&w);
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 3, .episode = 3,
+               .first_seen_ms = w.now.wall_ms - 4 * MS_PER_MIN);
+    advance_with_duty(&w, fra_e1, UUID_A, MS_PER_MIN - MS_PER_S);
+    assert_int_equal(pages_to(&w, "http://pager/"), 1);
+    advance_with_duty(&w, fra_e1, UUID_A, 2 * MS_PER_S);
+    assert_int_equal(pages_to(&w, "http://pager/"), 2);
+    world_clear(&w);
+}
+
+static void an_outage_does_not_extend_the_wait_for_new_alerts(void **state UNUSED)
+{
+    struct world w;
+
+    setup(&w, 1);
+    world_restart(&w);
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 2, .fp = 2, .episode = 2,
+               .first_seen_ms = w.now.wall_ms - MS_PER_MIN);
+    advance_with_duty(&w, fra_e1, UUID_A, 11 * MS_PER_S);
+    assert_int_equal(pages_to(&w, "http://pager/"), 2);
+    world_clear(&w);
+}
+
+/* Both edges have lost their data, and one replacement reports the resolve and a new firing. */
+static void replaced_edges_do_not_hide_a_long_pause(void **state UNUSED)
+{
+    for (int acked = 0; acked <= 1; acked++) {
+        struct world w;
+        long now_s;
+
+        world_init_config(&w, "g1", ONE_NODE_CONFIG);
+        now_s = w.now.wall_ms / MS_PER_S;
+        send_episode(&w, fra_e1, UUID_A, 1, 1, 1, now_s - 2000, 0);
+        send_episode(&w, fra_e2, UUID_B, 1, 1, 1, now_s - 2000, 0);
+        grant(&w, fra_e1, UUID_A);
+        deliver_all(&w);
+        if (acked)
+            assert_answer(&w, incident_request(&w, newest(&w), "ack", "{}"), 200, "true");
+        world_restart(&w);
+        advance(&w, MS_PER_S);
+        send_episode(&w, fra_e1, UUID_C, 1, 1, 1, now_s - 2000, now_s - 1000);
+        send_episode(&w, fra_e1, UUID_C, 2, 1, 2, now_s, 0);
+        advance_with_duty(&w, fra_e1, UUID_C, 10 * MS_PER_S);
+        assert_int_equal(pages_to(&w, "http://pager/"), 2);
+        assert_int_equal(newest(&w)->generation, 2);
+        world_clear(&w);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -215,6 +270,9 @@ int main(void)
         cmocka_unit_test(a_renewed_ack_survives_the_return_of_the_failed_edge),
         cmocka_unit_test(a_refire_restarts_an_ended_policy_despite_a_failed_edge),
         cmocka_unit_test(an_ack_stays_active_while_another_alert_keeps_firing),
+        cmocka_unit_test(an_outage_does_not_extend_the_ack_of_a_reopened_incident),
+        cmocka_unit_test(an_outage_does_not_extend_the_wait_for_new_alerts),
+        cmocka_unit_test(replaced_edges_do_not_hide_a_long_pause),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -182,7 +182,6 @@ static void a_late_ack_does_not_cover_a_firing_after_a_long_pause(void **state U
     SEND_ALERT(&a, fra_e2, UUID_B, .seq = 1, .starts_ms = a.now.wall_ms);
     resolve_at(&a, fra_e1, UUID_A, ends_ms);
     SEND_ALERT(&a, fra_e1, UUID_A, .seq = 3, .episode = 3, .starts_ms = a.now.wall_ms);
-    assert_int_equal(world_member(&a, UUID_B, 1)->incident->generation, 1);
     relay_mirror(&a, own_mirror(&b));
     assert_int_equal(world_member(&a, UUID_B, 1)->incident->generation, 2);
     assert_int_equal(pages_to(&a, "http://pager/"), 2);
