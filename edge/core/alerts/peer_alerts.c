@@ -52,7 +52,11 @@ void peer_alert_encode(struct buf *b, const struct edge *e, const struct alert *
 
     alert_row_add(b, a, now, scratch);
     pb_close(b, opened);
-    pb_put_u64(b, FIELD_AGE, (uint64_t)version_of(e, a, now).age_ms);
+    /* The arrival time of a copy says nothing about its firing, so it must not outrank a resolve.
+     */
+    pb_put_u64(b, FIELD_AGE,
+               (uint64_t)(a->firing && a->from_peer ? STANDBY_TIMEOUT_MAX_MS
+                                                    : version_of(e, a, now).age_ms));
 }
 
 static bool is_sorted(struct labels l)
