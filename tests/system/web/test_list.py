@@ -31,7 +31,8 @@ ALERTS = [  # From oldest to newest. Carol is paged for storage and its subteam,
 
 class Installation(World):
     def post(self, *alerts: tuple[str, str, str, dict[str, str], str]) -> None:
-        body = [{"labels": {"alertname": name, "team": team, "severity": severity, **more}, "annotations": {"summary": summary}}
+        body = [{"labels": {"alertname": name, "team": team, "severity": severity, **more}, "annotations": {"summary": summary},
+                 "endsAt": "2100-01-01T00:00:00Z"}
                 for name, team, severity, more, summary in alerts]
         for edge in ("fra1/e1", "fra1/e2"):
             assert self.call(edge, "POST", "/api/v2/alerts", password(USER), body).status == 200
