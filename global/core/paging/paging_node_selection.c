@@ -427,6 +427,16 @@ bool pager_fires_at_remote_site(const struct global *g, const struct incident *i
     return c.winner.n > 0;
 }
 
+/* The edges are asked too, because a node's status is outdated just after a partition. */
+static bool pages_for_other_site(const struct global *g, struct str node)
+{
+    for (const struct site *s = site_first(g); s != NULL; s = site_next(s)) {
+        if (!s->duty && str_eq(duty_holder(g, s), node) && !global_node_gone(g, node))
+            return true;
+    }
+    return node_status_shares_duty(g, node);
+}
+
 int64_t pager_first_step_mono(const struct global *g, const struct incident *i)
 {
     uint64_t own;
@@ -438,7 +448,7 @@ int64_t pager_first_step_mono(const struct global *g, const struct incident *i)
     for (size_t n = 0; n < node_config(g)->nodes_n; n++) {
         struct str name = node_config(g)->nodes[n].name;
 
-        if (node_status_shares_duty(g, name) && rendezvous_weight(name, incident_id(i)) > own)
+        if (rendezvous_weight(name, incident_id(i)) > own && pages_for_other_site(g, name))
             return i->begun_mono_ms + SHARED_DUTY_WAIT_MS;
     }
     return 0;

@@ -189,6 +189,26 @@ static void a_late_ack_does_not_cover_a_firing_after_a_long_pause(void **state U
     world_clear(&b);
 }
 
+/* Neither node has the other's status, so only the edges can tell that they share the duty. */
+static void one_of_two_paging_nodes_waits_before_the_first_page(void **state UNUSED)
+{
+    size_t immediate = 0;
+
+    for (int n = 0; n < 2; n++) {
+        struct world w;
+
+        world_init_config(&w, n == 0 ? "g1" : "g2", TWO_NODE_CONFIG);
+        grant(&w, fra_e1, UUID_A);
+        heartbeat_with_holder(&w, ams_e1, UUID_B, n == 0 ? "g2" : "g1", "");
+        SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1);
+        immediate += w.sent.n;
+        advance(&w, 2 * MS_PER_S);
+        assert_int_equal(w.sent.n, 1);
+        world_clear(&w);
+    }
+    assert_int_equal(immediate, 1);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -199,6 +219,7 @@ int main(void)
         cmocka_unit_test(a_node_without_paging_duty_replicates_that_it_reopened),
         cmocka_unit_test(an_alarm_soon_after_a_database_loss_is_a_possible_duplicate),
         cmocka_unit_test(a_late_ack_does_not_cover_a_firing_after_a_long_pause),
+        cmocka_unit_test(one_of_two_paging_nodes_waits_before_the_first_page),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

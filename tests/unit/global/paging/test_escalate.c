@@ -401,6 +401,7 @@ static void a_page_is_flagged_if_another_sites_holder_may_have_sent_it(void **st
         SEND_ALERT(&w, fra_e1, UUID_A, .seq = 2, .state = "resolved");
         SEND_ALERT(&w, ams_e1, UUID_B, .seq = 1);
         tick(&w);
+        advance(&w, 1500); /* The other holder gets the first turn. */
         assert_int_equal(w.sent.n, 1);
         assert_non_null(strstr(last_page(&w)->body, holds_duty == 1
                                                         ? "\"possible_duplicate\":\"\""
