@@ -25,3 +25,10 @@ static inline bool is_same_firing(int64_t a_wall_ms, int64_t b_wall_ms)
     return (uint64_t)max_i64(a_wall_ms, b_wall_ms) - (uint64_t)min_i64(a_wall_ms, b_wall_ms) <
            MS_PER_S;
 }
+
+/* An alert that is posted without startsAt gets its end time as its start time. Such a start time
+ * identifies no firing. The margin allows for a clock error. */
+static inline bool start_is_in_future(int64_t starts_wall_ms, int64_t now_wall_ms)
+{
+    return starts_wall_ms > MS_PER_MIN && starts_wall_ms - MS_PER_MIN > now_wall_ms;
+}

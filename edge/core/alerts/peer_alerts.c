@@ -38,10 +38,11 @@ static struct version version_of(const struct edge *e, const struct alert *a, st
 /* A sender may use the same start time again, so the resolve must also be the later event. Equal
  * end times mean that an edge with a slow clock has received the same resolve, and still counts it
  * as firing. */
-static bool ends(struct version resolve, struct version firing)
+static bool ends(struct version resolve, struct version firing, struct now now)
 {
-    return (is_same_firing(resolve.starts_wall_ms, firing.starts_wall_ms) &&
-            firing.starts_wall_ms < resolve.ends_wall_ms) &&
+    return (start_is_in_future(firing.starts_wall_ms, now.wall_ms) ||
+            (is_same_firing(resolve.starts_wall_ms, firing.starts_wall_ms) &&
+             firing.starts_wall_ms < resolve.ends_wall_ms)) &&
            (resolve.age_ms <= firing.age_ms || resolve.ends_wall_ms == firing.ends_wall_ms);
 }
 
@@ -142,7 +143,7 @@ enum peer_alert_result peer_alert_merge(struct edge *e, struct str bytes, struct
         restore_origin(e, a);
         own = version_of(e, a, now);
     }
-    if (a != NULL && row.firing && !a->firing && a->posted_resolved && ends(own, peer))
+    if (a != NULL && row.firing && !a->firing && a->posted_resolved && ends(own, peer, now))
         return PEER_ALERT_OUTDATED;
     /* A peer that has missed a pause still has the earlier start time, and may be about to apply
      * the same resolve. Its next repeat shows whether the alert still fires there. */
@@ -155,7 +156,7 @@ enum peer_alert_result peer_alert_merge(struct edge *e, struct str bytes, struct
     /* A copy follows its peer, even if it has missed that the alert fired again in between. */
     if (a != NULL && !row.firing &&
         !(a->firing &&
-          (ends(peer, own) || (a->from_peer && own.starts_wall_ms <= peer.starts_wall_ms))))
+          (ends(peer, own, now) || (a->from_peer && own.starts_wall_ms <= peer.starts_wall_ms))))
         return PEER_ALERT_IGNORED;
     row.in.starts_wall_ms = peer.starts_wall_ms;
     row.in.ends_wall_ms =

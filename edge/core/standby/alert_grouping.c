@@ -3,6 +3,7 @@
 #include "common/base/vec.h"
 #include "common/core/alerts/alert_table.h"
 #include "common/core/escalation/reopen.h"
+#include "common/core/escalation/sender_ack.h"
 #include "common/core/monitoring/heartbeat_monitors_load.h"
 #include "edge/core/alerts/suppression_changes.h"
 #include "edge/core/node/node.h"
@@ -179,6 +180,27 @@ static int64_t last_contact_mono(const struct review *v)
     return v->s->lapsed_mono_ms - edge_config(v->e)->federation->lease_ms;
 }
 
+/* The edge knows of a sender's acknowledgement, and of its end, before the global tier does. */
+static void apply_sender_ack(const struct review *v, const char *id, struct candidate *f)
+{
+    struct arena *a = out_arena(v->out);
+    int64_t acked_wall_ms;
+
+    if (alert_label(f->alert, STR("dedup_key")).n == 0)
+        return;
+    acked_wall_ms = sender_ack_wall_ms(alert_annotations(f->alert, a));
+    if (acked_wall_ms > 0 && f->ack == NULL) {
+        f->suppressed |=
+            !standby_global_ack_is_revoked(v->s->global_state, id, sender_ack_id(acked_wall_ms, a));
+    } else if (f->ack != NULL && str_starts(f->ack->id, STR(SENDER_ACK_PREFIX))) {
+        f->suppressed |= acked_wall_ms > 0 && f->ack->ends_mono_ms > v->now.mono_ms;
+        if (f->suppressed && f->ack->ends_mono_ms > v->now.mono_ms)
+            v->s->acks_end_mono_ms = min_i64(v->s->acks_end_mono_ms, f->ack->ends_mono_ms);
+        f->ack = NULL;
+        f->due_mono_ms = f->since_mono_ms;
+    }
+}
+
 /* A held alert counts as suppressed until its hold ends. */
 static void apply_hold(const struct review *v, const struct spool_row *row, struct candidate *f)
 {
@@ -239,6 +261,7 @@ static void review_spool_row(const struct spool_row *row, void *arg)
     else if (refired_within_window(v, row))
         (void)standby_global_refired_due(v->s->global_state, id, &f.due_mono_ms);
     drop_ack_ended_by_snooze(v, id, &f);
+    apply_sender_ack(v, id, &f);
     f.paged = f.due_mono_ms != row->first_seen_mono_ms;
     if (uplink_row_is_delivered(edge_uplink(v->e), row->episode))
         apply_hold(v, row, &f);

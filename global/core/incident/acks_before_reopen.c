@@ -42,7 +42,7 @@ static const struct member *first_after_pause(const struct global *g, const stru
             continue;
         if (incident_pause_ms(g, i, m) <= 0)
             return NULL;
-        if (first == NULL || m->s.starts_wall_ms < first->s.starts_wall_ms)
+        if (first == NULL || member_start_wall_ms(m) < member_start_wall_ms(first))
             first = m;
     }
     return first;

@@ -10,9 +10,6 @@
 #include "global/core/sites/reported_alerts.h"
 #include "global/core/sites/site_liveness.h"
 
-/* Clock error that an edge can have before its timestamps are corrected. */
-#define CLOCK_ERROR_MS MS_PER_MIN
-
 /* Records when the incident's last alert resolved, by the sender's clock. After an outage, a
  * resolution and a new firing may arrive together, hours after they happened. The senders'
  * timestamps must then decide, so that an earlier ack does not apply to an alert that began long
@@ -78,13 +75,13 @@ int64_t incident_pause_ms(const struct global *g, const struct incident *i, cons
 {
     int64_t limit = node_config(g)->reopen_window_ms;
 
-    if (i->ended_site == NULL || m->s.starts_wall_ms <= i->ended_wall_ms ||
+    if (i->ended_site == NULL || member_start_wall_ms(m) <= i->ended_wall_ms ||
         incident_has_paged_or_acked(i, m))
         return 0;
     /* The timestamps come from two clocks, and one may be wrong. */
     if (i->ended_site != m->stream->site)
         limit = min_i64(limit, node_now(g).mono_ms - i->ended_mono_ms);
-    return min_i64(m->s.starts_wall_ms - i->ended_wall_ms, limit);
+    return min_i64(member_start_wall_ms(m) - i->ended_wall_ms, limit);
 }
 
 bool incident_may_pause(const struct incident *i, int64_t ms)
@@ -96,7 +93,7 @@ static bool is_outdated(const struct global *g, const struct member *m,
                         const struct member *refired, int64_t ended_wall_ms)
 {
     if (m->fp == refired->fp && m->stream->site == refired->stream->site)
-        return m->s.starts_wall_ms <= ended_wall_ms;
+        return member_start_wall_ms(m) <= ended_wall_ms;
     return member_resolved_elsewhere(g, m);
 }
 
@@ -138,14 +135,6 @@ static bool is_quiet_since(const struct incident *i, int64_t mono_ms)
     return i->at.step < 0 || i->step_mono_ms < mono_ms;
 }
 
-/* Returns whether the alert has fired only once and its start time has not come yet, so that it
- * proves no pause. An alert that is sent without `startsAt` gets its end time as its start time. */
-static bool starts_in_future(const struct global *g, const struct member *m)
-{
-    return m->joined.episode == m->s.episode &&
-           clocks_translate(m->stream, m->s.starts_wall_ms) > node_now(g).wall_ms + CLOCK_ERROR_MS;
-}
-
 /* This handles a resolution that arrives after the new firing, which has so far been treated as
  * part of the old incident and covered by its ack. */
 bool incident_is_new_after_late_end(const struct global *g, const struct incident *i)
@@ -158,7 +147,7 @@ bool incident_is_new_after_late_end(const struct global *g, const struct inciden
     TAILQ_FOREACH (m, &i->holding, holding_link) {
         if (member_resolved_elsewhere(g, m))
             continue;
-        if (incident_pause_ms(g, i, m) < window_ms || starts_in_future(g, m))
+        if (incident_pause_ms(g, i, m) < window_ms)
             return false;
         first = min_i64(first, m->opened_mono_ms);
     }

@@ -35,7 +35,8 @@ bool incident_ended_since(const struct global *g, const struct member *m, struct
 
     /* A node that is catching up resolves the incident long after its alerts resolved, and may not
      * have received a later firing yet. */
-    if (d == NULL || (d->mirror_ended_wall_ms > 0 && m->s.starts_wall_ms > d->mirror_ended_wall_ms))
+    if (d == NULL ||
+        (d->mirror_ended_wall_ms > 0 && member_start_wall_ms(m) > d->mirror_ended_wall_ms))
         return false;
     return d->mirror_generation > 0 && d->mirror_generation >= d->generation && !d->mirror_open &&
            !d->mirror_forced && d->mirror_resolved_wall_ms > m->s.first_seen_wall_ms;

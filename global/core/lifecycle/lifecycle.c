@@ -145,7 +145,7 @@ void lifecycle_resolve(struct global *g, struct incident *i, const char *change,
 static void index_member(struct incident *i, struct member *m)
 {
     firing_index_set(i, m, m->holds_open);
-    i->started_wall_ms = max_i64(i->started_wall_ms, m->s.starts_wall_ms);
+    i->started_wall_ms = max_i64(i->started_wall_ms, member_start_wall_ms(m));
 }
 
 void lifecycle_link_member(struct incident *i, struct member *m)

@@ -1,6 +1,7 @@
 #include "global/core/sites/reported_alerts.h"
 
 #include "common/base/json/json_fields.h"
+#include "common/core/escalation/stale_state.h"
 #include "global/core/node/events.h"
 #include "global/core/node/node.h"
 #include "global/core/node/rows.h"
@@ -229,7 +230,7 @@ const struct member *member_resolved_elsewhere(const struct global *g, const str
         const struct member *same = stream_live(s) ? member_find(g, s, m->fp) : NULL;
 
         if (same != NULL && !same->s.firing && !str_eq_c(same->s.reason, "timeout") &&
-            m->s.starts_wall_ms <= same->s.ends_wall_ms)
+            member_start_wall_ms(m) <= same->s.ends_wall_ms)
             return same;
     }
     return NULL;
@@ -246,6 +247,20 @@ bool member_is_firing_elsewhere(const struct global *g, const struct member *m)
             return true;
     }
     return false;
+}
+
+int64_t member_start_wall_ms(const struct member *m)
+{
+    return start_is_in_future(m->s.starts_wall_ms,
+                              max_i64(m->s.first_seen_wall_ms, m->changed_wall_ms))
+               ? m->s.first_seen_wall_ms
+               : m->s.starts_wall_ms;
+}
+
+bool member_is_from_sender(const struct member *m)
+{
+    return labels_get(m->s.labels, STR("dedup_key")).n > 0 &&
+           labels_get(m->s.labels, STR("sender")).n > 0;
 }
 
 bool member_stale(const struct member *m)

@@ -148,6 +148,11 @@ bool member_is_duplicate(const struct global *g, const struct member *m, const s
 bool member_is_firing_elsewhere(const struct global *g, const struct member *m);
 /* Returns whether the member is firing and its stream is silent. */
 bool member_stale(const struct member *m);
+/* Returns the alert's start time, or the time at which its edge first saw it if the start time is
+ * in the future. */
+int64_t member_start_wall_ms(const struct member *m);
+/* Returns whether the alert comes from a sender that posts each event once (edge/core/senders). */
+bool member_is_from_sender(const struct member *m);
 /* Returns whether the alert is suppressed by its edge or by a global silence, in which case it does
  * not page. */
 static inline bool member_suppressed(const struct member *m)

@@ -34,8 +34,9 @@ static bool resolves(const struct global *g, const struct stream *from,
 {
     return !row->firing && str_eq_c(row->reason, "explicit") &&
            (is_same_firing(row->starts_wall_ms, m->s.starts_wall_ms) ||
+            member_start_wall_ms(m) != m->s.starts_wall_ms ||
             (stream_same_edge(from, m->stream) && row->starts_wall_ms > m->s.starts_wall_ms)) &&
-           m->s.starts_wall_ms < row->ends_wall_ms &&
+           member_start_wall_ms(m) < row->ends_wall_ms &&
            row->ends_wall_ms <= node_now(g).wall_ms + RESOLVE_AHEAD_MAX_MS;
 }
 

@@ -340,7 +340,7 @@ static bool is_outdated(const struct global *g, const struct member *m)
         const struct member *same = s != m->stream ? member_find(g, s, m->fp) : NULL;
 
         if (same != NULL && same->incident == m->incident && member_holds_open(g, same) &&
-            same->s.starts_wall_ms > m->s.starts_wall_ms + TOLERANCE_MS)
+            member_start_wall_ms(same) > member_start_wall_ms(m) + TOLERANCE_MS)
             return true;
     }
     return false;

@@ -113,6 +113,20 @@ static void a_copy_does_not_undo_a_resolve_from_before_a_crash(void **state UNUS
     cluster_net_free(net);
 }
 
+static void a_copy_without_a_start_time_resolves_with_its_original(void **state UNUSED)
+{
+    struct cluster_net *net = setup();
+
+    (void)driver_request(cluster_net_node(net, 0), "POST", "/api/v2/alerts", "",
+                         "[{\"labels\":{\"alertname\":\"A\",\"dedup_key\":\"1\",\"severity\":"
+                         "\"critical\"},\"endsAt\":\"2026-01-01T01:00:00Z\"}]");
+    cluster_net_advance(net, 2 * MS_PER_S);
+    assert_non_null(firing(cluster_net_node(net, 1), 1));
+    post(net, 0, 1, "critical", RESOLVED);
+    assert_null(firing(cluster_net_node(net, 1), 1));
+    cluster_net_free(net);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -122,6 +136,7 @@ int main(void)
         cmocka_unit_test(a_copy_outlives_its_edge_by_an_hour),
         cmocka_unit_test(a_resolve_does_not_end_the_firing_of_another_sender),
         cmocka_unit_test(a_copy_does_not_undo_a_resolve_from_before_a_crash),
+        cmocka_unit_test(a_copy_without_a_start_time_resolves_with_its_original),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -55,11 +55,11 @@ static void an_ack_ends_even_if_the_resolve_arrives_late(void **state)
 {
     static const char live[] =
         "{\"seq\":3,\"kind\":\"episode\",\"fp\":\"0000000000000001\",\"episode\":3,"
-        "\"state\":\"firing\",\"reason\":\"open\",\"starts_at_ms\":1700000900000,\"labels\":{"
+        "\"state\":\"firing\",\"reason\":\"open\",\"starts_at_ms\":1699990900000,\"labels\":{"
         "\"alertname\":\"A\",\"severity\":\"critical\",\"team\":\"plat\"}}";
     static const char backlog[] =
         "{\"seq\":2,\"kind\":\"episode\",\"fp\":\"0000000000000001\",\"episode\":1,"
-        "\"state\":\"resolved\",\"starts_at_ms\":1,\"ends_at_ms\":1700000000000}";
+        "\"state\":\"resolved\",\"starts_at_ms\":1,\"ends_at_ms\":1699990000000}";
     struct world w;
 
     (void)state;
@@ -96,7 +96,7 @@ static void send_episode(struct world *w, struct peer peer, const char *uuid, ui
  * incident does not cover alert 1. */
 static void an_ack_does_not_cover_an_alert_left_open_by_a_stale_edge(void **state)
 {
-    const long day = 1700000000;
+    const long day = 1699990000;
     struct world w;
 
     (void)state;

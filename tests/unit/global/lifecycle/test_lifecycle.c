@@ -179,9 +179,11 @@ static void send_refire_batch(struct world *w, struct peer peer, const char *uui
                 "{\"seq\":2,\"kind\":\"episode\",\"fp\":\"0000000000000001\",\"episode\":1,"
                 "\"state\":\"resolved\",\"starts_at_ms\":1,\"ends_at_ms\":%ld},"
                 "{\"seq\":3,\"kind\":\"episode\",\"fp\":\"0000000000000001\",\"episode\":3,"
-                "\"state\":\"firing\",\"reason\":\"open\",\"starts_at_ms\":%ld,\"labels\":{"
+                "\"state\":\"firing\",\"reason\":\"open\",\"starts_at_ms\":%ld,"
+                "\"first_seen_ms\":%ld,\"labels\":{"
                 "\"alertname\":\"A\",\"severity\":\"critical\",\"team\":\"plat\"}}",
-                1700000000000, 1700000000000 + pause_ms);
+                1699990000000, 1699990000000 + pause_ms,
+                1699990000000 + min_i64(pause_ms, MS_PER_H));
     assert_answer(w, world_batch(w, peer, uuid, 1, "backlog", false, 2, 3, b.p, ""), 200, "cursor");
     buf_clear(&b);
 }
@@ -197,7 +199,7 @@ static void an_ack_does_not_cover_a_much_later_firing(void **state)
                  {1000, 1},
                  {5 * MS_PER_MIN - 1, 1},
                  {5 * MS_PER_MIN, 2},
-                 {INT64_MAX - 1700000000000, 2}};
+                 {INT64_MAX - 1699990000000, 2}};
 
     (void)state;
     for (size_t n = 0; n < 2 * ARRAY_SIZE(cases); n++) {
@@ -276,10 +278,10 @@ static void an_ack_ends_when_another_edge_reports_a_long_gap(void **state)
         i = newest(&w);
         assert_answer(&w, incident_request(&w, i, "ack", "{}"), 200, "true");
         advance(&w, 200000);
-        send_alert_at(&w, fra_e2, UUID_B, 1, false, 1700000000000);
+        send_alert_at(&w, fra_e2, UUID_B, 1, false, 1699990000000);
         advance_with_duty(&w, fra_e2, UUID_B, 20000);
         assert_true(i->resolved);
-        send_alert_at(&w, fra_e2, UUID_B, 2, true, 1700000000000 + cases[n].pause_ms);
+        send_alert_at(&w, fra_e2, UUID_B, 2, true, 1699990000000 + cases[n].pause_ms);
         assert_int_equal(i->resolved, cases[n].another);
         world_clear(&w);
     }
@@ -298,10 +300,10 @@ static void the_resolve_time_survives_a_restart(void **state)
         SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1);
         deliver_all(&w);
         assert_answer(&w, incident_request(&w, newest(&w), "ack", "{}"), 200, "true");
-        send_alert_at(&w, fra_e1, UUID_A, 2, false, 1700000000000);
+        send_alert_at(&w, fra_e1, UUID_A, 2, false, 1699990000000);
         memcpy(id, newest(&w)->id, sizeof(id));
         world_restart(&w);
-        send_alert_at(&w, fra_e1, UUID_A, 3, true, 1700000000000 + 5 * MS_PER_MIN - !another);
+        send_alert_at(&w, fra_e1, UUID_A, 3, true, 1699990000000 + 5 * MS_PER_MIN - !another);
         i = incident_get(global_of_world(&w), str_from(id));
         assert_int_equal(i->resolved, another);
         world_clear(&w);
@@ -327,11 +329,11 @@ static void the_resolve_time_of_an_open_incident_survives_a_restart(void **state
         send_alert_at(&w, fra_e2, UUID_B, 1, true, 1);
         deliver_all(&w);
         assert_answer(&w, incident_request(&w, newest(&w), "ack", "{}"), 200, "true");
-        send_alert_at(&w, fra_e1, UUID_A, 2, false, 1700000000000);
+        send_alert_at(&w, fra_e1, UUID_A, 2, false, 1699990000000);
         world_restart(&w);
         assert_string_equal(incident_state(newest(&w)), "acknowledged");
         advance_with_duty(&w, fra_e1, UUID_A, 20000);
-        send_alert_at(&w, fra_e1, UUID_A, 3, true, 1700000000000 + cases[n].pause_ms);
+        send_alert_at(&w, fra_e1, UUID_A, 3, true, 1699990000000 + cases[n].pause_ms);
         tick(&w);
         assert_int_equal(count(&w), cases[n].incidents);
         assert_string_equal(incident_state(newest(&w)),
@@ -375,11 +377,11 @@ static void an_ack_does_not_cover_a_much_later_alert_at_another_site(void **stat
         }
         if (stale_edge_returns)
             (void)world_heartbeat(&w, fra_e2, UUID_B, 1, "");
-        send_alert_at(&w, fra_e1, UUID_A, 2, false, 1700000000000);
+        send_alert_at(&w, fra_e1, UUID_A, 2, false, 1699990000000);
         i = world_member(&w, UUID_A, 1)->incident;
         assert_int_equal(i->resolved, !stale_edge_returns);
         advance_with_duty(&w, ams_e1, UUID_C, 10000);
-        send_alert_at(&w, ams_e1, UUID_C, 1, true, 1700000000000 + cases[n / 2].pause_ms);
+        send_alert_at(&w, ams_e1, UUID_C, 1, true, 1699990000000 + cases[n / 2].pause_ms);
         tick(&w);
         i = world_member(&w, UUID_C, 1)->incident;
         assert_int_equal(i->generation, want);
@@ -415,14 +417,14 @@ static void a_late_resolve_ends_the_ack_of_the_earlier_alert(void **state)
         deliver_all(&w);
         assert_answer(&w, incident_request(&w, newest(&w), "ack", "{}"), 200, "true");
         advance_with_duty(&w, ams_e1, UUID_C, 10 * MS_PER_MIN);
-        send_alert_at(&w, ams_e1, UUID_C, 1, true, 1700000000000 + cases[n].pause_ms);
+        send_alert_at(&w, ams_e1, UUID_C, 1, true, 1699990000000 + cases[n].pause_ms);
         advance_with_duty(&w, ams_e1, UUID_C, MS_PER_MIN);
         assert_int_equal(pages_to(&w, "http://pager/"), 1);
         if (cases[n].ack_after)
             assert_answer(&w,
                           incident_request(&w, world_member(&w, UUID_C, 1)->incident, "ack", "{}"),
                           202, "\"cut_off\":[\"fra1\"]");
-        send_alert_at(&w, fra_e1, UUID_A, 2, false, 1700000000000);
+        send_alert_at(&w, fra_e1, UUID_A, 2, false, 1699990000000);
         tick(&w);
         assert_int_equal(world_member(&w, UUID_C, 1)->incident->generation, cases[n].generation);
         assert_int_equal(pages_to(&w, "http://pager/"), cases[n].generation);
