@@ -176,6 +176,21 @@ static void record_config(const struct edge *e, const char *cause, struct out *o
                                          .cause = str_from(cause)});
 }
 
+static void record_removals(const struct edge_config *old, const struct edge_config *c,
+                            struct out *out)
+{
+    size_t before = old->federation != NULL ? old->federation->standby.steps_n : 0;
+    size_t after = c->federation != NULL ? c->federation->standby.steps_n : 0;
+
+    if (after < before)
+        out_config_removal(
+            out, arena_fmt(out_arena(out), "standby steps (%zu of %zu left)", after, before));
+    VEC_EACH (&old->watch.senders, const struct sender_config, s) {
+        if (sender_find(&c->watch.senders, s->name) == NULL)
+            out_config_removal(out, arena_fmt(out_arena(out), "sender " STR_FMT, STR_ARG(s->name)));
+    }
+}
+
 static void apply_config(struct edge *e, struct edge_config *config, struct now now,
                          struct out *out)
 {
@@ -198,6 +213,10 @@ static void apply_config(struct edge *e, struct edge_config *config, struct now 
     edge_monitors_config(e, now, out);
     sender_alerts_config(e, out);
     notifier_set_config(e->notifier, config, now);
+    if (old != NULL) {
+        edge_flush_owed(e, old, now);
+        record_removals(old, config, out);
+    }
     groups_retry_failed(e->groups, settings_of, e, now);
     api_v2_set_templates(e->api, config->templates, e->options.template_zones);
     api_v2_set_interval_zones(e->api, e->options.zones);
@@ -320,7 +339,7 @@ static void sweep(struct edge *e, struct now now, struct out *out)
         }
     }
     if (now.mono_ms >= e->sweep_alerts_mono_ms) {
-        edge_sweep_alerts(e, now, out);
+        edge_sweep_alerts(e, standby_reopen_window_ms(e->standby), now, out);
         e->sweep_alerts_mono_ms = now.mono_ms + e->options.alerts_gc_ms;
     }
 }

@@ -189,10 +189,8 @@ static bool needs_distinct_key(const struct notifier *n, const struct notificati
            (turns == NULL || !turns_has_alertmanager(turns));
 }
 
-/* Builds the notice and the attempt that will deliver it. `entry` is the notification log entry, or
- * NULL. */
-static void build_notice_and_attempt(struct notifier *n, struct notification *t,
-                                     const struct nflog_entry *entry, struct now now)
+void notification_build_notice(struct notifier *n, struct notification *t,
+                               const struct nflog_entry *entry)
 {
     const struct group *group = t->job->flush->group;
     const struct content *c = t->content;
@@ -212,6 +210,16 @@ static void build_notice_and_attempt(struct notifier *n, struct notification *t,
     t->notice.common_labels = notice_common_labels(t->notice.alerts, t->notice.alerts_n, a);
     t->notice.common_annotations =
         notice_common_annotations(t->notice.alerts, t->notice.alerts_n, a);
+}
+
+/* `entry` is the notification log entry, or NULL. */
+static void build_notice_and_attempt(struct notifier *n, struct notification *t,
+                                     const struct nflog_entry *entry, struct now now)
+{
+    const struct group *group = t->job->flush->group;
+    struct arena *a = t->job->arena;
+
+    notification_build_notice(n, t, entry);
     t->env = (struct integration_env){.templates = n->options.config_templates(t->job->config),
                                       .now = now,
                                       .zones = n->options.zones,

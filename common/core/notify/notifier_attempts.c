@@ -259,9 +259,15 @@ static bool finish_if_unnecessary(struct notifier *n, struct notification *t, st
 {
     const struct nflog_entry *entry = nflog_find(n->log, t->log_key);
 
-    if (!notification_is_sent(n, t, entry))
-        return false;
-    if (entry->known_mono_ms >= t->job->begun_mono_ms) {
+    if (!notification_is_sent(n, t, entry)) {
+        enum dedup_review review = dedup_review_resolved(n, t, entry);
+
+        if (review == DEDUP_REDUCED)
+            notification_build_notice(n, t, entry);
+        if (review != DEDUP_POSTPONED)
+            return false;
+        t->job->failed = true; /* keeps the resolved alerts in the group for the next flush */
+    } else if (entry->known_mono_ms >= t->job->begun_mono_ms) {
         n->sent_by_others++;
         add_ledger_row(t, LEDGER_SENT_BY_PEER, "", out);
         OUT_LOG(out, LOG_DEBUG, "notify",

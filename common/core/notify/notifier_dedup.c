@@ -169,10 +169,8 @@ static bool is_left_to_next_flush(const struct notifier *n, const struct job *j,
                                   const struct notice_alert *alert, const struct changed_alert *t,
                                   const struct nflog_entry *entry)
 {
-    if (sent_since_flush(j, entry))
+    if (alert->resolved || sent_since_flush(j, entry))
         return true;
-    if (alert->resolved)
-        return false;
     return t->was_notified ||
            (entry != NULL && (nflog_knows_firing(entry, t->hash) || is_resolved_sent(t, entry))) ||
            (n->options.turns != NULL &&
@@ -182,11 +180,12 @@ static bool is_left_to_next_flush(const struct notifier *n, const struct job *j,
 /* Returns the content `all` without the changed alerts that are left to the next flush, which will
  * send their current state.
  *
- * If a peer has sent a notification since the flush, all changed alerts are left out because that
- * notification may include them. An alert that has resolved since the flush is still sent as firing
- * if the receiver would otherwise never learn of it, because waiting for peers must not suppress a
- * notification. It is left out if an earlier flush notified it, if the entry lists it as firing or
- * resolved, or if another peer saw it resolve before that peer's flush. */
+ * An alert that has fired again is always left out. If a peer has sent a notification since the
+ * flush, all changed alerts are left out because that notification may include them. An alert that
+ * has resolved since the flush is still sent as firing if the receiver would otherwise never learn
+ * of it, because waiting for peers must not suppress a notification. It is left out if an earlier
+ * flush notified it, if the entry lists it as firing or resolved, or if another peer saw it resolve
+ * before that peer's flush. */
 static const struct content *content_to_send(const struct notifier *n, const struct job *j,
                                              const struct content *all,
                                              const struct nflog_entry *entry, struct arena *a)
@@ -303,6 +302,28 @@ bool notification_is_sent(const struct notifier *n, const struct notification *t
     sent = dedup_is_sent(n, t->job, t->to, &all, entry, a);
     arena_free(a);
     return sent;
+}
+
+enum dedup_review dedup_review_resolved(const struct notifier *n, struct notification *t,
+                                        const struct nflog_entry *entry)
+{
+    struct job *j = t->job;
+    struct content *all;
+    bool refired = false;
+
+    for (size_t i = 0; i < j->flush->n && t->to->send_resolved && !refired; i++) {
+        const struct flush_item *item = &j->flush->v[i];
+
+        refired =
+            item->resolved && item->group_alert != NULL && item->group_alert->alert->firing &&
+            content_has_resolved(t->content, alert_xxh64(item->group_alert->alert, t->call.arena));
+    }
+    if (!refired)
+        return DEDUP_UNCHANGED;
+    all = ARENA_NEW(j->arena, struct content);
+    content_read(j->flush, j->arena, all);
+    t->content = content_to_send(n, j, all, entry, j->arena);
+    return t->content->firing_n > 0 ? DEDUP_REDUCED : DEDUP_POSTPONED;
 }
 
 /* Returns true if the alert is newly firing, or has resolved after it was notified as firing. */

@@ -81,3 +81,13 @@ const uint64_t *dedup_sent_firing(const struct notification *t, size_t *ret_n);
  * Returns true if the rest includes resolved alerts, which the group must then keep. */
 bool dedup_leave_out(const struct notifier *n, const struct notification *t,
                      struct nflog_sent *sent);
+
+enum dedup_review {
+    DEDUP_UNCHANGED,
+    DEDUP_REDUCED,  /* The notice must be built again. */
+    DEDUP_POSTPONED /* The rest would resolve the whole group, so it is left to the next flush. */
+};
+
+/* Removes the resolved alerts that have fired again from a notification that had to wait. */
+enum dedup_review dedup_review_resolved(const struct notifier *n, struct notification *t,
+                                        const struct nflog_entry *entry);

@@ -148,3 +148,6 @@ void notification_update_outage(struct notifier *n, const struct notification *t
 struct integration_counters *notification_counters(struct notifier *n,
                                                    const struct notification *t);
 void notifier_counters_free(struct notifier *n);
+/* Sets t->notice from t->content. `entry` is the notification log entry, or NULL. */
+void notification_build_notice(struct notifier *n, struct notification *t,
+                               const struct nflog_entry *entry);

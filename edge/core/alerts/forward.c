@@ -153,6 +153,14 @@ void forward_no_longer_copy(struct edge *e, const struct alert *a, struct now no
         (void)append(e, a, "refresh", arena_str(out_arena(out), row.suppressed), now, out);
 }
 
+void forward_text_changed(struct edge *e, const struct alert *a, struct now now, struct out *out)
+{
+    struct str suppressed;
+
+    if (forward_last_sent(e, a, &suppressed))
+        (void)append(e, a, "refresh", arena_str(out_arena(out), suppressed), now, out);
+}
+
 void forward_resolved_unseen(struct edge *e, struct alert *a, struct now now, struct out *out)
 {
     if (!forward_admits(e, 1, out))

@@ -71,3 +71,5 @@ int64_t forward_run(struct edge *e, struct now now, struct out *out);
 /* Schedules restored alerts to expire in the next step if a global node knows that they have
  * resolved. Returns whether there were any. */
 bool forward_end_overruled(struct edge *e, struct now now);
+/* Forwards the new annotations of an alert that was forwarded as firing. */
+void forward_text_changed(struct edge *e, const struct alert *a, struct now now, struct out *out);

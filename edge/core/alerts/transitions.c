@@ -1,6 +1,7 @@
 #include "edge/core/alerts/transitions.h"
 
 #include "common/base/vec.h"
+#include "common/core/api/alert_status.h"
 #include "common/core/engine/deferred_replies.h"
 #include "common/core/integrations/integration.h"
 #include "common/core/notify/notifier.h"
@@ -326,7 +327,15 @@ static bool has_uncommitted_transition(const struct edge *e, const struct alert 
  * for a while, and a repeat must not be mistaken for a new alert. */
 #define KEEP_RESOLVED_MS (5 * MS_PER_MIN)
 
-void edge_sweep_alerts(struct edge *e, struct now now, struct out *out)
+/* A sender's resolved alert provides the labels with which its incident reopens. */
+static int64_t keep_resolved_ms(const struct alert *a, int64_t reopen_ms)
+{
+    return reopen_ms > KEEP_RESOLVED_MS && alert_label(a, STR("dedup_key")).n > 0
+               ? reopen_ms
+               : KEEP_RESOLVED_MS;
+}
+
+void edge_sweep_alerts(struct edge *e, int64_t reopen_ms, struct now now, struct out *out)
 {
     struct alert *a = alerts_from(edge_alerts(e), 0);
 
@@ -334,7 +343,7 @@ void edge_sweep_alerts(struct edge *e, struct now now, struct out *out)
         uint64_t fp = a->fp;
 
         if (!a->firing && a->groups == NULL && !has_uncommitted_transition(e, a) &&
-            llabs(now.wall_ms - a->updated_wall_ms) >= KEEP_RESOLVED_MS) {
+            llabs(now.wall_ms - a->updated_wall_ms) >= keep_resolved_ms(a, reopen_ms)) {
             edge_delete_alert_row(e, a, out);
             alerts_remove(edge_alerts(e), a);
         }
@@ -534,4 +543,38 @@ void edge_regroup(struct edge *e, struct now now, struct out *out)
 struct transition_counts edge_transition_counts(const struct edge *e)
 {
     return edge_transitions_state(e)->count;
+}
+
+static bool may_be_owed(const struct group_alert *m, const struct edge_config *old)
+{
+    const struct receiver *now = group_route(m->group)->receiver, *before;
+
+    if (m->mark != GROUP_ALERT_ACTIVE)
+        return m->mark == GROUP_ALERT_SUPPRESSED;
+    before = receivers_find(&old->am->receivers, now->name);
+    return before != NULL && before->settings_hash != now->settings_hash;
+}
+
+static bool is_muted(struct edge *e, const struct group_alert *m, struct now now,
+                     struct arena *scratch)
+{
+    struct alert_status status;
+
+    edge_alert_status(e, m->alert, now, scratch, &status);
+    return status.suppressed || interval_mutes(&group_route(m->group)->intervals, now.wall_ms,
+                                               edge_options(e)->zones, NULL, NULL);
+}
+
+void edge_flush_owed(struct edge *e, const struct edge_config *old, struct now now)
+{
+    struct arena *scratch CLEARED_ARENA = arena_new(0);
+
+    for (struct alert *a = alerts_from(edge_alerts(e), 0); a != NULL;
+         a = a->fp == UINT64_MAX ? NULL : alerts_from(edge_alerts(e), a->fp + 1)) {
+        for (struct group_alert *m = a->groups; m != NULL && a->firing; m = m->next) {
+            if (may_be_owed(m, old) && !is_muted(e, m, now, scratch) && !is_notified_firing(e, m))
+                group_reschedule(edge_groups(e), m->group, 0, now);
+        }
+        arena_reset(scratch);
+    }
 }

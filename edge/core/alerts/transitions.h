@@ -33,7 +33,7 @@ bool edge_forwards(const struct edge *e, struct labels labels);
 /* Resolves the alerts that have timed out. Also ends the wait for senders to repeat their alerts
  * (see edge_unrefreshed_begin) when it is due. */
 void edge_expire_alerts(struct edge *e, struct now now, struct out *out);
-void edge_sweep_alerts(struct edge *e, struct now now, struct out *out);
+void edge_sweep_alerts(struct edge *e, int64_t reopen_ms, struct now now, struct out *out);
 /* Assigns all alerts to the groups of the active routing tree. Called at startup and after a
  * reload. */
 void edge_regroup(struct edge *e, struct now now, struct out *out);
@@ -58,3 +58,9 @@ int64_t edge_unrefreshed_next_ms(const struct edge *e);
 void edge_unrefreshed_flush(struct edge *e, struct flush *f);
 
 struct transition_counts edge_transition_counts(const struct edge *e);
+
+struct edge_config;
+
+/* Flushes the groups to which a reload has added a notification, by ending a suppression or adding
+ * an integration. All other groups keep their timers. */
+void edge_flush_owed(struct edge *e, const struct edge_config *old, struct now now);

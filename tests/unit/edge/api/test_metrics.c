@@ -56,7 +56,7 @@ static void notification_metrics_have_a_receiver_name_label(void **state)
     assert_contains(metrics(&d), "\nalertmanager_notifications_total{integration=\"webhook\","
                                  "receiver_name=\"boss\"} 1\n");
     assert_contains(metrics(&d), "\nalertmanager_notifications_total{integration=\"discord\","
-                                 "receiver_name=\"team\"} 0\n");
+                                 "receiver_name=\"team\"} 1\n");
     assert_null(strstr(metrics(&d), "{integration=\"webhook\",receiver_name=\"team\""));
     edge_teardown(&d);
 }

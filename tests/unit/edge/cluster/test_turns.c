@@ -864,6 +864,29 @@ static void many_groups_are_not_notified_again_when_their_owner_leaves(void **st
     }
 }
 
+static void alert_that_fires_again_during_the_wait_is_not_sent_as_resolved(void **state UNUSED)
+{
+    for (int64_t pause_ms = MS_PER_S; pause_ms < MS_PER_MIN; pause_ms += 4 * MS_PER_S) {
+        struct cluster_net *net = cluster_net_new(2, CONFIG);
+        struct driver *d;
+        size_t sent;
+
+        cluster_net_start_all(net);
+        d = cluster_net_node(net, 1);
+        assert_int_equal(edge_post(d, alert_for(2)), 200);
+        cluster_net_advance(net, CLUSTER_NET_PEER_TIMEOUT_MS);
+        accept_all(net, 2);
+        assert_int_equal(edge_post(d, resolved_for(2)), 200);
+        cluster_net_advance(net, pause_ms);
+        sent = d->sends.n;
+        assert_int_equal(edge_post(d, alert_for(2)), 200);
+        cluster_net_advance(net, MS_PER_MIN);
+        for (; sent < d->sends.n; sent++)
+            assert_null(strstr(d->sends.v[sent].body.p, "\"status\":\"resolved\""));
+        cluster_net_free(net);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -898,6 +921,7 @@ int main(void)
         cmocka_unit_test(in_flight_notification_delays_leaving),
         cmocka_unit_test(many_groups_are_not_notified_again_when_their_owner_leaves),
         cmocka_unit_test(large_group_is_not_notified_again_when_its_owner_leaves),
+        cmocka_unit_test(alert_that_fires_again_during_the_wait_is_not_sent_as_resolved),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -272,6 +272,47 @@ static void fixed_template_resends_the_failed_notification(void **state)
     edge_teardown(&d);
 }
 
+static void reload_sends_only_the_notifications_that_it_makes_due(void **state UNUSED)
+{
+    struct driver d;
+
+    edge_setup(&d,
+               CONFIG("right") "inhibit_rules: [{source_matchers: [alertname=Down], "
+                               "target_matchers: [alertname=Slow]}]\n",
+               NULL);
+    assert_int_equal(edge_post(&d, ALERT("Down", "a")), 200);
+    assert_int_equal(edge_post(&d, ALERT("Slow", "a")), 200);
+    driver_advance(&d, MS_PER_S);
+    respond(&d, RIGHT, 200);
+    edge_reconfigure(&d, CONFIG("right"), NULL);
+    assert_contains(d.sends.v[d.sends.n - 1].body.p, "Slow");
+    respond(&d, RIGHT, 200);
+    edge_reconfigure(&d, CONFIG("right'}, {url: 'http://added/"), NULL);
+    assert_int_equal(d.sends.n, 4);
+    for (size_t i = 0; i < 2; i++)
+        assert_string_equal(driver_open_send(&d, i)->url.p, "http://added/");
+    edge_teardown(&d);
+}
+
+static void retry_omits_a_resolved_alert_that_fires_again(void **state UNUSED)
+{
+    struct driver d;
+
+    start_and_post(&d);
+    respond(&d, WRONG, 200);
+    assert_int_equal(edge_post(&d, "[{\"labels\":{\"alertname\":\"Down\",\"instance\":\"a\"},"
+                                   "\"endsAt\":\"2026-01-01T00:00:01Z\"}]"),
+                     200);
+    assert_int_equal(edge_post(&d, ALERT("Down", "b")), 200);
+    driver_advance(&d, 5 * MS_PER_MIN);
+    assert_contains(driver_open_send(&d, 0)->body.p, "\"status\":\"resolved\"");
+    respond(&d, WRONG, 503);
+    assert_int_equal(edge_post(&d, ALERT("Down", "a")), 200);
+    driver_advance(&d, 5 * MS_PER_S);
+    assert_null(strstr(driver_open_send(&d, 0)->body.p, "\"status\":\"resolved\""));
+    edge_teardown(&d);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -286,6 +327,8 @@ int main(void)
         cmocka_unit_test(reload_sends_nothing_if_nothing_is_pending),
         cmocka_unit_test(fallback_survives_a_reload_of_its_configuration),
         cmocka_unit_test(fixed_template_resends_the_failed_notification),
+        cmocka_unit_test(reload_sends_only_the_notifications_that_it_makes_due),
+        cmocka_unit_test(retry_omits_a_resolved_alert_that_fires_again),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
