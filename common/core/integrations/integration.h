@@ -39,6 +39,8 @@ struct integration_env {
     struct rand *rand;                 /* If NULL, zeros are used instead of random numbers. */
     const struct aws_environment *aws; /* May be NULL, and may change between engine steps. */
     struct integration_memory *memory;
+    /* If not NULL, all templates of the message share one limit, and this counts their steps. */
+    uint64_t *template_work;
 };
 
 /* What a global node supplies to an integration that has buttons (see buttons.h). */

@@ -19,8 +19,14 @@ void message_init(struct message *m, struct integration_call *c)
     m->data = data_from_notice(c->arena, c->notice, c->env->route_labels);
 }
 
+/* Once a message with a shared limit has used MESSAGE_STEPS, each further template gets only enough
+ * steps for an address, or for a fallback text. */
+#define MESSAGE_STEPS 1000000
+#define ADDRESS_STEPS 1000
+#define FALLBACK_STEPS 50000
+
 static int execute(const struct message *m, enum template_mode mode, struct tv data,
-                   struct str text, struct str *ret, struct err *err)
+                   struct str text, int64_t steps_min, struct str *ret, struct err *err)
 {
     const struct integration_env *e = m->call->env;
     struct template_env env = {
@@ -28,9 +34,16 @@ static int execute(const struct message *m, enum template_mode mode, struct tv d
         .zones = e->zones,
         .route_labels = data_kv(m->call->arena, e->route_labels),
         .counted = &m->call->counted,
+        .work = e->template_work,
     };
+    int r;
 
-    return template_execute(e->templates, mode, text, data, &env, m->call->arena, ret, err);
+    if (env.work != NULL)
+        env.limits.steps = (uint64_t)max_i64(MESSAGE_STEPS - (int64_t)*env.work, steps_min);
+    r = template_execute(e->templates, mode, text, data, &env, m->call->arena, ret, err);
+    /* There are no steps left to try again with fewer alerts, so the fallback text is sent. */
+    return r == -E2BIG && env.work != NULL && *env.work >= MESSAGE_STEPS ? (err->code = -EINVAL)
+                                                                         : r;
 }
 
 /* Returns the setting whose value is `text`, compared by pointer. Returns NULL if `text` is not a
@@ -84,7 +97,7 @@ static struct str render_with_error(const struct message *m, enum template_mode 
     buf_add_fmt(&b, "%s{{ \"Template error in this receiver: \" }}{{ ", open);
     go_quote(&b, m->call->template_error);
     buf_add_fmt(&b, " }}%s", close);
-    (void)!execute(m, mode, data, buf_str(&b), &ret, &ignored);
+    (void)!execute(m, mode, data, buf_str(&b), FALLBACK_STEPS, &ret, &ignored);
     return ret;
 }
 
@@ -112,7 +125,7 @@ static struct str fallback_text(const struct message *m, enum template_mode mode
                                  mode == TEMPLATE_HTML ? STR("<pre>" PLAIN_ALERTS "</pre>")
                                                        : STR(PLAIN_ALERTS));
     if (f == NULL || f->fallback == NULL ||
-        execute(m, mode, data, str_from(f->fallback), &ret, &ignored) < 0)
+        execute(m, mode, data, str_from(f->fallback), FALLBACK_STEPS, &ret, &ignored) < 0)
         return partial_output;
     return ret;
 }
@@ -127,7 +140,7 @@ static struct str render(struct message *m, enum template_mode mode, struct tv d
 
     if (m->failed < 0)
         return STR_EMPTY;
-    r = execute(m, mode, data, text, &ret, &err);
+    r = execute(m, mode, data, text, ADDRESS_STEPS, &ret, &err);
     if (r == -ENXIO && is_destination(c, text))
         c->address_error = arena_str(c->arena, str_from(err.text));
     m->replaced = r < 0 && r != -E2BIG && c->use_fallbacks;

@@ -9,6 +9,9 @@
 
 #define FAILURE_LOGS_PER_MIN 10 /* failure log lines per integration per minute */
 #define FIRST_RESPONSE_TIMEOUT_MS MS_PER_MIN
+/* A team's templates may run this many steps for each microsecond, and can save up for a burst. */
+#define TEMPLATE_STEPS_PER_US 2
+#define TEMPLATE_BURST_MS 400
 
 void attempts_init(struct attempts *m, const char *component, const char *about_key,
                    struct rand *rand)
@@ -320,6 +323,10 @@ enum attempt_state attempt_begin(struct attempts *m, struct attempt *a, struct n
     a->call->retries = a->tries - 1;
     a->call->omitted_alerts = alerts_to_omit(a);
     r = integration_build(a->to->integration, a->call, &s, &err);
+    if (a->env->template_work != NULL)
+        *a->to->templates_ready_mono_us =
+            max_i64(*a->to->templates_ready_mono_us, (now.mono_ms - TEMPLATE_BURST_MS) * 1000) +
+            (int64_t)(*a->env->template_work / TEMPLATE_STEPS_PER_US);
     if (r == 0) {
         remember_alerts_fit(a);
         send_request(m, a, &s, now, out);

@@ -153,6 +153,9 @@ void outbox_begin_try(struct outbox *o, struct outbox_message *m, struct now now
     m->env = o->host->env(o->engine, m->config);
     if (m->attempt.to->templates != NULL)
         m->env.templates = m->attempt.to->templates;
+    m->template_work = 0;
+    if (m->attempt.to->templates_ready_mono_us != NULL)
+        m->env.template_work = &m->template_work;
     m->call.config = m->attempt.to->config;
     m->call.is_informational = o->kind->is_informational;
     m->call.handle = STR_EMPTY;
@@ -193,12 +196,24 @@ bool outbox_prepare(struct outbox *o, struct outbox_message *m, struct now now, 
     return false;
 }
 
+static bool waits_for_templates(struct outbox *o, struct outbox_message *m, struct now now,
+                                struct out *out)
+{
+    const int64_t *ready_us = m->attempt.to->templates_ready_mono_us;
+
+    if (ready_us == NULL || o->attempts.dry_run || *ready_us / 1000 <= now.mono_ms)
+        return false;
+    (void)attempt_stop(&o->attempts, &m->attempt, out);
+    outbox_schedule(o, m, *ready_us / 1000);
+    return true;
+}
+
 static void try_to_send(struct outbox *o, struct outbox_message *m, struct now now, struct out *out)
 {
     if (outbox_is_queue_request(m))
         outbox_queue_resume(o, m, now, out);
     else if (m->queue == NULL && outbox_prepare(o, m, now, out) &&
-             !outbox_enqueue(o, m, now, out) &&
+             !waits_for_templates(o, m, now, out) && !outbox_enqueue(o, m, now, out) &&
              attempt_request_slot(&o->attempts, &m->attempt, now))
         outbox_send(o, m, now, out);
 }

@@ -48,6 +48,7 @@ struct outbox_message {
 
     /* Private to outbox.c and outbox_queues.c. */
     struct integration_env env;
+    uint64_t template_work;
     char *integration_name;
     struct heap_node timer;
     uint64_t awaited_txn;

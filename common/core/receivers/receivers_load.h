@@ -21,6 +21,9 @@ struct receiver_integration {
     struct message_limits limits; /* They do not apply to Alertmanager notifications. */
     /* The templates of the team file that defines the receiver, or NULL for the main set. */
     const struct template_set *templates;
+    /* Set for the receivers of a team file, which share it. Their messages wait until this time, so
+     * that the team's templates cannot use more than a share of the CPU. */
+    int64_t *templates_ready_mono_us;
     /* Index among the receiver's integrations of the same type, such as 0 in "webhook[0]". */
     size_t index;
 };

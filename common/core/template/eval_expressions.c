@@ -154,6 +154,11 @@ static int call_logic(struct exec *x, struct tv dot, bool is_or, const struct ar
     return 0;
 }
 
+static size_t text_steps(struct tv v)
+{
+    return tv_row(v.type)->kind == TV_STRING ? v.s.n / EXEC_BYTES_PER_STEP : 0;
+}
+
 static int call(struct exec *x, struct tv dot, const struct node *at, struct str name,
                 const struct tv_func *f, struct tv self, const struct arguments *w, struct tv *ret)
 {
@@ -178,6 +183,7 @@ static int call(struct exec *x, struct tv dot, const struct node *at, struct str
         }
         if (rc < 0)
             return rc;
+        exec_charge(x, text_steps(args[i]));
     }
     c.args = args;
     x->failure[0] = '\0';
@@ -186,6 +192,7 @@ static int call(struct exec *x, struct tv dot, const struct node *at, struct str
         (void)exec_fail(x, at, "error calling " STR_FMT ": %s", STR_ARG(name), x->failure);
         return x->err->code = -EDOM;
     }
+    exec_charge(x, text_steps(c.ret));
     *ret = c.ret;
     return 0;
 }

@@ -2,6 +2,7 @@
  * are evaluated in eval_expressions.c. */
 #include "common/core/template/exec.h"
 
+#include "common/base/text/regex.h"
 #include "common/base/vec.h"
 #include "common/core/template/format.h"
 
@@ -45,6 +46,12 @@ static int check_limits(struct exec *x, const struct node *at)
     if (x->out->overflow)
         return exec_fail(x, at, "exceeded the output limit of %zu bytes", x->limits.output_bytes);
     return 0;
+}
+
+void exec_charge(struct exec *x, uint64_t steps)
+{
+    if (x->env->work != NULL)
+        x->steps += steps;
 }
 
 int exec_step(struct exec *x, const struct node *at)
@@ -360,6 +367,10 @@ int template_render(const struct template *t, struct tv data, const struct templ
     rc = run(x, t, ret);
     if (rc < 0 && x->exhausted)
         rc = x->err->code = -E2BIG;
+    if (env->work != NULL)
+        *env->work += x->steps + ret->n / EXEC_BYTES_PER_STEP;
+    for (size_t i = 0; i < ARRAY_SIZE(x->regexes); i++)
+        regex_free(x->regexes[i].compiled);
     VEC_CLEAR(&x->memo);
     free(x);
     return rc;

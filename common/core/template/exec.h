@@ -59,6 +59,11 @@ struct exec {
     struct buf *out;
     struct template_limits limits;
     uint64_t steps;
+    struct {
+        struct str pattern;
+        struct regex *compiled;
+    } regexes[4]; /* The last regular expressions that were compiled. */
+    size_t regexes_compiled;
     bool exhausted; /* True if a limit was exceeded, so rendering fails with -E2BIG. */
     unsigned depth, frames;
     const struct tree *tree; /* The tree being executed. */
@@ -105,4 +110,7 @@ int exec_fail(struct exec *x, const struct node *at, const char *fmt, ...) PRINT
 #define exec_fail(...) err_assume_negative(exec_fail(__VA_ARGS__))
 #endif
 MUST_CHECK int exec_step(struct exec *x, const struct node *at);
+/* Counts other work than visiting nodes, if template_env.work asks for that. */
+void exec_charge(struct exec *x, uint64_t steps);
+#define EXEC_BYTES_PER_STEP 32
 MUST_CHECK int exec_pipe(struct exec *x, struct tv dot, const struct node *pipe, struct tv *ret);

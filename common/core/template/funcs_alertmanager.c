@@ -114,15 +114,40 @@ static int method_join(struct tv_call *c)
     return join(c, c->args[0].s, c->self);
 }
 
+#define REGEX_COMPILE_STEPS 500
+#define REGEX_BYTES_PER_STEP 4
+
+/* Compiles the first argument for a search in `text`. The result is cached, because templates often
+ * match in a loop. */
+static int compile_regex(struct tv_call *c, struct str text, struct regex **ret, struct err *err)
+{
+    struct exec *x = c->x;
+    size_t slot = x->regexes_compiled % ARRAY_SIZE(x->regexes);
+
+    exec_charge(x, text.n / REGEX_BYTES_PER_STEP);
+    for (size_t i = 0; i < ARRAY_SIZE(x->regexes); i++) {
+        *ret = x->regexes[i].compiled;
+        if (*ret != NULL && str_eq(x->regexes[i].pattern, c->args[0].s))
+            return 0;
+    }
+    if (regex_new_search(c->args[0].s, ret, err) < 0)
+        return -EINVAL;
+    if (x->regexes_compiled++ >= ARRAY_SIZE(x->regexes))
+        exec_charge(x, REGEX_COMPILE_STEPS + c->args[0].s.n);
+    regex_free(x->regexes[slot].compiled);
+    x->regexes[slot].pattern = c->args[0].s;
+    x->regexes[slot].compiled = *ret;
+    return 0;
+}
+
 static int fn_match(struct tv_call *c)
 {
     struct regex *r;
     struct err err = {0};
 
-    if (regex_new_search(c->args[0].s, &r, &err) < 0)
+    if (compile_regex(c, c->args[1].s, &r, &err) < 0)
         return tv_fail(c, "error parsing regexp: %s", err.text);
     c->ret = tv_bool(regex_match(r, c->args[1].s));
-    regex_free(r);
     return 0;
 }
 
@@ -132,12 +157,11 @@ static int fn_re_replace_all(struct tv_call *c)
     struct err err = {0};
     struct buf b;
 
-    if (regex_new_search(c->args[0].s, &r, &err) < 0)
+    if (compile_regex(c, c->args[2].s, &r, &err) < 0)
         return tv_fail(c, "regexp: Compile(`" STR_FMT "`): error parsing regexp: %s",
                        STR_ARG(str_sub(c->args[0].s, 0, 200)), err.text);
     call_buf(c, &b);
     regex_replace_all(r, c->args[2].s, c->args[1].s, &b);
-    regex_free(r);
     return exec_take_buf(c, &b, TVT_STRING);
 }
 

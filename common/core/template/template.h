@@ -46,6 +46,9 @@ struct template_env {
     bool *counted;
     /* Allows comparing integers with floats, which Go rejects. JSON has only one number type. */
     bool mixed_numbers;
+    /* If not NULL, the number of steps is added to it. Scanned and produced bytes and compiled
+     * regular expressions then count as steps too, so that the step limit bounds the CPU time. */
+    uint64_t *work;
     struct template_limits limits;
 };
 
