@@ -319,7 +319,22 @@ paths:
       summary: Send a PagerDuty v1 event
       requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/PagerDutyEventV1"}}}}
       responses: {<<: *event_errors, 200: *pagerduty_result}
+  /integration/{key}/enqueue:
+    parameters: [{name: key, in: path, required: true, description: The sender's key., schema: *text}]
+    post:
+      <<: *pagerduty
+      operationId: sendPagerDutyEventByUrl
+      summary: Send a PagerDuty event with the key in the path
+      requestBody: {required: true, content: {application/json: {schema: {type: object}}}}
   /v2/alerts:
+    get:
+      <<: *opsgenie_query
+      operationId: opsgenieList
+      summary: List the sender's open alerts
+      parameters:
+        - {name: query, in: query, description: "`status: open` or `alias: NAME`, or both joined by `AND`.", schema: *text}
+        - {name: offset, in: query, description: The number of alerts to skip., schema: {type: integer, minimum: 0}}
+        - {name: limit, in: query, description: The maximum number of alerts., schema: {type: integer, minimum: 0, maximum: 100, default: 20}}
     post:
       <<: *opsgenie
       operationId: opsgenieCreate
@@ -337,19 +352,26 @@ paths:
     post: {<<: *opsgenie, operationId: opsgenieClose, summary: Resolve an alert}
   /v2/alerts/{id}/acknowledge:
     parameters: *opsgenie_id
-    post: {<<: *opsgenie, operationId: opsgenieAcknowledge, summary: Acknowledge an alert (no effect)}
+    post: {<<: *opsgenie, operationId: opsgenieAcknowledge, summary: Acknowledge an alert (see on_acknowledge)}
   /v2/alerts/{id}/unacknowledge:
     parameters: *opsgenie_id
-    post: {<<: *opsgenie, operationId: opsgenieUnacknowledge, summary: Unacknowledge an alert (no effect)}
+    post: {<<: *opsgenie, operationId: opsgenieUnacknowledge, summary: Unacknowledge an alert (see on_acknowledge)}
   /v2/alerts/{id}/snooze:
     parameters: *opsgenie_id
-    post: {<<: *opsgenie, operationId: opsgenieSnooze, summary: Snooze an alert (no effect)}
+    post: {<<: *opsgenie, operationId: opsgenieSnooze, summary: Snooze an alert (always rejected)}
   /v2/alerts/{id}/notes:
     parameters: *opsgenie_id
     post: {<<: *opsgenie, operationId: opsgenieNotes, summary: Add a note (no effect)}
   /v2/alerts/{id}/tags:
     parameters: *opsgenie_id
     post: {<<: *opsgenie, operationId: opsgenieTags, summary: Add tags (no effect)}
+  /v2/alerts/{id}/details:
+    parameters: *opsgenie_id
+    post:
+      <<: *opsgenie
+      operationId: opsgenieDetails
+      summary: Add details to an open alert
+      requestBody: {required: true, content: {application/json: {schema: {type: object, properties: {details: {type: object}}}}}}
   /v2/alerts/{id}/message:
     parameters: *opsgenie_id
     put:
@@ -438,8 +460,8 @@ components:
       description: The request is accepted.
       content: {application/json: {schema: {type: object, properties: {result: *text, took: {type: number}, requestId: *text}}}}
     OpsgenieData:
-      description: The object.
-      content: {application/json: {schema: {type: object, properties: {data: {type: object}, took: {type: number}, requestId: *text}}}}
+      description: The object, or the list of objects.
+      content: {application/json: {schema: {type: object, properties: {data: {}, took: {type: number}, requestId: *text}}}}
     WebhookResult:
       description: All events are accepted.
       content: {application/json: {schema: {type: object, required: [dedup_keys], properties: {dedup_keys: *texts}}}}

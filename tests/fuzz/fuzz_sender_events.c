@@ -3,6 +3,7 @@
 #include "tests/fuzz/fuzz.h"
 
 #include "edge/core/sender_alerts/record_codec.h"
+#include "edge/core/senders/body_repair.h"
 #include "edge/core/senders/opsgenie.h"
 
 static const struct label team = {STR_INIT("team"), STR_INIT("storage")};
@@ -20,14 +21,14 @@ static const struct sender_config sender = {.name = STR_INIT("tool"),
 
 static void check_trigger(const struct sender_event *ev, struct arena *a)
 {
-    struct alert_strings alert = sender_event_alert(ev, &sender, NULL, a);
+    struct alert_strings alert = sender_event_alert(ev, &sender, a);
     struct named_record r = {sender.name, sender_alert_id(sender.name, ev->dedup_key, a)}, copy;
     struct buf b CLEARED = BUF_EMPTY;
     struct now now = {0};
 
     assert(str_eq(labels_get(alert.labels, team.name), team.value));
     record_trigger(&r.record, &(struct record_author){.run = 1}, record_content_encode(&alert, a),
-                   labels_fingerprint(alert.labels), now);
+                   labels_fingerprint(alert.labels), 0, now);
     record_encode(&b, &r, RECORD_FOR_PEER, now);
     assert(record_decode(buf_str(&b), RECORD_FOR_PEER, now, a, &copy, NULL) == 0);
     assert(record_eq(&r.record, &copy.record) && copy.record.v[0].fp == r.record.v[0].fp);
@@ -46,7 +47,11 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
                                   .query = STR("identifierType=alias"),
                                   .body = str_sub(text, path.n, text.n)};
     struct opsgenie_request_status status;
+    struct arena *scratch CLEARED_ARENA = arena_new(0);
 
+    /* The parsers only shorten a body that is larger than any fuzzed input. */
+    if (size % 2 == 1)
+        http.body = sender_body_repair(http.body, true, scratch);
     assert(!opsgenie_request_id_read(path, &status) || sender_alert_id_valid(status.alert_id));
     for (size_t i = 0; i < ARRAY_SIZE(protocols); i++) {
         struct arena *a CLEARED_ARENA = arena_new(0);

@@ -17,6 +17,8 @@ static const char *const action_names[] = {[SENDER_TRIGGER] = "trigger",
                                            [SENDER_RESOLVE] = "resolve",
                                            [SENDER_UPDATE] = "update",
                                            [SENDER_IGNORE] = "ignore",
+                                           [SENDER_ACKNOWLEDGE] = "acknowledge",
+                                           [SENDER_UNACKNOWLEDGE] = "unacknowledge",
                                            [SENDER_PING] = "ping"};
 
 static const struct sender_protocol *find_protocol(const char *name)
@@ -82,7 +84,7 @@ static void print_event(const struct sender_request *q, struct sender_event *ev,
     buf_add_fmt(&b, "- action: %s\n", action_names[ev->action]);
     add_line(&b, "  ", STR("dedup_key"), ev->dedup_key);
     if (ev->action == SENDER_TRIGGER) {
-        struct alert_strings alert = sender_event_alert(ev, q->sender, NULL, q->arena);
+        struct alert_strings alert = sender_event_alert(ev, q->sender, q->arena);
 
         add_section(&b, "labels", alert.labels);
         add_section(&b, "annotations", alert.annotations);

@@ -226,6 +226,13 @@ void out_add_event(struct out *out, const char *type, bool v2, struct str json)
         (struct engine_event){.type = type, .v2 = v2, .json = arena_str(out->arena, json)};
 }
 
+void out_config_removal(struct out *out, struct str what)
+{
+    OUT_LOG(out, LOG_WARN, "config", "the reload removed part of the configuration",
+            KV("removed", what));
+    out_audit(out, &(struct audit_entry){.action = "config.remove", .object = what});
+}
+
 void out_audit(struct out *out, const struct audit_entry *entry)
 {
     /* An entry is large, and nearly every request adds exactly one. */

@@ -460,6 +460,8 @@ void out_ledger(struct out *out, const struct ledger_row *row);
 void out_add_event(struct out *out, const char *type, bool v2,
                    struct str json); /* Adds an event and copies `json`. */
 void out_audit(struct out *out, const struct audit_entry *entry);
+/* Logs and audits something that a reload has removed. `what` must last as long as the output. */
+void out_config_removal(struct out *out, struct str what);
 /* Changes the client in this step's audit entries for the request. */
 void out_audit_set_user(struct out *out, uint64_t request_id, const struct principal *who);
 /* Sets engine_output.keep_http, to keep HTTP running during shutdown. */

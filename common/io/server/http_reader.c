@@ -104,8 +104,8 @@ static bool version_parse(struct http_reader *r, struct str v)
 }
 
 /* Opsgenie's clients put free text, such as the alias "disk /var", into these paths. Only endpoints
- * that require a sender's key are below them, so a slash cannot lead to any other endpoint. */
-static bool allows_encoded_slash(struct str before)
+ * that require a sender's key are below them, and those decode each segment themselves. */
+static bool stays_encoded(struct str before)
 {
     return (str_contains(before, STR("/v2/alerts/")) ||
             str_contains(before, STR("/v2/heartbeats/"))) &&
@@ -116,20 +116,20 @@ static bool allows_encoded_slash(struct str before)
  * because they could bypass checks on the path. */
 static bool path_decode(struct http_reader *r, struct str raw)
 {
-    bool slashes = allows_encoded_slash(str_sub(raw, 0, str_find_char(raw, '%')));
+    bool encoded = stays_encoded(str_sub(raw, 0, str_find_char(raw, '%')));
 
     buf_reserve(&r->path_text, raw.n);
     for (size_t i = 0; i < raw.n; i++) {
         unsigned char c = (unsigned char)raw.p[i];
 
-        if (c == '%') {
+        if (c == '%' && !encoded) {
             int high = i + 1 < raw.n ? hex_digit(raw.p[i + 1]) : -1;
             int low = i + 2 < raw.n ? hex_digit(raw.p[i + 2]) : -1;
 
             if (high < 0 || low < 0)
                 return false;
             c = (unsigned char)(high << 4 | low);
-            if (c < 0x20 || c == 0x7f || (c == '/' && !slashes))
+            if (c < 0x20 || c == 0x7f || c == '/')
                 return false;
             i += 2;
         }

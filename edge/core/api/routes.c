@@ -661,6 +661,8 @@ static const struct route_row {
     ROUTE("POST", "/v2/enqueue", PUBLIC, "events.send", BY_SENDER, sender_serve_pagerduty_v2),
     ROUTE("POST", "/v2/change/enqueue", PUBLIC, "events.send", BY_SENDER, sender_serve_pagerduty_change),
     ROUTE("POST", "/generic/2010-04-15/create_event.json", PUBLIC, "events.send", BY_SENDER, sender_serve_pagerduty_v1),
+    ROUTE("POST", "/integration/{key}/enqueue", PUBLIC, "events.send", BY_SENDER, sender_serve_pagerduty_url),
+    ROUTE("GET", "/v2/alerts", PUBLIC, "events.show", BY_SENDER, sender_serve_opsgenie_list),
     ROUTE("POST", "/v2/alerts", PUBLIC, "events.send", BY_SENDER, sender_serve_opsgenie_alerts),
     ROUTE("GET", "/v2/alerts/requests/{id}", PUBLIC, "events.show", BY_SENDER, sender_serve_opsgenie_request),
     ROUTE("POST", "/v2/alerts/{id}/close", PUBLIC, "events.send", BY_SENDER, sender_serve_opsgenie_alerts),
@@ -669,6 +671,7 @@ static const struct route_row {
     ROUTE("POST", "/v2/alerts/{id}/snooze", PUBLIC, "events.send", BY_SENDER, sender_serve_opsgenie_alerts),
     ROUTE("POST", "/v2/alerts/{id}/notes", PUBLIC, "events.send", BY_SENDER, sender_serve_opsgenie_alerts),
     ROUTE("POST", "/v2/alerts/{id}/tags", PUBLIC, "events.send", BY_SENDER, sender_serve_opsgenie_alerts),
+    ROUTE("POST", "/v2/alerts/{id}/details", PUBLIC, "events.send", BY_SENDER, sender_serve_opsgenie_alerts),
     ROUTE("PUT", "/v2/alerts/{id}/message", PUBLIC, "events.send", BY_SENDER, sender_serve_opsgenie_alerts),
     ROUTE("PUT", "/v2/alerts/{id}/description", PUBLIC, "events.send", BY_SENDER, sender_serve_opsgenie_alerts),
     ROUTE("PUT", "/v2/alerts/{id}/priority", PUBLIC, "events.send", BY_SENDER, sender_serve_opsgenie_alerts),
@@ -702,7 +705,8 @@ void edge_request(struct edge *e, const struct engine_request *r, struct now now
     if (!edge_authorize(&edge_routes_state(e)->sessions, &m, &authorized, now, out))
         return;
     if (row != NULL && m.exact == NULL && (row->endpoint.flags & ENDPOINT_SENDER_KEY) != 0)
-        reply_not_allowed(out, r, endpoint_methods(&edge_endpoints, r->path, out_arena(out)).p);
+        sender_reply_not_allowed(r, endpoint_methods(&edge_endpoints, r->path, out_arena(out)),
+                                 out);
     else if (row != NULL)
         row->handle(e, &authorized, now, out);
     else

@@ -72,7 +72,7 @@ static const struct config_field mapping_fields[] = {
         "Path to a list of events in the request, such as `data.alerts`. By default, the request "
         "is one event or a list of events."),
     KEY(action, TEMPLATE,
-        "Action of the event. The result must be `trigger`, `resolve` or `ignore`.",
+        "Action of the event. The result must be `trigger`, `resolve`, `acknowledge` or `ignore`.",
         .fallback = "trigger"),
     KEY(dedup_key, TEMPLATE,
         "Key that identifies the alert. Without a key, each trigger opens a new alert."),
@@ -141,6 +141,14 @@ static const struct config_field fields[] = {
         "info}`. The comparison ignores case."),
     KEY(default_severity, STR, "The `severity` label for events that `severities` does not list.",
         .fallback = "critical"),
+    KEY(on_acknowledge, WORD,
+        "Effect of the sender's acknowledge events. With `acknowledge`, they stop the escalation "
+        "until the next trigger. With `resolve`, they resolve the alert.",
+        .fallback = "ignore", .words = {"ignore", "acknowledge", "resolve"}),
+    KEY_AT(resolve_after, resolve_after_ms, DURATION,
+           "How long an alert stays open after its last event. If `0`, it stays open until it is "
+           "resolved.",
+           .fallback = "0", .max = 365 * MS_PER_DAY),
     KEY(mapping, SECTION_REF, "Templates that turn requests to `/webhooks/json` into events.",
         .section = &mapping_section),
     KEY(max_events_per_minute, INT,

@@ -15,12 +15,16 @@ struct sender_mapping {
     struct labels labels, annotations;
 };
 
+enum on_acknowledge { ACK_IS_IGNORED, ACK_ACKNOWLEDGES, ACK_RESOLVES };
+
 struct sender_config {
     struct str name;
     struct str_list key_hashes; /* binary SHA-256 hashes */
     struct labels labels;
     struct str default_severity;
     struct labels severities;
+    enum on_acknowledge on_acknowledge;
+    int64_t resolve_after_ms; /* 0 if alerts never expire */
     int64_t max_events_per_minute, max_open_alerts, max_resolved_alerts;
     uint64_t max_bytes;
     const struct sender_mapping *mapping; /* may be NULL */

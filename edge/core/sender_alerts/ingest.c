@@ -7,6 +7,7 @@
 #include "edge/core/sender_alerts/rejection_alarms.h"
 #include "edge/core/sender_alerts/replies.h"
 #include "edge/core/sender_alerts/sender_alerts_internal.h"
+#include "edge/core/standby/standby.h"
 
 #define LOG_EVERY_MS (10 * MS_PER_S)
 #define US_PER_MIN (1000 * MS_PER_MIN)
@@ -74,27 +75,58 @@ static enum sender_outcome check_room(struct ingest *in, size_t old_bytes, size_
     return check_queue(in, bytes);
 }
 
-/* `open` is the alert's entry if the alert is open, and NULL otherwise. */
-static enum sender_outcome trigger(struct ingest *in, const struct sender_event *ev,
-                                   const struct sender_entry *open)
+/* The global tier keeps 64 annotations, and the edge's own must be among them. */
+#define ANNOTATIONS_MAX 60
+
+static struct sender_history history_of(const struct ingest *in, const struct sender_entry *entry,
+                                        struct arena *a)
+{
+    const struct record_trigger *open = entry != NULL ? record_current(&entry->record) : NULL;
+    const struct alert *last =
+        entry != NULL ? alerts_find(edge_alerts(in->e), entry->last_fp) : NULL;
+    struct sender_history h = {
+        .forward = edge_is_federated(in->e) ? &edge_config(in->e)->federation->forward : NULL,
+        .wall_ms = in->now.wall_ms};
+
+    if (open != NULL) {
+        struct alert_strings *content = ARENA_NEW(a, struct alert_strings);
+
+        *content = record_content(open, a);
+        h.open = content;
+        h.labels = content->labels;
+        h.wall_ms = max_i64(h.wall_ms, open->wall_ms + 1);
+    } else if (last != NULL && in->now.wall_ms - last->ends_wall_ms <
+                                   standby_reopen_window_ms(edge_standby(in->e))) {
+        h.labels = alert_labels(last, a);
+    }
+    return h;
+}
+
+/* Applies a trigger, or an update of an open alert. */
+static enum sender_outcome trigger(struct ingest *in, const struct sender_event *ev)
 {
     struct sender_alerts *s = edge_sender_alerts_state(in->e);
     struct arena *a CLEARED_ARENA = arena_new(0);
-    struct alert_strings old =
-        open != NULL ? record_content(record_current(&open->record), a) : (struct alert_strings){0};
-    struct alert_strings alert =
-        sender_event_alert(ev, in->q.sender, open != NULL ? &old : NULL, a);
+    struct sender_entry *entry = sender_entry_find(in->account, ev->alert_id);
+    struct sender_history history = history_of(in, entry, a);
+    struct alert_strings alert = sender_event_apply(ev, in->q.sender, &history, a);
     struct str content = record_content_encode(&alert, a);
     uint64_t fp = labels_fingerprint(alert.labels);
-    enum sender_outcome outcome = check_room(in, open != NULL ? open->bytes : 0, content.n, fp);
-    struct sender_entry *entry;
+    unsigned rank = sender_alert_rank(&alert, history.forward);
+    enum sender_outcome outcome = check_room(in, entry != NULL ? entry->bytes : 0, content.n, fp);
 
     if (outcome != SENDER_ACCEPTED)
         return outcome;
+    if (ev->action == SENDER_UPDATE &&
+        (alert.annotations.n > ANNOTATIONS_MAX ||
+         labels_copy_bytes(alert.annotations) > SENDER_FIELDS_BYTES_MAX * 3 / 2))
+        return reject(in, SENDER_TOO_LARGE, "the alert has no room for more details");
     for (size_t i = 0; i < content.n / BYTES_PER_EVENT; i++)
         in->account->rate_used_mono_us = rate_after_event_us(in);
     entry = sender_entry_ensure(&s->table, in->account, ev->alert_id);
-    record_trigger(&entry->record, &s->author, content, fp, in->now);
+    if (sender_event_is_new_firing(ev, &history))
+        (void)record_close(&entry->record);
+    record_trigger(&entry->record, &s->author, content, fp, rank, in->now);
     sender_alerts_publish(in->e, entry, in->now, in->out);
     sender_entry_write(&s->table, entry, in->now, in->out);
     return SENDER_ACCEPTED;
@@ -106,23 +138,24 @@ static enum sender_outcome resolve(struct ingest *in, const struct sender_event 
     struct sender_table *t = &edge_sender_alerts_state(in->e)->table;
     enum sender_outcome outcome = check_queue(in, open != NULL ? open->bytes : 0);
 
+    if (open != NULL && ev->ends_wall_ms > 0 &&
+        sender_event_is_outdated(ev, history_of(in, open, in->q.arena).open))
+        return SENDER_ACCEPTED;
     if (outcome == SENDER_ACCEPTED)
         sender_alerts_resolve(in->e, sender_entry_ensure(t, in->account, ev->alert_id), in->now,
                               in->out);
     return outcome;
 }
 
-/* Like Opsgenie, the edge also accepts a ping for an unknown heartbeat. */
 static enum sender_outcome ping(struct ingest *in, struct str name)
 {
     if (edge_monitors_refreshed(in->e, sender_ping_labels(in->q.sender->name, name, in->q.arena),
                                 in->now))
         return SENDER_ACCEPTED;
     in->account->unmatched_pings++;
-    if (may_log(&in->account->log_mono_ms, in->now))
-        OUT_LOG(in->out, LOG_WARN, "senders", "no heartbeat monitor matches a ping",
-                KV("sender", in->q.sender->name), KV("heartbeat", str_sub(name, 0, 200)));
-    return SENDER_ACCEPTED;
+    (void)err_set(&in->q.err, -ENOENT, "no heartbeat monitor matches \"" STR_FMT "\"",
+                  STR_ARG(str_sub(name, 0, 200)));
+    return SENDER_INVALID;
 }
 
 static void identify_alert(struct ingest *in, struct sender_event *ev)
@@ -157,10 +190,13 @@ static enum sender_outcome apply_event(struct ingest *in, struct sender_event *e
     in->account->rate_used_mono_us = rate_after_event_us(in);
     if (ev->action == SENDER_RESOLVE)
         return resolve(in, ev, NULL);
-    if (ev->action == SENDER_TRIGGER || (ev->action == SENDER_UPDATE && open != NULL))
-        return trigger(in, ev, open);
-    in->account->ignored++;
-    return SENDER_ACCEPTED;
+    if (ev->action == SENDER_IGNORE) {
+        in->account->ignored++;
+        return SENDER_ACCEPTED;
+    }
+    if (ev->action != SENDER_TRIGGER && open == NULL)
+        return reject(in, SENDER_INVALID, "the alert is not open");
+    return trigger(in, ev);
 }
 
 /* A rejected trigger loses no page if its alert is already open with the same severity. */
@@ -301,4 +337,25 @@ void sender_serve_json(struct edge *e, const struct engine_request *r, struct no
                        struct out *out)
 {
     serve(e, &protocol_json, r, now, out);
+}
+
+void sender_serve_pagerduty_url(struct edge *e, const struct engine_request *r, struct now now,
+                                struct out *out)
+{
+    serve(e, &protocol_pagerduty_url, r, now, out);
+}
+
+void sender_reply_not_allowed(const struct engine_request *r, struct str allow, struct out *out)
+{
+    bool is_opsgenie =
+        str_starts(r->path, STR("/v2/alerts")) || str_starts(r->path, STR("/v2/heartbeats"));
+    struct engine_reply reply = sender_error_reply(
+        is_opsgenie                              ? &protocol_opsgenie
+        : str_starts(r->path, STR("/webhooks/")) ? &protocol_json
+                                                 : &protocol_pagerduty_v2,
+        r->id, SENDER_INVALID, "this operation is not supported", out_arena(out));
+
+    reply.status = 405;
+    reply.headers[0] = (struct engine_header){"Allow", allow};
+    out_reply(out, &reply);
 }

@@ -19,3 +19,7 @@ void sender_serve_grafana(struct edge *e, const struct engine_request *r, struct
                           struct out *out);
 void sender_serve_json(struct edge *e, const struct engine_request *r, struct now now,
                        struct out *out);
+void sender_serve_pagerduty_url(struct edge *e, const struct engine_request *r, struct now now,
+                                struct out *out);
+/* Rejects an unsupported method in the error format of the path's vendor. */
+void sender_reply_not_allowed(const struct engine_request *r, struct str allow, struct out *out);

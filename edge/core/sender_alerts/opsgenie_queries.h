@@ -15,3 +15,5 @@ void sender_serve_opsgenie_alert(struct edge *e, const struct engine_request *r,
                                  struct out *out);
 void sender_serve_opsgenie_heartbeats(struct edge *e, const struct engine_request *r,
                                       struct now now, struct out *out);
+void sender_serve_opsgenie_list(struct edge *e, const struct engine_request *r, struct now now,
+                                struct out *out);

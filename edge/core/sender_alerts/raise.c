@@ -42,10 +42,20 @@ static void resolve(struct edge *e, const struct alert *a, struct now now, struc
     (void)put(e, alert_strings_copy(a, out_arena(out)), a->starts_wall_ms, now.wall_ms, now, out);
 }
 
+static bool is_up_to_date(const struct alert *a, const struct record_trigger *t,
+                          struct arena *scratch)
+{
+    struct alert_strings text = alert_strings(a, scratch);
+
+    return a->starts_wall_ms == t->starts_wall_ms &&
+           str_eq_c(record_content_encode(&text, scratch), t->content);
+}
+
 void sender_raise(struct edge *e, struct sender_entry *entry, struct now now, struct out *out)
 {
     const struct record_trigger *t = record_current(&entry->record);
     const struct alert *old = find_firing(e, entry->raised_fp);
+    bool has_new_text;
 
     if (old != NULL && (t == NULL || old->starts_wall_ms != t->starts_wall_ms)) {
         resolve(e, old, now, out);
@@ -53,10 +63,13 @@ void sender_raise(struct edge *e, struct sender_entry *entry, struct now now, st
     }
     if (old == NULL)
         entry->raised_fp = 0;
+    has_new_text = old != NULL && old->fp == t->fp && !is_up_to_date(old, t, out_arena(out));
     if (t == NULL ||
         !put(e, record_content(t, out_arena(out)), t->starts_wall_ms, ENDS_WALL_MS, now, out))
         return;
-    entry->raised_fp = t->fp;
+    entry->raised_fp = entry->last_fp = t->fp;
+    if (has_new_text)
+        forward_text_changed(e, old, now, out);
     /* After a change of labels, the old alert resolves last, so that the incident stays open. */
     if (old != NULL && old->fp != t->fp)
         resolve(e, old, now, out);
@@ -68,20 +81,16 @@ static struct sender_entry *entry_of(const struct edge *e, const struct alert *a
 {
     struct str sender;
 
-    if (!a->firing || a->ends_wall_ms < ENDS_WALL_MS / 2)
+    if (a->firing && a->ends_wall_ms < ENDS_WALL_MS / 2)
         return NULL;
     sender = alert_label(a, STR("sender"));
     return sender_entry_find(sender_account_find(&edge_sender_alerts_state(e)->table, sender),
                              sender_alert_id(sender, alert_label(a, STR("dedup_key")), scratch));
 }
 
-static bool is_up_to_date(const struct alert *a, const struct record_trigger *t,
-                          struct arena *scratch)
+static bool ends_later(const struct alert *a, const struct alert *than)
 {
-    struct alert_strings text = alert_strings(a, scratch);
-
-    return a->starts_wall_ms == t->starts_wall_ms &&
-           str_eq_c(record_content_encode(&text, scratch), t->content);
+    return than == NULL || a->ends_wall_ms > than->ends_wall_ms;
 }
 
 void sender_raise_restored(struct edge *e, struct now now, struct out *out)
@@ -93,7 +102,7 @@ void sender_raise_restored(struct edge *e, struct now now, struct out *out)
         const struct record_trigger *t = record_current(&entry->record);
         const struct alert *a = find_firing(e, t->fp);
 
-        entry->raised_fp = t->fp;
+        entry->raised_fp = entry->last_fp = t->fp;
         if (a == NULL || !is_up_to_date(a, t, scratch))
             sender_raise(e, entry, now, out);
         arena_reset(scratch);
@@ -101,8 +110,10 @@ void sender_raise_restored(struct edge *e, struct now now, struct out *out)
     for (const struct alert *a = alerts_from(edge_alerts(e), 0); a != NULL;
          a = a->fp == UINT64_MAX ? NULL : alerts_from(edge_alerts(e), a->fp + 1)) {
         entry = entry_of(e, a, scratch);
-        if (entry != NULL && entry->raised_fp != a->fp)
+        if (entry != NULL && a->firing && entry->raised_fp != a->fp)
             resolve(e, a, now, out);
+        if (entry != NULL && ends_later(a, alerts_find(edge_alerts(e), entry->last_fp)))
+            entry->last_fp = a->fp;
         arena_reset(scratch);
     }
 }

@@ -27,11 +27,13 @@ void record_clear(struct sender_record *r)
 
 const struct record_trigger *record_current(const struct sender_record *r)
 {
-    for (size_t i = r->n; i > 0; i--) {
-        if (r->v[i - 1].content != NULL)
-            return &r->v[i - 1];
+    const struct record_trigger *current = NULL;
+
+    VEC_EACH (r, const struct record_trigger, t) {
+        if (t->content != NULL && (current == NULL || t->rank >= current->rank))
+            current = t;
     }
-    return NULL;
+    return current;
 }
 
 static struct record_trigger *find_run(const struct sender_record *r, uint64_t run)
@@ -67,7 +69,7 @@ static void put(struct sender_record *r, struct record_trigger t)
 }
 
 void record_trigger(struct sender_record *r, struct record_author *author, struct str content,
-                    uint64_t fp, struct now now)
+                    uint64_t fp, unsigned rank, struct now now)
 {
     const struct record_trigger *open = record_current(r);
     uint64_t known = r->n > 0 ? r->v[r->n - 1].seq : 0;
@@ -76,7 +78,8 @@ void record_trigger(struct sender_record *r, struct record_author *author, struc
                                .wall_ms = now.wall_ms,
                                .mono_ms = now.mono_ms,
                                .content = xstrndup(content.p, content.n),
-                               .fp = fp};
+                               .fp = fp,
+                               .rank = rank};
 
     /* The wall clock only decides which of two concurrent triggers provides the text. */
     author->seq =

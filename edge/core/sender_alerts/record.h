@@ -24,6 +24,7 @@ struct record_trigger {
     bool delayed;  /* The message may have been delayed, so mono_ms may be much too late. */
     char *content; /* the alert as JSON, owned by the record; NULL if the trigger is closed */
     uint64_t fp;
+    unsigned rank; /* Of concurrent triggers, the most severe one describes the alert. */
 };
 
 struct sender_record {
@@ -44,7 +45,7 @@ void record_clear(struct sender_record *r);
 const struct record_trigger *record_current(const struct sender_record *r);
 
 void record_trigger(struct sender_record *r, struct record_author *author, struct str content,
-                    uint64_t fp, struct now now);
+                    uint64_t fp, unsigned rank, struct now now);
 void record_trigger_close(struct record_trigger *t);
 /* Closes all triggers, and returns whether any was open. */
 bool record_close(struct sender_record *r);

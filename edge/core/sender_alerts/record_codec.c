@@ -27,7 +27,8 @@ enum {
     TRIGGER_WALL,
     TRIGGER_AGE,
     TRIGGER_CONTENT,
-    TRIGGER_DELAYED
+    TRIGGER_DELAYED,
+    TRIGGER_RANK
 };
 
 struct str record_content_encode(const struct alert_strings *alert, struct arena *a)
@@ -95,6 +96,7 @@ static void encode_trigger(struct buf *b, const struct record_trigger *t, enum r
         add_ms(b, TRIGGER_AGE, form == RECORD_FOR_PEER ? age_ms - age_ms / 1000 - 2 : age_ms);
         pb_add_bytes(b, TRIGGER_CONTENT, str_from(t->content));
         pb_put_u64(b, TRIGGER_DELAYED, t->delayed);
+        pb_put_u64(b, TRIGGER_RANK, t->rank);
     }
     pb_close(b, opened);
 }
@@ -139,6 +141,8 @@ static struct record_trigger decode_trigger(struct pb_reader r, struct arena *a)
             t.wall_ms = read_number(&r, &f, TIME_MS_MAX);
         else if (f.number == TRIGGER_DELAYED)
             t.delayed = read_number(&r, &f, 1) != 0;
+        else if (f.number == TRIGGER_RANK)
+            t.rank = (unsigned)read_number(&r, &f, UINT16_MAX);
         else if (f.number == TRIGGER_AGE)
             t.mono_ms = -read_number(&r, &f, TIME_MS_MAX);
         else if (f.number == TRIGGER_CONTENT &&

@@ -1,5 +1,6 @@
 #include "edge/core/sender_alerts/sender_alerts.h"
 
+#include "common/base/vec.h"
 #include "edge/core/alerts/store_backlog.h"
 #include "edge/core/sender_alerts/manual_resolves.h"
 #include "edge/core/sender_alerts/peer_sync.h"
@@ -173,6 +174,34 @@ static void evict_tombstones(struct edge *e, struct now now, struct out *out)
         s->expire_mono_ms = now.mono_ms + MS_PER_H;
 }
 
+static void close_expired(struct edge *e, struct sender_entry *entry, int64_t after_ms,
+                          struct now now, struct out *out)
+{
+    VEC_EACH (&entry->record, const struct record_trigger, t) {
+        if (t->content != NULL && now.mono_ms - t->mono_ms < after_ms)
+            return;
+    }
+    if (record_close(&entry->record))
+        sender_alerts_publish(e, entry, now, out);
+}
+
+/* Applies resolve_after. A restarted edge first waits for the triggers that its peers have. */
+static void expire_alerts(struct edge *e, struct now now, struct out *out)
+{
+    if (now.mono_ms < sender_sync_startup_wait_ms(e))
+        return;
+    for (struct sender_account *it = edge_sender_alerts_state(e)->table.accounts; it != NULL;
+         it = it->hh.next) {
+        const struct sender_config *config = it->open_n > 0 ? config_of(e, it) : NULL;
+
+        if (config == NULL || config->resolve_after_ms == 0)
+            continue;
+        for (struct sender_entry *entry = it->entries;
+             entry != NULL && !edge_must_postpone_writes(e, out); entry = entry->hh.next)
+            close_expired(e, entry, config->resolve_after_ms, now, out);
+    }
+}
+
 int64_t sender_alerts_run(struct edge *e, struct now now, struct out *out)
 {
     struct sender_alerts *s = edge_sender_alerts_state(e);
@@ -181,6 +210,7 @@ int64_t sender_alerts_run(struct edge *e, struct now now, struct out *out)
         return TIME_NEVER;
     if (now.mono_ms >= s->review_mono_ms) {
         s->review_mono_ms = now.mono_ms + REVIEW_MS;
+        expire_alerts(e, now, out);
         sender_raise_review(e, now, out);
         evict_tombstones(e, now, out);
     }

@@ -141,7 +141,7 @@ static void account_metrics(const struct sender_table *t, struct metrics *m)
         {"tocsin_sender_resolved_alerts", "gauge",
          "Number of resolved alerts that are remembered for peers that were offline."},
         {"tocsin_sender_ignored_events_total", "counter",
-         "Total number of accepted events that have no effect, such as acknowledgements."},
+         "Total number of accepted events that have no effect, such as notes."},
         {"tocsin_sender_unmatched_pings_total", "counter",
          "Total number of pings that matched no heartbeat monitor."},
     };

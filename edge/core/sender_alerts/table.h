@@ -31,6 +31,7 @@ struct sender_entry {
     uint64_t change;    /* position in sender_table.by_change */
     uint64_t known_by;  /* the run of a peer that has exactly this state, or 0 */
     uint64_t raised_fp; /* the alert in the alert table, or 0 if there is none */
+    uint64_t last_fp;   /* the alert that was raised last, which may be resolved or deleted */
     TAILQ_ENTRY(sender_entry) change_link, open_link, unwritten_link;
     UT_hash_handle hh;
 };

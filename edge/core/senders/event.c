@@ -2,6 +2,9 @@
 
 #include "common/base/ascii_and_encodings.h"
 #include "common/base/hash.h"
+#include "common/base/text/time_text.h"
+#include "common/core/escalation/sender_ack.h"
+#include "common/core/escalation/stale_state.h"
 #include "common/core/template/truncate.h"
 
 #define NAME_BYTES_MAX 100
@@ -9,6 +12,7 @@
 #define ANNOTATION_BYTES_MAX KIB(4)
 #define URL_BYTES_MAX KIB(2)
 #define TITLE_CHARS_MAX 100
+#define STARTS_ANNOTATION "sender_starts_at"
 
 static struct str valid_name(struct str name, struct arena *a)
 {
@@ -42,7 +46,10 @@ void sender_event_label(struct sender_event *ev, struct str name, struct str val
 void sender_event_annotate(struct sender_event *ev, struct str name, struct str value,
                            struct arena *a)
 {
-    add_field(&ev->annotations, name, truncate_bytes(value, ANNOTATION_BYTES_MAX, a, NULL), a);
+    name = valid_name(name, a);
+    if (!str_eq_c(name, SENDER_ACKED_ANNOTATION) && !str_eq_c(name, SENDER_UNACKED_ANNOTATION) &&
+        !str_eq_c(name, STARTS_ANNOTATION))
+        add_field(&ev->annotations, name, truncate_bytes(value, ANNOTATION_BYTES_MAX, a, NULL), a);
 }
 
 struct str sender_alert_id(struct str sender, struct str dedup_key, struct arena *a)
@@ -117,25 +124,121 @@ static struct labels first_labels(const struct sender_event *ev, const struct se
     return overlay(labels, identity, ARRAY_SIZE(identity), a);
 }
 
-struct alert_strings sender_event_alert(const struct sender_event *ev,
-                                        const struct sender_config *s,
-                                        const struct alert_strings *open, struct arena *a)
-{
-    const struct label texts[] = {
-        {STR("summary"), truncate_bytes(ev->summary, ANNOTATION_BYTES_MAX, a, NULL)},
-        {STR("sender_severity"), truncate_bytes(ev->severity, NAME_BYTES_MAX, a, NULL)}};
-    bool is_update = ev->action == SENDER_UPDATE && open != NULL;
-    struct alert_strings alert =
-        is_update ? *open : (struct alert_strings){.generator_url = STR_EMPTY};
+/* ---- later events for the same key ---- */
 
-    alert.labels = open != NULL ? open->labels : first_labels(ev, s, a);
-    if (!is_update || ev->severity.n > 0)
-        alert.labels = labels_with(a, alert.labels, STR("severity"), sender_event_severity(ev, s));
-    alert.labels = overlay(alert.labels, s->labels.v, s->labels.n, a);
+/* An unknown name ranks as critical, because it may be the one that pages. */
+static unsigned severity_rank(struct str name)
+{
+    static const char *const names[][3] = {{"P5", "info", "none"},
+                                           {"P4", "warning", "low"},
+                                           {"P3", "average", "medium"},
+                                           {"P2", "error", "high"}};
+
+    for (unsigned rank = 0; rank < ARRAY_SIZE(names); rank++) {
+        for (size_t i = 0; i < ARRAY_SIZE(names[0]); i++) {
+            if (str_eq_nocase(name, str_from(names[rank][i])))
+                return rank;
+        }
+    }
+    return ARRAY_SIZE(names);
+}
+
+unsigned sender_alert_rank(const struct alert_strings *alert, const struct matchers *forward)
+{
+    return (forward != NULL && matchers_match(forward, alert->labels) ? 100 : 0) +
+           10 * severity_rank(labels_get(alert->labels, STR("severity"))) +
+           severity_rank(labels_get(alert->annotations, STR("sender_severity")));
+}
+
+static struct alert_strings with_severity(struct alert_strings alert, const struct sender_config *s,
+                                          struct str severity, struct str original, struct arena *a)
+{
+    const struct label text = {STR("sender_severity"),
+                               truncate_bytes(original, NAME_BYTES_MAX, a, NULL)};
+
+    alert.labels = overlay(labels_with(a, alert.labels, STR("severity"), severity), s->labels.v,
+                           s->labels.n, a);
+    alert.annotations = overlay(alert.annotations, &text, 1, a);
+    return alert;
+}
+
+static int64_t stated_start_ms(const struct sender_event *ev, const struct sender_history *h)
+{
+    return start_is_in_future(ev->starts_wall_ms, h->wall_ms) ? 0 : ev->starts_wall_ms;
+}
+
+bool sender_event_is_new_firing(const struct sender_event *ev, const struct sender_history *h)
+{
+    int64_t before_ms =
+        h->open != NULL ? annotation_wall_ms(h->open->annotations, STARTS_ANNOTATION) : 0;
+
+    return before_ms > 0 && stated_start_ms(ev, h) > before_ms;
+}
+
+bool sender_event_is_outdated(const struct sender_event *ev, const struct alert_strings *open)
+{
+    int64_t starts_ms = annotation_wall_ms(open->annotations, STARTS_ANNOTATION);
+
+    return ev->starts_wall_ms > 0 && ev->starts_wall_ms < ev->ends_wall_ms &&
+           ev->ends_wall_ms < starts_ms;
+}
+
+static struct labels with_time(struct labels l, const char *name, int64_t wall_ms, struct arena *a)
+{
+    return wall_ms > 0 ? labels_with(a, l, str_from(name), time_rfc3339_ms(a, wall_ms)) : l;
+}
+
+/* Adds the annotations in which the alert remembers its firing and its acknowledgement. */
+static struct labels with_state(struct labels l, const struct sender_event *ev,
+                                const struct sender_history *h, struct arena *a)
+{
+    struct labels before = h->open != NULL ? h->open->annotations : (struct labels){0};
+    bool is_acked = sender_ack_wall_ms(before) > 0;
+    bool ends_ack =
+        is_acked && (ev->action == SENDER_TRIGGER || ev->action == SENDER_UNACKNOWLEDGE);
+
+    l = with_time(l, STARTS_ANNOTATION,
+                  max_i64(stated_start_ms(ev, h), annotation_wall_ms(before, STARTS_ANNOTATION)),
+                  a);
+    l = with_time(l, SENDER_UNACKED_ANNOTATION,
+                  ends_ack ? h->wall_ms : annotation_wall_ms(before, SENDER_UNACKED_ANNOTATION), a);
+    return with_time(l, SENDER_ACKED_ANNOTATION, ev->action == SENDER_ACKNOWLEDGE ? h->wall_ms : 0,
+                     a);
+}
+
+struct alert_strings sender_event_apply(const struct sender_event *ev,
+                                        const struct sender_config *s,
+                                        const struct sender_history *h, struct arena *a)
+{
+    const struct label summary = {STR("summary"),
+                                  truncate_bytes(ev->summary, ANNOTATION_BYTES_MAX, a, NULL)};
+    bool is_update = ev->action != SENDER_TRIGGER && h->open != NULL;
+    struct alert_strings alert = is_update ? *h->open
+                                           : (struct alert_strings){.generator_url = STR_EMPTY},
+                         changed;
+
+    alert.labels = h->labels.n > 0 ? h->labels : first_labels(ev, s, a);
+    /* This label makes the firing a new alert, which no earlier acknowledgement covers. */
+    if (sender_event_is_new_firing(ev, h))
+        alert.labels = with_time(alert.labels, "refired_at", ev->starts_wall_ms, a);
     alert.annotations = overlay(alert.annotations, ev->annotations.v, ev->annotations.n, a);
-    alert.annotations = overlay(alert.annotations, texts, ARRAY_SIZE(texts), a);
+    alert.annotations = with_state(overlay(alert.annotations, &summary, 1, a), ev, h, a);
     if (ev->url.n <= URL_BYTES_MAX &&
         (str_starts(ev->url, STR("https://")) || str_starts(ev->url, STR("http://"))))
         alert.generator_url = ev->url;
-    return alert;
+    changed = with_severity(alert, s, sender_event_severity(ev, s), ev->severity, a);
+    if (h->open == NULL || (is_update && ev->severity.n > 0))
+        return changed;
+    alert = with_severity(alert, s, labels_get(h->open->labels, STR("severity")),
+                          labels_get(h->open->annotations, STR("sender_severity")), a);
+    return !is_update &&
+                   sender_alert_rank(&changed, h->forward) > sender_alert_rank(&alert, h->forward)
+               ? changed
+               : alert;
+}
+
+struct alert_strings sender_event_alert(const struct sender_event *ev,
+                                        const struct sender_config *s, struct arena *a)
+{
+    return sender_event_apply(ev, s, &(struct sender_history){.wall_ms = ev->starts_wall_ms}, a);
 }

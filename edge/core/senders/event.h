@@ -15,8 +15,10 @@ enum sender_action {
     SENDER_TRIGGER, /* also the action of an event that could not be parsed */
     SENDER_RESOLVE,
     SENDER_UPDATE, /* changes the text or severity of an alert only if it is open */
-    SENDER_IGNORE, /* valid, but without an effect, such as an acknowledgement */
-    SENDER_PING    /* a heartbeat, whose name is in `summary` */
+    SENDER_IGNORE, /* valid, but without an effect, such as a note */
+    SENDER_ACKNOWLEDGE,
+    SENDER_UNACKNOWLEDGE,
+    SENDER_PING /* a heartbeat, whose name is in `summary` */
 };
 
 struct sender_fields {
@@ -30,6 +32,8 @@ struct sender_event {
     struct str alert_id;  /* identifies the alert if there is no dedup_key */
     struct str summary, url;
     struct str severity; /* in the sender's terms, such as "P3" */
+    int64_t starts_wall_ms,
+        ends_wall_ms; /* the period of the firing, or 0 if the format has none */
     struct sender_fields labels, annotations;
 };
 
@@ -47,9 +51,27 @@ bool sender_alert_id_valid(struct str id);
 /* Returns the `severity` label for the event's alert. */
 struct str sender_event_severity(const struct sender_event *ev, const struct sender_config *s);
 
-/* Returns the alert for a trigger or an update. `open` is the open alert with the same key, and may
- * be NULL for a trigger. An open alert keeps the labels from its first event, because different
- * labels would open another incident. Only the severity and the configured labels can change. */
+/* Returns the alert for the first trigger of a key. */
 struct alert_strings sender_event_alert(const struct sender_event *ev,
+                                        const struct sender_config *s, struct arena *a);
+
+/* What the edge already knows about an event's key. */
+struct sender_history {
+    const struct alert_strings *open; /* the open alert, or NULL */
+    struct labels labels; /* those of the open or recently resolved alert, if there is one */
+    const struct matchers *forward; /* NULL if the edge forwards nothing */
+    int64_t wall_ms; /* the time of this event, which is later than that of the previous one */
+};
+
+/* Returns the alert after an event. It keeps the labels from its first event, because different
+ * labels would open another incident. Only the severity and the configured labels can change, and a
+ * repeated trigger never lowers the severity. */
+struct alert_strings sender_event_apply(const struct sender_event *ev,
                                         const struct sender_config *s,
-                                        const struct alert_strings *open, struct arena *a);
+                                        const struct sender_history *h, struct arena *a);
+/* Returns whether a trigger begins a later firing than that of the open alert. */
+bool sender_event_is_new_firing(const struct sender_event *ev, const struct sender_history *h);
+/* Returns whether a resolve is about an earlier firing than that of the open alert. */
+bool sender_event_is_outdated(const struct sender_event *ev, const struct alert_strings *open);
+/* Returns a number that orders the alerts of one key by severity. */
+unsigned sender_alert_rank(const struct alert_strings *alert, const struct matchers *forward);

@@ -10,30 +10,39 @@
 #define STEPS_PER_TEMPLATE 1000000
 #define ARENA_BYTES_MAX MIB(128)
 
-static struct tv to_value(struct json_object *o, struct arena *a);
+static struct tv to_value(struct json_object *o, bool for_key, struct arena *a);
 
-static struct tv to_list(struct json_object *o, struct arena *a)
+static struct tv to_list(struct json_object *o, bool for_key, struct arena *a)
 {
     struct tv *v = ARENA_ARRAY(a, struct tv, json_object_array_length(o));
     size_t n = 0;
 
     JSON_EACH (o, it)
-        v[n++] = to_value(it.o, a);
+        v[n++] = to_value(it.o, for_key, a);
     return tv_list(TVT_LIST, v, n);
 }
 
-static struct tv to_dict(struct json_object *o, struct arena *a)
+static struct tv to_dict(struct json_object *o, bool for_key, struct arena *a)
 {
     struct tv_entry *v = ARENA_ARRAY(a, struct tv_entry, json_object_object_length(o));
     size_t n = 0;
 
     for (struct lh_entry *it = json_object_get_object(o)->head; it != NULL; it = it->next)
-        v[n++] = (struct tv_entry){str_from(lh_entry_k(it)), to_value(lh_entry_v(it), a)};
+        v[n++] = (struct tv_entry){str_from(lh_entry_k(it)), to_value(lh_entry_v(it), for_key, a)};
     return (struct tv){.type = TVT_DICT, .map = {v, tv_map_sort(v, n)}};
 }
 
+/* JSON has one number type, so 12345678.0 must produce the same key as 12345678. */
+static struct tv to_number(double v, bool for_key)
+{
+    return for_key && v > -0x1p53 && v < 0x1p53 &&
+                   !((double)(int64_t)v < v || (double)(int64_t)v > v)
+               ? tv_int((int64_t)v)
+               : tv_float(v);
+}
+
 /* The result borrows its strings from `o`. The JSON parser limits the depth of the recursion. */
-static struct tv to_value(struct json_object *o, struct arena *a)
+static struct tv to_value(struct json_object *o, bool for_key, struct arena *a)
 {
     switch (json_object_get_type(o)) {
     case json_type_boolean:
@@ -42,13 +51,13 @@ static struct tv to_value(struct json_object *o, struct arena *a)
         return json_object_get_uint64(o) > INT64_MAX ? tv_str(str_from(json_object_get_string(o)))
                                                      : tv_int(json_object_get_int64(o));
     case json_type_double:
-        return tv_float(json_object_get_double(o));
+        return to_number(json_object_get_double(o), for_key);
     case json_type_string:
         return tv_str(json_str(o));
     case json_type_array:
-        return to_list(o, a);
+        return to_list(o, for_key, a);
     case json_type_object:
-        return to_dict(o, a);
+        return to_dict(o, for_key, a);
     default:
         return (struct tv){.type = TVT_NIL};
     }
@@ -60,12 +69,15 @@ static int render(struct sender_request *q, struct str template, struct tv data,
     struct template_env env = q->env;
     struct buf b = BUF_EMPTY;
     struct template_set *no_files = template_set_new();
+    uint64_t work = 0;
     struct str text;
     int rc;
 
     env.mixed_numbers = true;
-    env.limits = (struct template_limits){.output_bytes = SENDER_WEBHOOK_BYTES_MAX,
-                                          .steps = STEPS_PER_TEMPLATE / q->events_n};
+    env.work = &work;
+    env.limits =
+        (struct template_limits){.output_bytes = SENDER_WEBHOOK_BYTES_MAX,
+                                 .steps = (STEPS_PER_TEMPLATE + q->http->body.n / 2) / q->events_n};
     rc = template_execute(no_files, TEMPLATE_TEXT, template, data, &env, scratch, &text, &q->err);
     template_set_free(no_files);
     if (rc < 0)
@@ -99,21 +111,27 @@ static int map_action(struct sender_request *q, struct tv data, struct sender_ev
         ev->action = SENDER_TRIGGER;
     else if (str_eq_c(action, "resolve"))
         ev->action = SENDER_RESOLVE;
+    else if (str_eq_c(action, "acknowledge"))
+        ev->action = SENDER_ACKNOWLEDGE;
     else if (str_eq_c(action, "ignore"))
         ev->action = SENDER_IGNORE;
     else
         return err_set(&q->err, -EINVAL,
-                       "the mapping's action must produce trigger, resolve or ignore");
+                       "the mapping's action must produce trigger, resolve, acknowledge or ignore");
     return 0;
 }
 
-static int map_event(struct sender_request *q, struct tv data, struct sender_event *ev)
+static int map_event(struct sender_request *q, struct json_object *o, struct sender_event *ev)
 {
     const struct sender_mapping *m = q->sender->mapping;
+    struct tv data = to_value(o, false, q->arena);
+    /* A template that formats the number itself expects a float. */
+    bool formats_key = str_contains(m->dedup_key, STR("f\""));
 
     if (map_action(q, data, ev) < 0)
         return -EINVAL;
-    ev->dedup_key = render_field(q, m->dedup_key, data, ev);
+    ev->dedup_key =
+        render_field(q, m->dedup_key, formats_key ? data : to_value(o, true, q->arena), ev);
     /* An incomplete key would merge unrelated problems into one alert. */
     if (str_contains(ev->dedup_key, STR(NO_VALUE)))
         ev->dedup_key = STR_EMPTY;
@@ -148,8 +166,7 @@ int sender_mapping_parse(struct sender_request *q, struct json_object *body)
             "expected a JSON object or a list of events; check \"events\" in the mapping");
     rc = sender_request_reserve(q, is_list ? json_object_array_length(body) : 1);
     for (size_t i = 0; i < q->events_n && rc == 0; i++) {
-        rc = map_event(q, to_value(is_list ? json_object_array_get_idx(body, i) : body, q->arena),
-                       &q->events[i]);
+        rc = map_event(q, is_list ? json_object_array_get_idx(body, i) : body, &q->events[i]);
         if (arena_bytes(q->arena) > ARENA_BYTES_MAX)
             rc = err_set(&q->err, -E2BIG, "the mapping produces too much text for this request");
     }

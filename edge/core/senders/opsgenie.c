@@ -1,5 +1,6 @@
 #include "edge/core/senders/opsgenie.h"
 
+#include "common/base/ascii_and_encodings.h"
 #include "common/base/json/json.h"
 #include "common/core/api/http_params.h"
 
@@ -15,12 +16,13 @@ static const struct operation {
     {"create", SENDER_TRIGGER, "Create", "Created alert"},
     {"close", SENDER_RESOLVE, "Close", "Closed alert"},
     {"delete", SENDER_RESOLVE, "Delete", "Closed alert"},
-    {"message", SENDER_UPDATE, "UpdateMessage", "Updated alert if it was open"},
-    {"description", SENDER_UPDATE, "UpdateDescription", "Updated alert if it was open"},
-    {"priority", SENDER_UPDATE, "UpdatePriority", "Updated alert if it was open"},
-    {"acknowledge", SENDER_IGNORE, "Acknowledge", NO_EFFECT},
-    {"unacknowledge", SENDER_IGNORE, "UnAcknowledge", NO_EFFECT},
-    {"snooze", SENDER_IGNORE, "Snooze", NO_EFFECT},
+    {"message", SENDER_UPDATE, "UpdateMessage", "Updated alert"},
+    {"description", SENDER_UPDATE, "UpdateDescription", "Updated alert"},
+    {"priority", SENDER_UPDATE, "UpdatePriority", "Updated alert"},
+    {"details", SENDER_UPDATE, "AddDetails", "Updated alert"},
+    {"acknowledge", SENDER_ACKNOWLEDGE, "Acknowledge", "Processed as on_acknowledge specifies"},
+    {"unacknowledge", SENDER_UNACKNOWLEDGE, "UnAcknowledge",
+     "Processed as on_acknowledge specifies"},
     {"notes", SENDER_IGNORE, "AddNote", NO_EFFECT},
     {"tags", SENDER_IGNORE, "AddTags", NO_EFFECT},
 };
@@ -55,17 +57,31 @@ static struct str take_last_segment(struct str *path)
     return str_sub(whole, at, whole.n);
 }
 
+/* The HTTP server leaves these paths encoded, so that they are split before they are decoded. */
+static struct str decoded(struct str segment, struct arena *a)
+{
+    struct buf b = BUF_EMPTY;
+    bool valid = url_unescape(&b, segment, false, NULL);
+    struct str text = buf_take(&b, a);
+
+    return valid ? text : segment;
+}
+
 int opsgenie_identify(struct sender_request *q, struct str identifier, struct sender_event *ev)
 {
     struct http_params query = http_query_parse(q->http->query, q->arena);
     struct str type = http_param_get(&query, "identifierType");
+    struct opsgenie_request_status request;
 
     if (str_eq_nocase(type, STR("alias")))
-        ev->alert_id = sender_alert_id(q->sender->name, identifier, q->arena);
+        ev->alert_id = sender_alert_id(q->sender->name, decoded(identifier, q->arena), q->arena);
     else if (type.n > 0 && !str_eq_nocase(type, STR("id")))
         return err_set(&q->err, -EINVAL, "identifierType must be id or alias");
     else if (sender_alert_id_valid(identifier))
         ev->alert_id = identifier;
+    else if (opsgenie_request_id_read(identifier,
+                                      &request)) /* Apprise uses it as the alert's ID. */
+        ev->alert_id = request.alert_id;
     else
         return err_set(&q->err, -EINVAL,
                        "invalid alert ID; to use an alias, add identifierType=alias");
@@ -123,13 +139,16 @@ static int parse_alert(struct sender_request *q, struct json_object *body)
         name = str_eq_c(q->http->method, "DELETE") ? STR("delete") : take_last_segment(&identifier);
     op = find_operation(name);
     if (op == NULL)
-        return err_set(&q->err, -EINVAL, "unsupported operation");
+        return err_set(&q->err, -EINVAL,
+                       "this operation is not supported; change the incident in tocsin instead");
     q->operation = op->name;
     ev->action = op->action;
     if (ev->action == SENDER_TRIGGER)
         return parse_create(q, body, ev);
     if (ev->action == SENDER_UPDATE && parse_texts(q, body, ev) < 0)
         return -EINVAL;
+    if (str_eq_c(name, "details"))
+        sender_json_annotate(ev, json_find_nocase(body, "details"), q->arena);
     return opsgenie_identify(q, identifier, ev);
 }
 
@@ -140,6 +159,7 @@ static int parse_ping(struct sender_request *q, struct json_object *body UNUSED)
     ev->action = SENDER_PING;
     ev->summary = opsgenie_path_after(q->http, "/v2/heartbeats/");
     (void)take_last_segment(&ev->summary);
+    ev->summary = decoded(ev->summary, q->arena);
     return 0;
 }
 

@@ -29,7 +29,7 @@ static int parse_action(struct sender_request *q, struct json_object *body,
     else if (str_eq_nocase(action, STR("resolve")))
         ev->action = SENDER_RESOLVE;
     else if (str_eq_nocase(action, STR("acknowledge")))
-        ev->action = SENDER_IGNORE;
+        ev->action = SENDER_ACKNOWLEDGE;
     else
         return err_set(&q->err, -EINVAL, "'%s' must be trigger, acknowledge or resolve",
                        action_field);
@@ -114,6 +114,15 @@ static int parse_v1(struct sender_request *q, struct json_object *body)
     return require(q, ev->summary, "description");
 }
 
+/* An integration URL accepts the events of either version. */
+static int parse_any(struct sender_request *q, struct json_object *body)
+{
+    return json_find_nocase(body, "event_action") == NULL &&
+                   json_find_nocase(body, "event_type") != NULL
+               ? parse_v1(q, body)
+               : parse_v2(q, body);
+}
+
 static void write_v2(struct json_writer *w, const struct sender_request *q)
 {
     JSON_PUT(w, KV("status", "success"), KV("message", "Event processed"),
@@ -182,5 +191,14 @@ const struct sender_protocol protocol_pagerduty_v1 = {
     .statuses = v1_statuses,
     .parse = parse_v1,
     .write_success = write_v1,
+    .write_error = write_error,
+};
+
+const struct sender_protocol protocol_pagerduty_url = {
+    .name = "pagerduty",
+    .bytes_max = SENDER_VENDOR_BYTES_MAX,
+    .statuses = v2_statuses,
+    .parse = parse_any,
+    .write_success = write_v2,
     .write_error = write_error,
 };

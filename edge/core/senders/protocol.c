@@ -2,6 +2,7 @@
 
 #include "common/base/json/json.h"
 #include "common/core/api/http_params.h"
+#include "edge/core/senders/body_repair.h"
 
 #include <errno.h>
 
@@ -51,6 +52,10 @@ struct str sender_request_key(const struct engine_request *r, struct arena *a)
     struct http_params query = http_query_parse(r->query, a);
     struct str key = http_param_get(&query, "apiKey");
 
+    if (str_starts(r->path, STR(PAGERDUTY_INTEGRATION_PATH))) {
+        key = str_sub(r->path, strlen(PAGERDUTY_INTEGRATION_PATH), r->path.n);
+        return str_sub(key, 0, str_find_char(key, '/'));
+    }
     return key.n > 0 ? key : r->bearer;
 }
 
@@ -63,13 +68,24 @@ static bool identify(struct sender_request *q, const struct sender_configs *all,
     return q->sender != NULL;
 }
 
+static enum sender_action configured_action(enum sender_action action,
+                                            const struct sender_config *s)
+{
+    if ((action != SENDER_ACKNOWLEDGE && action != SENDER_UNACKNOWLEDGE) ||
+        s->on_acknowledge == ACK_ACKNOWLEDGES)
+        return action;
+    return action == SENDER_ACKNOWLEDGE && s->on_acknowledge == ACK_RESOLVES ? SENDER_RESOLVE
+                                                                             : SENDER_IGNORE;
+}
+
 static enum sender_outcome parse_events(struct sender_request *q, struct json_object *body)
 {
     int rc = q->protocol->parse(q, body);
 
     for (size_t i = 0; i < q->events_n && rc == 0; i++) {
-        const struct sender_event *ev = &q->events[i];
+        struct sender_event *ev = &q->events[i];
 
+        ev->action = configured_action(ev->action, q->sender);
         if (ev->dedup_key.n > SENDER_DEDUP_KEY_MAX)
             rc = err_set(&q->err, -EINVAL, "the deduplication key is longer than %d bytes",
                          SENDER_DEDUP_KEY_MAX);
@@ -81,24 +97,55 @@ static enum sender_outcome parse_events(struct sender_request *q, struct json_ob
     return rc < 0 ? SENDER_INVALID : SENDER_ACCEPTED;
 }
 
-enum sender_outcome sender_request_parse(struct sender_request *q, const struct sender_configs *all)
+#define KEYS_TRIED_MAX 8
+
+static int parse_json(struct sender_request *q, struct str text, struct json_object **ret)
+{
+    return json_parse(text, (struct json_opt){.repair_utf8 = true}, ret, &q->err);
+}
+
+/* Only a body with a valid key is repaired. If the repair fails, that key decides whom the alarm
+ * pages. */
+static enum sender_outcome parse_body(struct sender_request *q, const struct sender_configs *all,
+                                      struct json_object **ret)
 {
     const struct sender_protocol *p = q->protocol;
-    enum sender_outcome outcome = SENDER_UNKNOWN_KEY;
-    struct str text = q->http->body;
-    struct json_object *body = NULL;
+    struct str text = q->http->body, rest = text, key;
 
-    if (p->key_field == NULL && !identify(q, all, sender_request_key(q->http, q->arena)))
-        return SENDER_UNKNOWN_KEY;
+    if (p->ignores_body || http_body_blank(text) ||
+        (text.n <= p->bytes_max && parse_json(q, text, ret) == 0))
+        return SENDER_ACCEPTED;
+    for (int n = 0; q->sender == NULL && n < KEYS_TRIED_MAX &&
+                    sender_body_next_value(&rest, p->key_field, &key);
+         n++)
+        q->sender = sender_find_by_key(all, key);
+    if (q->sender != NULL)
+        text = sender_body_repair(text, text.n > p->bytes_max, q->arena);
     if (text.n > p->bytes_max) {
         (void)err_set(&q->err, -E2BIG, "the request is larger than %zu KiB", p->bytes_max / 1024);
         return SENDER_TOO_LARGE;
     }
-    if (!p->ignores_body && !http_body_blank(text) &&
-        json_parse(text, (struct json_opt){.repair_utf8 = true}, &body, &q->err) < 0)
-        return SENDER_MALFORMED;
-    if (p->key_field == NULL || identify(q, all, sender_json_text(body, p->key_field, q->arena)))
-        outcome = parse_events(q, body);
+    return q->sender != NULL && parse_json(q, text, ret) == 0 ? SENDER_ACCEPTED : SENDER_MALFORMED;
+}
+
+enum sender_outcome sender_request_parse(struct sender_request *q, const struct sender_configs *all)
+{
+    const struct sender_protocol *p = q->protocol;
+    const struct sender_config *given = q->sender;
+    struct json_object *body = NULL;
+    enum sender_outcome outcome;
+
+    if (p->key_field == NULL && !identify(q, all, sender_request_key(q->http, q->arena)))
+        return SENDER_UNKNOWN_KEY;
+    outcome = parse_body(q, all, &body);
+    if (outcome != SENDER_ACCEPTED)
+        return outcome;
+    if (p->key_field != NULL) /* The search may have found another sender's key in the details. */
+        q->sender = given;
+    outcome =
+        p->key_field == NULL || identify(q, all, sender_json_text(body, p->key_field, q->arena))
+            ? parse_events(q, body)
+            : SENDER_UNKNOWN_KEY;
     json_object_put(body);
     return outcome;
 }

@@ -9,6 +9,7 @@
 #define SENDER_EVENTS_MAX 5000 /* in one request */
 #define SENDER_VENDOR_BYTES_MAX KIB(512)
 #define SENDER_WEBHOOK_BYTES_MAX MIB(4)
+#define PAGERDUTY_INTEGRATION_PATH "/integration/"
 
 struct json_object;
 struct json_writer;
@@ -52,10 +53,10 @@ struct sender_protocol {
 };
 
 extern const struct sender_protocol protocol_pagerduty_v2, protocol_pagerduty_change,
-    protocol_pagerduty_v1, protocol_opsgenie, protocol_opsgenie_ping, protocol_grafana,
-    protocol_json;
+    protocol_pagerduty_url, protocol_pagerduty_v1, protocol_opsgenie, protocol_opsgenie_ping,
+    protocol_grafana, protocol_json;
 
-/* Returns the key in the Authorization header or the query, or an empty string. */
+/* Returns the key in the Authorization header, the query or the path, or an empty string. */
 struct str sender_request_key(const struct engine_request *r, struct arena *a);
 /* Finds the sender by its key, unless q->sender is set already, and parses the events. */
 enum sender_outcome sender_request_parse(struct sender_request *q,

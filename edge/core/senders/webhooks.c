@@ -1,9 +1,17 @@
 /* Grafana's webhook and the generic JSON webhook, which have the same responses. */
 #include "common/base/json/json.h"
+#include "common/base/text/time_text.h"
 #include "common/core/model/labels_json.h"
 #include "edge/core/senders/mapping.h"
 
 #include <errno.h>
+
+static int64_t time_of(struct json_object *o, const char *key, struct arena *a)
+{
+    int64_t wall_ms;
+
+    return time_parse(sender_json_text(o, key, a), &wall_ms, NULL) == 0 ? max_i64(wall_ms, 0) : 0;
+}
 
 static int parse_grafana_alert(struct sender_request *q, struct json_object *o,
                                struct sender_event *ev)
@@ -29,6 +37,8 @@ static int parse_grafana_alert(struct sender_request *q, struct json_object *o,
     ev->dedup_key = sender_json_text(o, "fingerprint", a);
     if (ev->dedup_key.n == 0)
         ev->dedup_key = arena_fmt(a, "%016lx", labels_fingerprint(labels));
+    ev->starts_wall_ms = time_of(o, "startsAt", a);
+    ev->ends_wall_ms = time_of(o, "endsAt", a);
     ev->severity = labels_get(labels, STR("severity"));
     ev->url = sender_json_text(o, "generatorURL", a);
     LABELS_EACH (&labels, it)

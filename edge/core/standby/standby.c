@@ -445,6 +445,11 @@ bool standby_delivered(struct standby *s, const struct engine_delivery *d, struc
 
 /* ---- metrics and state digest ---- */
 
+int64_t standby_reopen_window_ms(const struct standby *s)
+{
+    return s->reopen_ms;
+}
+
 bool standby_is_on(const struct standby *s)
 {
     return s->on;

@@ -43,5 +43,7 @@ int64_t standby_run(struct edge *e, struct standby *s, struct now now, struct ou
  * run. */
 void standby_update_duty(struct edge *e, const struct standby *s);
 bool standby_is_on(const struct standby *s);
+/* Returns the global tier's reopen_window. */
+int64_t standby_reopen_window_ms(const struct standby *s);
 void standby_metrics(const struct standby *s, struct metrics *m);
 uint64_t standby_digest(const struct standby *s);

@@ -9,6 +9,7 @@
 #include "global/core/lifecycle/invariants.h"
 #include "global/core/lifecycle/lifecycle_internal.h"
 #include "global/core/lifecycle/reassign.h"
+#include "global/core/lifecycle/sender_acks.h"
 #include "global/core/lifecycle/standby_hold.h"
 #include "global/core/node/node.h"
 #include "global/core/paging/escalate.h"
@@ -158,6 +159,7 @@ void incidents_escalate(struct global *g, struct out *out)
  * on the results of the previous ones. */
 static void review(struct global *g, struct incident *i, struct out *out)
 {
+    sender_acks_review(g, i, out);
     owner_review(g, i, out);     /* Decide whose policy applies. */
     escalate_review(g, i, out);  /* Add pages that are not part of a step. */
     pages_review(g, i, out);     /* Queue or cancel the pages. */

@@ -1,4 +1,4 @@
-foreach(stem IN ITEMS sender_api sender_clients sender_incidents sender_zabbix)
+foreach(stem IN ITEMS sender_api sender_clients sender_incidents sender_quirks sender_zabbix)
     tocsin_pytest(${stem})
 endforeach()
 

@@ -10,14 +10,25 @@ from cluster import HOST, free_port_base, request, wait_for
 from sender_world import PATIENCE_S, ROOT, SenderEdge, fetch, key, running, sender, tocsinctl
 
 
-def test_the_sdks_of_both_vendors(tmp_path):
+def test_client_libraries_through_either_of_two_edges(tmp_path):
     pki = tmp_path / "pki"
     tocsinctl("pki", "init", "--dir", pki, "--trust-domain", "demo.example").check_returncode()
     tocsinctl("pki", "issue", "global", "web", "--dir", pki, "--ip", HOST).check_returncode()
     (tmp_path / "web.yml").write_text("tls_server_config: {cert_file: pki/global.web.pem, key_file: pki/global.web.key}")
-    with SenderEdge(tmp_path, {"senders": [sender("tool", severities={"P5": "info"})]}, f"--web.config.file={tmp_path}/web.yml") as edge:
-        subprocess.run([os.environ["SDK_PYTHON"], Path(__file__).with_name("vendor_sdks.py"), f"https://{HOST}:{edge.port}",
-                        pki / "ca.pem", key("tool")], check=True, timeout=PATIENCE_S, env={})
+    config = {"senders": [sender("tool", severities={"P5": "info"})],
+              "heartbeats": [{"name": "backup", "matchers": ["heartbeat=backup"], "every": "1h"}]}
+    base = free_port_base(2)
+
+    def edge(n):
+        (tmp_path / f"e{n}").mkdir()
+        return SenderEdge(tmp_path / f"e{n}", config, f"--web.config.file={tmp_path}/web.yml",
+                          f"--cluster.listen-address={HOST}:{base + n}", f"--cluster.peer={HOST}:{base}")
+
+    with edge(0) as first, edge(1) as second:
+        wait_for("the cluster", PATIENCE_S, lambda: all("peer joined" in e.log for e in (first, second)))
+        for edges in ((first, second), (second, first)):
+            subprocess.run([os.environ["SDK_PYTHON"], Path(__file__).with_name("vendor_sdks.py"),
+                            *(f"https://{HOST}:{e.port}" for e in edges), pki / "ca.pem", key("tool")], check=True, timeout=PATIENCE_S, env={})
 
 
 def test_alertmanager_as_a_sender_and_as_a_peer(tmp_path):

@@ -3,11 +3,14 @@
 import json
 import os
 import signal
+from datetime import UTC, datetime, timedelta
 
 import pytest
 from cluster import PASSWORD, USER, Cluster, Receiver, free_port_base, request, wait_for
-from sender_world import ALERTMANAGER_YML, PATIENCE_S, event, sender
+from sender_world import ALERTMANAGER_YML, PATIENCE_S, event, key, sender
 
+SENDERS = [sender("tool", severities={"warning": "warning", "P4": "warning"}), sender("acks", on_acknowledge="acknowledge"),
+           sender("sentry", on_acknowledge="resolve")]
 GLOBAL_YML = """\
 globals: @GLOBALS@
 cluster: {secret_file: cluster.key}
@@ -22,15 +25,25 @@ class Site(Cluster):
     def __init__(self, directory):
         super().__init__(directory, os.environ["PROGRAMS"], free_port_base(20), {"fra1": ["e1", "e2"]}, ["g1"])
         self.mesh, self.global_mesh, self.edge_user = True, False, f"{USER}:{PASSWORD}"
-        self.federation_extra = f"duty: {{heartbeat: 1s}}\npeers: {{expected: 2}}\nsenders: {json.dumps([sender('tool')])}\n"
+        self.federation_extra = f"duty: {{heartbeat: 1s}}\npeers: {{expected: 2}}\nsenders: {json.dumps(SENDERS)}\n"
         self.receiver = Receiver(self.port("receiver"), self.path("pages.jsonl"))
 
     def restart(self, edge):
         self.start_edge("fra1", edge)
         self.wait_ready(f"fra1/{edge}", PATIENCE_S)
 
-    def send(self, edge, action, dedup_key):
-        assert request(self.edge_url("fra1", edge) + "/v2/enqueue", event(action, dedup_key), timeout=PATIENCE_S)[0] == 202
+    def send(self, edge, action, dedup_key, **more):
+        assert request(self.edge_url("fra1", edge) + "/v2/enqueue", event(action, dedup_key, **more), timeout=PATIENCE_S)[0] == 202
+
+    def post(self, edge, path, body, name="tool"):
+        assert request(self.edge_url("fra1", edge) + path, body, timeout=PATIENCE_S,
+                       headers={"Authorization": f"GenieKey {key(name)}"})[0] in (200, 202)
+
+    def wait_for_state(self, incident, state):
+        wait_for(f"the state {state}", PATIENCE_S, lambda: self.state(incident) == state)
+
+    def wait_for_text(self, incident, text):
+        wait_for(text, PATIENCE_S, lambda: text in json.dumps(self.ask("g1", f"/api/v1/incidents/{incident}")[1]))
 
     def open_keys(self, edge):
         body = request(self.edge_url("fra1", edge) + "/api/tocsin/v1/senders/alerts", user=self.edge_user)[1]
@@ -59,6 +72,80 @@ def site(tmp_path_factory):
     finally:
         site.stop()
         site.receiver.close()
+
+
+def in_hours(hours):
+    return (datetime.now(UTC) + timedelta(hours=hours)).isoformat()
+
+
+def test_a_repeat_updates_the_text_and_only_raises_the_severity(site):
+    site.send("e1", "trigger", "pagerduty", severity="warning")
+    site.send("e2", "trigger", "pagerduty", severity="critical")
+    site.send("e1", "trigger", "pagerduty", severity="warning", summary="Getting better")
+    site.post("e1", "/v2/alerts", {"alias": "opsgenie", "message": "Down", "priority": "P1"})
+    site.post("e2", "/v2/alerts", {"alias": "opsgenie", "message": "Getting better", "priority": "P4"})
+    for name in ("pagerduty", "opsgenie"):
+        incident = site.wait_for_page(name)
+        site.wait_for_text(incident, "Getting better")
+        assert site.state(incident) == "triggered"
+        site.send("e1", "resolve", name)
+
+
+def test_a_flapping_key_has_one_incident_and_needs_no_forced_resolve(site):
+    site.send("e1", "trigger", "flaps", summary="Load is 90")
+    incident = site.wait_for_page("flaps")
+    for edge, summary in (("e2", "Load is 95"), ("e1", "Load is 99")):
+        site.send(edge, "resolve", "flaps")
+        site.wait_for_state(incident, "resolved")
+        site.send(edge, "trigger", "flaps", summary=summary)
+        site.wait_for_state(incident, "triggered")
+    assert site.ask("g1", f"/api/v1/incidents/{incident}/resolve", {})[0] in (200, 202)
+    assert set(site.paged("flaps")) == {incident}
+    site.send("e1", "resolve", "flaps")
+
+
+def test_a_later_start_from_grafana_pages_despite_an_acknowledgement(site):
+    def notify(edge, status, starts, **more):
+        site.post(edge, "/webhooks/grafana", {"alerts": [
+            {"status": status, "fingerprint": "f1", "labels": {"alertname": "Slow"}, "startsAt": starts, **more}]})
+
+    yesterday = in_hours(-24)
+    notify("e1", "firing", yesterday)
+    incident = site.wait_for_page("f1")
+    assert site.ask("g1", f"/api/v1/incidents/{incident}/ack", {})[0] in (200, 202)
+    notify("e2", "firing", in_hours(0), annotations={"summary": "Slow again"})
+    notify("e1", "resolved", yesterday, endsAt=in_hours(-23))
+    site.wait_for_text(site.wait_for_page("f1", 2), "Slow again")
+    site.send("e1", "resolve", "f1")
+
+
+def test_a_sender_can_opt_in_to_its_acknowledgements(site):
+    site.send("e1", "trigger", "acked", name="acks")
+    incident = site.wait_for_page("acked")
+    for page, edge in enumerate(("e1", "e2"), 2):
+        site.send(edge, "acknowledge", "acked", name="acks")
+        site.wait_for_state(incident, "acknowledged")
+        site.send("e1", "trigger", "acked", name="acks")
+        assert site.wait_for_page("acked", page) == incident
+    site.send("e1", "resolve", "acked", name="acks")
+    site.post("e1", "/v2/alerts", {"alias": "metric", "message": "Error rate"}, "sentry")
+    incident = site.wait_for_page("metric")
+    site.post("e2", "/v2/alerts/metric/acknowledge?identifierType=alias", {}, "sentry")
+    site.wait_for_state(incident, "resolved")
+
+
+def test_an_alert_without_a_start_time_reopens_its_incident(site):
+    def post(hours, state):
+        alert = {"labels": {"alertname": "Undated", "severity": "critical", "dedup_key": "undated"}, "endsAt": in_hours(hours)}
+        assert [site.post_alerts("fra1", edge, [alert]) for edge in ("e1", "e2")] == [200, 200]
+        site.wait_for_state(site.wait_for_page("undated"), state)
+
+    post(1, "triggered")
+    assert site.ask("g1", f"/api/v1/incidents/{site.paged('undated')[0]}/ack", {})[0] in (200, 202)
+    post(0, "resolved")
+    post(1, "acknowledged")
+    post(0, "resolved")
+    assert len(site.paged("undated")) == 1
 
 
 def test_keys_with_the_same_text_page_separately(site):

@@ -194,6 +194,41 @@ static void test_an_unknown_key_raises_only_a_local_alarm(void **state UNUSED)
     edge_teardown(&d);
 }
 
+static void test_resolve_after_counts_from_the_last_event(void **state UNUSED)
+{
+    struct driver d;
+
+    edge_setup(&d, AM, SITE_WITH("resolve_after: 10m,"));
+    (void)trigger(&d, 1);
+    driver_advance(&d, 5 * MS_PER_MIN);
+    (void)trigger(&d, 1);
+    driver_advance(&d, 5 * MS_PER_MIN);
+    edge_restart(&d, AM, SITE_WITH("resolve_after: 10m,"));
+    driver_advance(&d, 4 * MS_PER_MIN);
+    assert_non_null(firing(&d, 1));
+    driver_advance(&d, 70 * MS_PER_S);
+    assert_null(firing(&d, 1));
+    edge_teardown(&d);
+}
+
+static void test_a_key_keeps_its_labels_within_the_reopen_window(void **state UNUSED)
+{
+    struct driver d;
+    uint64_t fp;
+
+    edge_setup(&d, AM, SITE_WITH(""));
+    (void)trigger(&d, 1);
+    fp = firing(&d, 1)->fp;
+    for (int64_t minutes = 4; minutes <= 6; minutes += 2) {
+        (void)resolve(&d, 1);
+        driver_advance(&d, minutes * MS_PER_MIN);
+        edge_restart(&d, AM, SITE_WITH(""));
+        (void)trigger(&d, 1);
+        assert_int_equal(firing(&d, 1)->fp == fp, minutes < 5);
+    }
+    edge_teardown(&d);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -205,6 +240,8 @@ int main(void)
         cmocka_unit_test(test_a_trigger_before_the_mirror_of_a_manual_resolve_starts_a_new_firing),
         cmocka_unit_test(test_a_rejected_trigger_is_replaced_by_an_alarm),
         cmocka_unit_test(test_an_unknown_key_raises_only_a_local_alarm),
+        cmocka_unit_test(test_resolve_after_counts_from_the_last_event),
+        cmocka_unit_test(test_a_key_keeps_its_labels_within_the_reopen_window),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

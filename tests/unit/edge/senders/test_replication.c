@@ -235,6 +235,21 @@ static void test_a_restart_without_peers_does_not_delay_new_alerts(void **state 
     }
 }
 
+static void test_the_higher_severity_wins_after_a_partition(void **state UNUSED)
+{
+    struct cluster_net *net = start(0);
+
+    cluster_net_partition(net, 1, true);
+    (void)trigger(EDGE(0), 1);
+    cluster_net_advance(net, MS_PER_S);
+    (void)trigger_with(EDGE(1), 1, "P5", 1);
+    cluster_net_partition(net, 1, false);
+    cluster_net_advance(net, MS_PER_MIN);
+    for (size_t i = 0; i < EDGES; i++)
+        assert_str_eq(alert_label(firing(EDGE(i), 1), STR("severity")), "critical");
+    cluster_net_free(net);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -247,6 +262,7 @@ int main(void)
         cmocka_unit_test(test_a_cluster_without_senders_exchanges_nothing),
         cmocka_unit_test(test_all_edges_converge_on_the_last_event),
         cmocka_unit_test(test_a_restart_without_peers_does_not_delay_new_alerts),
+        cmocka_unit_test(test_the_higher_severity_wins_after_a_partition),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

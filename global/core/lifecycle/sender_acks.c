@@ -1,0 +1,78 @@
+#include "global/core/lifecycle/sender_acks.h"
+
+#include "common/base/vec.h"
+#include "common/core/engine/engine.h"
+#include "common/core/escalation/sender_ack.h"
+#include "global/core/incident/ack_list.h"
+#include "global/core/incident/incident.h"
+#include "global/core/lifecycle/acknowledge.h"
+#include "global/core/paging/ack_revoke.h"
+#include "global/core/sites/reported_alerts.h"
+#include "global/core/sites/site_liveness.h"
+
+static int64_t trigger_wall_ms(const struct member *m)
+{
+    return max_i64(m->s.starts_wall_ms,
+                   annotation_wall_ms(m->s.annotations, SENDER_UNACKED_ANNOTATION));
+}
+
+/* Returns when the alert was acknowledged according to the site's best-informed edge, or 0. */
+static int64_t acked_wall_ms(const struct global *g, const struct member *m)
+{
+    int64_t acked = 0, triggered = 0;
+    const struct stream *s;
+
+    TAILQ_FOREACH (s, &m->stream->site->streams, site_link) {
+        const struct member *same = member_find(g, s, m->fp);
+
+        if (same == NULL || !same->holds_open)
+            continue;
+        acked = max_i64(acked, sender_ack_wall_ms(same->s.annotations));
+        triggered = max_i64(triggered, trigger_wall_ms(same));
+    }
+    return acked > triggered ? acked : 0;
+}
+
+static void acknowledge_if_complete(struct global *g, struct incident *i, struct out *out)
+{
+    struct external_ack ack = {.comment = STR_EMPTY};
+    const struct member *m;
+
+    TAILQ_FOREACH (m, &i->holding, holding_link) {
+        int64_t wall_ms = member_is_from_sender(m) ? acked_wall_ms(g, m) : 0;
+
+        if (wall_ms == 0)
+            return;
+        if (wall_ms > ack.at_wall_ms)
+            ack.user = labels_get(m->s.labels, STR("sender"));
+        ack.at_wall_ms = max_i64(ack.at_wall_ms, wall_ms);
+    }
+    ack.id = sender_ack_id(ack.at_wall_ms, out_arena(out));
+    ack.user = arena_fmt(out_arena(out), "sender:" STR_FMT, STR_ARG(ack.user));
+    if (ack_find(i, ack.id) == NULL)
+        incident_acknowledge_external(g, i, &ack, out);
+}
+
+static void revoke_if_triggered(struct global *g, struct incident *i, struct out *out)
+{
+    const struct member *m;
+    int64_t triggered = 0;
+    bool any = false;
+
+    VEC_EACH (&i->acks, const struct ack, a)
+        any |= !a->revoked && str_starts(str_from(a->id), STR(SENDER_ACK_PREFIX));
+    if (!any)
+        return;
+    TAILQ_FOREACH (m, &i->holding, holding_link)
+        triggered = max_i64(triggered, trigger_wall_ms(m));
+    (void)incident_revoke_foreign_acks(g, i, STR(SENDER_ACK_PREFIX), triggered, STR("sender"),
+                                       "the sender triggered the alert again", out);
+}
+
+void sender_acks_review(struct global *g, struct incident *i, struct out *out)
+{
+    if (i->resolved || TAILQ_EMPTY(&i->holding))
+        return;
+    acknowledge_if_complete(g, i, out);
+    revoke_if_triggered(g, i, out);
+}
