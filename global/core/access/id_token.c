@@ -124,7 +124,10 @@ static const char *check_claims(const struct json_view *claims, const struct id_
 {
     int64_t expires_s, issued_s, not_before_s = 0;
 
-    if (!str_eq(claim_text(claims, "iss"), rules->issuer))
+    /* Google documents both spellings of its issuer. */
+    if (!str_eq(claim_text(claims, "iss"), rules->issuer) &&
+        !(str_eq_c(rules->issuer, "https://accounts.google.com") &&
+          str_eq_c(claim_text(claims, "iss"), "accounts.google.com")))
         return "the ID token is from another issuer";
     if (!is_for_client(claims, rules->client_id))
         return "the ID token is for another client";
@@ -154,7 +157,8 @@ static enum id_token_result verify(cjose_jws_t *jws, const struct json_view *key
 
     free(critical);
     if (key_type_for(algorithm) == NULL || has_extensions) {
-        *ret_why = "the ID token uses an algorithm or extension that is not accepted";
+        *ret_why = "the ID token uses an algorithm or extension that is not accepted; configure "
+                   "the provider to sign with RS256 or ES256, not EdDSA";
         return ID_TOKEN_INVALID;
     }
     if (!is_signed_by(jws, keys, algorithm)) {
@@ -175,7 +179,8 @@ enum id_token_result id_token_verify(struct str token, const struct json_view *k
     cjose_jws_t *jws = NULL;
     enum id_token_result result;
 
-    *ret_why = "the ID token is malformed, unsigned or too large";
+    *ret_why = "the ID token is malformed, unsigned or too large, or its algorithm is not "
+               "supported; configure the provider to sign with RS256 or ES256, not EdDSA";
     if (token.n > 0 && token.n <= ID_TOKEN_BYTES_MAX)
         jws = cjose_jws_import(token.p, token.n, NULL);
     if (jws == NULL)

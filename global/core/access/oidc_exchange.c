@@ -127,15 +127,16 @@ void oidc_exchange_fail_with(struct global *g, struct oidc_exchange *x, int stat
     struct str details = claim_text(response, "error_description");
     bool is_declined = str_eq_c(error, "invalid_grant") || str_eq_c(error, "access_denied");
 
-    oidc_exchange_fail(g, x,
-                       is_declined                        ? SSO_REJECTED
-                       : str_eq_c(error, "expired_token") ? SSO_EXPIRED
-                                                          : SSO_UNAVAILABLE,
-                       arena_fmt(x->arena,
-                                 "the provider responded with status %d: " STR_FMT "%s" STR_FMT,
-                                 status, SHOWN(error.n > 0 ? error : STR("unexpected response")),
-                                 details.n > 0 ? ": " : "", SHOWN(details)),
-                       out);
+    oidc_exchange_fail(
+        g, x,
+        is_declined                        ? SSO_REJECTED
+        : str_eq_c(error, "expired_token") ? SSO_EXPIRED
+                                           : SSO_UNAVAILABLE,
+        arena_fmt(x->arena, "the provider responded with status %d: " STR_FMT "%s" STR_FMT "%s",
+                  status, SHOWN(error.n > 0 ? error : STR("unexpected response")),
+                  details.n > 0 ? ": " : "", SHOWN(details),
+                  status == 429 || status >= 500 ? "; try again" : ""),
+        out);
 }
 
 /* ---- the metadata ---- */
@@ -201,6 +202,12 @@ static void finish(struct global *g, struct oidc_exchange *x, const struct json_
                 "a person is in too many groups, so some of their roles are missing; send fewer "
                 "groups or use application roles",
                 KV("login", id.session.login));
+    else if (id.lacks_groups)
+        OUT_LOG(out, LOG_WARN, "sso",
+                "the provider sent no groups claim, so the person has no roles through groups; "
+                "check groups_claim and scopes",
+                KV("login", id.session.login),
+                KV("claim", arena_str(out_arena(out), oidc_settings(g)->groups_claim)));
     if (id.failure != SSO_OK) {
         fail(g, x, &id, out);
         return;
@@ -257,12 +264,16 @@ static void on_answer(struct global *g, struct oidc_exchange *x, const struct en
     }
 }
 
-/* Without a userinfo response, a login may still succeed, but it gets no roles through groups. */
-static bool can_finish(const struct global *g, const struct oidc_exchange *x,
+/* A temporary error must fail the login, because the session would lack its roles. If the provider
+ * never answers this client, the login may succeed without groups. */
+static bool can_finish(const struct global *g, const struct oidc_exchange *x, int status,
                        const struct json_view *userinfo)
 {
+    bool is_permanent = status >= 200 && status < 500 && status != 408 && status != 429;
+
     return userinfo != NULL ||
-           sso_identity_of(node_config(g), x->claims, NULL, x->arena).failure == SSO_OK;
+           (is_permanent &&
+            sso_identity_of(node_config(g), x->claims, NULL, x->arena).failure == SSO_OK);
 }
 
 static struct oidc_exchange *find(const struct oidc_exchanges *t, uint64_t send_id)
@@ -287,7 +298,7 @@ bool oidc_on_delivered(struct global *g, const struct engine_delivery *d, struct
     if (x->settings_hash != settings_hash(g))
         oidc_exchange_fail(g, x, SSO_EXPIRED, STR("the provider was changed during the login"),
                            out);
-    else if (x->state == AWAIT_USERINFO && can_finish(g, x, userinfo))
+    else if (x->state == AWAIT_USERINFO && can_finish(g, x, d->status, userinfo))
         finish(g, x, userinfo, out);
     else if (d->outcome != SEND_ANSWERED)
         oidc_exchange_fail(

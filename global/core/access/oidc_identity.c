@@ -22,6 +22,19 @@ static bool uses_email(const struct oidc_config *oidc)
     return str_eq_c(oidc->login_claim, "email");
 }
 
+/* Finds a claim by its name, or else by a path such as "realm_access.roles". */
+static const struct json_view *find_claim(const struct json_view *o, struct str path)
+{
+    const struct json_view *found = json_view_find(o, path);
+
+    for (size_t at = 0; o != NULL && found == NULL && at < path.n; at++) {
+        if (path.p[at] == '.')
+            found =
+                find_claim(json_view_find(o, str_sub(path, 0, at)), str_sub(path, at + 1, path.n));
+    }
+    return found;
+}
+
 static bool has_login(const struct oidc_config *oidc, const struct json_view *claims)
 {
     return claim_text(claims, oidc->login_claim.p).n > 0 &&
@@ -33,7 +46,7 @@ bool sso_needs_userinfo(const struct global_config *c, const struct json_view *c
     const struct oidc_config *oidc = c->access->oidc;
 
     return !has_login(oidc, claims) ||
-           (c->group_roles_n > 0 && json_view_find(claims, oidc->groups_claim) == NULL);
+           (c->group_roles_n > 0 && find_claim(claims, oidc->groups_claim) == NULL);
 }
 
 static void add_group(const struct global_config *c, const struct json_view *group,
@@ -56,11 +69,12 @@ static void read_groups(const struct global_config *c, const struct json_view *c
                         const struct json_view *userinfo, struct arena *a, struct sso_identity *ret)
 {
     struct str name = c->access->oidc->groups_claim;
-    const struct json_view *groups = json_view_find(claims, name);
+    const struct json_view *groups = find_claim(claims, name);
     struct buf tags = BUF_EMPTY;
 
     if (groups == NULL)
-        groups = json_view_find(userinfo, name);
+        groups = find_claim(userinfo, name);
+    ret->lacks_groups = groups == NULL && c->group_roles_n > 0;
     /* Entra ID sends only a reference if the person is in too many groups. */
     ret->groups_left_out =
         groups == NULL && json_view_find(json_view_find(claims, STR("_claim_names")), name) != NULL;
@@ -103,7 +117,9 @@ struct sso_identity sso_identity_of(const struct global_config *c, const struct 
                                 STR_ARG(oidc->login_claim)));
     if (uses_email(oidc) && !claim_is_true(source, "email_verified"))
         return failed(ret, SSO_UNVERIFIED,
-                      STR("the provider does not report the email address as verified"));
+                      STR("the provider does not report the email address as verified; if only "
+                          "administrators can change user names there, set \"login_claim: "
+                          "preferred_username\""));
     read_groups(c, claims, userinfo, a, &ret);
     s->user = login_owner(c, s->login, a);
     s->is_guest = s->user.n == 0;

@@ -29,6 +29,7 @@ struct sso_identity {
     struct session session; /* Its login, user, groups and `is_guest` are set. */
     /* Some groups are not in the session, because the provider or this node has a limit. */
     bool groups_left_out;
+    bool lacks_groups; /* Grants name groups, but the provider has sent no groups claim. */
 };
 
 /* Returns whether the ID token lacks claims that the provider's userinfo endpoint may have. */

@@ -82,7 +82,10 @@ void logins_check(struct global_loader *l)
 static bool is_login_domain(const struct access_config *access, struct str domain)
 {
     for (size_t i = 0; access != NULL && i < access->login_domains.n; i++) {
-        if (domain.n > 0 && str_eq_nocase(access->login_domains.v[i], domain))
+        struct str listed = access->login_domains.v[i];
+
+        if (domain.n > 0 &&
+            str_eq_nocase(str_sub(listed, str_starts(listed, STR("@")), listed.n), domain))
             return true;
     }
     return false;
@@ -90,7 +93,7 @@ static bool is_login_domain(const struct access_config *access, struct str domai
 
 bool login_is_user(const struct global_config *c, struct str name)
 {
-    if (global_config_find_user(c, name) != NULL)
+    if (global_config_user_with_access(c, name) != NULL)
         return true;
     for (size_t i = 0; c->access != NULL && i < c->access->accounts.n; i++) {
         if (str_eq(c->access->accounts.v[i], name))
@@ -99,18 +102,45 @@ bool login_is_user(const struct global_config *c, struct str name)
     return false;
 }
 
+static struct str domain_of(struct str login)
+{
+    return str_sub(login, str_find_char(login, '@') + 1, login.n);
+}
+
+/* Returns the user whose name is the address's local part. A user who lists another address in that
+ * domain has no such implicit address, because it may belong to someone else. */
+static const struct person *implicit_owner(const struct global_config *c, struct str login,
+                                           struct arena *a)
+{
+    struct str name = ascii_lower_copy(str_sub(login, 0, str_find_char(login, '@')), a);
+    const struct person *p = global_config_find_user(c, name);
+    bool is_exact = p != NULL;
+
+    for (size_t i = 0; !is_exact && i < c->users_n; i++) {
+        if (!str_eq_nocase(c->users[i].user.name, name))
+            continue;
+        if (p != NULL) /* Two names differ only in case. */
+            return NULL;
+        p = &c->users[i];
+    }
+    for (size_t i = 0; p != NULL && i < c->aliases_n; i++) {
+        if (str_eq(c->aliases[i].user, p->user.name) &&
+            str_eq_nocase(domain_of(c->aliases[i].login), domain_of(login)))
+            return NULL;
+    }
+    return p;
+}
+
 struct str login_owner(const struct global_config *c, struct str login, struct arena *a)
 {
     struct login_alias key = {.login = normalized(login, a)};
     const struct login_alias *alias =
         c->aliases_n > 0 ? bsearch(&key, c->aliases, c->aliases_n, sizeof(key), cmp_alias) : NULL;
-    size_t at = str_find_char(login, '@');
     const struct person *p;
 
     if (alias != NULL)
         return login_is_user(c, alias->user) ? alias->user : STR_EMPTY;
-    if (is_login_domain(c->access, str_sub(login, at + 1, login.n)))
-        login = ascii_lower_copy(str_sub(login, 0, at), a);
-    p = global_config_find_user(c, login);
-    return p != NULL ? p->user.name : STR_EMPTY;
+    p = is_login_domain(c->access, domain_of(login)) ? implicit_owner(c, login, a)
+                                                     : global_config_find_user(c, login);
+    return p != NULL && !p->is_locked_out ? p->user.name : STR_EMPTY;
 }

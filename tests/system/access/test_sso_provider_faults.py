@@ -234,8 +234,42 @@ def test_userinfo_counts_only_for_the_same_subject(w):
     assert w.responder_for(w.session()) == ["storage", "network"]
 
 
-def test_a_failing_userinfo_endpoint_matters_only_if_it_has_the_login(w):
-    w.provider.responses["/userinfo"] = 503, b""
+def test_nested_and_missing_group_claims(w):
+    w.change("oidc", groups_claim="realm_access.roles")
+    assert w.responder_for(w.session(realm_access={"roles": ["netops"]})) == ["storage", "network"]
+    assert w.responder_for(w.session(**{"realm_access.roles": ["netops"]})) == ["storage", "network"]
+    assert w.responder_for(w.session(groups=["netops"])) == ["storage"]
+    wait_for("the warning", PATIENCE_S, lambda: "claim=realm_access.roles" in w.log("g1"))
+
+
+def test_a_user_with_an_address_in_the_domain_has_no_implicit_address(w):
+    w.change(logins={"bob.lee@corp.example": "bob"}, login_domains=["corp.example"])
+    for address, outcome in (("bob.lee", "bob"), ("bob", "unknown_user")):
+        w.provider.claims = {"email": f"{address}@corp.example"}
+        assert w.attempt() == outcome
+
+
+def test_the_okta_recipe_accepts_users_from_a_directory(w):
+    w.provider.claims = {"email_verified": False, "preferred_username": "bob@example.org"}
+    assert w.attempt() == "unverified"
+    w.change("oidc", login_claim="preferred_username")
+    assert w.attempt() == "bob"
+
+
+def test_common_variations_of_the_settings_work(w, tmp_path):
+    (tmp_path / "secret").write_text(SECRET + "\r\n", encoding="utf-8-sig")
+    w.config["users"].append({"name": "Ben", "notify": w.config["users"][0]["notify"]})
+    w.change(login_domains=["@example.org"])
+    w.change("oidc", issuer=w.provider.url + METADATA, client_secret=None, client_secret_file=str(tmp_path / "secret"))
+    w.provider.claims = {"email": "ben@example.org"}
+    assert w.attempt() == "Ben"
+
+
+def test_a_temporary_error_of_the_userinfo_endpoint_fails_the_login(w):
+    for status in (429, 503):
+        w.provider.responses["/userinfo"] = status, b""
+        assert w.attempt() == "unavailable"
+    w.provider.responses["/userinfo"] = 403, b""
     assert w.attempt() == "alice"
     w.provider.claims = {"email": None}
     assert w.attempt() == "unavailable"

@@ -48,10 +48,13 @@ static const struct config_field grant_fields[] = {
 static const struct config_section grant_section = {
     "grant", KEYS(grant_fields), .line = offsetof(struct grant, line), .check = check_grant};
 
-static int check_oidc(void *config, struct arena *a UNUSED, struct err *err)
+static int check_oidc(void *config, struct arena *a, struct err *err)
 {
-    const struct oidc_config *c = config;
+    const struct str discovery = STR("/.well-known/openid-configuration");
+    struct oidc_config *c = config;
 
+    if (str_ends(c->issuer, discovery))
+        c->issuer = arena_str(a, str_sub(c->issuer, 0, c->issuer.n - discovery.n));
     if (!oidc_url_is_secure(c->issuer) || str_find_char(c->issuer, '?') < c->issuer.n)
         return err_set(err, -EINVAL, "\"issuer\" must be an https:// URL without a query");
     if (c->login_claim.n == 0)
@@ -96,7 +99,9 @@ static const struct config_field oidc_fields[] = {
         "Claim that contains the person's login. If it is `email`, the provider must also report "
         "that the address is verified.",
         .fallback = "email"),
-    KEY(groups_claim, STR, "Claim that lists the person's groups.", .fallback = "groups"),
+    KEY(groups_claim, STR,
+        "Claim that lists the person's groups. It can be a path, such as `realm_access.roles`.",
+        .fallback = "groups"),
     KEY(allow_guests, BOOL,
         "Whether a person who is not a user can log in as a viewer, if a grant names one of their "
         "groups."),
@@ -121,7 +126,8 @@ static const struct config_field fields[] = {
         "name."),
     KEY(login_domains, STR_LIST,
         "Email domains whose addresses log in as the user with the same name. For example, with "
-        "`example.org`, the login `alice@example.org` belongs to the user `alice`."),
+        "`example.org`, the login `alice@example.org` belongs to the user `alice`, unless that "
+        "user has another login in the domain."),
     KEY(tokens, SECTIONS, "API tokens for scripts and other clients.", .max = TOKENS_MAX,
         .section = &api_token_section),
     SESSION_LIFETIME_KEY,
