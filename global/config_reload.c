@@ -1,11 +1,15 @@
 #include "global/config_reload.h"
 
+#include "common/base/hash.h"
+#include "common/base/text/text_encoding.h"
 #include "common/core/config/template_check.h"
 #include "common/daemon/daemon.h"
+#include "common/io/store/db.h"
 #include "common/io/sys/clock_and_entropy.h"
 #include "common/io/sys/files.h"
 #include "common/io/sys/log_writer.h"
 #include "common/io/sys/zoneinfo.h"
+#include "global/core/node/stored_versions.h"
 #include "global/io/config_loader.h"
 #include "global/single_node_key.h"
 
@@ -33,11 +37,55 @@ static struct file_versions read_last_good(struct config_reload *r, struct arena
         if (file_read_regular(last_good_path(r, a), LAST_GOOD_BYTES_MAX, &r->last_good, &err) < 0 &&
             err.code != -ENOENT)
             log_error("cannot read the last good versions of the team files", KV("err", err.text));
+        r->saved_hash = xxh64(buf_str(&r->last_good).p, r->last_good.n, 0);
     }
     if (!file_versions_parse(buf_str(&r->last_good), a, &ret))
         log_error("the last good versions of the team files are damaged; using the readable part",
                   KV("path", last_good_path(r, a)));
     return ret;
+}
+
+static bool collect_row(const struct store_db_row *row, void *arg)
+{
+    stored_versions_add_row(arg, row->kind, row->key, row->value);
+    return true;
+}
+
+/* The copy in the database begins with the hash of the file at that time. If the file has changed
+ * since, an earlier release or a crash has left the copy outdated. */
+static struct str hash_line(const struct config_reload *r, struct arena *a)
+{
+    return arena_fmt(a, "%016lx\n", r->saved_hash);
+}
+
+/* Switches to the versions in the database if they are newer than those in the file, and returns
+ * whether it did. The database must not be open yet. */
+static bool read_database(struct config_reload *r, struct arena *a)
+{
+    struct stored_versions rows = {0};
+    struct buf b CLEARED = BUF_UP_TO(LAST_GOOD_BYTES_MAX);
+    struct str line = hash_line(r, a), text;
+
+    store_db_rescue(arena_fmt(a, "%s/tocsin.db", r->storage_path).p, NULL, collect_row, &rows);
+    stored_versions_take(&rows, &b);
+    text = str_sub(buf_str(&b), line.n, b.n);
+    if (text.n == 0 || (r->last_good.n > 0 && !str_starts(buf_str(&b), line)) ||
+        str_eq(text, buf_str(&r->last_good)))
+        return false;
+    buf_reset(&r->last_good);
+    buf_add_str(&r->last_good, text);
+    r->is_saved = false;
+    return true;
+}
+
+static void attach_last_good(const struct config_reload *r, struct arena *a)
+{
+    struct buf b = BUF_UP_TO(LAST_GOOD_BYTES_MAX);
+
+    if (r->last_good.n > 0)
+        buf_add_str(&b, hash_line(r, a));
+    buf_add_str(&b, buf_str(&r->last_good));
+    r->config->stored_versions = buf_take(&b, r->config->arena);
 }
 
 /* The file can contain secrets, because team files can. */
@@ -55,9 +103,10 @@ static void save_last_good(struct config_reload *r, const struct file_versions *
         return;
     r->is_saved = dir_make(r->storage_path, 0700, &err) == 0 &&
                   file_write_atomic(last_good_path(r, a), buf_str(&b), 0600, &err) == 0;
-    if (!r->is_saved)
-        log_error("cannot save the last good versions of the team files, so a restart may fall "
-                  "back to older versions",
+    if (r->is_saved)
+        r->saved_hash = xxh64(buf_str(&b).p, b.n, 0);
+    else
+        log_error("cannot save the last good versions of the team files outside the database",
                   KV("err", err.text));
 }
 
@@ -83,13 +132,17 @@ static int read_client_secret(const struct config_reload *r, const struct oidc_c
 {
     struct oidc_client *writable = unconst(client);
     struct str secret;
+    int line;
 
     if (client->secret_file.n == 0)
         return 0;
     if (daemon_read_file(daemon_path_beside(a, r->config_file, client->secret_file), a, &secret,
-                         err) < 0)
+                         err) < 0 ||
+        text_file_decode(secret, a, &secret, &line, err) < 0)
         return err_wrap(err, "access.oidc");
-    writable->secret = arena_str(r->config->arena, str_trim(secret));
+    writable->secret = arena_str(
+        r->config->arena,
+        str_trim(str_sub(secret, str_starts(secret, STR("\xef\xbb\xbf")) ? 3 : 0, secret.n)));
     return 0;
 }
 
@@ -179,6 +232,7 @@ static int load(struct config_reload *r, const struct file_versions *last_good, 
     const struct config_load_options options = {.mode = MATCHER_FALLBACK,
                                                 .zones = r->zones,
                                                 .last_good = *last_good,
+                                                .allows_missing_users = true,
                                                 .watched = &r->watched,
                                                 .digests = &r->digests};
     struct config_report report;
@@ -188,6 +242,8 @@ static int load(struct config_reload *r, const struct file_versions *last_good, 
     file_digests_add(&r->digests, str_from(r->config_file), rc == 0 ? &text : NULL)->is_main = true;
     if (rc < 0)
         return rc;
+    buf_init(&r->text, 0);
+    buf_add_str(&r->text, text);
     config_report_init(&report, str_from(r->config_file));
     rc = global_files_load(text, &options, &r->config, &report);
     if (rc == 0)
@@ -226,18 +282,39 @@ static void clear_result(struct config_reload *r)
     stamped_files_clear(&r->watched);
     file_digests_clear(&r->digests);
     r->template_faults = 0;
+    buf_clear(&r->text);
     r->err = (struct err){0};
+}
+
+static bool has_rejected_file(const struct global_config *c)
+{
+    for (size_t i = 0; i < c->files_n; i++) {
+        if (c->files[i]->state != CONFIG_FILE_CURRENT)
+            return true;
+    }
+    return false;
+}
+
+static int load_again(struct config_reload *r, struct file_versions *ret_last_good, struct arena *a)
+{
+    *ret_last_good = read_last_good(r, a);
+    clear_result(r);
+    /* A separate copy, so that the active time zones are kept if the configuration is rejected. */
+    r->zones = zoneinfo_new(NULL);
+    return load(r, ret_last_good, a);
 }
 
 void config_reload_run(struct config_reload *r)
 {
     struct arena *a CLEARED_ARENA = arena_new(0);
-    struct file_versions last_good = read_last_good(r, a);
+    bool is_startup = !r->has_last_good;
+    struct file_versions last_good;
 
-    clear_result(r);
-    /* A separate copy, so that the active time zones are kept if the configuration is rejected. */
-    r->zones = zoneinfo_new(NULL);
-    if (load(r, &last_good, a) < 0)
+    if (load_again(r, &last_good, a) < 0)
+        return;
+    /* Reading the database is slow, and only a rejected file needs it. */
+    if (is_startup && has_rejected_file(r->config) && read_database(r, a) &&
+        load_again(r, &last_good, a) < 0)
         return;
     if (read_secret(r, a, &r->err) < 0 || load_access(r, a, &r->err) < 0 ||
         check_node(r, &r->err) < 0) {
@@ -254,6 +331,7 @@ void config_reload_run(struct config_reload *r)
         prepare_matchers(r->config->root_part);
     r->has_access = r->config->access != NULL;
     save_last_good(r, &last_good, a);
+    attach_last_good(r, a);
 }
 
 void config_reload_clear(struct config_reload *r)

@@ -19,11 +19,13 @@ struct config_reload {
     struct stamped_files watched;
     struct file_digests digests;
     size_t template_faults;
+    struct buf text; /* The content of global.yml. */
     struct err err;
 
     struct buf last_good; /* Private. The stored form of the last good versions. */
     bool has_last_good, is_saved;
-    bool has_access; /* The active configuration has an `access` section. */
+    uint64_t saved_hash; /* Hash of the versions that are in the file. */
+    bool has_access;     /* The active configuration has an `access` section. */
 };
 
 /* Reads and validates the files, and logs their errors and warnings. It may run on another thread

@@ -8,6 +8,7 @@
 #include "common/io/sys/zoneinfo.h"
 #include "global/config_reload.h"
 #include "global/core/api/routes.h"
+#include "global/core/delegation/config_tree.h"
 #include "global/core/global.h"
 #include "global/history_lines.h"
 #include "global/io/postgres_export.h"
@@ -27,6 +28,7 @@ struct settings {
     struct cluster_self self;
     const char *config_file;
     struct config_reload reload;
+    struct global_config *active; /* A reference to the configuration that the engine uses. */
     const char *federation_address, *trust_domain;
     const char *cert_file, *key_file, *ca_file, *crl_file;
     int64_t alerts_max;
@@ -67,6 +69,12 @@ static int configure(struct daemon *d, bool first, struct engine_input *ret, str
     if (r->config != NULL || r->watched.n > 0)
         daemon_watch_files(d, &r->watched);
     if (r->config == NULL) {
+        size_t locked =
+            s->active != NULL ? config_lock_out_removed(s->active, buf_str(&r->text)) : 0;
+
+        if (locked > 0)
+            log_warn("the users whom the rejected file removes have lost their access",
+                     KV("users", locked));
         *err = r->err;
         return err->code;
     }
@@ -78,6 +86,8 @@ static int configure(struct daemon *d, bool first, struct engine_input *ret, str
     history_copy_configure(s->copy, &r->config->history.postgres);
     daemon_set_template_faults(d, r->template_faults);
     zoneinfo_replace(s->zones, r->zones);
+    global_config_unref(s->active);
+    s->active = global_config_ref(r->config);
     ret->global_config = r->config;
     r->config = NULL;
     r->zones = NULL;
@@ -267,6 +277,7 @@ int main(int argc, char **argv)
         .config_file = s.config_file, .storage_path = s.daemon.storage_path, .node = s.node};
     r = daemon_run(&s.daemon, &program);
     reports_free(s.reports);
+    global_config_unref(s.active);
     config_reload_clear(&s.reload);
     zoneinfo_free(s.zones);
     destinations_clear(&s.daemon.destinations);

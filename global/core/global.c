@@ -20,6 +20,7 @@
 #include "global/core/health/file_alarms.h"
 #include "global/core/health/job_heartbeats.h"
 #include "global/core/health/oncall_gaps.h"
+#include "global/core/health/reload_removals.h"
 #include "global/core/health/snitch.h"
 #include "global/core/health/system_incidents.h"
 #include "global/core/incident/ack_coverage.h"
@@ -45,6 +46,7 @@
 #include "global/core/node/rejected_requests.h"
 #include "global/core/node/rows.h"
 #include "global/core/node/state.h"
+#include "global/core/node/stored_versions.h"
 #include "global/core/node/table_full_alarm.h"
 #include "global/core/oncall/reload_notices.h"
 #include "global/core/oncall/user_notices.h"
@@ -193,8 +195,10 @@ static void on_start(struct global *g, const struct engine_start *start, struct 
     incident_start(g, out);
 
     oncall_gaps_start(g);
-    if (!is_dry_run(g))
+    if (!is_dry_run(g)) {
         file_alarms_on_config(g, NULL, out);
+        stored_versions_put(STR_EMPTY, g->context.config->stored_versions, out);
+    }
     job_heartbeats_start(g);
     global_cluster_start(g, start, out);
     record_config(g, "start", out);
@@ -229,8 +233,11 @@ static void on_config(struct global *g, struct global_config *config, struct out
     inhibitions_on_config(g);
     on_schedules_changed(g);
     job_heartbeats_config(g);
-    if (g->context.started)
+    if (g->context.started) {
         file_alarms_on_config(g, old, out);
+        reload_removals_record(old, config, out);
+        stored_versions_put(old->stored_versions, config->stored_versions, out);
+    }
     global_retire_config(g, old);
     if (g->context.started)
         record_config(g, "reload", out);

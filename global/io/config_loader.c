@@ -88,6 +88,7 @@ static struct config_tree_options tree_options(const struct config_load_options 
                    .load_templates = o->skip_root_templates ? NULL : load_templates,
                    .arg = unconst(o)},
         .last_good = o->last_good,
+        .allows_missing_users = o->allows_missing_users,
         .substitute_team = o->substitute_team,
         .substitute_path = o->substitute_path};
 }

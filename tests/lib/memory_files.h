@@ -14,6 +14,7 @@ struct memory_files {
     struct file_input v[MEMORY_FILES_MAX]; /* The first file is global.yml. */
     size_t n;
     struct buf last_good;
+    bool allows_missing_users;
 };
 
 /* Adds or replaces a file. The strings are borrowed. */
@@ -73,6 +74,7 @@ static inline struct global_config *memory_files_load(struct memory_files *m,
 {
     struct arena *a CLEARED_ARENA = arena_new(0);
     struct config_tree_options o = {.mode = MATCHER_FALLBACK,
+                                    .allows_missing_users = m->allows_missing_users,
                                     .source = {.read = memory_read, .list = memory_list, .arg = m}};
     struct global_config *c = NULL;
     struct buf versions = BUF_EMPTY;

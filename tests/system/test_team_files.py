@@ -13,7 +13,7 @@ from contextlib import contextmanager
 from pathlib import Path
 
 import pytest
-from cluster import Cluster, Receiver, free_port_base, wait_for
+from cluster import USER, Cluster, Receiver, free_port_base, wait_for
 
 PATIENCE_S = 90
 GLOBAL_YML = """\
@@ -466,3 +466,87 @@ def test_a_name_conflict_is_an_error_in_the_checked_file(repository, checked, ot
     status, text = check_config(repository / "org", f"teams/{checked}/team.yml")
     assert status == 1 and "SUCCESS" not in text, text
     assert re.search(rf'{checked}/team.yml:3: receiver "same" is \w+ defined at teams/{other}/team.yml:3', text), text
+
+
+# ---- removals, backups and shared resources ----
+
+
+def test_a_removed_user_becomes_a_gap_and_the_team_is_notified(tmp_path):
+    with installation(tmp_path, ["a"]) as c:
+        two_steps = team_yml("a", "olga").replace("delay: 1h}", "delay: 1h}, {notify: [{user: a-bob}], delay: 1h}")
+        write(c.file("teams/a/team.yml"), two_steps)
+        c.run()
+        write(c.file("users/olga.yml"), "# " + user_yml("olga"))
+        assert 'undefined user "olga"' in c.tocsinctl("check-config", c.file("global.yml"), check=False).stdout
+        c.reload()
+        assert {f["state"] for f in c.files().values()} == {"current"}
+        assert c.paged_for("TocsinUserMissing a") == [("/a", "a-bob/a-hook")]
+        c.restart()
+        c.check_paged(["a"], "bob")
+        write(c.file("teams/a/team.yml"), team_yml("a"))
+        c.reload()
+        assert not [i for i in c.incidents("g1", "?state=open") if i["title"].startswith("Tocsin")]
+        for removed in ("user olga", "steps of team a (1 of 2 left)"):
+            wait_for("the audit entry", PATIENCE_S, lambda text=removed: text in c.tocsinctl("audit", "-o", "json").stdout)
+            assert f'removed="{removed}"' in c.log()
+
+
+@pytest.mark.parametrize("name", ["global.yml", "teams/a/team.yml"])
+def test_a_rejected_file_ends_the_access_of_the_user_whom_it_removes(tmp_path, name):
+    def status():
+        return c.ask("g1", "/api/v1/incidents")[0]
+
+    with installation(tmp_path, ["a"]) as c:
+        write(c.file("global.yml"), c.file("global.yml").read_text() + "access: {}\nusers:\n- {name: pat, notify: [{receiver: shared}]}\n")
+        without = c.file(name).read_text()
+        write(c.file(name), without.replace("\nusers:\n", f"\nusers:\n- {{name: {USER}, notify: [{{receiver: shared}}]}}\n"))
+        c.run()
+        assert status() == 200
+        write(c.file(name), without + TYPO)
+        c.processes["g1"].send_signal(signal.SIGHUP)
+        wait_for("the end of the access", PATIENCE_S, lambda: status() in (401, 403))
+        c.check_paged(["a"])
+        if name != "global.yml":
+            write(c.file(name), "{")
+            c.restart()
+            assert status() in (401, 403)
+
+
+def test_a_restored_backup_has_the_last_good_versions(tmp_path):
+    with installation(tmp_path, ["a", "b"]) as c:
+        c.run()
+        write(c.file("teams/a/team.yml"), team_yml("a").replace("a-bob", "b-bob"))
+        c.reload()
+        assert c.kill("g1", signal.SIGTERM) == 0
+        c.tocsinctl("backup", c.path("backup.tar"), "--data", c.path("data-g1"))
+        shutil.rmtree(c.path("data-g1"))
+        c.tocsinctl("restore", c.path("backup.tar"), "--data", c.path("data-g1"))
+        c.start_global("g1")
+        c.wait_ready("g1")
+        assert [c.files()[f"teams/{team}/team.yml"]["state"] for team in "ab"] == ["last_good", "current"]
+
+
+def test_a_version_that_could_not_be_saved_to_its_file_survives_a_crash(tmp_path):
+    with installation(tmp_path, ["a"]) as c:
+        c.run()
+        saved, aside = Path(c.path("data-g1", "last-good-files")), tmp_path / "aside"
+        saved.rename(aside)
+        saved.mkdir()  # This makes the write fail, as a full disk would.
+        write(c.file("teams/a/team.yml"), team_yml("a", "a-bob"))
+        c.reload()
+        c.check_paged(["a"], "bob")
+        saved.rmdir()
+        aside.rename(saved)
+        write(c.file("teams/a/team.yml"), "{")
+        c.kill("g1")
+        c.start_global("g1")
+        c.check_paged(["a"], "bob")
+
+
+def test_a_template_that_never_ends_is_replaced_by_a_fallback_text(tmp_path):
+    with installation(tmp_path, ["a", "b"]) as c:
+        endless = "slack_configs: [{api_url_file: url, channel: c, text: '{{ range 100000000 }}{{ end }}'}]"
+        write(c.file("teams/a/team.yml"), team_yml("a").replace("webhook_configs: [{url_file: url}]", endless))
+        c.run()
+        c.fire("a")
+        assert "execution steps" in json.dumps(wait_for("the page", PATIENCE_S, c.receiver.pages)[0]["body"])

@@ -90,7 +90,7 @@ void calendar_schedule_url(struct global *g, const struct engine_request *r, str
 void calendar_user_url(struct global *g, const struct engine_request *r, struct out *out)
 {
     struct str name = name_in_path(r, "/api/v1/users/");
-    struct subject subject = {.person = global_config_find_user(node_config(g), name)};
+    struct subject subject = {.person = global_config_user_with_access(node_config(g), name)};
 
     if (subject.person != NULL)
         reply_feed_url(g, r, subject, out);
@@ -308,7 +308,7 @@ static bool find_subject(const struct global *g, const struct engine_request *r,
 
     ret->schedule = global_config_find_schedule(node_config(g), http_param_get(&q, "schedule"));
     if (ret->schedule == NULL)
-        ret->person = global_config_find_user(node_config(g), http_param_get(&q, "user"));
+        ret->person = global_config_user_with_access(node_config(g), http_param_get(&q, "user"));
     if ((ret->schedule == NULL && ret->person == NULL) || node_config(g)->secret.n == 0)
         return false;
     make_key(g, *ret, expected, a);

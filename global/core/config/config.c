@@ -454,6 +454,22 @@ const struct person *global_config_find_user(const struct global_config *c, stru
     return find_sorted((const void *const *)c->users_by_name, c->users_n, name);
 }
 
+const struct person *global_config_user_with_access(const struct global_config *c, struct str name)
+{
+    const struct person *p = global_config_find_user(c, name);
+
+    return p != NULL && !p->is_locked_out ? p : NULL;
+}
+
+const struct policy_step *policy_first_recipients(const struct policy *p)
+{
+    size_t n = 0;
+
+    while (n + 1 < p->steps_n && p->steps[n].targets_n == 0)
+        n++;
+    return &p->steps[n];
+}
+
 const struct schedule *global_config_find_schedule(const struct global_config *c, struct str name)
 {
     if (c->schedules_by_name != NULL)

@@ -59,8 +59,9 @@ struct policy_target {
 };
 
 struct policy_step {
-    const struct policy_target *targets; /* At least one. The targets may be of different kinds. */
+    const struct policy_target *targets; /* At least one, unless `wait` is set. */
     size_t targets_n;
+    bool wait;
     int64_t delay_ms; /* Delay until the next step, the next round or the end of the policy. */
     int line;
 };
@@ -152,6 +153,8 @@ struct global_config {
     struct config_file *const *files;
     size_t files_n;
     struct global_config *root_part; /* global.yml alone, or NULL if this is not a combination. */
+    /* The last good versions for the database (node/stored_versions.h). Set by the daemon. */
+    struct str stored_versions;
     struct am_global global;
     struct receivers receivers;
     const struct config_node *nodes; /* The `globals` list. May be empty for a single node. */
@@ -164,6 +167,7 @@ struct global_config {
     const struct person *users;
     size_t users_n;
     const struct person *const *users_by_name;
+    const struct person *missing_users; /* The first placeholder of this part. See struct person. */
     const struct schedule *schedules;
     size_t schedules_n;
     const struct team *teams;
@@ -232,6 +236,11 @@ void global_config_unref(struct global_config *c);
 
 const struct team *global_config_find_team(const struct global_config *c, struct str name);
 const struct person *global_config_find_user(const struct global_config *c, struct str name);
+/* Returns the user unless they are locked out. Use it wherever a request claims to be from a user.
+ */
+const struct person *global_config_user_with_access(const struct global_config *c, struct str name);
+/* Returns the first step that has recipients, or the last step. */
+const struct policy_step *policy_first_recipients(const struct policy *p);
 const struct schedule *global_config_find_schedule(const struct global_config *c, struct str name);
 const struct policy *global_config_find_policy(const struct global_config *c, struct str name);
 const struct config_node *global_config_find_node(const struct global_config *c, struct str name);

@@ -28,6 +28,7 @@ struct config_file {
     uint64_t hash;
     const struct file_version *version;
     struct global_config *part;
+    int64_t templates_ready_mono_us; /* See struct receiver_integration. The engine changes it. */
 };
 
 static inline const char *config_file_state_name(enum config_file_state s)

@@ -26,12 +26,18 @@ struct user_rule { /* A notification rule, which defines one way to page a user.
 
 struct person {
     struct user user;
-    const struct user_rule *rules; /* At least one. */
+    const struct user_rule *rules; /* At least one, unless is_missing is set. */
     size_t rules_n;
     /* Arbitrary string from which the user's secret calendar URL is derived. See
      * api/calendar_feed.h. */
     struct str calendar;
     struct str_list logins; /* The logins in addition to the name. See logins.h. */
+    bool is_missing; /* A placeholder for a name that is used but not defined. It is never on call.
+                      */
+    /* A rejected version of the user's file has removed the user, who is still paged but has no
+     * access. This can be set in an active configuration. */
+    bool is_locked_out;
+    const struct person *next_missing;
     int line;
 };
 

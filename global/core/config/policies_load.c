@@ -75,15 +75,28 @@ static const struct config_section target_section = {"notify", KEYS(target_field
 static const struct config_field step_fields[] = {
     KEY_LIST(notify, targets, SECTIONS,
              "Recipients of this step, who are all paged at the same time. Each item sets exactly "
-             "one of `role`, `receiver`, `user`, `schedule` or `team`.",
-             .required = true, .min = 1, .max = POLICY_TARGETS_MAX, .section = &target_section),
+             "one of `role`, `receiver`, `user`, `schedule` or `team`. Required unless the step "
+             "sets `wait`.",
+             .min = 1, .max = POLICY_TARGETS_MAX, .section = &target_section),
     KEY_AT(delay, delay_ms, DURATION,
            "How long to wait for an acknowledgement before escalating to the next step. For the "
            "last step, this is the time until the policy repeats or ends.",
            .fallback = "5m", .min = STEP_DELAY_MS_MIN, .max = STEP_DELAY_MS_MAX),
+    KEY(wait, BOOL,
+        "Whether the step only waits for its `delay`, and pages no one. Not allowed in the root "
+        "team's policy."),
 };
-static const struct config_section step_section = {"step", KEYS(step_fields),
-                                                   .line = offsetof(struct policy_step, line)};
+
+static int check_step(void *config, struct arena *a UNUSED, struct err *err)
+{
+    const struct policy_step *s = config;
+
+    if (s->wait == (s->targets_n > 0))
+        return err_set(err, -EINVAL, "a step must set either \"notify\" or \"wait: true\"");
+    return 0;
+}
+static const struct config_section step_section = {
+    "step", KEYS(step_fields), .line = offsetof(struct policy_step, line), .check = check_step};
 
 #undef KEYS_OF
 #define KEYS_OF struct policy

@@ -69,7 +69,7 @@ static void add_step(struct reach *r, const struct team *t, const struct policy_
         else if (to->kind != TARGET_PARENT)
             add_holder(r, to->receiver, to->person, to->schedule);
         else if (depth < TEAM_DEPTH_MAX && t->parent != NULL)
-            add_step(r, t->parent, &t->parent->policy->steps[0], depth + 1);
+            add_step(r, t->parent, policy_first_recipients(t->parent->policy), depth + 1);
     }
 }
 

@@ -241,8 +241,10 @@ struct people_set rotation_at(const struct schedule_layer *l, struct str zone, i
         return ret;
     number = entry_number(l, turn);
     entry = lineup_entry(&l->lineups[lineup_index(l, number)], number);
-    for (size_t i = 0; entry != NULL && i < entry->n; i++)
-        people_set_add(&ret, entry->people[i]);
+    for (size_t i = 0; entry != NULL && i < entry->n; i++) {
+        if (!entry->people[i]->is_missing)
+            people_set_add(&ret, entry->people[i]);
+    }
     return ret;
 }
 

@@ -18,6 +18,7 @@ struct global_loader {
     /* Indexed by team. True if an error makes the position of the team or of an ancestor in the
      * tree unknown. */
     bool *misplaced;
+    bool allows_missing_users; /* An undefined user becomes a placeholder instead of an error. */
 
     /* The remaining members are set only if the configuration may have several files. */
     const struct config_file *file; /* The file being loaded, or NULL for global.yml. */

@@ -16,6 +16,8 @@ static void find_holder(struct global_loader *l, int line, struct str name, stru
     ret->schedule = global_loader_find(l, NAME_SCHEDULE, name);
     if (ret->receiver == NULL && ret->person == NULL && ret->schedule == NULL && l->assume != NULL)
         ret->person = l->assume(l, NAME_USER, name, line);
+    else if (ret->receiver == NULL && ret->schedule == NULL && l->allows_missing_users)
+        ret->person = global_loader_user(l, line, name);
     if ((ret->receiver != NULL) + (ret->person != NULL) + (ret->schedule != NULL) > 1)
         config_error(&l->base, line,
                      "role \"" STR_FMT "\": the name \"" STR_FMT
@@ -284,6 +286,10 @@ static void check_step(struct global_loader *l, const struct team *t, size_t ste
 {
     const struct policy_step *s = &t->policy->steps[step];
 
+    if (s->wait && t->parent == NULL)
+        config_error(&l->base, s->line,
+                     "the root team's policy cannot have a step with \"wait\", because it is the "
+                     "last resort");
     for (size_t i = 0; i < s->targets_n; i++) {
         const struct policy_target *target = &s->targets[i];
 

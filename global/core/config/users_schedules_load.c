@@ -122,10 +122,34 @@ void global_loader_index_users(struct global_loader *l)
     l->c->users_by_name = v;
 }
 
+/* Returns NULL if the file has too many such names to be a mere removal of users. */
+static const struct person *missing_user(struct global_loader *l, int line, struct str name)
+{
+    struct person *p;
+    size_t n = 0;
+
+    for (const struct person *it = l->c->missing_users; it != NULL; it = it->next_missing, n++) {
+        if (str_eq(it->user.name, name))
+            return it;
+    }
+    if (n == USERS_MAX || !global_name_check(l, line, "user", name))
+        return NULL;
+    config_warn(&l->base, line, "undefined user \"" STR_FMT "\"; no one is paged in their place",
+                SHOWN(name));
+    p = ARENA_NEW(l->base.arena, struct person);
+    *p = (struct person){.user.name = arena_str(l->base.arena, name),
+                         .is_missing = true,
+                         .next_missing = l->c->missing_users,
+                         .line = line};
+    return l->c->missing_users = p;
+}
+
 const struct person *global_loader_user(struct global_loader *l, int line, struct str name)
 {
     const struct person *p = global_loader_find(l, NAME_USER, name);
 
+    if (p == NULL && name.n > 0 && l->allows_missing_users)
+        p = missing_user(l, line, name);
     if (p != NULL || name.n == 0)
         return p;
     for (size_t i = 0; i < l->c->users_n && l->base.errors->left_out == 0; i++) {

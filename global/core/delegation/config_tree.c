@@ -29,6 +29,7 @@ static void begin_load(struct load *d, const struct config_file *file, struct co
     global_loader_begin(&d->l, d->tree->options->mode, report);
     d->l.base.allocate = allocate;
     d->l.file = file;
+    d->l.allows_missing_users = d->tree->options->allows_missing_users;
     d->l.find_elsewhere = names_find_elsewhere;
     d->l.load_user_files = load_user_files;
     if (file == NULL)
@@ -163,6 +164,8 @@ static void load_best_version(struct load *d, struct config_file *f)
     config_report_init(&ignored, f->report.name);
     if (d->from == NULL || !try_version(d, f, &ignored))
         f->state = CONFIG_FILE_NOT_LOADED;
+    else
+        load_lock_out_removed(d, f);
     config_report_clear(&ignored);
 }
 

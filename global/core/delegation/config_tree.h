@@ -32,6 +32,7 @@ struct config_tree_options {
     enum matcher_mode mode;
     struct config_source source;
     struct file_versions last_good;
+    bool allows_missing_users; /* Set by a running node, so that removing a user always works. */
     /* If set, the file of this team is read from `substitute_path` instead of its declared path. */
     struct str substitute_team, substitute_path;
 };
@@ -49,5 +50,9 @@ struct global_config *config_tree_load_alone(struct str path, bool has_only_user
  * with. Appends nothing if there are no versions. */
 void config_tree_write_versions(struct buf *b, const struct global_config *c,
                                 const struct file_versions *previous);
+
+/* Locks out the users of an active configuration whom the rejected `text` of global.yml has
+ * removed. Returns their number. */
+size_t config_lock_out_removed(struct global_config *active, struct str text);
 
 extern const struct config_section team_file_section, user_file_section;

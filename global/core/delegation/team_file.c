@@ -73,7 +73,7 @@ static const struct config_field team_fields[] = {
 const struct config_section team_file_section = {"a team file", KEYS(team_fields)};
 
 static const struct config_field user_fields[] = {
-    USERS_KEY("Users, in the same format as in `global.yml`.", .required = true)};
+    USERS_KEY("Users, in the same format as in `global.yml`.")};
 const struct config_section user_file_section = {"a user file", KEYS(user_fields)};
 
 /* Loads the keys. The loader's part moves into the result, because the keys fill both. */
@@ -97,7 +97,7 @@ static int line_of(const struct yaml_node *root, const char *key)
 
 void user_file_load(struct load *d, const struct yaml_node *root)
 {
-    (void)load_keys(d, root, &user_file_section);
+    (void)load_keys(d, root->kind == YAML_NULL ? NULL : root, &user_file_section);
     people_check(&d->l);
     logins_check(&d->l);
     urgency_check(&d->l);
@@ -180,6 +180,7 @@ static void load_templates(struct load *d, int line)
 {
     struct global_config *c = d->l.c;
     const struct template_set *set = templates_above(d);
+    struct config_file *top = unconst(d->l.file);
     size_t files_n = 0;
 
     if (c->template_files.n > 0)
@@ -193,9 +194,15 @@ static void load_templates(struct load *d, int line)
     }
     if (files_n > TEMPLATE_FILES_MAX)
         config_error(&d->l.base, line, "too many template files (maximum %d)", TEMPLATE_FILES_MAX);
+    while (top->parent != NULL)
+        top = unconst(top->parent);
     for (size_t i = 0; i < c->receivers.n; i++) {
-        for (size_t k = 0; k < c->receivers.v[i].n; k++)
-            ((struct receiver_integration *)unconst(&c->receivers.v[i].v[k]))->templates = set;
+        for (size_t k = 0; k < c->receivers.v[i].n; k++) {
+            struct receiver_integration *to = unconst(&c->receivers.v[i].v[k]);
+
+            to->templates = set;
+            to->templates_ready_mono_us = &top->templates_ready_mono_us;
+        }
     }
 }
 

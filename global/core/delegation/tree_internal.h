@@ -126,6 +126,12 @@ void user_file_load(struct load *d, const struct yaml_node *root);
 void credentials_check_receivers(struct load *d, const struct yaml_node *receivers);
 void credentials_check_users(struct load *d);
 
+/* ---- lock_out.c ---- */
+
+/* Ends the access of the users and members who are in the last good version that `d` has just
+ * loaded, but not in the rejected file on disk. */
+void load_lock_out_removed(struct load *d, struct config_file *f);
+
 /* ---- combine.c ---- */
 
 /* Returns the combined configuration, which takes over the tree's arena, pools and files. */

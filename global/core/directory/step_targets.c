@@ -146,7 +146,7 @@ void step_targets_put(struct target_writer *t, const char *key, const struct tea
     json_key_array(t->w, key);
     while (add_own_targets(t, team, step) && team->parent != NULL) {
         team = team->parent;
-        step = &team->policy->steps[0];
+        step = policy_first_recipients(team->policy);
     }
     json_close_array(t->w);
 }

@@ -107,7 +107,7 @@ static void add_tree_entry(struct target_writer *targets, const struct team *t)
     JSON_PUT(targets->w, KV("name", t->name),
              KV("parent", t->parent != NULL ? t->parent->name : STR_EMPTY),
              KV("depth", (uint64_t)t->depth), KV("escalation_policy", t->policy->name));
-    step_targets_put(targets, "on_call", t, &t->policy->steps[0]);
+    step_targets_put(targets, "on_call", t, policy_first_recipients(t->policy));
     put_file(targets->w, targets->g, t->file);
     json_close_object(targets->w);
 }

@@ -2,6 +2,7 @@
 
 #include "common/core/metrics/metrics_writer.h"
 #include "global/core/config/config.h"
+#include "global/core/health/missing_users.h"
 #include "global/core/incident/incident.h"
 #include "global/core/incident/incident_table.h"
 #include "global/core/incident/system_alert.h"
@@ -121,6 +122,7 @@ void file_alarms_on_config(struct global *g, const struct global_config *old, st
                              str_ends(f->error, STR("?")) ? "" : ".", consequence(f)),
                    out);
     }
+    missing_users_on_config(g, old, out);
     node_file_alarms(g)->check_mono_ms = node_context(g)->started_mono_ms + STARTUP_DELAY_MS;
 }
 

@@ -7,6 +7,7 @@
 #define ONCALL_GAP_ALERTNAME "TocsinNobodyOnCall"
 #define FILE_REJECTED_ALERTNAME "TocsinTeamFileRejected"
 #define FILE_MISMATCH_ALERTNAME "TocsinTeamFileMismatch"
+#define USER_MISSING_ALERTNAME "TocsinUserMissing"
 /* The rule names of the incidents of job heartbeats. */
 #define RULE_HEARTBEAT_MISSING "heartbeat-missing"
 #define RULE_JOB_FAILED "job-failed"

@@ -41,8 +41,9 @@ static struct rota rota_of(const struct global *g, const struct global_config *c
 static struct shift shift_at(const struct global *g, const struct rota *r, int64_t wall_ms)
 {
     if (r->schedule == NULL)
-        return (struct shift){.people = {.v = {r->person}, .n = r->person != NULL},
-                              .until_wall_ms = TIME_NEVER};
+        return (struct shift){
+            .people = {.v = {r->person}, .n = r->person != NULL && !r->person->is_missing},
+            .until_wall_ms = TIME_NEVER};
     return schedule_at(r->schedule, r->overrides, wall_ms,
                        zones_of_templates(&node_context(g)->zones));
 }

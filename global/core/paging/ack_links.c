@@ -100,7 +100,7 @@ bool link_authenticate(struct global *g, struct engine_request *r, struct str in
     status = check_key(g, incident, link_key(r), &user, out_arena(out));
     link_rate_limit_record(&node_ack_links(g)->tries, r->from, link_key(r),
                            status != ACK_LINK_INVALID, node_now(g));
-    if (status == ACK_LINK_VALID && global_config_find_user(node_config(g), user) != NULL) {
+    if (status == ACK_LINK_VALID && global_config_user_with_access(node_config(g), user) != NULL) {
         r->who = (struct principal){.kind = PRINCIPAL_USER, .by = LOGIN_LINK, .user = user};
         node_ack_links(g)->by_link = true;
         return true;

@@ -116,7 +116,9 @@ static bool was_escalated_after_ack(const struct incident *i)
  * is paged. */
 static bool may_stop(const struct global *g, const struct incident *i, const struct policy *p)
 {
-    return p->on_exhausted == EXHAUSTED_STOP && round_reached_someone(g, i) &&
+    return p->on_exhausted == EXHAUSTED_STOP &&
+           (round_reached_someone(g, i) ||
+            (policy_first_recipients(p)->wait && i->empty_steps == 0)) &&
            !was_escalated_after_ack(i);
 }
 

@@ -119,7 +119,7 @@ static bool belongs_to_requested_group(const struct global_config *c,
         return false;
     for (size_t n = 0; n < team->members.n; n++)
         found |= str_eq(team->members.v[n], user);
-    reach_add_step(&reach, team, &team->policy->steps[0]);
+    reach_add_step(&reach, team, policy_first_recipients(team->policy));
     VEC_EACH (&reach.schedules, const struct schedule *, it)
         found |= is_in_schedule(*it, user);
     reach_clear(&reach);

@@ -396,7 +396,7 @@ static void apply_to_request(struct global *g, struct incident *i, const struct 
     if (strcmp(d->target_kind, "schedule") == 0 && s != NULL)
         *VEC_PUSH(&reach.schedules) = s;
     else if (strcmp(d->target_kind, "team") == 0 && team != NULL)
-        reach_add_step(&reach, team, &team->policy->steps[0]);
+        reach_add_step(&reach, team, policy_first_recipients(team->policy));
     apply(g, i, &reach, d, d->at_wall_ms, out);
 }
 

@@ -233,7 +233,8 @@ static void add_step_targets(const struct global *g, const struct team *team,
         /* A parent target pages the first step of the parent team's policy. That step may have a
          * parent target too, so the recursion depth is limited. */
         if (t->kind == TARGET_PARENT && depth < TEAM_DEPTH_MAX && team->parent != NULL)
-            add_step_targets(g, team->parent, &team->parent->policy->steps[0], depth + 1, ret);
+            add_step_targets(g, team->parent, policy_first_recipients(team->parent->policy),
+                             depth + 1, ret);
         else if (role != NULL)
             add_recipient(g, role->receiver, role->person, role->schedule, ret);
         else
@@ -491,6 +492,15 @@ void marks_leave_step(const struct global *g, struct incident *i, bool policy_co
     i->marks.n = kept;
 }
 
+/* A step that only waits counts as empty after a reassignment, which must page someone now. */
+static bool only_waits(const struct global *g, const struct incident *i, const char *reason)
+{
+    const struct policy *p = escalate_policy(g, i, i->at.phase);
+
+    return !i->at.to_acker && (size_t)i->at.step < p->steps_n && p->steps[i->at.step].wait &&
+           strcmp(reason, "owner") != 0;
+}
+
 void targets_bind(const struct global *g, struct incident *i, const char *reason,
                   bool owner_changed)
 {
@@ -508,7 +518,7 @@ void targets_bind(const struct global *g, struct incident *i, const char *reason
         }
         notified_add(&i->notified, t->text, false);
     }
-    i->empty_steps = targets.n == 0 ? i->empty_steps + 1 : 0;
+    i->empty_steps = targets.n == 0 && !only_waits(g, i, reason) ? i->empty_steps + 1 : 0;
     target_list_clear(&targets);
 }
 
@@ -567,7 +577,7 @@ static void resolve_request(const struct global *g, const char *target_kind, str
     if (strcmp(target_kind, "team") == 0) {
         const struct team *team = global_config_find_team(c, name);
 
-        add_step_targets(g, team, &team->policy->steps[0], 0, ret);
+        add_step_targets(g, team, policy_first_recipients(team->policy), 0, ret);
     } else {
         add_recipient(g, NULL, global_config_find_user(c, name),
                       strcmp(target_kind, "schedule") == 0 ? global_config_find_schedule(c, name)

@@ -129,7 +129,7 @@ void ntfy_button_post(struct global *g, const struct engine_request *r, struct o
                         "the request body must be a JSON object with \"user\" and \"token\"");
     else if (!button_token_read(g, token, p.user, out_arena(out), &p.token))
         button_press_reject(g, &o, PRESS_FORGED, STR(INVALID_BUTTON), out);
-    else if (global_config_find_user(node_config(g), p.user) == NULL)
+    else if (global_config_user_with_access(node_config(g), p.user) == NULL)
         button_press_reject(g, &o, PRESS_DENIED,
                             STR("Nothing was changed, because your user was removed."), out);
     else

@@ -271,8 +271,12 @@ static void acknowledge(struct global *g, const struct receipt *r,
                                    .is_recipient = true,
                                    .late = node_now(g).wall_ms - state->acknowledged_wall_ms >
                                            LATE_ACK_MS};
+    const struct person *person;
+    bool is_removed = target_receiver(node_config(g), str_from(r->page.target), &person) == NULL ||
+                      (person != NULL && person->is_locked_out);
 
-    button_press_count(g, p.service, button_press_apply(g, &p, out).result);
+    button_press_count(g, p.service,
+                       is_removed ? PRESS_DENIED : button_press_apply(g, &p, out).result);
 }
 
 /* Returns whether the receipt must be read again. */

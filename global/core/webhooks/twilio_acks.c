@@ -354,6 +354,10 @@ static void handle_key_press(struct global *g, const struct twilio_request *a,
 
     if ((i == NULL && !is_digest) || user.n == 0)
         finish_request(g, a, PHONE_NOTHING_TO_ACK, STR("This incident could not be found."), out);
+    else if (global_config_user_with_access(node_config(g), user) == NULL &&
+             receivers_find(&node_config(g)->receivers, user) == NULL)
+        finish_request(g, a, PHONE_UNKNOWN,
+                       STR("Nothing was acknowledged because you are no longer a user."), out);
     else if (!str_eq_c(http_param_get(&a->form, "Digits"), "1"))
         ask_again(g, a, out);
     else if (reject_if_replayed(g, a, out))

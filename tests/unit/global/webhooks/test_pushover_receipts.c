@@ -135,6 +135,20 @@ static void a_rejected_request_is_not_repeated(void **state UNUSED)
     }
 }
 
+static void the_receipt_of_a_removed_user_does_not_acknowledge(void **state UNUSED)
+{
+    struct world w;
+    struct person *ann;
+
+    start_paged(&w, CONFIG);
+    run(&w, PUSHOVER_POLL_MS);
+    ann = unconst(global_config_find_user(node_config(world_global(&w)), STR("ann")));
+    ann->is_locked_out = true;
+    assert_int_equal(answer_polls(&w, "R0.", 200, ACKNOWLEDGED), 1);
+    assert_states(&w, "t");
+    world_clear(&w);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -145,6 +159,7 @@ int main(void)
         cmocka_unit_test(concurrent_requests_are_limited_and_take_turns),
         cmocka_unit_test(receipts_are_not_read_by_default),
         cmocka_unit_test(a_rejected_request_is_not_repeated),
+        cmocka_unit_test(the_receipt_of_a_removed_user_does_not_acknowledge),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
