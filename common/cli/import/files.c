@@ -127,15 +127,27 @@ static struct str root_file(const struct account *a, struct str base)
 
 /* ---- team files ---- */
 
+static bool has_hours(const struct import_policy *p)
+{
+    return p != NULL && p->hours.n > 0;
+}
+
+static void add_hours(struct buf *b, const struct account *a, struct import_windows hours,
+                      struct str zone, const char *indent)
+{
+    buf_add_fmt(b, "%ssupport_hours:\n%s  time_zone: %s\n", indent, indent, account_quote(a, zone));
+    yaml_text_windows(b, hours, arena_fmt(a->arena, "%s  ", indent).p);
+}
+
 static void add_subteam(struct buf *b, const struct account *a, const struct import_route *r)
 {
     yaml_text_origin(b, a, &r->o, "  ");
     buf_add_fmt(b, "  - name: %s\n    owns: ['service=\"%s\"']\n    escalation_policy: %s\n",
                 yaml_text_name(a, r->subteam), r->o.name, yaml_text_policy_name(a, r->policy));
-    if (r->support_hours.n == 0)
-        return;
-    buf_add_fmt(b, "    support_hours:\n      time_zone: %s\n", account_quote(a, r->zone));
-    yaml_text_windows(b, r->support_hours, "      ");
+    if (r->support_hours.n > 0)
+        add_hours(b, a, r->support_hours, r->zone, "    ");
+    else if (has_hours(r->policy))
+        add_hours(b, a, r->policy->hours, STR("UTC"), "    ");
 }
 
 static struct str team_file(const struct account *a, const struct import_team *team)
@@ -146,6 +158,8 @@ static struct str team_file(const struct account *a, const struct import_team *t
     buf_add_fmt(&b, "team: %s\nmembers: %s\nescalation_policy: %s\n",
                 yaml_text_name(a, team->o.name), yaml_text_group(a, team->members),
                 yaml_text_policy_name(a, team->policy));
+    if (has_hours(team->policy))
+        add_hours(&b, a, team->policy->hours, STR("UTC"), "");
     add_definitions(&b, a, team);
     VEC_EACH (&a->routes, struct import_route *, it) {
         const struct import_route *r = *it;
@@ -157,7 +171,14 @@ static struct str team_file(const struct account *a, const struct import_team *t
         if (r->low_urgency || r->support_hours.n > 0)
             buf_add_fmt(&rules, "  - {name: low-%s, matchers: ['service=\"%s\"'], %s: low}\n",
                         r->o.name, r->o.name, r->low_urgency ? "urgency" : "outside_support_hours");
+        else if (r->subteam != NULL && (has_hours(r->policy) || has_hours(team->policy)))
+            buf_add_fmt(&rules, "  - {name: hours-%s, matchers: ['service=\"%s\"']%s}\n", r->o.name,
+                        r->o.name, has_hours(r->policy) ? ", outside_support_hours: wait" : "");
     }
+    if (has_hours(team->policy))
+        buf_add_fmt(&rules,
+                    "  - {name: hours, matchers: ['team=\"%s\"'], outside_support_hours: wait}\n",
+                    team->o.name);
     add_section(
         &b, "# The label `service` selects a subteam with its own policy or support hours.\nteams",
         &subteams);
@@ -183,6 +204,31 @@ static void add_user_file(struct generated_files *files, const struct account *a
                      arena_fmt(a->arena, "users/%s.yml", name).p,
                      arena_fmt(a->arena, "# These users belong to %s.\nusers:\n%s",
                                team != NULL ? name : "several teams, or to none", b.p)});
+}
+
+static void add_senders_file(struct generated_files *files, const struct account *a)
+{
+    struct buf b CLEARED = BUF_EMPTY;
+
+    VEC_EACH (&a->routes, struct import_route *, it) {
+        const struct import_route *r = *it;
+        const char *name = yaml_text_name(a, r->o.name);
+
+        if (r->resolve_after_ms > 0)
+            buf_add_fmt(&b,
+                        "  - name: %s\n    key_hashes: [] # REVIEW: Run \"tocsinctl sender "
+                        "create\".\n    labels: {team: %s, service: %s}\n    resolve_after: %lds\n",
+                        name, yaml_text_name(a, r->team->o.name), name,
+                        r->resolve_after_ms / MS_PER_S);
+    }
+    if (b.n > 0)
+        LIST_ADD(
+            a->arena, files,
+            (struct generated_file){
+                "senders.yml",
+                arena_fmt(a->arena,
+                          "# Copy these entries to the federation file of each edge.\nsenders:\n%s",
+                          b.p)});
 }
 
 static void add_id_key(struct buf *b, const struct import_object *o, bool first)
@@ -222,6 +268,7 @@ struct generated_files import_files_generate(const struct account *a, struct str
 
     LIST_ADD(a->arena, &files, (struct generated_file){"global.yml", root_file(a, base)});
     LIST_ADD(a->arena, &files, (struct generated_file){IMPORT_NAMES_FILE, names_file(a)});
+    add_senders_file(&files, a);
     add_user_file(&files, a, NULL);
     VEC_EACH (&a->teams, struct import_team *, team) {
         const char *path = arena_fmt(a->arena, "teams/%s/team.yml", (*team)->o.name).p;

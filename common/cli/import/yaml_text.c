@@ -264,7 +264,7 @@ void yaml_text_policy(struct buf *b, const struct account *a, const struct impor
     yaml_text_origin(b, a, &p->o, "  ");
     buf_add_fmt(b, "  - name: %s\n    steps:\n", yaml_text_name(a, p->o.name));
     VEC_EACH (&p->steps, const struct import_step, step) {
-        buf_add_str(b, STR("      - notify:\n"));
+        buf_add_str(b, step->only_waits ? STR("      - wait: true\n") : STR("      - notify:\n"));
         VEC_EACH (&step->schedules, struct import_schedule *, s) {
             VEC_EACH (&(*s)->parts, const struct import_part, part)
                 buf_add_fmt(b, "          - schedule: %s\n", yaml_text_name(a, part->name));

@@ -50,7 +50,7 @@ def shift_events(shift, schedule, until):
         starts = rolling_starts(shift, start, until)
     for at, users in starts:
         end = at + timedelta(seconds=shift["duration"])
-        if web:
+        if web and not shift.get("from_api"):
             yield max(at, parse(shift["rotation_start"] + "Z")), min(end, last), users
         elif at <= last:
             yield at, end, users

@@ -39,7 +39,7 @@ class Imported:
         return {o["name"]: o for file in self.files.values() for o in file.get(section, [])}
 
     def steps(self, policy):
-        return [([name for t in s["notify"] for name in t.values()], s["delay"]) for s in self.all("escalation_policies")[policy]["steps"]]
+        return [([name for t in s.get("notify", []) for name in t.values()], s["delay"]) for s in self.all("escalation_policies")[policy]["steps"]]
 
     def rules(self, user):
         return [" ".join(rule.values()) for rule in self.all("users")[user]["notify"]]
@@ -131,6 +131,28 @@ def test_oncalls_wait_without_a_duration_delays_only_chains(tmp_path):
     result = Imported(v, tmp_path, 3)
     assert result.rules("ann")[0] == "email"
     assert result.steps("other") == [(["ann"], "5m"), (["ann"], "1m")]
+
+
+def test_oncall_chains_page_no_more_than_before(tmp_path):
+    v = OnCall()
+    page = {"type": "notify_persons", "persons_to_notify": ["ANN"]}
+    hours = {"type": "notify_if_time_from_to", "notify_if_time_from": "08:00:00Z", "notify_if_time_to": "18:00:00Z"}
+    chains = {"soon": (1800, page), "late": (3600, page), "day": (hours, page), "noise": ("resolve",), "short": (page, 60, "resolve", page)}
+    for name, entries in chains.items():
+        v.add_chain(name, *entries)
+    v.add_chain("office", hours, page)
+    v.lists["escalation_chains"][-1]["team_id"] = None
+    result = Imported(v, tmp_path, 3)
+    assert [name for name in chains if result.pages("team=storage", f"service={name}")] == ["soon", "day", "short"]
+    assert result.steps("short") == [(["ann"], "1m")] and result.pages("team=office")
+    for labels in (["team=storage", "service=day"], ["team=office"]):
+        assert not result.pages(*labels, at="2025-02-11T02:00:00Z")
+
+
+def test_pagerdutys_auto_resolve_timeout_becomes_resolve_after(tmp_path):
+    v = PagerDuty()
+    v.add_service("Cron", v.lists["escalation_policies"][0]["id"], auto_resolve_timeout=14400)
+    assert Imported(v, tmp_path, 3).all("senders")["cron"]["resolve_after"] == "14400s"
 
 
 def test_opsgenie_escalations_and_routing_rules(tmp_path):

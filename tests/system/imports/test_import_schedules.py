@@ -2,7 +2,7 @@
 
 import json
 import os
-from datetime import timedelta
+from datetime import UTC, datetime, timedelta
 
 import pytest
 from accounts import each_service
@@ -143,3 +143,13 @@ def test_verify_follows_changes_on_both_sides(tmp_path):
         expect(1, "elsewhere.yml", "--global.config", tmp_path / "elsewhere.yml")
         edit(team, "members", "memebrs")
         expect(1, "teams/storage/team.yml:3")
+
+
+@pytest.mark.parametrize("from_api", [False, True])
+def test_oncall_decides_whether_the_last_shift_is_complete(from_api, tmp_path):
+    with OnCall() as v:
+        v.add_shift(v.add_schedule("Ending", "UTC", "web"), "rolling_users", datetime(2025, 2, 3, 9, tzinfo=UTC), timedelta(weeks=1),
+                    frequency="weekly", interval=1, week_start="MO", rolling_users=[["ANN"], ["CEM"]], until="2025-03-05T12:00:00",
+                    from_api=from_api)
+        done = v.run(tmp_path / "out")
+    assert done.returncode in (0, 3) and differences(done) == []

@@ -146,6 +146,7 @@ struct import_step {
     struct import_group users;
     LIST_OF(struct import_schedule *) schedules;
     int64_t delay_ms;
+    bool only_waits; /* The service notifies no one either. */
 };
 
 struct import_policy {
@@ -154,6 +155,7 @@ struct import_policy {
     LIST_OF(struct import_step) steps;
     int64_t repeat, ack_timeout_ms;
     bool has_route;
+    struct import_windows hours; /* If not empty, the policy waits for these times in UTC. */
 };
 
 /* Sends some of a team's alerts to a policy. Its name is the value of the label `service`. */
@@ -164,6 +166,7 @@ struct import_route {
     bool low_urgency;
     struct import_windows support_hours; /* If not empty, the urgency is low at other times. */
     struct str zone;
+    int64_t resolve_after_ms;
     const char *subteam; /* Set by the translation if the team's own settings do not fit. */
 };
 

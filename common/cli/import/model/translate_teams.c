@@ -4,7 +4,7 @@
 #include "common/cli/import/model/translate.h"
 #include "global/core/config/config.h"
 
-/* Returns whether the step still has a recipient. */
+/* Returns false if the step has lost all of its recipients. */
 static bool translate_step(struct account *a, struct import_policy *p, struct import_step *step)
 {
     size_t room = POLICY_TARGETS_MAX, kept = 0;
@@ -28,7 +28,7 @@ static bool translate_step(struct account *a, struct import_policy *p, struct im
     if (step->delay_ms > STEP_DELAY_MS_MAX)
         account_note(a, &p->o, "The delay of a step was shortened to one week.");
     step->delay_ms = clamp_i64(step->delay_ms, STEP_DELAY_MS_MIN, STEP_DELAY_MS_MAX);
-    return step->users.n + step->schedules.n > 0;
+    return step->only_waits || step->users.n + step->schedules.n > 0;
 }
 
 static void translate_policy(struct account *a, struct import_policy *p)
@@ -37,19 +37,23 @@ static void translate_policy(struct account *a, struct import_policy *p)
 
     for (size_t i = 0; i < p->steps.n; i++) {
         if (!translate_step(a, p, &p->steps.v[i]))
-            account_note(a, &p->o,
-                         "Step %zu only waits and pages no one, so it was left out and later steps "
-                         "begin earlier.",
-                         i + 1);
+            account_note(
+                a, &p->o,
+                "The recipients of step %zu could not be imported, so later steps begin earlier.",
+                i + 1);
         else if (kept == POLICY_STEPS_MAX)
             account_note(a, &p->o, "Only the first %d steps were kept.", POLICY_STEPS_MAX);
         else
             p->steps.v[kept++] = p->steps.v[i];
     }
-    p->steps.n = kept;
-    if (kept == 0)
-        account_note(a, &p->o,
-                     "The policy pages no one, so the root team's policy is used instead.");
+    /* A wait must not be all that is left of a policy that notified someone. */
+    p->steps.n = kept == 1 && p->steps.n > 1 && p->steps.v[0].only_waits ? 0 : kept;
+    if (p->steps.n == 1 && p->steps.v[0].only_waits)
+        account_note(a, &p->o, "The policy opens incidents, but pages no one.");
+    if (p->steps.n == 0)
+        account_note(
+            a, &p->o,
+            "The policy has no recipients left, so the root team's policy is used instead.");
     if (p->repeat > POLICY_REPEAT_MAX)
         account_note(a, &p->o, "The policy repeats only %d times.", POLICY_REPEAT_MAX);
     if (p->ack_timeout_ms > ACK_TIMEOUT_MS_MAX)
@@ -104,12 +108,23 @@ static void place_route(struct account *a, struct import_route *r)
                                       arena_fmt(a->arena, "%s-%s", r->team->o.name, r->o.name));
 }
 
+static void offer_as_default(struct import_team *team, struct import_policy *p)
+{
+    if (team != NULL && team->policy == NULL && !(p->steps.n == 1 && p->steps.v[0].only_waits))
+        team->policy = p;
+}
+
 static void place_policies(struct account *a)
 {
     VEC_EACH (&a->teams, struct import_team *, team) {
         if ((*team)->policy != NULL)
             use_policy(*team, (*team)->policy);
     }
+    /* A team's default policy should page someone, if it has such a policy. */
+    VEC_EACH (&a->routes, struct import_route *, r)
+        offer_as_default((*r)->team != NULL ? (*r)->team : (*r)->policy->team, (*r)->policy);
+    VEC_EACH (&a->policies, struct import_policy *, p)
+        offer_as_default((*p)->has_route ? NULL : (*p)->team, *p);
     VEC_EACH (&a->routes, struct import_route *, r)
         place_route(a, *r);
     VEC_EACH (&a->policies, struct import_policy *, p) {

@@ -105,13 +105,40 @@ static bool read_recipients(struct reader *r, struct import_policy *p, struct im
     return true;
 }
 
+/* Reads a time condition before the first notification, which makes the whole chain wait. */
+static void read_hours(struct reader *r, struct import_policy *p, const struct json_view *o)
+{
+    struct import_window w = {.weekdays = EVERY_WEEKDAY,
+                              .start_ms = read_time_of_day(r, o, "notify_if_time_from")};
+
+    w.length_ms =
+        (read_time_of_day(r, o, "notify_if_time_to") - w.start_ms + MS_PER_DAY - 1) % MS_PER_DAY +
+        1;
+    LIST_ADD(r->a->arena, &p->hours, w);
+    account_note(
+        r->a, &p->o,
+        "The time condition became support hours, so the escalation also pauses when they end.");
+}
+
+/* Returns whether the entry may keep the rest of the chain from running. OnCall skips a condition
+ * that lacks its settings. */
+static bool is_barrier(const struct json_view *o)
+{
+    return read_is(o, "type", "resolve") ||
+           (read_is(o, "type", "notify_if_num_alerts_in_window") &&
+            read_any(o, "num_alerts_in_window") != NULL) ||
+           (read_is(o, "type", "notify_if_time_from_to") &&
+            read_any(o, "notify_if_time_from") != NULL && read_any(o, "notify_if_time_to") != NULL);
+}
+
 static void read_chain(struct reader *r, const struct json_view *o, struct importance *steps)
 {
     struct import_policy *p = read_object(r, IMPORT_POLICY, o);
     const struct json_view *entries =
         reader_list(r, "results", "/api/v1/escalation_policies/?escalation_chain_id=%s",
                     reader_escape(r, str_from(p->o.id)));
-    struct import_step step = {0};
+    struct import_step step = {.only_waits = true};
+    bool has_notified = false;
 
     p->team = read_reference(r, &p->o, IMPORT_TEAM, o, "team_id");
     READ_EACH (read_sorted(r, entries, "position"), it) {
@@ -128,6 +155,19 @@ static void read_chain(struct reader *r, const struct json_view *o, struct impor
             p->repeat = REPEATS;
             continue;
         }
+        if (is_barrier(it) && read_is(it, "type", "notify_if_time_from_to") && !has_notified &&
+            p->hours.n == 0) {
+            read_hours(r, p, it);
+            continue;
+        }
+        if (is_barrier(it)) {
+            account_note(
+                r->a, &p->o,
+                "The step of type %s and all steps after it were left out, so they page no one.",
+                read_quoted(r, it, "type"));
+            break;
+        }
+        has_notified |= !str_starts(read_text(r, it, "type"), STR("notify_if_"));
         struct import_step next = {0};
 
         if (!read_recipients(r, p, step.delay_ms > 0 ? &next : &step, it))
@@ -136,8 +176,10 @@ static void read_chain(struct reader *r, const struct json_view *o, struct impor
             LIST_ADD(r->a->arena, &p->steps, step);
             step = next;
         }
+        step.only_waits = false;
         *(read_flag(it, "important", false) ? &steps->important : &steps->ordinary) += 1;
     }
+    step.only_waits = !has_notified;
     if (step.delay_ms == 0 && p->repeat > 0)
         account_note(r->a, &p->o, "The policy repeats after 5 minutes instead of immediately.");
     if (step.delay_ms == 0)

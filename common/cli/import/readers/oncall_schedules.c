@@ -65,11 +65,32 @@ static struct recurrence read_recurrence(struct reader *r, const struct json_vie
     return c;
 }
 
+/* Returns whether OnCall shows one of the rotation's shifts as continuing past the time. */
+static bool continues_past(const struct reader *r, const struct import_schedule *s,
+                           const struct recurrence *c, struct str zone, int64_t wall_ms)
+{
+    int64_t start_local_ms, end_wall_ms;
+    bool continues = false;
+
+    if (c->unit_ms == 0 || c->unit_ms == RECURRENCE_MONTH)
+        return false;
+    start_local_ms = recurrence_next(c, account_local(r->a, zone, wall_ms) - c->duration_ms + 1);
+    end_wall_ms = zone_instant_of_local(zone, start_local_ms + c->duration_ms, r->a->zones);
+    VEC_EACH (&r->rendering, const struct rendered_shift, it) {
+        if (it->schedule == s && it->period.until_wall_ms == wall_ms)
+            return false;
+        continues |= it->schedule == s && it->period.from_wall_ms < wall_ms &&
+                     it->period.until_wall_ms == end_wall_ms;
+    }
+    return continues;
+}
+
 /* Rotations from the web interface start and stop in the middle of a shift, but those from the API
- * consist of whole shifts. The API does not say which kind a rotation is, so the type of its
- * schedule decides. */
-static struct import_period read_lifetime(struct reader *r, const struct json_view *o,
-                                          struct recurrence *c, struct str zone, bool web)
+ * consist of whole shifts. The API does not say which kind a rotation is. The type of its schedule
+ * decides, unless OnCall shows that the last shift is complete. */
+static struct import_period read_lifetime(struct reader *r, const struct import_schedule *s,
+                                          const struct json_view *o, struct recurrence *c,
+                                          struct str zone, bool web)
 {
     int64_t from = read_time(r, o, "rotation_start", 0),
             until = read_time(r, o, "until", INT64_MAX);
@@ -79,7 +100,7 @@ static struct import_period read_lifetime(struct reader *r, const struct json_vi
         from = read_is(o, "type", "rolling_users") && c->unit_ms != RECURRENCE_MONTH
                    ? zone_instant_of_local(zone, recurrence_next(c, from), zones)
                    : 0;
-    if (!web && until != INT64_MAX) {
+    if (until != INT64_MAX && (!web || continues_past(r, s, c, zone, until))) {
         c->last_local_ms = max_i64(account_local(r->a, zone, until), 1);
         until = INT64_MAX;
     }
@@ -100,7 +121,7 @@ static void read_shift(struct reader *r, struct import_schedule *s, const struct
         .level = override ? OVERRIDE_LEVEL : read_int(r, o, "level", INT32_MIN, INT32_MAX, 0),
     };
 
-    rotation.period = read_lifetime(r, o, &c, rotation.zone, web);
+    rotation.period = read_lifetime(r, s, o, &c, rotation.zone, web);
     if (single)
         rotation.period.until_wall_ms = min_i64(
             rotation.period.until_wall_ms,

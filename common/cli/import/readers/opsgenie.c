@@ -217,12 +217,13 @@ static void read_escalation(struct reader *r, const struct json_view *o)
             r->a, &p->o,
             "A repetition does not undo an acknowledgement. Consider setting ack_timeout.");
     for (int64_t at = 0, next; at != INT64_MAX; at = next) {
-        struct import_step step = {0};
+        struct import_step step = {.only_waits = true};
 
         next = INT64_MAX;
         READ_EACH (read_array(r, o, "rules"), rule) {
             int64_t delay_ms = read_duration(r, read_any(rule, "delay"));
 
+            step.only_waits &= delay_ms != at;
             if (delay_ms == at)
                 read_recipient(r, p, &step, rule);
             else if (delay_ms > at)
@@ -261,15 +262,12 @@ static struct import_policy *read_destination(struct reader *r, struct import_te
 
     if (read_is(rule, "notify.type", "escalation"))
         return read_reference(r, &team->o, IMPORT_POLICY, rule, "notify.id");
-    if (!read_is(rule, "notify.type", "schedule")) {
-        account_note(r->a, &team->o,
-                     "The routing rule %s, which notifies no one, was left out. Its alerts will "
-                     "page someone.",
-                     read_quoted(r, rule, "name"));
-        return NULL;
-    }
+    step.only_waits = !read_is(rule, "notify.type", "schedule");
+    if (step.only_waits)
+        name = STR("no one");
     p = account_add(r->a, IMPORT_POLICY, STR_EMPTY, name, name);
-    read_step_schedule(r, p, &step, rule, "notify.id");
+    if (!step.only_waits)
+        read_step_schedule(r, p, &step, rule, "notify.id");
     LIST_ADD(r->a->arena, &p->steps, step);
     return p;
 }
@@ -286,7 +284,9 @@ static void read_routing_rules(struct reader *r, struct import_team *team)
 
         if (p == NULL)
             continue;
-        if (team->policy == NULL && !is_conditional(rule)) {
+        /* The earlier rules lose their conditions, so their alerts must not default to no one. */
+        if (team->policy == NULL && !is_conditional(rule) &&
+            (json_view_count(rules) == 1 || !read_is(rule, "notify.type", "none"))) {
             team->policy = p;
             continue;
         }

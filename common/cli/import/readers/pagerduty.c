@@ -190,8 +190,12 @@ static void read_service(struct reader *r, const struct json_view *o)
     read_urgency(r, route, o);
     if (route->low_urgency || route->support_hours.n > 0)
         prepare_low_urgency(r->a, route);
-    if (read_int(r, o, "auto_resolve_timeout", 0, INT32_MAX, 0) > 0)
-        account_note(r->a, &route->o, "Incidents do not resolve automatically after a timeout.");
+    route->resolve_after_ms = min_i64(
+        read_int(r, o, "auto_resolve_timeout", 0, INT32_MAX, 0) * MS_PER_S, 365 * MS_PER_DAY);
+    if (route->resolve_after_ms > 0)
+        account_note(r->a, &route->o,
+                     "The auto-resolve timeout became resolve_after in senders.yml. It counts from "
+                     "an alert's last event.");
     if (read_any(o, "alert_grouping") != NULL ||
         read_any(o, "alert_grouping_parameters.type") != NULL)
         account_note(r->a, &route->o, "The alert grouping settings were left out.");
