@@ -90,7 +90,7 @@ def test_pagerduty_teams_services_and_contacts(tmp_path):
     result.check_notes(("policy network", '"GONE"'), ("policy backups", "round-robin"), ("policy backups", "timeouts"),
                        ("service tapes", "resolve"), ("service office", "support hours"), ("The service", '"Retired"'),
                        ("user hal", "push_notification"), ("user hal", "never make calls"), ("schedule empty", "no shifts"),
-                       ("policy nobody", "empty"), ("policy nobody", "Step 1"), ("policy nobody", "root team"),
+                       ("policy nobody", "empty"), ("policy nobody", "step 1"), ("policy nobody", "root team"),
                        ("service reports", "not escalate"), ("service office", "not escalate"), ("Users without", "low-urgency"))
     assert 'service=nobody for "Nobody" (policy last-resort)' in result.report
 
@@ -158,11 +158,11 @@ def test_pagerdutys_auto_resolve_timeout_becomes_resolve_after(tmp_path):
 def test_opsgenie_escalations_and_routing_rules(tmp_path):
     result = Imported(complex_opsgenie(), tmp_path, 3)
     assert result.files["teams/storage/team.yml"]["escalation_policy"] == "standard"
-    assert result.steps("late") == [(["dee", "bob"], "7m"), (["primary"], "5m")]
+    assert result.steps("late") == [([], "3m"), (["dee", "bob"], "7m"), (["primary"], "5m")]
     assert (result.rules("ann"), result.rules("bob")) == (["email"], ["email", "call 5m"])
     assert sorted(result.pages("team=storage", "service=urgent")[:2]) == ["eli/email", "fay/email"]
     result.check_notes(("user ann", "disabled"), ("user bob", "Only P1"), ("user bob", "schedule-start"), ("policy late", "if-not-closed"),
-                       ("policy late", '"next"'), ("policy late", "earlier"), ("team storage", "Urgent"), ("team storage", "Muted"))
+                       ("policy late", '"next"'), ("team storage", "Urgent"), ("team storage", "Muted"), ("policy no-one", "pages no one"))
 
 
 def test_oncall_chains_and_important_rules(tmp_path):

@@ -150,6 +150,6 @@ def test_oncall_decides_whether_the_last_shift_is_complete(from_api, tmp_path):
     with OnCall() as v:
         v.add_shift(v.add_schedule("Ending", "UTC", "web"), "rolling_users", datetime(2025, 2, 3, 9, tzinfo=UTC), timedelta(weeks=1),
                     frequency="weekly", interval=1, week_start="MO", rolling_users=[["ANN"], ["CEM"]], until="2025-03-05T12:00:00",
-                    from_api=from_api)
+                    by_day=None, start_rotation_from_user_index=0, from_api=from_api)
         done = v.run(tmp_path / "out")
     assert done.returncode in (0, 3) and differences(done) == []

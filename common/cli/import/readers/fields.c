@@ -106,6 +106,7 @@ int64_t read_time_of_day(struct reader *r, const struct json_view *o, const char
     struct str text = arena_fmt(r->a->arena, "1970-01-02 %s", read_text(r, o, path).p);
     int64_t ms = 0;
 
+    text.n -= text.p[text.n - 1] == 'Z';
     if (time_parse(text, &ms, NULL) < 0 || ms < 0)
         reject(r, path, "a time of day");
     return ms % MS_PER_DAY;
