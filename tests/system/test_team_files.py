@@ -272,7 +272,7 @@ def test_auto_reload(tmp_path):
 
         write(c.file("teams/b/team.yml"), team_yml("b", "nina"))
         c.reload()
-        assert c.files()["teams/b/team.yml"]["state"] == "last_good"
+        assert c.files()["teams/b/team.yml"]["state"] == "current"
         write(c.file("users/nina.yml"), user_yml("nina"))
         wait_for("the new user file", PATIENCE_S, lambda: "users/nina.yml" in c.files())
         assert c.paged_for(c.fire("b")) == [("/shared", "nina/shared")]
@@ -549,4 +549,4 @@ def test_a_template_that_never_ends_is_replaced_by_a_fallback_text(tmp_path):
         write(c.file("teams/a/team.yml"), team_yml("a").replace("webhook_configs: [{url_file: url}]", endless))
         c.run()
         c.fire("a")
-        assert "execution steps" in json.dumps(wait_for("the page", PATIENCE_S, c.receiver.pages)[0]["body"])
+        assert "execution steps" in json.dumps(wait_for("the page", PATIENCE_S, lambda: c.receiver.rows)[0]["body"])

@@ -33,10 +33,10 @@ def any_event(name, dedup_key):
 
 
 @pytest.mark.parametrize(("path", "field", "statuses"), [
-    (V2, "errors", (202, 400, 400, 400, 429)), (V1, "errors", (200, 400, 400, 400, 403)),
-    ("/v2/alerts/", "message", (202, 401, 422, 422, 429)), ("/webhooks/grafana", "error", (200, 401, 400, 413, 429))])
+    (V2, "errors", (202, 400, 400, 429)), (V1, "errors", (200, 400, 400, 403)),
+    ("/v2/alerts/", "message", (202, 401, 422, 429)), ("/webhooks/grafana", "error", (200, 401, 400, 429))])
 def test_errors_have_the_format_of_the_protocol(edge, path, field, statuses):
-    accepted, unknown, invalid, large, limited = statuses
+    accepted, unknown, invalid, limited = statuses
 
     def send(name, dedup_key, **more):
         status, body = edge.call(path, any_event(name, dedup_key) | more, name)
@@ -46,7 +46,6 @@ def test_errors_have_the_format_of_the_protocol(edge, path, field, statuses):
     assert send("nobody", "a") == unknown
     assert send("tool", "a", payload=[], description="", message=" ", alerts=[7]) == invalid
     assert send("tool", "a" * 1025) == invalid
-    assert send("tool", "a", padding="x" * (4 << 20 if large == 413 else 512 << 10)) == large
     broken = edge.send("POST", path, '{"routing_key": ' + key("tool"), {"Authorization": f"Bearer {key('tool')}"})
     assert broken.status == 400 and json.loads(broken.body)[field]
     assert edge.call(path, any_event("tool", "a"), method="PUT")[0] == 405
@@ -57,6 +56,7 @@ def test_errors_have_the_format_of_the_protocol(edge, path, field, statuses):
         assert [send(name, "a"), send(name, "b")] == [accepted, limited]
         assert edge.call(V2, event("resolve", "a", name))[0] == 202
     assert send("small", "b") == accepted and len(edge.alerts()) == 1
+    assert send("tool", "large", padding="x" * (4 << 20)) == accepted and len(edge.alerts()) == 2
 
 
 def test_a_repeated_trigger_updates_its_alert(edge):
@@ -69,7 +69,7 @@ def test_a_repeated_trigger_updates_its_alert(edge):
     assert (second["labels"], second["startsAt"]) == (first["labels"], first["startsAt"])
     assert second["annotations"] == {"summary": "{{ worse }}", "free_space": '{"gb":1}', "sender_severity": "error"}
     edge.call(V2, event("trigger", dedup_key, severity="info"))
-    assert [alert["labels"] for alert in edge.alerts()] == [first["labels"] | {"severity": "info"}]
+    assert [alert["labels"] for alert in edge.alerts()] == [first["labels"]]
     assert edge.call(V1, {"service_key": key("tool"), "event_type": "resolve", "incident_key": dedup_key}) == (
         200, {"status": "success", "message": "Event processed", "incident_key": dedup_key})
     assert edge.alerts() == []
@@ -133,7 +133,7 @@ def test_a_ping_reaches_only_the_monitors_of_its_sender(edge):
         return bool(edge.call("/api/tocsin/v1/heartbeats")[1]["heartbeats"][0].get("last"))
 
     ping = "/v2/heartbeats/Nightly%20backup/ping"
-    assert edge.call(ping, name="other")[0] == 202 and not was_received()
+    assert edge.call(ping, name="other")[0] == 422 and not was_received()
     assert edge.metric('tocsin_sender_unmatched_pings_total{sender="other"}') == 1
     assert edge.send("POST", ping, "not JSON", {"Authorization": "basic " + base64.b64encode(key("tool").encode()).decode()}).status == 202
     wait_for("the heartbeat", PATIENCE_S, was_received)

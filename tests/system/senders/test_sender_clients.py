@@ -25,7 +25,8 @@ def test_client_libraries_through_either_of_two_edges(tmp_path):
                           f"--cluster.listen-address={HOST}:{base + n}", f"--cluster.peer={HOST}:{base}")
 
     with edge(0) as first, edge(1) as second:
-        wait_for("the cluster", PATIENCE_S, lambda: all("peer joined" in e.log for e in (first, second)))
+        for started in (first, second):
+            started.wait_log("peer joined")
         for edges in ((first, second), (second, first)):
             subprocess.run([os.environ["SDK_PYTHON"], Path(__file__).with_name("vendor_sdks.py"),
                             *(f"https://{HOST}:{e.port}" for e in edges), pki / "ca.pem", key("tool")], check=True, timeout=PATIENCE_S, env={})
