@@ -98,6 +98,11 @@ static int64_t deferred_until_mono(const struct review *v, struct standby_incide
                : standby_deferred_until_mono(i, f->alert, f->since_mono_ms);
 }
 
+static int64_t last_contact_mono(const struct review *v)
+{
+    return v->s->lapsed_mono_ms - edge_config(v->e)->federation->lease_ms;
+}
+
 /* Counts an unacknowledged alert toward the incident's next page, unless the alert is
  * suppressed. */
 static void add_due(const struct review *v, struct standby_incident *i, const struct candidate *f)
@@ -115,6 +120,10 @@ static void add_due(const struct review *v, struct standby_incident *i, const st
     i->unsuppressed++;
     i->due_mono_ms = min_i64(i->due_mono_ms, due_ms);
     i->due_before_lapse |= f->due_mono_ms < v->s->lapsed_mono_ms;
+    /* An alert that reached this edge late may have been paged through another edge. */
+    i->due_before_lapse |=
+        !f->paged &&
+        f->alert->starts_wall_ms < v->now.wall_ms - (v->now.mono_ms - last_contact_mono(v));
 }
 
 static struct standby_incident *add_alert(struct review *v, const char *id,
@@ -173,11 +182,6 @@ static void review_refired_alerts(struct review *v)
         }
     }
     VEC_CLEAR(&v->refired);
-}
-
-static int64_t last_contact_mono(const struct review *v)
-{
-    return v->s->lapsed_mono_ms - edge_config(v->e)->federation->lease_ms;
 }
 
 /* The edge knows of a sender's acknowledgement, and of its end, before the global tier does. */

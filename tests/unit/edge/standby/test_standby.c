@@ -301,7 +301,11 @@ static void possible_duplicate_page_is_marked(void **state)
     assert_non_null(strstr(w.last_body, "\"possible_duplicate\":\"takeover\""));
     assert_paged(&w, 5 * MS_PER_MIN, "boss@0 ");
     assert_non_null(strstr(w.last_body, "\"possible_duplicate\":\"\""));
-    fire(&w, "Down", true);
+    fire(&w, "Down", true); /* Its start time is before the partition. */
+    assert_paged(&w, 5 * MS_PER_S, "sms@0 ");
+    assert_non_null(strstr(w.last_body, "\"possible_duplicate\":\"takeover\""));
+    (void)driver_request(cluster_net_node(w.net, 0), "POST", "/api/v2/alerts", "",
+                         "[{\"labels\":{\"alertname\":\"New\",\"severity\":\"critical\"}}]");
     assert_paged(&w, 5 * MS_PER_S, "sms@0 ");
     assert_non_null(strstr(w.last_body, "\"possible_duplicate\":\"\""));
     teardown(&w);
