@@ -501,6 +501,9 @@ def test_a_rejected_file_ends_the_access_of_the_user_whom_it_removes(tmp_path, n
         without = c.file(name).read_text()
         write(c.file(name), without.replace("\nusers:\n", f"\nusers:\n- {{name: {USER}, notify: [{{receiver: shared}}]}}\n"))
         c.run()
+        write(c.file(name), c.file(name).read_text().replace("\nusers:", "\nuser:"))
+        c.processes["g1"].send_signal(signal.SIGHUP)
+        wait_for("the rejection of the typo", PATIENCE_S, lambda: "did you mean" in c.log())
         assert status() == 200
         write(c.file(name), without + TYPO)
         c.processes["g1"].send_signal(signal.SIGHUP)

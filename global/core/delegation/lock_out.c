@@ -1,5 +1,6 @@
 /* Ends the access of the people whom a rejected file has removed, while its last good version keeps
  * paging. A file that is not valid YAML removes no one. */
+#include "common/base/text/typo.h"
 #include "common/base/vec.h"
 #include "global/core/delegation/tree_internal.h"
 
@@ -26,6 +27,18 @@ static const struct yaml_node *parse_from_disk(struct load *disk, struct str pat
 static size_t length(const struct yaml_node *list)
 {
     return list != NULL && list->kind == YAML_LIST ? list->n : 0;
+}
+
+/* Also accepts a misspelled key, which would otherwise remove everyone who is listed under it. */
+static const struct yaml_node *find_key(const struct yaml_node *map, const char *key)
+{
+    const struct yaml_node *value = yaml_find(map, key);
+
+    for (size_t i = 0; value == NULL && map != NULL && map->kind == YAML_MAP && i < map->n; i++) {
+        if (map->items[i]->kind == YAML_LIST && word_is_typo(map->keys[i], str_from(key)))
+            value = map->items[i];
+    }
+    return value;
 }
 
 /* Returns the item that is this name or has it in its key `name`, or NULL. */
@@ -65,7 +78,7 @@ static void remove_members(struct load *d, struct team *t, bool is_known,
         struct str name = t->members.v[i];
 
         if (!record(d, t->name, name, is_known,
-                    find_item(yaml_find(settings, "members"), name) == NULL))
+                    find_item(find_key(settings, "members"), name) == NULL))
             t->members.v[kept++] = name;
     }
     t->members.n = kept;
@@ -95,7 +108,7 @@ static void read_documents(const struct load *d, bool has_only_users, struct doc
     if (!has_only_users && yaml_find(root, "team") == NULL)
         root = NULL;
     *VEC_PUSH(ret) = (struct document){d->place.file_name, root};
-    patterns = has_only_users ? NULL : yaml_find(root, "user_files");
+    patterns = has_only_users ? NULL : find_key(root, "user_files");
     for (size_t i = 0; i < length(patterns); i++) {
         struct str_list paths = load_list(&disk, 0, patterns->items[i]->text);
 
@@ -116,7 +129,7 @@ static void lock_out_users(struct load *d, const struct config_file *f, const st
         bool is_listed = false;
 
         VEC_EACH (all, const struct document, it)
-            is_listed = is_listed || find_item(yaml_find(it->root, "users"), p->user.name) != NULL;
+            is_listed = is_listed || find_item(find_key(it->root, "users"), p->user.name) != NULL;
         p->is_locked_out = record(d, STR(""), p->user.name, is_known, !is_listed);
     }
 }
@@ -140,7 +153,7 @@ void load_lock_out_removed(struct load *d, struct config_file *f)
     remove_members(d, unconst(f->team), root != NULL, root);
     for (size_t i = 0; i < f->part->teams_n; i++)
         remove_members(d, &d->l.teams[i], root != NULL,
-                       find_item(yaml_find(root, "teams"), d->l.teams[i].name));
+                       find_item(find_key(root, "teams"), d->l.teams[i].name));
 }
 
 size_t config_lock_out_removed(struct global_config *active, struct str text)
@@ -152,7 +165,7 @@ size_t config_lock_out_removed(struct global_config *active, struct str text)
     for (size_t i = 0; yaml_find(root, "teams") != NULL && i < active->root_part->users_n; i++) {
         struct person *p = unconst(&active->root_part->users[i]);
 
-        p->is_locked_out = find_item(yaml_find(root, "users"), p->user.name) == NULL;
+        p->is_locked_out = find_item(find_key(root, "users"), p->user.name) == NULL;
         n += p->is_locked_out;
     }
     return n;
