@@ -83,8 +83,9 @@ static const struct config_field step_fields[] = {
            "last step, this is the time until the policy repeats or ends.",
            .fallback = "5m", .min = STEP_DELAY_MS_MIN, .max = STEP_DELAY_MS_MAX),
     KEY(wait, BOOL,
-        "Whether the step only waits for its `delay`, and pages no one. Not allowed in the root "
-        "team's policy."),
+        "Whether the step only waits for its `delay`, and pages no one. Only the first step can "
+        "wait, "
+        "and not in the root team's policy."),
 };
 
 static int check_step(void *config, struct arena *a UNUSED, struct err *err)

@@ -286,6 +286,10 @@ static void check_step(struct global_loader *l, const struct team *t, size_t ste
 {
     const struct policy_step *s = &t->policy->steps[step];
 
+    if (s->wait && step > 0)
+        config_error(
+            &l->base, s->line,
+            "only the first step can have \"wait\"; increase the previous step's delay instead");
     if (s->wait && t->parent == NULL)
         config_error(&l->base, s->line,
                      "the root team's policy cannot have a step with \"wait\", because it is the "

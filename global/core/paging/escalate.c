@@ -345,6 +345,12 @@ static void apply_urgency(const struct global *g, const struct incident *i, bool
     begin_phase(i, &next->at, 0);
 }
 
+static void skip_wait(const struct policy *p, struct position *at)
+{
+    if (at->step == 0 && p->steps_n > 1 && p->steps[0].wait)
+        at->step = 1;
+}
+
 /* The result is recomputed on every call. A due time that was saved when the last step was claimed
  * would still trigger a page after an acknowledgement, and would ignore a delay changed by a
  * reload. */
@@ -355,6 +361,8 @@ struct next_step escalate_next(const struct global *g, const struct incident *i)
 
     if (!acked && !escalate_is_restarting(i))
         next.delay_ms = delay_after_actions(i, next.delay_ms);
+    if (!acked && escalate_is_requested(i))
+        skip_wait(escalate_policy(g, i, next.at.phase), &next.at);
     next.due_mono_ms = TIME_NEVER;
     if (i->resolved || incident_suppressed(g, i))
         return next;

@@ -492,13 +492,14 @@ void marks_leave_step(const struct global *g, struct incident *i, bool policy_co
     i->marks.n = kept;
 }
 
-/* A step that only waits counts as empty after a reassignment, which must page someone now. */
+/* A wait gives an alert time to resolve. It counts as an empty step after a reassignment, and for
+ * an alarm or a manual incident, which must page someone now. */
 static bool only_waits(const struct global *g, const struct incident *i, const char *reason)
 {
     const struct policy *p = escalate_policy(g, i, i->at.phase);
 
     return !i->at.to_acker && (size_t)i->at.step < p->steps_n && p->steps[i->at.step].wait &&
-           strcmp(reason, "owner") != 0;
+           strcmp(reason, "owner") != 0 && i->system == NULL;
 }
 
 void targets_bind(const struct global *g, struct incident *i, const char *reason,

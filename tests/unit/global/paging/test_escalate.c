@@ -583,6 +583,36 @@ static void a_higher_severity_and_each_threshold_page_once(void **state)
     world_clear(&w);
 }
 
+static void a_wait_delays_alerts_but_not_the_requests_of_people(void **state)
+{
+    struct world w;
+
+    (void)state;
+    setup(&w, RECEIVERS TEAMS
+          "escalation_policies:\n"
+          "- {name: sre, steps: [{notify: [{role: primary}]}]}\n"
+          "- {name: default, repeat: 1, steps: [{wait: true}, {notify: [{role: primary}]}]}\n"
+          "- {name: ends, on_exhausted: stop, steps: [{wait: true}]}\n");
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1);
+    advance_with_duty(&w, fra_e1, UUID_A, 299000);
+    assert_int_equal(w.sent.n, 0);
+    advance_with_duty(&w, fra_e1, UUID_A, 1000);
+    assert_int_equal(pages_to(&w, "http://pager/"), 1);
+    deliver_all(&w);
+    (void)incident_request(&w, newest(&w), "escalate", "");
+    advance_with_duty(&w, fra_e1, UUID_A, 1000);
+    assert_int_equal(pages_to(&w, "http://pager/"), 2);
+    deliver_all(&w);
+    (void)web(&w, "POST", "/api/v1/incidents", "", "{\"title\":\"Help\",\"team\":\"plat\"}");
+    advance_with_duty(&w, fra_e1, UUID_A, 1000);
+    assert_int_equal(pages_to(&w, "http://pager/"), 3);
+    deliver_all(&w);
+    (void)web(&w, "POST", "/api/v1/incidents", "", "{\"title\":\"Anyone\",\"team\":\"quiet\"}");
+    advance_with_duty(&w, fra_e1, UUID_A, 31000);
+    assert_int_equal(pages_to(&w, "http://sre/"), 1);
+    world_clear(&w);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -607,6 +637,7 @@ int main(void)
         cmocka_unit_test(a_page_waits_until_the_node_has_paging_duty),
         cmocka_unit_test(a_restarted_node_waits_before_paging_for_a_silent_site),
         cmocka_unit_test(a_higher_severity_and_each_threshold_page_once),
+        cmocka_unit_test(a_wait_delays_alerts_but_not_the_requests_of_people),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
