@@ -11,7 +11,7 @@
 
 static const char alertmanager_yml[] =
     "global: {resolve_timeout: 5m}\n"
-    "route: {receiver: team, group_by: [alertname], group_wait: 10s, group_interval: 1m,\n"
+    "route: {receiver: team, group_by: [alertname], group_wait: 10s, group_interval: %s,\n"
     "        repeat_interval: 1h}\n"
     "receivers:\n"
     "- {name: team, webhook_configs: [{url: 'http://dc-%s/hook'}]}\n"
@@ -169,7 +169,11 @@ struct edge_config *config_edge(const struct sim *s, const struct sim_node *n)
         return config_routes(s);
     buf_init(&a, 0);
     buf_init(&f, 0);
-    buf_add_fmt(&a, alertmanager_yml, n->site, n->site);
+    buf_add_fmt(&a, alertmanager_yml,
+                s->o.setup != NULL && s->o.setup->group_interval != NULL
+                    ? s->o.setup->group_interval
+                    : "1m",
+                n->site, n->site);
     if (inhibitions_enabled(s))
         buf_add_str(&a, str_from(inhibitions_yml));
     buf_add_fmt(&f,

@@ -148,6 +148,7 @@ struct sim_link {
 
 /* Replaces the default configuration and receivers of a simulation. */
 struct sim_setup {
+    const char *group_interval; /* Of the edges' route, or NULL for one minute. */
     /* Adds everything in global.yml except for the cluster settings and the list of nodes. */
     void (*add_global_yml)(struct buf *b, const struct sim *s);
     /* Adds the standby settings to federation.yml. May be NULL. */

@@ -134,7 +134,7 @@ void files_add_global(struct buf *b, const struct sim *s)
                 w->has_low_noise ? "low" : "high");
 }
 
-/* The edges are never reloaded, so a removed user stays in the standby steps. */
+/* A reload does not change the edges' files, so a removed user stays in the standby steps. */
 void files_add_federation(struct buf *b, const struct sim *s)
 {
     const struct organization *org = &world_of(s)->record.org;

@@ -54,7 +54,7 @@ static void reload(struct sim *s, const struct event *e)
     w->has_moved_web |= e->verb == MOVE_WEB;
     (void)record_event(s, *e);
     config_make(s);
-    EACH_IN (w->record.org.nodes &GLOBALS, node)
+    EACH_IN (w->record.org.nodes, node)
         sim_schedule_for(s, s->now, on_configure, &s->nodes[w->index[node]]);
 }
 
@@ -157,7 +157,8 @@ static void on_event(struct sim *s, struct sim_event *at)
 
 void timeline_judge(const struct record *timeline, enum detail detail, struct verdict *ret)
 {
-    static const struct sim_setup setup = {.add_global_yml = files_add_global,
+    static const struct sim_setup setup = {.group_interval = "10s",
+                                           .add_global_yml = files_add_global,
                                            .add_standby_yml = files_add_federation,
                                            .receive = provider_receive};
     unsigned nodes = timeline->org.nodes;
