@@ -23,7 +23,17 @@ int64_t standby_ack_ends_mono(const struct standby_incident *i)
  * slightly different moments. */
 bool standby_is_restarting(const struct standby_incident *i)
 {
-    return i->ack_timed_out && i->step_mono_ms < standby_ack_ends_mono(i) - STANDBY_PROPAGATION_MS;
+    return (i->ack_timed_out &&
+            i->step_mono_ms < standby_ack_ends_mono(i) - STANDBY_PROPAGATION_MS) ||
+           (i->restart_mono_ms != 0 &&
+            i->step_mono_ms < i->restart_mono_ms - STANDBY_PROPAGATION_MS);
+}
+
+int64_t standby_ack_timeout_ms(const struct edge *e, const struct standby *s, const char *id)
+{
+    int64_t ms = standby_global_ack_timeout_ms(s->global_state, id);
+
+    return ms >= 0 ? ms : edge_config(e)->federation->standby.ack_timeout_ms;
 }
 
 void standby_ack_cover_all(const struct edge *e, struct standby_incident *i, struct now now)

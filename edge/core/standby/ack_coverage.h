@@ -29,5 +29,7 @@ int64_t standby_ack_ends_mono(const struct standby_incident *i);
 /* Returns whether the escalation must restart at the first step, because the acknowledgement has
  * timed out and no edge has taken a step since. */
 bool standby_is_restarting(const struct standby_incident *i);
+/* Returns the timeout for a new acknowledgement of the incident, or 0 if it has none. */
+int64_t standby_ack_timeout_ms(const struct edge *e, const struct standby *s, const char *id);
 /* Makes the incident's acknowledgement end with the global tier's snooze, if one applies to it. */
 void standby_ack_follow_global_snooze(const struct standby *s, struct standby_incident *i);

@@ -34,6 +34,8 @@ struct candidate { /* A firing alert that either needs a page at some point or h
     bool paged; /* A global node has already paged for the alert. */
     /* The global tier's acknowledgement that covers the alert, or NULL. */
     const struct standby_global_ack *ack;
+    bool acked_by_sender;
+    int64_t restart_mono_ms; /* When the sender's acknowledgement ended during the outage, or 0. */
 };
 
 struct review {
@@ -109,8 +111,10 @@ static void add_due(const struct review *v, struct standby_incident *i, const st
 {
     int64_t due_ms = max_i64(f->due_mono_ms, v->now.mono_ms);
 
+    i->acked_by_sender |= f->acked_by_sender;
     if (f->suppressed)
         return;
+    i->restart_mono_ms = max_i64(i->restart_mono_ms, f->restart_mono_ms);
     if (standby_is_restarting(i))
         due_ms = v->now.mono_ms;
     else if (f->paged)
@@ -188,21 +192,27 @@ static void review_refired_alerts(struct review *v)
 static void apply_sender_ack(const struct review *v, const char *id, struct candidate *f)
 {
     struct arena *a = out_arena(v->out);
-    int64_t acked_wall_ms;
+    struct labels annotations = alert_annotations(f->alert, a);
+    int64_t acked_ms = sender_ack_wall_ms(annotations);
+    int64_t ends_ms = annotation_wall_ms(annotations, SENDER_UNACKED_ANNOTATION);
+    int64_t timeout_ms = standby_ack_timeout_ms(v->e, v->s, id);
 
-    if (alert_label(f->alert, STR("dedup_key")).n == 0)
+    if (f->ack != NULL && !str_starts(f->ack->id, STR(SENDER_ACK_PREFIX)))
         return;
-    acked_wall_ms = sender_ack_wall_ms(alert_annotations(f->alert, a));
-    if (acked_wall_ms > 0 && f->ack == NULL) {
-        f->suppressed |=
-            !standby_global_ack_is_revoked(v->s->global_state, id, sender_ack_id(acked_wall_ms, a));
-    } else if (f->ack != NULL && str_starts(f->ack->id, STR(SENDER_ACK_PREFIX))) {
-        f->suppressed |= acked_wall_ms > 0 && f->ack->ends_mono_ms > v->now.mono_ms;
-        if (f->suppressed && f->ack->ends_mono_ms > v->now.mono_ms)
-            v->s->acks_end_mono_ms = min_i64(v->s->acks_end_mono_ms, f->ack->ends_mono_ms);
-        f->ack = NULL;
+    if (f->ack != NULL)
         f->due_mono_ms = f->since_mono_ms;
-    }
+    f->ack = NULL;
+    if (acked_ms > 0
+            ? standby_global_ack_is_revoked(v->s->global_state, id, sender_ack_id(acked_ms, a))
+            : ends_ms == 0)
+        return;
+    ends_ms = (acked_ms > 0 ? acked_ms + timeout_ms : ends_ms) - v->now.wall_ms + v->now.mono_ms;
+    f->acked_by_sender = acked_ms > 0 && (timeout_ms == 0 || ends_ms > v->now.mono_ms);
+    f->suppressed |= f->acked_by_sender;
+    if (ends_ms > v->now.mono_ms)
+        v->s->acks_end_mono_ms = min_i64(v->s->acks_end_mono_ms, ends_ms);
+    else if (ends_ms > last_contact_mono(v))
+        f->restart_mono_ms = ends_ms;
 }
 
 /* A held alert counts as suppressed until its hold ends. */
@@ -265,7 +275,8 @@ static void review_spool_row(const struct spool_row *row, void *arg)
     else if (refired_within_window(v, row))
         (void)standby_global_refired_due(v->s->global_state, id, &f.due_mono_ms);
     drop_ack_ended_by_snooze(v, id, &f);
-    apply_sender_ack(v, id, &f);
+    if (alert_label(f.alert, STR("dedup_key")).n > 0)
+        apply_sender_ack(v, id, &f);
     f.paged = f.due_mono_ms != row->first_seen_mono_ms;
     if (uplink_row_is_delivered(edge_uplink(v->e), row->episode))
         apply_hold(v, row, &f);
@@ -422,7 +433,8 @@ void standby_review(struct edge *e, struct standby *s, struct now now, struct ou
         i->firing.n = 0;
         i->unsuppressed = 0;
         i->due_mono_ms = i->oldest_mono_ms = TIME_NEVER;
-        i->has_covered_alert = i->due_before_lapse = false;
+        i->restart_mono_ms = 0;
+        i->has_covered_alert = i->due_before_lapse = i->acked_by_sender = false;
         i->coverage_grew = i->has_global_incident = false;
         i->global_ack = NULL;
     }

@@ -64,6 +64,8 @@ struct standby_incident {
     bool has_covered_alert; /* An acknowledgement covers at least one firing alert. */
     /* A page for some alert was due while a global node may still have had paging duty. */
     bool due_before_lapse;
+    bool acked_by_sender;    /* A sender has acknowledged one of the firing alerts. */
+    int64_t restart_mono_ms; /* When such an acknowledgement last ended, or 0. */
     /* The last review added acknowledged alerts that the peers have not been sent yet. */
     bool coverage_grew;
     /* An acknowledgement from the global tier that the last review newly applied to an alert, or

@@ -72,10 +72,7 @@ static void apply_ack(struct edge *e, struct standby *s, struct standby_incident
     r->ack.by_user = standby_names_user(&edge_config(e)->federation->standby, a->user);
     r->ack.at_wall_ms = now.wall_ms;
     r->ack.snoozed = snooze_ms > 0;
-    r->ack.timeout_ms =
-        snooze_ms > 0 ? snooze_ms : standby_global_ack_timeout_ms(s->global_state, r->id);
-    if (r->ack.timeout_ms < 0)
-        r->ack.timeout_ms = edge_config(e)->federation->standby.ack_timeout_ms;
+    r->ack.timeout_ms = snooze_ms > 0 ? snooze_ms : standby_ack_timeout_ms(e, s, r->id);
     i->ack_mono_ms = now.mono_ms;
     i->ack_timed_out = false;
     standby_ack_cover_all(e, i, now);

@@ -128,7 +128,8 @@ const char *standby_incident_state(const struct standby_incident *i)
     if (i->resolved_mono_ms != 0)
         return "resolved";
     /* An acknowledgement does not cover alerts that fired after it. */
-    return has_ack(i) && i->unsuppressed == 0 ? "acknowledged" : "triggered";
+    return (has_ack(i) || i->acked_by_sender) && i->unsuppressed == 0 ? "acknowledged"
+                                                                      : "triggered";
 }
 
 struct str standby_incident_team(const struct edge *e, const struct standby_incident *i)

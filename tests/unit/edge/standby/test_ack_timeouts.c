@@ -223,6 +223,34 @@ static void ack_covers_an_alert_that_reaches_the_other_edge_later(void **state)
     teardown(&w);
 }
 
+static void a_senders_ack_ends_with_its_timeout_or_the_next_trigger(void **state)
+{
+    static const char query[] = "apiKey=abc&identifierType=alias",
+                      alert[] = "{\"alias\":\"a\",\"message\":\"Down\"}";
+    struct driver *d;
+    struct world w;
+
+    (void)state;
+    setup(&w, 1,
+          FEDERATION STANDBY
+          "  ack_timeout: 7m\n"
+          "senders:\n- {name: tool, on_acknowledge: acknowledge, key_hashes: "
+          "['sha256:ba7816bf8f01cfea414140de5dae2223b00361a396177a9cb410ff61f20015ad']}\n");
+    d = cluster_net_node(w.net, 0);
+    set_partitioned(&w, true);
+    (void)driver_request(d, "POST", "/v2/alerts", query, alert);
+    assert_paged(&w, LAPSE_MS, "sms@0 ");
+    (void)driver_request(d, "POST", "/v2/alerts/a/acknowledge", query, "{}");
+    assert_paged(&w, MS_PER_MIN, "");
+    (void)driver_request(d, "POST", "/v2/alerts", query, alert);
+    assert_paged(&w, 5 * MS_PER_S, "sms@0 ");
+    (void)driver_request(d, "POST", "/v2/alerts/a/acknowledge", query, "{}");
+    assert_paged(&w, 7 * MS_PER_MIN - MS_PER_S, "");
+    assert_paged(&w, 5 * MS_PER_S, "sms@0 ");
+    assert_paged(&w, 5 * MS_PER_MIN, "boss@0 ");
+    teardown(&w);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -235,6 +263,7 @@ int main(void)
         cmocka_unit_test(restarting_one_edge_does_not_pause_standby_at_the_other),
         cmocka_unit_test(forced_resolve_applies_by_name_after_a_restore),
         cmocka_unit_test(ack_covers_an_alert_that_reaches_the_other_edge_later),
+        cmocka_unit_test(a_senders_ack_ends_with_its_timeout_or_the_next_trigger),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
