@@ -206,6 +206,17 @@ static struct labels with_state(struct labels l, const struct sender_event *ev,
                      a);
 }
 
+/* A reopened alert keeps its name, so that it finds its incident. Its other labels are new, because
+ * silences and routes for the earlier firing may not be meant for this one. */
+static struct labels opening_labels(const struct sender_event *ev, const struct sender_config *s,
+                                    struct labels earlier, struct arena *a)
+{
+    const struct label kept[] = {{STR("alertname"), labels_get(earlier, STR("alertname"))},
+                                 {STR("refired_at"), labels_get(earlier, STR("refired_at"))}};
+
+    return overlay(first_labels(ev, s, a), kept, ARRAY_SIZE(kept), a);
+}
+
 struct alert_strings sender_event_apply(const struct sender_event *ev,
                                         const struct sender_config *s,
                                         const struct sender_history *h, struct arena *a)
@@ -217,7 +228,7 @@ struct alert_strings sender_event_apply(const struct sender_event *ev,
                                            : (struct alert_strings){.generator_url = STR_EMPTY},
                          changed;
 
-    alert.labels = h->labels.n > 0 ? h->labels : first_labels(ev, s, a);
+    alert.labels = h->open != NULL ? h->labels : opening_labels(ev, s, h->labels, a);
     /* This label makes the firing a new alert, which no earlier acknowledgement covers. */
     if (sender_event_is_new_firing(ev, h))
         alert.labels = with_time(alert.labels, "refired_at", ev->starts_wall_ms, a);

@@ -29,7 +29,7 @@ standby: {steps: [{notify: [{receiver: hook, user: carol}, {receiver: batch, use
 SENDER_KEY = "5e" * 16
 SENDERS = f"senders: [{{name: tool, key_hashes: ['sha256:{hashlib.sha256(SENDER_KEY.encode()).hexdigest()}'], mapping: {{summary: Probe}},"
 SENDERS += " default_severity: info}]\n"
-SENDER_PATHS = ("/v2/", "/generic/", "/webhooks/")
+SENDER_PATHS = ("/v2/", "/generic/", "/integration/", "/webhooks/")
 # A body that is valid in every sender protocol.
 EVENT = {"routing_key": SENDER_KEY, "event_action": "trigger", "payload": {"summary": "Probe", "source": "test", "severity": "info"},
          "service_key": SENDER_KEY, "event_type": "trigger", "description": "Probe", "message": "Probe", "alerts": []}
@@ -225,6 +225,9 @@ class ApiWorld(World):
 
     def new_override(self):
         return self.ask("g1", "/api/v1/schedules/storage/overrides", self.override_request())[1]["id"]
+
+    def new_integration(self):
+        return SENDER_KEY
 
     def new_request(self):
         return self.ask(self.node, f"/v2/alerts?apiKey={SENDER_KEY}", EVENT)[1]["requestId"]

@@ -39,7 +39,8 @@ class Imported:
         return {o["name"]: o for file in self.files.values() for o in file.get(section, [])}
 
     def steps(self, policy):
-        return [([name for t in s.get("notify", []) for name in t.values()], s["delay"]) for s in self.all("escalation_policies")[policy]["steps"]]
+        return [([name for t in s.get("notify", []) for name in t.values()], s["delay"])
+                for s in self.all("escalation_policies")[policy]["steps"]]
 
     def rules(self, user):
         return [" ".join(rule.values()) for rule in self.all("users")[user]["notify"]]

@@ -59,6 +59,14 @@ def test_errors_have_the_format_of_the_protocol(edge, path, field, statuses):
     assert send("tool", "large", padding="x" * (4 << 20)) == accepted and len(edge.alerts()) == 2
 
 
+def test_a_reopened_alert_keeps_only_its_name(edge):
+    edge.call(V2, event("trigger", "moves", source="staging"))
+    [first] = edge.alerts()
+    edge.call(V2, event("resolve", "moves"))
+    edge.call(V2, event("trigger", "moves", source="production", summary="Another text"))
+    assert [alert["labels"] for alert in edge.alerts()] == [first["labels"] | {"source": "production"}]
+
+
 def test_a_repeated_trigger_updates_its_alert(edge):
     dedup_key = edge.call(V2, event("trigger", None))[1]["dedup_key"]
     [first] = edge.alerts()

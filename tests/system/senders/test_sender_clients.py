@@ -29,7 +29,8 @@ def test_client_libraries_through_either_of_two_edges(tmp_path):
             started.wait_log("peer joined")
         for edges in ((first, second), (second, first)):
             subprocess.run([os.environ["SDK_PYTHON"], Path(__file__).with_name("vendor_sdks.py"),
-                            *(f"https://{HOST}:{e.port}" for e in edges), pki / "ca.pem", key("tool")], check=True, timeout=PATIENCE_S, env={})
+                            *(f"https://{HOST}:{e.port}" for e in edges), pki / "ca.pem", key("tool")],
+                           check=True, timeout=PATIENCE_S, env={})
 
 
 def test_alertmanager_as_a_sender_and_as_a_peer(tmp_path):
