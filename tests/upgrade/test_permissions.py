@@ -15,7 +15,7 @@ OLD_CALLERS = [caller for caller in CALLERS if "session" not in caller and calle
 NEW = re.compile(r"/digests/|/session|/auth/|/audit|/openapi|/team-files|/simulate|/fail|/snooze|/shifts|/test-page|/GetStatus"
                  r"|/teams/|/team-tree|/incident-counts|/me$|/targets$|/node$|/report$|/senders/|^edge \w+ /(v2|generic|webhooks)/"
                  r"|^global POST /api/v1/(incidents|ntfy|slack|telegram)$|^edge POST .*/acts$")
-UNRELEASED = {"/api/v1/edges/{site}/{edge}"}
+UNRELEASED = {"DELETE /api/v1/edges/{site}/{edge}", "GET /v2/alerts", "POST /v2/alerts/{id}/details", "POST /integration/{key}/enqueue"}
 
 
 def statuses(directory: Path, programs: str, release: Release) -> dict[tuple[str, str, str, str], int]:
@@ -23,7 +23,7 @@ def statuses(directory: Path, programs: str, release: Release) -> dict[tuple[str
     with both_tiers(directory, programs=programs, digests=False) as worlds:
         def record(tier: str, setup: str, callers: Iterable[str] = OLD_CALLERS) -> None:
             for method, path in routes(tier):
-                if path not in UNRELEASED and (release.commit != "bb1f43ce" or not NEW.search(f"{tier} {method} {path}")):
+                if f"{method} {path}" not in UNRELEASED and (release.commit != "bb1f43ce" or not NEW.search(f"{tier} {method} {path}")):
                     found.update({(setup, method, path, c): worlds[tier].attempt(c, method, path).status for c in callers})
 
         record("global", "root has members")
