@@ -29,7 +29,7 @@ ACTIVITIES = {
     "link only": r"\w+ /act/api/.*",
     "cause a page": r"POST /api/v1/incidents|DELETE /api/v2/silence/.*",
     "send alerts": r"POST /api/v2/alerts",
-    "send events with a key": r"\w+ /(v2|generic|webhooks)/.*",
+    "send events with a key": r"\w+ /(v2|generic|integration|webhooks)/.*",
     "send heartbeats": r"POST /api/v1/heartbeats/.*",
     "resolve": rf"POST {INCIDENT}/resolve|POST .*/senders/resolve",
     "silence or reassign": rf"POST {INCIDENT}/reassign|POST .*/silences(/preview)?",
