@@ -395,8 +395,11 @@ static bool may_claim(struct global *g, struct incident *i, enum pager who, stru
         escalate_schedule(g, i);
         return false;
     }
-    if (pager_first_step_mono(g, i) > node_now(g).mono_ms) {
-        incident_due(g, i, pager_first_step_mono(g, i));
+    int64_t earliest_ms =
+        max_i64(pager_first_step_mono(g, i), i->at.step >= 0 ? pager_backlog_mono(g, i) : 0);
+
+    if (earliest_ms > node_now(g).mono_ms) {
+        incident_due(g, i, earliest_ms);
         return false;
     }
     if (node_events(g)->standby_delays_step(g, i, out))

@@ -437,6 +437,24 @@ static bool pages_for_other_site(const struct global *g, struct str node)
     return node_status_shares_duty(g, node);
 }
 
+#define BACKLOG_WAIT_MS MS_PER_S
+
+int64_t pager_backlog_mono(const struct global *g, const struct incident *i)
+{
+    const struct member *m;
+
+    TAILQ_FOREACH (m, &i->holding, holding_link) {
+        const struct stream *s = m->stream;
+        int64_t until_ms = s->site->duty_since_mono_ms + BACKLOG_WAIT_MS;
+
+        if (s->site->duty && until_ms > node_now(g).mono_ms &&
+            ((s->high_epoch == s->at.epoch && s->high > s->at.cursor) ||
+             member_resolved_elsewhere(g, m) != NULL))
+            return until_ms;
+    }
+    return 0;
+}
+
 int64_t pager_first_step_mono(const struct global *g, const struct incident *i)
 {
     uint64_t own;

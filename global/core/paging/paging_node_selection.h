@@ -44,6 +44,9 @@ bool pager_may_miss_reopening(const struct global *g, const struct incident *i);
  * reopened, or 0. While a preferred node pages for other sites, this node waits briefly, because
  * the same alert may be arriving there. */
 int64_t pager_first_step_mono(const struct global *g, const struct incident *i);
+/* Returns the earliest time for a later step, or 0. After an outage, the grant of paging duty can
+ * overtake the edges' backlog, which may resolve the incident. */
+int64_t pager_backlog_mono(const struct global *g, const struct incident *i);
 /* Returns whether the preferred node is running, but has not raised this low-urgency alarm. It may
  * not have read a changed file yet, for example. Paging in its place cannot cause a duplicate. */
 bool pager_lacks_alarm(const struct global *g, const struct incident *i);

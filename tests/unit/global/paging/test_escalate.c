@@ -613,6 +613,27 @@ static void a_wait_delays_alerts_but_not_the_requests_of_people(void **state)
     world_clear(&w);
 }
 
+static void an_overdue_step_waits_a_second_for_the_backlog(void **state)
+{
+    struct world w;
+
+    (void)state;
+    for (int resolves = 0; resolves < 2; resolves++) {
+        setup(&w, ONE_NODE_CONFIG);
+        SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1);
+        deliver_all(&w);
+        advance_with_duty(&w, fra_e1, UUID_A, 80000);
+        advance(&w, 45000);
+        grant_with_high(&w, fra_e1, UUID_A, 2);
+        advance(&w, 500);
+        if (resolves == 1)
+            SEND_ALERT(&w, fra_e1, UUID_A, .seq = 2, .state = "resolved");
+        advance(&w, 500);
+        assert_int_equal(pages_to(&w, "http://lead/"), 1 - resolves);
+        world_clear(&w);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -638,6 +659,7 @@ int main(void)
         cmocka_unit_test(a_restarted_node_waits_before_paging_for_a_silent_site),
         cmocka_unit_test(a_higher_severity_and_each_threshold_page_once),
         cmocka_unit_test(a_wait_delays_alerts_but_not_the_requests_of_people),
+        cmocka_unit_test(an_overdue_step_waits_a_second_for_the_backlog),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
