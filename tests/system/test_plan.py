@@ -86,6 +86,7 @@ CHANGES = {
     "schedules.1.layers.0.advance": "when_active", "schedules.0.layers.0.joins": {"bob": "2035-01-01"},
     "schedules.0.layers.0.leaves": {"bob": "2035-01-01"}, "shift_notices": {"handover": True},
     "escalation_policies.0.steps.0.delay": "11m", "escalation_policies.0.steps.1.notify": [{"user": "bob"}],
+    "escalation_policies.1.steps": [{"wait": True}, {"notify": [{"role": "primary"}]}],
     "escalation_policies.0.repeat": 3, "escalation_policies.0.ack_timeout": "1h", "escalation_policies.1.on_exhausted": "stop",
     "teams.2.name": "net", "teams.2.parent": "storage", "teams.2.owns": ['team="net"'], "teams.2.roles": {"primary": "office"},
     "teams.2.escalation_policy": "single", "teams.2.members": ["bob"], "teams.1.support_hours.time_zone": "Asia/Tokyo",
@@ -110,7 +111,8 @@ CHANGES = {
     **{f"access.oidc.{client}_secret{suffix}": "SECRET" for client in ("client", "device_client") for suffix in ("", "_file")},
 }
 # Keys that cannot affect paging, names that can only change together with their references, and keys that test_team_files covers.
-OTHER_KEYS = {"history", "users.calendar", "schedules.calendar", "users.name", "escalation_policies.name", "user_files", "teams.delegate"}
+OTHER_KEYS = {"history", "users.calendar", "schedules.calendar", "users.name", "escalation_policies.name", "user_files", "teams.delegate",
+              "escalation_policies.steps.wait"}  # It changes only together with "notify".
 
 
 def changed(config, changes):
