@@ -16,7 +16,8 @@ export const ACTION_GROUPS = [
   }],
   ["silence", "Silences", { "silence.save": "Create or edit silence", "silence.expire": "Expire silence" }],
   ["override", "Overrides", { "override.create": "Create override", "override.cancel": "Cancel override" }],
-  ["config", "Configuration", { "config.load": "Start node", "config.reload": "Reload configuration", "config.remove": "Remove in reload" }],
+  ["config", "Configuration", { "config.load": "Start node", "config.reload": "Reload configuration" }],
+  ["reload", "Removals", { "reload.remove": "Remove in reload" }],
   ["", "Other", {
     login: "Log in",
     logout: "Log out",

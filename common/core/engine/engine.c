@@ -230,7 +230,7 @@ void out_config_removal(struct out *out, struct str what)
 {
     OUT_LOG(out, LOG_WARN, "config", "the reload removed part of the configuration",
             KV("removed", what));
-    out_audit(out, &(struct audit_entry){.action = "config.remove", .object = what});
+    out_audit(out, &(struct audit_entry){.action = "reload.remove", .object = what});
 }
 
 void out_audit(struct out *out, const struct audit_entry *entry)
