@@ -27,6 +27,8 @@ struct dedup {
     int64_t mirror_resolved_wall_ms;
     /* When its last alert resolved, by the sender's clock, or 0 if that is unknown. */
     int64_t mirror_ended_wall_ms;
+    /* The time of that generation's latest step, and when this node first heard of the step. */
+    int64_t mirror_step_wall_ms, mirror_step_mono_ms;
     UT_hash_handle hh;
 };
 

@@ -269,8 +269,15 @@ static bool merge_shared(struct global *g, struct incident *i, const struct inci
         follow_acks(g, i, was_acked, out);
     if (changes & SHARED_RESTART)
         i->restart.mono_ms = node_now(g).mono_ms;
-    if (changes & SHARED_STEP)
+    if (changes & SHARED_STEP) {
+        const struct dedup *d = dedup_get(g, str_from(i->dedup_key));
+
         incident_adopt_step(g, i, i->at, i->step_wall_ms);
+        /* The step may have arrived before the alert. It is at least that old, whatever the clocks
+         * say. */
+        if (d->mirror_step_mono_ms != 0 && d->mirror_step_wall_ms == i->step_wall_ms)
+            i->step_mono_ms = min_i64(i->step_mono_ms, d->mirror_step_mono_ms);
+    }
     return (has_step && merge_marks(i, remote, order < 0)) || changes != 0;
 }
 
@@ -363,6 +370,9 @@ static struct dedup *record_generation(struct global *g, const struct incident *
         d->mirror_forced = remote->forced;
         d->mirror_resolved_wall_ms = remote->resolved_wall_ms;
         d->mirror_ended_wall_ms = remote->ended_wall_ms;
+        if (d->mirror_step_wall_ms != remote->step_wall_ms)
+            d->mirror_step_mono_ms = node_now(g).mono_ms;
+        d->mirror_step_wall_ms = remote->step_wall_ms;
     }
     return d;
 }
