@@ -97,6 +97,8 @@ OTHER_STATUSES = {
     r".*/test-page": {404, 429},  # Only users have contact methods, and they can test them once a minute.
     r".*/(unack|escalate)": {409},  # An earlier caller has already performed the action.
     r"POST /act/.*/escalate": {405},
+    r".* /v2/alerts/.*/(details|message|description|priority)": {422},  # An earlier caller has closed the alert.
+    r".* /v2/.*/(snooze|ping)": {422},  # Senders cannot snooze, and no heartbeat monitor is configured.
     r"DELETE .*/(sites|edges)/.*": {409},  # The site is connected.
 }
 
