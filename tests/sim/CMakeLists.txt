@@ -62,6 +62,8 @@ if(CMAKE_BUILD_TYPE STREQUAL "Release")
     add_test(NAME sim_cuts COMMAND sim --cuts --seeds ${cuts} --jobs 2)
     # A global node with a wrong clock hears of a step before it receives the alert.
     add_test(NAME sim_step_before_alert COMMAND sim --cuts --seed 272)
+    # One edge's notification omits a resolved alert, while another edge waits to send that alert as firing.
+    add_test(NAME sim_alert_left_out_by_peer COMMAND sim --no-faults --seed 95)
     add_test(NAME sim_people COMMAND sim --people --seeds ${people} --jobs 2)
     add_test(NAME sim_verdicts COMMAND sim --verdicts --seeds ${verdicts} --jobs 2)
     add_test(NAME sim_escalation COMMAND sim --escalation --seeds ${escalation} --marks --jobs 2)
@@ -69,7 +71,7 @@ if(CMAKE_BUILD_TYPE STREQUAL "Release")
     add_test(NAME sim_digests COMMAND sim --digests --seeds ${digests} --marks --jobs 2)
     add_test(NAME sim_same_seed_same_digest COMMAND sim --first 1001 --seeds 2 --jobs 2 --twice)
     set_tests_properties(sim_bugs sim_seeds_optimised sim_cuts sim_people sim_verdicts sim_escalation sim_inhibition sim_digests
-        sim_step_before_alert sim_without_faults sim_same_seed_same_digest PROPERTIES LABELS sim TIMEOUT ${TOCSIN_IDLE_TIMEOUT} PROCESSORS 4)
+        sim_step_before_alert sim_alert_left_out_by_peer sim_without_faults sim_same_seed_same_digest PROPERTIES LABELS sim TIMEOUT ${TOCSIN_IDLE_TIMEOUT} PROCESSORS 4)
 
     add_test(NAME sim_oracle COMMAND sim --oracle --seeds 20 --jobs 2 --expected ${CMAKE_CURRENT_SOURCE_DIR}/oracle/expected.txt)
     add_test(NAME sim_oracle_coverage COMMAND sim --oracle --seeds ${combined} --jobs 2 --coverage)

@@ -245,8 +245,9 @@ bool dedup_is_sent(const struct notifier *n, struct job *j, const struct receive
     return !resolves_group_too_early(j, c, entry) && reason_of(j, to, c, entry) == NOTIFY_NONE;
 }
 
-/* Announces to the other peers which alerts resolved before they were ever notified. A peer may
- * have flushed the group before it learned of the resolution. */
+/* Announces the resolved alerts that the other peers cannot find in the notification log, because
+ * they were never notified or are left to the next flush. A peer may have flushed the group before
+ * it learned of the resolution. */
 static void announce_resolved(struct notifier *n, const struct job *j, const struct content *c,
                               const struct nflog_entry *entry)
 {
@@ -260,6 +261,16 @@ static void announce_resolved(struct notifier *n, const struct job *j, const str
         if (entry != NULL && (nflog_names_firing(entry, hash) || nflog_names_resolved(entry, hash)))
             continue;
         n->options.announce(turn_alert(j, hash), TURN_ALERT_RESOLVED, n->options.arg);
+        announced++;
+    }
+    for (size_t i = 0; entry != NULL && i < j->content->changed_alerts_n &&
+                       announced < RESOLVED_ANNOUNCEMENTS_MAX;
+         i++) {
+        const struct changed_alert *t = &j->content->changed_alerts[i];
+
+        if (j->content->alerts[t->at].resolved || !nflog_knows_firing(entry, t->hash))
+            continue;
+        n->options.announce(turn_alert(j, t->hash), TURN_ALERT_RESOLVED, n->options.arg);
         announced++;
     }
 }
