@@ -503,7 +503,9 @@ void escalate_schedule(struct global *g, struct incident *i)
     enum pager who;
 
     who = due == TIME_NEVER ? PAGER_NONE : escalate_pager(g, i, &winner);
-    if (who != PAGER_OTHER || due > node_now(g).mono_ms)
+    /* Nodes that have started together all hold back an alarm, so the preferred one is not late. */
+    if (who != PAGER_OTHER || due > node_now(g).mono_ms ||
+        (i->system != NULL && !escalate_may_send(g, i)))
         i->other_since_mono_ms = 0;
     else if (i->other_since_mono_ms == 0)
         i->other_since_mono_ms = node_now(g).mono_ms;

@@ -154,6 +154,26 @@ static void an_alarm_that_only_one_node_raises_is_not_marked(void **state UNUSED
     }
 }
 
+static void an_alarm_during_the_startup_of_both_nodes_pages_once(void **state UNUSED)
+{
+    struct cluster_pair *p = pair_new(ROOT("app"), NULL);
+
+    for (int node = 0; node < 2; node++) {
+        reload(p, node, ROOT("app"), TEAM);
+        reload(p, node, ROOT("app"), "");
+    }
+    for (int s = 0; s < 90; s++) {
+        pair_run(p, MS_PER_S);
+        deliver_all(&p->v[0]);
+        deliver_all(&p->v[1]);
+    }
+    assert_int_equal(team_pages(p), 1);
+    assert_int_equal(world_metric(&p->v[0], "tocsin_global_takeovers_total") +
+                         world_metric(&p->v[1], "tocsin_global_takeovers_total"),
+                     0);
+    teardown(p);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -162,6 +182,7 @@ int main(void)
         cmocka_unit_test(a_lasting_difference_raises_an_alarm),
         cmocka_unit_test(a_difference_holds_back_only_that_teams_change_of_owner),
         cmocka_unit_test(an_alarm_that_only_one_node_raises_is_not_marked),
+        cmocka_unit_test(an_alarm_during_the_startup_of_both_nodes_pages_once),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
