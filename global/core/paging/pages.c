@@ -2,6 +2,7 @@
 
 #include "common/base/vec.h"
 #include "common/core/metrics/metrics_writer.h"
+#include "global/core/config/changed_names.h"
 #include "global/core/config/config.h"
 #include "global/core/incident/incident.h"
 #include "global/core/incident/incident_table.h"
@@ -10,7 +11,6 @@
 #include "global/core/node/node.h"
 #include "global/core/node/outboxes.h"
 #include "global/core/paging/button_tokens.h"
-#include "global/core/paging/changed_names.h"
 #include "global/core/paging/deliveries.h"
 #include "global/core/paging/escalate.h"
 #include "global/core/paging/followups.h"

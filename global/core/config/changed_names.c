@@ -1,4 +1,4 @@
-#include "global/core/paging/changed_names.h"
+#include "global/core/config/changed_names.h"
 
 #include "common/base/vec.h"
 #include "global/core/config/config.h"

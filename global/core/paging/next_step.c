@@ -1,0 +1,413 @@
+#include "global/core/paging/next_step.h"
+
+#include "common/base/vec.h"
+#include "common/core/escalation/reopen.h"
+#include "common/core/notify/digest.h"
+#include "global/core/config/config.h"
+#include "global/core/config/people.h"
+#include "global/core/config/policy_reach.h"
+#include "global/core/incident/ack_coverage.h"
+#include "global/core/incident/ack_list.h"
+#include "global/core/incident/acks_before_reopen.h"
+#include "global/core/incident/action_log.h"
+#include "global/core/incident/incident.h"
+#include "global/core/incident/incident_table.h"
+#include "global/core/incident/urgency.h"
+#include "global/core/node/node.h"
+#include "global/core/paging/responders.h"
+#include "global/core/paging/targets.h"
+#include "global/core/paging/undelivered_fallback.h"
+#include "global/core/paging/unreachable_sites.h"
+
+#include <stdio.h>
+
+/* ---- computing the next step ---- */
+
+const struct team *escalate_team(const struct global *g, const struct incident *i, unsigned phase)
+{
+    return phase == 0 ? i->team : node_config(g)->root;
+}
+
+const struct policy *escalate_policy(const struct global *g, const struct incident *i,
+                                     unsigned phase)
+{
+    return escalate_team(g, i, phase)->policy;
+}
+
+/* Returns whether the current step's schedules had no one on call, and its remaining targets, such
+ * as a chat or a mailbox, cannot wake anyone. */
+static bool woke_nobody(const struct global *g, const struct incident *i, const struct policy *p)
+{
+    struct reach r = {.always = false};
+    bool any = false;
+
+    VEC_EACH (&i->marks, const struct mark, m) {
+        const struct person *person;
+        const struct receiver *to = target_receiver(node_config(g), str_from(m->target), &person);
+
+        if (is_responder_reason(m->reason))
+            continue;
+        if (person != NULL || to == NULL || receiver_wakes(to))
+            return false;
+        any = true;
+    }
+    if (!any || i->at.to_acker || (size_t)i->at.step >= p->steps_n)
+        return false;
+    reach_add_step(&r, escalate_team(g, i, i->at.phase), &p->steps[i->at.step]);
+    any = r.schedules.n > 0;
+    reach_clear(&r);
+    return any;
+}
+
+bool escalate_round_found_nobody(const struct incident *i, const struct policy *p)
+{
+    return i->empty_steps >= p->steps_n && i->at.step + 1 >= (int)p->steps_n;
+}
+
+/* Returns whether an escalate request ended an acknowledgement in the current round. When an
+ * acknowledgement ends in any other way, a new lap starts. */
+static bool was_escalated_after_ack(const struct incident *i)
+{
+    bool ended = false, escalated = false;
+
+    VEC_EACH (&i->acks, const struct ack, a)
+        ended |= a->revoked && a->lap == i->at.lap;
+    VEC_EACH (&i->actions, const struct incident_action, d)
+        escalated |= action_is(d, ACTION_ESCALATED) && d->at.lap == i->at.lap &&
+                     d->at.phase == i->at.phase && d->at.round == i->at.round;
+    return ended && escalated;
+}
+
+/* Returns whether the escalation may stop at the end of the policy. This requires `on_exhausted:
+ * stop` and a last round that reached someone and was never acknowledged. Otherwise the root team
+ * is paged. */
+static bool may_stop(const struct global *g, const struct incident *i, const struct policy *p)
+{
+    return p->on_exhausted == EXHAUSTED_STOP &&
+           (round_reached_someone(g, i) ||
+            (policy_first_recipients(p)->wait && i->empty_steps == 0)) &&
+           !was_escalated_after_ack(i);
+}
+
+/* Moves `at` to the first step of the phase. Round numbers keep increasing across laps and changes
+ * of owner. In the first lap under the first owner, the root team's rounds start at 0, for
+ * compatibility with older releases. */
+static void begin_phase(const struct incident *i, struct position *at, unsigned phase)
+{
+    at->round = at->first_round = at->lap > 0 || i->owner.n > 0 ? i->rounds + 1 : 0;
+    at->phase = phase;
+    at->step = 0;
+}
+
+static struct next_step begin_lap(const struct global *g, const struct incident *i)
+{
+    struct next_step next = {.exists = true, .at = i->at};
+
+    next.at.lap++;
+    next.at.to_acker = ack_coverage_user_to_page(g, i) != NULL;
+    begin_phase(i, &next.at, 0);
+    return next;
+}
+
+/* Moves `at` to the start of the policy, after the user who had acknowledged did not respond to the
+ * page about new alerts. */
+static void begin_policy(const struct incident *i, struct position *at)
+{
+    at->to_acker = false;
+    at->phase = 0;
+    at->round = at->first_round = i->rounds + 1;
+}
+
+bool escalate_is_restarting(const struct incident *i)
+{
+    return i->restart.lap > i->at.lap;
+}
+
+void escalate_restart(struct global *g, struct incident *i, struct str skip)
+{
+    i->restart.lap = i->at.lap + 1;
+    i->restart.mono_ms = node_now(g).mono_ms;
+    (void)snprintf(i->restart.skip, sizeof(i->restart.skip), STR_FMT, STR_ARG(skip));
+    incident_changed(g, i);
+}
+
+static struct next_step restart_step(const struct global *g, const struct incident *i)
+{
+    struct next_step next = {.exists = true,
+                             .at = {.lap = i->restart.lap},
+                             .delay_ms = max_i64(0, i->restart.mono_ms - i->step_mono_ms)};
+
+    begin_phase(i, &next.at, 0);
+    next.at.step = (int)targets_first_step_without(g, i->team, str_from(i->restart.skip));
+    return next;
+}
+
+static bool pages_only_parent(const struct policy_step *step)
+{
+    for (size_t n = 0; n < step->targets_n; n++) {
+        if (step->targets[n].kind != TARGET_PARENT)
+            return false;
+    }
+    return true;
+}
+
+/* Returns the first step from `step` on that has a target. A low-urgency incident that has reached
+ * someone (`stays_in_team`) skips the steps that only page the parent team. */
+static size_t next_used_step(const struct policy *p, size_t step, bool stays_in_team)
+{
+    while (stays_in_team && step < p->steps_n && pages_only_parent(&p->steps[step]))
+        step++;
+    return step;
+}
+
+/* Returns the time from the current step to the next one. */
+static int64_t current_delay_ms(const struct global *g, const struct incident *i,
+                                const struct policy *p, bool is_low_at_root)
+{
+    size_t step = (size_t)i->at.step;
+    int64_t delay_ms = p->steps[step < p->steps_n ? step : p->steps_n - 1].delay_ms;
+
+    /* There is no one left to try, and the incident does not justify a retry every 30 seconds. */
+    if (is_low_at_root && step + 1 >= p->steps_n)
+        return delay_ms;
+    if (i->empty_steps > 0) /* The current step had no one to page, so no response can come. */
+        return escalate_round_found_nobody(i, p) ? FAILED_STEP_DELAY_MS : 0;
+    /* All pages of the current step failed, so do not wait for the full delay. */
+    return step_reached_nobody(g, i) ? min_i64(delay_ms, FAILED_STEP_DELAY_MS) : delay_ms;
+}
+
+/* Works like escalate_after, with the urgency that the incident has at `wall_ms`. */
+static struct next_step step_after(const struct global *g, const struct incident *i,
+                                   int64_t wall_ms)
+{
+    const struct policy *p = escalate_policy(g, i, i->at.phase);
+    struct next_step next = {.exists = true, .at = i->at};
+    size_t step = i->at.step < 0 ? 0 : (size_t)i->at.step;
+    unsigned rounds = i->at.round - i->at.first_round; /* Rounds completed in this phase. */
+    bool is_root = i->at.phase > 0 || i->team == node_config(g)->root;
+    bool nobody_woken, low, stays_in_team;
+
+    if (escalate_is_restarting(i))
+        return restart_step(g, i);
+    if (i->at.step < 0) { /* No step has been taken yet, so the first step is due immediately. */
+        next.at.step = 0;
+        return next;
+    }
+    low = incident_is_low_urgency_at(g, i, wall_ms);
+    stays_in_team = low && targets_any_reached(i);
+    next.delay_ms = current_delay_ms(g, i, p, low && is_root);
+    step = next_used_step(p, step + 1, stays_in_team);
+    nobody_woken = !low && woke_nobody(g, i, p);
+    next.at.step = 0;
+    if (i->at.to_acker) {
+        begin_policy(i, &next.at);
+    } else if (step < p->steps_n) {
+        next.at.step = (int)step;
+    } else if (rounds < p->repeat &&
+               !(nobody_woken && p->steps_n == 1 &&
+                 !is_root)) { /* NOLINT(bugprone-branch-clone): one branch per rule */
+        next.at.round++;
+    } else if (stays_in_team && !was_escalated_after_ack(i)) {
+        next.exists = false;
+        next.terminal = "the escalation policy has ended and the incident has low urgency";
+    } else if (may_stop(g, i, p)) {
+        next.exists = false;
+        next.terminal = "the escalation policy has ended and on_exhausted is set to stop";
+    } else if (is_root) {
+        next.at.round++; /* The root team's policy repeats until someone acknowledges. */
+    } else {
+        begin_phase(i, &next.at, 1); /* The owning team did not respond, so page the root team. */
+    }
+    /* A policy that would stop has not failed while its page is only waiting for a digest. */
+    if (next.at.phase > i->at.phase && (low || p->on_exhausted == EXHAUSTED_STOP) &&
+        marks_may_await_digest(g, i))
+        next.delay_ms = max_i64(next.delay_ms, DIGEST_INTERVAL_MS + TAKEOVER_MS);
+    /* If the current step woke no one, move on to the next recipients early. A repeat of the policy
+     * keeps the full delay, because it would only post the same message to the same chat again. */
+    if (nobody_woken && (next.at.step > 0 || next.at.phase > i->at.phase))
+        next.delay_ms = min_i64(next.delay_ms, FAILED_STEP_DELAY_MS);
+    return next;
+}
+
+struct next_step escalate_after(const struct global *g, const struct incident *i)
+{
+    return step_after(g, i, node_now(g).wall_ms);
+}
+
+/* Adjusts the delay of the next step for manual actions. An escalate request makes the step due
+ * immediately. A reassignment to a user restarts the delay, so that the user has as much time to
+ * respond as the step's own targets had. */
+static int64_t delay_after_actions(const struct incident *i, int64_t delay_ms)
+{
+    const struct incident_action *d = i->at.step >= 0 ? actions_step_override(i) : NULL;
+
+    if (d == NULL)
+        return delay_ms;
+    if (action_is(d, ACTION_REASSIGNED) && responder_failed(i, d))
+        delay_ms = min_i64(delay_ms, FAILED_STEP_DELAY_MS);
+    if (action_is(d, ACTION_REASSIGNED))
+        return max_i64(0, d->received_mono_ms - i->step_mono_ms) + delay_ms;
+    return clamp_i64(d->received_mono_ms - i->step_received_mono_ms, 0, delay_ms);
+}
+
+bool escalate_is_requested(const struct incident *i)
+{
+    const struct incident_action *request = actions_step_override(i);
+
+    if (request != NULL && action_is(request, ACTION_ESCALATED))
+        return true;
+    if (escalate_is_restarting(i))
+        return i->restart.skip[0] != '\0';
+    return i->at.step < 0 && (responders_wait(i) || (i->at.lap > 0 && i->owner.lap == i->at.lap));
+}
+
+/* Returns the reason why the next step must wait until the incident's sites are reachable again, or
+ * NULL if it does not have to wait. */
+static const char *pause_reason(const struct incident *i, const struct next_step *next)
+{
+    if (i->rule != NULL && i->rule->hold_on_site_silent)
+        return "escalation is paused because the site is unreachable and on_site_silent is set to "
+               "hold";
+    if (i->last_silent_round && i->at.step >= 0 && next->at.lap == i->at.lap &&
+        next->at.round != i->at.round)
+        return "escalation is paused because the site is unreachable and the root team's policy "
+               "has already run once";
+    return NULL;
+}
+
+static void wait_for_site(const struct incident *i, struct next_step *next)
+{
+    next->paused = pause_reason(i, next);
+    next->due_mono_ms =
+        next->paused != NULL ? TIME_NEVER : max_i64(next->due_mono_ms, unreachable_silent_mono(i));
+}
+
+/* Postpones the next step until support hours begin if the incident waits for them, and replaces
+ * the step with a restart of the policy if they begin first. The policy also restarts if a reload
+ * has raised the urgency, because the steps so far may have woken no one. */
+static void apply_urgency(const struct global *g, const struct incident *i, bool acked,
+                          struct next_step *next)
+{
+    const char *reason = "support_hours";
+    int64_t restart_ms;
+    bool has_ended;
+
+    next->due_mono_ms = urgency_defer_mono(g, i, next->due_mono_ms);
+    if (acked || i->at.step < 0 || escalate_is_restarting(i))
+        return;
+    /* A policy that lacks a next step only because the urgency has dropped has not ended. */
+    has_ended = !next->exists &&
+                (i->low_urgency_step || may_stop(g, i, escalate_policy(g, i, i->at.phase)));
+    restart_ms = urgency_restart_mono(g, i, has_ended);
+    if (restart_ms > node_now(g).mono_ms && i->low_urgency_step && !incident_is_low_urgency(g, i)) {
+        reason = "urgency";
+        restart_ms = max_i64(node_context(g)->configured_mono_ms, i->step_mono_ms);
+    }
+    if (restart_ms == TIME_NEVER || restart_ms > max_i64(next->due_mono_ms, node_now(g).mono_ms))
+        return;
+    *next = (struct next_step){.exists = true,
+                               .at = {.lap = i->at.lap + 1},
+                               .urgency_reason = reason,
+                               .due_mono_ms = restart_ms};
+    begin_phase(i, &next->at, 0);
+}
+
+static void skip_wait(const struct policy *p, struct position *at)
+{
+    if (at->step == 0 && p->steps_n > 1 && p->steps[0].wait)
+        at->step = 1;
+}
+
+/* The result is recomputed on every call. A due time that was saved when the last step was claimed
+ * would still trigger a page after an acknowledgement, and would ignore a delay changed by a
+ * reload. */
+struct next_step escalate_next(const struct global *g, const struct incident *i)
+{
+    bool acked = incident_acked(i);
+    struct next_step next = acked && i->new_alerts.n > 0 ? begin_lap(g, i) : escalate_after(g, i);
+
+    if (!acked && !escalate_is_restarting(i))
+        next.delay_ms = delay_after_actions(i, next.delay_ms);
+    if (!acked && escalate_is_requested(i))
+        skip_wait(escalate_policy(g, i, next.at.phase), &next.at);
+    next.due_mono_ms = TIME_NEVER;
+    if (i->resolved || incident_suppressed(g, i))
+        return next;
+    if (next.exists)
+        next.due_mono_ms =
+            acked ? ack_coverage_lap_due_mono(g, i) : i->step_mono_ms + next.delay_ms;
+    apply_urgency(g, i, acked, &next);
+    if (next.due_mono_ms == TIME_NEVER || (!acked && escalate_is_requested(i)))
+        return next;
+    if (i->inhibition.wait_until_mono_ms != 0)
+        next.due_mono_ms = max_i64(next.due_mono_ms, i->inhibition.wait_until_mono_ms);
+    if (incident_is_unreachable(g, i))
+        wait_for_site(i, &next);
+    return next;
+}
+
+/* ---- the end of acknowledgements ---- */
+
+/* The policy's ack_timeout is measured from the newest active acknowledgement, and the end of a
+ * snooze takes precedence over it. The paging node revokes the acknowledgements when it expires. */
+int64_t escalate_ack_ends_mono(const struct global *g, const struct incident *i)
+{
+    int64_t timeout = escalate_policy(g, i, i->at.phase)->ack_timeout_ms, newest = 0;
+    const struct ack *snooze = ack_current_snooze(i);
+
+    if ((timeout == 0 && snooze == NULL) || i->resolved || !incident_acked(i))
+        return TIME_NEVER;
+    if (snooze != NULL)
+        return snooze->at_mono_ms + snooze->snooze_ms;
+    VEC_EACH (&i->acks, struct ack, a) {
+        if (!a->revoked)
+            newest = max_i64(newest, a->at_mono_ms);
+    }
+    return newest + timeout;
+}
+
+int64_t escalate_reopened_ack_expiry_mono(const struct global *g, const struct incident *i)
+{
+    if (!ack_reopen_needs_renewal(i) || incident_suppressed(g, i))
+        return TIME_NEVER;
+    return reopen_ack_ends_mono(i->reopened_mono_ms - i->reopen_backlog_ms,
+                                node_config(g)->reopen_window_ms);
+}
+
+/* ---- predicting later steps ---- */
+
+struct next_step escalate_after_ack(const struct global *g, const struct incident *i)
+{
+    int64_t ends = min_i64(escalate_ack_ends_mono(g, i), escalate_reopened_ack_expiry_mono(g, i));
+    struct next_step next = {.exists = true, .at = {.lap = i->at.lap + 1}};
+
+    begin_phase(i, &next.at, 0);
+    next.due_mono_ms = incident_suppressed(g, i) ? TIME_NEVER : urgency_defer_mono(g, i, ends);
+    if (next.due_mono_ms != TIME_NEVER && incident_is_unreachable(g, i))
+        wait_for_site(i, &next);
+    return next;
+}
+
+bool escalate_is_last_silent_round(const struct global *g, const struct incident *i,
+                                   const struct position *at)
+{
+    bool begins = i->at.step < 0 || at->phase != i->at.phase || at->round != i->at.round;
+
+    return incident_is_unreachable(g, i) &&
+           escalate_team(g, i, at->phase) == node_config(g)->root && !at->to_acker &&
+           (begins || i->last_silent_round);
+}
+
+struct next_step escalate_assume_step(const struct global *g, struct incident *copy,
+                                      struct position at, int64_t wall_ms)
+{
+    struct next_step next;
+
+    copy->last_silent_round = escalate_is_last_silent_round(g, copy, &at);
+    copy->at = at;
+    incident_raise_rounds(copy, at.round);
+    next = step_after(g, copy, wall_ms);
+    if (next.exists && incident_is_unreachable(g, copy))
+        next.paused = pause_reason(copy, &next);
+    return next;
+}
