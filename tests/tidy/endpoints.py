@@ -22,6 +22,11 @@ def routed_endpoints(text: str) -> Endpoints:
     return {(method, path): permission.lower() + (LINK if "LINK" in flags else "") for method, path, permission, flags in rows}
 
 
+def action_endpoints(source: Path) -> Endpoints:
+    rows = re.findall(r'^ +ACTION\((\w+), (\w+), "[^"]+", (\w+),', (source / "common/core/model/incident_actions.h").read_text(), re.MULTILINE)
+    return {("POST", f"/api/v1/incidents/{{id}}/{name}"): permission.lower() + (LINK if by_link == "true" else "") for name, permission, by_link in rows}
+
+
 def merged(own: Any, shared: Any) -> Any:
     """Merges two documents as common/core/web/openapi.c does."""
     if isinstance(own, dict) and isinstance(shared, dict):
@@ -64,7 +69,7 @@ def differences(routed: Endpoints, other: Endpoints) -> Iterator[str]:
 
 def check(source: Path, tier: str) -> Iterator[str]:
     openapi, reference = f"common/openapi/{tier}.yml", f"docs/reference/{tier}-api.md"
-    routed = routed_endpoints((source / tier / "core/api/routes.c").read_text())
+    routed = routed_endpoints((source / tier / "core/api/routes.c").read_text()) | (action_endpoints(source) if tier == "global" else {})
     document = merged(*(yaml.safe_load((source / name).read_text()) for name in (openapi, "common/openapi/shared.yml")))
     for error in (*differences(routed, described_endpoints(document)), *document_errors(document, document)):
         yield f"{openapi}: {error}"

@@ -1,5 +1,6 @@
 /* Implements the "tocsinctl incidents" commands that change incidents, such as ack, resolve and
  * note. They act either on the given IDs or on all incidents that match a filter. */
+#include "common/core/model/incident_actions.h"
 #include "common/base/ascii_and_encodings.h"
 #include "common/base/json/json_fields.h"
 #include "common/base/text/time_text.h"
@@ -15,11 +16,6 @@
 
 #define API "/api/v1/incidents"
 #define ID_MIN 6 /* Minimum number of hex digits that the server needs to find an incident. */
-
-struct action {
-    const char *name; /* Last path segment of the API endpoint. */
-    const char *done, *question;
-};
 
 /* ---- Acting on one incident ---- */
 
@@ -56,7 +52,8 @@ static void add_unreachable_sites(struct buf *b, struct json_object *response)
 }
 
 /* Prints the result of an action on one incident and returns the exit status. */
-static int print_result(const char *id, const struct action *v, const struct cli_response *response)
+static int print_result(const char *id, const struct incident_verb *v,
+                        const struct cli_response *response)
 {
     struct buf unreachable CLEARED = BUF_EMPTY;
     struct str node = STR_EMPTY;
@@ -103,7 +100,7 @@ static int print_result(const char *id, const struct action *v, const struct cli
                     response->status);
 }
 
-static int change_one(const struct cli_http *http, const char *id, const struct action *v,
+static int change_one(const struct cli_http *http, const char *id, const struct incident_verb *v,
                       const char *body)
 {
     struct cli_response response;
@@ -145,8 +142,8 @@ static bool wants_matching(const struct cli_args *a, size_t args_n)
 /* Builds the body of a bulk request. `only` restricts the request to the incidents that the user
  * confirmed. It is NULL for the dry run and with --yes. */
 static void make_request(struct buf *b, const struct cli_args *a, size_t args_n,
-                         const struct action *v, const char *action_body, struct json_object *only,
-                         bool dry_run)
+                         const struct incident_verb *v, const char *action_body,
+                         struct json_object *only, bool dry_run)
 {
     static const char *const filters[] = {"team", "site"};
     struct json_writer w = {.out = b};
@@ -193,7 +190,7 @@ static int post(const struct cli_http *http, const char *body, struct cli_respon
     return 0;
 }
 
-static bool confirm(const struct action *v, size_t n)
+static bool confirm(const struct incident_verb *v, size_t n)
 {
     char line[16] = "";
 
@@ -206,7 +203,7 @@ static bool confirm(const struct action *v, size_t n)
 /* Prints the result for each incident of a bulk response. Some actions can only be decided by the
  * node that pages for the incident. Those are sent again individually, which follows the redirect
  * to that node. */
-static int print_results(const struct cli_http *http, const struct action *v,
+static int print_results(const struct cli_http *http, const struct incident_verb *v,
                          struct json_object *list, const char *action_body)
 {
     int rc = 0;
@@ -233,7 +230,7 @@ static int print_results(const struct cli_http *http, const struct action *v,
 /* Applies the action to all matching incidents. Unless --yes is given, first lists them and asks
  * for confirmation, and then acts only on the listed ones. */
 static int change_matching(const struct cli_http *http, const struct cli_args *a, size_t args_n,
-                           const struct action *v, const char *action_body)
+                           const struct incident_verb *v, const char *action_body)
 {
     struct buf body CLEARED = BUF_EMPTY;
     struct cli_response shown = {.status = 0}, response = {.status = 0};
@@ -286,7 +283,7 @@ static bool is_id(const char *text, size_t min_digits)
 
 /* Checks that all arguments look like IDs before any request is sent. Otherwise a note with
  * unquoted text would attach only its last word, and the other words would be treated as IDs. */
-static int check_ids(const struct cli_args *a, size_t args_n, const struct action *v)
+static int check_ids(const struct cli_args *a, size_t args_n, const struct incident_verb *v)
 {
     bool notes = strcmp(v->name, "note") == 0;
 
@@ -308,7 +305,7 @@ static int check_ids(const struct cli_args *a, size_t args_n, const struct actio
 
 /* Applies the action to the incidents selected by the arguments. Continues with the other incidents
  * if one fails. */
-static int change(const struct cli_args *a, size_t args_n, const struct action *v,
+static int change(const struct cli_args *a, size_t args_n, const struct incident_verb *v,
                   const char *action_body)
 {
     struct cli_http http;
@@ -331,7 +328,7 @@ static int change(const struct cli_args *a, size_t args_n, const struct action *
     return status;
 }
 
-static int change_by_options(const struct cli_args *a, const struct action *v)
+static int change_by_options(const struct cli_args *a, const struct incident_verb *v)
 {
     struct buf action_body CLEARED = BUF_EMPTY;
     struct json_writer w = {.out = &action_body};
@@ -342,7 +339,7 @@ static int change_by_options(const struct cli_args *a, const struct action *v)
 
 static int run_ack(const struct cli_args *a)
 {
-    return change_by_options(a, &(struct action){"ack", "acknowledged", "Acknowledge"});
+    return change_by_options(a, incident_verb_find(STR("ack")));
 }
 
 /* Writes the end of the snooze to the request, and describes it in `done`. */
@@ -371,6 +368,7 @@ static int run_snooze(const struct cli_args *a)
     struct buf action_body CLEARED = BUF_EMPTY, done CLEARED = BUF_EMPTY;
     struct json_writer w = {.out = &action_body};
     const char *flag = cli_get(a, "for") != NULL ? "for" : "until";
+    struct incident_verb verb = *incident_verb_find(STR("snooze"));
     int64_t duration_ms;
     struct err err;
 
@@ -385,7 +383,8 @@ static int run_snooze(const struct cli_args *a)
     /* Check the request here too, so that an error is reported once and before any prompt. */
     if (snooze_parse_request(buf_str(&action_body), clock_wall_ms(), &duration_ms, &err) < 0)
         return cli_fail("--%s: %s", flag, err.text);
-    return change(a, a->args_n, &(struct action){"snooze", done.p, "Snooze"}, action_body.p);
+    verb.done = done.p;
+    return change(a, a->args_n, &verb, action_body.p);
 }
 
 static int run_note(const struct cli_args *a)
@@ -397,19 +396,17 @@ static int run_note(const struct cli_args *a)
     if (text[strspn(text, " \t\n")] == '\0')
         return cli_fail("the note must not be empty");
     JSON_OBJECT(&w, KV("comment", text));
-    return change(a, a->args_n - 1, &(struct action){"note", "note added", "Add this note to"},
-                  action_body.p);
+    return change(a, a->args_n - 1, incident_verb_find(STR("note")), action_body.p);
 }
 
 static int run_unack(const struct cli_args *a)
 {
-    return change_by_options(a, &(struct action){"unack", "unacknowledged", "Unacknowledge"});
+    return change_by_options(a, incident_verb_find(STR("unack")));
 }
 
 static int run_escalate(const struct cli_args *a)
 {
-    return change_by_options(
-        a, &(struct action){"escalate", "escalated to the next step", "Escalate"});
+    return change_by_options(a, incident_verb_find(STR("escalate")));
 }
 
 static int run_page(const struct cli_args *a)
@@ -417,20 +414,19 @@ static int run_page(const struct cli_args *a)
     if (cli_get(a, "to-user") == NULL && cli_get(a, "to-schedule") == NULL &&
         cli_get(a, "to-team") == NULL)
         return cli_fail("no responder specified; use --to-user, --to-schedule or --to-team");
-    return change_by_options(
-        a, &(struct action){"responders", "responder added", "Add this responder to"});
+    return change_by_options(a, incident_verb_find(STR("responders")));
 }
 
 static int run_reassign(const struct cli_args *a)
 {
     if (cli_get(a, "to-user") == NULL && cli_get(a, "to-team") == NULL)
         return cli_fail("no new owner specified; use --to-team or --to-user");
-    return change_by_options(a, &(struct action){"reassign", "reassigned", "Reassign"});
+    return change_by_options(a, incident_verb_find(STR("reassign")));
 }
 
 static int run_resolve(const struct cli_args *a)
 {
-    return change_by_options(a, &(struct action){"resolve", "resolved", "Resolve"});
+    return change_by_options(a, incident_verb_find(STR("resolve")));
 }
 
 #define COMMENT \

@@ -2,17 +2,9 @@
 
 #include "common/base/json/json_fields.h"
 #include "common/core/api/misnamed_fields.h"
+#include "common/core/model/incident_actions.h"
 
 #include <errno.h>
-
-/* The supported actions, and the incident state that each action applies to. */
-static const struct verb {
-    const char *name;
-    const char *state; /* NULL if the action applies to all open incidents. */
-} verbs[] = {
-    {"ack", "triggered"}, {"unack", "acknowledged"}, {"resolve", NULL},  {"note", NULL},
-    {"escalate", NULL},   {"responders", NULL},      {"reassign", NULL}, {"snooze", NULL},
-};
 
 static const struct restricting_field restricting[] = {
     {"dry_run", json_type_boolean, "dry preview simulate no_op check_only validate_only"},
@@ -24,13 +16,13 @@ static const struct restricting_field restricting[] = {
     {"most", json_type_int, "max maximum limit at_most"},
 };
 
-static const struct verb *find_verb(struct str name)
+static int reject_action(struct err *err)
 {
-    for (size_t n = 0; n < ARRAY_SIZE(verbs); n++) {
-        if (str_eq_c(name, verbs[n].name))
-            return &verbs[n];
-    }
-    return NULL;
+    struct buf names CLEARED = BUF_EMPTY;
+
+    for (const struct incident_verb *v = incident_verbs; v->name != NULL; v++)
+        buf_add_fmt(&names, "%s%s", names.n == 0 ? "" : v[1].name != NULL ? ", " : " or ", v->name);
+    return err_set(err, -EINVAL, "\"act\" must be one of %s", names.p);
 }
 
 static int read_matchers(struct json_object *list, struct arena *a, struct matchers *ret,
@@ -87,13 +79,11 @@ static int parse_params(struct json_object *o, struct bulk_params *ret, struct a
     if (!ret->dry_run && json_find_nocase(with, "dry_run") != NULL)
         return err_set(err, -EINVAL,
                        "\"dry_run\" has no effect inside \"with\"; move it to the top level");
-    if (find_verb(ret->act) == NULL)
-        return err_set(err, -EINVAL,
-                       "\"act\" must be one of ack, snooze, unack, resolve, note, escalate, "
-                       "responders or reassign");
+    if (incident_verb_find(ret->act) == NULL)
+        return reject_action(err);
     if (ret->most == 0 || ret->most > BULK_INCIDENTS_MAX)
         return err_set(err, -EINVAL, "\"most\" must be a number from 1 to %d", BULK_INCIDENTS_MAX);
-    ret->state = find_verb(ret->act)->state;
+    ret->state = incident_verb_find(ret->act)->bulk_state;
     if (with != NULL)
         ret->with =
             arena_str(a, str_from(json_object_to_json_string_ext(with, JSON_C_TO_STRING_PLAIN)));

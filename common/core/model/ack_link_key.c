@@ -3,6 +3,7 @@
 #include "common/base/ascii_and_encodings.h"
 #include "common/base/ed25519.h"
 #include "common/base/hash.h"
+#include "common/core/model/incident_actions.h"
 
 #define HOURS_BYTES 4
 #define INCIDENT_ID_DIGITS 24 /* Length of an incident ID in hexadecimal digits. */
@@ -75,9 +76,8 @@ enum ack_link_status ack_link_check(struct arena *a, struct str secret, struct s
     return now.wall_ms < hours * MS_PER_H ? ACK_LINK_VALID : ACK_LINK_EXPIRED;
 }
 
-/* Returns whether `path` consists of `prefix`, an ID of `digits` digits and one of the actions. */
-static bool is_action_path(struct str path, struct str prefix, size_t digits,
-                           const char *const *actions)
+/* Returns whether `path` begins with `prefix` and an ID of `digits` digits, and stores the rest. */
+static bool split_path(struct str path, struct str prefix, size_t digits, struct str *ret)
 {
     struct str rest = str_sub(path, prefix.n, path.n);
 
@@ -87,18 +87,21 @@ static bool is_action_path(struct str path, struct str prefix, size_t digits,
         if (hex_digit(rest.p[i]) < 0)
             return false;
     }
-    while (*actions != NULL && !str_eq_c(str_sub(rest, digits, rest.n), *actions))
-        actions++;
-    return *actions != NULL;
+    *ret = str_sub(rest, digits, rest.n);
+    return true;
 }
 
 bool ack_link_allows_path(struct str path)
 {
-    static const char *const on_incident[] = {"", "/ack", "/snooze", "/note", "/escalate", NULL};
-    static const char *const on_digest[] = {"", "/ack", NULL};
+    const struct incident_verb *verb;
+    struct str rest;
 
-    return is_action_path(path, STR("/api/v1/incidents/"), INCIDENT_ID_DIGITS, on_incident) ||
-           is_action_path(path, STR("/api/v1/digests/"), DIGEST_ID_DIGITS, on_digest);
+    if (split_path(path, STR("/api/v1/digests/"), DIGEST_ID_DIGITS, &rest))
+        return rest.n == 0 || str_eq_c(rest, "/ack");
+    if (!split_path(path, STR("/api/v1/incidents/"), INCIDENT_ID_DIGITS, &rest))
+        return false;
+    verb = incident_verb_find(str_sub(rest, 1, rest.n));
+    return rest.n == 0 || (rest.p[0] == '/' && verb != NULL && verb->by_link);
 }
 
 struct str ack_link_comment(struct arena *a, struct str comment)

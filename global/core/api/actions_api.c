@@ -5,6 +5,7 @@
 
 #include "common/base/json/json_fields.h"
 #include "common/base/vec.h"
+#include "common/core/model/incident_actions.h"
 #include "global/core/access/authorize.h"
 #include "global/core/api/response.h"
 #include "global/core/api/routes.h"
@@ -69,8 +70,8 @@ static bool apply_and_respond(struct global *g, const struct engine_request *r, 
     return is_new;
 }
 
-void action_post_note(struct global *g, const struct engine_request *r, struct incident *i,
-                      struct out *out)
+void incident_post_note(struct global *g, const struct engine_request *r, struct incident *i,
+                        struct out *out)
 {
     struct incident_action d = init_action(r, ACTION_NOTE);
 
@@ -78,8 +79,8 @@ void action_post_note(struct global *g, const struct engine_request *r, struct i
         (void)apply_and_respond(g, r, i, &d, out);
 }
 
-void action_post_escalate(struct global *g, const struct engine_request *r, struct incident *i,
-                          struct out *out)
+void incident_post_escalate(struct global *g, const struct engine_request *r, struct incident *i,
+                            struct out *out)
 {
     struct incident_action d = init_action(r, ACTION_ESCALATED);
     const char *obstacle = incident_escalation_obstacle(g, i);
@@ -129,8 +130,8 @@ static bool read_target(const struct global *g, const struct engine_request *r,
     return false;
 }
 
-void action_post_responder(struct global *g, const struct engine_request *r, struct incident *i,
-                           struct out *out)
+void incident_post_responders(struct global *g, const struct engine_request *r, struct incident *i,
+                              struct out *out)
 {
     struct incident_action d = init_action(r, ACTION_RESPONDER);
 
@@ -185,8 +186,8 @@ static void reassign(struct global *g, const struct engine_request *r, struct in
         owner_reassign_to_user(g, i, str_from(d->name), out);
 }
 
-void action_post_reassign(struct global *g, const struct engine_request *r, struct incident *i,
-                          struct out *out)
+void incident_post_reassign(struct global *g, const struct engine_request *r, struct incident *i,
+                            struct out *out)
 {
     struct incident_action d = init_action(r, ACTION_REASSIGNED);
 
@@ -239,19 +240,17 @@ void action_targets_list(struct global *g, const struct engine_request *r, struc
 void actions_put_denied(struct json_writer *w, struct global *g, const struct engine_request *r,
                         const struct incident *i, struct arena *a)
 {
-    static const char *const verbs[] = {"ack",  "snooze",   "unack",      "escalate",
-                                        "note", "reassign", "responders", "resolve"};
 
     json_key_object(w, "denied");
-    for (size_t n = 0; n < ARRAY_SIZE(verbs); n++) {
+    for (const struct incident_verb *v = incident_verbs; v->name != NULL; v++) {
         struct endpoint_match m =
             endpoint_find(&global_endpoints, STR("POST"),
-                          arena_fmt(a, "/api/v1/incidents/%s/%s", i->id, verbs[n]));
+                          arena_fmt(a, "/api/v1/incidents/%s/%s", i->id, v->name));
         struct str why = request_denial(g, &m, r, a);
 
         /* The key of a page link takes the place of a missing role. */
-        if (why.n > 0 && ((m.exact->flags & ENDPOINT_LINK) == 0 || link_key(r).n == 0))
-            json_put_str(w, verbs[n], why);
+        if (why.n > 0 && (!v->by_link || link_key(r).n == 0))
+            json_put_str(w, v->name, why);
     }
     /* A silence applies only to the alerts of its author's teams. */
     if (!login_is_authorized(node_config(g), request_subject(r), i->team))

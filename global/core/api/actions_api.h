@@ -11,14 +11,14 @@ struct incident;
 struct json_writer;
 struct out;
 
-void action_post_note(struct global *g, const struct engine_request *r, struct incident *i,
-                      struct out *out);
-void action_post_escalate(struct global *g, const struct engine_request *r, struct incident *i,
-                          struct out *out);
-void action_post_reassign(struct global *g, const struct engine_request *r, struct incident *i,
-                          struct out *out);
-void action_post_responder(struct global *g, const struct engine_request *r, struct incident *i,
-                           struct out *out);
+void incident_post_note(struct global *g, const struct engine_request *r, struct incident *i,
+                        struct out *out);
+void incident_post_escalate(struct global *g, const struct engine_request *r, struct incident *i,
+                            struct out *out);
+void incident_post_reassign(struct global *g, const struct engine_request *r, struct incident *i,
+                            struct out *out);
+void incident_post_responders(struct global *g, const struct engine_request *r, struct incident *i,
+                              struct out *out);
 
 /* Lists the names that an incident can be reassigned to, or that can be added as responders. */
 void action_targets_list(struct global *g, const struct engine_request *r, struct out *out);

@@ -111,7 +111,7 @@ void incidents_list(struct global *g, const struct engine_request *r, struct out
 }
 
 void incident_show(struct global *g, const struct engine_request *r, struct incident *i,
-                   const struct incident_request *a UNUSED, struct out *out)
+                   struct out *out)
 {
     struct body b;
 
@@ -222,24 +222,31 @@ static bool check_may_acknowledge(struct global *g, const struct engine_request 
 }
 
 void incident_post_ack(struct global *g, const struct engine_request *r, struct incident *i,
-                       const struct incident_request *a, struct out *out)
+                       struct out *out)
 {
+    struct incident_request body;
+
+    if (!incident_request_parse(r, &body, out))
+        return;
     if (!check_may_acknowledge(g, r, i, out))
         return;
-    if (!is_ack_retry(g, i, r->who.user) || a->comment.n > 0) {
+    if (!is_ack_retry(g, i, r->who.user) || body.comment.n > 0) {
         if (!pending_write_may_begin(g, r, out))
             return;
-        incident_acknowledge(g, i, r->who.user, link_comment(g, a->comment, out), out);
+        incident_acknowledge(g, i, r->who.user, link_comment(g, body.comment, out), out);
     }
     ack_answer_later(g, r->id, i, r->who.user, NULL);
 }
 
 void incident_post_snooze(struct global *g, const struct engine_request *r, struct incident *i,
-                          const struct incident_request *a, struct out *out)
+                          struct out *out)
 {
+    struct incident_request body;
     int64_t duration_ms;
     struct err err;
 
+    if (!incident_request_parse(r, &body, out))
+        return;
     if (snooze_parse_request(r->body, node_now(g).wall_ms, &duration_ms, &err) < 0) {
         out_reply_error(out, r->id, 400, "%s", err.text);
         return;
@@ -252,7 +259,7 @@ void incident_post_snooze(struct global *g, const struct engine_request *r, stru
     }
     if (!pending_write_may_begin(g, r, out))
         return;
-    incident_snooze(g, i, r->who.user, link_comment(g, a->comment, out), duration_ms, out);
+    incident_snooze(g, i, r->who.user, link_comment(g, body.comment, out), duration_ms, out);
     ack_answer_later(g, r->id, i, r->who.user, NULL);
 }
 
@@ -273,8 +280,12 @@ static bool check_paging_node_reachable(struct global *g, const struct engine_re
 }
 
 void incident_post_unack(struct global *g, const struct engine_request *r, struct incident *i,
-                         const struct incident_request *a, struct out *out)
+                         struct out *out)
 {
+    struct incident_request body;
+
+    if (!incident_request_parse(r, &body, out))
+        return;
     if (!check_paging_node_reachable(g, r, i, out))
         return;
     if (!incident_acked(i) || i->resolved) {
@@ -285,16 +296,19 @@ void incident_post_unack(struct global *g, const struct engine_request *r, struc
     }
     if (!pending_write_may_begin(g, r, out))
         return;
-    incident_revoke_acks(g, i, r->who.user, a->comment.p, out);
+    incident_revoke_acks(g, i, r->who.user, body.comment.p, out);
     escalate_restart(g, i, r->who.user);
     confirmation_note_unack(g, i, r->id, out);
 }
 
 void incident_post_resolve(struct global *g, const struct engine_request *r, struct incident *i,
-                           const struct incident_request *a, struct out *out)
+                           struct out *out)
 {
+    struct incident_request body;
     struct member *m;
 
+    if (!incident_request_parse(r, &body, out))
+        return;
     if (!check_paging_node_reachable(g, r, i, out))
         return;
     if (i->resolved) {
@@ -302,7 +316,8 @@ void incident_post_resolve(struct global *g, const struct engine_request *r, str
         return;
     }
     TAILQ_FOREACH (m, &i->members, incident_link) {
-        if (member_holds_open(g, m) && !member_stale(m) && !member_is_from_sender(m) && !a->force) {
+        if (member_holds_open(g, m) && !member_stale(m) && !member_is_from_sender(m) &&
+            !body.force) {
             out_reply_error(out, r->id, 409,
                             "an alert is still firing at site " STR_FMT
                             "; use the force option to resolve the incident anyway",
@@ -315,6 +330,6 @@ void incident_post_resolve(struct global *g, const struct engine_request *r, str
     /* Record which alerts this node knows, because the manual resolve applies to those alerts. */
     incident_snapshot_cursors(i, &i->notified_known);
     forced_alerts_record(i);
-    incident_force_resolve(g, i, r->who.user, a->comment, out);
+    incident_force_resolve(g, i, r->who.user, body.comment, out);
     confirmation_note_resolve(g, i, r->id, out);
 }

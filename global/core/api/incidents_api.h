@@ -20,12 +20,12 @@ bool incident_request_parse(const struct engine_request *r, struct incident_requ
 
 void incidents_list(struct global *g, const struct engine_request *r, struct out *out);
 void incident_show(struct global *g, const struct engine_request *r, struct incident *i,
-                   const struct incident_request *a, struct out *out);
+                   struct out *out);
 void incident_post_ack(struct global *g, const struct engine_request *r, struct incident *i,
-                       const struct incident_request *a, struct out *out);
+                       struct out *out);
 void incident_post_snooze(struct global *g, const struct engine_request *r, struct incident *i,
-                          const struct incident_request *a, struct out *out);
+                          struct out *out);
 void incident_post_unack(struct global *g, const struct engine_request *r, struct incident *i,
-                         const struct incident_request *a, struct out *out);
+                         struct out *out);
 void incident_post_resolve(struct global *g, const struct engine_request *r, struct incident *i,
-                           const struct incident_request *a, struct out *out);
+                           struct out *out);

@@ -2,6 +2,7 @@
 
 #include "common/core/api/etag.h"
 #include "common/core/api/http_params.h"
+#include "common/core/model/incident_actions.h"
 #include "common/core/notify/digest.h"
 #include "common/core/web/assets.h"
 #include "common/core/web/openapi.h"
@@ -90,6 +91,9 @@ static void reject_machine_cert(struct global *g, const struct engine_request *r
     { \
         ENDPOINT(method, path, permission, action, flags), __VA_ARGS__ \
     }
+#define ACTION_ROUTE(name, permission, audit, by_link, ...) \
+    {ENDPOINT("POST", "/api/v1/incidents/{id}/" #name, permission, audit, (by_link) ? LINK : 0), \
+     .on_incident = incident_post_##name},
 #define LINK ENDPOINT_LINK
 #define POLLED ENDPOINT_POLLED
 #define UNAUDITED ENDPOINT_UNAUDITED
@@ -98,15 +102,13 @@ static void reject_machine_cert(struct global *g, const struct engine_request *r
 /* The route table. To add an endpoint, write its handler and add it here, in common/openapi and in
  * docs/reference/global-api.md. tests/tidy/endpoints.py checks that the three match.
  *
- * Each row sets one of the three handlers. For `on_incident` and `on_action`, the router first
- * looks up the incident named by {id}. For a POST to `on_incident`, it also parses the body. */
+ * Each row sets one of the two handlers. For `on_incident`, the router first looks up the incident
+ * named by {id}. */
 static const struct route_row {
     struct endpoint endpoint;
     void (*handle)(struct global *g, const struct engine_request *r, struct out *out);
     void (*on_incident)(struct global *g, const struct engine_request *r, struct incident *i,
-                        const struct incident_request *a, struct out *out);
-    void (*on_action)(struct global *g, const struct engine_request *r, struct incident *i,
-                      struct out *out); /* This handler parses the request body itself. */
+                        struct out *out);
 } routes[] = {
     /* clang-format off */
     ROUTE("GET", "/api/v1/incidents", VIEW, "incident.list", POLLED, incidents_list),
@@ -114,14 +116,7 @@ static const struct route_row {
     ROUTE("GET", "/api/v1/incidents/{id}", VIEW, "incident.show", LINK | POLLED, .on_incident = incident_show),
     /* The action is authorized separately for each incident. */
     ROUTE("POST", "/api/v1/incidents/acts", VIEW, "incident.bulk", 0, bulk_actions_post),
-    ROUTE("POST", "/api/v1/incidents/{id}/ack", RESPOND, "incident.ack", LINK, .on_incident = incident_post_ack),
-    ROUTE("POST", "/api/v1/incidents/{id}/snooze", RESPOND, "incident.snooze", LINK, .on_incident = incident_post_snooze),
-    ROUTE("POST", "/api/v1/incidents/{id}/unack", RESPOND, "incident.unack", 0, .on_incident = incident_post_unack),
-    ROUTE("POST", "/api/v1/incidents/{id}/resolve", OWN_TEAM, "incident.resolve", 0, .on_incident = incident_post_resolve),
-    ROUTE("POST", "/api/v1/incidents/{id}/note", RESPOND, "incident.note", LINK, .on_action = action_post_note),
-    ROUTE("POST", "/api/v1/incidents/{id}/escalate", RESPOND, "incident.escalate", LINK, .on_action = action_post_escalate),
-    ROUTE("POST", "/api/v1/incidents/{id}/reassign", OWN_TEAM, "incident.reassign", 0, .on_action = action_post_reassign),
-    ROUTE("POST", "/api/v1/incidents/{id}/responders", RESPOND, "incident.add_responder", 0, .on_action = action_post_responder),
+    INCIDENT_ACTIONS(ACTION_ROUTE)
     ROUTE("GET", "/api/v1/targets", VIEW, "target.list", 0, action_targets_list),
     ROUTE("GET", "/api/v1/digests/{id}", VIEW, "digest.show", LINK, digest_show),
     ROUTE("POST", "/api/v1/digests/{id}/ack", RESPOND, "digest.ack", LINK, digest_post_ack),
@@ -217,8 +212,7 @@ static void dispatch_incident_request(struct global *g, const struct engine_requ
                                       const struct route_row *e, struct str id, struct out *out)
 {
     struct incident *i = incident_find(g, id);
-    bool post = strcmp(e->endpoint.method, "POST") == 0;
-    struct incident_request a = {.comment = STR_EMPTY};
+
     uint64_t digest;
 
     if (i == NULL && digest_id_parse(id, &digest) &&
@@ -228,10 +222,8 @@ static void dispatch_incident_request(struct global *g, const struct engine_requ
                         STR_ARG(id));
     else if (i == NULL)
         out_reply_error(out, r->id, 404, "incident " STR_FMT " not found", STR_ARG(id));
-    else if (e->on_action != NULL)
-        e->on_action(g, r, i, out);
-    else if (!post || incident_request_parse(r, &a, out))
-        e->on_incident(g, r, i, &a, out);
+    else
+        e->on_incident(g, r, i, out);
 }
 
 static void dispatch(struct global *g, const struct engine_request *r,

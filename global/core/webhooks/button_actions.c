@@ -3,6 +3,7 @@
 #include "common/base/hash.h"
 #include "common/base/text/time_text.h"
 #include "common/base/vec.h"
+#include "common/core/model/incident_actions.h"
 #include "common/core/notify/digest.h"
 #include "global/core/config/permissions.h"
 #include "global/core/incident/ack_list.h"
@@ -27,11 +28,11 @@ static const struct {
 };
 
 static const struct {
-    const char *audit, *applied, *repeated;
+    const char *verb, *applied, *repeated;
 } actions[BUTTON_ACTIONS] = {
-    [BUTTON_ACK] = {"incident.ack", "Acknowledged", "already acknowledged"},
-    [BUTTON_SNOOZE] = {"incident.snooze", "Snoozed", "already snoozed from this message"},
-    [BUTTON_ESCALATE] = {"incident.escalate", "Escalated", "already escalated from this message"},
+    [BUTTON_ACK] = {"ack", "Acknowledged", "already acknowledged"},
+    [BUTTON_SNOOZE] = {"snooze", "Snoozed", "already snoozed from this message"},
+    [BUTTON_ESCALATE] = {"escalate", "Escalated", "already escalated from this message"},
 };
 
 /* The progress of one press through its incidents. */
@@ -289,6 +290,7 @@ struct press_effect button_press_apply(struct global *g, const struct button_pre
 {
     struct digest_members all = button_incidents(g, p->token.subject, out_arena(out));
     struct press_effect ret = {.result = PRESS_APPLIED, .incidents = all.v};
+    const char *audit = incident_verb_find(str_from(actions[p->action].verb))->audit;
     struct tally t = {.counts[PRESS_UNKNOWN] = all.missing};
 
     /* Digests have no such button, but a Telegram client can send any data. */
@@ -300,14 +302,13 @@ struct press_effect button_press_apply(struct global *g, const struct button_pre
 
         t.counts[result]++;
         if (result == PRESS_APPLIED)
-            service_audit(out, services[p->service].name, actions[p->action].audit, p->user,
-                          incident_id(all.v[n]));
+            service_audit(out, services[p->service].name, audit, p->user, incident_id(all.v[n]));
         if (result == PRESS_APPLIED || result == PRESS_REPEATED)
             ret.incidents[ret.incidents_n++] = all.v[n];
     }
     if (t.counts[PRESS_DENIED] > 0)
-        service_audit_denial(out, services[p->service].name, actions[p->action].audit, p->user,
-                             p->token.subject, "the user needs the responder role");
+        service_audit_denial(out, services[p->service].name, audit, p->user, p->token.subject,
+                             "the user needs the responder role");
     while (ret.result < PRESS_RESOLVED && t.counts[ret.result] == 0)
         ret.result++;
     ret.text = describe(g, p, &t, ret.result, all.n + all.missing, out_arena(out));

@@ -59,6 +59,11 @@ def routes(tier):
     """Returns the method and path of each row in the route table."""
     found = re.findall(r'^ +ROUTE\("(\w+)", "([^"]+)"', (ROOT / tier / "core/api/routes.c").read_text(), re.MULTILINE)
     assert found
+    if tier == "global":
+        actions = re.findall(r"^ +ACTION\((\w+),", (ROOT / "common/core/model/incident_actions.h").read_text(), re.MULTILINE)
+        assert actions
+        at = found.index(("POST", "/api/v1/incidents/acts")) + 1
+        found[at:at] = [("POST", f"/api/v1/incidents/{{id}}/{name}") for name in actions]
     return [(method, "/act/" if path == "/act" else path) for method, path in found]  # A row has no trailing slash.
 
 
