@@ -1,5 +1,6 @@
 #include "edge/core/uplink/heartbeat.h"
 
+#include "common/core/model/capabilities.h"
 #include "edge/core/spool/spool_query.h"
 #include "edge/core/uplink/batches.h"
 #include "edge/core/uplink/fast_failover.h"
@@ -36,10 +37,9 @@ static void send_heartbeat(struct uplink *u, struct uplink_node *n, size_t i, st
 
     uplink_open_body(u, &b, &w);
     JSON_PUT(&w, KV("boot", u->boot), KV("high", spool_high(u->spool)),
-             kv_bool("settled", uplink_settled(u, now)), KV("firing", spool_stats(u->spool).firing),
-             kv_bool("snooze", true));
-    if (u->duty.fast.enabled)
-        json_put_bool(&w, "short_lease", true);
+             kv_bool("settled", uplink_settled(u, now)),
+             KV("firing", spool_stats(u->spool).firing));
+    capabilities_write(&w, CAN_SNOOZE | (u->duty.fast.enabled ? CAN_SHORT_LEASE : 0));
     u->duty.nodes[i].needs_heartbeat = false;
     n->echoed = edge_duty_may_echo(&u->duty, i, now.mono_ms) &&
                 !failover_uses_short_lease(&u->duty, i, now.mono_ms);

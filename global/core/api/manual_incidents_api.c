@@ -64,11 +64,9 @@ static bool check_recipient(struct global *g, const struct engine_request *r,
 /* An older node ignores manual incidents, but could still be chosen to page them. */
 static bool check_support(const struct global *g, const struct engine_request *r, struct out *out)
 {
-    for (size_t n = 0; n < node_config(g)->nodes_n; n++) {
-        struct str name = node_config(g)->nodes[n].name;
+    struct str name = node_lacking(g, CAN_MANUAL_INCIDENTS);
 
-        if (str_eq_c(name, node_name(g)) || node_status_supports_manual_incidents(g, name))
-            continue;
+    if (name.n > 0) {
         out_reply_error(out, r->id, 409,
                         "global node " STR_FMT " has not reported that it supports manual "
                         "incidents; upgrade that node, or send an alert instead",

@@ -26,7 +26,8 @@ struct heartbeat {
     uint64_t epoch, high, firing;
     /* Both are 0 if the edge runs an older version that does not report its clock. */
     int64_t wall_ms, corrected_ms;
-    bool settled, supports_snooze, supports_short_lease, failover;
+    bool settled, failover;
+    unsigned capabilities;
     struct str boot, holder, granter;
     struct {
         bool present;
@@ -87,12 +88,15 @@ static int read_peers(const struct json_view *o, struct now now, struct heartbea
 static int read_heartbeat(const struct json_view *o, struct now now, struct heartbeat *h,
                           struct err *err)
 {
-    *h = (struct heartbeat){.boot = STR_EMPTY, .holder = STR_EMPTY, .granter = STR_EMPTY};
+    *h = (struct heartbeat){.boot = STR_EMPTY,
+                            .holder = STR_EMPTY,
+                            .granter = STR_EMPTY,
+                            .capabilities = capabilities_read(o)};
     if (JSON_GET(o, err, INTO("epoch", &h->epoch), INTO("high", &h->high),
                  INTO("firing", &h->firing), INTO("wall_ms", &h->wall_ms),
                  INTO("corrected_ms", &h->corrected_ms), INTO("settled", &h->settled),
                  INTO("boot", &h->boot), INTO("holder", &h->holder), INTO("granter", &h->granter),
-                 INTO("snooze", &h->supports_snooze), INTO("short_lease", &h->supports_short_lease),
+
                  INTO("failover", &h->failover)) < 0 ||
         read_echo(o, h, err) < 0 || read_peers(o, now, h, err) < 0)
         return -EINVAL;
@@ -126,7 +130,6 @@ static void apply_heartbeat(const struct global *g, struct stream *s, const stru
         memcpy(s->site->other_holder, s->holder, sizeof(s->holder));
     clocks_on_heartbeat(g, s, h->wall_ms, h->corrected_ms);
     s->settled = h->settled;
-    s->supports_short_lease = h->supports_short_lease;
     if (h->failover)
         s->site->failover_mono_ms = node_now(g).mono_ms;
     s->high_epoch = h->epoch;
@@ -205,8 +208,8 @@ void heartbeat_request(struct global *g, const struct engine_request *r, struct 
             bool moved = replaces_other_holder(g, s, &h), had_duty = s->site->duty;
 
             apply_heartbeat(g, s, &h);
-            if (s->supports_snooze != h.supports_snooze) {
-                s->supports_snooze = h.supports_snooze;
+            if (s->capabilities != h.capabilities) {
+                s->capabilities = h.capabilities;
                 stream_put(s, out);
             }
             if (h.echo.present && duty_grant(g, s, h.echo.node, h.echo.boot, h.echo.mono_ms, out))

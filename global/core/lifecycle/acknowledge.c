@@ -15,6 +15,7 @@
 #include "global/core/node/node.h"
 #include "global/core/paging/pages.h"
 #include "global/core/paging/responders.h"
+#include "global/core/replication/node_status.h"
 #include "global/core/replication/snooze_support.h"
 #include "global/core/sites/stream_site_tables.h"
 
@@ -138,7 +139,7 @@ void incident_snooze(struct global *g, struct incident *i, struct str user, stru
 /* The edges do not matter for a system incident, because they never page for one. */
 int incident_check_snooze_support(const struct global *g, const struct incident *i, struct err *err)
 {
-    struct str node = snooze_unsupported_node(g);
+    struct str node = node_lacking(g, CAN_SNOOZE);
 
     if (node.n > 0)
         return err_set(err, -ENOTSUP,

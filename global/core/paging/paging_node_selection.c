@@ -485,5 +485,5 @@ bool pager_lacks_alarm(const struct global *g, const struct incident *i)
 bool pager_ignores_snoozes(const struct global *g, struct str winner)
 {
     return winner.n > 0 && !str_eq_c(winner, node_name(g)) &&
-           !node_status_supports_snooze(g, winner);
+           !node_status_supports(g, winner, CAN_SNOOZE);
 }

@@ -39,7 +39,8 @@ struct node_status {
     int64_t heard_mono_ms;
     /* `reported` is true once `silent` has been reported since this process started. */
     bool silent, reported;
-    bool supports_snooze, supports_manual_incidents, reports_contact;
+    unsigned capabilities;
+    bool reports_contact;
 };
 
 struct node_statuses {
@@ -115,9 +116,7 @@ static void parse_status(struct node_status *f, struct json_object *o)
     (void)!JSON_GET(o, NULL, INTO_HEX("owners", &f->ownership_hash), INTO_ARRAY("duty", &duty),
                     INTO_ARRAY("group_duty", &group_duty), INTO_ARRAY("lost", &lost),
                     INTO_ARRAY("heard", &heard));
-    f->supports_snooze = f->supports_manual_incidents = false;
-    (void)!json_get_bool(o, "snooze", &f->supports_snooze, NULL);
-    (void)!json_get_bool(o, "manual_incidents", &f->supports_manual_incidents, NULL);
+    f->capabilities = capabilities_read_object(o);
     set_names(&f->duty, duty);
     set_names(&f->group_duty, group_duty);
     set_names(&f->lost, lost);
@@ -228,8 +227,8 @@ static void add_body(struct buf *b, struct global *g)
     struct json_writer w = {.out = b};
 
     json_open_object(&w);
-    JSON_PUT(&w, KV_HEX("owners", node_config(g)->root_ownership_hash), kv_bool("snooze", true),
-             kv_bool("manual_incidents", true));
+    JSON_PUT(&w, KV_HEX("owners", node_config(g)->root_ownership_hash));
+    capabilities_write(&w, CAN_SNOOZE | CAN_MANUAL_INCIDENTS);
     add_contact(&w, g);
     json_key_array(&w, "duty");
     for (const struct site *s = site_first(g); s != NULL; s = site_next(s)) {
@@ -397,18 +396,22 @@ bool node_status_configs_agree(const struct global *g)
     return true;
 }
 
-bool node_status_supports_snooze(const struct global *g, struct str name)
+bool node_status_supports(const struct global *g, struct str name, enum capability feature)
 {
     const struct node_status *f = find_status(g, name);
 
-    return f != NULL && f->supports_snooze;
+    return f != NULL && (f->capabilities & feature);
 }
 
-bool node_status_supports_manual_incidents(const struct global *g, struct str name)
+struct str node_lacking(const struct global *g, enum capability feature)
 {
-    const struct node_status *f = find_status(g, name);
+    for (size_t n = 0; n < node_config(g)->nodes_n; n++) {
+        struct str name = node_config(g)->nodes[n].name;
 
-    return f != NULL && f->supports_manual_incidents;
+        if (!str_eq_c(name, node_name(g)) && !node_status_supports(g, name, feature))
+            return name;
+    }
+    return STR_EMPTY;
 }
 
 const struct node_status *node_status_next_on_duty(const struct global *g, struct str site,

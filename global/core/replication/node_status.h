@@ -8,6 +8,7 @@
 #pragma once
 
 #include "common/core/engine/engine.h"
+#include "common/core/model/capabilities.h"
 
 #define NODE_STATUS_KEY "node"
 /* Minimum interval between status updates. It combines the many changes at startup, when duty is
@@ -44,9 +45,10 @@ void node_status_restart_timers(struct global *g);
 /* Returns whether all live global nodes have the same teams and rules as this node, and therefore
  * assign alerts to the same owners. A live node without a status counts as different. */
 bool node_status_configs_agree(const struct global *g);
-/* Return whether the node's latest status says that it supports the feature. */
-bool node_status_supports_snooze(const struct global *g, struct str name);
-bool node_status_supports_manual_incidents(const struct global *g, struct str name);
+/* Returns whether the node's latest status says that it supports the feature. */
+bool node_status_supports(const struct global *g, struct str name, enum capability feature);
+/* Returns the name of a global node that has not reported the feature, or "". */
+struct str node_lacking(const struct global *g, enum capability feature);
 /* Iterates over the other live nodes whose status says that they have duty for the site. Pass NULL
  * as `after` to start. Returns NULL at the end. */
 const struct node_status *node_status_next_on_duty(const struct global *g, struct str site,

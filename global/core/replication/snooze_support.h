@@ -11,7 +11,5 @@ struct global;
 struct site;
 struct stream;
 
-/* Returns the name of another global node that has not reported support, or "" if there is none. */
-struct str snooze_unsupported_node(const struct global *g);
 /* Returns an edge of the site that has not reported support, or NULL if there is none. */
 const struct stream *snooze_unsupported_edge(const struct site *site);

@@ -248,8 +248,8 @@ void stream_put(struct stream *s, struct out *out)
     JSON_PUT(&w, KV("site", s->site->name), KV("group", s->group), KV("node", s->node));
     wire_put_position(&w, &s->at);
     JSON_PUT(&w, KV("silent", s->silent), KV("silence_order", s->silence_order));
-    if (s->supports_snooze)
-        json_put_bool(&w, "snooze", true);
+    /* Short leases depend on the edge's configuration, which may change while this node is down. */
+    capabilities_write(&w, s->capabilities & ~CAN_SHORT_LEASE);
     out_put(out, GLOBAL_ROW_STREAM, str_from(s->uuid), json_end(&w));
     buf_clear(&b);
 }
@@ -314,14 +314,13 @@ static bool restore_stream(struct global *g, struct str uuid, struct json_object
     struct str site = STR_EMPTY, group = STR_EMPTY, node = STR_EMPTY;
     struct stream_position at = {0};
     uint64_t silence_order = 0;
-    bool silent = false, supports_snooze = false;
+    bool silent = false;
     struct stream *s;
 
     if (JSON_GET(o, NULL, INTO("site", &site), INTO("group", &group), INTO("node", &node),
                  INTO("epoch", &at.epoch), INTO("cursor", &at.cursor)) < 0 ||
         restore_live(o, &at) < 0 ||
-        JSON_GET(o, NULL, INTO("silent", &silent), INTO("silence_order", &silence_order),
-                 INTO("snooze", &supports_snooze)) < 0)
+        JSON_GET(o, NULL, INTO("silent", &silent), INTO("silence_order", &silence_order)) < 0)
         return false;
     if (!uuid_valid(uuid) || !identity_name_valid(site) || !identity_name_valid(group) ||
         !identity_name_valid(node) || stream_find(g, uuid) != NULL)
@@ -330,7 +329,7 @@ static bool restore_stream(struct global *g, struct str uuid, struct json_object
     s->at = s->stored = at;
     s->silent = silent;
     s->contact = silent ? CONTACT_LOST : CONTACT_CONNECTED;
-    s->supports_snooze = supports_snooze;
+    s->capabilities = capabilities_read_object(o);
     s->silence_order = silence_order;
     if (silence_order > node_streams(g)->silences)
         node_streams(g)->silences = silence_order;

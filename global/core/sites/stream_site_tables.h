@@ -14,6 +14,7 @@
 #include "common/base/queue.h"
 #include "common/core/engine/engine.h"
 #include "common/core/escalation/stream_cursor_snapshot.h"
+#include "common/core/model/capabilities.h"
 
 struct global;
 struct standby_report;
@@ -109,8 +110,8 @@ struct stream {
     int64_t last_heard_mono_ms;
     /* When the stream became live after being silent. Reset to 0 when it has caught up. */
     int64_t reconnected_mono_ms;
-    bool silent;          /* No request has arrived for silent_after. Stored in the database. */
-    bool supports_snooze; /* As reported in the edge's last heartbeat. Stored in the database. */
+    bool silent;           /* No request has arrived for silent_after. Stored in the database. */
+    unsigned capabilities; /* As reported in the edge's last heartbeat. Stored in the database. */
     /* Value of streams.silences when the stream last became silent, or 0 if it never did. */
     uint64_t silence_order;
     struct heap_node silence; /* Timer that marks the stream as silent. */
@@ -133,7 +134,7 @@ struct stream {
     /* Holder that the edge reported before it restarted. That node may still have a term. */
     char former_holder[IDENTITY_NAME_MAX + 1];
     int64_t former_until_mono_ms; /* Latest possible end of the term of `former_holder`. */
-    bool settled, supports_short_lease;
+    bool settled;
     uint64_t high, firing;
     /* Epoch that `high` refers to, or 0 if the stream has sent no heartbeat since it was last
      * silent. */

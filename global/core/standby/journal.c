@@ -5,6 +5,7 @@
 #include "global/core/node/node.h"
 #include "global/core/replication/mirror_codec.h"
 #include "global/core/replication/mirrors.h"
+#include "global/core/replication/node_status.h"
 #include "global/core/replication/snooze_support.h"
 #include "global/core/sites/reported_alerts.h"
 #include "global/core/standby/journal_pages.h"
@@ -189,7 +190,7 @@ void standby_write_key(const struct global *g, const struct site *site, struct j
     char text[sizeof("site key ") + IDENTITY_NAME_MAX], key[MIRROR_MAC_HEX + 1];
 
     json_put_i64(w, "reopen_window_ms", node_config(g)->reopen_window_ms);
-    if (snooze_unsupported_node(g).n == 0 && snooze_unsupported_edge(site) == NULL)
+    if (node_lacking(g, CAN_SNOOZE).n == 0 && snooze_unsupported_edge(site) == NULL)
         json_put_bool(w, "snooze", true);
     if (node_config(g)->secret.n == 0)
         return;

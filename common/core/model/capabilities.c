@@ -1,0 +1,40 @@
+#include "common/core/model/capabilities.h"
+
+#include "common/base/json/json_fields.h"
+
+/* The names are in the order of the bits. */
+static const char *const names[] = {"snooze", "short_lease", "manual_incidents"};
+
+void capabilities_write(struct json_writer *w, unsigned set)
+{
+    for (size_t n = 0; n < ARRAY_SIZE(names); n++) {
+        if (set & BIT(n))
+            json_put_bool(w, names[n], true);
+    }
+}
+
+unsigned capabilities_read(const struct json_view *o)
+{
+    unsigned set = 0;
+
+    for (size_t n = 0; n < ARRAY_SIZE(names); n++) {
+        const struct json_view *value = json_view_find(o, str_from(names[n]));
+
+        if (value != NULL && value->kind == JSON_BOOL && value->truth)
+            set |= BIT(n);
+    }
+    return set;
+}
+
+unsigned capabilities_read_object(struct json_object *o)
+{
+    unsigned set = 0;
+
+    for (size_t n = 0; n < ARRAY_SIZE(names); n++) {
+        bool value = false;
+
+        if (json_get_bool(o, names[n], &value, NULL) == 0 && value)
+            set |= BIT(n);
+    }
+    return set;
+}

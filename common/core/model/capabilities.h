@@ -1,0 +1,17 @@
+/* The optional features that a node reports to its peers. A set of them is a bit mask. In JSON,
+ * each one is a boolean member, and a node ignores the members that it does not know. */
+#pragma once
+
+enum capability {
+    CAN_SNOOZE = 1,
+    CAN_SHORT_LEASE = 2,
+    CAN_MANUAL_INCIDENTS = 4,
+};
+
+struct json_object;
+struct json_view;
+struct json_writer;
+
+void capabilities_write(struct json_writer *w, unsigned set);
+unsigned capabilities_read(const struct json_view *o);
+unsigned capabilities_read_object(struct json_object *o);
