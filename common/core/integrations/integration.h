@@ -148,6 +148,10 @@ struct integration {
     bool has_shared_keys;
     /* The user defines the payload, so any of its texts may be the main text of the message. */
     bool has_free_form_body;
+    bool is_quiet;   /* A message cannot be expected to wake anyone, as in a chat or a mailbox. */
+    bool is_phone;   /* Every message goes to one person's phone, so digests are the default. */
+    bool is_mailbox; /* Digests are the default if it is a contact method of a user. */
+    bool tracks_incidents; /* The service keeps a record of each incident, so it gets no digests. */
     /* Validates and completes the settings after they have inherited from `global`, for example to
      * report a value that is set in neither place. */
     int (*complete)(void *config, const struct am_global *global, struct arena *a, struct err *err);

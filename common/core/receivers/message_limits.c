@@ -86,7 +86,7 @@ const char *message_limits_digest_obstacle(const struct receiver_integration *to
 {
     const struct integration *kind = to->integration;
 
-    if (kind->keeps_pages || kind == &integration_incidentio || kind == &integration_jira)
+    if (kind->keeps_pages || kind->tracks_incidents)
         return "the service tracks each incident separately";
     if (destination_of(to).uses_incident)
         return "its recipient depends on the incident";
@@ -121,12 +121,11 @@ static enum digest_mode default_digest(const struct receiver_integration *to)
 {
     const struct integration *kind = to->integration;
 
-    if (kind == &integration_twilio || kind == &integration_pushover || kind == &integration_ntfy ||
-        (kind == &integration_sns && is_set(to, "phone_number")))
+    if (kind->is_phone || (kind == &integration_sns && is_set(to, "phone_number")))
         return DIGEST_ALWAYS;
     if (kind->has_free_form_body)
         return DIGEST_NEVER;
-    if (kind == &integration_email || destination_of(to).uses_user ||
+    if (kind->is_mailbox || destination_of(to).uses_user ||
         (kind == &integration_telegram && telegram_chat_id(to) > 0))
         return DIGEST_FOR_USER;
     return DIGEST_NEVER;

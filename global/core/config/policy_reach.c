@@ -7,15 +7,8 @@
 
 bool receiver_wakes(const struct receiver *r)
 {
-    static const char *const quiet[] = {"email",     "slack",      "discord",    "webex", "msteams",
-                                        "msteamsv2", "mattermost", "rocketchat", "jira",  "wechat"};
-
     for (size_t i = 0; i < r->n; i++) {
-        size_t k = 0;
-
-        while (k < ARRAY_SIZE(quiet) && strcmp(r->v[i].integration->name, quiet[k]) != 0)
-            k++;
-        if (k == ARRAY_SIZE(quiet))
+        if (!r->v[i].integration->is_quiet)
             return true;
     }
     return false;

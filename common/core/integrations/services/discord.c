@@ -120,6 +120,7 @@ static int discord_build(struct integration_call *call, struct engine_send *ret,
 
 const struct integration integration_discord = {
     .name = "discord",
+    .is_quiet = true,
     .section = {"discord_configs", KEYS(fields)},
     .build = discord_build,
     .handle_response = chat_handle_response,

@@ -132,6 +132,8 @@ static int complete(void *config, const struct am_global *g, struct arena *a UNU
 
 const struct integration integration_email = {
     .name = "email",
+    .is_mailbox = true,
+    .is_quiet = true,
     .section = {"email_configs", KEYS(fields), .check = check},
     .complete = complete,
     .build = email_build,

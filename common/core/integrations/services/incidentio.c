@@ -157,6 +157,7 @@ static struct integration_result incidentio_handle_response(struct integration_c
 
 const struct integration integration_incidentio = {
     .name = "incidentio",
+    .tracks_incidents = true,
     .section = {"incidentio_configs", KEYS(fields), .check = check},
     .is_itemized = true,
     .complete = complete,

@@ -117,6 +117,8 @@ static int complete(void *config, const struct am_global *g UNUSED, struct arena
 
 const struct integration integration_jira = {
     .name = "jira",
+    .tracks_incidents = true,
+    .is_quiet = true,
     .section = {"jira_configs", KEYS(fields), .check = check},
     .complete = complete,
     .build = jira_build,

@@ -321,6 +321,7 @@ static struct integration_result mattermost_handle_response(struct integration_c
 
 const struct integration integration_mattermost = {
     .name = "mattermost",
+    .is_quiet = true,
     .section = {"mattermost_configs", KEYS(fields)},
     .complete = complete,
     .build = mattermost_build,

@@ -77,6 +77,7 @@ struct integration_result chat_handle_teams_response(struct integration_call *c,
 
 const struct integration integration_msteams = {
     .name = "msteams",
+    .is_quiet = true,
     .section = {"msteams_configs", KEYS(fields)},
     .build = msteams_build,
     .handle_response = chat_handle_teams_response,

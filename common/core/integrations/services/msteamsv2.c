@@ -104,6 +104,7 @@ static int msteamsv2_build(struct integration_call *call, struct engine_send *re
 
 const struct integration integration_msteamsv2 = {
     .name = "msteamsv2",
+    .is_quiet = true,
     .section = {"msteamsv2_configs", KEYS(fields)},
     .complete = complete,
     .build = msteamsv2_build,

@@ -183,6 +183,7 @@ static struct integration_result ntfy_handle_response(struct integration_call *c
 
 const struct integration integration_ntfy = {
     .name = "ntfy",
+    .is_phone = true,
     .section = {"ntfy_configs", KEYS(fields), .check = check},
     .is_extension = true,
     .build = ntfy_build,

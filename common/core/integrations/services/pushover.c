@@ -328,6 +328,7 @@ static struct integration_result pushover_handle_response(struct integration_cal
 
 const struct integration integration_pushover = {
     .name = "pushover",
+    .is_phone = true,
     .section = {"pushover_configs", KEYS(fields), .check = check},
     .build = pushover_build,
     .handle_response = pushover_handle_response,

@@ -324,6 +324,7 @@ static struct integration_result rocketchat_handle_response(struct integration_c
 
 const struct integration integration_rocketchat = {
     .name = "rocketchat",
+    .is_quiet = true,
     .section = {"rocketchat_configs", KEYS(fields)},
     .complete = complete,
     .build = rocketchat_build,

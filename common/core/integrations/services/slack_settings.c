@@ -194,6 +194,7 @@ static int complete(void *config, const struct am_global *g, struct arena *a UNU
 
 const struct integration integration_slack = {
     .name = "slack",
+    .is_quiet = true,
     .section = {"slack_configs", KEYS(fields), .check = check},
     .complete = complete,
     .build = slack_build,

@@ -311,6 +311,7 @@ static struct integration_result twilio_handle_response(struct integration_call 
 
 const struct integration integration_twilio = {
     .name = "twilio",
+    .is_phone = true,
     .section = {"twilio_configs", KEYS(fields), .check = check},
     .is_extension = true,
     .build = twilio_build,

@@ -68,6 +68,7 @@ static int webex_build(struct integration_call *call, struct engine_send *ret, s
 
 const struct integration integration_webex = {
     .name = "webex",
+    .is_quiet = true,
     .section = {"webex_configs", KEYS(fields), .check = check},
     .complete = complete,
     .build = webex_build,

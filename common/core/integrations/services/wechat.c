@@ -359,6 +359,7 @@ static struct integration_result wechat_handle_response(struct integration_call 
 
 const struct integration integration_wechat = {
     .name = "wechat",
+    .is_quiet = true,
     .section = {"wechat_configs", KEYS(fields), .check = check},
     .complete = complete,
     .build = wechat_build,
