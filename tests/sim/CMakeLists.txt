@@ -64,6 +64,11 @@ if(CMAKE_BUILD_TYPE STREQUAL "Release")
     add_test(NAME sim_step_before_alert COMMAND sim --cuts --seed 272)
     # One edge's notification omits a resolved alert, while another edge waits to send that alert as firing.
     add_test(NAME sim_alert_left_out_by_peer COMMAND sim --no-faults --seed 95)
+    # In each of these runs, a wrong clock meets a restart or standby.
+    foreach(seed 432 518 817 952)
+        add_test(NAME sim_cuts_${seed} COMMAND sim --cuts --seed ${seed})
+        set_tests_properties(sim_cuts_${seed} PROPERTIES LABELS sim TIMEOUT ${TOCSIN_IDLE_TIMEOUT})
+    endforeach()
     add_test(NAME sim_people COMMAND sim --people --seeds ${people} --jobs 2)
     add_test(NAME sim_verdicts COMMAND sim --verdicts --seeds ${verdicts} --jobs 2)
     add_test(NAME sim_escalation COMMAND sim --escalation --seeds ${escalation} --marks --jobs 2)

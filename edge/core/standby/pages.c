@@ -457,6 +457,19 @@ static void on_retrying(void *e, struct outbox_message *m, struct out *out)
         cancel_page(e, edge_standby(e), page_of(m), out);
 }
 
+/* If all alerts have resolved since the last review, the page waits for the next review, which
+ * cancels it. An empty page would count as the step for a peer at which the alerts still fire. */
+static int64_t prepare(void *e, struct outbox_message *m, struct now now, struct out *out UNUSED)
+{
+    VEC_EACH (&page_of(m)->incident->firing, const uint64_t, fp) {
+        const struct alert *alert = alerts_find(edge_alerts(e), *fp);
+
+        if (alert != NULL && alert->firing)
+            return now.mono_ms;
+    }
+    return now.mono_ms + STANDBY_REVIEW_MS;
+}
+
 static const struct notice *build(void *e, struct outbox_message *m, struct now now,
                                   struct out *out UNUSED)
 {
@@ -467,6 +480,7 @@ static const struct notice *build(void *e, struct outbox_message *m, struct now 
 const struct outbox_kind standby_page_kind = {.component = COMPONENT,
                                               .about_key = "incident",
                                               .is_page = true,
+                                              .prepare = prepare,
                                               .build = build,
                                               .build_digest = build_digest,
                                               .held = on_held,

@@ -193,6 +193,9 @@ bool standby_restore_record(struct edge *e, struct standby *s, const struct row_
          str_eq_c(row->key, r.id);
 
     if (ok) {
+        /* The clock has gone back, so only the list of alerts can tell what was acknowledged. */
+        if (r.covered_wall_ms > now.wall_ms)
+            r.covered_wall_ms = 0;
         (void)standby_merge(e, s, &r, title, now, NULL);
         i = standby_find(s, row->key);
         if (i != NULL) { /* The incident does not exist if there were too many incidents. */

@@ -93,7 +93,9 @@ static bool is_outdated(const struct global *g, const struct member *m,
                         const struct member *refired, int64_t ended_wall_ms)
 {
     if (m->fp == refired->fp && m->stream->site == refired->stream->site)
-        return member_start_wall_ms(m) <= ended_wall_ms;
+        return member_start_wall_ms(m) <= ended_wall_ms &&
+               (m->s.starts_wall_ms != refired->s.starts_wall_ms ||
+                member_start_wall_ms(refired) != refired->s.starts_wall_ms);
     return member_resolved_elsewhere(g, m);
 }
 

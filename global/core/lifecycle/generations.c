@@ -80,6 +80,10 @@ void generation_adjust_resolved_time(const struct global *g, struct incident *la
 {
     if (incident_has_paged_or_acked(last, m))
         last->resolved_mono_ms = node_now(g).mono_ms;
+    /* This node's clock has gone back, so a restart has lost the age of the resolve. */
+    else if (last->resolved_wall_ms > node_now(g).wall_ms &&
+             m->s.starts_wall_ms >= last->resolved_wall_ms + node_config(g)->reopen_window_ms)
+        last->resolved_mono_ms -= node_config(g)->reopen_window_ms;
     else
         last->resolved_mono_ms =
             min_i64(last->resolved_mono_ms, node_now(g).mono_ms - incident_pause_ms(g, last, m));
