@@ -10,6 +10,17 @@ static const struct dig_message *message_of(const struct sim *s, const struct di
     return &digests_of(s)->messages.v[r->message];
 }
 
+/* Returns the incident of the page that began the digest's series, which a reply also covers. */
+static uint64_t opener_of(const struct sim *s, const struct dig_message *m)
+{
+    for (const struct dig_message *p = m; dig_is_digest(m) && p-- > digests_of(s)->messages.v;) {
+        if (!p->refused && !dig_is_digest(p) && p->node == m->node && p->life == m->life &&
+            p->user == m->user && p->method == m->method && p->class == m->class)
+            return p->alerts;
+    }
+    return 0;
+}
+
 uint64_t dig_replied(const struct sim *s, int64_t t)
 {
     uint64_t alerts = 0;
@@ -17,7 +28,7 @@ uint64_t dig_replied(const struct sim *s, int64_t t)
     VEC_EACH (&digests_of(s)->replies, const struct dig_reply, r) {
         /* A rejected reply acknowledges nothing, for example after the site has left standby. */
         if (r->asked_at <= t && r->status / 100 != 4)
-            alerts |= message_of(s, r)->alerts;
+            alerts |= message_of(s, r)->alerts | opener_of(s, message_of(s, r));
     }
     return alerts;
 }

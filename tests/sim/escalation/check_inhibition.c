@@ -59,12 +59,28 @@ static bool may_be_source(const struct esc_incident *i, int node, int64_t from, 
 
 /* ---- Every inhibited incident has a source ---- */
 
+/* An inhibition lasts for a minute after the node has resolved its source. */
+static bool resolved_lately(const struct sim *s, int source, const struct esc_view *v)
+{
+    const struct sim_alert *a = &s->alerts.v[source];
+
+    VEC_EACH (&s->escalation->views, const struct esc_view, earlier) {
+        if (earlier->node == v->node && earlier->asked_at > a->ends_at &&
+            (earlier->open & BIT(source)) == 0 &&
+            earlier->answered_at + MS_PER_MIN + ESC_SLACK_MS < v->asked_at)
+            return false;
+    }
+    return !a->firing && a->ends_at <= v->answered_at;
+}
+
 /* Returns why the source cannot inhibit the target, or NULL if it can. */
 static const char *source_error(const struct esc_incident *all, const struct esc_view *v,
                                 int source, int target)
 {
     if (!esc_inhibits(all->s, source, target))
         return "matches no rule";
+    if ((v->open & BIT(source)) == 0 && resolved_lately(all->s, source, v))
+        return NULL;
     if ((v->open & ~v->inhibited & BIT(source)) == 0)
         return "is resolved or suppressed";
     if (!may_be_source(&all[source], v->node, v->asked_at, v->answered_at))

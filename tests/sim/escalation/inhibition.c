@@ -70,7 +70,7 @@ static void read_incident(const struct sim *s, struct json_object *list,
     struct json_object *sources = NULL;
     int alert = alert_of(s, incident);
 
-    if (alert < 0)
+    if (alert < 0 || str_eq_c(text_of(incident, "state"), "resolved"))
         return;
     view->open |= BIT(alert);
     if (text_of(incident, "suppressed").n > 0)
@@ -103,8 +103,8 @@ static void on_poll(struct sim *s, struct sim_event *e)
     (void)e;
     for (int n = sim_global(s, 0); n < s->nodes_n; n++) {
         if (s->nodes[n].engine != NULL)
-            net_web(s, n, "GET", "/api/v1/incidents", "state=open", "", esc_user_names[0])
-                ->on_answer = on_answer;
+            net_web(s, n, "GET", "/api/v1/incidents", "", "", esc_user_names[0])->on_answer =
+                on_answer;
     }
     sim_schedule(s, s->now + POLL_EVERY_MS, on_poll);
 }
