@@ -115,6 +115,7 @@ nav:
           - reference/global-api.md
           - reference/webhook.md
       - reference/incidents.md
+      - reference/silences.md
       - reference/history.md
       - reference/receivers.md
       - reference/receivers-http.md

@@ -31,6 +31,7 @@ x-anchors:
     409: *conflict
     421: {description: Another node pages for the incident and clustering is disabled., content: {application/json: {schema: *error_body}}}
   - &action {tags: [Incidents], x-permission: respond, parameters: *incident_id, requestBody: *comment, responses: *action_responses}
+  - &raise_urgency {type: string, enum: [high], description: Raises the urgency of the incident permanently.}
   - &login_or_link [{password: []}, {bearer: []}, {session: []}, {linkKey: []}]
   - &public {x-permission: public, security: []}
   - &done {$ref: "#/components/responses/Done"}
@@ -168,7 +169,15 @@ paths:
         304: *not_modified
         404: *error
   /api/v1/incidents/{id}/ack:
-    post: {<<: *action, operationId: acknowledgeIncident, summary: Acknowledge an incident, security: *login_or_link}
+    post:
+      <<: *action
+      operationId: acknowledgeIncident
+      summary: Acknowledge an incident
+      security: *login_or_link
+      requestBody:
+        content:
+          application/json:
+            schema: {type: object, properties: {comment: *text, force: {type: boolean, description: Required if the page of the link is outdated.}}}
   /api/v1/incidents/{id}/snooze:
     post:
       <<: *action
@@ -186,7 +195,12 @@ paths:
       security: *login_or_link
       requestBody: {$ref: "#/components/requestBodies/Note"}
   /api/v1/incidents/{id}/escalate:
-    post: {<<: *action, operationId: escalateIncident, summary: Run the next escalation step immediately, security: *login_or_link}
+    post:
+      <<: *action
+      operationId: escalateIncident
+      summary: Run the next escalation step immediately
+      security: *login_or_link
+      requestBody: {content: {application/json: {schema: {type: object, properties: {comment: *text, urgency: *raise_urgency}}}}}
   /api/v1/incidents/{id}/responders:
     post:
       <<: *action
@@ -196,7 +210,7 @@ paths:
         required: true
         content:
           application/json:
-            schema: {type: object, properties: {user: *text, schedule: *text, team: *text, comment: *text}}
+            schema: {type: object, properties: {user: *text, schedule: *text, team: *text, comment: *text, urgency: *raise_urgency}}
             example: {user: bob}
   /api/v1/incidents/{id}/reassign:
     post:
@@ -206,7 +220,7 @@ paths:
       x-permission: own_team
       requestBody:
         required: true
-        content: {application/json: {schema: {type: object, properties: {user: *text, team: *text, comment: *text}}, example: {team: network}}}
+        content: {application/json: {schema: {type: object, properties: {user: *text, team: *text, comment: *text, urgency: *raise_urgency}}, example: {team: network}}}
   /api/v1/incidents/{id}/resolve:
     post:
       <<: *action

@@ -583,7 +583,8 @@ components:
           schema:
             type: object
             required: [v, effective, acknowledged]
-            properties: {v: *v, effective: *boolean, acknowledged: *integer, already_acknowledged: *integer, resolved: *integer, missing: *integer}
+            properties: {v: *v, effective: *boolean, acknowledged: *integer, already_acknowledged: *integer, resolved: *integer, missing: *integer,
+                         skipped: *integer, skipped_because: *text}
     Heartbeats:
       description: The heartbeat monitors.
       content:
@@ -623,6 +624,7 @@ components:
         node: {type: string, description: The paging node that has not confirmed the action.}
         url: *text
         unreachable_node: *text
+        paging: {type: string, description: The users and receivers that the request pages first.}
         cut_off: {<<: *texts, description: The sites that have not received the action.}
     CurrentUser:
       type: object

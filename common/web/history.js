@@ -58,12 +58,13 @@ const EVENTS = {
 };
 
 // The API names these settings as the user when they cause an action.
-const AUTOMATIC_ACTORS = ["ack_timeout", "reopen_window", "snooze"];
+const AUTOMATIC_ACTORS = ["ack_timeout", "reload", "reopen_window", "snooze"];
 
 // tocsinctl uses the same texts (common/cli/history/history_incident_text.c).
 const PAGE_REASONS = {
   step: "escalation step",
   ack_ended: "the acknowledgement timed out or was removed",
+  suppression_ended: "a silence or inhibition ended",
   shift_change: "the on-call shift changed",
   owner: "the owning team changed",
   given: "the incident was reassigned",

@@ -1,5 +1,5 @@
 /* The buttons of the incident view, the requests that they send, and the message that reports the result. */
-import { reassignDialog, responderDialog, snoozeDialog } from "./incident_dialogs.js";
+import { reassignDialog, responderDialog, snoozeDialog, urgencyChoice } from "./incident_dialogs.js";
 import * as matchers from "./matchers.js";
 import { sharedLabels } from "./members.js";
 import { ApiError, callApi, element, linkKey } from "./page.js";
@@ -50,8 +50,10 @@ export function outcome(name, response) {
   if (response instanceof ApiError && response.status === 0)
     return { text: "The node did not respond, so your action may not have been saved. It is safe to try again.", bad: true };
   if (response instanceof Error) return { text: `${failed}: ${response.message}`, bad: true };
-  const { effective, node } = /** @type {{effective?: boolean, node?: string}} */ (response);
-  if (effective !== false) return { text: done, bad: false };
+  const { effective, node, paging, skipped, skipped_because } =
+    /** @type {{effective?: boolean, node?: string, paging?: string, skipped?: number, skipped_because?: string}} */ (response);
+  if (skipped) return { text: `Skipped ${skipped}: ${skipped_because}. The other incidents are acknowledged.`, bad: true };
+  if (effective !== false) return { text: paging ? `${done} Paging ${paging}.` : done, bad: false };
   return { text: `${pending}${node ? ` Waiting for confirmation from ${node}, the node that pages for this incident.` : ""}`, bad: true };
 }
 
@@ -99,7 +101,13 @@ function noteInput() {
  */
 async function send(i, name, body) {
   const typed = noteInput()?.value || "", comment = edge && name !== "note" ? truncateComment(typed) : typed;
-  lastOutcome = outcome(name, await callApi(`api/v1/incidents/${encodeURIComponent(i.id)}/${name}`, { comment, ...body }));
+  /** @type {(more?: object) => Promise<unknown>} */
+  const post = more => callApi(`api/v1/incidents/${encodeURIComponent(i.id)}/${name}`, { comment, ...body, ...more });
+  lastOutcome = outcome(name, await post().catch(e => {
+    const change = e instanceof ApiError && e.status === 409 && /incident (.*) after your page/.exec(e.message);
+    if (change && confirm(`This incident ${change[1]} after your page. Stop its escalation anyway?`)) return post({ force: true });
+    throw e;
+  }));
   const note = noteInput();
   if (note) note.value = "";
 }
@@ -164,10 +172,10 @@ async function act(i, name, runAction) {
 
 /** @param {Incident} i */
 function confirmEscalation(i) {
-  const who = i.next ? i.next.join(", ") : "the first step of the policy again";
+  const who = i.next ? i.next.join(", ") : i.acked_by ? "the first step of the policy again" : "the root team", urgency = urgencyChoice();
   dialog("Escalate now?", [element("p", {}, who ? `This will page ${who}.` : "No one is on call for the next step, so the step after it follows."),
-    ...(i.acked_by ? [element("p", { class: "soft" }, "Escalating removes all acknowledgements.")] : [])],
-  { text: "Escalate", run: () => fromDialog(i, "escalate")() });
+    ...(i.acked_by ? [element("p", { class: "soft" }, "Escalating removes all acknowledgements.")] : []), ...(i.urgency === "low" ? [urgency.field] : [])],
+  { text: "Escalate", run: () => fromDialog(i, "escalate")(urgency.body()) });
 }
 
 /**
@@ -191,7 +199,7 @@ export function actionForm(i, runAction) {
   const note = /** @type {HTMLInputElement} */ (element("input", {
     "aria-label": "Note", "aria-keyshortcuts": "n", placeholder: "Note (optional)", maxlength: "250", id: "note", autocomplete: "off" }));
   const open = i.state !== "resolved", owed = i.state === "triggered" || (open && (!!i.new_alerts || !!i.called));
-  const loggedIn = open && !i.by_link, pages = !edge && !i.suppressed, silence = silenceAddress(i);
+  const loggedIn = open && !i.by_link, silence = silenceAddress(i);
   /** @type {(name: string, text: string, shape: import("./icons.js").IconName, run?: () => unknown, key?: string) => HTMLElement} */
   const action = (name, text, shape, run = () => act(i, name, runAction), key = "") => button(text, run, { shape, denied: i.denied?.[name], attributes: {
     id: name === "note" ? "add" : name, ...(name === "ack" && owed ? { class: "first" } : {}), ...(key ? { "aria-keyshortcuts": key, title: `Shortcut: ${key}` } : {}) } });
@@ -203,14 +211,14 @@ export function actionForm(i, runAction) {
     (owed || (open && i.acked_by !== i.you)) && action("ack", owed ? "Acknowledge" : "Also acknowledge", "eye", undefined, "y"),
     loggedIn && !edge && action("resolve", "Resolve", "check"),
     open && action("snooze", "Snooze", "clock", () => snoozeDialog("Snooze incident", fromDialog(i, "snooze"))),
-    open && pages && !i.deferred && !!(i.next || i.acked_by) && action("escalate", "Escalate", "up", () => confirmEscalation(i), "e"),
+    open && !edge && action("escalate", "Escalate", "up", () => confirmEscalation(i), "e"),
     loggedIn && !edge && i.state === "acknowledged" && action("unack", "Unacknowledge", "history"),
-    loggedIn && !edge && !i.inhibited_by && action("reassign", "Reassign", "route", () => reassignDialog("Reassign incident", fromDialog(i, "reassign"), noteInput()?.value)),
-    loggedIn && pages && action("responders", "Add responder", "people", () => responderDialog(fromDialog(i, "responders"), noteInput()?.value || "")),
+    loggedIn && !edge && action("reassign", "Reassign", "route", () => reassignDialog("Reassign incident", fromDialog(i, "reassign"), noteInput()?.value)),
+    loggedIn && !edge && action("responders", "Add responder", "people", () => responderDialog(fromDialog(i, "responders"), noteInput()?.value || "")),
     loggedIn && !!silence && action("silence", "Silence", "muted", () => location.assign(silence)),
   ].flatMap(b => b || []);
   // A refresh keeps a form whose markup is unchanged, so the markup includes the data that the handlers use.
-  const buttonForm = element("form", { id: "incident-buttons", class: "incident-buttons", "data-for": JSON.stringify([i.next, i.acked_by, silence]) }, ...buttons);
+  const buttonForm = element("form", { id: "incident-buttons", class: "incident-buttons", "data-for": JSON.stringify([i.next, i.acked_by, i.urgency, silence]) }, ...buttons);
   // The note has its own form, because a refresh also keeps a form that the user is typing in.
   const noteForm = element("form", { id: "incident-note", class: "incident-note", novalidate: "" }, note, add);
   note.addEventListener("input", () => note.setCustomValidity(""));

@@ -7,7 +7,7 @@ import { dialog, field, select } from "./ui.js";
 /**
  * @typedef {{duration: string} | {until: string}} SnoozeEnd
  * @typedef {"user" | "schedule" | "team"} TargetKind
- * @typedef {{user?: string, schedule?: string, team?: string, comment: string}} TargetRequest
+ * @typedef {{user?: string, schedule?: string, team?: string, comment: string, urgency?: string}} TargetRequest
  */
 
 /** @type {[string, string][]} */
@@ -65,7 +65,7 @@ export function snoozeDialog(title, run) {
  * @param {(request: TargetRequest) => Promise<unknown>} run
  */
 function targetDialog({ title, about, verb, kinds, comment }, run) {
-  const target = select("target", []), errors = element("div", { role: "alert" });
+  const target = select("target", []), errors = element("div", { role: "alert" }), urgency = urgencyChoice();
   const note = /** @type {HTMLInputElement} */ (element("input", { id: "target-note", maxlength: "250", autocomplete: "off", value: comment }));
   /** @type {Record<string, string[]> | undefined} */
   let names;
@@ -80,8 +80,8 @@ function targetDialog({ title, about, verb, kinds, comment }, run) {
       kind = value;
       fill();
     }),
-    field("Name", target), errors, field("Note (optional)", note),
-  ], { text: verb, run: () => run({ [kind]: target.value, comment: note.value }) });
+    field("Name", target), errors, field("Note (optional)", note), urgency.field,
+  ], { text: verb, run: () => run({ [kind]: target.value, comment: note.value, ...urgency.body() }) });
   callApi("api/v1/targets").then(response => {
     names = response;
     fill();
@@ -105,4 +105,11 @@ export function reassignDialog(title, run, comment = "") {
 export function responderDialog(run, comment) {
   targetDialog({ title: "Add a responder", verb: "Add responder", kinds: ["user", "schedule", "team"], comment,
     about: "The responder is paged even if someone else has acknowledged the incident. The owning team does not change." }, run);
+}
+
+/** Returns the choice to raise the urgency, and a function that returns its part of the request. */
+export function urgencyChoice() {
+  const list = select("urgency", []);
+  list.append(element("option", { value: "" }, "Unchanged"), element("option", { value: "high" }, "High, so that pages can wake people"));
+  return { field: field("Urgency", list), body: () => list.value ? { urgency: list.value } : {} };
 }

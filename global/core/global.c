@@ -24,6 +24,7 @@
 #include "global/core/health/snitch.h"
 #include "global/core/health/system_incidents.h"
 #include "global/core/incident/ack_coverage.h"
+#include "global/core/incident/holder.h"
 #include "global/core/incident/incident_table.h"
 #include "global/core/incident/multisite_throttle.h"
 #include "global/core/incident/recovered_mirror_buffer.h"
@@ -478,6 +479,7 @@ static const struct global_events events = {
     .write_job_heartbeats = job_heartbeats_write,
     .on_job_heartbeats = job_heartbeats_merge,
     .on_overrides_changed = on_schedules_changed,
+    .assigned_team = incident_assigned_team,
     .on_silences_changed = incident_on_silences_changed,
     .on_incident_unlink = inhibition_forget,
     .on_opt_out = incident_on_opt_out,

@@ -21,6 +21,7 @@ static const char *const page_causes[][2] = {
     {"firing_again", "the incident was resolved but is firing again"},
     {"urgency", "the urgency was raised"},
     {"support_hours", "support hours began"},
+    {"suppression_ended", "a silence or inhibition ended"},
     {"severity", "the severity increased"},
     {"threshold", "the incident spread to more sites"},
 };

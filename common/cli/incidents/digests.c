@@ -2,6 +2,7 @@
 #include "common/base/json/json_fields.h"
 #include "common/cli/incidents/incidents.h"
 #include "common/cli/lib/human_output.h"
+#include "common/cli/lib/table.h"
 #include "common/core/notify/digest.h"
 
 #include <stdio.h>
@@ -26,12 +27,18 @@ static void print_incidents(const struct cli_response *response)
 
 static void print_counts(const struct cli_response *response)
 {
-    uint64_t acknowledged = 0, already = 0, resolved = 0;
+    uint64_t acknowledged = 0, already = 0, resolved = 0, skipped = 0;
+    struct str because = STR_EMPTY;
 
     (void)!JSON_GET(response->json, NULL, INTO("acknowledged", &acknowledged),
-                    INTO("already_acknowledged", &already), INTO("resolved", &resolved));
+                    INTO("already_acknowledged", &already), INTO("resolved", &resolved),
+                    INTO("skipped", &skipped), INTO("skipped_because", &because));
     printf("%lu acknowledged, %lu already acknowledged, %lu resolved\n", acknowledged, already,
            resolved);
+    if (skipped > 0) {
+        printf("%lu skipped", skipped);
+        table_print_clean(": ", because);
+    }
     if (response->status == 202)
         printf("The change has not reached all nodes yet, so more pages may still be sent.\n");
 }

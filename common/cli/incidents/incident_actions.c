@@ -60,7 +60,12 @@ static int print_result(const char *id, const struct incident_verb *v,
     bool snoozes = strcmp(v->name, "snooze") == 0, acks = snoozes || strcmp(v->name, "ack") == 0;
 
     if (response->status == 200) {
-        printf("incident %s: %s\n", id, v->done);
+        struct str paging = STR_EMPTY;
+
+        if (response->json != NULL)
+            (void)!json_get_str(response->json, "paging", &paging, NULL);
+        printf("incident %s: %s%s" STR_FMT "\n", id, v->done, paging.n > 0 ? "; paging " : "",
+               STR_ARG(paging));
         return 0;
     }
     add_unreachable_sites(&unreachable, response->json);
@@ -429,12 +434,18 @@ static int run_resolve(const struct cli_args *a)
     return change_by_options(a, incident_verb_find(STR("resolve")));
 }
 
+#define URGENCY \
+    { \
+        .name = "urgency", .value = "high", \
+        .help = "Raise the incident's urgency, so that pages can wake people" \
+    }
 #define COMMENT \
     { \
         .name = "comment", .letter = 'c', .value = "TEXT", \
         .help = "Comment to add to the incident's timeline" \
     }
 static const struct cli_option comment_options[] = {COMMENT};
+static const struct cli_option escalate_options[] = {COMMENT, URGENCY};
 static const struct cli_option snooze_options[] = {
     {.name = "for", .value = "DURATION", .help = "Duration of the snooze, such as 30m, 2h or 1d"},
     {.name = "until",
@@ -456,6 +467,7 @@ static const struct cli_option page_options[] = {
      .once = true,
      .help = "Page the first step of this team's escalation policy"},
     COMMENT,
+    URGENCY,
 };
 static const struct cli_option reassign_options[] = {
     {.name = "to-team",
@@ -464,6 +476,7 @@ static const struct cli_option reassign_options[] = {
      .help = "Team that becomes the owner of the incident"},
     {.name = "to-user", .value = "USER", .once = true, .help = "User to assign the incident to"},
     COMMENT,
+    URGENCY,
 };
 static const struct cli_option resolve_options[] = {
     COMMENT,
@@ -561,11 +574,11 @@ static const struct cli_command commands[] = {
         .summary = "Escalate incidents to the next step immediately",
         .text = "Pages the next step of the escalation policy without waiting, and the policy\n"
                 "continues from that step. If the incident was acknowledged, the\n"
-                "acknowledgement is removed. You cannot escalate an incident that is resolved\n"
-                "or suppressed.\n\n" SELECTION_HELP "\n\n"
+                "acknowledgement is removed. The escalation ignores silences, inhibitions and\n"
+                "support hours until someone acknowledges.\n\n" SELECTION_HELP "\n\n"
                 "Example:\n"
                 "  tocsinctl incidents escalate 4f1c0a9b -c \"need help from the team lead\"",
-        .sets = {CLI_SET(comment_options), CLI_SET(matching_options), CLI_SET(cli_http_options)},
+        .sets = {CLI_SET(escalate_options), CLI_SET(matching_options), CLI_SET(cli_http_options)},
         .settings = CLI_SETTINGS_OWN,
         .run = run_escalate,
     },

@@ -15,6 +15,8 @@ struct followup followup_next(const struct followup_state *s)
 {
     const struct followup none = {NOTICE_PAGE, 0};
 
+    if (s->last_sent == NOTICE_REASSIGNED && s->resolved && s->follows_to_end)
+        return (struct followup){NOTICE_RESOLVED, s->resolved_mono_ms + resolved_delay_ms(s)};
     if (notice_event_closes(s->last_sent)) {
         if (s->reopened && !s->reassigned)
             return (struct followup){NOTICE_REOPENED, s->reopened_mono_ms};

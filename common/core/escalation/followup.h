@@ -21,6 +21,8 @@ struct followup_state {
     /* The incident has a new owner that does not include the recipient. Always false at an edge,
      * because only the global tier knows owners. */
     bool reassigned;
+    bool follows_to_end; /* The recipient gets the resolved notification even after a reassignment.
+                          */
 
     bool resolved;
     int64_t resolved_mono_ms;

@@ -13,7 +13,8 @@ struct position {
     unsigned lap, phase, round;
     int step;             /* -1 if no step has been taken yet. */
     unsigned first_round; /* The first round of this phase in this lap. It does not affect order. */
-    bool to_acker; /* This round pages the user who acknowledged, before the policy starts. */
+    bool to_acker;    /* This round pages the user who acknowledged, before the policy starts. */
+    bool to_assignee; /* With `to_acker`, the round pages the assignee instead. */
 };
 
 /* Returns -1, 0 or 1 if `a` is earlier than, equal to or later than `b`. */

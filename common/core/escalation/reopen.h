@@ -1,10 +1,9 @@
 /* Timing rules for incidents that fire again after resolving.
  *
  * If an alert fires again within the reopen window, the incident reopens with its escalation step
- * and acknowledgements. After the window, the alert opens a new incident. The person who
- * acknowledged has seen the incident resolve and may be asleep again, so once all alerts that were
- * firing at that time have resolved, the acknowledgement lasts only for one more window. See
- * docs/decisions/ack-after-the-end.md.
+ * and acknowledgements. After the window, the alert opens a new incident. An acknowledgement ends
+ * if the resolved notification was due before the incident reopened. After a shorter gap, it lasts
+ * for one more window. A snooze lasts until its own end. See docs/decisions/ack-after-the-end.md.
  *
  * Both tiers must use these rules. Otherwise one tier would page for an incident that the other
  * considers acknowledged. */

@@ -138,6 +138,7 @@ static bool merge_step(struct shared_incident *s, const struct shared_incident *
     const int orders[] = {shared_incident_step_cmp(other, s),
                           CMP(s->step_wall_ms, other->step_wall_ms),
                           CMP(other->at.first_round, s->at.first_round),
+                          CMP(other->at.to_assignee, s->at.to_assignee),
                           CMP(other->empty_steps, s->empty_steps),
                           CMP(other->last_silent_round, s->last_silent_round),
                           CMP(other->low_urgency_step, s->low_urgency_step)};

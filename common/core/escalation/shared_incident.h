@@ -26,6 +26,8 @@ struct ack {
     int64_t snooze_ms;
     bool revoked;
     bool outlived; /* The incident has resolved and reopened since the ack was given. */
+    bool lapsed;   /* In addition, the resolved notification was due before it reopened. */
+    bool by_user;  /* This node has seen `user` among the configured users. */
     /* The ack covers only the alerts in `known`. If false, for example because an older version
      * accepted the ack, it covers the whole incident. */
     bool bounded;

@@ -35,6 +35,7 @@ static const struct json_field position[] = {
     FIELD("last_silent_round", last_silent_round, .optional = true),
     FIELD("low_urgency_step", low_urgency_step, .optional = true),
     FIELD("to_acker", at.to_acker, .optional = true),
+    FIELD("to_assignee", at.to_assignee, .optional = true),
 };
 
 static const struct json_field outcome[] = {
@@ -52,6 +53,8 @@ static const struct json_field ack_fields[] = {
     JSON_FIELD(struct ack, "snooze_ms", snooze_ms, .optional = true),
     JSON_FIELD(struct ack, "revoked", revoked),
     JSON_FIELD(struct ack, "outlived", outlived, .optional = true),
+    JSON_FIELD(struct ack, "lapsed", lapsed, .optional = true),
+    JSON_FIELD(struct ack, "by_user", by_user, .optional = true),
 };
 
 /* ---- writing ---- */

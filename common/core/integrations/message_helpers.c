@@ -310,6 +310,12 @@ static void put_digest(struct json_writer *w, const struct notice_digest *d)
 {
     json_key_object(w, "digest");
     JSON_PUT(w, KV("count", (uint64_t)d->count));
+    if (d->opener != NULL) {
+        json_key_object(w, "earlier");
+        JSON_PUT(w, KV("incident", d->opener->incident), KV("title", d->opener->title));
+        message_put_nonempty(w, "detail", d->opener->detail);
+        json_close_object(w);
+    }
     json_key_array(w, "incidents");
     for (size_t i = 0; i < d->listed_n; i++) {
         const struct notice_page *p = d->listed[i];

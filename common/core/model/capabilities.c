@@ -3,7 +3,7 @@
 #include "common/base/json/json_fields.h"
 
 /* The names are in the order of the bits. */
-static const char *const names[] = {"snooze", "short_lease", "manual_incidents"};
+static const char *const names[] = {"snooze", "short_lease", "manual_incidents", "outrank"};
 
 void capabilities_write(struct json_writer *w, unsigned set)
 {

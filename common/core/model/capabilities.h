@@ -6,6 +6,7 @@ enum capability {
     CAN_SNOOZE = 1,
     CAN_SHORT_LEASE = 2,
     CAN_MANUAL_INCIDENTS = 4,
+    CAN_OUTRANK = 8, /* A request outranks suppressions, and can raise the urgency. */
 };
 
 struct json_object;

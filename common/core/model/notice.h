@@ -37,6 +37,9 @@ struct notice_digest {
     size_t counts[NOTICE_REOPENED + 1];      /* Number of incidents for each event. */
     const struct notice_page *const *listed; /* The most important incidents, in that order. */
     size_t listed_n;
+    /* The unacknowledged page that began the series of digests, or NULL. It is not counted, but an
+     * answer covers it. */
+    const struct notice_page *opener;
 };
 
 /* Incident details that pages and follow-ups add to a notice. */

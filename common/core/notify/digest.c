@@ -144,7 +144,8 @@ static struct str title_of(const struct notice_digest *d, struct arena *a)
     return buf_take(&b, a);
 }
 
-static struct notice_page *summary_page(struct digest_entry *v, size_t n, struct arena *a)
+static struct notice_page *summary_page(struct digest_entry *v, size_t n,
+                                        const struct notice_page *opener, struct arena *a)
 {
     struct notice_digest *d = ARENA_NEW(a, struct notice_digest);
     const struct notice_page **listed =
@@ -153,7 +154,7 @@ static struct notice_page *summary_page(struct digest_entry *v, size_t n, struct
     struct str cause = duplicate_cause(v, n), id;
     char *key = arena_alloc_raw(a, 2 * SHA256_BYTES + 1);
 
-    *d = (struct notice_digest){.id = id_of(v, n), .listed = listed};
+    *d = (struct notice_digest){.id = id_of(v, n), .listed = listed, .opener = opener};
     d->code = digest_code(d->id);
     d->count = sort_entries(v, n);
     id = digest_id_text(d->id, a);
@@ -161,6 +162,8 @@ static struct notice_page *summary_page(struct digest_entry *v, size_t n, struct
     *p = *v[0].page;
     for (size_t i = 0; i < d->count; i++) {
         d->counts[v[i].page->event]++;
+        if (opener != NULL && str_eq(opener->incident, v[i].page->incident))
+            d->opener = NULL;
         if (i < DIGEST_LISTED_MAX)
             listed[d->listed_n++] = v[i].page;
         if (!str_eq(p->team, v[i].page->team))
@@ -210,10 +213,11 @@ static struct labels with_pair(struct labels from, struct label pair, struct are
     return (struct labels){v, labels_sort(v, n)};
 }
 
-const struct notice *digest_notice(struct digest_entry *v, size_t n, const struct notice *recipient,
+const struct notice *digest_notice(struct digest_entry *v, size_t n,
+                                   const struct notice_page *opener, const struct notice *recipient,
                                    struct notice_page **ret_page, struct arena *a)
 {
-    struct notice_page *p = summary_page(v, n, a);
+    struct notice_page *p = summary_page(v, n, opener, a);
     size_t listed_n = p->digest->listed_n;
     struct notice_alert *alerts = ARENA_ARRAY(a, struct notice_alert, listed_n);
     struct label name = {STR("alertname"), p->title};

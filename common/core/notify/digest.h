@@ -26,7 +26,8 @@ struct digest_entry {
 
 /* Returns the digest of `n` entries, and reorders them. `recipient` supplies the receiver, the user
  * and the external URL. The caller must set the URL in *ret_page, which is the notice's page. */
-const struct notice *digest_notice(struct digest_entry *v, size_t n, const struct notice *recipient,
+const struct notice *digest_notice(struct digest_entry *v, size_t n,
+                                   const struct notice_page *opener, const struct notice *recipient,
                                    struct notice_page **ret_page, struct arena *a);
 
 /* Returns the number that a recipient sends in a text message to acknowledge the digest. */

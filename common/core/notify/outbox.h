@@ -173,6 +173,9 @@ int64_t outbox_next_ms(const struct outbox *o);
 bool outbox_delivered(struct outbox *o, const struct engine_delivery *d, struct now now,
                       struct out *out);
 
+/* For build_digest. Returns the subject of the message that began this series of digests, or "". */
+struct str outbox_series_opener(const struct outbox_message *m);
+
 /* Returns whether the message has been sent and awaits a response. */
 static inline bool outbox_is_in_flight(const struct outbox_message *m)
 {

@@ -12,6 +12,7 @@ struct outbox_queue {
     int64_t retry_mono_ms;       /* End of the backoff after a failed request. */
     int64_t next_digest_mono_ms; /* DIGEST_INTERVAL_MS after the last request that got through. */
     char *last_subject;          /* Subject of the last request, or NULL if it was a digest. */
+    char *opener;                /* Subject of the last single message that got through, or NULL. */
     UT_hash_handle hh;
 };
 
@@ -45,6 +46,7 @@ static void free_queue(struct outbox *o, struct outbox_queue *q)
     (void)attempt_stop(&o->attempts, &q->request.attempt, NULL);
     heap_remove(&o->queue_timers, &q->timer);
     HASH_DEL(o->queues, q);
+    free(q->opener);
     free(q->last_subject);
     free(q->name);
     free(q);
@@ -60,6 +62,11 @@ void outbox_queues_clear(struct outbox *o)
 bool outbox_is_queue_request(const struct outbox_message *m)
 {
     return m->queue != NULL && m == &m->queue->request;
+}
+
+struct str outbox_series_opener(const struct outbox_message *m)
+{
+    return str_from(m->queue->opener);
 }
 
 static void unlink_message(struct outbox *o, struct outbox_message *m)
@@ -149,6 +156,10 @@ static void end_request(struct outbox *o, struct outbox_queue *q, bool got_throu
 {
     struct outbox_message *r = &q->request;
 
+    if (got_through && q->last_subject != NULL) {
+        free(q->opener);
+        q->opener = xstrdup(q->last_subject);
+    }
     if (got_through)
         q->next_digest_mono_ms = r->attempt.began_mono_ms + DIGEST_INTERVAL_MS;
     o->host->retire_config(o->engine, r->config);

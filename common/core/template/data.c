@@ -90,6 +90,7 @@ static struct tv digest_value(struct arena *a, const struct notice_digest *d)
     const struct tv_entry entries[] = {
         {STR("Code"), tv_int(d->code)},
         {STR("Count"), tv_int((int64_t)d->count)},
+        {STR("Earlier"), d->opener != NULL ? incident_value(a, d->opener) : tv_str(STR_EMPTY)},
         {STR("Incidents"), tv_list(TVT_LIST, incidents, d->listed_n)},
         {STR("Triggered"), tv_int((int64_t)d->counts[NOTICE_PAGE])},
         {STR("Acknowledged"), tv_int((int64_t)d->counts[NOTICE_ACKNOWLEDGED])},

@@ -158,14 +158,23 @@ static struct standby_incident *add_alert(struct review *v, const char *id,
     return i;
 }
 
+static bool was_notification_due(const struct standby *s, const struct standby_incident *i,
+                                 struct now now)
+{
+    return i->resolved_mono_ms != 0 &&
+           now.mono_ms - i->resolved_mono_ms >= reopen_resolved_delay_ms(i->flapping, s->reopen_ms);
+}
+
 /* Returns when acknowledgements from before the incident reopened expire. Returns TIME_NEVER if the
  * incident has not reopened or an acknowledged firing is still active. */
 static int64_t acks_end_mono(const struct review *v, const struct standby_incident *i)
 {
     int64_t reopened_ms = i->resolved_mono_ms != 0 ? v->now.mono_ms : i->reopened_mono_ms;
 
-    return i->has_covered_alert || reopened_ms == 0
-               ? TIME_NEVER
+    if (i->has_covered_alert || reopened_ms == 0 || i->r.ack.snoozed)
+        return TIME_NEVER;
+    return was_notification_due(v->s, i, v->now)
+               ? v->now.mono_ms
                : reopen_ack_ends_mono(reopened_ms, v->s->reopen_ms);
 }
 
@@ -181,6 +190,8 @@ static void review_refired_alerts(struct review *v)
             a->incident->has_covered_alert = true;
             v->s->acks_end_mono_ms = min_i64(v->s->acks_end_mono_ms, a->ends_mono_ms);
         } else {
+            if (was_notification_due(v->s, a->incident, v->now))
+                a->f.restart_mono_ms = v->now.mono_ms;
             standby_alert_set_drop_any_firing(&a->incident->covered);
             add_due(v, a->incident, &a->f);
         }
@@ -330,6 +341,7 @@ static void begin_next_incident(struct standby_incident *i)
     standby_begin_generation(i, cutoff_mono_ms);
     standby_alert_set_drop_any_firing(&i->deferred);
     i->reopened_mono_ms = 0;
+    i->flapping = false;
     /* Forget the global ID, so that a response to an old page cannot acknowledge the new
      * incident. */
     if (!i->has_global_incident)
@@ -404,6 +416,7 @@ static void update_incident(struct edge *e, struct standby *s, struct standby_in
     }
     if (i->resumed)
         resume(i);
+    i->flapping |= was_notification_due(s, i, now);
     if (i->resolved_mono_ms != 0 &&
         !reopen_within_window(i->resolved_mono_ms, reopen_ms(e, s, i, now), now))
         begin_next_incident(i);

@@ -133,5 +133,5 @@ const struct notice *tracked_pages_digest(const struct edge *e, struct outbox_me
         entries[k].page->detail = standby_detail(entries[k].labels);
         recipient.receiver = entries[k].page->target;
     }
-    return digest_notice(entries, n, &recipient, &page, a);
+    return digest_notice(entries, n, NULL, &recipient, &page, a);
 }

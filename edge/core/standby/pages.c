@@ -335,18 +335,25 @@ static const struct notice *build_digest(void *e, struct outbox_message *const *
     const struct notice recipient = {.receiver = receiver,
                                      .external_url = edge_options(e)->external_url};
     char none[] = "";
+    struct standby_incident *first = standby_find(edge_standby(e), outbox_series_opener(v[0]));
+    struct standby_page opener = {
+        .incident = first, .receiver = page_of(v[0])->receiver, .step = 1, .outgoing = *v[0]};
+    bool is_unanswered = first != NULL && first->unsuppressed > 0 && first->r.ack.id[0] == '\0' &&
+                         first->reopened_mono_ms <= first->step_mono_ms;
     const struct notice *ret;
     struct notice_page *page;
 
     for (size_t k = 0; k < n; k++)
         entries[k] = digest_entry_of(e, page_of(v[k]), a);
-    ret = digest_notice(entries, n, &recipient, &page, a);
+    ret = digest_notice(entries, n, is_unanswered ? digest_entry_of(e, &opener, a).page : NULL,
+                        &recipient, &page, a);
     page->target = receiver;
     page->url = standby_link_url(e, v[0]->config, receiver, "digests", page->incident, now, a);
-    for (size_t k = 0; k < n; k++) {
-        struct standby_page *p = page_of(v[k]);
+    for (size_t k = 0; k < n + (page->digest->opener != NULL); k++) {
+        struct standby_page *p = k < n ? page_of(v[k]) : &opener;
         const struct digest_record record = {.id = page->digest->id,
-                                             .count = page->digest->count,
+                                             .count = page->digest->count +
+                                                      (page->digest->opener != NULL),
                                              .at_wall_ms = now.wall_ms,
                                              .target = unconst(receiver.p),
                                              .reason = none,

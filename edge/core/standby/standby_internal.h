@@ -102,6 +102,7 @@ struct standby_incident {
     int64_t resolved_mono_ms; /* When the last alert resolved, or 0 while any alert is firing. */
     /* When the incident reopened, or 0 if it has not reopened since the latest acknowledgement. */
     int64_t reopened_mono_ms;
+    bool flapping; /* The incident has reopened after its resolved notification was due. */
     /* The incident was restored from the database, and none of its alerts has fired since. */
     bool restored;
     int64_t step_mono_ms;      /* r.step_wall_ms on the monotonic clock. */

@@ -13,12 +13,10 @@
 #include "global/core/config/permissions.h"
 #include "global/core/incident/action_log.h"
 #include "global/core/incident/incident.h"
-#include "global/core/lifecycle/reassign.h"
+#include "global/core/lifecycle/requests.h"
 #include "global/core/lifecycle/write_confirmation.h"
 #include "global/core/node/node.h"
 #include "global/core/paging/ack_links.h"
-#include "global/core/paging/ack_revoke.h"
-#include "global/core/paging/responders.h"
 #include "global/core/paging/targets.h"
 
 #include <stdio.h>
@@ -61,13 +59,29 @@ static struct incident_action init_action(const struct engine_request *r,
     return d;
 }
 
-static bool apply_and_respond(struct global *g, const struct engine_request *r, struct incident *i,
-                              struct incident_action *d, struct out *out)
+/* Sends a request through the gate, and responds to it. */
+static void submit(struct global *g, const struct engine_request *r, struct incident *i,
+                   struct incident_action *d, struct out *out)
 {
-    bool is_new = action_record(g, i, d, out);
+    const struct json_view *o = NULL;
+    struct str urgency = STR_EMPTY;
+    struct err err;
 
-    action_answer_later(g, r->id, i, d);
-    return is_new;
+    if (r->body.n > 0 && json_view_parse_object(r->body, out_arena(out), &o, NULL) == 0 &&
+        (JSON_GET(o, NULL, INTO("urgency", &urgency)) < 0 ||
+         (urgency.n > 0 && !str_eq_c(urgency, "high")))) {
+        out_reply_error(
+            out, r->id, 400,
+            "\"urgency\" must be \"high\", because a request can only raise the urgency");
+        return;
+    }
+    d->urgent = urgency.n > 0;
+    if (request_check(g, i, d, &err) < 0) {
+        out_reply_error(out, r->id, 409, "%s", err.text);
+    } else if (pending_write_may_begin(g, r, out)) {
+        request_apply(g, i, d, out);
+        action_answer_later(g, r->id, i, d);
+    }
 }
 
 void incident_post_note(struct global *g, const struct engine_request *r, struct incident *i,
@@ -75,24 +89,19 @@ void incident_post_note(struct global *g, const struct engine_request *r, struct
 {
     struct incident_action d = init_action(r, ACTION_NOTE);
 
-    if (read_comment(g, r, 1, &d, out) && pending_write_may_begin(g, r, out))
-        (void)apply_and_respond(g, r, i, &d, out);
+    if (read_comment(g, r, 1, &d, out) && pending_write_may_begin(g, r, out)) {
+        (void)action_record(g, i, &d, out);
+        action_answer_later(g, r->id, i, &d);
+    }
 }
 
 void incident_post_escalate(struct global *g, const struct engine_request *r, struct incident *i,
                             struct out *out)
 {
     struct incident_action d = init_action(r, ACTION_ESCALATED);
-    const char *obstacle = incident_escalation_obstacle(g, i);
 
-    if (!read_comment(g, r, 0, &d, out))
-        return;
-    if (obstacle != NULL) {
-        out_reply_error(out, r->id, 409, "%s", obstacle);
-    } else if (pending_write_may_begin(g, r, out)) {
-        incident_escalate_manually(g, i, &d, out);
-        action_answer_later(g, r->id, i, &d);
-    }
+    if (read_comment(g, r, 0, &d, out))
+        submit(g, r, i, &d, out);
 }
 
 /* Parses the action's target, which must be exactly one configured user, schedule or team. Responds
@@ -137,17 +146,7 @@ void incident_post_responders(struct global *g, const struct engine_request *r, 
 
     if (!read_comment(g, r, 0, &d, out) || !read_target(g, r, &d, out))
         return;
-    responder_prepare(g, i, &d);
-    if (i->resolved)
-        out_reply_error(out, r->id, 409, "the incident is already resolved");
-    else if (incident_suppressed(g, i))
-        out_reply_error(out, r->id, 409,
-                        "cannot add a responder because all of the incident's alerts are silenced, "
-                        "inhibited or muted");
-    else if (!targets_bind_request(g, i, d.target_kind, str_from(d.name), NULL, false))
-        out_reply_error(out, r->id, 409, "no one is on call for %s %s", d.target_kind, d.name);
-    else if (pending_write_may_begin(g, r, out))
-        (void)apply_and_respond(g, r, i, &d, out);
+    submit(g, r, i, &d, out);
 }
 
 /* Returns whether the requesting user may reassign the incident, and responds with 403 if not. The
@@ -171,47 +170,18 @@ static bool may_reassign(const struct global *g, const struct engine_request *r,
     return false;
 }
 
-static void reassign(struct global *g, const struct engine_request *r, struct incident *i,
-                     struct incident_action *d, struct out *out)
-{
-    bool to_team = strcmp(d->target_kind, "team") == 0;
-
-    if (!apply_and_respond(g, r, i, d, out))
-        return;
-    if (incident_has_ack(i))
-        incident_revoke_acks(g, i, r->who.user, "the incident was reassigned", out);
-    if (to_team)
-        owner_reassign_to_team(g, i, str_from(d->name), out);
-    else
-        owner_reassign_to_user(g, i, str_from(d->name), out);
-}
-
 void incident_post_reassign(struct global *g, const struct engine_request *r, struct incident *i,
                             struct out *out)
 {
     struct incident_action d = init_action(r, ACTION_REASSIGNED);
 
-    action_set_position(i, &d);
     if (!read_comment(g, r, 0, &d, out) || !read_target(g, r, &d, out))
         return;
     if (strcmp(d.target_kind, "schedule") == 0)
         out_reply_error(out, r->id, 400,
                         "an incident can be reassigned to a team or a user, but not to a schedule");
-    else if (i->resolved)
-        out_reply_error(out, r->id, 409, "the incident is already resolved");
-    else if (i->inhibition.active)
-        out_reply_error(out, r->id, 409,
-                        "cannot reassign the incident because another incident inhibits it; to "
-                        "page someone, create a manual incident instead");
-    else if (may_reassign(g, r, i, &d, out) && pending_write_may_begin(g, r, out)) {
-        if (strcmp(d.target_kind, "user") == 0) {
-            responder_prepare(g, i, &d);
-            /* Reassignment revokes the existing acknowledgements, so there are none to exclude when
-             * checking whether the new assignee has responded. */
-            d.acks[0] = '\0';
-        }
-        reassign(g, r, i, &d, out);
-    }
+    else if (i->resolved || may_reassign(g, r, i, &d, out))
+        submit(g, r, i, &d, out);
 }
 
 /* ---- the choices that a user has ---- */

@@ -5,6 +5,7 @@
 #include "common/core/api/etag.h"
 #include "common/core/api/overview/overview.h"
 #include "global/core/config/config.h"
+#include "global/core/incident/holder.h"
 #include "global/core/incident/incident.h"
 #include "global/core/node/node.h"
 #include "global/core/silences/silences.h"
@@ -138,7 +139,9 @@ static void put_silences(struct json_writer *w, const struct global *g, const st
 {
     struct arena *a = arena_new(0);
     const struct silence *const *v;
-    size_t n = m->silenced ? global_silences_match(g, m->s.labels, a, &v) : 0;
+    size_t n = m->silenced ? global_silences_match(g, m->s.labels,
+                                                   incident_assigned_team(g, m->incident), a, &v)
+                           : 0;
 
     json_key_array(w, "silenced_by");
     for (size_t i = 0; i < n; i++)

@@ -2,6 +2,7 @@
 
 #include "common/core/api/http_params.h"
 #include "global/core/config/config.h"
+#include "global/core/incident/holder.h"
 #include "global/core/incident/incident.h"
 #include "global/core/node/node.h"
 #include "global/core/silences/silences.h"
@@ -104,7 +105,9 @@ static void add_silenced_by(struct json_writer *w, const struct global *g, const
 {
     struct arena *a = arena_new(0);
     const struct silence *const *v;
-    size_t n = m->silenced ? global_silences_match(g, m->s.labels, a, &v) : 0;
+    size_t n = m->silenced ? global_silences_match(g, m->s.labels,
+                                                   incident_assigned_team(g, m->incident), a, &v)
+                           : 0;
 
     json_key_array(w, "silencedBy");
     for (size_t i = 0; i < n; i++)

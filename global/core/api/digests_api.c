@@ -84,6 +84,8 @@ static void answer(struct global *g UNUSED, uint64_t request_id, const struct ac
     JSON_PUT(&b.w, KV("effective", effective), KV("acknowledged", counts->acknowledged),
              KV("already_acknowledged", counts->already_acknowledged),
              KV("resolved", counts->resolved), KV("missing", counts->missing));
+    if (counts->skipped > 0)
+        JSON_PUT(&b.w, KV("skipped", counts->skipped), KV("skipped_because", counts->skipped_text));
     body_reply(&b, out, request_id, effective ? 200 : 202);
 }
 

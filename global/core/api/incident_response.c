@@ -9,8 +9,10 @@
 #include "global/core/incident/ack_coverage.h"
 #include "global/core/incident/ack_list.h"
 #include "global/core/incident/grouping.h"
+#include "global/core/incident/holder.h"
 #include "global/core/incident/incident.h"
 #include "global/core/incident/manual_request.h"
+#include "global/core/incident/page_gate.h"
 #include "global/core/incident/system_alert.h"
 #include "global/core/incident/urgency.h"
 #include "global/core/inhibition/inhibition_json.h"
@@ -52,11 +54,12 @@ static struct str acked_by(const struct incident *i)
 static void add_suppressed(struct json_writer *w, const struct global *g, const struct incident *i)
 {
     const struct member *m = TAILQ_FIRST(&i->members);
+    enum page_gate gate = incident_gate(g, i);
     struct str cause;
 
-    if (i->resolved || !incident_suppressed(g, i))
+    if (gate != GATE_INHIBITED && gate != GATE_ALERTS_SUPPRESSED)
         return;
-    if (i->inhibition.active) {
+    if (gate == GATE_INHIBITED) {
         json_put_str(w, "suppressed", STR("inhibited"));
         if (!link_authenticated_request(g)) /* A link gives access to one incident only. */
             inhibition_put_sources(w, i);
@@ -72,7 +75,8 @@ static void add_suppressed(struct json_writer *w, const struct global *g, const 
                  : str_starts(cause, STR("inhibited:"))             ? STR("inhibited")
                                                                     : STR("muted"));
     if (m == NULL || m->silenced)
-        global_silences_put_matching(w, g, m != NULL ? m->s.labels : i->system->labels);
+        global_silences_put_matching(w, g, m != NULL ? m->s.labels : i->system->labels,
+                                     incident_assigned_team(g, i));
 }
 
 /* Returns the highest severity of the incident's alerts, including suppressed alerts, which
@@ -155,7 +159,7 @@ void incident_view_fields(struct json_writer *w, const struct global *g, const s
     if (ack_ends != TIME_NEVER)
         json_put_time(w, "ack_ends_at",
                       node_now(g).wall_ms + max_i64(0, ack_ends - node_now(g).mono_ms));
-    else if (next.urgency_reason == NULL && (i->terminal != NULL || next.paused != NULL))
+    else if (next.reason == NULL && (i->terminal != NULL || next.paused != NULL))
         json_put_str(w, "terminal", str_from(i->terminal != NULL ? i->terminal : next.paused));
     (void)escalate_pager(g, i, &paging_node);
     json_put_str(w, "paged_by", paging_node);
@@ -279,12 +283,12 @@ static void add_owner(struct json_writer *w, const struct global *g, const struc
  * If the acknowledgement has a timeout, also writes the targets that are paged after it expires. */
 static void add_next(struct json_writer *w, const struct global *g, const struct incident *i)
 {
-    struct next_step next = escalate_next(g, i);
+    struct next_step next = escalate_next(g, i), restart = escalate_after_ack(g, i);
 
     if (!i->resolved && next.exists && next.paused == NULL)
         targets_put(w, "next", g, i, &next.at);
     if (escalate_ack_ends_mono(g, i) != TIME_NEVER)
-        targets_put(w, "after_ack", g, i, &(struct position){.step = 0});
+        targets_put(w, "after_ack", g, i, &restart.at);
 }
 
 static void add_manual(struct json_writer *w, const struct system_alert *s)

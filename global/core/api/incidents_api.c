@@ -18,6 +18,7 @@
 #include "global/core/node/node.h"
 #include "global/core/paging/ack_links.h"
 #include "global/core/paging/ack_revoke.h"
+#include "global/core/paging/answers.h"
 #include "global/core/paging/escalate.h"
 #include "global/core/paging/paging_node_selection.h"
 #include "global/core/paging/responders.h"
@@ -199,15 +200,30 @@ static bool is_ack_retry(const struct global *g, const struct incident *i, struc
     return false;
 }
 
+/* A request through a link answers a page, unless the user insists on the current state. */
+static struct answer_scope scope_of(const struct global *g, const struct engine_request *r,
+                                    const struct incident *i, bool force)
+{
+    return link_authenticated_request(g) && !force ? answer_scope(g, i, r->who.user)
+                                                   : (struct answer_scope){.outdated = NULL};
+}
+
 /* Returns whether this node may acknowledge the incident, and responds with an error if not. */
 static bool check_may_acknowledge(struct global *g, const struct engine_request *r,
-                                  const struct incident *i, struct out *out)
+                                  const struct incident *i, bool force, struct out *out)
 {
     struct str paging_node = STR_EMPTY;
     enum pager who = escalate_pager(g, i, &paging_node);
+    const char *outdated = scope_of(g, r, i, force).outdated;
 
     if (i->resolved) {
         out_reply_error(out, r->id, 409, "the incident is already resolved");
+        return false;
+    }
+    if (outdated != NULL) {
+        out_reply_error(out, r->id, 409,
+                        "the incident %s after your page; use the force option to respond anyway",
+                        outdated);
         return false;
     }
     /* In a cluster, any node accepts the acknowledgement and forwards it to the paging node.
@@ -228,12 +244,13 @@ void incident_post_ack(struct global *g, const struct engine_request *r, struct 
 
     if (!incident_request_parse(r, &body, out))
         return;
-    if (!check_may_acknowledge(g, r, i, out))
+    if (!check_may_acknowledge(g, r, i, body.force, out))
         return;
     if (!is_ack_retry(g, i, r->who.user) || body.comment.n > 0) {
         if (!pending_write_may_begin(g, r, out))
             return;
-        incident_acknowledge(g, i, r->who.user, link_comment(g, body.comment, out), out);
+        incident_answer(g, i, r->who.user, link_comment(g, body.comment, out), 0,
+                        scope_of(g, r, i, body.force).seen_wall_ms, out);
     }
     ack_answer_later(g, r->id, i, r->who.user, NULL);
 }
@@ -251,7 +268,7 @@ void incident_post_snooze(struct global *g, const struct engine_request *r, stru
         out_reply_error(out, r->id, 400, "%s", err.text);
         return;
     }
-    if (!check_may_acknowledge(g, r, i, out))
+    if (!check_may_acknowledge(g, r, i, body.force, out))
         return;
     if (incident_check_snooze_support(g, i, &err) < 0) {
         out_reply_error(out, r->id, 409, "%s", err.text);
@@ -259,7 +276,8 @@ void incident_post_snooze(struct global *g, const struct engine_request *r, stru
     }
     if (!pending_write_may_begin(g, r, out))
         return;
-    incident_snooze(g, i, r->who.user, link_comment(g, body.comment, out), duration_ms, out);
+    incident_answer(g, i, r->who.user, link_comment(g, body.comment, out), duration_ms,
+                    scope_of(g, r, i, body.force).seen_wall_ms, out);
     ack_answer_later(g, r->id, i, r->who.user, NULL);
 }
 

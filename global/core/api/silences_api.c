@@ -11,12 +11,16 @@
 #include "global/core/config/config.h"
 #include "global/core/config/local_time.h"
 #include "global/core/config/permissions.h"
+#include "global/core/incident/holder.h"
+#include "global/core/incident/incident_table.h"
+#include "global/core/incident/system_alert.h"
 #include "global/core/node/node.h"
 #include "global/core/node/pending_writes.h"
 #include "global/core/silences/recurring.h"
 #include "global/core/silences/silence_teams.h"
 #include "global/core/silences/silences.h"
 #include "global/core/silences/team_scope_matchers.h"
+#include "global/core/sites/reported_alerts.h"
 
 #define COMPONENT "silence"
 
@@ -178,6 +182,24 @@ static struct str other_teams_error(const struct global *g, const struct silence
                      STR_ARG(s->created_by));
 }
 
+static bool matches_reassigned_incident(const struct global *g, const struct silence *s)
+{
+    for (const struct incident *i = incident_first(g); i != NULL; i = incident_next(i)) {
+        const struct team *team = i->resolved ? NULL : incident_assigned_team(g, i);
+        const struct member *m;
+
+        if (team == NULL || !silence_covers_team(node_config(g), s, team))
+            continue;
+        if (i->system != NULL && matchers_match(&s->sets[0], i->system->labels))
+            return true;
+        TAILQ_FOREACH (m, &i->holding, holding_link) {
+            if (matchers_match(&s->sets[0], m->s.labels))
+                return true;
+        }
+    }
+    return false;
+}
+
 /* Returns the reason why the author may not create or edit the silence, or an empty string if it is
  * allowed. */
 static struct str permission_error(const struct global *g, const struct silence *s, struct arena *a)
@@ -201,7 +223,7 @@ static struct str permission_error(const struct global *g, const struct silence 
         return error;
     if (!silence_scope(node_config(g), silence_teams(node_config(g), s, a), &s->sets[0], a, &sets,
                        &n) ||
-        n > 0)
+        n > 0 || matches_reassigned_incident(g, s))
         return STR_EMPTY;
     if (silence_scope(node_config(g),
                       login_authorized_teams(node_config(g), silence_author(node_config(g), s), a),
@@ -392,11 +414,12 @@ void global_silence_delete(struct global *g, const struct engine_request *r, str
     reply_stored(g, r, STR_EMPTY, out);
 }
 
-void global_silences_put_matching(struct json_writer *w, const struct global *g, struct labels l)
+void global_silences_put_matching(struct json_writer *w, const struct global *g, struct labels l,
+                                  const struct team *assigned)
 {
     struct arena *a = arena_new(0);
     const struct silence *const *v;
-    size_t n = global_silences_match(g, l, a, &v);
+    size_t n = global_silences_match(g, l, assigned, a, &v);
 
     json_key_array(w, "silenced_by");
     for (size_t i = 0; i < n; i++)

@@ -7,12 +7,14 @@
 
 struct engine_request;
 struct global;
+struct team;
 struct out;
 struct silence;
 
 /* Writes "silenced_by", an array with the ID, author, comment and end time of each active global
  * silence that matches the labels and covers their team. */
-void global_silences_put_matching(struct json_writer *w, const struct global *g, struct labels l);
+void global_silences_put_matching(struct json_writer *w, const struct global *g, struct labels l,
+                                  const struct team *assigned);
 
 void global_silences_list(struct global *g, const struct engine_request *r, struct out *out);
 void global_silences_post(struct global *g, const struct engine_request *r, struct out *out);

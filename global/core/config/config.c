@@ -121,8 +121,8 @@ static const struct config_field fields[] = {
         .type = "list", .section = &inhibit_section, .parse = inhibit_rules_parse),
     KEY_AT(reopen_window, reopen_window_ms, DURATION,
            "How long a resolved incident can be reopened if an alert fires again. After this time, "
-           "the alert opens a new incident. A reopened incident keeps its acknowledgement for the "
-           "same length of time.",
+           "the alert opens a new incident. An acknowledgement that outlasts a brief gap ends "
+           "after the same length of time.",
            .fallback = "5m", .max = 30 * MS_PER_DAY),
     KEY_AT(retention, retention_ms, DURATION, "How long to keep resolved incidents.",
            .fallback = "720h", .min = MS_PER_H, .max = 3650 * MS_PER_DAY),

@@ -5,6 +5,7 @@
 #include "global/core/config/policy_reach.h"
 #include "global/core/incident/grouping.h"
 #include "global/core/incident/incident_table.h"
+#include "global/core/incident/page_gate.h"
 #include "global/core/node/node.h"
 #include "global/core/paging/ack_links.h"
 

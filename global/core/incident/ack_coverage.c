@@ -201,6 +201,47 @@ void ack_coverage_set_received(const struct incident *i, struct ack *a)
     ack_coverage_set_paged(i, a);
 }
 
+static bool joined_after(const struct global *g, const struct incident *i, const struct member *m,
+                         int64_t wall_ms)
+{
+    if (i->step_wall_ms <= wall_ms &&
+        stream_cursors_has(&i->notified_known, m->stream->uuid, m->joined.epoch, m->joined.episode))
+        return false;
+    if (m->opened_mono_ms == 0)
+        return m->s.first_seen_wall_ms > wall_ms;
+    return node_now(g).mono_ms - m->opened_mono_ms < node_now(g).wall_ms - wall_ms;
+}
+
+bool ack_coverage_set_seen(const struct global *g, const struct incident *i, struct ack *a,
+                           int64_t wall_ms)
+{
+    const struct member *m;
+    bool any = false;
+
+    TAILQ_FOREACH (m, &i->members, incident_link)
+        any |= wall_ms != 0 && joined_after(g, i, m, wall_ms);
+    if (!any)
+        return false;
+    /* An earlier message does not answer the current page about new alerts. */
+    a->lap = i->at.lap - (i->at.lap > 0 && i->new_alerts.n > 0 && i->new_alerts.wall_ms > wall_ms);
+    a->bounded = true;
+    if (i->step_wall_ms <= wall_ms)
+        stream_cursors_add_all(&a->known, &i->notified_known);
+    TAILQ_FOREACH (m, &i->members, incident_link) {
+        /* An edge compares times if the ack does not list its stream at all. */
+        stream_cursors_add(&a->known, str_from(m->stream->uuid),
+                           &(struct stream_position){.epoch = m->joined.epoch});
+        if (joined_after(g, i, m, wall_ms))
+            continue;
+        stream_cursors_add_row(&a->known, str_from(m->stream->uuid), m->joined.epoch,
+                               m->joined.episode);
+        if (m->s.episode != m->joined.episode)
+            stream_cursors_add_row(&a->known, str_from(m->stream->uuid), m->s.epoch, m->s.episode);
+    }
+    list_alerts(i, a, true);
+    return true;
+}
+
 void incident_on_heir(struct global *g, struct member *m, const struct stream *heir, uint64_t epoch,
                       uint64_t episode)
 {

@@ -39,6 +39,10 @@ void ack_coverage_review(struct global *g, struct incident *i);
 /* Sets the coverage of an ack that this node is accepting now. It covers all alerts that this node
  * has received for the incident. */
 void ack_coverage_set_received(const struct incident *i, struct ack *a);
+/* Limits the coverage to the alerts that had joined by `wall_ms`. Does nothing and returns false if
+ * no alert has joined later, or if `wall_ms` is 0. */
+bool ack_coverage_set_seen(const struct global *g, const struct incident *i, struct ack *a,
+                           int64_t wall_ms);
 /* Limits the coverage of an ack to the alerts that people have been paged for. Use it for an ack
  * that was given elsewhere some time ago, because its user has not seen newer alerts. */
 void ack_coverage_set_paged(const struct incident *i, struct ack *a);

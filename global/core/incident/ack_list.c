@@ -3,6 +3,7 @@
 #include "common/base/utf8.h"
 #include "common/base/vec.h"
 #include "common/core/escalation/stream_cursor_snapshot.h"
+#include "global/core/config/config.h"
 #include "global/core/incident/incident.h"
 #include "global/core/node/node.h"
 
@@ -86,6 +87,7 @@ struct ack *ack_add(const struct global *g, struct incident *i, struct str id, s
     a = VEC_PUSH(&i->acks);
     *a = (struct ack){.user = xstrndup(user.p, user.n),
                       .at_wall_ms = at_wall_ms,
+                      .by_user = global_config_user_with_access(node_config(g), user) != NULL,
                       .at_mono_ms =
                           node_now(g).mono_ms - max_i64(0, node_now(g).wall_ms - at_wall_ms)};
     memcpy(a->id, id.p, id.n);

@@ -1,8 +1,10 @@
 #include "global/core/incident/acks_before_reopen.h"
 
 #include "common/base/vec.h"
+#include "common/core/escalation/reopen.h"
 #include "common/core/escalation/stream_cursor_snapshot.h"
 #include "global/core/config/config.h"
+#include "global/core/incident/ack_list.h"
 #include "global/core/incident/incident.h"
 #include "global/core/incident/incident_table.h"
 #include "global/core/incident/refire_gap.h"
@@ -21,14 +23,36 @@ bool ack_reopen_needs_renewal(const struct incident *i)
         if (!a->revoked && !a->outlived)
             return false;
     }
-    return !i->resolved && incident_has_ack(i) && (i->rule == NULL || !i->rule->ack_covers_all);
+    return !i->resolved && incident_has_ack(i) && ack_current_snooze(i) == NULL &&
+           (i->rule == NULL || !i->rule->ack_covers_all);
 }
 
-void ack_reopen_mark_outlived(const struct global *g, struct incident *i, const struct member *m)
+bool ack_reopen_has_lapsed(const struct incident *i)
 {
-    i->reopen_backlog_ms = member_backlog_ms(g, m);
-    VEC_EACH (&i->acks, struct ack, a)
-        a->outlived = !is_for_current_firing(a, m);
+    VEC_EACH (&i->acks, const struct ack, a) {
+        if (!a->revoked && !a->lapsed)
+            return false;
+    }
+    return ack_reopen_needs_renewal(i);
+}
+
+static bool was_notification_due(const struct global *g, const struct incident *i, int64_t gap_ms)
+{
+    return gap_ms > 0 &&
+           gap_ms >= reopen_resolved_delay_ms(i->flapping, node_config(g)->reopen_window_ms);
+}
+
+void ack_reopen_after(const struct global *g, struct incident *i, const struct member *m,
+                      int64_t gap_ms)
+{
+    bool lapses = was_notification_due(g, i, gap_ms);
+
+    i->flapping |= lapses;
+    i->reopen_backlog_ms = m != NULL ? member_backlog_ms(g, m) : 0;
+    VEC_EACH (&i->acks, struct ack, a) {
+        a->outlived = m == NULL || !is_for_current_firing(a, m);
+        a->lapsed = a->outlived && (a->lapsed || lapses);
+    }
 }
 
 /* Returns the member that began to fire first if all firing members began after a pause, and NULL
@@ -73,6 +97,7 @@ void ack_reopen_review(struct global *g, struct incident *i)
         if (a->revoked || a->outlived || is_for_any_current_firing(i, a))
             continue;
         a->outlived = changed = true;
+        a->lapsed = was_notification_due(g, i, incident_pause_ms(g, i, first));
     }
     if (!changed)
         return;

@@ -14,9 +14,13 @@ struct global;
 struct incident;
 struct member;
 
-/* Marks the acks as outlived after member `m` has reopened the incident, except those that were
- * given for the current firing of `m`. */
-void ack_reopen_mark_outlived(const struct global *g, struct incident *i, const struct member *m);
+/* Marks the acks as outlived when the incident reopens after `gap_ms`, and as lapsed if the
+ * resolved notification was due by then. Unless `m` is NULL, the acks that were given for its
+ * current firing are exempt. */
+void ack_reopen_after(const struct global *g, struct incident *i, const struct member *m,
+                      int64_t gap_ms);
+/* Returns whether the acks end immediately, because all of them have lapsed. */
+bool ack_reopen_has_lapsed(const struct incident *i);
 /* Returns whether the incident's acks will end unless a user acknowledges it again. */
 bool ack_reopen_needs_renewal(const struct incident *i);
 /* Handles a resolution that is reported late. If it shows that the incident was resolved before all

@@ -50,6 +50,8 @@ static const struct json_field fields[] = {
     JSON_FIELD(struct incident_action, "told", announced, .optional = true),
     JSON_FIELD(struct incident_action, "answered", answered, .optional = true),
     JSON_FIELD(struct incident_action, "acks", acks, .optional = true),
+    JSON_FIELD(struct incident_action, "outranks", outranks, .optional = true),
+    JSON_FIELD(struct incident_action, "urgent", urgent, .optional = true),
 };
 
 static const struct {
@@ -105,7 +107,7 @@ static int compare(const struct incident_action *a, const struct incident_action
 static size_t eviction_index(const struct incident *i)
 {
     for (size_t n = 0; n < i->actions.n; n++) {
-        if (i->actions.v[n].n == 0)
+        if (i->actions.v[n].n == 0 && !i->actions.v[n].urgent)
             return n;
     }
     return 0;
@@ -141,6 +143,8 @@ struct timeline_event action_timeline_entry(const struct incident_action *d, str
 
     if (d->name[0] != '\0')
         text = arena_fmt(a, "%s %s%s%s", d->target_kind, d->name, text.n > 0 ? ": " : "", d->text);
+    if (d->urgent)
+        text = arena_fmt(a, STR_FMT "%s(urgency raised)", STR_ARG(text), text.n > 0 ? " " : "");
     return (struct timeline_event){.at_wall_ms = d->at_wall_ms,
                                    .what = str_from(d->what),
                                    .who = str_from(d->by),
@@ -153,11 +157,16 @@ find_duplicate(const struct global *g, const struct incident *i, const struct in
 {
     int64_t since_mono_ms = node_now(g).mono_ms - kinds[kind_of(d)].duplicate_window_ms;
 
-    VEC_EACH (&i->actions, const struct incident_action, other) {
+    for (size_t n = i->actions.n; n-- > 0;) {
+        const struct incident_action *other = &i->actions.v[n];
+
         if (strcmp(other->what, d->what) == 0 && strcmp(other->by, d->by) == 0 &&
             strcmp(other->text, d->text) == 0 && strcmp(other->target_kind, d->target_kind) == 0 &&
-            strcmp(other->name, d->name) == 0 && other->received_mono_ms > since_mono_ms)
+            strcmp(other->name, d->name) == 0 && other->urgent == d->urgent && !other->answered &&
+            other->received_mono_ms > since_mono_ms)
             return other;
+        if (!action_is(d, ACTION_NOTE)) /* Another action came in between, so this is no retry. */
+            break;
     }
     return NULL;
 }
@@ -200,6 +209,18 @@ void action_add_derived(struct incident *i, const struct incident_action *d)
 bool action_is(const struct incident_action *d, enum incident_action_kind kind)
 {
     return kind_of(d) == kind;
+}
+
+bool action_is_open(const struct incident *i, const struct incident_action *d)
+{
+    if ((d->n == 0 && !d->outranks) || d->answered || i->resolved)
+        return false;
+    VEC_EACH (&i->actions, const struct incident_action, later) {
+        if (later->at_wall_ms > d->at_wall_ms && action_is(later, ACTION_REASSIGNED) &&
+            !action_is(d, ACTION_RESPONDER))
+            return false;
+    }
+    return true;
 }
 
 const struct incident_action *actions_step_override(const struct incident *i)
@@ -261,9 +282,12 @@ static bool merge_flags(struct incident *i, const struct incident_action *other)
     VEC_EACH (&i->actions, struct incident_action, d) {
         if (strcmp(d->id, other->id) != 0 ||
             (d->paged >= other->paged && d->announced >= other->announced &&
-             d->answered >= other->answered))
+             d->answered >= other->answered && d->outranks >= other->outranks &&
+             d->urgent >= other->urgent))
             continue;
         d->answered |= other->answered;
+        d->outranks |= other->outranks;
+        d->urgent |= other->urgent;
         d->paged |= other->paged;
         d->announced |= other->announced;
         return true;

@@ -59,7 +59,10 @@ struct incident_action {
     /* A node other than the paging node has scheduled the pages, so that a paging node that runs an
      * older version receives them in the incident's mirror. */
     bool announced;
-    bool answered; /* One of the requested people has acknowledged. */
+    bool answered;        /* One of the requested people has acknowledged. */
+    bool outranks;        /* The policy ignores suppressions until the request is answered. */
+    bool urgent;          /* The incident has high urgency from now on. */
+    char recipients[256]; /* Who is paged first, for the response. It is not replicated. */
     char acks[64 * ACTION_ACK_ID_N + 1];
 };
 
@@ -99,6 +102,9 @@ struct timeline_event action_timeline_entry(const struct incident_action *d, str
  * escalation makes the step due immediately, and an assignment to a user or a schedule postpones
  * it. */
 const struct incident_action *actions_step_override(const struct incident *i);
+/* Returns whether the action is a request that no one has answered and no reassignment has
+ * replaced. */
+bool action_is_open(const struct incident *i, const struct incident_action *d);
 
 /* Publishes the mirror with the incident's actions. Call it after the incident has changed. */
 void actions_publish(struct global *g, const struct incident *i, struct out *out);

@@ -5,9 +5,10 @@
 #include "common/core/escalation/stream_cursor_snapshot.h"
 #include "global/core/config/config.h"
 #include "global/core/incident/ack_coverage.h"
+#include "global/core/incident/page_gate.h"
 #include "global/core/incident/system_alert.h"
+#include "global/core/incident/urgency.h"
 #include "global/core/node/node.h"
-#include "global/core/silences/silences.h"
 #include "global/core/sites/reported_alerts.h"
 
 #include <assert.h>
@@ -74,15 +75,15 @@ const char *incident_state(const struct incident *i)
 unsigned incident_severity(const struct global *g, const struct incident *i)
 {
     unsigned max = SEVERITY_NONE;
+    bool all = incident_has_open_request(i) && incident_alerts_suppressed(g, i);
     struct member *m;
 
-    (void)g;
     if (i->system != NULL)
         return severity_of(labels_get(i->system->labels, STR("severity")));
     TAILQ_FOREACH (m, &i->holding, holding_link) {
         unsigned s;
 
-        if (member_suppressed(m))
+        if (member_suppressed(m) && !all)
             continue;
         s = severity_of(labels_get(m->s.labels, STR("severity")));
         if (s > max)
@@ -91,24 +92,6 @@ unsigned incident_severity(const struct global *g, const struct incident *i)
             break; /* Even with thousands of members, the first one is usually critical. */
     }
     return max;
-}
-
-bool incident_alerts_suppressed(const struct global *g, const struct incident *i)
-{
-    struct member *m;
-
-    if (i->system != NULL)
-        return global_silences_mute(g, i->system->labels);
-    TAILQ_FOREACH (m, &i->holding, holding_link) {
-        if (!member_suppressed(m))
-            return false;
-    }
-    return true;
-}
-
-bool incident_suppressed(const struct global *g, const struct incident *i)
-{
-    return i->inhibition.active || incident_alerts_suppressed(g, i);
 }
 
 /* Returns whether the site is in the list. Sets *ret to its index, or to the index at which to
@@ -254,5 +237,8 @@ void incident_bind(struct global *g, struct incident *i)
     i->rule = rule_named(node_config(g), i->team, i->rule_name);
     if (i->rule == NULL)
         i->rule = rule_of_firing(g, i);
+    urgency_bind(g, i);
+    VEC_EACH (&i->acks, struct ack, a)
+        a->by_user |= global_config_user_with_access(node_config(g), str_from(a->user)) != NULL;
     ack_coverage_review(g, i);
 }

@@ -89,6 +89,9 @@ struct mark {
     /* Earliest time to send the page under the user's notification rules, or 0 to send it
      * immediately. */
     int64_t due_wall_ms, due_mono_ms;
+    /* Time from the beginning of the step to the first attempt, which is at least 1, or 0 if no
+     * attempt is known. */
+    int64_t tried_after_ms;
 };
 
 /* The receivers that escalation steps have named in the current lap, under any owner, and whether
@@ -120,6 +123,7 @@ struct incident_inhibition {
     bool has_waited; /* `wait_until_mono_ms` has been set since the incident opened or reopened. */
     /* The next step waits until this time for the first page of a source. 0 if it does not wait. */
     int64_t wait_until_mono_ms;
+    int64_t source_mono_ms;         /* When the incident last resolved as an active source, or 0. */
     struct inhibition_entry *entry; /* NULL if no rule concerns the incident. */
 };
 
@@ -152,6 +156,8 @@ struct incident {
      * team that owns the incident's alerts, or else root. */
     const struct team *team;
     const struct rule *rule; /* NULL if `rule_name` is not configured and no alert is firing. */
+    /* The most urgent of the rules that match the alerts now, or NULL if there are no alerts. */
+    const struct rule *urgency_rule;
     struct {
         char **v;
         size_t n, cap;
@@ -190,7 +196,9 @@ struct incident {
     /* Another node may also have had paging duty when the step was claimed, so it may have claimed
      * the same step. */
     bool split;
-    char *terminal; /* Why the policy has no next step, or NULL if it has one. */
+    char *terminal;             /* Why the policy has no next step, or NULL if it has one. */
+    int64_t suppressed_mono_ms; /* Since when the current step has been suppressed, or 0. */
+    int64_t resumed_mono_ms;    /* When an interruption of the current step ended, or 0. */
 
     /* ---- paging/targets.c: the recipients of the current step and of earlier steps ---- */
     struct {
@@ -228,6 +236,7 @@ struct incident {
      * restart. */
     int64_t reopened_mono_ms;
     int64_t reopen_backlog_ms; /* How long the alert had been firing at its site by then. */
+    bool flapping; /* The incident has reopened after its resolved notification was due. */
     /* When this process opened or reopened the incident, or 0 if that happened before the process
      * started. */
     int64_t begun_mono_ms;
@@ -278,12 +287,7 @@ const char *incident_state(const struct incident *i);
 unsigned incident_severity(const struct global *g, const struct incident *i);
 unsigned severity_of(struct str label);
 const char *severity_name(unsigned severity);
-/* Returns whether every member that holds the incident open is suppressed. For a system incident,
- * returns whether a global silence matches it. */
-bool incident_alerts_suppressed(const struct global *g, const struct incident *i);
-/* Returns whether the incident does not page, because its alerts are suppressed or because another
- * incident inhibits it. */
-bool incident_suppressed(const struct global *g, const struct incident *i);
+
 bool incident_has_site(const struct incident *i, struct str site);
 /* Adds a site to the affected sites. Returns false if it is already listed or the list is full. */
 bool incident_add_site(struct incident *i, struct str site);

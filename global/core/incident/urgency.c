@@ -1,11 +1,14 @@
 #include "global/core/incident/urgency.h"
 
+#include "common/base/vec.h"
 #include "common/core/notify/digest.h"
 #include "global/core/config/config.h"
 #include "global/core/config/local_time.h"
 #include "global/core/incident/incident.h"
+#include "global/core/incident/page_gate.h"
 #include "global/core/incident/system_alert.h"
 #include "global/core/node/node.h"
+#include "global/core/sites/reported_alerts.h"
 
 #define DIGEST_WAIT_MS_MAX (DIGEST_INTERVAL_MS + 10 * MS_PER_S)
 
@@ -14,12 +17,50 @@ static struct interval_zones zones(const struct global *g)
     return zones_of_templates(&node_context(g)->zones);
 }
 
+/* A rule with a lower result wakes people more readily. */
+static int quietness(const struct rule *rule)
+{
+    return 3 * rule->low_urgency + (rule->outside_hours != OUTSIDE_HOURS_PAGE) +
+           (rule->outside_hours == OUTSIDE_HOURS_WAIT);
+}
+
+void urgency_add_alert(const struct global *g, struct incident *i, const struct member *m)
+{
+    const struct rule *rule;
+
+    if (i->urgency_rule != NULL && quietness(i->urgency_rule) == 0)
+        return;
+    rule = rule_for(node_config(g), m->s.labels);
+    if (i->urgency_rule == NULL || quietness(rule) < quietness(i->urgency_rule))
+        i->urgency_rule = rule;
+}
+
+void urgency_bind(const struct global *g, struct incident *i)
+{
+    const struct member *m;
+
+    i->urgency_rule = NULL;
+    TAILQ_FOREACH (m, &i->holding, holding_link)
+        urgency_add_alert(g, i, m);
+}
+
+static bool was_raised(const struct incident *i)
+{
+    VEC_EACH (&i->actions, const struct incident_action, d) {
+        if (d->urgent)
+            return true;
+    }
+    return false;
+}
+
 /* Returns the rule that sets the urgency, or NULL. Job heartbeats belong to teams, so rules apply
  * to them. No rule can lower the urgency of a manual incident or of a failure of tocsin itself. */
 static const struct rule *rule_of(const struct global *g, const struct incident *i)
 {
+    if (was_raised(i))
+        return NULL;
     if (i->system == NULL)
-        return i->rule;
+        return i->urgency_rule != NULL ? i->urgency_rule : i->rule;
     if (strcmp(i->rule_name, RULE_HEARTBEAT_MISSING) == 0 ||
         strcmp(i->rule_name, RULE_JOB_FAILED) == 0)
         return rule_for(node_config(g), i->system->labels);
@@ -31,7 +72,7 @@ static const struct support_hours *hours_of(const struct incident *i, const stru
 {
     const struct team *t = i->team;
 
-    if (rule == NULL || rule->outside_hours == OUTSIDE_HOURS_PAGE)
+    if (rule == NULL || rule->outside_hours == OUTSIDE_HOURS_PAGE || incident_outranks(i))
         return NULL;
     while (t != NULL && t->support_hours == NULL)
         t = t->parent;
@@ -47,7 +88,7 @@ static bool is_always_low(const struct global *g, const struct incident *i, cons
 {
     if (rule != NULL && rule->low_urgency)
         return true;
-    return i->system != NULL && !system_alert_is_manual(i->system) &&
+    return i->system != NULL && !was_raised(i) && !system_alert_is_manual(i->system) &&
            incident_severity(g, i) < SEVERITY_CRITICAL;
 }
 

@@ -9,6 +9,12 @@
 struct global;
 struct incident;
 
+struct member;
+
+/* These functions maintain `urgency_rule`, after a reload and when an alert begins to fire. */
+void urgency_bind(const struct global *g, struct incident *i);
+void urgency_add_alert(const struct global *g, struct incident *i, const struct member *m);
+
 /* An incident that waits for support hours has low urgency, which applies to added responders. */
 bool incident_is_low_urgency(const struct global *g, const struct incident *i);
 /* Returns whether the incident's policy pages no one now, because it waits for support hours. */

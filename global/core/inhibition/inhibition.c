@@ -2,12 +2,12 @@
 
 #include "common/base/vec.h"
 #include "global/core/incident/incident_table.h"
+#include "global/core/incident/page_gate.h"
 #include "global/core/incident/system_alert.h"
 #include "global/core/inhibition/inhibition_timeline.h"
 #include "global/core/inhibition/rule_index.h"
 #include "global/core/inhibition/source_state.h"
 #include "global/core/node/node.h"
-#include "global/core/paging/responders.h"
 #include "global/core/replication/node_status.h"
 
 #define ACTIVE_RANKS (BIT(RANK_ACTIVE) | BIT(RANK_ACTIVE_SHADOWED))
@@ -94,6 +94,12 @@ void inhibition_forget(struct global *g, struct incident *i)
         free_entry(node_inhibitions(g), i->inhibition.entry);
 }
 
+static bool outlasts_resolve(const struct global *g, const struct incident *i)
+{
+    return i->inhibition.source_mono_ms != 0 &&
+           node_now(g).mono_ms - i->inhibition.source_mono_ms < INHIBITION_LINGER_MS;
+}
+
 void inhibitions_on_config(struct global *g)
 {
     struct inhibitions *t = node_inhibitions(g);
@@ -105,7 +111,7 @@ void inhibitions_on_config(struct global *g)
     rule_index_free(t->index);
     t->index = node_config(g)->inhibitions_n > 0 ? rule_index_new(node_config(g)) : NULL;
     for (struct incident *i = incident_first(g); i != NULL; i = incident_next(i)) {
-        if (!i->resolved || i->inhibition.active)
+        if (!i->resolved || i->inhibition.active || outlasts_resolve(g, i))
             inhibition_review(g, i);
     }
 }
@@ -133,7 +139,7 @@ static void check_agreement(struct global *g, struct inhibitions *t, struct out 
 /* An inhibition never cancels a page that a person has asked for. */
 static bool may_be_inhibited(const struct global *g, const struct incident *i)
 {
-    return !system_alert_is_manual(i->system) && !responders_wait(i) &&
+    return !system_alert_is_manual(i->system) && !incident_outranks(i) &&
            (i->system == NULL || !incident_alerts_suppressed(g, i));
 }
 
@@ -148,20 +154,29 @@ static enum source_rank rank_of(enum source_state state, bool shadowed)
 
 static void update_entry(struct global *g, struct inhibitions *t, struct inhibition_entry *e)
 {
-    const struct incident *i = e->index.incident;
+    struct incident *i = e->index.incident;
     enum source_state before = e->state;
+    int64_t recheck_ms = node_now(g).mono_ms + INHIBITION_RECHECK_MS;
     bool is_source;
 
-    if (i->resolved)
+    if (!i->resolved)
+        i->inhibition.source_mono_ms = 0;
+    else if (before == SOURCE_ACTIVE && i->inhibition.source_mono_ms == 0)
+        i->inhibition.source_mono_ms = node_now(g).mono_ms;
+    if (i->resolved && !outlasts_resolve(g, i))
         rule_index_remove(t->index, &e->index);
     else
-        rule_index_update(g, t->index, &e->index, may_be_inhibited(g, i));
+        rule_index_update(g, t->index, &e->index, !i->resolved && may_be_inhibited(g, i));
     is_source = e->index.sources.n > 0;
-    e->state = is_source && !t->suspended ? source_state_of(g, i) : SOURCE_NONE;
+    e->state = !is_source || t->suspended ? SOURCE_NONE
+               : i->resolved              ? SOURCE_ACTIVE
+                                          : source_state_of(g, i);
+    if (i->resolved)
+        recheck_ms = min_i64(recheck_ms, i->inhibition.source_mono_ms + INHIBITION_LINGER_MS);
     if (e->state != before)
         rule_index_set_rank(t->index, &e->index, rank_of(e->state, false));
     if (is_source)
-        heap_set(&t->rechecks, &e->recheck, node_now(g).mono_ms + INHIBITION_RECHECK_MS);
+        heap_set(&t->rechecks, &e->recheck, recheck_ms);
 }
 
 static void update_shadow(struct inhibitions *t, struct inhibition_entry *e)

@@ -4,6 +4,7 @@
 #include "common/core/mute/match_index.h"
 #include "global/core/incident/incident.h"
 #include "global/core/incident/system_alert.h"
+#include "global/core/node/node.h"
 #include "global/core/sites/reported_alerts.h"
 
 #include <assert.h>
@@ -295,6 +296,11 @@ void rule_index_update(const struct global *g, struct rule_index *ix, struct ind
         if (!is_outdated(g, m))
             add_source_alert(ix, e, m->s.labels);
         is_target = is_target && add_target_alert(ix, e, m->s.labels);
+    }
+    TAILQ_FOREACH (m, &e->incident->members, incident_link) {
+        if (m->stopped_mono_ms != 0 &&
+            node_now(g).mono_ms - m->stopped_mono_ms < INHIBITION_LINGER_MS)
+            add_source_alert(ix, e, m->s.labels);
     }
     end_sources(ix, e);
     if (!is_target)

@@ -78,3 +78,6 @@ void rule_index_take_changes(struct rule_index *ix,
 bool rule_index_covers(const struct index_entry *e, unsigned ranks, struct index_matches *ret);
 /* Appends one target for each alert that has the entry as a source. */
 void rule_index_targets(const struct index_entry *e, struct index_matches *ret);
+
+/* A resolved alert remains a source for this long, because symptoms outlast their cause. */
+#define INHIBITION_LINGER_MS MS_PER_MIN

@@ -3,6 +3,7 @@
 #include "common/base/vec.h"
 #include "global/core/config/policy_reach.h"
 #include "global/core/incident/incident.h"
+#include "global/core/incident/page_gate.h"
 #include "global/core/incident/urgency.h"
 #include "global/core/node/node.h"
 #include "global/core/paging/deliveries.h"

@@ -1,5 +1,6 @@
 #include "global/core/lifecycle/acknowledge.h"
 
+#include "common/base/utf8.h"
 #include "common/base/vec.h"
 #include "common/core/escalation/snooze.h"
 #include "global/core/incident/ack_coverage.h"
@@ -7,17 +8,21 @@
 #include "global/core/incident/acks_before_reopen.h"
 #include "global/core/incident/action_log.h"
 #include "global/core/incident/digest_members.h"
+#include "global/core/incident/grouping.h"
 #include "global/core/incident/incident.h"
 #include "global/core/incident/incident_table.h"
 #include "global/core/incident/timeline.h"
 #include "global/core/lifecycle/lifecycle_internal.h"
 #include "global/core/lifecycle/write_confirmation.h"
 #include "global/core/node/node.h"
+#include "global/core/paging/answers.h"
 #include "global/core/paging/pages.h"
 #include "global/core/paging/responders.h"
 #include "global/core/replication/node_status.h"
 #include "global/core/replication/snooze_support.h"
 #include "global/core/sites/stream_site_tables.h"
+
+#include <stdio.h>
 
 #include <errno.h>
 
@@ -58,13 +63,13 @@ void incident_acknowledge_external(struct global *g, struct incident *i,
     comment_set(&a->comment, f->comment);
     if (f->late)
         ack_coverage_set_paged(i, a);
-    else
+    else if (!ack_coverage_set_seen(g, i, a, f->seen_wall_ms))
         ack_coverage_set_received(i, a);
     apply_new_ack(g, i, a, f->comment, "service", out);
 }
 
-static void acknowledge(struct global *g, struct incident *i, struct str user, struct str comment,
-                        int64_t snooze_ms, struct out *out)
+void incident_answer(struct global *g, struct incident *i, struct str user, struct str comment,
+                     int64_t snooze_ms, int64_t seen_wall_ms, struct out *out)
 {
     char hex[2 * SHA256_BYTES + 1];
     struct str text = arena_fmt(out_arena(out), "%s\n%s\n%s\n%lu", i->id, node_name(g),
@@ -85,15 +90,17 @@ static void acknowledge(struct global *g, struct incident *i, struct str user, s
         return;
     a->snooze_ms = snooze_ms;
     comment_set(&a->comment, comment);
-    ack_coverage_set_received(i, a);
-    ack_coverage_add_remote_sites(g, i, a);
+    if (!ack_coverage_set_seen(g, i, a, seen_wall_ms)) {
+        ack_coverage_set_received(i, a);
+        ack_coverage_add_remote_sites(g, i, a);
+    }
     apply_new_ack(g, i, a, comment, "api", out);
 }
 
 void incident_acknowledge(struct global *g, struct incident *i, struct str user, struct str comment,
                           struct out *out)
 {
-    acknowledge(g, i, user, comment, 0, out);
+    incident_answer(g, i, user, comment, 0, 0, out);
 }
 
 bool incident_awaits_ack(const struct incident *i, struct str user)
@@ -114,26 +121,33 @@ void digest_acknowledge(struct global *g, const struct digest_members *members, 
 
     for (size_t n = 0; n < members->n; n++) {
         struct incident *i = members->v[n];
+        const char *outdated = answer_scope(g, i, user).outdated;
 
         if (i->resolved) {
             counts.resolved++;
             continue;
         }
+        if (incident_awaits_ack(i, user) && outdated != NULL) {
+            if (counts.skipped++ < SKIPPED_NAMES_MAX) {
+                struct str title = incident_full_title(i, out_arena(out));
+                size_t at = strlen(counts.skipped_text);
+
+                (void)snprintf(counts.skipped_text + at, sizeof(counts.skipped_text) - at,
+                               "%s%.*s %s", at > 0 ? ", " : "",
+                               (int)utf8_truncated_length(title, SKIPPED_TITLE_MAX), title.p,
+                               outdated);
+            }
+            continue;
+        }
         open[open_n++] = i;
         if (incident_awaits_ack(i, user)) {
-            incident_acknowledge(g, i, user, comment, out);
+            incident_answer(g, i, user, comment, 0, members->sent_wall_ms, out);
             counts.acknowledged++;
         } else {
             counts.already_acknowledged++;
         }
     }
     acks_answer_later(g, request_id, open, open_n, user, &counts, answer);
-}
-
-void incident_snooze(struct global *g, struct incident *i, struct str user, struct str comment,
-                     int64_t duration_ms, struct out *out)
-{
-    acknowledge(g, i, user, comment, duration_ms, out);
 }
 
 /* The edges do not matter for a system incident, because they never page for one. */

@@ -18,6 +18,7 @@ struct external_ack {
     /* The ack is reported late, so it covers only the alerts that people have been paged for, not
      * all alerts received so far. */
     bool late;
+    int64_t seen_wall_ms; /* See struct answer_scope. */
 };
 
 void incident_acknowledge(struct global *g, struct incident *i, struct str user, struct str comment,
@@ -33,9 +34,10 @@ void digest_acknowledge(struct global *g, const struct digest_members *members, 
                         struct str comment, uint64_t request_id, acks_answer_fn answer,
                         struct out *out);
 
-/* Acknowledges the incident for `duration_ms`. Call incident_check_snooze_support first. */
-void incident_snooze(struct global *g, struct incident *i, struct str user, struct str comment,
-                     int64_t duration_ms, struct out *out);
+/* Acknowledges the alerts that had joined by `seen_wall_ms`, or all alerts if it is 0. If
+ * `snooze_ms` is not 0, call incident_check_snooze_support first. */
+void incident_answer(struct global *g, struct incident *i, struct str user, struct str comment,
+                     int64_t snooze_ms, int64_t seen_wall_ms, struct out *out);
 /* Fails if a node that may page for the incident would treat a snooze as a plain ack. */
 MUST_CHECK int incident_check_snooze_support(const struct global *g, const struct incident *i,
                                              struct err *err);

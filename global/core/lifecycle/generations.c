@@ -71,6 +71,7 @@ void generation_reuse(struct global *g, struct incident *i)
         free(*site);
     i->sites.n = 0;
     i->ended_site = NULL;
+    i->flapping = false;
     i->opened_wall_ms = node_now(g).wall_ms;
     incident_move_last(g, i);
 }

@@ -34,6 +34,7 @@ static const struct json_field row_only_fields[] = {
     JSON_FIELD_HEX(struct incident, "owners", owner.config_hash),
     FIELD("linked", owner.linked),
     FIELD("past", history_only, .optional = true),
+    FIELD("flapping", flapping, .optional = true),
     FIELD("rule", rule_name),
     FIELD("title", title),
     FIELD("terminal", terminal, .optional = true),
@@ -44,6 +45,7 @@ static const struct json_field mark_fields[] = {
     JSON_FIELD(struct mark, "reason", reason),
     JSON_FIELD(struct mark, "done", done),
     JSON_FIELD(struct mark, "due_at_ms", due_wall_ms, .optional = true),
+    JSON_FIELD(struct mark, "tried_ms", tried_after_ms, .optional = true),
 };
 /* Fields of a mark that appear only in the mirror. A rejected page is also sent as `done`, so older
  * nodes that ignore `refused` do not retry it. */
@@ -114,6 +116,7 @@ static void put_mirror_pages(struct json_writer *w, const struct incident *i)
 
         sent.done = m->done || m->failed;
         sent.maybe_sent = m->maybe_sent && !m->done;
+        sent.tried_after_ms = sent.done && m->tried_after_ms == 1 ? 0 : m->tried_after_ms;
         json_open_object(w);
         JSON_PUT_FIELDS(w, mark_fields, &sent);
         JSON_PUT_FIELDS(w, mirror_mark_fields, &sent);

@@ -190,6 +190,11 @@ static bool merge_marks(struct incident *i, const struct incident *remote, bool 
             notified_add(&i->notified, str_from(remote_mark->target),
                          remote_mark->done && !remote_mark->failed);
         m = mark_add(i, str_from(remote_mark->target), remote_mark->reason, false);
+        if (m != NULL && !responders_only && remote_mark->tried_after_ms > 0 &&
+            m->tried_after_ms == 0) {
+            m->tried_after_ms = remote_mark->tried_after_ms;
+            changed = true;
+        }
         if (m == NULL || m->done || m->failed)
             continue;
         m->maybe_sent = m->maybe_sent || remote_mark->maybe_sent;
@@ -214,7 +219,7 @@ static bool merge_marks(struct incident *i, const struct incident *remote, bool 
 static bool follow_owner(struct global *g, struct incident *i, const struct incident *remote,
                          struct out *out)
 {
-    if (remote->at.lap > i->at.lap && remote->at.step >= 0)
+    if (remote->at.lap > i->at.lap)
         notified_clear(&i->notified);
     if (remote->at.lap >= i->at.lap) {
         VEC_EACH (&remote->notified, const struct notified_receiver, r)
@@ -241,6 +246,7 @@ static void give_up_step(struct global *g, struct incident *i, struct out *out)
         marks_clear(i);
     }
     i->claim = CLAIM_OTHER;
+    i->suppressed_mono_ms = i->resumed_mono_ms = 0;
 }
 
 /* Surrounds the pure merge with its effects on this node's pages and timers. A new owner and a

@@ -14,13 +14,16 @@
 #include "global/core/incident/refire_gap.h"
 #include "global/core/incident/system_alert.h"
 #include "global/core/incident/timeline.h"
+#include "global/core/incident/urgency.h"
 #include "global/core/lifecycle/generations.h"
 #include "global/core/lifecycle/incident_mirror.h"
 #include "global/core/lifecycle/lifecycle_internal.h"
 #include "global/core/node/events.h"
 #include "global/core/node/node.h"
 #include "global/core/paging/escalate.h"
+#include "global/core/paging/followups.h"
 #include "global/core/paging/pages.h"
+#include "global/core/paging/targets.h"
 #include "global/core/silences/silences.h"
 #include "global/core/sites/reported_alerts.h"
 
@@ -81,6 +84,10 @@ void lifecycle_reopen(struct global *g, struct incident *i, struct out *out)
          * be paged for the reopened incident. */
         escalate_begin_lap(g, i, out);
     }
+    if (marks_step_is_untried(i))
+        i->resumed_mono_ms = node_now(g).mono_ms;
+    VEC_EACH (&i->paged, struct sent_page *, p)
+        (*p)->before_reopen_n = (*p)->page_count;
     record_change(g, i, "reopened", STR_EMPTY, STR_EMPTY, out);
 }
 
@@ -115,8 +122,7 @@ static struct incident *incident_for(struct global *g, struct dedup *d,
     if (i != NULL && !i->forced &&
         reopen_within_window(i->resolved_mono_ms, node_config(g)->reopen_window_ms, node_now(g)) &&
         !(d->mirror_open && d->mirror_generation > i->generation)) {
-        VEC_EACH (&i->acks, struct ack, a)
-            a->outlived = true;
+        ack_reopen_after(g, i, NULL, node_now(g).mono_ms - i->resolved_mono_ms);
         lifecycle_reopen(g, i, out);
         return i;
     }
@@ -155,6 +161,7 @@ void lifecycle_link_member(struct incident *i, struct member *m)
     m->incident_id = i->id;
     TAILQ_INSERT_TAIL(&i->members, m, incident_link);
     i->members_n++;
+    m->was_audible = m->holds_open && !member_suppressed(m);
     index_member(i, m);
 }
 
@@ -212,6 +219,8 @@ static void add_member(struct global *g, struct incident *i, struct member *m, s
     m->joined.epoch = m->s.epoch;
     m->joined.episode = m->s.episode;
     lifecycle_link_member(i, m);
+    (void)global_silences_apply(g, m);
+    urgency_add_alert(g, i, m);
     if (incident_has_ack(i))
         review_coverage(g, m, true, out);
     incident_affect_site(g, i, member_site(m), out);
@@ -275,7 +284,7 @@ static bool policy_ended_before(const struct global *g, const struct incident *i
 static void continue_after_pause(struct global *g, struct incident *i, const struct member *m,
                                  struct out *out)
 {
-    ack_reopen_mark_outlived(g, i, m);
+    ack_reopen_after(g, i, m, incident_pause_ms(g, i, m));
     i->reopened_mono_ms = node_now(g).mono_ms;
     if (policy_ended_before(g, i, m))
         escalate_begin_lap(g, i, out);
@@ -304,7 +313,7 @@ void lifecycle_join(struct global *g, struct member *m, struct out *out)
     if (i->members_n == 0 && policy_ended_before(g, i, m))
         escalate_begin_lap(g, i, out);
     if (over && i == last && !stays_resolved)
-        ack_reopen_mark_outlived(g, i, m);
+        ack_reopen_after(g, i, m, 0);
     /* Remove and re-add the member if it stays resolved by force, or if the incident has restarted
      * since the member joined, either under a reused generation number or without this alert. */
     if (m->incident == i &&
@@ -383,7 +392,12 @@ void incident_on_past_end(struct global *g, struct member *m, int64_t ended_wall
 void incident_on_member(struct global *g, struct member *m, enum member_change change,
                         struct out *out)
 {
-    member_set_silenced(m, global_silences_mute(g, m->s.labels));
+    (void)global_silences_apply(g, m);
+    if (m->incident != NULL && m->holds_open)
+        urgency_add_alert(g, m->incident, m);
+    if (m->holds_open || m->was_audible)
+        m->stopped_mono_ms = m->holds_open ? 0 : node_now(g).mono_ms;
+    m->was_audible = m->holds_open && !member_suppressed(m);
     if (m->incident != NULL)
         index_member(m->incident, m);
     switch (change) {

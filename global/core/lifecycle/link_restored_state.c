@@ -60,6 +60,8 @@ void incident_start(struct global *g, struct out *out)
     incidents_sort(g);
     link_members(g);
     for (struct incident *i = incident_first(g); i != NULL; i = incident_next(i)) {
+        if (i->owner.lap > 0)
+            owner_apply_silences(g, i);
         incident_bind(g, i);
         i->reopened_mono_ms = node_now(g).mono_ms;
         if (i->at.step >= 0)

@@ -5,6 +5,7 @@
 #include "global/core/config/manual_labels.h"
 #include "global/core/incident/action_log.h"
 #include "global/core/incident/grouping.h"
+#include "global/core/incident/holder.h"
 #include "global/core/incident/incident.h"
 #include "global/core/incident/incident_table.h"
 #include "global/core/incident/system_alert.h"
@@ -18,6 +19,7 @@
 #include "global/core/paging/targets.h"
 #include "global/core/replication/file_hashes.h"
 #include "global/core/replication/node_status.h"
+#include "global/core/silences/silences.h"
 #include "global/core/sites/paging_duty_lease.h"
 #include "global/core/sites/reported_alerts.h"
 
@@ -71,6 +73,14 @@ void owner_link_keys(struct global *g, struct incident *i, struct out *out)
 
 /* ---- changing the owner ---- */
 
+void owner_apply_silences(const struct global *g, struct incident *i)
+{
+    struct member *m;
+
+    TAILQ_FOREACH (m, &i->holding, holding_link)
+        (void)global_silences_apply(g, m);
+}
+
 static void set_owner(struct global *g, struct incident *i, uint64_t n, struct str team,
                       struct str by, unsigned lap, struct out *out)
 {
@@ -86,16 +96,12 @@ static void set_owner(struct global *g, struct incident *i, uint64_t n, struct s
     i->owner.n = n;
     (void)snprintf(i->owner.by, sizeof(i->owner.by), STR_FMT, STR_ARG(by));
     i->owner.lap = lap;
-    i->owner.user[0] = '\0';
+    if (lap > 0) /* The assignee stays if only the configuration has moved the incident. */
+        i->owner.user[0] = '\0';
+    owner_apply_silences(g, i);
     incident_bind(g, i);
     incident_log(g, i, out, "owner");
     incident_changed(g, i);
-}
-
-static bool is_manually_assigned(const struct global *g, const struct incident *i)
-{
-    return i->owner.lap > 0 &&
-           global_config_find_team(node_config(g), str_from(i->team_name)) != NULL;
 }
 
 void owner_reassign_to_team(struct global *g, struct incident *i, struct str team, struct out *out)
@@ -114,24 +120,16 @@ void owner_reassign_to_user(struct global *g, struct incident *i, struct str use
 
 /* Returns whether the target belongs to the user who requested the escalation. That user's pending
  * pages are not needed, and those of a user who acknowledged are already canceled. */
-static bool is_requester(const struct incident_action *action, struct str target)
+static bool is_requester(const struct incident_action *action, const char *target)
 {
-    size_t slash = str_find_char(target, '/');
-
-    return slash < target.n && str_eq_c(str_sub(target, 0, slash), action->by);
+    return str_eq_c(target_user(target), action->by);
 }
 
-static bool is_being_sent(const struct global *g, const struct incident *i, struct mark *m)
+/* All nodes must agree on this, or their mirrors would restore a canceled page. */
+static bool is_being_sent(const struct global *g, struct mark *m)
 {
-    const struct page *p;
-
-    TAILQ_FOREACH (p, &i->pages, link) {
-        if (strcmp(p->target, m->target) == 0 && strcmp(p->reason, m->reason) == 0 &&
-            p->outgoing.digest != DIGEST_GROUP_NONE && p->outgoing.queue != NULL &&
-            p->outgoing.attempt.tries == 0)
-            return false;
-    }
-    return mark_due_mono(g, m) <= node_now(g).mono_ms;
+    return mark_due_mono(g, m) <= node_now(g).mono_ms &&
+           (m->tried_after_ms > 0 || !target_gets_digests(node_config(g), str_from(m->target)));
 }
 
 /* Cancels the pending pages that a user's action has made obsolete. After a reassignment to a user,
@@ -148,8 +146,8 @@ static void cancel_obsolete_pages(const struct global *g, struct incident *i)
         return;
     VEC_EACH (&i->marks, struct mark, m) {
         if (m->done || m->failed || is_responder_reason(m->reason) ||
-            (action_is(action, ACTION_ESCALATED) ? !is_requester(action, str_from(m->target))
-                                                 : is_being_sent(g, i, m))) {
+            (action_is(action, ACTION_ESCALATED) ? !is_requester(action, m->target)
+                                                 : is_being_sent(g, m))) {
             i->marks.v[kept++] = *m;
             continue;
         }
@@ -174,7 +172,8 @@ void owner_review(struct global *g, struct incident *i, struct out *out)
     if (!file_hashes_agree_for(g, i->team) || !file_hashes_agree_for(g, owner))
         return;
     i->owner.config_hash = node_config(g)->ownership_hash;
-    if (owner == NULL || str_eq_c(owner->name, i->team_name) || is_manually_assigned(g, i))
+    if (owner == NULL || str_eq_c(owner->name, i->team_name) ||
+        incident_assigned_team(g, i) != NULL)
         return;
     node_lifecycle(g)->counts.owners_changed++;
     set_owner(g, i, i->owner.n + 1, owner->name, str_from(node_name(g)), 0, out);
@@ -262,7 +261,7 @@ struct str owner_reason(const struct global *g, const struct incident *i, struct
     struct str reason;
     struct buf b;
 
-    if (is_manually_assigned(g, i))
+    if (incident_assigned_team(g, i) != NULL)
         return STR("the incident was reassigned manually");
     if (owner != NULL && owner != current)
         return arena_fmt(a,

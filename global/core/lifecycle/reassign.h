@@ -50,3 +50,5 @@ bool owner_merge(struct global *g, struct incident *i, const struct incident *re
 /* Returns a sentence that explains why the current team owns the incident, or why it should not
  * anymore. The string is static or allocated in the arena. */
 struct str owner_reason(const struct global *g, const struct incident *i, struct arena *a);
+/* Updates the silences of the incident's alerts, which depend on the team that holds it. */
+void owner_apply_silences(const struct global *g, struct incident *i);

@@ -12,9 +12,11 @@
 #include "global/core/lifecycle/sender_acks.h"
 #include "global/core/lifecycle/standby_hold.h"
 #include "global/core/node/node.h"
+#include "global/core/paging/ack_revoke.h"
 #include "global/core/paging/escalate.h"
 #include "global/core/paging/followups.h"
 #include "global/core/paging/pages.h"
+#include "global/core/paging/shift_changes.h"
 #include "global/core/replication/node_status.h"
 #include "global/core/sites/reported_alerts.h"
 
@@ -113,6 +115,9 @@ void incident_on_config(struct global *g, const struct global_config *old, struc
         if (owners_changed && is_in_scope(&scope, i))
             owner_link_keys(g, i, out);
         if (node_context(g)->started && !i->resolved) {
+            incident_revoke_removed_users(g, i, out);
+            shift_changes_apply_config(g, i, out);
+
             /* The new policy ends at this step although the old one continued, or the reverse. */
             if (escalate_after(g, i).exists == (i->terminal != NULL))
                 incident_changed(g, i);
@@ -160,6 +165,8 @@ void incidents_escalate(struct global *g, struct out *out)
 static void review(struct global *g, struct incident *i, struct out *out)
 {
     sender_acks_review(g, i, out);
+    if (!i->resolved)
+        incident_revoke_removed_users(g, i, out);
     owner_review(g, i, out);     /* Decide whose policy applies. */
     escalate_review(g, i, out);  /* Add pages that are not part of a step. */
     pages_review(g, i, out);     /* Queue or cancel the pages. */

@@ -31,6 +31,7 @@ struct incident_write {
     char id[sizeof(((struct ack *)0)->id)]; /* ID of the acknowledgement or the action, or "". */
     char asker[IDENTITY_NAME_MAX + 1];      /* The node that waits for this node's confirmation. */
     ack_answer_fn answer;                   /* NULL for a JSON response. */
+    char recipients[sizeof(((struct incident_action *)0)->recipients)];
     /* This node was the paging node when it accepted the ack, so a lapsed paging duty may still be
      * renewed. */
     bool was_paging_node;
@@ -98,6 +99,8 @@ static void answer_json(struct global *g, const struct pending_write *write,
     }
     wire_open(&json, &b);
     json_put_bool(&json, "effective", confirmed);
+    if (((const struct incident_write *)write)->recipients[0] != '\0')
+        JSON_PUT(&json, KV("paging", ((const struct incident_write *)write)->recipients));
     if (!confirmed && i != NULL && escalate_pager(g, i, &winner) != PAGER_SELF)
         pager = global_config_find_node(node_config(g), winner);
     if (pager != NULL) {
@@ -417,7 +420,8 @@ void action_answer_later(struct global *g, uint64_t request_id, const struct inc
 {
     struct pending_write write = {.ops = &action_request_ops, .request_id = request_id};
 
-    (void)add(g, write, incident_id(i), str_from(d->id));
+    memcpy(add(g, write, incident_id(i), str_from(d->id))->recipients, d->recipients,
+           sizeof(d->recipients));
 }
 
 /* ---- requests that wait for a manual incident to be replicated ---- */

@@ -43,10 +43,15 @@ typedef void (*ack_answer_fn)(struct global *g, uint64_t request_id, const struc
  * accepted in this engine step or earlier. If `answer` is NULL, the API's JSON response is sent. */
 void ack_answer_later(struct global *g, uint64_t request_id, const struct incident *i,
                       struct str user, ack_answer_fn answer);
+#define SKIPPED_NAMES_MAX 5
+#define SKIPPED_TITLE_MAX 60
+
 /* What has happened to the incidents of a digest that a user acknowledged. */
 struct ack_counts {
     uint64_t acknowledged, already_acknowledged, resolved;
     uint64_t missing; /* Incidents that this node does not know to be part of the digest. */
+    uint64_t skipped; /* Incidents that were reassigned or have reopened since the digest. */
+    char skipped_text[SKIPPED_NAMES_MAX * (SKIPPED_TITLE_MAX + 32)]; /* Names the first of them. */
 };
 
 typedef void (*acks_answer_fn)(struct global *g, uint64_t request_id,

@@ -8,6 +8,7 @@
 #include "global/core/incident/incident.h"
 #include "global/core/incident/incident_table.h"
 #include "global/core/incident/manual_request.h"
+#include "global/core/incident/page_gate.h"
 #include "global/core/incident/system_alert.h"
 #include "global/core/incident/urgency.h"
 #include "global/core/inhibition/inhibition.h"

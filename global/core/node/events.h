@@ -94,6 +94,8 @@ struct global_events {
     void (*on_overrides_changed)(struct global *g);
     /* The active silences have changed, and on_member has been called for the affected members. */
     void (*on_silences_changed)(struct global *g);
+    /* See incident_assigned_team. */
+    const struct team *(*assigned_team)(const struct global *g, const struct incident *i);
 
     /* ---- from incident/ ---- */
 

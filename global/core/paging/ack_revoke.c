@@ -1,12 +1,14 @@
 #include "global/core/paging/ack_revoke.h"
 
 #include "common/base/vec.h"
+#include "global/core/config/config.h"
 #include "global/core/incident/ack_coverage.h"
 #include "global/core/incident/ack_list.h"
 #include "global/core/incident/incident.h"
 #include "global/core/incident/incident_table.h"
 #include "global/core/incident/timeline.h"
 #include "global/core/incident/urgency.h"
+#include "global/core/node/node.h"
 #include "global/core/paging/escalate.h"
 #include "global/core/paging/responders.h"
 #include "global/core/paging/targets.h"
@@ -79,30 +81,13 @@ bool incident_revoke_foreign_acks(struct global *g, struct incident *i, struct s
     return true;
 }
 
-const char *incident_escalation_obstacle(const struct global *g, const struct incident *i)
+void incident_revoke_removed_users(struct global *g, struct incident *i, struct out *out)
 {
-    if (i->resolved)
-        return "the incident is already resolved";
-    if (incident_suppressed(g, i))
-        return "cannot escalate the incident because all of its alerts are silenced, inhibited or "
-               "muted";
-    if (incident_is_deferred(g, i))
-        return "cannot escalate the incident because it is waiting for support hours; add a "
-               "responder or create a manual incident instead";
-    if (!escalate_after(g, i).exists && !incident_has_ack(i))
-        return "the escalation policy has no more steps; page a user, a schedule or a team instead";
-    return NULL;
-}
-
-void incident_escalate_manually(struct global *g, struct incident *i, struct incident_action *d,
-                                struct out *out)
-{
-    bool is_exhausted = !escalate_after(g, i).exists;
-
-    action_set_position(i, d);
-    if (!action_record(g, i, d, out) || !incident_has_ack(i))
-        return;
-    incident_revoke_acks(g, i, str_from(d->by), "the incident was escalated", out);
-    if (is_exhausted)
-        escalate_restart(g, i, str_from(d->by));
+    VEC_EACH (&i->acks, const struct ack, a) {
+        if (!a->revoked && a->by_user &&
+            global_config_user_with_access(node_config(g), str_from(a->user)) == NULL)
+            (void)incident_revoke_foreign_acks(
+                g, i, str_from(a->id), TIME_NEVER, STR("reload"),
+                arena_fmt(out_arena(out), "user %s was removed", a->user).p, out);
+    }
 }

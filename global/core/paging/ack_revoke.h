@@ -20,9 +20,5 @@ void incident_drop_ack(struct global *g, struct incident *i, struct str id, stru
 void incident_revoke_acks(struct global *g, struct incident *i, struct str who, const char *why,
                           struct out *out);
 
-/* Returns the error message if a user cannot escalate the incident, and otherwise NULL. */
-const char *incident_escalation_obstacle(const struct global *g, const struct incident *i);
-/* Records the action, which pages the next escalation step immediately. Existing acknowledgements
- * are revoked, because the policy would otherwise page one more step and then stop. */
-void incident_escalate_manually(struct global *g, struct incident *i, struct incident_action *d,
-                                struct out *out);
+/* Revokes the acknowledgements of users who have been removed from the configuration. */
+void incident_revoke_removed_users(struct global *g, struct incident *i, struct out *out);

@@ -5,8 +5,10 @@
 #include "global/core/config/local_time.h"
 #include "global/core/incident/ack_coverage.h"
 #include "global/core/incident/ack_list.h"
+#include "global/core/incident/holder.h"
 #include "global/core/incident/incident.h"
 #include "global/core/incident/incident_table.h"
+#include "global/core/incident/page_gate.h"
 #include "global/core/incident/system_alert.h"
 #include "global/core/incident/timeline.h"
 #include "global/core/incident/urgency.h"
@@ -254,7 +256,7 @@ static void leave_step(struct global *g, struct incident *i, bool policy_continu
         marks_clear(i);
     }
     i->step_mono_ms = i->step_received_mono_ms = node_now(g).mono_ms;
-    i->other_since_mono_ms = 0;
+    i->other_since_mono_ms = i->suppressed_mono_ms = i->resumed_mono_ms = 0;
 }
 
 /* Records the severity and the number of sites, so that only a later increase pages again. */
@@ -283,21 +285,22 @@ static const char *advance_position(struct global *g, struct incident *i, enum p
     i->claim = classify_claim(g, i, who, next->due_mono_ms);
     if (new_lap)
         notified_clear(&i->notified);
-    if (new_lap && !restarted && next->urgency_reason == NULL)
+    if (new_lap && !restarted && next->reason == NULL)
         begin_new_alerts_lap(g, i, out);
-    if (next->urgency_reason != NULL)
-        reason = next->urgency_reason;
+    if (next->reason != NULL)
+        reason = next->reason;
     else if (restarted)
         reason = "ack_ended";
     /* The new-alerts reason applies both to the page to the user who had acknowledged and to the
      * step that follows it. */
-    else if (new_lap || (i->at.to_acker && i->new_alerts.rounds > 0))
+    else if (new_lap || (i->at.to_acker && i->new_alerts.rounds > 0 &&
+                         (!i->at.to_assignee || incident_has_ack(i))))
         reason = new_alerts_reason(i, out);
-    leave_step(g, i, !new_lap && !owner_changed, out);
+    leave_step(g, i, !new_lap && !owner_changed && next->reason == NULL, out);
     i->last_silent_round = escalate_is_last_silent_round(g, i, &next->at);
     i->low_urgency_step = incident_is_low_urgency(g, i);
     i->at = next->at;
-    if (owner_changed)
+    if (owner_changed && !i->at.to_assignee)
         i->at.step = (int)targets_first_step(g, i, escalate_team(g, i, i->at.phase));
     incident_raise_rounds(i, i->at.round);
     i->step_wall_ms = node_now(g).wall_ms;
@@ -319,7 +322,8 @@ static void record_claim(struct global *g, struct incident *i, struct out *out)
                                          .step = (unsigned)i->at.step,
                                          .cause = str_from(claim_cause(i->claim))});
     incident_add_entry(g, i, out, "step", STR_EMPTY,
-                       i->at.to_acker
+                       i->at.to_assignee ? STR("the assignee is paged first")
+                       : i->at.to_acker
                            ? STR("the user who last acknowledged the incident is paged first")
                            : arena_fmt(out_arena(out), "policy " STR_FMT ", round %u, step %d",
                                        STR_ARG(p->name), i->at.round - i->at.first_round + 1,
@@ -354,10 +358,13 @@ static bool must_wait(const struct global *g, const struct incident *i, enum pag
  * now. */
 static bool revoke_expired_acks(struct global *g, struct incident *i, struct out *out)
 {
+    bool policy_runs = !incident_acked(i) && !i->at.to_acker && i->terminal == NULL;
+
     if (escalate_reopened_ack_expiry_mono(g, i) <= node_now(g).mono_ms) {
         incident_revoke_acks(g, i, STR("reopen_window"),
                              "the incident was resolved but is firing again", out);
-        escalate_begin_lap(g, i, out);
+        if (!policy_runs)
+            escalate_begin_lap(g, i, out);
         return true;
     }
     if (escalate_ack_ends_mono(g, i) <= node_now(g).mono_ms) {
@@ -426,14 +433,17 @@ void escalate_fire(struct global *g, struct incident *i, struct out *out)
     struct next_step next;
     const char *reason;
     int64_t previous_step_wall_ms = i->step_wall_ms;
-    bool owner_changed, continues;
+    bool owner_changed, continues, is_assigned = escalate_assignment(i) != NULL;
 
     if (!may_claim(g, i, who, winner, &next, out))
         return;
     owner_changed = targets_owner_changed(i, &next.at);
     continues = i->at.step >= 0 && next.at.lap == i->at.lap;
     reason = advance_position(g, i, who, &next, owner_changed, out);
-    targets_bind(g, i, reason, owner_changed);
+    if (is_assigned && i->at.to_assignee) /* The request itself pages the assignee. */
+        i->empty_steps = 0;
+    else
+        targets_bind(g, i, reason, owner_changed);
     if (continues)
         shift_changes_apply(g, i, previous_step_wall_ms, out);
     record_claim(g, i, out);
@@ -447,7 +457,7 @@ void escalate_reset_position(struct global *g, struct incident *i, struct out *o
     i->at.phase = 0;
     i->at.first_round = i->at.round;
     i->at.step = -1;
-    i->at.to_acker = false;
+    i->at.to_acker = i->at.to_assignee = false;
     free(i->terminal);
     i->terminal = NULL;
 }
@@ -474,7 +484,7 @@ static void page_again(struct global *g, struct incident *i, const char *reason,
 
 /* Claims the position before the policy's first step, without paging anyone. Every page needs a
  * position, but an incident can be acknowledged before its first step, for example at an edge on
- * standby, or it can be waiting for support hours. Pages for added responders then use this
+ * standby, or it can be suppressed. Pages for added responders then use this
  * position. */
 static void claim_before_policy(struct global *g, struct incident *i)
 {
@@ -502,6 +512,26 @@ static void record_deferral(struct global *g, struct incident *i, struct out *ou
         incident_add_entry_once(g, i, out, "deferred", STR_EMPTY, until, key);
 }
 
+/* Notes when a suppression interrupts the current step. Another node's step counts as interrupted
+ * only after TAKEOVER_MS, because that node may have seen the suppression end first. */
+static void watch_suppression(const struct global *g, struct incident *i)
+{
+    int64_t now_ms = node_now(g).mono_ms, since_ms = i->suppressed_mono_ms;
+
+    if (i->resolved || i->at.step < 0)
+        return;
+    if (incident_suppressed(g, i)) {
+        if (since_ms == 0)
+            i->suppressed_mono_ms =
+                i->as_restored && i->claim == CLAIM_RESTORED ? now_ms - TAKEOVER_MS : now_ms;
+        return;
+    }
+    i->suppressed_mono_ms = 0;
+    if (since_ms != 0 && now_ms - since_ms >= (i->claim == CLAIM_OTHER ? TAKEOVER_MS : MS_PER_S) &&
+        (i->terminal == NULL || since_ms < i->step_mono_ms + escalate_after(g, i).delay_ms))
+        i->resumed_mono_ms = now_ms;
+}
+
 /* If the incident has grown since the last page, the recipients are paged again immediately instead
  * of at the next step. Only the paging node does this, or every node would send the page. */
 void escalate_review(struct global *g, struct incident *i, struct out *out)
@@ -509,8 +539,10 @@ void escalate_review(struct global *g, struct incident *i, struct out *out)
     unsigned severity;
     struct str winner;
 
+    responders_record_answers(g, i);
+    watch_suppression(g, i);
     record_deferral(g, i, out);
-    if (i->at.step < 0 && responders_wait(i) && (incident_acked(i) || incident_is_deferred(g, i)) &&
+    if (i->at.step < 0 && responders_wait(i) && incident_gate(g, i) != GATE_OPEN &&
         escalate_pager(g, i, &winner) == PAGER_SELF)
         claim_before_policy(g, i);
     /* No extra page is needed before the first step, which will show the current state anyway. */
@@ -519,9 +551,10 @@ void escalate_review(struct global *g, struct incident *i, struct out *out)
     responders_review(g, i, out);
     undelivered_review(g, i, out);
     shift_changes_apply(g, i, i->step_wall_ms, out);
+    shift_changes_apply_config(g, i, out);
     /* Runs on every node, because the node that claimed the step may not be the preferred one. */
     update_terminal(g, i, out);
-    if (incident_acked(i) || escalate_pager(g, i, &winner) != PAGER_SELF)
+    if (incident_acked(i) || i->resumed_mono_ms != 0 || escalate_pager(g, i, &winner) != PAGER_SELF)
         return;
     severity = incident_severity(g, i);
     if (severity > i->severity_paged) {

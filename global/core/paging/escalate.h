@@ -34,9 +34,8 @@ struct next_step {
     /* Why the step waits for a site to reconnect, or NULL. Set only by escalate_next. */
     const char *paused;
     struct position at;
-    /* The reason for the step's pages if it restarts the policy because support hours have begun or
-     * the urgency has risen, and otherwise NULL. */
-    const char *urgency_reason;
+    /* The reason for the step's pages if the step replaces the regular one, and otherwise NULL. */
+    const char *reason;
     int64_t delay_ms; /* Time between the current step and this step. */
     /* When the step is due, or TIME_NEVER if no page is to be sent. Set only by escalate_next. */
     int64_t due_mono_ms;
@@ -67,6 +66,9 @@ struct next_step escalate_assume_step(const struct global *g, struct incident *c
  * the paging node then claims the step. Initial steps that page only the user `skip` are
  * skipped. */
 void escalate_restart(struct global *g, struct incident *i, struct str skip);
+/* Returns the step at which such a restart begins. */
+struct position escalate_restart_position(const struct global *g, const struct incident *i,
+                                          struct str skip);
 bool escalate_is_restarting(const struct incident *i);
 /* Returns when the incident's acknowledgements time out, or TIME_NEVER if they do not. */
 int64_t escalate_ack_ends_mono(const struct global *g, const struct incident *i);

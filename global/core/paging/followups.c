@@ -165,6 +165,7 @@ static struct sent_page *add(struct global *g, struct incident *i, struct str ta
     (void)snprintf(p->by, sizeof(p->by), "%s", node_name(g));
     p->page_count++;
     p->owner = i->owner.n;
+    p->sent_wall_ms = node_now(g).wall_ms;
     p->last_sent = NOTICE_PAGE;
     incident_changed(g, i);
     return p;
@@ -183,6 +184,7 @@ void sent_pages_add_own(struct global *g, const struct page *page, struct out *o
     struct sent_page *p =
         add(g, page->incident, str_from(page->target), page->outgoing.attempt.to, key, out);
 
+    p->sent_wall_ms -= node_now(g).mono_ms - page->outgoing.attempt.began_mono_ms;
     if (!page->outgoing.call.continues_open_page && page->outgoing.digest_id == 0) {
         service_page_begin(g, page, p);
         p->self_repeating |= p->key[0] == '\0' && (page->outgoing.call.escalates_ms > 0 ||
@@ -194,12 +196,12 @@ void sent_pages_add_own(struct global *g, const struct page *page, struct out *o
 /* ---- serialization and merging ---- */
 
 /* Writes one record as a JSON array: [target, integration, node, page count, last follow-up, owner,
- * key, reopened_n, open_until_s, level, address, triggered_wall_ms, self_repeating]. Trailing zeros
- * and empty strings are omitted, so that the mirror fits into one packet. */
+ * key, reopened_n, open_until_s, level, address, triggered_wall_ms, self_repeating, sent_wall_ms].
+ * Trailing zeros and empty strings are omitted, so that the mirror fits into one packet. */
 static void write_record(struct json_writer *w, const struct sent_page *p, bool for_mirror)
 {
     bool address = for_mirror ? service_page_address_is_encrypted(p) : p->address != NULL;
-    bool from_triggered = p->triggered_wall_ms > 0 || p->self_repeating;
+    bool from_triggered = p->triggered_wall_ms > 0 || p->self_repeating || p->sent_wall_ms > 0;
     bool from_address = address || from_triggered;
     bool from_open = p->open_until_s > 0 || from_address;
     bool from_reopened = p->reopened_n > 0 || from_open;
@@ -227,8 +229,10 @@ static void write_record(struct json_writer *w, const struct sent_page *p, bool 
         json_add_str(w, address ? str_from(p->address) : STR_EMPTY);
     if (from_triggered)
         json_add_u64(w, (uint64_t)p->triggered_wall_ms);
-    if (p->self_repeating)
-        json_add_u64(w, 1);
+    if (p->self_repeating || p->sent_wall_ms > 0)
+        json_add_u64(w, p->self_repeating);
+    if (p->sent_wall_ms > 0)
+        json_add_u64(w, (uint64_t)p->sent_wall_ms);
     json_close_array(w);
 }
 
@@ -280,6 +284,7 @@ void sent_pages_read(const struct json_view *list, struct sent_page_list *ret)
         p->address = address.n > 0 ? xstrndup(address.p, address.n) : NULL;
         p->triggered_wall_ms = (int64_t)(number_at(it, 11) & INT64_MAX);
         p->self_repeating = number_at(it, 12) != 0;
+        p->sent_wall_ms = (int64_t)(number_at(it, 13) & (INT64_MAX / 2));
         *VEC_PUSH(ret) = p;
     }
 }
@@ -325,6 +330,7 @@ bool sent_pages_merge(struct incident *i, const struct sent_page_list *incoming)
             /* Older releases do not send these fields, so copy them only for a newer page. */
             p->open_until_s = other->open_until_s;
             p->level = other->level;
+            p->sent_wall_ms = other->sent_wall_ms;
         }
         if (other->address != NULL && (p->address == NULL || other->page_count > p->page_count)) {
             free(p->address);
@@ -413,6 +419,8 @@ static struct followup due_followup(const struct global *g, const struct inciden
         .last_sent = p->last_sent,
         .replaced = p->key[0] != '\0' && sent_page_is_replaced(i, p),
         .reassigned = i->owner.n > p->owner && !is_still_responsible(g, i, p),
+        .follows_to_end =
+            p->key[0] == '\0' && node_now(g).wall_ms - i->resolved_wall_ms < FOLLOWUP_RETRY_MS,
         .resolved = i->resolved,
         .resolved_mono_ms = i->resolved_mono_ms,
         .forced = i->forced,
@@ -513,6 +521,7 @@ static void record_reopened(const struct global *g, const struct incident *i, st
 {
     (void)snprintf(p->by, sizeof(p->by), "%s", node_name(g));
     p->reopened_n = p->page_count++;
+    p->sent_wall_ms = node_now(g).wall_ms;
     p->last_sent = followup_after_reopened(incident_acked(i), p->key[0] != '\0');
     service_page_resume(g, i, p, 0);
 }
@@ -712,7 +721,7 @@ static const struct notice *build_digest(void *g, struct outbox_message *const *
         entries[k] =
             followup_digest_entry(g, m->incident, m->to, m->event, v[k]->duplicate_cause, a);
     }
-    return digest_for_target(g, entries, n, a);
+    return digest_for_target(g, entries, n, NULL, a);
 }
 
 static struct message_buttons buttons(void *g, struct outbox_message *outgoing,

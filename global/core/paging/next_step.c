@@ -2,7 +2,6 @@
 
 #include "common/base/vec.h"
 #include "common/core/escalation/reopen.h"
-#include "common/core/notify/digest.h"
 #include "global/core/config/config.h"
 #include "global/core/config/people.h"
 #include "global/core/config/policy_reach.h"
@@ -10,8 +9,10 @@
 #include "global/core/incident/ack_list.h"
 #include "global/core/incident/acks_before_reopen.h"
 #include "global/core/incident/action_log.h"
+#include "global/core/incident/holder.h"
 #include "global/core/incident/incident.h"
 #include "global/core/incident/incident_table.h"
+#include "global/core/incident/page_gate.h"
 #include "global/core/incident/urgency.h"
 #include "global/core/node/node.h"
 #include "global/core/paging/responders.h"
@@ -64,12 +65,29 @@ bool escalate_round_found_nobody(const struct incident *i, const struct policy *
     return i->empty_steps >= p->steps_n && i->at.step + 1 >= (int)p->steps_n;
 }
 
-/* Returns whether an escalate request ended an acknowledgement in the current round. When an
- * acknowledgement ends in any other way, a new lap starts. */
-static bool was_escalated_after_ack(const struct incident *i)
+/* Returns the unanswered request that was made during the current step, or NULL. */
+static const struct incident_action *open_override(const struct incident *i)
+{
+    const struct incident_action *d = actions_step_override(i);
+
+    return d != NULL && action_is_open(i, d) ? d : NULL;
+}
+
+const struct incident_action *escalate_assignment(const struct incident *i)
+{
+    const struct incident_action *d = open_override(i);
+
+    return d != NULL && action_is(d, ACTION_REASSIGNED) ? d : NULL;
+}
+
+/* Returns whether a request still needs a step, or an escalate request ended an acknowledgement in
+ * the current round. When an acknowledgement ends in any other way, a new lap starts. */
+static bool must_reach_root(const struct incident *i)
 {
     bool ended = false, escalated = false;
 
+    if (open_override(i) != NULL)
+        return true;
     VEC_EACH (&i->acks, const struct ack, a)
         ended |= a->revoked && a->lap == i->at.lap;
     VEC_EACH (&i->actions, const struct incident_action, d)
@@ -86,7 +104,7 @@ static bool may_stop(const struct global *g, const struct incident *i, const str
     return p->on_exhausted == EXHAUSTED_STOP &&
            (round_reached_someone(g, i) ||
             (policy_first_recipients(p)->wait && i->empty_steps == 0)) &&
-           !was_escalated_after_ack(i);
+           !must_reach_root(i);
 }
 
 /* Moves `at` to the first step of the phase. Round numbers keep increasing across laps and changes
@@ -99,21 +117,45 @@ static void begin_phase(const struct incident *i, struct position *at, unsigned 
     at->step = 0;
 }
 
+/* Puts the assignee, if there is one other than the user `skip`, before the policy's first step. */
+static void begin_with_assignee(const struct global *g, const struct incident *i, struct str skip,
+                                struct position *at)
+{
+    at->to_acker = at->to_assignee =
+        incident_has_assignee(g, i) && (skip.n == 0 || !str_eq_c(skip, i->owner.user));
+}
+
+/* Returns the first step of a lap. */
+static struct next_step start_over(const struct global *g, const struct incident *i, unsigned lap,
+                                   const char *reason)
+{
+    struct next_step next = {.exists = true, .at = {.lap = lap}, .reason = reason};
+
+    begin_phase(i, &next.at, 0);
+    begin_with_assignee(g, i, STR_EMPTY, &next.at);
+    return next;
+}
+
 static struct next_step begin_lap(const struct global *g, const struct incident *i)
 {
-    struct next_step next = {.exists = true, .at = i->at};
+    struct next_step next = start_over(g, i, i->at.lap + 1, NULL);
 
-    next.at.lap++;
-    next.at.to_acker = ack_coverage_user_to_page(g, i) != NULL;
-    begin_phase(i, &next.at, 0);
+    if (ack_coverage_user_to_page(g, i) != NULL) {
+        next.at.to_acker = true;
+        next.at.to_assignee = false;
+    }
     return next;
 }
 
 /* Moves `at` to the start of the policy, after the user who had acknowledged did not respond to the
  * page about new alerts. */
-static void begin_policy(const struct incident *i, struct position *at)
+static void begin_policy(const struct global *g, const struct incident *i, struct position *at)
 {
-    at->to_acker = false;
+    const struct person *acker = ack_coverage_last_user(g, i);
+
+    at->to_acker = at->to_assignee = false;
+    if (!i->at.to_assignee && acker != NULL && incident_has_ack(i))
+        begin_with_assignee(g, i, acker->user.name, at);
     at->phase = 0;
     at->round = at->first_round = i->rounds + 1;
 }
@@ -131,15 +173,23 @@ void escalate_restart(struct global *g, struct incident *i, struct str skip)
     incident_changed(g, i);
 }
 
+struct position escalate_restart_position(const struct global *g, const struct incident *i,
+                                          struct str skip)
+{
+    struct position at = {.lap = escalate_is_restarting(i) ? i->restart.lap : i->at.lap + 1};
+
+    begin_phase(i, &at, 0);
+    begin_with_assignee(g, i, escalate_assignment(i) != NULL ? STR_EMPTY : skip, &at);
+    if (!at.to_assignee)
+        at.step = (int)targets_first_step_without(g, i->team, skip);
+    return at;
+}
+
 static struct next_step restart_step(const struct global *g, const struct incident *i)
 {
-    struct next_step next = {.exists = true,
-                             .at = {.lap = i->restart.lap},
-                             .delay_ms = max_i64(0, i->restart.mono_ms - i->step_mono_ms)};
-
-    begin_phase(i, &next.at, 0);
-    next.at.step = (int)targets_first_step_without(g, i->team, str_from(i->restart.skip));
-    return next;
+    return (struct next_step){.exists = true,
+                              .at = escalate_restart_position(g, i, str_from(i->restart.skip)),
+                              .delay_ms = max_i64(0, i->restart.mono_ms - i->step_mono_ms)};
 }
 
 static bool pages_only_parent(const struct policy_step *step)
@@ -172,6 +222,9 @@ static int64_t current_delay_ms(const struct global *g, const struct incident *i
         return delay_ms;
     if (i->empty_steps > 0) /* The current step had no one to page, so no response can come. */
         return escalate_round_found_nobody(i, p) ? FAILED_STEP_DELAY_MS : 0;
+    /* A position that was claimed only for added responders has no one to wait for. */
+    if (i->at.to_acker && !i->at.to_assignee && i->acks.n == 0 && !incident_has_assignee(g, i))
+        return 0;
     /* All pages of the current step failed, so do not wait for the full delay. */
     return step_reached_nobody(g, i) ? min_i64(delay_ms, FAILED_STEP_DELAY_MS) : delay_ms;
 }
@@ -191,6 +244,7 @@ static struct next_step step_after(const struct global *g, const struct incident
         return restart_step(g, i);
     if (i->at.step < 0) { /* No step has been taken yet, so the first step is due immediately. */
         next.at.step = 0;
+        begin_with_assignee(g, i, STR_EMPTY, &next.at);
         return next;
     }
     low = incident_is_low_urgency_at(g, i, wall_ms);
@@ -200,14 +254,14 @@ static struct next_step step_after(const struct global *g, const struct incident
     nobody_woken = !low && woke_nobody(g, i, p);
     next.at.step = 0;
     if (i->at.to_acker) {
-        begin_policy(i, &next.at);
+        begin_policy(g, i, &next.at);
     } else if (step < p->steps_n) {
         next.at.step = (int)step;
     } else if (rounds < p->repeat &&
                !(nobody_woken && p->steps_n == 1 &&
                  !is_root)) { /* NOLINT(bugprone-branch-clone): one branch per rule */
         next.at.round++;
-    } else if (stays_in_team && !was_escalated_after_ack(i)) {
+    } else if (stays_in_team && !must_reach_root(i)) {
         next.exists = false;
         next.terminal = "the escalation policy has ended and the incident has low urgency";
     } else if (may_stop(g, i, p)) {
@@ -218,14 +272,13 @@ static struct next_step step_after(const struct global *g, const struct incident
     } else {
         begin_phase(i, &next.at, 1); /* The owning team did not respond, so page the root team. */
     }
-    /* A policy that would stop has not failed while its page is only waiting for a digest. */
-    if (next.at.phase > i->at.phase && (low || p->on_exhausted == EXHAUSTED_STOP) &&
-        marks_may_await_digest(g, i))
-        next.delay_ms = max_i64(next.delay_ms, DIGEST_INTERVAL_MS + TAKEOVER_MS);
+
     /* If the current step woke no one, move on to the next recipients early. A repeat of the policy
      * keeps the full delay, because it would only post the same message to the same chat again. */
     if (nobody_woken && (next.at.step > 0 || next.at.phase > i->at.phase))
         next.delay_ms = min_i64(next.delay_ms, FAILED_STEP_DELAY_MS);
+    if (escalate_assignment(i) == NULL)
+        next.delay_ms += marks_first_try_ms(g, i, i->at.to_assignee, 0);
     return next;
 }
 
@@ -237,7 +290,8 @@ struct next_step escalate_after(const struct global *g, const struct incident *i
 /* Adjusts the delay of the next step for manual actions. An escalate request makes the step due
  * immediately. A reassignment to a user restarts the delay, so that the user has as much time to
  * respond as the step's own targets had. */
-static int64_t delay_after_actions(const struct incident *i, int64_t delay_ms)
+static int64_t delay_after_actions(const struct global *g, const struct incident *i,
+                                   int64_t delay_ms)
 {
     const struct incident_action *d = i->at.step >= 0 ? actions_step_override(i) : NULL;
 
@@ -246,7 +300,8 @@ static int64_t delay_after_actions(const struct incident *i, int64_t delay_ms)
     if (action_is(d, ACTION_REASSIGNED) && responder_failed(i, d))
         delay_ms = min_i64(delay_ms, FAILED_STEP_DELAY_MS);
     if (action_is(d, ACTION_REASSIGNED))
-        return max_i64(0, d->received_mono_ms - i->step_mono_ms) + delay_ms;
+        return marks_first_try_ms(g, i, true, max_i64(0, d->received_mono_ms - i->step_mono_ms)) +
+               delay_ms;
     return clamp_i64(d->received_mono_ms - i->step_received_mono_ms, 0, delay_ms);
 }
 
@@ -293,7 +348,7 @@ static void apply_urgency(const struct global *g, const struct incident *i, bool
     bool has_ended;
 
     next->due_mono_ms = urgency_defer_mono(g, i, next->due_mono_ms);
-    if (acked || i->at.step < 0 || escalate_is_restarting(i))
+    if (acked || i->at.step < 0 || escalate_is_restarting(i) || open_override(i) != NULL)
         return;
     /* A policy that lacks a next step only because the urgency has dropped has not ended. */
     has_ended = !next->exists &&
@@ -305,17 +360,39 @@ static void apply_urgency(const struct global *g, const struct incident *i, bool
     }
     if (restart_ms == TIME_NEVER || restart_ms > max_i64(next->due_mono_ms, node_now(g).mono_ms))
         return;
-    *next = (struct next_step){.exists = true,
-                               .at = {.lap = i->at.lap + 1},
-                               .urgency_reason = reason,
-                               .due_mono_ms = restart_ms};
-    begin_phase(i, &next->at, 0);
+    *next = start_over(g, i, i->at.lap + 1, reason);
+    next->due_mono_ms = restart_ms;
 }
 
 static void skip_wait(const struct policy *p, struct position *at)
 {
-    if (at->step == 0 && p->steps_n > 1 && p->steps[0].wait)
+    if (at->step == 0 && !at->to_acker && p->steps_n > 1 && p->steps[0].wait)
         at->step = 1;
+}
+
+/* Replaces the next step if the current one was cut short. A removed assignee is replaced by the
+ * team. An interrupted step is taken again, under a new round number so that its pages have new
+ * keys. */
+static void apply_interruption(const struct global *g, const struct incident *i,
+                               struct next_step *next)
+{
+    bool is_assigned = i->at.to_assignee || escalate_assignment(i) != NULL;
+
+    if (i->at.step < 0)
+        return;
+    if (is_assigned && !incident_has_assignee(g, i) &&
+        node_context(g)->configured_mono_ms >= i->step_mono_ms && i->owner.user[0] != '\0') {
+        *next = start_over(g, i, i->at.lap + 1, "shift_change");
+        next->delay_ms = node_context(g)->configured_mono_ms - i->step_mono_ms;
+    } else if (i->resumed_mono_ms != 0 && open_override(i) == NULL && next->delay_ms > 0) {
+        *next =
+            (struct next_step){.exists = true,
+                               .at = i->at,
+                               .reason = marks_step_is_untried(i) ? "step" : "suppression_ended",
+                               .delay_ms = i->resumed_mono_ms - i->step_mono_ms};
+        next->at.round++;
+        next->at.first_round++;
+    }
 }
 
 /* The result is recomputed on every call. A due time that was saved when the last step was claimed
@@ -326,8 +403,10 @@ struct next_step escalate_next(const struct global *g, const struct incident *i)
     bool acked = incident_acked(i);
     struct next_step next = acked && i->new_alerts.n > 0 ? begin_lap(g, i) : escalate_after(g, i);
 
-    if (!acked && !escalate_is_restarting(i))
-        next.delay_ms = delay_after_actions(i, next.delay_ms);
+    if (!acked && !escalate_is_restarting(i)) {
+        next.delay_ms = delay_after_actions(g, i, next.delay_ms);
+        apply_interruption(g, i, &next);
+    }
     if (!acked && escalate_is_requested(i))
         skip_wait(escalate_policy(g, i, next.at.phase), &next.at);
     next.due_mono_ms = TIME_NEVER;
@@ -355,7 +434,8 @@ int64_t escalate_ack_ends_mono(const struct global *g, const struct incident *i)
     int64_t timeout = escalate_policy(g, i, i->at.phase)->ack_timeout_ms, newest = 0;
     const struct ack *snooze = ack_current_snooze(i);
 
-    if ((timeout == 0 && snooze == NULL) || i->resolved || !incident_acked(i))
+    if ((timeout == 0 && snooze == NULL) || i->resolved ||
+        !(incident_acked(i) || (i->at.to_acker && incident_has_ack(i))))
         return TIME_NEVER;
     if (snooze != NULL)
         return snooze->at_mono_ms + snooze->snooze_ms;
@@ -370,6 +450,8 @@ int64_t escalate_reopened_ack_expiry_mono(const struct global *g, const struct i
 {
     if (!ack_reopen_needs_renewal(i) || incident_suppressed(g, i))
         return TIME_NEVER;
+    if (ack_reopen_has_lapsed(i))
+        return i->reopened_mono_ms;
     return reopen_ack_ends_mono(i->reopened_mono_ms - i->reopen_backlog_ms,
                                 node_config(g)->reopen_window_ms);
 }
@@ -379,9 +461,8 @@ int64_t escalate_reopened_ack_expiry_mono(const struct global *g, const struct i
 struct next_step escalate_after_ack(const struct global *g, const struct incident *i)
 {
     int64_t ends = min_i64(escalate_ack_ends_mono(g, i), escalate_reopened_ack_expiry_mono(g, i));
-    struct next_step next = {.exists = true, .at = {.lap = i->at.lap + 1}};
+    struct next_step next = start_over(g, i, i->at.lap + 1, NULL);
 
-    begin_phase(i, &next.at, 0);
     next.due_mono_ms = incident_suppressed(g, i) ? TIME_NEVER : urgency_defer_mono(g, i, ends);
     if (next.due_mono_ms != TIME_NEVER && incident_is_unreachable(g, i))
         wait_for_site(i, &next);

@@ -416,7 +416,7 @@ struct digest_entry followup_digest_entry(const struct global *g, const struct i
 }
 
 const struct notice *digest_for_target(const struct global *g, struct digest_entry *v, size_t n,
-                                       struct arena *a)
+                                       const struct incident *opener, struct arena *a)
 {
     const struct person *person;
     const struct receiver *to = target_receiver(node_config(g), v[0].page->target, &person);
@@ -424,7 +424,8 @@ const struct notice *digest_for_target(const struct global *g, struct digest_ent
                                      .user = person != NULL ? &person->user : NULL,
                                      .external_url = str_from(node_context(g)->external_url)};
     struct notice_page *page;
-    const struct notice *ret = digest_notice(v, n, &recipient, &page, a);
+    const struct notice *ret = digest_notice(
+        v, n, opener != NULL ? incident_details(g, opener, a) : NULL, &recipient, &page, a);
 
     set_time_zone(g, person, page, a);
     if (page->event != NOTICE_PAGE) {

@@ -26,7 +26,7 @@ struct digest_entry followup_digest_entry(const struct global *g, const struct i
                                           const struct sent_page *to, enum notice_event event,
                                           const char *cause, struct arena *a);
 const struct notice *digest_for_target(const struct global *g, struct digest_entry *v, size_t n,
-                                       struct arena *a);
+                                       const struct incident *opener, struct arena *a);
 
 /* Returns the name of the time zone in which messages to a person show times. This is the person's
  * own zone if they have one, and otherwise the configured default. `to` may be NULL. */

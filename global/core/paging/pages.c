@@ -6,10 +6,12 @@
 #include "global/core/config/config.h"
 #include "global/core/incident/incident.h"
 #include "global/core/incident/incident_table.h"
+#include "global/core/incident/page_gate.h"
 #include "global/core/incident/timeline.h"
 #include "global/core/incident/urgency.h"
 #include "global/core/node/node.h"
 #include "global/core/node/outboxes.h"
+#include "global/core/paging/answers.h"
 #include "global/core/paging/button_tokens.h"
 #include "global/core/paging/deliveries.h"
 #include "global/core/paging/escalate.h"
@@ -117,20 +119,17 @@ static void cancel_mail_retries(struct global *g, struct incident *i, struct out
         reset_marks(g, i, entry, out_arena(out));
 }
 
-/* Returns whether the incident is open, is not suppressed and has taken its first step. */
-static bool is_live(const struct global *g, const struct incident *i)
-{
-    return !i->resolved && i->at.step >= 0 && !incident_suppressed(g, i);
-}
-
 /* Returns whether pages with this reason should still be sent. */
 static bool is_wanted(const struct global *g, const struct incident *i, const char *reason)
 {
-    bool step_is_over =
-        incident_acked(i) || escalate_is_restarting(i) || incident_pages_are_deferred(g, i);
+    enum page_gate gate = incident_gate(g, i);
 
-    return is_live(g, i) &&
-           (step_is_over ? responder_waits(i, reason) : !responder_is_done(i, reason));
+    if (gate == GATE_RESOLVED || i->at.step < 0)
+        return false;
+    if (gate == GATE_SUPPORT_HOURS && !incident_pages_are_deferred(g, i))
+        gate = GATE_OPEN;
+    return gate == GATE_OPEN && !escalate_is_restarting(i) ? !responder_is_done(i, reason)
+                                                           : responder_waits(i, reason);
 }
 
 /* Drops the incident's pages and cancels their requests as far as possible. A canceled request may
@@ -138,12 +137,13 @@ static bool is_wanted(const struct global *g, const struct incident *i, const ch
  * unacknowledged, it is therefore marked as a possible duplicate. */
 void pages_drop(struct global *g, struct incident *i, const char *cause, struct out *out)
 {
-    /* An acknowledgement does not cancel pages for responder requests that are still unanswered. */
-    bool keep_responders = cause != NULL && strcmp(cause, "acked") == 0;
+    /* An acknowledgement cancels neither the pages for unanswered responder requests, nor a request
+     * in flight, whose result belongs in the timeline. */
+    bool is_ack = cause != NULL && strcmp(cause, "acked") == 0;
     struct page *p, *next;
 
     TAILQ_FOREACH_SAFE (p, &i->pages, link, next) {
-        if (!keep_responders || !responder_waits(i, p->reason))
+        if (!is_ack || (!responder_waits(i, p->reason) && !outbox_is_in_flight(&p->outgoing)))
             drop_page(g, p, cause, out);
     }
     if (out != NULL && incident_acked(i) && !responders_wait(i))
@@ -255,6 +255,10 @@ void pages_drop_done(struct global *g, struct incident *i, struct out *out)
         if (m == NULL || m->done || m->failed ||
             (!incident_acked(i) && responder_is_done(i, p->reason)))
             drop_page(g, p, "superseded", out);
+        else if (p->outgoing.queue != NULL && !outbox_is_in_flight(&p->outgoing) &&
+                 incident_is_low_urgency(g, i) &&
+                 !target_suits_low_urgency(node_config(g), str_from(p->target)))
+            drop_page(g, p, "low urgency", out);
     }
 }
 
@@ -311,7 +315,7 @@ static bool drop_unneeded(struct global *g, struct incident *i, struct out *out)
                        : incident_acked(i) ? "acked"
                                            : "suppressed",
                        out);
-    return is_live(g, i) && responders_wait(i);
+    return i->at.step >= 0 && responders_wait(i);
 }
 
 /* Returns the receiver for the mark at index `mark`, or NULL if the receiver has no integrations or
@@ -344,26 +348,29 @@ static const struct receiver *receiver_of(struct global *g, struct incident *i, 
     return NULL;
 }
 
-static bool is_forbidden_call(const struct global *g, const struct incident *i,
-                              const struct receiver_integration *to)
+static bool is_too_urgent(const struct global *g, const struct incident *i, const char *target,
+                          const struct receiver_integration *to)
 {
-    return to->is_call && incident_is_low_urgency(g, i);
+    return incident_is_low_urgency(g, i) &&
+           (to->is_call || !target_suits_low_urgency(node_config(g), str_from(target)));
 }
 
-/* Finishes a mark whose remaining integrations would make phone calls for a low-urgency incident.
+/* Finishes a mark whose remaining integrations are reserved for high urgency.
  */
 static void skip_calls(struct global *g, struct incident *i, struct mark *m, struct out *out)
 {
     m->done = m->partly_accepted;
     m->failed = !m->done;
-    if (m->failed) {
+    if (m->failed &&
+        receiver_only_calls(target_receiver(node_config(g), str_from(m->target), NULL))) {
         incident_add_entry(g, i, out, "page refused", str_from(m->target),
                            STR("a low-urgency incident never makes a phone call"));
         OUT_LOG(out, LOG_WARN, COMPONENT,
                 "skipped a phone call because the incident has low urgency",
                 KV("incident", incident_id(i)), KV("target", str_from(m->target)));
-        person_avoid_call(g, i, str_from(m->target), str_from(m->reason));
     }
+    if (m->failed)
+        person_avoid_call(g, i, str_from(m->target), str_from(m->reason));
     incident_changed(g, i);
 }
 
@@ -376,7 +383,7 @@ static void make_pages(struct global *g, struct incident *i, size_t mark, const 
     for (size_t n = 0; n < r->n; n++) {
         if ((m->accepted_by & integration_bit(n)) != 0)
             continue;
-        if (is_forbidden_call(g, i, &r->v[n]))
+        if (is_too_urgent(g, i, m->target, &r->v[n]))
             skipped = true;
         else
             make_page(g, i, m, n, out_arena(out));
@@ -423,7 +430,10 @@ enum digest_group digest_group_of(const struct global *g, const struct incident 
     (void)target_receiver(node_config(g), str_from(target), &person);
     if (!integration_sends_digests(to, person != NULL))
         return DIGEST_GROUP_NONE;
-    return incident_is_low_urgency(g, i) ? DIGEST_GROUP_LOW : DIGEST_GROUP_HIGH;
+    return incident_is_low_urgency(g, i) &&
+                   target_suits_low_urgency(node_config(g), str_from(target))
+               ? DIGEST_GROUP_LOW
+               : DIGEST_GROUP_HIGH;
 }
 
 static void give_up(struct global *g, struct page *p, const char *cause, struct out *out)
@@ -516,8 +526,13 @@ static void accepted(struct global *g, struct page *p, struct out *out)
 
 static void on_retrying(void *g, struct outbox_message *m, struct out *out)
 {
-    if (page_of(m)->incident->resolved)
-        drop_page(g, page_of(m), "resolved", out);
+    struct page *p = page_of(m);
+
+    if (p->incident->resolved)
+        drop_page(g, p, "resolved", out);
+    else if (incident_acked(p->incident) ||
+             (m->attempt.tries == 1 && m->digest != DIGEST_GROUP_NONE))
+        incident_changed(g, p->incident); /* Cancels the retry, or replicates the first attempt. */
 }
 
 static bool is_expired(void *g, const struct outbox_message *m, struct now now UNUSED)
@@ -552,7 +567,9 @@ static int64_t not_before(struct global *g, struct page *p, struct out *out)
         return p->due_mono_ms;
     /* The preferred node is sending the page, or its failure has not been detected yet. */
     if (p->incident->claim < CLAIM_TAKEN_OVER &&
-        escalate_pager(g, p->incident, &winner) == PAGER_OTHER && !global_node_gone(g, winner))
+        escalate_pager(g, p->incident, &winner) == PAGER_OTHER && !global_node_gone(g, winner) &&
+        !(p->incident->system != NULL && global_cluster_liveness(g, winner) == CLUSTER_NODE_DEAD &&
+          pager_takeover_rank(g, p->incident) == 0))
         return node_now(g).mono_ms + PAGE_TAKEOVER_WAIT_MS;
     if (!escalate_may_send(g, p->incident))
         return node_now(g).mono_ms + DUTY_RECHECK_MS;
@@ -601,7 +618,7 @@ static int64_t prepare(void *g, struct outbox_message *m, struct now now, struct
         drop_page(g, p, "another receiver", out);
         return TIME_NEVER;
     }
-    if (is_forbidden_call(g, p->incident, m->attempt.to)) { /* Support hours have just ended. */
+    if (is_too_urgent(g, p->incident, p->target, m->attempt.to)) { /* The urgency has dropped. */
         incident_changed(g, p->incident);
         drop_page(g, p, "low urgency", out);
         return TIME_NEVER;
@@ -620,31 +637,49 @@ static const struct notice *build(void *g, struct outbox_message *m, struct now 
     return page_notice(g, page_of(m), m->call.arena);
 }
 
+/* Returns the incident whose page began this series of digests if that page still needs an answer,
+ * and otherwise NULL. */
+static struct incident *unanswered_opener(const struct global *g, const struct page *p)
+{
+    struct str id = outbox_series_opener(&p->outgoing), user = target_user(p->target);
+    struct incident *i = id.n > 0 ? incident_get(g, id) : NULL;
+
+    if (i == NULL || i->resolved || (incident_acked(i) && !responders_await_user(i, user)) ||
+        incident_is_low_urgency(g, i) != incident_is_low_urgency(g, p->incident))
+        return NULL;
+    return answer_scope(g, i, user).outdated == NULL ? i : NULL;
+}
+
 /* The digest is recorded before it is sent, because its recipient may respond before the provider
  * does. */
 static const struct notice *build_digest(void *g, struct outbox_message *const *v, size_t n,
                                          struct arena *a, struct now now, struct out *out)
 {
     struct digest_entry *entries = ARENA_ARRAY(out_arena(out), struct digest_entry, n);
+    struct incident *opener = unanswered_opener(g, page_of(v[0]));
     const struct notice *ret;
+    char none[] = "";
+    bool has_opener;
 
     for (size_t k = 0; k < n; k++)
         entries[k] = page_digest_entry(g, page_of(v[k]), a);
-    ret = digest_for_target(g, entries, n, a);
-    for (size_t k = 0; k < n; k++) {
-        struct page *p = page_of(v[k]);
-        unsigned epoch = v[k]->attempt.to->has_buttons ? incident_button_epoch(p->incident) : 0;
+    ret = digest_for_target(g, entries, n, opener, a);
+    has_opener = opener != NULL && ret->page->digest->opener != NULL;
+    for (size_t k = 0; k < n + has_opener; k++) {
+        struct page *p = page_of(v[k < n ? k : 0]);
+        struct incident *i = k < n ? p->incident : opener;
+        unsigned epoch = p->outgoing.attempt.to->has_buttons ? incident_button_epoch(i) : 0;
         const struct digest_record record = {.id = ret->page->digest->id,
-                                             .count = ret->page->digest->count,
+                                             .count = ret->page->digest->count + has_opener,
                                              .at_wall_ms = now.wall_ms,
                                              .target = p->target,
-                                             .reason = p->reason,
-                                             .key = p->dedup_key,
+                                             .reason = k < n ? p->reason : none,
+                                             .key = k < n ? p->dedup_key : none,
                                              .integration = p->integration,
                                              .button_epoch = epoch};
 
-        if (digest_records_add(&p->incident->digests, &record))
-            incident_changed(g, p->incident);
+        if (digest_records_add(&i->digests, &record))
+            incident_changed(g, i);
     }
     return ret;
 }
@@ -655,9 +690,20 @@ static struct message_buttons buttons(void *g, struct outbox_message *m,
     return buttons_for_message(g, page_of(m)->incident, m->attempt.to, call);
 }
 
-static void on_sent(void *g UNUSED, struct outbox_message *m, struct out *out)
+static void on_sent(void *g, struct outbox_message *m, struct out *out)
 {
-    add_ledger_row(out, LEDGER_PAGE_SENT, page_of(m), m->duplicate_cause);
+    const struct page *p = page_of(m);
+    struct mark *mark = mark_find(p->incident, str_from(p->target), str_from(p->reason));
+    int64_t after_ms = node_now(g).mono_ms - p->incident->step_mono_ms;
+
+    /* The usual wait for the commit does not count, so that steps keep their configured times. */
+    if (mark != NULL && mark->tried_after_ms == 0)
+        mark->tried_after_ms =
+            after_ms >= MS_PER_S &&
+                    (mark->own || is_responder_reason(p->reason) || m->digest != DIGEST_GROUP_NONE)
+                ? after_ms
+                : 1;
+    add_ledger_row(out, LEDGER_PAGE_SENT, p, m->duplicate_cause);
 }
 
 /* When a shutdown stops waiting for responses, records that the pages in flight may have arrived.

@@ -4,6 +4,7 @@
 #include "global/core/config/config.h"
 #include "global/core/incident/firing_by_site.h"
 #include "global/core/incident/incident.h"
+#include "global/core/incident/page_gate.h"
 #include "global/core/incident/system_alert.h"
 #include "global/core/incident/urgency.h"
 #include "global/core/node/node.h"
@@ -53,7 +54,7 @@ static bool is_only_report(const struct global *g, const struct member *m)
 
 static bool needs_paging(const struct global *g, const struct member *m)
 {
-    return member_holds_open(g, m) && !member_suppressed(m) &&
+    return member_holds_open(g, m) && member_may_page(m) &&
            (stream_live(m->stream) || is_only_report(g, m));
 }
 

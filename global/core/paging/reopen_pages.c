@@ -2,12 +2,15 @@
 
 #include "common/base/vec.h"
 #include "common/core/escalation/reopen.h"
+#include "global/core/incident/acks_before_reopen.h"
 #include "global/core/incident/incident.h"
 #include "global/core/incident/incident_table.h"
+#include "global/core/incident/page_gate.h"
+#include "global/core/incident/pagerduty_ack_id.h"
 #include "global/core/node/node.h"
 #include "global/core/paging/deliveries.h"
+#include "global/core/paging/escalate.h"
 #include "global/core/paging/followups.h"
-#include "global/core/paging/pagerduty_ack_id.h"
 #include "global/core/paging/paging_node_selection.h"
 #include "global/core/paging/responders.h"
 #include "global/core/paging/targets.h"
@@ -30,8 +33,8 @@ static bool is_known_to_fire(const struct global *g, const struct incident *i)
     if (i->system != NULL)
         return !incident_suppressed(g, i);
     TAILQ_FOREACH (m, &i->holding, holding_link) {
-        if (!member_suppressed(m) && stream_live(m->stream) &&
-            stream_is_fully_received(m->stream) && member_resolved_elsewhere(g, m) == NULL)
+        if (member_may_page(m) && stream_live(m->stream) && stream_is_fully_received(m->stream) &&
+            member_resolved_elsewhere(g, m) == NULL)
             return true;
     }
     return false;
@@ -96,8 +99,8 @@ void reopen_pages_review(struct global *g, struct incident *i, struct out *out)
         needed |= !is_handled(*p) && believes_resolved(g, i, *p);
         serial += (*p)->page_count;
     }
-    if (!needed || incident_acked(i) || !is_known_to_fire(g, i) ||
-        escalate_pager(g, i, &winner) != PAGER_SELF)
+    if (!needed || incident_acked(i) || escalate_is_restarting(i) || i->resumed_mono_ms != 0 ||
+        !is_known_to_fire(g, i) || escalate_pager(g, i, &winner) != PAGER_SELF)
         return;
     if (pager_first_step_mono(g, i) > node_now(g).mono_ms) {
         responders_review_by(g, i, pager_first_step_mono(g, i));
@@ -115,7 +118,8 @@ void reopen_pages_review(struct global *g, struct incident *i, struct out *out)
 int64_t reopen_notice_due_mono(const struct global *g, const struct incident *i,
                                const struct sent_page *p)
 {
-    if (i->resolved || !believes_resolved(g, i, p) || incident_suppressed(g, i))
+    if (i->resolved || !believes_resolved(g, i, p) || incident_suppressed(g, i) ||
+        ack_reopen_has_lapsed(i))
         return TIME_NEVER;
     if (incident_acked(i))
         return i->reopened_mono_ms;
@@ -137,5 +141,5 @@ bool incident_is_flapping(const struct incident *i)
         if ((*p)->reopened_n > 0)
             return true;
     }
-    return false;
+    return i->flapping;
 }

@@ -82,17 +82,6 @@ static bool request_pages_user(const struct incident *i, const struct incident_a
     return false;
 }
 
-/* Returns whether the incident has an action of this kind that is later than `at_wall_ms`. */
-static bool has_later_action(const struct incident *i, int64_t at_wall_ms,
-                             enum incident_action_kind kind)
-{
-    VEC_EACH (&i->actions, const struct incident_action, d) {
-        if (d->at_wall_ms > at_wall_ms && action_is(d, kind))
-            return true;
-    }
-    return false;
-}
-
 static bool is_in_schedule(const struct schedule *s, struct str user)
 {
     for (size_t n = 0; n < s->layers_n; n++) {
@@ -129,13 +118,13 @@ static bool belongs_to_requested_group(const struct global_config *c,
 /* Returns whether the acknowledgement answers the request. It must be newer than the request. A
  * person who was paged for the request can always answer it. Other members of the team or schedule
  * can too, unless they had acknowledged before the request, because they then bring no additional
- * help. Anyone can answer a reassignment. */
+ * help. Anyone can answer a reassignment or an escalation. */
 static bool answers_request(const struct global *g, const struct incident *i,
                             const struct incident_action *d, const struct ack *a)
 {
     if (predates_request(d, a))
         return false;
-    if (action_is(d, ACTION_REASSIGNED) || request_pages_user(i, d, str_from(a->user)))
+    if (!action_is(d, ACTION_RESPONDER) || request_pages_user(i, d, str_from(a->user)))
         return true;
     VEC_EACH (&i->acks, const struct ack, b) {
         if (predates_request(d, b) && strcmp(a->user, b->user) == 0)
@@ -148,7 +137,8 @@ void responders_record_answers(struct global *g, struct incident *i)
 {
     VEC_EACH (&i->actions, struct incident_action, d) {
         VEC_EACH (&i->acks, const struct ack, a) {
-            if (!is_request(d) || d->answered || a->revoked || !answers_request(g, i, d, a))
+            if ((!is_request(d) && !d->outranks) || d->answered || a->revoked ||
+                !answers_request(g, i, d, a))
                 continue;
             d->answered = true;
             incident_changed(g, i);
@@ -164,9 +154,7 @@ void responders_forget_answer(struct global *g, struct incident *i, const struct
 
 bool responder_request_waits(const struct incident *i, const struct incident_action *d)
 {
-    return is_request(d) && !d->answered && !i->resolved &&
-           !(action_is(d, ACTION_REASSIGNED) &&
-             has_later_action(i, d->at_wall_ms, ACTION_REASSIGNED));
+    return is_request(d) && action_is_open(i, d);
 }
 
 const struct incident_action *responder_request(const struct incident *i, const char *reason)
@@ -261,7 +249,10 @@ void responder_prepare(const struct global *g, const struct incident *i, struct 
         if (is_request(other) && other->n > d->n)
             d->n = other->n;
     }
-    d->n = next_number(g, d->n);
+    /* The policy sends the pages for an escalation and for a new team. */
+    d->n = action_is(d, ACTION_RESPONDER) || strcmp(d->target_kind, "user") == 0
+               ? next_number(g, d->n)
+               : 0;
     VEC_EACH (&i->acks, const struct ack, a) {
         if (a->revoked || strlen(a->id) < ACTION_ACK_ID_N ||
             at + ACTION_ACK_ID_N >= sizeof(d->acks))
@@ -294,7 +285,6 @@ static void add_request_marks(struct global *g, struct incident *i, struct incid
 
 void responders_review(struct global *g, struct incident *i, struct out *out)
 {
-    responders_record_answers(g, i);
     marks_prune_reminders(g, i);
     for (size_t n = 0; n < i->actions.n; n++) {
         struct incident_action *d = &i->actions.v[n];
@@ -361,22 +351,15 @@ void responders_view(struct json_writer *w, const struct incident *i)
     json_close_array(w);
 }
 
-static bool is_target_of(const char *target, struct str user)
-{
-    struct str text = str_from(target);
-
-    return text.n > user.n && str_starts(text, user) && text.p[user.n] == '/';
-}
-
 bool incident_has_paged(const struct incident *i, struct str user)
 {
     for (size_t n = 0; n < i->paged.n; n++) {
-        if (is_target_of(i->paged.v[n]->target, user))
+        if (user.n > 0 && str_eq(target_user(i->paged.v[n]->target), user))
             return true;
     }
     /* A page may arrive before the receiver has confirmed it. */
     for (size_t n = 0; n < i->marks.n; n++) {
-        if (is_target_of(i->marks.v[n].target, user))
+        if (user.n > 0 && str_eq(target_user(i->marks.v[n].target), user))
             return true;
     }
     return false;

@@ -7,6 +7,7 @@
 #include "global/core/config/policy_reach.h"
 #include "global/core/config/schedule.h"
 #include "global/core/incident/action_log.h"
+#include "global/core/incident/holder.h"
 #include "global/core/incident/incident.h"
 #include "global/core/incident/incident_table.h"
 #include "global/core/node/node.h"
@@ -245,14 +246,6 @@ int64_t shift_changes_run(struct global *g)
 
 /* ---- applying changes to an incident ---- */
 
-static struct str user_of(const char *target_text)
-{
-    struct str target = str_from(target_text);
-    size_t slash = str_find_char(target, '/');
-
-    return slash < target.n ? str_sub(target, 0, slash) : STR_EMPTY;
-}
-
 /* Returns whether the mark belongs to `request`. Throughout this file, `request` is a responder
  * request, or NULL for the escalation policy. */
 static bool belongs_to(const struct incident *i, const struct mark *m,
@@ -266,9 +259,15 @@ static bool is_still_named(const struct global *g, const struct incident *i, con
                            const struct incident_action *request)
 {
     struct str target = str_from(m->target);
+    struct holder holder = incident_holder(g, i);
 
     if (request != NULL)
         return targets_request_includes(g, request->target_kind, str_from(request->name), target);
+    if (holder.user != NULL
+            ? str_eq(target_user(m->target), holder.user->user.name)
+            : holder.schedule != NULL &&
+                  targets_request_includes(g, "schedule", holder.schedule->name, target))
+        return true;
     return targets_policy_includes(g, i->team, target) ||
            (i->at.phase > 0 && targets_policy_includes(g, node_config(g)->root, target));
 }
@@ -277,12 +276,14 @@ static bool is_still_named(const struct global *g, const struct incident *i, con
  * only the last outgoing ones, because another node's mirror can restore marks from an earlier
  * shift. A user who is paged for new alerts qualifies only if they left in the latest change,
  * because they are paged for having acknowledged and need not be in the policy. */
-static bool may_be_outgoing(const struct mark *m, const struct shift_change *c)
+static bool may_be_outgoing(const struct incident *i, const struct mark *m,
+                            const struct shift_change *c)
 {
-    struct str user = user_of(m->target);
+    struct str user = target_user(m->target);
 
-    return user.n > 0 && (find_user(&c->outgoing, user) != NULL ||
-                          !str_starts(str_from(m->reason), STR("new_alerts")));
+    return user.n > 0 &&
+           ((c->wall_ms > i->new_alerts.wall_ms && find_user(&c->outgoing, user) != NULL) ||
+            !str_starts(str_from(m->reason), STR("new_alerts")));
 }
 
 static void cancel_outgoing(struct global *g, struct incident *i, const struct shift_change *c,
@@ -291,10 +292,11 @@ static void cancel_outgoing(struct global *g, struct incident *i, const struct s
     for (size_t n = i->marks.n; c->wall_ms != 0 && n-- > 0;) {
         const struct mark *m = &i->marks.v[n];
 
-        if (m->done || m->failed || !may_be_outgoing(m, c) || !belongs_to(i, m, request) ||
+        if (m->done || m->failed || !may_be_outgoing(i, m, c) || !belongs_to(i, m, request) ||
             is_still_named(g, i, m, request))
             continue;
         page_record_interrupted(g, i, &i->marks.v[n], out);
+        notified_withdraw(&i->notified, str_from(m->target));
         mark_remove(i, n);
         incident_changed(g, i);
     }
@@ -325,7 +327,7 @@ static void page_incoming(struct global *g, struct incident *i, const struct shi
     if (p == NULL)
         return;
     VEC_EACH (&i->marks, const struct mark, m) {
-        if (!str_eq_c(user_of(m->target), incoming->name) || !belongs_to(i, m, request))
+        if (!str_eq_c(target_user(m->target), incoming->name) || !belongs_to(i, m, request))
             continue;
         /* The person was already paged in this step, so only their canceled notification rules are
          * restarted. This happens only once, at the moment of the change. */
@@ -340,7 +342,7 @@ static void page_incoming(struct global *g, struct incident *i, const struct shi
      * instead. */
     VEC_EACH (&i->notified, const struct notified_receiver, r) {
         if (request == NULL && incoming->since_wall_ms <= i->step_wall_ms &&
-            str_eq_c(user_of(r->name), incoming->name))
+            str_eq_c(target_user(r->name), incoming->name))
             return;
     }
     if (request != NULL)
@@ -400,6 +402,28 @@ static void apply_to_request(struct global *g, struct incident *i, const struct 
     apply(g, i, &reach, d, d->at_wall_ms, out);
 }
 
+/* Returns whether the people behind the policy's steps are expected to answer. Otherwise the next
+ * step looks them up itself. */
+static bool is_waiting_for_answer(const struct global *g, const struct incident *i)
+{
+    return !incident_acked(i) && !escalate_is_restarting(i) && actions_step_override(i) == NULL &&
+           i->empty_steps == 0 && escalate_next(g, i).due_mono_ms > node_now(g).mono_ms;
+}
+
+void shift_changes_apply_config(struct global *g, struct incident *i, struct out *out)
+{
+    const struct person *p, *last = NULL;
+
+    if (node_context(g)->configured_mono_ms <= i->begun_mono_ms || i->at.step < 0 ||
+        i->at.to_acker || i->notified.n == 0 || i->notified.n >= NOTIFIED_MAX ||
+        !str_eq_c(i->team->name, i->team_name) || !is_waiting_for_answer(g, i))
+        return;
+    for (; (p = targets_find_successor(g, i)) != NULL && p != last; last = p) {
+        cancel_outgoing(g, i, &(struct shift_change){.wall_ms = 1}, NULL, out);
+        page_person(g, i, p, "shift_change");
+    }
+}
+
 void shift_changes_apply(struct global *g, struct incident *i, int64_t since_wall_ms,
                          struct out *out)
 {
@@ -407,11 +431,7 @@ void shift_changes_apply(struct global *g, struct incident *i, int64_t since_wal
 
     if (t == NULL || t->latest_wall_ms <= i->opened_wall_ms)
         return;
-    /* Skip the policy if the incident is acknowledged, if the policy is restarting, after a manual
-     * action, and after a step that had no one to page. In these cases the next step looks up the
-     * schedules itself. */
-    if (!incident_acked(i) && !escalate_is_restarting(i) && actions_step_override(i) == NULL &&
-        i->empty_steps == 0)
+    if (is_waiting_for_answer(g, i))
         apply_to_policy(g, i, since_wall_ms, out);
     VEC_EACH (&i->actions, const struct incident_action, d) {
         if (d->paged && responder_request_waits(i, d))

@@ -1,9 +1,12 @@
 #include "global/core/paging/targets.h"
 
 #include "common/base/vec.h"
+#include "common/core/escalation/reopen.h"
+#include "common/core/notify/digest.h"
 #include "global/core/config/config.h"
 #include "global/core/config/people.h"
 #include "global/core/incident/ack_coverage.h"
+#include "global/core/incident/holder.h"
 #include "global/core/incident/incident.h"
 #include "global/core/incident/urgency.h"
 #include "global/core/node/node.h"
@@ -91,6 +94,16 @@ void notified_add(struct notified *t, struct str receiver, bool accepted)
     if (t->n < NOTIFIED_MAX)
         *VEC_PUSH(t) = (struct notified_receiver){.name = xstrndup(receiver.p, receiver.n),
                                                   .accepted = accepted};
+}
+
+void notified_withdraw(struct notified *t, struct str receiver)
+{
+    const struct notified_receiver *r = notified_find(t, receiver);
+
+    if (r == NULL || r->accepted)
+        return;
+    free(r->name);
+    VEC_REMOVE(t, (size_t)(r - t->v));
 }
 
 void notified_write(struct json_writer *w, const char *key, const struct notified *t)
@@ -255,6 +268,14 @@ const struct receiver *target_receiver(const struct global_config *c, struct str
     return p != NULL ? receivers_find(&c->receivers, str_sub(target, slash + 1, target.n)) : r;
 }
 
+struct str target_user(const char *text)
+{
+    struct str target = str_from(text);
+    size_t slash = str_find_char(target, '/');
+
+    return slash < target.n ? str_sub(target, 0, slash) : STR_EMPTY;
+}
+
 bool target_gets_digests(const struct global_config *c, struct str target)
 {
     const struct person *p;
@@ -271,11 +292,14 @@ static void resolve_position(const struct global *g, const struct incident *i,
                              const struct position *at, struct target_list *ret)
 {
     const struct team *team = escalate_team(g, i, at->phase);
+    struct holder holder = incident_holder(g, i);
     const struct person *acker = at->to_acker ? ack_coverage_last_user(g, i) : NULL;
     const struct policy *p = team->policy;
     size_t step = (size_t)max_i64(0, at->step);
 
-    if (acker != NULL)
+    if (at->to_assignee)
+        add_recipient(g, NULL, holder.user, holder.schedule, ret);
+    else if (acker != NULL)
         add_person(acker, ret);
     if (at->to_acker)
         return;
@@ -431,6 +455,61 @@ bool marks_may_await_digest(const struct global *g, const struct incident *i)
     return false;
 }
 
+/* Returns whether the page was due when its step or request began. */
+static bool begins_step(const struct mark *m)
+{
+    static const char *const later[] = {"severity", "threshold", REASON_FIRING_AGAIN};
+
+    for (size_t n = 0; n < ARRAY_SIZE(later); n++) {
+        if (str_starts(str_from(m->reason), str_from(later[n])))
+            return false;
+    }
+    return m->due_wall_ms == 0;
+}
+
+static bool is_untried(const struct mark *m)
+{
+    return m->tried_after_ms == 0 && !m->done && !m->failed;
+}
+
+bool marks_step_is_untried(const struct incident *i)
+{
+    bool any = false;
+
+    VEC_EACH (&i->marks, const struct mark, m) {
+        if (is_responder_reason(m->reason) || !begins_step(m))
+            continue;
+        if (!is_untried(m) || !m->own)
+            return false;
+        any = true;
+    }
+    return any;
+}
+
+int64_t marks_first_try_ms(const struct global *g, const struct incident *i, bool of_assignee,
+                           int64_t from_ms)
+{
+    int64_t ret = from_ms;
+    bool any = false;
+
+    VEC_EACH (&i->marks, const struct mark, m) {
+        const struct incident_action *request =
+            of_assignee ? responder_request(i, m->reason) : NULL;
+
+        if (!begins_step(m) || (any && strcmp(m->reason, "shift_change") == 0) ||
+            (is_responder_reason(m->reason) &&
+             (request == NULL || !action_is(request, ACTION_REASSIGNED))))
+            continue;
+        any = true;
+        if (m->tried_after_ms > 1)
+            ret = max_i64(ret, m->tried_after_ms);
+        else if (is_untried(m) &&
+                 (m->own || target_gets_digests(node_config(g), str_from(m->target))))
+            ret = max_i64(ret, node_now(g).mono_ms - i->step_mono_ms);
+    }
+    return min_i64(ret, from_ms + DIGEST_INTERVAL_MS + TAKEOVER_MS);
+}
+
 /* Returns whether `b` is a later reminder of the same page as `a`. */
 static bool is_later_reminder(const struct mark *a, const struct mark *b)
 {
@@ -483,6 +562,7 @@ void marks_leave_step(const struct global *g, struct incident *i, bool policy_co
              (is_responder_reason(m->reason) ||
               (policy_continues && (p != NULL || !m->own ||
                                     target_gets_digests(node_config(g), str_from(m->target))))))) {
+            m->tried_after_ms = m->tried_after_ms > 0;
             i->marks.v[kept++] = *m;
             continue;
         }
@@ -534,6 +614,52 @@ void targets_bind_person(const struct global *g, struct incident *i, const struc
         notified_add(&i->notified, t->text, false);
     }
     target_list_clear(&targets);
+}
+
+static bool was_named(const struct incident *i, const struct person *p)
+{
+    VEC_EACH (&i->notified, const struct notified_receiver, r) {
+        if (str_eq(target_user(r->name), p->user.name))
+            return true;
+    }
+    return i->restart.lap == i->at.lap && str_eq_c(p->user.name, i->restart.skip);
+}
+
+const struct person *targets_find_successor(const struct global *g, const struct incident *i)
+{
+    struct target_list targets = target_list_for(g, i);
+    const struct person *found = NULL;
+
+    for (unsigned phase = 0; phase <= i->at.phase; phase++) {
+        const struct team *team = escalate_team(g, i, phase);
+
+        for (size_t n = 0;
+             n < team->policy->steps_n && (phase < i->at.phase || n <= (size_t)i->at.step); n++)
+            add_step_targets(g, team, &team->policy->steps[n], 0, &targets);
+    }
+    VEC_EACH (&targets, const struct resolved_target, t) {
+        if (found == NULL && t->person != NULL && !was_named(i, t->person))
+            found = t->person;
+    }
+    target_list_clear(&targets);
+    return found;
+}
+
+bool target_suits_low_urgency(const struct global_config *c, struct str target)
+{
+    const struct target_list low = {.rules = RULES_LOW_URGENCY};
+    const struct person *p;
+    const struct receiver *r = target_receiver(c, target, &p);
+    bool is_excluded = false;
+
+    for (size_t n = 0; p != NULL && n < p->rules_n; n++) {
+        if (p->rules[n].receiver != r)
+            continue;
+        if (rule_applies(&low, p, n))
+            return true;
+        is_excluded = true;
+    }
+    return !is_excluded;
 }
 
 bool targets_replace(const struct global *g, struct incident *i, struct str gone, struct str reason)
@@ -664,16 +790,11 @@ void targets_put(struct json_writer *w, const char *key, const struct global *g,
     target_list_clear(&targets);
 }
 
-struct planned_pages targets_plan(const struct global *g, const struct incident *i,
-                                  const struct position *at, int64_t wall_ms, struct arena *a)
+/* Converts the targets, and clears them. */
+static struct planned_pages plan(struct target_list targets, struct arena *a)
 {
-    bool low = incident_is_low_urgency_at(g, i, wall_ms);
-    struct target_list targets = {.rules = low ? RULES_LOW_URGENCY : RULES_HIGH_URGENCY,
-                                  .skip_parent = low && targets_any_reached(i),
-                                  .wall_ms = wall_ms};
     struct planned_pages pages = {.n = 0};
 
-    resolve_position(g, i, at, &targets);
     pages.v = ARENA_ARRAY(a, struct planned_page, targets.n + 1);
     for (size_t n = 0; n < targets.n && pages.n < INCIDENT_MARKS_MAX; n++) {
         const struct resolved_target *t = &targets.v[n], *first = targets.v;
@@ -691,4 +812,25 @@ struct planned_pages targets_plan(const struct global *g, const struct incident 
     }
     target_list_clear(&targets);
     return pages;
+}
+
+struct planned_pages targets_plan(const struct global *g, const struct incident *i,
+                                  const struct position *at, int64_t wall_ms, struct arena *a)
+{
+    bool low = incident_is_low_urgency_at(g, i, wall_ms);
+    struct target_list targets = {.rules = low ? RULES_LOW_URGENCY : RULES_HIGH_URGENCY,
+                                  .skip_parent = low && targets_any_reached(i),
+                                  .wall_ms = wall_ms};
+
+    resolve_position(g, i, at, &targets);
+    return plan(targets, a);
+}
+
+struct planned_pages targets_plan_request(const struct global *g, const struct incident *i,
+                                          const char *target_kind, struct str name, struct arena *a)
+{
+    struct target_list targets = target_list_for(g, i);
+
+    resolve_request(g, target_kind, name, &targets);
+    return plan(targets, a);
 }

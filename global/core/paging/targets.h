@@ -41,6 +41,19 @@ bool target_gets_digests(const struct global_config *c, struct str target);
  */
 bool marks_may_await_digest(const struct global *g, const struct incident *i);
 
+/* Returns whether this node has claimed the step, but has not tried to send any of its pages. */
+bool marks_step_is_untried(const struct incident *i);
+/* Returns how long after the beginning of the step its delay starts. That is when each of its
+ * recipients has had a first attempt, but within 65 seconds of `from_ms`. */
+int64_t marks_first_try_ms(const struct global *g, const struct incident *i, bool of_assignee,
+                           int64_t from_ms);
+/* Returns the user of a target, or "" if the target is a shared receiver. */
+struct str target_user(const char *text);
+/* Returns false if the target is a contact method that its user reserves for high urgency. */
+bool target_suits_low_urgency(const struct global_config *c, struct str target);
+/* Returns a user whom the steps so far name now, but who was not paged in this lap, or NULL. */
+const struct person *targets_find_successor(const struct global *g, const struct incident *i);
+
 void marks_clear(struct incident *i);
 void mark_remove(struct incident *i, size_t n);
 /* Removes the pending marks of the policy when an acknowledgement ends, so that the pages that it
@@ -62,6 +75,8 @@ struct mark *mark_add(struct incident *i, struct str target, const char *reason,
 
 void notified_clear(struct notified *t);
 void notified_add(struct notified *t, struct str receiver, bool accepted);
+/* Forgets a receiver whose page was canceled, unless it has accepted another page. */
+void notified_withdraw(struct notified *t, struct str receiver);
 /* Writes the list as the JSON object {"<receiver>": accepted, ...}. notified_read merges such an
  * object into an existing list. */
 void notified_write(struct json_writer *w, const char *key, const struct notified *t);
@@ -125,3 +140,7 @@ struct planned_pages {
 /* Returns the pages that the step at `at` would send if it were taken at `wall_ms`. */
 struct planned_pages targets_plan(const struct global *g, const struct incident *i,
                                   const struct position *at, int64_t wall_ms, struct arena *a);
+/* Returns the pages that a responder request would send now. */
+struct planned_pages targets_plan_request(const struct global *g, const struct incident *i,
+                                          const char *target_kind, struct str name,
+                                          struct arena *a);

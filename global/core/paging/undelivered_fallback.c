@@ -129,6 +129,11 @@ void person_avoid_call(struct global *g, struct incident *i, struct str target, 
     const struct person *who = NULL;
 
     (void)target_receiver(node_config(g), target, &who);
+    VEC_EACH (&i->marks, const struct mark, m) {
+        if (who != NULL && m->done && shares_rules(reason, m) && !mark_reached_nobody(i, m) &&
+            str_eq(target_user(m->target), who->user.name))
+            return;
+    }
     if (who != NULL && has_low_urgency_rule(who)) {
         char *base = xstrndup(reason.p, base_reason(reason).n);
 
@@ -312,6 +317,7 @@ void undelivered_record(struct global *g, const struct undelivered *u, struct ou
     for (size_t n = 0; n < members.n; n++) {
         const struct digest_record *r = digest_records_find(&members.v[n]->digests, id);
 
-        record_failure(g, members.v[n], u, r->key, r->reason, out);
+        if (r->key[0] != '\0')
+            record_failure(g, members.v[n], u, r->key, r->reason, out);
     }
 }

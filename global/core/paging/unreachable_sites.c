@@ -4,6 +4,7 @@
 #include "global/core/config/config.h"
 #include "global/core/incident/firing_by_site.h"
 #include "global/core/incident/incident.h"
+#include "global/core/incident/page_gate.h"
 #include "global/core/node/events.h"
 #include "global/core/node/node.h"
 #include "global/core/replication/cluster.h"
@@ -170,7 +171,7 @@ static const struct member *next_group(const struct firing_site *first, const st
 {
     const struct member *m = after != NULL ? firing_index_next_group(after) : first->member;
 
-    while (m != NULL && member_suppressed(m))
+    while (m != NULL && !member_may_page(m))
         m = firing_index_next(m);
     return m;
 }

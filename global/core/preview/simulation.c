@@ -4,6 +4,7 @@
 #include "common/core/mute/silence.h"
 #include "global/core/config/config.h"
 #include "global/core/incident/incident_table.h"
+#include "global/core/incident/page_gate.h"
 #include "global/core/incident/urgency.h"
 #include "global/core/node/node.h"
 #include "global/core/paging/pages.h"
@@ -173,7 +174,8 @@ struct simulation *simulation_new(const struct simulation_request *r,
     result->team = s->incident->team;
     result->rule = s->incident->rule;
     result->low_urgency = incident_is_low_urgency(dry_run_node(s->run), s->incident);
-    result->waits_for_support_hours = incident_is_deferred(dry_run_node(s->run), s->incident);
+    result->waits_for_support_hours =
+        incident_gate(dry_run_node(s->run), s->incident) == GATE_SUPPORT_HOURS;
     return s;
 }
 

@@ -235,9 +235,10 @@ static void on_gone(const struct silence *s, void *arg)
 
 /* ---- matching alerts ---- */
 
-/* A silence applies only if it covers the team that owns the alert. */
-size_t global_silences_match(const struct global *g, struct labels l, struct arena *a,
-                             const struct silence *const **ret)
+/* A silence applies only if it covers the team that owns the alert, or else the team to which its
+ * incident was `assigned`. */
+size_t global_silences_match(const struct global *g, struct labels l, const struct team *assigned,
+                             struct arena *a, const struct silence *const **ret)
 {
     const struct silence *const *v = NULL;
     const struct silence **covered;
@@ -246,14 +247,16 @@ size_t global_silences_match(const struct global *g, struct labels l, struct are
 
     covered = ARENA_ARRAY(a, const struct silence *, n);
     for (size_t i = 0; i < n; i++) {
-        if (silence_covers_team(node_config(g), v[i], team_recipient_or_owner(node_config(g), l)))
+        if (silence_covers_team(node_config(g), v[i],
+                                assigned != NULL ? assigned
+                                                 : team_recipient_or_owner(node_config(g), l)))
             covered[covered_n++] = v[i];
     }
     *ret = covered;
     return covered_n;
 }
 
-bool global_silences_mute(const struct global *g, struct labels l)
+bool global_silences_mute(const struct global *g, struct labels l, const struct team *assigned)
 {
     const struct silence *const *v;
     struct arena *a;
@@ -262,9 +265,22 @@ bool global_silences_mute(const struct global *g, struct labels l)
     if (!silence_set_mutes(state_of(g)->set, l, node_now(g)))
         return false;
     a = arena_new(0);
-    silenced = global_silences_match(g, l, a, &v) > 0;
+    silenced = global_silences_match(g, l, assigned, a, &v) > 0;
     arena_free(a);
     return silenced;
+}
+
+bool global_silences_apply(const struct global *g, struct member *m)
+{
+    const struct team *assigned = node_events(g)->assigned_team(g, m->incident);
+    struct str cause = m->s.suppressed, prefix = STR("silence:");
+    bool silenced = m->silenced, ignored = m->ignores_copy;
+
+    member_set_silenced(m, global_silences_mute(g, m->s.labels, assigned));
+    m->ignores_copy =
+        assigned != NULL && str_starts(cause, prefix) &&
+        edge_matchers_has_copy(&state_of(g)->edges, str_sub(cause, prefix.n, cause.n));
+    return silenced != m->silenced || ignored != m->ignores_copy;
 }
 
 static bool matches_changed_silence(const struct global_silences *t, struct labels l)
@@ -290,9 +306,9 @@ static void review_members(struct global *g, struct out *out)
 
     for (struct member *m = member_first(g); m != NULL; m = member_next(m)) {
         if (!member_holds_open(g, m) || (!all && !matches_changed_silence(t, m->s.labels)) ||
-            global_silences_mute(g, m->s.labels) == m->silenced)
+            !global_silences_apply(g, m))
             continue;
-        node_events(g)->on_member(g, m, m->silenced ? MEMBER_UNSUPPRESSED : MEMBER_SUPPRESSED, out);
+        node_events(g)->on_member(g, m, m->silenced ? MEMBER_SUPPRESSED : MEMBER_UNSUPPRESSED, out);
     }
     node_events(g)->on_silences_changed(g);
 }
@@ -457,7 +473,7 @@ static void start(struct global *g, struct out *out)
     add_team_records(g, out);
     silence_set_watch(t->set, on_change, t);
     for (struct member *a = member_first(g); a != NULL; a = member_next(a))
-        member_set_silenced(a, global_silences_mute(g, a->s.labels));
+        (void)global_silences_apply(g, a);
     t->config = node_config(g);
     t->reminded_wall_ms = node_now(g).wall_ms - MS_PER_DAY;
     queue_missed_recurrences(g, out);

@@ -19,15 +19,19 @@
 #define GLOBAL_SILENCES_RETENTION_MS (5 * MS_PER_DAY)
 
 struct global;
+struct member;
+struct team;
 struct mirror_kind;
 
 extern const struct mirror_kind silence_mirror_kind;
 
 /* Finds the active silences that match the labels and cover the team that owns them. Returns their
  * number, and allocates the array in the arena. */
-size_t global_silences_match(const struct global *g, struct labels l, struct arena *a,
-                             const struct silence *const **ret);
-bool global_silences_mute(const struct global *g, struct labels l);
+size_t global_silences_match(const struct global *g, struct labels l, const struct team *assigned,
+                             struct arena *a, const struct silence *const **ret);
+bool global_silences_mute(const struct global *g, struct labels l, const struct team *assigned);
+/* Updates which silences apply to the alert, and returns whether that has changed. */
+bool global_silences_apply(const struct global *g, struct member *m);
 
 void global_silences_metrics(const struct global *g, struct metrics *m);
 

@@ -71,12 +71,17 @@ struct member {
     int64_t changed_wall_ms; /* Time of the last change, for display. */
     /* When this node first received the episode, or 0 if that was before the process started. */
     int64_t opened_mono_ms;
+    int64_t stopped_mono_ms; /* When the alert stopped firing without being suppressed, or 0. */
+    bool was_audible;        /* The alert was firing and not suppressed at its last change. */
 
     struct incident *incident; /* The member's incident, or NULL. Set by the incident code. */
     const char *incident_id; /* Borrowed from `incident`, and valid only while `incident` is set. */
     bool silenced;           /* A global silence matches the alert. See silences/silences.h. */
     /* The edge reports a silence that is presumably its copy of the matching global silence. */
     bool silenced_by_copy;
+    /* The edge reports its copy of a global silence, but the incident was reassigned, so the copy
+     * may be for the wrong team. */
+    bool ignores_copy;
     struct {
         uint64_t epoch, episode;
     } joined;        /* The episode with which the member first joined its incident. */
@@ -157,7 +162,7 @@ bool member_is_from_sender(const struct member *m);
  * not page. */
 static inline bool member_suppressed(const struct member *m)
 {
-    return m->silenced || m->edge_suppressed;
+    return m->silenced || (m->edge_suppressed && !m->ignores_copy);
 }
 
 /* Returns the cause of the suppression that the edge has reported, or "" if it has ended. */

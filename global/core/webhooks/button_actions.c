@@ -9,8 +9,10 @@
 #include "global/core/incident/ack_list.h"
 #include "global/core/incident/incident_table.h"
 #include "global/core/lifecycle/acknowledge.h"
+#include "global/core/lifecycle/requests.h"
 #include "global/core/node/node.h"
 #include "global/core/paging/ack_revoke.h"
+#include "global/core/paging/answers.h"
 #include "global/core/paging/responders.h"
 #include "global/core/webhooks/service_audit.h"
 
@@ -153,7 +155,8 @@ static enum press_result acknowledge(struct global *g, const struct button_press
                                      .user = p->user,
                                      .comment = str_from(services[p->service].comment),
                                      .at_wall_ms = node_now(g).wall_ms,
-                                     .late = p->late};
+                                     .late = p->late,
+                                     .seen_wall_ms = p->token.sent_wall_ms + MS_PER_S};
     const struct ack *known = ack_find(i, ack.id);
     bool is_paging = !incident_acked(i) || responders_await_user(i, p->user);
     int64_t outlived_wall_ms = outlived_ack_wall_ms(i);
@@ -183,6 +186,7 @@ static enum press_result escalate(struct global *g, const struct button_press *p
 {
     struct incident_action *d = ARENA_NEW(out_arena(out), struct incident_action);
     struct str id = record_id(p, i, out_arena(out));
+    struct err err;
 
     t->escalation = action_find(i, id);
     if (t->escalation != NULL)
@@ -191,14 +195,16 @@ static enum press_result escalate(struct global *g, const struct button_press *p
         return PRESS_UNKNOWN;
     if (!would_remember_escalation(i, &p->token))
         return PRESS_OUTDATED;
-    t->obstacle = str_from(incident_escalation_obstacle(g, i));
-    if (t->obstacle.n > 0)
-        return PRESS_REJECTED;
+
     (void)snprintf(d->id, sizeof(d->id), STR_FMT, STR_ARG(id));
     (void)snprintf(d->what, sizeof(d->what), "%s", action_kind_name(ACTION_ESCALATED));
     (void)snprintf(d->by, sizeof(d->by), STR_FMT, STR_ARG(p->user));
     (void)snprintf(d->text, sizeof(d->text), "%s", services[p->service].comment);
-    incident_escalate_manually(g, i, d, out);
+    if (request_check(g, i, d, &err) < 0) {
+        t->obstacle = arena_str(out_arena(out), str_from(err.text));
+        return PRESS_REJECTED;
+    }
+    request_apply(g, i, d, out);
     t->escalation = d;
     return PRESS_APPLIED;
 }
@@ -210,7 +216,10 @@ static enum press_result apply_to(struct global *g, const struct button_press *p
         return PRESS_DENIED;
     if (i->resolved)
         return PRESS_RESOLVED;
-    if (!button_token_is_current(g, &p->token, i))
+    if (!button_token_is_current(g, &p->token, i) ||
+        (p->action != BUTTON_ESCALATE && answer_scope(g, i, p->user).outdated != NULL &&
+         !is_ahead_of_node(p, i) &&
+         p->token.sent_wall_ms <= answer_scope(g, i, p->user).seen_wall_ms))
         return PRESS_OUTDATED;
     return p->action == BUTTON_ESCALATE ? escalate(g, p, i, t, out) : acknowledge(g, p, i, t, out);
 }

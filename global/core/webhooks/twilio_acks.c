@@ -21,6 +21,7 @@
 #include "global/core/lifecycle/acknowledge.h"
 #include "global/core/lifecycle/write_confirmation.h"
 #include "global/core/node/node.h"
+#include "global/core/paging/answers.h"
 #include "global/core/paging/page_content.h"
 #include "global/core/paging/phone_events_mirror.h"
 #include "global/core/paging/phone_opt_outs.h"
@@ -64,7 +65,8 @@ struct twilio_request {
     struct http_params form;
     /* Twilio's ID of the call or message. It stays the same when Twilio retries the request. */
     struct str sid;
-    int64_t snooze_ms; /* The duration that a text message asks to snooze for, or 0. */
+    int64_t snooze_ms;   /* The duration that a text message asks to snooze for, or 0. */
+    bool names_incident; /* The text has an ID, so it applies even if the page is outdated. */
 };
 
 /* ---- TwiML responses ---- */
@@ -177,13 +179,15 @@ static struct str describe_acks(const struct ack_counts *c, enum write_outcome o
 
     if (outcome == WRITE_NOT_STORED)
         return STR("Not acknowledged." NOT_SAVED);
-    if (c->acknowledged == 0 && c->missing == 0)
+    if (c->acknowledged == 0 && c->missing == 0 && c->skipped == 0)
         return STR("These incidents are already acknowledged or resolved. No action is needed.");
     buf_add_fmt(&b, "Acknowledged %lu incident%s.", c->acknowledged,
                 c->acknowledged == 1 ? "" : "s");
     if (handled > 0)
         buf_add_fmt(&b, " %lu %s already acknowledged or resolved.", handled,
                     handled == 1 ? "was" : "were");
+    if (c->skipped > 0)
+        buf_add_fmt(&b, " Skipped %lu: %s.", c->skipped, c->skipped_text);
     if (c->missing > 0)
         buf_add_fmt(&b, " %lu more could not be found. Try again or use the link.", c->missing);
     else if (outcome == WRITE_IN_TRANSIT)
@@ -271,6 +275,7 @@ static void acknowledge(struct global *g, const struct twilio_request *a, struct
                         struct str user, struct out *out)
 {
     const char *who = "another user";
+    struct answer_scope scope = answer_scope(g, i, user);
 
     VEC_EACH (&i->acks, struct ack, k)
         who = k->revoked ? who : k->user;
@@ -284,6 +289,13 @@ static void acknowledge(struct global *g, const struct twilio_request *a, struct
             g, a, PHONE_NOTHING_TO_ACK,
             arena_fmt(out_arena(out), "%s was already acknowledged by %s.", title_of(i, out), who),
             out);
+    } else if (scope.outdated != NULL && !a->names_incident) {
+        finish_request(g, a, PHONE_NOTHING_TO_ACK,
+                       arena_fmt(out_arena(out),
+                                 "Not acknowledged: %s %s after your page. Use the link or the web "
+                                 "interface to acknowledge it anyway.",
+                                 title_of(i, out), scope.outdated),
+                       out);
     } else if (node_context(g)->failing) {
         /* Start a transaction to test the database, so that a retry succeeds if it has
          * recovered. */
@@ -295,10 +307,7 @@ static void acknowledge(struct global *g, const struct twilio_request *a, struct
         node_twilio_acks(g)->counts[PHONE_ACKED]++;
         service_audit(out, "twilio", a->snooze_ms > 0 ? "incident.snooze" : "incident.ack", user,
                       incident_id(i));
-        if (a->snooze_ms > 0)
-            incident_snooze(g, i, user, comment, a->snooze_ms, out);
-        else
-            incident_acknowledge(g, i, user, comment, out);
+        incident_answer(g, i, user, comment, a->snooze_ms, scope.seen_wall_ms, out);
         ack_answer_later(g, a->request_id, i, user,
                          a->call ? reply_call_outcome : reply_message_outcome);
     }
@@ -601,8 +610,10 @@ static void handle_ack(struct global *g, const struct twilio_request *a, const s
                        struct str id, struct out *out)
 {
     struct arena *arena = out_arena(out);
+    struct twilio_request named = *a;
     struct choice choice;
 
+    named.names_incident = id.n > 0;
     find_candidates(g, c, id, &choice, arena);
     if (choice.meant.n > 1 && choice.digests_n > 0)
         handle_reply_to_digests(g, a, c, &choice, out);
@@ -623,7 +634,8 @@ static void handle_ack(struct global *g, const struct twilio_request *a, const s
                       STR_ARG(buf_str(&choice.meant.list))),
             out);
     else if (choice.meant.n == 1)
-        acknowledge(g, a, choice.meant.last, arena_str(arena, paged_as(choice.meant.last, c)), out);
+        acknowledge(g, &named, choice.meant.last, arena_str(arena, paged_as(choice.meant.last, c)),
+                    out);
     else if (choice.others.n > 0)
         offer_others(g, a, &choice, out);
     else if (choice.handled != NULL)

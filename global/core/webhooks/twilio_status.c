@@ -99,7 +99,7 @@ static void record_digest_delivery(struct global *g, uint64_t id, struct out *ou
         struct incident *i = members.v[n];
         const struct digest_record *r = digest_records_find(&i->digests, id);
 
-        if (i->resolved)
+        if (i->resolved || r->key[0] == '\0')
             continue;
         deliveries_confirm(i, str_from(r->key), str_from(r->target), str_from(r->reason));
         incident_changed(g, i);

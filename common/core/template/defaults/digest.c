@@ -37,7 +37,8 @@
     "{{ range $n, $incident := .Digest.Incidents }}{{ if lt $n 5 }}" \
         "- " NAME AT_SITES("") REMARK "\n" \
     "{{ end }}{{ end }}" \
-    "{{ if gt .Digest.Count 5 }}and {{ .AlertsBeyond 5 }} more\n{{ end }}"
+    "{{ if gt .Digest.Count 5 }}and {{ .AlertsBeyond 5 }} more\n{{ end }}" \
+    "{{ with .Digest.Earlier }}Still unacknowledged: " NAME "\n{{ end }}"
 
 const struct defaults_row defaults_digest[] = {
     {"tocsin.digest.title", TITLE},

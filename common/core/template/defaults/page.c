@@ -29,6 +29,8 @@
             "{{ $sentence = printf \"%s It is still acknowledged by %s.\" $sentence . }}{{ end }}" \
     "{{ else if eq $why \"ack_ended\" }}{{ $again = \"unacknowledged\" }}" \
         "{{ $sentence = \"The acknowledgement timed out or was removed.\" }}" \
+    "{{ else if eq $why \"suppression_ended\" }}{{ $again = \"suppression ended\" }}" \
+        "{{ $sentence = \"A silence or inhibition has ended, and this incident is unacknowledged.\" }}" \
     "{{ else if eq $why \"urgency\" }}{{ $again = \"urgency raised\" }}" \
         "{{ $sentence = \"This incident has become urgent and is unacknowledged.\" }}" \
     "{{ else if eq $why \"support_hours\" }}{{ $again = \"support hours\" }}" \

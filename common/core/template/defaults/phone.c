@@ -13,7 +13,9 @@
     "| reReplaceAll `([^.!?:\\s])(\\n|$)` `$1.$2` }}"
 #define SPOKEN_BODY IF_PAGE SPOKEN_SUMMARIES "{{ else }}" SUMMARY "{{ end }}"
 
-#define ALL "{{ with .Digest }} these {{ .Count }} incidents{{ end }}"
+#define ALL \
+    "{{ with .Digest }} these {{ .Count }} incidents{{ if .Earlier }} and the earlier one{{ end " \
+    "}}{{ end }}"
 
 const struct defaults_row defaults_phone[] = {
     {"twilio.default.text", PAGE_OR("__tocsin_message", CALL("__subject") "\n" SUMMARY)},

@@ -46,8 +46,8 @@ static void one_edge_sends_the_digest_and_its_peer_acknowledges_it(void **state)
     assert_contains(w.last_body, "\"count\":4");
     digest_path(&w, "/ack", path);
     assert_int_equal(request_as(&w, 1, NULL, "POST", path, "")->status, 403);
-    assert_contains(request_as(&w, 1, "bob", "POST", path, "")->body.p, "\"acknowledged\":4,");
-    assert_paged(&w, 5 * MS_PER_MIN, "boss@0 "); /* The first incident was not in the digest. */
+    assert_contains(request_as(&w, 1, "bob", "POST", path, "")->body.p, "\"acknowledged\":5,");
+    assert_paged(&w, 5 * MS_PER_MIN, ""); /* The answer also covers the first page. */
     assert_string_equal(w.followups, "sms@0:acknowledged ");
     teardown(&w);
 }

@@ -102,9 +102,7 @@ static void service_follows_an_acknowledged_incident_that_reopens(void **state)
     fire(&w, "DiskFull", false);
     expect_events(&w, &pd, 30 * MS_PER_S, "resolve:1 ");
     fire(&w, "DiskFull", true);
-    expect_events(&w, &pd, 20 * MS_PER_S, "trigger:1 acknowledge:1 ");
-    /* The acknowledgement expires after another reopen_window. */
-    expect_events(&w, &pd, STANDBY_REOPEN_MS, "trigger:2 resolve:1 ");
+    expect_events(&w, &pd, 20 * MS_PER_S, "trigger:2 ");
     teardown(&w);
 }
 

@@ -69,7 +69,7 @@ static void reopened_incident_pages_once_and_then_flaps_quietly(void **state)
     teardown(&w);
 }
 
-static void reopened_acked_incident_sends_a_followup_without_a_page(void **state)
+static void an_ack_ends_with_the_resolved_notification(void **state)
 {
     struct world w;
 
@@ -83,9 +83,8 @@ static void reopened_acked_incident_sends_a_followup_without_a_page(void **state
     fire(&w, "DiskFull", false);
     assert_followups(&w, 30 * MS_PER_S, "sms@0:resolved ");
     fire(&w, "DiskFull", true);
-    assert_followups(&w, MS_PER_MIN, "sms@0:reopened ");
-    assert_non_null(strstr(w.last_body, "\"by\":\"bob\""));
-    assert_string_equal(w.pages, "");
+    assert_paged(&w, 5 * MS_PER_S, "sms@0 ");
+    assert_followups(&w, MS_PER_MIN, "");
     teardown(&w);
 }
 
@@ -259,7 +258,7 @@ int main(void)
         cmocka_unit_test(failed_followup_is_retried),
         cmocka_unit_test(possibly_delivered_page_gets_a_resolved_followup),
         cmocka_unit_test(reopened_incident_pages_once_and_then_flaps_quietly),
-        cmocka_unit_test(reopened_acked_incident_sends_a_followup_without_a_page),
+        cmocka_unit_test(an_ack_ends_with_the_resolved_notification),
         cmocka_unit_test(new_incident_does_not_count_as_flapping),
         cmocka_unit_test(resolved_followup_is_sent_after_the_partition_ends),
         cmocka_unit_test(ack_followup_is_sent_with_send_acknowledged),

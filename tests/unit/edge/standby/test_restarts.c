@@ -522,8 +522,8 @@ static void flap(struct world *w, const char *alertname, int64_t resolved_ms)
     fire(w, alertname, true);
 }
 
-/* As in the global tier, an ack still applies if the alert fires again within the reopen window. It
- * then lasts for only one more window, because the responder has seen the incident resolve. */
+/* As in the global tier, an ack still applies if the alert fires again before the resolved
+ * notification is due. It then lasts for one more reopen window. */
 static void ack_applies_to_a_flapping_alert(void **state)
 {
     struct world w;
@@ -537,12 +537,12 @@ static void ack_applies_to_a_flapping_alert(void **state)
         assert_int_equal(ack_as(&w, "bob"), 200);
         for (int n = 0; n < 10; n++) {
             run(&w, MS_PER_MIN);
-            flap(&w, "DiskFull", 30 * MS_PER_S);
+            flap(&w, "DiskFull", 10 * MS_PER_S);
         }
         assert_paged(&w, STANDBY_REOPEN_MS - 5 * MS_PER_S, "");
         assert_paged(&w, 10 * MS_PER_S, "boss@0 ");
         /* The page to boss is unacknowledged, so escalation continues. */
-        flap(&w, "DiskFull", 30 * MS_PER_S);
+        flap(&w, "DiskFull", 10 * MS_PER_S);
         assert_paged(&w, 9 * MS_PER_MIN, "");
         assert_paged(&w, MS_PER_MIN, "sms@0 ");
         assert_int_equal(ack_as(&w, "bob"), 200);
@@ -568,7 +568,7 @@ static void reopen_window_comes_from_the_global_tier(void **state)
     fire(&w, "DiskFull", true);
     assert_paged(&w, 5 * MS_PER_S, "sms@0 ");
     assert_int_equal(ack_as(&w, "bob"), 200);
-    flap(&w, "DiskFull", 50 * MS_PER_S);
+    flap(&w, "DiskFull", 10 * MS_PER_S);
     assert_paged(&w, 55 * MS_PER_S, "");
     assert_paged(&w, 10 * MS_PER_S, "boss@0 ");
     assert_int_equal(ack_as(&w, "bob"), 200);

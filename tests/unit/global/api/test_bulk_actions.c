@@ -77,8 +77,10 @@ static void each_incident_has_its_own_result(void **state)
 
     (void)state;
     three_incidents(&w);
-    assert_answer(&w, post_bulk_action(&w, "{\"act\":\"escalate\",\"site\":\"fra1\"}"), 409,
-                  "\"status\":409,\"answer\":{\"error\":\"the escalation policy has no more steps");
+    assert_answer(&w, post_bulk_action(&w, "{\"act\":\"escalate\",\"site\":\"fra1\"}"), 200,
+                  "\"paging\":\"sre\"");
+    assert_answer(&w, post_bulk_action(&w, "{\"act\":\"resolve\",\"site\":\"fra1\"}"), 409,
+                  "\"status\":409,\"answer\":{\"error\":\"an alert is still firing");
     assert_int_equal(pages_to(&w, "http://lead/"), 2);
     assert_answer(
         &w,

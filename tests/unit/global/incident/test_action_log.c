@@ -262,7 +262,7 @@ static void the_policy_continues_after_a_manual_escalation(void **state)
     }
 }
 
-static void escalating_is_rejected_if_no_step_can_follow(void **state)
+static void escalating_after_the_last_step_pages_the_root_team(void **state)
 {
     struct world w;
 
@@ -271,9 +271,12 @@ static void escalating_is_rejected_if_no_step_can_follow(void **state)
     grant(&w, fra_e1, UUID_A);
     SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1, .team = "quiet");
     deliver_all(&w);
-    assert_answer(&w, incident_request(&w, newest(&w), "escalate", ""), 409, "no more steps");
+    assert_answer(&w, incident_request(&w, newest(&w), "escalate", ""), 200, "\"paging\":\"sre\"");
+    assert_int_equal(pages_to(&w, "http://sre/"), 1);
     SEND_ALERT(&w, fra_e1, UUID_A, .seq = 2, .team = "quiet", .suppressed = "silence:1");
-    assert_answer(&w, incident_request(&w, newest(&w), "escalate", ""), 409, "silenced");
+    assert_answer(&w, incident_request(&w, newest(&w), "escalate", "{\"comment\":\"again\"}"), 200,
+                  "sre");
+    assert_int_equal(pages_to(&w, "http://sre/"), 2);
     SEND_ALERT(&w, fra_e1, UUID_A, .seq = 3, .team = "quiet", .state = "resolved");
     assert_answer(&w, incident_request(&w, newest(&w), "escalate", ""), 409, "is already resolved");
     world_clear(&w);
@@ -291,7 +294,7 @@ int main(void)
         cmocka_unit_test(note_length_and_count_are_limited),
         cmocka_unit_test(escalating_pages_the_next_step_immediately),
         cmocka_unit_test(the_policy_continues_after_a_manual_escalation),
-        cmocka_unit_test(escalating_is_rejected_if_no_step_can_follow),
+        cmocka_unit_test(escalating_after_the_last_step_pages_the_root_team),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

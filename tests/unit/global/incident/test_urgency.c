@@ -100,7 +100,7 @@ static void a_deferred_incident_is_paged_when_support_hours_begin(void **state)
     (void)state;
     setup(&w, CONFIG(PUSH_AND_CALL, "outside_support_hours: wait"));
     assert_answer(&w, incident_request(&w, newest(&w), "", ""), 200, "\"deferred\":true");
-    assert_answer(&w, incident_request(&w, newest(&w), "escalate", ""), 409, "support hours");
+
     run_seconds(&w, 600);
     world_restart(&w);
     run_seconds(&w, UNTIL_OFFICE_S - 610);
@@ -196,7 +196,8 @@ static void pages_that_wait_for_a_digest_outlast_the_support_hours(void **state)
         run_seconds(&w, 200);
         assert_int_equal(calls(&w), 1);
         assert_int_equal(pages_to(&w, MAIL), 1);
-        assert_int_equal(w.sent.n, 4); /* Each incident has also been sent as a text message. */
+        assert_int_equal(w.sent.n,
+                         3); /* The second incident goes to the mailbox instead of the phone. */
         world_clear(&w);
     }
 }
@@ -275,6 +276,43 @@ static void invalid_settings_are_reported(void **state)
     }
 }
 
+static void a_request_outranks_support_hours(void **state UNUSED)
+{
+    static const char *const requests[][2] = {
+        {"escalate", ""}, {"reassign", "{\"user\":\"ann\"}"}, {"reassign", "{\"team\":\"plat\"}"}};
+
+    for (size_t n = 0; n < ARRAY_SIZE(requests); n++) {
+        struct world w;
+
+        setup(&w, CONFIG(PUSH_AND_CALL, "outside_support_hours: wait"));
+        assert_answer(&w, incident_request(&w, newest(&w), requests[n][0], requests[n][1]), 200,
+                      "\"paging\":\"ann\"");
+        run_seconds(&w, 10);
+        assert_int_equal(calls(&w), 1);
+        assert_int_equal(pages_to(&w, PUSH), 1);
+        world_clear(&w);
+    }
+}
+
+static void a_request_can_raise_the_urgency(void **state UNUSED)
+{
+    struct world w;
+
+    setup(&w, CONFIG(PUSH_AND_CALL, "urgency: low"));
+    assert_answer(&w, incident_request(&w, newest(&w), "escalate", "{\"urgency\":\"low\"}"), 400,
+                  "only raise");
+    assert_int_equal(calls(&w), 0);
+    assert_answer(
+        &w, incident_request(&w, newest(&w), "reassign", "{\"user\":\"ann\",\"urgency\":\"high\"}"),
+        200, "ann");
+    run_seconds(&w, 10);
+    assert_int_equal(calls(&w), 1);
+    (void)incident_request(&w, newest(&w), "ack", "");
+    world_restart(&w);
+    assert_answer(&w, incident_request(&w, newest(&w), "", ""), 200, "\"urgency\":\"high\"");
+    world_clear(&w);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -290,6 +328,8 @@ int main(void)
         cmocka_unit_test(the_policy_restarts_if_a_reload_raises_the_urgency),
         cmocka_unit_test(support_hours_that_have_ended_permanently_do_not_hold_a_page),
         cmocka_unit_test(invalid_settings_are_reported),
+        cmocka_unit_test(a_request_outranks_support_hours),
+        cmocka_unit_test(a_request_can_raise_the_urgency),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -176,6 +176,14 @@ static void assert_released(struct world *w)
     world_clear(w);
 }
 
+static void assert_released_after_a_minute(struct world *w)
+{
+    run(w, INHIBITION_LINGER_MS - MS_PER_S);
+    assert_int_equal(pages(w, "Target"), 0);
+    run(w, MS_PER_S);
+    assert_released(w);
+}
+
 /* ---- the source condition ---- */
 
 static void an_inhibition_outlasts_rounds_acks_reloads_and_restarts(void **state UNUSED)
@@ -195,7 +203,7 @@ static void an_inhibition_outlasts_rounds_acks_reloads_and_restarts(void **state
     assert_answer(&w, incident_request(&w, named(&w, "Target"), "", ""), 200,
                   "(Source) under rule backbone");
     FRA(&w, {"Source", .resolved = true});
-    assert_released(&w);
+    assert_released_after_a_minute(&w);
 }
 
 static void a_silenced_source_releases_its_target(void **state UNUSED)
@@ -220,7 +228,7 @@ static void a_source_that_another_edge_resolved_releases_its_target(void **state
     assert_int_equal(inhibited(&w), 1);
     (void)world_batch(&w, fra_e2, UUID_C, 1, "backlog", false, 2, 2, resolved.p, "");
     assert_false(named(&w, "Source")->resolved);
-    assert_released(&w);
+    assert_released_after_a_minute(&w);
 }
 
 static void a_manual_incident_is_no_source(void **state UNUSED)
@@ -369,28 +377,27 @@ static void an_added_responder_is_paged_anyway(void **state UNUSED)
 {
     struct world w;
 
-    setup(&w, BASIC);
-    AMS(&w, {"Target"});
-    accept_pages(&w);
+    setup_inhibited(&w, NULL);
     (void)incident_request(&w, named(&w, "Target"), "responders", "{\"user\":\"ann\"}");
-    FRA(&w, {"Source"});
+
     accept_pages(&w);
-    assert_int_equal(inhibited(&w), 0);
+    run(&w, 5 * MS_PER_MIN);
+    assert_int_equal(pages(&w, "Target"), 1);
+    assert_int_equal(inhibited(&w), 1);
     world_clear(&w);
 }
 
-static void an_inhibited_incident_cannot_be_reassigned(void **state UNUSED)
+static void a_reassignment_outranks_an_inhibition(void **state UNUSED)
 {
     static const char *const bodies[] = {"{\"user\":\"ann\"}", "{\"team\":\"plat\"}"};
     struct world w;
 
-    setup_inhibited(&w, NULL);
-    for (size_t n = 0; n < ARRAY_SIZE(bodies); n++)
-        assert_answer(&w, incident_request(&w, named(&w, "Target"), "reassign", bodies[n]), 409,
-                      "another incident inhibits it");
-    assert_int_equal(w.sent.n, 1);
-    FRA(&w, {"Source", .resolved = true});
-    assert_released(&w);
+    for (size_t n = 0; n < ARRAY_SIZE(bodies); n++) {
+        setup_inhibited(&w, NULL);
+        assert_answer(&w, incident_request(&w, named(&w, "Target"), "reassign", bodies[n]), 200,
+                      "paging");
+        assert_released(&w);
+    }
 }
 
 static void a_manual_incident_is_paged_anyway(void **state UNUSED)
@@ -419,7 +426,7 @@ static void an_unreachable_site_inhibits_alerts_about_it(void **state UNUSED)
     AMS(&w, {"Target", .target_site = "fra1"}, {"Target2", .target_site = "nyc1"});
     assert_int_equal(pages(&w, "Target"), 0);
     assert_int_equal(pages(&w, "Target2"), 1);
-    run(&w, 1);
+    run(&w, INHIBITION_LINGER_MS);
     assert_int_equal(pages(&w, "Target"), 1);
     world_clear(&w);
 }
@@ -472,7 +479,7 @@ static void the_first_incident_of_a_cycle_inhibits_the_second(void **state UNUSE
     run(&w, 5 * MS_PER_MIN);
     assert_int_equal(pages(&w, "Source"), 3);
     FRA(&w, {"Source", .resolved = true});
-    assert_released(&w);
+    assert_released_after_a_minute(&w);
 }
 
 static void an_incident_is_not_its_own_source(void **state UNUSED)
@@ -641,7 +648,7 @@ int main(void)
         cmocka_unit_test(every_unsuppressed_alert_must_be_inhibited),
         cmocka_unit_test(a_team_inhibits_only_its_own_incidents),
         cmocka_unit_test(an_added_responder_is_paged_anyway),
-        cmocka_unit_test(an_inhibited_incident_cannot_be_reassigned),
+        cmocka_unit_test(a_reassignment_outranks_an_inhibition),
         cmocka_unit_test(a_manual_incident_is_paged_anyway),
         cmocka_unit_test(an_unreachable_site_inhibits_alerts_about_it),
         cmocka_unit_test(an_inhibited_incident_is_no_source),

@@ -1,4 +1,5 @@
 /* Tests how incidents open, resolve, reopen and are purged on a single global node. */
+#include "common/core/escalation/reopen.h"
 #include "tests/unit/global/incident_world.h"
 
 static void setup(struct world *w)
@@ -78,7 +79,7 @@ static void an_ack_expires_if_a_reopened_incident_keeps_firing(void **state)
     deliver_all(&w);
     (void)incident_request(&w, newest(&w), "ack", "");
     for (uint64_t seq = 2; seq < 12; seq += 2) {
-        resolve_and_refire(&w, seq, 2 * MS_PER_MIN);
+        resolve_and_refire(&w, seq, 10 * MS_PER_S);
         advance_with_duty(&w, fra_e1, UUID_A, 5 * MS_PER_MIN - 1000);
         assert_string_equal(incident_state(newest(&w)), "acknowledged");
     }
@@ -108,7 +109,7 @@ static void an_ack_after_a_reopen_stays_active(void **state)
     SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1, .team = "root");
     deliver_all(&w);
     (void)incident_request(&w, newest(&w), "ack", "");
-    resolve_and_refire(&w, 2, MS_PER_MIN);
+    resolve_and_refire(&w, 2, 10 * MS_PER_S);
     (void)incident_request(&w, newest(&w), "ack", "");
     advance_with_duty(&w, fra_e1, UUID_A, 15 * MS_PER_MIN);
     assert_int_equal(w.sent.n, 1);
@@ -219,7 +220,7 @@ static void an_ack_does_not_cover_a_much_later_firing(void **state)
             send_refire_batch(&w, fra_e2, UUID_B, cases[n / 2].pause_ms);
         tick(&w);
         assert_int_equal(count(&w), want);
-        assert_int_equal(w.sent.n, want); /* Each new incident is paged. */
+        assert_int_equal(w.sent.n, 1 + (cases[n / 2].pause_ms >= RESOLVED_DELAY_MS));
         assert_false(newest(&w)->resolved);
         world_clear(&w);
     }
@@ -318,7 +319,7 @@ static void the_resolve_time_of_an_open_incident_survives_a_restart(void **state
     static const struct {
         int64_t pause_ms;
         size_t incidents;
-    } cases[] = {{5 * MS_PER_MIN - 1, 1}, {5 * MS_PER_MIN, 2}};
+    } cases[] = {{MS_PER_S, 1}, {5 * MS_PER_MIN - 1, 1}, {5 * MS_PER_MIN, 2}};
 
     (void)state;
     for (size_t n = 0; n < ARRAY_SIZE(cases); n++) {
@@ -336,9 +337,8 @@ static void the_resolve_time_of_an_open_incident_survives_a_restart(void **state
         send_alert_at(&w, fra_e1, UUID_A, 3, true, 1699990000000 + cases[n].pause_ms);
         tick(&w);
         assert_int_equal(count(&w), cases[n].incidents);
-        assert_string_equal(incident_state(newest(&w)),
-                            cases[n].incidents == 2 ? "triggered" : "acknowledged");
-        assert_int_equal(pages_to(&w, "http://pager/"), cases[n].incidents);
+        assert_string_equal(incident_state(newest(&w)), n > 0 ? "triggered" : "acknowledged");
+        assert_int_equal(pages_to(&w, "http://pager/"), 1 + (n > 0));
         world_clear(&w);
     }
 }
@@ -385,7 +385,8 @@ static void an_ack_does_not_cover_a_much_later_alert_at_another_site(void **stat
         tick(&w);
         i = world_member(&w, UUID_C, 1)->incident;
         assert_int_equal(i->generation, want);
-        assert_int_equal(pages_to(&w, "http://pager/"), want);
+        /* In the first case, the incident reopens after its resolved notification was due. */
+        assert_int_equal(pages_to(&w, "http://pager/"), n == 0 ? 2 : want);
         assert_false(i->resolved);
         assert_int_equal(i->sites.n, want == 1 || stale_edge_returns ? 2 : 1);
         world_clear(&w);

@@ -1,4 +1,5 @@
 /* Tests manual incidents, on one node and on two clustered nodes. */
+#include "global/core/incident/page_gate.h"
 #include "global/core/incident/system_alert.h"
 #include "global/core/lifecycle/manual_incidents.h"
 #include "global/core/lifecycle/write_confirmation.h"
@@ -154,8 +155,8 @@ static void the_usual_actions_apply_while_a_person_is_paged(void **state UNUSED)
         int64_t after_ms;
         size_t calls;
     } cases[] = {
-        {"ack", "", PAGER, 20 * MS_PER_MIN, 0},
-        {"snooze", "{\"duration\":\"5m\"}", PAGER, 5 * MS_PER_MIN, 0},
+        {"ack", "", PAGER, 22 * MS_PER_MIN, 1},
+        {"snooze", "{\"duration\":\"5m\"}", PAGER, 7 * MS_PER_MIN, 1},
         {"escalate", "", PAGER, 0, 1},
         {"reassign", "{\"team\":\"root\"}", SRE, 0, 0},
         {"note", "{\"comment\":\"on my way\"}", PAGER, 2 * MS_PER_MIN, 1},
@@ -193,7 +194,7 @@ static void a_reload_does_not_move_an_incident_that_was_created_for_a_team(void 
     world_clear(&w);
 }
 
-static void a_silence_delays_the_page(void **state UNUSED)
+static void a_new_incident_outranks_a_silence(void **state UNUSED)
 {
     struct world w;
 
@@ -202,10 +203,7 @@ static void a_silence_delays_the_page(void **state UNUSED)
               "{\"matchers\":[{\"name\":\"team\",\"value\":\"plat\",\"isRegex\":false}],"
               "\"startsAt\":\"2023-11-14T22:13:20Z\",\"endsAt\":\"2023-11-14T22:13:50Z\","
               "\"createdBy\":\"alice\",\"comment\":\"c\"}");
-    assert_answer(&w, create(&w, TO_USER), 200, "\"suppressed\":\"silenced\"");
-    run(&w, 29 * MS_PER_S);
-    assert_int_equal(w.sent.n, 0);
-    run(&w, 2 * MS_PER_S);
+    assert_answer(&w, create(&w, TO_USER), 200, "triggered");
     assert_int_equal(pages_to(&w, PUSH), 1);
     world_clear(&w);
 }
@@ -222,6 +220,8 @@ static void a_silence_covers_only_the_teams_of_its_author(void **state UNUSED)
               "\"startsAt\":\"2023-11-14T22:13:20Z\",\"endsAt\":\"2023-11-14T23:13:20Z\","
               "\"createdBy\":\"alice\",\"comment\":\"c\"}");
     (void)create(&w, BODY("\"team\":\"own\""));
+    assert_false(incident_suppressed(global_of_world(&w), manual(&w)));
+    (void)incident_request(&w, manual(&w), "ack", "");
     assert_true(incident_suppressed(global_of_world(&w), manual(&w)));
     (void)create(&w, BODY("\"team\":\"plat\",\"labels\":{\"team\":\"own\"}"));
     assert_int_equal(pages_to(&w, PAGER), 1);
@@ -590,7 +590,7 @@ int main(void)
         cmocka_unit_test(the_root_team_follows_early_if_the_person_cannot_be_reached),
         cmocka_unit_test(the_usual_actions_apply_while_a_person_is_paged),
         cmocka_unit_test(a_reload_does_not_move_an_incident_that_was_created_for_a_team),
-        cmocka_unit_test(a_silence_delays_the_page),
+        cmocka_unit_test(a_new_incident_outranks_a_silence),
         cmocka_unit_test(a_silence_covers_only_the_teams_of_its_author),
         cmocka_unit_test(only_an_identical_request_with_a_key_is_a_repeat),
         cmocka_unit_test(invalid_requests_are_rejected),

@@ -129,7 +129,7 @@ static void an_incident_reopens_after_its_team_is_renamed(void **state)
         reload(&w, TEAM_DEFAULT("base", "pager", "lead"));
         if (restarts > 0)
             world_restart(&w);
-        advance_with_duty(&w, fra_e1, UUID_A, MS_PER_MIN);
+        advance_with_duty(&w, fra_e1, UUID_A, 10 * MS_PER_S);
         SEND_ALERT(&w, fra_e1, UUID_A, .seq = 3, .episode = 3);
         advance_with_duty(&w, fra_e1, UUID_A, MS_PER_MIN);
         assert_int_equal(count(&w), 1);

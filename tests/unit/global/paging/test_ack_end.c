@@ -124,7 +124,7 @@ static void escalating_an_acked_incident_restarts_a_stopped_policy(void **state)
     struct world *w = &p->v[0];
 
     (void)state;
-    assert_answer(w, incident_action_as(w, "olga", "escalate"), 409, "no more steps");
+
     act_at(p, 0, "olga", "ack");
     act_at(p, 1, "olga", "escalate");
     assert_int_equal(pages_to(w, "http://lead/"), 2);

@@ -153,6 +153,7 @@ static void a_reply_code_acknowledges_exactly_its_digest(void **state)
     run_seconds(&w, 60);
     code_of(newest_digest(&w), code);
     assert_contains(last_page(&w)->body, code);
+    assert_contains(last_page(&w)->body, "Still+unacknowledged");
     FIRE(&w, 11, 15);
     run_seconds(&w, 60);
     FIRE(&w, 16, 17);
@@ -160,9 +161,9 @@ static void a_reply_code_acknowledges_exactly_its_digest(void **state)
     assert_answer(&w, TEXT(&w, BOB, SM("1"), code), 200, "Nothing was acknowledged");
     assert_answer(&w, TEXT(&w, ANN, SM("2"), "1"), 200, code);
     assert_int_equal(acknowledged(&w), 0);
-    assert_answer(&w, TEXT(&w, ANN, SM("3"), code), 200, "Acknowledged 9 incidents.");
-    assert_int_equal(acknowledged(&w), 9);
-    assert_false(incident_acked(incident_first(global_of_world(&w))));
+    assert_answer(&w, TEXT(&w, ANN, SM("3"), code), 200, "Acknowledged 10 incidents.");
+    assert_int_equal(acknowledged(&w), 10);
+    assert_true(incident_acked(incident_first(global_of_world(&w))));
     assert_answer(&w, TEXT(&w, ANN, SM("4"), code), 200, "are already acknowledged");
     world_clear(&w);
 }
@@ -195,8 +196,8 @@ static void a_key_press_acknowledges_the_incidents_of_the_call(void **state)
     (void)snprintf(query, sizeof(query), "incident=%016lx&user=ann", newest_digest(&w));
     FIRE(&w, 11, 11);
     assert_answer(&w, POST(&w, query, {"CallSid", CA("1"), "Digits", "1"}), 200,
-                  "Acknowledged 9 incidents.");
-    assert_int_equal(acknowledged(&w), 9);
+                  "Acknowledged 10 incidents.");
+    assert_int_equal(acknowledged(&w), 10);
     world_clear(&w);
 }
 
@@ -245,7 +246,7 @@ static void the_api_shows_and_acknowledges_a_digest(void **state)
     (void)snprintf(path, sizeof(path), "/api/v1/digests/%016lx/ack", newest_digest(&w));
     (void)incident_request(&w, newest(&w), "ack", "");
     assert_answer(&w, web(&w, "POST", path, "", ""), 200,
-                  "\"acknowledged\":3,\"already_acknowledged\":1");
+                  "\"acknowledged\":4,\"already_acknowledged\":1");
     world_clear(&w);
 }
 
@@ -352,6 +353,22 @@ static void standby_does_not_count_a_queued_page_as_sent(void **state)
     world_clear(&w);
 }
 
+static void the_confirmation_names_an_incident_that_was_reassigned(void **state UNUSED)
+{
+    struct world w;
+    char code[16];
+
+    setup(&w, CONFIG(SMS));
+    FIRE(&w, 1, 3);
+    run_seconds(&w, 60);
+    code_of(newest_digest(&w), code);
+    (void)incident_request(&w, newest(&w), "reassign", "{\"team\":\"root\"}");
+    assert_answer(&w, TEXT(&w, ANN, SM("1"), code), 200, "was reassigned.");
+    assert_int_equal(acknowledged(&w), 2);
+    assert_false(incident_acked(newest(&w)));
+    world_clear(&w);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -371,6 +388,7 @@ int main(void)
         cmocka_unit_test(standby_does_not_count_a_queued_page_as_sent),
         cmocka_unit_test(follow_ups_are_combined_and_do_not_delay_a_page),
         cmocka_unit_test(an_incident_that_resolves_in_the_queue_is_not_sent),
+        cmocka_unit_test(the_confirmation_names_an_incident_that_was_reassigned),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

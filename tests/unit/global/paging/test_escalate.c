@@ -48,7 +48,7 @@ static void escalation_runs_all_steps_and_rounds_then_pages_root(void **state)
 
 /* Only edge e2 reports the alert as unsuppressed, and e2 is silent when the step is due. Edge e1
  * keeps renewing the node's paging duty. */
-static void an_overdue_step_is_paged_when_its_silent_edge_returns(void **state)
+static void the_current_step_is_paged_when_its_silent_edge_returns(void **state)
 {
     struct world w;
 
@@ -67,7 +67,7 @@ static void an_overdue_step_is_paged_when_its_silent_edge_returns(void **state)
         grant(&w, fra_e2, UUID_B);
         advance_with_duty(&w, fra_e1, UUID_A, 10 * MS_PER_S);
     }
-    assert_int_equal(pages_to(&w, "http://lead/"), 1);
+    assert_int_equal(pages_to(&w, "http://pager/"), 2);
     world_clear(&w);
 }
 
@@ -638,7 +638,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(escalation_runs_all_steps_and_rounds_then_pages_root),
-        cmocka_unit_test(an_overdue_step_is_paged_when_its_silent_edge_returns),
+        cmocka_unit_test(the_current_step_is_paged_when_its_silent_edge_returns),
         cmocka_unit_test(on_exhausted_stop_records_the_reason),
         cmocka_unit_test(refiring_after_the_policy_has_stopped_pages_again),
         cmocka_unit_test(a_reload_can_stop_or_resume_a_policy),

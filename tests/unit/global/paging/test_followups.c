@@ -183,7 +183,7 @@ static void an_acknowledged_incident_that_flaps_is_reported_once(void **state)
     size_t sent;
 
     (void)state;
-    setup(&w, SERVICES);
+    setup(&w, SERVICES "rules: [{name: all, ack_covers: incident}]\n");
     (void)incident_request(&w, newest(&w), "ack", "");
     deliver_all(&w);
     resolve_and_notify(&w);

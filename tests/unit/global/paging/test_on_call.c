@@ -100,9 +100,8 @@ static void only_the_last_overdue_reminder_is_sent(void **state)
     setup(&w, REMINDERS);
     SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1);
     deliver_all(&w);
-    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 2, .suppressed = "silence:1");
-    advance_with_duty(&w, fra_e1, UUID_A, 5 * MS_PER_MIN);
-    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 3);
+    w.now.mono_ms += 5 * MS_PER_MIN; /* The process is frozen. */
+    w.now.wall_ms += 5 * MS_PER_MIN;
     advance_with_duty(&w, fra_e1, UUID_A, 10 * MS_PER_S);
     assert_int_equal(w.sent.n, 2);
     assert_contains(last_page(&w)->body, "\"reason\":\"step:reminder:2\"");

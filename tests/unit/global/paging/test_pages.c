@@ -308,7 +308,7 @@ static void an_integration_that_has_accepted_is_not_paged_again(void **state)
 }
 
 /* The page that follows the unacknowledgement is a new page, not a retry of the canceled one. */
-static void an_ack_cancels_a_page_in_flight_permanently(void **state)
+static void a_page_that_is_accepted_after_the_ack_is_recorded(void **state)
 {
     struct world w;
 
@@ -316,7 +316,9 @@ static void an_ack_cancels_a_page_in_flight_permanently(void **state)
     setup(&w);
     SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1);
     (void)incident_request(&w, newest(&w), "ack", "");
-    assert_true(w.sent.v[0].cancelled);
+    assert_false(w.sent.v[0].cancelled);
+    deliver_all(&w);
+    assert_answer(&w, incident_request(&w, newest(&w), "", ""), 200, "\"what\":\"paged\"");
     assert_answer(&w, incident_request(&w, newest(&w), "unack", ""), 200, "");
     tick(&w);
     assert_int_equal(w.sent.n, 2);
@@ -650,7 +652,7 @@ int main(void)
         cmocka_unit_test(a_page_waits_for_a_missing_secret_file),
         cmocka_unit_test(a_deferred_email_is_not_retried_after_the_resolve),
         cmocka_unit_test(a_page_that_cannot_be_built_fails_immediately),
-        cmocka_unit_test(an_ack_cancels_a_page_in_flight_permanently),
+        cmocka_unit_test(a_page_that_is_accepted_after_the_ack_is_recorded),
         cmocka_unit_test(a_silence_suspends_retries),
         cmocka_unit_test(a_restart_resends_only_the_page_in_flight),
         cmocka_unit_test(an_uncommitted_step_is_flagged_after_a_restart),

@@ -161,7 +161,7 @@ static void new_alerts_page_during_a_snooze(void **state)
     world_clear(&w);
 }
 
-static void reopening_ends_a_snooze_like_any_acknowledgement(void **state)
+static void a_snooze_outlasts_a_flap(void **state)
 {
     struct world w;
 
@@ -171,7 +171,7 @@ static void reopening_ends_a_snooze_like_any_acknowledgement(void **state)
     SEND_ALERT(&w, fra_e1, UUID_A, .seq = 2, .state = "resolved");
     run(&w, MS_PER_MIN);
     SEND_ALERT(&w, fra_e1, UUID_A, .seq = 3, .episode = 3);
-    run(&w, 4 * MS_PER_MIN);
+    run(&w, 58 * MS_PER_MIN);
     assert_true(incident_acked(newest(&w)));
     run(&w, 2 * MS_PER_MIN);
     assert_false(incident_acked(newest(&w)));
@@ -340,7 +340,7 @@ int main(void)
         cmocka_unit_test(invalid_requests_are_rejected),
         cmocka_unit_test(only_another_snooze_moves_the_end),
         cmocka_unit_test(new_alerts_page_during_a_snooze),
-        cmocka_unit_test(reopening_ends_a_snooze_like_any_acknowledgement),
+        cmocka_unit_test(a_snooze_outlasts_a_flap),
         cmocka_unit_test(matchers_select_acknowledged_incidents_too),
         cmocka_unit_test(an_older_edge_prevents_a_snooze),
         cmocka_unit_test(an_older_global_node_prevents_a_snooze),

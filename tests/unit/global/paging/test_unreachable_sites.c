@@ -247,6 +247,9 @@ static void only_a_global_silence_expires_while_the_site_is_unreachable(void **s
         run(p, 9 * MS_PER_MIN);
         assert_int_equal(total_pages_to(p, "http://lead/"), 0);
         run(p, 2 * MS_PER_MIN);
+        assert_int_equal(total_pages_to(p, "http://sms/"),
+                         1 + is_global); /* The current step is taken again. */
+        run(p, 2 * MS_PER_MIN);
         assert_int_equal(total_pages_to(p, "http://lead/"), is_global);
         pair_free(p);
     }

@@ -86,7 +86,8 @@ static bool mutes(struct world *w, const char *team)
 {
     struct label v[] = {{STR("site"), STR("fra1")}, {STR("team"), str_from(team)}};
 
-    return global_silences_mute(global_of_world(w), (struct labels){.v = v, .n = ARRAY_SIZE(v)});
+    return global_silences_mute(global_of_world(w), (struct labels){.v = v, .n = ARRAY_SIZE(v)},
+                                NULL);
 }
 
 static const struct mirror *last_mirror(struct world *w)

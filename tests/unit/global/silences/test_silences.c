@@ -117,7 +117,8 @@ static void a_firing_alert_is_paged_when_its_silence_expires(void **state)
     advance_with_duty(&w, fra_e1, UUID_A, MS_PER_H - 10000);
     assert_int_equal(pages_to(&w, "http://lead/"), 0);
     advance_with_duty(&w, fra_e1, UUID_A, 20000);
-    assert_int_equal(pages_to(&w, "http://lead/"), 1); /* The overdue second step is paged. */
+    assert_int_equal(pages_to(&w, "http://lead/"), 0);
+    assert_contains(last_to(&w, "http://pager/"), "suppression_ended");
     world_clear(&w);
 }
 

@@ -216,12 +216,12 @@ static void a_digest_button_acts_on_exactly_its_incidents(void **state UNUSED)
     (void)incident_action_as(&w, "bob", "unack");
     fire(&w, 5, 5);
     assert_answer(&w, press(&w, ANN, 'e', t), 200, "cannot be escalated");
-    assert_answer(&w, press(&w, ANN, 'a', t), 200, "2 of 3 incidents, 1 outdated.");
-    assert_states(&w, "taatt");
+    assert_answer(&w, press(&w, ANN, 'a', t), 200, "3 of 4 incidents, 1 outdated.");
+    assert_states(&w, "aaatt");
     run(&w, 61 * MS_PER_S);
     world_restart(&w);
     (void)press(&w, ANN, 'a', latest_token(&w));
-    assert_states(&w, "taaaa");
+    assert_states(&w, "aaaaa");
     world_clear(&w);
 }
 
@@ -278,9 +278,9 @@ static void ntfy_sends_digests_with_a_button(void **state UNUSED)
     assert_int_equal(w.sent.n, 2);
     assert_has(last_page(&w)->body, "\"priority\":5");
     (void)press_ntfy(&w, token_after(last_page(&w)->body, "token\\\":\\\""));
-    assert_states(&w, "taa");
+    assert_states(&w, "aaa");
     run(&w, 61 * MS_PER_S);
-    assert_int_equal(w.sent.n, 2);
+    assert_int_equal(w.sent.n, 3); /* The button of the first page is removed. */
     world_clear(&w);
 }
 
@@ -298,7 +298,7 @@ static void slack_updates_the_latest_message_or_else_posts_a_new_one(void **stat
     run(&w, MS_PER_MIN);
     SEND_ALERT(&w, fra_e1, UUID_A, .seq = 3, .name = "A1", .episode = 2);
     run(&w, MS_PER_MIN);
-    assert_has(last_to(&w, "http://s/chat.postMessage"), "firing again");
+    assert_has(last_to(&w, "http://s/chat.postMessage"), "reopened");
     (void)incident_request(&w, newest(&w), "resolve", "{\"force\":true}");
     assert_has(last_to(&w, "http://s/chat.update"), "\"ts\":\"1.3\"");
     respond(&w, w.sent.n - 1, 200, "{\"ok\":false,\"error\":\"message_not_found\"}");
@@ -362,7 +362,7 @@ static void only_a_new_button_acknowledges_a_reopened_incident_again(void **stat
     run(&w, 2 * MS_PER_MIN);
     SEND_ALERT(&w, fra_e1, UUID_A, .seq = 3, .name = "A1", .episode = 2);
     run(&w, MS_PER_MIN);
-    assert_has(last_to(&w, TELEGRAM_URL), "firing again");
+    assert_has(last_to(&w, TELEGRAM_URL), "reopened");
     renewal = token_after(last_to(&w, TELEGRAM_URL), "\"callback_data\":\"a:");
     for (int user = ANN; user <= BOB; user++)
         assert_answer(&w, press(&w, user, 'a', old), 200, "outdated");

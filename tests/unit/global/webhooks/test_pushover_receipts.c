@@ -92,7 +92,7 @@ static void the_receipt_of_a_digest_acknowledges_exactly_its_incidents(void **st
     run(&w, MS_PER_MIN + PUSHOVER_POLL_MS);
     fire(&w, 4, 4);
     assert_int_equal(answer_polls(&w, "", 200, ACKNOWLEDGED), 1);
-    assert_states(&w, "taat");
+    assert_states(&w, "aaat");
     world_clear(&w);
 }
 

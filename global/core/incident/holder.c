@@ -1,0 +1,36 @@
+#include "global/core/incident/holder.h"
+
+#include "global/core/config/config.h"
+#include "global/core/config/manual_labels.h"
+#include "global/core/incident/manual_request.h"
+#include "global/core/incident/system_alert.h"
+#include "global/core/node/node.h"
+
+struct holder incident_holder(const struct global *g, const struct incident *i)
+{
+    struct holder ret = {.team = i->team};
+
+    if (i->owner.user[0] != '\0') {
+        ret.user = global_config_find_user(node_config(g), str_from(i->owner.user));
+    } else if (i->owner.lap == 0 && system_alert_is_manual(i->system)) {
+        struct manual_recipient to = manual_recipient_of(i->system->labels);
+
+        if (strcmp(to.kind, "schedule") == 0)
+            ret.schedule = global_config_find_schedule(node_config(g), to.name);
+    }
+    return ret;
+}
+
+bool incident_has_assignee(const struct global *g, const struct incident *i)
+{
+    struct holder holder = incident_holder(g, i);
+
+    return holder.user != NULL || holder.schedule != NULL;
+}
+
+const struct team *incident_assigned_team(const struct global *g, const struct incident *i)
+{
+    return i != NULL && i->owner.lap > 0
+               ? global_config_find_team(node_config(g), str_from(i->team_name))
+               : NULL;
+}

@@ -1,0 +1,60 @@
+#include "global/core/incident/page_gate.h"
+
+#include "common/base/vec.h"
+#include "global/core/incident/holder.h"
+#include "global/core/incident/system_alert.h"
+#include "global/core/incident/urgency.h"
+#include "global/core/silences/silences.h"
+#include "global/core/sites/reported_alerts.h"
+
+bool incident_outranks(const struct incident *i)
+{
+    VEC_EACH (&i->actions, const struct incident_action, d) {
+        if (d->outranks && action_is_open(i, d))
+            return true;
+    }
+    return i->acks.n == 0 && system_alert_is_manual(i->system);
+}
+
+bool incident_has_open_request(const struct incident *i)
+{
+    VEC_EACH (&i->actions, const struct incident_action, d) {
+        if (action_is_open(i, d))
+            return true;
+    }
+    return incident_outranks(i);
+}
+
+bool member_may_page(const struct member *m)
+{
+    return !member_suppressed(m) || incident_has_open_request(m->incident);
+}
+
+bool incident_alerts_suppressed(const struct global *g, const struct incident *i)
+{
+    const struct member *m;
+
+    if (i->system != NULL)
+        return global_silences_mute(g, i->system->labels, incident_assigned_team(g, i));
+    TAILQ_FOREACH (m, &i->holding, holding_link) {
+        if (!member_suppressed(m))
+            return false;
+    }
+    return true;
+}
+
+bool incident_suppressed(const struct global *g, const struct incident *i)
+{
+    return (i->inhibition.active || incident_alerts_suppressed(g, i)) && !incident_outranks(i);
+}
+
+enum page_gate incident_gate(const struct global *g, const struct incident *i)
+{
+    if (i->resolved)
+        return GATE_RESOLVED;
+    if (incident_suppressed(g, i))
+        return i->inhibition.active ? GATE_INHIBITED : GATE_ALERTS_SUPPRESSED;
+    if (incident_acked(i))
+        return GATE_ACKNOWLEDGED;
+    return incident_is_deferred(g, i) ? GATE_SUPPORT_HOURS : GATE_OPEN;
+}

@@ -1,0 +1,61 @@
+#include "global/core/paging/answers.h"
+
+#include "common/base/vec.h"
+#include "global/core/node/node.h"
+#include "global/core/paging/followups.h"
+#include "global/core/paging/pages.h"
+#include "global/core/paging/responders.h"
+#include "global/core/paging/targets.h"
+
+static const struct sent_page *latest_page(const struct incident *i, struct str user)
+{
+    const struct sent_page *latest = NULL;
+
+    VEC_EACH (&i->paged, struct sent_page *, p) {
+        if (!str_eq(target_user((*p)->target), user))
+            continue;
+        if (latest == NULL || (*p)->sent_wall_ms == 0 ||
+            (latest->sent_wall_ms != 0 && (*p)->sent_wall_ms >= latest->sent_wall_ms))
+            latest = *p;
+    }
+    return latest;
+}
+
+/* Returns whether a page may have arrived although its provider has not confirmed it. */
+static bool has_unconfirmed_page(const struct global *g, const struct incident *i, struct str user)
+{
+    VEC_EACH (&i->marks, struct mark, m) {
+        if (!m->done && !m->failed && (m->tried_after_ms > 0 || !m->own) &&
+            str_eq(target_user(m->target), user) && mark_due_mono(g, m) <= node_now(g).mono_ms)
+            return true;
+    }
+    return false;
+}
+
+/* Both the order of events and the clocks must show that the page is older, because either can be
+ * wrong at a node that did not send it. */
+static const char *change_since(const struct global *g, const struct incident *i,
+                                const struct sent_page *p)
+{
+    int64_t firing_ms = node_now(g).mono_ms - i->reopened_mono_ms + i->reopen_backlog_ms;
+
+    VEC_EACH (&i->actions, const struct incident_action, d) {
+        if (action_is(d, ACTION_REASSIGNED) && p->owner < i->owner.n &&
+            d->at_wall_ms >= p->sent_wall_ms)
+            return "was reassigned";
+    }
+    if (p->before_reopen_n == p->page_count && p->sent_wall_ms < node_now(g).wall_ms - firing_ms)
+        return "resolved and fired again";
+    return NULL;
+}
+
+struct answer_scope answer_scope(const struct global *g, const struct incident *i, struct str user)
+{
+    struct str recipient = incident_has_paged(i, user) ? user : STR_EMPTY;
+    const struct sent_page *p = latest_page(i, recipient);
+
+    if (p == NULL || has_unconfirmed_page(g, i, recipient))
+        return (struct answer_scope){.outdated = NULL};
+    return (struct answer_scope){.outdated = change_since(g, i, p),
+                                 .seen_wall_ms = p->sent_wall_ms};
+}
