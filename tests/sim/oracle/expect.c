@@ -515,7 +515,8 @@ static void follow_as_source(struct watch *w)
 /* R9: When a suppression ends, the current step is paged, and its delay starts again. */
 static void end_suppression(struct watch *w, bool is_certain)
 {
-    if (w->level == NO_LEVEL || w->ack != NULL || !w->is_open)
+    /* R7: A request that outranks the suppression has its own step. */
+    if (w->level == NO_LEVEL || w->ack != NULL || !w->is_open || w->outranks)
         return;
     w->may_repeat = true;
     allow_page(w, ONE(w->level));
