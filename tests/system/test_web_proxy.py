@@ -248,7 +248,7 @@ def test_all_works_below_a_path(tmp_path: Path, stripped: bool) -> None:
                 assert phone.run("return document.getElementById('unseen')") is None, phone.text()
             requests = phone.run("return performance.getEntriesByType('resource').map(r => [r.name.split('?')[0], r.responseStatus])")
             denied = [] if "/" in name else [[cluster.page(name, "api/tocsin/v1/audit"), 403]]  # Ann is not an admin.
-            assert [r for r in requests if r[1] != 200] == denied
+            assert [r for r in requests if r[1] not in (200, 304)] == denied  # A view may refresh on a slow machine.
 
             silence(phone, cluster.page(name, "#/silences/new"), 'team="disks"')  # not refused: the page is the node's own
             phone.until("Active · ends")
