@@ -71,7 +71,7 @@ x-anchors:
       schema:
         allOf:
           - $ref: "#/components/schemas/Incident"
-          - {type: object, required: [v, created, replicated], properties: {v: *v, created: *boolean, replicated: *boolean}}
+          - {type: object, required: [v, created, replicated], properties: {v: *v, created: *boolean, replicated: *boolean, paging: *text}}
   - &webhook_result {application/json: {schema: {type: object, properties: {v: *v, result: *text}}}}
   - &inhibitions {type: array, items: {type: object, properties: {id: *text, team: *text, rule: *text, title: *text}}}
 

@@ -120,12 +120,13 @@ static bool post_anywhere(const struct cli_http *http, const char *body, struct 
 
 static void print_incident(const struct cli_response *response)
 {
-    struct str id = am_text_of(response->json, "id");
+    struct str id = am_text_of(response->json, "id"), paging = am_text_of(response->json, "paging");
     bool created = true;
 
     (void)!json_get_bool(response->json, "created", &created, NULL);
     if (created)
-        table_print_line(stdout, "incident " STR_FMT ": created", STR_ARG(id));
+        table_print_line(stdout, "incident " STR_FMT ": created%s" STR_FMT, STR_ARG(id),
+                         paging.n > 0 ? "; paging " : "", STR_ARG(paging));
     else
         table_print_line(stdout, "incident " STR_FMT ": already exists and is " STR_FMT,
                          STR_ARG(id), STR_ARG(am_text_of(response->json, "state")));

@@ -14,8 +14,11 @@
 /* Edges on standby do not page for held alerts until the first of these two limits. */
 struct standby_hold {
     int64_t for_ms;        /* Counted from the loss of contact. 0 if the alerts are not held. */
-    int64_t until_wall_ms; /* The start of support hours, or 0. */
+    int64_t until_wall_ms; /* The start of support hours, the end of a silence, or 0. */
     uint64_t alerts_hash; /* Changes with the alerts, so that the edges receive their list again. */
+    /* 1 if the alerts page although the site suppresses them, because of a request or a
+     * reassignment. */
+    int64_t overrides;
 };
 
 /* Returns whether two edges' start times of an alert belong to the same firing. They are equal,

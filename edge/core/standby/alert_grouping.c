@@ -279,6 +279,8 @@ static void review_spool_row(const struct spool_row *row, void *arg)
     if (uplink_row_is_delivered(edge_uplink(v->e), row->episode) &&
         standby_global_is_forced(v->s->global_state, edge_config(v->e)->federation->site, f.alert))
         return;
+    if (f.suppressed && uplink_row_is_delivered(edge_uplink(v->e), row->seq))
+        f.suppressed = !standby_global_overrides_suppression(v->s->global_state, row->fp);
     make_id(v, f.alert, id);
     if (uplink_row_is_delivered(edge_uplink(v->e), row->episode))
         standby_global_alert_due(v->s->global_state, id, uplink_spool(edge_uplink(v->e)), row,

@@ -231,6 +231,7 @@ static void add_mirror(struct standby_global_state *k, struct str incident,
     uint64_t fp;
 
     if (JSON_GET(o, NULL, INTO("state", &state), INTO("hold_ms", &hold.for_ms),
+                 INTO("hold_overrides", &hold.overrides),
                  INTO("hold_until_ms", &hold.until_wall_ms), INTO_ARRAY("standby", &keys),
                  INTO_ARRAY("alerts", &alerts), INTO_ARRAY("forced_alerts", &forced),
                  INTO_OBJECT("known", &known)) < 0 ||
@@ -353,7 +354,11 @@ static const struct snapshot_ack *find_covering_ack(const struct snapshot_incide
     const struct snapshot_ack *longest = NULL;
 
     for (const struct snapshot_ack *a = i->acks; a != NULL; a = a->next) {
-        if (covers(a, site, spool, row) &&
+        /* A snooze also covers the later firings of its alerts. */
+        bool is_snoozed = i->snooze != NULL &&
+                          ack_lists_alert(a->shared, standby_site_firing_id(site, row->fp, 0));
+
+        if ((is_snoozed || covers(a, site, spool, row)) &&
             (longest == NULL || a->ack.ends_mono_ms > longest->ack.ends_mono_ms))
             longest = a;
     }
@@ -570,4 +575,12 @@ int64_t standby_global_held_until_mono(const struct standby_global_state *k,
         return until_ms;
     return min_i64(until_ms, k->now.mono_ms + standby_clamp_time(a->hold.until_wall_ms) -
                                  k->ahead_ms - k->now.wall_ms);
+}
+
+bool standby_global_overrides_suppression(const struct standby_global_state *k, uint64_t fp)
+{
+    const struct snapshot_alert *a;
+
+    HASH_FIND(hh, k->alerts, &fp, sizeof(fp), a);
+    return a != NULL && a->hold.overrides;
 }

@@ -70,3 +70,5 @@ bool standby_global_ack_is_revoked(const struct standby_global_state *k, const c
  * in the past. `contact_mono_ms` is when the site last had a paging node. */
 int64_t standby_global_held_until_mono(const struct standby_global_state *k,
                                        const struct spool_row *row, int64_t contact_mono_ms);
+/* Returns whether the global tier pages for the alert although this site suppresses it. */
+bool standby_global_overrides_suppression(const struct standby_global_state *k, uint64_t fp);

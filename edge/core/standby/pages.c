@@ -397,7 +397,7 @@ static bool step_has_queued_page(const struct standby_incident *i)
  *
  * The step's delay is meant to give people time to respond, so if the request that the receiver
  * accepts was sent late, for example after a restart or a takeover from another edge, the delay
- * starts again from that request. Waiting for a digest does not change the delay. */
+ * starts again from that request. */
 static void update_step(struct standby *s, struct standby_incident *i, int64_t sent_mono_ms,
                         struct now now, struct out *out)
 {
@@ -406,7 +406,7 @@ static void update_step(struct standby *s, struct standby_incident *i, int64_t s
         return;
     }
     i->r.paged = true;
-    if (!i->r.queued && sent_mono_ms - i->step_mono_ms > STANDBY_PROPAGATION_MS) {
+    if (sent_mono_ms - i->step_mono_ms > STANDBY_PROPAGATION_MS) {
         i->r.step_wall_ms = now.wall_ms - (now.mono_ms - sent_mono_ms);
         i->step_mono_ms = sent_mono_ms;
     }

@@ -146,6 +146,8 @@ int64_t standby_next_mono(const struct edge *e, const struct standby_incident *i
         return i->due_since_mono_ms;
     delay_ms = last_step(e, i)->delay_ms;
     delay_ms = i->all_rejected ? min_i64(delay_ms, STANDBY_REJECTED_DELAY_MS) : delay_ms;
+    if (i->r.queued && !i->r.paged && !i->all_rejected) /* The delay starts with the digest. */
+        delay_ms += DIGEST_INTERVAL_MS;
     /* A global node may have paged since the last standby step, so also wait until that node's next
      * step would be due. */
     return max_i64(i->step_mono_ms + delay_ms, i->unsuppressed > 0 ? i->due_mono_ms : 0);

@@ -6,6 +6,7 @@
 #include "global/core/config/manual_labels.h"
 #include "global/core/incident/manual_request.h"
 #include "global/core/lifecycle/manual_incidents.h"
+#include "global/core/lifecycle/requests.h"
 #include "global/core/lifecycle/write_confirmation.h"
 #include "global/core/node/node.h"
 #include "global/core/paging/targets.h"
@@ -16,6 +17,8 @@
 static void answer(struct global *g, uint64_t request_id, const struct incident *i,
                    enum write_outcome outcome, bool created, struct out *out)
 {
+    struct incident_action d;
+    struct err err;
     struct body b;
 
     if (outcome == WRITE_NOT_STORED || i == NULL) {
@@ -25,6 +28,8 @@ static void answer(struct global *g, uint64_t request_id, const struct incident 
     body_begin(&b);
     JSON_PUT(&b.w, KV("created", created), kv_bool("replicated", outcome == WRITE_CONFIRMED));
     incident_view_fields(&b.w, g, i);
+    if (created && request_check_creation(g, i->system, &d, &err) == 0)
+        JSON_PUT(&b.w, KV("paging", d.recipients));
     body_reply(&b, out, request_id, outcome == WRITE_CONFIRMED ? 200 : 202);
 }
 
@@ -43,19 +48,19 @@ static void answer_repeated(struct global *g, uint64_t request_id, const struct 
 /* ---- Checks, each of which responds with an error and returns false if it fails ---- */
 
 static bool check_recipient(struct global *g, const struct engine_request *r,
-                            struct manual_recipient to, struct out *out)
+                            const struct system_alert *alert, struct out *out)
 {
+    struct manual_recipient to = manual_recipient_of(alert->labels);
+    struct incident_action d;
+    struct err err;
+
     if (!targets_exist(node_config(g), to.kind, to.name)) {
         out_reply_error(out, r->id, 400, "%s \"" STR_FMT "\" is not defined in global.yml", to.kind,
                         STR_ARG(to.name));
         return false;
     }
-    /* A team is always accepted, because its policy continues with the next step. */
-    if (strcmp(to.kind, "schedule") == 0 &&
-        !targets_bind_request(g, NULL, to.kind, to.name, NULL, false)) {
-        out_reply_error(out, r->id, 409,
-                        "no one is on call for schedule " STR_FMT "; page a team or a user instead",
-                        STR_ARG(to.name));
+    if (request_check_creation(g, alert, &d, &err) < 0) {
+        out_reply_error(out, r->id, 409, "%s", err.text);
         return false;
     }
     return true;
@@ -107,8 +112,8 @@ void manual_incident_post(struct global *g, const struct engine_request *r, stru
     i = manual_incident_find(g, &request);
     if (i != NULL) {
         creation_answer_later(g, r->id, i, answer_repeated, out);
-    } else if (check_recipient(g, r, manual_recipient_of(request.alert.labels), out) &&
-               check_support(g, r, out) && check_limit(g, r, out)) {
+    } else if (check_recipient(g, r, &request.alert, out) && check_support(g, r, out) &&
+               check_limit(g, r, out)) {
         i = manual_incident_create(g, &request, out);
         creation_answer_later(g, r->id, i, answer_created, out);
     }

@@ -10,6 +10,7 @@
 #include "global/core/config/config.h"
 #include "global/core/config/local_time.h"
 #include "global/core/config/manual_labels.h"
+#include "global/core/incident/holder.h"
 #include "global/core/incident/incident.h"
 #include "global/core/incident/incident_table.h"
 #include "global/core/incident/system_alert.h"
@@ -97,11 +98,10 @@ static bool affects_incident(const struct global *g, const struct silence *s,
 
     if (i->system != NULL)
         return matchers_match(&s->sets[0], i->system->labels) &&
-               silence_covers_team(node_config(g), s,
-                                   team_recipient_or_owner(node_config(g), i->system->labels));
+               silence_covers_team(node_config(g), s, incident_team_for(g, i, i->system->labels));
     TAILQ_FOREACH (m, &i->members, incident_link) {
         if (member_holds_open(g, m) && matchers_match(&s->sets[0], m->s.labels) &&
-            silence_covers_team(node_config(g), s, team_owner(node_config(g), m->s.labels)))
+            silence_covers_team(node_config(g), s, incident_team_for(g, i, m->s.labels)))
             return true;
     }
     return false;

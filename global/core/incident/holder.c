@@ -34,3 +34,11 @@ const struct team *incident_assigned_team(const struct global *g, const struct i
                ? global_config_find_team(node_config(g), str_from(i->team_name))
                : NULL;
 }
+
+const struct team *incident_team_for(const struct global *g, const struct incident *i,
+                                     struct labels alert)
+{
+    const struct team *assigned = incident_assigned_team(g, i);
+
+    return assigned != NULL ? assigned : team_recipient_or_owner(node_config(g), alert);
+}

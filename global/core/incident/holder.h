@@ -2,6 +2,7 @@
  * assignee, who is paged first whenever the escalation starts. */
 #pragma once
 
+#include "common/core/model/labels.h"
 #include "global/core/incident/incident.h"
 
 struct holder {
@@ -17,3 +18,6 @@ bool incident_has_assignee(const struct global *g, const struct incident *i);
 /* Returns the holding team if a user has chosen it, and NULL if the alerts' labels decide. `i` may
  * be NULL. */
 const struct team *incident_assigned_team(const struct global *g, const struct incident *i);
+/* Returns the team whose silences apply to an alert of the incident. `i` may be NULL. */
+const struct team *incident_team_for(const struct global *g, const struct incident *i,
+                                     struct labels alert);

@@ -123,7 +123,8 @@ struct incident_inhibition {
     bool has_waited; /* `wait_until_mono_ms` has been set since the incident opened or reopened. */
     /* The next step waits until this time for the first page of a source. 0 if it does not wait. */
     int64_t wait_until_mono_ms;
-    int64_t source_mono_ms;         /* When the incident last resolved as an active source, or 0. */
+    int64_t source_mono_ms; /* When the incident last resolved as an active source, or 0. */
+    bool was_source;        /* `source_mono_ms` is set. Unlike the other members, this is stored. */
     struct inhibition_entry *entry; /* NULL if no rule concerns the incident. */
 };
 

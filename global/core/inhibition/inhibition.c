@@ -9,6 +9,7 @@
 #include "global/core/inhibition/source_state.h"
 #include "global/core/node/node.h"
 #include "global/core/replication/node_status.h"
+#include "global/core/sites/reported_alerts.h"
 
 #define ACTIVE_RANKS (BIT(RANK_ACTIVE) | BIT(RANK_ACTIVE_SHADOWED))
 #define STARTING_RANKS (BIT(RANK_STARTING) | BIT(RANK_STARTING_SHADOWED))
@@ -100,6 +101,21 @@ static bool outlasts_resolve(const struct global *g, const struct incident *i)
            node_now(g).mono_ms - i->inhibition.source_mono_ms < INHIBITION_LINGER_MS;
 }
 
+void inhibition_restore(struct global *g, struct incident *i)
+{
+    int64_t age_ms = node_now(g).wall_ms - i->resolved_wall_ms;
+    struct member *m;
+
+    if (!i->inhibition.was_source || age_ms < 0 || age_ms >= INHIBITION_LINGER_MS)
+        return;
+    i->inhibition.source_mono_ms = node_now(g).mono_ms - age_ms;
+    TAILQ_FOREACH (m, &i->members, incident_link) {
+        if (m->changed_wall_ms > node_now(g).wall_ms - INHIBITION_LINGER_MS)
+            m->stopped_mono_ms = i->inhibition.source_mono_ms;
+    }
+    inhibition_review(g, i);
+}
+
 void inhibitions_on_config(struct global *g)
 {
     struct inhibitions *t = node_inhibitions(g);
@@ -163,6 +179,10 @@ static void update_entry(struct global *g, struct inhibitions *t, struct inhibit
         i->inhibition.source_mono_ms = 0;
     else if (before == SOURCE_ACTIVE && i->inhibition.source_mono_ms == 0)
         i->inhibition.source_mono_ms = node_now(g).mono_ms;
+    if (i->inhibition.was_source != (i->inhibition.source_mono_ms != 0)) {
+        i->inhibition.was_source = !i->inhibition.was_source;
+        incident_changed(g, i);
+    }
     if (i->resolved && !outlasts_resolve(g, i))
         rule_index_remove(t->index, &e->index);
     else

@@ -35,6 +35,8 @@ void inhibitions_on_config(struct global *g);
 
 /* Queues an incident whose alerts or escalation have changed for inhibitions_run. */
 void inhibition_review(struct global *g, struct incident *i);
+/* Lets a source that resolved just before a restart inhibit for the rest of its minute. */
+void inhibition_restore(struct global *g, struct incident *i);
 /* Removes an incident that is about to be freed. */
 void inhibition_forget(struct global *g, struct incident *i);
 /* Decides on the queued incidents and on those that depend on them. Marks an incident as changed if

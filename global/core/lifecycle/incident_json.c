@@ -34,6 +34,7 @@ static const struct json_field row_only_fields[] = {
     JSON_FIELD_HEX(struct incident, "owners", owner.config_hash),
     FIELD("linked", owner.linked),
     FIELD("past", history_only, .optional = true),
+    FIELD("was_source", inhibition.was_source, .optional = true),
     FIELD("flapping", flapping, .optional = true),
     FIELD("rule", rule_name),
     FIELD("title", title),
@@ -149,7 +150,9 @@ void incident_write_mirrored(struct json_writer *w, const struct incident *i, en
         notified_write(w, "told_to", &i->notified);
     if (!i->resolved && i->mirrored_ack_timeout_ms > 0)
         JSON_PUT(w, KV("ack_timeout_ms", i->mirrored_ack_timeout_ms));
-    if (i->hold.for_ms > 0)
+    if (i->hold.overrides)
+        JSON_PUT(w, KV("hold_overrides", i->hold.overrides));
+    if (i->hold.for_ms > 0 || i->hold.overrides)
         JSON_PUT(w, KV("hold_ms", i->hold.for_ms), KV("hold_until_ms", i->hold.until_wall_ms),
                  KV_HEX("hold_alerts", i->hold.alerts_hash));
     JSON_PUT_FIELDS(w, forced, &brief);

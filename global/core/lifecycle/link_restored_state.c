@@ -4,6 +4,7 @@
 #include "global/core/incident/incident.h"
 #include "global/core/incident/incident_table.h"
 #include "global/core/incident/refire_gap.h"
+#include "global/core/inhibition/inhibition.h"
 #include "global/core/lifecycle/lifecycle.h"
 #include "global/core/lifecycle/lifecycle_internal.h"
 #include "global/core/lifecycle/reassign.h"
@@ -80,6 +81,7 @@ void incident_start(struct global *g, struct out *out)
         if (i->resolved) {
             pages_record_interrupted(g, i, out);
             followups_review(g, i, out);
+            inhibition_restore(g, i);
         } else {
             bool changed;
 

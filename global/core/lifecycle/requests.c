@@ -1,7 +1,10 @@
 #include "global/core/lifecycle/requests.h"
 
 #include "global/core/config/config.h"
+#include "global/core/config/manual_labels.h"
+#include "global/core/incident/manual_request.h"
 #include "global/core/incident/page_gate.h"
+#include "global/core/incident/system_alert.h"
 #include "global/core/incident/urgency.h"
 #include "global/core/lifecycle/reassign.h"
 #include "global/core/node/node.h"
@@ -93,7 +96,25 @@ int request_check(const struct global *g, const struct incident *i, struct incid
         return err_set(
             err, -ENOENT,
             "no one is on call for the remaining steps or for the root team; page a user instead");
-    return err_set(err, -ENOENT, "no one is on call for %s %s", d->target_kind, d->name);
+    return err_set(err, -ENOENT, "no one is on call for %s %s; page someone else instead",
+                   d->target_kind, d->name);
+}
+
+int request_check_creation(const struct global *g, const struct system_alert *alert,
+                           struct incident_action *ret, struct err *err)
+{
+    struct manual_recipient to = manual_recipient_of(alert->labels);
+    char no_rule[] = "";
+    const struct incident planned = {.team = node_config(g)->root,
+                                     .system = unconst(alert),
+                                     .rule_name = no_rule,
+                                     .at.step = -1};
+
+    *ret = (struct incident_action){.n = 0};
+    (void)snprintf(ret->what, sizeof(ret->what), "%s", action_kind_name(ACTION_REASSIGNED));
+    (void)snprintf(ret->target_kind, sizeof(ret->target_kind), "%s", to.kind);
+    (void)snprintf(ret->name, sizeof(ret->name), STR_FMT, STR_ARG(to.name));
+    return request_check(g, &planned, ret, err);
 }
 
 void request_apply(struct global *g, struct incident *i, struct incident_action *d, struct out *out)

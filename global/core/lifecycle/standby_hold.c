@@ -2,12 +2,49 @@
 
 #include "common/base/hash.h"
 #include "common/core/escalation/standby_record.h"
+#include "common/core/mute/silence.h"
+#include "global/core/incident/holder.h"
 #include "global/core/incident/incident.h"
+#include "global/core/incident/page_gate.h"
 #include "global/core/incident/urgency.h"
 #include "global/core/node/node.h"
+#include "global/core/silences/silences.h"
 #include "global/core/sites/reported_alerts.h"
 
 #define LOW_URGENCY_HOLD_MS (12 * MS_PER_H)
+
+/* Returns until when the new team's silences cover all alerts of a reassigned incident, or 0. The
+ * copies at the edges follow the alerts' labels, so they do not cover them. */
+static int64_t silenced_until_wall_ms(const struct global *g, const struct incident *i)
+{
+    struct arena *a CLEARED_ARENA = arena_new(0);
+    int64_t all_ms = TIME_NEVER;
+    const struct member *m;
+
+    TAILQ_FOREACH (m, &i->holding, holding_link) {
+        const struct silence *const *v;
+        int64_t until_ms = 0;
+
+        for (size_t n = global_silences_match(g, m->s.labels, i->team, a, &v); n-- > 0;)
+            until_ms = max_i64(until_ms, v[n]->ends_wall_ms);
+        all_ms = min_i64(all_ms, until_ms);
+    }
+    return all_ms != TIME_NEVER ? all_ms : 0;
+}
+
+static bool overrides_site(const struct incident *i)
+{
+    bool outranks = incident_outranks(i);
+    const struct member *m;
+
+    if (!outranks && i->owner.lap == 0)
+        return false;
+    TAILQ_FOREACH (m, &i->holding, holding_link) {
+        if (m->edge_suppressed && (outranks || m->ignores_copy))
+            return true;
+    }
+    return false;
+}
 
 struct standby_hold standby_hold_of(const struct global *g, const struct incident *i)
 {
@@ -16,7 +53,12 @@ struct standby_hold standby_hold_of(const struct global *g, const struct inciden
 
     if (i->resolved || i->system != NULL)
         return hold;
-    if (incident_is_low_urgency(g, i)) {
+    hold.overrides = overrides_site(i);
+    if (incident_assigned_team(g, i) != NULL && incident_gate(g, i) == GATE_ALERTS_SUPPRESSED)
+        hold.until_wall_ms = silenced_until_wall_ms(g, i);
+    if (hold.until_wall_ms != 0) {
+        hold.for_ms = STANDBY_TIMEOUT_MAX_MS;
+    } else if (incident_is_low_urgency(g, i)) {
         struct hours_change change = urgency_next_change(g, i, node_now(g).wall_ms);
 
         hold.until_wall_ms =
@@ -26,9 +68,9 @@ struct standby_hold standby_hold_of(const struct global *g, const struct inciden
                 : 0;
         hold.for_ms = incident_is_deferred(g, i) && hold.until_wall_ms != 0 ? STANDBY_TIMEOUT_MAX_MS
                                                                             : LOW_URGENCY_HOLD_MS;
-    } else if (i->inhibition.active) {
+    } else if (incident_gate(g, i) == GATE_INHIBITED) {
         hold.for_ms = UNCONFIRMED_INHIBITION_MS;
-    } else {
+    } else if (!hold.overrides) {
         return hold;
     }
     TAILQ_FOREACH (m, &i->holding, holding_link)

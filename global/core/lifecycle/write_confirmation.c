@@ -6,6 +6,7 @@
 #include "global/core/incident/action_log.h"
 #include "global/core/incident/incident.h"
 #include "global/core/incident/incident_table.h"
+#include "global/core/incident/page_gate.h"
 #include "global/core/incident/system_alert.h"
 #include "global/core/lifecycle/ack_propagation_check.h"
 #include "global/core/lifecycle/force_resolve.h"
@@ -18,6 +19,7 @@
 #include "global/core/replication/mirrors.h"
 #include "global/core/sites/federation_codec.h"
 #include "global/core/sites/paging_duty_lease.h"
+#include "global/core/sites/stream_site_tables.h"
 
 #include <stdio.h>
 
@@ -216,6 +218,18 @@ static bool is_alone(const struct global *g, struct str winner)
            (winner.n == 0 || str_eq_c(winner, node_name(g)));
 }
 
+/* An incident whose alerts are suppressed has no paging node, so a node with paging duty stands in.
+ */
+static enum pager confirming_node(const struct global *g, const struct incident *i, struct str *ret)
+{
+    enum pager who = escalate_pager(g, i, ret);
+
+    return who == PAGER_NONE && i->firing_sites.n > 0 && i->firing_sites.v[0].site->duty &&
+                   incident_gate(g, i) == GATE_ALERTS_SUPPRESSED
+               ? PAGER_SELF
+               : who;
+}
+
 /* Returns whether the ack has reached the edges from which the next paging node would learn of it.
  * These are the edges that grant this node paging duty, so the result is false if the duty has
  * moved to another node. At least one edge must have the ack, even if none is connected yet after a
@@ -224,7 +238,7 @@ static bool is_alone(const struct global *g, struct str winner)
 static bool is_replicated(const struct global *g, const struct incident *i)
 {
     struct str winner;
-    enum pager who = escalate_pager(g, i, &winner);
+    enum pager who = confirming_node(g, i, &winner);
 
     if (i->system != NULL && system_alert_local(i->system))
         return true; /* A local system incident is not replicated. */
@@ -249,7 +263,7 @@ static bool may_be_confirmed(struct global *g, struct incident_write *w, const s
 
     if (i == NULL || incident_is_unreachable(g, i) || unreachable_node_of(g, i).n > 0)
         return false;
-    if (escalate_pager(g, i, &winner) == PAGER_SELF || is_alone(g, winner))
+    if (confirming_node(g, i, &winner) == PAGER_SELF || is_alone(g, winner))
         return true; /* An edge may be about to connect and confirm the mirror. */
     return request_confirmation(g, w) || w->was_paging_node;
 }
@@ -312,7 +326,7 @@ void ack_answer_later(struct global *g, uint64_t request_id, const struct incide
     struct incident_write *w = add(g, write, incident_id(i), id);
 
     w->answer = answer;
-    w->was_paging_node = escalate_pager(g, i, &winner) == PAGER_SELF;
+    w->was_paging_node = confirming_node(g, i, &winner) == PAGER_SELF;
 }
 
 /* ---- requests that wait for the acknowledgements of a digest to be confirmed ---- */
@@ -377,7 +391,7 @@ void acks_answer_later(struct global *g, uint64_t request_id, struct incident *c
 
         copy(w->v[k].incident, sizeof(w->v[k].incident), incident_id(v[k]));
         copy(w->v[k].id, sizeof(w->v[k].id), a != NULL ? str_from(a->id) : STR_EMPTY);
-        w->v[k].was_paging_node = escalate_pager(g, v[k], &winner) == PAGER_SELF;
+        w->v[k].was_paging_node = confirming_node(g, v[k], &winner) == PAGER_SELF;
     }
     pending_write_add(g, &w->write);
 }
@@ -388,7 +402,7 @@ void acks_answer_later(struct global *g, uint64_t request_id, struct incident *c
 static bool is_effective_locally(const struct global *g, const struct incident *i)
 {
     struct str winner;
-    enum pager who = escalate_pager(g, i, &winner);
+    enum pager who = confirming_node(g, i, &winner);
 
     return i->resolved || who == PAGER_SELF || is_alone(g, winner);
 }

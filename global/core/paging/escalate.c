@@ -1,5 +1,6 @@
 #include "global/core/paging/escalate.h"
 
+#include "common/base/vec.h"
 #include "common/core/escalation/snooze.h"
 #include "global/core/config/config.h"
 #include "global/core/config/local_time.h"
@@ -111,7 +112,7 @@ void incident_adopt_step(struct global *g, struct incident *i, struct position a
                          int64_t step_wall_ms)
 {
     const struct policy *p;
-    int64_t age, delay;
+    int64_t age, delay, wait = 0;
 
     i->at = at;
     incident_raise_rounds(i, at.round);
@@ -125,7 +126,9 @@ void incident_adopt_step(struct global *g, struct incident *i, struct position a
     p = escalate_policy(g, i, at.phase);
     if (at.step >= 0 && (size_t)at.step < p->steps_n)
         delay = max_i64(delay, p->steps[at.step].delay_ms);
-    age = clamp_i64(node_now(g).wall_ms - step_wall_ms, 0, delay);
+    VEC_EACH (&i->marks, const struct mark, m)
+        wait = max_i64(wait, m->tried_after_ms > 1 ? min_i64(m->tried_after_ms, MS_PER_DAY) : 0);
+    age = clamp_i64(node_now(g).wall_ms - step_wall_ms, 0, delay + wait);
     i->step_mono_ms = node_now(g).mono_ms - age;
     i->step_received_mono_ms = node_now(g).mono_ms;
     i->other_since_mono_ms = 0;

@@ -3,6 +3,7 @@
 #include "common/base/json/json.h"
 #include "common/base/vec.h"
 #include "common/core/escalation/followup.h"
+#include "common/core/escalation/reopen.h"
 #include "common/core/integrations/notice_alert_selection.h"
 #include "common/core/integrations/pinned_destination.h"
 #include "common/core/metrics/metrics_writer.h"
@@ -407,6 +408,16 @@ static bool is_still_responsible(const struct global *g, const struct incident *
                                     : targets_policy_includes(g, i->team, str_from(p->target));
 }
 
+/* Returns how much of a flapping incident's long wait had passed at a site that was cut off. */
+static int64_t waited_at_site_ms(const struct global *g, const struct incident *i)
+{
+    if (!i->resolved || i->ended_site == NULL || !incident_is_flapping(i))
+        return 0;
+    return max_i64(0, min_i64(min_i64(i->resolved_wall_ms - i->ended_wall_ms,
+                                      i->resolved_mono_ms - i->ended_mono_ms),
+                              node_config(g)->reopen_window_ms - RESOLVED_DELAY_MS));
+}
+
 static struct followup due_followup(const struct global *g, const struct incident *i,
                                     const struct sent_page *p)
 {
@@ -422,7 +433,7 @@ static struct followup due_followup(const struct global *g, const struct inciden
         .follows_to_end =
             p->key[0] == '\0' && node_now(g).wall_ms - i->resolved_wall_ms < FOLLOWUP_RETRY_MS,
         .resolved = i->resolved,
-        .resolved_mono_ms = i->resolved_mono_ms,
+        .resolved_mono_ms = i->resolved_mono_ms - waited_at_site_ms(g, i),
         .forced = i->forced,
         .flapping = i->resolved && incident_is_flapping(i),
         .wants_resolved = i->resolved && sent_page_wants_resolved(g, p),

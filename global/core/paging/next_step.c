@@ -210,6 +210,20 @@ static size_t next_used_step(const struct policy *p, size_t step, bool stays_in_
     return step;
 }
 
+/* Returns whether the position before the policy was claimed only for added responders, or its user
+ * has gone off call before the page was sent. */
+static bool awaits_no_one(const struct global *g, const struct incident *i)
+{
+    if (!i->at.to_acker || i->at.to_assignee || escalate_assignment(i) != NULL)
+        return false;
+    VEC_EACH (&i->marks, const struct mark, m) {
+        if (!is_responder_reason(m->reason))
+            return false;
+    }
+    return i->acks.n > 0 ? i->claim >= CLAIM_TAKEN_OVER && !incident_acked(i)
+                         : !incident_has_assignee(g, i);
+}
+
 /* Returns the time from the current step to the next one. */
 static int64_t current_delay_ms(const struct global *g, const struct incident *i,
                                 const struct policy *p, bool is_low_at_root)
@@ -222,8 +236,7 @@ static int64_t current_delay_ms(const struct global *g, const struct incident *i
         return delay_ms;
     if (i->empty_steps > 0) /* The current step had no one to page, so no response can come. */
         return escalate_round_found_nobody(i, p) ? FAILED_STEP_DELAY_MS : 0;
-    /* A position that was claimed only for added responders has no one to wait for. */
-    if (i->at.to_acker && !i->at.to_assignee && i->acks.n == 0 && !incident_has_assignee(g, i))
+    if (awaits_no_one(g, i))
         return 0;
     /* All pages of the current step failed, so do not wait for the full delay. */
     return step_reached_nobody(g, i) ? min_i64(delay_ms, FAILED_STEP_DELAY_MS) : delay_ms;

@@ -128,8 +128,9 @@ static bool is_wanted(const struct global *g, const struct incident *i, const ch
         return false;
     if (gate == GATE_SUPPORT_HOURS && !incident_pages_are_deferred(g, i))
         gate = GATE_OPEN;
-    return gate == GATE_OPEN && !escalate_is_restarting(i) ? !responder_is_done(i, reason)
-                                                           : responder_waits(i, reason);
+    return gate == GATE_OPEN && !escalate_is_restarting(i) && i->resumed_mono_ms == 0
+               ? !responder_is_done(i, reason)
+               : responder_waits(i, reason);
 }
 
 /* Drops the incident's pages and cancels their requests as far as possible. A canceled request may

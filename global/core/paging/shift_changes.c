@@ -404,10 +404,10 @@ static void apply_to_request(struct global *g, struct incident *i, const struct 
 
 /* Returns whether the people behind the policy's steps are expected to answer. Otherwise the next
  * step looks them up itself. */
-static bool is_waiting_for_answer(const struct global *g, const struct incident *i)
+static bool is_waiting_for_answer(const struct incident *i)
 {
     return !incident_acked(i) && !escalate_is_restarting(i) && actions_step_override(i) == NULL &&
-           i->empty_steps == 0 && escalate_next(g, i).due_mono_ms > node_now(g).mono_ms;
+           i->empty_steps == 0;
 }
 
 void shift_changes_apply_config(struct global *g, struct incident *i, struct out *out)
@@ -416,7 +416,7 @@ void shift_changes_apply_config(struct global *g, struct incident *i, struct out
 
     if (node_context(g)->configured_mono_ms <= i->begun_mono_ms || i->at.step < 0 ||
         i->at.to_acker || i->notified.n == 0 || i->notified.n >= NOTIFIED_MAX ||
-        !str_eq_c(i->team->name, i->team_name) || !is_waiting_for_answer(g, i))
+        !str_eq_c(i->team->name, i->team_name) || !is_waiting_for_answer(i))
         return;
     for (; (p = targets_find_successor(g, i)) != NULL && p != last; last = p) {
         cancel_outgoing(g, i, &(struct shift_change){.wall_ms = 1}, NULL, out);
@@ -431,7 +431,7 @@ void shift_changes_apply(struct global *g, struct incident *i, int64_t since_wal
 
     if (t == NULL || t->latest_wall_ms <= i->opened_wall_ms)
         return;
-    if (is_waiting_for_answer(g, i))
+    if (is_waiting_for_answer(i))
         apply_to_policy(g, i, since_wall_ms, out);
     VEC_EACH (&i->actions, const struct incident_action, d) {
         if (d->paged && responder_request_waits(i, d))

@@ -154,7 +154,7 @@ static void target_list_clear(struct target_list *t)
 /* Returns an empty list for the pages of the incident's current urgency. */
 static struct target_list target_list_for(const struct global *g, const struct incident *i)
 {
-    bool low = i != NULL && incident_is_low_urgency(g, i);
+    bool low = incident_is_low_urgency(g, i);
 
     return (struct target_list){.rules = low ? RULES_LOW_URGENCY : RULES_HIGH_URGENCY,
                                 .skip_parent = low && targets_any_reached(i)};
@@ -582,6 +582,23 @@ static bool only_waits(const struct global *g, const struct incident *i, const c
            strcmp(reason, "owner") != 0 && i->system == NULL;
 }
 
+/* Removes an unsent page for a reopening or a shift change that the step's own page would repeat.
+ */
+static void drop_redundant(const struct global *g, struct incident *i,
+                           const struct resolved_target *t)
+{
+    for (size_t n = i->marks.n; n-- > 0;) {
+        const struct mark *m = &i->marks.v[n];
+        struct str reason = str_from(m->reason);
+
+        if (is_untried(m) && m->own && str_eq_c(t->text, m->target) &&
+            m->due_mono_ms == (t->after_ms > 0 ? node_now(g).mono_ms + t->after_ms : 0) &&
+            (str_starts(reason, STR(REASON_FIRING_AGAIN)) ||
+             str_starts(reason, STR("shift_change"))))
+            mark_remove(i, n);
+    }
+}
+
 void targets_bind(const struct global *g, struct incident *i, const char *reason,
                   bool owner_changed)
 {
@@ -591,8 +608,10 @@ void targets_bind(const struct global *g, struct incident *i, const char *reason
     VEC_EACH (&targets, const struct resolved_target, t) {
         const struct notified_receiver *before =
             owner_changed ? notified_find(&i->notified, t->text) : NULL;
-        struct mark *m = add_target_mark(g, i, t, reason);
+        struct mark *m;
 
+        drop_redundant(g, i, t);
+        m = add_target_mark(g, i, t, reason);
         if (m != NULL && before != NULL) {
             m->done = was_reached(i, before);
             m->maybe_sent = !m->done;
@@ -738,7 +757,7 @@ bool targets_bind_request(const struct global *g, struct incident *i, const char
         char text[REASON_MAX];
         struct mark *m;
 
-        if (reason == NULL || mark_find(i, t->text, str_from(reason_of(t, reason, text))) != NULL)
+        if (mark_find(i, t->text, str_from(reason_of(t, reason, text))) != NULL)
             continue;
         m = add_target_mark(g, i, t, reason);
         if (m != NULL)

@@ -116,8 +116,7 @@ bool targets_replace(const struct global *g, struct incident *i, struct str gone
 void targets_page_again(const struct global *g, struct incident *i, const char *reason,
                         const char *reason_again);
 /* Adds the marks for a responder request. `target_kind` is "user", "schedule" (the person on call)
- * or "team" (the targets of its first step). Returns false if there is no one to page. If `reason`
- * is NULL, it only performs that check and adds no marks. */
+ * or "team" (the targets of its first step). Returns false if there is no one to page. */
 bool targets_bind_request(const struct global *g, struct incident *i, const char *target_kind,
                           struct str name, const char *reason, bool own);
 /* Returns whether a responder request for `target_kind` and `name` would page this target if it

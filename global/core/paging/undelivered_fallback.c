@@ -126,12 +126,15 @@ static bool has_low_urgency_rule(const struct person *p)
 
 void person_avoid_call(struct global *g, struct incident *i, struct str target, struct str reason)
 {
+    bool is_delayed = mark_find(i, target, reason)->due_wall_ms != 0;
     const struct person *who = NULL;
 
     (void)target_receiver(node_config(g), target, &who);
-    VEC_EACH (&i->marks, const struct mark, m) {
-        if (who != NULL && m->done && shares_rules(reason, m) && !mark_reached_nobody(i, m) &&
-            str_eq(target_user(m->target), who->user.name))
+    /* A delayed rule only follows up on a page that has already reached the user. */
+    VEC_EACH (&i->notified, const struct notified_receiver, r) {
+        if (who != NULL && is_delayed && r->accepted &&
+            !deliveries_target_failed(i, str_from(r->name)) &&
+            str_eq(target_user(r->name), who->user.name))
             return;
     }
     if (who != NULL && has_low_urgency_rule(who)) {

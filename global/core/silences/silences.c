@@ -334,12 +334,16 @@ const struct silence *global_silences_expire(struct global *g, struct str id, st
 size_t global_silences_count(const struct global *g, const struct silence *s, size_t *ret_others)
 {
     size_t covered = 0, others = 0;
+    const struct team *assigned;
 
     for (const struct member *m = member_first(g); m != NULL; m = member_next(m)) {
         if (!matchers_match(&s->sets[0], m->s.labels) || !member_holds_open(g, m) ||
             member_is_duplicate(g, m, NULL))
             continue;
-        if (silence_covers_team(node_config(g), s, team_owner(node_config(g), m->s.labels)))
+        assigned = node_events(g)->assigned_team(g, m->incident);
+        if (silence_covers_team(node_config(g), s,
+                                assigned != NULL ? assigned
+                                                 : team_owner(node_config(g), m->s.labels)))
             covered++;
         else
             others++;

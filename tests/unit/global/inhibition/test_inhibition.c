@@ -203,6 +203,7 @@ static void an_inhibition_outlasts_rounds_acks_reloads_and_restarts(void **state
     assert_answer(&w, incident_request(&w, named(&w, "Target"), "", ""), 200,
                   "(Source) under rule backbone");
     FRA(&w, {"Source", .resolved = true});
+    world_restart(&w);
     assert_released_after_a_minute(&w);
 }
 
