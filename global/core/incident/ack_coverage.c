@@ -21,6 +21,10 @@
 
 /* Alerts from a backlog wait at least this long, because their ack may be in the same backlog. */
 #define CATCH_UP_MS (10 * MS_PER_S)
+/* A first page leaves before the rest of a burst of alerts has arrived, but it is about all of
+ * them. */
+#define SAME_BURST_MS 900
+#define IN_TRANSIT_MS (3 * MS_PER_S) /* The limit for an alert that had begun before the page. */
 
 /* ---- coverage ---- */
 
@@ -208,8 +212,10 @@ static bool joined_after(const struct global *g, const struct incident *i, const
         stream_cursors_has(&i->notified_known, m->stream->uuid, m->joined.epoch, m->joined.episode))
         return false;
     if (m->opened_mono_ms == 0)
-        return m->s.first_seen_wall_ms > wall_ms;
-    return node_now(g).mono_ms - m->opened_mono_ms < node_now(g).wall_ms - wall_ms;
+        return m->s.first_seen_wall_ms > wall_ms + SAME_BURST_MS;
+    return node_now(g).mono_ms - m->opened_mono_ms <
+           node_now(g).wall_ms - wall_ms -
+               (m->s.starts_wall_ms <= wall_ms ? IN_TRANSIT_MS : SAME_BURST_MS);
 }
 
 bool ack_coverage_set_seen(const struct global *g, const struct incident *i, struct ack *a,
