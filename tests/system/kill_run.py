@@ -30,6 +30,8 @@ SLOW_ANSWER_S = 0.05
 LATENCY_S, RESTARTS = 25.0, 5
 QUIET_S = 90
 
+# Alerts fire again at random. With this rule, only a loss of data can end an acknowledgement.
+LASTING_ACKS = "rules: [{name: all, ack_covers: incident}]\n"
 GLOBAL_YML = """\
 globals: @GLOBALS@
 cluster: {secret_file: cluster.key}
@@ -152,7 +154,7 @@ class KillRun:
 
     latency = LATENCY_S
 
-    def __init__(self, folder, programs, seed=None, environment=None, sites=None, mesh=False, global_yml=GLOBAL_YML):
+    def __init__(self, folder, programs, seed=None, environment=None, sites=None, mesh=False, global_yml=GLOBAL_YML + LASTING_ACKS):
         self.seed = seed if seed is not None else random.randrange(1 << 32)
         print(f"seed {self.seed}", flush=True)
         self.random, self.folder = random.Random(self.seed), folder

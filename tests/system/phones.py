@@ -56,6 +56,7 @@ class Phones:
 
     def __init__(self, node_url: Callable[[], str]) -> None:
         self.twilio, self.node_url = loopback.Loopback(twilio), node_url
+        self.answered: dict[str, frozenset[str]] = {}  # What an answer to each digest covers, including the earlier page.
         self.known: dict[str, Page] = {}
 
     def receiver(self, name: str, to: str, method: str = "sms", answer_url: str = "") -> dict[str, Any]:
@@ -76,9 +77,11 @@ class Phones:
             return status == 200 and digest["missing"] == 0 and digest
 
         services = [i["detail"] for i in wait_for(f"digest {page_id}", 60, complete_digest, every=0.5)["incidents"]]
-        assert len(services) == len(set(services)) == int(count[1]), text
+        earlier = re.findall(r"Still unacknowledged: \w+ \((\w+)\)", text)
+        assert len(services) == len(set(services)) == int(count[1]) + len(earlier), text
         assert set(re.findall(r"DiskFull \((\w+)\)", text)) <= set(services), text
-        return frozenset(services)
+        self.answered[page_id] = frozenset(services)
+        return frozenset(services) - set(earlier)
 
     def read(self, sent: dict[str, Any]) -> Page:
         user = next(user for user, number in NUMBERS.items() if number == sent["to"])
@@ -117,7 +120,8 @@ def reply(page: Page, text: str) -> str:
 
 
 def code_of(page: Page) -> str:
-    return re.findall(rf"Reply (\d{{5}}) to acknowledge these {len(page.services)} incidents\.", page.text)[0]
+    count = re.findall(r"(\d+) incidents at ", page.text)[0]
+    return re.findall(rf"Reply (\d{{5}}) to acknowledge these {count} incidents(?: and the earlier one)?\.", page.text)[0]
 
 
 def link_of(page: Page) -> str:

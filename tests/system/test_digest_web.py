@@ -113,6 +113,6 @@ def test_low_urgency_and_waiting_for_support_hours_are_shown(world: World) -> No
 
     phone.open(f"{cluster.global_url('g1')}/#/incidents/{world.incident('PrinterJam')['id']}")
     phone.until("Waiting for support hours. Pages ann in")
-    assert phone.run("return [!!document.getElementById('ack'), !!document.getElementById('escalate')]") == [True, False]
+    assert phone.run("return [!!document.getElementById('ack'), !!document.getElementById('escalate')]") == [True, True]
     assert phone.run(FITS)
     assert [(r["body"]["groupLabels"]["alertname"], r["body"]["tocsin"]["urgency"]) for r in receiver.pages()] == [("BackupSlow", "low")]

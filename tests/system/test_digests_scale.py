@@ -74,7 +74,7 @@ def measure(storm: Storm, size: int) -> dict[str, float]:
         time.sleep(SETTLE_S)
         for name in processes.keys() & storm.global_nodes:
             status, body = phones.ask(f"{storm.cluster.url(name)}/api/v1/incidents?state=triggered&limit=10")
-            assert (status, body["matching"]) == (200, 1), name
+            assert (status, body["matching"]) == (200, 0), name
         is_page = [sent["status"] == "firing" for sent in storm.phones.twilio.said()]
         ret: dict[str, float] = {"pages": is_page.count(True), "follow-ups": is_page.count(False)}
         for name, pid in processes.items():

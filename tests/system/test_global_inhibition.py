@@ -65,7 +65,7 @@ def test_an_incident_inhibits_alerts_at_all_sites_until_it_resolves(tmp_path):
         assert paged() == [source]
 
         assert cluster.post_alerts("fra1", "e1", [SOURCE | {"endsAt": inhibited_at}]) == 200
-        wait_for("the page for the target", 30, lambda: target["id"] in paged())
+        wait_for("the page for the target, a minute after its source has resolved", 150, lambda: target["id"] in paged())
         assert "inhibition ended" in wait_for("the timeline", 30, lambda: "paged" in (t := ctl("incidents", "show", target["id"])) and t)
         assert f", the incident was {reason}." in ctl("explain", "UpstreamUnreachable", "--at", inhibited_at)
     finally:

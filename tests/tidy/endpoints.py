@@ -23,8 +23,10 @@ def routed_endpoints(text: str) -> Endpoints:
 
 
 def action_endpoints(source: Path) -> Endpoints:
-    rows = re.findall(r'^ +ACTION\((\w+), (\w+), "[^"]+", (\w+),', (source / "common/core/model/incident_actions.h").read_text(), re.MULTILINE)
-    return {("POST", f"/api/v1/incidents/{{id}}/{name}"): permission.lower() + (LINK if by_link == "true" else "") for name, permission, by_link in rows}
+    table = (source / "common/core/model/incident_actions.h").read_text()
+    rows = re.findall(r'^ +ACTION\((\w+), (\w+), "[^"]+", (\w+),', table, re.MULTILINE)
+    return {("POST", f"/api/v1/incidents/{{id}}/{name}"): permission.lower() + (LINK if by_link == "true" else "")
+            for name, permission, by_link in rows}
 
 
 def merged(own: Any, shared: Any) -> Any:
