@@ -354,11 +354,11 @@ static const struct snapshot_ack *find_covering_ack(const struct snapshot_incide
     const struct snapshot_ack *longest = NULL;
 
     for (const struct snapshot_ack *a = i->acks; a != NULL; a = a->next) {
-        /* A snooze also covers the later firings of its alerts. */
-        bool is_snoozed = i->snooze != NULL &&
-                          ack_lists_alert(a->shared, standby_site_firing_id(site, row->fp, 0));
+        /* Another edge may have reported the alert. A snooze also covers its later firings. */
+        bool is_listed = (i->snooze != NULL || row->first_seen_mono_ms <= a->ack.at_mono_ms) &&
+                         ack_lists_alert(a->shared, standby_site_firing_id(site, row->fp, 0));
 
-        if ((is_snoozed || covers(a, site, spool, row)) &&
+        if ((is_listed || covers(a, site, spool, row)) &&
             (longest == NULL || a->ack.ends_mono_ms > longest->ack.ends_mono_ms))
             longest = a;
     }
