@@ -65,10 +65,11 @@ static size_t sort_entries(struct digest_entry *v, size_t n)
 
 /* ---- what the entries have in common ---- */
 
-/* The ID depends only on the messages, so it is the same for a retry and at another node. */
-static uint64_t id_of(const struct digest_entry *v, size_t n)
+/* The ID depends only on the messages and the earlier incident, so it is the same for a retry and
+ * at another node, and a reply to it always covers the same incidents. */
+static uint64_t id_of(const struct digest_entry *v, size_t n, const struct notice_page *opener)
 {
-    uint64_t sum = 0;
+    uint64_t sum = opener != NULL ? xxh64(opener->incident.p, opener->incident.n, 0) : 0;
 
     for (size_t i = 0; i < n; i++)
         sum += xxh64(v[i].page->dedup_key.p, v[i].page->dedup_key.n, 0);
@@ -154,7 +155,11 @@ static struct notice_page *summary_page(struct digest_entry *v, size_t n,
     struct str cause = duplicate_cause(v, n), id;
     char *key = arena_alloc_raw(a, 2 * SHA256_BYTES + 1);
 
-    *d = (struct notice_digest){.id = id_of(v, n), .listed = listed, .opener = opener};
+    for (size_t i = 0; i < n && opener != NULL; i++) {
+        if (str_eq(opener->incident, v[i].page->incident))
+            opener = NULL;
+    }
+    *d = (struct notice_digest){.id = id_of(v, n, opener), .listed = listed, .opener = opener};
     d->code = digest_code(d->id);
     d->count = sort_entries(v, n);
     id = digest_id_text(d->id, a);
@@ -162,8 +167,6 @@ static struct notice_page *summary_page(struct digest_entry *v, size_t n,
     *p = *v[0].page;
     for (size_t i = 0; i < d->count; i++) {
         d->counts[v[i].page->event]++;
-        if (opener != NULL && str_eq(opener->incident, v[i].page->incident))
-            d->opener = NULL;
         if (i < DIGEST_LISTED_MAX)
             listed[d->listed_n++] = v[i].page;
         if (!str_eq(p->team, v[i].page->team))
