@@ -433,9 +433,9 @@ void action_answer_later(struct global *g, uint64_t request_id, const struct inc
                          const struct incident_action *d)
 {
     struct pending_write write = {.ops = &action_request_ops, .request_id = request_id};
+    struct str id = {d->id, strlen(d->id)};
 
-    memcpy(add(g, write, incident_id(i), str_from(d->id))->recipients, d->recipients,
-           sizeof(d->recipients));
+    memcpy(add(g, write, incident_id(i), id)->recipients, d->recipients, sizeof(d->recipients));
 }
 
 /* ---- requests that wait for a manual incident to be replicated ---- */
