@@ -326,6 +326,9 @@ void history_posted(struct sim *s, const struct sim_node *n, const struct sim_ca
         /* The edge may ignore a resolve that arrives after the next firing. */
         if (a->firing && s->h.transitions.v[a->transition].received_at[n->index % s->edges_n] != 0)
             ended = false;
+        /* The same applies if the next firing has also ended by then. */
+        if (!a->firing && p->v[i].starts_at < a->starts_at)
+            ended = false;
         a->received[n->index] = p->v[i].firing ? 2 : ended ? 1 : 0;
     }
 }

@@ -314,6 +314,7 @@ void cluster_free(struct sim *s);
 struct post_item {
     size_t alert;
     bool firing;
+    int64_t starts_at;
 };
 struct post {
     size_t n;

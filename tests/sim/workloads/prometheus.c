@@ -87,7 +87,8 @@ static void post_edge(struct sim *s, int site, int edge, int only)
         if (a->site != site || (a->edge >= 0 && a->edge != edge) ||
             (only >= 0 && (size_t)only != i) || (!a->firing && a->resend_until < s->now))
             continue;
-        p->v[p->n++] = (struct post_item){.alert = i, .firing = a->firing};
+        p->v[p->n++] =
+            (struct post_item){.alert = i, .firing = a->firing, .starts_at = a->starts_at};
         write_alert(s, &w, a);
     }
     json_close_array(&w);
