@@ -193,7 +193,7 @@ bool standby_restore_record(struct edge *e, struct standby *s, const struct row_
          str_eq_c(row->key, r.id);
 
     if (ok) {
-        /* The clock has gone back, so only the list of alerts can tell what was acknowledged. */
+        /* If the clock was set back, ignore the timestamp and use the stored list of alerts. */
         if (r.covered_wall_ms > now.wall_ms)
             r.covered_wall_ms = 0;
         (void)standby_merge(e, s, &r, title, now, NULL);

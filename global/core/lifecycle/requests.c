@@ -17,7 +17,8 @@
 #include <errno.h>
 #include <stdio.h>
 
-/* Returns the first pages of the team's policy from `at` on, or else those of the root team. */
+/* Returns the pages of the first step at or after `at` that has a recipient. If the team's policy
+ * has no such step, the root team's policy is used. */
 static struct planned_pages policy_pages(const struct global *g, const struct incident *i,
                                          struct position at, struct arena *a)
 {

@@ -218,8 +218,8 @@ static bool is_alone(const struct global *g, struct str winner)
            (winner.n == 0 || str_eq_c(winner, node_name(g)));
 }
 
-/* An incident whose alerts are suppressed has no paging node, so a node with paging duty stands in.
- */
+/* Returns the node that confirms a write. An incident whose alerts are suppressed has no paging
+ * node, so this node confirms the write if it has paging duty for the incident's first site. */
 static enum pager confirming_node(const struct global *g, const struct incident *i, struct str *ret)
 {
     enum pager who = escalate_pager(g, i, ret);

@@ -27,6 +27,6 @@ int64_t shift_changes_run(struct global *g);
  * on call after `since_wall_ms`. */
 void shift_changes_apply(struct global *g, struct incident *i, int64_t since_wall_ms,
                          struct out *out);
-/* Does the same for people whom a new configuration has put behind a step, for example through a
- * role. */
+/* Like shift_changes_apply, but for users who became recipients of a step through a configuration
+ * reload, for example because a role was reassigned. */
 void shift_changes_apply_config(struct global *g, struct incident *i, struct out *out);
