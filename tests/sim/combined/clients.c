@@ -113,7 +113,8 @@ void client_post(struct sim *s, const struct event *e)
             continue;
         a->firing = e->verb == FIRE;
         *(a->firing ? &a->starts : &a->ends) = e->t;
-        if (a->firing || declared->once)
+        /* Prometheus keeps its edges while they are down, because they lack its last resolve. */
+        if (declared->once || (a->firing && running(s, a->edges) == a->edges))
             a->edges = site & e->nodes ? site & e->nodes : site;
         post_alert(s, e->incident, (int)alert);
     }

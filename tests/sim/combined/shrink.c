@@ -40,6 +40,8 @@ static bool try_without(struct search *s, size_t from, size_t to, unsigned incid
     size_t kept = 0;
 
     for (size_t i = 0; i < candidate.events.n; i++) {
+        if (i >= from && i < to && candidate.events.v[i].verb == DECLARE)
+            incidents |= ONE(candidate.events.v[i].incident);
         if ((i < from || i >= to) && !HAS(incidents, candidate.events.v[i].incident))
             candidate.events.v[kept++] = candidate.events.v[i];
     }
