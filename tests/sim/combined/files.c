@@ -16,18 +16,19 @@ static void add_receivers(struct buf *b, const struct organization *org)
                     "- {name: %s, digest: %s, webhook_configs: [{url: 'http://provider/%s/{{ "
                     ".User.name }}'}]}\n",
                     i ? "mail" : "text", yes_or_no(org->digests), i ? "mail" : "text");
-    buf_add_fmt(b,
-                "- name: call\n"
-                "  digest: %s\n"
-                "  twilio_configs:\n"
-                "  - {api_url: 'http://twilio', " TWILIO_ACCOUNT_YML
-                ", to: '{{ .User.phone }}', way: call,\n"
-                "     answer_url: '" TWILIO_ANSWER_URL "',\n"
-                "     speech: 'BEGIN,{{ .PossibleDuplicate }},{{ if .Digest }}digest,"
-                "{{ range .Digest.Incidents }}{{ .Title }} {{ end }}{{ else }},"
-                "{{ range .Alerts }}{{ if eq .Status \"firing\" }}{{ .Labels.id }} {{ end }}{{ end "
-                "}}{{ end }},(END)'}\n",
-                yes_or_no(org->digests));
+    buf_add_fmt(
+        b,
+        "- name: call\n"
+        "  digest: %s\n"
+        "  twilio_configs:\n"
+        "  - {api_url: 'http://twilio', " TWILIO_ACCOUNT_YML
+        ", to: '{{ .User.phone }}', way: call,\n"
+        "     answer_url: '" TWILIO_ANSWER_URL "',\n"
+        "     speech: 'BEGIN,{{ .PossibleDuplicate }},{{ if .Digest }}digest,"
+        "{{ range .Digest.Incidents }}{{ .Title }} {{ end }}{{ else }},"
+        "{{ range .Alerts }}{{ if eq .Status \"firing\" }}{{ .Labels.id }} {{ end }}{{ end "
+        "}}{{ end }},{{ with .Digest }}{{ with .Earlier }}{{ .Title }}{{ end }}{{ end }}(END)'}\n",
+        yes_or_no(org->digests));
 }
 
 static void add_users(struct buf *b, const struct world *w)

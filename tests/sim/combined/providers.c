@@ -42,6 +42,11 @@ static int add_incident(struct message *m, struct str name, bool is_firing)
     return (int)incident;
 }
 
+static void add_earlier(struct message *m, struct str title)
+{
+    m->earlier = ONE(add_incident(&(struct message){0}, title, false)) & ~ONE(0);
+}
+
 static void add_alarm(struct message *m, struct str title)
 {
     unsigned nodes = str_eq_c(title, "TocsinSiteSilent ams1")   ? ONE(AMS_E1)
@@ -113,6 +118,7 @@ static char *parse_webhook(struct message *m, const struct engine_send *send)
     } else {
         JSON_EACH (json_object_object_get(digest, "incidents"), it)
             parse_item(m, it.o, NULL);
+        add_earlier(m, text_at(json_object_object_get(digest, "earlier"), "title"));
     }
     link = text_at(tocsin, "url");
     answer_url = xstrndup(link.n > 0 ? link.p : "", link.n);
@@ -145,6 +151,7 @@ static char *parse_call(struct message *m, const struct http_params *form)
     m->mark = mark_named(mark);
     m->is_page = true;
     m->is_digest = kind.n > 0;
+    add_earlier(m, rest);
     while (str_split(&names, ' ', &name))
         (void)add_incident(m, name, true);
     return twilio_key_press_url(twiml);
@@ -214,6 +221,7 @@ void provider_receive(struct sim *s, struct sim_node *from, const struct engine_
         report->a = w->record.messages.n;
         report->text = xstrndup(url.p, url.n);
     }
+    m.is_unconfirmed = is_lost;
     *VEC_PUSH(&w->record.messages) = m;
     trace(s, &m);
 }

@@ -10,7 +10,7 @@ enum {
     RETRY_S = 10,
     SOURCE_WAIT_S = 10,
     INHIBITION_LINGERS_S = 60,
-    UNCONFIRMED_MAX_S = 600,
+
     STANDBY_HOLD_S = 120, /* A hold lasts at most 10 minutes, so only its beginning is certain. */
 };
 
@@ -84,20 +84,43 @@ static void allow_page(struct watch *w, unsigned levels)
         promise(w, ESCALATES, "", ONE(user), w->now)->is_optional = true;
 }
 
+void set_acknowledgement_aside(struct watch *w)
+{
+    w->aside.ack = w->ack;
+    w->aside.covered = w->covered | w->maybe_covered;
+    w->aside.is_snoozed = w->is_snoozed;
+}
+
 static void restart(struct watch *w, enum rule rule, const char *check)
 {
     w->ack = NULL;
     w->is_snoozed = w->reached_in_round = w->goes_to_root = false;
     w->covered = w->maybe_covered = w->covered_on_standby = w->paged = 0;
-    w->level = NO_LEVEL;
+    w->level = w->policy_level = NO_LEVEL;
     w->round = 0;
     promise_step(w, rule, check, ONE(first_level(w)), w->now);
+}
+
+/* All messages to a user about one incident have the same link, so it may answer a later message
+ * than the one that the user took it from. */
+static const struct message *answered_message(struct watch *w, const struct event *e)
+{
+    const struct message *m = w->record->messages.v + e->message, *latest = m;
+
+    VEC_EACH (&w->record->messages, const struct message, o) {
+        if (o > m && o->t <= e->t && o->to == m->to && o->delivery == DELIVERED &&
+            (o->node < G1) == (m->node < G1) &&
+            HAS(o->subjects & (m->incidents | m->earlier), w->declared.incident) &&
+            (o->is_page || o->incidents == 0))
+            latest = o;
+    }
+    return latest != m && other_reading(w) ? latest : m;
 }
 
 /* R5: Returns the alerts that an answer covers in this incident. */
 static unsigned answered_alerts(struct watch *w, const struct event *e)
 {
-    const struct message *first = w->record->messages.v, *m = first + e->message;
+    const struct message *first = w->record->messages.v, *m = answered_message(w, e);
     const struct message *opener = m;
     int changed_at = (int)max_i64(w->opened_at - 1, max_i64(w->reopened_at, w->reassigned_at));
     unsigned alerts = m->alerts[w->declared.incident];
@@ -107,7 +130,7 @@ static unsigned answered_alerts(struct watch *w, const struct event *e)
             o->delivery == DELIVERED && opener->t - o->t <= DIGEST_S + SLACK_S)
             opener = o;
     }
-    if (!HAS(m->incidents, w->declared.incident)) {
+    if (!HAS(m->subjects | m->earlier, w->declared.incident)) {
         if (opener->is_digest || !HAS(opener->incidents, w->declared.incident) ||
             w->acknowledged_at >= opener->t)
             return 0;
@@ -116,7 +139,7 @@ static unsigned answered_alerts(struct watch *w, const struct event *e)
     if (changed_at > m->t + 1 ||
         (changed_at >= m->t && changed_at > w->opened_at && other_reading(w)))
         return 0;
-    EACH_IN (m->is_digest || w->declared.verb == CREATE ? w->members : 0, a) {
+    EACH_IN (m->is_digest || !m->is_page || w->declared.verb == CREATE ? w->members : 0, a) {
         if (w->posts[a]->t < m->t || (w->posts[a]->t == m->t && !other_reading(w)) ||
             w->declared.verb == CREATE)
             alerts |= ONE(a);
@@ -142,6 +165,14 @@ static void acknowledge(struct watch *w, const struct event *e)
 
     if (alerts == 0 || (e->response == NO_RESPONSE && other_reading(w)))
         return;
+    /* An answer need not be recorded if it adds nothing to an acknowledgement. */
+    if (e->verb == ANSWER && w->ack != NULL && !(alerts & w->audible & ~w->covered) &&
+        other_reading(w))
+        return;
+    /* An escalation that is already about new alerts continues if the answer leaves them out. */
+    if (e->verb == ANSWER && w->new_alerts_at > w->record->messages.v[e->message].t &&
+        (w->audible & ~alerts) && other_reading(w))
+        return;
     if (node < G1) {
         alerts &= sites_of(e->nodes);
         w->covered_on_standby |= alerts;
@@ -164,7 +195,12 @@ static void acknowledge(struct watch *w, const struct event *e)
         w->ack_ends = timeout > 0 ? w->now + timeout : NEVER;
     w->is_snoozed |= e->verb == SNOOZE;
     w->features |= e->verb == SNOOZE ? ONE(FEATURE_SNOOZES) : 0;
-    w->ack = w->cause = e;
+    if (w->ack == NULL) {
+        memset(w->acks, 0, sizeof(w->acks));
+        memset(w->covered_by, 0, sizeof(w->covered_by));
+    }
+    w->covered_by[e->by] |= alerts | w->maybe_covered;
+    w->ack = w->acks[e->by] = w->cause = e;
     w->acknowledged_at = w->now;
     w->covered |= alerts;
     w->reopened_ack_ends = NEVER;
@@ -185,25 +221,39 @@ static void escalate(struct watch *w)
     /* A step may have begun without a page that the provider has seen. */
     unsigned levels = w->level == NO_LEVEL || w->level >= ASSIGNEE
                           ? ONE(PRIMARY) | ONE(SECONDARY) | ONE(ROOT)
-                          : w->next | (w->step.due <= w->now + DIGEST_S || w->next == 0
+                          : w->next | (w->begins <= w->now + EARLY_S || w->next == 0
                                            ? ONE(PRIMARY) | ONE(SECONDARY) | ONE(ROOT)
                                            : 0);
 
-    if (w->step.check != NULL && w->step.due <= w->now + DIGEST_S)
+    if (w->step.check != NULL && w->begins <= w->now + EARLY_S)
         allow_page(w, w->next);
     w->ack = NULL;
     w->is_snoozed = false;
     w->covered = w->maybe_covered = w->covered_on_standby = 0;
-    w->goes_to_root |= was_acknowledged;
+    /* New alerts may have started this escalation without ending the acknowledgement. */
+    w->goes_to_root |= was_acknowledged || (w->acknowledged_at >= w->opened_at && other_reading(w));
+    if (w->has_new_primary)
+        allow_page(w, ONE(PRIMARY));
     for (struct promise *p = w->promises; p < w->promises + ARRAY_SIZE(w->promises); p++)
         p->is_optional |= p->what == A_CALL && !p->is_requested; /* The user may have been paged. */
     promise_step(w, TRUTHFUL, "escalate", levels, w->now);
+}
+
+/* Returns whether a concurrent change at another node takes precedence over the action. */
+static bool is_overtaken(struct watch *w, const struct event *e)
+{
+    if (!is_unaware(w, __builtin_ctz(e->nodes)) || !other_reading(w))
+        return false;
+    judge(w, TRUTHFUL, "", e->by, PAGER_UNAWARE);
+    return true;
 }
 
 /* R7: A request pages someone, or fails and changes nothing. */
 static void request(struct watch *w, const struct event *e)
 {
     const struct event *last = w->request;
+    enum level policy_level = w->policy_level;
+    int round = w->round;
     bool is_retry = last != NULL && last->verb == e->verb && last->by == e->by &&
                     last->user == e->user && last->team == e->team &&
                     (w->ack == NULL || w->ack < last) &&
@@ -215,6 +265,8 @@ static void request(struct watch *w, const struct event *e)
     if (e->response > ACCEPTED || (is_retry && !other_reading(w)) ||
         (e->response == NO_RESPONSE && other_reading(w)))
         return;
+    if (e->verb == ESCALATE && is_overtaken(w, e))
+        return;
     w->request = w->cause = e;
     if (e->verb == RESPONDER) {
         struct promise *p = promise(w, TRUTHFUL, "responder", ONE(e->user), w->now);
@@ -223,7 +275,11 @@ static void request(struct watch *w, const struct event *e)
         uses(w, FEATURE_RESPONDERS);
         return;
     }
+    for (struct promise *p = w->promises; p < w->promises + ARRAY_SIZE(w->promises); p++)
+        p->is_optional |=
+            p->people == ANYONE && (p->senders & GLOBALS); /* The request replaces it. */
     w->outranks = true;
+    w->aside.ack = NULL;
     if (e->verb == ESCALATE) {
         escalate(w);
         return;
@@ -234,22 +290,27 @@ static void request(struct watch *w, const struct event *e)
     w->reassigned_at = w->now;
     uses(w, FEATURE_REASSIGNMENT);
     restart(w, TRUTHFUL, "reassign");
+    if (e->user != NOBODY) { /* The policy continues after the assignee. */
+        w->policy_level = policy_level;
+        w->round = round;
+    }
 }
 
 /* ---- Firings ---- */
 
 static void resolve(struct watch *w, const struct event *e)
 {
+    w->resolved_while_suppressed = w->suppressed != NO;
     w->is_open = false;
     w->resolved_at = w->now;
     w->reopened_ack_ends = NEVER;
-    w->cause = e;
+    w->cause = w->end = e;
 }
 
 static void open_incident(struct watch *w, const struct event *e)
 {
     w->is_open = true;
-    w->is_flapping = w->is_reassigned = w->reached = false;
+    w->is_flapping = w->is_reassigned = w->reached = w->has_diverged = false;
     w->outranks = e->verb == CREATE;
     w->opened_at = w->now;
     w->members = w->path = w->new_alerts_interval = 0;
@@ -257,7 +318,7 @@ static void open_incident(struct watch *w, const struct event *e)
     w->team = e->verb == CREATE && e->team != NO_TEAM ? e->team
               : e->verb == CREATE                     ? TEAM_ROOT
                                                       : NO_TEAM;
-    w->request = NULL;
+    w->request = w->aside.ack = NULL;
     memset(w->last_page, 0, sizeof(w->last_page));
     memset(w->promises, 0, sizeof(w->promises));
     restart(w, e->verb == CREATE ? TRUTHFUL : PAGED, e->verb == CREATE ? "create" : "first_page");
@@ -270,7 +331,7 @@ static void fire_again(struct watch *w, const struct event *e)
     bool is_hidden = false;
 
     EACH_IN (w->record->org.nodes &GLOBALS, node)
-        is_hidden |= known_at(w->paths, w->cause, (int)node) > w->resolved_at + EARLY_S;
+        is_hidden |= resolve_known_at(w, (int)node) > w->resolved_at + EARLY_S;
     if (is_hidden && gap >= notice_due && other_reading(w)) {
         judge(w, PAGED, "", NOBODY, HIDDEN_GAP);
         gap = gap > REOPEN_WINDOW_S && other_reading(w) ? notice_due : 0;
@@ -278,7 +339,7 @@ static void fire_again(struct watch *w, const struct event *e)
                other_reading(w)) {
         gap += gap < notice_due || (gap > notice_due + EARLY_S && gap <= REOPEN_WINDOW_S) ? 5 : -5;
     }
-    if (gap > REOPEN_WINDOW_S || w->cause->verb == FORCE_RESOLVE) {
+    if (gap > REOPEN_WINDOW_S || w->end->verb == FORCE_RESOLVE) {
         w->cause = e;
         open_incident(w, e);
         return;
@@ -287,13 +348,18 @@ static void fire_again(struct watch *w, const struct event *e)
     w->reopened_at = w->now;
     w->is_flapping |= gap >= notice_due;
     w->cause = e;
+    if (w->has_new_primary && w->level != NO_LEVEL)
+        allow_page(w, ONE(PRIMARY));
+    w->has_new_primary = false;
     if (w->ack != NULL && (w->is_snoozed || gap < notice_due)) {
         w->reopened_ack_ends = w->is_snoozed ? NEVER : w->now + REOPEN_WINDOW_S;
     } else if (w->ack != NULL) {
         restart(w, PAGED, "fires_after_acknowledgement");
-    } else if (w->step.check == NULL && w->level_at + w->record->org.delay[w->team] <= w->now) {
+    } else if (w->step.check == NULL &&
+               (w->level_at + w->record->org.delay[w->team] + EARLY_S <= w->now ||
+                (w->not_before <= w->now + EARLY_S && other_reading(w)))) {
         restart(w, PAGED, "fires_after_policy");
-    } else if (gap >= notice_due && w->level != NO_LEVEL) {
+    } else if ((gap >= notice_due || w->notified_at >= w->resolved_at) && w->level != NO_LEVEL) {
         w->covered_on_standby = 0;
         w->may_repeat = true;
         allow_page(w, ONE(w->level));
@@ -313,9 +379,9 @@ static void post(struct watch *w, const struct event *e)
     if (w->declared.once && e->verb == RESOLVE && is_accepted && changed != 0) {
         const struct second *s = &w->paths->at[w->now];
 
-        is_accepted = !(sites_of(e->nodes) & s->connected & ~e->nodes &
-                        ~s->steady[__builtin_ctz(e->nodes)]) ||
-                      !other_reading(w);
+        is_accepted =
+            !(sites_of(e->nodes) & s->up & ~e->nodes & ~s->steady[__builtin_ctz(e->nodes)]) ||
+            !other_reading(w);
     }
     w->doubtful = (w->doubtful & ~e->alerts) | (e->verb == RESOLVE && !is_accepted ? changed : 0);
     if (!is_accepted || changed == 0)
@@ -343,7 +409,8 @@ static void force_resolve(struct watch *w, const struct event *e)
     unsigned unknown = 0;
 
     EACH_IN (w->declared.verb != CREATE ? w->firing & ~w->dismissed : 0, a) {
-        if (known_at(w->paths, w->posts[a], __builtin_ctz(e->nodes)) > w->now && other_reading(w))
+        if (received_at(w->paths, w->posts[a], __builtin_ctz(e->nodes)) + EARLY_S > w->now &&
+            other_reading(w))
             unknown |= ONE(a);
     }
     w->dismissed = w->firing & ~unknown;
@@ -361,9 +428,14 @@ static void force_resolve(struct watch *w, const struct event *e)
 static void look(struct watch *w, const struct event *e)
 {
     int node = __builtin_ctz(e->nodes);
-    enum shown_state expected = !w->is_open      ? SHOWN_CLOSED
-                                : w->ack != NULL ? SHOWN_ACKNOWLEDGED
-                                                 : SHOWN_TRIGGERED;
+    bool has_new_alerts = w->ack != NULL && w->step.check != NULL &&
+                          w->step.made + NEW_ALERTS_WAIT_S <= w->now + SLACK_S;
+    bool pages_for_them = has_new_alerts
+                              ? other_reading(w)
+                              : w->step.check != NULL && w->new_alerts_at > w->acknowledged_at;
+    enum shown_state expected = !w->is_open                         ? SHOWN_CLOSED
+                                : w->ack != NULL && !pages_for_them ? SHOWN_ACKNOWLEDGED
+                                                                    : SHOWN_TRIGGERED;
 
     if (e->t + SLACK_S >= w->record->end && w->doubtful == 0 && w->cause != NULL &&
         w->step.made + SLACK_S < w->now)
@@ -404,8 +476,9 @@ void expect_event(struct watch *w, const struct event *e)
         return;
     } else if (e->verb == FORCE_RESOLVE) {
         force_resolve(w, e);
-    } else {
+    } else if (!is_overtaken(w, e)) {
         w->cause = e;
+        w->aside.ack = NULL;
         restart(w, TRUTHFUL, "unacknowledge");
         if (people_at(w, w->next) == ONE(e->by) && w->team != TEAM_ROOT)
             w->next = w->assignee != NOBODY ? w->next | ONE(PRIMARY) : ONE(SECONDARY);
@@ -413,6 +486,37 @@ void expect_event(struct watch *w, const struct event *e)
 }
 
 /* ---- The passage of time ---- */
+
+/* R6: Ends the acknowledgements of removed users. Returns whether none is left. */
+static bool remove_acknowledgers(struct watch *w)
+{
+    const struct event *left = NULL, *snooze = NULL;
+    int timeout = w->record->org.ack_timeout;
+    unsigned covered = 0;
+    bool any = false;
+
+    for (int user = ANN; user < USERS; user++) {
+        const struct event *e = w->acks[user];
+
+        if (e != NULL && is_removed(w, user)) {
+            w->acks[user] = NULL;
+            any = true;
+        } else if (e != NULL) {
+            covered |= w->covered_by[user];
+            left = left == NULL || e > left ? e : left;
+            snooze = e->verb == SNOOZE && (snooze == NULL || e > snooze) ? e : snooze;
+        }
+    }
+    if (!any || left == NULL)
+        return any;
+    w->ack = left;
+    w->covered &= covered;
+    w->is_snoozed = snooze != NULL;
+    w->ack_ends = snooze != NULL ? snooze->t + snooze->span
+                  : timeout > 0  ? left->t + timeout
+                                 : NEVER;
+    return false;
+}
 
 /* R8: Follows the holder and the people behind its steps. */
 static void follow_people(struct watch *w)
@@ -429,7 +533,7 @@ static void follow_people(struct watch *w)
     w->team = moves ? owner : w->team;
     w->moved_at = moves && !is_new ? w->now : w->moved_at;
     w->assignee = lost_assignee ? NOBODY : w->assignee;
-    if (w->ack != NULL && is_removed(w, w->ack->by)) {
+    if (w->ack != NULL && remove_acknowledgers(w)) {
         uses(w, FEATURE_RELOADS);
         restart(w, ESCALATES, "acknowledger_removed");
     } else if (((moves && !is_new) ||
@@ -437,6 +541,8 @@ static void follow_people(struct watch *w)
                w->ack == NULL) {
         uses(w, FEATURE_RELOADS);
         restart(w, ESCALATES, moves ? "new_owner" : "successor");
+        w->next |= w->team != TEAM_ROOT ? ONE(PRIMARY) : 0; /* The assignee may have been paged. */
+        w->step.senders = GLOBALS;                          /* R4: Standby knows no teams. */
     }
     primary = w->team != TEAM_ROOT ? find_primary(w, &cause) : NOBODY;
     if (primary == w->primary)
@@ -444,6 +550,7 @@ static void follow_people(struct watch *w)
     w->former_primary = w->primary;
     w->primary = primary;
     w->primary_since = w->now;
+    w->has_new_primary = !w->is_open || w->ack != NULL;
     if (is_new || w->reassigned_at == w->now)
         return;
     uses(w, cause != NULL                      ? FEATURE_OVERRIDES
@@ -494,6 +601,7 @@ static void follow_as_source(struct watch *w)
                                                                                 : NO;
 
     if (w->lost_at != NEVER || w->doubtful != 0 ||
+        (answer == YES && !(w->audible & ~silenced_alerts(w))) ||
         (answer == YES && (!is_confirmed || w->paging == YES) && w->ack != NULL))
         answer = MAYBE;
     if (next_contact(w->paths, w->path, (int)max_i64(0, w->now - UNCONFIRMED_MAX_S)) > w->now)
@@ -525,7 +633,8 @@ static void end_suppression(struct watch *w, bool is_certain)
     if (!is_certain || w->step.check == NULL)
         return;
     w->repeat_restarts_delay = true;
-    w->not_before = w->step.due;
+    /* The next step may have begun before the suppression, without a page that was sent. */
+    w->not_before = w->not_before <= w->loud_at[SITES] + 1 ? 0 : w->step.due;
     promise(w, ESCALATES, "suppression_ends", ANYONE, w->now);
 }
 
@@ -548,6 +657,9 @@ static void follow_suppression(struct watch *w)
     if (w->audible != 0 && w->inhibited == YES &&
         is_faulty(w->paths, w->source->path | w->path, w->now - DIGEST_S, w->now))
         w->suppressed = MAYBE;
+    w->may_repeat |= w->suppressed == MAYBE;
+    if (w->reopened_at == w->now && w->resolved_while_suppressed)
+        end_suppression(w, false);
     if (w->suppressed != before && before != NO)
         end_suppression(w, w->suppressed == NO && w->now - w->loud_at[SITES] > 1 &&
                                !is_faulty(w->paths, w->path, w->loud_at[SITES], w->now));
@@ -560,10 +672,29 @@ static void follow_suppression(struct watch *w)
         w->features |= w->is_open ? ONE(FEATURE_INHIBITION) | w->source->features : 0;
     if (!w->is_low)
         w->high_at = w->now;
+    else if (w->high_at == w->now - 1 && w->level != NO_LEVEL && w->ack == NULL &&
+             next_levels(w) == 0 && w->step.rule != TRUTHFUL) {
+        if (w->begins <= w->now)
+            allow_page(w, w->next);
+        w->step.check = NULL;
+        w->next = 0;
+    }
+    w->inhibited_at = w->inhibited != NO ? w->now : w->inhibited_at;
 }
 
 static void follow_acknowledgement(struct watch *w)
 {
+    if (w->aside.ack != NULL &&
+        (w->ack != NULL || (w->audible != 0 && !(w->audible & ~w->aside.covered)))) {
+        if (other_reading(w)) {
+            w->ack = w->ack != NULL ? w->ack : w->aside.ack;
+            w->covered |= w->aside.covered;
+            w->is_snoozed |= w->aside.is_snoozed;
+            if (w->aside.is_snoozed && w->ack->verb != SNOOZE && w->aside.ack->verb == SNOOZE)
+                w->ack_ends = w->aside.ack->t + w->aside.ack->span;
+        }
+        w->aside.ack = NULL;
+    }
     EACH_IN (w->audible & w->maybe_covered & ~w->covered, a)
         w->covered |= other_reading(w) ? 0 : ONE(a);
     w->maybe_covered &= ~w->audible;
@@ -583,6 +714,7 @@ static void follow_acknowledgement(struct watch *w)
             w, PAGED, "new_alerts", ONE(ACKNOWLEDGER) | ONE(first_level(w)),
             (int)max_i64(w->now + NEW_ALERTS_WAIT_S, w->new_alerts_at + w->new_alerts_interval));
     } else if (w->level == ACKNOWLEDGER && w->level_at >= w->step.made && w->now >= w->step.due) {
+        set_acknowledgement_aside(w);
         restart(w, ESCALATES, "new_alerts_unanswered");
     }
 }
@@ -644,7 +776,7 @@ void expect_second(struct watch *w)
                     w->now + (w->is_flapping ? REOPEN_WINDOW_S : 0) + NOTICE_MAX_S - SLACK_S);
         p->what = A_NOTICE;
         /* A standby incident that spans two teams resolves with the last of their alerts. */
-        p->is_optional = !m->is_digest && __builtin_popcount(m->incidents) > 1;
+        p->is_optional = m->method == BY_STANDBY && w->declared.twin != 0;
         p->senders = m->node < G1 ? sites_of(ONE(m->node)) : GLOBALS;
         p->basis = (struct event){.t = m->t, .nodes = ONE(m->node)};
     }

@@ -17,14 +17,15 @@ static bool was_down(const struct paths *p, int node, int from, int to)
 }
 
 /* Each run of a node sends one message a minute to a contact method. Pages and notifications are
- * limited separately, and the policy sets the pace for a single incident. The retry of a message
- * whose response was lost does not count. */
+ * limited separately, and the policy sets the pace for a single incident. A message whose response
+ * was lost does not count. */
 static bool is_too_soon(const struct paths *p, const struct message *m)
 {
     for (const struct message *o = m;
          o-- > p->record->messages.v && m->t - o->t < DIGEST_S - EARLY_S;) {
         if (o->to == m->to && o->method == m->method && o->node == m->node &&
-            o->is_page == m->is_page && o->delivery == DELIVERED && o->subjects != 0)
+            o->is_page == m->is_page && o->delivery == DELIVERED && !o->is_unconfirmed &&
+            o->subjects != 0)
             return (m->is_digest || o->is_digest || o->subjects != m->subjects) &&
                    !was_down(p, m->node, o->t, m->t);
     }
@@ -32,9 +33,9 @@ static bool is_too_soon(const struct paths *p, const struct message *m)
 }
 
 /* Returns whether the fault can cause the mark. */
-static bool explains(const struct event *e, const struct message *m)
+static bool explains(const struct event *e, const struct message *m, int since)
 {
-    if (e->t > m->t || e->t + e->span + EXPLAINS_S < m->t)
+    if (e->t > m->t || e->t + e->span < since)
         return false;
     if (m->mark == MARKED_AMBIGUOUS_SEND)
         return e->verb == PROVIDER_MUTE || e->verb == PROVIDER_SLOW ||
@@ -63,12 +64,37 @@ static bool was_unreachable(const struct paths *p, const struct message *m, unsi
     return false;
 }
 
+/* Returns the time by which each of the message's incidents had last been paged or begun to fire. A
+ * suppression can hold back a step, and the doubt about it, for any length of time. */
+static int waiting_since(const struct record *r, const struct message *m)
+{
+    int since = m->t;
+
+    EACH_IN (m->incidents, i) {
+        int last = 0;
+
+        VEC_EACH (&r->events, const struct event, e)
+            last = last == 0 && e->incident == (int)i && (e->verb == FIRE || e->verb == CREATE)
+                       ? e->t
+                       : last;
+        for (const struct message *o = r->messages.v; o < m; o++)
+            last = o->is_page && HAS(o->incidents, i) && o->mark == UNMARKED && o->t < m->t &&
+                           o->method != BY_STANDBY
+                       ? o->t
+                       : last;
+        since = (int)min_i64(since, last);
+    }
+    return since;
+}
+
 static bool is_mark_explained(const struct paths *p, const struct message *m)
 {
+    int since = (int)min_i64(m->t - EXPLAINS_S, waiting_since(p->record, m)) -
+                (m->mark == MARKED_OTHER ? DUTY_RETURNS_S : 0);
     bool is_explained = false;
 
     VEC_EACH (&p->record->events, const struct event, e)
-        is_explained |= explains(e, m);
+        is_explained |= explains(e, m, since);
     if (m->mark == MARKED_SITE_SILENT)
         return was_unreachable(p, m, OF_SITE(0), QUIET_AFTER_S) ||
                ((p->record->org.nodes & OF_SITE(1)) &&

@@ -1,6 +1,8 @@
 /* Runs a watch for each incident, and adds up the outcomes. */
 #include "tests/sim/oracle/watch.h"
 
+#define ATTEMPTS_MAX 1000
+
 const char *const rule_names[RULES] = {"Paged", "Escalates", "RightPerson", "Quiet",
                                        "Once",  "Ends",      "Bounded",     "True"};
 const char *const node_names[NODES] = {"ams1/e1", "ams1/e2", "fra1/e1", "fra1/e2",
@@ -44,7 +46,33 @@ void judge(struct watch *w, enum rule rule, const char *check, int user, enum ou
 
 bool other_reading(struct watch *w)
 {
-    return w->readings_n < 64 && (w->readings >> w->readings_n++ & 1);
+    return w->verdict->failures_n == 0 && w->readings_n < 64 &&
+           (w->readings >> w->readings_n++ & 1);
+}
+
+/* Judges the messages up to the current second, starting at *next. With `before_events`, it judges
+ * only those that the readings put before this second's events. */
+static void judge_messages(struct watch *w, size_t *next, bool before_events)
+{
+    for (; *next < w->record->messages.n && w->record->messages.v[*next].t <= w->now; ++*next) {
+        const struct message *m = &w->record->messages.v[*next];
+
+        if (!HAS(m->incidents, w->declared.incident) || w->lost_at != NEVER)
+            continue;
+        if (before_events && !other_reading(w))
+            return;
+        if (before_events)
+            expect_second(w);
+        pages_judge(w, m);
+    }
+}
+
+/* Returns whether the event can overtake a message of the same second. */
+static bool may_race(const struct watch *w, const struct event *e)
+{
+    if (e->verb == FIRE || e->verb == RESOLVE)
+        return w->is_open && (e->alerts & (e->verb == FIRE ? ~w->firing : w->firing));
+    return w->is_open && e->verb != LOOK;
 }
 
 /* Follows the incident to the end of the run, or until a failure makes the expected state
@@ -59,14 +87,14 @@ static struct watch follow(struct watch w, struct verdict *ret)
     if (w.as_source != NULL)
         memset(w.as_source, 0, sizeof(*w.as_source));
     for (w.now = 1; w.now <= r->end && w.lost_at == NEVER; w.now++) {
-        for (; event < r->events.n && r->events.v[event].t <= w.now; event++)
+        for (; event < r->events.n && r->events.v[event].t <= w.now; event++) {
+            if (may_race(&w, &r->events.v[event]))
+                judge_messages(&w, &message, true);
             expect_event(&w, &r->events.v[event]);
+        }
         if (w.opened_at > 0)
             expect_second(&w);
-        for (; message < r->messages.n && r->messages.v[message].t <= w.now; message++) {
-            if (HAS(r->messages.v[message].incidents, w.declared.incident) && w.lost_at == NEVER)
-                pages_judge(&w, &r->messages.v[message]);
-        }
+        judge_messages(&w, &message, false);
         if (w.opened_at > 0 && w.lost_at == NEVER)
             promises_check(&w);
     }
@@ -75,36 +103,64 @@ static struct watch follow(struct watch w, struct verdict *ret)
     return w;
 }
 
+static int first_failure(const struct verdict *v)
+{
+    return v->failures_n > 0 ? v->failures[0].t : NEVER;
+}
+
+struct attempt {
+    uint64_t readings;
+    int failed_at, readings_n; /* The first failure, and the number of choices before it. */
+    int idle; /* The number of latest choices that have not delayed that failure. */
+};
+
 /* Where the record allows two readings, such as a request without a response, either is correct.
- * This function looks for the readings under which the messages are best explained. */
+ * Returns the readings that explain the messages for the longest time. */
+static uint64_t best_readings(struct watch start, struct verdict *v)
+{
+    struct attempt attempts[ATTEMPTS_MAX + 64], best = {.readings_n = follow(start, v).readings_n};
+    size_t n = 1;
+
+    best.failed_at = first_failure(v);
+    attempts[0] = best;
+    while (best.failed_at != NEVER && n < ATTEMPTS_MAX) {
+        struct attempt *from = NULL;
+
+        for (struct attempt *a = attempts; a < attempts + n; a++) {
+            if (a->idle < 2 && (from == NULL || a->failed_at - a->idle * NEVER >
+                                                    from->failed_at - from->idle * NEVER))
+                from = a;
+        }
+        if (from == NULL)
+            break;
+        for (int i = from->readings_n; i-- > 0 && from->readings >> i == 0;) {
+            struct attempt *a = &attempts[n++];
+
+            a->readings = start.readings = from->readings | UINT64_C(1) << i;
+            a->readings_n = follow(start, v).readings_n;
+            a->failed_at = first_failure(v);
+            a->idle = a->failed_at > from->failed_at ? 0 : from->idle + 1;
+            best = a->failed_at > best.failed_at ? *a : best;
+        }
+        from->idle = 2;
+    }
+    return best.readings;
+}
+
 static unsigned judge_incident(struct watch start, struct verdict *total)
 {
     struct verdict *v = xmalloc(sizeof(*v));
     struct record own = {
         .org = start.record->org, .end = start.record->end, .messages = start.record->messages};
     struct watch best;
-    size_t failures;
 
     VEC_EACH (&start.record->events, const struct event, e) {
         if (e->incident == start.declared.incident || (e->incident == 0 && !is_fault(e)))
             *VEC_PUSH(&own.events) = *e;
     }
     start.record = &own;
+    start.readings = best_readings(start, v);
     best = follow(start, v);
-    failures = v->failures_n;
-    for (int i = 0; failures > 0 && i < best.readings_n; i++) {
-        struct watch other;
-
-        start.readings = best.readings ^ UINT64_C(1) << i;
-        other = follow(start, v);
-        if (other.lost_at > best.lost_at ||
-            (other.lost_at == best.lost_at && v->failures_n < failures)) {
-            best = other;
-            failures = v->failures_n;
-        }
-    }
-    start.readings = best.readings;
-    (void)follow(start, v);
     for (size_t i = 0; i < v->failures_n && total->failures_n < ARRAY_SIZE(total->failures); i++)
         total->failures[total->failures_n++] = v->failures[i];
     tally_add(&total->tally, &v->tally);

@@ -6,9 +6,12 @@ enum {
     UNDELIVERED_NEXT_S = 30,
     REPORT_S = 5, /* The provider reports an undelivered call within this time. */
     NEW_ALERTS_INTERVAL_S = 300,
-    DUTY_RETURNS_S = 300,
+
     STANDBY_ENDS_S = 60,
 };
+
+static void take_step(struct watch *w, const struct message *m, enum level level, bool is_repeat);
+static unsigned levels_of(const struct watch *w, const struct message *m);
 
 /* Records a failure, unless the sender could not know better. */
 static void object(struct watch *w, const struct message *m, enum rule rule, const char *check)
@@ -22,11 +25,15 @@ static void object(struct watch *w, const struct message *m, enum rule rule, con
     if (!is_excused && rule != ENDS && m->method != BY_CALL)
         w->lost_at = w->now;
     /* The sender continues its own escalation, so the next page may be for any level. */
-    if (is_excused && m->is_page && m->method != BY_STANDBY && w->level != NO_LEVEL &&
-        w->ack == NULL) {
+    if (is_excused && m->is_page && m->method != BY_STANDBY && w->ack == NULL) {
+        if (m->method != BY_CALL && w->step.check != NULL && (levels_of(w, m) & w->next) &&
+            other_reading(w))
+            take_step(w, m, __builtin_ctz(levels_of(w, m) & w->next), false);
         w->next |= ONE(PRIMARY) | ONE(SECONDARY) | ONE(ROOT);
         w->paged |= ONE(m->to);
-        w->not_before = 0;
+        w->not_before = w->begins = 0;
+        w->has_diverged = true;
+        w->reached |= m->delivery == DELIVERED;
         w->step.due = (int)max_i64(
             w->step.due, w->now + w->record->org.delay[m->to == RITA ? TEAM_ROOT : w->team]);
         w->level = m->to == RITA ? ROOT : w->level;
@@ -96,11 +103,11 @@ static bool reaches(const struct watch *w, const struct message *m)
 }
 
 /* Returns the levels that may follow the current one. */
-static unsigned next_levels(const struct watch *w)
+unsigned next_levels(const struct watch *w)
 {
     const struct organization *org = &w->record->org;
-    bool stops = (HAS(org->stops, w->team) && w->reached_in_round && !w->goes_to_root) ||
-                 (w->is_low && w->reached);
+    bool stops = !w->goes_to_root &&
+                 ((HAS(org->stops, w->team) && w->reached_in_round) || (w->is_low && w->reached));
 
     if (w->level == ACKNOWLEDGER)
         return ONE(first_level(w));
@@ -113,11 +120,13 @@ static unsigned next_levels(const struct watch *w)
     return stops && (w->level == SECONDARY || w->is_low) ? 0 : ONE(ROOT);
 }
 
-/* R9: The delay of a step starts at the first attempt to send its page. */
+/* R9: The delay of a step starts at the first attempt to send its page, and at most 65 s after the
+ * step begins. */
 static void take_step(struct watch *w, const struct message *m, enum level level, bool is_repeat)
 {
     int delay = w->record->org.delay[level == ROOT ? TEAM_ROOT : w->team],
         not_before = w->not_before;
+    int starts = is_repeat ? w->now : (int)min_i64(w->now, w->begins + DIGEST_S + SLACK_S);
     bool is_reached = reaches(w, m), keeps_timer = is_repeat && !w->repeat_restarts_delay;
 
     if (!is_repeat)
@@ -126,27 +135,32 @@ static void take_step(struct watch *w, const struct message *m, enum level level
         w->new_alerts_at = w->now;
         w->new_alerts_interval = (int)max_i64(NEW_ALERTS_INTERVAL_S, 2L * w->new_alerts_interval);
     } else if (w->ack != NULL) { /* The acknowledger is off call, so the policy has restarted. */
+        set_acknowledgement_aside(w);
         w->ack = NULL;
         w->is_snoozed = false;
         w->covered = w->maybe_covered = w->covered_on_standby = 0;
         w->round = 0;
-    } else if (level == PRIMARY && w->level == SECONDARY && !is_repeat) {
+    } else if (level == PRIMARY && w->policy_level == SECONDARY && !is_repeat) {
         w->round++;
         w->reached_in_round = false;
     }
+    if (level == SECONDARY && w->has_diverged && other_reading(w))
+        w->round = !w->round;
     w->level = level;
+    w->policy_level = level != ASSIGNEE ? level : w->policy_level;
     w->level_at = w->now;
     w->step_page = (struct event){.t = m->t, .nodes = ONE(m->node)};
     w->reached |= is_reached;
     w->reached_in_round |= is_reached;
     promise_step(w, ESCALATES, "next_step", next_levels(w), w->now + delay);
     w->step.cause = NULL;
-    w->not_before = keeps_timer ? not_before : m->delivery == UNDELIVERED ? 0 : w->now + delay;
+    w->not_before = m->delivery == UNDELIVERED ? 0 : keeps_timer ? not_before : starts + delay;
     if (level ==
         ASSIGNEE) { /* The assignee gets the delay of the current step, which may be root's. */
         w->step.due = w->now + (int)max_i64(delay, w->record->org.delay[TEAM_ROOT]);
         w->not_before = (int)min_i64(w->not_before, w->now + w->record->org.delay[TEAM_ROOT]);
     }
+    w->begins = (int)max_i64(w->now, w->not_before);
     if (!is_reached)
         w->step.due = (int)min_i64(w->step.due, w->now + UNDELIVERED_NEXT_S + REPORT_S +
                                                     (w->record->org.call_after > 0 ? DIGEST_S : 0));
@@ -177,7 +191,7 @@ static void judge_policy_page(struct watch *w, const struct message *m, bool is_
 
     if (w->may_repeat && HAS(levels, w->level) && (next == 0 || is_early)) {
         take_step(w, m, w->level, true);
-    } else if (next != 0 &&
+    } else if (next != 0 && !(is_named && other_reading(w)) &&
                !(is_early && (is_named || (HAS(next, w->level) && m->mark != UNMARKED)))) {
         if (is_early && !is_unaware(w, m->node))
             judge(w, RIGHT_PERSON,
@@ -304,9 +318,11 @@ static void judge_notice(struct watch *w, const struct message *m)
         return;
     (void)keep_promises(w, m);
     w->notified_at = w->now;
+    /* A node that lacks one site's alerts has seen the incident resolve. */
+    w->is_flapping |= w->is_open && m->node >= G1 && is_unaware(w, m->node) && other_reading(w);
     w->last_page[m->method == BY_STANDBY][m->to] = NULL;
     EACH_IN (w->is_open ? w->firing & ~w->doubtful & ~w->dismissed &own : 0, a) {
-        if (w->now - w->posts[a]->t > QUIET_AFTER_S) {
+        if (w->now - max_i64(w->posts[a]->t, w->opened_at) > QUIET_AFTER_S) {
             object(w, m, ENDS, "resolved_while_firing");
             return;
         }
@@ -337,8 +353,18 @@ void pages_judge(struct watch *w, const struct message *m)
             object(w, m, RIGHT_PERSON, "call_not_named");
     } else if (first != NULL) {
         judge(w, ONCE, "unmarked_copy", m->to, judge_copy(w, first, m));
-        if (first->delivery == TO_BE_RETRIED)
+        if (first->delivery == TO_BE_RETRIED || first->node != m->node)
             (void)keep_promises(w, m);
+        /* The retries have ended without a delivery. */
+        if (first->delivery == TO_BE_RETRIED && m->delivery == UNDELIVERED)
+            w->not_before = w->begins = 0;
+        /* Two nodes may each have taken this step, and each has its own timer. */
+        if (first->node != m->node && first->mark != UNMARKED && m->node >= G1 &&
+            other_reading(w)) {
+            w->may_repeat = true;
+            w->not_before = 0;
+            judge_policy_page(w, m, true);
+        }
     } else {
         is_named = keep_promises(w, m);
         judge(w, ONCE, "", m->to, MET);

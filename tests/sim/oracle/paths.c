@@ -172,7 +172,8 @@ bool is_faulty(const struct paths *p, unsigned path, int from, int to)
     return false;
 }
 
-int known_at(const struct paths *p, const struct event *e, int node)
+/* Only the nodes in `relays` pass the event on. */
+static int arrives_at(const struct paths *p, const struct event *e, int node, unsigned relays)
 {
     const struct event *next = p->record->events.v, *end = next + p->record->events.n;
     bool is_repeated = e->verb == FIRE || e->verb == RESOLVE;
@@ -189,7 +190,7 @@ int known_at(const struct paths *p, const struct event *e, int node)
         }
         knowing &= ~p->at[t].wiped;
         for (int hop = 0; hop < 3; hop++) {
-            EACH_IN (knowing, n)
+            EACH_IN (knowing &relays, n)
                 knowing |= p->at[t].steady[n];
         }
         first = !HAS(knowing, node) ? NEVER : first == NEVER ? t : first;
@@ -197,6 +198,16 @@ int known_at(const struct paths *p, const struct event *e, int node)
             break;
     }
     return first;
+}
+
+int known_at(const struct paths *p, const struct event *e, int node)
+{
+    return arrives_at(p, e, node, EDGES | GLOBALS);
+}
+
+int received_at(const struct paths *p, const struct event *post, int node)
+{
+    return arrives_at(p, post, node, EDGES);
 }
 
 int after_failover(const struct paths *p, unsigned path, bool standby_serves, int t)

@@ -34,6 +34,8 @@ bool is_faulty(const struct paths *p, unsigned path, int from, int to);
 /* Returns the first time at which the node can know of the event, or NEVER. Information spreads
  * over every working link, and Prometheus repeats its posts. */
 int known_at(const struct paths *p, const struct event *e, int node);
+/* Works like known_at for the content of an alert, which only edges forward. */
+int received_at(const struct paths *p, const struct event *post, int node);
 /* Returns the first time from `t` on at which no failover on the path is in progress. */
 int after_failover(const struct paths *p, unsigned path, bool standby_serves, int t);
 /* Returns the first time from `t` on at which an edge of the path is connected, or NEVER. */

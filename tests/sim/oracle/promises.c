@@ -36,6 +36,7 @@ void promise_step(struct watch *w, enum rule rule, const char *check, unsigned l
     w->step.senders |= rule != TRUTHFUL ? EDGES : 0;
     w->next = levels;
     w->not_before = 0;
+    w->begins = w->now;
     w->may_repeat = w->repeat_restarts_delay = false;
 }
 
@@ -47,6 +48,11 @@ static unsigned senders_of(const struct watch *w, const struct promise *p)
                    w->declared.twin != 0;
     unsigned edges = sites_of(w->audible & ~w->covered & ~w->covered_on_standby) & w->path;
 
+    /* R4: A site that has not heard of the end of an inhibition still holds its alerts. */
+    for (int site = 0;
+         site < SITES && w->inhibited_at > 0 && w->now < w->inhibited_at + UNCONFIRMED_MAX_S;
+         site++)
+        edges &= w->paths->at[w->inhibited_at].connected & OF_SITE(site) ? EDGES : ~OF_SITE(site);
     return p->senders & w->record->org.nodes &
            (p->what == A_NOTICE ? ~0U : GLOBALS | (is_held ? 0 : edges));
 }
@@ -56,24 +62,52 @@ static int deadline(const struct watch *w, const struct promise *p, int t)
 {
     unsigned people = p == &w->step ? people_at(w, w->next) : p->people, senders = senders_of(w, p);
     bool has_digests = w->record->org.digests || p->what == A_CALL;
-    int ready = after_failover(w->paths, w->path, senders & EDGES, t), digest = ready;
+    /* Like the pages for a manual incident, notifications wait after a global node has started. */
+    unsigned path = w->path | (p->what == A_NOTICE ? senders & GLOBALS : 0);
+    int ready = after_failover(w->paths, path, senders & EDGES, t), digest = ready;
+    const struct message *waits_for = NULL;
 
     VEC_EACH (&w->record->messages, const struct message, m) {
         bool is_recipient =
             HAS(people, m->to) || (m->method == BY_STANDBY && HAS(senders, m->node));
 
         if (has_digests && is_recipient && m->t <= ready + SLACK_S &&
-            m->is_page == (p->what != A_NOTICE) && (m->method == BY_CALL) == (p->what == A_CALL))
-            digest = (int)max_i64(digest, m->t + DIGEST_S);
+            m->is_page == (p->what != A_NOTICE) && (m->method == BY_CALL) == (p->what == A_CALL) &&
+            m->t + DIGEST_S > digest) {
+            digest = m->t + DIGEST_S;
+            waits_for = m;
+        }
+    }
+    /* Each node has its own digests, so the wait can begin again when another node takes over. */
+    for (size_t n = w->record->messages.n; waits_for != NULL && n-- > 0;) {
+        const struct message *m = &w->record->messages.v[n];
+
+        if (m > waits_for && m->t <= digest && m->to == waits_for->to &&
+            m->method == waits_for->method && m->is_page == waits_for->is_page &&
+            m->node != waits_for->node) {
+            digest = m->t + DIGEST_S;
+            break;
+        }
     }
     /* A fault during the wait for a digest causes a failover, and may start another digest. */
     if (is_faulty(w->paths, w->path, ready, digest) && digest > ready) {
         for (int i = ready + 1; i <= digest; i++) {
-            if (after_failover(w->paths, w->path, senders & EDGES, i) > i)
+            if (after_failover(w->paths, path, senders & EDGES, i) > i)
                 return deadline(w, p, i);
         }
     }
     return digest + SLACK_S + (is_faulty(w->paths, w->path, t - 5 * 60, digest) ? TAKEOVER_S : 0);
+}
+
+int resolve_known_at(const struct watch *w, int node)
+{
+    int last = 0;
+
+    if (w->end->verb == FORCE_RESOLVE)
+        return known_at(w->paths, w->end, node);
+    EACH_IN (w->members &(node < G1 ? sites_of(ONE(node)) : EDGES), a)
+        last = (int)max_i64(last, known_at(w->paths, w->posts[a], node));
+    return last;
 }
 
 /* Returns the first time at which the node can know why the message is owed. */
@@ -82,8 +116,7 @@ static int basis_known_at(const struct watch *w, const struct promise *p, int no
     int first = NEVER;
 
     if (p->what == A_NOTICE)
-        return (int)max_i64(known_at(w->paths, &p->basis, node),
-                            known_at(w->paths, p->cause, node));
+        return (int)max_i64(known_at(w->paths, &p->basis, node), resolve_known_at(w, node));
     EACH_IN (p->is_requested ? w->firing
                              : w->audible & ~w->covered & (node < G1 ? sites_of(ONE(node)) : EDGES),
              a)
@@ -187,6 +220,8 @@ static bool is_paused(const struct watch *w)
 
 void promises_check(struct watch *w)
 {
+    if (w->paging == NO)
+        w->begins = (int)max_i64(w->begins, w->now);
     if (w->step.check != NULL && (w->paging != YES || is_paused(w)))
         w->step.due = (int)max_i64(w->step.due, w->now + 1);
     if (w->step.check != NULL)
@@ -201,7 +236,7 @@ void promises_check(struct watch *w)
             continue;
         if (!is_owed || (p->people != ANYONE && is_removed(w, __builtin_ctz(p->people))) ||
             (p->what != A_NOTICE && !p->is_requested &&
-             (p->made < w->reassigned_at ||
+             (p->made < max_i64(w->reassigned_at, w->moved_at) ||
               (p->people == ONE(w->former_primary) && w->primary_since == w->now))) ||
             (is_standby && (next_contact(w->paths, p->senders, w->now) == w->now ||
                             !(senders_of(w, p) & w->paths->at[w->now].up))))
@@ -254,6 +289,14 @@ bool is_unaware(const struct watch *w, int node)
             (is_post && (e != w->posts[__builtin_ctz(e->alerts)] ||
                          (node < G1 && !(sites_of(ONE(node)) & e->alerts)))))
             continue;
+        /* R1: The report of a connected edge stands until its peer's silence has reached it. */
+        EACH_IN (e->verb == SILENCE && w->now < e->t + e->span
+                     ? sites_of(e->nodes) & w->path & w->paths->at[w->now].connected
+                     : 0,
+                 edge) {
+            if (received_at(w->paths, e, (int)edge) > max_i64(w->now - QUIET_AFTER_S, e->t))
+                return true;
+        }
         if (known_at(w->paths, e, node) > max_i64(w->now - QUIET_AFTER_S, e->t) &&
             !(e->t <= known_until && (e->nodes & w->path)))
             return true;

@@ -154,8 +154,10 @@ struct message {
     enum delivery delivery;
     enum mark mark;
     bool is_digest, is_page;
+    bool is_unconfirmed;       /* The provider's response was lost. */
     unsigned incidents;        /* The incidents that it pages for, or reports as resolved. */
     unsigned subjects;         /* Also the incidents about which it has other news. */
+    unsigned earlier;          /* The incident that a digest lists as still unacknowledged. */
     uint8_t alerts[INCIDENTS]; /* The firing alerts that it names. A digest names none. */
     uint8_t sites[INCIDENTS];  /* The affected sites that it names. */
     uint64_t keys[INCIDENTS];  /* The deduplication keys. A call has none. */

@@ -10,6 +10,8 @@ enum {
     EARLY_S = 2, /* Rounding to seconds can make a message look this early. */
     QUIET_AFTER_S = 8,
     DIGEST_S = 60,
+    DUTY_RETURNS_S = 300, /* R3 */
+    UNCONFIRMED_MAX_S = 600,
 };
 
 /* A position in the escalation. ACKNOWLEDGER is the page about new alerts. */
@@ -56,24 +58,36 @@ struct watch {
     /* Sets of alerts. A doubtful alert has resolved, but no edge has accepted that yet. */
     unsigned firing, doubtful, dismissed, audible, members, path;
     unsigned covered, maybe_covered, covered_on_standby;
-    const struct event *posts[ALERTS];
-    bool is_open, is_flapping;
+    const struct event *posts[ALERTS], *end;
+    bool is_open, is_flapping, resolved_while_suppressed;
     int opened_at, moved_at, resolved_at, notified_at, acknowledged_at, reopened_at, reassigned_at;
     const struct event *cause; /* The event that last changed the state. */
 
     const struct event *ack, *request;
+    const struct event *acks[USERS]; /* Each user's part of `ack` and of `covered`. */
+    unsigned covered_by[USERS];
     int ack_ends, reopened_ack_ends, new_alerts_at, new_alerts_interval;
     bool is_snoozed;
+    /* An acknowledgement that new alerts have ended. It may apply again if they resolve. */
+    struct {
+        const struct event *ack;
+        unsigned covered;
+        bool is_snoozed;
+    } aside;
     int team, assignee, primary, former_primary, primary_since;
     bool is_reassigned, outranks, is_low, is_waiting;
     enum answer inhibited, suppressed, paging;
     int high_at; /* The last second at which a text or a call was allowed. */
     /* The last second at which paging was allowed, at each site's edges and at the global tier. */
     int loud_at[SITES + 1], held_since;
+    int inhibited_at; /* The last second at which an inhibition may have applied. */
     enum outcome quiet;
 
     /* The escalation. `step` is the next page of the policy, to one of the levels in `next`. */
-    enum level level;
+    enum level level, policy_level; /* They differ while an assignee is paged. */
+    int begins;                     /* The earliest time at which the next step can begin. */
+    bool has_diverged;    /* A node that could not know better has taken steps of its own. */
+    bool has_new_primary; /* The primary has changed while no one had to answer. */
     int round, level_at, not_before, next_standby_step;
     unsigned next;
     struct promise step, promises[32];
@@ -98,6 +112,7 @@ void expect_second(struct watch *w);
 unsigned people_at(const struct watch *w, unsigned levels);
 enum level first_level(const struct watch *w);
 bool is_removed(const struct watch *w, int user);
+void set_acknowledgement_aside(struct watch *w);
 
 /* promises.c */
 struct promise *promise(struct watch *w, enum rule rule, const char *check, unsigned people,
@@ -105,10 +120,13 @@ struct promise *promise(struct watch *w, enum rule rule, const char *check, unsi
 void promise_step(struct watch *w, enum rule rule, const char *check, unsigned levels, int due);
 void promise_kept(struct watch *w, struct promise *p);
 void promises_check(struct watch *w);
+/* Returns the first time at which the node can know that all of its alerts have resolved. */
+int resolve_known_at(const struct watch *w, int node);
 /* Returns whether the node may have missed a change of the incident, 8 s ago. */
 bool is_unaware(const struct watch *w, int node);
 
 /* pages.c */
+unsigned next_levels(const struct watch *w);
 void pages_judge(struct watch *w, const struct message *m);
 
 /* messages.c */
