@@ -8,6 +8,8 @@ int position_cmp(const struct position *a, const struct position *b)
         return a->phase > b->phase ? 1 : -1;
     if (a->round != b->round)
         return a->round > b->round ? 1 : -1;
+    if ((a->step < 0) != (b->step < 0))
+        return a->step < 0 ? -1 : 1;
     /* During a network partition, two nodes can use the same round number, one to page the user who
      * acknowledged and the other to start the policy. Starting the policy counts as later. */
     if (a->to_acker != b->to_acker)
