@@ -19,7 +19,7 @@
  * previous month (api/calendar_feed.c). If the override were removed earlier, a past shift that it
  * had shortened would change back to its full length in users' calendars. */
 #define RETENTION_MS (62 * MS_PER_DAY)
-/* Maximum difference between the start or end times of an override and a retry of the same
+/* Maximum difference between the start times of an override and a retry of the same
  * request. */
 #define RETRY_TOLERANCE_MS (30 * MS_PER_S)
 
@@ -260,12 +260,15 @@ static bool times_match(int64_t a, int64_t b)
     return max_i64(a, b) - min_i64(a, b) <= RETRY_TOLERANCE_MS;
 }
 
+/* A retry has the same end or the same duration. */
 static bool is_equivalent(const struct override *a, const struct override *b)
 {
     return strcmp(a->schedule, b->schedule) == 0 && strcmp(a->user, b->user) == 0 &&
            strcmp(a->instead_of, b->instead_of) == 0 && a->swap == b->swap &&
            times_match(a->starts_wall_ms, b->starts_wall_ms) &&
-           times_match(a->ends_wall_ms, b->ends_wall_ms);
+           (llabs(a->ends_wall_ms - b->ends_wall_ms) <= MS_PER_S ||
+            llabs((a->ends_wall_ms - a->starts_wall_ms) - (b->ends_wall_ms - b->starts_wall_ms)) <=
+                MS_PER_S);
 }
 
 /* Returns whether no later override of the same schedule overlaps `o`, ignoring canceled ones. */
