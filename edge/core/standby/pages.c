@@ -395,9 +395,9 @@ static bool step_has_queued_page(const struct standby_incident *i)
 /* Records the result of a page. The step counts as paged only when none of its pages is still
  * queued, so that a peer or the global tier sends them if this edge stops.
  *
- * The step's delay is meant to give people time to respond, so if the request that the receiver
- * accepts was sent late, for example after a restart or a takeover from another edge, the delay
- * starts again from that request. */
+ * The step's delay is meant to give people time to respond, so if the first attempt was made late,
+ * for example after a restart or a takeover from another edge, the delay starts again from that
+ * attempt. */
 static void update_step(struct standby *s, struct standby_incident *i, int64_t sent_mono_ms,
                         struct now now, struct out *out)
 {
@@ -406,6 +406,7 @@ static void update_step(struct standby *s, struct standby_incident *i, int64_t s
         return;
     }
     i->r.paged = true;
+    s->due_mono_ms = min_i64(s->due_mono_ms, now.mono_ms + (i->r.queued ? 0 : i->r.next_ms));
     if (sent_mono_ms - i->step_mono_ms > STANDBY_PROPAGATION_MS) {
         i->r.step_wall_ms = now.wall_ms - (now.mono_ms - sent_mono_ms);
         i->step_mono_ms = sent_mono_ms;
@@ -418,7 +419,7 @@ static void on_accepted(struct edge *e, struct standby *s, struct standby_page *
 {
     const struct edge_config *config = p->outgoing.config;
     struct standby_incident *i = p->incident;
-    int64_t sent_mono_ms = p->outgoing.attempt.began_mono_ms;
+    int64_t sent_mono_ms = p->outgoing.first_try_mono_ms;
 
     OUT_LOG(out, LOG_INFO, COMPONENT, "page sent", KV("incident", (const char *)i->r.id),
             KV("target", p->receiver->name), KV("step", p->step),

@@ -131,7 +131,10 @@ static int64_t resend_mono(const struct edge *e, const struct standby_incident *
         return TIME_NEVER;
     if (is_own_step(e, i))
         return i->step_seen_mono_ms;
-    return i->step_seen_mono_ms + STANDBY_TAKEOVER_MS + (i->r.queued ? DIGEST_INTERVAL_MS : 0);
+    return i->step_seen_mono_ms + STANDBY_TAKEOVER_MS +
+           (i->r.queued && edge_cluster_edge_count(e) > 1 && edge_peers_missing(e) == 0
+                ? DIGEST_INTERVAL_MS
+                : 0);
 }
 
 int64_t standby_next_mono(const struct edge *e, const struct standby_incident *i)
@@ -163,6 +166,9 @@ static const char *duplicate_cause_of(const struct edge *e, const struct standby
     if (edge_peers_missing(e) > 0 ||
         (edge_cluster_edge_count(e) <= 1 && uplink_duty(edge_uplink(e))->lowest.node[0] != '\0'))
         return "dc_split";
+    /* An edge that comes earlier in the order has not reported this step. */
+    if (uplink_duty(edge_uplink(e))->turn_ms > 0)
+        return "takeover";
     /* An unreachable global node may have sent this page before its term expired. */
     return i->due_before_lapse && i->step_mono_ms < s->begun_mono_ms ? "takeover" : "";
 }
@@ -234,7 +240,8 @@ static int64_t run_incident(struct edge *e, struct standby *s, struct standby_in
         take_step(e, s, i, true, now, out);
         return next_ms;
     }
-    return min_i64(resend_ms, next_ms);
+    /* No event reports that the edge which holds the pages has failed. */
+    return min_i64(min_i64(resend_ms, next_ms), now.mono_ms + STANDBY_REVIEW_MS);
 }
 
 static void run_steps(struct edge *e, struct standby *s, struct now now, struct out *out)
