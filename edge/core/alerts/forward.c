@@ -2,6 +2,7 @@
 
 #include "common/base/hash.h"
 #include "common/base/vec.h"
+#include "common/core/escalation/stale_state.h"
 #include "edge/core/alerts/alarm_kinds.h"
 #include "edge/core/alerts/global_silences.h"
 #include "edge/core/alerts/suppression_changes.h"
@@ -159,6 +160,17 @@ void forward_text_changed(struct edge *e, const struct alert *a, struct now now,
 
     if (forward_last_sent(e, a, &suppressed))
         (void)append(e, a, "refresh", arena_str(out_arena(out), suppressed), now, out);
+}
+
+void forward_restarted_firing(struct edge *e, struct alert *a, int64_t starts_wall_ms,
+                              struct now now, struct out *out)
+{
+    if (a->posted || !a->forwarded || !a->firing ||
+        is_same_firing(a->starts_wall_ms, starts_wall_ms) ||
+        starts_wall_ms > edge_started_at(e).wall_ms)
+        return;
+    a->starts_wall_ms = starts_wall_ms;
+    forward_text_changed(e, a, now, out);
 }
 
 void forward_resolved_unseen(struct edge *e, struct alert *a, struct now now, struct out *out)

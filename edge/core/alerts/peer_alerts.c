@@ -93,8 +93,7 @@ static bool decode(struct str bytes, struct arena *a, struct alert_row *row, str
     return is_sorted(row->in.labels) && is_sorted(row->in.annotations);
 }
 
-/* Only the spool remembers across a restart where an alert's state came from. */
-static void restore_origin(const struct edge *e, struct alert *a)
+void peer_alert_restore_origin(const struct edge *e, struct alert *a)
 {
     struct spool_row row;
 
@@ -140,7 +139,7 @@ enum peer_alert_result peer_alert_merge(struct edge *e, struct str bytes, struct
         return PEER_ALERT_IGNORED;
     *ret = a = alerts_find(edge_alerts(e), labels_fingerprint(row.in.labels));
     if (a != NULL) {
-        restore_origin(e, a);
+        peer_alert_restore_origin(e, a);
         own = version_of(e, a, now);
     }
     if (a != NULL && row.firing && !a->firing && a->posted_resolved && ends(own, peer, now))

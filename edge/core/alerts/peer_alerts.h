@@ -24,3 +24,5 @@ enum peer_alert_result peer_alert_merge(struct edge *e, struct str bytes, struct
 /* Keeps a peer's alert firing for at least `for_ms`. */
 void peer_alert_extend(struct edge *e, struct alert *a, int64_t for_ms, struct now now,
                        struct out *out);
+/* Looks up where a restored alert's state came from, which only the spool remembers. */
+void peer_alert_restore_origin(const struct edge *e, struct alert *a);

@@ -237,6 +237,7 @@ static uint64_t apply_post(struct edge *e, const struct engine_request *r,
             record_already_resolved(from, &post->v[i], now, out);
         if (change != ALERT_IGNORED) {
             edge_senders_report(e, r, &post->v[i], a, now, out);
+            forward_restarted_firing(e, a, post->v[i].starts_wall_ms, now, out);
             alert_sharing_on_post(e, a, change, now, out);
             edge_alert_changed(e, a, change, admitted, now, out);
             edge_events_alert(e, a, change);

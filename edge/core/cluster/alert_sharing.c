@@ -194,8 +194,10 @@ static void welcome(struct edge *e, struct peer *p)
     struct arena *scratch CLEARED_ARENA = arena_new(0);
 
     p->confirmed = p->batch = 0;
-    for (const struct alert *a = alerts_from(edge_alerts(e), 0); a != NULL;
+    for (struct alert *a = alerts_from(edge_alerts(e), 0); a != NULL;
          a = a->fp == UINT64_MAX ? NULL : alerts_from(edge_alerts(e), a->fp + 1)) {
+        if (a->forwarded)
+            peer_alert_restore_origin(e, a);
         if (a->firing ? a->from_peer
                       : a->posted_resolved && edge_forwards(e, alert_labels(a, scratch)))
             share(edge_alert_sharing(e), a->fp);

@@ -49,7 +49,8 @@ static bool is_overridden(const struct member *m)
 }
 
 /* Returns whether the alert of a silent stream has expired at a peer, or is unknown to the edge's
- * replacement although its sender has had the time to repeat it. */
+ * replacement although its sender has had the time to repeat it. Other senders than Prometheus
+ * never repeat an alert. */
 static bool has_expired(const struct global *g, const struct member *m)
 {
     const struct stream *other;
@@ -63,7 +64,8 @@ static bool has_expired(const struct global *g, const struct member *m)
             continue;
         same = member_find(g, other, m->fp);
         if ((same == NULL || !same->s.firing) &&
-            ((m->doubted && same != NULL) || stream_same_edge(other, m->stream)))
+            ((m->doubted && same != NULL) ||
+             (stream_same_edge(other, m->stream) && (same != NULL || !member_is_from_sender(m)))))
             return true;
     }
     return false;
@@ -175,7 +177,7 @@ void report_find_resolve(const struct global *g, struct member *m)
 
 bool report_accept(const struct global *g, struct member *m, bool continues)
 {
-    if (!m->s.firing || !continues)
+    if (!m->s.firing || !continues || member_start_wall_ms(m) > m->ended_elsewhere_wall_ms)
         m->ended_elsewhere_wall_ms = 0;
     if (m->s.firing)
         report_find_resolve(g, m);
