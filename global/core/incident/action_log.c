@@ -237,6 +237,15 @@ const struct incident_action *actions_step_override(const struct incident *i)
     return latest;
 }
 
+const struct incident_action *actions_last_reassignment(const struct incident *i)
+{
+    for (size_t n = i->actions.n; n-- > 0;) {
+        if (action_is(&i->actions.v[n], ACTION_REASSIGNED))
+            return &i->actions.v[n];
+    }
+    return NULL;
+}
+
 /* ---- replication ---- */
 
 /* Writes the mirror body with the actions from index `first` on. The body includes the incident's

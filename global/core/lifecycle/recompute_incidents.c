@@ -127,6 +127,8 @@ void incident_on_config(struct global *g, const struct global_config *old, struc
             escalate_schedule(g, i);
         }
     }
+    if (owners_changed) /* Incidents move only when all nodes have reported the change. */
+        node_status_changed_urgently(g);
     node_status_changed(g);
     owners_on_config(g);
 }
@@ -165,6 +167,7 @@ void incidents_escalate(struct global *g, struct out *out)
 static void review(struct global *g, struct incident *i, struct out *out)
 {
     sender_acks_review(g, i, out);
+    incident_revoke_outdated_acks(g, i, out);
     if (!i->resolved)
         incident_revoke_removed_users(g, i, out);
     owner_review(g, i, out);     /* Decide whose policy applies. */

@@ -91,3 +91,20 @@ void incident_revoke_removed_users(struct global *g, struct incident *i, struct 
                 arena_fmt(out_arena(out), "user %s was removed", a->user).p, out);
     }
 }
+
+void incident_revoke_outdated_acks(struct global *g, struct incident *i, struct out *out)
+{
+    const struct incident_action *d = actions_last_reassignment(i);
+
+    VEC_EACH (&i->acks, struct ack, a) {
+        /* The lap shows the order of the two events even if a clock is wrong. */
+        if (d == NULL || a->revoked || a->lap >= i->owner.lap || a->at_wall_ms >= d->at_wall_ms)
+            continue;
+        a->revoked = true;
+        ack_coverage_review(g, i);
+        incident_add_entry_once(g, i, out, "unacknowledged", str_from(d->by),
+                                STR("the incident was reassigned"), str_from(a->id));
+        incident_log(g, i, out, "unacked");
+        incident_changed(g, i);
+    }
+}
