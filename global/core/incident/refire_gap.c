@@ -49,6 +49,14 @@ void incident_record_late_end(const struct global *g, struct incident *i, const 
         record_end(g, i, site, ended_wall_ms);
 }
 
+int64_t incident_end_backlog_ms(const struct incident *i)
+{
+    if (!i->resolved || i->ended_site == NULL)
+        return 0;
+    return max_i64(
+        0, min_i64(i->resolved_wall_ms - i->ended_wall_ms, i->resolved_mono_ms - i->ended_mono_ms));
+}
+
 int64_t member_backlog_ms(const struct global *g, const struct member *m)
 {
     int64_t age_ms = node_now(g).wall_ms - clocks_translate(m->stream, m->s.first_seen_wall_ms);
@@ -77,6 +85,10 @@ int64_t incident_pause_ms(const struct global *g, const struct incident *i, cons
 
     if (i->ended_site == NULL || member_start_wall_ms(m) <= i->ended_wall_ms ||
         incident_has_paged_or_acked(i, m))
+        return 0;
+    /* The pause came before this generation, which another node has opened and paged for. */
+    if (i->generation > 1 && i->claim == CLAIM_OTHER && i->at.step >= 0 &&
+        i->opened_wall_ms >= member_start_wall_ms(m))
         return 0;
     /* The timestamps come from two clocks, and one may be wrong. */
     if (i->ended_site != m->stream->site)

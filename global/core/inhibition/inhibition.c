@@ -3,6 +3,7 @@
 #include "common/base/vec.h"
 #include "global/core/incident/incident_table.h"
 #include "global/core/incident/page_gate.h"
+#include "global/core/incident/refire_gap.h"
 #include "global/core/incident/system_alert.h"
 #include "global/core/inhibition/inhibition_timeline.h"
 #include "global/core/inhibition/rule_index.h"
@@ -178,7 +179,9 @@ static void update_entry(struct global *g, struct inhibitions *t, struct inhibit
     if (!i->resolved)
         i->inhibition.source_mono_ms = 0;
     else if (before == SOURCE_ACTIVE && i->inhibition.source_mono_ms == 0)
-        i->inhibition.source_mono_ms = node_now(g).mono_ms;
+        i->inhibition.source_mono_ms =
+            node_now(g).mono_ms -
+            min_i64(incident_end_backlog_ms(i), INHIBITION_LINGER_MS - INHIBITION_WAIT_MS);
     if (i->inhibition.was_source != (i->inhibition.source_mono_ms != 0)) {
         i->inhibition.was_source = !i->inhibition.was_source;
         incident_changed(g, i);

@@ -10,6 +10,7 @@
 #include "global/core/config/config.h"
 #include "global/core/incident/incident.h"
 #include "global/core/incident/incident_table.h"
+#include "global/core/incident/refire_gap.h"
 #include "global/core/incident/timeline.h"
 #include "global/core/node/node.h"
 #include "global/core/node/outboxes.h"
@@ -23,6 +24,7 @@
 #include "global/core/paging/responders.h"
 #include "global/core/paging/targets.h"
 #include "global/core/replication/cluster.h"
+#include "global/core/replication/mirrors.h"
 #include "global/core/sites/paging_duty_lease.h"
 #include "global/core/sites/stream_site_tables.h"
 
@@ -411,11 +413,10 @@ static bool is_still_responsible(const struct global *g, const struct incident *
 /* Returns how much of a flapping incident's long wait had passed at a site that was cut off. */
 static int64_t waited_at_site_ms(const struct global *g, const struct incident *i)
 {
-    if (!i->resolved || i->ended_site == NULL || !incident_is_flapping(i))
+    if (!i->resolved || !incident_is_flapping(i))
         return 0;
-    return max_i64(0, min_i64(min_i64(i->resolved_wall_ms - i->ended_wall_ms,
-                                      i->resolved_mono_ms - i->ended_mono_ms),
-                              node_config(g)->reopen_window_ms - RESOLVED_DELAY_MS));
+    return min_i64(incident_end_backlog_ms(i),
+                   max_i64(0, node_config(g)->reopen_window_ms - RESOLVED_DELAY_MS));
 }
 
 static struct followup due_followup(const struct global *g, const struct incident *i,
@@ -487,6 +488,22 @@ static bool has_lost_duty(const struct global *g, const struct incident *i, stru
     return false;
 }
 
+/* Returns whether a live node has the incident open, and has paged for it since it resolved here.
+ * That node knows of a firing that has not reached this node yet. */
+static bool has_paged_since_resolve(const struct global *g, const struct incident *i,
+                                    struct str node)
+{
+    const struct mirror *m = mirror_find(g, node, incident_id(i));
+
+    if (i->forced || m == NULL || m->ended_wall_ms != 0 || !global_peer_alive(g, node))
+        return false;
+    VEC_EACH (&i->paged, struct sent_page *, p) {
+        if (str_eq_c(node, (*p)->by) && (*p)->sent_wall_ms > i->resolved_wall_ms)
+            return true;
+    }
+    return false;
+}
+
 /* Returns the earliest time at which this node may send the follow-up. The node that sent the page
  * goes first. After startup, a node waits for DUTY_LEASE_MS, so that the other nodes can report the
  * follow-ups that they sent while it was down. */
@@ -503,7 +520,7 @@ static int64_t earliest_send_mono_ms(const struct global *g, const struct incide
         return max_i64(due_mono_ms, node_now(g).mono_ms) + FOLLOWUP_TAKEOVER_MS;
     if (was_paged_by_this_node(g, p))
         return due_mono_ms;
-    if (i->resolved && pager_may_miss_reopening(g, i))
+    if (i->resolved && (pager_may_miss_reopening(g, i) || has_paged_since_resolve(g, i, by)))
         return max_i64(due_mono_ms, node_now(g).mono_ms) + FOLLOWUP_TAKEOVER_MS;
     /* The cluster and the edges both notice a failure long before PEER_ALIVE_MS has passed. */
     if ((global_peer_alive(g, by) &&
@@ -746,11 +763,25 @@ static struct message_buttons buttons(void *g, struct outbox_message *outgoing,
     return ret;
 }
 
+/* Returns the open next occurrence of the incident if the follow-up would give a person a false
+ * all-clear for it, and otherwise NULL. A page that stays open in a service is closed anyway. */
+static const struct incident *still_firing_as(const struct global *g,
+                                              const struct followup_message *m)
+{
+    const struct dedup *d = dedup_find(g, str_from(m->incident->dedup_key));
+
+    if (m->event != NOTICE_RESOLVED || m->to->key[0] != '\0' || m->to->self_repeating ||
+        target_user(m->to->target).n == 0 || d == NULL || d->last == NULL || d->last == m->incident)
+        return NULL;
+    return d->last->resolved ? NULL : d->last;
+}
+
 static int64_t prepare(void *g, struct outbox_message *outgoing, struct now now, struct out *out)
 {
     struct followup_message *m = message_of(outgoing);
     int64_t at = earliest_send_mono_ms(g, m->incident, m->to, m->due_mono_ms);
     const struct receiver_integration *to = sent_page_integration(g, m->to);
+    const struct incident *next = still_firing_as(g, m);
 
     m->pages_n = m->to->page_count;
     /* Call reopen_notice_may_send before checking `at`, because it may page the current step again,
@@ -763,10 +794,15 @@ static int64_t prepare(void *g, struct outbox_message *outgoing, struct now now,
         give_up(g, m, STR("the receiver was removed from the configuration"), out);
         return TIME_NEVER;
     }
-    if (!notice_is_wanted(to, m->event)) {
+    if (!notice_is_wanted(to, m->event) ||
+        (next != NULL && find(&next->paged, m->to->target, m->to->integration, "") != NULL)) {
         finish(g, m, out);
         return TIME_NEVER;
     }
+    if (next != NULL)
+        return now.mono_ms + RESOLVED_DELAY_MS;
+    if (outgoing->attempt.tries == 0) /* Another node may have paged the recipient since. */
+        outgoing->duplicate_cause = duplicate_cause_of(g, m);
     outbox_bind(outbox(g), outgoing, node_config(g), str_from(m->to->target), to, out_arena(out));
     outgoing->digest = m->to->self_repeating ? DIGEST_GROUP_NONE
                                              : digest_group_of(g, m->incident, m->to->target, to);

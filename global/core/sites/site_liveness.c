@@ -160,6 +160,11 @@ int64_t site_backlog_since(const struct global *g, const struct site *site)
         site->outage_end_mono_ms > 0 &&
         node_now(g).mono_ms - site->outage_end_mono_ms < node_config(g)->reopen_window_ms;
 
+    /* Another node may relay news of a site that has not reconnected to this node yet. */
+    if (site->last_heard_mono_ms < 0)
+        return node_context(g)->started_mono_ms - MS_PER_DAY;
+    if (node_now(g).mono_ms - site->last_heard_mono_ms >= OUTAGE_MS)
+        return site->last_heard_mono_ms;
     return recently_reconnected ? site->outage_start_mono_ms : node_now(g).mono_ms;
 }
 
