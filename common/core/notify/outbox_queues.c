@@ -2,6 +2,9 @@
 
 #include "common/core/notify/digest.h"
 
+/* A digest that begins this soon after the interval still belongs to the same series. */
+#define SERIES_GAP_MS (10 * MS_PER_S)
+
 struct outbox_queue {
     char *name; /* The integration's name, as in attempt.entry, and then the digest group. */
     enum digest_group group;
@@ -357,7 +360,8 @@ static void run_queue(struct outbox *o, struct outbox_queue *q, struct now now, 
 
     if (outbox_is_in_flight(&q->request))
         return;
-    at = is_empty ? max_i64(q->next_digest_mono_ms, q->retry_mono_ms) : due_mono_ms(o, q);
+    at = is_empty ? max_i64(q->next_digest_mono_ms + SERIES_GAP_MS, q->retry_mono_ms)
+                  : due_mono_ms(o, q);
     if (at > now.mono_ms) {
         (void)attempt_stop(&o->attempts, &q->request.attempt, out);
         heap_set(&o->queue_timers, &q->timer, at);

@@ -25,7 +25,9 @@ static const struct sent_page *latest_page(const struct incident *i, struct str 
 static bool has_unconfirmed_page(const struct global *g, const struct incident *i, struct str user)
 {
     VEC_EACH (&i->marks, struct mark, m) {
-        if (!m->done && !m->failed && (m->tried_after_ms > 0 || !m->own) &&
+        if (!m->done && !m->failed &&
+            (m->tried_after_ms > 0 ||
+             (!m->own && !target_gets_digests(node_config(g), str_from(m->target)))) &&
             str_eq(target_user(m->target), user) && mark_due_mono(g, m) <= node_now(g).mono_ms)
             return true;
     }
