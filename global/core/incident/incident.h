@@ -11,9 +11,9 @@
  *               │         firing again for reopen_window              │
  *               └─ no alert fires, or forced ──────▶ resolved ◀───────┘
  *
- * If an alert with the same key fires within reopen_window, a resolved incident reopens with its
- * acks and its escalation step. After that window, or if a user resolved the incident by force, the
- * alert opens the next generation.
+ * If an alert with the same key fires within reopen_window, a resolved incident reopens at its
+ * escalation step. After that window, or if a user resolved the incident by force, the alert opens
+ * the next generation.
  *
  * The state is always derived from the incident's data, and transitions are never queued. An
  * incident is resolved if no member holds it open, and acknowledged if it has an ack that is not
@@ -84,6 +84,8 @@ struct mark {
     /* The page may have arrived already, for example because its request was canceled in flight.
      * This is sent in the mirror, but not stored in the row. */
     bool maybe_sent;
+    /* Why a canceled page may have been sent by another node or process, or NULL. */
+    const char *duplicate_cause;
     /* The previous process of this node was responsible for the page, and may have sent it. */
     bool interrupted;
     /* Earliest time to send the page under the user's notification rules, or 0 to send it

@@ -80,20 +80,17 @@ const struct incident_action *escalate_assignment(const struct incident *i)
     return d != NULL && action_is(d, ACTION_REASSIGNED) ? d : NULL;
 }
 
-/* Returns whether a request still needs a step, or an escalate request ended an acknowledgement in
- * the current round. When an acknowledgement ends in any other way, a new lap starts. */
+/* Returns whether a request still needs a step, or an unanswered escalation has ended an
+ * acknowledgement. Older releases do not record which acknowledgements a request has ended. */
 static bool must_reach_root(const struct incident *i)
 {
-    bool ended = false, escalated = false;
-
-    if (open_override(i) != NULL)
-        return true;
-    VEC_EACH (&i->acks, const struct ack, a)
-        ended |= a->revoked && a->lap == i->at.lap;
-    VEC_EACH (&i->actions, const struct incident_action, d)
-        escalated |= action_is(d, ACTION_ESCALATED) && d->at.lap == i->at.lap &&
-                     d->at.phase == i->at.phase && d->at.round == i->at.round;
-    return ended && escalated;
+    VEC_EACH (&i->actions, const struct incident_action, d) {
+        if (action_is(d, ACTION_ESCALATED) &&
+            (d->outranks ? d->acks[0] != '\0' && action_is_open(i, d)
+                         : d->at.lap == i->at.lap && i->acks.n > 0))
+            return true;
+    }
+    return open_override(i) != NULL;
 }
 
 /* Returns whether the escalation may stop at the end of the policy. This requires `on_exhausted:

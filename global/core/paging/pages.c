@@ -68,8 +68,11 @@ static void drop_page(struct global *g, struct page *p, const char *cause, struc
 {
     struct mark *m = mark_find(p->incident, str_from(p->target), str_from(p->reason));
 
-    if (m != NULL && (outbox_is_in_flight(&p->outgoing) || p->outgoing.duplicate_cause[0] != '\0'))
+    if (m != NULL &&
+        (outbox_is_in_flight(&p->outgoing) || attempt_may_have_arrived(&p->outgoing.attempt)))
         m->maybe_sent = true;
+    if (m != NULL && p->outgoing.duplicate_cause[0] != '\0')
+        m->duplicate_cause = p->outgoing.duplicate_cause;
     if (m != NULL && attempt_may_have_arrived(&p->outgoing.attempt))
         m->interrupted = false;
     if (out != NULL && attempt_may_have_arrived(&p->outgoing.attempt))
@@ -182,13 +185,16 @@ static const char *duplicate_cause_of(const struct global *g, const struct incid
         return "";
     if (m->maybe_sent)
         return "ambiguous_send";
+    if (m->duplicate_cause != NULL)
+        return m->duplicate_cause;
     if (!m->own && i->claim != CLAIM_RESTORED && was_due_while_resolved(g, i, m))
         return "";
     if (i->claim == CLAIM_TAKEN_OVER || (!m->own && i->claim != CLAIM_RESTORED))
         return "takeover";
     if (!m->own || i->claim == CLAIM_HERE_AGAIN)
         return "restart";
-    return i->split ? "dc_split" : "";
+    return i->split || (i->claim == CLAIM_OTHER && pager_may_be_partitioned(g, i)) ? "dc_split"
+                                                                                   : "";
 }
 
 void page_key(const struct incident *i, const struct mark *m, size_t integration, struct arena *a,
@@ -209,12 +215,15 @@ static void make_page(struct global *g, struct incident *i, struct mark *m, size
 {
     struct page *p = xcalloc(1, sizeof(*p));
     int64_t at = node_now(g).mono_ms;
+    struct str winner;
 
-    /* Another node claimed the step and is probably sending this page, so wait to avoid a
+    /* Another node created the mark and is probably sending this page, so wait to avoid a
      * duplicate. */
     if (!m->own && i->claim == CLAIM_OTHER)
         at = max_i64(at, max_i64(i->step_received_mono_ms, mark_due_mono(g, m)) +
                              PAGE_TAKEOVER_WAIT_MS);
+    else if (!m->own && !m->interrupted && escalate_pager(g, i, &winner) == PAGER_OTHER)
+        at = max_i64(at, mark_due_mono(g, m)) + PAGE_TAKEOVER_WAIT_MS;
     p->incident = i;
     p->generation = i->generation;
     p->at = i->at;
@@ -292,7 +301,7 @@ void page_record_interrupted(struct global *g, struct incident *i, struct mark *
         if ((m->accepted_by & integration_bit(n)) == 0)
             sent_pages_add(g, i, str_from(m->target), &r->v[n], str_from(key), out);
     }
-    m->maybe_sent = true; /* If the page becomes due again, it is a possible duplicate. */
+    m->duplicate_cause = "restart"; /* If the page becomes due again, it is a possible duplicate. */
 }
 
 void pages_record_interrupted(struct global *g, struct incident *i, struct out *out)
@@ -574,6 +583,9 @@ static int64_t not_before(struct global *g, struct page *p, struct out *out)
         return node_now(g).mono_ms + PAGE_TAKEOVER_WAIT_MS;
     if (!escalate_may_send(g, p->incident))
         return node_now(g).mono_ms + DUTY_RECHECK_MS;
+    /* A page from before an outage may be for an alert whose resolve is about to arrive. */
+    if (p->incident->claim < CLAIM_TAKEN_OVER && pager_backlog_mono(g, p->incident) != 0)
+        return pager_backlog_mono(g, p->incident);
     if (p->txn != 0)
         return node_now(g).mono_ms;
     p->txn = max_i64(1, (int64_t)global_txn(g, out));

@@ -492,6 +492,11 @@ int64_t marks_first_try_ms(const struct global *g, const struct incident *i, boo
     int64_t ret = from_ms;
     bool any = false;
 
+    /* A successor's page counts only if it has replaced all pages of the step. */
+    VEC_EACH (&i->marks, const struct mark, m)
+        any |= begins_step(m) && !is_responder_reason(m->reason) &&
+               strcmp(m->reason, "shift_change") != 0;
+
     VEC_EACH (&i->marks, const struct mark, m) {
         const struct incident_action *request =
             of_assignee ? responder_request(i, m->reason) : NULL;
@@ -507,7 +512,9 @@ int64_t marks_first_try_ms(const struct global *g, const struct incident *i, boo
                  (m->own || target_gets_digests(node_config(g), str_from(m->target))))
             ret = max_i64(ret, node_now(g).mono_ms - i->step_mono_ms);
     }
-    return min_i64(ret, from_ms + DIGEST_INTERVAL_MS + TAKEOVER_MS);
+    /* No page can be sent while the incident is resolved. */
+    return min_i64(ret, max_i64(from_ms, i->reopened_mono_ms - i->step_mono_ms) +
+                            DIGEST_INTERVAL_MS + TAKEOVER_MS);
 }
 
 /* Returns whether `b` is a later reminder of the same page as `a`. */
@@ -563,6 +570,9 @@ void marks_leave_step(const struct global *g, struct incident *i, bool policy_co
               (policy_continues && (p != NULL || !m->own ||
                                     target_gets_digests(node_config(g), str_from(m->target))))))) {
             m->tried_after_ms = m->tried_after_ms > 0;
+            /* Like a delayed rule, a page of an earlier step does not start the next delay. */
+            if (m->due_wall_ms == 0 && !is_responder_reason(m->reason))
+                m->due_wall_ms = i->step_wall_ms;
             i->marks.v[kept++] = *m;
             continue;
         }
@@ -681,28 +691,6 @@ bool target_suits_low_urgency(const struct global_config *c, struct str target)
     return !is_excluded;
 }
 
-bool targets_replace(const struct global *g, struct incident *i, struct str gone, struct str reason)
-{
-    /* Copy the mark, because adding marks may move the array. Its strings stay valid. */
-    struct mark was = *mark_find(i, gone, reason);
-    struct target_list targets = target_list_for(g, i);
-    bool any = false;
-
-    resolve_position(g, i, &i->at, &targets);
-    VEC_EACH (&targets, const struct resolved_target, t) {
-        struct mark *m =
-            mark_find(i, t->text, reason) == NULL ? add_target_mark(g, i, t, was.reason) : NULL;
-
-        if (m == NULL)
-            continue;
-        m->maybe_sent = was.maybe_sent;
-        notified_add(&i->notified, t->text, false);
-        any = true;
-    }
-    target_list_clear(&targets);
-    return any;
-}
-
 bool targets_exist(const struct global_config *c, const char *target_kind, struct str name)
 {
     if (strcmp(target_kind, "user") == 0)
@@ -730,6 +718,32 @@ static void resolve_request(const struct global *g, const char *target_kind, str
                                                            : NULL,
                       ret);
     }
+}
+
+bool targets_replace(const struct global *g, struct incident *i, struct str gone, struct str reason)
+{
+    /* Copy the mark, because adding marks may move the array. Its strings stay valid. */
+    struct mark was = *mark_find(i, gone, reason);
+    struct target_list targets = target_list_for(g, i);
+    const struct incident_action *request = responder_request(i, was.reason);
+    bool any = false;
+
+    if (request != NULL)
+        resolve_request(g, request->target_kind, str_from(request->name), &targets);
+    else
+        resolve_position(g, i, &i->at, &targets);
+    VEC_EACH (&targets, const struct resolved_target, t) {
+        struct mark *m =
+            mark_find(i, t->text, reason) == NULL ? add_target_mark(g, i, t, was.reason) : NULL;
+
+        if (m == NULL)
+            continue;
+        m->maybe_sent = was.maybe_sent;
+        notified_add(&i->notified, t->text, false);
+        any = true;
+    }
+    target_list_clear(&targets);
+    return any;
 }
 
 bool targets_request_includes(const struct global *g, const char *target_kind, struct str name,

@@ -121,7 +121,8 @@ static struct str choose_pager(const struct global *g, const struct stream *of, 
 {
     struct str holder = last_holder(of);
 
-    if (node_status_group_on_duty(g, of))
+    if (node_status_group_on_duty(g, of) ||
+        node_status_peer_contact_ago(g, of->site, of) != TIME_NEVER)
         return STR("");
     return holder.n > 0 && is_live(g, holder) ? holder : fallback;
 }

@@ -206,9 +206,10 @@ int64_t standby_delay_until_mono(const struct global *g, const struct incident *
 
     /* The first page to the owning team never waits, because standby pages only the site's local
      * receivers. For an acknowledged incident, the next step is the team's first page for new
-     * alerts, so it does not wait either. */
+     * alerts, so it does not wait either. Neither does a step that a suppression has interrupted.
+     */
     if (i->at.step < 0 || incident_acked(i) || escalate_is_restarting(i) ||
-        escalate_is_requested(i))
+        escalate_is_requested(i) || i->resumed_mono_ms != 0)
         return 0;
     TAILQ_FOREACH (m, &i->members, incident_link) {
         struct standby_key x = key_of(m);
