@@ -93,12 +93,12 @@ def test_a_site_that_nobody_pages_for_when_it_is_cut_off_is_a_note(check):
     assert bad.returncode == 1 and 'fed:6: undefined receiver "b"\n' in bad.stdout
 
 
-def test_a_standby_user_must_exist_at_the_global_tier(check):
-    files = ("--federation.config", "fed", "am", "global.yml")
+@pytest.mark.parametrize("files", [("--federation.config", "fed", "am", "global.yml"), ("global.yml", "fed")])
+def test_a_standby_user_must_exist_at_the_global_tier(check, files):
     named = FEDERATION.replace("receiver: a", "receiver: a, user: ann")
     warning = 'standby step 1 pages "ann", who is not a user'
     assert warning in check(*files, am=EDGE, fed=named, **{"global.yml": GLOBAL}).stdout
-    assert check("global.yml", "fed").returncode == 0
+    assert check(*files).returncode == 0
     known = check(*files, **{"global.yml": GLOBAL + "users: [{name: ann, notify: [{receiver: sre}]}]\n"})
     assert known.returncode == 0 and warning not in known.stdout
 

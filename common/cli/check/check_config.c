@@ -210,16 +210,13 @@ static bool print_federation(const struct named_file *f, const struct federation
     return print_receiver_lints(f->path, &c->receivers, check->strict) && good;
 }
 
-/* Loads the parts that federation_load skips if it has no Alertmanager configuration. Of the
- * standby steps, only their number is stored. Returns whether anything remains unchecked. */
+/* Loads the parts that federation_load skips if it has no Alertmanager configuration. Returns
+ * whether anything remains unchecked. */
 static bool load_without_alertmanager(struct config_loader *l, const struct yaml_node *root,
                                       struct federation_config *c)
 {
-    const struct yaml_node *steps = yaml_find(yaml_find(root, "standby"), "steps");
-
     l->tocsin_format = l->global_unknown = true;
     receivers_load(l, yaml_find(root, "receivers"), &c->receivers);
-    c->standby.steps_n = steps != NULL ? steps->n : 0;
     return c->receivers.n + c->standby.steps_n + c->fallbacks_n > 0;
 }
 

@@ -152,10 +152,10 @@ static const struct config_field standby_fields[] = {
 };
 static const struct config_section standby_section = {"standby", KEYS(standby_fields)};
 
-static bool step_has_receiver(const struct standby_step *step, const struct receiver *r)
+static bool repeats_receiver(const struct notify_text *v, size_t n)
 {
-    for (size_t i = 0; i < step->notify_n; i++) {
-        if (step->notify[i] == r)
+    for (size_t i = 0; i < n; i++) {
+        if (str_eq(v[i].receiver, v[n].receiver))
             return true;
     }
     return false;
@@ -171,13 +171,10 @@ static void resolve_step(const struct federation_loader *l, const struct step_te
     ret->users = users;
     ret->notify = ARENA_ARRAY(l->base.arena, const struct receiver *, text->notify.n);
     for (size_t i = 0; i < text->notify.n; i++) {
-        const struct receiver *r = find_step_receiver(l, v[i].receiver);
-
-        /* an unknown receiver has already been reported as an error */
-        if (r == NULL || step_has_receiver(ret, r))
+        if (repeats_receiver(v, i))
             continue;
         users[ret->notify_n] = v[i].user;
-        ret->notify[ret->notify_n++] = r;
+        ret->notify[ret->notify_n++] = l->am != NULL ? find_step_receiver(l, v[i].receiver) : NULL;
     }
 }
 
@@ -191,8 +188,6 @@ static void parse_standby(struct config_loader *l, const struct yaml_node *n, vo
     if (n->kind == YAML_NULL)
         return;
     config_load(l, n, &standby_section, &text);
-    if (fl->am == NULL)
-        return;
     steps = text.steps.v;
     c->steps = ARENA_ARRAY(l->arena, struct standby_step, text.steps.n);
     for (size_t i = 0; i < text.steps.n; i++)
