@@ -172,9 +172,9 @@ async function act(i, name, runAction) {
 
 /** @param {Incident} i */
 function confirmEscalation(i) {
-  const who = i.next ? i.next.join(", ") : i.acked_by ? "the first step of the policy again" : "the root team", urgency = urgencyChoice();
+  const who = i.next ? i.next.join(", ") : i.acked_by ? "the first step of the policy again" : "the root team", urgency = urgencyChoice(i.urgency === "low");
   dialog("Escalate now?", [element("p", {}, who ? `This will page ${who}.` : "No one is on call for the next step, so the step after it follows."),
-    ...(i.acked_by ? [element("p", { class: "soft" }, "Escalating removes all acknowledgements.")] : []), ...(i.urgency === "low" ? [urgency.field] : [])],
+    ...(i.acked_by ? [element("p", { class: "soft" }, "Escalating removes all acknowledgements.")] : []), ...urgency.fields],
   { text: "Escalate", run: () => fromDialog(i, "escalate")(urgency.body()) });
 }
 
@@ -213,8 +213,8 @@ export function actionForm(i, runAction) {
     open && action("snooze", "Snooze", "clock", () => snoozeDialog("Snooze incident", fromDialog(i, "snooze"))),
     open && !edge && action("escalate", "Escalate", "up", () => confirmEscalation(i), "e"),
     loggedIn && !edge && i.state === "acknowledged" && action("unack", "Unacknowledge", "history"),
-    loggedIn && !edge && action("reassign", "Reassign", "route", () => reassignDialog("Reassign incident", fromDialog(i, "reassign"), noteInput()?.value)),
-    loggedIn && !edge && action("responders", "Add responder", "people", () => responderDialog(fromDialog(i, "responders"), noteInput()?.value || "")),
+    loggedIn && !edge && action("reassign", "Reassign", "route", () => reassignDialog("Reassign incident", fromDialog(i, "reassign"), i.urgency === "low", noteInput()?.value)),
+    loggedIn && !edge && action("responders", "Add responder", "people", () => responderDialog(fromDialog(i, "responders"), i.urgency === "low", noteInput()?.value || "")),
     loggedIn && !!silence && action("silence", "Silence", "muted", () => location.assign(silence)),
   ].flatMap(b => b || []);
   // A refresh keeps a form whose markup is unchanged, so the markup includes the data that the handlers use.

@@ -128,7 +128,8 @@ function actionButtons(incidents, run) {
     ] : []),
     ...(open && !edge ? [
       one("resolve", "Resolve", () => resolveDialog(incidents)),
-      one("reassign", "Reassign", () => reassignDialog(`Reassign ${what}`, request => applyToAll("reassign", incidents, request))),
+      one("reassign", "Reassign", () => reassignDialog(`Reassign ${what}`, request => applyToAll("reassign", incidents, request),
+        incidents.some(i => i.urgency === "low"))),
     ] : []),
     one("note", "Add note", () => noteDialog(incidents)),
   ];

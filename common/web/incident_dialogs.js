@@ -61,11 +61,11 @@ export function snoozeDialog(title, run) {
 
 /**
  * Asks for a user, a schedule or a team of the configuration, and a note.
- * @param {{title: string, about: string, verb: string, kinds: [TargetKind, ...TargetKind[]], comment: string}} texts
+ * @param {{title: string, about: string, verb: string, kinds: [TargetKind, ...TargetKind[]], comment: string, lowUrgency: boolean}} options
  * @param {(request: TargetRequest) => Promise<unknown>} run
  */
-function targetDialog({ title, about, verb, kinds, comment }, run) {
-  const target = select("target", []), errors = element("div", { role: "alert" }), urgency = urgencyChoice();
+function targetDialog({ title, about, verb, kinds, comment, lowUrgency }, run) {
+  const target = select("target", []), errors = element("div", { role: "alert" }), urgency = urgencyChoice(lowUrgency);
   const note = /** @type {HTMLInputElement} */ (element("input", { id: "target-note", maxlength: "250", autocomplete: "off", value: comment }));
   /** @type {Record<string, string[]> | undefined} */
   let names;
@@ -80,7 +80,7 @@ function targetDialog({ title, about, verb, kinds, comment }, run) {
       kind = value;
       fill();
     }),
-    field("Name", target), errors, field("Note (optional)", note), urgency.field,
+    field("Name", target), errors, field("Note (optional)", note), ...urgency.fields,
   ], { text: verb, run: () => run({ [kind]: target.value, comment: note.value, ...urgency.body() }) });
   callApi("api/v1/targets").then(response => {
     names = response;
@@ -91,25 +91,29 @@ function targetDialog({ title, about, verb, kinds, comment }, run) {
 /**
  * @param {string} title
  * @param {(request: TargetRequest) => Promise<unknown>} run
+ * @param {boolean} lowUrgency
  * @param {string} [comment] The initial note.
  */
-export function reassignDialog(title, run, comment = "") {
-  targetDialog({ title, verb: "Reassign", kinds: ["team", "user"], comment,
+export function reassignDialog(title, run, lowUrgency, comment = "") {
+  targetDialog({ title, verb: "Reassign", kinds: ["team", "user"], comment, lowUrgency,
     about: "Reassigning removes all acknowledgements and pages the new team or user. A team escalates with its own policy." }, run);
 }
 
 /**
  * @param {(request: TargetRequest) => Promise<unknown>} run
+ * @param {boolean} lowUrgency
  * @param {string} comment The initial note.
  */
-export function responderDialog(run, comment) {
-  targetDialog({ title: "Add a responder", verb: "Add responder", kinds: ["user", "schedule", "team"], comment,
+export function responderDialog(run, lowUrgency, comment) {
+  targetDialog({ title: "Add a responder", verb: "Add responder", kinds: ["user", "schedule", "team"], comment, lowUrgency,
     about: "The responder is paged even if someone else has acknowledged the incident. The owning team does not change." }, run);
 }
 
-/** Returns the choice to raise the urgency, and a function that returns its part of the request. */
-export function urgencyChoice() {
-  const list = select("urgency", []);
-  list.append(element("option", { value: "" }, "Unchanged"), element("option", { value: "high" }, "High, so that pages can wake people"));
-  return { field: field("Urgency", list), body: () => list.value ? { urgency: list.value } : {} };
+/**
+ * Returns the field for raising the urgency, if the urgency is low, and a function that returns its part of the request.
+ * @param {boolean} lowUrgency
+ */
+export function urgencyChoice(lowUrgency) {
+  const list = select("request-urgency", [["", "Unchanged"], ["high", "High, so that pages can wake people"]]);
+  return { fields: lowUrgency ? [field("Urgency", list)] : [], body: () => list.value ? { urgency: list.value } : {} };
 }

@@ -4,6 +4,7 @@ from __future__ import annotations
 import re
 from typing import Any
 
+import pytest
 from browser import Browser
 from cluster import PASSWORD, wait_for
 from web_company import VIEWER, alert, moment
@@ -164,6 +165,29 @@ def test_every_action_with_a_login(world: World, screen: Browser) -> None:
     assert re.search(r"Resolved \d+ \w+ ago\.", screen.text()) and "escalation" not in world.ask(path)
     screen.click(".panel-head a")
     screen.until("Acknowledged by alice: on it")
+
+
+@pytest.mark.parametrize(("title", "action", "user"), [("BackupTooOld", "escalate", "mei"), ("CertificateExpiring", "responders", "ren")])
+def test_a_request_raises_the_urgency(world: World, screen: Browser, title: str, action: str, user: str) -> None:
+    world.fire("fra1", [critical(title, "index1", "search")])
+    world.until_paged(title)
+    path = show(world, screen, title, "haruto")
+    assert "low urgency" in texts(screen, "#badges .badge")
+
+    screen.click(f"#{action}")
+    screen.click("dialog option[value=high]")
+    if action == "escalate":
+        screen.click("#dialog-submit")
+    else:
+        choose(screen, "user", user)
+    until_result(screen, f"Paging {user}.")
+    screen.until("(urgency raised)")
+    assert "high urgency" in texts(screen, "#badges .badge")
+    wait_for("a high-urgency page", 20, lambda: world.ask(path)["notified"].get(f"{user}/push"))
+
+    screen.click(f"#{action}")
+    assert "Urgency" not in texts(screen, "dialog label")
+    screen.click("#dialog-close")
 
 
 def test_inhibition_silencing_and_roles(world: World, screen: Browser) -> None:

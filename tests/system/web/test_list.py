@@ -230,6 +230,14 @@ def test_actions_on_one_or_several_incidents(world: Installation, phone: Phone) 
     phone.until("Reassigned 1 incident.")
     assert world.one("slowqueries")["team"] == "network"
 
+    phone.bulk("reassign", backup)
+    phone.press("#target [value=db]")
+    assert phone.run("return [...document.querySelectorAll('dialog label')].every(label => label.control.closest('dialog'))")
+    phone.press("dialog [value=high]")
+    phone.press("#dialog-submit")
+    wait_for("the raised urgency", PATIENCE_S, lambda: world.one("backuplate")["urgency"] == "high" and "Low urgency" not in phone.run(
+        "return document.querySelector('tbody').textContent"))
+
     phone.bulk("resolve", disk, link)  # Alice has no role for the team of LinkDown.
     phone.press("#force")
     phone.press("#dialog-submit")
