@@ -173,6 +173,9 @@ int64_t outbox_next_ms(const struct outbox *o);
 bool outbox_delivered(struct outbox *o, const struct engine_delivery *d, struct now now,
                       struct out *out);
 
+/* Returns when the queue in which the message waits runs next (mono), or 0 if it does not wait. */
+int64_t outbox_held_until(const struct outbox_message *m);
+
 /* For build_digest. Returns the subject of the message that began this series of digests, or "". */
 struct str outbox_series_opener(const struct outbox_message *m);
 

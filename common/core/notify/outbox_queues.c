@@ -123,6 +123,11 @@ static int64_t due_mono_ms(const struct outbox *o, const struct outbox_queue *q)
     return only_continues(q) ? at : max_i64(at, q->next_digest_mono_ms);
 }
 
+int64_t outbox_held_until(const struct outbox_message *m)
+{
+    return m->queue != NULL && heap_has(&m->queue->timer) ? m->queue->timer.at_ms : 0;
+}
+
 bool outbox_enqueue(struct outbox *o, struct outbox_message *m, struct now now, struct out *out)
 {
     struct outbox_queue *q;

@@ -9,6 +9,16 @@
 _Static_assert(offsetof(struct global, context) == offsetof(struct node_head, context),
                "node_context relies on the layout of struct global");
 
+const struct global *node_at(const struct global *g, int64_t mono_ms, struct arena *a)
+{
+    struct global *view = ARENA_NEW(a, struct global);
+
+    *view = *g;
+    view->context.now.wall_ms += mono_ms - node_now(g).mono_ms;
+    view->context.now.mono_ms = mono_ms;
+    return view;
+}
+
 uint64_t global_txn(struct global *g, struct out *out)
 {
     /* The results of all earlier transactions may have been reported already, so start a new one to

@@ -133,6 +133,10 @@ static inline const struct global_events *node_events(const struct global *g)
     return node_context(g)->events;
 }
 
+/* Returns a view of the node whose clocks show a later time, for predictions. It shares the state
+ * of all modules with `g`, so it must be used only for queries, and only in this engine step. */
+const struct global *node_at(const struct global *g, int64_t mono_ms, struct arena *a);
+
 /* Returns the transaction that a reply or an outgoing request must wait for. That is the
  * transaction of this engine step if it has written rows, and otherwise the most recent one. While
  * the database is failing, writes a probe row if necessary, so that there is a transaction whose

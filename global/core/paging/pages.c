@@ -136,6 +136,11 @@ static bool is_wanted(const struct global *g, const struct incident *i, const ch
                : responder_waits(i, reason);
 }
 
+bool page_is_owed(const struct global *g, const struct incident *i, const struct mark *m)
+{
+    return !m->done && !m->failed && is_wanted(g, i, m->reason);
+}
+
 /* Drops the incident's pages and cancels their requests as far as possible. A canceled request may
  * still have arrived. If the page becomes due again, for example after the incident is
  * unacknowledged, it is therefore marked as a possible duplicate. */

@@ -68,6 +68,8 @@ void pages_drop_done(struct global *g, struct incident *i, struct out *out);
  * whether they must be sent again if the incident reopens, so canceling them could cause a needless
  * duplicate. */
 void pages_drop_waiting(struct global *g, struct incident *i, const char *cause, struct out *out);
+/* Returns whether the mark's page is still to be sent, and the incident's state allows it. */
+bool page_is_owed(const struct global *g, const struct incident *i, const struct mark *m);
 /* Returns whether this node may be sending the mark's page, so that a crash would interrupt it. */
 bool page_is_sent_from_here(const struct incident *i, const struct mark *m);
 /* Call this when a mark's page is no longer needed. If a crash interrupted the page, it may have

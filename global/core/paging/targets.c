@@ -486,6 +486,11 @@ bool marks_step_is_untried(const struct incident *i)
     return any;
 }
 
+bool mark_awaits_first_try(const struct global *g, const struct mark *m)
+{
+    return is_untried(m) && (m->own || target_gets_digests(node_config(g), str_from(m->target)));
+}
+
 int64_t marks_first_try_ms(const struct global *g, const struct incident *i, bool of_assignee,
                            int64_t from_ms)
 {
@@ -508,8 +513,7 @@ int64_t marks_first_try_ms(const struct global *g, const struct incident *i, boo
         any = true;
         if (m->tried_after_ms > 1)
             ret = max_i64(ret, m->tried_after_ms);
-        else if (is_untried(m) &&
-                 (m->own || target_gets_digests(node_config(g), str_from(m->target))))
+        else if (mark_awaits_first_try(g, m))
             ret = max_i64(ret, node_now(g).mono_ms - i->step_mono_ms);
     }
     /* No page can be sent while the incident is resolved. */
