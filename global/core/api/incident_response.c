@@ -21,12 +21,12 @@
 #include "global/core/node/node.h"
 #include "global/core/paging/ack_links.h"
 #include "global/core/paging/escalate.h"
+#include "global/core/paging/pages.h"
 #include "global/core/paging/paging_node_selection.h"
 #include "global/core/paging/responders.h"
 #include "global/core/paging/targets.h"
 #include "global/core/preview/escalation_forecast.h"
 #include "global/core/sites/reported_alerts.h"
-#include "global/core/standby/resume_after_standby.h"
 
 #define MEMBERS_SHOWN_MAX 1000
 
@@ -120,7 +120,9 @@ static void add_detail(struct json_writer *w, const struct incident *i)
 void incident_view_fields(struct json_writer *w, const struct global *g, const struct incident *i)
 {
     struct next_step next = escalate_next(g, i);
-    int64_t due = next.due_mono_ms, ack_ends = escalate_ack_ends_mono(g, i);
+    int64_t due =
+        next.due_mono_ms != TIME_NEVER ? escalation_forecast_next_wall_ms(g, i) : TIME_NEVER;
+    int64_t ack_ends = escalate_ack_ends_mono(g, i);
     const struct ack *snooze = ack_ends != TIME_NEVER ? ack_current_snooze(i) : NULL;
     struct str paging_node = STR_EMPTY;
     struct member *m;
@@ -152,10 +154,8 @@ void incident_view_fields(struct json_writer *w, const struct global *g, const s
     JSON_PUT(w, KV("phase", i->at.phase), KV("round", i->at.round), KV("step", i->at.step));
     if (i->new_alerts.n > 0)
         json_put_u64(w, "new_alerts", ack_coverage_uncovered_count(g, i));
-    if (due != TIME_NEVER) {
-        due = max_i64(max_i64(due, standby_delay_until_mono(g, i)), node_now(g).mono_ms);
-        json_put_time(w, "next_step_at", node_now(g).wall_ms + due - node_now(g).mono_ms);
-    }
+    if (due != TIME_NEVER)
+        json_put_time(w, "next_step_at", due);
     if (ack_ends != TIME_NEVER)
         json_put_time(w, "ack_ends_at",
                       node_now(g).wall_ms + max_i64(0, ack_ends - node_now(g).mono_ms));
@@ -255,9 +255,7 @@ static void add_pages(struct json_writer *w, const struct global *g, const struc
         json_open_object(w);
         JSON_PUT(w, KV("target", k->target), KV("reason", k->reason), KV("accepted", k->done),
                  KV("refused", k->failed));
-        if (!k->done && !k->failed && k->due_wall_ms > node_now(g).wall_ms &&
-            (is_responder_reason(k->reason) ? responder_waits(i, k->reason)
-                                            : !i->resolved && !incident_acked(i)))
+        if (k->due_wall_ms > node_now(g).wall_ms && page_is_owed(g, i, k))
             json_put_time(w, "due_at", k->due_wall_ms);
         json_close_object(w);
     }
@@ -274,7 +272,7 @@ static void add_owner(struct json_writer *w, const struct global *g, const struc
         json_put_u64(w, "team_changes", i->owner.n);
     if (i->owner.lap > 0)
         json_put_bool(w, "reassigned", true);
-    if (i->owner.user[0] != '\0')
+    if (i->resolved ? i->owner.user[0] != '\0' : incident_holder(g, i).user != NULL)
         json_put_str(w, "given_to", str_from(i->owner.user));
     arena_free(a);
 }
@@ -283,12 +281,13 @@ static void add_owner(struct json_writer *w, const struct global *g, const struc
  * If the acknowledgement has a timeout, also writes the targets that are paged after it expires. */
 static void add_next(struct json_writer *w, const struct global *g, const struct incident *i)
 {
-    struct next_step next = escalate_next(g, i), restart = escalate_after_ack(g, i);
+    struct next_step next = escalate_next(g, i);
+    struct position restart = escalate_restart_position(g, i, STR_EMPTY);
 
     if (!i->resolved && next.exists && next.paused == NULL)
         targets_put(w, "next", g, i, &next.at);
     if (escalate_ack_ends_mono(g, i) != TIME_NEVER)
-        targets_put(w, "after_ack", g, i, &restart.at);
+        targets_put(w, "after_ack", g, i, &restart);
 }
 
 static void add_manual(struct json_writer *w, const struct system_alert *s)

@@ -302,13 +302,7 @@ static const char *advance_position(struct global *g, struct incident *i, enum p
                          (!i->at.to_assignee || incident_has_ack(i))))
         reason = new_alerts_reason(i, out);
     leave_step(g, i, !new_lap && !owner_changed && next->reason == NULL, out);
-    i->last_silent_round = escalate_is_last_silent_round(g, i, &next->at);
-    i->low_urgency_step = incident_is_low_urgency(g, i);
-    i->at = next->at;
-    if (owner_changed && !i->at.to_assignee)
-        i->at.step = (int)targets_first_step(g, i, escalate_team(g, i, i->at.phase));
-    incident_raise_rounds(i, i->at.round);
-    i->step_wall_ms = node_now(g).wall_ms;
+    escalate_enter_step(g, i, next->at, owner_changed);
     incident_snapshot_cursors(i, &i->notified_known);
     note_paged_extent(g, i);
     return reason;
@@ -363,7 +357,7 @@ static bool must_wait(const struct global *g, const struct incident *i, enum pag
  * now. */
 static bool revoke_expired_acks(struct global *g, struct incident *i, struct out *out)
 {
-    bool policy_runs = !incident_acked(i) && !i->at.to_acker && i->terminal == NULL;
+    bool policy_runs = escalate_policy_runs(i);
 
     if (escalate_reopened_ack_expiry_mono(g, i) <= node_now(g).mono_ms) {
         incident_revoke_acks(g, i, STR("reopen_window"),
@@ -533,7 +527,7 @@ static void watch_suppression(const struct global *g, struct incident *i)
     }
     i->suppressed_mono_ms = 0;
     if (since_ms != 0 && now_ms - since_ms >= (i->claim == CLAIM_OTHER ? TAKEOVER_MS : MS_PER_S) &&
-        (i->terminal == NULL || since_ms < i->step_mono_ms + escalate_after(g, i).delay_ms))
+        escalate_step_was_running(g, i, since_ms))
         i->resumed_mono_ms = now_ms;
 }
 

@@ -55,13 +55,6 @@ const struct escalation_counts *escalation_counts(const struct global *g);
 struct next_step escalate_next(const struct global *g, const struct incident *i);
 /* Returns the step that follows the current one if the incident stays unacknowledged. */
 struct next_step escalate_after(const struct global *g, const struct incident *i);
-/* Returns the step that follows when the acknowledgements expire. Its due time is TIME_NEVER if
- * they do not. */
-struct next_step escalate_after_ack(const struct global *g, const struct incident *i);
-/* Moves a copy of an incident to the position `at`, as if that step were taken at `wall_ms`, and
- * returns the step after it, without a due time. The copy's marks must be those of that step. */
-struct next_step escalate_assume_step(const struct global *g, struct incident *copy,
-                                      struct position at, int64_t wall_ms);
 /* Restarts the policy at step 1, because an acknowledgement has ended. Any node may call this, and
  * the paging node then claims the step. Initial steps that page only the user `skip` are
  * skipped. */

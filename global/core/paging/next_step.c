@@ -466,39 +466,41 @@ int64_t escalate_reopened_ack_expiry_mono(const struct global *g, const struct i
                                 node_config(g)->reopen_window_ms);
 }
 
-/* ---- predicting later steps ---- */
+/* ---- rules that predictions share with the engine ---- */
 
-struct next_step escalate_after_ack(const struct global *g, const struct incident *i)
+bool escalate_policy_runs(const struct incident *i)
 {
-    int64_t ends = min_i64(escalate_ack_ends_mono(g, i), escalate_reopened_ack_expiry_mono(g, i));
-    struct next_step next = start_over(g, i, i->at.lap + 1, NULL);
-
-    next.due_mono_ms = incident_suppressed(g, i) ? TIME_NEVER : urgency_defer_mono(g, i, ends);
-    if (next.due_mono_ms != TIME_NEVER && incident_is_unreachable(g, i))
-        wait_for_site(i, &next);
-    return next;
+    return !incident_acked(i) && !i->at.to_acker && i->terminal == NULL;
 }
 
-bool escalate_is_last_silent_round(const struct global *g, const struct incident *i,
-                                   const struct position *at)
+bool escalate_step_was_running(const struct global *g, const struct incident *i, int64_t mono_ms)
 {
-    bool begins = i->at.step < 0 || at->phase != i->at.phase || at->round != i->at.round;
-
-    return incident_is_unreachable(g, i) &&
-           escalate_team(g, i, at->phase) == node_config(g)->root && !at->to_acker &&
-           (begins || i->last_silent_round);
+    return i->terminal == NULL || mono_ms < i->step_mono_ms + escalate_after(g, i).delay_ms;
 }
 
-struct next_step escalate_assume_step(const struct global *g, struct incident *copy,
-                                      struct position at, int64_t wall_ms)
+void escalate_enter_step(const struct global *g, struct incident *i, struct position at,
+                         bool owner_changed)
 {
-    struct next_step next;
+    const struct team *team = escalate_team(g, i, at.phase);
+    bool begins_round = i->at.step < 0 || at.phase != i->at.phase || at.round != i->at.round;
 
-    copy->last_silent_round = escalate_is_last_silent_round(g, copy, &at);
-    copy->at = at;
-    incident_raise_rounds(copy, at.round);
-    next = step_after(g, copy, wall_ms);
-    if (next.exists && incident_is_unreachable(g, copy))
-        next.paused = pause_reason(copy, &next);
-    return next;
+    i->last_silent_round = incident_is_unreachable(g, i) && team == node_config(g)->root &&
+                           !at.to_acker && (begins_round || i->last_silent_round);
+    i->low_urgency_step = incident_is_low_urgency(g, i);
+    i->at = at;
+    if (owner_changed && !at.to_assignee)
+        i->at.step = (int)targets_first_step(g, i, team);
+    incident_raise_rounds(i, at.round);
+    i->step_wall_ms = node_now(g).wall_ms;
+}
+
+bool escalate_begins_repetition(const struct global *g, const struct incident *i,
+                                const struct position *from, const struct position *to)
+{
+    const struct team *team = escalate_team(g, i, to->phase);
+    bool may_end = team->policy->on_exhausted == EXHAUSTED_STOP || incident_is_low_urgency(g, i);
+
+    return team == node_config(g)->root && to->phase == from->phase &&
+           to->first_round == from->first_round && to->round > from->round &&
+           (!may_end || to->round - to->first_round > team->policy->repeat);
 }

@@ -1,5 +1,5 @@
 /* Computes an incident's next escalation step and its due time. This header has the functions that
- * only escalate.c needs, and escalate.h has the others. */
+ * only escalate.c and preview/ need, and escalate.h has the others. */
 #pragma once
 
 #include "global/core/paging/escalate.h"
@@ -8,7 +8,15 @@
 bool escalate_round_found_nobody(const struct incident *i, const struct policy *p);
 /* Returns when the acknowledgements from before the incident reopened expire, or TIME_NEVER. */
 int64_t escalate_reopened_ack_expiry_mono(const struct global *g, const struct incident *i);
-bool escalate_is_last_silent_round(const struct global *g, const struct incident *i,
-                                   const struct position *at);
+/* Returns whether the policy is taking steps, so that it needs no restart when those expire. */
+bool escalate_policy_runs(const struct incident *i);
+/* Returns whether a suppression that began at `mono_ms` has interrupted the current step. */
+bool escalate_step_was_running(const struct global *g, const struct incident *i, int64_t mono_ms);
+/* Moves the incident to the step at `at`, which begins now. It does not change the marks. */
+void escalate_enter_step(const struct global *g, struct incident *i, struct position at,
+                         bool owner_changed);
+/* Returns whether the step `to` begins one of the root team's unlimited repetitions. */
+bool escalate_begins_repetition(const struct global *g, const struct incident *i,
+                                const struct position *from, const struct position *to);
 /* Returns the unanswered assignment that was made during the current step, or NULL. */
 const struct incident_action *escalate_assignment(const struct incident *i);

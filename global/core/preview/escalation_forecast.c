@@ -4,182 +4,219 @@
 #include "global/core/config/config.h"
 #include "global/core/incident/urgency.h"
 #include "global/core/node/node.h"
-#include "global/core/paging/escalate.h"
+#include "global/core/paging/next_step.h"
+#include "global/core/paging/pages.h"
 #include "global/core/paging/targets.h"
 #include "global/core/standby/resume_after_standby.h"
 
 #define STEPS_MAX 30
+#define WAITS_MAX 8 /* Limits how often one step is postponed. */
 
 struct forecast {
-    const struct global *g;
-    /* A shallow copy. It owns the arrays of `marks`, `notified` and `deliveries`. The strings in
-     * them belong to the original or to the arena. */
+    const struct global *g; /* The node at the time that the forecast has reached. */
+    /* A shallow copy. It owns `marks`, `notified`, and the arrays of `acks` and `deliveries`. */
     struct incident copy;
     struct arena *arena;
     struct next_step next;
-    bool is_timed;   /* If false, the steps are evaluated at the current time. */
-    int64_t wall_ms; /* When `next` is due. */
 };
 
-static struct next_step first_step(const struct global *g, const struct incident *i)
+static void assume_delivered(struct forecast *f, struct mark *m)
 {
-    struct next_step next = escalate_next(g, i), restart = escalate_after_ack(g, i);
+    const struct position *at = &f->copy.at;
 
-    if (restart.due_mono_ms < next.due_mono_ms)
-        return restart;
-    if (next.due_mono_ms != TIME_NEVER)
-        next.due_mono_ms = max_i64(next.due_mono_ms, standby_delay_until_mono(g, i));
-    if (next.exists && targets_owner_changed(i, &next.at))
-        next.at.step = (int)targets_first_step(g, i, escalate_team(g, i, next.at.phase));
-    return next;
+    m->done = true;
+    notified_add(&f->copy.notified, str_from(m->target), true);
+    *VEC_PUSH(&f->copy.deliveries) =
+        (struct delivery){.target = unconst(arena_fmt(f->arena, "%s", m->target).p),
+                          .reason = unconst(arena_fmt(f->arena, "%s", m->reason).p),
+                          .lap = at->lap,
+                          .phase = at->phase,
+                          .round = at->round,
+                          .step = at->step,
+                          .accepted = true};
+}
+
+/* Only the node that sends a page knows how long it waits for a digest or a rate limit. */
+static int64_t first_try_mono(const struct global *g, const struct incident *i,
+                              const struct mark *m)
+{
+    int64_t at = TIME_NEVER;
+    const struct page *p;
+
+    TAILQ_FOREACH (p, &i->pages, link) {
+        if (strcmp(p->target, m->target) == 0 && strcmp(p->reason, m->reason) == 0)
+            at = min_i64(at, outbox_held_until(&p->outgoing));
+    }
+    return max_i64(at != TIME_NEVER ? at : 0, node_now(g).mono_ms);
 }
 
 static void forecast_init(struct forecast *f, const struct global *g, const struct incident *i)
 {
-    struct now now = node_now(g);
+    struct incident *copy = &f->copy;
 
-    *f = (struct forecast){.g = g, .copy = *i, .arena = arena_new(0), .next = first_step(g, i)};
-    f->is_timed = f->next.due_mono_ms != TIME_NEVER;
-    f->wall_ms = now.wall_ms + (f->is_timed ? max_i64(0, f->next.due_mono_ms - now.mono_ms) : 0);
-    memset(&f->copy.marks, 0, sizeof(f->copy.marks));
-    f->copy.notified = (struct notified){0};
-    f->copy.deliveries =
+    *f = (struct forecast){.g = g, .copy = *i, .arena = arena_new(0)};
+    memset(&copy->marks, 0, sizeof(copy->marks));
+    copy->acks = (struct ack_list){0};
+    copy->notified = (struct notified){0};
+    copy->deliveries =
         (struct deliveries){.reached = i->deliveries.reached, .reopened = i->deliveries.reopened};
+    VEC_EACH (&i->acks, const struct ack, a)
+        *VEC_PUSH(&copy->acks) = *a;
     VEC_EACH (&i->notified, const struct notified_receiver, r)
-        *VEC_PUSH(&f->copy.notified) = *r;
+        notified_add(&copy->notified, str_from(r->name), r->accepted);
     VEC_EACH (&i->deliveries, const struct delivery, d)
-        *VEC_PUSH(&f->copy.deliveries) = *d;
+        *VEC_PUSH(&copy->deliveries) = *d;
+    VEC_EACH (&i->marks, const struct mark, from) {
+        struct mark *m = VEC_PUSH(&copy->marks);
+
+        *m = *from;
+        m->target = xstrdup(m->target);
+        m->reason = xstrdup(m->reason);
+        if (m->due_wall_ms == 0 && mark_awaits_first_try(g, m) && page_is_owed(g, i, m)) {
+            m->tried_after_ms = first_try_mono(g, i, m) - i->step_mono_ms;
+            assume_delivered(f, m);
+        }
+    }
+    if (i->suppressed_mono_ms != 0 && escalate_step_was_running(g, i, i->suppressed_mono_ms))
+        copy->resumed_mono_ms = node_now(g).mono_ms;
 }
 
 static void forecast_clear(struct forecast *f)
 {
+    marks_clear(&f->copy);
+    notified_clear(&f->copy.notified);
     VEC_CLEAR(&f->copy.marks);
-    VEC_CLEAR(&f->copy.notified);
+    VEC_CLEAR(&f->copy.acks);
     VEC_CLEAR(&f->copy.deliveries);
     arena_free(f->arena);
 }
 
-static char *copy_text(struct forecast *f, struct str text)
+/* Advances the time until the next step is due, but not beyond `until_mono_ms`. Like the engine, it
+ * computes the step again after waiting, because the urgency may have changed. */
+static void wait_for_step(struct forecast *f, int64_t until_mono_ms)
 {
-    return memcpy(arena_alloc(f->arena, text.n + 1), text.p, text.n);
+    for (int n = 0; n < WAITS_MAX; n++) {
+        int64_t due;
+
+        f->next = escalate_next(f->g, &f->copy);
+        due = min_i64(max_i64(f->next.due_mono_ms, standby_delay_until_mono(f->g, &f->copy)),
+                      until_mono_ms);
+        if (due == TIME_NEVER || due <= node_now(f->g).mono_ms)
+            return;
+        f->g = node_at(f->g, due, f->arena);
+    }
 }
 
-static void assume_delivered(struct forecast *f, const struct planned_page *p)
+/* Advances to the next step, and ends the acknowledgements that expire before it. */
+static void advance(struct forecast *f)
 {
-    const struct position *at = &f->next.at;
-    char *target = copy_text(f, p->target), *reason = copy_text(f, STR("step"));
+    struct incident *i = &f->copy;
+    int64_t acks_end =
+        min_i64(escalate_ack_ends_mono(f->g, i), escalate_reopened_ack_expiry_mono(f->g, i));
 
-    *VEC_PUSH(&f->copy.marks) = (struct mark){.target = target, .reason = reason, .done = true};
-    if (f->copy.notified.n < NOTIFIED_MAX)
-        *VEC_PUSH(&f->copy.notified) = (struct notified_receiver){target, true};
-    *VEC_PUSH(&f->copy.deliveries) = (struct delivery){.target = target,
-                                                       .reason = reason,
-                                                       .lap = at->lap,
-                                                       .phase = at->phase,
-                                                       .round = at->round,
-                                                       .step = at->step,
-                                                       .accepted = true};
+    wait_for_step(f, acks_end);
+    if (acks_end > node_now(f->g).mono_ms)
+        return;
+    if (!escalate_policy_runs(i))
+        i->restart = (struct incident_restart){.lap = i->at.lap + 1, .mono_ms = acks_end};
+    VEC_EACH (&i->acks, struct ack, a)
+        a->revoked = true;
+    wait_for_step(f, TIME_NEVER);
 }
 
-static void add_step(struct json_writer *w, const struct forecast *f, struct planned_pages pages)
+static int64_t next_wall_ms(const struct forecast *f)
 {
-    const struct position *at = &f->next.at;
+    return f->next.due_mono_ms != TIME_NEVER ? node_now(f->g).wall_ms : TIME_NEVER;
+}
+
+static void add_step(struct json_writer *w, const struct forecast *f)
+{
+    const struct position *at = &f->copy.at;
     const struct team *team = escalate_team(f->g, &f->copy, at->phase);
 
     json_open_object(w);
     JSON_PUT(w, KV("team", team->name), KV("policy", team->policy->name),
              KV("round", at->round - at->first_round + 1), KV("step", at->step + 1));
-    if (f->is_timed)
-        json_put_time(w, "at", f->wall_ms);
+    if (next_wall_ms(f) != TIME_NEVER)
+        json_put_time(w, "at", next_wall_ms(f));
     if (at->phase > 0)
         json_put_bool(w, "fallback", true);
     if (at->to_acker)
         json_put_bool(w, "last_responder", true);
     json_key_array(w, "pages");
-    for (size_t n = 0; n < pages.n; n++) {
-        const struct planned_page *p = &pages.v[n];
+    VEC_EACH (&f->copy.marks, const struct mark, m) {
+        const struct person *p;
+        const struct receiver *to = target_receiver(node_config(f->g), str_from(m->target), &p);
 
+        if (m->done || to == NULL)
+            continue;
         json_open_object(w);
-        if (p->user.n > 0)
-            json_put_str(w, "user", p->user);
-        JSON_PUT(w, KV("receiver", p->receiver), KV("after_ms", p->after_ms));
+        if (p != NULL)
+            json_put_str(w, "user", p->user.name);
+        JSON_PUT(w, KV("receiver", to->name),
+                 KV("after_ms", max_i64(0, m->due_wall_ms - f->copy.step_wall_ms)));
         json_close_object(w);
     }
     json_close_array(w);
     json_close_object(w);
 }
 
-/* Writes the next step, applies it to the copy, and computes the step after it. */
+/* Applies the next step to the copy, and writes it. */
 static void take_step(struct json_writer *w, struct forecast *f)
 {
-    struct planned_pages pages;
+    struct incident *i = &f->copy;
+    bool owner_changed = targets_owner_changed(i, &f->next.at);
 
-    if (f->next.at.lap > f->copy.at.lap)
-        f->copy.notified.n = 0;
-    pages = targets_plan(f->g, &f->copy, &f->next.at, f->wall_ms, f->arena);
-    add_step(w, f, pages);
-    f->copy.marks.n = 0;
-    for (size_t n = 0; n < pages.n; n++)
-        assume_delivered(f, &pages.v[n]);
-    f->copy.empty_steps = pages.n == 0 ? f->copy.empty_steps + 1 : 0;
-    f->next = escalate_assume_step(f->g, &f->copy, f->next.at, f->wall_ms);
-}
-
-/* Returns whether the next step begins one of the root team's unlimited repetitions. */
-static bool begins_repetition(const struct forecast *f)
-{
-    const struct position *at = &f->copy.at;
-    const struct team *team = escalate_team(f->g, &f->copy, at->phase);
-    bool may_end = team->policy->on_exhausted == EXHAUSTED_STOP ||
-                   incident_is_low_urgency_at(f->g, &f->copy, f->wall_ms);
-
-    return team->parent == NULL && !at->to_acker && f->next.at.phase == at->phase &&
-           f->next.at.round > at->round &&
-           (!may_end || at->round - at->first_round >= team->policy->repeat);
+    if (f->next.at.lap > i->at.lap)
+        notified_clear(&i->notified);
+    marks_clear(i);
+    i->step_mono_ms = node_now(f->g).mono_ms;
+    i->resumed_mono_ms = 0;
+    escalate_enter_step(f->g, i, f->next.at, owner_changed);
+    targets_bind(f->g, i, "step", owner_changed);
+    add_step(w, f);
+    VEC_EACH (&i->marks, struct mark, m)
+        assume_delivered(f, m);
+    i->terminal = unconst(escalate_after(f->g, i).terminal);
 }
 
 struct forecast_end {
-    const char *kind; /* NULL if the forecast continues. */
-    const char *why;
-    int64_t wall_ms; /* 0 if there is no time. */
+    const char *kind, *why;
+    int64_t wall_ms; /* TIME_NEVER if there is no time. */
 };
-
-/* Checks whether the forecast ends before the next step, which is due at `due_ms`. */
-static struct forecast_end end_before(const struct forecast *f, int64_t due_ms)
-{
-    struct hours_change change = urgency_next_change(f->g, &f->copy, f->wall_ms);
-
-    if (f->next.paused != NULL)
-        return (struct forecast_end){"paused", f->next.paused, 0};
-    if (f->is_timed && change.wall_ms != TIME_NEVER &&
-        (f->next.exists ? change.wall_ms <= due_ms : change.begins))
-        return (struct forecast_end){change.begins ? "support_hours_begin" : "support_hours_end",
-                                     NULL, change.wall_ms};
-    if (!f->next.exists)
-        return (struct forecast_end){"ended", f->next.terminal, 0};
-    if (begins_repetition(f))
-        return (struct forecast_end){"repeats", NULL, f->is_timed ? due_ms : 0};
-    return (struct forecast_end){NULL, NULL, 0};
-}
 
 static struct forecast_end add_steps(struct json_writer *w, struct forecast *f)
 {
-    if (f->next.paused != NULL)
-        return (struct forecast_end){"paused", f->next.paused, 0};
-    if (!f->next.exists)
-        return (struct forecast_end){"ended", f->next.terminal, 0};
-    for (size_t n = 0; n < STEPS_MAX; n++) {
-        struct forecast_end end;
-        int64_t due_ms;
+    struct hours_change change = {.wall_ms = TIME_NEVER};
 
+    for (size_t n = 0;; n++) {
+        advance(f);
+        if (f->next.paused != NULL)
+            return (struct forecast_end){"paused", f->next.paused, TIME_NEVER};
+        if (change.wall_ms <= node_now(f->g).wall_ms)
+            return (struct forecast_end){
+                change.begins ? "support_hours_begin" : "support_hours_end", NULL, change.wall_ms};
+        if (!f->next.exists)
+            return (struct forecast_end){"ended", f->next.terminal, TIME_NEVER};
+        if (n > 0 && escalate_begins_repetition(f->g, &f->copy, &f->copy.at, &f->next.at))
+            return (struct forecast_end){"repeats", NULL, next_wall_ms(f)};
+        if (n == STEPS_MAX)
+            return (struct forecast_end){"limit", NULL, TIME_NEVER};
         take_step(w, f);
-        due_ms = f->wall_ms + (f->is_timed ? f->next.delay_ms : 0);
-        end = end_before(f, due_ms);
-        if (end.kind != NULL)
-            return end;
-        f->wall_ms = due_ms;
+        change = urgency_next_change(f->g, &f->copy, node_now(f->g).wall_ms);
     }
-    return (struct forecast_end){"limit", NULL, 0};
+}
+
+int64_t escalation_forecast_next_wall_ms(const struct global *g, const struct incident *i)
+{
+    struct forecast f;
+    int64_t wall_ms;
+
+    forecast_init(&f, g, i);
+    wait_for_step(&f, TIME_NEVER);
+    wall_ms = next_wall_ms(&f);
+    forecast_clear(&f);
+    return wall_ms;
 }
 
 void escalation_forecast_put(struct json_writer *w, const struct global *g,
@@ -199,7 +236,7 @@ void escalation_forecast_put(struct json_writer *w, const struct global *g,
     json_put_str(w, "kind", str_from(end.kind));
     if (end.why != NULL)
         json_put_str(w, "why", str_from(end.why));
-    if (end.wall_ms != 0)
+    if (end.wall_ms != TIME_NEVER)
         json_put_time(w, "at", end.wall_ms);
     json_close_object(w);
     json_close_object(w);

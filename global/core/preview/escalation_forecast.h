@@ -1,7 +1,9 @@
 /* Predicts the remaining steps of an incident's escalation, assuming that no one responds and that
  * every page is delivered. The engine's own rules (paging/escalate.h) are applied to a copy of the
- * incident, one step at a time. */
+ * incident, at the time when each step is due. */
 #pragma once
+
+#include <stdint.h>
 
 struct global;
 struct incident;
@@ -11,3 +13,5 @@ struct json_writer;
  * is due, for example because the incident is acknowledged or suppressed. */
 void escalation_forecast_put(struct json_writer *w, const struct global *g,
                              const struct incident *i);
+/* Returns when the next step is expected if no acknowledgement expires first, or TIME_NEVER. */
+int64_t escalation_forecast_next_wall_ms(const struct global *g, const struct incident *i);

@@ -2,11 +2,11 @@
 
 #include "common/base/vec.h"
 #include "common/core/mute/silence.h"
-#include "global/core/config/config.h"
 #include "global/core/incident/incident_table.h"
 #include "global/core/incident/page_gate.h"
 #include "global/core/incident/urgency.h"
 #include "global/core/node/node.h"
+#include "global/core/paging/next_step.h"
 #include "global/core/paging/pages.h"
 
 #include <assert.h>
@@ -67,15 +67,10 @@ static void on_page(const struct dry_run_page *p, void *arg)
 static const char *why_repeats(const struct global *g, const struct incident *i,
                                const struct position *previous)
 {
-    const struct policy *p = escalate_policy(g, i, i->at.phase);
-    bool may_stop = p->on_exhausted == EXHAUSTED_STOP || incident_is_low_urgency(g, i);
-
     /* The first restart can differ from the steps before it, which ran outside support hours. */
     if (i->at.lap > previous->lap)
         return previous->lap > 0 ? "the escalation restarts whenever support hours begin" : NULL;
-    if (i->at.round == previous->round || i->at.phase != previous->phase ||
-        escalate_team(g, i, i->at.phase) != node_config(g)->root ||
-        (may_stop && i->at.round - i->at.first_round <= p->repeat))
+    if (!escalate_begins_repetition(g, i, previous, &i->at))
         return NULL;
     return "the root team's policy repeats until someone acknowledges";
 }

@@ -85,6 +85,20 @@ static void invalid_requests_are_rejected(void **state UNUSED)
     world_clear(&w);
 }
 
+/* The alert fires at 22:13:20. */
+static void a_step_that_a_silence_interrupts_is_not_a_repetition(void **state UNUSED)
+{
+    struct world w;
+
+    world_init_config(&w, "g1", CONFIG("alice"));
+    web(&w, "POST", "/api/v2/silences", "",
+        "{\"matchers\":[{\"name\":\"alertname\",\"value\":\"A\",\"isRegex\":false}],"
+        "\"startsAt\":\"2023-11-14T22:15:00Z\",\"endsAt\":\"2023-11-14T22:30:00Z\","
+        "\"createdBy\":\"alice\",\"comment\":\"maintenance\"}");
+    assert_contains(result_of(&w, request(&w, ALERT)), "suppression_ended");
+    world_clear(&w);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -92,6 +106,7 @@ int main(void)
         cmocka_unit_test(a_request_is_answered_in_slices_and_survives_a_reload),
         cmocka_unit_test(concurrent_simulations_are_limited),
         cmocka_unit_test(invalid_requests_are_rejected),
+        cmocka_unit_test(a_step_that_a_silence_interrupts_is_not_a_repetition),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
