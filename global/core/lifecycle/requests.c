@@ -22,14 +22,14 @@
 static struct planned_pages policy_pages(const struct global *g, const struct incident *i,
                                          struct position at, struct arena *a)
 {
-    struct planned_pages pages = targets_plan(g, i, &at, node_now(g).wall_ms, a);
+    struct planned_pages pages = targets_plan(g, i, &at, a);
 
     for (int pass = 0; pass < 2 && pages.n == 0; pass++) {
         at = pass == 0 ? (struct position){.phase = at.phase, .step = at.step}
                        : (struct position){.phase = 1};
         for (; pages.n == 0 && (size_t)at.step < escalate_policy(g, i, at.phase)->steps_n;
              at.step++)
-            pages = targets_plan(g, i, &at, node_now(g).wall_ms, a);
+            pages = targets_plan(g, i, &at, a);
     }
     return pages;
 }

@@ -362,19 +362,14 @@ struct schedule_overrides overrides_of(const struct global *g, const struct sche
     return overrides_for_config(g, node_config(g), s, a);
 }
 
-struct shift on_call_at(const struct global *g, const struct schedule *s, int64_t wall_ms)
+struct shift on_call(const struct global *g, const struct schedule *s)
 {
     struct arena *a = arena_new(0);
-    struct shift ret =
-        schedule_at(s, overrides_of(g, s, a), wall_ms, zones_of_templates(&node_context(g)->zones));
+    struct shift ret = schedule_at(s, overrides_of(g, s, a), node_now(g).wall_ms,
+                                   zones_of_templates(&node_context(g)->zones));
 
     arena_free(a);
     return ret;
-}
-
-struct shift on_call(const struct global *g, const struct schedule *s)
-{
-    return on_call_at(g, s, node_now(g).wall_ms);
 }
 
 /* Returns whether the override names a user or schedule that has been removed or renamed. */

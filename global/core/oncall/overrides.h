@@ -66,7 +66,6 @@ struct schedule_overrides overrides_select(struct override_list all, const struc
                                            const struct schedule *s, struct arena *a);
 /* Returns the schedule's current shift, with overrides applied. */
 struct shift on_call(const struct global *g, const struct schedule *s);
-struct shift on_call_at(const struct global *g, const struct schedule *s, int64_t wall_ms);
 
 /* Logs a warning for each current or future override that names a user or schedule that is not in
  * the configuration. */

@@ -239,9 +239,7 @@ static int64_t current_delay_ms(const struct global *g, const struct incident *i
     return step_reached_nobody(g, i) ? min_i64(delay_ms, FAILED_STEP_DELAY_MS) : delay_ms;
 }
 
-/* Works like escalate_after, with the urgency that the incident has at `wall_ms`. */
-static struct next_step step_after(const struct global *g, const struct incident *i,
-                                   int64_t wall_ms)
+struct next_step escalate_after(const struct global *g, const struct incident *i)
 {
     const struct policy *p = escalate_policy(g, i, i->at.phase);
     struct next_step next = {.exists = true, .at = i->at};
@@ -257,7 +255,7 @@ static struct next_step step_after(const struct global *g, const struct incident
         begin_with_assignee(g, i, STR_EMPTY, &next.at);
         return next;
     }
-    low = incident_is_low_urgency_at(g, i, wall_ms);
+    low = incident_is_low_urgency(g, i);
     stays_in_team = low && targets_any_reached(i);
     next.delay_ms = current_delay_ms(g, i, p, low && is_root);
     step = next_used_step(p, step + 1, stays_in_team);
@@ -290,11 +288,6 @@ static struct next_step step_after(const struct global *g, const struct incident
     if (escalate_assignment(i) == NULL)
         next.delay_ms += marks_first_try_ms(g, i, i->at.to_assignee, 0);
     return next;
-}
-
-struct next_step escalate_after(const struct global *g, const struct incident *i)
-{
-    return step_after(g, i, node_now(g).wall_ms);
 }
 
 /* Adjusts the delay of the next step for manual actions. An escalate request makes the step due

@@ -139,7 +139,6 @@ struct target_list {
     /* Which of the users' notification rules to add. */
     enum { RULES_ALL, RULES_HIGH_URGENCY, RULES_LOW_URGENCY } rules;
     bool skip_parent; /* Leave out the targets `team: parent`. */
-    int64_t wall_ms;  /* When to evaluate the schedules, or 0 for the current time. */
     struct resolved_target *v;
     size_t n, cap;
     struct arena *strings; /* Holds the USER/RECEIVER strings. NULL if no target is a user. */
@@ -222,8 +221,7 @@ static void add_recipient(const struct global *g, const struct receiver *receive
                           struct target_list *ret)
 {
     if (schedule != NULL) {
-        struct shift shift =
-            ret->wall_ms != 0 ? on_call_at(g, schedule, ret->wall_ms) : on_call(g, schedule);
+        struct shift shift = on_call(g, schedule);
 
         for (size_t i = 0; i < shift.people.n; i++)
             add_person(shift.people.v[i], ret);
@@ -842,22 +840,16 @@ static struct planned_pages plan(struct target_list targets, struct arena *a)
             first++;
         if (first == t) /* Several roles can resolve to the same target, which is paged once. */
             pages.v[pages.n++] = (struct planned_page){
-                .target = target,
-                .user = user,
-                .receiver = str_sub(target, user.n > 0 ? user.n + 1 : 0, target.n),
-                .after_ms = t->after_ms};
+                .user = user, .receiver = str_sub(target, user.n > 0 ? user.n + 1 : 0, target.n)};
     }
     target_list_clear(&targets);
     return pages;
 }
 
 struct planned_pages targets_plan(const struct global *g, const struct incident *i,
-                                  const struct position *at, int64_t wall_ms, struct arena *a)
+                                  const struct position *at, struct arena *a)
 {
-    bool low = incident_is_low_urgency_at(g, i, wall_ms);
-    struct target_list targets = {.rules = low ? RULES_LOW_URGENCY : RULES_HIGH_URGENCY,
-                                  .skip_parent = low && targets_any_reached(i),
-                                  .wall_ms = wall_ms};
+    struct target_list targets = target_list_for(g, i);
 
     resolve_position(g, i, at, &targets);
     return plan(targets, a);

@@ -134,14 +134,13 @@ void targets_put(struct json_writer *w, const char *key, const struct global *g,
 
 struct planned_pages {
     struct planned_page {
-        struct str target, user, receiver; /* `user` is "" for a shared receiver. */
-        int64_t after_ms;                  /* Delay of the user's notification rule. */
+        struct str user, receiver; /* `user` is "" for a shared receiver. */
     } * v;
     size_t n;
 };
-/* Returns the pages that the step at `at` would send if it were taken at `wall_ms`. */
+/* Returns the pages that the step at `at` would send if it were taken now. */
 struct planned_pages targets_plan(const struct global *g, const struct incident *i,
-                                  const struct position *at, int64_t wall_ms, struct arena *a);
+                                  const struct position *at, struct arena *a);
 /* Returns the pages that a responder request would send now. */
 struct planned_pages targets_plan_request(const struct global *g, const struct incident *i,
                                           const char *target_kind, struct str name,
