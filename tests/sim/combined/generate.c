@@ -72,6 +72,10 @@ static void add(struct generator *g, struct event e)
 {
     size_t i = g->r.events.n;
 
+    VEC_EACH (&g->r.events, const struct event, other) {
+        if (e.verb == OVERRIDE && other->verb == OVERRIDE && other->t == e.t)
+            return; /* The record could not show which of them came first. */
+    }
     if (e.t > REPAIR_S && e.verb != LOOK)
         return;
     for (*VEC_PUSH(&g->r.events) = e; i > 0 && g->r.events.v[i - 1].t > e.t; i--)

@@ -98,6 +98,8 @@ static void restart(struct watch *w, enum rule rule, const char *check)
     w->covered = w->maybe_covered = w->covered_on_standby = w->paged = 0;
     w->level = w->policy_level = NO_LEVEL;
     w->round = 0;
+    for (struct promise *p = w->promises; p < w->promises + ARRAY_SIZE(w->promises); p++)
+        p->is_optional |= p->what == A_CALL && !p->is_requested; /* The rules start again. */
     promise_step(w, rule, check, ONE(first_level(w)), w->now);
 }
 
@@ -140,12 +142,15 @@ static unsigned answered_alerts(struct watch *w, const struct event *e)
         (changed_at >= m->t && changed_at > w->opened_at && other_reading(w)))
         return 0;
     EACH_IN (m->is_digest || !m->is_page || w->declared.verb == CREATE ? w->members : 0, a) {
-        if (w->posts[a]->t < m->t || (w->posts[a]->t == m->t && !other_reading(w)) ||
-            w->declared.verb == CREATE)
+        if (received_at(w->paths, w->posts[a], m->node) < m->t ||
+            (w->posts[a]->t <= m->t && !other_reading(w)) || w->declared.verb == CREATE)
             alerts |= ONE(a);
     }
     EACH_IN (w->firing & ~alerts, a) /* The alert was on its way while the page was written. */
-        w->maybe_covered |= w->posts[a]->t + 1 >= m->t && w->posts[a]->t <= m->t ? ONE(a) : 0;
+        w->maybe_covered |= received_at(w->paths, w->posts[a], m->node) + 1 >= m->t &&
+                                    w->posts[a]->t <= m->t + (m->node < G1 ? EARLY_S + 1 : 0)
+                                ? ONE(a)
+                                : 0;
     uses(w, FEATURE_REPLIES);
     return alerts;
 }
@@ -236,6 +241,7 @@ static void escalate(struct watch *w)
         allow_page(w, ONE(PRIMARY));
     for (struct promise *p = w->promises; p < w->promises + ARRAY_SIZE(w->promises); p++)
         p->is_optional |= p->what == A_CALL && !p->is_requested; /* The user may have been paged. */
+    w->has_diverged |= levels != w->next;
     promise_step(w, TRUTHFUL, "escalate", levels, w->now);
 }
 
@@ -368,6 +374,20 @@ static void fire_again(struct watch *w, const struct event *e)
     }
 }
 
+/* Returns whether a global node has received none of the alerts that have reopened the incident. */
+static bool is_reopening_hidden(const struct watch *w, unsigned alerts)
+{
+    EACH_IN (w->reopened_at > w->opened_at ? w->record->org.nodes & GLOBALS : 0, node) {
+        int first = NEVER;
+
+        EACH_IN (alerts, a)
+            first = (int)min_i64(first, received_at(w->paths, w->posts[a], (int)node));
+        if (first > w->now)
+            return true;
+    }
+    return false;
+}
+
 static void post(struct watch *w, const struct event *e)
 {
     unsigned changed = e->alerts & (e->verb == FIRE ? ~w->firing : w->firing);
@@ -388,7 +408,8 @@ static void post(struct watch *w, const struct event *e)
         return;
     w->firing ^= changed;
     w->dismissed &= ~changed;
-    if (e->verb == FIRE && !w->is_open && w->opened_at > 0) {
+    if (e->verb == FIRE && w->opened_at > 0 &&
+        (!w->is_open || (is_reopening_hidden(w, w->firing & ~changed) && other_reading(w)))) {
         fire_again(w, e);
     } else if (e->verb == FIRE && !w->is_open) {
         w->cause = e;
@@ -397,8 +418,8 @@ static void post(struct watch *w, const struct event *e)
         resolve(w, e);
     }
     w->posts[__builtin_ctz(changed)] = e;
-    w->members |= changed;
-    w->path |= sites_of(changed);
+    w->members |= changed | (w->firing & ~w->dismissed);
+    w->path |= sites_of(w->members);
     w->features |= w->declared.once ? ONE(FEATURE_SENDERS) : 0;
     w->features |= !w->declared.once && e->others != 0 ? ONE(FEATURE_ONE_EDGE) : 0;
 }
@@ -480,6 +501,7 @@ void expect_event(struct watch *w, const struct event *e)
         w->cause = e;
         w->aside.ack = NULL;
         restart(w, TRUTHFUL, "unacknowledge");
+        w->paged = ONE(e->by);
         if (people_at(w, w->next) == ONE(e->by) && w->team != TEAM_ROOT)
             w->next = w->assignee != NOBODY ? w->next | ONE(PRIMARY) : ONE(SECONDARY);
     }
@@ -577,6 +599,8 @@ static unsigned silenced_alerts(struct watch *w)
             break;
         if (e->verb != SILENCE || e->response != ACCEPTED || w->now >= e->t + e->span || !matches)
             continue;
+        if (e->t == w->now && w->now == max_i64(w->opened_at, w->reopened_at))
+            continue; /* The alert may have come first. */
         if (e->nodes & EDGES)
             alerts |= w->declared.verb != CREATE ? sites_of(e->nodes) : 0;
         else if (e->team == w->team || e->team == TEAM_ROOT)
@@ -592,9 +616,10 @@ static void follow_as_source(struct watch *w)
     uint8_t *inhibits = &w->as_source->inhibits[w->now];
     bool is_confirmed = next_contact(w->paths, w->path, w->now) == w->now;
     bool has_responder = w->ack != NULL || (w->reached_in_round && w->step.check != NULL);
-    bool is_starting = w->level == NO_LEVEL ? w->now <= w->step.made + SOURCE_WAIT_S +
-                                                            (w->record->org.digests ? DIGEST_S : 0)
-                                            : w->now <= w->level_at + SOURCE_WAIT_S;
+    bool is_starting = w->level == NO_LEVEL
+                           ? w->now <= max_i64(w->step.made, w->reopened_at) + SOURCE_WAIT_S +
+                                           (w->record->org.digests ? DIGEST_S : 0)
+                           : w->now <= w->level_at + SOURCE_WAIT_S;
     enum answer answer = w->audible == 0                                        ? NO
                          : has_responder                                        ? YES
                          : is_starting || (w->reached && w->step.check != NULL) ? MAYBE
@@ -603,6 +628,14 @@ static void follow_as_source(struct watch *w)
     if (w->lost_at != NEVER || w->doubtful != 0 ||
         (answer == YES && !(w->audible & ~silenced_alerts(w))) ||
         (answer == YES && (!is_confirmed || w->paging == YES) && w->ack != NULL))
+        answer = MAYBE;
+    /* The last step of a policy that stops may have begun without a page that was sent. */
+    if (answer == YES && w->ack == NULL && HAS(w->record->org.stops, w->team) &&
+        w->begins <= w->now)
+        answer = MAYBE;
+    /* R1: A resolve that has not arrived leaves the inhibition unconfirmed. */
+    if (answer == NO && inhibits[-1] != NO && w->audible == 0 && w->resolved_at > 0 &&
+        next_contact(w->paths, w->path, w->resolved_at) >= w->now && !is_confirmed)
         answer = MAYBE;
     if (next_contact(w->paths, w->path, (int)max_i64(0, w->now - UNCONFIRMED_MAX_S)) > w->now)
         answer = NO;
@@ -685,7 +718,7 @@ static void follow_suppression(struct watch *w)
 static void follow_acknowledgement(struct watch *w)
 {
     if (w->aside.ack != NULL &&
-        (w->ack != NULL || (w->audible != 0 && !(w->audible & ~w->aside.covered)))) {
+        (w->ack != NULL || (w->paging != NO && !(w->audible & ~w->aside.covered)))) {
         if (other_reading(w)) {
             w->ack = w->ack != NULL ? w->ack : w->aside.ack;
             w->covered |= w->aside.covered;
@@ -693,7 +726,8 @@ static void follow_acknowledgement(struct watch *w)
             if (w->aside.is_snoozed && w->ack->verb != SNOOZE && w->aside.ack->verb == SNOOZE)
                 w->ack_ends = w->aside.ack->t + w->aside.ack->span;
         }
-        w->aside.ack = NULL;
+        if (w->ack != NULL || w->audible != 0)
+            w->aside.ack = NULL;
     }
     EACH_IN (w->audible & w->maybe_covered & ~w->covered, a)
         w->covered |= other_reading(w) ? 0 : ONE(a);
@@ -710,9 +744,12 @@ static void follow_acknowledgement(struct watch *w)
         w->step.check = NULL;
     } else if (w->step.check == NULL) {
         w->cause = w->posts[__builtin_ctz(w->audible & ~w->covered)];
+        w->cause = w->cause > w->ack ? w->cause : w->ack;
         promise_step(
             w, PAGED, "new_alerts", ONE(ACKNOWLEDGER) | ONE(first_level(w)),
             (int)max_i64(w->now + NEW_ALERTS_WAIT_S, w->new_alerts_at + w->new_alerts_interval));
+        w->step.due = (int)max_i64(w->step.due, w->next_standby_step);
+        w->step.wait = NEW_ALERTS_WAIT_S;
     } else if (w->level == ACKNOWLEDGER && w->level_at >= w->step.made && w->now >= w->step.due) {
         set_acknowledgement_aside(w);
         restart(w, ESCALATES, "new_alerts_unanswered");

@@ -54,7 +54,8 @@ static bool keep_promises(struct watch *w, const struct message *m)
             continue;
         promise_kept(w, p);
         is_named |= p->people != ANYONE;
-        if (p->people == ANYONE || (what != A_CALL && !HAS(people_at(w, w->next), m->to)))
+        if (p->people == ANYONE || (what != A_CALL && m->delivery != TO_BE_RETRIED &&
+                                    !m->is_unconfirmed && !HAS(people_at(w, w->next), m->to)))
             p->check = NULL;
     }
     return is_named;
@@ -131,10 +132,12 @@ static void take_step(struct watch *w, const struct message *m, enum level level
 
     if (!is_repeat)
         promise_kept(w, &w->step);
-    if (level == ACKNOWLEDGER) {
+    if (w->ack != NULL && !is_repeat) {
         w->new_alerts_at = w->now;
         w->new_alerts_interval = (int)max_i64(NEW_ALERTS_INTERVAL_S, 2L * w->new_alerts_interval);
-    } else if (w->ack != NULL) { /* The acknowledger is off call, so the policy has restarted. */
+    }
+    if (w->ack != NULL &&
+        level != ACKNOWLEDGER) { /* The acknowledger is off call, so the policy has restarted. */
         set_acknowledgement_aside(w);
         w->ack = NULL;
         w->is_snoozed = false;
@@ -189,7 +192,11 @@ static void judge_policy_page(struct watch *w, const struct message *m, bool is_
     bool is_early = w->now + EARLY_S < w->not_before;
     const struct message *last = w->last_page[0][m->to];
 
-    if (w->may_repeat && HAS(levels, w->level) && (next == 0 || is_early)) {
+    /* R8: A successor is paged once the policy continues after an assignee. */
+    is_named |= (int)m->to == w->primary && w->assignee != NOBODY && w->level != ASSIGNEE &&
+                w->level != NO_LEVEL && !HAS(w->paged, m->to) && w->primary_since > w->opened_at;
+
+    if (w->may_repeat && HAS(levels, w->level) && (next == 0 || is_early || other_reading(w))) {
         take_step(w, m, w->level, true);
     } else if (next != 0 && !(is_named && other_reading(w)) &&
                !(is_early && (is_named || (HAS(next, w->level) && m->mark != UNMARKED)))) {
@@ -198,7 +205,8 @@ static void judge_policy_page(struct watch *w, const struct message *m, bool is_
                   w->repeat_restarts_delay ? "step_while_suppressed" : "early_step", m->to, FAILED);
         take_step(w, m,
                   HAS(next, ACKNOWLEDGER) &&
-                          !(w->level == ACKNOWLEDGER && w->level_at >= w->step.made)
+                          !(w->level == ACKNOWLEDGER && w->level_at >= w->step.made) &&
+                          (next == ONE(ACKNOWLEDGER) || !other_reading(w))
                       ? ACKNOWLEDGER
                       : __builtin_ctz(next),
                   false);
@@ -211,6 +219,13 @@ static void judge_policy_page(struct watch *w, const struct message *m, bool is_
         else if (m->mark == UNMARKED)
             object(w, m, ONCE, "paged_again");
         return;
+    } else if (is_named && m->delivery == UNDELIVERED && HAS(levels, w->level)) {
+        w->not_before = w->begins = 0;
+    } else if (is_named && m->delivery == DELIVERED && w->level != NO_LEVEL) {
+        /* A successor has been reached, so the step does not count as failed any more. */
+        w->reached = w->reached_in_round = true;
+        if (w->not_before == 0 && w->step.rule != TRUTHFUL)
+            w->step.due = (int)max_i64(w->step.due, w->level_at + w->record->org.delay[w->team]);
     }
     judge(w, RIGHT_PERSON, "", m->to, MET);
 }
@@ -317,7 +332,8 @@ static void judge_notice(struct watch *w, const struct message *m)
     if (m->delivery == TO_BE_RETRIED)
         return;
     (void)keep_promises(w, m);
-    w->notified_at = w->now;
+    w->notified_at =
+        m->node >= G1 || !(w->paths->at[w->now].connected & w->path) ? w->now : w->notified_at;
     /* A node that lacks one site's alerts has seen the incident resolve. */
     w->is_flapping |= w->is_open && m->node >= G1 && is_unaware(w, m->node) && other_reading(w);
     w->last_page[m->method == BY_STANDBY][m->to] = NULL;
@@ -335,6 +351,16 @@ void pages_judge(struct watch *w, const struct message *m)
     bool is_requested = is_responder(w, m), is_named;
     unsigned sites = 0;
 
+    /* Each standby page starts a delay, also if it is a copy or its sender could not know better.
+     */
+    if (m->is_page && m->method == BY_STANDBY &&
+        (first != NULL ? first->node != m->node : is_quiet(w, m))) {
+        w->next_standby_step = w->now + w->record->org.standby_delay;
+        w->step.due =
+            w->step.senders & EDGES ? (int)max_i64(w->step.due, w->next_standby_step) : w->step.due;
+        for (struct promise *p = w->promises; p < w->promises + ARRAY_SIZE(w->promises); p++)
+            p->due = p->what == A_PAGE && !(p->senders & GLOBALS) ? w->next_standby_step : p->due;
+    }
     w->features |= m->is_digest ? ONE(FEATURE_DIGESTS) : 0;
     if (!m->is_page) {
         judge_notice(w, m);

@@ -89,11 +89,13 @@ static int deadline(const struct watch *w, const struct promise *p, int t)
             break;
         }
     }
-    /* A fault during the wait for a digest causes a failover, and may start another digest. */
+    /* A fault during the wait for a digest causes a failover, and may start another digest. Standby
+     * does not know when the lost digest was due, so it waits for the whole interval. */
     if (is_faulty(w->paths, w->path, ready, digest) && digest > ready) {
         for (int i = ready + 1; i <= digest; i++) {
             if (after_failover(w->paths, path, senders & EDGES, i) > i)
-                return deadline(w, p, i);
+                return (int)max_i64(deadline(w, p, i),
+                                    senders & EDGES ? ready + DIGEST_S + SLACK_S + TAKEOVER_S : 0);
         }
     }
     return digest + SLACK_S + (is_faulty(w->paths, w->path, t - 5 * 60, digest) ? TAKEOVER_S : 0);
@@ -165,7 +167,7 @@ static int limit(const struct watch *w, const struct promise *p, enum outcome *r
         *ret_excuse = *ret_excuse == MET ? excuse : *ret_excuse;
         while (t < w->record->end && obstacle(w, p, t + 1, informed) != MET)
             t++;
-        end = deadline(w, p, t + 1);
+        end = deadline(w, p, t + 1 + p->wait);
     }
     return end;
 }

@@ -27,6 +27,7 @@ struct promise {
     unsigned people; /* A message to any of these users keeps it. */
     unsigned senders;
     int made, due;
+    int wait;          /* A designed wait that begins when the sender knows of the cause. */
     bool is_optional;  /* The message is allowed, but not owed. */
     bool is_requested; /* The message is for an added responder, whom nothing else stops. */
     const struct event *cause;
