@@ -36,18 +36,31 @@ int64_t standby_ack_timeout_ms(const struct edge *e, const struct standby *s, co
     return ms >= 0 ? ms : edge_config(e)->federation->standby.ack_timeout_ms;
 }
 
-void standby_ack_cover_all(const struct edge *e, struct standby_incident *i, struct now now)
+bool standby_ack_cover(const struct edge *e, struct standby_incident *i, bool only_paged,
+                       struct now now)
 {
-    i->r.covered_wall_ms = now.wall_ms;
-    i->covered_mono_ms = now.mono_ms;
+    int64_t page_age_ms = now.mono_ms - max_i64(max_i64(i->step_mono_ms, i->reopened_mono_ms) +
+                                                    STANDBY_PROPAGATION_MS,
+                                                i->covered_mono_ms);
+    bool all = true;
+
     i->due_since_mono_ms = i->reopened_mono_ms = 0;
     i->covered.n = 0;
     VEC_EACH (&i->firing, uint64_t, fp) {
         const struct alert *a = alerts_find(edge_alerts(e), *fp);
 
-        if (a != NULL)
+        if (a == NULL)
+            continue;
+        /* Both clocks must agree, because the alert may have reached another edge first. */
+        if (only_paged && a->changed_state_mono_ms > now.mono_ms - page_age_ms &&
+            a->starts_wall_ms > now.wall_ms - page_age_ms)
+            all = false;
+        else
             (void)standby_alert_set_add(&i->covered, a, now);
     }
+    i->r.covered_wall_ms = now.wall_ms - (all ? 0 : page_age_ms);
+    i->covered_mono_ms = now.mono_ms - (all ? 0 : page_age_ms);
+    return all;
 }
 
 void standby_ack_clear(struct standby_incident *i)

@@ -18,8 +18,10 @@ struct standby_incident;
 /* Returns whether the incident's acknowledgement covers the alert. since_mono_ms is when this edge
  * first saw the alert firing. */
 bool standby_ack_covers(struct standby_incident *i, const struct alert *a, int64_t since_mono_ms);
-/* Marks all of the incident's firing alerts as acknowledged. */
-void standby_ack_cover_all(const struct edge *e, struct standby_incident *i, struct now now);
+/* Makes a new acknowledgement cover the firing alerts. With `only_paged`, it leaves out those that
+ * began after the last page. Returns whether it covers all of them. */
+bool standby_ack_cover(const struct edge *e, struct standby_incident *i, bool only_paged,
+                       struct now now);
 /* Removes the incident's acknowledgement, so that no alert is covered. */
 void standby_ack_clear(struct standby_incident *i);
 /* Returns when the incident's acknowledgement times out, or TIME_NEVER. The timeout does not modify

@@ -75,9 +75,9 @@ static void apply_ack(struct edge *e, struct standby *s, struct standby_incident
     r->ack.timeout_ms = snooze_ms > 0 ? snooze_ms : standby_ack_timeout_ms(e, s, r->id);
     i->ack_mono_ms = now.mono_ms;
     i->ack_timed_out = false;
-    standby_ack_cover_all(e, i, now);
+
     r->ack.epoch = spool_epoch(spool);
-    r->ack.seq = spool_high(spool);
+    r->ack.seq = standby_ack_cover(e, i, s->by_link && r->steps > 0, now) ? spool_high(spool) : 0;
     s->count.acks++;
     s->count.snoozes += a->snooze_ms > 0;
     i->unsuppressed = 0;
