@@ -54,7 +54,7 @@ void tracked_page_drop(struct standby_followups *t, struct tracked_page *p, stru
     struct tracked_incident *i = p->incident;
 
     outbox_remove(&t->outbox, &p->outgoing, out);
-    if (out != NULL)
+    if (out != NULL && !p->is_from_peer)
         out_delete(out, EDGE_ROW_FOLLOWUP, str_from(p->r.id));
     TAILQ_REMOVE(&i->pages, p, link);
     TAILQ_REMOVE(&t->pages, p, age);
@@ -81,6 +81,8 @@ void tracked_page_store(const struct tracked_page *p, struct out *out)
     struct json_writer w;
     struct buf b;
 
+    if (p->is_from_peer)
+        return;
     json_begin(&w, &b);
     JSON_PUT_FIELDS(&w, fields, &p->r);
     json_key_array(&w, "alerts");
@@ -173,19 +175,14 @@ void standby_followups_continue_page(const struct standby_followups *t,
     ret->address = arena_str(a, str_from(last->r.address));
 }
 
-void standby_followups_track(struct edge *e, struct standby_followups *t,
-                             const struct standby_incident *i, const struct receiver *r,
-                             const struct outbox_message *message, struct now now, struct out *out)
+static struct tracked_page_row new_row(struct standby_followups *t,
+                                       const struct standby_incident *i, const struct receiver *r,
+                                       const struct receiver_integration *to, int64_t wall_ms)
 {
-    const struct attempt *page = &message->attempt;
-    const struct receiver_integration *to = page->to;
-    int64_t open_ms = attempt_open_ms(page);
-    struct tracked_page_row row = {.at_wall_ms = now.wall_ms,
-                                   .opened_wall_ms = now.wall_ms,
+    struct tracked_page_row row = {.at_wall_ms = wall_ms,
+                                   .opened_wall_ms = wall_ms,
                                    .step = i->r.steps,
                                    .generation = i->r.generation};
-    struct tracked_incident *incident;
-    struct tracked_page *p, *next;
 
     (void)snprintf(row.id, sizeof(row.id), "%016lx", rand_u64(t->rand));
     (void)snprintf(row.incident, sizeof(row.incident), "%s", i->r.id);
@@ -195,6 +192,33 @@ void standby_followups_track(struct edge *e, struct standby_followups *t,
     (void)snprintf(row.receiver, sizeof(row.receiver), STR_FMT, STR_ARG(r->name));
     (void)snprintf(row.integration, sizeof(row.integration), "%s[%zu]", to->integration->name,
                    to->index);
+    return row;
+}
+
+static void add_alerts(const struct edge *e, struct tracked_page *p,
+                       const struct standby_incident *i)
+{
+    VEC_EACH (&i->firing, uint64_t, fp) {
+        const struct alert *a = alerts_find(edge_alerts(e), *fp);
+
+        if (a != NULL)
+            p->r.opened_wall_ms = min_i64(p->r.opened_wall_ms, a->starts_wall_ms);
+        if (a != NULL && p->alerts_n < FOLLOWUP_ALERTS_MAX)
+            p->alerts[p->alerts_n++] = *fp;
+    }
+}
+
+void standby_followups_track(struct edge *e, struct standby_followups *t,
+                             const struct standby_incident *i, const struct receiver *r,
+                             const struct outbox_message *message, struct now now, struct out *out)
+{
+    const struct attempt *page = &message->attempt;
+    const struct receiver_integration *to = page->to;
+    int64_t open_ms = attempt_open_ms(page);
+    struct tracked_page_row row = new_row(t, i, r, to, now.wall_ms);
+    struct tracked_incident *incident;
+    struct tracked_page *p, *next;
+
     if (to->integration->keeps_pages)
         (void)snprintf(row.key, sizeof(row.key), STR_FMT, STR_ARG(message_key(page->call)));
     (void)snprintf(row.address, sizeof(row.address), STR_FMT, STR_ARG(page->call->address));
@@ -220,14 +244,7 @@ void standby_followups_track(struct edge *e, struct standby_followups *t,
         tracked_page_drop(t, TAILQ_FIRST(&t->pages), out);
     }
     p = add_page(t, &row, now.mono_ms);
-    VEC_EACH (&i->firing, uint64_t, fp) {
-        const struct alert *a = alerts_find(edge_alerts(e), *fp);
-
-        if (a != NULL)
-            p->r.opened_wall_ms = min_i64(p->r.opened_wall_ms, a->starts_wall_ms);
-        if (a != NULL && p->alerts_n < FOLLOWUP_ALERTS_MAX)
-            p->alerts[p->alerts_n++] = *fp;
-    }
+    add_alerts(e, p, i);
     tracked_page_store(p, out);
 }
 
@@ -256,26 +273,42 @@ bool standby_followups_restore(struct standby_followups *t, const struct row_op 
     return ok;
 }
 
-void standby_followups_yield(struct edge *e, struct standby_followups *t,
-                             const struct standby_incident *i, struct out *out)
+/* Replaces this edge's page to the integration with the later page of a peer. */
+static void track_peer_page(struct edge *e, struct standby_followups *t,
+                            const struct standby_incident *i, struct tracked_page_row row,
+                            struct out *out)
 {
-    const struct standby_config *c = &edge_config(e)->federation->standby;
     struct tracked_incident *incident;
     struct tracked_page *p, *next;
 
     HASH_FIND_STR(t->by_id, i->r.id, incident);
-    if (incident == NULL || c->steps_n == 0 || i->r.steps == 0 ||
-        str_eq_c(edge_options(e)->node, i->r.by))
-        return;
-    for (p = TAILQ_FIRST(&incident->pages); p != NULL; p = next) {
-        const struct standby_step *step = &c->steps[(i->r.steps - 1) % c->steps_n];
-
+    for (p = incident != NULL ? TAILQ_FIRST(&incident->pages) : NULL; p != NULL; p = next) {
         next = TAILQ_NEXT(p, link);
-        for (size_t n = 0; n < step->notify_n; n++) {
-            if (p->r.key[0] == '\0' && str_eq_c(step->notify[n]->name, p->r.receiver)) {
-                tracked_page_drop(t, p, out);
-                break;
-            }
+        if (tracked_page_same_target(p, &row))
+            tracked_page_drop(t, p, out);
+    }
+    if (t->n >= PAGES_MAX / 2 || i->firing.n == 0)
+        return;
+    p = add_page(t, &row, i->step_mono_ms);
+    p->is_from_peer = true;
+    add_alerts(e, p, i);
+}
+
+void standby_followups_yield(struct edge *e, struct standby_followups *t,
+                             const struct standby_incident *i, struct out *out)
+{
+    const struct standby_config *c = &edge_config(e)->federation->standby;
+    const struct standby_step *step;
+
+    if (c->steps_n == 0 || i->r.steps == 0 || str_eq_c(edge_options(e)->node, i->r.by))
+        return;
+    step = &c->steps[(i->r.steps - 1) % c->steps_n];
+    for (size_t n = 0; n < step->notify_n; n++) {
+        const struct receiver *r = step->notify[n];
+
+        for (size_t k = 0; k < r->n; k++) {
+            if (!r->v[k].integration->keeps_pages)
+                track_peer_page(e, t, i, new_row(t, i, r, &r->v[k], i->r.step_wall_ms), out);
         }
     }
 }

@@ -11,6 +11,7 @@
 #include "edge/core/standby/pages.h"
 #include "edge/core/standby/spool_rejected_alerts.h"
 #include "edge/core/standby/standby_internal.h"
+#include "edge/core/uplink/paging_duty_grant.h"
 #include "edge/core/uplink/uplink.h"
 
 #define SCAN_MS (5 * MS_PER_S)
@@ -266,8 +267,8 @@ static void page_again(struct scan *scan, const struct tracked_page *p)
     struct standby_incident *i = escalating_to(scan, p);
     struct tracked_page *other;
 
-    if (i == NULL || p->paged_again || !TAILQ_EMPTY(&i->pages) ||
-        i->step_mono_ms > p->resolved_mono_ms)
+    if (i == NULL || (p->is_from_peer && uplink_duty(edge_uplink(scan->e))->turn_ms > 0) ||
+        p->paged_again || !TAILQ_EMPTY(&i->pages) || i->step_mono_ms > p->resolved_mono_ms)
         return;
     TAILQ_FOREACH (other, &p->incident->pages, link)
         other->paged_again = true;

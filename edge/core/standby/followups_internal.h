@@ -73,6 +73,9 @@ struct tracked_page {
     int64_t at_mono_ms;
     int64_t resolved_mono_ms; /* r.resolved_wall_ms on the monotonic clock. */
     bool paged_again;         /* The current step was paged again after NOTICE_RESOLVED. */
+    /* Another edge sent the page, and this edge follows up only in its absence. Such a page is not
+     * stored. */
+    bool is_from_peer;
     /* The follow-up that is scheduled or being sent, or NOTICE_PAGE if there is none. */
     enum notice_event event;
     int64_t due_mono_ms;

@@ -1,10 +1,12 @@
 /* Sends follow-ups to standby pages, and retries each one until it is accepted, is rejected
  * permanently, or expires. */
+#include "edge/core/cluster/cluster.h"
 #include "edge/core/node/node.h"
 #include "edge/core/standby/followups_internal.h"
 #include "edge/core/standby/pages.h"
 
 #define COMPONENT "standby"
+#define PEER_WAIT_MS (20 * MS_PER_S)
 #define RETRY_PERIOD_MS MS_PER_H /* How long a follow-up is retried before the edge gives up. */
 
 static struct tracked_page *page_of(struct outbox_message *m)
@@ -71,8 +73,16 @@ static int64_t prepare(void *e, struct outbox_message *m, struct now now, struct
     struct standby_followups *t = edge_standby(e)->followups;
     struct tracked_page *p = page_of(m);
     const struct receiver_integration *to = tracked_page_integration(e, p, out_arena(out));
+    bool left_to_peer =
+        p->is_from_peer && edge_cluster_edge_count(e) > 1 && edge_peers_missing(e) == 0;
 
-    if (to == NULL || !notice_is_wanted(to, p->event)) {
+    /* Wait until the peer must have sent its notification, or its failure would have been noticed.
+     */
+    if (left_to_peer && p->event == NOTICE_RESOLVED && now.mono_ms < p->due_mono_ms + PEER_WAIT_MS)
+        return now.mono_ms + MS_PER_S;
+    if (p->is_from_peer)
+        m->duplicate_cause = "takeover";
+    if (left_to_peer || to == NULL || !notice_is_wanted(to, p->event)) {
         outbox_cancel(&t->outbox, m, out);
         complete_followup(t, p, out);
         return TIME_NEVER;

@@ -183,7 +183,9 @@ static void take_step(struct edge *e, struct standby *s, struct standby_incident
 
     standby_supersede_pages(e, s, i, out);
     if (resend) {
-        i->duplicate_cause = is_takeover ? "takeover" : "restart";
+        /* Without a restart, the global tier has had the duty since this edge took the step. */
+        i->duplicate_cause =
+            is_takeover || i->step_mono_ms > edge_started_at(e).mono_ms ? "takeover" : "restart";
         s->count.takeovers += is_takeover;
     } else {
         size_t steps_n = edge_config(e)->federation->standby.steps_n;

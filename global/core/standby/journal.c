@@ -40,6 +40,10 @@ static bool is_later(const struct standby_report *a, const struct standby_report
 {
     int order = standby_step_cmp(&a->r, a->step_mono_ms, &b->r, b->step_mono_ms);
 
+    /* An edge that was paused reports its peer's step as more recent than it is. */
+    if (b->r.paged && a->r.generation == b->r.generation && a->r.steps == b->r.steps &&
+        b->step_mono_ms + b->r.next_ms > a->step_mono_ms)
+        return false;
     return order > 0 || (order == 0 && a->r.steps > 0 && a->r.paged && !b->r.paged);
 }
 
