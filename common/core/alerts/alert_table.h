@@ -62,6 +62,7 @@ struct alert {
     bool lapsed : 1;   /* the alert fires only because of the grace period, and inhibits nothing */
     bool leapt : 1;    /* the last put moved endsAt by over ALERT_LEAP_MS, or changed `extended` */
     bool moved : 1;    /* the last put changed the endsAt of a firing alert */
+    bool is_later : 1; /* the last put was for a firing that began after the previous one ended */
     /* set by the edge if the alert has a database row, possibly an outdated one */
     bool own_row : 1;
     bool logged : 1; /* set by the edge if the alert log has a record of it, possibly outdated */

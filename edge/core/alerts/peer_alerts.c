@@ -144,6 +144,10 @@ enum peer_alert_result peer_alert_merge(struct edge *e, struct str bytes, struct
     }
     if (a != NULL && row.firing && !a->firing && a->posted_resolved && ends(own, peer, now))
         return PEER_ALERT_OUTDATED;
+    /* A copy that returns must not revive an alert whose resolve this edge has forgotten. */
+    if (row.firing && peer.age_ms == STANDBY_TIMEOUT_MAX_MS && (a == NULL || !a->firing) &&
+        !edge_start_info(e)->fresh)
+        return PEER_ALERT_IGNORED;
     /* A peer that has missed a pause still has the earlier start time, and may be about to apply
      * the same resolve. Its next repeat shows whether the alert still fires there. */
     if (a != NULL && row.firing && !a->firing && a->posted_resolved && own.age_ms < TRANSIT_MS &&
@@ -153,7 +157,7 @@ enum peer_alert_result peer_alert_merge(struct edge *e, struct str bytes, struct
         (is_separate_firing(a, peer) || a->until_mono_ms + TRANSIT_MS >= now.mono_ms + row.left_ms))
         return PEER_ALERT_IGNORED;
     /* A copy follows its peer, even if it has missed that the alert fired again in between. */
-    if (a != NULL && !row.firing &&
+    if (a != NULL && !row.firing && (a->firing || peer.starts_wall_ms <= own.ends_wall_ms) &&
         !(a->firing &&
           (ends(peer, own, now) || (a->from_peer && own.starts_wall_ms <= peer.starts_wall_ms))))
         return PEER_ALERT_IGNORED;

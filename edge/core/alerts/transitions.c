@@ -195,7 +195,7 @@ static void forward(struct edge *e, struct alert *a, enum alert_change change, b
 
     if (change == ALERT_REFRESH && a->forwarded)
         forward_repeated(e, a, now, out);
-    if (change == ALERT_QUIET && a->version == 1 && a->starts_wall_ms < a->ends_wall_ms &&
+    if (change == ALERT_QUIET && a->is_later && a->starts_wall_ms < a->ends_wall_ms &&
         edge_is_federated(e) && edge_forwards(e, alert_labels(a, out_arena(out))))
         forward_resolved_unseen(e, a, now, out);
     if (a->firing && !a->forwarded) {
