@@ -156,6 +156,12 @@ static const struct incident_action *
 find_duplicate(const struct global *g, const struct incident *i, const struct incident_action *d)
 {
     int64_t since_mono_ms = node_now(g).mono_ms - kinds[kind_of(d)].duplicate_window_ms;
+    int64_t since_wall_ms = node_now(g).wall_ms - kinds[kind_of(d)].duplicate_window_ms;
+
+    VEC_EACH (&i->acks, const struct ack, a) {
+        if (!action_is(d, ACTION_NOTE))
+            since_mono_ms = max_i64(since_mono_ms, a->at_mono_ms - 1);
+    }
 
     for (size_t n = i->actions.n; n-- > 0;) {
         const struct incident_action *other = &i->actions.v[n];
@@ -163,7 +169,7 @@ find_duplicate(const struct global *g, const struct incident *i, const struct in
         if (strcmp(other->what, d->what) == 0 && strcmp(other->by, d->by) == 0 &&
             strcmp(other->text, d->text) == 0 && strcmp(other->target_kind, d->target_kind) == 0 &&
             strcmp(other->name, d->name) == 0 && other->urgent == d->urgent && !other->answered &&
-            other->received_mono_ms > since_mono_ms)
+            other->received_mono_ms > since_mono_ms && other->at_wall_ms > since_wall_ms)
             return other;
         if (!action_is(d, ACTION_NOTE)) /* Another action came in between, so this is no retry. */
             break;
@@ -237,10 +243,10 @@ const struct incident_action *actions_step_override(const struct incident *i)
     return latest;
 }
 
-const struct incident_action *actions_last_reassignment(const struct incident *i)
+const struct incident_action *actions_last_request(const struct incident *i)
 {
     for (size_t n = i->actions.n; n-- > 0;) {
-        if (action_is(&i->actions.v[n], ACTION_REASSIGNED))
+        if (i->actions.v[n].outranks)
             return &i->actions.v[n];
     }
     return NULL;

@@ -102,8 +102,8 @@ struct timeline_event action_timeline_entry(const struct incident_action *d, str
  * escalation makes the step due immediately, and an assignment to a user or a schedule postpones
  * it. */
 const struct incident_action *actions_step_override(const struct incident *i);
-/* Returns NULL if the incident has never been reassigned. */
-const struct incident_action *actions_last_reassignment(const struct incident *i);
+/* Returns the latest escalation or reassignment, or NULL. */
+const struct incident_action *actions_last_request(const struct incident *i);
 /* Returns whether the action is a request that no one has answered and no reassignment has
  * replaced. */
 bool action_is_open(const struct incident *i, const struct incident_action *d);

@@ -77,6 +77,8 @@ void incident_answer(struct global *g, struct incident *i, struct str user, stru
     int64_t at_wall_ms = node_now(g).wall_ms;
     struct ack *a;
 
+    if (actions_last_request(i) != NULL) /* Follow that request even if the clocks disagree. */
+        at_wall_ms = max_i64(at_wall_ms, actions_last_request(i)->at_wall_ms);
     VEC_EACH (&i->acks, const struct ack, other) {
         /* A full list evicts its oldest ack, and only the newest snooze counts, so make this ack
          * the newest even if the clocks disagree. */
@@ -121,7 +123,7 @@ void digest_acknowledge(struct global *g, const struct digest_members *members, 
 
     for (size_t n = 0; n < members->n; n++) {
         struct incident *i = members->v[n];
-        const char *outdated = answer_scope(g, i, user).outdated;
+        const char *outdated = answer_to_digest_outdated(g, i, user, members->sent_wall_ms);
 
         if (i->resolved) {
             counts.resolved++;

@@ -12,6 +12,7 @@
 #include "global/core/paging/escalate.h"
 #include "global/core/paging/responders.h"
 #include "global/core/paging/targets.h"
+#include "global/core/replication/node_status.h"
 
 void incident_drop_ack(struct global *g, struct incident *i, struct str id, struct out *out)
 {
@@ -73,7 +74,7 @@ bool incident_revoke_foreign_acks(struct global *g, struct incident *i, struct s
     if (!any)
         return false;
     ack_coverage_review(g, i);
-    if (was_acked && !incident_has_ack(i))
+    if ((was_acked || (i->at.to_acker && !i->at.to_assignee)) && !incident_has_ack(i))
         escalate_restart(g, i, STR_EMPTY);
     incident_add_entry_once(g, i, out, "unacknowledged", who, str_from(why), key);
     incident_log(g, i, out, "unacked");
@@ -94,16 +95,20 @@ void incident_revoke_removed_users(struct global *g, struct incident *i, struct 
 
 void incident_revoke_outdated_acks(struct global *g, struct incident *i, struct out *out)
 {
-    const struct incident_action *d = actions_last_reassignment(i);
+    const struct incident_action *d = actions_last_request(i);
+
+    /* Older releases do not keep the times of acknowledgements and requests in order. */
+    if (d == NULL || d->answered || node_lacking(g, CAN_OUTRANK).n > 0)
+        return;
 
     VEC_EACH (&i->acks, struct ack, a) {
-        /* The lap shows the order of the two events even if a clock is wrong. */
-        if (d == NULL || a->revoked || a->lap >= i->owner.lap || a->at_wall_ms >= d->at_wall_ms)
+        if (a->revoked || a->at_wall_ms >= d->at_wall_ms)
             continue;
         a->revoked = true;
         ack_coverage_review(g, i);
         incident_add_entry_once(g, i, out, "unacknowledged", str_from(d->by),
-                                STR("the incident was reassigned"), str_from(a->id));
+                                arena_fmt(out_arena(out), "the incident was %s", d->what),
+                                str_from(a->id));
         incident_log(g, i, out, "unacked");
         incident_changed(g, i);
     }

@@ -22,5 +22,6 @@ void incident_revoke_acks(struct global *g, struct incident *i, struct str who, 
 
 /* Revokes the acknowledgements of users who have been removed from the configuration. */
 void incident_revoke_removed_users(struct global *g, struct incident *i, struct out *out);
-/* Revokes the acknowledgements that a reassignment has missed because of a network partition. */
+/* Revokes the acknowledgements that a reassignment or escalation has missed because of a network
+ * partition. */
 void incident_revoke_outdated_acks(struct global *g, struct incident *i, struct out *out);

@@ -6,6 +6,9 @@
 #include "global/core/paging/pages.h"
 #include "global/core/paging/responders.h"
 #include "global/core/paging/targets.h"
+#include "global/core/sites/reported_alerts.h"
+
+#define FIRED_AGAIN "resolved and fired again"
 
 static const struct sent_page *latest_page(const struct incident *i, struct str user)
 {
@@ -47,7 +50,7 @@ static const char *change_since(const struct global *g, const struct incident *i
             return "was reassigned";
     }
     if (p->before_reopen_n == p->page_count && p->sent_wall_ms < node_now(g).wall_ms - firing_ms)
-        return "resolved and fired again";
+        return FIRED_AGAIN;
     return NULL;
 }
 
@@ -60,4 +63,19 @@ struct answer_scope answer_scope(const struct global *g, const struct incident *
         return (struct answer_scope){.outdated = NULL};
     return (struct answer_scope){.outdated = change_since(g, i, p),
                                  .seen_wall_ms = p->sent_wall_ms};
+}
+
+const char *answer_to_digest_outdated(const struct global *g, const struct incident *i,
+                                      struct str user, int64_t sent_wall_ms)
+{
+    const struct member *m;
+
+    TAILQ_FOREACH (m, &i->holding, holding_link) {
+        if (m->s.first_seen_wall_ms <= sent_wall_ms)
+            return answer_scope(g, i, user).outdated;
+    }
+    return sent_wall_ms != 0 && i->begun_mono_ms != 0 && i->begun_mono_ms == i->reopened_mono_ms &&
+                   node_now(g).mono_ms - i->reopened_mono_ms < node_now(g).wall_ms - sent_wall_ms
+               ? FIRED_AGAIN
+               : answer_scope(g, i, user).outdated;
 }

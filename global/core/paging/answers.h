@@ -14,3 +14,6 @@ struct answer_scope {
 
 /* If the user got no personal page, the pages to shared receivers count. */
 struct answer_scope answer_scope(const struct global *g, const struct incident *i, struct str user);
+/* Returns why an answer to a digest does not apply to the incident, or NULL if it does. */
+const char *answer_to_digest_outdated(const struct global *g, const struct incident *i,
+                                      struct str user, int64_t sent_wall_ms);

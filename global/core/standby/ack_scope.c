@@ -55,10 +55,10 @@ static const char *objection(const struct global *g, const struct member *m,
 {
     struct str user = login_owner(node_config(g), str_from(d->r.ack.by), a);
     const struct team *team = m->incident->team;
-    const struct incident_action *moved = actions_last_reassignment(m->incident);
+    const struct incident_action *request = actions_last_request(m->incident);
 
-    if (moved != NULL && moved->at_wall_ms > d->r.ack.at_wall_ms)
-        return "the incident has been reassigned since";
+    if (request != NULL && request->at_wall_ms > d->r.ack.at_wall_ms)
+        return "the incident has been escalated or reassigned since";
     if (user.n == 0 && is_by_user(d))
         return "this user does not exist at the global tier";
     for (size_t n = 0; n < team->members.n && user.n > 0; n++) {
