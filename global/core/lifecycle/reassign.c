@@ -129,7 +129,8 @@ static bool is_requester(const struct incident_action *action, const char *targe
 static bool is_being_sent(const struct global *g, struct mark *m)
 {
     return mark_due_mono(g, m) <= node_now(g).mono_ms &&
-           (m->tried_after_ms > 0 || !target_gets_digests(node_config(g), str_from(m->target)));
+           (m->tried_after_ms > 0 ||
+            (m->due_wall_ms == 0 && !target_gets_digests(node_config(g), str_from(m->target))));
 }
 
 /* Cancels the pending pages that a user's action has made obsolete. After a reassignment to a user,
@@ -146,6 +147,8 @@ static void cancel_obsolete_pages(const struct global *g, struct incident *i)
         return;
     VEC_EACH (&i->marks, struct mark, m) {
         if (m->done || m->failed || is_responder_reason(m->reason) ||
+            (action_is(action, ACTION_REASSIGNED) &&
+             str_eq_c(target_user(m->target), action->name) && strcmp(m->reason, "step") != 0) ||
             (action_is(action, ACTION_ESCALATED) ? !is_requester(action, m->target)
                                                  : is_being_sent(g, m))) {
             i->marks.v[kept++] = *m;

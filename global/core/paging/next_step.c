@@ -252,7 +252,9 @@ struct next_step escalate_after(const struct global *g, const struct incident *i
         return restart_step(g, i);
     if (i->at.step < 0) { /* No step has been taken yet, so the first step is due immediately. */
         next.at.step = 0;
-        begin_with_assignee(g, i, STR_EMPTY, &next.at);
+        /* A new owner does not wait again for an assignee who has been paged. */
+        if (!targets_owner_changed(i, &next.at) || !incident_has_paged(i, str_from(i->owner.user)))
+            begin_with_assignee(g, i, STR_EMPTY, &next.at);
         return next;
     }
     low = incident_is_low_urgency(g, i);

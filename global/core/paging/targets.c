@@ -13,6 +13,7 @@
 #include "global/core/oncall/overrides.h"
 #include "global/core/paging/deliveries.h"
 #include "global/core/paging/escalate.h"
+#include "global/core/paging/next_step.h"
 #include "global/core/paging/responders.h"
 
 #include <stdio.h>
@@ -788,12 +789,18 @@ void targets_page_again(const struct global *g, struct incident *i, const char *
                         const char *reason_again)
 {
     struct target_list targets = target_list_for(g, i);
+    struct position at = i->at;
 
-    resolve_position(g, i, &i->at, &targets);
+    /* An assignee has taken the place of the step's recipients. */
+    if (escalate_assignment(i) != NULL && incident_has_assignee(g, i))
+        at.to_acker = at.to_assignee = true;
+    resolve_position(g, i, &at, &targets);
     VEC_EACH (&targets, const struct resolved_target, t) {
         bool had_one = mark_find(i, t->text, str_from(reason)) != NULL;
 
-        if (t->after_ms == 0 && t->reminder == 0)
+        if (t->person != NULL && !was_named(i, t->person)) /* This is the user's first page. */
+            (void)add_target_mark(g, i, t, reason);
+        else if (t->after_ms == 0 && t->reminder == 0)
             (void)mark_add(i, t->text, had_one ? reason_again : reason, true);
     }
     target_list_clear(&targets);
