@@ -152,9 +152,12 @@ void escalate_schedule(struct global *g, struct incident *i)
         i->other_since_mono_ms = 0;
     else if (i->other_since_mono_ms == 0)
         i->other_since_mono_ms = node_now(g).mono_ms;
-    /* The incident is rescheduled when paging duty changes, but the paging node may be rolled back.
+    /* The incident is rescheduled when paging duty changes, but the paging node may lack its alerts
+     * or be rolled back.
      */
-    if (who == PAGER_NONE)
+    if (who == PAGER_NONE && due != TIME_NEVER && pager_has_only_stale_alerts(i))
+        due = max_i64(due, node_now(g).mono_ms + TAKEOVER_MS);
+    else if (who == PAGER_NONE)
         due = ack_current_snooze(i) != NULL
                   ? max_i64(escalate_ack_ends_mono(g, i), node_now(g).mono_ms + TAKEOVER_MS)
                   : TIME_NEVER;

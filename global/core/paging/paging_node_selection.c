@@ -139,6 +139,33 @@ static void add_successor_candidates(const struct global *g, const struct incide
     }
 }
 
+/* Returns whether the node with paging duty may never have received the incident's alerts, because
+ * it was down while their only edge was running. */
+static bool is_unknown_to_holder(const struct global *g, const struct incident *i)
+{
+    if (node_context(g)->stopping || !pager_has_only_stale_alerts(i))
+        return false;
+    VEC_EACH (&i->firing_sites, const struct firing_site, first) {
+        struct str holder = duty_holder(g, first->site);
+
+        if (next_group_to_page(g, first, NULL) != NULL)
+            return holder.n > 0 && !str_eq_c(holder, node_name(g)) &&
+                   mirror_find(g, holder, incident_id(i)) == NULL;
+    }
+    return false;
+}
+
+bool pager_has_only_stale_alerts(const struct incident *i)
+{
+    const struct member *m;
+
+    TAILQ_FOREACH (m, &i->holding, holding_link) {
+        if (stream_live(m->stream))
+            return false;
+    }
+    return !TAILQ_EMPTY(&i->holding);
+}
+
 /* Each node decides from its own information, because seeking agreement would delay the page for as
  * long as any node fails to respond. Nodes with the same information choose the same node. If their
  * information differs, two nodes may page and mark the pages as possible duplicates
@@ -169,6 +196,8 @@ enum pager escalate_pager(const struct global *g, const struct incident *i, stru
         self = c.winner.n == 0 && !node_context(g)->stopping;
         if (self)
             c.winner = unreachable_pager(g, i);
+    } else if (!self) {
+        self = is_unknown_to_holder(g, i);
     }
     *ret_winner = c.winner;
     if (!self)
@@ -213,7 +242,8 @@ bool escalate_may_send(const struct global *g, const struct incident *i)
                 return true;
         }
     }
-    return !node_context(g)->stopping && incident_is_unreachable(g, i);
+    return (!node_context(g)->stopping && incident_is_unreachable(g, i)) ||
+           is_unknown_to_holder(g, i);
 }
 
 /* Returns whether another node may be entitled to page the incident too. A system incident needs no

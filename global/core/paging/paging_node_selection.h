@@ -52,3 +52,5 @@ int64_t pager_backlog_mono(const struct global *g, const struct incident *i);
 bool pager_lacks_alarm(const struct global *g, const struct incident *i);
 /* Returns whether the paging node runs an older release, which would never end a snooze. */
 bool pager_ignores_snoozes(const struct global *g, struct str winner);
+/* Returns whether the incident has firing alerts, and all of them come from silent edges. */
+bool pager_has_only_stale_alerts(const struct incident *i);
