@@ -127,6 +127,7 @@ struct incident_inhibition {
     int64_t wait_until_mono_ms;
     int64_t source_mono_ms; /* When the incident last resolved as an active source, or 0. */
     bool was_source;        /* `source_mono_ms` is set. Unlike the other members, this is stored. */
+    int64_t acked_mono_ms;  /* When the incident was last seen to be acknowledged. */
     struct inhibition_entry *entry; /* NULL if no rule concerns the incident. */
 };
 

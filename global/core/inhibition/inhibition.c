@@ -176,6 +176,8 @@ static void update_entry(struct global *g, struct inhibitions *t, struct inhibit
     int64_t recheck_ms = node_now(g).mono_ms + INHIBITION_RECHECK_MS;
     bool is_source;
 
+    if (incident_acked(i))
+        i->inhibition.acked_mono_ms = node_now(g).mono_ms;
     if (!i->resolved)
         i->inhibition.source_mono_ms = 0;
     else if (before == SOURCE_ACTIVE && i->inhibition.source_mono_ms == 0)

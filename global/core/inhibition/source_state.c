@@ -85,8 +85,8 @@ static enum source_state state_of(const struct global *g, const struct incident 
     due_mono_ms = escalate_next(g, i).due_mono_ms;
     if (due_mono_ms == TIME_NEVER) /* The policy has stopped or is paused. */
         return SOURCE_NONE;
-    if (has_reached_person(g, i))
-        return active_unless_overdue(g, due_mono_ms);
+    if (has_reached_person(g, i)) /* No step was due during an acknowledgement. */
+        return active_unless_overdue(g, max_i64(due_mono_ms, i->inhibition.acked_mono_ms));
     return is_page_under_way(g, i, due_mono_ms) ? SOURCE_STARTING : SOURCE_NONE;
 }
 
@@ -94,6 +94,7 @@ enum source_state source_state_of(const struct global *g, const struct incident 
 {
     struct incident uninhibited = *i;
 
-    uninhibited.inhibition = (struct incident_inhibition){.active = false};
+    uninhibited.inhibition =
+        (struct incident_inhibition){.acked_mono_ms = i->inhibition.acked_mono_ms};
     return state_of(g, &uninhibited);
 }
