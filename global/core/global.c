@@ -291,6 +291,7 @@ static void begin_step(struct global *g, struct now now, struct out *out)
         return;
     /* This process was stalled, so restart the silence timers instead of blaming the senders. */
     if (g->context.now.mono_ms - g->wake_mono_ms > STALL_MS) {
+        g->context.resumed_mono_ms = now.mono_ms;
         sites_watch_all(g);
         job_heartbeats_restart_timers(g);
         node_status_restart_timers(g);

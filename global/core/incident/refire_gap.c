@@ -6,7 +6,6 @@
 #include "global/core/incident/incident.h"
 #include "global/core/incident/incident_table.h"
 #include "global/core/node/node.h"
-#include "global/core/sites/clock_skew.h"
 #include "global/core/sites/reported_alerts.h"
 #include "global/core/sites/site_liveness.h"
 
@@ -59,7 +58,7 @@ int64_t incident_end_backlog_ms(const struct incident *i)
 
 int64_t member_backlog_ms(const struct global *g, const struct member *m)
 {
-    int64_t age_ms = node_now(g).wall_ms - clocks_translate(m->stream, m->s.first_seen_wall_ms);
+    int64_t age_ms = node_now(g).wall_ms - m->s.first_seen_wall_ms;
     int64_t outage_ms = node_now(g).mono_ms - site_backlog_since(g, m->stream->site);
 
     return m->opened_mono_ms != 0 && age_ms > 0 && age_ms <= outage_ms ? age_ms : 0;

@@ -85,7 +85,7 @@ void generation_adjust_resolved_time(const struct global *g, struct incident *la
     else if (last->resolved_wall_ms > node_now(g).wall_ms &&
              m->s.starts_wall_ms >= last->resolved_wall_ms + node_config(g)->reopen_window_ms)
         last->resolved_mono_ms -= node_config(g)->reopen_window_ms;
-    else
-        last->resolved_mono_ms =
-            min_i64(last->resolved_mono_ms, node_now(g).mono_ms - incident_pause_ms(g, last, m));
+    else /* The time that the alert has spent in a backlog is not part of the gap. */
+        last->resolved_mono_ms = min_i64(last->resolved_mono_ms + member_backlog_ms(g, m),
+                                         node_now(g).mono_ms - incident_pause_ms(g, last, m));
 }

@@ -260,6 +260,14 @@ static bool merge_shared(struct global *g, struct incident *i, const struct inci
     int order = has_step ? shared_incident_step_cmp(&other, &i->shared) : -1;
     unsigned changes;
 
+    /* Two nodes have taken the same step, whose delay starts with the earlier attempt. A greater
+     * difference may come from a wrong clock. */
+    if (order == 0 && other.step_wall_ms < i->step_wall_ms - TAKEOVER_MS &&
+        other.step_wall_ms > i->step_wall_ms - MS_PER_MIN) {
+        i->step_mono_ms -= i->step_wall_ms - other.step_wall_ms;
+        i->step_wall_ms = other.step_wall_ms;
+        incident_changed(g, i);
+    }
     if (order > 0)
         give_up_step(g, i, out);
     else

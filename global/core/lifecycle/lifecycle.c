@@ -26,6 +26,7 @@
 #include "global/core/paging/targets.h"
 #include "global/core/silences/silences.h"
 #include "global/core/sites/reported_alerts.h"
+#include "global/core/sites/site_liveness.h"
 
 #include <assert.h>
 
@@ -71,6 +72,17 @@ static struct incident *open_incident(struct global *g, struct dedup *d,
     return i;
 }
 
+/* Restarts the policy if its last delay had passed when the alert fired again. Otherwise no one
+ * would be paged for the reopened incident. */
+static void restart_ended_policy(struct global *g, struct incident *i, struct out *out)
+{
+    struct next_step next = escalate_after(g, i);
+
+    if (!next.exists && !incident_has_ack(i) &&
+        i->step_mono_ms + next.delay_ms <= node_now(g).mono_ms - i->reopen_backlog_ms)
+        escalate_begin_lap(g, i, out);
+}
+
 void lifecycle_reopen(struct global *g, struct incident *i, struct out *out)
 {
     i->resolved = i->history_only = false;
@@ -78,12 +90,8 @@ void lifecycle_reopen(struct global *g, struct incident *i, struct out *out)
     i->begun_mono_ms = i->reopened_mono_ms = node_now(g).mono_ms;
     node_lifecycle(g)->open_n++;
     node_lifecycle(g)->counts.reopened++;
-    if (i->terminal != NULL && !incident_has_ack(i) &&
-        i->step_mono_ms + escalate_after(g, i).delay_ms <= node_now(g).mono_ms) {
-        /* The policy has ended and its last delay has passed, so restart it. Otherwise no one would
-         * be paged for the reopened incident. */
-        escalate_begin_lap(g, i, out);
-    }
+    if (i->system != NULL)
+        restart_ended_policy(g, i, out);
     if (marks_step_is_untried(i))
         i->resumed_mono_ms = node_now(g).mono_ms;
     VEC_EACH (&i->paged, struct sent_page *, p)
@@ -122,7 +130,9 @@ static struct incident *incident_for(struct global *g, struct dedup *d,
     if (i != NULL && !i->forced &&
         reopen_within_window(i->resolved_mono_ms, node_config(g)->reopen_window_ms, node_now(g)) &&
         !(d->mirror_open && d->mirror_generation > i->generation)) {
-        ack_reopen_after(g, i, NULL, node_now(g).mono_ms - i->resolved_mono_ms);
+        ack_reopen_after(g, i, NULL,
+                         sent_pages_show_resolved(i) ? TIME_NEVER
+                                                     : node_now(g).mono_ms - i->resolved_mono_ms);
         lifecycle_reopen(g, i, out);
         return i;
     }
@@ -291,14 +301,34 @@ static void continue_after_pause(struct global *g, struct incident *i, const str
     incident_changed(g, i);
 }
 
+/* Returns the incident in which a user has resolved another edge's report of the same firing, or
+ * NULL. */
+static struct incident *forced_original(const struct global *g, const struct member *m)
+{
+    const struct stream *s;
+
+    TAILQ_FOREACH (s, &m->stream->site->streams, site_link) {
+        const struct member *same =
+            s != m->stream && m->incident == NULL && (m->s.is_copy || stream_connected(s))
+                ? member_find(g, s, m->fp)
+                : NULL;
+
+        if (same != NULL && same->holds_open && same->incident != NULL && same->incident->forced &&
+            same->s.starts_wall_ms == m->s.starts_wall_ms)
+            return same->incident;
+    }
+    return NULL;
+}
+
 void lifecycle_join(struct global *g, struct member *m, struct out *out)
 {
     struct subject subject = subject_of(g, m, out_arena(out));
     struct dedup *d = dedup_follow_link(g, subject.key);
-    struct incident *last = d->last, *old, *i;
+    struct incident *forced = forced_original(g, m), *last = forced != NULL ? forced : d->last,
+                    *old, *i;
     bool over = last != NULL && last->resolved;
-    bool stays_resolved =
-        over && d->mirror_generation <= last->generation && forced_alerts_contain(last, m);
+    bool stays_resolved = forced != NULL || (over && d->mirror_generation <= last->generation &&
+                                             forced_alerts_contain(last, m));
 
     if (last != NULL && incident_has_unreported_end(g, last, m))
         replace_with_next_generation(g, last, out);
@@ -312,8 +342,10 @@ void lifecycle_join(struct global *g, struct member *m, struct out *out)
      * have missed a resolve. Restart the policy as lifecycle_reopen does. */
     if (i->members_n == 0 && policy_ended_before(g, i, m))
         escalate_begin_lap(g, i, out);
-    if (over && i == last && !stays_resolved)
+    if (over && i == last && !stays_resolved) {
         ack_reopen_after(g, i, m, 0);
+        restart_ended_policy(g, i, out);
+    }
     /* Remove and re-add the member if it stays resolved by force, or if the incident has restarted
      * since the member joined, either under a reused generation number or without this alert. */
     if (m->incident == i &&

@@ -514,6 +514,9 @@ static int64_t earliest_send_mono_ms(const struct global *g, const struct incide
 
     if (node_config(g)->nodes_n > 1 || i->recovered)
         due_mono_ms = max_i64(due_mono_ms, node_context(g)->started_mono_ms + DUTY_LEASE_MS);
+    if (node_context(g)->resumed_mono_ms !=
+        0) /* The incident may have reopened during the stall. */
+        due_mono_ms = max_i64(due_mono_ms, node_context(g)->resumed_mono_ms + TAKEOVER_MS);
     /* This node has seen only some of the alerts resolve, so it waits for the node that knows more.
      */
     if (i->resolved && pager_fires_at_remote_site(g, i))
@@ -718,6 +721,16 @@ bool sent_page_wants_resolved(const struct global *g, const struct sent_page *p)
     const struct receiver_integration *to = sent_page_integration(g, p);
 
     return to != NULL && notice_is_wanted(to, NOTICE_RESOLVED);
+}
+
+bool sent_pages_show_resolved(const struct incident *i)
+{
+    VEC_EACH (&i->paged, struct sent_page *, p) {
+        if ((*p)->last_sent == NOTICE_RESOLVED && (*p)->reopened_n < (*p)->page_count &&
+            (*p)->before_reopen_n < (*p)->page_count)
+            return true;
+    }
+    return false;
 }
 
 bool sent_pages_await_resolved(const struct global *g, const struct sent_page_list *l)

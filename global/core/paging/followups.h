@@ -105,3 +105,5 @@ void sent_pages_clear(
 /* Writes the list as the JSON array "paged". Writes nothing if the list is empty. */
 void sent_pages_write(struct json_writer *w, const struct sent_page_list *l, bool for_mirror);
 void sent_pages_read(const struct json_view *list, struct sent_page_list *ret);
+/* Returns whether a recipient of the latest firing's pages has been notified of its resolve. */
+bool sent_pages_show_resolved(const struct incident *i);

@@ -37,6 +37,10 @@ void clocks_on_heartbeat(const struct global *g, struct stream *s, int64_t wall_
 {
     int64_t ahead_ms = wall_ms - (node_now(g).wall_ms - node_clocks(g)->corrected_ms);
 
+    /* The heartbeat may have waited during a stall, which would make the edge's clock look slow. */
+    if (node_context(g)->resumed_mono_ms != 0 &&
+        node_now(g).mono_ms - node_context(g)->resumed_mono_ms < MS_PER_S)
+        return;
     s->clock_known = wall_ms > 0;
     s->clock_ahead_ms = ahead_ms;
     s->time_ahead_ms = ahead_ms + corrected_ms - node_clocks(g)->corrected_ms;
