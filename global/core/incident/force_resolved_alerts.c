@@ -58,12 +58,14 @@ bool forced_alerts_contain(const struct incident *i, const struct member *m)
 {
     const struct stream_cursors *known = &i->notified_known;
 
+    /* A backlog can contain earlier firings, which the user's node had already received. */
+    if (i->forced && stream_cursors_has(known, m->stream->uuid, m->s.epoch, m->s.episode))
+        return true;
     if (!i->forced || find(&i->forced_alerts, firing_id(m)) == i->forced_alerts.n)
         return false;
     if (m->incident == i && m->joined.epoch == m->s.epoch && m->joined.episode != m->s.episode)
         return false;
-    return stream_cursors_has(known, m->stream->uuid, m->s.epoch, m->s.episode) ||
-           !stream_cursors_has(known, m->stream->uuid, m->s.epoch, 0);
+    return !stream_cursors_has(known, m->stream->uuid, m->s.epoch, 0);
 }
 
 void forced_alerts_write(struct json_writer *w, const struct forced_alerts *t)
