@@ -188,6 +188,7 @@ static void review_refired_alerts(struct review *v)
     VEC_EACH (&v->refired, struct refired_alert, a) {
         if (a->ends_mono_ms > v->now.mono_ms) {
             a->incident->has_covered_alert = true;
+            (void)standby_alert_set_add(&a->incident->refired, a->f.alert, v->now);
             v->s->acks_end_mono_ms = min_i64(v->s->acks_end_mono_ms, a->ends_mono_ms);
         } else {
             if (was_notification_due(v->s, a->incident, v->now))
@@ -445,7 +446,7 @@ void standby_review(struct edge *e, struct standby *s, struct now now, struct ou
         i->ack_timed_out = standby_ack_ends_mono(i) <= now.mono_ms;
         if (!i->ack_timed_out)
             s->acks_end_mono_ms = min_i64(s->acks_end_mono_ms, standby_ack_ends_mono(i));
-        i->firing.n = 0;
+        i->firing.n = i->refired.n = 0;
         i->unsuppressed = 0;
         i->due_mono_ms = i->oldest_mono_ms = TIME_NEVER;
         i->restart_mono_ms = 0;

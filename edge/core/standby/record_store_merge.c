@@ -28,6 +28,8 @@ void standby_write_incident(struct json_writer *w, const struct standby_incident
     write_record(w, i);
     if (with_pages)
         standby_page_log_write(w, i);
+    if (with_pages && i->refired.n > 0)
+        standby_alert_set_write(w, "refired", &i->refired);
     standby_record_write_ages(
         w, &i->r,
         (struct standby_ages){.step_ms = now.mono_ms - i->step_mono_ms,

@@ -80,6 +80,7 @@ static void drop_incident(struct edge *e, struct standby *s, struct standby_inci
     VEC_CLEAR(&i->firing);
     VEC_CLEAR(&i->notes);
     VEC_CLEAR(&i->covered);
+    VEC_CLEAR(&i->refired);
     VEC_CLEAR(&i->deferred);
     VEC_CLEAR(&i->page_log);
     digest_records_clear(&i->digests);

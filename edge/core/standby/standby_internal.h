@@ -83,6 +83,8 @@ struct standby_incident {
     int64_t covered_mono_ms;
     /* Alerts that are acknowledged, regardless of when this edge received them. */
     struct standby_alert_set covered;
+    /* Alerts that have fired again, and that the acknowledgement covers for the reopen window. */
+    struct standby_alert_set refired;
     struct standby_alert_set deferred; /* Alerts that a global node had already paged for. */
     /* When the global node's next step for the deferred alerts would be due. */
     int64_t deferred_until_mono_ms;

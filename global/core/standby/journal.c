@@ -100,32 +100,44 @@ static void keep_notes(struct standby_report *d, struct json_object *o)
     d->newest_note_wall_ms = newest;
 }
 
-static bool is_covered(const struct standby_report *d, uint64_t firing_id)
+static bool is_listed(const struct firing_ids *ids, uint64_t firing_id)
 {
-    VEC_EACH (&d->covered, uint64_t, v) {
+    VEC_EACH (ids, uint64_t, v) {
         if (*v == firing_id)
             return true;
     }
     return false;
 }
 
-static void keep_covered(struct standby_report *d, struct json_object *o)
+static void keep_ids(struct firing_ids *ids, struct json_object *o, const char *key)
 {
     struct json_object *list = NULL;
     uint64_t firing_id;
 
-    (void)!json_get_array(o, "covered", &list, NULL);
+    (void)!json_get_array(o, key, &list, NULL);
     JSON_EACH (list, it) {
         if (json_object_is_type(it.o, json_type_string) &&
-            str_to_hex_u64(json_str(it.o), &firing_id) && d->covered.n < COVERED_MAX &&
-            !is_covered(d, firing_id))
-            *VEC_PUSH(&d->covered) = firing_id;
+            str_to_hex_u64(json_str(it.o), &firing_id) && ids->n < COVERED_MAX &&
+            !is_listed(ids, firing_id))
+            *VEC_PUSH(ids) = firing_id;
     }
 }
 
 bool standby_report_covers(const struct standby_report *d, const struct member *m)
 {
-    return is_covered(d, standby_firing_id(m->fp, m->s.starts_wall_ms));
+    return is_listed(&d->covered, standby_firing_id(m->fp, m->s.starts_wall_ms));
+}
+
+bool standby_report_covers_as_refired(const struct standby_report *d, const struct member *m)
+{
+    return !standby_report_covers(d, m) &&
+           is_listed(&d->refired, standby_firing_id(m->fp, m->s.starts_wall_ms));
+}
+
+static void keep_covered(struct standby_report *d, struct json_object *o)
+{
+    keep_ids(&d->covered, o, "covered");
+    keep_ids(&d->refired, o, "refired");
 }
 
 static void add_report(struct site *site, const struct standby_report *report,
@@ -176,6 +188,7 @@ void standby_reports_clear(struct site *site)
         HASH_DELETE(hh, site->standby, d);
         free(d->notes);
         VEC_CLEAR(&d->covered);
+        VEC_CLEAR(&d->refired);
         VEC_CLEAR(&d->pages);
         free(d);
     }

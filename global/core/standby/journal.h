@@ -27,10 +27,11 @@ struct standby_report {
     int64_t step_mono_ms;     /* Time of the last step, on the local clock. */
     int64_t received_mono_ms; /* When the journal with that step arrived. */
     int64_t ack_mono_ms;      /* Time of the acknowledgement, on the local clock. */
-    struct {
+    struct firing_ids {
         uint64_t *v;
         size_t n, cap;
-    } covered; /* Firing IDs of the acknowledged alerts. Empty if the edges did not list them. */
+    } covered;                 /* The acknowledged alerts. Empty if the edges did not list them. */
+    struct firing_ids refired; /* Later firings to which the acknowledgement still applied. */
     /* The notes that users wrote at the edges, as a JSON array, or NULL if there are none. */
     char *notes;
     int64_t newest_note_wall_ms; /* Time of the newest note in `notes`. */
@@ -56,6 +57,7 @@ struct standby_report *standby_report_find(const struct site *site, const char *
 
 /* Returns whether the report lists the member's firing ID as acknowledged. */
 bool standby_report_covers(const struct standby_report *d, const struct member *m);
+bool standby_report_covers_as_refired(const struct standby_report *d, const struct member *m);
 
 /* Writes the settings that the site's edges need on standby. These are `reopen_window_ms` and, if a
  * shared secret is configured, the `site_key` with which the edges sign their messages to each

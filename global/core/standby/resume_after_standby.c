@@ -13,6 +13,7 @@
 #include "global/core/incident/firing_by_site.h"
 #include "global/core/incident/incident.h"
 #include "global/core/incident/incident_table.h"
+#include "global/core/incident/refire_gap.h"
 #include "global/core/incident/timeline.h"
 #include "global/core/node/node.h"
 #include "global/core/paging/ack_revoke.h"
@@ -277,6 +278,17 @@ static struct ack *add_standby_ack(struct global *g, struct incident *i,
     return a;
 }
 
+static bool has_only_refired_alerts(const struct incident *i, const struct standby_report *d)
+{
+    const struct member *m;
+
+    TAILQ_FOREACH (m, &i->holding, holding_link) {
+        if (standby_report_covers(d, m))
+            return false;
+    }
+    return d->refired.n > 0;
+}
+
 /* Makes the standby acknowledgement cover member `m`, which may come from another edge of the site.
  * Adds the acknowledgement to the incident first if necessary. Returns false if nothing changed. */
 static bool cover_member(struct global *g, struct incident *i, const struct member *m,
@@ -290,6 +302,11 @@ static bool cover_member(struct global *g, struct incident *i, const struct memb
         a = add_standby_ack(g, i, d, out);
     if (a == NULL)
         return false;
+    if (changed && has_only_refired_alerts(i, d)) { /* The incident has reopened at the site. */
+        a->outlived = true;
+        i->reopened_mono_ms = node_now(g).mono_ms;
+        i->reopen_backlog_ms = member_backlog_ms(g, m);
+    }
     if (a->revoked || !a->bounded || stream_cursors_is_full(&a->known, uuid) ||
         stream_cursors_has(&a->known, m->stream->uuid, m->joined.epoch, m->joined.episode))
         return changed;
@@ -326,7 +343,7 @@ static bool fired_before_ack(const struct global *g, const struct member *m,
     if (own && m->s.episode <= d->r.ack.seq)
         return true;
     if (d->covered.n > 0)
-        return standby_report_covers(d, m);
+        return standby_report_covers(d, m) || standby_report_covers_as_refired(d, m);
     return !own && was_firing_at(g, m, d->r.ack.at_wall_ms);
 }
 
