@@ -572,6 +572,8 @@ static void follow_people(struct watch *w)
     w->former_primary = w->primary;
     w->primary = primary;
     w->primary_since = w->now;
+    if (HAS(w->next, PRIMARY)) /* A page that was waiting for a digest now goes to the successor. */
+        w->step.due = (int)max_i64(w->step.due, w->now);
     w->has_new_primary = !w->is_open || w->ack != NULL;
     if (is_new || w->reassigned_at == w->now)
         return;
