@@ -35,3 +35,6 @@ static inline bool start_is_in_future(int64_t starts_wall_ms, int64_t now_wall_m
 {
     return starts_wall_ms > MS_PER_MIN && starts_wall_ms - MS_PER_MIN > now_wall_ms;
 }
+
+/* The most alerts of disconnected edges to which a peer applies its silences. */
+#define ORPHANED_ALERTS_MAX 200

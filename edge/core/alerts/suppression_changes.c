@@ -257,18 +257,25 @@ static int64_t route_muted_until(const struct edge *e, const struct route *r, st
     return until_ms > now.wall_ms ? (t->muted_until_wall_ms = until_ms) : 0;
 }
 
+int64_t edge_silenced_until(struct edge *e, struct labels labels, struct now now,
+                            struct arena *arena)
+{
+    const struct silence *const *by;
+    int64_t until_ms = 0;
+
+    for (size_t n = silence_set_match(edge_silence_set(e), labels, now, arena, &by); n-- > 0;)
+        until_ms = max_i64(until_ms, by[n]->ends_wall_ms);
+    return until_ms;
+}
+
 int64_t edge_suppress_until(struct edge *e, const struct alert *a, struct now now,
                             struct arena *arena)
 {
     int64_t until_ms = a->groups != NULL && a->grouped ? TIME_NEVER : 0;
-    const struct silence *const *by;
-    size_t n = silence_set_match(edge_silence_set(e), alert_labels(a, arena), now, arena, &by);
 
     for (const struct group_alert *m = a->groups; m != NULL; m = m->next)
         until_ms = min_i64(until_ms, route_muted_until(e, group_route(m->group), now));
-    for (size_t i = 0; i < n; i++)
-        until_ms = max_i64(until_ms, by[i]->ends_wall_ms);
-    return until_ms;
+    return max_i64(until_ms, edge_silenced_until(e, alert_labels(a, arena), now, arena));
 }
 
 static void recheck_alert(struct edge *e, uint64_t fp, struct now now, struct out *out)

@@ -47,3 +47,6 @@ struct suppression_counts edge_suppress_counts(const struct edge *e);
  * there are none. The global tier needs this time if it loses contact with the edge. */
 int64_t edge_suppress_until(struct edge *e, const struct alert *a, struct now now,
                             struct arena *arena);
+/* Returns when the last silence that matches the labels ends, or 0 if none matches. */
+int64_t edge_silenced_until(struct edge *e, struct labels labels, struct now now,
+                            struct arena *arena);

@@ -60,6 +60,7 @@ static void send_heartbeat(struct uplink *u, struct uplink_node *n, size_t i, st
     JSON_PUT(&w, KV("holder", uplink_holder(u, now)),
              KV("granter", edge_duty_granter(&u->duty, now.mono_ms)));
     write_globals(u, i, now, &w);
+    orphaned_alerts_write(&n->orphaned, now, &w);
     JSON_PUT(&w, KV("wall_ms", now.wall_ms - u->clock_corrected_ms),
              KV("corrected_ms", u->clock_corrected_ms));
     json_close_object(&w);
@@ -75,12 +76,15 @@ int64_t heartbeat_run(struct uplink *u, struct uplink_node *n, struct now now, s
 
     if (c->send_id != 0)
         return TIME_NEVER;
+    u->duty.nodes[i].needs_heartbeat |=
+        orphaned_alerts_check(&n->orphaned, u->silenced_until, u->silenced_until_arg, now);
     /* If this edge has no running grant, it is possible that no other edge has one either. Send the
      * grant immediately instead of waiting for the heartbeat interval. */
     if (channel_idle(c, now) || u->duty.nodes[i].needs_heartbeat ||
         (urgent && edge_duty_may_echo(&u->duty, i, now.mono_ms)))
         send_heartbeat(u, n, i, now, out);
-    return c->send_id != 0 ? TIME_NEVER : c->next_ms;
+    return c->send_id != 0 ? TIME_NEVER
+                           : min_i64(c->next_ms, orphaned_alerts_next_ms(&n->orphaned));
 }
 
 static bool parse_token(struct json_object *o, const struct uplink_node *n,
@@ -203,6 +207,8 @@ static bool handle_response(struct uplink *u, struct uplink_node *n, const struc
     edge_duty_set_vacant(&u->duty, uplink_index(u, n), vacant, now.mono_ms);
     u->duty.nodes[uplink_index(u, n)].offers_short_lease = short_lease;
     read_streams(u, n, o, now);
+    if (u->silenced_until != NULL)
+        orphaned_alerts_read(&n->orphaned, o);
     if (JSON_GET(o, NULL, INTO("edges", &n->edges)) < 0)
         n->edges = 0;
     measure_clock(u, n, sent, o, now);

@@ -34,6 +34,7 @@ static void node_free(struct uplink_node *n)
 {
     VEC_CLEAR(&n->suspects);
     VEC_CLEAR(&n->rejected);
+    orphaned_alerts_clear(&n->orphaned);
     free(n);
 }
 
@@ -204,6 +205,12 @@ void uplink_set_is_resolved(struct uplink *u, bool (*is_resolved)(uint64_t fp, v
 {
     u->is_resolved = is_resolved;
     u->is_resolved_arg = arg;
+}
+
+void uplink_set_silences(struct uplink *u, silenced_until_fn silenced_until, void *arg)
+{
+    u->silenced_until = silenced_until;
+    u->silenced_until_arg = arg;
 }
 
 bool uplink_next_overruled(struct uplink *u, uint64_t *ret_fp)

@@ -151,6 +151,7 @@ struct uplink_node {
     bool echoed; /* the heartbeat in flight carries a paging duty grant */
     /* The site's other live edge with the lowest name, according to this node. */
     struct edge_duty_other lowest;
+    struct orphaned_alerts orphaned;
     /* The position up to which the next poll confirms the node's mirrors. */
     uint64_t poll_since, poll_epoch;
     /* The poll position that can be confirmed once `poll_txn` is committed. */
@@ -217,6 +218,8 @@ struct uplink {
     bool lost; /* the database was found to have lost rows at startup */
     bool (*is_resolved)(uint64_t fp, void *arg);
     void *is_resolved_arg;
+    silenced_until_fn silenced_until;
+    void *silenced_until_arg;
 };
 
 /* Initializes `b` and `w`, and writes the start of a request body:

@@ -2,6 +2,7 @@
 
 #include "global/core/federation/federation_internal.h"
 #include "global/core/federation/ingest.h"
+#include "global/core/federation/orphaned_alerts.h"
 #include "global/core/node/events.h"
 #include "global/core/node/node.h"
 #include "global/core/node/rejected_requests.h"
@@ -186,6 +187,7 @@ static void send_response(struct global *g, const struct engine_request *r, cons
         json_put_bool(&w, "short_lease", true);
     ingest_put_kinds(&w);
     put_streams(&w, g, s);
+    orphans_ask(g, s, &w);
     out_reply_json(out, r->id, 200, wire_close(&w, &b, out));
 }
 
@@ -216,6 +218,7 @@ void heartbeat_request(struct global *g, const struct engine_request *r, struct 
                 node_federation_counts(g)->grants++;
             else if (h.echo.present && !node_context(g)->stopping)
                 global_count_rejection(g, out, r, REJECTED_ECHO);
+            orphans_read_answers(g, s, body);
             members_review_site(g, s->site, out);
             if (!had_duty && s->site->duty)
                 node_status_took_over(g);

@@ -63,8 +63,11 @@ struct member {
     int64_t ended_elsewhere_wall_ms;
     int64_t end_learned_wall_ms; /* When this node learned of that. */
     uint64_t ended_by_seq; /* Another node has claimed that a row up to this one ends it, or 0. */
-    bool edge_suppressed;  /* A suppression at the site applies. See stale_reports.h. */
-    bool holds_open;       /* Result of member_holds_open, as last reported to the incident code. */
+    /* Until when a silence at another edge matches the alert, while its own edge is disconnected.
+     */
+    int64_t peer_silence_ends_mono_ms;
+    bool edge_suppressed; /* A suppression at the site applies. See stale_reports.h. */
+    bool holds_open;      /* Result of member_holds_open, as last reported to the incident code. */
     /* Value of the node's change counter at the member's last change. Orders changes without
      * relying on a clock. */
     uint64_t changed_order;

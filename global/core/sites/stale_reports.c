@@ -137,8 +137,12 @@ static int64_t suppressed_until_mono(const struct global *g, const struct member
 
 static void review(struct global *g, struct member *m, struct out *out)
 {
-    int64_t until_ms = suppressed_until_mono(g, m);
+    int64_t until_ms = max_i64(suppressed_until_mono(g, m),
+                               stream_connected(m->stream) ? 0 : m->peer_silence_ends_mono_ms);
     bool holds, was_suppressed = m->edge_suppressed;
+
+    if (stream_connected(m->stream))
+        m->peer_silence_ends_mono_ms = 0;
 
     /* None of those rows has ended the alert, so the other node has it in a different incident. */
     if (m->ended_by_seq > m->s.seq && m->stream->at.cursor >= m->ended_by_seq) {

@@ -1,0 +1,71 @@
+#include "edge/core/uplink/orphaned_alerts.h"
+
+#include "common/base/hash.h"
+#include "common/base/json/json_fields.h"
+#include "common/core/escalation/stale_state.h"
+#include "common/core/model/labels_json.h"
+
+void orphaned_alerts_clear(struct orphaned_alerts *o)
+{
+    arena_free(o->arena);
+    json_object_put(o->json);
+    *o = (struct orphaned_alerts){.hash = o->hash};
+}
+
+void orphaned_alerts_read(struct orphaned_alerts *o, struct json_object *response)
+{
+    struct json_object *list = NULL;
+
+    orphaned_alerts_clear(o);
+    if (json_get_array(response, "orphaned", &list, NULL) < 0 || list == NULL) {
+        o->hash = 0;
+        return;
+    }
+    o->arena = arena_new(0);
+    o->json = json_object_get(list);
+    o->v = ARENA_ARRAY(o->arena, struct orphaned_alert, ORPHANED_ALERTS_MAX);
+    JSON_EACH (list, it) {
+        struct orphaned_alert a = {0};
+        struct json_object *labels = NULL;
+        struct str fp = STR_EMPTY;
+
+        if (o->n < ORPHANED_ALERTS_MAX && json_object_is_type(it.o, json_type_object) &&
+            JSON_GET(it.o, NULL, INTO("fp", &fp), INTO_OBJECT("labels", &labels)) == 0 &&
+            labels != NULL && str_to_hex_u64(fp, &a.fp) &&
+            labels_read_json(labels, o->arena, &a.labels, NULL) == 0)
+            o->v[o->n++] = a;
+    }
+}
+
+int64_t orphaned_alerts_next_ms(const struct orphaned_alerts *o)
+{
+    return o->n > 0 ? o->check_mono_ms : TIME_NEVER;
+}
+
+bool orphaned_alerts_check(struct orphaned_alerts *o, silenced_until_fn silenced_until, void *arg,
+                           struct now now)
+{
+    uint64_t before = o->hash;
+
+    if (now.mono_ms < orphaned_alerts_next_ms(o))
+        return false;
+    o->check_mono_ms = now.mono_ms + MS_PER_S;
+    o->hash = 0;
+    for (struct orphaned_alert *a = o->v; a < o->v + o->n; a++) {
+        a->silenced_until_wall_ms = silenced_until(a->labels, now, arg);
+        if (a->silenced_until_wall_ms != 0)
+            o->hash += hash_mix(a->fp, (uint64_t)a->silenced_until_wall_ms);
+    }
+    return o->hash != before;
+}
+
+void orphaned_alerts_write(const struct orphaned_alerts *o, struct now now, struct json_writer *w)
+{
+    if (o->n == 0)
+        return;
+    json_key_array(w, "orphaned");
+    for (const struct orphaned_alert *a = o->v; a < o->v + o->n; a++)
+        JSON_OBJECT(w, KV_HEX("fp", a->fp),
+                    KV("silenced_ms", max_i64(0, a->silenced_until_wall_ms - now.wall_ms)));
+    json_close_array(w);
+}

@@ -1,0 +1,80 @@
+#include "global/core/federation/orphaned_alerts.h"
+
+#include "common/base/json/json_fields.h"
+#include "common/core/escalation/stale_state.h"
+#include "global/core/incident/incident.h"
+#include "global/core/node/node.h"
+#include "global/core/sites/reported_alerts.h"
+#include "global/core/sites/site_liveness.h"
+#include "global/core/sites/stream_site_tables.h"
+
+#define LIST_BYTES_MAX KIB(48) /* The list ends with the alert that exceeds this size. */
+/* Each heartbeat renews an answer, so one that is no longer asked for must not last. */
+#define ANSWER_MAX_MS MS_PER_MIN
+
+static bool is_absent_peer(const struct stream *other, const struct stream *s)
+{
+    return other->firing_n > 0 && !stream_connected(other) && stream_same_group(other, s);
+}
+
+/* A reassigned incident is left out, because the edge's copies of global silences follow the labels
+ * and not the team that holds it. */
+static bool is_orphaned(const struct global *g, const struct member *m, const struct stream *s)
+{
+    const struct member *same = member_find(g, s, m->fp);
+
+    return m->holds_open && m->incident != NULL && m->incident->owner.lap == 0 &&
+           (same == NULL || !same->s.firing);
+}
+
+void orphans_ask(const struct global *g, const struct stream *s, struct json_writer *w)
+{
+    const struct stream *other;
+    size_t n = 0;
+
+    TAILQ_FOREACH (other, &s->site->streams, site_link) {
+        const struct member *m = is_absent_peer(other, s) ? TAILQ_FIRST(&other->members) : NULL;
+
+        for (; m != NULL && n < ORPHANED_ALERTS_MAX && w->out->n < LIST_BYTES_MAX;
+             m = TAILQ_NEXT(m, stream_link)) {
+            if (!is_orphaned(g, m, s))
+                continue;
+            if (n++ == 0)
+                json_key_array(w, "orphaned");
+            json_open_object(w);
+            JSON_PUT(w, KV_HEX("fp", m->fp));
+            labels_put_json(w, "labels", m->s.labels);
+            json_close_object(w);
+        }
+    }
+    if (n > 0)
+        json_close_array(w);
+}
+
+void orphans_read_answers(struct global *g, const struct stream *s,
+                          const struct json_view *heartbeat)
+{
+    const struct json_view *list = NULL;
+
+    if (JSON_GET(heartbeat, NULL, INTO_ARRAY("orphaned", &list)) < 0)
+        return;
+    JSON_VIEW_EACH (list, it) {
+        const struct stream *other;
+        struct str text = STR_EMPTY;
+        int64_t for_ms = 0;
+        uint64_t fp;
+
+        if (!json_view_is(it, JSON_OBJECT) ||
+            JSON_GET(it, NULL, INTO("fp", &text), INTO("silenced_ms", &for_ms)) < 0 ||
+            !str_to_hex_u64(text, &fp))
+            continue;
+        TAILQ_FOREACH (other, &s->site->streams, site_link) {
+            struct member *m = is_absent_peer(other, s) ? member_find(g, other, fp) : NULL;
+
+            if (m != NULL)
+                m->peer_silence_ends_mono_ms =
+                    is_orphaned(g, m, s) ? node_now(g).mono_ms + clamp_i64(for_ms, 0, ANSWER_MAX_MS)
+                                         : 0;
+        }
+    }
+}
