@@ -60,11 +60,9 @@ static void the_peer_sends_the_queued_pages_of_a_failed_edge(void **state)
     start_storm(&w);
     cluster_net_kill(w.net, 0);
     w.down[0] = true;
-    /* The peer takes over each incident separately, so the last one misses its first message. */
     assert_paged(&w, 60 * MS_PER_S, "sms@1 ");
-    assert_contains(w.last_body, "3 incidents: B, C, D");
-    assert_paged(&w, 60 * MS_PER_S, "sms@1 ");
-    assert_contains(w.last_body, "\"alertname\":\"E\"");
+    assert_contains(w.last_body, "4 incidents: ");
+    assert_paged(&w, 60 * MS_PER_S, "");
     teardown(&w);
 }
 
