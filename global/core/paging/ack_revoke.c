@@ -104,6 +104,8 @@ void incident_revoke_outdated_acks(struct global *g, struct incident *i, struct 
     VEC_EACH (&i->acks, struct ack, a) {
         if (a->revoked || a->at_wall_ms >= d->at_wall_ms)
             continue;
+        if (incident_acked(i) && actions_step_override(i) == d)
+            marks_cancel_pending(i);
         a->revoked = true;
         ack_coverage_review(g, i);
         incident_add_entry_once(g, i, out, "unacknowledged", str_from(d->by),
