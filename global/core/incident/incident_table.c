@@ -314,7 +314,10 @@ static struct dedup *linked_entry(const struct global *g, const struct dedup *d)
 {
     struct dedup *to = d->linked_key[0] != '\0' ? dedup_find(g, str_from(d->linked_key)) : NULL;
 
-    return is_open_or_may_reopen(g, to) ? to : NULL;
+    return is_open_or_may_reopen(g, to) ||
+                   (to != NULL && to->mirror_open && to->mirror_generation > to->generation)
+               ? to
+               : NULL;
 }
 
 struct dedup *dedup_follow_link(struct global *g, struct str key)

@@ -2,12 +2,14 @@
  * field. */
 #include "global/core/lifecycle/incident_mirror.h"
 
+#include "common/base/json/json_fields.h"
 #include "common/base/vec.h"
 #include "common/core/escalation/stream_cursor_snapshot.h"
 #include "global/core/config/config.h"
 #include "global/core/incident/ack_coverage.h"
 #include "global/core/incident/ack_list.h"
 #include "global/core/incident/force_resolved_alerts.h"
+#include "global/core/incident/grouping.h"
 #include "global/core/incident/incident.h"
 #include "global/core/incident/incident_table.h"
 #include "global/core/incident/recovered_mirror_buffer.h"
@@ -110,6 +112,9 @@ void incident_send_mirror(struct global *g, struct incident *i, struct out *out)
         incident_write_mirrored(&w, i, brevity);
         if (brevity < NO_SITES)
             cleared_streams_write(&w, g, i);
+        if (i->owner.linked && !i->resolved && !TAILQ_EMPTY(&i->holding))
+            json_put_str(&w, "current_key",
+                         incident_key_of(g, TAILQ_FIRST(&i->holding), out_arena(out)));
         if (brevity < NO_KNOWN && incident_is_manual(i))
             manual_incident_write_mirrored(&w, i);
         json_close_object(&w);
@@ -492,6 +497,11 @@ static enum merge_result merge_mirror(struct global *g, const struct mirror_upda
 
         mirror_note_end(u, remote->resolved ? remote->resolved_wall_ms : 0);
         if (i == NULL) {
+            struct str current_key = STR_EMPTY;
+
+            if (JSON_GET(o, NULL, INTO("current_key", &current_key)) == 0 &&
+                current_key.n == DEDUP_KEY_N)
+                incident_follow_key(g, d, current_key, out);
             manual_incident_read_mirrored(o, a, remote);
             i = create_missing(g, u, d, remote, out);
         }

@@ -502,6 +502,25 @@ void incident_follow_generation(struct global *g, struct dedup *d, struct out *o
     incident_changed(g, i);
 }
 
+void incident_follow_key(struct global *g, struct dedup *d, struct str current_key, struct out *out)
+{
+    struct incident *own = dedup_get(g, current_key)->last;
+    struct member *m, *next;
+
+    if (!d->mirror_open || d->mirror_generation <= d->generation ||
+        !dedup_link(g, current_key, (struct str){d->key, DEDUP_KEY_N}) ||
+        !node_context(g)->started || own == NULL || own->resolved ||
+        !generation_is_untouched(g, own))
+        return;
+    lifecycle_resolve(g, own, "superseded",
+                      "the alerts are part of an incident from before a configuration change",
+                      STR_EMPTY, out);
+    TAILQ_FOREACH_SAFE (m, &own->holding, holding_link, next) {
+        lifecycle_join(g, m, out);
+        member_put(g, m, out);
+    }
+}
+
 /* ---- system incidents ---- */
 
 static bool same_severity(const struct system_alert *a, const struct system_alert *b)

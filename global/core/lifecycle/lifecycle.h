@@ -34,6 +34,10 @@ void incident_resolve_if_idle(struct global *g, struct incident *i, const char *
  * node is superseded and its firing members move over, so that all nodes use the same incident
  * again. */
 void incident_follow_generation(struct global *g, struct dedup *d, struct out *out);
+/* Sends the alerts that now have `current_key` to the incident that another node opened under `d`,
+ * before a reload changed their key. */
+void incident_follow_key(struct global *g, struct dedup *d, struct str current_key,
+                         struct out *out);
 
 void incident_remove_member(struct member *m); /* Removes the member from its incident. */
 /* Records that the site has an alert in the incident, as seen by this node or reported by

@@ -203,7 +203,7 @@ static bool may_have_claimed_before_crash(const struct global *g, const struct i
             fired_wall_ms = min_i64(fired_wall_ms, m->s.first_seen_wall_ms);
     }
     return fired_wall_ms <= started_wall_ms &&
-           (i->at.step < 0 ||
+           ((i->at.step < 0 && i->step_mono_ms <= i->begun_mono_ms) ||
             node_now(g).mono_ms - i->begun_mono_ms <= started_wall_ms - fired_wall_ms);
 }
 

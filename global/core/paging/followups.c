@@ -8,6 +8,7 @@
 #include "common/core/integrations/pinned_destination.h"
 #include "common/core/metrics/metrics_writer.h"
 #include "global/core/config/config.h"
+#include "global/core/incident/grouping.h"
 #include "global/core/incident/incident.h"
 #include "global/core/incident/incident_table.h"
 #include "global/core/incident/refire_gap.h"
@@ -779,9 +780,12 @@ static struct message_buttons buttons(void *g, struct outbox_message *outgoing,
 /* Returns the open next occurrence of the incident if the follow-up would give a person a false
  * all-clear for it, and otherwise NULL. A page that stays open in a service is closed anyway. */
 static const struct incident *still_firing_as(const struct global *g,
-                                              const struct followup_message *m)
+                                              const struct followup_message *m, struct arena *a)
 {
-    const struct dedup *d = dedup_find(g, str_from(m->incident->dedup_key));
+    const struct member *any =
+        m->incident->owner.linked ? TAILQ_FIRST(&m->incident->members) : NULL;
+    const struct dedup *d =
+        dedup_find(g, any != NULL ? incident_key_of(g, any, a) : str_from(m->incident->dedup_key));
 
     if (m->event != NOTICE_RESOLVED || m->to->key[0] != '\0' || m->to->self_repeating ||
         target_user(m->to->target).n == 0 || d == NULL || d->last == NULL || d->last == m->incident)
@@ -794,7 +798,7 @@ static int64_t prepare(void *g, struct outbox_message *outgoing, struct now now,
     struct followup_message *m = message_of(outgoing);
     int64_t at = earliest_send_mono_ms(g, m->incident, m->to, m->due_mono_ms);
     const struct receiver_integration *to = sent_page_integration(g, m->to);
-    const struct incident *next = still_firing_as(g, m);
+    const struct incident *next = still_firing_as(g, m, out_arena(out));
 
     m->pages_n = m->to->page_count;
     /* Call reopen_notice_may_send before checking `at`, because it may page the current step again,
