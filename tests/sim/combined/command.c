@@ -11,8 +11,7 @@ static const char usage[] =
     "  --no-faults      Generate no faults.\n"
     "  --trace, --logs  Print the timeline with all messages, or also with the nodes' logs.\n"
     "  --shrink TEXT    Reduce each failure whose name starts with TEXT, and print its timeline.\n"
-    "  --expected FILE  Require exactly the listed failures, or those in a timeline's comments.\n"
-    "  --coverage       Ignore failures, and check the excuses' shares and the pairs of features.\n"
+    "  --coverage       Also check the excuses' shares and the pairs of features.\n"
     "  --bug NAME       Enable a planted bug, and require a failure that only the bug causes.\n"
     "  --jobs N         Use N processes.\n";
 
@@ -20,14 +19,13 @@ struct command {
     uint64_t first, seeds, jobs;
     bool faults, coverage;
     enum detail detail;
-    const char *timeline, *shrink, *expected_path;
-    struct buf expected;
+    const char *timeline, *shrink;
     enum bug bug;
 };
 
 struct row {
     struct tally tally;
-    unsigned unexpected;
+    unsigned failures;
     bool is_wrong;
 };
 
@@ -103,26 +101,6 @@ static void shrink(const struct record *timeline, struct target target)
     timeline_release(&small);
 }
 
-/* Returns whether the list has a failure of the seed that did not occur. `seen` has the start of
- * the line for each failure that occurred. */
-static bool has_stale_line(const struct command *c, const char *seed, struct str seen)
-{
-    struct str rest = buf_str(&c->expected), line;
-    bool is_stale = false;
-
-    while (str_split(&rest, '\n', &line)) {
-        const char *cases = str_starts(line, str_from(seed)) ? memrchr(line.p, ' ', line.n) : NULL;
-
-        if (cases != NULL &&
-            !str_contains(seen, (struct str){line.p - 1, (size_t)(cases - line.p) + 2})) {
-            printf("%s: this failure did not occur, so remove it: " STR_FMT "\n", c->expected_path,
-                   STR_ARG(line));
-            is_stale = true;
-        }
-    }
-    return is_stale;
-}
-
 static void run_one(size_t index, void *ret, const void *arg)
 {
     const struct command *c = arg;
@@ -151,9 +129,7 @@ static void run_one(size_t index, void *ret, const void *arg)
         if (str_contains(buf_str(&seen), str_from(line)) || find(&without_bug, f) != NULL)
             continue;
         buf_add_str(&seen, str_from(line));
-        if (str_contains(buf_str(&c->expected), str_from(line)))
-            continue;
-        row->unexpected++;
+        row->failures++;
         print_failure(prefix, f);
         if (c->shrink != NULL && str_starts(str_from(line + 1 + strlen(seed)), str_from(c->shrink)))
             shrink(&timeline, (struct target){*f, c->bug});
@@ -161,7 +137,6 @@ static void run_one(size_t index, void *ret, const void *arg)
     VEC_EACH (&timeline.events, const struct event, e)
         has_faults |= e->verb >= KILL;
     row->tally = v.tally;
-    row->is_wrong = has_stale_line(c, seed, buf_str(&seen));
     if (!has_faults && tally_has_excuses(&v.tally)) {
         printf("%s an excuse was used without a fault\n", prefix);
         row->is_wrong = true;
@@ -170,48 +145,25 @@ static void run_one(size_t index, void *ret, const void *arg)
     (void)fflush(stdout);
 }
 
-static bool read_expected(struct command *c)
-{
-    FILE *f = fopen(c->expected_path, "re");
-    char line[256];
-
-    if (f == NULL) {
-        perror(c->expected_path);
-        return false;
-    }
-    buf_add_char(&c->expected, '\n');
-    while (fgets(line, sizeof(line), f) != NULL) {
-        const char *name = line + strlen("# fails ");
-
-        if (c->timeline == NULL)
-            buf_add_str(&c->expected, str_from(line));
-        else if (str_starts(str_from(line), STR("# fails ")))
-            buf_add_fmt(&c->expected, "%lu %.*s (timeline)\n", c->first, (int)strcspn(name, " \n"),
-                        name);
-    }
-    return fclose(f) == 0;
-}
-
 static int run_all(const struct command *c)
 {
     struct row *rows = parallel_rows(c->seeds, sizeof(*rows));
     bool ok = parallel_run(c->jobs, c->seeds, run_one, rows, sizeof(*rows), c), within_shares;
     struct tally total = {0};
-    unsigned unexpected = 0;
+    unsigned failures = 0;
 
     for (size_t i = 0; i < c->seeds; i++) {
         tally_add(&total, &rows[i].tally);
-        unexpected += rows[i].unexpected;
+        failures += rows[i].failures;
         ok &= !rows[i].is_wrong;
     }
     parallel_rows_free(rows, c->seeds, sizeof(*rows));
     within_shares = tally_report(&total);
     if (c->coverage)
-        return !(tally_has_all_pairs(&total) && within_shares && ok);
-    printf("%u %s\n", unexpected,
-           c->bug != BUG_none ? "failures are caused by the planted bug"
-                              : "failures are not expected");
-    return !(ok && (unexpected > 0) == (c->bug != BUG_none));
+        ok &= tally_has_all_pairs(&total) && within_shares;
+    printf("%u %s\n", failures,
+           c->bug != BUG_none ? "failures are caused by the planted bug" : "failures");
+    return !(ok && (failures > 0) == (c->bug != BUG_none));
 }
 
 static bool parse_option(struct command *c, int option)
@@ -221,7 +173,6 @@ static bool parse_option(struct command *c, int option)
     c->detail = option == 't' ? SHOW_MESSAGES : option == 'l' ? SHOW_LOGS : c->detail;
     c->timeline = option == 'T' ? optarg : c->timeline;
     c->shrink = option == 'S' ? optarg : c->shrink;
-    c->expected_path = option == 'e' ? optarg : c->expected_path;
     if (option == 'b')
         return (c->bug = bug_named(optarg)) != BUG_none;
     if (option == 'f' || option == 'n' || option == 'j')
@@ -233,17 +184,22 @@ static bool parse_option(struct command *c, int option)
 
 int oracle_command(int argc, char **argv)
 {
-    static const struct option options[] = {
-        {"seed", required_argument, NULL, 'f'},   {"first", required_argument, NULL, 'f'},
-        {"seeds", required_argument, NULL, 'n'},  {"jobs", required_argument, NULL, 'j'},
-        {"no-faults", no_argument, NULL, 'c'},    {"trace", no_argument, NULL, 't'},
-        {"logs", no_argument, NULL, 'l'},         {"timeline", required_argument, NULL, 'T'},
-        {"shrink", required_argument, NULL, 'S'}, {"expected", required_argument, NULL, 'e'},
-        {"bug", required_argument, NULL, 'b'},    {"coverage", no_argument, NULL, 'C'},
-        {"help", no_argument, NULL, '?'},         {0}};
-    struct command c = {.first = 1, .seeds = 1, .jobs = 1, .faults = true, .expected = BUF_EMPTY};
+    static const struct option options[] = {{"seed", required_argument, NULL, 'f'},
+                                            {"first", required_argument, NULL, 'f'},
+                                            {"seeds", required_argument, NULL, 'n'},
+                                            {"jobs", required_argument, NULL, 'j'},
+                                            {"no-faults", no_argument, NULL, 'c'},
+                                            {"trace", no_argument, NULL, 't'},
+                                            {"logs", no_argument, NULL, 'l'},
+                                            {"timeline", required_argument, NULL, 'T'},
+                                            {"shrink", required_argument, NULL, 'S'},
+                                            {"bug", required_argument, NULL, 'b'},
+                                            {"coverage", no_argument, NULL, 'C'},
+                                            {"help", no_argument, NULL, '?'},
+                                            {0}};
+    struct command c = {.first = 1, .seeds = 1, .jobs = 1, .faults = true};
     static char output[KIB(256)];
-    int option, status;
+    int option;
 
     while ((option = getopt_long(argc, argv, "", options, NULL)) != -1 && parse_option(&c, option))
         continue;
@@ -252,7 +208,5 @@ int oracle_command(int argc, char **argv)
         return 2;
     }
     (void)setvbuf(stdout, output, _IOFBF, sizeof(output)); /* Each process writes whole seeds. */
-    status = c.expected_path == NULL || read_expected(&c) ? run_all(&c) : 2;
-    buf_clear(&c.expected);
-    return status;
+    return run_all(&c);
 }
