@@ -99,6 +99,10 @@ class Server:
                             self.told.put((number, headers[":path"], headers, b"".join(body)))
                             if not self.reply(c, e.stream_id, headers[":path"]):
                                 s.sendall(c.data_to_send())
+                                # Closing with unread frames would reset the connection, and the client could lose the response.
+                                s.shutdown(socket.SHUT_WR)
+                                while s.recv(65536):
+                                    pass
                                 return
                     s.sendall(c.data_to_send())
         except (OSError, ssl.SSLError):
