@@ -87,6 +87,7 @@ static void allow_page(struct watch *w, unsigned levels)
 void set_acknowledgement_aside(struct watch *w)
 {
     w->aside.ack = w->ack;
+    w->aside.ends = w->ack_ends;
     w->aside.covered = w->covered | w->maybe_covered;
     w->aside.is_snoozed = w->is_snoozed;
 }
@@ -133,7 +134,7 @@ static unsigned answered_alerts(struct watch *w, const struct event *e)
             opener = o;
     }
     if (!HAS(m->subjects | m->earlier, w->declared.incident)) {
-        if (opener->is_digest || !HAS(opener->incidents, w->declared.incident) ||
+        if (!w->is_open || opener->is_digest || !HAS(opener->incidents, w->declared.incident) ||
             w->acknowledged_at >= opener->t)
             return 0;
         changed_at += m->t - opener->t; /* The opener counts only if it is still current. */
@@ -725,8 +726,8 @@ static void follow_acknowledgement(struct watch *w)
             w->ack = w->ack != NULL ? w->ack : w->aside.ack;
             w->covered |= w->aside.covered;
             w->is_snoozed |= w->aside.is_snoozed;
-            if (w->aside.is_snoozed && w->ack->verb != SNOOZE && w->aside.ack->verb == SNOOZE)
-                w->ack_ends = w->aside.ack->t + w->aside.ack->span;
+            if (w->aside.is_snoozed && w->ack->verb != SNOOZE)
+                w->ack_ends = w->aside.ends;
         }
         if (w->ack != NULL || w->audible != 0)
             w->aside.ack = NULL;

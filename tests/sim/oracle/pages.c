@@ -283,8 +283,8 @@ static const char *why_quiet(const struct watch *w, const struct message *m)
 /* Returns whether a step or a request has paged the user, or is about to. */
 static bool may_be_called(const struct watch *w, const struct message *m)
 {
-    bool is_due =
-        w->step.check != NULL && (w->now + EARLY_S >= w->step.due - DIGEST_S || w->may_repeat);
+    bool is_due = w->step.check != NULL &&
+                  (w->now + EARLY_S >= min_i64(w->begins, w->step.due - DIGEST_S) || w->may_repeat);
 
     for (const struct promise *p = w->promises; p < w->promises + ARRAY_SIZE(w->promises); p++) {
         if (p->check != NULL && p->people == ONE(m->to) && p->what == A_PAGE)
@@ -309,14 +309,14 @@ static void promise_call(struct watch *w, const struct message *m, bool is_reque
 {
     struct promise *p;
 
-    if (w->record->org.call_after == 0 || m->method != BY_TEXT || m->delivery == TO_BE_RETRIED)
+    if (w->record->org.call_after == 0 || m->method != BY_TEXT)
         return;
     p = promise(w, is_requested ? TRUTHFUL : ESCALATES, "call", ONE(m->to),
                 w->now + w->record->org.call_after);
     p->what = A_CALL;
     p->is_requested = is_requested;
     /* The rules don't say whether a repeated page starts the notification rules again. */
-    p->is_optional = w->declared.kind == KIND_NOISY ||
+    p->is_optional = w->declared.kind == KIND_NOISY || m->delivery == TO_BE_RETRIED ||
                      (!is_requested && (HAS(w->paged, m->to) || w->level_at != w->now));
     /* The call can overtake a text that waited for a digest. */
     for (const struct message *o = w->record->messages.v; o < m; o++)

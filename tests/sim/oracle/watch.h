@@ -73,6 +73,7 @@ struct watch {
     struct {
         const struct event *ack;
         unsigned covered;
+        int ends;
         bool is_snoozed;
     } aside;
     int team, assignee, primary, former_primary, primary_since;
