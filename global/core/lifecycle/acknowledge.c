@@ -94,7 +94,8 @@ void incident_answer(struct global *g, struct incident *i, struct str user, stru
     comment_set(&a->comment, comment);
     if (!ack_coverage_set_seen(g, i, a, seen_wall_ms)) {
         ack_coverage_set_received(i, a);
-        ack_coverage_add_remote_sites(g, i, a);
+        if (seen_wall_ms == 0 || i->sites.n <= i->sites_paged) /* The user has seen all sites. */
+            ack_coverage_add_remote_sites(g, i, a);
     }
     apply_new_ack(g, i, a, comment, "api", out);
 }
