@@ -309,6 +309,8 @@ static void page_person(struct global *g, struct incident *i, const struct perso
     struct str winner;
     enum pager who = escalate_pager(g, i, &winner);
 
+    if (who == PAGER_OTHER && i->claim == CLAIM_TAKEN_OVER) /* That node is not paging. */
+        who = PAGER_SELF;
     if (who == PAGER_OTHER)
         responders_review_later(g, i);
     if (who != PAGER_SELF)

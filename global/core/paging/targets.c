@@ -736,8 +736,10 @@ bool targets_replace(const struct global *g, struct incident *i, struct str gone
     else
         resolve_position(g, i, &i->at, &targets);
     VEC_EACH (&targets, const struct resolved_target, t) {
-        struct mark *m =
-            mark_find(i, t->text, reason) == NULL ? add_target_mark(g, i, t, was.reason) : NULL;
+        struct mark *m = mark_find(i, t->text, reason) == NULL &&
+                                 mark_find(i, t->text, STR("shift_change")) == NULL
+                             ? add_target_mark(g, i, t, was.reason)
+                             : NULL;
 
         if (m == NULL)
             continue;
