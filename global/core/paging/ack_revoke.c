@@ -102,7 +102,8 @@ void incident_revoke_outdated_acks(struct global *g, struct incident *i, struct 
         return;
 
     VEC_EACH (&i->acks, struct ack, a) {
-        if (a->revoked || a->at_wall_ms >= d->at_wall_ms)
+        /* The request's own node revokes those that it knew, together with any restart. */
+        if (a->revoked || a->at_wall_ms >= d->at_wall_ms || ack_predates_request(d, a))
             continue;
         if (incident_acked(i) && actions_step_override(i) == d)
             marks_cancel_pending(i);

@@ -45,9 +45,9 @@ static bool is_request(const struct incident_action *d)
 
 /* ---- deciding whether a request is answered ---- */
 
-/* Returns whether the acknowledgement already existed when the request was made. `d->acks` is a
+/* `d->acks` is a
  * concatenation of the first ACTION_ACK_ID_N characters of each such acknowledgement's ID. */
-static bool predates_request(const struct incident_action *d, const struct ack *a)
+bool ack_predates_request(const struct incident_action *d, const struct ack *a)
 {
     for (const char *at = d->acks; strlen(at) >= ACTION_ACK_ID_N; at += ACTION_ACK_ID_N) {
         if (strncmp(at, a->id, ACTION_ACK_ID_N) == 0)
@@ -122,12 +122,12 @@ static bool belongs_to_requested_group(const struct global_config *c,
 static bool answers_request(const struct global *g, const struct incident *i,
                             const struct incident_action *d, const struct ack *a)
 {
-    if (predates_request(d, a))
+    if (ack_predates_request(d, a))
         return false;
     if (!action_is(d, ACTION_RESPONDER) || request_pages_user(i, d, str_from(a->user)))
         return true;
     VEC_EACH (&i->acks, const struct ack, b) {
-        if (predates_request(d, b) && strcmp(a->user, b->user) == 0)
+        if (ack_predates_request(d, b) && strcmp(a->user, b->user) == 0)
             return false;
     }
     return belongs_to_requested_group(node_config(g), d, str_from(a->user));

@@ -72,3 +72,5 @@ void responders_view(struct json_writer *w, const struct incident *i);
 
 /* Returns whether the user was paged for the incident, which lets them respond without a role. */
 bool incident_has_paged(const struct incident *i, struct str user);
+/* Returns whether the request's node had the acknowledgement when the request was made. */
+bool ack_predates_request(const struct incident_action *d, const struct ack *a);
