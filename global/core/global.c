@@ -84,6 +84,7 @@
 
 /* If an engine step runs this much later than the requested wake-up, the process was stalled. */
 #define STALL_MS (10 * MS_PER_S)
+#define CATCH_UP_MS (3 * MS_PER_S)
 
 static struct global *from_engine(struct engine *e)
 {
@@ -291,7 +292,7 @@ static void begin_step(struct global *g, struct now now, struct out *out)
         return;
     /* This process was stalled, so restart the silence timers instead of blaming the senders. */
     if (g->context.now.mono_ms - g->wake_mono_ms > STALL_MS) {
-        g->context.resumed_mono_ms = now.mono_ms;
+        g->context.caught_up_mono_ms = now.mono_ms + CATCH_UP_MS;
         sites_watch_all(g);
         job_heartbeats_restart_timers(g);
         node_status_restart_timers(g);

@@ -82,7 +82,8 @@ struct node_context {
     /* Startup and shutdown state of this process. */
     char boot[17];
     int64_t configured_mono_ms; /* When the configuration was last loaded. */
-    int64_t resumed_mono_ms;    /* When the process last continued after a stall, or 0. */
+    /* When the node must have received what it missed during its last stall, or 0. */
+    int64_t caught_up_mono_ms;
     int64_t started_mono_ms;
     bool started, stopping;
     bool fresh;   /* The process started with an empty database. */

@@ -520,6 +520,9 @@ static void watch_suppression(const struct global *g, struct incident *i)
 {
     int64_t now_ms = node_now(g).mono_ms, since_ms = i->suppressed_mono_ms;
 
+    /* The suppressed alerts were only the last ones to resolve. */
+    if (i->resolved && i->resolved_mono_ms - since_ms < MS_PER_S)
+        i->suppressed_mono_ms = 0;
     if (i->resolved || i->at.step < 0)
         return;
     if (incident_suppressed(g, i)) {

@@ -515,9 +515,7 @@ static int64_t earliest_send_mono_ms(const struct global *g, const struct incide
 
     if (node_config(g)->nodes_n > 1 || i->recovered)
         due_mono_ms = max_i64(due_mono_ms, node_context(g)->started_mono_ms + DUTY_LEASE_MS);
-    if (node_context(g)->resumed_mono_ms !=
-        0) /* The incident may have reopened during the stall. */
-        due_mono_ms = max_i64(due_mono_ms, node_context(g)->resumed_mono_ms + TAKEOVER_MS);
+    due_mono_ms = max_i64(due_mono_ms, node_context(g)->caught_up_mono_ms);
     /* This node has seen only some of the alerts resolve, so it waits for the node that knows more.
      */
     if (i->resolved && pager_fires_at_remote_site(g, i))
@@ -782,15 +780,16 @@ static struct message_buttons buttons(void *g, struct outbox_message *outgoing,
 static const struct incident *still_firing_as(const struct global *g,
                                               const struct followup_message *m, struct arena *a)
 {
-    const struct member *any =
-        m->incident->owner.linked ? TAILQ_FIRST(&m->incident->members) : NULL;
-    const struct dedup *d =
-        dedup_find(g, any != NULL ? incident_key_of(g, any, a) : str_from(m->incident->dedup_key));
+    const struct incident *i = m->incident;
+    const struct member *any = TAILQ_FIRST(&i->members);
+    const struct dedup *d;
 
     if (m->event != NOTICE_RESOLVED || m->to->key[0] != '\0' || m->to->self_repeating ||
-        target_user(m->to->target).n == 0 || d == NULL || d->last == NULL || d->last == m->incident)
+        target_user(m->to->target).n == 0)
         return NULL;
-    return d->last->resolved ? NULL : d->last;
+    /* A reload may have given the alerts another key. */
+    d = dedup_find(g, any != NULL ? incident_key_of(g, any, a) : str_from(i->dedup_key));
+    return d != NULL && d->last != NULL && d->last != i && !d->last->resolved ? d->last : NULL;
 }
 
 static int64_t prepare(void *g, struct outbox_message *outgoing, struct now now, struct out *out)

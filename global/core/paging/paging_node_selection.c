@@ -227,6 +227,8 @@ size_t pager_takeover_rank(const struct global *g, const struct incident *i)
  * that was created after the startup. */
 static bool has_caught_up(const struct global *g, const struct incident *i)
 {
+    if (node_config(g)->nodes_n > 1 && node_now(g).mono_ms < node_context(g)->caught_up_mono_ms)
+        return false;
     return system_alert_local(i->system) || node_config(g)->nodes_n <= 1 ||
            (system_alert_is_manual(i->system) && i->begun_mono_ms > 0) ||
            node_now(g).mono_ms - node_context(g)->started_mono_ms >= DUTY_LEASE_MS;
@@ -423,13 +425,28 @@ static bool may_have_unreported_page(const struct global *g, const struct incide
     return false;
 }
 
+/* Returns whether this node has just regained a site, while the node that has been paging still has
+ * another one. That node may not know yet that it must yield. */
+static bool has_just_rejoined(const struct global *g, const struct incident *i)
+{
+    int64_t since_ms = TIME_NEVER;
+
+    if (i->claim != CLAIM_OTHER || i->at.step < 0 || i->system != NULL)
+        return false;
+    VEC_EACH (&i->firing_sites, const struct firing_site, first)
+        since_ms =
+            first->site->duty ? min_i64(since_ms, first->site->duty_since_mono_ms) : since_ms;
+    return since_ms != TIME_NEVER && node_now(g).mono_ms - since_ms < NODE_STATUS_INTERVAL_MS &&
+           others_may_page(g, i);
+}
+
 /* Returns whether another node may page the next step too, because neither node learns of the
  * other's claim in time. The pages are then marked as possible duplicates (dc_split). Call it
  * before advancing the position, because two of the checks apply only before the first step. */
 bool pager_may_be_duplicated(const struct global *g, const struct incident *i)
 {
     return may_be_opened_elsewhere(g, i) || may_have_unreported_page(g, i) || is_split(g, i) ||
-           pager_may_be_partitioned(g, i);
+           has_just_rejoined(g, i) || pager_may_be_partitioned(g, i);
 }
 
 /* Returns whether the previous holder of paging duty may have claimed the step that was due at

@@ -38,8 +38,7 @@ void clocks_on_heartbeat(const struct global *g, struct stream *s, int64_t wall_
     int64_t ahead_ms = wall_ms - (node_now(g).wall_ms - node_clocks(g)->corrected_ms);
 
     /* The heartbeat may have waited during a stall, which would make the edge's clock look slow. */
-    if (node_context(g)->resumed_mono_ms != 0 &&
-        node_now(g).mono_ms - node_context(g)->resumed_mono_ms < MS_PER_S)
+    if (node_now(g).mono_ms < node_context(g)->caught_up_mono_ms)
         return;
     s->clock_known = wall_ms > 0;
     s->clock_ahead_ms = ahead_ms;
