@@ -111,6 +111,20 @@ static void a_digest_names_new_incidents_first(void **state UNUSED)
     teardown(&w);
 }
 
+static void a_digest_is_complete_if_the_first_page_was_already_answered(void **state UNUSED)
+{
+    struct world w;
+    char path[64];
+
+    start_storm(&w);
+    (void)request_as(&w, 0, "bob", "POST", INCIDENTS "/acts",
+                     "{\"act\":\"ack\",\"matchers\":[\"alertname=A\"]}");
+    assert_paged(&w, 60 * MS_PER_S, "sms@0 ");
+    digest_path(&w, "/ack", path);
+    assert_contains(request_as(&w, 1, "bob", "POST", path, "")->body.p, "\"missing\":0");
+    teardown(&w);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -118,6 +132,7 @@ int main(void)
         cmocka_unit_test(the_peer_sends_the_queued_pages_of_a_failed_edge),
         cmocka_unit_test(a_bulk_acknowledgement_cancels_the_queued_pages),
         cmocka_unit_test(a_digest_names_new_incidents_first),
+        cmocka_unit_test(a_digest_is_complete_if_the_first_page_was_already_answered),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -192,6 +192,23 @@ static void forced_resolve_closes_the_page(void **state)
     teardown(&w);
 }
 
+static void a_repeat_after_retrigger_after_opens_a_new_page(void **state UNUSED)
+{
+    struct service pd = {0};
+    struct world w;
+
+    setup(&w, 1,
+          FEDERATION
+          "receivers:\n- name: pd\n  pagerduty_configs:\n"
+          "  - {routing_key: key-firing, url: 'http://pd.example/', retrigger_after: 3m}\n"
+          "standby: {steps: [{notify: [{receiver: pd}], delay: 2m}]}\n");
+    set_partitioned(&w, true);
+    fire(&w, "DiskFull", true);
+    expect_events(&w, &pd, 3 * MS_PER_MIN, "trigger:1 trigger:1 ");
+    expect_events(&w, &pd, 2 * MS_PER_MIN, "trigger:2 resolve:1 ");
+    teardown(&w);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -200,6 +217,7 @@ int main(void)
         cmocka_unit_test(service_follows_an_acknowledged_incident_that_reopens),
         cmocka_unit_test(page_record_contains_the_dedup_key),
         cmocka_unit_test(forced_resolve_closes_the_page),
+        cmocka_unit_test(a_repeat_after_retrigger_after_opens_a_new_page),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -251,6 +251,42 @@ static void paged_receivers_are_remembered_across_a_restart(void **state)
     teardown(&w);
 }
 
+/* Advances the time while every request times out. */
+static void lose_responses(struct world *w, int64_t ms)
+{
+    struct driver *d = cluster_net_node(w->net, 0);
+    struct engine_delivery lost = {.outcome = SEND_AMBIGUOUS, .retry_after_ms = -1};
+    const struct driver_send *s;
+
+    for (w->sms_hangs = true; ms > 0; ms -= 100) {
+        run(w, 100);
+        while ((s = driver_open_send(d, 0)) != NULL) {
+            lost.send_id = s->id;
+            driver_deliver_full(d, &lost);
+        }
+    }
+    w->sms_hangs = false;
+}
+
+static void a_reopened_followup_without_a_response_is_resolved(void **state UNUSED)
+{
+    struct world w;
+
+    setup(&w, 1, FEDERATION STANDBY);
+    set_partitioned(&w, true);
+    fire(&w, "DiskFull", true);
+    assert_paged(&w, 6 * MS_PER_MIN, "sms@0 boss@0 ");
+    fire(&w, "DiskFull", false);
+    assert_followups(&w, 30 * MS_PER_S, "sms@0:resolved boss@0:resolved ");
+    fire(&w, "DiskFull", true);
+    lose_responses(&w, MS_PER_MIN);
+    fire(&w, "DiskFull", false);
+    lose_responses(&w, 10 * MS_PER_S);
+    run(&w, 6 * MS_PER_MIN);
+    assert_contains(w.followups, "sms@0:resolved ");
+    teardown(&w);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -265,6 +301,7 @@ int main(void)
         cmocka_unit_test(global_ack_is_followed_up_after_the_partition_ends),
         cmocka_unit_test(last_edge_that_paged_sends_the_followup),
         cmocka_unit_test(paged_receivers_are_remembered_across_a_restart),
+        cmocka_unit_test(a_reopened_followup_without_a_response_is_resolved),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -2,6 +2,8 @@
  * site. */
 #include "tests/unit/edge/standby_world.h"
 
+#include "edge/core/standby/record_store_merge.h"
+
 #include "edge/core/spool/spool.h"
 #include "edge/core/spool/spool_query.h"
 
@@ -456,6 +458,47 @@ static void only_one_edge_pages_a_step_that_is_overdue_after_a_refire(void **sta
     teardown(&w);
 }
 
+static void incidents_are_deleted_an_hour_after_the_reconnect(void **state UNUSED)
+{
+    const struct standby *s;
+    struct world w;
+
+    setup(&w, 1, FEDERATION STANDBY);
+    s = edge_standby(edge_of(cluster_net_node(w.net, 0)->engine));
+    set_partitioned(&w, true);
+    fire(&w, "DiskFull", true);
+    assert_paged(&w, MS_PER_MIN, "sms@0 ");
+    set_partitioned(&w, false);
+    run(&w, 59 * MS_PER_MIN);
+    assert_false(TAILQ_EMPTY(&s->incidents));
+    run(&w, 3 * MS_PER_MIN);
+    assert_true(TAILQ_EMPTY(&s->incidents));
+    teardown(&w);
+}
+
+/* Gossip repeats records, and a record that counts as new cancels the pending pages. */
+static void a_repeated_acknowledgement_from_a_peer_changes_nothing(void **state UNUSED)
+{
+    char path[80], id[STANDBY_ID_N + 1];
+    struct standby_record copy;
+    struct driver *d;
+    struct edge *e;
+    struct world w;
+
+    setup(&w, 1, FEDERATION STANDBY);
+    d = cluster_net_node(w.net, 0);
+    e = edge_of(d->engine);
+    set_partitioned(&w, true);
+    fire(&w, "DiskFull", true);
+    assert_paged(&w, MS_PER_MIN, "sms@0 ");
+    standby_make_id(id, STR("fra1"), STR("DiskFull"), STR_EMPTY);
+    (void)snprintf(path, sizeof(path), INCIDENTS "/%s/ack", id);
+    assert_int_equal(request_as(&w, 0, "bob", "POST", path, "{\"user\":\"\"}")->status, 200);
+    copy = standby_find(edge_standby(e), str_from(id))->r;
+    assert_false(standby_merge(e, edge_standby(e), &copy, STR("DiskFull"), d->now, NULL));
+    teardown(&w);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -480,6 +523,8 @@ int main(void)
         cmocka_unit_test(one_edge_pages_and_the_next_takes_over),
         cmocka_unit_test(alerts_rejected_by_a_full_spool_are_escalated),
         cmocka_unit_test(only_one_edge_pages_a_step_that_is_overdue_after_a_refire),
+        cmocka_unit_test(incidents_are_deleted_an_hour_after_the_reconnect),
+        cmocka_unit_test(a_repeated_acknowledgement_from_a_peer_changes_nothing),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

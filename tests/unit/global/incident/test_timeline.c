@@ -246,6 +246,29 @@ static void timelines_converge_after_a_partition(void **state)
     }
 }
 
+static void a_full_timeline_evicts_pages_before_state_changes(void **state UNUSED)
+{
+    struct world w;
+    char *timeline;
+
+    world_init_config(&w, "g1", ONE_NODE_CONFIG);
+    grant(&w, fra_e1, UUID_A);
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1);
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 2, .state = "resolved");
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 3, .episode = 3);
+    for (int n = 0; n < TIMELINE_MAX; n++) {
+        deliver_all(&w);
+        advance_with_duty(&w, fra_e1, UUID_A, 5 * MS_PER_MIN);
+    }
+    assert_true(newest(&w)->timeline.next > TIMELINE_MAX);
+    assert_true(newest(&w)->timeline.n <= TIMELINE_MAX);
+    timeline = timeline_at(&w, newest(&w)->id);
+    assert_contains(timeline, "\"what\":\"opened\"");
+    assert_contains(timeline, "\"what\":\"reopened\"");
+    free(timeline);
+    world_clear(&w);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -256,6 +279,7 @@ int main(void)
         cmocka_unit_test(the_timeline_is_recovered_after_a_database_loss),
         cmocka_unit_test(a_resolved_incident_is_recovered_without_paging),
         cmocka_unit_test(timelines_converge_after_a_partition),
+        cmocka_unit_test(a_full_timeline_evicts_pages_before_state_changes),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -582,6 +582,34 @@ static void a_node_without_support_blocks_creation(void **state UNUSED)
     world_clear(&w);
 }
 
+static void the_response_names_the_receiver_that_is_paged(void **state UNUSED)
+{
+    struct world w;
+
+    begin(&w);
+    assert_answer(&w, create(&w, TO_TEAM), 200, "\"paging\":\"pager\"");
+    world_clear(&w);
+}
+
+static void paging_resumes_when_a_silence_expires(void **state UNUSED)
+{
+    struct world w;
+
+    begin(&w);
+    (void)create(&w, TO_TEAM);
+    deliver_all(&w);
+    (void)incident_request(&w, manual(&w), "ack", "");
+    (void)web(&w, "POST", "/api/v2/silences", "",
+              "{\"matchers\":[{\"name\":\"created_by\",\"value\":\"alice\",\"isRegex\":false}],"
+              "\"startsAt\":\"2023-11-14T22:13:20Z\",\"endsAt\":\"2023-11-14T22:43:20Z\","
+              "\"createdBy\":\"alice\",\"comment\":\"c\"}");
+    run(&w, 29 * MS_PER_MIN); /* The acknowledgement times out after 20 minutes. */
+    assert_int_equal(pages_to(&w, PAGER), 1);
+    run(&w, 70 * MS_PER_S);
+    assert_int_equal(pages_to(&w, PAGER), 2);
+    world_clear(&w);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -606,6 +634,8 @@ int main(void)
         cmocka_unit_test(an_ack_does_not_wait_for_an_unreachable_node),
         cmocka_unit_test(one_of_two_remaining_nodes_takes_over),
         cmocka_unit_test(a_node_without_support_blocks_creation),
+        cmocka_unit_test(the_response_names_the_receiver_that_is_paged),
+        cmocka_unit_test(paging_resumes_when_a_silence_expires),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -209,6 +209,91 @@ static void one_of_two_paging_nodes_waits_before_the_first_page(void **state UNU
     assert_int_equal(immediate, 1);
 }
 
+static void an_ack_returns_before_its_alert_after_a_database_loss(void **state UNUSED)
+{
+    struct world before, w;
+
+    exhaust_policy(&before);
+    (void)incident_request(&before, incident_of_alert(&before), "ack", "");
+    world_init_config(&w, "g1", TWO_NODE_CONFIG);
+    w.now.wall_ms = before.now.wall_ms;
+    relay_mirror(&w, own_mirror(&before));
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1, .team = "quiet");
+    advance_with_duty(&w, fra_e1, UUID_A, 20 * MS_PER_S);
+    assert_true(incident_acked(incident_of_alert(&w)));
+    assert_int_equal(w.sent.n, 0);
+    world_clear(&before);
+    world_clear(&w);
+}
+
+/* g2 was offline. It learns of the ack from g1, and only then receives an old firing. */
+static void an_old_resolve_does_not_split_an_acknowledged_incident(void **state UNUSED)
+{
+    struct world a, b;
+    int64_t starts_ms;
+
+    world_init_config(&a, "g1", TWO_NODE_CONFIG);
+    world_init_config(&b, "g2", TWO_NODE_CONFIG);
+    starts_ms = a.now.wall_ms;
+    grant(&a, fra_e1, UUID_A);
+    SEND_ALERT(&a, fra_e1, UUID_A, .seq = 1, .starts_ms = starts_ms);
+    deliver_all(&a);
+    (void)incident_request(&a, newest(&a), "ack", "");
+    advance(&b, 20 * MS_PER_S);
+    SEND_ALERT(&b, fra_e1, UUID_A, .seq = 1, .starts_ms = starts_ms);
+    relay_mirror(&b, own_mirror(&a));
+    SEND_ALERT(&b, fra_e2, UUID_B, .seq = 1);
+    resolve_at(&b, fra_e2, UUID_B, starts_ms - MS_PER_H);
+    assert_int_equal(count(&b), 1);
+    assert_true(incident_acked(incident_of_alert(&b)));
+    world_clear(&a);
+    world_clear(&b);
+}
+
+/* The sender reuses startsAt, and the new firing reaches only the other edge. */
+static void a_forced_resolve_ends_when_its_alert_resolves(void **state UNUSED)
+{
+    struct world w;
+
+    world_init_config(&w, "g1", ONE_NODE_CONFIG);
+    grant(&w, fra_e1, UUID_A);
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1);
+    deliver_all(&w);
+    (void)incident_request(&w, newest(&w), "resolve", "{\"force\":true,\"comment\":\"fixed\"}");
+    assert_true(newest(&w)->forced);
+    resolve_at(&w, fra_e1, UUID_A, w.now.wall_ms);
+    advance_with_duty(&w, fra_e1, UUID_A, 10 * MS_PER_MIN);
+    SEND_ALERT(&w, fra_e2, UUID_B, .seq = 1, .first_seen_ms = w.now.wall_ms);
+    advance_with_duty(&w, fra_e2, UUID_B, 20 * MS_PER_S);
+    assert_int_equal(pages_to(&w, "http://pager/"), 2);
+    world_clear(&w);
+}
+
+static void a_mirror_goes_only_to_its_own_site_while_that_site_is_reachable(void **state UNUSED)
+{
+    struct world w;
+
+    exhaust_policy(&w);
+    assert_false(own_mirror(&w)->all_sites);
+    world_clear(&w);
+}
+
+static void an_incident_that_a_node_missed_appears_after_the_reopen_window(void **state UNUSED)
+{
+    struct world a, b;
+
+    exhaust_policy(&a);
+    resolve_at(&a, fra_e1, UUID_A, a.now.wall_ms);
+    world_init_config(&b, "g2", TWO_NODE_CONFIG);
+    advance(&b, a.now.wall_ms - b.now.wall_ms);
+    relay_mirror(&b, own_mirror(&a));
+    assert_false(incident_exists(global_of_world(&b), incident_id(incident_of_alert(&a))));
+    advance(&b, 5 * MS_PER_MIN + 15 * MS_PER_S);
+    assert_true(incident_exists(global_of_world(&b), incident_id(incident_of_alert(&a))));
+    world_clear(&a);
+    world_clear(&b);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -220,6 +305,11 @@ int main(void)
         cmocka_unit_test(an_alarm_soon_after_a_database_loss_is_a_possible_duplicate),
         cmocka_unit_test(a_late_ack_does_not_cover_a_firing_after_a_long_pause),
         cmocka_unit_test(one_of_two_paging_nodes_waits_before_the_first_page),
+        cmocka_unit_test(an_ack_returns_before_its_alert_after_a_database_loss),
+        cmocka_unit_test(an_old_resolve_does_not_split_an_acknowledged_incident),
+        cmocka_unit_test(a_forced_resolve_ends_when_its_alert_resolves),
+        cmocka_unit_test(a_mirror_goes_only_to_its_own_site_while_that_site_is_reachable),
+        cmocka_unit_test(an_incident_that_a_node_missed_appears_after_the_reopen_window),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

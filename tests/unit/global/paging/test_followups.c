@@ -658,6 +658,22 @@ static void a_reopen_during_failover_is_paged_by_the_new_duty_holder(void **stat
     world_clear(&b);
 }
 
+static void a_stopping_node_leaves_follow_ups_for_its_restart(void **state UNUSED)
+{
+    struct world w;
+
+    setup(&w, SERVICES);
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 2, .state = "resolved");
+    run(&w, 14 * MS_PER_S);
+    world_step(&w, &(struct engine_input){.kind = ENGINE_STOP});
+    advance(&w, 3 * MS_PER_S);
+    assert_int_equal(count_messages(&w, "http://pd/", RESOLVE), 0);
+    world_restart(&w);
+    run(&w, MS_PER_MIN);
+    assert_int_equal(count_messages(&w, "http://pd/", RESOLVE), 1);
+    world_clear(&w);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -685,6 +701,7 @@ int main(void)
         cmocka_unit_test(an_incident_resolved_during_a_database_loss_is_reported),
         cmocka_unit_test(follow_ups_are_taken_over_with_the_paging_duty),
         cmocka_unit_test(a_reopen_during_failover_is_paged_by_the_new_duty_holder),
+        cmocka_unit_test(a_stopping_node_leaves_follow_ups_for_its_restart),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

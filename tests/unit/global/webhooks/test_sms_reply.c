@@ -350,6 +350,35 @@ static void a_reply_renews_the_ack_of_a_reopened_incident(void **state UNUSED)
     world_clear(&w);
 }
 
+static bool merge_opt_out(struct world *w, int version, bool stopped)
+{
+    struct json_object *o = NULL;
+    char text[128];
+    bool changed;
+
+    (void)snprintf(
+        text, sizeof(text),
+        "{\"opt_outs\":[{\"name\":\"ann\",\"checksum\":1,\"version\":%d,\"stopped\":%s}]}", version,
+        stopped ? "true" : "false");
+    assert_int_equal(json_parse_object(str_from(text), &o, NULL), 0);
+    changed = opt_outs_merge(global_of_world(w), json_object_object_get(o, "opt_outs"));
+    json_object_put(o);
+    return changed;
+}
+
+static void an_older_stop_from_another_node_does_not_undo_a_start(void **state UNUSED)
+{
+    struct world w;
+
+    world_init_config(&w, "g1", TWO_NODE_CONFIG);
+    assert_true(merge_opt_out(&w, 1, true));
+    assert_true(merge_opt_out(&w, 2, false));
+    assert_false(merge_opt_out(&w, 1, true));
+    assert_true(merge_opt_out(&w, 2, true)); /* STOP wins a tie. */
+    assert_false(merge_opt_out(&w, 2, false));
+    world_clear(&w);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -367,6 +396,7 @@ int main(void)
         cmocka_unit_test(a_reply_renews_the_ack_of_a_reopened_incident),
         cmocka_unit_test(yes_after_stop_only_opts_in),
         cmocka_unit_test(the_response_warns_if_a_site_has_not_received_the_ack),
+        cmocka_unit_test(an_older_stop_from_another_node_does_not_undo_a_start),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
