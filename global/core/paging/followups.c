@@ -499,7 +499,7 @@ static bool has_paged_since_resolve(const struct global *g, const struct inciden
     if (i->forced || m == NULL || m->ended_wall_ms != 0 || !global_peer_alive(g, node))
         return false;
     VEC_EACH (&i->paged, struct sent_page *, p) {
-        if (str_eq_c(node, (*p)->by) && (*p)->sent_wall_ms > i->resolved_wall_ms)
+        if ((*p)->sent_wall_ms > i->resolved_wall_ms && str_eq_c(node, (*p)->by))
             return true;
     }
     return false;
