@@ -16,7 +16,7 @@ import sys
 import tempfile
 
 # A commit up to which every changed C file has passed clang-tidy. After a large change, run `clang_changed` and move this forward.
-LINT_BASE = "2cf7ca52924923c2de7b4faf45de263f2969ebd6"
+LINT_BASE = "50967c082b7ce1b1cb2714aafefe700c6cd20d89"
 
 PURE_ARCHIVES = ["libbase.a", "libcore.a", "libedge_core.a", "libglobal_core.a"]
 
