@@ -279,24 +279,13 @@ static void replace_with_next_generation(struct global *g, struct incident *old,
     incident_changed(g, i);
 }
 
-/* Returns whether the incident's policy had ended without an ack before the alert began to fire. */
-static bool policy_ended_before(const struct global *g, const struct incident *i,
-                                const struct member *m)
-{
-    struct next_step next = escalate_after(g, i);
-
-    return !next.exists && !i->resolved && !incident_has_ack(i) &&
-           !incident_has_paged_or_acked(i, m) &&
-           m->s.first_seen_wall_ms > i->step_wall_ms + next.delay_ms;
-}
-
 /* Applies the rules for a reopened incident to one that never appeared to be resolved. */
 static void continue_after_pause(struct global *g, struct incident *i, const struct member *m,
                                  struct out *out)
 {
     ack_reopen_after(g, i, m, incident_pause_ms(g, i, m));
     i->reopened_mono_ms = node_now(g).mono_ms;
-    if (policy_ended_before(g, i, m))
+    if (escalate_ended_before(g, i, m))
         escalate_begin_lap(g, i, out);
     incident_changed(g, i);
 }
@@ -340,7 +329,7 @@ void lifecycle_join(struct global *g, struct member *m, struct out *out)
     ANALYZER_ASSUME(i != NULL);
     /* This node knows the incident only from mirrors, for example after a database loss, so it may
      * have missed a resolve. Restart the policy as lifecycle_reopen does. */
-    if (i->members_n == 0 && policy_ended_before(g, i, m))
+    if (i->members_n == 0 && escalate_ended_before(g, i, m))
         escalate_begin_lap(g, i, out);
     if (over && i == last && !stays_resolved) {
         ack_reopen_after(g, i, m, 0);

@@ -10,6 +10,7 @@
 #include "global/core/incident/incident.h"
 #include "global/core/incident/incident_table.h"
 #include "global/core/incident/page_gate.h"
+#include "global/core/incident/refire_gap.h"
 #include "global/core/incident/system_alert.h"
 #include "global/core/incident/timeline.h"
 #include "global/core/incident/urgency.h"
@@ -24,7 +25,9 @@
 #include "global/core/paging/targets.h"
 #include "global/core/paging/undelivered_fallback.h"
 #include "global/core/replication/cluster.h"
+#include "global/core/replication/node_status.h"
 #include "global/core/sites/reported_alerts.h"
+#include "global/core/sites/site_liveness.h"
 
 #define COMPONENT "escalate"
 
@@ -537,6 +540,34 @@ static void watch_suppression(const struct global *g, struct incident *i)
         i->resumed_mono_ms = now_ms;
 }
 
+bool escalate_ended_before(const struct global *g, const struct incident *i, const struct member *m)
+{
+    struct next_step next = escalate_after(g, i);
+
+    return !next.exists && !i->resolved && !incident_has_ack(i) &&
+           !incident_has_paged_or_acked(i, m) &&
+           m->s.first_seen_wall_ms > i->step_wall_ms + next.delay_ms;
+}
+
+/* Returns whether the incident may have resolved and fired again since its policy ended. A stale
+ * report or a late resolve can hide that. */
+static bool may_have_reopened(const struct global *g, const struct incident *i)
+{
+    const struct member *m, *fresh = NULL;
+    bool has_stale = false;
+
+    TAILQ_FOREACH (m, &i->holding, holding_link) {
+        if (!stream_connected(m->stream) &&
+            node_status_peer_contact_ago(g, m->stream->site, m->stream) == TIME_NEVER)
+            has_stale = true;
+        else if (member_start_wall_ms(m) > i->step_wall_ms && escalate_ended_before(g, i, m))
+            fresh = m;
+        else
+            return false;
+    }
+    return fresh != NULL && (has_stale || incident_pause_ms(g, i, fresh) > 0);
+}
+
 /* If the incident has grown since the last page, the recipients are paged again immediately instead
  * of at the next step. Only the paging node does this, or every node would send the page. */
 void escalate_review(struct global *g, struct incident *i, struct out *out)
@@ -561,6 +592,11 @@ void escalate_review(struct global *g, struct incident *i, struct out *out)
     update_terminal(g, i, out);
     if (incident_acked(i) || i->resumed_mono_ms != 0 || escalate_pager(g, i, &winner) != PAGER_SELF)
         return;
+    if (i->terminal != NULL && may_have_reopened(g, i)) {
+        escalate_begin_lap(g, i, out);
+        incident_changed(g, i);
+        return;
+    }
     severity = incident_severity(g, i);
     if (severity > i->severity_paged) {
         i->severity_paged = severity;
