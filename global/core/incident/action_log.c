@@ -158,6 +158,9 @@ find_duplicate(const struct global *g, const struct incident *i, const struct in
     int64_t since_mono_ms = node_now(g).mono_ms - kinds[kind_of(d)].duplicate_window_ms;
     int64_t since_wall_ms = node_now(g).wall_ms - kinds[kind_of(d)].duplicate_window_ms;
 
+    /* Another node may have reassigned the incident while this node was down. */
+    if (action_is(d, ACTION_REASSIGNED) && node_config(g)->nodes_n > 1)
+        since_mono_ms = max_i64(since_mono_ms, node_context(g)->started_mono_ms);
     VEC_EACH (&i->acks, const struct ack, a) {
         if (!action_is(d, ACTION_NOTE))
             since_mono_ms = max_i64(since_mono_ms, a->at_mono_ms - 1);
