@@ -110,6 +110,12 @@ static int64_t next_due(const struct global *g, const struct incident *i)
                    escalate_reopened_ack_expiry_mono(g, i));
 }
 
+/* Returns whether this node would page for the incident if its alerts were not suppressed. */
+static bool has_duty_while_suppressed(const struct global *g, const struct incident *i)
+{
+    return i->firing_sites.n > 0 && i->firing_sites.v[0].site->duty && incident_suppressed(g, i);
+}
+
 /* Sets the position to a step that was claimed by another node or before a restart. The step's age
  * is computed from wall clocks, so it is clamped to the step's delay. A wrong clock can therefore
  * make the next step early or late by at most that delay, but cannot prevent it. */
@@ -161,9 +167,10 @@ void escalate_schedule(struct global *g, struct incident *i)
     if (who == PAGER_NONE && due != TIME_NEVER && pager_has_only_stale_alerts(i))
         due = max_i64(due, node_now(g).mono_ms + TAKEOVER_MS);
     else if (who == PAGER_NONE)
-        due = ack_current_snooze(i) != NULL
-                  ? max_i64(escalate_ack_ends_mono(g, i), node_now(g).mono_ms + TAKEOVER_MS)
-                  : TIME_NEVER;
+        due =
+            ack_current_snooze(i) != NULL || (due != TIME_NEVER && has_duty_while_suppressed(g, i))
+                ? max_i64(escalate_ack_ends_mono(g, i), node_now(g).mono_ms + TAKEOVER_MS)
+                : TIME_NEVER;
     /* Check again within TAKEOVER_MS, because the preferred node may lose paging duty without any
      * event reporting it. */
     else if (who == PAGER_OTHER)
@@ -400,7 +407,7 @@ static bool may_claim(struct global *g, struct incident *i, enum pager who, stru
         escalate_schedule(g, i);
         return false;
     }
-    if ((who != PAGER_NONE ||
+    if ((who != PAGER_NONE || has_duty_while_suppressed(g, i) ||
          (ack_current_snooze(i) != NULL && pager_ignores_snoozes(g, winner))) &&
         revoke_expired_acks(g, i, out))
         return false;
