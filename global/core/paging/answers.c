@@ -24,6 +24,22 @@ static const struct sent_page *latest_page(const struct incident *i, struct str 
     return latest;
 }
 
+/* Returns whether this node is sending the page, and the provider has rejected every attempt. */
+static bool was_only_rejected(const struct incident *i, const struct mark *m)
+{
+    const struct page *p;
+    bool any = false;
+
+    TAILQ_FOREACH (p, &i->pages, link) {
+        if (strcmp(p->target, m->target) != 0 || strcmp(p->reason, m->reason) != 0)
+            continue;
+        if (attempt_may_have_arrived(&p->outgoing.attempt))
+            return false;
+        any = true;
+    }
+    return any && m->own && !m->maybe_sent;
+}
+
 /* Returns whether a page may have arrived although its provider has not confirmed it. */
 static bool has_unconfirmed_page(const struct global *g, const struct incident *i, struct str user)
 {
@@ -31,7 +47,8 @@ static bool has_unconfirmed_page(const struct global *g, const struct incident *
         if (!m->done && !m->failed &&
             (m->tried_after_ms > 0 ||
              (!m->own && !target_gets_digests(node_config(g), str_from(m->target)))) &&
-            str_eq(target_user(m->target), user) && mark_due_mono(g, m) <= node_now(g).mono_ms)
+            str_eq(target_user(m->target), user) && mark_due_mono(g, m) <= node_now(g).mono_ms &&
+            !was_only_rejected(i, m))
             return true;
     }
     return false;
