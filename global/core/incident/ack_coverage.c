@@ -58,7 +58,8 @@ static void list_alerts(const struct incident *i, struct ack *a, bool only_known
         listed += other->revoked ? 0 : other->alerts.n;
     TAILQ_FOREACH (m, &i->members, incident_link) {
         if (only_known &&
-            !stream_cursors_has(&a->known, m->stream->uuid, m->joined.epoch, m->joined.episode))
+            (m->refired_elsewhere ||
+             !stream_cursors_has(&a->known, m->stream->uuid, m->joined.epoch, m->joined.episode)))
             continue;
         if (listed < ACK_ALERTS_MAX && !is_listed_by_ack(i, alert_hash(m))) {
             *VEC_PUSH(&a->alerts) = alert_hash(m);
@@ -158,11 +159,28 @@ void ack_coverage_join(struct global *g, struct incident *i, struct member *m)
     update_uncovered_count(g, i, m);
 }
 
+void ack_coverage_note_firing(const struct global *g, struct member *m)
+{
+    const struct stream *s;
+
+    m->refired_elsewhere = false;
+    if (incident_has_ack(m->incident))
+        return;
+    m->joined.epoch = m->s.epoch;
+    m->joined.episode = m->s.episode;
+    TAILQ_FOREACH (s, &m->stream->site->streams, site_link) {
+        struct member *same = s == m->stream ? NULL : member_find(g, s, m->fp);
+
+        if (same != NULL && !same->s.firing && same->s.ends_wall_ms < member_start_wall_ms(m))
+            same->refired_elsewhere = true;
+    }
+}
+
 void ack_coverage_leave(struct member *m)
 {
     struct incident *i = m->incident;
 
-    m->covered = false;
+    m->covered = m->refired_elsewhere = false;
     if (!m->new_alerts)
         return;
     m->new_alerts = false;
@@ -181,7 +199,7 @@ void ack_coverage_review(struct global *g, struct incident *i)
     struct member *m;
 
     TAILQ_FOREACH (m, &i->members, incident_link)
-        m->covered = acks && is_covered_by_ack(i, m);
+        m->covered = acks && !m->refired_elsewhere && is_covered_by_ack(i, m);
     TAILQ_FOREACH (m, &i->members, incident_link) {
         if (m->covered)
             cover_at_other_edges(g, i, m);

@@ -28,6 +28,9 @@ struct stream;
 
 /* Determines whether an ack covers member `m`, which has just joined incident `i`. */
 void ack_coverage_join(struct global *g, struct incident *i, struct member *m);
+/* Records that the alert has begun to fire, so that an answer to an earlier page does not cover it.
+ */
+void ack_coverage_note_firing(const struct global *g, struct member *m);
 /* Clears the member's coverage state. Call it before the member leaves its incident. */
 void ack_coverage_leave(struct member *m);
 /* Updates the incident's count of uncovered alerts after the member has started or stopped firing,

@@ -348,11 +348,8 @@ void lifecycle_join(struct global *g, struct member *m, struct out *out)
             incident_resolve_if_idle(g, old, "all alerts moved to another incident", out);
         }
         add_member(g, i, m, out);
-    } else if (!incident_has_ack(i)) {
-        /* An answer to an earlier page must not cover this firing. */
-        m->joined.epoch = m->s.epoch;
-        m->joined.episode = m->s.episode;
     }
+    ack_coverage_note_firing(g, m);
     incident_alerts_changed(g, i);
 }
 

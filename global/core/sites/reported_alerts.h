@@ -93,6 +93,8 @@ struct member {
     /* The member was carried over from the previous incident, and another edge had already reported
      * its alert as resolved. Only the member's own edge has not reported that yet. */
     bool carried_over;
+    /* The alert has resolved, and has fired again at another edge before any acknowledgement. */
+    bool refired_elsewhere;
     TAILQ_ENTRY(member) incident_link; /* Managed by the incident code. */
     /* Incident id read from the database, or NULL. Only set until incident_start has run. */
     char *restored_incident;
