@@ -182,6 +182,7 @@ static void set_state(struct member *m, const struct member_state *s)
     m->stream->firing_n += s->firing;
     m->s = *s;
     m->edge_suppressed = s->suppressed.n > 0;
+    m->silenced_by_copy = false;
     m->s.labels = pack_labels(&p, s->labels);
     m->s.annotations = pack_labels(&p, s->annotations);
     m->s.suppressed = pack_str(&p, s->suppressed);

@@ -122,6 +122,10 @@ static int64_t suppressed_until_mono(const struct global *g, const struct member
     const struct member *m = newest_report(g, of);
     int64_t until_ms = standby_clamp_time(m->s.suppressed_until_wall_ms);
 
+    /* The silence ended during the outage, and the edge is about to report that. */
+    if (!m->edge_suppressed && m->stream->catch_up_until_mono_ms != 0 && until_ms > 0 &&
+        clocks_translate(m->stream, until_ms) <= node_now(g).wall_ms)
+        return 0;
     if (m->s.suppressed.n == 0 || stream_connected(m->stream))
         return m->s.suppressed.n == 0 ? 0 : TIME_NEVER;
     if (m->silenced_by_copy) /* The global silence itself decides, because it may have changed. */
