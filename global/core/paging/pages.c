@@ -194,7 +194,8 @@ static const char *duplicate_cause_of(const struct global *g, const struct incid
         return m->duplicate_cause;
     if (!m->own && i->claim != CLAIM_RESTORED && was_due_while_resolved(g, i, m))
         return "";
-    if (i->claim == CLAIM_TAKEN_OVER || (!m->own && i->claim != CLAIM_RESTORED))
+    if (i->claim == CLAIM_TAKEN_OVER || (!m->own && i->claim != CLAIM_RESTORED) ||
+        (i->claim == CLAIM_OTHER && pager_may_have_missed_claim(g, i, node_now(g).mono_ms)))
         return "takeover";
     if (!m->own || i->claim == CLAIM_HERE_AGAIN)
         return "restart";

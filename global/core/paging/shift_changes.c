@@ -320,6 +320,17 @@ static void page_person(struct global *g, struct incident *i, const struct perso
         incident_changed(g, i);
 }
 
+/* The new pages count as delayed rules, so that they do not start the step's delay again. */
+static void resume_rules(struct global *g, struct incident *i, const struct person *p,
+                         const char *reason)
+{
+    page_person(g, i, p, reason);
+    VEC_EACH (&i->marks, struct mark, m) {
+        if (!m->done && m->due_wall_ms == 0 && str_eq(target_user(m->target), p->user.name))
+            m->due_wall_ms = node_now(g).wall_ms;
+    }
+}
+
 static void page_incoming(struct global *g, struct incident *i, const struct shift_user *incoming,
                           const struct incident_action *request)
 {
@@ -336,7 +347,7 @@ static void page_incoming(struct global *g, struct incident *i, const struct shi
         (void)snprintf(reason, sizeof(reason), "%s", m->reason);
         if (m->done && m->due_wall_ms == 0 && strstr(reason, REMINDER_SUFFIX) == NULL &&
             incoming->since_wall_ms == node_now(g).wall_ms)
-            page_person(g, i, p, reason);
+            resume_rules(g, i, p, reason);
         return;
     }
     /* If the change happened before the current step, the person may have been paged for it
@@ -416,9 +427,11 @@ void shift_changes_apply_config(struct global *g, struct incident *i, struct out
 {
     const struct person *p, *last = NULL;
 
-    if (node_context(g)->configured_mono_ms <= i->begun_mono_ms || i->at.step < 0 ||
-        i->at.to_acker || i->notified.n == 0 || i->notified.n >= NOTIFIED_MAX ||
-        !str_eq_c(i->team->name, i->team_name) || !is_waiting_for_answer(i))
+    if (node_context(g)->configured_mono_ms <=
+            min_i64(i->begun_mono_ms, i->step_received_mono_ms) ||
+        i->at.step < 0 || i->at.to_acker || (i->notified.n == 0 && i->marks.n > 0) ||
+        i->notified.n >= NOTIFIED_MAX || !str_eq_c(i->team->name, i->team_name) ||
+        !is_waiting_for_answer(i))
         return;
     for (; (p = targets_find_successor(g, i)) != NULL && p != last; last = p) {
         cancel_outgoing(g, i, &(struct shift_change){.wall_ms = 1}, NULL, out);
