@@ -220,14 +220,17 @@ static void make_page(struct global *g, struct incident *i, struct mark *m, size
                       struct arena *a)
 {
     struct page *p = xcalloc(1, sizeof(*p));
+    const struct incident_action *request = responder_request(i, m->reason);
+    int64_t known_ms =
+        max_i64(i->step_received_mono_ms,
+                request != NULL && i->system != NULL ? request->received_mono_ms : 0);
     int64_t at = node_now(g).mono_ms;
     struct str winner;
 
     /* Another node created the mark and is probably sending this page, so wait to avoid a
      * duplicate. */
     if (!m->own && i->claim == CLAIM_OTHER)
-        at = max_i64(at, max_i64(i->step_received_mono_ms, mark_due_mono(g, m)) +
-                             PAGE_TAKEOVER_WAIT_MS);
+        at = max_i64(at, max_i64(known_ms, mark_due_mono(g, m)) + PAGE_TAKEOVER_WAIT_MS);
     else if (!m->own && !m->interrupted && escalate_pager(g, i, &winner) == PAGER_OTHER)
         at = max_i64(at, mark_due_mono(g, m)) + PAGE_TAKEOVER_WAIT_MS;
     p->incident = i;
