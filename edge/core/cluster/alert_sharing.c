@@ -25,6 +25,8 @@
 #define RETRY_MAX_MS (10 * MS_PER_S)
 #define PEERS_CHECK_MS 500
 #define SWEEP_MS (10 * MS_PER_S)
+/* A peer that has paged on standby must learn of a flap before it reports the alert as resolved. */
+#define FLAP_MS (20 * MS_PER_S)
 /* The sender may still be repeating its alert to the absent peer, so the copy is kept for long
  * enough to escalate. */
 #define ABSENT_PEER_MS MS_PER_H
@@ -44,7 +46,7 @@ struct shared_alert {
     uint64_t fp;
     uint64_t change; /* The position in the list of changes, or 0 if the alert is not in it. */
     uint64_t source; /* The ID of the peer that last sent the alert, or 0. */
-    int64_t received_mono_ms;
+    int64_t received_mono_ms, flap_until_mono_ms;
     TAILQ_ENTRY(shared_alert) link;
     UT_hash_handle hh;
 };
@@ -152,7 +154,10 @@ void alert_sharing_on_post(struct edge *e, struct alert *a, enum alert_change ch
     a->from_peer = false;
     if (may_be_copy && edge_is_federated(e))
         forward_no_longer_copy(e, a, now, out);
-    if (shared != NULL && change == ALERT_REFIRED && shared->change <= s->confirmed_by_all)
+    if (shared != NULL && !a->firing && change != ALERT_QUIET)
+        shared->flap_until_mono_ms = now.mono_ms + FLAP_MS;
+    if (shared != NULL && change == ALERT_REFIRED && shared->change <= s->confirmed_by_all &&
+        now.mono_ms >= shared->flap_until_mono_ms)
         forget(s, shared); /* The new firing takes the usual path first. */
     else if (shared != NULL && change != ALERT_QUIET)
         share(s, a->fp);
