@@ -277,7 +277,7 @@ static void review_spool_row(const struct spool_row *row, void *arg)
     v->n++;
     if (f.alert == NULL || !f.alert->firing)
         return;
-    if (uplink_row_is_delivered(edge_uplink(v->e), row->episode) &&
+    if ((f.alert->from_peer || uplink_row_is_delivered(edge_uplink(v->e), row->episode)) &&
         standby_global_is_forced(v->s->global_state, edge_config(v->e)->federation->site, f.alert))
         return;
     if (f.suppressed && uplink_row_is_delivered(edge_uplink(v->e), row->seq))

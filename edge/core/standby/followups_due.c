@@ -71,9 +71,10 @@ static bool is_listed(const struct scan *scan, const struct alert *a, struct jso
     return false;
 }
 
-/* Returns whether the page has firing alerts and all of them are listed in `ids`. */
+/* Returns whether the page has firing alerts and all of them are listed in `ids`. A sender may
+ * reuse a start time, so the page or the firing must also be older than `at_mono_ms`. */
 static bool all_firing_are_listed(const struct scan *scan, const struct tracked_page *p,
-                                  struct json_object *ids)
+                                  struct json_object *ids, int64_t at_mono_ms)
 {
     bool any = false;
 
@@ -82,15 +83,16 @@ static bool all_firing_are_listed(const struct scan *scan, const struct tracked_
 
         if (a == NULL || !a->firing)
             continue;
-        if (!is_listed(scan, a, ids))
+        if (!is_listed(scan, a, ids) ||
+            at_mono_ms <= min_i64(p->at_mono_ms, a->changed_state_mono_ms))
             return false;
         any = true;
     }
     return any;
 }
 
-/* Applies a forced resolve found in a mirror. It closes the pages that were sent before it, even
- * though their alerts are still firing. */
+/* Applies a forced resolve found in a mirror. It closes the pages for its alerts, even though they
+ * are still firing. */
 static void scan_forced_resolve(struct scan *scan, struct str body, int64_t received_mono_ms)
 {
     struct json_object *o = NULL, *ids = NULL;
@@ -104,8 +106,7 @@ static void scan_forced_resolve(struct scan *scan, struct str body, int64_t rece
     at_ms = min_i64(scan->now.mono_ms - (scan->now.wall_ms - standby_clamp_time(at_ms)),
                     received_mono_ms);
     TAILQ_FOREACH (p, &scan->t->pages, age) {
-        if (p->r.forced_wall_ms != 0 || at_ms <= p->at_mono_ms ||
-            !all_firing_are_listed(scan, p, ids))
+        if (p->r.forced_wall_ms != 0 || !all_firing_are_listed(scan, p, ids, at_ms))
             continue;
         p->r.forced_wall_ms = scan->now.wall_ms - (scan->now.mono_ms - at_ms);
         tracked_page_store(p, scan->out);
