@@ -319,6 +319,17 @@ static bool may_have_other_side(const struct global *g)
     return false;
 }
 
+static bool was_last_holder(const struct global *g, const struct site *site)
+{
+    const struct stream *s;
+
+    TAILQ_FOREACH (s, &site->streams, site_link) {
+        if (s->last_heard_mono_ms == site->last_heard_mono_ms)
+            return strcmp(s->holder, node_name(g)) == 0;
+    }
+    return false;
+}
+
 bool pager_may_miss_reopening(const struct global *g, const struct incident *i)
 {
     if (i->system != NULL || i->forced || !lacks_node(g) ||
@@ -327,7 +338,7 @@ bool pager_may_miss_reopening(const struct global *g, const struct incident *i)
     VEC_EACH (&i->sites, char *const, name) {
         const struct site *s = site_find(g, str_from(*name));
 
-        if (s != NULL && lacks_site(g, s))
+        if (s != NULL && lacks_site(g, s) && !was_last_holder(g, s))
             return true;
     }
     return false;
