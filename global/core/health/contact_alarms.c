@@ -42,6 +42,9 @@ static bool check_site(struct global *g, struct site *site, struct out *out)
     bool has_asked_peers = node_config(g)->nodes_n <= 1 || site->last_heard_mono_ms >= 0 ||
                            now_ms - node_context(g)->started_mono_ms >= DUTY_LEASE_MS;
 
+    /* The contact ended with that node, and not a heartbeat timeout earlier. */
+    if (!has_contact && since_ms != 0 && node_status_lost_with_peer(g, site))
+        since_ms += disconnected_after_ms(g);
     if (update(&site->alarm, has_contact,
                site->silent && has_asked_peers &&
                    (since_ms == 0 || now_ms - since_ms >= silent_after_ms(g))))

@@ -318,6 +318,16 @@ int64_t node_status_peer_contact_ago(const struct global *g, const struct site *
     return ago_ms;
 }
 
+bool node_status_lost_with_peer(const struct global *g, const struct site *site)
+{
+    VEC_EACH (state_of(g), const struct node_status, f) {
+        if (f->reports_contact && lists(f->heard, site->name, '/') &&
+            !global_peer_alive(g, str_from(f->name)))
+            return true;
+    }
+    return false;
+}
+
 /* ---- detecting silent nodes ---- */
 
 static bool is_configured(const struct global *g, struct str name)

@@ -75,5 +75,7 @@ bool node_status_peer_lost(const struct global *g, const struct site *site);
  * nodes report it only for sites that lack an edge here. */
 int64_t node_status_peer_contact_ago(const struct global *g, const struct site *site,
                                      const struct stream *edge);
+/* Returns whether a node was still in contact with the site when that node became unreachable. */
+bool node_status_lost_with_peer(const struct global *g, const struct site *site);
 /* Returns whether the named node is alive and has paging duty that this node does not have. */
 bool node_status_shares_duty(const struct global *g, struct str name);
