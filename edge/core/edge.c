@@ -191,6 +191,14 @@ static void record_removals(const struct edge_config *old, const struct edge_con
     }
 }
 
+static void check_orphan(struct orphaned_alert *a, struct now now, void *e)
+{
+    struct arena *scratch CLEARED_ARENA = arena_new(0);
+
+    a->silenced_until_wall_ms = edge_silenced_until(e, a->labels, now, scratch);
+    a->resolved_mono_ms = sender_alerts_resolved_mono(e, a->labels, scratch);
+}
+
 static void apply_config(struct edge *e, struct edge_config *config, struct now now,
                          struct out *out)
 {
@@ -212,6 +220,7 @@ static void apply_config(struct edge *e, struct edge_config *config, struct now 
         edge_regroup(e, now, out);
     edge_monitors_config(e, now, out);
     sender_alerts_config(e, out);
+    uplink_set_orphan_check(edge_uplink(e), check_orphan, e);
     notifier_set_config(e->notifier, config, now);
     if (old != NULL) {
         edge_flush_owed(e, old, now);

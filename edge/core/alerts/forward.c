@@ -19,17 +19,9 @@ static bool is_resolved(uint64_t fp, void *arg)
     return a != NULL && !a->firing;
 }
 
-static int64_t silenced_until(struct labels labels, struct now now, void *e)
-{
-    struct arena *scratch CLEARED_ARENA = arena_new(0);
-
-    return edge_silenced_until(e, labels, now, scratch);
-}
-
 void forward_config(struct edge *e, struct now now, struct out *out)
 {
     uplink_set_is_resolved(edge_uplink(e), is_resolved, e);
-    uplink_set_silences(edge_uplink(e), silenced_until, e);
     uplink_configure(edge_uplink(e), edge_config(e)->federation, edge_options(e)->node,
                      edge_config(e)->am->global.resolve_timeout_ms, now, out);
     if (edge_is_started(e) && edge_is_federated(e))

@@ -7,6 +7,7 @@
 #include "edge/core/sender_alerts/raise.h"
 #include "edge/core/sender_alerts/replies.h"
 #include "edge/core/sender_alerts/sender_alerts_internal.h"
+#include "edge/core/senders/event.h"
 
 #define REVIEW_MS (5 * MS_PER_S)
 #define ROWS_PER_STEP 2000
@@ -58,6 +59,23 @@ void sender_alerts_resolve(struct edge *e, struct sender_entry *entry, struct no
     if (record_close(&entry->record))
         sender_alerts_publish(e, entry, now, out);
     sender_entry_write(&edge_sender_alerts_state(e)->table, entry, now, out);
+}
+
+int64_t sender_alerts_resolved_mono(const struct edge *e, struct labels labels, struct arena *a)
+{
+    struct str sender = labels_get(labels, STR("sender"));
+    const struct sender_account *account =
+        sender.n > 0 ? sender_account_find(&edge_sender_alerts_state(e)->table, sender) : NULL;
+    const struct sender_entry *entry =
+        account != NULL
+            ? sender_entry_find(account,
+                                sender_alert_id(sender, labels_get(labels, STR("dedup_key")), a))
+            : NULL;
+
+    if (entry == NULL || record_current(&entry->record) != NULL ||
+        entry->record.resolved_mono_ms == RECORD_NO_RESOLVE)
+        return 0;
+    return entry->record.resolved_mono_ms;
 }
 
 static bool has_room_to_merge(const struct sender_table *t, const struct sender_account *account)

@@ -6,6 +6,7 @@
 #include "common/core/engine/engine.h"
 
 struct edge;
+struct labels;
 struct sender_alerts;
 
 struct sender_alerts *sender_alerts_new(void);
@@ -24,3 +25,6 @@ int64_t sender_alerts_run(struct edge *e, struct now now, struct out *out);
 void sender_alerts_write_rows(struct edge *e, struct now now, struct out *out);
 /* Marks all records to be written again, after the database has rejected rows. */
 void sender_alerts_rewrite_rows(struct edge *e);
+/* Returns when this edge accepted a resolve for the sender and the key in the labels. Returns 0 if
+ * it has not, or if the alert is open again. */
+int64_t sender_alerts_resolved_mono(const struct edge *e, struct labels labels, struct arena *a);

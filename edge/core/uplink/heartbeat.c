@@ -77,7 +77,7 @@ int64_t heartbeat_run(struct uplink *u, struct uplink_node *n, struct now now, s
     if (c->send_id != 0)
         return TIME_NEVER;
     u->duty.nodes[i].needs_heartbeat |=
-        orphaned_alerts_check(&n->orphaned, u->silenced_until, u->silenced_until_arg, now);
+        orphaned_alerts_check(&n->orphaned, u->check_orphan, u->check_orphan_arg, now);
     /* If this edge has no running grant, it is possible that no other edge has one either. Send the
      * grant immediately instead of waiting for the heartbeat interval. */
     if (channel_idle(c, now) || u->duty.nodes[i].needs_heartbeat ||
@@ -207,7 +207,7 @@ static bool handle_response(struct uplink *u, struct uplink_node *n, const struc
     edge_duty_set_vacant(&u->duty, uplink_index(u, n), vacant, now.mono_ms);
     u->duty.nodes[uplink_index(u, n)].offers_short_lease = short_lease;
     read_streams(u, n, o, now);
-    if (u->silenced_until != NULL)
+    if (u->check_orphan != NULL)
         orphaned_alerts_read(&n->orphaned, o);
     if (JSON_GET(o, NULL, INTO("edges", &n->edges)) < 0)
         n->edges = 0;

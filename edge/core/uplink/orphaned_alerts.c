@@ -42,7 +42,7 @@ int64_t orphaned_alerts_next_ms(const struct orphaned_alerts *o)
     return o->n > 0 ? o->check_mono_ms : TIME_NEVER;
 }
 
-bool orphaned_alerts_check(struct orphaned_alerts *o, silenced_until_fn silenced_until, void *arg,
+bool orphaned_alerts_check(struct orphaned_alerts *o, orphan_check_fn check, void *arg,
                            struct now now)
 {
     uint64_t before = o->hash;
@@ -52,9 +52,9 @@ bool orphaned_alerts_check(struct orphaned_alerts *o, silenced_until_fn silenced
     o->check_mono_ms = now.mono_ms + MS_PER_S;
     o->hash = 0;
     for (struct orphaned_alert *a = o->v; a < o->v + o->n; a++) {
-        a->silenced_until_wall_ms = silenced_until(a->labels, now, arg);
-        if (a->silenced_until_wall_ms != 0)
-            o->hash += hash_mix(a->fp, (uint64_t)a->silenced_until_wall_ms);
+        check(a, now, arg);
+        if (a->silenced_until_wall_ms != 0 || a->resolved_mono_ms != 0)
+            o->hash += hash_mix(a->fp, (uint64_t)(a->silenced_until_wall_ms ^ a->resolved_mono_ms));
     }
     return o->hash != before;
 }
@@ -66,6 +66,8 @@ void orphaned_alerts_write(const struct orphaned_alerts *o, struct now now, stru
     json_key_array(w, "orphaned");
     for (const struct orphaned_alert *a = o->v; a < o->v + o->n; a++)
         JSON_OBJECT(w, KV_HEX("fp", a->fp),
-                    KV("silenced_ms", max_i64(0, a->silenced_until_wall_ms - now.wall_ms)));
+                    KV("silenced_ms", max_i64(0, a->silenced_until_wall_ms - now.wall_ms)),
+                    KV("resolved_ago_ms",
+                       a->resolved_mono_ms != 0 ? now.mono_ms - a->resolved_mono_ms : -1));
     json_close_array(w);
 }

@@ -207,10 +207,10 @@ void uplink_set_is_resolved(struct uplink *u, bool (*is_resolved)(uint64_t fp, v
     u->is_resolved_arg = arg;
 }
 
-void uplink_set_silences(struct uplink *u, silenced_until_fn silenced_until, void *arg)
+void uplink_set_orphan_check(struct uplink *u, orphan_check_fn check, void *arg)
 {
-    u->silenced_until = silenced_until;
-    u->silenced_until_arg = arg;
+    u->check_orphan = check;
+    u->check_orphan_arg = arg;
 }
 
 bool uplink_next_overruled(struct uplink *u, uint64_t *ret_fp)

@@ -81,8 +81,8 @@ bool uplink_rewrite_rows(struct uplink *u, size_t bytes_max, struct out *out);
  * global node considers such an alert firing, the resolution is sent immediately. */
 void uplink_set_is_resolved(struct uplink *u, bool (*is_resolved)(uint64_t fp, void *arg),
                             void *arg);
-/* Sets the function that matches the alerts of disconnected peers against the edge's silences. */
-void uplink_set_silences(struct uplink *u, silenced_until_fn silenced_until, void *arg);
+/* Sets the function that checks the alerts of disconnected peers. */
+void uplink_set_orphan_check(struct uplink *u, orphan_check_fn check, void *arg);
 
 /* Pops the fingerprint of an alert that should be resolved locally, because it was restored from a
  * database that had lost rows and a global node knows that it has resolved since. Returns false if

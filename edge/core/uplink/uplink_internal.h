@@ -218,8 +218,8 @@ struct uplink {
     bool lost; /* the database was found to have lost rows at startup */
     bool (*is_resolved)(uint64_t fp, void *arg);
     void *is_resolved_arg;
-    silenced_until_fn silenced_until;
-    void *silenced_until_arg;
+    orphan_check_fn check_orphan;
+    void *check_orphan_arg;
 };
 
 /* Initializes `b` and `w`, and writes the start of a request body:

@@ -218,7 +218,7 @@ void heartbeat_request(struct global *g, const struct engine_request *r, struct 
                 node_federation_counts(g)->grants++;
             else if (h.echo.present && !node_context(g)->stopping)
                 global_count_rejection(g, out, r, REJECTED_ECHO);
-            orphans_read_answers(g, s, body);
+            orphans_read_answers(g, s, body, out);
             members_review_site(g, s->site, out);
             if (!had_duty && s->site->duty)
                 node_status_took_over(g);

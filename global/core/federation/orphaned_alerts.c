@@ -6,6 +6,7 @@
 #include "global/core/node/node.h"
 #include "global/core/sites/reported_alerts.h"
 #include "global/core/sites/site_liveness.h"
+#include "global/core/sites/stale_reports.h"
 #include "global/core/sites/stream_site_tables.h"
 
 #define LIST_BYTES_MAX KIB(48) /* The list ends with the alert that exceeds this size. */
@@ -17,14 +18,11 @@ static bool is_absent_peer(const struct stream *other, const struct stream *s)
     return other->firing_n > 0 && !stream_connected(other) && stream_same_group(other, s);
 }
 
-/* A reassigned incident is left out, because the edge's copies of global silences follow the labels
- * and not the team that holds it. */
 static bool is_orphaned(const struct global *g, const struct member *m, const struct stream *s)
 {
     const struct member *same = member_find(g, s, m->fp);
 
-    return m->holds_open && m->incident != NULL && m->incident->owner.lap == 0 &&
-           (same == NULL || !same->s.firing);
+    return m->holds_open && m->incident != NULL && (same == NULL || !same->s.firing);
 }
 
 void orphans_ask(const struct global *g, const struct stream *s, struct json_writer *w)
@@ -51,8 +49,23 @@ void orphans_ask(const struct global *g, const struct stream *s, struct json_wri
         json_close_array(w);
 }
 
+static void apply_answer(struct global *g, struct member *m, int64_t silenced_ms,
+                         int64_t resolved_ago_ms, struct out *out)
+{
+    struct now now = node_now(g);
+
+    /* The edge's copies of global silences follow the labels, and not a reassignment. */
+    if (m->incident->owner.lap == 0)
+        m->peer_silence_ends_mono_ms = now.mono_ms + clamp_i64(silenced_ms, 0, ANSWER_MAX_MS);
+    /* While the other edge was connected, it may have accepted a trigger that changed no report. */
+    if (resolved_ago_ms >= 0 && resolved_ago_ms < now.wall_ms - m->changed_wall_ms &&
+        (m->stream->last_heard_mono_ms < 0 ||
+         resolved_ago_ms < now.mono_ms - m->stream->last_heard_mono_ms))
+        report_ended_elsewhere(g, m, now.wall_ms - resolved_ago_ms, out);
+}
+
 void orphans_read_answers(struct global *g, const struct stream *s,
-                          const struct json_view *heartbeat)
+                          const struct json_view *heartbeat, struct out *out)
 {
     const struct json_view *list = NULL;
 
@@ -61,20 +74,22 @@ void orphans_read_answers(struct global *g, const struct stream *s,
     JSON_VIEW_EACH (list, it) {
         const struct stream *other;
         struct str text = STR_EMPTY;
-        int64_t for_ms = 0;
+        int64_t for_ms = 0, ago_ms = -1;
         uint64_t fp;
 
         if (!json_view_is(it, JSON_OBJECT) ||
-            JSON_GET(it, NULL, INTO("fp", &text), INTO("silenced_ms", &for_ms)) < 0 ||
+            JSON_GET(it, NULL, INTO("fp", &text), INTO("silenced_ms", &for_ms),
+                     INTO("resolved_ago_ms", &ago_ms)) < 0 ||
             !str_to_hex_u64(text, &fp))
             continue;
         TAILQ_FOREACH (other, &s->site->streams, site_link) {
             struct member *m = is_absent_peer(other, s) ? member_find(g, other, fp) : NULL;
 
-            if (m != NULL)
-                m->peer_silence_ends_mono_ms =
-                    is_orphaned(g, m, s) ? node_now(g).mono_ms + clamp_i64(for_ms, 0, ANSWER_MAX_MS)
-                                         : 0;
+            if (m == NULL)
+                continue;
+            m->peer_silence_ends_mono_ms = 0;
+            if (is_orphaned(g, m, s))
+                apply_answer(g, m, for_ms, ago_ms, out);
         }
     }
 }

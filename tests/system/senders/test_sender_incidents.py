@@ -2,6 +2,7 @@
 
 import json
 import os
+import shutil
 import signal
 from datetime import UTC, datetime, timedelta
 
@@ -198,3 +199,17 @@ def test_a_resolve_at_the_peer_of_a_killed_edge_resolves_the_incident(site):
     for dedup_key, incident in incidents.items():
         assert dedup_key not in site.open_keys("e1") and site.state(incident) == "resolved" and site.paged(dedup_key) == [incident]
         assert "reopened" not in json.dumps(site.ask("g1", f"/api/v1/incidents/{incident}")[1]["timeline"])
+    site.restart("e2")
+
+
+def test_a_resolve_ends_an_alert_that_all_edges_have_lost(site):
+    site.send("e1", "trigger", "lost")
+    site.send("e1", "trigger", "kept")
+    incidents = {dedup_key: site.wait_for_page(dedup_key) for dedup_key in ("lost", "kept")}
+    for edge in ("e1", "e2"):
+        site.kill(f"fra1/{edge}")
+        shutil.rmtree(site.path(f"data-fra1-{edge}"))
+    site.restart("e1")
+    site.send("e1", "resolve", "lost")
+    site.wait_for_state(incidents["lost"], "resolved")
+    assert site.state(incidents["kept"]) == "triggered"
