@@ -449,6 +449,8 @@ enum digest_group digest_group_of(const struct global *g, const struct incident 
     (void)target_receiver(node_config(g), str_from(target), &person);
     if (!integration_sends_digests(to, person != NULL))
         return DIGEST_GROUP_NONE;
+    if (target_is_only_for_low_urgency(node_config(g), str_from(target)))
+        return DIGEST_GROUP_LOW;
     return incident_is_low_urgency(g, i) &&
                    target_suits_low_urgency(node_config(g), str_from(target))
                ? DIGEST_GROUP_LOW

@@ -694,6 +694,20 @@ bool target_suits_low_urgency(const struct global_config *c, struct str target)
     return !is_excluded;
 }
 
+bool target_is_only_for_low_urgency(const struct global_config *c, struct str target)
+{
+    const struct person *p;
+    const struct receiver *r = target_receiver(c, target, &p);
+    bool any = false;
+
+    for (size_t n = 0; p != NULL && n < p->rules_n; n++) {
+        if (p->rules[n].receiver == r && !p->rules[n].low_urgency)
+            return false;
+        any |= p->rules[n].receiver == r;
+    }
+    return any;
+}
+
 bool targets_exist(const struct global_config *c, const char *target_kind, struct str name)
 {
     if (strcmp(target_kind, "user") == 0)

@@ -53,6 +53,7 @@ int64_t marks_first_try_ms(const struct global *g, const struct incident *i, boo
 struct str target_user(const char *text);
 /* Returns false if the target is a contact method that its user reserves for high urgency. */
 bool target_suits_low_urgency(const struct global_config *c, struct str target);
+bool target_is_only_for_low_urgency(const struct global_config *c, struct str target);
 /* Returns a user who is now a recipient of a step that was already taken, but has not been paged
  * in this lap. Returns NULL if there is none. */
 const struct person *targets_find_successor(const struct global *g, const struct incident *i);
