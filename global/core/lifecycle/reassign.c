@@ -185,11 +185,12 @@ void owner_review(struct global *g, struct incident *i, struct out *out)
 }
 
 /* Returns whether all live nodes agree on the ownership configuration. A node that has just started
- * waits for one lease period, because it does not know yet which nodes are alive. */
+ * waits for the other nodes for up to one lease period. */
 static bool nodes_agree(const struct global *g)
 {
     return node_config(g)->nodes_n <= 1 ||
-           (node_now(g).mono_ms - node_context(g)->started_mono_ms >= DUTY_LEASE_MS &&
+           ((node_now(g).mono_ms - node_context(g)->started_mono_ms >= DUTY_LEASE_MS ||
+             pager_unreachable_node(g).n == 0) &&
             node_status_configs_agree(g));
 }
 
