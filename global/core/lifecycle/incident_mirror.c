@@ -321,7 +321,7 @@ static void merge_forced(struct global *g, struct incident *i, const struct inci
  * window. */
 static void merge_end(const struct global *g, struct incident *i, const struct incident *remote)
 {
-    if (!i->resolved || !remote->resolved || i->ended_site == NULL ||
+    if (!i->resolved || !remote->resolved || (i->ended_site == NULL && !i->recovered) ||
         remote->ended_wall_ms <= i->ended_wall_ms || remote->ended_wall_ms > node_now(g).wall_ms)
         return;
     i->ended_wall_ms = remote->ended_wall_ms;
