@@ -67,6 +67,23 @@ static bool has_pending_page(const struct incident *i, size_t marks_n, const cha
     return false;
 }
 
+/* Returns whether the target's latest message is a page for the current firing. */
+static bool was_paged_since_reopen(const struct global *g, const struct incident *i,
+                                   const char *target)
+{
+    int64_t since_wall_ms = node_now(g).wall_ms - (node_now(g).mono_ms - i->reopened_mono_ms);
+    bool any = false;
+
+    VEC_EACH (&i->paged, struct sent_page *, p) {
+        if (strcmp((*p)->target, target) != 0)
+            continue;
+        if (believes_resolved(g, i, *p))
+            return false;
+        any |= (*p)->page_count > (*p)->before_reopen_n && (*p)->sent_wall_ms >= since_wall_ms;
+    }
+    return any && i->reopened_mono_ms != 0;
+}
+
 /* Pages the targets of the current step again. A target that is about to be paged anyway, for
  * example by the next step, does not get a second page. */
 static void page_step_again(struct global *g, struct incident *i, uint64_t serial, struct out *out)
@@ -78,7 +95,8 @@ static void page_step_again(struct global *g, struct incident *i, uint64_t seria
     for (size_t n = i->marks.n; n-- > before;) {
         struct mark *m = &i->marks.v[n];
 
-        if (!has_pending_page(i, before, m->target, node_now(g).mono_ms))
+        if (!has_pending_page(i, before, m->target, node_now(g).mono_ms) &&
+            !was_paged_since_reopen(g, i, m->target))
             continue;
         free(m->target);
         free(m->reason);
