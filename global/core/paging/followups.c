@@ -561,6 +561,7 @@ static const char *duplicate_cause_of(const struct global *g, const struct follo
     if (!was_paged_by_this_node(g, m->to))
         return "takeover";
     return (node_context(g)->crashed || m->incident->recovered) &&
+                   m->incident->claim < CLAIM_TAKEN_OVER &&
                    m->due_mono_ms <= node_context(g)->started_mono_ms
                ? "restart"
                : "";
