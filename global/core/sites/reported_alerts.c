@@ -285,6 +285,13 @@ static void set_doubt(struct member *m, bool doubted)
         m->stream->doubted_n--;
 }
 
+/* The expiry of an earlier firing says nothing about the firing that `m` reports. */
+static bool casts_doubt(const struct member *ended, const struct member *m)
+{
+    return str_eq_c(ended->s.reason, "explicit") ||
+           ended->s.starts_wall_ms + MS_PER_MIN >= member_start_wall_ms(m);
+}
+
 /* Marks the firing members for the same alert in the site's other streams as doubted, because m has
  * been resolved.
  *
@@ -299,7 +306,7 @@ static void doubt_others(struct global *g, const struct member *m, struct out *o
     TAILQ_FOREACH (other, &m->stream->site->streams, site_link) {
         struct member *same = other == m->stream ? NULL : member_find(g, other, m->fp);
 
-        if (same == NULL || !same->s.firing)
+        if (same == NULL || !same->s.firing || !casts_doubt(m, same))
             continue;
         set_doubt(same, true);
         if (!stream_live(other))
@@ -615,7 +622,8 @@ static void restore_doubt(struct global *g, struct member *m)
     TAILQ_FOREACH (other, &m->stream->site->streams, site_link) {
         const struct member *same = other == m->stream ? NULL : member_find(g, other, m->fp);
 
-        if (same != NULL && !same->s.firing && same->changed_order > m->changed_order)
+        if (same != NULL && !same->s.firing && same->changed_order > m->changed_order &&
+            casts_doubt(same, m))
             set_doubt(m, true);
     }
 }
