@@ -589,8 +589,8 @@ void escalate_review(struct global *g, struct incident *i, struct out *out)
     responders_record_answers(g, i);
     watch_suppression(g, i);
     record_deferral(g, i, out);
-    if (i->at.step < 0 && responders_wait(i) && incident_gate(g, i) != GATE_OPEN &&
-        escalate_pager(g, i, &winner) == PAGER_SELF)
+    if (i->at.step < 0 && responders_wait(i) && escalate_assignment(i) == NULL &&
+        incident_gate(g, i) != GATE_OPEN && escalate_pager(g, i, &winner) == PAGER_SELF)
         claim_before_policy(g, i);
     /* No extra page is needed before the first step, which will show the current state anyway. */
     if (i->resolved || i->at.step < 0)
