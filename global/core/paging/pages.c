@@ -25,6 +25,7 @@
 #include "global/core/paging/undelivered_fallback.h"
 #include "global/core/paging/unreachable_sites.h"
 #include "global/core/replication/cluster.h"
+#include "global/core/replication/node_status.h"
 
 #define COMPONENT "pages"
 
@@ -203,14 +204,18 @@ static const char *duplicate_cause_of(const struct global *g, const struct incid
                                                                                    : "";
 }
 
-void page_key(const struct incident *i, const struct mark *m, size_t integration, struct arena *a,
-              char ret[DEDUP_KEY_N + 1])
+/* Computes the deduplication key of a page, which is the same on every node. */
+static void page_key(const struct global *g, const struct incident *i, const struct mark *m,
+                     size_t integration, struct arena *a, char ret[DEDUP_KEY_N + 1])
 {
     char hex[2 * SHA256_BYTES + 1];
     struct str name =
         arena_fmt(a, "%s|%lu|%u|%u|%d|%.200s|%s|%zu", i->id, i->generation, i->at.phase,
                   i->at.round, i->at.step, m->target, m->reason, integration);
 
+    /* Partitioned nodes can use the same round number in different laps. */
+    if (i->at.lap > 0 && node_config(g)->nodes_n > 1 && node_lacking(g, CAN_OUTRANK).n == 0)
+        name = arena_fmt(a, STR_FMT "|%u", STR_ARG(name), i->at.lap);
     sha256_hex(name.p, name.n, hex);
     memcpy(ret, hex, DEDUP_KEY_N);
     ret[DEDUP_KEY_N] = '\0';
@@ -243,7 +248,7 @@ static void make_page(struct global *g, struct incident *i, struct mark *m, size
     outbox_add(outbox(g), &p->outgoing, incident_id(i));
     outbox_bind(outbox(g), &p->outgoing, node_config(g), STR_EMPTY, NULL, a);
     p->outgoing.duplicate_cause = duplicate_cause_of(g, i, m);
-    page_key(i, m, integration, a, p->dedup_key);
+    page_key(g, i, m, integration, a, p->dedup_key);
     TAILQ_INSERT_TAIL(&i->pages, p, link);
     outbox_schedule(outbox(g), &p->outgoing, max_i64(at, p->due_mono_ms));
 }
@@ -306,7 +311,7 @@ void page_record_interrupted(struct global *g, struct incident *i, struct mark *
     for (size_t n = 0; r != NULL && n < r->n; n++) {
         char key[DEDUP_KEY_N + 1];
 
-        page_key(i, m, n, out_arena(out), key);
+        page_key(g, i, m, n, out_arena(out), key);
         if ((m->accepted_by & integration_bit(n)) == 0)
             sent_pages_add(g, i, str_from(m->target), &r->v[n], str_from(key), out);
     }

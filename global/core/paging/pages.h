@@ -51,10 +51,6 @@ struct page {
  * ends, because the next node would then send a duplicate. */
 extern const struct outbox_kind page_kind;
 
-/* Computes the deduplication key of a page in the current step. The key is the same for every
- * attempt and on every node. */
-void page_key(const struct incident *i, const struct mark *m, size_t integration, struct arena *a,
-              char ret[DEDUP_KEY_N + 1]);
 /* Creates the pages that the incident's marks require, if this node may have to send them, and
  * drops the pages that are no longer needed. */
 void pages_review(struct global *g, struct incident *i, struct out *out);
