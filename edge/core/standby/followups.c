@@ -35,6 +35,7 @@ static const struct json_field fields[] = {
     JSON_FIELD(struct tracked_page_row, "reopens", reopens, .optional = true),
     JSON_FIELD(struct tracked_page_row, "flapping", flapping, .optional = true),
     JSON_FIELD(struct tracked_page_row, "forced_at_ms", forced_wall_ms, .optional = true),
+    JSON_FIELD(struct tracked_page_row, "from_peer", is_from_peer, .optional = true),
 };
 
 struct standby_followups *standby_followups_new(struct edge *e, struct rand *rand)
@@ -54,7 +55,7 @@ void tracked_page_drop(struct standby_followups *t, struct tracked_page *p, stru
     struct tracked_incident *i = p->incident;
 
     outbox_remove(&t->outbox, &p->outgoing, out);
-    if (out != NULL && !p->is_from_peer)
+    if (out != NULL)
         out_delete(out, EDGE_ROW_FOLLOWUP, str_from(p->r.id));
     TAILQ_REMOVE(&i->pages, p, link);
     TAILQ_REMOVE(&t->pages, p, age);
@@ -81,8 +82,6 @@ void tracked_page_store(const struct tracked_page *p, struct out *out)
     struct json_writer w;
     struct buf b;
 
-    if (p->is_from_peer)
-        return;
     json_begin(&w, &b);
     JSON_PUT_FIELDS(&w, fields, &p->r);
     json_key_array(&w, "alerts");
@@ -290,8 +289,9 @@ static void track_peer_page(struct edge *e, struct standby_followups *t,
     if (t->n >= PAGES_MAX / 2 || i->firing.n == 0)
         return;
     p = add_page(t, &row, i->step_mono_ms);
-    p->is_from_peer = true;
+    p->r.is_from_peer = true;
     add_alerts(e, p, i);
+    tracked_page_store(p, out);
 }
 
 void standby_followups_yield(struct edge *e, struct standby_followups *t,

@@ -268,7 +268,7 @@ static void page_again(struct scan *scan, const struct tracked_page *p)
     struct standby_incident *i = escalating_to(scan, p);
     struct tracked_page *other;
 
-    if (i == NULL || (p->is_from_peer && uplink_duty(edge_uplink(scan->e))->turn_ms > 0) ||
+    if (i == NULL || (p->r.is_from_peer && uplink_duty(edge_uplink(scan->e))->turn_ms > 0) ||
         p->paged_again || !TAILQ_EMPTY(&i->pages) || i->step_mono_ms > p->resolved_mono_ms)
         return;
     TAILQ_FOREACH (other, &p->incident->pages, link)

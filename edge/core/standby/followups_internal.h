@@ -47,6 +47,8 @@ struct tracked_page_row {
     bool flapping;    /* The incident has reopened after its resolved notification. */
     /* When a user force-resolved the incident at the global tier, or 0 if that has not happened. */
     int64_t forced_wall_ms;
+    bool is_from_peer; /* Another edge sent the page, and this edge follows up only in its absence.
+                        */
 };
 
 /* The state of an incident that has tracked pages, as of the last scan. */
@@ -73,9 +75,7 @@ struct tracked_page {
     int64_t at_mono_ms;
     int64_t resolved_mono_ms; /* r.resolved_wall_ms on the monotonic clock. */
     bool paged_again;         /* The current step was paged again after NOTICE_RESOLVED. */
-    /* Another edge sent the page, and this edge follows up only in its absence. Such a page is not
-     * stored. */
-    bool is_from_peer;
+
     /* The follow-up that is scheduled or being sent, or NOTICE_PAGE if there is none. */
     enum notice_event event;
     int64_t due_mono_ms;

@@ -74,13 +74,13 @@ static int64_t prepare(void *e, struct outbox_message *m, struct now now, struct
     struct tracked_page *p = page_of(m);
     const struct receiver_integration *to = tracked_page_integration(e, p, out_arena(out));
     bool left_to_peer =
-        p->is_from_peer && edge_cluster_edge_count(e) > 1 && edge_peers_missing(e) == 0;
+        p->r.is_from_peer && edge_cluster_edge_count(e) > 1 && edge_peers_missing(e) == 0;
 
     /* Wait until the peer must have sent its notification, or its failure would have been noticed.
      */
     if (left_to_peer && p->event == NOTICE_RESOLVED && now.mono_ms < p->due_mono_ms + PEER_WAIT_MS)
         return now.mono_ms + MS_PER_S;
-    if (p->is_from_peer)
+    if (p->r.is_from_peer)
         m->duplicate_cause = "takeover";
     if (left_to_peer || to == NULL || !notice_is_wanted(to, p->event)) {
         outbox_cancel(&t->outbox, m, out);
