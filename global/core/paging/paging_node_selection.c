@@ -1,5 +1,6 @@
 #include "global/core/paging/paging_node_selection.h"
 
+#include "common/base/json/json_fields.h"
 #include "common/base/vec.h"
 #include "global/core/config/config.h"
 #include "global/core/incident/firing_by_site.h"
@@ -102,6 +103,25 @@ static void add_live_candidates(const struct global *g, struct choice *c)
     }
 }
 
+/* Returns whether the mirror reports that all of the incident's alerts at the site have resolved.
+ */
+static bool reports_cleared(const struct mirror *m, const struct site *site)
+{
+    struct arena *a CLEARED_ARENA = arena_new(0);
+    const struct json_view *o = NULL, *cleared = NULL;
+    const struct stream *s;
+
+    if (site == NULL || !str_contains(m->body, STR("\"cleared\"")) ||
+        json_view_parse_object(m->body, a, &o, NULL) < 0 ||
+        JSON_GET(o, NULL, INTO_OBJECT("cleared", &cleared)) < 0 || cleared == NULL)
+        return false;
+    TAILQ_FOREACH (s, &site->streams, site_link) {
+        if (json_view_find(cleared, str_from(s->uuid)) != NULL)
+            return true;
+    }
+    return false;
+}
+
 /* Adds as candidates the nodes that also have the incident open, and that have paging duty for one
  * of its sites that this node cannot reach. */
 static void add_remote_site_candidates(const struct global *g, const struct incident *i,
@@ -115,7 +135,8 @@ static void add_remote_site_candidates(const struct global *g, const struct inci
         while ((f = node_status_next_on_duty(g, str_from(*name), f)) != NULL) {
             const struct mirror *m = mirror_find(g, node_status_name(f), incident_id(i));
 
-            if (m != NULL && m->ended_wall_ms == 0)
+            if (m != NULL && m->ended_wall_ms == 0 &&
+                !reports_cleared(m, site_find(g, str_from(*name))))
                 add_candidate(c, node_status_name(f));
         }
     }
