@@ -234,6 +234,10 @@ static bool follow_owner(struct global *g, struct incident *i, const struct inci
         i->at = remote->at; /* Discard the position that was reached under the previous owner. */
         i->at.step = -1;
     }
+    /* Otherwise the other node would ignore this node's steps, which have a lower lap. */
+    if (i->at.step < 0 && remote->at.step < 0 && remote->at.lap > i->at.lap &&
+        remote->owner.n == i->owner.n)
+        i->at = remote->at;
     return remote->at.step >= 0 && remote->owner.n == i->owner.n &&
            (i->owner.n == 0 || strcmp(remote->team_name, i->team_name) == 0);
 }

@@ -213,6 +213,9 @@ static bool awaits_no_one(const struct global *g, const struct incident *i)
 {
     if (!i->at.to_acker || i->at.to_assignee || escalate_assignment(i) != NULL)
         return false;
+    /* Another node ended the acknowledgement just as this lap began. */
+    if (i->at.lap > 0 && i->acks.n > 0 && !incident_has_ack(i))
+        return true;
     VEC_EACH (&i->marks, const struct mark, m) {
         if (!is_responder_reason(m->reason))
             return false;
