@@ -505,6 +505,20 @@ static bool has_paged_since_resolve(const struct global *g, const struct inciden
     return false;
 }
 
+/* Returns when the sites' backlogs, which may reopen the incident, have had the time to arrive. */
+static int64_t backlogs_received_mono(const struct global *g, const struct incident *i)
+{
+    int64_t ret = 0;
+
+    VEC_EACH (&i->sites, char *const, name) {
+        const struct site *site = site_find(g, str_from(*name));
+
+        if (site != NULL && site->outage_end_mono_ms != 0)
+            ret = max_i64(ret, site->outage_end_mono_ms + TAKEOVER_MS);
+    }
+    return ret;
+}
+
 /* Returns the earliest time at which this node may send the follow-up. The node that sent the page
  * goes first. After startup, a node waits for DUTY_LEASE_MS, so that the other nodes can report the
  * follow-ups that they sent while it was down. */
@@ -516,6 +530,8 @@ static int64_t earliest_send_mono_ms(const struct global *g, const struct incide
     if (node_config(g)->nodes_n > 1 || i->recovered)
         due_mono_ms = max_i64(due_mono_ms, node_context(g)->started_mono_ms + DUTY_LEASE_MS);
     due_mono_ms = max_i64(due_mono_ms, node_context(g)->caught_up_mono_ms);
+    if (i->resolved && !i->forced && node_config(g)->nodes_n > 1)
+        due_mono_ms = max_i64(due_mono_ms, backlogs_received_mono(g, i));
     /* This node has seen only some of the alerts resolve, so it waits for the node that knows more.
      */
     if (i->resolved && pager_fires_at_remote_site(g, i))
