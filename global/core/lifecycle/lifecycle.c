@@ -294,11 +294,14 @@ static void continue_after_pause(struct global *g, struct incident *i, const str
  * NULL. */
 static struct incident *forced_original(const struct global *g, const struct member *m)
 {
+    /* A sender may use the same start time again. */
+    bool is_first_report = m->incident == NULL || (m->previous_ends_wall_ms != 0 &&
+                                                   m->previous_ends_wall_ms < m->s.starts_wall_ms);
     const struct stream *s;
 
     TAILQ_FOREACH (s, &m->stream->site->streams, site_link) {
         const struct member *same =
-            s != m->stream && m->incident == NULL && (m->s.is_copy || stream_connected(s))
+            s != m->stream && is_first_report && (m->s.is_copy || stream_connected(s))
                 ? member_find(g, s, m->fp)
                 : NULL;
 

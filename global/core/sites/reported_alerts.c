@@ -404,6 +404,10 @@ static enum member_change apply_row(struct global *g, struct member *m,
 {
     enum member_change change = classify_change(m, row, known);
 
+    if (known && !m->s.firing && change != MEMBER_REFRESHED && str_eq_c(m->s.reason, "explicit")) {
+        m->previous_starts_wall_ms = m->s.starts_wall_ms;
+        m->previous_ends_wall_ms = m->s.ends_wall_ms;
+    }
     set_state(m, row);
     set_doubt(m, false);
     m->changed_order = ++node_members(g)->next_order;

@@ -95,6 +95,8 @@ struct member {
     bool carried_over;
     /* The alert has resolved, and has fired again at another edge before any acknowledgement. */
     bool refired_elsewhere;
+    /* The times of the previous firing if it was resolved explicitly, or 0. They are not stored. */
+    int64_t previous_starts_wall_ms, previous_ends_wall_ms;
     TAILQ_ENTRY(member) incident_link; /* Managed by the incident code. */
     /* Incident id read from the database, or NULL. Only set until incident_start has run. */
     char *restored_incident;

@@ -179,6 +179,12 @@ void report_find_resolve(const struct global *g, struct member *m)
              m->s.first_seen_wall_ms < peer->s.ends_wall_ms)) {
             m->ended_elsewhere_wall_ms = peer->s.ends_wall_ms;
             m->end_learned_wall_ms = peer->changed_wall_ms;
+        } else if (!peer->s.firing &&
+                   is_same_firing(peer->previous_starts_wall_ms, m->s.starts_wall_ms) &&
+                   m->s.first_seen_wall_ms < peer->previous_ends_wall_ms &&
+                   m->ended_elsewhere_wall_ms == 0) {
+            m->ended_elsewhere_wall_ms = peer->previous_ends_wall_ms;
+            m->end_learned_wall_ms = peer->changed_wall_ms;
         }
     }
 }
