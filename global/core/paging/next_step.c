@@ -19,6 +19,7 @@
 #include "global/core/paging/targets.h"
 #include "global/core/paging/undelivered_fallback.h"
 #include "global/core/paging/unreachable_sites.h"
+#include "global/core/sites/stream_site_tables.h"
 
 #include <stdio.h>
 
@@ -331,6 +332,12 @@ static const char *pause_reason(const struct incident *i, const struct next_step
     if (i->rule != NULL && i->rule->hold_on_site_silent)
         return "escalation is paused because the site is unreachable and on_site_silent is set to "
                "hold";
+    VEC_EACH (&i->firing_sites, const struct firing_site, first) {
+        /* The site has confirmed the alerts since that round. */
+        if (first->site->last_heard_mono_ms > i->step_received_mono_ms &&
+            member_may_page(first->member) && !first->site->has_groups)
+            return NULL;
+    }
     if (i->last_silent_round && i->at.step >= 0 && next->at.lap == i->at.lap &&
         next->at.round != i->at.round)
         return "escalation is paused because the site is unreachable and the root team's policy "
