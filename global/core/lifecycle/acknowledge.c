@@ -143,7 +143,7 @@ void digest_acknowledge(struct global *g, const struct digest_members *members, 
             continue;
         }
         open[open_n++] = i;
-        if (incident_awaits_ack(i, user)) {
+        if (incident_awaits_ack(i, user) || (i->new_alerts.n > 0 && outdated == NULL)) {
             incident_answer(g, i, user, comment, 0, members->sent_wall_ms, out);
             counts.acknowledged++;
         } else {
