@@ -489,18 +489,17 @@ static bool has_lost_duty(const struct global *g, const struct incident *i, stru
     return false;
 }
 
-/* Returns whether a live node has the incident open, and has paged for it since it resolved here.
- * That node knows of a firing that has not reached this node yet. */
-static bool has_paged_since_resolve(const struct global *g, const struct incident *i,
-                                    struct str node)
+/* Returns whether another live node has the incident open, and has paged for it since it resolved
+ * here. That node knows of a firing that has not reached this node yet. */
+static bool has_paged_since_resolve(const struct global *g, const struct incident *i)
 {
-    const struct mirror *m = mirror_find(g, node, incident_id(i));
-
-    if (i->forced || m == NULL || m->ended_wall_ms != 0 || !global_peer_alive(g, node))
-        return false;
     VEC_EACH (&i->paged, struct sent_page *, p) {
-        if ((*p)->sent_wall_ms > i->resolved_wall_ms && str_eq_c(node, (*p)->by))
-            return true;
+        struct str node = str_from((*p)->by);
+        const struct mirror *m =
+            (*p)->sent_wall_ms > i->resolved_wall_ms ? mirror_find(g, node, incident_id(i)) : NULL;
+
+        if (m != NULL && !m->own && m->ended_wall_ms == 0 && global_peer_alive(g, node))
+            return !i->forced;
     }
     return false;
 }
@@ -534,11 +533,11 @@ static int64_t earliest_send_mono_ms(const struct global *g, const struct incide
         due_mono_ms = max_i64(due_mono_ms, backlogs_received_mono(g, i));
     /* This node has seen only some of the alerts resolve, so it waits for the node that knows more.
      */
-    if (i->resolved && pager_fires_at_remote_site(g, i))
+    if (i->resolved && (pager_fires_at_remote_site(g, i) || has_paged_since_resolve(g, i)))
         return max_i64(due_mono_ms, node_now(g).mono_ms) + FOLLOWUP_TAKEOVER_MS;
     if (was_paged_by_this_node(g, p))
         return due_mono_ms;
-    if (i->resolved && (pager_may_miss_reopening(g, i) || has_paged_since_resolve(g, i, by)))
+    if (i->resolved && pager_may_miss_reopening(g, i))
         return max_i64(due_mono_ms, node_now(g).mono_ms) + FOLLOWUP_TAKEOVER_MS;
     /* The cluster and the edges both notice a failure long before PEER_ALIVE_MS has passed. */
     if ((global_peer_alive(g, by) &&
