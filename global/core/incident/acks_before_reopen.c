@@ -105,3 +105,28 @@ void ack_reopen_review(struct global *g, struct incident *i)
     i->reopen_backlog_ms = member_backlog_ms(g, first);
     incident_changed(g, i);
 }
+
+void ack_reopen_review_stale(struct global *g, struct incident *i)
+{
+    int64_t heard_ms = INT64_MIN, refired_ms = TIME_NEVER;
+    const struct member *m;
+
+    if (!incident_has_ack(i) || i->firing_sites.n < 2 || ack_reopen_needs_renewal(i))
+        return;
+    TAILQ_FOREACH (m, &i->holding, holding_link) {
+        if (m->stream->unreachable_pager[0] != '\0')
+            heard_ms = max_i64(heard_ms, m->stream->last_heard_mono_ms);
+        else if (m->covered && m->previous_ends_wall_ms != 0 && !incident_has_paged_or_acked(i, m))
+            refired_ms = min_i64(refired_ms, m->opened_mono_ms);
+        else
+            return;
+    }
+    if (heard_ms == INT64_MIN || refired_ms == TIME_NEVER ||
+        refired_ms <= max_i64(heard_ms, i->reopened_mono_ms))
+        return;
+    VEC_EACH (&i->acks, struct ack, a)
+        a->outlived = true;
+    i->reopened_mono_ms = refired_ms;
+    i->reopen_backlog_ms = 0;
+    incident_changed(g, i);
+}

@@ -26,3 +26,6 @@ bool ack_reopen_needs_renewal(const struct incident *i);
 /* Handles a resolution that is reported late. If it shows that the incident was resolved before all
  * of its firing alerts began, marks the acks from before that pause as outlived. */
 void ack_reopen_review(struct global *g, struct incident *i);
+/* Treats the incident as reopened if its alerts have fired again while only the stale alerts of
+ * unreachable sites kept it open. */
+void ack_reopen_review_stale(struct global *g, struct incident *i);

@@ -6,6 +6,7 @@
 #include "global/core/config/local_time.h"
 #include "global/core/incident/ack_coverage.h"
 #include "global/core/incident/ack_list.h"
+#include "global/core/incident/acks_before_reopen.h"
 #include "global/core/incident/holder.h"
 #include "global/core/incident/incident.h"
 #include "global/core/incident/incident_table.h"
@@ -595,6 +596,7 @@ void escalate_review(struct global *g, struct incident *i, struct out *out)
     /* No extra page is needed before the first step, which will show the current state anyway. */
     if (i->resolved || i->at.step < 0)
         return;
+    ack_reopen_review_stale(g, i);
     responders_review(g, i, out);
     undelivered_review(g, i, out);
     shift_changes_apply(g, i, i->step_wall_ms, out);
