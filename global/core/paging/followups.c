@@ -791,10 +791,10 @@ static struct message_buttons buttons(void *g, struct outbox_message *outgoing,
     return ret;
 }
 
-/* Returns the open next occurrence of the incident if the follow-up would give a person a false
+/* Returns the key of the open next occurrence if the follow-up would give a person a false
  * all-clear for it, and otherwise NULL. A page that stays open in a service is closed anyway. */
-static const struct incident *still_firing_as(const struct global *g,
-                                              const struct followup_message *m, struct arena *a)
+static const struct dedup *still_firing_as(const struct global *g, const struct followup_message *m,
+                                           struct arena *a)
 {
     const struct incident *i = m->incident;
     const struct member *any = TAILQ_FIRST(&i->members);
@@ -805,7 +805,12 @@ static const struct incident *still_firing_as(const struct global *g,
         return NULL;
     /* A reload may have given the alerts another key. */
     d = dedup_find(g, any != NULL ? incident_key_of(g, any, a) : str_from(i->dedup_key));
-    return d != NULL && d->last != NULL && d->last != i && !d->last->resolved ? d->last : NULL;
+    if (d == NULL || d->last == NULL)
+        return NULL;
+    return (d->last != i ? !d->last->resolved
+                         : i->forced && d->mirror_open && d->mirror_generation > i->generation)
+               ? d
+               : NULL;
 }
 
 static int64_t prepare(void *g, struct outbox_message *outgoing, struct now now, struct out *out)
@@ -813,7 +818,7 @@ static int64_t prepare(void *g, struct outbox_message *outgoing, struct now now,
     struct followup_message *m = message_of(outgoing);
     int64_t at = earliest_send_mono_ms(g, m->incident, m->to, m->due_mono_ms);
     const struct receiver_integration *to = sent_page_integration(g, m->to);
-    const struct incident *next = still_firing_as(g, m, out_arena(out));
+    const struct dedup *next = still_firing_as(g, m, out_arena(out));
 
     m->pages_n = m->to->page_count;
     /* Call reopen_notice_may_send before checking `at`, because it may page the current step again,
@@ -827,7 +832,8 @@ static int64_t prepare(void *g, struct outbox_message *outgoing, struct now now,
         return TIME_NEVER;
     }
     if (!notice_is_wanted(to, m->event) ||
-        (next != NULL && find(&next->paged, m->to->target, m->to->integration, "") != NULL)) {
+        (next != NULL && next->last != m->incident &&
+         find(&next->last->paged, m->to->target, m->to->integration, "") != NULL)) {
         finish(g, m, out);
         return TIME_NEVER;
     }
