@@ -77,9 +77,18 @@ static struct incident *open_incident(struct global *g, struct dedup *d,
 static void restart_ended_policy(struct global *g, struct incident *i, struct out *out)
 {
     struct next_step next = escalate_after(g, i);
+    /* The monotonic age of a restored or adopted step is limited to its delay. */
+    int64_t age_ms = max_i64(node_now(g).mono_ms - i->step_mono_ms,
+                             i->claim < CLAIM_TAKEN_OVER && i->reopen_backlog_ms > 0
+                                 ? node_now(g).wall_ms - i->step_wall_ms
+                                 : 0);
 
-    if (!next.exists && !incident_has_ack(i) &&
-        i->step_mono_ms + next.delay_ms <= node_now(g).mono_ms - i->reopen_backlog_ms)
+    /* An acknowledgement from an earlier lap has not answered this escalation. */
+    VEC_EACH (&i->acks, const struct ack, a) {
+        if (!a->revoked && a->lap >= i->at.lap)
+            return;
+    }
+    if (!next.exists && age_ms - i->reopen_backlog_ms >= next.delay_ms)
         escalate_begin_lap(g, i, out);
 }
 
