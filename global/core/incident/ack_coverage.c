@@ -229,7 +229,10 @@ static bool joined_after(const struct global *g, const struct incident *i, const
     if (i->step_wall_ms <= wall_ms &&
         stream_cursors_has(&i->notified_known, m->stream->uuid, m->joined.epoch, m->joined.episode))
         return false;
-    if (m->opened_mono_ms == 0)
+    /* The arrival here says nothing about a page that another node had sent before. */
+    if (m->opened_mono_ms == 0 ||
+        (i->sites.n == 1 && i->reopened_mono_ms == 0 &&
+         node_now(g).mono_ms - i->begun_mono_ms + IN_TRANSIT_MS < node_now(g).wall_ms - wall_ms))
         return m->s.first_seen_wall_ms > wall_ms + SAME_BURST_MS;
     return node_now(g).mono_ms - m->opened_mono_ms <
            node_now(g).wall_ms - wall_ms -

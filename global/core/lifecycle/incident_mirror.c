@@ -198,6 +198,9 @@ static bool merge_marks(struct incident *i, const struct incident *remote, bool 
         if (m != NULL && !responders_only && remote_mark->tried_after_ms > 0 &&
             m->tried_after_ms == 0) {
             m->tried_after_ms = remote_mark->tried_after_ms;
+            /* The step was to be repeated only because its pages had not been tried. */
+            if (i->resumed_mono_ms == i->reopened_mono_ms && !is_responder_reason(m->reason))
+                i->resumed_mono_ms = 0;
             changed = true;
         }
         if (m == NULL || m->done || m->failed)
