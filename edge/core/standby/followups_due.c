@@ -40,6 +40,7 @@ static void note_firing(struct scan *scan, const struct alert *a, bool suppresse
     HASH_FIND_STR(scan->t->by_id, id, i);
     if (i != NULL) {
         i->firing = true;
+        i->firing_fp = a->fp;
         i->unsuppressed |= !suppressed;
     }
 }
@@ -78,8 +79,10 @@ static bool all_firing_are_listed(const struct scan *scan, const struct tracked_
 {
     bool any = false;
 
-    for (size_t n = 0; n < p->alerts_n; n++) {
-        const struct alert *a = alerts_find(edge_alerts(scan->e), p->alerts[n]);
+    /* If the page's own alerts have resolved, a later alert keeps it open. */
+    for (size_t n = 0; n < p->alerts_n + !any; n++) {
+        const struct alert *a = alerts_find(
+            edge_alerts(scan->e), n < p->alerts_n ? p->alerts[n] : p->incident->firing_fp);
 
         if (a == NULL || !a->firing)
             continue;

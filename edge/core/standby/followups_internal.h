@@ -62,6 +62,7 @@ struct tracked_incident {
     int64_t acked_mono_ms;
     int64_t snooze_end_wall_ms; /* 0 if the latest acknowledgement is not a snooze. */
     char by[129], comment[STANDBY_COMMENT_MAX + 1];
+    uint64_t firing_fp;               /* One of the firing alerts, if there are any. */
     TAILQ_HEAD(, tracked_page) pages; /* Tracked pages of this incident, oldest first. */
     UT_hash_handle hh;
 };
