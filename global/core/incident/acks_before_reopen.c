@@ -17,6 +17,22 @@ static bool is_for_current_firing(const struct ack *a, const struct member *m)
     return a->bounded && stream_cursors_has(&a->known, m->stream->uuid, m->s.epoch, m->s.episode);
 }
 
+/* Returns whether the ack was given during the current firing of `m`, but knows only the reports of
+ * the site's other edges. */
+static bool is_from_other_edge(const struct ack *a, const struct member *m)
+{
+    const struct stream *s;
+    bool has_site = false;
+
+    VEC_EACH (&a->known, const struct stream_cursor, c) {
+        if (strcmp(c->uuid, m->stream->uuid) == 0)
+            return false;
+        TAILQ_FOREACH (s, &m->stream->site->streams, site_link)
+            has_site |= strcmp(c->uuid, s->uuid) == 0;
+    }
+    return has_site && a->at_wall_ms > m->s.first_seen_wall_ms;
+}
+
 bool ack_reopen_needs_renewal(const struct incident *i)
 {
     VEC_EACH (&i->acks, const struct ack, a) {
@@ -50,7 +66,7 @@ void ack_reopen_after(const struct global *g, struct incident *i, const struct m
     i->flapping |= lapses;
     i->reopen_backlog_ms = m != NULL ? member_backlog_ms(g, m) : 0;
     VEC_EACH (&i->acks, struct ack, a) {
-        a->outlived = m == NULL || !is_for_current_firing(a, m);
+        a->outlived = m == NULL || !(is_for_current_firing(a, m) || is_from_other_edge(a, m));
         a->lapsed = a->outlived && (a->lapsed || lapses);
     }
 }
