@@ -184,6 +184,8 @@ void uplink_start(struct uplink *u, const struct engine_start *start, struct now
         OUT_LOG(out, LOG_WARN, "uplink",
                 "database has lost alert updates; resynchronizing with the global nodes",
                 KV("damaged", spool_stats(u->spool).damaged));
+    /* A new edge may have been restarted before the senders repeated their alerts. */
+    u->clean_start &= spool_high(u->spool) > 0;
     spool_start(u->spool, start, now, out);
     edge_mirrors_start(u->mirrors, out);
     /* If the database has lost rows, its record of the last grant may be out of date. */
