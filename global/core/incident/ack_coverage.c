@@ -226,6 +226,9 @@ void ack_coverage_set_received(const struct incident *i, struct ack *a)
 static bool joined_after(const struct global *g, const struct incident *i, const struct member *m,
                          int64_t wall_ms)
 {
+    bool is_first_page =
+        node_now(g).mono_ms - i->begun_mono_ms < node_now(g).wall_ms - wall_ms + CATCH_UP_MS;
+
     if (i->step_wall_ms <= wall_ms &&
         stream_cursors_has(&i->notified_known, m->stream->uuid, m->joined.epoch, m->joined.episode))
         return false;
@@ -234,9 +237,11 @@ static bool joined_after(const struct global *g, const struct incident *i, const
         (i->sites.n == 1 && i->reopened_mono_ms == 0 &&
          node_now(g).mono_ms - i->begun_mono_ms + IN_TRANSIT_MS < node_now(g).wall_ms - wall_ms))
         return m->s.first_seen_wall_ms > wall_ms + SAME_BURST_MS;
-    return node_now(g).mono_ms - m->opened_mono_ms <
-           node_now(g).wall_ms - wall_ms -
-               (m->s.starts_wall_ms <= wall_ms ? IN_TRANSIT_MS : SAME_BURST_MS);
+    return node_now(g).mono_ms - m->opened_mono_ms < node_now(g).wall_ms - wall_ms -
+                                                         (m->s.starts_wall_ms <= wall_ms
+                                                              ? IN_TRANSIT_MS
+                                                          : is_first_page ? SAME_BURST_MS
+                                                                          : 0);
 }
 
 bool ack_coverage_set_seen(const struct global *g, const struct incident *i, struct ack *a,
