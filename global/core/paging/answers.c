@@ -24,8 +24,9 @@ static const struct sent_page *latest_page(const struct incident *i, struct str 
     return latest;
 }
 
-/* Returns whether this node is sending the page, and the provider has rejected every attempt. */
-static bool was_only_rejected(const struct incident *i, const struct mark *m)
+/* Returns whether this node knows the result of each attempt. The provider has rejected them all,
+ * or the page was canceled, which records it as sent. */
+static bool has_known_result(const struct incident *i, const struct mark *m)
 {
     const struct page *p;
     bool any = false;
@@ -37,7 +38,7 @@ static bool was_only_rejected(const struct incident *i, const struct mark *m)
             return false;
         any = true;
     }
-    return any && m->own && !m->maybe_sent;
+    return m->own && !(any && m->maybe_sent);
 }
 
 /* Returns whether a page may have arrived although its provider has not confirmed it. */
@@ -48,7 +49,7 @@ static bool has_unconfirmed_page(const struct global *g, const struct incident *
             (m->tried_after_ms > 0 ||
              (!m->own && !target_gets_digests(node_config(g), str_from(m->target)))) &&
             str_eq(target_user(m->target), user) && mark_due_mono(g, m) <= node_now(g).mono_ms &&
-            !was_only_rejected(i, m))
+            !has_known_result(i, m))
             return true;
     }
     return false;
