@@ -581,6 +581,22 @@ static bool may_have_reopened(const struct global *g, const struct incident *i)
     return fresh != NULL && (has_stale || incident_pause_ms(g, i, fresh) > 0);
 }
 
+/* Returns whether an alert that no acknowledgement covers has begun since the policy ended. */
+static bool has_unpaged_new_alert(const struct global *g, const struct incident *i)
+{
+    const struct member *m;
+
+    if (i->new_alerts.n == 0 || i->new_alerts.since_mono_ms <= i->step_received_mono_ms)
+        return false;
+    TAILQ_FOREACH (m, &i->holding, holding_link) {
+        if (m->new_alerts &&
+            !stream_cursors_has(&i->notified_known, m->stream->uuid, m->s.epoch, m->s.episode) &&
+            member_start_wall_ms(m) > i->step_wall_ms)
+            return !escalate_after(g, i).exists;
+    }
+    return false;
+}
+
 /* If the incident has grown since the last page, the recipients are paged again immediately instead
  * of at the next step. Only the paging node does this, or every node would send the page. */
 void escalate_review(struct global *g, struct incident *i, struct out *out)
@@ -606,7 +622,7 @@ void escalate_review(struct global *g, struct incident *i, struct out *out)
     update_terminal(g, i, out);
     if (incident_acked(i) || i->resumed_mono_ms != 0 || escalate_pager(g, i, &winner) != PAGER_SELF)
         return;
-    if (i->terminal != NULL && may_have_reopened(g, i)) {
+    if (i->terminal != NULL && (may_have_reopened(g, i) || has_unpaged_new_alert(g, i))) {
         escalate_begin_lap(g, i, out);
         incident_changed(g, i);
         return;
