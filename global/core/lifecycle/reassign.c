@@ -165,8 +165,7 @@ void owner_review(struct global *g, struct incident *i, struct out *out)
     const struct team *owner;
     struct str winner;
 
-    if (!i->resolved)
-        cancel_obsolete_pages(g, i);
+    cancel_obsolete_pages(g, i);
     if (i->resolved || i->owner.config_hash == node_config(g)->ownership_hash ||
         node_owners(g)->agreed != node_config(g)->ownership_hash ||
         escalate_pager(g, i, &winner) != PAGER_SELF)
