@@ -4,6 +4,7 @@
 #include "global/core/node/node.h"
 #include "global/core/paging/followups.h"
 #include "global/core/paging/pages.h"
+#include "global/core/paging/paging_node_selection.h"
 #include "global/core/paging/responders.h"
 #include "global/core/paging/targets.h"
 #include "global/core/sites/reported_alerts.h"
@@ -26,10 +27,11 @@ static const struct sent_page *latest_page(const struct incident *i, struct str 
 
 /* Returns whether this node knows the result of each attempt. The provider has rejected them all,
  * or the page was canceled, which records it as sent. */
-static bool has_known_result(const struct incident *i, const struct mark *m)
+static bool has_known_result(const struct global *g, const struct incident *i, const struct mark *m)
 {
     const struct page *p;
     bool any = false;
+    struct str winner;
 
     TAILQ_FOREACH (p, &i->pages, link) {
         if (strcmp(p->target, m->target) != 0 || strcmp(p->reason, m->reason) != 0)
@@ -38,7 +40,13 @@ static bool has_known_result(const struct incident *i, const struct mark *m)
             return false;
         any = true;
     }
-    return m->own && !(any && m->maybe_sent);
+    if (m->own)
+        return !(any && m->maybe_sent);
+    /* The page became due only after this node had taken over. */
+    return any && !m->maybe_sent && m->tried_after_ms == 0 &&
+           m->due_mono_ms > i->step_received_mono_ms && i->system == NULL &&
+           escalate_pager(g, i, &winner) == PAGER_SELF &&
+           !pager_may_have_missed_claim(g, i, m->due_mono_ms);
 }
 
 /* Returns whether a page may have arrived although its provider has not confirmed it. */
@@ -49,7 +57,7 @@ static bool has_unconfirmed_page(const struct global *g, const struct incident *
             (m->tried_after_ms > 0 ||
              (!m->own && !target_gets_digests(node_config(g), str_from(m->target)))) &&
             str_eq(target_user(m->target), user) && mark_due_mono(g, m) <= node_now(g).mono_ms &&
-            !has_known_result(i, m))
+            !has_known_result(g, i, m))
             return true;
     }
     return false;
