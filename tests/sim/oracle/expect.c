@@ -104,6 +104,15 @@ static void restart(struct watch *w, enum rule rule, const char *check)
     promise_step(w, rule, check, ONE(first_level(w)), w->now);
 }
 
+/* An escalation on standby keeps its pace, because it cannot know that the global tier has
+ * restarted the policy. */
+static void continue_on_standby(struct watch *w)
+{
+    int contact = next_contact(w->paths, sites_of(w->firing & ~w->dismissed), w->now);
+
+    w->step.due = (int)max_i64(w->step.due, min_i64(contact, w->next_standby_step));
+}
+
 /* All messages to a user about one incident have the same link, so it may answer a later message
  * than the one that the user took it from. */
 static const struct message *answered_message(struct watch *w, const struct event *e)
@@ -125,7 +134,9 @@ static unsigned answered_alerts(struct watch *w, const struct event *e)
 {
     const struct message *first = w->record->messages.v, *m = answered_message(w, e);
     const struct message *opener = m;
-    int changed_at = (int)max_i64(w->opened_at - 1, max_i64(w->reopened_at, w->reassigned_at));
+    int changed_at = (int)max_i64(
+        w->opened_at - 1,
+        max_i64(w->is_gap_hidden && other_reading(w) ? 0 : w->reopened_at, w->reassigned_at));
     unsigned alerts = m->alerts[w->declared.incident];
 
     for (const struct message *o = m; opener->is_digest && o-- > first;) {
@@ -152,6 +163,9 @@ static unsigned answered_alerts(struct watch *w, const struct event *e)
                                     w->posts[a]->t <= m->t + (m->node < G1 ? EARLY_S + 1 : 0)
                                 ? ONE(a)
                                 : 0;
+    /* The message named an earlier firing of the alert. */
+    EACH_IN (alerts & w->firing, a)
+        alerts &= w->posts[a]->t > m->t && alerts != ONE(a) && other_reading(w) ? ~ONE(a) : ~0U;
     uses(w, FEATURE_REPLIES);
     return alerts;
 }
@@ -166,11 +180,13 @@ static bool counts_for_team(const struct watch *w, const struct event *e, const 
 
 static void acknowledge(struct watch *w, const struct event *e)
 {
-    unsigned alerts = e->verb == ANSWER ? answered_alerts(w, e) : w->firing | !w->is_open;
+    unsigned alerts =
+        e->verb == ANSWER ? answered_alerts(w, e) : (w->firing & ~w->dismissed) | !w->is_open;
     int timeout = w->record->org.ack_timeout, node = __builtin_ctz(e->nodes);
 
     if (alerts == 0 || (e->response == NO_RESPONSE && other_reading(w)))
         return;
+
     /* An answer need not be recorded if it adds nothing to an acknowledgement. */
     if (e->verb == ANSWER && w->ack != NULL && !(alerts & w->audible & ~w->covered) &&
         other_reading(w))
@@ -189,7 +205,9 @@ static void acknowledge(struct watch *w, const struct event *e)
     w->maybe_covered |=
         w->members & ~alerts & (node < G1 ? ~sites_of(e->nodes) | ~w->firing : ~w->firing);
     EACH_IN (alerts & w->firing, a) {
-        if (known_at(w->paths, w->posts[a], node) + EARLY_S > w->now) {
+        if ((w->declared.verb == CREATE ? known_at : received_at)(w->paths, w->posts[a], node) +
+                EARLY_S >
+            w->now) {
             w->maybe_covered |= ONE(a);
             alerts &= ~ONE(a);
         }
@@ -209,14 +227,19 @@ static void acknowledge(struct watch *w, const struct event *e)
     w->ack = w->acks[e->by] = w->cause = e;
     w->acknowledged_at = w->now;
     w->covered |= alerts;
-    w->reopened_ack_ends = NEVER;
+    /* The node may still have shown the firing from before a flap. */
+    w->reopened_ack_ends =
+        alerts == 0 && !w->is_snoozed && w->reopened_at > w->opened_at && other_reading(w)
+            ? w->reopened_at + REOPEN_WINDOW_S
+            : NEVER;
     w->outranks = false;
     w->step.check = NULL;
     w->paged = 0;
     for (size_t i = 0; i < ARRAY_SIZE(w->promises); i++) {
         const struct promise *p = &w->promises[i];
 
-        if (p->is_requested ? HAS(p->people, e->by) || e->verb == ANSWER : p->what == A_CALL)
+        if (p->is_requested ? HAS(p->people, e->by) || e->verb == ANSWER
+                            : p->what == A_CALL || (p->people == ANYONE && (p->senders & GLOBALS)))
             w->promises[i].is_optional = true;
     }
 }
@@ -225,11 +248,14 @@ static void escalate(struct watch *w)
 {
     bool was_acknowledged = w->ack != NULL;
     /* A step may have begun without a page that the provider has seen. */
-    unsigned levels = w->level == NO_LEVEL || w->level >= ASSIGNEE
-                          ? ONE(PRIMARY) | ONE(SECONDARY) | ONE(ROOT)
-                          : w->next | (w->begins <= w->now + EARLY_S || w->next == 0
-                                           ? ONE(PRIMARY) | ONE(SECONDARY) | ONE(ROOT)
-                                           : 0);
+    unsigned levels =
+        w->level == NO_LEVEL || w->level >= ASSIGNEE
+            ? ONE(PRIMARY) | ONE(SECONDARY) | ONE(ROOT)
+            : w->next | (w->begins <= w->now + EARLY_S || w->next == 0 ||
+                                 (was_acknowledged &&
+                                  (w->goes_to_root || (w->is_low && w->level == ROOT)))
+                             ? ONE(PRIMARY) | ONE(SECONDARY) | ONE(ROOT)
+                             : 0);
 
     if (w->step.check != NULL && w->begins <= w->now + EARLY_S)
         allow_page(w, w->next);
@@ -241,7 +267,10 @@ static void escalate(struct watch *w)
     if (w->has_new_primary)
         allow_page(w, ONE(PRIMARY));
     for (struct promise *p = w->promises; p < w->promises + ARRAY_SIZE(w->promises); p++)
-        p->is_optional |= p->what == A_CALL && !p->is_requested; /* The user may have been paged. */
+        p->is_optional |= (p->what == A_CALL || p->people == ONE(w->request->by)) &&
+                          !p->is_requested;    /* The user may have been paged. */
+    if (was_acknowledged && levels != w->next) /* A policy that has ended starts again. */
+        levels |= ONE(first_level(w));
     w->has_diverged |= levels != w->next;
     promise_step(w, TRUTHFUL, "escalate", levels, w->now);
 }
@@ -258,11 +287,12 @@ static bool is_overtaken(struct watch *w, const struct event *e)
 /* R7: A request pages someone, or fails and changes nothing. */
 static void request(struct watch *w, const struct event *e)
 {
-    const struct event *last = w->request;
+    const struct event *last =
+        w->request == NULL && w->declared.verb == CREATE ? w->posts[0] : w->request;
     enum level policy_level = w->policy_level;
     int round = w->round;
-    bool is_retry = last != NULL && last->verb == e->verb && last->by == e->by &&
-                    last->user == e->user && last->team == e->team &&
+    bool is_retry = last != NULL && (last->verb == CREATE ? REASSIGN : last->verb) == e->verb &&
+                    last->by == e->by && last->user == e->user && last->team == e->team &&
                     (w->ack == NULL || w->ack < last) &&
                     e->t - last->t <= (e->verb == RESPONDER ? 3 * RETRY_S : RETRY_S);
 
@@ -310,6 +340,7 @@ static void resolve(struct watch *w, const struct event *e)
     w->resolved_while_suppressed = w->suppressed != NO;
     w->is_open = false;
     w->resolved_at = w->now;
+    w->notified_by = 0;
     w->reopened_ack_ends = NEVER;
     w->cause = w->end = e;
 }
@@ -339,6 +370,7 @@ static void fire_again(struct watch *w, const struct event *e)
 
     EACH_IN (w->record->org.nodes &GLOBALS, node)
         is_hidden |= resolve_known_at(w, (int)node) > w->resolved_at + EARLY_S;
+    w->is_gap_hidden = is_hidden;
     if (is_hidden && gap >= notice_due && other_reading(w)) {
         judge(w, PAGED, "", NOBODY, HIDDEN_GAP);
         gap = gap > REOPEN_WINDOW_S && other_reading(w) ? notice_due : 0;
@@ -346,9 +378,18 @@ static void fire_again(struct watch *w, const struct event *e)
                other_reading(w)) {
         gap += gap < notice_due || (gap > notice_due + EARLY_S && gap <= REOPEN_WINDOW_S) ? 5 : -5;
     }
+    /* The gap is longer if the resolve was accepted late, or an outage hid the whole last firing.
+     */
+    if (gap <= REOPEN_WINDOW_S &&
+        (w->now - w->last_firing_at > REOPEN_WINDOW_S ||
+         (is_hidden && w->reopened_at > w->opened_at)) &&
+        other_reading(w))
+        gap = REOPEN_WINDOW_S + 1;
     if (gap > REOPEN_WINDOW_S || w->end->verb == FORCE_RESOLVE) {
         w->cause = e;
         open_incident(w, e);
+        if (w->end->verb == FORCE_RESOLVE)
+            continue_on_standby(w);
         return;
     }
     w->is_open = true;
@@ -363,15 +404,21 @@ static void fire_again(struct watch *w, const struct event *e)
     } else if (w->ack != NULL) {
         restart(w, PAGED, "fires_after_acknowledgement");
     } else if (w->step.check == NULL &&
-               (w->level_at + w->record->org.delay[w->team] + EARLY_S <= w->now ||
+               (w->level_at + w->record->org.delay[w->level == ROOT ? TEAM_ROOT : w->team] +
+                        EARLY_S <=
+                    w->now ||
                 (w->not_before <= w->now + EARLY_S && other_reading(w)))) {
         restart(w, PAGED, "fires_after_policy");
     } else if ((gap >= notice_due || w->notified_at >= w->resolved_at) && w->level != NO_LEVEL) {
         w->covered_on_standby = 0;
         w->may_repeat = true;
+        /* A user who believes that the incident is resolved need not count as reached. */
+        if (w->notified_at >= w->resolved_at && HAS(w->record->org.stops, w->team) &&
+            other_reading(w))
+            w->reached_in_round = false;
         allow_page(w, ONE(w->level));
         promise(w, PAGED, "fires_again", ANYONE, w->now)->is_optional =
-            w->notified_at < w->resolved_at;
+            w->notified_at < w->resolved_at || !(w->notified_by & (GLOBALS | sites_of(e->alerts)));
     }
 }
 
@@ -417,6 +464,17 @@ static void post(struct watch *w, const struct event *e)
         open_incident(w, e);
     } else if (w->is_open && (w->firing & ~w->dismissed) == 0) {
         resolve(w, e);
+    } else if (e->verb == FIRE && w->ack == NULL && w->step.check == NULL &&
+               (is_faulty(w->paths, w->path, w->now, w->now) || w->new_alerts_at > w->opened_at) &&
+               other_reading(w)) {
+        restart(w, PAGED,
+                "fires_after_policy"); /* The earlier alerts may be stale or acknowledged. */
+        w->step.due = next_contact(w->paths, sites_of(changed), w->now);
+    } else if (e->verb == FIRE && w->ack != NULL && !w->is_snoozed &&
+               next_contact(w->paths, sites_of(w->firing & ~changed), w->now + 2 * SLACK_S) >
+                   w->now + 2 * SLACK_S &&
+               other_reading(w)) {
+        w->reopened_ack_ends = w->now + REOPEN_WINDOW_S;
     }
     w->posts[__builtin_ctz(changed)] = e;
     w->members |= changed | (w->firing & ~w->dismissed);
@@ -444,6 +502,7 @@ static void force_resolve(struct watch *w, const struct event *e)
     open_incident(w, w->cause);
     w->members = unknown;
     w->path = sites_of(unknown);
+    continue_on_standby(w);
 }
 
 /* Compares what a node shows with the expected state. */
@@ -452,9 +511,8 @@ static void look(struct watch *w, const struct event *e)
     int node = __builtin_ctz(e->nodes);
     bool has_new_alerts = w->ack != NULL && w->step.check != NULL &&
                           w->step.made + NEW_ALERTS_WAIT_S <= w->now + SLACK_S;
-    bool pages_for_them = has_new_alerts
-                              ? other_reading(w)
-                              : w->step.check != NULL && w->new_alerts_at > w->acknowledged_at;
+    bool pages_for_them = (w->step.check != NULL && w->new_alerts_at > w->acknowledged_at) ||
+                          (has_new_alerts && other_reading(w));
     enum shown_state expected = !w->is_open                         ? SHOWN_CLOSED
                                 : w->ack != NULL && !pages_for_them ? SHOWN_ACKNOWLEDGED
                                                                     : SHOWN_TRIGGERED;
@@ -474,6 +532,8 @@ void expect_event(struct watch *w, const struct event *e)
 {
     bool is_effective = e->response == ACCEPTED || e->response == NO_RESPONSE;
 
+    if (e->verb >= ACK && w->ack != NULL && w->now == w->ack_ends && other_reading(w))
+        restart(w, ESCALATES, "acknowledgement_ends");
     if (e->verb == ANSWER && is_effective && w->opened_at > 0)
         acknowledge(w, e);
     if (e->incident != w->declared.incident || (e->verb == LOOK && e->response != ACCEPTED))
@@ -535,6 +595,8 @@ static bool remove_acknowledgers(struct watch *w)
     w->ack = left;
     w->covered &= covered;
     w->is_snoozed = snooze != NULL;
+    if (snooze == NULL && left->t < w->reopened_at)
+        w->reopened_ack_ends = w->reopened_at + REOPEN_WINDOW_S;
     w->ack_ends = snooze != NULL ? snooze->t + snooze->span
                   : timeout > 0  ? left->t + timeout
                                  : NEVER;
@@ -551,11 +613,18 @@ static void follow_people(struct watch *w)
     bool is_new = w->team == NO_TEAM,
          moves = !w->is_reassigned && w->declared.verb != CREATE && w->team != owner;
     bool lost_assignee = w->assignee != NOBODY && is_removed(w, w->assignee);
+    bool goes_to_root = w->goes_to_root;
     int primary;
 
     w->team = moves ? owner : w->team;
     w->moved_at = moves && !is_new ? w->now : w->moved_at;
     w->assignee = lost_assignee ? NOBODY : w->assignee;
+    /* The incident is triggered while new alerts page the acknowledger. */
+    if (moves && w->ack != NULL && w->step.check != NULL && w->new_alerts_at > w->acknowledged_at &&
+        other_reading(w)) {
+        set_acknowledgement_aside(w);
+        w->ack = NULL;
+    }
     if (w->ack != NULL && remove_acknowledgers(w)) {
         uses(w, FEATURE_RELOADS);
         restart(w, ESCALATES, "acknowledger_removed");
@@ -564,15 +633,24 @@ static void follow_people(struct watch *w)
                w->ack == NULL) {
         uses(w, FEATURE_RELOADS);
         restart(w, ESCALATES, moves ? "new_owner" : "successor");
+        w->goes_to_root = goes_to_root;
         w->next |= w->team != TEAM_ROOT ? ONE(PRIMARY) : 0; /* The assignee may have been paged. */
         w->step.senders = GLOBALS;                          /* R4: Standby knows no teams. */
     }
     primary = w->team != TEAM_ROOT ? find_primary(w, &cause) : NOBODY;
+    /* The shift may have changed just before the override was created. */
+    if (cause != NULL && cause->t == w->now && w->now == w->record->org.handoff)
+        promise(w, ESCALATES, "", ONE(FIRST_MEMBER(w->team) + 1), w->now)->is_optional = true;
     if (primary == w->primary)
         return;
     w->former_primary = w->primary;
     w->primary = primary;
     w->primary_since = w->now;
+    /* The first step is skipped only while it pages the user who unacknowledged. */
+    if (w->level == NO_LEVEL && w->next == ONE(SECONDARY)) {
+        w->next |= ONE(PRIMARY);
+        allow_page(w, ONE(PRIMARY));
+    }
     if (HAS(w->next, PRIMARY)) /* A page that was waiting for a digest now goes to the successor. */
         w->step.due = (int)max_i64(w->step.due, w->now);
     w->has_new_primary = !w->is_open || w->ack != NULL;
@@ -585,7 +663,7 @@ static void follow_people(struct watch *w)
         struct promise *p = promise(w, ESCALATES, "successor", ONE(primary), w->now);
 
         p->is_optional = HAS(w->paged, primary) || !HAS(w->paged, w->former_primary) ||
-                         w->step.check == NULL || w->assignee != NOBODY;
+                         w->step.check == NULL || w->assignee != NOBODY || w->reopened_at == w->now;
         p->cause = cause;
     }
 }
@@ -604,6 +682,8 @@ static unsigned silenced_alerts(struct watch *w)
             continue;
         if (e->t == w->now && w->now == max_i64(w->opened_at, w->reopened_at))
             continue; /* The alert may have come first. */
+        if (e->t == w->now && w->suppressed == YES && other_reading(w))
+            continue; /* The previous silence may have ended first. */
         if (e->nodes & EDGES)
             alerts |= w->declared.verb != CREATE ? sites_of(e->nodes) : 0;
         else if (e->team == w->team || e->team == TEAM_ROOT)
@@ -640,6 +720,13 @@ static void follow_as_source(struct watch *w)
     if (answer == NO && inhibits[-1] != NO && w->audible == 0 && w->resolved_at > 0 &&
         next_contact(w->paths, w->path, w->resolved_at) >= w->now && !is_confirmed)
         answer = MAYBE;
+    for (int site = 0; site < SITES && answer == NO && inhibits[-1] != NO && !w->is_open &&
+                       w->now < w->resolved_at + UNCONFIRMED_MAX_S;
+         site++) {
+        if ((w->path & OF_SITE(site)) &&
+            next_contact(w->paths, OF_SITE(site), w->resolved_at) > w->now)
+            answer = MAYBE;
+    }
     if (next_contact(w->paths, w->path, (int)max_i64(0, w->now - UNCONFIRMED_MAX_S)) > w->now)
         answer = NO;
     if (answer == NO && inhibits[-1] == NO)
@@ -694,10 +781,11 @@ static void follow_suppression(struct watch *w)
         is_faulty(w->paths, w->source->path | w->path, w->now - DIGEST_S, w->now))
         w->suppressed = MAYBE;
     w->may_repeat |= w->suppressed == MAYBE;
-    if (w->reopened_at == w->now && w->resolved_while_suppressed)
+    if (w->reopened_at == w->now && (w->resolved_while_suppressed || w->repeat_restarts_delay))
         end_suppression(w, false);
     if (w->suppressed != before && before != NO)
-        end_suppression(w, w->suppressed == NO && w->now - w->loud_at[SITES] > 1 &&
+        end_suppression(w, w->suppressed == NO &&
+                               w->now - max_i64(w->loud_at[SITES], w->reopened_at) > 1 &&
                                !is_faulty(w->paths, w->path, w->loud_at[SITES], w->now));
     if (kind == KIND_OFFICE && w->now == w->record->org.support_begins && w->outranks &&
         other_reading(w))
@@ -740,6 +828,8 @@ static void follow_acknowledgement(struct watch *w)
             allow_page(w, w->next);
         w->cause = w->ack;
         restart(w, ESCALATES, w->is_snoozed ? "snooze_ends" : "acknowledgement_ends");
+        if (w->next_standby_step - w->record->org.standby_delay > w->acknowledged_at)
+            continue_on_standby(w);
     }
     if (w->ack == NULL)
         return;
@@ -753,9 +843,14 @@ static void follow_acknowledgement(struct watch *w)
             (int)max_i64(w->now + NEW_ALERTS_WAIT_S, w->new_alerts_at + w->new_alerts_interval));
         w->step.due = (int)max_i64(w->step.due, w->next_standby_step);
         w->step.wait = NEW_ALERTS_WAIT_S;
+        if (w->level != NO_LEVEL &&
+            w->level_at > w->ack->t) /* An unanswered escalation may continue. */
+            w->next |= next_levels(w);
+        w->step.cause = w->ack;
     } else if (w->level == ACKNOWLEDGER && w->level_at >= w->step.made && w->now >= w->step.due) {
         set_acknowledgement_aside(w);
         restart(w, ESCALATES, "new_alerts_unanswered");
+        w->paged = ONE(w->aside.ack->by);
     }
 }
 
@@ -764,7 +859,8 @@ static bool is_held(struct watch *w, int site)
 {
     int told_at = w->now;
 
-    if (w->outranks || !(w->is_low || w->is_waiting || w->inhibited == YES) || !w->is_open) {
+    if (w->outranks || !(w->is_low || w->is_waiting || (w->inhibited == YES && w->audible != 0)) ||
+        !w->is_open) {
         w->held_since = w->now;
         return false;
     }
@@ -772,7 +868,13 @@ static bool is_held(struct watch *w, int site)
            is_faulty(w->paths, OF_SITE(site), told_at, told_at))
         told_at--;
     EACH_IN (w->audible &OF_SITE(site), a) {
-        if (w->posts[a]->t + SLACK_S >= told_at)
+        int received = NEVER;
+
+        EACH_IN (OF_SITE(site) & w->record->org.nodes, edge)
+            received = (int)min_i64(received, w->paths->at[w->now].connected & OF_SITE(site)
+                                                  ? w->posts[a]->t
+                                                  : received_at(w->paths, w->posts[a], (int)edge));
+        if (received + SLACK_S >= told_at)
             return false;
     }
     return told_at > w->held_since + SLACK_S &&
@@ -787,6 +889,7 @@ void expect_second(struct watch *w)
     follow_people(w);
     follow_suppression(w);
     follow_acknowledgement(w);
+    w->last_firing_at = w->firing & ~w->doubtful ? w->now : w->last_firing_at;
     unanswered = w->audible & ~w->covered;
     w->paging = unanswered == 0 || w->suppressed == YES                      ? NO
                 : w->suppressed == MAYBE || (unanswered & ~w->doubtful) == 0 ? MAYBE

@@ -79,7 +79,7 @@ static int waiting_since(const struct record *r, const struct message *m)
                        : last;
         for (const struct message *o = r->messages.v; o < m; o++)
             last = o->is_page && HAS(o->incidents, i) && o->mark == UNMARKED && o->t < m->t &&
-                           o->method != BY_STANDBY
+                           o->method != BY_STANDBY && o->method != BY_CALL
                        ? o->t
                        : last;
         since = (int)min_i64(since, last);

@@ -2,6 +2,7 @@
 #include "tests/sim/oracle/watch.h"
 
 #define ATTEMPTS_MAX 1000
+#define IDLE_MAX 4
 
 const char *const rule_names[RULES] = {"Paged", "Escalates", "RightPerson", "Quiet",
                                        "Once",  "Ends",      "Bounded",     "True"};
@@ -127,8 +128,8 @@ static uint64_t best_readings(struct watch start, struct verdict *v)
         struct attempt *from = NULL;
 
         for (struct attempt *a = attempts; a < attempts + n; a++) {
-            if (a->idle < 2 && (from == NULL || a->failed_at - a->idle * NEVER >
-                                                    from->failed_at - from->idle * NEVER))
+            if (a->idle < IDLE_MAX && (from == NULL || a->failed_at - a->idle * NEVER >
+                                                           from->failed_at - from->idle * NEVER))
                 from = a;
         }
         if (from == NULL)
@@ -142,7 +143,7 @@ static uint64_t best_readings(struct watch start, struct verdict *v)
             a->idle = a->failed_at > from->failed_at ? 0 : from->idle + 1;
             best = a->failed_at > best.failed_at ? *a : best;
         }
-        from->idle = 2;
+        from->idle = IDLE_MAX;
     }
     return best.readings;
 }

@@ -26,9 +26,14 @@ static void object(struct watch *w, const struct message *m, enum rule rule, con
         w->lost_at = w->now;
     /* The sender continues its own escalation, so the next page may be for any level. */
     if (is_excused && m->is_page && m->method != BY_STANDBY && w->ack == NULL) {
-        if (m->method != BY_CALL && w->step.check != NULL && (levels_of(w, m) & w->next) &&
-            other_reading(w))
-            take_step(w, m, __builtin_ctz(levels_of(w, m) & w->next), false);
+        /* The sender may not know of an override. */
+        unsigned levels =
+            w->next &
+            (levels_of(w, m) |
+             (w->team != TEAM_ROOT && HAS(3U << FIRST_MEMBER(w->team), m->to) ? ONE(PRIMARY) : 0));
+
+        if (m->method != BY_CALL && w->step.check != NULL && levels != 0 && other_reading(w))
+            take_step(w, m, __builtin_ctz(levels), false);
         w->next |= ONE(PRIMARY) | ONE(SECONDARY) | ONE(ROOT);
         w->paged |= ONE(m->to);
         w->not_before = w->begins = 0;
@@ -69,6 +74,7 @@ static const struct message *earlier_copy(const struct watch *w, const struct me
 
     for (const struct message *o = w->record->messages.v; o < m && m->keys[i] != 0; o++) {
         if (o->is_page && o->keys[i] == m->keys[i] &&
+            sites_of(ONE(o->node)) == sites_of(ONE(m->node)) &&
             (found == NULL || found->delivery != DELIVERED || o->delivery == DELIVERED))
             found = o;
     }
@@ -130,6 +136,10 @@ static void take_step(struct watch *w, const struct message *m, enum level level
     int starts = is_repeat ? w->now : (int)min_i64(w->now, w->begins + DIGEST_S + SLACK_S);
     bool is_reached = reaches(w, m), keeps_timer = is_repeat && !w->repeat_restarts_delay;
 
+    /* A reopening repeats an unanswered page about new alerts, whose delay continues. */
+    if (level == ACKNOWLEDGER && w->level == ACKNOWLEDGER && w->level_at > w->acknowledged_at &&
+        w->level_at < w->reopened_at)
+        starts = w->level_at;
     if (!is_repeat)
         promise_kept(w, &w->step);
     if (w->ack != NULL && !is_repeat) {
@@ -193,8 +203,9 @@ static void judge_policy_page(struct watch *w, const struct message *m, bool is_
     const struct message *last = w->last_page[0][m->to];
 
     /* R8: A successor is paged once the policy continues after an assignee. */
-    is_named |= (int)m->to == w->primary && w->assignee != NOBODY && w->level != ASSIGNEE &&
-                w->level != NO_LEVEL && !HAS(w->paged, m->to) && w->primary_since > w->opened_at;
+    is_named |= (int)m->to == w->primary && w->assignee != NOBODY &&
+                (w->level != ASSIGNEE || !is_early) && w->level != NO_LEVEL &&
+                !HAS(w->paged, m->to) && w->primary_since > w->opened_at;
 
     if (w->may_repeat && HAS(levels, w->level) && (next == 0 || is_early || other_reading(w))) {
         take_step(w, m, w->level, true);
@@ -212,7 +223,9 @@ static void judge_policy_page(struct watch *w, const struct message *m, bool is_
                   false);
         if (is_early)
             return;
-    } else if (!is_named && w->now - max_i64(w->reassigned_at, w->primary_since) > QUIET_AFTER_S &&
+    } else if (!is_named &&
+               (w->now - max_i64(w->reassigned_at, w->primary_since) > QUIET_AFTER_S ||
+                (w->former_primary == NOBODY && levels == 0 && is_unaware(w, m->node))) &&
                w->paging != NO) {
         if (last == NULL || !(HAS(w->paged, m->to) && (levels & ~ONE(ACKNOWLEDGER))))
             object(w, m, RIGHT_PERSON, levels != 0 ? "out_of_order" : "not_named");
@@ -334,9 +347,12 @@ static void judge_notice(struct watch *w, const struct message *m)
     (void)keep_promises(w, m);
     w->notified_at =
         m->node >= G1 || !(w->paths->at[w->now].connected & w->path) ? w->now : w->notified_at;
+    w->notified_by |= ONE(m->node);
     /* A node that lacks one site's alerts has seen the incident resolve. */
     w->is_flapping |= w->is_open && m->node >= G1 && is_unaware(w, m->node) && other_reading(w);
     w->last_page[m->method == BY_STANDBY][m->to] = NULL;
+    /* A user who was wrongly notified may be paged again. */
+    w->may_repeat |= w->is_open && m->node >= G1 && HAS(levels_of(w, m), w->level);
     EACH_IN (w->is_open ? w->firing & ~w->doubtful & ~w->dismissed &own : 0, a) {
         if (w->now - max_i64(w->posts[a]->t, w->opened_at) > QUIET_AFTER_S) {
             object(w, m, ENDS, "resolved_while_firing");

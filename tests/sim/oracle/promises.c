@@ -95,9 +95,11 @@ static int deadline(const struct watch *w, const struct promise *p, int t)
         for (int i = ready + 1; i <= digest; i++) {
             if (after_failover(w->paths, path, senders & EDGES, i) > i)
                 return (int)max_i64(deadline(w, p, i),
-                                    senders & EDGES ? ready + DIGEST_S + SLACK_S + TAKEOVER_S : 0);
+                                    senders & EDGES ? deadline(w, p, ready + DIGEST_S) : 0);
         }
     }
+    if (waits_for != NULL && ready > t && (senders & EDGES))
+        digest = (int)max_i64(digest, t + DIGEST_S);
     return digest + SLACK_S + (is_faulty(w->paths, w->path, t - 5 * 60, digest) ? TAKEOVER_S : 0);
 }
 

@@ -52,6 +52,7 @@ struct watch {
     int now;
     int lost_at; /* When a failure made the expected state useless, or NEVER. */
     unsigned features;
+    unsigned notified_by; /* The nodes that have reported the last resolve. */
     /* Where the record allows two readings, a bit of `readings` selects one. */
     uint64_t readings;
     int readings_n;
@@ -60,7 +61,8 @@ struct watch {
     unsigned firing, doubtful, dismissed, audible, members, path;
     unsigned covered, maybe_covered, covered_on_standby;
     const struct event *posts[ALERTS], *end;
-    bool is_open, is_flapping, resolved_while_suppressed;
+    int last_firing_at; /* The last second at which a sender had a firing alert. */
+    bool is_open, is_flapping, is_gap_hidden, resolved_while_suppressed;
     int opened_at, moved_at, resolved_at, notified_at, acknowledged_at, reopened_at, reassigned_at;
     const struct event *cause; /* The event that last changed the state. */
 
