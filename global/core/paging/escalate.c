@@ -548,8 +548,7 @@ static void watch_suppression(const struct global *g, struct incident *i)
     }
     i->suppressed_mono_ms = 0;
     if (since_ms != 0 && now_ms - since_ms >= (i->claim == CLAIM_OTHER ? TAKEOVER_MS : MS_PER_S) &&
-        escalate_step_was_running(g, i, since_ms) && !pager_fires_at_remote_site(g, i) &&
-        escalate_assignment(i) == NULL)
+        escalate_step_was_running(g, i, since_ms) && escalate_assignment(i) == NULL)
         i->resumed_mono_ms = now_ms;
 }
 
