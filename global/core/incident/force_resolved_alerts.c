@@ -58,8 +58,10 @@ bool forced_alerts_contain(const struct incident *i, const struct member *m)
 {
     const struct stream_cursors *known = &i->notified_known;
 
-    /* A backlog can contain earlier firings, which the user's node had already received. */
-    if (i->forced && stream_cursors_has(known, m->stream->uuid, m->s.epoch, m->s.episode))
+    /* A backlog can contain earlier firings, which the user's node had already received. A firing
+     * that is in the incident already may instead have been paged by a partitioned node. */
+    if (i->forced && (m->incident != i || m->joined.episode != m->s.episode) &&
+        stream_cursors_has(known, m->stream->uuid, m->s.epoch, m->s.episode))
         return true;
     if (!i->forced || find(&i->forced_alerts, firing_id(m)) == i->forced_alerts.n)
         return false;

@@ -42,9 +42,12 @@ void incident_move_unforced_alerts(struct global *g, struct incident *i,
                                    const struct stream_cursors *known, int64_t since_wall_ms,
                                    struct out *out)
 {
+    size_t left = i->members_n; /* A member that stays resolved moves to the end of the list. */
     struct member *m, *next;
 
     TAILQ_FOREACH_SAFE (m, &i->members, incident_link, next) {
+        if (left-- == 0)
+            break;
         if (!member_holds_open(g, m) ||
             (known != NULL ? was_known(g, m, known) : m->s.first_seen_wall_ms <= since_wall_ms))
             continue;
@@ -57,6 +60,7 @@ void incident_adopt_forced_alerts(struct global *g, struct incident *i, struct i
                                   struct out *out)
 {
     struct member *m, *next;
+    size_t left = earlier->members_n;
     bool all_forced = !TAILQ_EMPTY(&earlier->holding);
 
     TAILQ_FOREACH (m, &earlier->holding, holding_link)
@@ -66,6 +70,8 @@ void incident_adopt_forced_alerts(struct global *g, struct incident *i, struct i
                           "a later occurrence of the incident was resolved manually", STR_EMPTY,
                           out);
     TAILQ_FOREACH_SAFE (m, &earlier->members, incident_link, next) {
+        if (left-- == 0)
+            break;
         if (!member_holds_open(g, m) || !forced_alerts_contain(i, m))
             continue;
         lifecycle_join(g, m, out);

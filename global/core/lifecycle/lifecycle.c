@@ -304,8 +304,9 @@ static void continue_after_pause(struct global *g, struct incident *i, const str
 static struct incident *forced_original(const struct global *g, const struct member *m)
 {
     /* A sender may use the same start time again. */
-    bool is_first_report = m->incident == NULL || (m->previous_ends_wall_ms != 0 &&
-                                                   m->previous_ends_wall_ms < m->s.starts_wall_ms);
+    bool is_first_report = m->incident == NULL ||
+                           (m->joined.episode != m->s.episode && m->previous_ends_wall_ms != 0 &&
+                            m->previous_ends_wall_ms < m->s.starts_wall_ms);
     const struct stream *s;
 
     TAILQ_FOREACH (s, &m->stream->site->streams, site_link) {
