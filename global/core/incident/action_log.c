@@ -328,8 +328,10 @@ static bool merge_list(struct global *g, struct incident *i, struct json_object 
             continue;
         }
         d.received_mono_ms = node_now(g).mono_ms;
-        /* The action was received before the restart, so estimate its age from the wall clock. */
-        if (replayed)
+        /* The action is from before this node's start, so estimate its age from the wall clock. */
+        if (replayed || (action_is(&d, ACTION_REASSIGNED) &&
+                         node_now(g).wall_ms - d.at_wall_ms >
+                             node_now(g).mono_ms - node_context(g)->started_mono_ms))
             d.received_mono_ms -= max_i64(0, node_now(g).wall_ms - d.at_wall_ms);
         if (!insert(i, &d)) {
             changed |= merge_flags(i, &d);
