@@ -577,7 +577,8 @@ static bool may_have_reopened(const struct global *g, const struct incident *i)
         else
             return false;
     }
-    return fresh != NULL && (has_stale || incident_pause_ms(g, i, fresh) > 0);
+    return fresh != NULL &&
+           (has_stale || incident_pause_ms(g, i, fresh) > 0 || member_backlog_ms(g, fresh) > 0);
 }
 
 /* Returns whether an alert that no acknowledgement covers has begun since the policy ended. */
