@@ -7,6 +7,7 @@
 #include "global/core/incident/incident_table.h"
 #include "global/core/incident/refire_gap.h"
 #include "global/core/node/node.h"
+#include "global/core/replication/mirrors.h"
 #include "global/core/sites/reported_alerts.h"
 
 /* Returns whether an incident that resolved at `resolved_wall_ms` would reopen if its alert fired
@@ -62,7 +63,8 @@ bool generation_is_unused(const struct global *g, const struct incident *i)
     const struct dedup *d = dedup_find(g, str_from(i->dedup_key));
 
     return generation_is_untouched(g, i) && d != NULL && d->last == i &&
-           d->mirror_generation < i->generation;
+           d->mirror_generation < i->generation &&
+           mirror_find(g, str_from(node_name(g)), incident_id(i)) == NULL;
 }
 
 void generation_reuse(struct global *g, struct incident *i)
