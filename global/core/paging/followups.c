@@ -494,9 +494,9 @@ static bool has_lost_duty(const struct global *g, const struct incident *i, stru
 static bool has_paged_since_resolve(const struct global *g, const struct incident *i)
 {
     VEC_EACH (&i->paged, struct sent_page *, p) {
+        bool is_later = (*p)->sent_wall_ms > i->resolved_wall_ms;
         struct str node = str_from((*p)->by);
-        const struct mirror *m =
-            (*p)->sent_wall_ms > i->resolved_wall_ms ? mirror_find(g, node, incident_id(i)) : NULL;
+        const struct mirror *m = is_later ? mirror_find(g, node, incident_id(i)) : NULL;
 
         if (m != NULL && !m->own && m->ended_wall_ms == 0 && global_peer_alive(g, node))
             return !i->forced;
