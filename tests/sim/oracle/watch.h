@@ -1,6 +1,6 @@
-/* A watch follows the firings of one incident through a run, one second at a time. expect.c derives
- * the expected state from the events, promises.c keeps the messages that are owed, and pages.c
- * judges the messages that arrive. */
+/* A watch follows the firings of one incident through a run, one second at a time. expect.c and
+ * time.c derive the expected state, promises.c keeps the messages that are owed, and pages.c judges
+ * the messages that arrive. */
 #pragma once
 
 #include "tests/sim/oracle/paths.h"
@@ -10,6 +10,7 @@ enum {
     EARLY_S = 2, /* Rounding to seconds can make a message look this early. */
     QUIET_AFTER_S = 8,
     DIGEST_S = 60,
+    NEW_ALERTS_WAIT_S = 30,
     DUTY_RETURNS_S = 300, /* R3 */
     UNCONFIRMED_MAX_S = 600,
 };
@@ -112,11 +113,17 @@ bool other_reading(struct watch *w);
 
 /* expect.c */
 void expect_event(struct watch *w, const struct event *e);
+void uses(struct watch *w, enum feature f);
+void allow_page(struct watch *w, unsigned levels);
+void set_acknowledgement_aside(struct watch *w);
+void restart(struct watch *w, enum rule rule, const char *check);
+void continue_on_standby(struct watch *w);
+
+/* time.c */
 void expect_second(struct watch *w);
 unsigned people_at(const struct watch *w, unsigned levels);
 enum level first_level(const struct watch *w);
 bool is_removed(const struct watch *w, int user);
-void set_acknowledgement_aside(struct watch *w);
 
 /* promises.c */
 struct promise *promise(struct watch *w, enum rule rule, const char *check, unsigned people,

@@ -1,0 +1,423 @@
+/* Advances the expected state of an incident by one second: shifts, reloads, suppressions and
+ * timeouts. R1 to R9 are the rules in README.md. */
+#include "tests/sim/oracle/watch.h"
+
+enum {
+    NOTICE_MAX_S = 30,
+    SOURCE_WAIT_S = 10,
+    INHIBITION_LINGERS_S = 60,
+    STANDBY_HOLD_S = 120, /* A hold lasts at most 10 minutes, so only its beginning is certain. */
+};
+
+/* ---- People ---- */
+
+/* Returns the latest reload with this verb, user and team. A zero matches every value. */
+static const struct event *reload(const struct watch *w, int verb, int user, int team)
+{
+    const struct event *found = NULL;
+
+    VEC_EACH (&w->record->events, const struct event, e) {
+        if (e->t > w->now)
+            break;
+        if (e->verb == verb && (user == 0 || e->user == user) && (team == 0 || e->team == team))
+            found = e;
+    }
+    return found;
+}
+
+bool is_removed(const struct watch *w, int user)
+{
+    return reload(w, REMOVE_USER, user, 0) != NULL;
+}
+
+static int find_primary(const struct watch *w, const struct event **ret_cause)
+{
+    const struct event *role = reload(w, SET_PRIMARY, 0, w->team);
+    int first = FIRST_MEMBER(w->team), handoff = w->record->org.handoff;
+    int user = role != NULL ? role->user : first + (handoff > 0 && w->now >= handoff);
+
+    VEC_EACH (&w->record->events, const struct event, e) {
+        if (e->verb != OVERRIDE || e->team != w->team || e->response != ACCEPTED || role != NULL ||
+            w->now < e->t || w->now >= e->t + e->span || is_removed(w, e->user))
+            continue;
+        user = e->user;
+        *ret_cause = e;
+    }
+    return is_removed(w, user) ? 2 * first + 1 - user : user;
+}
+
+unsigned people_at(const struct watch *w, unsigned levels)
+{
+    int people[LEVELS] = {[PRIMARY] = w->primary,
+                          [SECONDARY] = w->team != TEAM_ROOT ? FIRST_MEMBER(w->team) + 2 : NOBODY,
+                          [ROOT] = RITA,
+                          [ASSIGNEE] = w->assignee,
+                          [ACKNOWLEDGER] = w->ack != NULL ? w->ack->by : NOBODY};
+    unsigned set = 0;
+
+    EACH_IN (levels, level)
+        set |= ONE(people[level]);
+    return set & ~ONE(NOBODY);
+}
+
+enum level first_level(const struct watch *w)
+{
+    return w->assignee != NOBODY ? ASSIGNEE : w->team == TEAM_ROOT ? ROOT : PRIMARY;
+}
+
+/* ---- The passage of time ---- */
+
+/* R6: Ends the acknowledgements of removed users. Returns whether none is left. */
+static bool remove_acknowledgers(struct watch *w)
+{
+    const struct event *left = NULL, *snooze = NULL;
+    int timeout = w->record->org.ack_timeout;
+    unsigned covered = 0;
+    bool any = false;
+
+    for (int user = ANN; user < USERS; user++) {
+        const struct event *e = w->acks[user];
+
+        if (e != NULL && is_removed(w, user)) {
+            w->acks[user] = NULL;
+            any = true;
+        } else if (e != NULL) {
+            covered |= w->covered_by[user];
+            left = left == NULL || e > left ? e : left;
+            snooze = e->verb == SNOOZE && (snooze == NULL || e > snooze) ? e : snooze;
+        }
+    }
+    if (!any || left == NULL)
+        return any;
+    w->ack = left;
+    w->covered &= covered;
+    w->is_snoozed = snooze != NULL;
+    if (snooze == NULL && left->t < w->reopened_at)
+        w->reopened_ack_ends = w->reopened_at + REOPEN_WINDOW_S;
+    w->ack_ends = snooze != NULL ? snooze->t + snooze->span
+                  : timeout > 0  ? left->t + timeout
+                                 : NEVER;
+    return false;
+}
+
+/* R8: Follows the holder and the people behind its steps. */
+static void follow_people(struct watch *w)
+{
+    const struct event *cause = NULL;
+    int owner = w->declared.team != TEAM_WEB ? w->declared.team
+                : reload(w, MOVE_WEB, 0, 0)  ? TEAM_NET
+                                             : TEAM_DB;
+    bool is_new = w->team == NO_TEAM,
+         moves = !w->is_reassigned && w->declared.verb != CREATE && w->team != owner;
+    bool lost_assignee = w->assignee != NOBODY && is_removed(w, w->assignee);
+    bool goes_to_root = w->goes_to_root;
+    int primary;
+
+    w->team = moves ? owner : w->team;
+    w->moved_at = moves && !is_new ? w->now : w->moved_at;
+    w->assignee = lost_assignee ? NOBODY : w->assignee;
+    /* The incident is triggered while new alerts page the acknowledger. */
+    if (moves && w->ack != NULL && w->step.check != NULL && w->new_alerts_at > w->acknowledged_at &&
+        other_reading(w)) {
+        set_acknowledgement_aside(w);
+        w->ack = NULL;
+    }
+    if (w->ack != NULL && remove_acknowledgers(w)) {
+        uses(w, FEATURE_RELOADS);
+        restart(w, ESCALATES, "acknowledger_removed");
+    } else if (((moves && !is_new) ||
+                (lost_assignee && (w->level == ASSIGNEE || w->level == NO_LEVEL))) &&
+               w->ack == NULL) {
+        uses(w, FEATURE_RELOADS);
+        restart(w, ESCALATES, moves ? "new_owner" : "successor");
+        w->goes_to_root = goes_to_root;
+        w->next |= w->team != TEAM_ROOT ? ONE(PRIMARY) : 0; /* The assignee may have been paged. */
+        w->step.senders = GLOBALS;                          /* R4: Standby knows no teams. */
+    }
+    primary = w->team != TEAM_ROOT ? find_primary(w, &cause) : NOBODY;
+    /* The shift may have changed just before the override was created. */
+    if (cause != NULL && cause->t == w->now && w->now == w->record->org.handoff)
+        promise(w, ESCALATES, "", ONE(FIRST_MEMBER(w->team) + 1), w->now)->is_optional = true;
+    if (primary == w->primary)
+        return;
+    w->former_primary = w->primary;
+    w->primary = primary;
+    w->primary_since = w->now;
+    /* The first step is skipped only while it pages the user who unacknowledged. */
+    if (w->level == NO_LEVEL && w->next == ONE(SECONDARY)) {
+        w->next |= ONE(PRIMARY);
+        allow_page(w, ONE(PRIMARY));
+    }
+    if (HAS(w->next, PRIMARY)) /* A page that was waiting for a digest now goes to the successor. */
+        w->step.due = (int)max_i64(w->step.due, w->now);
+    w->has_new_primary = !w->is_open || w->ack != NULL;
+    if (is_new || w->reassigned_at == w->now)
+        return;
+    uses(w, cause != NULL                      ? FEATURE_OVERRIDES
+            : w->now == w->record->org.handoff ? FEATURE_SCHEDULES
+                                               : FEATURE_RELOADS);
+    if (w->ack == NULL && w->level != NO_LEVEL && w->is_open) {
+        struct promise *p = promise(w, ESCALATES, "successor", ONE(primary), w->now);
+
+        p->is_optional = HAS(w->paged, primary) || !HAS(w->paged, w->former_primary) ||
+                         w->step.check == NULL || w->assignee != NOBODY || w->reopened_at == w->now;
+        p->cause = cause;
+    }
+}
+
+static unsigned silenced_alerts(struct watch *w)
+{
+    unsigned alerts = 0;
+
+    VEC_EACH (&w->record->events, const struct event, e) {
+        bool matches = e->incident != 0 ? e->incident == w->declared.incident
+                                        : e->team == w->declared.team && w->declared.verb != CREATE;
+
+        if (e->t > w->now)
+            break;
+        if (e->verb != SILENCE || e->response != ACCEPTED || w->now >= e->t + e->span || !matches)
+            continue;
+        if (e->t == w->now && w->now == max_i64(w->opened_at, w->reopened_at))
+            continue; /* The alert may have come first. */
+        if (e->t == w->now && w->suppressed == YES && other_reading(w))
+            continue; /* The previous silence may have ended first. */
+        if (e->nodes & EDGES)
+            alerts |= w->declared.verb != CREATE ? sites_of(e->nodes) : 0;
+        else if (e->team == w->team || e->team == TEAM_ROOT)
+            alerts |= EDGES;
+        uses(w, e->nodes & EDGES ? FEATURE_EDGE_SILENCES : FEATURE_GLOBAL_SILENCES);
+    }
+    return alerts;
+}
+
+/* R1 and R9: Records whether this incident inhibits its targets. */
+static void follow_as_source(struct watch *w)
+{
+    uint8_t *inhibits = &w->as_source->inhibits[w->now];
+    bool is_confirmed = next_contact(w->paths, w->path, w->now) == w->now;
+    bool has_responder = w->ack != NULL || (w->reached_in_round && w->step.check != NULL);
+    bool is_starting = w->level == NO_LEVEL
+                           ? w->now <= max_i64(w->step.made, w->reopened_at) + SOURCE_WAIT_S +
+                                           (w->record->org.digests ? DIGEST_S : 0)
+                           : w->now <= w->level_at + SOURCE_WAIT_S;
+    enum answer answer = w->audible == 0                                        ? NO
+                         : has_responder                                        ? YES
+                         : is_starting || (w->reached && w->step.check != NULL) ? MAYBE
+                                                                                : NO;
+
+    if (w->lost_at != NEVER || w->doubtful != 0 ||
+        (answer == YES && !(w->audible & ~silenced_alerts(w))) ||
+        (answer == YES && (!is_confirmed || w->paging == YES) && w->ack != NULL))
+        answer = MAYBE;
+    /* The last step of a policy that stops may have begun without a page that was sent. */
+    if (answer == YES && w->ack == NULL && HAS(w->record->org.stops, w->team) &&
+        w->begins <= w->now)
+        answer = MAYBE;
+    /* R1: A resolve that has not arrived leaves the inhibition unconfirmed. */
+    if (answer == NO && inhibits[-1] != NO && w->audible == 0 && w->resolved_at > 0 &&
+        next_contact(w->paths, w->path, w->resolved_at) >= w->now && !is_confirmed)
+        answer = MAYBE;
+    for (int site = 0; site < SITES && answer == NO && inhibits[-1] != NO && !w->is_open &&
+                       w->now < w->resolved_at + UNCONFIRMED_MAX_S;
+         site++) {
+        if ((w->path & OF_SITE(site)) &&
+            next_contact(w->paths, OF_SITE(site), w->resolved_at) > w->now)
+            answer = MAYBE;
+    }
+    if (next_contact(w->paths, w->path, (int)max_i64(0, w->now - UNCONFIRMED_MAX_S)) > w->now)
+        answer = NO;
+    if (answer == NO && inhibits[-1] == NO)
+        return;
+    *inhibits = (uint8_t)max_i64(*inhibits, answer);
+    /* A source that has reached no one only delays its targets while its own page is under way. */
+    if ((answer == NO && w->now != w->resolved_at) || (!w->reached && w->ack == NULL))
+        return;
+    /* An inhibition outlasts its source. It may also outlast any other reason to end. */
+    for (int t = 1; t < INHIBITION_LINGERS_S + SLACK_S && w->now + t <= RUN_MAX_S; t++)
+        inhibits[t] =
+            answer == NO && inhibits[-1] == YES && t < INHIBITION_LINGERS_S - EARLY_S ? YES : MAYBE;
+    w->as_source->path |= w->path;
+    w->as_source->features |= w->features;
+}
+
+/* R9: When a suppression ends, the current step is paged, and its delay starts again. */
+static void end_suppression(struct watch *w, bool is_certain)
+{
+    /* R7: A request that outranks the suppression has its own step. */
+    if (w->level == NO_LEVEL || w->ack != NULL || !w->is_open || w->outranks)
+        return;
+    w->may_repeat = true;
+    allow_page(w, ONE(w->level));
+    w->step.due = (int)max_i64(
+        w->step.due, w->now + w->record->org.delay[w->level == ROOT ? TEAM_ROOT : w->team]);
+    if (!is_certain || w->step.check == NULL)
+        return;
+    w->repeat_restarts_delay = true;
+    /* The next step may have begun before the suppression, without a page that was sent. */
+    w->not_before = w->not_before <= w->loud_at[SITES] + 1 ? 0 : w->step.due;
+    promise(w, ESCALATES, "suppression_ends", ANYONE, w->now);
+}
+
+static void follow_suppression(struct watch *w)
+{
+    enum kind kind = w->declared.kind;
+    enum answer before = w->suppressed;
+
+    w->audible =
+        w->is_open ? w->firing & ~w->dismissed & (w->outranks ? EDGES : ~silenced_alerts(w)) : 0;
+    w->is_low = kind == KIND_LOW || kind == KIND_LOW_SYMPTOM ||
+                (kind == KIND_NOISY && reload(w, LOWER_URGENCY, 0, 0));
+    w->is_waiting = kind == KIND_OFFICE && w->now < w->record->org.support_begins;
+    w->inhibited = kind >= KIND_SYMPTOM && !w->outranks ? w->source->inhibits[w->now] : NO;
+    if (w->inhibited == YES && w->source->inhibits[w->now + 1] != YES)
+        w->inhibited = MAYBE;
+    w->suppressed =
+        w->is_open && (w->audible == 0 || (w->is_waiting && !w->outranks)) ? YES : w->inhibited;
+    /* Suppressing a page needs agreement between nodes, and sending one does not. */
+    if (w->audible != 0 && w->inhibited == YES &&
+        is_faulty(w->paths, w->source->path | w->path, w->now - DIGEST_S, w->now))
+        w->suppressed = MAYBE;
+    w->may_repeat |= w->suppressed == MAYBE;
+    if (w->reopened_at == w->now && (w->resolved_while_suppressed || w->repeat_restarts_delay))
+        end_suppression(w, false);
+    if (w->suppressed != before && before != NO)
+        end_suppression(w, w->suppressed == NO &&
+                               w->now - max_i64(w->loud_at[SITES], w->reopened_at) > 1 &&
+                               !is_faulty(w->paths, w->path, w->loud_at[SITES], w->now));
+    if (kind == KIND_OFFICE && w->now == w->record->org.support_begins && w->outranks &&
+        other_reading(w))
+        restart(w, ESCALATES, "support_hours");
+    if (w->is_low || w->is_waiting)
+        uses(w, FEATURE_URGENCY);
+    if (w->inhibited == YES)
+        w->features |= w->is_open ? ONE(FEATURE_INHIBITION) | w->source->features : 0;
+    if (!w->is_low)
+        w->high_at = w->now;
+    else if (w->high_at == w->now - 1 && w->level != NO_LEVEL && w->ack == NULL &&
+             next_levels(w) == 0 && w->step.rule != TRUTHFUL) {
+        if (w->begins <= w->now)
+            allow_page(w, w->next);
+        w->step.check = NULL;
+        w->next = 0;
+    }
+    w->inhibited_at = w->inhibited != NO ? w->now : w->inhibited_at;
+}
+
+static void follow_acknowledgement(struct watch *w)
+{
+    if (w->aside.ack != NULL &&
+        (w->ack != NULL || (w->paging != NO && !(w->audible & ~w->aside.covered)))) {
+        if (other_reading(w)) {
+            w->ack = w->ack != NULL ? w->ack : w->aside.ack;
+            w->covered |= w->aside.covered;
+            w->is_snoozed |= w->aside.is_snoozed;
+            if (w->aside.is_snoozed && w->ack->verb != SNOOZE)
+                w->ack_ends = w->aside.ends;
+        }
+        if (w->ack != NULL || w->audible != 0)
+            w->aside.ack = NULL;
+    }
+    EACH_IN (w->audible & w->maybe_covered & ~w->covered, a)
+        w->covered |= other_reading(w) ? 0 : ONE(a);
+    w->maybe_covered &= ~w->audible;
+    if (w->ack != NULL && w->now >= min_i64(w->ack_ends, w->reopened_ack_ends)) {
+        if (w->step.check != NULL && w->step.due <= w->now)
+            allow_page(w, w->next);
+        w->cause = w->ack;
+        restart(w, ESCALATES, w->is_snoozed ? "snooze_ends" : "acknowledgement_ends");
+        if (w->next_standby_step - w->record->org.standby_delay > w->acknowledged_at)
+            continue_on_standby(w);
+    }
+    if (w->ack == NULL)
+        return;
+    if ((w->audible & ~w->covered) == 0) {
+        w->step.check = NULL;
+    } else if (w->step.check == NULL) {
+        w->cause = w->posts[__builtin_ctz(w->audible & ~w->covered)];
+        w->cause = w->cause > w->ack ? w->cause : w->ack;
+        promise_step(
+            w, PAGED, "new_alerts", ONE(ACKNOWLEDGER) | ONE(first_level(w)),
+            (int)max_i64(w->now + NEW_ALERTS_WAIT_S, w->new_alerts_at + w->new_alerts_interval));
+        w->step.due = (int)max_i64(w->step.due, w->next_standby_step);
+        w->step.wait = NEW_ALERTS_WAIT_S;
+        if (w->level != NO_LEVEL &&
+            w->level_at > w->ack->t) /* An unanswered escalation may continue. */
+            w->next |= next_levels(w);
+        w->step.cause = w->ack;
+    } else if (w->level == ACKNOWLEDGER && w->level_at >= w->step.made && w->now >= w->step.due) {
+        set_acknowledgement_aside(w);
+        restart(w, ESCALATES, "new_alerts_unanswered");
+        w->paged = ONE(w->aside.ack->by);
+    }
+}
+
+/* R4: Returns whether the global tier had the time to tell the site to hold these alerts. */
+static bool is_held(struct watch *w, int site)
+{
+    int told_at = w->now;
+
+    if (w->outranks || !(w->is_low || w->is_waiting || (w->inhibited == YES && w->audible != 0)) ||
+        !w->is_open) {
+        w->held_since = w->now;
+        return false;
+    }
+    while (told_at > w->held_since + SLACK_S &&
+           is_faulty(w->paths, OF_SITE(site), told_at, told_at))
+        told_at--;
+    EACH_IN (w->audible &OF_SITE(site), a) {
+        int received = NEVER;
+
+        EACH_IN (OF_SITE(site) & w->record->org.nodes, edge)
+            received = (int)min_i64(received, w->paths->at[w->now].connected & OF_SITE(site)
+                                                  ? w->posts[a]->t
+                                                  : received_at(w->paths, w->posts[a], (int)edge));
+        if (received + SLACK_S >= told_at)
+            return false;
+    }
+    return told_at > w->held_since + SLACK_S &&
+           (w->inhibited != YES || w->now < told_at + STANDBY_HOLD_S);
+}
+
+void expect_second(struct watch *w)
+{
+    unsigned unanswered;
+    enum answer before = w->paging;
+
+    follow_people(w);
+    follow_suppression(w);
+    follow_acknowledgement(w);
+    w->last_firing_at = w->firing & ~w->doubtful ? w->now : w->last_firing_at;
+    unanswered = w->audible & ~w->covered;
+    w->paging = unanswered == 0 || w->suppressed == YES                      ? NO
+                : w->suppressed == MAYBE || (unanswered & ~w->doubtful) == 0 ? MAYBE
+                                                                             : YES;
+    if (w->paging != NO)
+        w->loud_at[SITES] = w->now;
+    for (int site = 0; site < SITES; site++) {
+        if (!is_held(w, site) && (unanswered & ~w->covered_on_standby & OF_SITE(site)))
+            w->loud_at[site] = w->now;
+    }
+    if (w->paging == NO && before != NO) {
+        w->quiet = MET;
+        judge(w, QUIET, "", NOBODY, MET);
+    }
+    if (w->as_source != NULL)
+        follow_as_source(w);
+    for (int user = 0; user < 2 * USERS && w->now == w->resolved_at && !w->is_open; user++) {
+        const struct message *m = w->last_page[user / USERS][user % USERS];
+        struct promise *p;
+
+        if (m == NULL)
+            continue;
+        p = promise(w, ENDS,
+                    m->t <= max_i64(w->reassigned_at, w->moved_at) ? "former_holder_not_notified"
+                                                                   : "not_notified",
+                    ONE(m->to),
+                    w->now + (w->is_flapping ? REOPEN_WINDOW_S : 0) + NOTICE_MAX_S - SLACK_S);
+        p->what = A_NOTICE;
+        /* A standby incident that spans two teams resolves with the last of their alerts. */
+        p->is_optional = m->method == BY_STANDBY && w->declared.twin != 0;
+        p->senders = m->node < G1 ? sites_of(ONE(m->node)) : GLOBALS;
+        p->basis = (struct event){.t = m->t, .nodes = ONE(m->node)};
+    }
+}
