@@ -61,7 +61,7 @@ static void post_alert(struct sim *s, int incident, int alert)
 {
     struct world *w = world_of(s);
     const struct event *declared = &w->incidents[incident].declared;
-    const struct posted_alert *a = &w->incidents[incident].alerts[alert];
+    struct posted_alert *a = &w->incidents[incident].alerts[alert];
     unsigned site = OF_SITE((alert) / 2) & w->record.org.nodes, edges = running(s, a->edges);
     int one = pick_node(s, a->edges, site);
     struct buf b CLEARED = BUF_EMPTY;
@@ -70,6 +70,7 @@ static void post_alert(struct sim *s, int incident, int alert)
 
     if (declared->once)
         edges = one >= 0 ? ONE(one) : 0;
+    a->stale = a->firing ? a->edges : a->stale & ~edges;
     event = record_event(s, (struct event){.verb = a->firing ? FIRE : RESOLVE,
                                            .incident = incident,
                                            .alerts = ONE(alert),
@@ -113,8 +114,8 @@ void client_post(struct sim *s, const struct event *e)
             continue;
         a->firing = e->verb == FIRE;
         *(a->firing ? &a->starts : &a->ends) = e->t;
-        /* Prometheus keeps its edges while they are down, because they lack its last resolve. */
-        if (declared->once || (a->firing && running(s, a->edges) == a->edges))
+        /* Prometheus keeps its edges until all of them have received its last resolve. */
+        if (declared->once || (a->firing && a->stale == 0 && running(s, a->edges) == a->edges))
             a->edges = site & e->nodes ? site & e->nodes : site;
         post_alert(s, e->incident, (int)alert);
     }

@@ -42,6 +42,7 @@ void timeline_judge(const struct record *timeline, enum detail detail, struct ve
 struct posted_alert {
     bool firing;
     int starts, ends;
+    unsigned stale; /* The edges that were down at each post of the last resolve. */
     unsigned edges;
 };
 
