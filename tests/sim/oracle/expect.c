@@ -3,7 +3,7 @@
 #include "tests/sim/oracle/watch.h"
 
 enum {
-    NOTICE_DUE_S = 15,
+
     RETRY_S = 10,
 };
 
@@ -67,12 +67,12 @@ static const struct message *answered_message(struct watch *w, const struct even
 }
 
 /* R5: Returns the alerts that an answer covers in this incident. */
-static unsigned answered_alerts(struct watch *w, const struct event *e)
+static unsigned answered_alerts(struct watch *w, const struct message *m)
 {
-    const struct message *first = w->record->messages.v, *m = answered_message(w, e);
+    const struct message *first = w->record->messages.v;
     const struct message *opener = m;
     int changed_at = (int)max_i64(
-        w->opened_at - 1,
+        w->first_firing_at - 1,
         max_i64(w->is_gap_hidden && other_reading(w) ? 0 : w->reopened_at, w->reassigned_at));
     unsigned alerts = m->alerts[w->declared.incident];
 
@@ -108,17 +108,27 @@ static unsigned answered_alerts(struct watch *w, const struct event *e)
 }
 
 /* R4: Returns whether an acknowledgement on standby also stops the team's escalation. */
-static bool counts_for_team(const struct watch *w, const struct event *e, const struct message *m)
+static bool counts_for_team(struct watch *w, const struct event *e, const struct message *m)
 {
     bool is_shared = !m->is_digest && __builtin_popcount(m->incidents) > 1;
+    bool has_changed = false;
+
+    /* A resolve or a reassignment may have left the standby incident to a single team. */
+    VEC_EACH (&w->paths->record->events, const struct event, o)
+        has_changed |=
+            o->t <= e->t && HAS(m->incidents, o->incident) &&
+            (o->verb == REASSIGN ? o->team != NO_TEAM
+                                 : (o->verb == RESOLVE || o->verb == FORCE_RESOLVE) &&
+                                       o->incident != w->declared.incident && o->t >= m->t);
+    is_shared = is_shared && !(has_changed && other_reading(w));
 
     return !is_removed(w, e->by) && (!is_shared || (e->by - ANN) / 3 == w->team - TEAM_DB);
 }
 
 static void acknowledge(struct watch *w, const struct event *e)
 {
-    unsigned alerts =
-        e->verb == ANSWER ? answered_alerts(w, e) : (w->firing & ~w->dismissed) | !w->is_open;
+    const struct message *m = e->verb == ANSWER ? answered_message(w, e) : NULL;
+    unsigned alerts = m != NULL ? answered_alerts(w, m) : (w->firing & ~w->dismissed) | !w->is_open;
     int timeout = w->record->org.ack_timeout, node = __builtin_ctz(e->nodes);
 
     if (alerts == 0 || (e->response == NO_RESPONSE && other_reading(w)))
@@ -132,10 +142,10 @@ static void acknowledge(struct watch *w, const struct event *e)
     if (e->verb == ANSWER && w->new_alerts_at > w->record->messages.v[e->message].t &&
         (w->audible & ~alerts) && other_reading(w))
         return;
-    if (node < G1) {
+    if (m != NULL && node < G1) {
         alerts &= sites_of(e->nodes);
         w->covered_on_standby |= alerts;
-        if (!counts_for_team(w, e, &w->record->messages.v[e->message]))
+        if (!counts_for_team(w, e, m))
             return;
     }
     /* The rules leave open whether resolved alerts, and those of another site, are covered. */
@@ -205,8 +215,9 @@ static void escalate(struct watch *w)
         allow_page(w, ONE(PRIMARY));
     for (struct promise *p = w->promises; p < w->promises + ARRAY_SIZE(w->promises); p++)
         p->is_optional |= (p->what == A_CALL || p->people == ONE(w->request->by)) &&
-                          !p->is_requested;    /* The user may have been paged. */
-    if (was_acknowledged && levels != w->next) /* A policy that has ended starts again. */
+                          !p->is_requested; /* The user may have been paged. */
+    /* A policy that has ended starts again. */
+    if (w->level == NO_LEVEL || (was_acknowledged && levels != w->next))
         levels |= ONE(first_level(w));
     w->has_diverged |= levels != w->next;
     promise_step(w, TRUTHFUL, "escalate", levels, w->now);
@@ -262,6 +273,9 @@ static void request(struct watch *w, const struct event *e)
     w->is_reassigned |= e->team != NO_TEAM;
     w->assignee = e->user;
     w->reassigned_at = w->now;
+    w->reassignment = e;
+    /* A round may have begun without a page that the provider has seen. */
+    w->has_diverged |= e->user != NOBODY && w->level == SECONDARY && w->begins <= w->now;
     uses(w, FEATURE_REASSIGNMENT);
     restart(w, TRUTHFUL, "reassign");
     if (e->user != NOBODY) { /* The policy continues after the assignee. */
@@ -287,13 +301,13 @@ static void open_incident(struct watch *w, const struct event *e)
     w->is_open = true;
     w->is_flapping = w->is_reassigned = w->reached = w->has_diverged = false;
     w->outranks = e->verb == CREATE;
-    w->opened_at = w->now;
+    w->opened_at = w->first_firing_at = w->now;
     w->members = w->path = w->new_alerts_interval = 0;
     w->assignee = e->user;
     w->team = e->verb == CREATE && e->team != NO_TEAM ? e->team
               : e->verb == CREATE                     ? TEAM_ROOT
                                                       : NO_TEAM;
-    w->request = w->aside.ack = NULL;
+    w->request = w->reassignment = w->aside.ack = NULL;
     memset(w->last_page, 0, sizeof(w->last_page));
     memset(w->promises, 0, sizeof(w->promises));
     restart(w, e->verb == CREATE ? TRUTHFUL : PAGED, e->verb == CREATE ? "create" : "first_page");
@@ -308,7 +322,8 @@ static void fire_again(struct watch *w, const struct event *e)
     EACH_IN (w->record->org.nodes &GLOBALS, node)
         is_hidden |= resolve_known_at(w, (int)node) > w->resolved_at + EARLY_S;
     w->is_gap_hidden = is_hidden;
-    if (is_hidden && gap >= notice_due && other_reading(w)) {
+    w->is_gap_excused = is_hidden && gap >= notice_due && other_reading(w);
+    if (w->is_gap_excused) {
         judge(w, PAGED, "", NOBODY, HIDDEN_GAP);
         gap = gap > REOPEN_WINDOW_S && other_reading(w) ? notice_due : 0;
     } else if ((abs(gap - notice_due) <= EARLY_S || abs(gap - REOPEN_WINDOW_S) <= EARLY_S) &&
@@ -438,6 +453,7 @@ static void force_resolve(struct watch *w, const struct event *e)
     w->cause = w->posts[__builtin_ctz(unknown)];
     open_incident(w, w->cause);
     w->members = unknown;
+    w->first_firing_at = w->cause->t;
     w->path = sites_of(unknown);
     continue_on_standby(w);
 }

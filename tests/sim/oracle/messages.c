@@ -96,9 +96,8 @@ static bool is_mark_explained(const struct paths *p, const struct message *m)
     VEC_EACH (&p->record->events, const struct event, e)
         is_explained |= explains(e, m, since);
     if (m->mark == MARKED_SITE_SILENT)
-        return was_unreachable(p, m, OF_SITE(0), QUIET_AFTER_S) ||
-               ((p->record->org.nodes & OF_SITE(1)) &&
-                was_unreachable(p, m, OF_SITE(1), QUIET_AFTER_S));
+        return was_unreachable(p, m, OF_SITE(0), 1) ||
+               ((p->record->org.nodes & OF_SITE(1)) && was_unreachable(p, m, OF_SITE(1), 1));
     return is_explained;
 }
 

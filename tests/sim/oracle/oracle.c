@@ -148,6 +148,24 @@ static uint64_t best_readings(struct watch start, struct verdict *v)
     return best.readings;
 }
 
+/* Several readings may explain a source's messages. Its targets are certain only where they agree.
+ */
+static void add_other_readings(struct watch start, int readings_n)
+{
+    struct source *known = start.as_source, other;
+    struct verdict v;
+    uint64_t best = start.readings;
+
+    start.as_source = &other;
+    for (int i = 0; i < readings_n; i++) {
+        start.readings = best ^ UINT64_C(1) << i;
+        (void)follow(start, &v);
+        for (int t = 0; t <= RUN_MAX_S && v.failures_n == 0; t++)
+            known->inhibits[t] =
+                known->inhibits[t] == other.inhibits[t] ? other.inhibits[t] : MAYBE;
+    }
+}
+
 static unsigned judge_incident(struct watch start, struct verdict *total)
 {
     struct verdict *v = xmalloc(sizeof(*v));
@@ -162,6 +180,8 @@ static unsigned judge_incident(struct watch start, struct verdict *total)
     start.record = &own;
     start.readings = best_readings(start, v);
     best = follow(start, v);
+    if (start.as_source != NULL)
+        add_other_readings(start, best.readings_n);
     for (size_t i = 0; i < v->failures_n && total->failures_n < ARRAY_SIZE(total->failures); i++)
         total->failures[total->failures_n++] = v->failures[i];
     tally_add(&total->tally, &v->tally);

@@ -66,6 +66,22 @@ static bool keep_promises(struct watch *w, const struct message *m)
     return is_named;
 }
 
+static bool is_unsettled(const struct message *m)
+{
+    return m->delivery == TO_BE_RETRIED || m->is_unconfirmed;
+}
+
+/* Returns whether the message replaces a text that was being retried when the urgency dropped. */
+static bool replaces_text(const struct watch *w, const struct message *m)
+{
+    for (const struct message *o = m; m->method == BY_MAIL && o-- > w->record->messages.v;) {
+        if (o->to == m->to && o->is_page && o->method != BY_CALL &&
+            HAS(o->incidents, w->declared.incident))
+            return o->method == BY_TEXT && is_unsettled(o);
+    }
+    return false;
+}
+
 /* Returns the latest earlier attempt to send the same page, preferring one that was delivered. */
 static const struct message *earlier_copy(const struct watch *w, const struct message *m)
 {
@@ -191,7 +207,7 @@ static unsigned levels_of(const struct watch *w, const struct message *m)
     for (int level = PRIMARY; level < LEVELS; level++)
         levels |= HAS(people_at(w, ONE(level)), m->to) ? ONE(level) : 0;
     if ((int)m->to == w->former_primary && w->now - w->primary_since <= QUIET_AFTER_S &&
-        w->primary_since > w->reassigned_at)
+        w->primary_since > max_i64(w->reassigned_at, w->moved_at))
         levels |= ONE(PRIMARY);
     return levels;
 }
@@ -318,7 +334,7 @@ static bool is_responder(const struct watch *w, const struct message *m)
     return false;
 }
 
-static void promise_call(struct watch *w, const struct message *m, bool is_requested)
+static void promise_call(struct watch *w, const struct message *m, bool is_requested, int began)
 {
     struct promise *p;
 
@@ -330,12 +346,13 @@ static void promise_call(struct watch *w, const struct message *m, bool is_reque
     p->is_requested = is_requested;
     /* The rules don't say whether a repeated page starts the notification rules again. */
     p->is_optional = w->declared.kind == KIND_NOISY || m->delivery == TO_BE_RETRIED ||
-                     (!is_requested && (HAS(w->paged, m->to) || w->level_at != w->now));
+                     (!is_requested &&
+                      (HAS(w->paged, m->to) || w->level_at != w->now || is_unaware(w, m->node)));
     /* The call can overtake a text that waited for a digest. */
     for (const struct message *o = w->record->messages.v; o < m; o++)
         p->is_optional |= o->method == BY_CALL && o->to == m->to &&
                           HAS(o->incidents, w->declared.incident) &&
-                          m->t - o->t <= DIGEST_S + SLACK_S;
+                          o->t >= min_i64(began, m->t - DIGEST_S - SLACK_S);
 }
 
 static void judge_notice(struct watch *w, const struct message *m)
@@ -349,7 +366,8 @@ static void judge_notice(struct watch *w, const struct message *m)
         m->node >= G1 || !(w->paths->at[w->now].connected & w->path) ? w->now : w->notified_at;
     w->notified_by |= ONE(m->node);
     /* A node that lacks one site's alerts has seen the incident resolve. */
-    w->is_flapping |= w->is_open && m->node >= G1 && is_unaware(w, m->node) && other_reading(w);
+    w->is_flapping |= w->is_open && m->node >= G1 &&
+                      (is_unaware(w, m->node) || !(w->firing & ~w->doubtful)) && other_reading(w);
     w->last_page[m->method == BY_STANDBY][m->to] = NULL;
     /* A user who was wrongly notified may be paged again. */
     w->may_repeat |= w->is_open && m->node >= G1 && HAS(levels_of(w, m), w->level);
@@ -366,6 +384,7 @@ void pages_judge(struct watch *w, const struct message *m)
     const struct message *first = earlier_copy(w, m);
     bool is_requested = is_responder(w, m), is_named;
     unsigned sites = 0;
+    int began = (int)max_i64(w->begins, w->step.made);
 
     /* Each standby page starts a delay, also if it is a copy or its sender could not know better.
      */
@@ -381,6 +400,12 @@ void pages_judge(struct watch *w, const struct message *m)
     if (!m->is_page) {
         judge_notice(w, m);
         return;
+    }
+    /* R6: The acknowledgement ends when a node learns of the gap that it could not see. */
+    if (w->is_gap_excused && w->is_open && w->ack != NULL && w->ack->t < w->reopened_at &&
+        m->node >= G1 && other_reading(w)) {
+        restart(w, PAGED, "fires_after_acknowledgement");
+        expect_second(w);
     }
     if (is_quiet(w, m) && !is_requested) {
         object(w, m, QUIET, why_quiet(w, m));
@@ -398,8 +423,12 @@ void pages_judge(struct watch *w, const struct message *m)
         if (first->delivery == TO_BE_RETRIED || first->node != m->node)
             (void)keep_promises(w, m);
         /* The retries have ended without a delivery. */
-        if (first->delivery == TO_BE_RETRIED && m->delivery == UNDELIVERED)
+        if (is_unsettled(first) && m->delivery == UNDELIVERED)
             w->not_before = w->begins = 0;
+        /* A page that is still being retried also serves a later step for the same user. */
+        if (is_unsettled(first) && m->node >= G1 && w->step.check != NULL &&
+            (levels_of(w, m) & w->next) && w->now >= w->begins && other_reading(w))
+            judge_policy_page(w, m, false);
         /* Two nodes may each have taken this step, and each has its own timer. */
         if (first->node != m->node && first->mark != UNMARKED && m->node >= G1 &&
             other_reading(w)) {
@@ -408,7 +437,7 @@ void pages_judge(struct watch *w, const struct message *m)
             judge_policy_page(w, m, true);
         }
     } else {
-        is_named = keep_promises(w, m);
+        is_named = keep_promises(w, m) || replaces_text(w, m);
         judge(w, ONCE, "", m->to, MET);
         if (m->method == BY_STANDBY)
             judge_standby_page(w, m);
@@ -416,7 +445,7 @@ void pages_judge(struct watch *w, const struct message *m)
             judge_policy_page(w, m, is_named);
         if (m->delivery == TO_BE_RETRIED)
             promise(w, PAGED, "retry", ANYONE, w->now);
-        promise_call(w, m, is_requested);
+        promise_call(w, m, is_requested, began);
         w->paged |= m->method != BY_STANDBY && w->paging != NO ? ONE(m->to) : 0;
     }
     EACH_IN (m->method != BY_STANDBY && m->method != BY_CALL && w->path != 0 && w->lost_at == NEVER

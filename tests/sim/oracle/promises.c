@@ -159,6 +159,9 @@ static int limit(const struct watch *w, const struct promise *p, enum outcome *r
     EACH_IN (senders_of(w, p), node) {
         informed[0][node] = basis_known_at(w, p, (int)node);
         informed[1][node] = is_action ? known_at(w->paths, p->cause, (int)node) : 0;
+        if (w->reassignment != NULL && node >= G1 && p->what != A_NOTICE)
+            informed[1][node] =
+                (int)max_i64(informed[1][node], known_at(w->paths, w->reassignment, (int)node));
     }
     *ret_excuse = MET;
     for (int t = p->due; t <= min_i64(end, w->record->end); t++) {

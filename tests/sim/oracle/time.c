@@ -190,6 +190,24 @@ static unsigned silenced_alerts(struct watch *w)
     return alerts;
 }
 
+/* Returns whether a disconnected site, or a connected edge, still reports a resolved alert. */
+static bool is_resolve_under_way(const struct watch *w)
+{
+    if (w->is_open || w->now >= w->resolved_at + UNCONFIRMED_MAX_S)
+        return false;
+    EACH_IN (w->members, a) {
+        unsigned site = sites_of(ONE(a));
+
+        if (next_contact(w->paths, site, w->resolved_at) > w->now)
+            return true;
+        EACH_IN (site & w->paths->at[w->now].connected & (w->declared.once ? EDGES : 0), edge) {
+            if (received_at(w->paths, w->posts[a], (int)edge) > w->now)
+                return true;
+        }
+    }
+    return false;
+}
+
 /* R1 and R9: Records whether this incident inhibits its targets. */
 static void follow_as_source(struct watch *w)
 {
@@ -214,16 +232,8 @@ static void follow_as_source(struct watch *w)
         w->begins <= w->now)
         answer = MAYBE;
     /* R1: A resolve that has not arrived leaves the inhibition unconfirmed. */
-    if (answer == NO && inhibits[-1] != NO && w->audible == 0 && w->resolved_at > 0 &&
-        next_contact(w->paths, w->path, w->resolved_at) >= w->now && !is_confirmed)
+    if (answer == NO && inhibits[-1] != NO && is_resolve_under_way(w))
         answer = MAYBE;
-    for (int site = 0; site < SITES && answer == NO && inhibits[-1] != NO && !w->is_open &&
-                       w->now < w->resolved_at + UNCONFIRMED_MAX_S;
-         site++) {
-        if ((w->path & OF_SITE(site)) &&
-            next_contact(w->paths, OF_SITE(site), w->resolved_at) > w->now)
-            answer = MAYBE;
-    }
     if (next_contact(w->paths, w->path, (int)max_i64(0, w->now - UNCONFIRMED_MAX_S)) > w->now)
         answer = NO;
     if (answer == NO && inhibits[-1] == NO)
@@ -291,6 +301,8 @@ static void follow_suppression(struct watch *w)
         uses(w, FEATURE_URGENCY);
     if (w->inhibited == YES)
         w->features |= w->is_open ? ONE(FEATURE_INHIBITION) | w->source->features : 0;
+    if (w->is_low && w->high_at == w->now - 1) /* Each contact method has its own digests. */
+        w->step.due = (int)max_i64(w->step.due, w->now);
     if (!w->is_low)
         w->high_at = w->now;
     else if (w->high_at == w->now - 1 && w->level != NO_LEVEL && w->ack == NULL &&
@@ -415,6 +427,7 @@ void expect_second(struct watch *w)
                     ONE(m->to),
                     w->now + (w->is_flapping ? REOPEN_WINDOW_S : 0) + NOTICE_MAX_S - SLACK_S);
         p->what = A_NOTICE;
+        p->wait = NOTICE_DUE_S;
         /* A standby incident that spans two teams resolves with the last of their alerts. */
         p->is_optional = m->method == BY_STANDBY && w->declared.twin != 0;
         p->senders = m->node < G1 ? sites_of(ONE(m->node)) : GLOBALS;

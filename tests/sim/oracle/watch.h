@@ -10,6 +10,7 @@ enum {
     EARLY_S = 2, /* Rounding to seconds can make a message look this early. */
     QUIET_AFTER_S = 8,
     DIGEST_S = 60,
+    NOTICE_DUE_S = 15,
     NEW_ALERTS_WAIT_S = 30,
     DUTY_RETURNS_S = 300, /* R3 */
     UNCONFIRMED_MAX_S = 600,
@@ -62,12 +63,13 @@ struct watch {
     unsigned firing, doubtful, dismissed, audible, members, path;
     unsigned covered, maybe_covered, covered_on_standby;
     const struct event *posts[ALERTS], *end;
-    int last_firing_at; /* The last second at which a sender had a firing alert. */
-    bool is_open, is_flapping, is_gap_hidden, resolved_while_suppressed;
+    int first_firing_at; /* It precedes opened_at if a forced resolve missed an alert. */
+    int last_firing_at;  /* The last second at which a sender had a firing alert. */
+    bool is_open, is_flapping, is_gap_hidden, is_gap_excused, resolved_while_suppressed;
     int opened_at, moved_at, resolved_at, notified_at, acknowledged_at, reopened_at, reassigned_at;
     const struct event *cause; /* The event that last changed the state. */
 
-    const struct event *ack, *request;
+    const struct event *ack, *request, *reassignment;
     const struct event *acks[USERS]; /* Each user's part of `ack` and of `covered`. */
     unsigned covered_by[USERS];
     int ack_ends, reopened_ack_ends, new_alerts_at, new_alerts_interval;
