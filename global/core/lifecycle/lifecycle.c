@@ -139,6 +139,11 @@ static struct incident *incident_for(struct global *g, struct dedup *d,
     if (i != NULL && !i->forced &&
         reopen_within_window(i->resolved_mono_ms, node_config(g)->reopen_window_ms, node_now(g)) &&
         !(d->mirror_open && d->mirror_generation > i->generation)) {
+        if (i->rule_name[0] == '\0') { /* The incident was recovered, and mirrors name no rule. */
+            free(i->rule_name);
+            i->rule_name = xstrndup(subject->rule.p, subject->rule.n);
+            incident_bind(g, i);
+        }
         ack_reopen_after(g, i, NULL,
                          sent_pages_show_resolved(i) ? TIME_NEVER
                                                      : node_now(g).mono_ms - i->resolved_mono_ms);

@@ -4,6 +4,7 @@
 #include "common/base/vec.h"
 #include "common/core/integrations/notice_alert_selection.h"
 #include "global/core/config/config.h"
+#include "global/core/incident/action_log.h"
 #include "global/core/incident/incident.h"
 #include "global/core/incident/incident_table.h"
 #include "global/core/incident/system_alert.h"
@@ -55,8 +56,7 @@ static struct incident *recover(struct global *g, struct dedup *d, const struct 
     i->title = xstrdup(title);
     if (remote->system != NULL)
         i->system = system_alert_new(remote->system->labels, remote->system->summary);
-    i->owner.n = remote->owner.n;
-    memcpy(i->owner.by, remote->owner.by, sizeof(i->owner.by));
+    i->owner = remote->owner;
     i->opened_wall_ms = remote->opened_wall_ms;
     i->step_mono_ms = i->step_received_mono_ms = node_now(g).mono_ms;
     i->resolved = i->recovered = true;
@@ -70,6 +70,7 @@ static struct incident *recover(struct global *g, struct dedup *d, const struct 
         g, i, out, "resolved", STR_EMPTY,
         STR("this node had lost the incident and recovered it from the other nodes"));
     incident_log(g, i, out, "recovered");
+    actions_merge_mirrors(g, i, out);
     incident_changed(g, i);
     return i;
 }
