@@ -33,8 +33,7 @@
 struct owners {
     uint64_t agreed; /* The last global_config.ownership_hash that all live nodes agreed on. */
     uint64_t files_generation; /* The file_hashes_generation at that time. */
-    int64_t check_mono_ms;
-    bool is_reviewing; /* Some incidents have not been reviewed since `agreed` was set. */
+    bool is_reviewing;         /* Some incidents have not been reviewed since `agreed` was set. */
 };
 
 struct owners *owners_new(void)
@@ -219,21 +218,24 @@ int64_t owners_step(struct global *g, struct out *out)
     if (t->agreed == node_config(g)->ownership_hash &&
         t->files_generation == file_hashes_generation(g))
         return t->is_reviewing ? review_slice(g, out) : TIME_NEVER;
-    if (node_now(g).mono_ms < t->check_mono_ms)
-        return t->check_mono_ms;
-    if (!nodes_agree(g)) {
-        t->check_mono_ms = node_now(g).mono_ms + CHECK_INTERVAL_MS;
-        return t->check_mono_ms;
-    }
+    if (!nodes_agree(g))
+        return node_now(g).mono_ms + CHECK_INTERVAL_MS;
     t->agreed = node_config(g)->ownership_hash;
     t->files_generation = file_hashes_generation(g);
     t->is_reviewing = true;
     return review_slice(g, out);
 }
 
-void owners_on_config(struct global *g)
+int64_t owner_decided_mono(const struct global *g, const struct incident *i)
 {
-    node_owners(g)->check_mono_ms = 0;
+    int64_t limit_ms =
+        max_i64(node_context(g)->configured_mono_ms, node_context(g)->started_mono_ms) +
+        TAKEOVER_MS;
+
+    if (node_now(g).mono_ms >= limit_ms || i->owner.config_hash == node_config(g)->ownership_hash ||
+        i->at.step < 0 || incident_assigned_team(g, i) != NULL)
+        return 0;
+    return incident_expected_owner(g, i) != i->team ? limit_ms : 0;
 }
 
 bool owner_merge(struct global *g, struct incident *i, const struct incident *remote,

@@ -36,8 +36,9 @@ void owner_review(struct global *g, struct incident *i, struct out *out);
 /* Runs owner_review for all incidents after a configuration change, once the live nodes agree on
  * the configuration. Returns the next wake-up time. */
 int64_t owners_step(struct global *g, struct out *out);
-/* Makes owners_step check the other nodes' configurations immediately. Call it after a reload. */
-void owners_on_config(struct global *g);
+/* Returns until when the next step waits because the incident is about to move to another team, or
+ * 0. */
+int64_t owner_decided_mono(const struct global *g, const struct incident *i);
 /* Reassign the incident to a team or to a user, at a user's request. The caller revokes the
  * acks. */
 void owner_reassign_to_team(struct global *g, struct incident *i, struct str team, struct out *out);

@@ -130,7 +130,6 @@ void incident_on_config(struct global *g, const struct global_config *old, struc
     if (owners_changed) /* Incidents move only when all nodes have reported the change. */
         node_status_changed_urgently(g);
     node_status_changed(g);
-    owners_on_config(g);
 }
 
 /* This event is rare, so it is acceptable to visit all incidents. This node may now have to take
@@ -158,8 +157,14 @@ void incidents_escalate(struct global *g, struct out *out)
 {
     struct incident *i;
 
-    while ((i = incident_pop_due(g)) != NULL)
-        escalate_fire(g, i, out);
+    while ((i = incident_pop_due(g)) != NULL) {
+        int64_t decided_ms = owner_decided_mono(g, i);
+
+        if (decided_ms != 0)
+            incident_due(g, i, decided_ms);
+        else
+            escalate_fire(g, i, out);
+    }
 }
 
 /* Recomputes the incident's pages and its next step. The order matters, because each call depends
