@@ -302,42 +302,19 @@ bool dedup_link(struct global *g, struct str key, struct str to)
     return true;
 }
 
-static bool is_open_or_may_reopen(const struct global *g, const struct dedup *d)
+struct dedup *dedup_linked(const struct global *g, const struct dedup *d)
 {
-    const struct incident *i = d != NULL ? d->last : NULL;
-
-    return i != NULL && (!i->resolved || (!i->forced && node_now(g).mono_ms - i->resolved_mono_ms <
-                                                            node_config(g)->reopen_window_ms));
-}
-
-static struct dedup *linked_entry(const struct global *g, const struct dedup *d)
-{
-    struct dedup *to = d->linked_key[0] != '\0' ? dedup_find(g, str_from(d->linked_key)) : NULL;
-
-    return is_open_or_may_reopen(g, to) ||
-                   (to != NULL && to->mirror_open && to->mirror_generation > to->generation)
-               ? to
-               : NULL;
-}
-
-struct dedup *dedup_follow_link(struct global *g, struct str key)
-{
-    struct dedup *d = dedup_get(g, key), *to;
-
-    if (d->last != NULL && !d->last->resolved)
-        return d;
-    to = linked_entry(g, d);
-    if (to == NULL)
-        d->linked_key[0] = '\0';
-    return to != NULL ? to : d;
+    return d->linked_key[0] != '\0' ? dedup_find(g, str_from(d->linked_key)) : NULL;
 }
 
 /* Returns whether the entry can be deleted. It is kept while another node has the incident open,
  * and for the retention period after that node has resolved it. */
 static bool is_idle(const struct global *g, const struct dedup *d)
 {
+    const struct dedup *to = dedup_linked(g, d);
+
     if (d->incidents_n > 0 || node_now(g).mono_ms - d->idle_mono_ms < DEDUP_KEPT_MS ||
-        linked_entry(g, d) != NULL)
+        (to != NULL && (to->last != NULL || to->mirror_open)))
         return false;
     return d->mirror_generation == 0 ||
            (!d->mirror_open && node_now(g).wall_ms - d->mirror_resolved_wall_ms >

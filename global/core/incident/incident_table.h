@@ -95,10 +95,8 @@ struct dedup *dedup_get(struct global *g, struct str key);
 /* Sends alerts with dedup key `key` to the incident of key `to`, for as long as that incident is
  * open or can reopen. Returns false if both keys are the same. */
 bool dedup_link(struct global *g, struct str key, struct str to);
-/* Returns the entry whose incident receives the alerts of `key`. That is the linked entry (see
- * dedup_link) if the link is still valid and the key has no open incident, and otherwise the key's
- * own entry. */
-struct dedup *dedup_follow_link(struct global *g, struct str key);
+/* Returns the entry that `d` is linked to, or NULL. */
+struct dedup *dedup_linked(const struct global *g, const struct dedup *d);
 /* Deletes the entries that have no incident and whose generation number is not needed anymore. */
 void dedups_purge(struct global *g);
 size_t dedup_count(const struct global *g);

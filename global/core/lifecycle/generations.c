@@ -3,6 +3,7 @@
 #include "common/base/vec.h"
 #include "common/core/escalation/reopen.h"
 #include "global/core/config/config.h"
+#include "global/core/incident/force_resolved_alerts.h"
 #include "global/core/incident/grouping.h"
 #include "global/core/incident/incident_table.h"
 #include "global/core/incident/refire_gap.h"
@@ -78,16 +79,40 @@ void generation_reuse(struct global *g, struct incident *i)
     incident_move_last(g, i);
 }
 
-void generation_adjust_resolved_time(const struct global *g, struct incident *last,
-                                     const struct member *m)
+int64_t generation_resolved_mono(const struct global *g, const struct incident *last,
+                                 const struct member *m)
 {
     if (incident_has_paged_or_acked(last, m))
-        last->resolved_mono_ms = node_now(g).mono_ms;
+        return node_now(g).mono_ms;
     /* This node's clock has gone back, so a restart has lost the age of the resolve. */
-    else if (last->resolved_wall_ms > node_now(g).wall_ms &&
-             m->s.starts_wall_ms >= last->resolved_wall_ms + node_config(g)->reopen_window_ms)
-        last->resolved_mono_ms -= node_config(g)->reopen_window_ms;
-    else /* The time that the alert has spent in a backlog is not part of the gap. */
-        last->resolved_mono_ms = min_i64(last->resolved_mono_ms + member_backlog_ms(g, m),
-                                         node_now(g).mono_ms - incident_pause_ms(g, last, m));
+    if (last->resolved_wall_ms > node_now(g).wall_ms &&
+        m->s.starts_wall_ms >= last->resolved_wall_ms + node_config(g)->reopen_window_ms)
+        return last->resolved_mono_ms - node_config(g)->reopen_window_ms;
+    /* The time that the alert has spent in a backlog is not part of the gap. */
+    return min_i64(last->resolved_mono_ms + member_backlog_ms(g, m),
+                   node_now(g).mono_ms - incident_pause_ms(g, last, m));
+}
+
+bool generation_continues(const struct global *g, const struct dedup *d, const struct member *m)
+{
+    const struct incident *i = d->last;
+
+    if (d->mirror_generation > d->generation)
+        return d->mirror_open || reopens(g, d->mirror_resolved_wall_ms, d->mirror_forced);
+    if (i == NULL || !i->resolved)
+        return i != NULL;
+    if (!m->s.firing && m->s.first_seen_wall_ms <= i->resolved_wall_ms)
+        return true;
+    return i->forced ? forced_alerts_contain(i, m)
+                     : reopen_within_window(generation_resolved_mono(g, i, m),
+                                            node_config(g)->reopen_window_ms, node_now(g));
+}
+
+struct dedup *generation_key_for(struct global *g, struct str key, const struct member *m)
+{
+    struct dedup *d = dedup_get(g, key), *to = dedup_linked(g, d);
+
+    return to != NULL && (d->last == NULL || d->last->resolved) && generation_continues(g, to, m)
+               ? to
+               : d;
 }

@@ -8,6 +8,7 @@
 #pragma once
 
 #include "common/base/base.h"
+#include "common/base/str.h"
 
 struct arena;
 struct dedup;
@@ -25,12 +26,17 @@ bool generation_is_untouched(const struct global *g, const struct incident *i);
 bool generation_is_unused(const struct global *g, const struct incident *i);
 /* Resets a resolved incident so that a new incident can reuse its generation number. */
 void generation_reuse(struct global *g, struct incident *i);
-/* Adjusts when the key's last incident counts as resolved, now that member `m` is firing. If the
+/* Returns when the key's last incident counts as resolved, now that member `m` is firing. If the
  * senders' timestamps show a longer pause than this node observed, the time moves back. If this
  * firing has already been paged or acknowledged as part of that incident, the time moves to the
  * present, so the incident reopens. */
-void generation_adjust_resolved_time(const struct global *g, struct incident *last,
-                                     const struct member *m);
+int64_t generation_resolved_mono(const struct global *g, const struct incident *last,
+                                 const struct member *m);
+/* Returns whether the firing of `m` belongs to the newest generation of `d` on any node. */
+bool generation_continues(const struct global *g, const struct dedup *d, const struct member *m);
+/* Returns the entry whose incident receives `m`, which has `key`. That is the linked entry (see
+ * dedup_link) if its incident continues and `key` has no open incident. */
+struct dedup *generation_key_for(struct global *g, struct str key, const struct member *m);
 
 /* Returns whether a mirror shows that the incident for `m` resolved after the alert was first seen.
  * This detects an outdated firing report from an edge that was restored from a backup. `m` does not

@@ -88,6 +88,8 @@ void incident_send_mirror(struct global *g, struct incident *i, struct out *out)
     /* An edge that has received the mirror once must also learn that the incident is resolved. */
     bool to_all =
         i->system != NULL || (sent != NULL && sent->all_sites) || unreachable_needs_relay(g, i);
+    const struct member *any =
+        TAILQ_EMPTY(&i->holding) ? TAILQ_FIRST(&i->members) : TAILQ_FIRST(&i->holding);
     bool fits = false;
 
     i->mirrored_ack_timeout_ms = escalate_policy(g, i, i->at.phase)->ack_timeout_ms;
@@ -112,9 +114,8 @@ void incident_send_mirror(struct global *g, struct incident *i, struct out *out)
         incident_write_mirrored(&w, i, brevity);
         if (brevity < NO_SITES)
             cleared_streams_write(&w, g, i);
-        if (i->owner.linked && !i->resolved && !TAILQ_EMPTY(&i->holding))
-            json_put_str(&w, "current_key",
-                         incident_key_of(g, TAILQ_FIRST(&i->holding), out_arena(out)));
+        if (i->owner.linked && any != NULL)
+            json_put_str(&w, "current_key", incident_key_of(g, any, out_arena(out)));
         if (brevity < NO_KNOWN && incident_is_manual(i))
             manual_incident_write_mirrored(&w, i);
         json_close_object(&w);
@@ -501,14 +502,10 @@ static enum merge_result merge_mirror(struct global *g, const struct mirror_upda
     } else if (!is_abandoned(g, i, remote, u->origin)) {
         struct dedup *d = record_generation(g, remote, u->origin);
         struct incident *last = d->last;
+        struct str current_key = STR_EMPTY;
 
         mirror_note_end(u, remote->resolved ? remote->resolved_wall_ms : 0);
         if (i == NULL) {
-            struct str current_key = STR_EMPTY;
-
-            if (JSON_GET(o, NULL, INTO("current_key", &current_key)) == 0 &&
-                current_key.n == DEDUP_KEY_N)
-                incident_follow_key(g, d, current_key, out);
             manual_incident_read_mirrored(o, a, remote);
             i = create_missing(g, u, d, remote, out);
         }
@@ -525,6 +522,9 @@ static enum merge_result merge_mirror(struct global *g, const struct mirror_upda
             if (u->own)
                 timeline_recover_own(g, i, o, out);
         }
+        if (JSON_GET(o, NULL, INTO("current_key", &current_key)) == 0 &&
+            current_key.n == DEDUP_KEY_N && remote->generation >= d->generation)
+            incident_follow_key(g, d, current_key, out);
     }
     incident_free(remote);
     return MERGE_CHANGED;

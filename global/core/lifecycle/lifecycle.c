@@ -330,7 +330,7 @@ static struct incident *forced_original(const struct global *g, const struct mem
 void lifecycle_join(struct global *g, struct member *m, struct out *out)
 {
     struct subject subject = subject_of(g, m, out_arena(out));
-    struct dedup *d = dedup_follow_link(g, subject.key);
+    struct dedup *d = generation_key_for(g, subject.key, m);
     struct incident *forced = forced_original(g, m), *last = forced != NULL ? forced : d->last,
                     *old, *i;
     bool over = last != NULL && last->resolved;
@@ -342,9 +342,10 @@ void lifecycle_join(struct global *g, struct member *m, struct out *out)
     else if (last != NULL && m->incident == last && incident_has_hidden_pause(g, last, m))
         continue_after_pause(g, last, m, out);
     else if (last != NULL && last->resolved)
-        generation_adjust_resolved_time(g, last, m);
+        last->resolved_mono_ms = generation_resolved_mono(g, last, m);
     i = stays_resolved ? last : incident_for(g, d, &subject, out);
     ANALYZER_ASSUME(i != NULL);
+    i->owner.linked |= !str_eq_c(subject.key, i->dedup_key);
     /* This node knows the incident only from mirrors, for example after a database loss, so it may
      * have missed a resolve. Restart the policy as lifecycle_reopen does. */
     if (i->members_n == 0 && escalate_ended_before(g, i, m))
@@ -374,7 +375,7 @@ void lifecycle_join(struct global *g, struct member *m, struct out *out)
 struct incident *incident_for_resolved_member(struct global *g, struct member *m, struct out *out)
 {
     struct subject subject = subject_of(g, m, out_arena(out));
-    struct dedup *d = dedup_follow_link(g, subject.key);
+    struct dedup *d = generation_key_for(g, subject.key, m);
     struct incident *i = d->last;
 
     if (i == NULL || (i->resolved && m->s.first_seen_wall_ms >
@@ -511,10 +512,10 @@ void incident_follow_key(struct global *g, struct dedup *d, struct str current_k
     struct incident *own = dedup_get(g, current_key)->last;
     struct member *m, *next;
 
-    if (!d->mirror_open || d->mirror_generation <= d->generation ||
-        !dedup_link(g, current_key, (struct str){d->key, DEDUP_KEY_N}) ||
+    if (!dedup_link(g, current_key, (struct str){d->key, DEDUP_KEY_N}) ||
         !node_context(g)->started || own == NULL || own->resolved ||
-        !generation_is_untouched(g, own))
+        !generation_is_untouched(g, own) || TAILQ_EMPTY(&own->holding) ||
+        !generation_continues(g, d, TAILQ_FIRST(&own->holding)))
         return;
     lifecycle_resolve(g, own, "superseded",
                       "the alerts are part of an incident from before a configuration change",
