@@ -164,11 +164,23 @@ static void merge_owner(struct shared_incident *s, const struct shared_incident 
     memcpy(s->owner.user, other->owner.user, sizeof(s->owner.user));
 }
 
+bool reopenings_merge(struct incident_reopenings *r, struct incident_reopenings other)
+{
+    bool changed = other.first_flap_wall_ms > 0 &&
+                   (r->first_flap_wall_ms <= 0 || other.first_flap_wall_ms < r->first_flap_wall_ms);
+
+    if (changed)
+        r->first_flap_wall_ms = other.first_flap_wall_ms;
+    changed |= RAISE(r->last_flap_wall_ms, other.last_flap_wall_ms);
+    return RAISE(r->last_wall_ms, other.last_wall_ms) || changed;
+}
+
 unsigned shared_incident_merge(struct shared_incident *s, const struct shared_incident *other)
 {
     unsigned changes = merge_step(s, other) ? SHARED_STEP : 0;
 
     merge_owner(s, other);
+    changes |= reopenings_merge(&s->reopenings, other->reopenings) ? SHARED_REOPENINGS : 0;
     VEC_EACH (&other->acks, const struct ack, a)
         changes |= merge_ack(&s->acks, a) ? SHARED_ACKS : 0;
     changes |= RAISE(s->restart.lap, other->restart.lap) ? SHARED_RESTART : 0;

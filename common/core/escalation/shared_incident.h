@@ -76,6 +76,14 @@ struct incident_restart {
     int64_t mono_ms;             /* When this node learned of the restart. */
 };
 
+/* The firings that have reopened the incident, each identified by its start time on the sender's
+ * clock, or 0. */
+struct incident_reopenings {
+    int64_t last_wall_ms;
+    /* The first and the last firing that began after the resolved notification was due. */
+    int64_t first_flap_wall_ms, last_flap_wall_ms;
+};
+
 /* This is a macro so that struct incident can have these members under their own names. */
 #define SHARED_INCIDENT_MEMBERS \
     char *team_name; \
@@ -83,6 +91,7 @@ struct incident_restart {
     struct ack_list acks; \
     struct incident_new_alerts new_alerts; \
     struct incident_restart restart; \
+    struct incident_reopenings reopenings; \
     struct position at; \
     int64_t step_wall_ms;   /* When the step was claimed, by the claiming node's clock, or 0. */ \
     unsigned empty_steps;   /* Consecutive steps up to this one that found no one on call. */ \
@@ -105,12 +114,15 @@ enum {
     SHARED_RESTART = 2,
     SHARED_STEP = 4,
     SHARED_ACCEPTED = 8,
-    SHARED_FORCED = 16
+    SHARED_FORCED = 16,
+    SHARED_REOPENINGS = 32
 };
 
 /* Merges another copy into `s`, and returns the changes. It has no other effect. The merge is
  * commutative, associative and idempotent, apart from the order within lists. */
 unsigned shared_incident_merge(struct shared_incident *s, const struct shared_incident *other);
+/* Merges only the reopenings, and returns whether they changed. */
+bool reopenings_merge(struct incident_reopenings *r, struct incident_reopenings other);
 /* Compares the steps of two copies. Every step under a later owner counts as later. */
 int shared_incident_step_cmp(const struct shared_incident *a, const struct shared_incident *b);
 void shared_incident_copy_step(struct shared_incident *to, const struct shared_incident *from);

@@ -42,6 +42,9 @@ static const struct json_field outcome[] = {
     FIELD("sites_paged", sites_paged),
     FIELD("told", page_accepted),
     FIELD("forced", forced),
+    FIELD("reopened_at_ms", reopenings.last_wall_ms, .optional = true),
+    FIELD("first_flap_at_ms", reopenings.first_flap_wall_ms, .optional = true),
+    FIELD("last_flap_at_ms", reopenings.last_flap_wall_ms, .optional = true),
 };
 
 /* The fields of an ack in the row. The mirror contains a subset of them. */

@@ -52,10 +52,17 @@ bool ack_reopen_has_lapsed(const struct incident *i)
     return ack_reopen_needs_renewal(i);
 }
 
+/* Another node's report of a flap can arrive before its alert, and applies only to later gaps. */
+static bool was_flapping_at_end(const struct incident *i)
+{
+    return i->flapping || (i->reopenings.first_flap_wall_ms > 0 &&
+                           i->reopenings.first_flap_wall_ms <= incident_end_wall_ms(i));
+}
+
 static bool was_notification_due(const struct global *g, const struct incident *i, int64_t gap_ms)
 {
-    return gap_ms > 0 &&
-           gap_ms >= reopen_resolved_delay_ms(i->flapping, node_config(g)->reopen_window_ms);
+    return gap_ms > 0 && gap_ms >= reopen_resolved_delay_ms(was_flapping_at_end(i),
+                                                            node_config(g)->reopen_window_ms);
 }
 
 void ack_reopen_after(const struct global *g, struct incident *i, const struct member *m,
@@ -63,6 +70,15 @@ void ack_reopen_after(const struct global *g, struct incident *i, const struct m
 {
     bool lapses = was_notification_due(g, i, gap_ms);
 
+    /* A node that is catching up sees gaps that another site's backlog may still fill. */
+    if (m != NULL && !incident_has_paged_or_acked(i, m) &&
+        (m->stream->site->duty || member_backlog_ms(g, m) == 0) &&
+        member_start_wall_ms(m) > incident_end_wall_ms(i)) {
+        int64_t flap_ms = lapses ? member_start_wall_ms(m) : 0;
+
+        (void)reopenings_merge(&i->reopenings, (struct incident_reopenings){member_start_wall_ms(m),
+                                                                            flap_ms, flap_ms});
+    }
     i->flapping |= lapses;
     i->reopen_backlog_ms = m != NULL ? member_backlog_ms(g, m) : 0;
     VEC_EACH (&i->acks, struct ack, a) {
@@ -97,6 +113,33 @@ static bool is_for_any_current_firing(const struct incident *i, const struct ack
             return true;
     }
     return false;
+}
+
+static bool predates_all_firings(const struct incident *i, const struct ack *a)
+{
+    const struct member *m;
+
+    TAILQ_FOREACH (m, &i->holding, holding_link) {
+        if (is_for_current_firing(a, m) || a->at_wall_ms > m->s.first_seen_wall_ms)
+            return false;
+    }
+    return a->bounded && !i->resolved;
+}
+
+void ack_reopen_apply_reopenings(const struct global *g, struct incident *i)
+{
+    i->flapping |= i->resolved && was_flapping_at_end(i);
+    VEC_EACH (&i->acks, struct ack, a) {
+        bool lapses = a->at_wall_ms < i->reopenings.last_flap_wall_ms;
+
+        if (a->revoked || (lapses ? a->lapsed : a->outlived) ||
+            a->at_wall_ms >= i->reopenings.last_wall_ms || !predates_all_firings(i, a))
+            continue;
+        a->outlived = true;
+        a->lapsed = lapses;
+        if (i->reopened_mono_ms == 0)
+            i->reopened_mono_ms = node_now(g).mono_ms;
+    }
 }
 
 void ack_reopen_review(struct global *g, struct incident *i)

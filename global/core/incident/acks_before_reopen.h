@@ -19,6 +19,9 @@ struct member;
  * current firing are exempt. */
 void ack_reopen_after(const struct global *g, struct incident *i, const struct member *m,
                       int64_t gap_ms);
+/* Applies the replicated reopenings, so that the result does not depend on which node saw a gap or
+ * on when an ack arrived. */
+void ack_reopen_apply_reopenings(const struct global *g, struct incident *i);
 /* Returns whether the acks end immediately, because all of them have lapsed. */
 bool ack_reopen_has_lapsed(const struct incident *i);
 /* Returns whether the incident's acks will end unless a user acknowledges it again. */

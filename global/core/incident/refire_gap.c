@@ -48,6 +48,11 @@ void incident_record_late_end(const struct global *g, struct incident *i, const 
         record_end(g, i, site, ended_wall_ms);
 }
 
+int64_t incident_end_wall_ms(const struct incident *i)
+{
+    return i->ended_wall_ms > 0 ? i->ended_wall_ms : i->resolved_wall_ms;
+}
+
 int64_t incident_end_backlog_ms(const struct incident *i)
 {
     if (!i->resolved || i->ended_site == NULL)

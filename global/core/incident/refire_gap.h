@@ -44,5 +44,7 @@ bool incident_has_hidden_pause(const struct global *g, const struct incident *i,
  * case if all of them began at least reopen_window after the last resolution, and there has been no
  * page or ack since they began. */
 bool incident_is_new_after_late_end(const struct global *g, const struct incident *i);
+/* Returns when the last alert resolved, by its sender's clock if that is known. */
+int64_t incident_end_wall_ms(const struct incident *i);
 /* Returns for how long an outage delayed the news that resolved the incident. */
 int64_t incident_end_backlog_ms(const struct incident *i);

@@ -8,6 +8,7 @@
 #include "global/core/incident/incident_table.h"
 #include "global/core/incident/refire_gap.h"
 #include "global/core/node/node.h"
+#include "global/core/paging/paging_node_selection.h"
 #include "global/core/replication/mirrors.h"
 #include "global/core/sites/reported_alerts.h"
 
@@ -75,6 +76,7 @@ void generation_reuse(struct global *g, struct incident *i)
     i->sites.n = 0;
     i->ended_site = NULL;
     i->flapping = false;
+    i->reopenings = (struct incident_reopenings){0};
     i->opened_wall_ms = node_now(g).wall_ms;
     incident_move_last(g, i);
 }
@@ -82,7 +84,7 @@ void generation_reuse(struct global *g, struct incident *i)
 int64_t generation_resolved_mono(const struct global *g, const struct incident *last,
                                  const struct member *m)
 {
-    if (incident_has_paged_or_acked(last, m))
+    if (incident_has_paged_or_acked(last, m) || pager_fires_at_remote_site(g, last))
         return node_now(g).mono_ms;
     /* This node's clock has gone back, so a restart has lost the age of the resolve. */
     if (last->resolved_wall_ms > node_now(g).wall_ms &&

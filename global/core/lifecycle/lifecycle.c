@@ -23,6 +23,7 @@
 #include "global/core/paging/escalate.h"
 #include "global/core/paging/followups.h"
 #include "global/core/paging/pages.h"
+#include "global/core/paging/paging_node_selection.h"
 #include "global/core/paging/targets.h"
 #include "global/core/silences/silences.h"
 #include "global/core/sites/reported_alerts.h"
@@ -99,8 +100,6 @@ void lifecycle_reopen(struct global *g, struct incident *i, struct out *out)
     i->begun_mono_ms = i->reopened_mono_ms = node_now(g).mono_ms;
     node_lifecycle(g)->open_n++;
     node_lifecycle(g)->counts.reopened++;
-    if (i->system != NULL)
-        restart_ended_policy(g, i, out);
     if (marks_step_is_untried(i))
         i->resumed_mono_ms = node_now(g).mono_ms;
     VEC_EACH (&i->paged, struct sent_page *, p)
@@ -125,10 +124,40 @@ static struct incident *next_incident(struct global *g, struct dedup *d,
     return i;
 }
 
+/* Returns for how long the resolved incident had no firing alert before `m`, which may be NULL. */
+static int64_t gap_before(const struct global *g, const struct incident *i, const struct member *m)
+{
+    int64_t gap_ms = node_now(g).mono_ms - i->resolved_mono_ms;
+
+    if (sent_pages_show_resolved(i))
+        return TIME_NEVER;
+    if (m == NULL || i->ended_site != m->stream->site ||
+        member_start_wall_ms(m) <= i->ended_wall_ms)
+        return gap_ms;
+    /* The alert may have been delayed on its way, and its sender may have backdated its start. */
+    return min_i64(gap_ms,
+                   max_i64(member_start_wall_ms(m), m->s.first_seen_wall_ms) - i->ended_wall_ms);
+}
+
+static void fire_again(struct global *g, struct incident *i, const struct member *m,
+                       struct out *out)
+{
+    /* Only this node's part of the incident was resolved. */
+    bool continues = pager_fires_at_remote_site(g, i) && !sent_pages_show_resolved(i);
+
+    if (!continues)
+        ack_reopen_after(g, i, m, gap_before(g, i, m));
+    lifecycle_reopen(g, i, out);
+    i->reopen_backlog_ms = m != NULL ? member_backlog_ms(g, m) : 0;
+    if (!continues)
+        restart_ended_policy(g, i, out);
+}
+
 /* Returns the incident that a firing member with this key joins. That is the open incident, a
  * recently resolved one that reopens, or a new one. */
 static struct incident *incident_for(struct global *g, struct dedup *d,
-                                     const struct subject *subject, struct out *out)
+                                     const struct subject *subject, const struct member *m,
+                                     struct out *out)
 {
     struct incident *i = d->last;
 
@@ -144,16 +173,20 @@ static struct incident *incident_for(struct global *g, struct dedup *d,
             i->rule_name = xstrndup(subject->rule.p, subject->rule.n);
             incident_bind(g, i);
         }
-        ack_reopen_after(g, i, NULL,
-                         sent_pages_show_resolved(i) ? TIME_NEVER
-                                                     : node_now(g).mono_ms - i->resolved_mono_ms);
-        lifecycle_reopen(g, i, out);
+        fire_again(g, i, m, out);
         return i;
     }
     i = next_incident(g, d, subject, out);
     /* Another node may already have paged for this generation or accepted an ack for it. */
     if (d->mirror_generation >= i->generation)
         incident_merge_mirrors(g, i, out);
+    /* The other node has seen the incident resolve, so this alert reopens it. */
+    if (m != NULL && d->mirror_generation == i->generation && !d->mirror_open &&
+        d->mirror_ended_wall_ms > 0 && member_start_wall_ms(m) > d->mirror_ended_wall_ms) {
+        i->ended_wall_ms = d->mirror_ended_wall_ms;
+        i->reopened_mono_ms = node_now(g).mono_ms;
+        ack_reopen_after(g, i, m, member_start_wall_ms(m) - i->ended_wall_ms);
+    }
     return i;
 }
 
@@ -288,7 +321,7 @@ static void replace_with_next_generation(struct global *g, struct incident *old,
         "the alerts had been resolved for longer than reopen_window when they fired again",
         STR_EMPTY, out);
     old->resolved_mono_ms -= node_config(g)->reopen_window_ms;
-    i = incident_for(g, dedup_get(g, subject.key), &subject, out);
+    i = incident_for(g, dedup_get(g, subject.key), &subject, NULL, out);
     move_firing_members(g, i, old, out);
     incident_changed(g, i);
 }
@@ -343,17 +376,13 @@ void lifecycle_join(struct global *g, struct member *m, struct out *out)
         continue_after_pause(g, last, m, out);
     else if (last != NULL && last->resolved)
         last->resolved_mono_ms = generation_resolved_mono(g, last, m);
-    i = stays_resolved ? last : incident_for(g, d, &subject, out);
+    i = stays_resolved ? last : incident_for(g, d, &subject, m, out);
     ANALYZER_ASSUME(i != NULL);
     i->owner.linked |= !str_eq_c(subject.key, i->dedup_key);
     /* This node knows the incident only from mirrors, for example after a database loss, so it may
      * have missed a resolve. Restart the policy as lifecycle_reopen does. */
     if (i->members_n == 0 && escalate_ended_before(g, i, m))
         escalate_begin_lap(g, i, out);
-    if (over && i == last && !stays_resolved) {
-        ack_reopen_after(g, i, m, 0);
-        restart_ended_policy(g, i, out);
-    }
     /* Remove and re-add the member if it stays resolved by force, or if the incident has restarted
      * since the member joined, either under a reused generation number or without this alert. */
     if (m->incident == i &&
@@ -558,7 +587,7 @@ struct incident *incident_update_system(struct global *g, struct str key_text,
         return i;
     subject = (struct subject){
         .team = system_alert_team(node_config(g), alert->labels), .rule = rule, .title = title};
-    i = incident_for(g, d, &subject, out);
+    i = incident_for(g, d, &subject, NULL, out);
     system_alert_free(i->system);
     i->system = system_alert_new(alert->labels, alert->summary);
     incident_changed(g, i);

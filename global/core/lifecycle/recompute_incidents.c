@@ -1,6 +1,7 @@
 #include "global/core/lifecycle/recompute_incidents.h"
 
 #include "global/core/config/config.h"
+#include "global/core/incident/acks_before_reopen.h"
 #include "global/core/incident/incident.h"
 #include "global/core/incident/incident_table.h"
 #include "global/core/incident/multisite_throttle.h"
@@ -172,6 +173,7 @@ void incidents_escalate(struct global *g, struct out *out)
 static void review(struct global *g, struct incident *i, struct out *out)
 {
     sender_acks_review(g, i, out);
+    ack_reopen_apply_reopenings(g, i);
     incident_revoke_outdated_acks(g, i, out);
     if (!i->resolved)
         incident_revoke_removed_users(g, i, out);

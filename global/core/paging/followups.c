@@ -489,17 +489,20 @@ static bool has_lost_duty(const struct global *g, const struct incident *i, stru
     return false;
 }
 
-/* Returns whether another live node has the incident open, and has paged for it since it resolved
- * here. That node knows of a firing that has not reached this node yet. */
-static bool has_paged_since_resolve(const struct global *g, const struct incident *i)
+/* Returns whether another live node has the incident open because of a firing that has not reached
+ * this node yet. */
+static bool has_reopened_elsewhere(const struct global *g, const struct incident *i)
 {
-    VEC_EACH (&i->paged, struct sent_page *, p) {
-        bool is_later = (*p)->sent_wall_ms > i->resolved_wall_ms;
-        struct str node = str_from((*p)->by);
-        const struct mirror *m = is_later ? mirror_find(g, node, incident_id(i)) : NULL;
+    for (const struct mirror *m = mirror_other_of(g, incident_id(i)); m != NULL;
+         m = mirror_other_of_next(m)) {
+        bool is_later = i->reopenings.last_wall_ms > incident_end_wall_ms(i);
 
-        if (m != NULL && !m->own && m->ended_wall_ms == 0 && global_peer_alive(g, node))
-            return !i->forced;
+        if (m->ended_wall_ms != 0 || i->forced || !global_peer_alive(g, m->origin))
+            continue;
+        VEC_EACH (&i->paged, struct sent_page *, p)
+            is_later |= (*p)->sent_wall_ms > i->resolved_wall_ms && str_eq_c(m->origin, (*p)->by);
+        if (is_later)
+            return true;
     }
     return false;
 }
@@ -533,7 +536,7 @@ static int64_t earliest_send_mono_ms(const struct global *g, const struct incide
         due_mono_ms = max_i64(due_mono_ms, backlogs_received_mono(g, i));
     /* This node has seen only some of the alerts resolve, so it waits for the node that knows more.
      */
-    if (i->resolved && (pager_fires_at_remote_site(g, i) || has_paged_since_resolve(g, i)))
+    if (i->resolved && (pager_fires_at_remote_site(g, i) || has_reopened_elsewhere(g, i)))
         return max_i64(due_mono_ms, node_now(g).mono_ms) + FOLLOWUP_TAKEOVER_MS;
     if (was_paged_by_this_node(g, p))
         return due_mono_ms;
