@@ -29,6 +29,8 @@ struct dedup {
     int64_t mirror_ended_wall_ms;
     /* The time of that generation's latest step, and when this node first heard of the step. */
     int64_t mirror_step_wall_ms, mirror_step_mono_ms;
+    /* The fingerprint of the last alert that had already resolved when this node received it. */
+    uint64_t missed_fp;
     UT_hash_handle hh;
 };
 

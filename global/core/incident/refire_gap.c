@@ -48,6 +48,15 @@ void incident_record_late_end(const struct global *g, struct incident *i, const 
         record_end(g, i, site, ended_wall_ms);
 }
 
+void incident_extend_end(const struct global *g, struct incident *i, int64_t ended_wall_ms)
+{
+    if (ended_wall_ms <= i->ended_wall_ms || ended_wall_ms > node_now(g).wall_ms)
+        return;
+    i->ended_wall_ms = ended_wall_ms;
+    i->resolved_mono_ms =
+        max_i64(i->resolved_mono_ms, node_now(g).mono_ms - (node_now(g).wall_ms - ended_wall_ms));
+}
+
 int64_t incident_end_wall_ms(const struct incident *i)
 {
     return i->ended_wall_ms > 0 ? i->ended_wall_ms : i->resolved_wall_ms;

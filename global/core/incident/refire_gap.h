@@ -44,6 +44,9 @@ bool incident_has_hidden_pause(const struct global *g, const struct incident *i,
  * case if all of them began at least reopen_window after the last resolution, and there has been no
  * page or ack since they began. */
 bool incident_is_new_after_late_end(const struct global *g, const struct incident *i);
+/* Moves the end of a resolved incident to that of a later firing that this node has missed, so that
+ * all nodes use the same reopen window. */
+void incident_extend_end(const struct global *g, struct incident *i, int64_t ended_wall_ms);
 /* Returns when the last alert resolved, by its sender's clock if that is known. */
 int64_t incident_end_wall_ms(const struct incident *i);
 /* Returns for how long an outage delayed the news that resolved the incident. */

@@ -13,6 +13,7 @@
 #include "global/core/incident/incident.h"
 #include "global/core/incident/incident_table.h"
 #include "global/core/incident/recovered_mirror_buffer.h"
+#include "global/core/incident/refire_gap.h"
 #include "global/core/incident/system_alert.h"
 #include "global/core/incident/timeline_mirror.h"
 #include "global/core/lifecycle/cleared_streams.h"
@@ -325,18 +326,6 @@ static void merge_forced(struct global *g, struct incident *i, const struct inci
         incident_move_unforced_alerts(g, i, known, remote->resolved_wall_ms, out);
 }
 
-/* Follows a node that has seen a later firing resolve, so that both nodes use the same reopen
- * window. */
-static void merge_end(const struct global *g, struct incident *i, const struct incident *remote)
-{
-    if (!i->resolved || !remote->resolved || (i->ended_site == NULL && !i->recovered) ||
-        remote->ended_wall_ms <= i->ended_wall_ms || remote->ended_wall_ms > node_now(g).wall_ms)
-        return;
-    i->ended_wall_ms = remote->ended_wall_ms;
-    i->resolved_mono_ms = max_i64(i->resolved_mono_ms,
-                                  node_now(g).mono_ms - (node_now(g).wall_ms - i->ended_wall_ms));
-}
-
 /* Merges another node's copy of the incident. Two nodes converge whatever each did in isolation,
  * because acks and sites are combined, the later position wins, and a forced resolve on either node
  * applies to both. */
@@ -347,7 +336,8 @@ static void merge(struct global *g, struct incident *i, const struct incident *r
 
     i->timeline.order_ms = max_i64(i->timeline.order_ms, remote->timeline.order_ms);
     changed = merge_shared(g, i, remote, out);
-    merge_end(g, i, remote);
+    if (i->resolved && remote->resolved && (i->ended_site != NULL || i->recovered))
+        incident_extend_end(g, i, remote->ended_wall_ms);
     VEC_EACH (&remote->sites, char *, site) {
         /* Pages must list every affected site, even one that this node cannot reach. */
         if (identity_name_valid(str_from(*site)))
@@ -511,6 +501,8 @@ static enum merge_result merge_mirror(struct global *g, const struct mirror_upda
         }
         if (i == NULL && remote->resolved)
             recovery_schedule_history(g, remote);
+        if (i == NULL)
+            recovery_schedule_missed(g, d);
         if (i != NULL && !is_older_with_same_id(i, remote)) {
             merge(g, i, remote, out);
             cleared_streams_apply(g, i, o, out);

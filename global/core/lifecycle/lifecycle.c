@@ -18,6 +18,7 @@
 #include "global/core/lifecycle/generations.h"
 #include "global/core/lifecycle/incident_mirror.h"
 #include "global/core/lifecycle/lifecycle_internal.h"
+#include "global/core/lifecycle/recover_from_mirrors.h"
 #include "global/core/node/events.h"
 #include "global/core/node/node.h"
 #include "global/core/paging/escalate.h"
@@ -283,6 +284,17 @@ static void add_member(struct global *g, struct incident *i, struct member *m, s
     incident_affect_site(g, i, member_site(m), out);
 }
 
+void lifecycle_add_resolved(struct global *g, struct incident *i, struct member *m, struct out *out)
+{
+    if (m->incident == i)
+        return;
+    if (m->incident != NULL)
+        incident_remove_member(m);
+    add_member(g, i, m, out);
+    incident_record_end(g, i, m);
+    member_put(g, m, out);
+}
+
 /* Moves the members that hold `old` open to its successor `i`. */
 static void move_firing_members(struct global *g, struct incident *i, struct incident *old,
                                 struct out *out)
@@ -412,9 +424,7 @@ struct incident *incident_for_resolved_member(struct global *g, struct member *m
         i = next_incident(g, d, &subject, out);
         i->opened_wall_ms = clamp_i64(m->s.first_seen_wall_ms, 0, node_now(g).wall_ms);
     }
-    add_member(g, i, m, out);
-    incident_record_end(g, i, m);
-    member_put(g, m, out);
+    lifecycle_add_resolved(g, i, m, out);
     incident_changed(g, i);
     incident_resolve_if_idle(g, i, "the alerts resolved before the site reconnected", out);
     return i;
@@ -446,6 +456,28 @@ static void review_end(struct global *g, struct member *m, enum member_change ch
                                  ? "no reachable edge reports the alerts as firing"
                                  : "all alerts are resolved",
                              out);
+}
+
+/* Handles a firing that began and ended during an outage, so that its edge reports only the end. It
+ * pages no one, but it is part of the incident that other nodes have seen. */
+static void note_missed_firing(struct global *g, struct member *m, struct out *out)
+{
+    struct dedup *d = generation_key_for(g, incident_key_of(g, m, out_arena(out)), m);
+    struct incident *i = d->last;
+    int64_t pause_ms = i != NULL ? incident_pause_ms(g, i, m) : 0;
+
+    d->missed_fp = m->fp;
+    recovery_schedule_missed(g, d);
+    if (i == NULL || !i->resolved || i->forced || i->ended_site == NULL ||
+        d->mirror_generation > i->generation || !str_eq_c(m->s.reason, "explicit") ||
+        m->s.ends_wall_ms <= i->ended_wall_ms || pause_ms >= node_config(g)->reopen_window_ms)
+        return;
+    if (pause_ms > 0)
+        ack_reopen_after(g, i, m, pause_ms);
+    incident_extend_end(g, i, m->s.ends_wall_ms);
+    if (d->mirror_open)
+        lifecycle_add_resolved(g, i, m, out);
+    incident_changed(g, i);
 }
 
 void incident_on_past_end(struct global *g, struct member *m, int64_t ended_wall_ms,
@@ -484,8 +516,10 @@ void incident_on_member(struct global *g, struct member *m, enum member_change c
         if (m->incident == NULL && member_holds_open(g, m))
             lifecycle_join(g, m, out);
         break;
-    /* If this is the first report of the alert, it is only recorded and does not page. */
     case MEMBER_RESOLVED:
+        if (m->incident == NULL || m->incident->resolved)
+            note_missed_firing(g, m, out);
+        break;
     case MEMBER_RELEASED:
         break;
     }

@@ -10,8 +10,11 @@
 #include "global/core/incident/system_alert.h"
 #include "global/core/incident/timeline.h"
 #include "global/core/lifecycle/incident_json.h"
+#include "global/core/lifecycle/incident_mirror.h"
+#include "global/core/lifecycle/lifecycle_internal.h"
 #include "global/core/lifecycle/retention.h"
 #include "global/core/node/node.h"
+#include "global/core/paging/escalate.h"
 #include "global/core/paging/followups.h"
 #include "global/core/replication/mirror_kind.h"
 #include "global/core/replication/mirrors.h"
@@ -108,29 +111,6 @@ void recovery_schedule_history(struct global *g, const struct incident *remote)
     incidents_purge_by(g, at);
 }
 
-int64_t recovery_restore_history(struct global *g, struct mirror *m, struct out *out)
-{
-    struct incident *remote, *i;
-    const struct json_view *o = NULL;
-    struct dedup *d;
-
-    if (wait_ms(g, m->ended_wall_ms) > 0)
-        return wait_ms(g, m->ended_wall_ms);
-    m->recovery_done = true;
-    remote = xcalloc(1, sizeof(*remote));
-    if (json_view_parse_object(m->body, out_arena(out), &o, NULL) == 0 &&
-        incident_read_mirrored(o, remote)) {
-        d = dedup_get(g, str_from(remote->dedup_key));
-        if (d->generation < remote->generation) {
-            i = recover(g, d, remote, remote->resolved_wall_ms, out);
-            i->history_only = true;
-            mirror_dispatch(g, m->origin, m->incident, m->body, out);
-        }
-    }
-    incident_free(remote);
-    return 0;
-}
-
 /* ---- incidents that resolved while this node was down ---- */
 
 /* Returns whether the site has a live edge, and this node has received all alerts from each of its
@@ -160,6 +140,71 @@ static bool sites_are_caught_up(const struct global *g, const struct incident *r
             return false;
     }
     return remote->sites.n > 0;
+}
+
+void recovery_schedule_missed(struct global *g, const struct dedup *d)
+{
+    char id[INCIDENT_ID_N + 1];
+
+    if (d->missed_fp == 0 || !d->mirror_open || d->mirror_generation <= d->generation)
+        return;
+    incident_make_id(id, str_from(d->key), d->mirror_generation);
+    for (struct mirror *m = mirror_other_of(g, str_from(id)); m != NULL;
+         m = mirror_other_of_next(m))
+        m->may_have_ended = true;
+    incidents_purge_by(g, node_now(g).mono_ms + TAKEOVER_MS);
+}
+
+/* Recreates another node's open incident as resolved if this node has received a resolve that the
+ * other node has not reported. */
+static void recover_missed(struct global *g, struct dedup *d, const struct incident *remote,
+                           struct out *out)
+{
+    struct incident *i = NULL;
+    const struct stream *s;
+
+    VEC_EACH (&remote->sites, char *, site) {
+        TAILQ_FOREACH (s, &site_find(g, str_from(*site))->streams, site_link) {
+            struct member *m = member_find(g, s, d->missed_fp);
+
+            if (m == NULL || m->s.firing || m->s.ends_wall_ms < remote->opened_wall_ms ||
+                stream_cursors_has(&remote->notified_known, s->uuid, m->s.epoch, m->s.seq))
+                continue;
+            if (i == NULL)
+                i = recover(g, d, remote, node_now(g).wall_ms, out);
+            lifecycle_add_resolved(g, i, m, out);
+        }
+    }
+}
+
+int64_t recovery_restore_history(struct global *g, struct mirror *m, struct out *out)
+{
+    int64_t wait = m->ended_wall_ms != 0 ? max_i64(0, wait_ms(g, m->ended_wall_ms)) : 0;
+    const struct json_view *o = NULL;
+    struct incident *remote;
+
+    if (wait > 0)
+        return wait;
+    remote = xcalloc(1, sizeof(*remote));
+    if (json_view_parse_object(m->body, out_arena(out), &o, NULL) == 0 &&
+        incident_read_mirrored(o, remote)) {
+        struct dedup *d = dedup_get(g, str_from(remote->dedup_key));
+
+        if (d->generation < remote->generation) {
+            if (remote->resolved)
+                recover(g, d, remote, remote->resolved_wall_ms, out)->history_only = true;
+            else if (sites_are_caught_up(g, remote))
+                recover_missed(g, d, remote, out);
+            else
+                wait = CHECK_INTERVAL_MS;
+        }
+        if (incident_exists(g, m->incident))
+            incident_merge_mirrors(g, incident_get(g, m->incident), out);
+    }
+    m->recovery_done = m->ended_wall_ms != 0;
+    m->may_have_ended = wait > 0;
+    incident_free(remote);
+    return wait;
 }
 
 /* Checks whether a lost incident has returned or has resolved, and recreates it if it has resolved.

@@ -30,7 +30,10 @@ struct incident *recovery_restore_resolved(struct global *g, struct dedup *d,
 /* Schedules a call of recovery_restore_history for the mirror of a resolved incident that this node
  * does not have. */
 void recovery_schedule_history(struct global *g, const struct incident *remote);
-/* Recreates a resolved incident from its mirror for the history only, without notifying anyone.
+/* Does the same for another node's open incident, of whose alerts this node has received only the
+ * end. That node may have failed or lost the site, so the resolved notification is still owed. */
+void recovery_schedule_missed(struct global *g, const struct dedup *d);
+/* Recreates an incident from its mirror. If the mirror is resolved, no one is notified.
  * Returns how long to wait if it is too early for that, or 0 when done. */
 int64_t recovery_restore_history(struct global *g, struct mirror *m, struct out *out);
 /* Records this node's own earlier mirror of an open incident that this node does not have anymore,

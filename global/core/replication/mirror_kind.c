@@ -205,9 +205,9 @@ static int64_t expire_others(struct global *g, struct out *out)
 
     for (; m != NULL && done < EXPIRE_BATCH_MAX; m = next) {
         next = mirror_other_next(m);
-        if (m->ended_wall_ms == 0 || has_subject(g, m))
+        if ((m->ended_wall_ms == 0 && !m->may_have_ended) || has_subject(g, m))
             continue;
-        if (is_expired(g, m)) {
+        if (m->ended_wall_ms != 0 && is_expired(g, m)) {
             mirror_drop(g, m, out);
             done++;
         } else if (!m->recovery_done && m->kind->recover != NULL) {
