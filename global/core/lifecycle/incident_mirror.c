@@ -343,6 +343,7 @@ static void merge(struct global *g, struct incident *i, const struct incident *r
         if (identity_name_valid(str_from(*site)))
             incident_affect_site(g, i, str_from(*site), out);
     }
+    sent_pages_keep_later(g, i, remote);
     changed = sent_pages_merge(i, &remote->paged) || changed;
     changed = deliveries_merge(i, remote) || changed;
     changed = digest_records_merge(&i->digests, &remote->digests) || changed;

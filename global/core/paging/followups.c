@@ -302,6 +302,23 @@ static bool supersedes(const struct sent_page *a, const struct sent_page *b)
     return a->last_sent != b->last_sent ? a->last_sent > b->last_sent : strcmp(a->by, b->by) < 0;
 }
 
+void sent_pages_keep_later(struct global *g, struct incident *i, const struct incident *remote)
+{
+    VEC_EACH (&remote->paged, struct sent_page *, it) {
+        const struct sent_page *other = *it;
+        struct sent_page *p = find(&i->paged, other->target, other->integration, other->key);
+
+        if (p != NULL && other->last_sent == NOTICE_RESOLVED && p->last_sent == NOTICE_PAGE &&
+            str_eq_c(str_from(p->by), node_name(g)) && strcmp(p->by, other->by) != 0 &&
+            supersedes(other, p) && remote->resolved && p->sent_wall_ms > other->sent_wall_ms &&
+            (p->sent_wall_ms > remote->resolved_wall_ms ||
+             other->reopened_n >= other->page_count)) {
+            p->page_count = other->page_count + 1;
+            incident_changed(g, i);
+        }
+    }
+}
+
 bool sent_pages_merge(struct incident *i, const struct sent_page_list *incoming)
 {
     bool changed = false;

@@ -83,6 +83,9 @@ void sent_pages_add_own(struct global *g, const struct page *page, struct out *o
 /* Schedules the follow-ups that are needed, and cancels those that are outdated. Call it after any
  * change to the incident. */
 void followups_review(struct global *g, struct incident *i, struct out *out);
+/* Keeps the pages open that this node sent during a partition, after the other node's resolved
+ * notification. Call it before sent_pages_merge. */
+void sent_pages_keep_later(struct global *g, struct incident *i, const struct incident *remote);
 /* Merges a list of sent pages from another node or from the database. Returns true if anything
  * changed. */
 bool sent_pages_merge(struct incident *i, const struct sent_page_list *incoming);
