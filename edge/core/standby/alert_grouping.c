@@ -271,29 +271,35 @@ static void review_spool_row(const struct spool_row *row, void *arg)
                           .due_mono_ms = row->first_seen_mono_ms,
                           .suppressed = row->suppressed.n > 0};
     struct str global_id = STR_EMPTY;
+    struct spool_row at_site = *row;
+    bool is_known;
     struct standby_incident *i;
     char id[STANDBY_ID_N + 1];
 
     v->n++;
     if (f.alert == NULL || !f.alert->firing)
         return;
-    if ((f.alert->from_peer || uplink_row_is_delivered(edge_uplink(v->e), row->episode)) &&
+    is_known = standby_global_knows_from_peer(v->s->global_state, f.alert, &at_site,
+                                              last_contact_mono(v)) ||
+               uplink_row_is_delivered(edge_uplink(v->e), row->episode);
+    f.due_mono_ms = at_site.first_seen_mono_ms;
+    if ((f.alert->from_peer || is_known) &&
         standby_global_is_forced(v->s->global_state, edge_config(v->e)->federation->site, f.alert))
         return;
     if (f.suppressed && uplink_row_is_delivered(edge_uplink(v->e), row->seq))
         f.suppressed = !standby_global_overrides_suppression(v->s->global_state, row->fp);
     make_id(v, f.alert, id);
-    if (uplink_row_is_delivered(edge_uplink(v->e), row->episode))
-        standby_global_alert_due(v->s->global_state, id, uplink_spool(edge_uplink(v->e)), row,
-                                 v->now, &f.due_mono_ms, &f.ack, &global_id);
+    if (is_known)
+        standby_global_alert_due(v->s->global_state, id, f.alert, uplink_spool(edge_uplink(v->e)),
+                                 &at_site, v->now, &f.due_mono_ms, &f.ack, &global_id);
     else if (refired_within_window(v, row))
         (void)standby_global_refired_due(v->s->global_state, id, &f.due_mono_ms);
     drop_ack_ended_by_snooze(v, id, &f);
     if (alert_label(f.alert, STR("dedup_key")).n > 0)
         apply_sender_ack(v, id, &f);
-    f.paged = f.due_mono_ms != row->first_seen_mono_ms;
-    if (uplink_row_is_delivered(edge_uplink(v->e), row->episode))
-        apply_hold(v, row, &f);
+    f.paged = f.due_mono_ms != at_site.first_seen_mono_ms;
+    if (is_known)
+        apply_hold(v, &at_site, &f);
     if (f.due_mono_ms == TIME_NEVER && f.ack == NULL)
         return;
     i = add_alert(v, id, &f);

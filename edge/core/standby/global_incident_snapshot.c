@@ -34,6 +34,9 @@ struct snapshot_incident {
     int64_t due_mono_ms;
     /* The policy's ack_timeout. 0 if it has none, and -1 if no node has reported it. */
     int64_t ack_timeout_ms;
+    bool lists_coverage;       /* A hint has listed all covered firings. */
+    int64_t acks_end_mono_ms;  /* When the acknowledgements from before a reopening end. */
+    int64_t received_mono_ms;  /* When the latest mirror arrived. */
     struct snapshot_ack *acks; /* The active acknowledgements, with their times at this edge. */
     const struct snapshot_ack *snooze; /* The snooze that determines when `acks` end, or NULL. */
 
@@ -56,6 +59,9 @@ struct snapshot_alert {
     struct snapshot_incident *incident;
     struct standby_hold hold;
     int64_t received_mono_ms;
+    uint64_t firing_id; /* The firing to which the following flags apply, or 0. */
+    bool at_peer;       /* Only other edges had reported it. */
+    bool covered;
     UT_hash_handle hh;
 };
 
@@ -107,6 +113,7 @@ static struct snapshot_incident *get_or_add_incident(struct standby_global_state
     i->shared.at.step = -1;
     i->ack_timeout_ms = -1;
     i->due_mono_ms = TIME_NEVER;
+    i->received_mono_ms = STANDBY_LONG_AGO;
     HASH_ADD_KEYPTR(hh, k->incidents, i->id.p, i->id.n, i);
     return i;
 }
@@ -133,23 +140,39 @@ static void add_key(struct standby_global_state *k, struct str id, struct snapsh
     }
 }
 
-static void add_alert(struct standby_global_state *k, uint64_t fp, struct snapshot_incident *i,
-                      struct standby_hold hold, int64_t received_mono_ms)
+static struct snapshot_alert *find_alert(const struct standby_global_state *k, uint64_t fp)
 {
     struct snapshot_alert *a;
 
     HASH_FIND(hh, k->alerts, &fp, sizeof(fp), a);
+    return a;
+}
+
+/* Adds an element of a hint's `alerts` or `firings`. `entry` has the values of the whole mirror. */
+static void add_alert(struct standby_global_state *k, const struct json_view *o,
+                      struct snapshot_alert entry)
+{
+    struct str fp = json_view_is(o, JSON_STRING) ? o->text : STR_EMPTY, id = STR("0");
+    struct snapshot_alert *a;
+
+    if ((json_view_is(o, JSON_OBJECT) &&
+         JSON_GET(o, NULL, INTO("fp", &fp), INTO("id", &id), INTO("peer", &entry.at_peer),
+                  INTO("covered", &entry.covered)) < 0) ||
+        !str_to_hex_u64(fp, &entry.fp))
+        return;
+    (void)!str_to_hex_u64(id, &entry.firing_id);
+    a = find_alert(k, entry.fp);
     if (a == NULL) {
         a = ARENA_NEW(k->a, struct snapshot_alert);
-        a->fp = fp;
+        a->fp = entry.fp;
         HASH_ADD(hh, k->alerts, fp, sizeof(a->fp), a);
-    } else if (received_mono_ms < a->received_mono_ms ||
-               (received_mono_ms == a->received_mono_ms && hold.for_ms >= a->hold.for_ms)) {
+    } else if (entry.received_mono_ms < a->received_mono_ms ||
+               (entry.received_mono_ms == a->received_mono_ms &&
+                entry.hold.for_ms >= a->hold.for_ms)) {
         return;
     }
-    a->incident = i;
-    a->hold = hold;
-    a->received_mono_ms = received_mono_ms;
+    entry.hh = a->hh;
+    *a = entry;
 }
 
 static void add_ack(struct standby_global_state *k, struct snapshot_incident *i,
@@ -225,20 +248,29 @@ static void add_mirror(struct standby_global_state *k, struct str incident,
                        int64_t received_mono_ms)
 {
     const struct json_view *keys = NULL, *alerts = NULL, *forced = NULL, *known = NULL;
-    struct standby_hold hold = {0};
+    const struct json_view *firings = NULL;
+    struct snapshot_alert entry = {.received_mono_ms = received_mono_ms};
+    int64_t left_ms = TIME_NEVER;
     struct str state = STR_EMPTY;
     struct snapshot_incident *i;
-    uint64_t fp;
+    bool complete = false;
 
-    if (JSON_GET(o, NULL, INTO("state", &state), INTO("hold_ms", &hold.for_ms),
-                 INTO("hold_overrides", &hold.overrides),
-                 INTO("hold_until_ms", &hold.until_wall_ms), INTO_ARRAY("standby", &keys),
+    if (JSON_GET(o, NULL, INTO("state", &state), INTO("hold_ms", &entry.hold.for_ms),
+                 INTO("hold_overrides", &entry.hold.overrides),
+                 INTO("hold_until_ms", &entry.hold.until_wall_ms), INTO_ARRAY("standby", &keys),
                  INTO_ARRAY("alerts", &alerts), INTO_ARRAY("forced_alerts", &forced),
-                 INTO_OBJECT("known", &known)) < 0 ||
+                 INTO_ARRAY("firings", &firings), INTO("complete", &complete),
+                 INTO("acks_left_ms", &left_ms), INTO_OBJECT("known", &known)) < 0 ||
         (str_eq_c(state, "resolved") && !mirror->forced))
         return;
     k->has_legacy_mirror |= keys == NULL;
-    i = get_or_add_incident(k, incident);
+    entry.incident = i = get_or_add_incident(k, incident);
+    if (received_mono_ms >= i->received_mono_ms) {
+        i->received_mono_ms = received_mono_ms;
+        i->lists_coverage = complete;
+        i->acks_end_mono_ms =
+            left_ms < STANDBY_TIMEOUT_MAX_MS ? received_mono_ms + max_i64(left_ms, 0) : TIME_NEVER;
+    }
     i->lists_known |= known != NULL;
     add_timing(k, i, mirror, o, received_mono_ms);
     (void)shared_incident_merge(&i->shared, mirror);
@@ -248,10 +280,10 @@ static void add_mirror(struct standby_global_state *k, struct str incident,
         if (json_view_is(it, JSON_STRING))
             add_key(k, it->text, i);
     }
-    JSON_VIEW_EACH (alerts, it) {
-        if (json_view_is(it, JSON_STRING) && str_to_hex_u64(it->text, &fp))
-            add_alert(k, fp, i, hold, received_mono_ms);
-    }
+    JSON_VIEW_EACH (firings, it)
+        add_alert(k, it, entry);
+    JSON_VIEW_EACH (alerts, it)
+        add_alert(k, it, entry);
 }
 
 static void on_mirror(struct str incident, struct str body, int64_t received_mono_ms, void *arg)
@@ -287,7 +319,7 @@ static int64_t ahead_ms(const struct edge *e, struct now now)
 static void add_acks(struct standby_global_state *k, struct snapshot_incident *i)
 {
     const struct ack *snooze = i->shared.forced ? NULL : ack_list_snooze(&i->shared.acks);
-    int64_t newest_ms = STANDBY_LONG_AGO, ends_ms = TIME_NEVER;
+    int64_t newest_ms = STANDBY_LONG_AGO, ends_ms = i->acks_end_mono_ms;
 
     /* A forced resolve stops pages for alerts that are still firing, like an acknowledgement. */
     if (i->shared.forced) {
@@ -307,7 +339,7 @@ static void add_acks(struct standby_global_state *k, struct snapshot_incident *i
     if (i->snooze != NULL)
         ends_ms = i->snooze->ack.at_mono_ms + i->snooze->shared->snooze_ms;
     else if (i->ack_timeout_ms > 0)
-        ends_ms = newest_ms + i->ack_timeout_ms;
+        ends_ms = min_i64(ends_ms, newest_ms + i->ack_timeout_ms);
     for (struct snapshot_ack *a = i->acks; a != NULL; a = a->next) {
         a->ack.ends_mono_ms = a->ack.id.n > 0 ? ends_ms : TIME_NEVER;
         a->ack.snoozed = i->snooze != NULL;
@@ -330,35 +362,58 @@ struct standby_global_state *standby_global_state_new(const struct edge *e, stru
 
 /* ---- queries ---- */
 
-/* Returns whether the acknowledgement covers the alert in `row`, normally by comparing row numbers.
- * Times and the list of alerts are used instead if the acknowledgement does not list this edge's
- * stream, because only other edges had reported the alert, or if it lists another epoch, in which
- * the rows are numbered differently. */
-static bool covers(const struct snapshot_ack *a, struct str site, const struct spool *spool,
-                   const struct spool_row *row)
+/* Returns the hint's entry for this firing of the alert, or NULL. */
+static const struct snapshot_alert *find_firing(const struct standby_global_state *k,
+                                                const struct alert *alert)
 {
-    if (!a->shared->bounded)
+    const struct snapshot_alert *a = find_alert(k, alert->fp);
+
+    return a != NULL && a->firing_id == standby_firing_id(alert->fp, alert->starts_wall_ms) ? a
+                                                                                            : NULL;
+}
+
+bool standby_global_knows_from_peer(const struct standby_global_state *k, const struct alert *alert,
+                                    struct spool_row *row, int64_t contact_mono_ms)
+{
+    const struct snapshot_alert *a = find_firing(k, alert);
+
+    /* A sender may use the same start time again, so the firing must have arrived promptly. */
+    if (a == NULL || !a->at_peer || row->refired ||
+        row->first_seen_mono_ms > contact_mono_ms + STANDBY_ALERT_RESEND_MS)
+        return false;
+    row->first_seen_mono_ms = min_i64(row->first_seen_mono_ms, a->received_mono_ms);
+    return true;
+}
+
+/* Returns whether the acknowledgement covers an alert that no hint lists as covered, normally by
+ * comparing row numbers. If it does not have this stream and epoch, its list of alerts decides.
+ * Times are the last resort, for a hint that is truncated or from an older release. */
+static bool covers(const struct snapshot_incident *i, const struct snapshot_ack *a, struct str site,
+                   const struct spool *spool, const struct spool_row *row)
+{
+    bool is_listed = ack_lists_alert(a->shared, standby_site_firing_id(site, row->fp, 0));
+    bool is_earlier = row->first_seen_mono_ms <= a->ack.at_mono_ms;
+
+    if (!a->shared->bounded || (is_listed && (is_earlier || i->snooze != NULL)))
         return true;
     VEC_EACH (&a->shared->known, const struct stream_cursor, c) {
         if (str_eq_c(spool_stream(spool), c->uuid) && c->epoch == spool_epoch(spool))
             return stream_cursors_has(&a->shared->known, c->uuid, c->epoch, row->episode);
     }
-    return row->first_seen_mono_ms <= a->ack.at_mono_ms ||
-           ack_lists_alert(a->shared, standby_site_firing_id(site, row->fp, 0));
+    return is_listed || (is_earlier && (!i->lists_coverage || a->ack.id.n == 0));
 }
 
-static const struct snapshot_ack *find_covering_ack(const struct snapshot_incident *i,
-                                                    struct str site, const struct spool *spool,
-                                                    const struct spool_row *row)
+static const struct snapshot_ack *
+find_covering_ack(const struct standby_global_state *k, const struct snapshot_incident *i,
+                  const struct alert *alert, const struct spool *spool, const struct spool_row *row)
 {
+    const struct snapshot_alert *hint = find_firing(k, alert);
+    bool is_covered =
+        hint != NULL && hint->covered && row->first_seen_mono_ms <= hint->received_mono_ms;
     const struct snapshot_ack *longest = NULL;
 
     for (const struct snapshot_ack *a = i->acks; a != NULL; a = a->next) {
-        /* Another edge may have reported the alert. A snooze also covers its later firings. */
-        bool is_listed = (i->snooze != NULL || row->first_seen_mono_ms <= a->ack.at_mono_ms) &&
-                         ack_lists_alert(a->shared, standby_site_firing_id(site, row->fp, 0));
-
-        if ((is_listed || covers(a, site, spool, row)) &&
+        if ((is_covered || covers(i, a, k->site, spool, row)) &&
             (longest == NULL || a->ack.ends_mono_ms > longest->ack.ends_mono_ms))
             longest = a;
     }
@@ -481,9 +536,8 @@ bool standby_global_ack_is_revoked(const struct standby_global_state *k, const c
 static const struct snapshot_incident *incident_of_alert(const struct standby_global_state *k,
                                                          uint64_t fp)
 {
-    const struct snapshot_alert *a;
+    const struct snapshot_alert *a = find_alert(k, fp);
 
-    HASH_FIND(hh, k->alerts, &fp, sizeof(fp), a);
     return a != NULL ? a->incident : NULL;
 }
 
@@ -501,8 +555,8 @@ bool standby_global_is_forced(const struct standby_global_state *k, struct str s
 }
 
 void standby_global_alert_due(const struct standby_global_state *k, const char *id,
-                              const struct spool *spool, const struct spool_row *row,
-                              struct now now, int64_t *ret_mono_ms,
+                              const struct alert *alert, const struct spool *spool,
+                              const struct spool_row *row, struct now now, int64_t *ret_mono_ms,
                               const struct standby_global_ack **ret_ack, struct str *ret_incident)
 {
     const struct snapshot_key *key = keys_of(k, id);
@@ -519,7 +573,7 @@ void standby_global_alert_due(const struct standby_global_state *k, const char *
 
         if (only != NULL && key->incident != only)
             continue;
-        a = find_covering_ack(key->incident, k->site, spool, row);
+        a = find_covering_ack(k, key->incident, alert, spool, row);
         if (a != NULL && a->ack.ends_mono_ms > now.mono_ms) {
             ack = a;
             continue;
@@ -564,10 +618,9 @@ bool standby_global_refired_due(const struct standby_global_state *k, const char
 int64_t standby_global_held_until_mono(const struct standby_global_state *k,
                                        const struct spool_row *row, int64_t contact_mono_ms)
 {
-    const struct snapshot_alert *a;
+    const struct snapshot_alert *a = find_alert(k, row->fp);
     int64_t until_ms;
 
-    HASH_FIND(hh, k->alerts, &row->fp, sizeof(row->fp), a);
     if (a == NULL || a->hold.for_ms <= 0 || a->received_mono_ms < row->first_seen_mono_ms)
         return STANDBY_LONG_AGO;
     until_ms = contact_mono_ms + min_i64(a->hold.for_ms, STANDBY_TIMEOUT_MAX_MS);
@@ -579,8 +632,7 @@ int64_t standby_global_held_until_mono(const struct standby_global_state *k,
 
 bool standby_global_overrides_suppression(const struct standby_global_state *k, uint64_t fp)
 {
-    const struct snapshot_alert *a;
+    const struct snapshot_alert *a = find_alert(k, fp);
 
-    HASH_FIND(hh, k->alerts, &fp, sizeof(fp), a);
     return a != NULL && a->hold.overrides;
 }

@@ -26,6 +26,11 @@ struct standby_global_ack {
 
 struct standby_global_state *standby_global_state_new(const struct edge *e, struct now now);
 void standby_global_state_free(struct standby_global_state *k);
+/* Returns whether the global tier has received this firing from another edge. If so, it backdates
+ * the row, because the late arrival at this edge does not make the alert new. */
+bool standby_global_knows_from_peer(const struct standby_global_state *k, const struct alert *alert,
+                                    struct spool_row *row, int64_t contact_mono_ms);
+
 /* Looks up an alert that the global nodes have received. An output is left unchanged if the
  * snapshot has no information for it.
  *
@@ -34,8 +39,8 @@ void standby_global_state_free(struct standby_global_state *k);
  * report it. *ret_ack is the acknowledgement that covers the alert. *ret_incident is the ID of the
  * global incident in which the alert is unacknowledged. Both are borrowed from the snapshot. */
 void standby_global_alert_due(const struct standby_global_state *k, const char *id,
-                              const struct spool *spool, const struct spool_row *row,
-                              struct now now, int64_t *ret_mono_ms,
+                              const struct alert *alert, const struct spool *spool,
+                              const struct spool_row *row, struct now now, int64_t *ret_mono_ms,
                               const struct standby_global_ack **ret_ack, struct str *ret_incident);
 /* Returns whether a user has force-resolved this firing of the alert. The lookup uses the firing
  * ID, so it still works after the edge was restored from a backup. */

@@ -2,6 +2,7 @@
 
 #include "common/base/json/json_fields.h"
 #include "common/base/vec.h"
+#include "common/core/escalation/reopen.h"
 #include "common/core/escalation/snooze.h"
 #include "common/core/escalation/standby_id.h"
 #include "common/core/escalation/stream_cursor_snapshot.h"
@@ -9,6 +10,7 @@
 #include "global/core/config/config.h"
 #include "global/core/incident/ack_coverage.h"
 #include "global/core/incident/ack_list.h"
+#include "global/core/incident/acks_before_reopen.h"
 #include "global/core/incident/action_log.h"
 #include "global/core/incident/firing_by_site.h"
 #include "global/core/incident/incident.h"
@@ -83,6 +85,36 @@ static void write_alerts(const struct global *g, const struct incident *i, const
     json_close_array(w);
 }
 
+/* Writes what the edge cannot derive from its own row numbers: the firings that only its peers have
+ * reported, and those that an acknowledgement covers. */
+static void write_firings(const struct global *g, const struct incident *i, const struct stream *s,
+                          struct json_writer *w)
+{
+    const struct member *m = firing_index_first(i, s->site);
+
+    json_key_array(w, "firings");
+    for (size_t n = 0; m != NULL && n < HINT_IDS_MAX; m = firing_index_next(m)) {
+        const struct member *own = member_find(g, s, m->fp);
+
+        if (own != m && ((own != NULL && own->holds_open) || !stream_same_group(m->stream, s)))
+            continue;
+        n++;
+        if (own != m || m->covered)
+            JSON_OBJECT(w, KV_HEX("fp", m->fp),
+                        KV_HEX("id", standby_firing_id(m->fp, m->s.starts_wall_ms)),
+                        kv_bool("peer", own != m), kv_bool("covered", m->covered));
+    }
+    json_close_array(w);
+    json_put_bool(w, "complete", m == NULL);
+    if (ack_reopen_needs_renewal(i))
+        json_put_i64(w, "acks_left_ms",
+                     ack_reopen_has_lapsed(i)
+                         ? 0
+                         : reopen_ack_ends_mono(i->reopened_mono_ms - i->reopen_backlog_ms,
+                                                node_config(g)->reopen_window_ms) -
+                               node_now(g).mono_ms);
+}
+
 static bool has_sent_page(const struct incident *i)
 {
     VEC_EACH (&i->marks, const struct mark, m) {
@@ -146,6 +178,7 @@ void incident_write_hint(const struct global *g, const struct stream *s, struct 
     json_begin(&fields, &b);
     write_hint_fields(g, i, s->site, &fields);
     write_alerts(g, i, s, &fields);
+    write_firings(g, i, s, &fields);
     json_put_str(w, "hint", json_end(&fields));
     buf_clear(&b);
 }

@@ -768,7 +768,7 @@ static void a_mirror_includes_the_standby_hint_for_the_edge(void **state)
     (void)state;
     world_init_config(&w, "g1", ONE_NODE_CONFIG);
     SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1);
-    /* The hint lists only the alerts of the edge that polls. */
+    /* The hint lists the alerts of other edges separately. */
     SEND_ALERT(&w, fra_e2, UUID_C, .seq = 1, .fp = 2);
     grant(&w, fra_e1, UUID_A);
     id = world_request(&w, fra_e1, "GET", "/federation/v1/directives",
@@ -776,7 +776,8 @@ static void a_mirror_includes_the_standby_hint_for_the_edge(void **state)
     (void)snprintf(want, sizeof(want),
                    "\"hint\":\"{\\\"next_ms\\\":120000,\\\"ack_timeout_ms\\\":1200000,"
                    "\\\"step_ago_ms\\\":0,\\\"standby\\\":[\\\"%s\\\"],"
-                   "\\\"alerts\\\":[\\\"0000000000000001\\\"]}\"",
+                   "\\\"alerts\\\":[\\\"0000000000000001\\\"],"
+                   "\\\"firings\\\":[{\\\"fp\\\":\\\"0000000000000002\\\",",
                    id_of("fra1", "A"));
     assert_answer(&w, id, 200, want);
     assert_answer(&w, id, 200, "\"site_key\":\"");
