@@ -4,6 +4,7 @@
 #include "common/base/map.h"
 #include "common/base/queue.h"
 #include "common/base/vec.h"
+#include "common/core/escalation/standby_record.h"
 #include "common/core/gossip/wire/protobuf.h"
 #include "common/core/gossip/wire/state_parts.h"
 #include "edge/core/alerts/forward.h"
@@ -25,8 +26,6 @@
 #define RETRY_MAX_MS (10 * MS_PER_S)
 #define PEERS_CHECK_MS 500
 #define SWEEP_MS (10 * MS_PER_S)
-/* A peer that has paged on standby must learn of a flap before it reports the alert as resolved. */
-#define FLAP_MS (20 * MS_PER_S)
 /* The sender may still be repeating its alert to the absent peer, so the copy is kept for long
  * enough to escalate. */
 #define ABSENT_PEER_MS MS_PER_H
@@ -38,6 +37,7 @@ enum {
     FIELD_CONFIRMS_RUN,
     FIELD_GROUP,
     FIELD_RETRY,
+    FIELD_FRESH,
     FIELD_FROM,
     FIELD_ALERT
 };
@@ -46,7 +46,7 @@ struct shared_alert {
     uint64_t fp;
     uint64_t change; /* The position in the list of changes, or 0 if the alert is not in it. */
     uint64_t source; /* The ID of the peer that last sent the alert, or 0. */
-    int64_t received_mono_ms, flap_until_mono_ms;
+    int64_t received_mono_ms;
     TAILQ_ENTRY(shared_alert) link;
     UT_hash_handle hh;
 };
@@ -74,6 +74,8 @@ struct alert_sharing {
     uint64_t scanned;        /* The spool rows after `cursor` and up to this one are shared. */
     int64_t waiting_mono_ms; /* Since when `cursor` has been behind without moving, or 0. */
     int64_t peers_mono_ms, sweep_mono_ms;
+    int64_t replaced_mono_ms; /* When a peer last started with an empty database. */
+    bool restored;            /* The copies from the database are tracked. */
     uint64_t sent, applied;
 };
 
@@ -82,6 +84,7 @@ struct alert_sharing *alert_sharing_new(void)
     struct alert_sharing *s = xcalloc(1, sizeof(*s));
 
     TAILQ_INIT(&s->changes);
+    s->replaced_mono_ms = INT64_MIN;
     return s;
 }
 
@@ -143,24 +146,28 @@ void alert_sharing_on_post(struct edge *e, struct alert *a, enum alert_change ch
     struct alert_sharing *s = edge_alert_sharing(e);
     struct shared_alert *shared = find(s, a->fp);
     bool may_be_copy = a->forwarded && a->firing && (a->from_peer || !a->posted);
-    struct spool_row row;
 
-    /* The scan has skipped the alerts that were restored from the database. */
-    if (a->forwarded && !a->posted && spool_newest(uplink_spool(edge_uplink(e)), a->fp, &row) &&
-        row.seq > s->cursor && row.seq <= s->scanned)
-        shared = track(s, a->fp);
     a->posted = true;
     a->posted_resolved = !a->firing;
     a->from_peer = false;
     if (may_be_copy && edge_is_federated(e))
         forward_no_longer_copy(e, a, now, out);
-    if (shared != NULL && !a->firing && change != ALERT_QUIET)
-        shared->flap_until_mono_ms = now.mono_ms + FLAP_MS;
-    if (shared != NULL && change == ALERT_REFIRED && shared->change <= s->confirmed_by_all &&
-        now.mono_ms >= shared->flap_until_mono_ms)
+    if (shared != NULL && change == ALERT_REFIRED && shared->change <= s->confirmed_by_all)
         forget(s, shared); /* The new firing takes the usual path first. */
     else if (shared != NULL && change != ALERT_QUIET)
         share(s, a->fp);
+}
+
+void alert_sharing_add(struct edge *e, const struct alert *a)
+{
+    struct alert_sharing *s = edge_alert_sharing(e);
+
+    if (s->peers.n == 0 || find(s, a->fp) != NULL)
+        return;
+    if (a->posted)
+        share(s, a->fp);
+    else /* A restored alert waits for its sender's next post. */
+        (void)track(s, a->fp);
 }
 
 /* A backlog that the paging node is working through needs no help. Returns when to check again. */
@@ -186,8 +193,8 @@ static int64_t share_unconfirmed(struct edge *e, struct now now)
          spool_next(spool, s->scanned + 1, &row); s->scanned = row.seq) {
         const struct alert *a = alerts_find(edge_alerts(e), row.fp);
 
-        if (a != NULL && a->posted && find(s, row.fp) == NULL)
-            share(s, row.fp);
+        if (a != NULL)
+            alert_sharing_add(e, a);
     }
     return TIME_NEVER;
 }
@@ -201,8 +208,6 @@ static void welcome(struct edge *e, struct peer *p)
     p->confirmed = p->batch = 0;
     for (struct alert *a = alerts_from(edge_alerts(e), 0); a != NULL;
          a = a->fp == UINT64_MAX ? NULL : alerts_from(edge_alerts(e), a->fp + 1)) {
-        if (a->forwarded)
-            peer_alert_restore_origin(e, a);
         if (a->firing ? a->from_peer
                       : a->posted_resolved && edge_forwards(e, alert_labels(a, scratch)))
             share(edge_alert_sharing(e), a->fp);
@@ -252,11 +257,24 @@ static void update_peers(struct edge *e, struct now now, struct arena *a)
     }
 }
 
+static void restore_copy(const struct spool_row *row, void *e)
+{
+    struct alert *a = alerts_find(edge_alerts(e), row->fp);
+
+    if (a != NULL)
+        peer_alert_restore_origin(e, a);
+    if (a != NULL && a->from_peer)
+        track(edge_alert_sharing(e), a->fp)->received_mono_ms = edge_started_at(e).mono_ms;
+}
+
 int64_t alert_sharing_run(struct edge *e, struct now now, struct out *out)
 {
     struct alert_sharing *s = edge_alert_sharing(e);
     struct shared_alert *shared, *next;
 
+    if (!s->restored && edge_is_federated(e))
+        spool_each_firing(uplink_spool(edge_uplink(e)), restore_copy, e);
+    s->restored = true;
     if (s->by_fp == NULL || now.mono_ms < s->sweep_mono_ms)
         return s->by_fp != NULL ? s->sweep_mono_ms : TIME_NEVER;
     HASH_ITER (hh, s->by_fp, shared, next) {
@@ -286,12 +304,14 @@ static uint64_t own_group(const struct edge *e)
 }
 
 static void send_message(struct edge *e, const struct peer *p, uint64_t batch, struct buf *b,
-                         bool allow_packet)
+                         bool allow_packet, struct now now)
 {
     pb_put_u64(b, FIELD_RUN, own_run(e));
     pb_put_u64(b, FIELD_BATCH, batch);
     pb_put_u64(b, FIELD_GROUP, own_group(e));
     pb_put_u64(b, FIELD_RETRY, !allow_packet);
+    if (edge_start_info(e)->fresh)
+        pb_put_u64(b, FIELD_FRESH, (uint64_t)(now.mono_ms - edge_started_at(e).mono_ms) + 1);
     pb_add_bytes(b, FIELD_FROM, edge_options(e)->cluster.name);
     (void)gossip_parts_send_to(e, str_from(p->name), STR(PART_ALERTS), buf_str(b), allow_packet);
 }
@@ -338,7 +358,7 @@ static int64_t run_peer(struct edge *e, struct peer *p, struct now now, struct a
     p->sent = p->run != 0 ? add_alerts(&b, e, p->confirmed, now, scratch) : 0;
     p->batch = ++s->last_batch;
     p->backoff_ms = is_retry ? min_i64(2 * p->backoff_ms, RETRY_MAX_MS) : RETRY_MIN_MS;
-    send_message(e, p, p->batch, &b, !is_retry);
+    send_message(e, p, p->batch, &b, !is_retry, now);
     return p->retry_mono_ms = now.mono_ms + p->backoff_ms;
 }
 
@@ -397,6 +417,7 @@ int alert_sharing_receive(struct edge *e, const struct received_part *in, struct
 {
     struct pb_error fault = {0};
     struct pb_reader r = pb_reader(in->part.data, 0, &fault);
+    struct alert_sharing *s = edge_alert_sharing(e);
     struct buf reply CLEARED = BUF_EMPTY;
     uint64_t field[FIELD_FROM] = {0};
     struct str from = STR("");
@@ -414,12 +435,15 @@ int alert_sharing_receive(struct edge *e, const struct received_part *in, struct
     if (!edge_is_federated(e) || !gossip_parts_can_send(e) || field[FIELD_GROUP] != own_group(e))
         return 0;
     update_peers(e, in->now, out_arena(out));
-    p = find_peer(edge_alert_sharing(e), id_of(from));
+    p = find_peer(s, id_of(from));
     if (p == NULL)
         return 0;
     if (p->run != field[FIELD_RUN]) {
         p->run = field[FIELD_RUN];
         p->received = 0;
+        if (field[FIELD_FRESH] != 0 && field[FIELD_FRESH] < STANDBY_TIMEOUT_MAX_MS)
+            s->replaced_mono_ms =
+                max_i64(s->replaced_mono_ms, in->now.mono_ms - (int64_t)field[FIELD_FRESH]);
         welcome(e, p);
     }
     if (field[FIELD_CONFIRMS_RUN] == own_run(e) && field[FIELD_BATCH] == p->batch &&
@@ -431,8 +455,13 @@ int alert_sharing_receive(struct edge *e, const struct received_part *in, struct
         return 0;
     p->received = field[FIELD_BATCH];
     pb_put_u64(&reply, FIELD_CONFIRMS_RUN, p->run);
-    send_message(e, p, p->received, &reply, field[FIELD_RETRY] == 0);
+    send_message(e, p, p->received, &reply, field[FIELD_RETRY] == 0, in->now);
     return merge_alerts(e, p, in, out) ? 0 : -EINVAL;
+}
+
+int64_t alert_sharing_peer_replaced_mono(const struct edge *e)
+{
+    return edge_alert_sharing(e)->replaced_mono_ms;
 }
 
 void alert_sharing_metrics(const struct edge *e, struct metrics *m)

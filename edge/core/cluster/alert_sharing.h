@@ -21,6 +21,11 @@ void alert_sharing_free(struct alert_sharing *s);
 /* Records that a sender has posted the alert. Call it before edge_alert_changed. */
 void alert_sharing_on_post(struct edge *e, struct alert *a, enum alert_change change,
                            struct now now, struct out *out);
+/* Shares the alert until it resolves. Standby calls this for the alerts that it pages or follows up
+ * for, because any edge may have to send those messages. */
+void alert_sharing_add(struct edge *e, const struct alert *a);
+/* Returns when a peer last started with an empty database, or INT64_MIN. */
+int64_t alert_sharing_peer_replaced_mono(const struct edge *e);
 /* Keeps the alerts of absent peers from expiring. Returns the next wake-up time. */
 int64_t alert_sharing_run(struct edge *e, struct now now, struct out *out);
 int64_t alert_sharing_send(struct edge *e, struct now now, struct out *out);

@@ -6,6 +6,7 @@
 #include "common/core/escalation/sender_ack.h"
 #include "common/core/monitoring/heartbeat_monitors_load.h"
 #include "edge/core/alerts/suppression_changes.h"
+#include "edge/core/cluster/alert_sharing.h"
 #include "edge/core/node/node.h"
 #include "edge/core/spool/spool.h"
 #include "edge/core/spool/spool_query.h"
@@ -147,6 +148,7 @@ static struct standby_incident *add_alert(struct review *v, const char *id,
         i->title = xstrndup(title.p, title.n);
     }
     *VEC_PUSH(&i->firing) = f->alert->fp;
+    alert_sharing_add(v->e, f->alert);
     i->oldest_mono_ms = min_i64(i->oldest_mono_ms, f->since_mono_ms);
     if (is_covered(v, i, f))
         i->has_covered_alert = true;
