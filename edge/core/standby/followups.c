@@ -286,7 +286,7 @@ static void track_peer_page(struct edge *e, struct standby_followups *t,
         if (tracked_page_same_target(p, &row))
             tracked_page_drop(t, p, out);
     }
-    if (t->n >= PAGES_MAX / 2 || i->firing.n == 0)
+    if (t->n >= PAGES_MAX / 2)
         return;
     p = add_page(t, &row, i->step_mono_ms);
     p->r.is_from_peer = true;

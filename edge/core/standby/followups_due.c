@@ -4,6 +4,7 @@
 #include "common/core/alerts/alert_table.h"
 #include "common/core/escalation/followup.h"
 #include "common/core/escalation/snooze.h"
+#include "edge/core/cluster/alert_sharing.h"
 #include "edge/core/node/node.h"
 #include "edge/core/spool/spool.h"
 #include "edge/core/spool/spool_query.h"
@@ -41,6 +42,7 @@ static void note_firing(struct scan *scan, const struct alert *a, bool suppresse
     if (i != NULL) {
         i->firing = true;
         i->firing_fp = a->fp;
+        alert_sharing_add(scan->e, a);
         i->unsuppressed |= !suppressed;
     }
 }
@@ -188,6 +190,12 @@ static bool has_firing_alert(const struct edge *e, const struct tracked_page *p)
     return false;
 }
 
+/* A peer's record can arrive before its alerts, whose absence then does not mean a resolve. */
+static bool awaits_alerts(const struct tracked_page *p)
+{
+    return p->r.is_from_peer && p->alerts_n == 0;
+}
+
 static void scan_firing_alerts(struct edge *e, struct standby *s, struct scan *scan)
 {
     struct standby_followups *t = scan->t;
@@ -197,8 +205,13 @@ static void scan_firing_alerts(struct edge *e, struct standby *s, struct scan *s
         i->firing = i->unsuppressed = false;
     spool_each_firing(uplink_spool(edge_uplink(e)), scan_spool_row, scan);
     standby_overflow_each(e, s, scan_overflow_alert, scan);
-    TAILQ_FOREACH (p, &t->pages, age)
+    TAILQ_FOREACH (p, &t->pages, age) {
+        if (awaits_alerts(p) && p->incident->firing && p->incident->firing_fp != 0) {
+            p->alerts[p->alerts_n++] = p->incident->firing_fp;
+            tracked_page_store(p, scan->out);
+        }
         p->incident->firing |= has_firing_alert(e, p);
+    }
     for (struct tracked_incident *i = t->by_id; i != NULL; i = i->hh.next) {
         if (i->firing)
             i->resolved_mono_ms = 0;
@@ -359,6 +372,8 @@ static void update_followup(struct scan *scan, struct tracked_page *p)
  * it cannot reopen. Alerts that fire again after reopen_window are a new incident. */
 static bool is_finished(const struct scan *scan, const struct tracked_page *p)
 {
+    if (awaits_alerts(p))
+        return scan->now.mono_ms > p->at_mono_ms + STANDBY_RETENTION_MS;
     return p->r.last_sent == NOTICE_RESOLVED && p->event == NOTICE_PAGE &&
            (is_replaced(p) || p->r.forced_wall_ms != 0 ||
             !tracked_page_can_reopen(scan->t, p, scan->now));
@@ -382,7 +397,8 @@ void standby_followups_scan(struct edge *e, struct standby *s, struct standby_fo
             tracked_page_drop(t, p, out);
             continue;
         }
-        update_followup(&scan, p);
+        if (!awaits_alerts(p))
+            update_followup(&scan, p);
         if (is_firing_after_resolved(p))
             page_again(&scan, p);
     }

@@ -1,5 +1,7 @@
 /* Sends follow-ups to standby pages, and retries each one until it is accepted, is rejected
  * permanently, or expires. */
+#include "common/core/notify/digest.h"
+#include "edge/core/cluster/alert_sharing.h"
 #include "edge/core/cluster/cluster.h"
 #include "edge/core/node/node.h"
 #include "edge/core/standby/followups_internal.h"
@@ -73,12 +75,18 @@ static int64_t prepare(void *e, struct outbox_message *m, struct now now, struct
     struct standby_followups *t = edge_standby(e)->followups;
     struct tracked_page *p = page_of(m);
     const struct receiver_integration *to = tracked_page_integration(e, p, out_arena(out));
-    bool left_to_peer =
-        p->r.is_from_peer && edge_cluster_edge_count(e) > 1 && edge_peers_missing(e) == 0;
+    bool left_to_peer = p->r.is_from_peer && edge_cluster_edge_count(e) > 1 &&
+                        edge_peers_missing(e) == 0 &&
+                        alert_sharing_peer_replaced_mono(e) < p->at_mono_ms;
 
+    m->digest = to == NULL || p->r.self_repeating
+                    ? DIGEST_GROUP_NONE
+                    : standby_digest_group(edge_config(e), str_from(p->r.receiver), to);
     /* Wait until the peer must have sent its notification, or its failure would have been noticed.
      */
-    if (left_to_peer && p->event == NOTICE_RESOLVED && now.mono_ms < p->due_mono_ms + PEER_WAIT_MS)
+    if (left_to_peer && p->event == NOTICE_RESOLVED &&
+        now.mono_ms < p->due_mono_ms + PEER_WAIT_MS +
+                          (m->digest != DIGEST_GROUP_NONE ? DIGEST_INTERVAL_MS : 0))
         return now.mono_ms + MS_PER_S;
     if (p->r.is_from_peer)
         m->duplicate_cause = "takeover";
@@ -88,9 +96,6 @@ static int64_t prepare(void *e, struct outbox_message *m, struct now now, struct
         return TIME_NEVER;
     }
     outbox_bind(&t->outbox, m, edge_config(e), str_from(p->r.receiver), to, out_arena(out));
-    m->digest = p->r.self_repeating
-                    ? DIGEST_GROUP_NONE
-                    : standby_digest_group(edge_config(e), str_from(p->r.receiver), to);
     return now.mono_ms;
 }
 
@@ -135,7 +140,9 @@ int64_t standby_followups_run(struct edge *e, struct standby_followups *t, struc
 
     if (t->n == 0)
         return TIME_NEVER;
-    if (now.mono_ms >= t->scan_mono_ms)
+    /* A follow-up must not be sent on the basis of an outdated scan. */
+    if (now.mono_ms >= t->scan_mono_ms || (now.mono_ms >= outbox_next_ms(&t->outbox) &&
+                                           now.mono_ms > t->mirrors_mono_ms + STANDBY_REVIEW_MS))
         standby_followups_scan(e, s, t, now, out);
     outbox_run(&t->outbox, now, out);
     if (s->on && s->pages.n > 0) {
