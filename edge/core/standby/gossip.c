@@ -43,6 +43,7 @@ static void check_new_peers(const struct edge *e, struct standby *s)
     if (peers_n > s->peers_n)
         resend_all(s);
     s->peers_n = peers_n;
+    s->had_peers |= peers_n > 1;
 }
 
 static size_t write_pending_records(struct standby *s, struct now now, struct json_writer *w)

@@ -163,9 +163,10 @@ static const char *duplicate_cause_of(const struct edge *e, const struct standby
 {
     /* An edge that is missing from the cluster may have granted paging duty to a global node, or
      * may be paging too. The same applies if this edge has no peers but a global node has reported
-     * another edge at the site. */
+     * another edge at the site, or the cluster had one. */
     if (edge_peers_missing(e) > 0 ||
-        (edge_cluster_edge_count(e) <= 1 && uplink_duty(edge_uplink(e))->lowest.node[0] != '\0'))
+        (edge_cluster_edge_count(e) <= 1 &&
+         (s->had_peers || uplink_duty(edge_uplink(e))->lowest.node[0] != '\0')))
         return "dc_split";
     /* An edge that comes earlier in the order has not reported this step. */
     if (uplink_duty(edge_uplink(e))->turn_ms > 0)
@@ -317,6 +318,7 @@ static void enter_standby(struct edge *e, struct standby *s, struct now now, str
     s->global_state = standby_global_state_new(e, now);
     s->begun_mono_ms = now.mono_ms;
     s->sync_requests = 0;
+    s->had_peers = false;
     s->lapsed_mono_ms = edge_duty_lapses_ms(d);
     standby_overflow_find_all(e, s, now);
     s->reviewed_high = 0;
