@@ -57,7 +57,10 @@ static const char *objection(const struct global *g, const struct member *m,
     const struct team *team = m->incident->team;
     const struct incident_action *request = actions_last_request(m->incident);
 
-    if (request != NULL && request->at_wall_ms > d->r.ack.at_wall_ms)
+    /* An answer to a page from before a reassignment does not speak for the new holder. */
+    if (request != NULL && (request->at_wall_ms > d->r.ack.at_wall_ms ||
+                            (action_is(request, ACTION_REASSIGNED) && d->r.steps > 0 &&
+                             request->at_wall_ms > d->r.step_wall_ms)))
         return "the incident has been escalated or reassigned since";
     if (user.n == 0 && is_by_user(d))
         return "this user does not exist at the global tier";
