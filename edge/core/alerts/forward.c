@@ -282,7 +282,7 @@ bool forward_end_overruled(struct edge *e, struct now now)
 
 int64_t forward_run(struct edge *e, struct now now, struct out *out)
 {
-    if (uplink_now_settled(edge_uplink(e), now))
+    if (uplink_now_settled(edge_uplink(e), now, out))
         close_orphans(e, now, out);
     return uplink_run(edge_uplink(e), now, out);
 }

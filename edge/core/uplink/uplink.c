@@ -18,6 +18,7 @@
 #include <assert.h>
 
 #define KEY_GRANTED STR("granted")
+#define KEY_UNSETTLED STR("unsettled")
 
 struct uplink *uplink_new(struct uplink_standby_hooks standby)
 {
@@ -159,6 +160,7 @@ void uplink_restore(struct uplink *u, const struct row_op *row, struct now now)
 {
     spool_restore(u->spool, row, now);
     edge_mirrors_restore(u->mirrors, row, now);
+    u->lacks_alerts |= row->kind == EDGE_ROW_NODE && str_eq(row->key, KEY_UNSETTLED);
     if (row->kind == EDGE_ROW_DUTY && str_eq(row->key, KEY_GRANTED) &&
         (row->value.n == 0 || identity_name_valid(row->value))) {
         name_set(u->granted, row->value);
@@ -178,14 +180,16 @@ void uplink_start(struct uplink *u, const struct engine_start *start, struct now
     rand_seed(&u->rand, fnv1a_64(FNV1A_64_BASIS, u->boot, strlen(u->boot)));
     u->started = true;
     u->started_ms = now.mono_ms;
-    u->clean_start = start->clean && !lost && !start->fresh;
+    u->lacks_alerts |= lost || start->fresh;
+    u->clean_start = start->clean && !u->lacks_alerts;
     u->lost = lost;
     if (lost)
         OUT_LOG(out, LOG_WARN, "uplink",
                 "database has lost alert updates; resynchronizing with the global nodes",
                 KV("damaged", spool_stats(u->spool).damaged));
-    /* A new edge may have been restarted before the senders repeated their alerts. */
-    u->clean_start &= spool_high(u->spool) > 0;
+    /* The edge may be restarted before the senders have repeated the alerts that it lacks. */
+    if (lost || start->fresh)
+        out_put(out, EDGE_ROW_NODE, KEY_UNSETTLED, STR("1"));
     spool_start(u->spool, start, now, out);
     edge_mirrors_start(u->mirrors, out);
     /* If the database has lost rows, its record of the last grant may be out of date. */
@@ -223,11 +227,13 @@ bool uplink_next_overruled(struct uplink *u, uint64_t *ret_fp)
     return true;
 }
 
-bool uplink_now_settled(struct uplink *u, struct now now)
+bool uplink_now_settled(struct uplink *u, struct now now, struct out *out)
 {
     if (u->sent_settled || !u->started || !uplink_settled(u, now))
         return false;
     u->sent_settled = true;
+    if (u->lacks_alerts)
+        out_delete(out, EDGE_ROW_NODE, KEY_UNSETTLED);
     return true;
 }
 

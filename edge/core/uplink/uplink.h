@@ -61,7 +61,7 @@ void uplink_start(struct uplink *u, const struct engine_start *start, struct now
                   struct out *out);
 /* Returns true exactly once per run, on the first call after the edge has become settled (see
  * uplink_settled). */
-bool uplink_now_settled(struct uplink *u, struct now now);
+bool uplink_now_settled(struct uplink *u, struct now now, struct out *out);
 /* Sends the requests that are due, and returns the next wake-up time (monotonic). Call it at the
  * end of every step, regardless of the input. */
 int64_t uplink_run(struct uplink *u, struct now now, struct out *out);

@@ -189,6 +189,7 @@ struct uplink {
     int64_t started_ms;
     bool started;
     bool clean_start; /* The previous run shut down cleanly, and its database is complete. */
+    bool lacks_alerts; /* The database had not settled since it was created or lost rows. */
     bool sent_settled;
     bool duty_known; /* the database has a record of the last paging duty grant */
     char granted[IDENTITY_NAME_MAX + 1]; /* the node named in that record */
