@@ -285,9 +285,11 @@ static void set_doubt(struct member *m, bool doubted)
         m->stream->doubted_n--;
 }
 
-/* The expiry of an earlier firing says nothing about the firing that `m` reports. */
+/* The end of an earlier firing says nothing about the firing that `m` reports. */
 static bool casts_doubt(const struct member *ended, const struct member *m)
 {
+    if (ended->s.ends_wall_ms > 0 && ended->s.ends_wall_ms < member_start_wall_ms(m))
+        return false;
     return str_eq_c(ended->s.reason, "explicit") ||
            ended->s.starts_wall_ms + MS_PER_MIN >= member_start_wall_ms(m);
 }
