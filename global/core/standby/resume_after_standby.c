@@ -371,8 +371,11 @@ static bool fired_before_ack(const struct global *g, const struct member *m,
 {
     bool own = strcmp(m->stream->uuid, d->r.ack.stream) == 0 && m->s.epoch == d->r.ack.epoch;
 
-    if (d->r.ack.id[0] == '\0' || !member_holds_open(g, m))
+    if (d->r.ack.id[0] == '\0')
         return false;
+    if (!member_holds_open(g, m)) /* Other alerts have kept the incident open since. */
+        return standby_report_covers(d, m) && d->ack_mono_ms > m->incident->begun_mono_ms &&
+               !member_is_firing_elsewhere(g, m);
     if (own && m->s.episode <= d->r.ack.seq)
         return true;
     if (d->covered.n > 0)
@@ -487,6 +490,7 @@ static bool acknowledge(struct global *g, struct incident *i, struct out *out)
     if (!apply_reports(g, i, out))
         return false;
     ack_coverage_review(g, i);
+    ack_reopen_review(g, i);
     if (incident_acked(i))
         pages_drop(g, i, "acked", out);
     incident_changed(g, i);
