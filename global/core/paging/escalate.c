@@ -319,6 +319,11 @@ static const char *advance_position(struct global *g, struct incident *i, enum p
     else if (new_lap || (i->at.to_acker && i->new_alerts.rounds > 0 &&
                          (!i->at.to_assignee || incident_has_ack(i))))
         reason = new_alerts_reason(i, out);
+    /* A repeated step cancels all pending pages, so a successor among them must be found again. */
+    VEC_EACH (&i->marks, const struct mark, m) {
+        if (next->reason != NULL && !m->failed && !is_responder_reason(m->reason))
+            notified_withdraw(&i->notified, str_from(m->target));
+    }
     leave_step(g, i, !new_lap && !owner_changed && next->reason == NULL, out);
     escalate_enter_step(g, i, next->at, owner_changed);
     incident_snapshot_cursors(i, &i->notified_known);
