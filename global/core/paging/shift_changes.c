@@ -17,6 +17,7 @@
 #include "global/core/paging/paging_node_selection.h"
 #include "global/core/paging/responders.h"
 #include "global/core/paging/targets.h"
+#include "global/core/paging/undelivered_fallback.h"
 
 #include <stdio.h>
 
@@ -286,18 +287,25 @@ static bool may_be_outgoing(const struct incident *i, const struct mark *m,
             !str_starts(str_from(m->reason), STR("new_alerts")));
 }
 
+/* The paging node keeps a page that it has tried as a failed one, because that attempt has started
+ * the step's delay. */
 static void cancel_outgoing(struct global *g, struct incident *i, const struct shift_change *c,
                             const struct incident_action *request, struct out *out)
 {
     for (size_t n = i->marks.n; c->wall_ms != 0 && n-- > 0;) {
-        const struct mark *m = &i->marks.v[n];
+        struct mark *m = &i->marks.v[n];
+        struct str winner;
 
         if (m->done || m->failed || !may_be_outgoing(i, m, c) || !belongs_to(i, m, request) ||
             is_still_named(g, i, m, request))
             continue;
-        page_record_interrupted(g, i, &i->marks.v[n], out);
+        page_record_interrupted(g, i, m, out);
         notified_withdraw(&i->notified, str_from(m->target));
-        mark_remove(i, n);
+        if (m->tried_after_ms > 0 && m->due_wall_ms == 0 && request == NULL && !i->at.to_acker &&
+            strcmp(m->reason, "shift_change") != 0 && escalate_pager(g, i, &winner) == PAGER_SELF)
+            m->failed = true;
+        else
+            mark_remove(i, n);
         incident_changed(g, i);
     }
 }
@@ -331,6 +339,17 @@ static void resume_rules(struct global *g, struct incident *i, const struct pers
     }
 }
 
+/* Returns whether the user came on call before the current step, and has been paged already. The
+ * previous step's marks are gone, so this checks the list of notified recipients. */
+static bool was_paged_in_shift(const struct incident *i, const struct shift_user *u)
+{
+    VEC_EACH (&i->notified, const struct notified_receiver, r) {
+        if (u->since_wall_ms <= i->step_wall_ms && str_eq_c(target_user(r->name), u->name))
+            return true;
+    }
+    return false;
+}
+
 static void page_incoming(struct global *g, struct incident *i, const struct shift_user *incoming,
                           const struct incident_action *request)
 {
@@ -340,24 +359,19 @@ static void page_incoming(struct global *g, struct incident *i, const struct shi
     if (p == NULL)
         return;
     VEC_EACH (&i->marks, const struct mark, m) {
-        if (!str_eq_c(target_user(m->target), incoming->name) || !belongs_to(i, m, request))
+        if (m->failed || !str_eq_c(target_user(m->target), incoming->name) ||
+            !belongs_to(i, m, request))
             continue;
         /* The person was already paged in this step, so only their canceled notification rules are
          * restarted. This happens only once, at the moment of the change. */
         (void)snprintf(reason, sizeof(reason), "%s", m->reason);
-        if (m->done && m->due_wall_ms == 0 && strstr(reason, REMINDER_SUFFIX) == NULL &&
-            incoming->since_wall_ms == node_now(g).wall_ms)
+        if (m->done && strstr(reason, REMINDER_SUFFIX) == NULL &&
+            strstr(reason, REDIAL_SUFFIX) == NULL && incoming->since_wall_ms == node_now(g).wall_ms)
             resume_rules(g, i, p, reason);
         return;
     }
-    /* If the change happened before the current step, the person may have been paged for it
-     * already. The previous step's marks are gone, so check the list of notified recipients
-     * instead. */
-    VEC_EACH (&i->notified, const struct notified_receiver, r) {
-        if (request == NULL && incoming->since_wall_ms <= i->step_wall_ms &&
-            str_eq_c(target_user(r->name), incoming->name))
-            return;
-    }
+    if (request == NULL && was_paged_in_shift(i, incoming))
+        return;
     if (request != NULL)
         (void)snprintf(reason, sizeof(reason), RESPONDER_REASON "%u", request->n);
     page_person(g, i, p, reason);
