@@ -534,6 +534,25 @@ static void record_deferral(struct global *g, struct incident *i, struct out *ou
         incident_add_entry_once(g, i, out, "deferred", STR_EMPTY, until, key);
 }
 
+/* Returns whether the incident is suppressed only as far as this node knows. An edge's silence says
+ * nothing about the sites that only another node reaches, or about a step that began after its end.
+ */
+static bool is_suppressed_only_here(const struct global *g, const struct incident *i)
+{
+    const struct member *m;
+
+    if (i->inhibition.active)
+        return false;
+    TAILQ_FOREACH (m, &i->holding, holding_link) {
+        if (m->silenced)
+            return false;
+        if (!str_starts(m->s.suppressed, STR("inhibited:")) && m->s.suppressed_until_wall_ms > 0 &&
+            m->s.suppressed_until_wall_ms <= i->step_wall_ms)
+            return true;
+    }
+    return pager_fires_at_remote_site(g, i);
+}
+
 /* Notes when a suppression interrupts the current step. Another node's step counts as interrupted
  * only after TAKEOVER_MS, because that node may have seen the suppression end first. */
 static void watch_suppression(const struct global *g, struct incident *i)
@@ -546,7 +565,7 @@ static void watch_suppression(const struct global *g, struct incident *i)
     if (i->resolved || i->at.step < 0)
         return;
     if (incident_suppressed(g, i)) {
-        if (since_ms == 0)
+        if (since_ms == 0 && !is_suppressed_only_here(g, i))
             i->suppressed_mono_ms =
                 i->as_restored && i->claim == CLAIM_RESTORED ? now_ms - TAKEOVER_MS : now_ms;
         return;
