@@ -517,6 +517,52 @@ static const char *digest_remark(const struct page *p, struct arena *a)
     return id != 0 ? arena_fmt(a, ", in digest " STR_FMT, STR_ARG(digest_id_text(id, a))).p : "";
 }
 
+/* Returns whether `p`, sent at `mono_ms`, makes the earlier page `old` unnecessary. Both wait for
+ * the same contact method, and would show the same state of the incident. Only a request adds
+ * content of its own. */
+static bool replaces(const struct page *p, const struct page *old, int64_t mono_ms)
+{
+    const struct incident_action *request = responder_request(p->incident, p->reason);
+    const struct incident_action *old_request = responder_request(p->incident, old->reason);
+
+    return old->outgoing.digest != DIGEST_GROUP_NONE &&
+           old->outgoing.attempt.to == p->outgoing.attempt.to &&
+           strcmp(old->target, p->target) == 0 && old->due_mono_ms <= mono_ms &&
+           !outbox_is_in_flight(&old->outgoing) &&
+           (old_request == NULL || (request != NULL && strcmp(request->by, old_request->by) == 0 &&
+                                    strcmp(request->text, old_request->text) == 0));
+}
+
+/* A replaced page stays pending until its replacement is accepted, because that page may still be
+ * canceled. */
+static bool has_replacement(const struct global *g, const struct page *old)
+{
+    for (const struct page *p = old; (p = TAILQ_NEXT(p, link)) != NULL;) {
+        if (p->outgoing.queue != NULL && replaces(p, old, node_now(g).mono_ms))
+            return true;
+    }
+    return false;
+}
+
+static void finish_replaced(struct global *g, const struct page *p, struct out *out)
+{
+    struct incident *i = p->incident;
+
+    for (struct page *old = TAILQ_FIRST(&i->pages), *next; old != p; old = next) {
+        struct mark *m = mark_find(i, str_from(old->target), str_from(old->reason));
+
+        next = TAILQ_NEXT(old, link);
+        if (m == NULL || old->outgoing.is_sending ||
+            !replaces(p, old, p->outgoing.attempt.began_mono_ms))
+            continue;
+        drop_page(g, old, "superseded", out);
+        if (m->tried_after_ms == 0)
+            m->tried_after_ms = max_i64(1, p->outgoing.attempt.began_mono_ms - i->step_mono_ms);
+        m->partly_accepted = true;
+        m->done = !has_pages(i, m);
+    }
+}
+
 static void accepted(struct global *g, struct page *p, struct out *out)
 {
     struct incident *i = p->incident;
@@ -538,6 +584,7 @@ static void accepted(struct global *g, struct page *p, struct out *out)
     deliveries_accept(g, i, p);
     notified_add(&i->notified, str_from(p->target), true);
     sent_pages_add_own(g, p, out);
+    finish_replaced(g, p, out);
     if (m != NULL && same_receiver(p->outgoing.config, node_config(g), str_from(p->target)))
         m->accepted_by |= integration_bit(p->integration);
     else if (m != NULL)
@@ -657,7 +704,7 @@ static int64_t prepare(void *g, struct outbox_message *m, struct now now, struct
     m->attempt.repeats = p->incident->page_accepted;
     m->line_is_free = m->attempt.to->is_call && deliveries_latest_has_ended(g, p);
     m->digest = digest_group_of(g, p->incident, p->target, m->attempt.to);
-    return now.mono_ms;
+    return now.mono_ms + (m->is_sending && has_replacement(g, p) ? DUTY_RECHECK_MS : 0);
 }
 
 static const struct notice *build(void *g, struct outbox_message *m, struct now now UNUSED,
