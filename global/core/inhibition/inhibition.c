@@ -19,6 +19,7 @@
 struct inhibition_entry {
     struct index_entry index;
     enum source_state state;
+    int64_t active_mono_ms; /* When `state` was last SOURCE_ACTIVE, or 0. */
     struct heap_node recheck;
     bool queued;
     TAILQ_ENTRY(inhibition_entry) link;
@@ -169,18 +170,37 @@ static enum source_rank rank_of(enum source_state state, bool shadowed)
     return RANK_NONE;
 }
 
+/* Returns whether the incident has resolved, or the last of its unsuppressed alerts has. */
+static bool has_ended(const struct global *g, const struct incident *i)
+{
+    const struct member *m;
+
+    if (i->resolved || !incident_alerts_suppressed(g, i))
+        return i->resolved;
+    TAILQ_FOREACH (m, &i->members, incident_link) {
+        if (m->stopped_mono_ms == node_now(g).mono_ms)
+            return true;
+    }
+    return outlasts_resolve(g, i);
+}
+
 static void update_entry(struct global *g, struct inhibitions *t, struct inhibition_entry *e)
 {
     struct incident *i = e->index.incident;
     enum source_state before = e->state;
     int64_t recheck_ms = node_now(g).mono_ms + INHIBITION_RECHECK_MS;
-    bool is_source;
+    bool is_source, ended = has_ended(g, i);
 
     if (incident_acked(i))
         i->inhibition.acked_mono_ms = node_now(g).mono_ms;
-    if (!i->resolved)
+    if (before != SOURCE_STARTING)
+        e->active_mono_ms = before == SOURCE_ACTIVE ? node_now(g).mono_ms : 0;
+    /* A source whose policy is restarting still counts as active while its targets wait for it. */
+    if (!ended)
         i->inhibition.source_mono_ms = 0;
-    else if (before == SOURCE_ACTIVE && i->inhibition.source_mono_ms == 0)
+    else if (e->active_mono_ms != 0 &&
+             node_now(g).mono_ms - e->active_mono_ms < INHIBITION_WAIT_MS &&
+             i->inhibition.source_mono_ms == 0)
         i->inhibition.source_mono_ms =
             node_now(g).mono_ms -
             min_i64(incident_end_backlog_ms(i), INHIBITION_LINGER_MS - INHIBITION_WAIT_MS);
@@ -194,9 +214,9 @@ static void update_entry(struct global *g, struct inhibitions *t, struct inhibit
         rule_index_update(g, t->index, &e->index, !i->resolved && may_be_inhibited(g, i));
     is_source = e->index.sources.n > 0;
     e->state = !is_source || t->suspended ? SOURCE_NONE
-               : i->resolved              ? SOURCE_ACTIVE
+               : outlasts_resolve(g, i)   ? SOURCE_ACTIVE
                                           : source_state_of(g, i);
-    if (i->resolved)
+    if (outlasts_resolve(g, i))
         recheck_ms = min_i64(recheck_ms, i->inhibition.source_mono_ms + INHIBITION_LINGER_MS);
     if (e->state != before)
         rule_index_set_rank(t->index, &e->index, rank_of(e->state, false));
