@@ -250,15 +250,16 @@ static void update_sources(struct global *g, struct inhibitions *t)
 /* ---- targets ---- */
 
 /* Returns until when an incident that is not inhibited waits for its sources' first pages, or 0. It
- * waits once before its own first step, and when an inhibition is interrupted, for example because
- * the source's policy restarts. */
+ * waits once before its own first step or after a silence, and when an inhibition is interrupted,
+ * for example because the source's policy restarts. */
 static int64_t wait_until(const struct global *g, const struct inhibition_entry *e)
 {
     const struct incident *i = e->index.incident;
 
     if (!rule_index_covers(&e->index, BIT(RANK_ACTIVE) | BIT(RANK_STARTING), NULL))
         return 0;
-    if (i->inhibition.active || (i->at.step < 0 && !i->inhibition.has_waited))
+    if (i->inhibition.active ||
+        ((i->at.step < 0 || i->resumed_mono_ms != 0) && !i->inhibition.has_waited))
         return node_now(g).mono_ms + INHIBITION_WAIT_MS;
     return i->inhibition.wait_until_mono_ms;
 }
@@ -276,7 +277,7 @@ static void decide(struct global *g, const struct inhibition_entry *e, struct ou
     node_inhibitions(g)->inhibited_n += (size_t)active - was->active;
     was->active = active;
     was->wait_until_mono_ms = until;
-    was->has_waited = !i->resolved && (was->has_waited || until != 0);
+    was->has_waited = e->index.targets.n > 0 && (was->has_waited || until != 0);
     if (active)
         inhibition_record_start(g, i, &sources.v[0], out);
     else if (!i->resolved && until <= node_now(g).mono_ms)

@@ -3,6 +3,7 @@
 #include "common/base/vec.h"
 #include "common/core/mute/match_index.h"
 #include "global/core/incident/incident.h"
+#include "global/core/incident/page_gate.h"
 #include "global/core/incident/system_alert.h"
 #include "global/core/node/node.h"
 #include "global/core/sites/reported_alerts.h"
@@ -280,6 +281,7 @@ void rule_index_update(const struct global *g, struct rule_index *ix, struct ind
 {
     const struct member *m;
     bool is_target = may_be_target;
+    bool has_audible = false;
 
     begin_sources(e);
     drop_targets(ix, e, true);
@@ -293,13 +295,16 @@ void rule_index_update(const struct global *g, struct rule_index *ix, struct ind
     TAILQ_FOREACH (m, &e->incident->holding, holding_link) {
         if (member_suppressed(m))
             continue;
+        has_audible = true;
         if (!is_outdated(g, m))
             add_source_alert(ix, e, m->s.labels);
         is_target = is_target && add_target_alert(ix, e, m->s.labels);
     }
     TAILQ_FOREACH (m, &e->incident->members, incident_link) {
-        if (m->stopped_mono_ms != 0 &&
-            node_now(g).mono_ms - m->stopped_mono_ms < INHIBITION_LINGER_MS)
+        /* A suppressed incident is not an active source, but its targets may wait for it. */
+        if (m->holds_open ? !has_audible && member_silence_is_ending(m)
+                          : m->stopped_mono_ms != 0 &&
+                                node_now(g).mono_ms - m->stopped_mono_ms < INHIBITION_LINGER_MS)
             add_source_alert(ix, e, m->s.labels);
     }
     end_sources(ix, e);

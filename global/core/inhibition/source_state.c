@@ -68,6 +68,17 @@ static bool is_confirmed(const struct global *g, const struct incident *i)
     return i->system != NULL;
 }
 
+static bool has_ending_silence(const struct incident *i)
+{
+    const struct member *m;
+
+    TAILQ_FOREACH (m, &i->holding, holding_link) {
+        if (member_silence_is_ending(m))
+            return true;
+    }
+    return false;
+}
+
 static enum source_state active_unless_overdue(const struct global *g, int64_t due_mono_ms)
 {
     return node_now(g).mono_ms - SOURCE_OVERDUE_MS < due_mono_ms ? SOURCE_ACTIVE : SOURCE_NONE;
@@ -77,9 +88,10 @@ static enum source_state state_of(const struct global *g, const struct incident 
 {
     int64_t due_mono_ms;
 
-    if (i->resolved || incident_suppressed(g, i) || incident_is_low_urgency(g, i) ||
-        !is_confirmed(g, i))
+    if (i->resolved || incident_is_low_urgency(g, i) || !is_confirmed(g, i))
         return SOURCE_NONE;
+    if (incident_suppressed(g, i))
+        return has_ending_silence(i) ? SOURCE_STARTING : SOURCE_NONE;
     if (incident_acked(i))
         return active_unless_overdue(g, escalate_ack_ends_mono(g, i));
     due_mono_ms = escalate_next(g, i).due_mono_ms;

@@ -275,11 +275,14 @@ bool global_silences_apply(const struct global *g, struct member *m)
     const struct team *assigned = node_events(g)->assigned_team(g, m->incident);
     struct str cause = m->s.suppressed, prefix = STR("silence:");
     bool silenced = m->silenced, ignored = m->ignores_copy;
+    /* A reload replaces the copies, but the report names the old one until the edge updates it. */
+    bool is_known_copy = ignored && m->silenced_by_copy;
 
     member_set_silenced(m, global_silences_mute(g, m->s.labels, assigned));
-    m->ignores_copy =
-        assigned != NULL && str_starts(cause, prefix) &&
-        edge_matchers_has_copy(&state_of(g)->edges, str_sub(cause, prefix.n, cause.n));
+    m->ignores_copy = assigned != NULL && str_starts(cause, prefix) &&
+                      (is_known_copy || edge_matchers_has_copy(&state_of(g)->edges,
+                                                               str_sub(cause, prefix.n, cause.n)));
+    m->silenced_by_copy |= m->ignores_copy;
     return silenced != m->silenced || ignored != m->ignores_copy;
 }
 
