@@ -175,8 +175,9 @@ void escalate_schedule(struct global *g, struct incident *i)
     /* Check again within TAKEOVER_MS, because the preferred node may lose paging duty without any
      * event reporting it. */
     else if (who == PAGER_OTHER)
-        due = min_i64(takeover_mono(g, i, due, winner),
-                      max_i64(due, node_now(g).mono_ms) + TAKEOVER_MS);
+        due = due > node_now(g).mono_ms
+                  ? due
+                  : min_i64(takeover_mono(g, i, due, winner), node_now(g).mono_ms + TAKEOVER_MS);
     /* Too little of the paging duty term is left. It will soon be renewed or expire. */
     if (due <= node_now(g).mono_ms && !escalate_may_send(g, i))
         due = node_now(g).mono_ms + DUTY_RECHECK_MS;
