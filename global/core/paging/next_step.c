@@ -475,7 +475,8 @@ int64_t escalate_reopened_ack_expiry_mono(const struct global *g, const struct i
 
 bool escalate_policy_runs(const struct incident *i)
 {
-    return !incident_acked(i) && !i->at.to_acker && i->terminal == NULL;
+    return !incident_acked(i) && !i->at.to_acker &&
+           (i->terminal == NULL || i->step_mono_ms > i->reopened_mono_ms);
 }
 
 bool escalate_step_was_running(const struct global *g, const struct incident *i, int64_t mono_ms)

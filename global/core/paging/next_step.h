@@ -8,7 +8,8 @@
 bool escalate_round_found_nobody(const struct incident *i, const struct policy *p);
 /* Returns when the acknowledgements from before the incident reopened expire, or TIME_NEVER. */
 int64_t escalate_reopened_ack_expiry_mono(const struct global *g, const struct incident *i);
-/* Returns whether the policy is taking steps, so that it needs no restart when those expire. */
+/* Returns whether the policy is taking steps, or has done so since the incident reopened, so that
+ * it needs no restart when those expire. */
 bool escalate_policy_runs(const struct incident *i);
 /* Returns whether a suppression that began at `mono_ms` has interrupted the current step. */
 bool escalate_step_was_running(const struct global *g, const struct incident *i, int64_t mono_ms);
