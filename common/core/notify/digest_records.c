@@ -63,9 +63,14 @@ static bool make_room(struct digest_records *l, const struct digest_record *r)
 
 bool digest_records_add(struct digest_records *l, const struct digest_record *r)
 {
-    struct digest_record *copy;
+    struct digest_record *copy = unconst(digest_records_find(l, r->id));
 
-    if (digest_records_find(l, r->id) != NULL || !make_room(l, r))
+    /* A retry has the same ID, but also shows the alerts that have joined since. */
+    if (copy != NULL && r->at_wall_ms > copy->at_wall_ms) {
+        copy->at_wall_ms = r->at_wall_ms;
+        return true;
+    }
+    if (copy != NULL || !make_room(l, r))
         return false;
     copy = VEC_PUSH(l);
     *copy = *r;
