@@ -180,8 +180,8 @@ static bool is_worth_waiting_for(const struct global *g, const struct mark *m)
            strstr(m->reason, REMINDER_SUFFIX) == NULL;
 }
 
-/* Reminders, and the delayed notification rules of people from earlier steps, do not delay the next
- * step. They are still sent when they are due. */
+/* Reminders, and the pages that are left over from earlier steps, do not delay the next step. They
+ * are still sent when they are due. */
 bool step_reached_nobody(const struct global *g, const struct incident *i)
 {
     bool any = false;
@@ -192,7 +192,7 @@ bool step_reached_nobody(const struct global *g, const struct incident *i)
         return false;
     VEC_EACH (&i->marks, struct mark, m) {
         if (is_responder_reason(m->reason) || mark_reached_nobody(i, m) ||
-            mark_is_outdated(g, i, m))
+            mark_is_outdated(g, i, m) || (m->due_wall_ms != 0 && m->due_wall_ms < i->step_wall_ms))
             continue;
         if (m->done || mark_due_mono(g, m) <= node_now(g).mono_ms || is_worth_waiting_for(g, m))
             return false;
