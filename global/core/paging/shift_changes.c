@@ -18,6 +18,7 @@
 #include "global/core/paging/responders.h"
 #include "global/core/paging/targets.h"
 #include "global/core/paging/undelivered_fallback.h"
+#include "global/core/replication/cluster.h"
 
 #include <stdio.h>
 
@@ -317,7 +318,8 @@ static void page_person(struct global *g, struct incident *i, const struct perso
     struct str winner;
     enum pager who = escalate_pager(g, i, &winner);
 
-    if (who == PAGER_OTHER && i->claim == CLAIM_TAKEN_OVER) /* That node is not paging. */
+    /* The preferred node is not paging. */
+    if (who == PAGER_OTHER && (i->claim == CLAIM_TAKEN_OVER || global_node_gone(g, winner)))
         who = PAGER_SELF;
     if (who == PAGER_OTHER)
         responders_review_later(g, i);
@@ -343,6 +345,7 @@ static void resume_rules(struct global *g, struct incident *i, const struct pers
  * previous step's marks are gone, so this checks the list of notified recipients. */
 static bool was_paged_in_shift(const struct incident *i, const struct shift_user *u)
 {
+
     VEC_EACH (&i->notified, const struct notified_receiver, r) {
         if (u->since_wall_ms <= i->step_wall_ms && str_eq_c(target_user(r->name), u->name))
             return true;
