@@ -74,10 +74,16 @@ static const struct incident_action *open_override(const struct incident *i)
     return d != NULL && action_is_open(i, d) ? d : NULL;
 }
 
+/* The paging node may have taken a step just before the request reached it. Both clocks must show
+ * that, because a restart resets one and the other may be wrong. */
 const struct incident_action *escalate_assignment(const struct incident *i)
 {
-    const struct incident_action *d = open_override(i);
+    const struct incident_action *d = open_override(i), *last = actions_last_request(i);
 
+    if (d == NULL && last != NULL && responder_request_waits(i, last) && i->at.step >= 0 &&
+        !i->at.to_acker && i->step_wall_ms < last->at_wall_ms + MS_PER_S &&
+        i->step_received_mono_ms < last->received_mono_ms + MS_PER_S)
+        d = last;
     return d != NULL && action_is(d, ACTION_REASSIGNED) ? d : NULL;
 }
 
@@ -304,6 +310,8 @@ static int64_t delay_after_actions(const struct global *g, const struct incident
 {
     const struct incident_action *d = i->at.step >= 0 ? actions_step_override(i) : NULL;
 
+    if (d == NULL && i->at.step >= 0)
+        d = escalate_assignment(i);
     if (d == NULL)
         return delay_ms;
     if (action_is(d, ACTION_REASSIGNED) && responder_failed(i, d))
