@@ -74,7 +74,8 @@ bool incident_revoke_foreign_acks(struct global *g, struct incident *i, struct s
     if (!any)
         return false;
     ack_coverage_review(g, i);
-    if ((was_acked || (i->at.to_acker && !i->at.to_assignee)) && !incident_has_ack(i))
+    if (was_acked ? !incident_acked(i)
+                  : i->at.to_acker && !i->at.to_assignee && !incident_has_ack(i))
         escalate_restart(g, i, STR_EMPTY);
     incident_add_entry_once(g, i, out, "unacknowledged", who, str_from(why), key);
     incident_log(g, i, out, "unacked");
