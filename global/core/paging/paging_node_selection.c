@@ -354,6 +354,7 @@ static bool was_last_holder(const struct global *g, const struct site *site)
 bool pager_may_miss_reopening(const struct global *g, const struct incident *i)
 {
     if (i->system != NULL || i->forced || !lacks_node(g) ||
+        (i->ended_site != NULL && i->ended_site->duty) ||
         node_now(g).mono_ms - i->resolved_mono_ms >= REOPENING_WAIT_MS)
         return false;
     VEC_EACH (&i->sites, char *const, name) {
