@@ -216,6 +216,11 @@ static void update_entry(struct global *g, struct inhibitions *t, struct inhibit
     e->state = !is_source || t->suspended ? SOURCE_NONE
                : outlasts_resolve(g, i)   ? SOURCE_ACTIVE
                                           : source_state_of(g, i);
+    /* The minute has passed during an outage, so the targets only wait for their own resolves. */
+    if (e->state == SOURCE_ACTIVE && i->resolved &&
+        i->resolved_mono_ms - i->inhibition.source_mono_ms >=
+            INHIBITION_LINGER_MS - INHIBITION_WAIT_MS)
+        e->state = SOURCE_STARTING;
     if (outlasts_resolve(g, i))
         recheck_ms = min_i64(recheck_ms, i->inhibition.source_mono_ms + INHIBITION_LINGER_MS);
     if (e->state != before)
