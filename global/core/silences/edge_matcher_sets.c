@@ -201,19 +201,6 @@ bool edge_matchers_compile(struct edge_matchers *t, const struct global_config *
     return true;
 }
 
-bool edge_matchers_has_copy(const struct edge_matchers *t, struct str id)
-{
-    struct arena *a CLEARED_ARENA = arena_new(0);
-
-    for (const struct edge_matchers_entry *k = t->by_id; k != NULL; k = k->hh.next) {
-        for (size_t i = 0; i < k->sets_n; i++) {
-            if (str_eq(copy_id(str_from(k->id), &k->sets[i], a), id))
-                return true;
-        }
-    }
-    return false;
-}
-
 bool edge_matchers_complete(const struct edge_matchers *t, struct str id)
 {
     const struct edge_matchers_entry *k = find(t, id);

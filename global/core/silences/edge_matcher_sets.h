@@ -35,5 +35,3 @@ void edge_matchers_write(const struct edge_matchers *t, struct str id, struct js
 void edge_matchers_read(struct edge_matchers *t, struct str id, struct str body);
 void edge_matchers_drop(struct edge_matchers *t, struct str id);
 void edge_matchers_clear(struct edge_matchers *t);
-/* Returns whether a silence with this ID at an edge is a copy of a global silence. */
-bool edge_matchers_has_copy(const struct edge_matchers *t, struct str id);

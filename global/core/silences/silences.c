@@ -3,6 +3,7 @@
 #include "common/base/hash.h"
 #include "common/base/json/json_fields.h"
 #include "common/base/vec.h"
+#include "common/core/mute/global_silence_copy.h"
 #include "common/core/mute/silence_row.h"
 #include "global/core/config/config.h"
 #include "global/core/config/manual_labels.h"
@@ -275,14 +276,12 @@ bool global_silences_apply(const struct global *g, struct member *m)
     const struct team *assigned = node_events(g)->assigned_team(g, m->incident);
     struct str cause = m->s.suppressed, prefix = STR("silence:");
     bool silenced = m->silenced, ignored = m->ignores_copy;
-    /* A reload replaces the copies, but the report names the old one until the edge updates it. */
-    bool is_known_copy = ignored && m->silenced_by_copy;
+    bool is_copy =
+        str_starts(cause, prefix) && silence_is_copy_id(str_sub(cause, prefix.n, cause.n));
 
     member_set_silenced(m, global_silences_mute(g, m->s.labels, assigned));
-    m->ignores_copy = assigned != NULL && str_starts(cause, prefix) &&
-                      (is_known_copy || edge_matchers_has_copy(&state_of(g)->edges,
-                                                               str_sub(cause, prefix.n, cause.n)));
-    m->silenced_by_copy |= m->ignores_copy;
+    m->silenced_by_copy &= is_copy;
+    m->ignores_copy = assigned != NULL && is_copy;
     return silenced != m->silenced || ignored != m->ignores_copy;
 }
 

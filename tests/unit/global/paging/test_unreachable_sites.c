@@ -243,7 +243,9 @@ static void only_a_global_silence_expires_while_the_site_is_unreachable(void **s
                     "\"createdBy\":\"alice\",\"comment\":\"work\"}"),
                 200, "silenceID");
         run(p, MS_PER_S);
-        PAIR_SEND_ALERT(p, .seq = 2, .suppressed = "silence:1");
+        PAIR_SEND_ALERT(p, .seq = 2,
+                        .suppressed = is_global ? "silence:4f8adfbd-424d-8504-8b8e-15fd3b73ad53"
+                                                : "silence:1");
         run(p, 9 * MS_PER_MIN);
         assert_int_equal(total_pages_to(p, "http://lead/"), 0);
         run(p, 2 * MS_PER_MIN);
