@@ -810,6 +810,8 @@ void targets_page_again(const struct global *g, struct incident *i, const char *
     /* An assignee has taken the place of the step's recipients. */
     if (escalate_assignment(i) != NULL && incident_has_assignee(g, i))
         at.to_acker = at.to_assignee = true;
+    else if (at.to_acker && !at.to_assignee && !incident_has_ack(i))
+        return; /* The first step is about to follow. */
     resolve_position(g, i, &at, &targets);
     VEC_EACH (&targets, const struct resolved_target, t) {
         bool had_one = mark_find(i, t->text, str_from(reason)) != NULL;
