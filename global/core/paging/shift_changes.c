@@ -174,6 +174,7 @@ static bool update_all_schedules(const struct global *g, struct shift_changes *t
 {
     struct shift_changes updated = {.v = xcalloc(node_config(g)->schedules_n + 1, sizeof(*t->v)),
                                     .n = node_config(g)->schedules_n,
+                                    .started = true,
                                     .checked_wall_ms = node_now(g).wall_ms,
                                     .next_wall_ms = node_now(g).wall_ms + RECHECK_MS};
     bool changed = false;
