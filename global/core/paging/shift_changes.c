@@ -444,6 +444,7 @@ static bool is_waiting_for_answer(const struct incident *i)
 void shift_changes_apply_config(struct global *g, struct incident *i, struct out *out)
 {
     const struct person *p, *last = NULL;
+    bool has_successor = false;
 
     if (node_context(g)->configured_mono_ms <=
             min_i64(i->begun_mono_ms, i->step_received_mono_ms) ||
@@ -451,10 +452,13 @@ void shift_changes_apply_config(struct global *g, struct incident *i, struct out
         i->notified.n >= NOTIFIED_MAX || !str_eq_c(i->team->name, i->team_name) ||
         !is_waiting_for_answer(i))
         return;
-    for (; (p = targets_find_successor(g, i)) != NULL && p != last; last = p) {
-        cancel_outgoing(g, i, &(struct shift_change){.wall_ms = 1}, NULL, out);
+    for (; (p = targets_find_successor(g, i)) != NULL && p != last; last = p)
         page_person(g, i, p, "shift_change");
-    }
+    /* This is repeated, because another node's mirror can restore the predecessor's marks. */
+    VEC_EACH (&i->marks, const struct mark, m)
+        has_successor |= strcmp(m->reason, "shift_change") == 0;
+    if (has_successor || last != NULL)
+        cancel_outgoing(g, i, &(struct shift_change){.wall_ms = 1}, NULL, out);
 }
 
 void shift_changes_apply(struct global *g, struct incident *i, int64_t since_wall_ms,
