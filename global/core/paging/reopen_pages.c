@@ -53,14 +53,15 @@ static bool is_handled(const struct sent_page *p)
 }
 
 /* Returns whether any of the first `marks_n` marks has a pending page for the target that is due by
- * `by_mono_ms`. */
+ * `by_mono_ms`. The retry of an unconfirmed page does not count, because its receiver may drop it
+ * as a duplicate. */
 static bool has_pending_page(const struct incident *i, size_t marks_n, const char *target,
                              int64_t by_mono_ms)
 {
     for (size_t n = 0; n < marks_n; n++) {
         const struct mark *m = &i->marks.v[n];
 
-        if (!m->done && !m->failed && m->due_mono_ms <= by_mono_ms &&
+        if (!m->done && !m->failed && !m->maybe_sent && m->due_mono_ms <= by_mono_ms &&
             strcmp(m->target, target) == 0)
             return true;
     }
