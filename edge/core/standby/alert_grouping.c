@@ -93,12 +93,11 @@ static bool is_continuing(const struct review *v, const struct standby_incident 
             reopen_within_window(i->resolved_mono_ms, v->s->reopen_ms, v->now));
 }
 
-static int64_t deferred_until_mono(const struct review *v, struct standby_incident *i,
-                                   const struct candidate *f)
+static bool is_deferred(const struct review *v, struct standby_incident *i,
+                        const struct candidate *f)
 {
-    return is_continuing(v, i) && standby_alert_set_has_any_firing(&i->deferred, f->alert)
-               ? i->deferred_until_mono_ms
-               : standby_deferred_until_mono(i, f->alert, f->since_mono_ms);
+    return (is_continuing(v, i) && standby_alert_set_has_any_firing(&i->deferred, f->alert)) ||
+           standby_alert_set_has(&i->deferred, f->alert, f->since_mono_ms);
 }
 
 static int64_t last_contact_mono(const struct review *v)
@@ -120,8 +119,8 @@ static void add_due(const struct review *v, struct standby_incident *i, const st
         due_ms = v->now.mono_ms;
     else if (f->paged)
         standby_defer(v->s, i, f->alert, due_ms, v->now);
-    else
-        due_ms = max_i64(due_ms, deferred_until_mono(v, i, f));
+    else if (is_deferred(v, i, f))
+        due_ms = max_i64(due_ms, i->deferred_until_mono_ms);
     i->unsuppressed++;
     i->due_mono_ms = min_i64(i->due_mono_ms, due_ms);
     i->due_before_lapse |= f->due_mono_ms < v->s->lapsed_mono_ms;
@@ -363,17 +362,6 @@ static void begin_next_incident(struct standby_incident *i)
         standby_ack_clear(i);
 }
 
-/* Resumes an incident from an earlier standby period, after a global node had paging duty in
- * between. If an acknowledgement covers a firing alert, the incident continues unchanged. Otherwise
- * the edges' last step counts only if the oldest current alert was already firing when it was
- * taken. */
-static void resume(struct standby_incident *i)
-{
-    i->resumed = false;
-    if (!i->has_covered_alert)
-        begin_next_incident(i);
-}
-
 /* Copies the global tier's acknowledgement into the record, unless the record has an active one.
  * The alerts that it covers are identified only by the firing IDs in i->covered. */
 static void adopt_global_ack(const struct edge *e, struct standby_incident *i, struct now now)
@@ -425,8 +413,10 @@ static void update_incident(struct edge *e, struct standby *s, struct standby_in
             i->resolved_mono_ms = now.mono_ms;
         return;
     }
-    if (i->resumed)
-        resume(i);
+    /* A step of an earlier standby period counts only if a current alert was firing then. */
+    if (i->resumed && !i->has_covered_alert)
+        begin_next_incident(i);
+    i->resumed = false;
     i->flapping |= was_notification_due(s, i, now);
     if (i->resolved_mono_ms != 0 &&
         !reopen_within_window(i->resolved_mono_ms, reopen_ms(e, s, i, now), now))

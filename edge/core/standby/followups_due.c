@@ -1,9 +1,10 @@
 /* Periodically checks the state of the incidents that this edge has paged for, and decides which
  * follow-up each tracked page needs. */
 #include "common/base/json/json_fields.h"
+#include "common/base/vec.h"
 #include "common/core/alerts/alert_table.h"
 #include "common/core/escalation/followup.h"
-#include "common/core/escalation/snooze.h"
+#include "common/core/escalation/shared_incident_json.h"
 #include "edge/core/cluster/alert_sharing.h"
 #include "edge/core/node/node.h"
 #include "edge/core/spool/spool.h"
@@ -61,14 +62,13 @@ static void scan_overflow_alert(const struct alert *a, int64_t since_mono_ms UNU
 
 /* Returns whether the alert is in `ids`, the `forced_alerts` array of a mirror (see
  * global/core/incident/force_resolved_alerts.c). */
-static bool is_listed(const struct scan *scan, const struct alert *a, struct json_object *ids)
+static bool is_listed(const struct scan *scan, const struct alert *a, const struct json_view *ids)
 {
     struct str site = edge_config(scan->e)->federation->site;
     uint64_t own = standby_site_firing_id(site, a->fp, a->starts_wall_ms), id;
 
-    JSON_EACH (ids, it) {
-        if (json_object_is_type(it.o, json_type_string) && str_to_hex_u64(json_str(it.o), &id) &&
-            id == own)
+    JSON_VIEW_EACH (ids, it) {
+        if (json_view_is(it, JSON_STRING) && str_to_hex_u64(it->text, &id) && id == own)
             return true;
     }
     return false;
@@ -77,7 +77,7 @@ static bool is_listed(const struct scan *scan, const struct alert *a, struct jso
 /* Returns whether the page has firing alerts and all of them are listed in `ids`. A sender may
  * reuse a start time, so the page or the firing must also be older than `at_mono_ms`. */
 static bool all_firing_are_listed(const struct scan *scan, const struct tracked_page *p,
-                                  struct json_object *ids, int64_t at_mono_ms)
+                                  const struct json_view *ids, int64_t at_mono_ms)
 {
     bool any = false;
 
@@ -98,25 +98,27 @@ static bool all_firing_are_listed(const struct scan *scan, const struct tracked_
 
 /* Applies a forced resolve found in a mirror. It closes the pages for its alerts, even though they
  * are still firing. */
-static void scan_forced_resolve(struct scan *scan, struct str body, int64_t received_mono_ms)
+static void scan_forced_resolve(struct scan *scan, const struct json_view *ids, int64_t at_ms)
 {
-    struct json_object *o = NULL, *ids = NULL;
     struct tracked_page *p;
-    int64_t at_ms = 0;
 
-    if (!str_contains(body, STR("\"forced_alerts\"")) || json_parse_object(body, &o, NULL) < 0)
-        return;
-    if (JSON_GET(o, NULL, INTO_ARRAY("forced_alerts", &ids), INTO("resolved_at_ms", &at_ms)) < 0)
-        ids = NULL;
-    at_ms = min_i64(scan->now.mono_ms - (scan->now.wall_ms - standby_clamp_time(at_ms)),
-                    received_mono_ms);
     TAILQ_FOREACH (p, &scan->t->pages, age) {
         if (p->r.forced_wall_ms != 0 || !all_firing_are_listed(scan, p, ids, at_ms))
             continue;
         p->r.forced_wall_ms = scan->now.wall_ms - (scan->now.mono_ms - at_ms);
         tracked_page_store(p, scan->out);
     }
-    json_object_put(o);
+}
+
+static void note_ack(struct tracked_incident *i, int64_t mono_ms, int64_t snooze_end_wall_ms,
+                     const char *by, const char *comment)
+{
+    if (mono_ms < i->acked_mono_ms)
+        return;
+    i->acked_mono_ms = mono_ms;
+    i->snooze_end_wall_ms = snooze_end_wall_ms;
+    (void)snprintf(i->by, sizeof(i->by), "%s", by != NULL ? by : "");
+    (void)snprintf(i->comment, sizeof(i->comment), "%s", comment != NULL ? comment : "");
 }
 
 /* Reads forced resolves and acknowledgements from a mirror. This is how the edge learns what users
@@ -125,43 +127,37 @@ static void scan_mirror(struct str incident UNUSED, struct str body, int64_t rec
                         void *arg)
 {
     struct scan *scan = arg;
-    struct json_object *o = NULL, *keys = NULL, *acks = NULL;
+    const struct json_view *o = NULL, *keys = NULL, *forced = NULL;
+    int64_t forced_ms = 0, to_mono_ms = scan->now.mono_ms - scan->now.wall_ms;
+    struct arena *scratch CLEARED_ARENA = arena_new(0);
+    struct shared_incident mirror = {0};
     struct str state = STR_EMPTY;
     struct tracked_incident *i;
 
-    scan_forced_resolve(scan, body, received_mono_ms);
-    if (memmem(body.p, body.n, "\"acknowledged\"", 14) == NULL ||
-        json_parse_object(body, &o, NULL) < 0)
+    if (!(str_contains(body, STR("\"forced_alerts\"")) ||
+          str_contains(body, STR("\"acknowledged\""))) ||
+        json_view_parse_object(body, scratch, &o, NULL) < 0 ||
+        JSON_GET(o, NULL, INTO("state", &state), INTO_ARRAY("standby", &keys),
+                 INTO_ARRAY("forced_alerts", &forced), INTO("resolved_at_ms", &forced_ms)) < 0)
         return;
-    if (JSON_GET(o, NULL, INTO("state", &state), INTO_ARRAY("acks", &acks),
-                 INTO_ARRAY("standby", &keys)) < 0 ||
-        !str_eq_c(state, "acknowledged"))
+    if (forced != NULL)
+        scan_forced_resolve(scan, forced,
+                            min_i64(standby_clamp_time(forced_ms) + to_mono_ms, received_mono_ms));
+    if (!str_eq_c(state, "acknowledged") || !shared_incident_read_mirror(o, &mirror))
         keys = NULL;
-    JSON_EACH (keys, key) {
-        struct str id = json_object_is_type(key.o, json_type_string) ? json_str(key.o) : STR_EMPTY;
+    JSON_VIEW_EACH (keys, key) {
+        struct str id = json_view_is(key, JSON_STRING) ? key->text : STR_EMPTY;
 
         HASH_FIND(hh, scan->t->by_id, id.p, id.n, i);
-        if (i == NULL)
-            continue;
-        JSON_EACH (acks, ack) {
-            struct str by = STR_EMPTY, comment = STR_EMPTY;
-            int64_t at_ms = 0, snooze_ms = 0, end_wall_ms;
+        VEC_EACH (&mirror.acks, const struct ack, a) {
+            int64_t at_ms = standby_clamp_time(a->at_wall_ms);
 
-            if (JSON_GET(ack.o, NULL, INTO("user", &by), INTO("comment", &comment),
-                         INTO("at_ms", &at_ms), INTO("snooze_ms", &snooze_ms)) < 0)
-                continue;
-            end_wall_ms = standby_clamp_time(at_ms) + clamp_i64(snooze_ms, 0, SNOOZE_MAX_MS);
-            at_ms = min_i64(scan->now.mono_ms - (scan->now.wall_ms - standby_clamp_time(at_ms)),
-                            received_mono_ms);
-            if (at_ms < i->acked_mono_ms)
-                continue;
-            i->acked_mono_ms = at_ms;
-            i->snooze_end_wall_ms = snooze_ms > 0 ? end_wall_ms : 0;
-            (void)snprintf(i->by, sizeof(i->by), STR_FMT, STR_ARG(by));
-            (void)snprintf(i->comment, sizeof(i->comment), STR_FMT, STR_ARG(comment));
+            if (i != NULL && !a->revoked)
+                note_ack(i, min_i64(at_ms + to_mono_ms, received_mono_ms),
+                         a->snooze_ms > 0 ? at_ms + a->snooze_ms : 0, a->user, a->comment);
         }
     }
-    json_object_put(o);
+    shared_incident_clear(&mirror);
 }
 
 static void scan_standby_ack(const struct standby *s, struct tracked_incident *i)
@@ -170,13 +166,10 @@ static void scan_standby_ack(const struct standby *s, struct tracked_incident *i
 
     if (s->on && from != NULL && from->unsuppressed > 0 && !from->has_covered_alert)
         i->acked_mono_ms = STANDBY_LONG_AGO; /* The acknowledgement has expired or been revoked. */
-    if (from == NULL || from->r.ack.id[0] == '\0' || !from->has_covered_alert ||
-        from->ack_mono_ms < i->acked_mono_ms)
-        return;
-    i->acked_mono_ms = from->ack_mono_ms;
-    i->snooze_end_wall_ms = from->r.ack.snoozed ? standby_snooze_end_wall_ms(&from->r.ack) : 0;
-    (void)snprintf(i->by, sizeof(i->by), "%s", from->r.ack.by);
-    (void)snprintf(i->comment, sizeof(i->comment), "%s", from->r.ack.comment);
+    if (from != NULL && from->r.ack.id[0] != '\0' && from->has_covered_alert)
+        note_ack(i, from->ack_mono_ms,
+                 from->r.ack.snoozed ? standby_snooze_end_wall_ms(&from->r.ack) : 0, from->r.ack.by,
+                 from->r.ack.comment);
 }
 
 static bool has_firing_alert(const struct edge *e, const struct tracked_page *p)

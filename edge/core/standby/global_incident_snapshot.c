@@ -530,28 +530,17 @@ bool standby_global_ack_is_revoked(const struct standby_global_state *k, const c
     return false;
 }
 
-/* Returns the global incident that lists the alert, or NULL if no mirror lists it. The alert may
- * then belong to any incident with its standby ID, and counts as acknowledged only if all of them
- * cover it. */
-static const struct snapshot_incident *incident_of_alert(const struct standby_global_state *k,
-                                                         uint64_t fp)
-{
-    const struct snapshot_alert *a = find_alert(k, fp);
-
-    return a != NULL ? a->incident : NULL;
-}
-
 /* The forced resolve applies only while no later incident lists the alert, because a sender may
  * reuse startsAt and so produce the same firing ID. */
 bool standby_global_is_forced(const struct standby_global_state *k, struct str site,
                               const struct alert *a)
 {
-    const struct snapshot_incident *i = incident_of_alert(k, a->fp);
+    const struct snapshot_alert *listed = find_alert(k, a->fp);
     uint64_t firing_id = standby_site_firing_id(site, a->fp, a->starts_wall_ms);
     const struct snapshot_forced *f;
 
     HASH_FIND(hh, k->forced, &firing_id, sizeof(firing_id), f);
-    return f != NULL && (i == NULL || i->shared.forced);
+    return f != NULL && (listed == NULL || listed->incident->shared.forced);
 }
 
 void standby_global_alert_due(const struct standby_global_state *k, const char *id,
@@ -560,7 +549,8 @@ void standby_global_alert_due(const struct standby_global_state *k, const char *
                               const struct standby_global_ack **ret_ack, struct str *ret_incident)
 {
     const struct snapshot_key *key = keys_of(k, id);
-    const struct snapshot_incident *only = incident_of_alert(k, row->fp);
+    /* An alert that no hint lists is acknowledged only if all incidents with its ID cover it. */
+    const struct snapshot_alert *only = find_alert(k, row->fp);
     const struct snapshot_ack *ack = NULL;
     int64_t due_ms = TIME_NEVER;
     bool paged = false, open = false;
@@ -571,7 +561,7 @@ void standby_global_alert_due(const struct standby_global_state *k, const char *
     for (; key != NULL; key = key->next) {
         const struct snapshot_ack *a;
 
-        if (only != NULL && key->incident != only)
+        if (only != NULL && key->incident != only->incident)
             continue;
         a = find_covering_ack(k, key->incident, alert, spool, row);
         if (a != NULL && a->ack.ends_mono_ms > now.mono_ms) {

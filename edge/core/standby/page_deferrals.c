@@ -32,13 +32,6 @@ void standby_defer(struct standby *s, struct standby_incident *i, const struct a
     s->gossip_pending = true;
 }
 
-int64_t standby_deferred_until_mono(struct standby_incident *i, const struct alert *a,
-                                    int64_t since_mono_ms)
-{
-    return standby_alert_set_has(&i->deferred, a, since_mono_ms) ? i->deferred_until_mono_ms
-                                                                 : STANDBY_LONG_AGO;
-}
-
 /* ---- replication between edges ---- */
 
 size_t standby_write_deferrals(struct standby *s, struct now now, struct json_writer *w)

@@ -17,10 +17,6 @@ struct standby_incident;
 /* Defers pages for the alert until due_mono_ms, and queues the deferral to be sent to the peers. */
 void standby_defer(struct standby *s, struct standby_incident *i, const struct alert *a,
                    int64_t due_mono_ms, struct now now);
-/* Returns the time until which pages for the alert are deferred, or STANDBY_LONG_AGO if they are
- * not deferred. */
-int64_t standby_deferred_until_mono(struct standby_incident *i, const struct alert *a,
-                                    int64_t since_mono_ms);
 /* Writes the deferrals that still have to be sent to peers as the array `held`. Returns their
  * number, or one more than the limit per message if some did not fit. */
 size_t standby_write_deferrals(struct standby *s, struct now now, struct json_writer *w);

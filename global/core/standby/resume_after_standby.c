@@ -185,17 +185,6 @@ void incident_write_hint(const struct global *g, const struct stream *s, struct 
 
 /* ---- steps, acknowledgements and notes from the edges ---- */
 
-static const struct standby_report *find_report(const struct site *site,
-                                                const struct standby_key *x)
-{
-    char id[STANDBY_ID_N + 1];
-
-    if (site->standby == NULL)
-        return NULL;
-    standby_make_id(id, x->site, x->alertname, x->service);
-    return standby_report_find(site, id);
-}
-
 struct standby_report *standby_report_of(const struct member *m)
 {
     struct standby_key x = key_of(m);
@@ -205,6 +194,21 @@ struct standby_report *standby_report_of(const struct member *m)
         return NULL;
     standby_make_id(id, x.site, x.alertname, x.service);
     return standby_report_find(m->stream->site, id);
+}
+
+struct report_cache {
+    struct standby_key key;
+    const struct standby_report *report;
+};
+
+/* Consecutive members usually have the same report, whose ID is expensive to compute. */
+static const struct standby_report *cached_report(struct report_cache *c, const struct member *m)
+{
+    struct standby_key key = key_of(m);
+
+    if (!same_key(&key, &c->key))
+        *c = (struct report_cache){key, standby_report_of(m)};
+    return c->report;
 }
 
 /* Returns whether the alert began firing after the edges' last step, so that their page was about
@@ -233,9 +237,8 @@ static bool is_latest_step(const struct standby_report *d, const struct incident
  * together with the incident's other alerts. */
 int64_t standby_delay_until_mono(const struct global *g, const struct incident *i)
 {
-    const struct standby_report *d = NULL;
     int64_t until = TIME_NEVER;
-    struct standby_key last = {0};
+    struct report_cache cache = {0};
     const struct member *m;
 
     /* The first page to the owning team never waits, because standby pages only the site's local
@@ -246,13 +249,10 @@ int64_t standby_delay_until_mono(const struct global *g, const struct incident *
         escalate_is_requested(i) || i->resumed_mono_ms != 0)
         return 0;
     TAILQ_FOREACH (m, &i->members, incident_link) {
-        struct standby_key x = key_of(m);
+        const struct standby_report *d = cached_report(&cache, m);
 
         if (!member_holds_open(g, m) || m->edge_suppressed)
             continue;
-        if (!same_key(&x, &last))
-            d = find_report(m->stream->site, &x);
-        last = x;
         /* The edges have not paged for this alert since the global tier's last step. */
         if (d == NULL || !d->r.paged || !is_latest_step(d, i))
             return 0;
@@ -465,17 +465,13 @@ static bool may_be_for_previous(const struct global *g, const struct incident *i
 
 static bool apply_reports(struct global *g, struct incident *i, struct out *out)
 {
-    const struct standby_report *d = NULL;
-    struct standby_key last = {0};
+    struct report_cache cache = {0};
     const struct member *m;
     bool changed = false;
 
     TAILQ_FOREACH (m, &i->members, incident_link) {
-        struct standby_key x = key_of(m);
+        const struct standby_report *d = cached_report(&cache, m);
 
-        if (!same_key(&x, &last))
-            d = find_report(m->stream->site, &x);
-        last = x;
         if (d == NULL)
             continue;
         standby_timeline_add_notes(g, i, m, d, out);
@@ -523,16 +519,12 @@ bool standby_delays_step(struct global *g, struct incident *i, struct out *out)
 
 bool standby_may_have_paged(const struct global *g, const struct incident *i)
 {
-    const struct standby_report *d = NULL;
-    struct standby_key last = {0};
+    struct report_cache cache = {0};
     const struct member *m;
 
     TAILQ_FOREACH (m, &i->members, incident_link) {
-        struct standby_key x = key_of(m);
+        const struct standby_report *d = cached_report(&cache, m);
 
-        if (!same_key(&x, &last))
-            d = find_report(m->stream->site, &x);
-        last = x;
         if (d != NULL && d->r.steps > 0 && !d->r.paged && member_holds_open(g, m) &&
             (i->at.step < 0 || is_latest_step(d, i)) &&
             node_now(g).mono_ms < d->step_mono_ms + d->r.next_ms)
