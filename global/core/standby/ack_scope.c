@@ -25,13 +25,16 @@ static void count_teams(const struct global *g, const struct site *site)
 
     TAILQ_FOREACH (s, &site->streams, site_link) {
         TAILQ_FOREACH (m, &s->members, stream_link) {
-            struct standby_report *d =
-                m->holds_open && m->incident != NULL ? standby_report_of(m) : NULL;
+            struct standby_report *d = standby_report_of(m);
+            struct str team;
             uint64_t hash;
 
-            if (d == NULL)
+            /* An acknowledged alert counts even if it has resolved since. */
+            if (d == NULL || !(m->holds_open || standby_report_covers(d, m)))
                 continue;
-            hash = xxh64(m->incident->team_name, strlen(m->incident->team_name), 0);
+            team = m->incident != NULL ? str_from(m->incident->team_name)
+                                       : team_owner(node_config(g), m->s.labels)->name;
+            hash = xxh64(team.p, team.n, 0);
             d->spans_teams =
                 d->teams_version == members_version(g) && (d->spans_teams || d->team_hash != hash);
             d->teams_version = members_version(g);
