@@ -518,7 +518,6 @@ static void new_modules(struct global *g, const struct global_options *options)
     g->shift_notices = shift_notices_new();
     g->lifecycle = lifecycle_new();
     g->retention = retention_new();
-    g->recovery = recovery_new();
     g->owners = owners_new();
     g->standby_timeline = standby_timeline_new();
     g->job_heartbeats = job_heartbeats_new();
@@ -566,7 +565,6 @@ static void free_modules(struct global *g)
     job_heartbeats_free(g);
     standby_timeline_free(g);
     owners_free(g);
-    recovery_free(g);
     retention_free(g);
     lifecycle_free(g);
     shift_notices_free(g);

@@ -88,6 +88,24 @@ void recovery_buffer_replay(struct global *g, const struct incident *i, struct o
     replay(g, arena_fmt(out_arena(out), TIMELINE_KEY "%s", i->id), out);
 }
 
+size_t recovery_buffer_sweep(struct global *g, struct str prefix, recovery_check_fn is_done,
+                             struct out *out)
+{
+    size_t left = 0;
+
+    for (struct buffered_mirror *f = node_recovery_buffer(g)->by_name, *next; f != NULL; f = next) {
+        struct str name = str_from(f->name);
+        bool done = str_starts(name, prefix) &&
+                    is_done(g, str_sub(name, prefix.n, name.n), str_from(f->body), out);
+
+        next = f->hh.next; /* The check may have removed other entries. */
+        left += !done && str_starts(name, prefix);
+        if (done)
+            drop(g, f);
+    }
+    return left;
+}
+
 void recovery_buffer_purge(struct global *g)
 {
     if (node_now(g).mono_ms - node_context(g)->started_mono_ms > BUFFER_LIFETIME_MS)

@@ -467,7 +467,7 @@ static struct incident *create_missing(struct global *g, const struct mirror_upd
     if (i == NULL && u->own)
         i = incident_get(g, u->id); /* incident_follow_generation may have opened the incident. */
     if (i == NULL && u->own) {
-        recovery_track_lost(g, u->id, remote, u->body);
+        recovery_track_lost(g, u->id, remote, u->body, out);
         recovery_buffer_add(g, u->id, u->body, last_activity_wall_ms(remote));
     }
     return i;

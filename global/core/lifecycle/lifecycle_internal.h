@@ -16,6 +16,8 @@ struct lifecycle {
         uint64_t acks, snoozes, acks_in_transit;
         uint64_t mirrors_cut, members_forgotten, owners_changed, violations;
     } counts;
+    size_t lost_n; /* Number of incidents that recovery_step has to check. */
+    int64_t lost_check_mono_ms;
     int64_t violation_mono_ms; /* When a violated invariant was last logged. */
 };
 

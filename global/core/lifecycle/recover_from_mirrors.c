@@ -7,6 +7,7 @@
 #include "global/core/incident/action_log.h"
 #include "global/core/incident/incident.h"
 #include "global/core/incident/incident_table.h"
+#include "global/core/incident/recovered_mirror_buffer.h"
 #include "global/core/incident/system_alert.h"
 #include "global/core/incident/timeline.h"
 #include "global/core/lifecycle/incident_json.h"
@@ -22,8 +23,6 @@
 #include "global/core/sites/site_liveness.h"
 #include "global/core/sites/stream_site_tables.h"
 
-#include <stdio.h>
-
 /* How long after reopen_window a resolved notification is still worth sending. */
 #define NOTIFY_WITHIN_MS MS_PER_H
 /* Extra wait after reopen_window, so that late updates from the edges have arrived. */
@@ -31,21 +30,8 @@
 /* Delay before the first check, so that the edges can resend their firing alerts. */
 #define FIRST_CHECK_MS MS_PER_MIN
 #define CHECK_INTERVAL_MS MS_PER_MIN
-#define CHECK_UNTIL_MS MS_PER_DAY /* The checks stop this long after the node has started. */
 #define LOST_MAX 1000
-#define LOST_BYTES_MAX MIB(16)
-
-struct lost_incident {
-    char id[INCIDENT_ID_N + 1];
-    char *body;
-};
-
-/* The incidents that recovery_track_lost has recorded. */
-struct recovery {
-    struct lost_incident *v;
-    size_t n, cap, bytes;
-    int64_t check_mono_ms;
-};
+#define LOST_PREFIX "lost/" /* Marks the entries in the recovery buffer that are to be checked. */
 
 static struct incident *recover(struct global *g, struct dedup *d, const struct incident *remote,
                                 int64_t resolved_wall_ms, struct out *out)
@@ -209,13 +195,12 @@ int64_t recovery_restore_history(struct global *g, struct mirror *m, struct out 
 
 /* Checks whether a lost incident has returned or has resolved, and recreates it if it has resolved.
  * Returns false if it must be checked again later. */
-static bool check_lost(struct global *g, const struct lost_incident *l, struct out *out)
+static bool check_lost(struct global *g, struct str id, struct str body, struct out *out)
 {
     struct incident *remote = xcalloc(1, sizeof(*remote));
     struct arena *a CLEARED_ARENA = arena_new(0);
     const struct json_view *o = NULL;
-    bool done = incident_get(g, str_from(l->id)) != NULL ||
-                json_view_parse_object(str_from(l->body), a, &o, NULL) < 0 ||
+    bool done = incident_get(g, id) != NULL || json_view_parse_object(body, a, &o, NULL) < 0 ||
                 !incident_read_mirrored(o, remote);
 
     if (!done && sites_are_caught_up(g, remote)) {
@@ -226,65 +211,34 @@ static bool check_lost(struct global *g, const struct lost_incident *l, struct o
         done = true;
     }
     /* Merge the mirror, which records who was paged. */
-    if (incident_get(g, str_from(l->id)) != NULL)
-        mirror_dispatch(g, str_from(node_name(g)), str_from(l->id), str_from(l->body), out);
+    if (incident_get(g, id) != NULL)
+        mirror_dispatch(g, str_from(node_name(g)), id, body, out);
     incident_free(remote);
     return done;
 }
 
-static void forget(struct global *g, size_t at)
-{
-    struct lost_incident *l = &node_recovery(g)->v[at];
-
-    node_recovery(g)->bytes -= strlen(l->body);
-    free(l->body);
-    VEC_REMOVE(node_recovery(g), at);
-}
-
 void recovery_track_lost(struct global *g, struct str incident, const struct incident *remote,
-                         struct str body)
+                         struct str body, struct out *out)
 {
-    struct recovery *t = node_recovery(g);
-    struct lost_incident *l;
+    struct lifecycle *t = node_lifecycle(g);
 
-    if (remote->resolved || t->n >= LOST_MAX || t->bytes + body.n > LOST_BYTES_MAX ||
+    if (remote->resolved ||
         node_now(g).wall_ms - remote->opened_wall_ms > node_config(g)->retention_ms ||
-        !sent_pages_await_resolved(g, &remote->paged))
+        !sent_pages_await_resolved(g, &remote->paged) || t->lost_n >= LOST_MAX)
         return;
-    l = VEC_PUSH(t);
-    (void)snprintf(l->id, sizeof(l->id), STR_FMT, STR_ARG(incident));
-    l->body = xstrndup(body.p, body.n);
-    t->bytes += body.n;
-    t->check_mono_ms =
-        max_i64(node_now(g).mono_ms, node_context(g)->started_mono_ms) + FIRST_CHECK_MS;
+    recovery_buffer_add(g, arena_fmt(out_arena(out), LOST_PREFIX STR_FMT, STR_ARG(incident)), body,
+                        (int64_t)remote->paged.n);
+    t->lost_n++;
+    t->lost_check_mono_ms = node_now(g).mono_ms + FIRST_CHECK_MS;
 }
 
 int64_t recovery_step(struct global *g, struct out *out)
 {
-    struct recovery *t = node_recovery(g);
+    struct lifecycle *t = node_lifecycle(g);
 
-    if (t->n == 0)
-        return TIME_NEVER;
-    if (node_now(g).mono_ms < t->check_mono_ms)
-        return t->check_mono_ms;
-    for (size_t i = t->n; i-- > 0;) {
-        if (check_lost(g, &t->v[i], out) ||
-            node_now(g).mono_ms - node_context(g)->started_mono_ms > CHECK_UNTIL_MS)
-            forget(g, i);
+    if (t->lost_n > 0 && node_now(g).mono_ms >= t->lost_check_mono_ms) {
+        t->lost_n = recovery_buffer_sweep(g, STR(LOST_PREFIX), check_lost, out);
+        t->lost_check_mono_ms = node_now(g).mono_ms + CHECK_INTERVAL_MS;
     }
-    t->check_mono_ms = node_now(g).mono_ms + CHECK_INTERVAL_MS;
-    return t->n > 0 ? t->check_mono_ms : TIME_NEVER;
-}
-
-struct recovery *recovery_new(void)
-{
-    return xcalloc(1, sizeof(struct recovery));
-}
-
-void recovery_free(struct global *g)
-{
-    while (node_recovery(g)->n > 0)
-        forget(g, node_recovery(g)->n - 1);
-    VEC_CLEAR(node_recovery(g));
-    free(node_recovery(g));
+    return t->lost_n > 0 ? t->lost_check_mono_ms : TIME_NEVER;
 }

@@ -18,10 +18,6 @@ struct global;
 struct incident;
 struct mirror;
 struct out;
-struct recovery;
-
-struct recovery *recovery_new(void);
-void recovery_free(struct global *g);
 
 /* Recreates a resolved incident from a mirror, which may be this node's own from before a database
  * loss. Returns NULL unless the incident must be recreated immediately, as described above. */
@@ -40,7 +36,7 @@ int64_t recovery_restore_history(struct global *g, struct mirror *m, struct out 
  * if a recipient is waiting for its resolved notification. recovery_step later checks whether the
  * incident has resolved in the meantime. */
 void recovery_track_lost(struct global *g, struct str incident, const struct incident *remote,
-                         struct str body);
+                         struct str body, struct out *out);
 /* Recreates the recorded incidents that have turned out to be resolved. Call it once per engine
  * step. Returns the next wake-up time on the monotonic clock. */
 int64_t recovery_step(struct global *g, struct out *out);

@@ -177,11 +177,6 @@ struct retention *node_retention(const struct global *g)
     return g->retention;
 }
 
-struct recovery *node_recovery(const struct global *g)
-{
-    return g->recovery;
-}
-
 struct owners *node_owners(const struct global *g)
 {
     return g->owners;

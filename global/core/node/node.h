@@ -40,7 +40,6 @@ struct pending_writes;
 struct twilio_acks;
 struct button_presses;
 struct pushover_receipts;
-struct recovery;
 struct recovery_buffer;
 struct global_rejections;
 struct responders;
@@ -205,7 +204,6 @@ NODE_STATE struct shift_notices *node_shift_notices(const struct global *g);
 /* lifecycle/ */
 NODE_STATE struct lifecycle *node_lifecycle(const struct global *g);
 NODE_STATE struct retention *node_retention(const struct global *g);
-NODE_STATE struct recovery *node_recovery(const struct global *g);
 NODE_STATE struct owners *node_owners(const struct global *g);
 
 /* standby/ */

@@ -31,7 +31,6 @@ struct pagerduty_acks;
 struct pagerduty_lookups;
 struct pending_writes;
 struct twilio_acks;
-struct recovery;
 struct recovery_buffer;
 struct global_rejections;
 struct responders;
@@ -109,7 +108,6 @@ struct global {
     /* lifecycle/ */
     struct lifecycle *lifecycle;
     struct retention *retention;
-    struct recovery *recovery;
     struct owners *owners;
 
     /* standby/ */

@@ -79,8 +79,8 @@ struct mirror_kind {
     bool (*has_subject)(const struct global *g, struct str id);
     /* Lets the kind recreate an object that this node does not have, such as a resolved incident,
      * from another node's mirror. It is called for mirrors that have ended but not expired, until
-     * it sets m->recovery_done. Returns the delay in milliseconds before the next call, or 0 if it
-     * is done. */
+     * it sets m->recovery_done, and while m->may_have_ended is set. Returns the delay in
+     * milliseconds before the next call, or 0 if it is done. */
     int64_t (*recover)(struct global *g, struct mirror *m, struct out *out);
 };
 
