@@ -59,20 +59,17 @@ static bool was_flapping_at_end(const struct incident *i)
                            i->reopenings.first_flap_wall_ms <= incident_end_wall_ms(i));
 }
 
-static bool was_notification_due(const struct global *g, const struct incident *i, int64_t gap_ms)
-{
-    return gap_ms > 0 && gap_ms >= reopen_resolved_delay_ms(was_flapping_at_end(i),
-                                                            node_config(g)->reopen_window_ms);
-}
-
-void ack_reopen_after(const struct global *g, struct incident *i, const struct member *m,
+bool ack_reopen_after(const struct global *g, struct incident *i, const struct member *m,
                       int64_t gap_ms)
 {
-    bool lapses = was_notification_due(g, i, gap_ms);
+    bool lapses =
+        gap_ms > 0 && gap_ms >= reopen_resolved_delay_ms(was_flapping_at_end(i),
+                                                         node_config(g)->reopen_window_ms);
+    bool changed = false;
 
     /* A node that is catching up sees gaps that another site's backlog may still fill. */
     if (m != NULL && !incident_has_paged_or_acked(i, m) &&
-        (m->stream->site->duty || member_backlog_ms(g, m) == 0) &&
+        (m->stream->site->duty || member_backlog_ms(g, m) < RESOLVED_DELAY_MS) &&
         member_start_wall_ms(m) > incident_end_wall_ms(i)) {
         int64_t flap_ms = lapses ? member_start_wall_ms(m) : 0;
 
@@ -80,11 +77,14 @@ void ack_reopen_after(const struct global *g, struct incident *i, const struct m
                                                                             flap_ms, flap_ms});
     }
     i->flapping |= lapses;
-    i->reopen_backlog_ms = m != NULL ? member_backlog_ms(g, m) : 0;
     VEC_EACH (&i->acks, struct ack, a) {
-        a->outlived = m == NULL || !(is_for_current_firing(a, m) || is_from_other_edge(a, m));
-        a->lapsed = a->outlived && (a->lapsed || lapses);
+        bool outlived = m == NULL || !(is_for_current_firing(a, m) || is_from_other_edge(a, m));
+
+        changed |= outlived && !a->outlived && !a->revoked;
+        a->outlived = outlived;
+        a->lapsed = outlived && (a->lapsed || lapses);
     }
+    return changed;
 }
 
 /* Returns the member that began to fire first if all firing members began after a pause, and NULL
@@ -102,17 +102,6 @@ static const struct member *first_after_pause(const struct global *g, const stru
             first = m;
     }
     return first;
-}
-
-static bool is_for_any_current_firing(const struct incident *i, const struct ack *a)
-{
-    const struct member *m;
-
-    TAILQ_FOREACH (m, &i->holding, holding_link) {
-        if (is_for_current_firing(a, m))
-            return true;
-    }
-    return false;
 }
 
 static bool predates_all_firings(const struct incident *i, const struct ack *a)
@@ -144,21 +133,11 @@ void ack_reopen_apply_reopenings(const struct global *g, struct incident *i)
 
 void ack_reopen_review(struct global *g, struct incident *i)
 {
-    const struct member *first;
-    bool changed = false;
+    const struct member *first = !i->resolved && incident_has_ack(i) && incident_may_pause(i, 1)
+                                     ? first_after_pause(g, i)
+                                     : NULL;
 
-    if (i->resolved || !incident_has_ack(i) || !incident_may_pause(i, 1))
-        return;
-    first = first_after_pause(g, i);
-    if (first == NULL)
-        return;
-    VEC_EACH (&i->acks, struct ack, a) {
-        if (a->revoked || a->outlived || is_for_any_current_firing(i, a))
-            continue;
-        a->outlived = changed = true;
-        a->lapsed = was_notification_due(g, i, incident_pause_ms(g, i, first));
-    }
-    if (!changed)
+    if (first == NULL || !ack_reopen_after(g, i, first, incident_pause_ms(g, i, first)))
         return;
     i->reopened_mono_ms = node_now(g).mono_ms;
     i->reopen_backlog_ms = member_backlog_ms(g, first);

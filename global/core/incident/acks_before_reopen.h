@@ -16,8 +16,8 @@ struct member;
 
 /* Marks the acks as outlived when the incident reopens after `gap_ms`, and as lapsed if the
  * resolved notification was due by then. Unless `m` is NULL, the acks that were given for its
- * current firing are exempt. */
-void ack_reopen_after(const struct global *g, struct incident *i, const struct member *m,
+ * current firing are exempt. Returns whether an active ack has become outlived. */
+bool ack_reopen_after(const struct global *g, struct incident *i, const struct member *m,
                       int64_t gap_ms);
 /* Applies the replicated reopenings, so that the result does not depend on which node saw a gap or
  * on when an ack arrived. */

@@ -147,7 +147,7 @@ static void fire_again(struct global *g, struct incident *i, const struct member
     bool continues = pager_fires_at_remote_site(g, i) && !sent_pages_show_resolved(i);
 
     if (!continues)
-        ack_reopen_after(g, i, m, gap_before(g, i, m));
+        (void)ack_reopen_after(g, i, m, gap_before(g, i, m));
     lifecycle_reopen(g, i, out);
     i->reopen_backlog_ms = m != NULL ? member_backlog_ms(g, m) : 0;
     if (!continues)
@@ -185,8 +185,9 @@ static struct incident *incident_for(struct global *g, struct dedup *d,
     if (m != NULL && d->mirror_generation == i->generation && !d->mirror_open &&
         d->mirror_ended_wall_ms > 0 && member_start_wall_ms(m) > d->mirror_ended_wall_ms) {
         i->ended_wall_ms = d->mirror_ended_wall_ms;
+        i->reopen_backlog_ms = member_backlog_ms(g, m);
         i->reopened_mono_ms = node_now(g).mono_ms;
-        ack_reopen_after(g, i, m, member_start_wall_ms(m) - i->ended_wall_ms);
+        (void)ack_reopen_after(g, i, m, member_start_wall_ms(m) - i->ended_wall_ms);
     }
     return i;
 }
@@ -342,8 +343,9 @@ static void replace_with_next_generation(struct global *g, struct incident *old,
 static void continue_after_pause(struct global *g, struct incident *i, const struct member *m,
                                  struct out *out)
 {
-    ack_reopen_after(g, i, m, incident_pause_ms(g, i, m));
+    (void)ack_reopen_after(g, i, m, incident_pause_ms(g, i, m));
     i->reopened_mono_ms = node_now(g).mono_ms;
+    i->reopen_backlog_ms = member_backlog_ms(g, m);
     if (escalate_ended_before(g, i, m))
         escalate_begin_lap(g, i, out);
     incident_changed(g, i);
@@ -473,7 +475,7 @@ static void note_missed_firing(struct global *g, struct member *m, struct out *o
         m->s.ends_wall_ms <= i->ended_wall_ms || pause_ms >= node_config(g)->reopen_window_ms)
         return;
     if (pause_ms > 0)
-        ack_reopen_after(g, i, m, pause_ms);
+        (void)ack_reopen_after(g, i, m, pause_ms);
     incident_extend_end(g, i, m->s.ends_wall_ms);
     if (d->mirror_open)
         lifecycle_add_resolved(g, i, m, out);
