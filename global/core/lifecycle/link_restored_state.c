@@ -1,6 +1,7 @@
 #include "global/core/lifecycle/link_restored_state.h"
 
 #include "global/core/config/config.h"
+#include "global/core/incident/acks_before_reopen.h"
 #include "global/core/incident/incident.h"
 #include "global/core/incident/incident_table.h"
 #include "global/core/incident/refire_gap.h"
@@ -73,6 +74,10 @@ void incident_start(struct global *g, struct out *out)
             node_now(g).mono_ms - clamp_i64(node_now(g).wall_ms - i->resolved_wall_ms, 0,
                                             node_config(g)->reopen_window_ms);
         restore_end_time(g, i);
+        if (ack_reopen_needs_renewal(i) &&
+            i->reopenings.last_wall_ms > i->acks.v[i->acks.n - 1].at_wall_ms)
+            i->reopen_backlog_ms = clamp_i64(node_now(g).wall_ms - i->reopenings.last_wall_ms, 0,
+                                             node_config(g)->reopen_window_ms);
     }
     mirror_kinds_replay_incidents(g, out);
     for (struct incident *i = incident_first(g); i != NULL; i = incident_next(i)) {
