@@ -64,6 +64,8 @@ int64_t incident_end_wall_ms(const struct incident *i)
 
 int64_t incident_end_backlog_ms(const struct incident *i)
 {
+    if (i->forced && i->ended_wall_ms > 0)
+        return max_i64(0, i->resolved_wall_ms - i->ended_wall_ms);
     if (!i->resolved || i->ended_site == NULL)
         return 0;
     return max_i64(

@@ -12,6 +12,8 @@ void incident_force_resolve(struct global *g, struct incident *i, struct str use
                             struct str comment, struct out *out)
 {
     i->forced = true;
+    i->ended_site = NULL;
+    i->ended_wall_ms = 0;
     comment_set(&i->forced_by, user);
     comment_set(&i->forced_comment, comment);
     if (!i->resolved)

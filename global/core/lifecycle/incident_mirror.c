@@ -321,6 +321,7 @@ static void merge_forced(struct global *g, struct incident *i, const struct inci
     incident_force_resolve(
         g, i, remote->forced_by != NULL ? str_from(remote->forced_by) : STR("another node"),
         str_from(remote->forced_comment), out);
+    i->ended_wall_ms = remote->resolved_wall_ms;
     /* Older versions report only the time of the resolve. */
     if (known != NULL || remote->resolved_wall_ms > 0)
         incident_move_unforced_alerts(g, i, known, remote->resolved_wall_ms, out);
