@@ -608,6 +608,16 @@ static bool is_outdated(const struct followup_message *m, struct followup o)
            (m->outgoing.attempt.tries == 0 && o.due_mono_ms < m->due_mono_ms);
 }
 
+/* Returns whether the incident has reopened after an unreachable node was due to send `m`. */
+static bool may_have_notified_elsewhere(const struct global *g, const struct followup_message *m)
+{
+    const struct incident_reopenings *r = &m->incident->reopenings;
+
+    return !m->incident->resolved && !was_paged_by_this_node(g, m->to) &&
+           m->due_mono_ms < node_now(g).mono_ms && r->last_flap_wall_ms > m->to->sent_wall_ms &&
+           global_cluster_liveness(g, str_from(m->to->by)) != CLUSTER_NODE_ALIVE;
+}
+
 /* Cancels an outdated follow-up. If an attempt got no response, the follow-up may have arrived
  * anyway, so the record is updated as if the service had closed or reopened its alert. */
 static void withdraw(struct global *g, struct followup_message *m, enum notice_event next,
@@ -622,7 +632,11 @@ static void withdraw(struct global *g, struct followup_message *m, enum notice_e
     } else if (attempt_may_have_arrived(&m->outgoing.attempt) && m->event == NOTICE_REOPENED) {
         record_reopened(g, m->incident, p);
         incident_changed(g, m->incident);
+    } else if (m->event == NOTICE_RESOLVED && may_have_notified_elsewhere(g, m)) {
+        p->maybe_resolved_n = p->page_count;
+        incident_changed(g, m->incident);
     }
+
     free_message(g, m, out);
 }
 

@@ -63,6 +63,8 @@ struct sent_page {
     bool self_repeating;
     /* The page count when webhooks/pushover_receipts.c last read the handle. Not stored. */
     uint64_t polled_n;
+    /* The page count when another node may have sent NOTICE_RESOLVED, or 0. Not stored. */
+    uint64_t maybe_resolved_n;
     int64_t sent_wall_ms;     /* When the last page left, or 0 if that is not known. */
     uint64_t before_reopen_n; /* The page count when this process last reopened the incident. */
     /* The follow-up that is scheduled or in flight, or NULL if there is none. */
