@@ -190,10 +190,10 @@ static bool merge_marks(struct incident *i, const struct incident *remote, bool 
             (responders_only && (!is_responder_reason(remote_mark->reason) ||
                                  responder_is_done(i, remote_mark->reason))))
             continue;
-        if (responders_only)
-            changed |=
-                mark_find(i, str_from(remote_mark->target), str_from(remote_mark->reason)) == NULL;
-        else
+        /* A review must see each new mark, because this node may have canceled it before. */
+        changed |=
+            mark_find(i, str_from(remote_mark->target), str_from(remote_mark->reason)) == NULL;
+        if (!responders_only)
             notified_add(&i->notified, str_from(remote_mark->target),
                          remote_mark->done && !remote_mark->failed);
         m = mark_add(i, str_from(remote_mark->target), remote_mark->reason, false);
