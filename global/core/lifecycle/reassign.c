@@ -183,12 +183,13 @@ void owner_review(struct global *g, struct incident *i, struct out *out)
 }
 
 /* Returns whether all live nodes agree on the ownership configuration. A node that has just started
- * waits for the other nodes for up to one lease period. */
+ * waits for the other nodes for up to one lease period, or until an edge, which reports the live
+ * nodes, grants it paging duty. */
 static bool nodes_agree(const struct global *g)
 {
     return node_config(g)->nodes_n <= 1 ||
            ((node_now(g).mono_ms - node_context(g)->started_mono_ms >= DUTY_LEASE_MS ||
-             pager_unreachable_node(g).n == 0) &&
+             duty_count(g) > 0 || pager_unreachable_node(g).n == 0) &&
             node_status_configs_agree(g));
 }
 
