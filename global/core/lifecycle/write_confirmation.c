@@ -487,7 +487,7 @@ static bool is_confirmed_here(const struct global *g, const struct incident_writ
     if (str_eq_c(str_from(w->id), CREATION_ID))
         return i != NULL && m != NULL && !m->pending;
     if (i != NULL && action_is_stored(g, i, str_from(w->id)))
-        return true;
+        return is_effective_locally(g, i);
     return a != NULL && !a->revoked && m != NULL && !m->pending && is_replicated(g, i);
 }
 
