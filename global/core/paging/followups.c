@@ -540,13 +540,14 @@ static int64_t backlogs_received_mono(const struct global *g, const struct incid
 
 /* Returns the earliest time at which this node may send the follow-up. The node that sent the page
  * goes first. After startup, a node waits for DUTY_LEASE_MS, so that the other nodes can report the
- * follow-ups that they sent while it was down. */
+ * follow-ups that they sent while it was down. A node that has claimed a step has already caught
+ * up. */
 static int64_t earliest_send_mono_ms(const struct global *g, const struct incident *i,
                                      const struct sent_page *p, int64_t due_mono_ms)
 {
     struct str by = str_from(p->by);
 
-    if (node_config(g)->nodes_n > 1 || i->recovered)
+    if ((node_config(g)->nodes_n > 1 || i->recovered) && i->claim < CLAIM_TAKEN_OVER)
         due_mono_ms = max_i64(due_mono_ms, node_context(g)->started_mono_ms + DUTY_LEASE_MS);
     due_mono_ms = max_i64(due_mono_ms, node_context(g)->caught_up_mono_ms);
     if (i->resolved && !i->forced && node_config(g)->nodes_n > 1)

@@ -86,8 +86,8 @@ static void the_first_step_of_the_new_team_is_due(void **state)
         }
         run_with_duty(p, MS_PER_MIN);
         assert_int_equal(pages_to(g1, "http://disks/"), 1);
-        /* The previous team was notified of the reassignment. */
-        assert_int_equal(pages_to(g1, "http://pager/"), 2);
+        /* The previous team was notified of the acknowledgement and of the reassignment. */
+        assert_int_equal(pages_to(g1, "http://pager/"), 2 + acked);
         assert_contains(last_to(g1, "http://disks/"), "\"reason\":\"owner\"");
         assert_contains(last_to(g1, "http://disks/"), "\"comment\":\"full disk\"");
         assert_contains(last_to(g1, "http://pager/"), "\"event\":\"reassigned\"");
