@@ -3,9 +3,6 @@
 #include "common/base/vec.h"
 
 #define CMP(a, b) (((a) > (b)) - ((a) < (b)))
-/* Raises a counter or a flag to the value of the other copy, and evaluates to whether it has risen.
- */
-#define RAISE(to, from) ((from) > (to) ? ((to) = (from), true) : false)
 
 static int first_difference(const int *orders, size_t n)
 {

@@ -16,6 +16,10 @@
  * after a database loss. */
 #define ACK_ALERTS_MAX 100
 
+/* Raises a counter or a flag to the value of the other copy, and evaluates to whether it has risen.
+ */
+#define RAISE(to, from) ((from) > (to) ? ((to) = (from), true) : false)
+
 struct ack {
     char id[33];
     char *user;

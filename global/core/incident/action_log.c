@@ -297,20 +297,12 @@ void actions_publish(struct global *g, const struct incident *i, struct out *out
 
 static bool merge_flags(struct incident *i, const struct incident_action *other)
 {
-    VEC_EACH (&i->actions, struct incident_action, d) {
-        if (strcmp(d->id, other->id) != 0 ||
-            (d->paged >= other->paged && d->announced >= other->announced &&
-             d->answered >= other->answered && d->outranks >= other->outranks &&
-             d->urgent >= other->urgent))
-            continue;
-        d->answered |= other->answered;
-        d->outranks |= other->outranks;
-        d->urgent |= other->urgent;
-        d->paged |= other->paged;
-        d->announced |= other->announced;
-        return true;
-    }
-    return false;
+    struct incident_action *d = unconst(action_find(i, str_from(other->id)));
+
+    return d != NULL && RAISE(d->answered, other->answered) + RAISE(d->outranks, other->outranks) +
+                                RAISE(d->urgent, other->urgent) + RAISE(d->paged, other->paged) +
+                                RAISE(d->announced, other->announced) >
+                            0;
 }
 
 static bool merge_list(struct global *g, struct incident *i, struct json_object *list,
@@ -333,11 +325,7 @@ static bool merge_list(struct global *g, struct incident *i, struct json_object 
                          node_now(g).wall_ms - d.at_wall_ms >
                              node_now(g).mono_ms - node_context(g)->started_mono_ms))
             d.received_mono_ms -= max_i64(0, node_now(g).wall_ms - d.at_wall_ms);
-        if (!insert(i, &d)) {
-            changed |= merge_flags(i, &d);
-            continue;
-        }
-        changed = true;
+        changed |= insert(i, &d) || merge_flags(i, &d);
     }
     return changed;
 }

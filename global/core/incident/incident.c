@@ -213,18 +213,6 @@ const struct team *incident_expected_owner(const struct global *g, const struct 
     return all;
 }
 
-/* Returns the rule that matches the first firing member, or NULL if no member is firing. */
-static const struct rule *rule_of_firing(const struct global *g, const struct incident *i)
-{
-    const struct member *m;
-
-    TAILQ_FOREACH (m, &i->members, incident_link) {
-        if (member_holds_open(g, m))
-            return rule_for(node_config(g), m->s.labels);
-    }
-    return NULL;
-}
-
 /* A team or rule may have been renamed, so fall back to the firing alerts if a name is not
  * found. */
 void incident_bind(struct global *g, struct incident *i)
@@ -235,8 +223,8 @@ void incident_bind(struct global *g, struct incident *i)
     if (i->team == NULL)
         i->team = node_config(g)->root;
     i->rule = rule_named(node_config(g), i->team, i->rule_name);
-    if (i->rule == NULL)
-        i->rule = rule_of_firing(g, i);
+    if (i->rule == NULL && !TAILQ_EMPTY(&i->holding))
+        i->rule = rule_for(node_config(g), TAILQ_FIRST(&i->holding)->s.labels);
     urgency_bind(g, i);
     VEC_EACH (&i->acks, struct ack, a)
         a->by_user |= global_config_user_with_access(node_config(g), str_from(a->user)) != NULL;

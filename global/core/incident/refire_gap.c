@@ -13,8 +13,8 @@
  * resolution and a new firing may arrive together, hours after they happened. The senders'
  * timestamps must then decide, so that an earlier ack does not apply to an alert that began long
  * afterwards. */
-static void record_end(const struct global *g, struct incident *i, const struct site *site,
-                       int64_t ended_wall_ms)
+void incident_record_end_at(const struct global *g, struct incident *i, const struct site *site,
+                            int64_t ended_wall_ms)
 {
     /* A reconnected edge is reporting a resolution that is not newer than the recorded one. */
     if (ended_wall_ms > 0 && i->ended_site != NULL && ended_wall_ms <= i->ended_wall_ms)
@@ -38,14 +38,7 @@ void incident_record_end(const struct global *g, struct incident *i, const struc
     /* At a silent site, only a mirror can have released the member. Pass on that mirror's time. */
     if (ended_wall_ms == 0 && !m->holds_open && m->stream->site->silent)
         ended_wall_ms = dedup_find(g, str_from(i->dedup_key))->mirror_ended_wall_ms;
-    record_end(g, i, m->stream->site, ended_wall_ms);
-}
-
-void incident_record_late_end(const struct global *g, struct incident *i, const struct site *site,
-                              int64_t ended_wall_ms)
-{
-    if (ended_wall_ms > 0)
-        record_end(g, i, site, ended_wall_ms);
+    incident_record_end_at(g, i, m->stream->site, ended_wall_ms);
 }
 
 void incident_extend_end(const struct global *g, struct incident *i, int64_t ended_wall_ms)
@@ -126,29 +119,18 @@ static bool is_outdated(const struct global *g, const struct member *m,
     return member_resolved_elsewhere(g, m);
 }
 
-bool incident_has_unreported_end(const struct global *g, const struct incident *i,
-                                 const struct member *m)
-{
-    const struct member *other;
-
-    if (i->resolved || incident_pause_ms(g, i, m) < node_config(g)->reopen_window_ms)
-        return false;
-    TAILQ_FOREACH (other, &i->holding, holding_link) {
-        if (other != m && !is_outdated(g, other, m, i->ended_wall_ms))
-            return false;
-    }
-    return true;
-}
-
 bool incident_has_hidden_pause(const struct global *g, const struct incident *i,
                                const struct member *m)
 {
+    int64_t pause_ms = incident_pause_ms(g, i, m);
+    bool is_long = pause_ms >= node_config(g)->reopen_window_ms;
     const struct member *other;
 
-    if (i->resolved || incident_pause_ms(g, i, m) <= 0)
+    if (i->resolved || !(is_long || (pause_ms > 0 && m->incident == i)))
         return false;
     TAILQ_FOREACH (other, &i->holding, holding_link) {
-        if (other != m && !(other->doubted && is_outdated(g, other, m, i->ended_wall_ms)))
+        if (other != m &&
+            !((is_long || other->doubted) && is_outdated(g, other, m, i->ended_wall_ms)))
             return false;
     }
     return true;

@@ -15,8 +15,8 @@ struct site;
 void incident_record_end(const struct global *g, struct incident *i, const struct member *m);
 /* Records when an alert resolved, for a report that arrives after the alert has started firing
  * again. */
-void incident_record_late_end(const struct global *g, struct incident *i, const struct site *site,
-                              int64_t ended_wall_ms);
+void incident_record_end_at(const struct global *g, struct incident *i, const struct site *site,
+                            int64_t ended_wall_ms);
 /* Returns how long `m` has been firing if it began during an outage that has just ended, and 0
  * otherwise. Timers that start with the firing subtract this time, so that an outage does not
  * extend them. */
@@ -32,12 +32,9 @@ int64_t incident_pause_ms(const struct global *g, const struct incident *i, cons
 /* Returns whether incident_pause_ms could be at least `ms` for any member, without scanning the
  * members. `ms` must be positive. */
 bool incident_may_pause(const struct incident *i, int64_t ms);
-/* Returns whether `m` is firing again after a pause of a whole reopen_window, and the incident is
- * only still open because other edges have not yet reported the resolution. */
-bool incident_has_unreported_end(const struct global *g, const struct incident *i,
-                                 const struct member *m);
-/* Returns whether `m` is firing again after a pause, and the incident is only still open because of
- * edges that have sent nothing since the resolution. They may have failed, and never report it. */
+/* Returns whether `m` is firing again after a pause, and the incident is only still open because
+ * other edges have not reported the resolution. If the pause is shorter than reopen_window, those
+ * edges must have sent nothing since. */
 bool incident_has_hidden_pause(const struct global *g, const struct incident *i,
                                const struct member *m);
 /* Returns whether a late report shows that the firing alerts belong to a new incident. That is the

@@ -343,6 +343,10 @@ static void replace_with_next_generation(struct global *g, struct incident *old,
 static void continue_after_pause(struct global *g, struct incident *i, const struct member *m,
                                  struct out *out)
 {
+    if (incident_pause_ms(g, i, m) >= node_config(g)->reopen_window_ms) {
+        replace_with_next_generation(g, i, out);
+        return;
+    }
     (void)ack_reopen_after(g, i, m, incident_pause_ms(g, i, m));
     i->reopened_mono_ms = node_now(g).mono_ms;
     i->reopen_backlog_ms = member_backlog_ms(g, m);
@@ -384,9 +388,7 @@ void lifecycle_join(struct global *g, struct member *m, struct out *out)
     bool stays_resolved = forced != NULL || (over && d->mirror_generation <= last->generation &&
                                              forced_alerts_contain(last, m));
 
-    if (last != NULL && incident_has_unreported_end(g, last, m))
-        replace_with_next_generation(g, last, out);
-    else if (last != NULL && m->incident == last && incident_has_hidden_pause(g, last, m))
+    if (last != NULL && incident_has_hidden_pause(g, last, m))
         continue_after_pause(g, last, m, out);
     else if (last != NULL && last->resolved)
         last->resolved_mono_ms = generation_resolved_mono(g, last, m);
@@ -489,7 +491,8 @@ void incident_on_past_end(struct global *g, struct member *m, int64_t ended_wall
 
     if (i == NULL || i->resolved)
         return;
-    incident_record_late_end(g, i, m->stream->site, ended_wall_ms);
+    if (ended_wall_ms > 0)
+        incident_record_end_at(g, i, m->stream->site, ended_wall_ms);
     review_pause(g, i, out);
 }
 

@@ -27,8 +27,7 @@
 #define NOTIFY_WITHIN_MS MS_PER_H
 /* Extra wait after reopen_window, so that late updates from the edges have arrived. */
 #define HISTORY_DELAY_MS (10 * MS_PER_S)
-/* Delay before the first check, so that the edges can resend their firing alerts. */
-#define FIRST_CHECK_MS MS_PER_MIN
+/* The first check also waits this long, so that the edges can resend their firing alerts. */
 #define CHECK_INTERVAL_MS MS_PER_MIN
 #define LOST_MAX 1000
 #define LOST_PREFIX "lost/" /* Marks the entries in the recovery buffer that are to be checked. */
@@ -99,30 +98,21 @@ void recovery_schedule_history(struct global *g, const struct incident *remote)
 
 /* ---- incidents that resolved while this node was down ---- */
 
-/* Returns whether the site has a live edge, and this node has received all alerts from each of its
+/* Returns whether each site has a live edge, and this node has received all alerts from each of its
  * live edges. */
-static bool site_is_caught_up(const struct global *g, const char *name)
-{
-    const struct site *site = site_find(g, str_from(name));
-    const struct stream *s;
-    bool any = false;
-
-    if (site == NULL)
-        return false;
-    TAILQ_FOREACH (s, &site->streams, site_link) {
-        if (!stream_live(s))
-            continue;
-        if (!s->settled || !stream_is_fully_received(s))
-            return false;
-        any = true;
-    }
-    return any;
-}
-
 static bool sites_are_caught_up(const struct global *g, const struct incident *remote)
 {
-    VEC_EACH (&remote->sites, char *, site) {
-        if (!site_is_caught_up(g, *site))
+    VEC_EACH (&remote->sites, char *, name) {
+        const struct site *site = site_find(g, str_from(*name));
+        const struct stream *s = site != NULL ? TAILQ_FIRST(&site->streams) : NULL;
+        bool any = false;
+
+        for (; s != NULL; s = TAILQ_NEXT(s, site_link)) {
+            if (stream_live(s) && (!s->settled || !stream_is_fully_received(s)))
+                return false;
+            any |= stream_live(s);
+        }
+        if (!any)
             return false;
     }
     return remote->sites.n > 0;
@@ -229,7 +219,7 @@ void recovery_track_lost(struct global *g, struct str incident, const struct inc
     recovery_buffer_add(g, arena_fmt(out_arena(out), LOST_PREFIX STR_FMT, STR_ARG(incident)), body,
                         (int64_t)remote->paged.n);
     t->lost_n++;
-    t->lost_check_mono_ms = node_now(g).mono_ms + FIRST_CHECK_MS;
+    t->lost_check_mono_ms = node_now(g).mono_ms + CHECK_INTERVAL_MS;
 }
 
 int64_t recovery_step(struct global *g, struct out *out)

@@ -326,26 +326,17 @@ bool sent_pages_merge(struct incident *i, const struct sent_page_list *incoming)
     VEC_EACH (incoming, struct sent_page *, it) {
         const struct sent_page *other = *it;
         struct sent_page *p = find(&i->paged, other->target, other->integration, other->key);
+        bool is_new = p == NULL;
 
-        if (p != NULL && other->reopened_n > p->reopened_n) {
-            p->reopened_n = other->reopened_n;
-            changed = true;
-        }
-        if (p != NULL && other->triggered_wall_ms > p->triggered_wall_ms) {
-            p->triggered_wall_ms = other->triggered_wall_ms;
-            changed = true;
-        }
-        if (p != NULL && !supersedes(other, p))
+        if (is_new && i->paged.n >= SENT_PAGES_MAX)
             continue;
-        if (p == NULL) {
-            if (i->paged.n >= SENT_PAGES_MAX)
-                continue;
-            p = new_sent_page(str_from(other->target), str_from(other->integration),
-                              str_from(other->key));
-            p->reopened_n = other->reopened_n;
-            p->triggered_wall_ms = other->triggered_wall_ms;
-            *VEC_PUSH(&i->paged) = p;
-        }
+        if (is_new)
+            *VEC_PUSH(&i->paged) = p = new_sent_page(
+                str_from(other->target), str_from(other->integration), str_from(other->key));
+        changed |= RAISE(p->reopened_n, other->reopened_n);
+        changed |= RAISE(p->triggered_wall_ms, other->triggered_wall_ms);
+        if (!is_new && !supersedes(other, p))
+            continue;
         memcpy(p->by, other->by, sizeof(p->by));
         if (other->page_count > p->page_count) {
             /* Older releases do not send these fields, so copy them only for a newer page. */
@@ -383,31 +374,22 @@ bool sent_page_is_replaced(const struct incident *i, const struct sent_page *p)
     return false;
 }
 
-static int64_t acked_mono_ms(const struct incident *i)
+static const struct ack *last_ack(const struct incident *i)
 {
-    int64_t last = 0;
-
-    VEC_EACH (&i->acks, const struct ack, a) {
-        if (!a->revoked)
-            last = max_i64(last, a->at_mono_ms);
-    }
-    return last;
-}
-
-/* Returns whether the recipient gave the latest acknowledgement and so does not need to be notified
- * of it. Always returns false for a service that keeps the page open, because the service must be
- * updated. */
-static bool has_acked_last(const struct incident *i, const struct sent_page *p)
-{
-    size_t user_n = str_find_char(str_from(p->target), '/');
     const struct ack *last = NULL;
 
     VEC_EACH (&i->acks, const struct ack, a) {
         if (!a->revoked && (last == NULL || a->at_mono_ms >= last->at_mono_ms))
             last = a;
     }
-    return last != NULL && p->key[0] == '\0' && user_n < strlen(p->target) &&
-           str_eq_c(str_sub(str_from(p->target), 0, user_n), last->user);
+    return last;
+}
+
+/* Returns whether the recipient gave the acknowledgement, and so need not be notified of it. A
+ * service that keeps the page open must be updated anyway. */
+static bool has_given(const struct sent_page *p, const struct ack *a)
+{
+    return p->key[0] == '\0' && a->user[0] != '\0' && str_eq_c(target_user(p->target), a->user);
 }
 
 /* Returns whether the page has an Acknowledge button that a follow-up has to remove. */
@@ -440,6 +422,7 @@ static int64_t waited_at_site_ms(const struct global *g, const struct incident *
 static struct followup due_followup(const struct global *g, const struct incident *i,
                                     const struct sent_page *p)
 {
+    const struct ack *ack = incident_acked(i) ? last_ack(i) : NULL;
     int64_t reopened_mono_ms;
 
     if (i->history_only)
@@ -457,9 +440,9 @@ static struct followup due_followup(const struct global *g, const struct inciden
         .flapping = i->resolved && incident_is_flapping(i),
         .wants_resolved = i->resolved && sent_page_wants_resolved(g, p),
         .reopen_window_ms = node_config(g)->reopen_window_ms,
-        .acknowledged = incident_acked(i) && !responder_target_is_pending(i, p->target) &&
-                        (!has_acked_last(i, p) || shows_button(g, p)),
-        .acknowledged_mono_ms = acked_mono_ms(i),
+        .acknowledged = ack != NULL && !responder_target_is_pending(i, p->target) &&
+                        (!has_given(p, ack) || shows_button(g, p)),
+        .acknowledged_mono_ms = ack != NULL ? max_i64(0, ack->at_mono_ms) : 0,
         .reopened = reopened_mono_ms != TIME_NEVER,
         .reopened_mono_ms = reopened_mono_ms});
 }
