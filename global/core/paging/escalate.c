@@ -418,6 +418,10 @@ static bool may_claim(struct global *g, struct incident *i, enum pager who, stru
         escalate_schedule(g, i);
         return false;
     }
+    if (pager_escalates_elsewhere(g, i)) {
+        incident_due(g, i, node_now(g).mono_ms + TAKEOVER_MS);
+        return false;
+    }
     if ((who != PAGER_NONE || has_duty_while_suppressed(g, i) ||
          (ack_current_snooze(i) != NULL && pager_ignores_snoozes(g, winner))) &&
         revoke_expired_acks(g, i, out))

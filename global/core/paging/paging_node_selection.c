@@ -508,6 +508,20 @@ bool pager_fires_at_remote_site(const struct global *g, const struct incident *i
     return c.winner.n > 0;
 }
 
+bool pager_escalates_elsewhere(const struct global *g, const struct incident *i)
+{
+    struct choice c = {.incident = incident_id(i)};
+
+    VEC_EACH (&i->acks, const struct ack, a) {
+        if (!a->revoked && a->lap >= i->at.lap)
+            return false;
+    }
+    if (incident_acked(i) && !i->at.to_acker)
+        add_remote_site_candidates(g, i, &c);
+    return c.winner.n > 0 && str_contains(mirror_find(g, c.winner, incident_id(i))->body,
+                                          STR("\"state\":\"triggered\""));
+}
+
 /* The edges are asked too, because a node's status is outdated just after a partition. */
 static bool pages_for_other_site(const struct global *g, struct str node)
 {

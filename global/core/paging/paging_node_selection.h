@@ -37,6 +37,10 @@ bool pager_may_have_missed_claim(const struct global *g, const struct incident *
 /* Returns whether a live node has the incident open, and has paging duty for one of its sites that
  * this node cannot reach. */
 bool pager_fires_at_remote_site(const struct global *g, const struct incident *i);
+/* Returns whether such a node is escalating for new alerts that began a lap after all
+ * acknowledgements. This node lacks those alerts, so the incident only appears to be acknowledged.
+ */
+bool pager_escalates_elsewhere(const struct global *g, const struct incident *i);
 /* Returns whether the resolved incident may have reopened on the other side of a partition. The
  * result is false after ten minutes, because the other side may have failed permanently. */
 bool pager_may_miss_reopening(const struct global *g, const struct incident *i);
