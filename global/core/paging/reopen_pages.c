@@ -43,8 +43,9 @@ static bool is_known_to_fire(const struct global *g, const struct incident *i)
 static bool believes_resolved(const struct global *g, const struct incident *i,
                               const struct sent_page *p)
 {
-    return p->last_sent == NOTICE_RESOLVED && !sent_page_is_replaced(i, p) &&
-           sent_page_wants_resolved(g, p) && !pagerduty_page_was_resolved(i, str_from(p->key));
+    return (p->last_sent == NOTICE_RESOLVED || p->maybe_resolved_n == p->page_count) &&
+           !sent_page_is_replaced(i, p) && sent_page_wants_resolved(g, p) &&
+           !pagerduty_page_was_resolved(i, str_from(p->key));
 }
 
 static bool is_handled(const struct sent_page *p)
