@@ -105,10 +105,14 @@ static int64_t takeover_mono(const struct global *g, const struct incident *i, i
            (int64_t)(1 + pager_takeover_rank(g, i)) * TAKEOVER_MS;
 }
 
+static int64_t acks_end_mono(const struct global *g, const struct incident *i)
+{
+    return min_i64(escalate_ack_ends_mono(g, i), escalate_reopened_ack_expiry_mono(g, i));
+}
+
 static int64_t next_due(const struct global *g, const struct incident *i)
 {
-    return min_i64(min_i64(escalate_next(g, i).due_mono_ms, escalate_ack_ends_mono(g, i)),
-                   escalate_reopened_ack_expiry_mono(g, i));
+    return min_i64(escalate_next(g, i).due_mono_ms, acks_end_mono(g, i));
 }
 
 /* Returns whether this node would page for the incident if its alerts were not suppressed. */
@@ -170,7 +174,7 @@ void escalate_schedule(struct global *g, struct incident *i)
     else if (who == PAGER_NONE)
         due =
             ack_current_snooze(i) != NULL || (due != TIME_NEVER && has_duty_while_suppressed(g, i))
-                ? max_i64(escalate_ack_ends_mono(g, i), node_now(g).mono_ms + TAKEOVER_MS)
+                ? max_i64(acks_end_mono(g, i), node_now(g).mono_ms + TAKEOVER_MS)
                 : TIME_NEVER;
     /* Check again within TAKEOVER_MS, because the preferred node may lose paging duty without any
      * event reporting it. */

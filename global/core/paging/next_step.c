@@ -471,10 +471,10 @@ int64_t escalate_ack_ends_mono(const struct global *g, const struct incident *i)
 
 int64_t escalate_reopened_ack_expiry_mono(const struct global *g, const struct incident *i)
 {
-    if (!ack_reopen_needs_renewal(i) || incident_suppressed(g, i))
-        return TIME_NEVER;
     if (ack_reopen_has_lapsed(i))
         return i->reopened_mono_ms;
+    if (!ack_reopen_needs_renewal(i) || incident_suppressed(g, i))
+        return TIME_NEVER;
     return reopen_ack_ends_mono(i->reopened_mono_ms - i->reopen_backlog_ms,
                                 node_config(g)->reopen_window_ms);
 }
