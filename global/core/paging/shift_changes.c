@@ -441,16 +441,25 @@ static bool is_waiting_for_answer(const struct incident *i)
            i->empty_steps == 0;
 }
 
+/* Returns whether a configuration was loaded since the incident first opened, which includes a
+ * restart. */
+static bool was_reconfigured(const struct global *g, const struct incident *i)
+{
+    int64_t mono_ms = node_context(g)->configured_mono_ms;
+
+    return mono_ms > min_i64(i->begun_mono_ms, i->step_received_mono_ms) ||
+           (i->reopened_mono_ms != 0 &&
+            node_now(g).mono_ms - mono_ms < node_now(g).wall_ms - i->opened_wall_ms);
+}
+
 void shift_changes_apply_config(struct global *g, struct incident *i, struct out *out)
 {
     const struct person *p, *last = NULL;
     bool has_successor = false;
 
-    if (node_context(g)->configured_mono_ms <=
-            min_i64(i->begun_mono_ms, i->step_received_mono_ms) ||
-        i->at.step < 0 || i->at.to_acker || (i->notified.n == 0 && i->marks.n > 0) ||
-        i->notified.n >= NOTIFIED_MAX || !str_eq_c(i->team->name, i->team_name) ||
-        !is_waiting_for_answer(i))
+    if (!was_reconfigured(g, i) || i->at.step < 0 || i->at.to_acker ||
+        (i->notified.n == 0 && i->marks.n > 0) || i->notified.n >= NOTIFIED_MAX ||
+        !str_eq_c(i->team->name, i->team_name) || !is_waiting_for_answer(i))
         return;
     for (; (p = targets_find_successor(g, i)) != NULL && p != last; last = p)
         page_person(g, i, p, "shift_change");
