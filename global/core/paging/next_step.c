@@ -218,7 +218,7 @@ static size_t next_used_step(const struct policy *p, size_t step, bool stays_in_
  * has gone off call before the page was sent. */
 static bool awaits_no_one(const struct global *g, const struct incident *i)
 {
-    if (!i->at.to_acker || i->at.to_assignee || escalate_assignment(i) != NULL)
+    if (!i->at.to_acker || i->at.to_assignee)
         return false;
     /* Another node ended the acknowledgement just as this lap began. */
     if (i->at.lap > 0 && i->acks.n > 0 && !incident_has_ack(i))
@@ -238,6 +238,8 @@ static int64_t current_delay_ms(const struct global *g, const struct incident *i
     size_t step = (size_t)i->at.step;
     int64_t delay_ms = p->steps[step < p->steps_n ? step : p->steps_n - 1].delay_ms;
 
+    if (escalate_assignment(i) != NULL) /* The assignee has replaced the recipients. */
+        return delay_ms;
     /* There is no one left to try, and the incident does not justify a retry every 30 seconds. */
     if (is_low_at_root && step + 1 >= p->steps_n)
         return delay_ms;
@@ -271,7 +273,7 @@ struct next_step escalate_after(const struct global *g, const struct incident *i
     stays_in_team = low && targets_any_reached(i);
     next.delay_ms = current_delay_ms(g, i, p, low && is_root);
     step = next_used_step(p, step + 1, stays_in_team);
-    nobody_woken = !low && woke_nobody(g, i, p);
+    nobody_woken = !low && escalate_assignment(i) == NULL && woke_nobody(g, i, p);
     next.at.step = 0;
     if (i->at.to_acker) {
         begin_policy(g, i, &next.at);
