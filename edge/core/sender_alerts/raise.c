@@ -37,9 +37,11 @@ static bool put(struct edge *e, struct alert_strings text, int64_t starts_wall_m
     return true;
 }
 
-static void resolve(struct edge *e, const struct alert *a, struct now now, struct out *out)
+static void resolve(struct edge *e, const struct alert *a, int64_t age_ms, struct now now,
+                    struct out *out)
 {
-    (void)put(e, alert_strings_copy(a, out_arena(out)), a->starts_wall_ms, now.wall_ms, now, out);
+    (void)put(e, alert_strings_copy(a, out_arena(out)), a->starts_wall_ms,
+              now.wall_ms - (a->starts_wall_ms < now.wall_ms - age_ms ? age_ms : 0), now, out);
 }
 
 static bool is_up_to_date(const struct alert *a, const struct record_trigger *t,
@@ -58,7 +60,8 @@ void sender_raise(struct edge *e, struct sender_entry *entry, struct now now, st
     bool has_new_text;
 
     if (old != NULL && (t == NULL || old->starts_wall_ms != t->starts_wall_ms)) {
-        resolve(e, old, now, out);
+        /* A peer's resolve keeps its time, even if it arrives late. */
+        resolve(e, old, t == NULL ? now.mono_ms - entry->record.changed_mono_ms : 0, now, out);
         old = NULL;
     }
     if (old == NULL)
@@ -72,7 +75,7 @@ void sender_raise(struct edge *e, struct sender_entry *entry, struct now now, st
         forward_text_changed(e, old, now, out);
     /* After a change of labels, the old alert resolves last, so that the incident stays open. */
     if (old != NULL && old->fp != t->fp)
-        resolve(e, old, now, out);
+        resolve(e, old, 0, now, out);
 }
 
 /* Returns the entry that the alert was raised for, or NULL if it was posted to API v2. */
@@ -111,7 +114,7 @@ void sender_raise_restored(struct edge *e, struct now now, struct out *out)
          a = a->fp == UINT64_MAX ? NULL : alerts_from(edge_alerts(e), a->fp + 1)) {
         entry = entry_of(e, a, scratch);
         if (entry != NULL && a->firing && entry->raised_fp != a->fp)
-            resolve(e, a, now, out);
+            resolve(e, a, 0, now, out);
         if (entry != NULL && ends_later(a, alerts_find(edge_alerts(e), entry->last_fp)))
             entry->last_fp = a->fp;
         arena_reset(scratch);

@@ -41,15 +41,21 @@ void sender_alerts_free(struct sender_alerts *s)
 
 /* ---- changes ---- */
 
-void sender_alerts_publish(struct edge *e, struct sender_entry *entry, struct now now,
-                           struct out *out)
+static void publish(struct edge *e, struct sender_entry *entry, int64_t changed_mono_ms,
+                    struct now now, struct out *out)
 {
     struct sender_table *t = &edge_sender_alerts_state(e)->table;
 
-    entry->record.changed_mono_ms = now.mono_ms;
+    entry->record.changed_mono_ms = changed_mono_ms;
     sender_entry_changed(t, entry);
     sender_entry_write_later(t, entry);
     sender_raise(e, entry, now, out);
+}
+
+void sender_alerts_publish(struct edge *e, struct sender_entry *entry, struct now now,
+                           struct out *out)
+{
+    publish(e, entry, now.mono_ms, now, out);
 }
 
 void sender_alerts_resolve(struct edge *e, struct sender_entry *entry, struct now now,
@@ -106,9 +112,10 @@ void sender_alerts_merge(struct edge *e, const struct named_record *r, uint64_t 
     }
     entry = sender_entry_ensure(&s->table, sender_account_ensure(&s->table, r->sender), r->id);
     if (record_merge(&entry->record, &r->record))
-        sender_alerts_publish(e, entry, now, out);
-    if (is_new)
-        entry->record.changed_mono_ms = r->record.changed_mono_ms;
+        publish(e, entry,
+                is_new ? r->record.changed_mono_ms
+                       : max_i64(r->record.changed_mono_ms, entry->record.changed_mono_ms),
+                now, out);
     if (record_eq(&entry->record, &r->record))
         entry->known_by = from_run;
 }
