@@ -61,9 +61,7 @@ static bool was_flapping_at_end(const struct incident *i)
                            i->reopenings.first_flap_wall_ms <= incident_end_wall_ms(i));
 }
 
-/* A node that is catching up sees gaps that another site's backlog may still fill. It relies on the
- * replicated reopenings if another node has held paging duty since the alert fired. */
-static bool is_judged_elsewhere(const struct global *g, const struct member *m)
+bool reopening_is_judged_elsewhere(const struct global *g, const struct member *m)
 {
     struct str holder = duty_holder(g, m->stream->site);
 
@@ -79,7 +77,7 @@ bool ack_reopen_after(const struct global *g, struct incident *i, const struct m
                                                          node_config(g)->reopen_window_ms);
     bool changed = false;
 
-    if (m != NULL && is_judged_elsewhere(g, m))
+    if (m != NULL && reopening_is_judged_elsewhere(g, m))
         return false;
     if (m != NULL && !incident_has_paged_or_acked(i, m) &&
         member_start_wall_ms(m) > incident_end_wall_ms(i)) {

@@ -239,10 +239,12 @@ static bool follow_owner(struct global *g, struct incident *i, const struct inci
         i->at = remote->at; /* Discard the position that was reached under the previous owner. */
         i->at.step = -1;
     }
-    /* Otherwise the other node would ignore this node's steps, which have a lower lap. */
-    if (i->at.step < 0 && remote->at.step < 0 && remote->at.lap > i->at.lap &&
-        remote->owner.n == i->owner.n)
+    /* The policy has restarted, but its first step has not been taken yet. */
+    if (remote->at.step < 0 && remote->at.lap > i->at.lap && remote->owner.n == i->owner.n) {
+        escalate_reset_position(g, i, out);
         i->at = remote->at;
+        incident_changed(g, i);
+    }
     return remote->at.step >= 0 && remote->owner.n == i->owner.n &&
            (i->owner.n == 0 || strcmp(remote->team_name, i->team_name) == 0);
 }
