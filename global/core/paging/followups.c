@@ -548,7 +548,7 @@ static int64_t earliest_send_mono_ms(const struct global *g, const struct incide
          !(global_cluster_liveness(g, by) == CLUSTER_NODE_DEAD && has_lost_duty(g, i, by))) ||
         !is_preferred_live_node(g, i, by))
         return max_i64(due_mono_ms, node_now(g).mono_ms) + FOLLOWUP_TAKEOVER_MS;
-    if (global_node_gone(g, by) || has_lost_duty(g, i, by))
+    if (global_node_gone(g, by) || i->claim >= CLAIM_TAKEN_OVER || has_lost_duty(g, i, by))
         return due_mono_ms + TAKEOVER_MS;
     return due_mono_ms + FOLLOWUP_TAKEOVER_MS;
 }
