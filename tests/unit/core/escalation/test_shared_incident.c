@@ -57,6 +57,7 @@ static struct shared_incident draw(struct rand *r)
                .step = (int)below(r, 2) - 1,
                .first_round = below(r, 2),
                .to_acker = below(r, 4) == 0},
+        .reopenings = {below(r, 3), below(r, 3), below(r, 3)},
         .step_wall_ms = below(r, 2),
         .empty_steps = below(r, 2),
         .last_silent_round = below(r, 2),
