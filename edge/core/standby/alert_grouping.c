@@ -403,7 +403,7 @@ static void update_incident(struct edge *e, struct standby *s, struct standby_in
                             struct now now, struct out *out)
 {
     if (i->unsuppressed == 0)
-        standby_drop_pages(e, s, i, out);
+        standby_drop_pages(e, s, i, PAGES_ALL, out);
     /* Keep the due time if no alert is firing, because the incident may reopen and continue from
      * its last step. */
     if (i->unsuppressed == 0 && i->firing.n > 0)

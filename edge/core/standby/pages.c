@@ -51,50 +51,21 @@ static void cancel_page(struct edge *e, struct standby *s, struct standby_page *
     free_page(s, p, out);
 }
 
-void standby_drop_pages(struct edge *e, struct standby *s, struct standby_incident *i,
-                        struct out *out)
-{
-    struct standby_page *p, *next;
-
-    TAILQ_FOREACH_SAFE (p, &i->pages, link, next)
-        cancel_page(e, s, p, out);
-}
-
-void standby_drop_unsent(struct edge *e, struct standby *s, struct standby_incident *i,
-                         struct out *out)
-{
-    struct standby_page *p, *next;
-
-    TAILQ_FOREACH_SAFE (p, &i->pages, link, next) {
-        if (!outbox_is_in_flight(&p->outgoing))
-            cancel_page(e, s, p, out);
-    }
-}
-
 static bool is_in_digest(const struct standby_page *p)
 {
     return outbox_is_in_flight(&p->outgoing) ? p->was_held || p->outgoing.digest_id != 0
                                              : p->was_held && p->outgoing.attempt.tries == 0;
 }
 
-void standby_supersede_pages(struct edge *e, struct standby *s, struct standby_incident *i,
-                             struct out *out)
+void standby_drop_pages(struct edge *e, struct standby *s, struct standby_incident *i,
+                        enum standby_pages which, struct out *out)
 {
     struct standby_page *p, *next;
 
     TAILQ_FOREACH_SAFE (p, &i->pages, link, next) {
-        if (!is_in_digest(p))
-            cancel_page(e, s, p, out);
-    }
-}
-
-void standby_drop_step_pages(struct edge *e, struct standby *s, struct standby_incident *i,
-                             struct out *out)
-{
-    struct standby_page *p, *next;
-
-    TAILQ_FOREACH_SAFE (p, &i->pages, link, next) {
-        if (p->step == i->r.steps)
+        if (which == PAGES_ALL || (which == PAGES_UNSENT && !outbox_is_in_flight(&p->outgoing)) ||
+            (which == PAGES_SUPERSEDED && !is_in_digest(p)) ||
+            (which == PAGES_OF_STEP && p->step == i->r.steps))
             cancel_page(e, s, p, out);
     }
 }

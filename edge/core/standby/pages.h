@@ -23,25 +23,21 @@ void standby_page_again(struct edge *e, struct standby *s, struct standby_incide
 /* Queues one page for each integration of each receiver in the incident's last step. */
 void standby_page_all(struct edge *e, struct standby *s, struct standby_incident *i, struct now now,
                       struct out *out);
-/* Cancels all pending pages of the incident. `out` is NULL at shutdown and while restoring from the
- * database. */
+enum standby_pages {
+    PAGES_ALL,
+    PAGES_UNSENT,     /* All without a request in flight. */
+    PAGES_SUPERSEDED, /* All that are not part of a digest, which outlasts its step. */
+    PAGES_OF_STEP     /* The pages of the last step. */
+};
+/* Cancels pending pages. `out` is NULL at shutdown and while restoring from the database. */
 void standby_drop_pages(struct edge *e, struct standby *s, struct standby_incident *i,
-                        struct out *out);
-/* Cancels the pending pages before the next step, except those that are part of a digest. */
-void standby_supersede_pages(struct edge *e, struct standby *s, struct standby_incident *i,
-                             struct out *out);
-/* Cancels the pending pages of the last step, because a peer has sent them. */
-void standby_drop_step_pages(struct edge *e, struct standby *s, struct standby_incident *i,
-                             struct out *out);
+                        enum standby_pages which, struct out *out);
 bool standby_step_has_pages(const struct standby_incident *i);
 /* Returns with which other messages the messages to this integration are combined. */
 enum digest_group standby_digest_group(const struct edge_config *c, struct str receiver,
                                        const struct receiver_integration *to);
 /* Returns the value that distinguishes an alert's incident from others with the same title. */
 struct str standby_detail(struct labels labels);
-/* Cancels the incident's pending pages, except those with a request in flight. */
-void standby_drop_unsent(struct edge *e, struct standby *s, struct standby_incident *i,
-                         struct out *out);
 /* Returns whether a page is in flight whose result the global nodes should learn before they get
  * paging duty. Returns false once standby has been inactive for STANDBY_HAND_OVER_MS. */
 bool standby_is_sending(const struct standby *s, struct now now);

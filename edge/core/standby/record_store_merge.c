@@ -156,11 +156,11 @@ bool standby_merge(struct edge *e, struct standby *s, const struct standby_recor
         return false;
     s->reviewed_high = 0; /* Force a review, because an acknowledgement may cover firing alerts. */
     if (acked || covers)
-        standby_drop_pages(e, s, i, out);
+        standby_drop_pages(e, s, i, PAGES_ALL, out);
     else if (later)
-        standby_supersede_pages(e, s, i, out);
+        standby_drop_pages(e, s, i, PAGES_SUPERSEDED, out);
     else
-        standby_drop_step_pages(e, s, i, out);
+        standby_drop_pages(e, s, i, PAGES_OF_STEP, out);
     if (later)
         adopt_step(i, r, step_ms, now);
     i->r.paged |= paged;

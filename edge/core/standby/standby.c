@@ -72,7 +72,7 @@ struct standby_incident *standby_add_incident(struct standby *s, struct str id, 
 static void drop_incident(struct edge *e, struct standby *s, struct standby_incident *i,
                           struct out *out)
 {
-    standby_drop_pages(e, s, i, out);
+    standby_drop_pages(e, s, i, PAGES_ALL, out);
     if (out != NULL && standby_has_record(i))
         out_delete(out, EDGE_ROW_STANDBY, str_from(i->r.id));
     HASH_DELETE(hh, s->by_id, i);
@@ -183,7 +183,7 @@ static void take_step(struct edge *e, struct standby *s, struct standby_incident
 {
     bool is_takeover = !is_own_step(e, i);
 
-    standby_supersede_pages(e, s, i, out);
+    standby_drop_pages(e, s, i, PAGES_SUPERSEDED, out);
     if (resend) {
         /* Without a restart, the global tier has had the duty since this edge took the step. */
         i->duplicate_cause =
@@ -349,7 +349,7 @@ static void leave_standby(struct edge *e, struct standby *s, struct now now, str
 
     s->ended_mono_ms = now.mono_ms;
     TAILQ_FOREACH (i, &s->incidents, link) {
-        standby_drop_unsent(e, s, i, out);
+        standby_drop_pages(e, s, i, PAGES_UNSENT, out);
         i->global_position = standby_global_position_hash(s->global_state, i->r.id);
     }
     standby_global_state_free(s->global_state);

@@ -84,7 +84,7 @@ static void apply_ack(struct edge *e, struct standby *s, struct standby_incident
     /* Force a review, because the acknowledgement covers the firing alerts. */
     s->reviewed_high = 0;
     s->review_mono_ms = now.mono_ms;
-    standby_drop_pages(e, s, i, out);
+    standby_drop_pages(e, s, i, PAGES_ALL, out);
     standby_incident_changed(s, i, out);
     OUT_LOG(out, LOG_INFO, "standby", "incident acknowledged",
             KV("incident", standby_display_id(i)), KV("user", a->user));

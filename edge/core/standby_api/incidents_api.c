@@ -132,17 +132,19 @@ const char *standby_incident_state(const struct standby_incident *i)
                                                                       : "triggered";
 }
 
+/* Returns a label of the incident's last alert. */
+static struct str label_of(const struct edge *e, const struct standby_incident *i, struct str name)
+{
+    const struct alert *a = NULL;
+
+    for (size_t n = i->firing.n; a == NULL && n-- > 0;)
+        a = alerts_find(edge_alerts(e), i->firing.v[n]);
+    return a != NULL ? alert_label(a, name) : STR_EMPTY;
+}
+
 struct str standby_incident_team(const struct edge *e, const struct standby_incident *i)
 {
-    struct str team = STR_EMPTY;
-
-    VEC_EACH (&i->firing, uint64_t, fp) {
-        const struct alert *a = alerts_find(edge_alerts(e), *fp);
-
-        if (a != NULL)
-            team = alert_label(a, STR("team"));
-    }
-    return team;
+    return label_of(e, i, STR("team"));
 }
 
 static struct str summary_of(const struct edge *e, const struct standby_incident *i,
@@ -152,19 +154,6 @@ static struct str summary_of(const struct edge *e, const struct standby_incident
         i->firing.n > 0 ? alerts_find(edge_alerts(e), i->firing.v[0]) : NULL;
 
     return first != NULL ? incident_summary_of(alert_annotations(first, a)) : STR_EMPTY;
-}
-
-static struct str detail_of(const struct edge *e, const struct standby_incident *i)
-{
-    struct str detail = STR_EMPTY;
-
-    VEC_EACH (&i->firing, uint64_t, fp) {
-        const struct alert *a = alerts_find(edge_alerts(e), *fp);
-
-        if (a != NULL)
-            detail = alert_label(a, STR("service"));
-    }
-    return detail;
 }
 
 /* Writes the reason why no page is sent, if all of the incident's alerts are suppressed. */
@@ -191,7 +180,7 @@ void standby_incident_view(struct edge *e, const struct standby_incident *i, str
 {
     int64_t due_ms = standby_next_mono(e, i), opened_wall_ms = now.wall_ms;
     struct arena *arena CLEARED_ARENA = arena_new(0);
-    struct str detail = detail_of(e, i), summary = summary_of(e, i, arena);
+    struct str detail = label_of(e, i, STR("service")), summary = summary_of(e, i, arena);
 
     VEC_EACH (&i->firing, uint64_t, fp) {
         const struct alert *a = alerts_find(edge_alerts(e), *fp);
@@ -239,7 +228,7 @@ static bool matches_search(const struct edge *e, const struct standby_incident *
     struct buf text CLEARED = BUF_EMPTY;
 
     buf_add_fmt(&text, "%s %s (" STR_FMT ") " STR_FMT " " STR_FMT " " STR_FMT,
-                standby_display_id(i), i->title, STR_ARG(detail_of(e, i)),
+                standby_display_id(i), i->title, STR_ARG(label_of(e, i, STR("service"))),
                 STR_ARG(summary_of(e, i, a)), STR_ARG(standby_incident_team(e, i)),
                 STR_ARG(edge_config(e)->federation->site));
     return incident_query_finds(q, &text);
