@@ -459,6 +459,15 @@ int alert_sharing_receive(struct edge *e, const struct received_part *in, struct
     return merge_alerts(e, p, in, out) ? 0 : -EINVAL;
 }
 
+bool alert_sharing_reaches_peers(const struct edge *e)
+{
+    VEC_EACH (&edge_alert_sharing(e)->peers, const struct peer, p) {
+        if (p->run == 0 || (p->batch != 0 && p->backoff_ms == RETRY_MAX_MS))
+            return false;
+    }
+    return edge_alert_sharing(e)->peers.n > 0;
+}
+
 int64_t alert_sharing_peer_replaced_mono(const struct edge *e)
 {
     return edge_alert_sharing(e)->replaced_mono_ms;

@@ -24,6 +24,7 @@ void alert_sharing_on_post(struct edge *e, struct alert *a, enum alert_change ch
 /* Shares the alert until it resolves. Standby calls this for the alerts that it pages or follows up
  * for, because any edge may have to send those messages. */
 void alert_sharing_add(struct edge *e, const struct alert *a);
+bool alert_sharing_reaches_peers(const struct edge *e);
 /* Returns when a peer last started with an empty database, or INT64_MIN. */
 int64_t alert_sharing_peer_replaced_mono(const struct edge *e);
 /* Keeps the alerts of absent peers from expiring. Returns the next wake-up time. */

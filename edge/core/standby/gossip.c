@@ -40,8 +40,11 @@ static void check_new_peers(const struct edge *e, struct standby *s)
 {
     size_t peers_n = edge_cluster_edge_count(e);
 
-    if (peers_n > s->peers_n)
+    if (peers_n > s->peers_n) {
         resend_all(s);
+        s->sync_requests = 0;
+    }
+    s->peer_has_key &= peers_n >= s->peers_n;
     s->peers_n = peers_n;
     s->had_peers |= peers_n > 1;
 }
@@ -183,6 +186,7 @@ int standby_gossip_receive(struct edge *e, const struct received_part *in, struc
         r = -EINVAL;
     } else if (federation(e) != NULL && str_eq(site, federation(e)->site) &&
                str_eq(group, edge_options(e)->group) && federation(e)->standby.steps_n > 0) {
+        s->peer_has_key = signature_n > 0;
         JSON_EACH (records, it)
             merge_peer_record(e, s, it.o, is_signed, in->now, out);
         if (is_signed)

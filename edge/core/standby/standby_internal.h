@@ -171,7 +171,9 @@ struct standby {
     int64_t resend_mono_ms; /* When to send the latest gossip message a second time. */
     /* Number of edges in the cluster, including this one, when it was last checked. */
     size_t peers_n;
-    bool had_peers; /* The cluster has had another edge since standby began. */
+    bool peer_has_key; /* The last message from a peer had a signature, and no peer has left since.
+                        */
+    bool had_peers;    /* The cluster has had another edge since standby began. */
     struct link_rate_limit link_rate_limit; /* Rate limit for links with an invalid key. */
     struct outbox pages;
     struct pacer pacer;
