@@ -267,6 +267,7 @@ uint64_t spool_append(struct spool *s, const struct spool_change *c, struct now 
         fields.first_seen_mono_ms = older->first_seen_mono_ms;
         fields.transitions = older->transitions + 1;
         fields.refired = older->refired;
+        fields.pause_ms = older->pause_ms;
         if (c->firing) {
             /* Only the suppression has changed, so the sender has not confirmed the alert. */
             fields.restored = older->restored;
@@ -275,6 +276,10 @@ uint64_t spool_append(struct spool *s, const struct spool_change *c, struct now 
         fields.kept_mono_ms = spool_is_pending(s, older) ? older->kept_mono_ms : now.mono_ms;
     } else {
         fields.refired = older != NULL && c->firing;
+        if (older != NULL)
+            fields.pause_ms = older->restored
+                                  ? TIME_NEVER
+                                  : max_i64(older->pause_ms, now.mono_ms - older->kept_mono_ms);
         older = NULL; /* A resolved episode keeps its last row until all global nodes have it. */
     }
     kept_row_set_reason(&fields, c->reason);

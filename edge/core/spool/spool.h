@@ -47,6 +47,7 @@ struct spool_row {
     /* The alert fired again before all global nodes had received its previous resolution. Not
      * preserved across a restart. */
     bool refired;
+    int64_t pause_ms; /* With `refired`, an upper limit for the longest gap between the firings. */
     /* When the row was appended or restored. A row that replaces a pending one usually inherits
      * this time. */
     int64_t kept_mono_ms;

@@ -42,6 +42,7 @@ struct kept_row {
     bool promoted; /* already moved by spool_promote_priority */
     /* The alert fired again before all global nodes had received its previous resolution. */
     bool refired;
+    int64_t pause_ms;
     UT_hash_handle hh;
 };
 

@@ -15,6 +15,7 @@ static void row_view(const struct kept_row *r, struct spool_row *ret)
                               .first_seen_mono_ms = r->first_seen_mono_ms,
                               .transitions = r->transitions,
                               .refired = r->refired,
+                              .pause_ms = r->pause_ms,
                               .kept_mono_ms = r->kept_mono_ms,
                               .maybe_outdated = r->was.epoch != 0,
                               .json = r->json};

@@ -229,11 +229,8 @@ static void apply_sender_ack(const struct review *v, const char *id, struct cand
 }
 
 /* A held alert counts as suppressed until its hold ends. */
-static void apply_hold(const struct review *v, const struct spool_row *row, struct candidate *f)
+static void apply_hold(const struct review *v, int64_t until_ms, struct candidate *f)
 {
-    int64_t until_ms =
-        standby_global_held_until_mono(v->s->global_state, row, last_contact_mono(v));
-
     f->due_mono_ms = max_i64(f->due_mono_ms, until_ms);
     if (until_ms <= v->now.mono_ms)
         return;
@@ -300,7 +297,13 @@ static void review_spool_row(const struct spool_row *row, void *arg)
         apply_sender_ack(v, id, &f);
     f.paged = f.due_mono_ms != at_site.first_seen_mono_ms;
     if (is_known)
-        apply_hold(v, &at_site, &f);
+        apply_hold(
+            v, standby_global_held_until_mono(v->s->global_state, &at_site, last_contact_mono(v)),
+            &f);
+    else if (refired_within_window(v, row) &&
+             row->pause_ms > row->first_seen_mono_ms - v->s->begun_mono_ms)
+        apply_hold(
+            v, standby_global_refired_ack_ends_mono(v->s->global_state, row, v->s->reopen_ms), &f);
     if (f.due_mono_ms == TIME_NEVER && f.ack == NULL)
         return;
     i = add_alert(v, id, &f);

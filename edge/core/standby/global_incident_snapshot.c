@@ -4,6 +4,7 @@
 #include "common/base/vec.h"
 #include "common/core/alerts/alert_table.h"
 #include "common/core/escalation/position.h"
+#include "common/core/escalation/reopen.h"
 #include "common/core/escalation/shared_incident_json.h"
 #include "common/core/escalation/snooze.h"
 #include "common/core/escalation/stale_state.h"
@@ -603,6 +604,20 @@ bool standby_global_refired_due(const struct standby_global_state *k, const char
         return false;
     *ret_mono_ms = max_i64(*ret_mono_ms, due_ms);
     return true;
+}
+
+int64_t standby_global_refired_ack_ends_mono(const struct standby_global_state *k,
+                                             const struct spool_row *row, int64_t window_ms)
+{
+    const struct snapshot_alert *a = find_alert(k, row->fp);
+    const struct snapshot_incident *i = a != NULL && a->covered ? a->incident : NULL;
+
+    if (i == NULL || i->acks == NULL || i->shared.forced ||
+        row->pause_ms >= reopen_resolved_delay_ms(i->snooze != NULL, window_ms))
+        return STANDBY_LONG_AGO;
+    return min_i64(i->acks->ack.ends_mono_ms,
+                   i->snooze != NULL ? TIME_NEVER
+                                     : reopen_ack_ends_mono(row->first_seen_mono_ms, window_ms));
 }
 
 int64_t standby_global_held_until_mono(const struct standby_global_state *k,

@@ -51,6 +51,9 @@ bool standby_global_is_forced(const struct standby_global_state *k, struct str s
  * has an acknowledgement or has not been paged, or if no step follows. */
 bool standby_global_refired_due(const struct standby_global_state *k, const char *id,
                                 int64_t *ret_mono_ms);
+/* Returns until when such an alert stays acknowledged, which may be in the past. */
+int64_t standby_global_refired_ack_ends_mono(const struct standby_global_state *k,
+                                             const struct spool_row *row, int64_t window_ms);
 /* Returns the shortest ack_timeout among the policies of the global incidents with this standby ID.
  * Returns 0 if they have none, and -1 if no global node has reported it. */
 int64_t standby_global_ack_timeout_ms(const struct standby_global_state *k, const char *id);

@@ -70,11 +70,13 @@ struct standby_hold standby_hold_of(const struct global *g, const struct inciden
                                                                             : LOW_URGENCY_HOLD_MS;
     } else if (incident_gate(g, i) == GATE_INHIBITED) {
         hold.for_ms = UNCONFIRMED_INHIBITION_MS;
-    } else if (!hold.overrides) {
+    } else if (!hold.overrides && !incident_has_ack(i)) {
         return hold;
     }
-    TAILQ_FOREACH (m, &i->holding, holding_link)
-        hold.alerts_hash += hash_mix(m->fp, m->s.episode);
+    TAILQ_FOREACH (m, &i->holding, holding_link) {
+        if (hold.for_ms > 0 || hold.overrides || (m->covered && m->s.episode != m->joined.episode))
+            hold.alerts_hash += hash_mix(m->fp, m->s.episode);
+    }
     return hold;
 }
 
