@@ -2,6 +2,7 @@
 
 #include "common/base/json/json_fields.h"
 #include "common/core/gossip/wire/state_parts.h"
+#include "edge/core/cluster/alert_sharing.h"
 #include "edge/core/cluster/cluster.h"
 #include "edge/core/cluster/gossip_dispatch.h"
 #include "edge/core/node/node.h"
@@ -35,12 +36,14 @@ static void resend_all(struct standby *s)
     s->gossip_pending = true;
 }
 
-/* Queues all records to be sent again when a peer joins, because the new peer has none of them. */
+/* Queues all records to be sent again when a peer joins or has lost its database. */
 static void check_new_peers(const struct edge *e, struct standby *s)
 {
     size_t peers_n = edge_cluster_edge_count(e);
+    int64_t replaced_ms = alert_sharing_peer_replaced_mono(e);
 
-    if (peers_n > s->peers_n) {
+    if (peers_n > s->peers_n || replaced_ms != s->peer_replaced_mono_ms) {
+        s->peer_replaced_mono_ms = replaced_ms;
         resend_all(s);
         s->sync_requests = 0;
     }
@@ -139,8 +142,6 @@ static void merge_peer_record(struct edge *e, struct standby *s, struct json_obj
         r.ack = (struct standby_ack){0};
         r.covered_wall_ms = 0;
         json_object_object_del(o, "covered");
-        if (r.steps == 0)
-            return;
     }
     changed = standby_merge(e, s, &r, title, now, out);
     i = standby_find(s, str_from(r.id));

@@ -235,10 +235,14 @@ static int64_t run_incident(struct edge *e, struct standby *s, struct standby_in
         max_i64(max_i64(standby_next_mono(e, i), listen_end_mono(e, s)), i->pageable_mono_ms) +
         turn_ms;
     /* Without the site key, this edge knows no acknowledgements or holds and can create no links,
-     * so it leaves the step to a peer that has the key and the alerts. */
+     * so it leaves the step to a peer that has the key and the alerts. The wait is limited unless
+     * the peer has sent a record of the incident. */
     if (next_ms <= now.mono_ms && s->key[0] == '\0' && s->peer_has_key &&
         alert_sharing_reaches_peers(e))
-        next_ms = min_i64(next_ms + UNCONFIRMED_INHIBITION_MS, now.mono_ms + STANDBY_REVIEW_MS);
+        next_ms =
+            min_i64(i->r.by[0] != '\0' && !is_own_step(e, i) ? TIME_NEVER
+                                                             : next_ms + UNCONFIRMED_INHIBITION_MS,
+                    now.mono_ms + STANDBY_REVIEW_MS);
     if (next_ms <= now.mono_ms) {
         take_step(e, s, i, false, now, out);
         return standby_next_mono(e, i) + turn_ms;

@@ -171,6 +171,7 @@ struct standby {
     int64_t resend_mono_ms; /* When to send the latest gossip message a second time. */
     /* Number of edges in the cluster, including this one, when it was last checked. */
     size_t peers_n;
+    int64_t peer_replaced_mono_ms;
     bool peer_has_key; /* The last message from a peer had a signature, and no peer has left since.
                         */
     bool had_peers;    /* The cluster has had another edge since standby began. */
