@@ -14,6 +14,7 @@
 #include "global/core/sites/site_liveness.h"
 #include "global/core/sites/stale_reports.h"
 #include "global/core/sites/stream_site_tables.h"
+#include "global/core/standby/resume_after_standby.h"
 
 #include <errno.h>
 #include <stdlib.h>
@@ -220,8 +221,11 @@ void heartbeat_request(struct global *g, const struct engine_request *r, struct 
                 global_count_rejection(g, out, r, REJECTED_ECHO);
             orphans_read_answers(g, s, body, out);
             members_review_site(g, s->site, out);
-            if (!had_duty && s->site->duty)
+            if (!had_duty && s->site->duty) {
+                standby_apply_acks(g, s->site,
+                                   out); /* Their alerts may have followed the journal. */
                 node_status_took_over(g);
+            }
             /* If this node is the new holder, the incidents are reviewed when its lease arrives. */
             if (moved && (had_duty || !str_eq_c(h.holder, node_name(g))))
                 node_events(g)->on_duty_change(g, s->site, out);
