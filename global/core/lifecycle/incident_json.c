@@ -152,7 +152,7 @@ void incident_write_mirrored(struct json_writer *w, const struct incident *i, en
         JSON_PUT(w, KV("ack_timeout_ms", i->mirrored_ack_timeout_ms));
     if (i->hold.overrides)
         JSON_PUT(w, KV("hold_overrides", i->hold.overrides));
-    if (i->hold.for_ms > 0 || i->hold.overrides)
+    if (i->hold.for_ms > 0 || i->hold.overrides || i->hold.alerts_hash != 0)
         JSON_PUT(w, KV("hold_ms", i->hold.for_ms), KV("hold_until_ms", i->hold.until_wall_ms),
                  KV_HEX("hold_alerts", i->hold.alerts_hash));
     JSON_PUT_FIELDS(w, forced, &brief);
