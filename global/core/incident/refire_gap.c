@@ -104,6 +104,15 @@ int64_t incident_pause_ms(const struct global *g, const struct incident *i, cons
     return min_i64(member_start_wall_ms(m) - i->ended_wall_ms, limit);
 }
 
+bool incident_end_is_overlapped(const struct global *g, const struct incident *i,
+                                const struct member *m)
+{
+    return i->ended_site != NULL && i->ended_site != m->stream->site &&
+           member_backlog_ms(g, m) > 0 &&
+           max_i64(member_start_wall_ms(m), m->s.first_seen_wall_ms) <
+               min_i64(i->ended_wall_ms, i->resolved_wall_ms);
+}
+
 bool incident_may_pause(const struct incident *i, int64_t ms)
 {
     return i->ended_site != NULL && i->started_wall_ms - i->ended_wall_ms >= ms;

@@ -29,6 +29,10 @@ bool incident_has_paged_or_acked(const struct incident *i, const struct member *
  * reopen_window. If the two timestamps come from different sites, it is also limited to the time
  * that can have passed since the resolution on this node's clock. */
 int64_t incident_pause_ms(const struct global *g, const struct incident *i, const struct member *m);
+/* Returns whether `m` comes from a backlog, and was already firing when another site's alert
+ * resolved the incident. */
+bool incident_end_is_overlapped(const struct global *g, const struct incident *i,
+                                const struct member *m);
 /* Returns whether incident_pause_ms could be at least `ms` for any member, without scanning the
  * members. `ms` must be positive. */
 bool incident_may_pause(const struct incident *i, int64_t ms);

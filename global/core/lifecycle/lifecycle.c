@@ -146,7 +146,8 @@ static void fire_again(struct global *g, struct incident *i, const struct member
     /* Only this node's part of the incident was resolved. */
     bool continues = pager_fires_at_remote_site(g, i) && !sent_pages_show_resolved(i);
 
-    if (!continues)
+    if (!continues &&
+        (m == NULL || !incident_end_is_overlapped(g, i, m) || sent_pages_show_resolved(i)))
         (void)ack_reopen_after(g, i, m, gap_before(g, i, m));
     lifecycle_reopen(g, i, out);
     i->reopen_backlog_ms = m != NULL ? member_backlog_ms(g, m) : 0;
