@@ -24,9 +24,10 @@ void incident_force_resolve(struct global *g, struct incident *i, struct str use
     incident_changed(g, i);
 }
 
-/* Returns whether `known` includes the member's alert, as reported by any edge of its site. */
+/* Returns whether `known` includes the member's current firing, as reported by any edge of its
+ * site. */
 static bool was_known(const struct global *g, const struct member *m,
-                      const struct stream_cursors *known)
+                      const struct stream_cursors *known, int64_t resolved_wall_ms)
 {
     const struct stream *s;
 
@@ -34,10 +35,11 @@ static bool was_known(const struct global *g, const struct member *m,
         const struct member *same = member_find(g, s, m->fp);
 
         if (same != NULL && same->incident == m->incident &&
+            member_start_wall_ms(m) <= resolved_wall_ms &&
             stream_cursors_has(known, s->uuid, same->joined.epoch, same->joined.episode))
             return true;
     }
-    return false;
+    return stream_cursors_has(known, m->stream->uuid, m->s.epoch, m->s.episode);
 }
 
 void incident_move_unforced_alerts(struct global *g, struct incident *i,
@@ -50,8 +52,8 @@ void incident_move_unforced_alerts(struct global *g, struct incident *i,
     TAILQ_FOREACH_SAFE (m, &i->members, incident_link, next) {
         if (left-- == 0)
             break;
-        if (!member_holds_open(g, m) ||
-            (known != NULL ? was_known(g, m, known) : m->s.first_seen_wall_ms <= since_wall_ms))
+        if (!member_holds_open(g, m) || (known != NULL ? was_known(g, m, known, since_wall_ms)
+                                                       : m->s.first_seen_wall_ms <= since_wall_ms))
             continue;
         lifecycle_join(g, m, out);
         member_put(g, m, out);
