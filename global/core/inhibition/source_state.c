@@ -85,17 +85,15 @@ static enum source_state active_unless_overdue(const struct global *g, int64_t d
     return node_now(g).mono_ms - SOURCE_OVERDUE_MS < due_mono_ms ? SOURCE_ACTIVE : SOURCE_NONE;
 }
 
-/* Returns since when the next step has been late. No step is due during an acknowledgement, or
- * while the paging node lets a standby step run out. */
-static int64_t late_since_mono(const struct global *g, const struct incident *i,
-                               int64_t due_mono_ms)
+/* Returns since when the next step has been late. No step is late during an acknowledgement, or
+ * while this node itself postpones it, for example after a standby step. */
+static int64_t late_since_mono(const struct global *g, const struct incident *i, int64_t due_ms)
 {
     struct str winner;
 
-    if (due_mono_ms < node_now(g).mono_ms && heap_has(&i->due) &&
-        escalate_pager(g, i, &winner) == PAGER_SELF && escalate_may_send(g, i))
-        due_mono_ms = i->due.at_ms;
-    return max_i64(due_mono_ms, i->inhibition.acked_mono_ms);
+    if (heap_has(&i->due) && escalate_pager(g, i, &winner) == PAGER_SELF && escalate_may_send(g, i))
+        return TIME_NEVER;
+    return max_i64(due_ms, i->inhibition.acked_mono_ms);
 }
 
 static enum source_state state_of(const struct global *g, const struct incident *i)
