@@ -316,12 +316,16 @@ static int64_t delay_after_actions(const struct global *g, const struct incident
         d = escalate_assignment(i);
     if (d == NULL)
         return delay_ms;
-    if (action_is(d, ACTION_REASSIGNED) && responder_failed(i, d))
-        delay_ms = min_i64(delay_ms, FAILED_STEP_DELAY_MS);
-    if (action_is(d, ACTION_REASSIGNED))
-        return marks_first_try_ms(g, i, true, max_i64(0, d->received_mono_ms - i->step_mono_ms)) +
-               delay_ms;
-    return clamp_i64(d->received_mono_ms - i->step_received_mono_ms, 0, delay_ms);
+    if (!action_is(d, ACTION_REASSIGNED))
+        return clamp_i64(d->received_mono_ms - i->step_received_mono_ms, 0, delay_ms);
+    int64_t from_ms = max_i64(0, d->received_mono_ms - i->step_mono_ms);
+
+    VEC_EACH (&i->marks, const struct mark, m) { /* Another node may have paged much earlier. */
+        if (m->tried_after_ms > 1 && responder_request(i, m->reason) == d)
+            from_ms = min_i64(from_ms, m->tried_after_ms);
+    }
+    return marks_first_try_ms(g, i, true, from_ms) +
+           (responder_failed(i, d) ? min_i64(delay_ms, FAILED_STEP_DELAY_MS) : delay_ms);
 }
 
 bool escalate_is_requested(const struct incident *i)
