@@ -9,6 +9,7 @@
 #include "global/core/incident/system_alert.h"
 #include "global/core/incident/urgency.h"
 #include "global/core/node/node.h"
+#include "global/core/paging/escalate.h"
 #include "global/core/paging/unreachable_sites.h"
 #include "global/core/replication/cluster.h"
 #include "global/core/replication/mirrors.h"
@@ -540,7 +541,8 @@ int64_t pager_backlog_mono(const struct global *g, const struct incident *i)
 
     TAILQ_FOREACH (m, &i->holding, holding_link) {
         const struct stream *s = m->stream;
-        int64_t until_ms = s->site->duty_since_mono_ms + BACKLOG_WAIT_MS;
+        int64_t until_ms = s->site->duty_since_mono_ms +
+                           (s->last_heard_mono_ms < 0 ? TAKEOVER_MS : BACKLOG_WAIT_MS);
 
         if (s->site->duty && until_ms > node_now(g).mono_ms &&
             ((s->high_epoch == s->at.epoch && s->high > s->at.cursor) ||
