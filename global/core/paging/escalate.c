@@ -438,6 +438,8 @@ static bool may_claim(struct global *g, struct incident *i, enum pager who, stru
     int64_t earliest_ms =
         max_i64(pager_first_step_mono(g, i), i->at.step >= 0 ? pager_backlog_mono(g, i) : 0);
 
+    if (!escalate_is_requested(i) && ret->reason == NULL && pages_are_catching_up(g, i))
+        earliest_ms = node_now(g).mono_ms + DUTY_RECHECK_MS;
     if (earliest_ms > node_now(g).mono_ms) {
         incident_due(g, i, earliest_ms);
         return false;

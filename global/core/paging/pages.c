@@ -39,6 +39,11 @@ static struct page *page_of(struct outbox_message *m)
     return CONTAINER_OF(m, struct page, outgoing);
 }
 
+static struct mark *mark_of(const struct page *p)
+{
+    return mark_find(p->incident, str_from(p->target), str_from(p->reason));
+}
+
 /* Frees the page. Unless `out` is NULL, its request is canceled if it is in flight. */
 static void free_page(struct global *g, struct page *p, struct out *out)
 {
@@ -67,7 +72,7 @@ static void add_ledger_row(struct out *out, enum ledger_verdict verdict, const s
 
 static void drop_page(struct global *g, struct page *p, const char *cause, struct out *out)
 {
-    struct mark *m = mark_find(p->incident, str_from(p->target), str_from(p->reason));
+    struct mark *m = mark_of(p);
 
     if (m != NULL &&
         (outbox_is_in_flight(&p->outgoing) || attempt_may_have_arrived(&p->outgoing.attempt)))
@@ -274,7 +279,7 @@ void pages_drop_done(struct global *g, struct incident *i, struct out *out)
     struct page *p, *next;
 
     TAILQ_FOREACH_SAFE (p, &i->pages, link, next) {
-        struct mark *m = mark_find(i, str_from(p->target), str_from(p->reason));
+        struct mark *m = mark_of(p);
 
         if (m == NULL || m->done || m->failed ||
             (!incident_acked(i) && responder_is_done(i, p->reason)))
@@ -465,7 +470,7 @@ enum digest_group digest_group_of(const struct global *g, const struct incident 
 static void give_up(struct global *g, struct page *p, const char *cause, struct out *out)
 {
     struct incident *i = p->incident;
-    struct mark *m = mark_find(i, str_from(p->target), str_from(p->reason));
+    struct mark *m = mark_of(p);
 
     add_ledger_row(out, LEDGER_PAGE_DROPPED, p, cause);
     attempt_log_lost(&outbox(g)->attempts, &p->outgoing.attempt, "failed to send page; giving up",
@@ -549,7 +554,7 @@ static void finish_replaced(struct global *g, const struct page *p, struct out *
     struct incident *i = p->incident;
 
     for (struct page *old = TAILQ_FIRST(&i->pages), *next; old != p; old = next) {
-        struct mark *m = mark_find(i, str_from(old->target), str_from(old->reason));
+        struct mark *m = mark_of(old);
 
         next = TAILQ_NEXT(old, link);
         if (m == NULL || old->outgoing.is_sending ||
@@ -566,7 +571,7 @@ static void finish_replaced(struct global *g, const struct page *p, struct out *
 static void accepted(struct global *g, struct page *p, struct out *out)
 {
     struct incident *i = p->incident;
-    struct mark *m = mark_find(i, str_from(p->target), str_from(p->reason));
+    struct mark *m = mark_of(p);
     struct str text =
         arena_fmt(out_arena(out), "%s%s%s%s%s%s", p->reason, digest_remark(p, out_arena(out)),
                   incident_is_low_urgency(g, i) ? PAGE_REMARK_LOW_URGENCY : "",
@@ -644,8 +649,10 @@ static int64_t not_before(struct global *g, struct page *p, struct out *out)
         !(p->incident->system != NULL && global_cluster_liveness(g, winner) == CLUSTER_NODE_DEAD &&
           pager_takeover_rank(g, p->incident) == 0))
         return node_now(g).mono_ms + PAGE_TAKEOVER_WAIT_MS;
-    if (!escalate_may_send(g, p->incident))
+    if (!escalate_may_send(g, p->incident)) {
+        p->held_mono_ms = node_now(g).mono_ms;
         return node_now(g).mono_ms + DUTY_RECHECK_MS;
+    }
     /* A page from before an outage may be for an alert whose resolve is about to arrive. */
     if (p->incident->claim < CLAIM_TAKEN_OVER && pager_backlog_mono(g, p->incident) != 0)
         return pager_backlog_mono(g, p->incident);
@@ -769,7 +776,7 @@ static struct message_buttons buttons(void *g, struct outbox_message *m,
 static void on_sent(void *g, struct outbox_message *m, struct out *out)
 {
     const struct page *p = page_of(m);
-    struct mark *mark = mark_find(p->incident, str_from(p->target), str_from(p->reason));
+    struct mark *mark = mark_of(p);
     int64_t after_ms = node_now(g).mono_ms - p->incident->step_mono_ms;
 
     /* The usual wait for the commit does not count, so that steps keep their configured times. */
@@ -792,7 +799,7 @@ static int64_t review_shutdown(void *g, struct now now UNUSED, struct out *out U
         return TIME_NEVER;
     TAILQ_FOREACH (sent, &outbox(g)->messages, link) {
         const struct page *p = page_of(sent);
-        struct mark *m = mark_find(p->incident, str_from(p->target), str_from(p->reason));
+        struct mark *m = mark_of(p);
 
         if (!outbox_is_in_flight(sent) || m == NULL || m->maybe_sent)
             continue;
@@ -806,6 +813,21 @@ void page_make_due(struct global *g, struct page *p)
 {
     p->due_mono_ms = node_now(g).mono_ms;
     outbox_schedule(outbox(g), &p->outgoing, node_now(g).mono_ms);
+}
+
+bool pages_are_catching_up(const struct global *g, const struct incident *i)
+{
+    const struct page *p;
+
+    TAILQ_FOREACH (p, &i->pages, link) {
+        const struct mark *m = mark_of(p);
+
+        if (m != NULL && m->own && m->due_wall_ms == 0 && p->held_mono_ms != 0 &&
+            mark_awaits_first_try(g, m) &&
+            node_now(g).mono_ms - p->held_mono_ms < DIGEST_INTERVAL_MS + TAKEOVER_MS)
+            return true;
+    }
+    return false;
 }
 
 bool pages_in_flight(const struct global *g)

@@ -40,6 +40,7 @@ struct page {
     char dedup_key[DEDUP_KEY_N + 1];
     /* Earliest send time under the user's notification rules, or 0 to send immediately. */
     int64_t due_mono_ms;
+    int64_t held_mono_ms; /* When the page last had to wait for paging duty, or 0. */
     /* The transaction that stores the claim, which the first attempt waits for. It is 0 until the
      * page is otherwise ready to be sent. */
     uint64_t txn;
@@ -81,5 +82,8 @@ enum digest_group digest_group_of(const struct global *g, const struct incident 
 void page_make_due(struct global *g, struct page *p);
 /* Returns whether any page has been sent and is still waiting for the receiver's response. */
 bool pages_in_flight(const struct global *g);
+/* Returns whether an outage has kept a page of the step from its first attempt, and that page is
+ * now about to leave. The next step must not overtake it. */
+bool pages_are_catching_up(const struct global *g, const struct incident *i);
 /* Returns whether all integrations appear to be down, as defined by slots_all_down. */
 bool pages_all_integrations_down(const struct global *g);
