@@ -596,40 +596,50 @@ bool escalate_ended_before(const struct global *g, const struct incident *i, con
            m->s.first_seen_wall_ms > i->step_wall_ms + next.delay_ms;
 }
 
-/* Returns whether the incident may have resolved and fired again since its policy ended. A stale
- * report or a late resolve can hide that. */
-static bool may_have_reopened(const struct global *g, const struct incident *i)
+static bool is_stale(const struct global *g, const struct member *m)
 {
-    const struct member *m, *fresh = NULL;
-    bool has_stale = false;
-
-    TAILQ_FOREACH (m, &i->holding, holding_link) {
-        if (!stream_connected(m->stream) &&
-            node_status_peer_contact_ago(g, m->stream->site, m->stream) == TIME_NEVER)
-            has_stale = true;
-        else if (member_start_wall_ms(m) > i->step_wall_ms && escalate_ended_before(g, i, m))
-            fresh = m;
-        else
-            return false;
-    }
-    return fresh != NULL &&
-           (has_stale || incident_pause_ms(g, i, fresh) > 0 || member_backlog_ms(g, fresh) > 0);
+    return !stream_connected(m->stream) &&
+           node_status_peer_contact_ago(g, m->stream->site, m->stream) == TIME_NEVER;
 }
 
-/* Returns whether an alert that no acknowledgement covers has begun since the policy ended. */
-static bool has_unpaged_new_alert(const struct global *g, const struct incident *i)
+/* For an alert that is firing at a connected edge, returns the end of its previous firing. */
+static int64_t last_known_firing_wall_ms(const struct global *g, const struct member *m)
 {
-    const struct member *m;
+    int64_t heard_ms = m->stream->last_heard_mono_ms;
 
-    if (i->new_alerts.n == 0 || i->new_alerts.since_mono_ms <= i->step_received_mono_ms)
-        return false;
+    if (m->s.firing && is_stale(g, m))
+        return heard_ms < 0 ? 0 : node_now(g).wall_ms - (node_now(g).mono_ms - heard_ms);
+    return m->s.firing ? m->previous_ends_wall_ms : m->s.ends_wall_ms;
+}
+
+/* Returns whether a stopped policy must start again. It must if the oldest unanswered alert began
+ * after the policy had ended, and no other such alert is known to have been firing then. The
+ * incident may not have appeared resolved, because of a stale report, a backlog, a lost database or
+ * an acknowledged alert. */
+static bool fires_after_policy(const struct global *g, const struct incident *i)
+{
+    int64_t ended_ms = i->step_wall_ms + (incident_has_ack(i) ? 0 : escalate_after(g, i).delay_ms);
+    const struct member *m, *first = NULL;
+
     TAILQ_FOREACH (m, &i->holding, holding_link) {
-        if (m->new_alerts &&
-            !stream_cursors_has(&i->notified_known, m->stream->uuid, m->s.epoch, m->s.episode) &&
-            member_start_wall_ms(m) > i->step_wall_ms)
-            return !escalate_after(g, i).exists;
+        if (m->doubted || is_stale(g, m) || (incident_has_ack(i) && !m->new_alerts))
+            continue;
+        if (m->s.first_seen_wall_ms <= ended_ms || incident_has_paged_or_acked(i, m))
+            return false;
+        first = first == NULL || member_start_wall_ms(m) < member_start_wall_ms(first) ? m : first;
     }
-    return false;
+    if (first == NULL)
+        return false;
+    TAILQ_FOREACH (m, &i->members, incident_link) {
+        if (max_i64(m->s.first_seen_wall_ms, member_start_wall_ms(first)) <= i->step_wall_ms)
+            return false; /* An edge has only reported an old firing again. */
+        if (!m->covered && !m->doubted &&
+            (m->fp != first->fp || m->stream->site != first->stream->site) &&
+            last_known_firing_wall_ms(g, m) > member_start_wall_ms(first) &&
+            (incident_has_paged_or_acked(i, m) || member_backlog_ms(g, first) == 0))
+            return false;
+    }
+    return true;
 }
 
 /* If the incident has grown since the last page, the recipients are paged again immediately instead
@@ -657,7 +667,7 @@ void escalate_review(struct global *g, struct incident *i, struct out *out)
     update_terminal(g, i, out);
     if (incident_acked(i) || i->resumed_mono_ms != 0 || escalate_pager(g, i, &winner) != PAGER_SELF)
         return;
-    if (i->terminal != NULL && (may_have_reopened(g, i) || has_unpaged_new_alert(g, i))) {
+    if (i->terminal != NULL && fires_after_policy(g, i)) {
         escalate_begin_lap(g, i, out);
         incident_changed(g, i);
         return;
