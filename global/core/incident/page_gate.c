@@ -30,11 +30,6 @@ bool member_may_page(const struct member *m)
     return !member_suppressed(m) || incident_has_open_request(m->incident);
 }
 
-bool member_silence_is_ending(const struct member *m)
-{
-    return member_suppressed(m) && m->silenced_by_copy && !m->silenced;
-}
-
 bool incident_alerts_suppressed(const struct global *g, const struct incident *i)
 {
     const struct member *m;

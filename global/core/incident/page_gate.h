@@ -27,5 +27,3 @@ bool incident_outranks(const struct incident *i);
 bool incident_has_open_request(const struct incident *i);
 /* Returns whether any page may be sent for the alert, so that its site needs a paging node. */
 bool member_may_page(const struct member *m);
-/* Returns whether a global silence has ended, but the alert's edge still reports its copy. */
-bool member_silence_is_ending(const struct member *m);

@@ -3,7 +3,6 @@
 #include "common/base/vec.h"
 #include "common/core/mute/match_index.h"
 #include "global/core/incident/incident.h"
-#include "global/core/incident/page_gate.h"
 #include "global/core/incident/system_alert.h"
 #include "global/core/node/node.h"
 #include "global/core/sites/reported_alerts.h"
@@ -301,8 +300,8 @@ void rule_index_update(const struct global *g, struct rule_index *ix, struct ind
         is_target = is_target && add_target_alert(ix, e, m->s.labels);
     }
     TAILQ_FOREACH (m, &e->incident->members, incident_link) {
-        /* A suppressed incident is not an active source, but its targets may wait for it. */
-        if (m->holds_open ? !has_audible && member_silence_is_ending(m)
+        /* Targets also wait for a source whose edge has yet to report the end of a silence. */
+        if (m->holds_open ? !has_audible && m->silenced_by_copy && !m->silenced
                           : m->stopped_mono_ms != 0 &&
                                 node_now(g).mono_ms - m->stopped_mono_ms < INHIBITION_LINGER_MS)
             add_source_alert(ix, e, m->s.labels);

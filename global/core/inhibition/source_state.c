@@ -69,17 +69,6 @@ static bool is_confirmed(const struct global *g, const struct incident *i)
     return i->system != NULL;
 }
 
-static bool has_ending_silence(const struct incident *i)
-{
-    const struct member *m;
-
-    TAILQ_FOREACH (m, &i->holding, holding_link) {
-        if (member_silence_is_ending(m))
-            return true;
-    }
-    return false;
-}
-
 static enum source_state active_unless_overdue(const struct global *g, int64_t due_mono_ms)
 {
     return node_now(g).mono_ms - SOURCE_OVERDUE_MS < due_mono_ms ? SOURCE_ACTIVE : SOURCE_NONE;
@@ -89,9 +78,7 @@ static enum source_state active_unless_overdue(const struct global *g, int64_t d
  * while this node itself postpones it, for example after a standby step. */
 static int64_t late_since_mono(const struct global *g, const struct incident *i, int64_t due_ms)
 {
-    struct str winner;
-
-    if (heap_has(&i->due) && escalate_pager(g, i, &winner) == PAGER_SELF && escalate_may_send(g, i))
+    if (heap_has(&i->due) && pager_role(g, i) == PAGER_SELF && escalate_may_send(g, i))
         return TIME_NEVER;
     return max_i64(due_ms, i->inhibition.acked_mono_ms);
 }
@@ -103,7 +90,8 @@ static enum source_state state_of(const struct global *g, const struct incident 
     if (i->resolved || incident_is_low_urgency(g, i) || !is_confirmed(g, i))
         return SOURCE_NONE;
     if (incident_suppressed(g, i))
-        return has_ending_silence(i) ? SOURCE_STARTING : SOURCE_NONE;
+        /* It is indexed only while its alerts are changing. */
+        return i->system == NULL ? SOURCE_STARTING : SOURCE_NONE;
     if (incident_acked(i))
         return active_unless_overdue(g, escalate_ack_ends_mono(g, i));
     due_mono_ms = escalate_next(g, i).due_mono_ms;

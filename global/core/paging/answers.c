@@ -29,13 +29,9 @@ static const struct sent_page *latest_page(const struct incident *i, struct str 
  * or the page was canceled, which records it as sent. */
 static bool has_known_result(const struct global *g, const struct incident *i, const struct mark *m)
 {
-    const struct page *p;
     bool any = false;
-    struct str winner;
 
-    TAILQ_FOREACH (p, &i->pages, link) {
-        if (strcmp(p->target, m->target) != 0 || strcmp(p->reason, m->reason) != 0)
-            continue;
+    for (struct page *p = NULL; (p = mark_next_page(i, m, p)) != NULL;) {
         if (attempt_may_have_arrived(&p->outgoing.attempt))
             return false;
         any = true;
@@ -45,8 +41,7 @@ static bool has_known_result(const struct global *g, const struct incident *i, c
     /* The page became due only after this node had taken over. */
     return any && !m->maybe_sent && m->tried_after_ms == 0 &&
            m->due_mono_ms > i->step_received_mono_ms && i->system == NULL &&
-           escalate_pager(g, i, &winner) == PAGER_SELF &&
-           !pager_may_have_missed_claim(g, i, m->due_mono_ms);
+           pager_role(g, i) == PAGER_SELF && !pager_may_have_missed_claim(g, i, m->due_mono_ms);
 }
 
 /* Returns whether a page may have arrived although its provider has not confirmed it. */

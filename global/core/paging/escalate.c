@@ -647,13 +647,12 @@ static bool fires_after_policy(const struct global *g, const struct incident *i)
 void escalate_review(struct global *g, struct incident *i, struct out *out)
 {
     unsigned severity;
-    struct str winner;
 
     responders_record_answers(g, i);
     watch_suppression(g, i);
     record_deferral(g, i, out);
     if (i->at.step < 0 && responders_wait(i) && escalate_assignment(i) == NULL &&
-        incident_gate(g, i) != GATE_OPEN && escalate_pager(g, i, &winner) == PAGER_SELF)
+        incident_gate(g, i) != GATE_OPEN && pager_role(g, i) == PAGER_SELF)
         claim_before_policy(g, i);
     /* No extra page is needed before the first step, which will show the current state anyway. */
     if (i->resolved || i->at.step < 0)
@@ -665,7 +664,7 @@ void escalate_review(struct global *g, struct incident *i, struct out *out)
     shift_changes_apply_config(g, i, out);
     /* Runs on every node, because the node that claimed the step may not be the preferred one. */
     update_terminal(g, i, out);
-    if (incident_acked(i) || i->resumed_mono_ms != 0 || escalate_pager(g, i, &winner) != PAGER_SELF)
+    if (incident_acked(i) || i->resumed_mono_ms != 0 || pager_role(g, i) != PAGER_SELF)
         return;
     if (i->terminal != NULL && fires_after_policy(g, i)) {
         escalate_begin_lap(g, i, out);

@@ -235,13 +235,12 @@ static void make_page(struct global *g, struct incident *i, struct mark *m, size
         max_i64(i->step_received_mono_ms,
                 request != NULL && i->system != NULL ? request->received_mono_ms : 0);
     int64_t at = node_now(g).mono_ms;
-    struct str winner;
 
     /* Another node created the mark and is probably sending this page, so wait to avoid a
      * duplicate. */
     if (!m->own && i->claim == CLAIM_OTHER)
         at = max_i64(at, max_i64(known_ms, mark_due_mono(g, m)) + PAGE_TAKEOVER_WAIT_MS);
-    else if (!m->own && !m->interrupted && escalate_pager(g, i, &winner) == PAGER_OTHER)
+    else if (!m->own && !m->interrupted && pager_role(g, i) == PAGER_OTHER)
         at = max_i64(at, mark_due_mono(g, m)) + PAGE_TAKEOVER_WAIT_MS;
     p->incident = i;
     p->generation = i->generation;
@@ -258,15 +257,19 @@ static void make_page(struct global *g, struct incident *i, struct mark *m, size
     outbox_schedule(outbox(g), &p->outgoing, max_i64(at, p->due_mono_ms));
 }
 
+struct page *mark_next_page(const struct incident *i, const struct mark *m,
+                            const struct page *after)
+{
+    struct page *p = after != NULL ? TAILQ_NEXT(after, link) : TAILQ_FIRST(&i->pages);
+
+    while (p != NULL && (strcmp(p->target, m->target) != 0 || strcmp(p->reason, m->reason) != 0))
+        p = TAILQ_NEXT(p, link);
+    return p;
+}
+
 static bool has_pages(const struct incident *i, const struct mark *m)
 {
-    const struct page *p;
-
-    TAILQ_FOREACH (p, &i->pages, link) {
-        if (strcmp(p->target, m->target) == 0 && strcmp(p->reason, m->reason) == 0)
-            return true;
-    }
-    return false;
+    return mark_next_page(i, m, NULL) != NULL;
 }
 
 bool page_is_sent_from_here(const struct incident *i, const struct mark *m)
@@ -291,25 +294,15 @@ void pages_drop_done(struct global *g, struct incident *i, struct out *out)
     }
 }
 
-static bool was_attempted(const struct incident *i, const struct mark *m)
-{
-    const struct page *p;
-
-    TAILQ_FOREACH (p, &i->pages, link) {
-        if (p->outgoing.attempt.tries > 0 && strcmp(p->target, m->target) == 0 &&
-            strcmp(p->reason, m->reason) == 0)
-            return true;
-    }
-    return false;
-}
-
 void page_record_interrupted(struct global *g, struct incident *i, struct mark *m, struct out *out)
 {
     const struct receiver *r;
     bool interrupted = m->interrupted && node_context(g)->crashed;
 
     m->interrupted = false;
-    if (!interrupted || m->done || m->failed || was_attempted(i, m) ||
+    for (struct page *p = NULL; (p = mark_next_page(i, m, p)) != NULL;)
+        interrupted &= p->outgoing.attempt.tries == 0;
+    if (!interrupted || m->done || m->failed ||
         mark_due_mono(g, m) > node_context(g)->started_mono_ms)
         return;
     r = target_receiver(node_config(g), str_from(m->target), NULL);
@@ -425,14 +418,13 @@ static void make_pages(struct global *g, struct incident *i, size_t mark, const 
  * from the marks, and a mark that already has pages gets no more. */
 void pages_review(struct global *g, struct incident *i, struct out *out)
 {
-    struct str winner;
     enum pager who;
 
     if (!drop_unneeded(g, i, out))
         return;
     /* The node that claimed the step sends its pages. Other nodes with paging duty also create
      * them, but send them only if that node fails (see not_before). */
-    who = i->claim >= CLAIM_TAKEN_OVER ? PAGER_SELF : escalate_pager(g, i, &winner);
+    who = i->claim >= CLAIM_TAKEN_OVER ? PAGER_SELF : pager_role(g, i);
     if (who == PAGER_NONE)
         return;
     for (size_t k = 0; k < i->marks.n; k++) { /* receiver_of may append marks during the loop. */

@@ -65,6 +65,9 @@ void pages_drop_done(struct global *g, struct incident *i, struct out *out);
  * whether they must be sent again if the incident reopens, so canceling them could cause a needless
  * duplicate. */
 void pages_drop_waiting(struct global *g, struct incident *i, const char *cause, struct out *out);
+/* Iterates over the mark's pages. Pass NULL as `after` to start. */
+struct page *mark_next_page(const struct incident *i, const struct mark *m,
+                            const struct page *after);
 /* Returns whether the mark's page is still to be sent, and the incident's state allows it. */
 bool page_is_owed(const struct global *g, const struct incident *i, const struct mark *m);
 /* Returns whether this node may be sending the mark's page, so that a crash would interrupt it. */

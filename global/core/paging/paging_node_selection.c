@@ -227,6 +227,11 @@ enum pager escalate_pager(const struct global *g, const struct incident *i, stru
     return str_eq_c(c.winner, node_name(g)) ? PAGER_SELF : PAGER_OTHER;
 }
 
+enum pager pager_role(const struct global *g, const struct incident *i)
+{
+    return escalate_pager(g, i, &(struct str){0});
+}
+
 /* Unreachable nodes count too, because the remaining nodes detect a failure at different times and
  * must still agree on their order. */
 size_t pager_takeover_rank(const struct global *g, const struct incident *i)

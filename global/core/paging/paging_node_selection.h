@@ -19,6 +19,7 @@ enum pager {
 /* Returns this node's role in paging the incident. Sets *ret_winner to the borrowed name of the
  * preferred node, or to "" if that node is unknown. */
 enum pager escalate_pager(const struct global *g, const struct incident *i, struct str *ret_winner);
+enum pager pager_role(const struct global *g, const struct incident *i);
 /* Returns how many other nodes may take over a step from the preferred node before this node does.
  * Every node can page a system incident, so the nodes take turns. For other incidents it is 0. */
 size_t pager_takeover_rank(const struct global *g, const struct incident *i);

@@ -97,18 +97,14 @@ static void page_step_again(struct global *g, struct incident *i, uint64_t seria
     for (size_t n = i->marks.n; n-- > before;) {
         struct mark *m = &i->marks.v[n];
 
-        if (!has_pending_page(i, before, m->target, node_now(g).mono_ms) &&
-            !was_paged_since_reopen(g, i, m->target))
-            continue;
-        free(m->target);
-        free(m->reason);
-        VEC_REMOVE(&i->marks, n);
+        if (has_pending_page(i, before, m->target, node_now(g).mono_ms) ||
+            was_paged_since_reopen(g, i, m->target))
+            mark_remove(i, n);
     }
 }
 
 void reopen_pages_review(struct global *g, struct incident *i, struct out *out)
 {
-    struct str winner;
     /* Total number of pages so far, which gives each reopening a distinct page reason. */
     uint64_t serial = 0;
     bool needed = false;
@@ -120,7 +116,7 @@ void reopen_pages_review(struct global *g, struct incident *i, struct out *out)
         serial += (*p)->page_count;
     }
     if (!needed || incident_acked(i) || escalate_is_restarting(i) || i->resumed_mono_ms != 0 ||
-        !is_known_to_fire(g, i) || escalate_pager(g, i, &winner) != PAGER_SELF)
+        !is_known_to_fire(g, i) || pager_role(g, i) != PAGER_SELF)
         return;
     if (pager_first_step_mono(g, i) > node_now(g).mono_ms) {
         responders_review_by(g, i, pager_first_step_mono(g, i));

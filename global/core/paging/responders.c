@@ -289,12 +289,11 @@ void responders_review(struct global *g, struct incident *i, struct out *out)
     for (size_t n = 0; n < i->actions.n; n++) {
         struct incident_action *d = &i->actions.v[n];
         int64_t takeover_mono_ms = d->received_mono_ms + TAKEOVER_MS;
-        struct str winner;
         bool own;
 
         if (d->paged || !responder_request_waits(i, d))
             continue;
-        own = escalate_pager(g, i, &winner) == PAGER_SELF;
+        own = pager_role(g, i) == PAGER_SELF;
         /* This node has already added the marks to its mirror. The rest is up to the paging
          * node. */
         if (!own && d->announced)

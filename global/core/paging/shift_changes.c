@@ -296,7 +296,6 @@ static void cancel_outgoing(struct global *g, struct incident *i, const struct s
 {
     for (size_t n = i->marks.n; c->wall_ms != 0 && n-- > 0;) {
         struct mark *m = &i->marks.v[n];
-        struct str winner;
 
         if (m->done || m->failed || !may_be_outgoing(i, m, c) || !belongs_to(i, m, request) ||
             is_still_named(g, i, m, request))
@@ -304,7 +303,7 @@ static void cancel_outgoing(struct global *g, struct incident *i, const struct s
         page_record_interrupted(g, i, m, out);
         notified_withdraw(&i->notified, str_from(m->target));
         if (m->tried_after_ms > 0 && m->due_wall_ms == 0 && request == NULL && !i->at.to_acker &&
-            strcmp(m->reason, "shift_change") != 0 && escalate_pager(g, i, &winner) == PAGER_SELF)
+            strcmp(m->reason, "shift_change") != 0 && pager_role(g, i) == PAGER_SELF)
             m->failed = true;
         else
             mark_remove(i, n);
@@ -342,18 +341,6 @@ static void resume_rules(struct global *g, struct incident *i, const struct pers
     }
 }
 
-/* Returns whether the user came on call before the current step, and has been paged already. The
- * previous step's marks are gone, so this checks the list of notified recipients. */
-static bool was_paged_in_shift(const struct incident *i, const struct shift_user *u)
-{
-
-    VEC_EACH (&i->notified, const struct notified_receiver, r) {
-        if (u->since_wall_ms <= i->step_wall_ms && str_eq_c(target_user(r->name), u->name))
-            return true;
-    }
-    return false;
-}
-
 static void page_incoming(struct global *g, struct incident *i, const struct shift_user *incoming,
                           const struct incident_action *request)
 {
@@ -374,7 +361,9 @@ static void page_incoming(struct global *g, struct incident *i, const struct shi
             resume_rules(g, i, p, reason);
         return;
     }
-    if (request == NULL && was_paged_in_shift(i, incoming))
+    /* If the change happened before the current step, the person may have been paged already. */
+    if (request == NULL && incoming->since_wall_ms <= i->step_wall_ms &&
+        notified_has_user(&i->notified, p->user.name))
         return;
     if (request != NULL)
         (void)snprintf(reason, sizeof(reason), RESPONDER_REASON "%u", request->n);

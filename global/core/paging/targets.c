@@ -22,11 +22,8 @@
 
 void marks_clear(struct incident *i)
 {
-    VEC_EACH (&i->marks, struct mark, m) {
-        free(m->target);
-        free(m->reason);
-    }
-    i->marks.n = 0;
+    while (i->marks.n > 0)
+        mark_remove(i, i->marks.n - 1);
 }
 
 void mark_remove(struct incident *i, size_t n)
@@ -86,13 +83,11 @@ static const struct notified_receiver *notified_find(const struct notified *t, s
 
 void notified_add(struct notified *t, struct str receiver, bool accepted)
 {
-    VEC_EACH (t, struct notified_receiver, r) {
-        if (!str_eq_c(receiver, r->name))
-            continue;
+    struct notified_receiver *r = unconst(notified_find(t, receiver));
+
+    if (r != NULL)
         r->accepted |= accepted;
-        return;
-    }
-    if (t->n < NOTIFIED_MAX)
+    else if (t->n < NOTIFIED_MAX)
         *VEC_PUSH(t) = (struct notified_receiver){.name = xstrndup(receiver.p, receiver.n),
                                                   .accepted = accepted};
 }
@@ -561,9 +556,8 @@ void marks_prune_reminders(const struct global *g, struct incident *i)
 
 void marks_leave_step(const struct global *g, struct incident *i, bool policy_continues)
 {
-    size_t kept = 0;
-
-    VEC_EACH (&i->marks, struct mark, m) {
+    for (size_t n = i->marks.n; n-- > 0;) {
+        struct mark *m = &i->marks.v[n];
         const struct person *p;
 
         (void)target_receiver(node_config(g), str_from(m->target), &p);
@@ -576,13 +570,10 @@ void marks_leave_step(const struct global *g, struct incident *i, bool policy_co
             /* Like a delayed rule, a page of an earlier step does not start the next delay. */
             if (m->due_wall_ms == 0 && !is_responder_reason(m->reason))
                 m->due_wall_ms = i->step_wall_ms;
-            i->marks.v[kept++] = *m;
-            continue;
+        } else {
+            mark_remove(i, n);
         }
-        free(m->target);
-        free(m->reason);
     }
-    i->marks.n = kept;
 }
 
 /* A wait gives an alert time to resolve. It counts as an empty step after a reassignment, and for
@@ -648,13 +639,19 @@ void targets_bind_person(const struct global *g, struct incident *i, const struc
     target_list_clear(&targets);
 }
 
-static bool was_named(const struct incident *i, const struct person *p)
+bool notified_has_user(const struct notified *t, struct str user)
 {
-    VEC_EACH (&i->notified, const struct notified_receiver, r) {
-        if (str_eq(target_user(r->name), p->user.name))
+    VEC_EACH (t, const struct notified_receiver, r) {
+        if (str_eq(target_user(r->name), user))
             return true;
     }
-    return i->restart.lap == i->at.lap && str_eq_c(p->user.name, i->restart.skip);
+    return false;
+}
+
+static bool was_named(const struct incident *i, const struct person *p)
+{
+    return notified_has_user(&i->notified, p->user.name) ||
+           (i->restart.lap == i->at.lap && str_eq_c(p->user.name, i->restart.skip));
 }
 
 const struct person *targets_find_successor(const struct global *g, const struct incident *i)

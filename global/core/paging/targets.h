@@ -78,6 +78,7 @@ struct mark *mark_find(struct incident *i, struct str target, struct str reason)
 struct mark *mark_add(struct incident *i, struct str target, const char *reason, bool own);
 
 void notified_clear(struct notified *t);
+bool notified_has_user(const struct notified *t, struct str user);
 void notified_add(struct notified *t, struct str receiver, bool accepted);
 /* Forgets a receiver whose page was canceled, unless it has accepted another page. */
 void notified_withdraw(struct notified *t, struct str receiver);

@@ -28,9 +28,7 @@ _Static_assert(sizeof(((struct undelivered *)0)->page) == DEDUP_KEY_N + 1,
  * mirror. */
 static bool is_paging_node(const struct global *g, const struct incident *i)
 {
-    struct str winner;
-
-    return i->claim >= CLAIM_TAKEN_OVER || escalate_pager(g, i, &winner) == PAGER_SELF;
+    return i->claim >= CLAIM_TAKEN_OVER || pager_role(g, i) == PAGER_SELF;
 }
 
 /* Returns the page reason without any reminder or redial suffix. */
@@ -75,15 +73,10 @@ static bool is_usable_method(const struct global *g, const struct incident *i, c
 
 static void make_due(struct global *g, struct incident *i, struct mark *m)
 {
-    struct page *p;
-
     m->due_mono_ms = node_now(g).mono_ms;
     m->due_wall_ms = node_now(g).wall_ms;
-    TAILQ_FOREACH (p, &i->pages, link) {
-        if (strcmp(p->target, m->target) != 0 || strcmp(p->reason, m->reason) != 0)
-            continue;
+    for (struct page *p = NULL; (p = mark_next_page(i, m, p)) != NULL;)
         page_make_due(g, p);
-    }
 }
 
 /* Makes the person's next contact method due, preferring one that can wake them, unless such a
@@ -257,9 +250,7 @@ static void react(struct global *g, struct incident *i, const struct delivery *d
  * marked as handled. */
 static bool handles_reports(const struct global *g, const struct incident *i)
 {
-    struct str winner;
-
-    return is_paging_node(g, i) && escalate_pager(g, i, &winner) != PAGER_NONE;
+    return is_paging_node(g, i) && pager_role(g, i) != PAGER_NONE;
 }
 
 /* Rechecks a failure that another node has handled. During a network partition, that node may have
@@ -276,8 +267,6 @@ static void review_peer_reaction(struct global *g, struct incident *i, struct de
 void undelivered_review(struct global *g, struct incident *i, struct out *out)
 {
     VEC_EACH (&i->deliveries, struct delivery, d) {
-        struct str winner;
-
         if (d->handled_by_peer)
             review_peer_reaction(g, i, d);
         if (!d->failed || d->handled)
@@ -285,7 +274,7 @@ void undelivered_review(struct global *g, struct incident *i, struct out *out)
         if (d->known_mono_ms == 0)
             d->known_mono_ms = node_now(g).mono_ms;
         if (!handles_reports(g, i)) {
-            if (escalate_pager(g, i, &winner) == PAGER_OTHER)
+            if (pager_role(g, i) == PAGER_OTHER)
                 responders_review_later(g, i);
             continue;
         }

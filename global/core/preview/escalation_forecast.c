@@ -41,12 +41,9 @@ static int64_t first_try_mono(const struct global *g, const struct incident *i,
                               const struct mark *m)
 {
     int64_t at = TIME_NEVER;
-    const struct page *p;
 
-    TAILQ_FOREACH (p, &i->pages, link) {
-        if (strcmp(p->target, m->target) == 0 && strcmp(p->reason, m->reason) == 0)
-            at = min_i64(at, outbox_held_until(&p->outgoing));
-    }
+    for (struct page *p = NULL; (p = mark_next_page(i, m, p)) != NULL;)
+        at = min_i64(at, outbox_held_until(&p->outgoing));
     return max_i64(at != TIME_NEVER ? at : 0, node_now(g).mono_ms);
 }
 
