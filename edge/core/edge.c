@@ -191,12 +191,12 @@ static void record_removals(const struct edge_config *old, const struct edge_con
     }
 }
 
-static void check_orphan(struct orphaned_alert *a, struct now now, void *e)
+static void check_orphan(struct orphaned_alert *a, struct now now, struct out *out, void *e)
 {
     struct arena *scratch CLEARED_ARENA = arena_new(0);
 
     a->silenced_until_wall_ms = edge_silenced_until(e, a->labels, now, scratch);
-    a->resolved_mono_ms = sender_alerts_resolved_mono(e, a->labels, scratch);
+    a->resolved_mono_ms = sender_alerts_exchange_resolve(e, a->labels, a->ended_mono_ms, now, out);
 }
 
 static void apply_config(struct edge *e, struct edge_config *config, struct now now,

@@ -1,6 +1,7 @@
 #include "edge/core/sender_alerts/sender_alerts.h"
 
 #include "common/base/vec.h"
+#include "common/core/escalation/stale_state.h"
 #include "edge/core/alerts/store_backlog.h"
 #include "edge/core/sender_alerts/manual_resolves.h"
 #include "edge/core/sender_alerts/peer_sync.h"
@@ -67,17 +68,31 @@ void sender_alerts_resolve(struct edge *e, struct sender_entry *entry, struct no
     sender_entry_write(&edge_sender_alerts_state(e)->table, entry, now, out);
 }
 
-int64_t sender_alerts_resolved_mono(const struct edge *e, struct labels labels, struct arena *a)
+static void close_expired(struct edge *e, struct sender_entry *entry, int64_t after_ms,
+                          struct now now, struct out *out)
+{
+    VEC_EACH (&entry->record, const struct record_trigger, t) {
+        if (t->content != NULL && now.mono_ms - t->mono_ms < after_ms)
+            return;
+    }
+    if (record_close(&entry->record))
+        sender_alerts_publish(e, entry, now, out);
+}
+
+int64_t sender_alerts_exchange_resolve(struct edge *e, struct labels labels, int64_t ended_mono_ms,
+                                       struct now now, struct out *out)
 {
     struct str sender = labels_get(labels, STR("sender"));
-    const struct sender_account *account =
-        sender.n > 0 ? sender_account_find(&edge_sender_alerts_state(e)->table, sender) : NULL;
-    const struct sender_entry *entry =
-        account != NULL
-            ? sender_entry_find(account,
-                                sender_alert_id(sender, labels_get(labels, STR("dedup_key")), a))
-            : NULL;
+    struct sender_entry *entry =
+        sender.n == 0
+            ? NULL
+            : sender_entry_find(
+                  sender_account_find(&edge_sender_alerts_state(e)->table, sender),
+                  sender_alert_id(sender, labels_get(labels, STR("dedup_key")), out_arena(out)));
 
+    /* In doubt, a trigger counts as later than the resolve. */
+    if (entry != NULL && ended_mono_ms != 0)
+        close_expired(e, entry, now.mono_ms - ended_mono_ms + RESOLVE_AHEAD_MAX_MS, now, out);
     if (entry == NULL || record_current(&entry->record) != NULL ||
         entry->record.resolved_mono_ms == RECORD_NO_RESOLVE)
         return 0;
@@ -197,17 +212,6 @@ static void evict_tombstones(struct edge *e, struct now now, struct out *out)
     }
     if (expire)
         s->expire_mono_ms = now.mono_ms + MS_PER_H;
-}
-
-static void close_expired(struct edge *e, struct sender_entry *entry, int64_t after_ms,
-                          struct now now, struct out *out)
-{
-    VEC_EACH (&entry->record, const struct record_trigger, t) {
-        if (t->content != NULL && now.mono_ms - t->mono_ms < after_ms)
-            return;
-    }
-    if (record_close(&entry->record))
-        sender_alerts_publish(e, entry, now, out);
 }
 
 /* Applies resolve_after. A restarted edge first waits for the triggers that its peers have. */

@@ -26,5 +26,7 @@ void sender_alerts_write_rows(struct edge *e, struct now now, struct out *out);
 /* Marks all records to be written again, after the database has rejected rows. */
 void sender_alerts_rewrite_rows(struct edge *e);
 /* Returns when this edge accepted a resolve for the sender and the key in the labels. Returns 0 if
- * it has not, or if the alert is open again. */
-int64_t sender_alerts_resolved_mono(const struct edge *e, struct labels labels, struct arena *a);
+ * it has not, or if the alert is open again. A nonzero `ended_mono_ms` is the time of a resolve at
+ * another edge, which ends the alert unless it was triggered since. */
+int64_t sender_alerts_exchange_resolve(struct edge *e, struct labels labels, int64_t ended_mono_ms,
+                                       struct now now, struct out *out);

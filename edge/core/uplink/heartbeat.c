@@ -77,7 +77,7 @@ int64_t heartbeat_run(struct uplink *u, struct uplink_node *n, struct now now, s
     if (c->send_id != 0)
         return TIME_NEVER;
     u->duty.nodes[i].needs_heartbeat |=
-        orphaned_alerts_check(&n->orphaned, u->check_orphan, u->check_orphan_arg, now);
+        orphaned_alerts_check(&n->orphaned, u->check_orphan, u->check_orphan_arg, now, out);
     /* If this edge has no running grant, it is possible that no other edge has one either. Send the
      * grant immediately instead of waiting for the heartbeat interval. */
     if (channel_idle(c, now) || u->duty.nodes[i].needs_heartbeat ||
@@ -208,7 +208,7 @@ static bool handle_response(struct uplink *u, struct uplink_node *n, const struc
     u->duty.nodes[uplink_index(u, n)].offers_short_lease = short_lease;
     read_streams(u, n, o, now);
     if (u->check_orphan != NULL)
-        orphaned_alerts_read(&n->orphaned, o);
+        orphaned_alerts_read(&n->orphaned, o, sent->sent_ms);
     if (JSON_GET(o, NULL, INTO("edges", &n->edges)) < 0)
         n->edges = 0;
     measure_clock(u, n, sent, o, now);

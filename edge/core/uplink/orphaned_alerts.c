@@ -12,7 +12,8 @@ void orphaned_alerts_clear(struct orphaned_alerts *o)
     *o = (struct orphaned_alerts){.hash = o->hash};
 }
 
-void orphaned_alerts_read(struct orphaned_alerts *o, struct json_object *response)
+void orphaned_alerts_read(struct orphaned_alerts *o, struct json_object *response,
+                          int64_t asked_mono_ms)
 {
     struct json_object *list = NULL;
 
@@ -28,12 +29,16 @@ void orphaned_alerts_read(struct orphaned_alerts *o, struct json_object *respons
         struct orphaned_alert a = {0};
         struct json_object *labels = NULL;
         struct str fp = STR_EMPTY;
+        int64_t ago_ms = -1;
 
         if (o->n < ORPHANED_ALERTS_MAX && json_object_is_type(it.o, json_type_object) &&
-            JSON_GET(it.o, NULL, INTO("fp", &fp), INTO_OBJECT("labels", &labels)) == 0 &&
+            JSON_GET(it.o, NULL, INTO("fp", &fp), INTO("ended_ago_ms", &ago_ms),
+                     INTO_OBJECT("labels", &labels)) == 0 &&
             labels != NULL && str_to_hex_u64(fp, &a.fp) &&
-            labels_read_json(labels, o->arena, &a.labels, NULL) == 0)
+            labels_read_json(labels, o->arena, &a.labels, NULL) == 0) {
+            a.ended_mono_ms = ago_ms >= 0 && ago_ms < INT64_MAX / 2 ? asked_mono_ms - ago_ms : 0;
             o->v[o->n++] = a;
+        }
     }
 }
 
@@ -43,7 +48,7 @@ int64_t orphaned_alerts_next_ms(const struct orphaned_alerts *o)
 }
 
 bool orphaned_alerts_check(struct orphaned_alerts *o, orphan_check_fn check, void *arg,
-                           struct now now)
+                           struct now now, struct out *out)
 {
     uint64_t before = o->hash;
 
@@ -52,7 +57,7 @@ bool orphaned_alerts_check(struct orphaned_alerts *o, orphan_check_fn check, voi
     o->check_mono_ms = now.mono_ms + MS_PER_S;
     o->hash = 0;
     for (struct orphaned_alert *a = o->v; a < o->v + o->n; a++) {
-        check(a, now, arg);
+        check(a, now, out, arg);
         if (a->silenced_until_wall_ms != 0 || a->resolved_mono_ms != 0)
             o->hash += hash_mix(a->fp, (uint64_t)(a->silenced_until_wall_ms ^ a->resolved_mono_ms));
     }

@@ -8,16 +8,19 @@
 
 struct json_object;
 struct json_writer;
+struct out;
 
 struct orphaned_alert {
     uint64_t fp;
     struct labels labels;
+    int64_t ended_mono_ms;          /* The time of a resolve that this edge has missed, or 0. */
     int64_t silenced_until_wall_ms; /* 0 if no silence matches. */
     int64_t resolved_mono_ms;       /* When the alert's sender resolved it at this edge, or 0. */
 };
 
-/* Sets the times of the alert. */
-typedef void (*orphan_check_fn)(struct orphaned_alert *a, struct now now, void *arg);
+/* Applies a missed resolve, and sets the times of the alert. */
+typedef void (*orphan_check_fn)(struct orphaned_alert *a, struct now now, struct out *out,
+                                void *arg);
 
 struct orphaned_alerts {
     struct arena *arena;      /* Owns the list, or is NULL if the node has sent none. */
@@ -30,9 +33,10 @@ struct orphaned_alerts {
 
 void orphaned_alerts_clear(struct orphaned_alerts *o);
 /* Replaces the list with the one in a heartbeat response. */
-void orphaned_alerts_read(struct orphaned_alerts *o, struct json_object *response);
+void orphaned_alerts_read(struct orphaned_alerts *o, struct json_object *response,
+                          int64_t asked_mono_ms);
 /* Checks the alerts if that is due. Returns whether the node must be sent a new result. */
 bool orphaned_alerts_check(struct orphaned_alerts *o, orphan_check_fn check, void *arg,
-                           struct now now);
+                           struct now now, struct out *out);
 int64_t orphaned_alerts_next_ms(const struct orphaned_alerts *o);
 void orphaned_alerts_write(const struct orphaned_alerts *o, struct now now, struct json_writer *w);

@@ -25,22 +25,44 @@ static bool is_orphaned(const struct global *g, const struct member *m, const st
     return m->holds_open && m->incident != NULL && (same == NULL || !same->s.firing);
 }
 
+/* Returns the age of a sender's resolve that the member's edge missed while it was away, or -1. */
+static int64_t missed_resolve_age_ms(const struct global *g, const struct member *m)
+{
+    const struct stream *other;
+
+    if (!m->s.firing || m->holds_open || !member_is_from_sender(m))
+        return -1;
+    TAILQ_FOREACH (other, &m->stream->site->streams, site_link) {
+        const struct member *same = member_find(g, other, m->fp);
+
+        if (same != NULL && !same->s.firing && same->s.ends_wall_ms > 0 &&
+            same->s.ends_wall_ms == m->ended_elsewhere_wall_ms)
+            return node_now(g).wall_ms - min_i64(same->s.ends_wall_ms, same->changed_wall_ms);
+    }
+    return -1;
+}
+
 void orphans_ask(const struct global *g, const struct stream *s, struct json_writer *w)
 {
     const struct stream *other;
     size_t n = 0;
 
     TAILQ_FOREACH (other, &s->site->streams, site_link) {
-        const struct member *m = is_absent_peer(other, s) ? TAILQ_FIRST(&other->members) : NULL;
+        const struct member *m =
+            is_absent_peer(other, s) || (other == s && s->catch_up_until_mono_ms != 0)
+                ? TAILQ_FIRST(&other->members)
+                : NULL;
 
         for (; m != NULL && n < ORPHANED_ALERTS_MAX && w->out->n < LIST_BYTES_MAX;
              m = TAILQ_NEXT(m, stream_link)) {
-            if (!is_orphaned(g, m, s))
+            int64_t ago_ms = other == s ? missed_resolve_age_ms(g, m) : -1;
+
+            if (ago_ms < 0 && !is_orphaned(g, m, s))
                 continue;
             if (n++ == 0)
                 json_key_array(w, "orphaned");
             json_open_object(w);
-            JSON_PUT(w, KV_HEX("fp", m->fp));
+            JSON_PUT(w, KV_HEX("fp", m->fp), KV("ended_ago_ms", ago_ms));
             labels_put_json(w, "labels", m->s.labels);
             json_close_object(w);
         }
