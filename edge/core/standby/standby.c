@@ -145,10 +145,15 @@ int64_t standby_next_mono(const struct edge *e, const struct standby_incident *i
     int64_t delay_ms;
 
     /* Do not wait for the last step's delay if there is no such step, the acknowledgement has timed
-     * out, or a new alert has fired after the acknowledgement. */
+     * out, or a new alert has fired after the acknowledgement. A peer may have paged for that alert
+     * just before this edge saw it. */
     if (i->r.steps == 0 || edge_config(e)->federation->standby.steps_n == 0 ||
         standby_is_restarting(i) ||
-        (i->r.ack.id[0] != '\0' && !i->ack_timed_out && i->due_since_mono_ms > i->step_mono_ms))
+        (i->r.ack.id[0] != '\0' && !i->ack_timed_out &&
+         i->due_since_mono_ms >
+             i->step_mono_ms + (i->step_mono_ms > i->ack_mono_ms && !is_own_step(e, i)
+                                    ? STANDBY_PROPAGATION_MS
+                                    : 0)))
         return i->due_since_mono_ms;
     delay_ms = last_step(e, i)->delay_ms;
     delay_ms = i->all_rejected ? min_i64(delay_ms, STANDBY_REJECTED_DELAY_MS) : delay_ms;
