@@ -382,7 +382,7 @@ static int restore(struct edge *e, uint64_t fp, struct alert_row *row, struct ar
 int edge_restore_alert(struct edge *e, struct str key, struct str value, struct now now,
                        struct err *err)
 {
-    struct arena *scratch = arena_new(0);
+    struct arena *scratch CLEARED_ARENA = arena_new(0);
     struct alert *a = NULL;
     struct alert_row row;
     uint64_t fp = 0;
@@ -394,7 +394,6 @@ int edge_restore_alert(struct edge *e, struct str key, struct str value, struct 
         r = restore(e, fp, &row, scratch, now, &a, err);
     if (a != NULL)
         a->own_row = true;
-    arena_free(scratch);
     return r;
 }
 

@@ -82,13 +82,6 @@ static uint64_t append(struct edge *e, const struct alert *a, const char *reason
     return spool_append(uplink_spool(edge_uplink(e)), &c, now, out);
 }
 
-static bool is_sent_firing(const struct edge *e, uint64_t fp)
-{
-    struct spool_row row;
-
-    return spool_newest(uplink_spool(edge_uplink(e)), fp, &row) && row.firing;
-}
-
 bool forward_admits(struct edge *e, size_t new_episodes, struct out *out)
 {
     size_t bytes = new_episodes * SPOOL_ROW_FULL_BYTES;
@@ -102,11 +95,12 @@ bool forward_admits(struct edge *e, size_t new_episodes, struct out *out)
 bool forward_on_alert(struct edge *e, struct alert *a, enum alert_change change, struct now now,
                       struct out *out)
 {
+    struct str cause;
     bool sent;
 
     if (!edge_is_federated(e) || edge_is_alarm(e, a))
         return false;
-    sent = is_sent_firing(e, a->fp);
+    sent = forward_last_sent(e, a, &cause);
     /* The spool already has this state, for example after a restart. The alert's own row still has
      * to be stored. */
     if (sent == a->firing)

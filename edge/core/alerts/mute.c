@@ -126,7 +126,7 @@ void edge_mute_config(struct edge *e)
 {
     struct edge_mute *mute = edge_mute_state(e);
     const struct am_config *am = edge_config(e)->am;
-    struct arena *scratch = arena_new(0);
+    struct arena *scratch CLEARED_ARENA = arena_new(0);
 
     inhibit_free(mute->inhibit);
     mute->inhibit = inhibit_new(am->inhibit_rules, am->inhibit_rules_n);
@@ -135,7 +135,6 @@ void edge_mute_config(struct edge *e)
         edge_mute_alert(e, a, scratch);
         arena_reset(scratch);
     }
-    arena_free(scratch);
 }
 
 void edge_mute_alert(struct edge *e, const struct alert *a, struct arena *scratch)
@@ -154,18 +153,16 @@ void edge_mute_alert(struct edge *e, const struct alert *a, struct arena *scratc
 
 void edge_mute_put_remote_source(struct edge *e, uint64_t origin, uint64_t fp, struct labels l)
 {
-    struct arena *scratch = arena_new(0);
+    struct arena *scratch CLEARED_ARENA = arena_new(0);
 
     (void)put_source(e, origin, fp, l, scratch);
-    arena_free(scratch);
 }
 
 void edge_mute_drop_remote_source(struct edge *e, uint64_t origin, uint64_t fp, struct labels l)
 {
-    struct arena *scratch = arena_new(0);
+    struct arena *scratch CLEARED_ARENA = arena_new(0);
 
     (void)drop_source(e, origin, fp, l, scratch);
-    arena_free(scratch);
 }
 
 /* ---- storing silences ---- */
@@ -174,7 +171,7 @@ int edge_mute_restore(struct edge *e, struct str key, struct str value, struct n
                       struct err *err)
 {
     struct edge_mute *mute = edge_mute_state(e);
-    struct arena *scratch = arena_new(KIB(1)); /* enough for most silences */
+    struct arena *scratch CLEARED_ARENA = arena_new(KIB(1)); /* enough for most silences */
     struct silence s;
     int r;
 
@@ -192,7 +189,6 @@ int edge_mute_restore(struct edge *e, struct str key, struct str value, struct n
         else if (merged != SILENCE_MERGED)
             r = -EINVAL;
     }
-    arena_free(scratch);
     return r;
 }
 

@@ -12,7 +12,7 @@ struct own_state {
 
 static int read_own(struct stored_alerts *s, struct str key, struct str value, struct err *err)
 {
-    struct arena *scratch = arena_new(0);
+    struct arena *scratch CLEARED_ARENA = arena_new(0);
     struct alert_row row;
     uint64_t fp = 0;
     int r = alert_row_read(value, scratch, &row, err);
@@ -24,7 +24,6 @@ static int read_own(struct stored_alerts *s, struct str key, struct str value, s
         id_map_add(&s->own, fp, s->states.n);
         s->on_alert(fp, &row, false, s->arg);
     }
-    arena_free(scratch);
     return r;
 }
 

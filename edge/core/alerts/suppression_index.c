@@ -180,7 +180,7 @@ static void add_value(const struct suppress *s, struct candidates *c, struct str
 static void regex_candidates(const struct suppress *s, const struct matcher *m,
                              struct candidates *c)
 {
-    struct arena *a = arena_new(0);
+    struct arena *a CLEARED_ARENA = arena_new(0);
     struct literal v[LITERALS_MAX];
     size_t n = literals_of(m->value, a, v);
 
@@ -189,7 +189,6 @@ static void regex_candidates(const struct suppress *s, const struct matcher *m,
         c->all = !v[i].exact;
     for (size_t i = 0; i < n && !c->all; i++)
         add_value(s, c, m->name, v[i].text);
-    arena_free(a);
 }
 
 static void matcher_candidates(const struct suppress *s, const struct matcher *m,

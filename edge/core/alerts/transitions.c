@@ -62,7 +62,7 @@ const struct nflog_entry *edge_last_sent(const struct edge *e, const struct grou
 static bool is_notified_firing(const struct edge *e, const struct group_alert *m)
 {
     const struct receiver *r = group_route(m->group)->receiver;
-    struct arena *scratch = arena_new(0);
+    struct arena *scratch CLEARED_ARENA = arena_new(0);
     uint64_t hash = alert_xxh64(m->alert, scratch);
     bool notified = r->n > 0;
 
@@ -71,7 +71,6 @@ static bool is_notified_firing(const struct edge *e, const struct group_alert *m
 
         notified = entry != NULL && nflog_names_firing(entry, hash);
     }
-    arena_free(scratch);
     return notified;
 }
 
@@ -117,7 +116,7 @@ static void mark_refreshed(struct edge *e, struct alert *a, struct now now, stru
 
 static void end_wait(struct edge *e, struct now now)
 {
-    struct arena *scratch = arena_new(0);
+    struct arena *scratch CLEARED_ARENA = arena_new(0);
 
     edge_transitions_state(e)->unrefreshed_until_mono_ms = TIME_NEVER;
     for (struct alert *a = alerts_from(edge_alerts(e), 0); a != NULL;
@@ -126,7 +125,6 @@ static void end_wait(struct edge *e, struct now now)
             mark_refreshed(e, a, now, scratch);
         arena_reset(scratch);
     }
-    arena_free(scratch);
 }
 
 static bool is_repetition_due(const struct edge *e, const struct flush *f)
@@ -144,11 +142,10 @@ static bool is_repetition_due(const struct edge *e, const struct flush *f)
 
 static bool needs_resolved_notification(const struct edge *e, const struct group_alert *m)
 {
-    struct arena *scratch = arena_new(0);
+    struct arena *scratch CLEARED_ARENA = arena_new(0);
     bool owed = edge_needs_resolved_notification(e, group_route(m->group),
                                                  alert_labels(m->alert, scratch), scratch);
 
-    arena_free(scratch);
     return owed;
 }
 
@@ -518,7 +515,7 @@ static void note_grouped(struct edge *e)
 
 void edge_regroup(struct edge *e, struct now now, struct out *out)
 {
-    struct arena *scratch = arena_new(0);
+    struct arena *scratch CLEARED_ARENA = arena_new(0);
     struct regroup ctx = {.e = e, .scratch = scratch, .out = out};
     const struct route *root = edge_config(e)->am->root;
 
@@ -537,7 +534,6 @@ void edge_regroup(struct edge *e, struct now now, struct out *out)
     }
     drain_unsent_resolves(&ctx, now);
     keep_unrefreshed(&ctx);
-    arena_free(scratch);
 }
 
 struct transition_counts edge_transition_counts(const struct edge *e)

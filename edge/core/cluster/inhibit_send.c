@@ -143,7 +143,7 @@ static void add_labels(struct edge *e, struct buf *b, uint64_t fp, struct arena 
 static void add_begun(struct edge *e, struct buf *b)
 {
     struct edge_sources *s = edge_cluster_state(e)->sources;
-    struct arena *scratch = arena_new(0);
+    struct arena *scratch CLEARED_ARENA = arena_new(0);
 
     VEC_EACH (&s->begun, uint64_t, fp) {
         struct sent_source *t;
@@ -155,7 +155,6 @@ static void add_begun(struct edge *e, struct buf *b)
         add_labels(e, b, t->fp, scratch);
         s->count.begun_out++;
     }
-    arena_free(scratch);
 }
 
 static bool has_changes(const struct edge_sources *s)
@@ -240,7 +239,7 @@ void edge_sources_send(struct edge *e, struct str peer, struct str data)
 void edge_sources_answer(struct edge *e, struct str peer, uint64_t question)
 {
     struct edge_sources *s = edge_cluster_state(e)->sources;
-    struct arena *scratch = arena_new(0);
+    struct arena *scratch CLEARED_ARENA = arena_new(0);
     struct sources_message m;
     struct buf data CLEARED = BUF_EMPTY;
 
@@ -253,7 +252,6 @@ void edge_sources_answer(struct edge *e, struct str peer, uint64_t question)
         add_labels(e, &data, t->fp, scratch);
     edge_sources_send(e, peer, buf_str(&data));
     s->count.full_sets_out++;
-    arena_free(scratch);
 }
 
 /* ---- life cycle ---- */

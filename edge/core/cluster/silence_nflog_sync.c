@@ -168,7 +168,7 @@ static void add_silences(struct edge *e, struct record_list *r, bool to_tocsin)
 {
     static const struct silence_query all = {.states = BIT(SILENCE_PENDING) | BIT(SILENCE_ACTIVE) |
                                                        BIT(SILENCE_EXPIRED)};
-    struct arena *a = arena_new(0);
+    struct arena *a CLEARED_ARENA = arena_new(0);
     const struct silence *const *v;
     size_t n = silence_set_query(edge_silence_set(e), &all, edge_cluster_state(e)->base.now, a, &v);
 
@@ -178,7 +178,6 @@ static void add_silences(struct edge *e, struct record_list *r, bool to_tocsin)
         edge_record_add_silence(&r->record, v[i]);
         record_list_add(r);
     }
-    arena_free(a);
 }
 
 struct live_entry { /* Both members are borrowed from the notification log. */
@@ -364,7 +363,7 @@ static void merge_records(struct edge *e, enum cluster_channel c, const struct r
     const struct part *p = &in->part;
     bool relay_records = in->in_full_state && edge_cluster_ready(e);
     struct import im = {.records = p->data, .base = p->data_at};
-    struct arena *scratch = arena_new(0), *ids = arena_new(256);
+    struct arena *scratch CLEARED_ARENA = arena_new(0), *ids = arena_new(256);
     struct str id = STR_EMPTY; /* the record's ID if the message has exactly one record */
     enum gossip_scope scope = GOSSIP_TO_ALL;
     size_t n = 0, new_records = 0;
@@ -394,7 +393,6 @@ static void merge_records(struct edge *e, enum cluster_channel c, const struct r
     if (new_records > 0 && !in->in_full_state)
         relay_message(cluster, c, scope, id, p->data);
     arena_free(ids);
-    arena_free(scratch);
 }
 
 int edge_cluster_receive_silences(struct edge *e, const struct received_part *in, struct out *out)

@@ -185,7 +185,7 @@ static void table_restore(struct spool *s, struct kept_row *r, struct now now)
 
 static bool restore_row(struct spool *s, struct str key, struct str value, struct now now)
 {
-    struct arena *scratch = arena_new(256);
+    struct arena *scratch CLEARED_ARENA = arena_new(256);
     struct kept_row fields = {
         .kept_mono_ms = now.mono_ms, .kind = STR_EMPTY, .suppressed = STR_EMPTY, .restored = true};
     struct str tail;
@@ -201,7 +201,6 @@ static bool restore_row(struct spool *s, struct str key, struct str value, struc
         now.mono_ms - max_i64(now.wall_ms - max_i64(fields.first_seen_wall_ms, 0), 0);
     if (ok)
         table_restore(s, kept_row_new(&fields, tail), now);
-    arena_free(scratch);
     return ok;
 }
 

@@ -465,10 +465,12 @@ int64_t standby_global_ack_timeout_ms(const struct standby_global_state *k, cons
     return shortest_ms;
 }
 
-static bool has_ack(const struct snapshot_key *key, const char *ack)
+static bool has_ack(const struct snapshot_key *key, struct str id, bool only_revoked)
 {
     for (; key != NULL; key = key->next) {
-        if (ack_list_find(&key->incident->shared.acks, str_from(ack)) != NULL)
+        const struct ack *a = ack_list_find(&key->incident->shared.acks, id);
+
+        if (a != NULL && (a->revoked || !only_revoked))
             return true;
     }
     return false;
@@ -486,7 +488,8 @@ int64_t standby_global_snooze_ends_mono(const struct standby_global_state *k, co
         const struct snapshot_ack *snooze = key->incident->snooze;
 
         if (snooze != NULL && snooze->ack.ends_mono_ms > ack_mono_ms &&
-            (!ack->snoozed || snooze->ack.at_mono_ms > ack_mono_ms || has_ack(first, ack->id)))
+            (!ack->snoozed || snooze->ack.at_mono_ms > ack_mono_ms ||
+             has_ack(first, str_from(ack->id), false)))
             ends_ms = min_i64(ends_ms, snooze->ack.ends_mono_ms);
     }
     return ends_ms;
@@ -522,13 +525,7 @@ int64_t standby_global_last_step_mono(const struct standby_global_state *k, cons
 bool standby_global_ack_is_revoked(const struct standby_global_state *k, const char *id,
                                    struct str ack)
 {
-    for (const struct snapshot_key *key = keys_of(k, id); key != NULL; key = key->next) {
-        const struct ack *a = ack_list_find(&key->incident->shared.acks, ack);
-
-        if (a != NULL && a->revoked)
-            return true;
-    }
-    return false;
+    return has_ack(keys_of(k, id), ack, true);
 }
 
 /* The forced resolve applies only while no later incident lists the alert, because a sender may

@@ -190,8 +190,9 @@ int standby_gossip_receive(struct edge *e, const struct received_part *in, struc
         s->peer_has_key = signature_n > 0;
         JSON_EACH (records, it)
             merge_peer_record(e, s, it.o, is_signed, in->now, out);
-        if (is_signed)
-            standby_merge_deferrals(s, deferrals, in->now);
+        deferrals = is_signed ? deferrals : NULL;
+        JSON_EACH (deferrals, it)
+            standby_merge_deferral(s, it.o, in->now);
         if (is_signed && pause)
             handle_pause(s, in->now);
         if (asks)

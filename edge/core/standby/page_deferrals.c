@@ -57,7 +57,7 @@ size_t standby_write_deferrals(struct standby *s, struct now now, struct json_wr
     return n;
 }
 
-static void merge_deferral(struct standby *s, struct json_object *o, struct now now)
+void standby_merge_deferral(struct standby *s, struct json_object *o, struct now now)
 {
     struct str id = STR_EMPTY, title = STR_EMPTY;
     struct standby_incident *i;
@@ -79,10 +79,4 @@ static void merge_deferral(struct standby *s, struct json_object *o, struct now 
         s->reviewed_high = 0;
     /* Do not forward the deferral, because its sender sends it to all peers. */
     i->deferral_sends = SEND_TIMES;
-}
-
-void standby_merge_deferrals(struct standby *s, struct json_object *list, struct now now)
-{
-    JSON_EACH (list, it)
-        merge_deferral(s, it.o, now);
 }

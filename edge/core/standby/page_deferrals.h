@@ -20,5 +20,5 @@ void standby_defer(struct standby *s, struct standby_incident *i, const struct a
 /* Writes the deferrals that still have to be sent to peers as the array `held`. Returns their
  * number, or one more than the limit per message if some did not fit. */
 size_t standby_write_deferrals(struct standby *s, struct now now, struct json_writer *w);
-/* Merges the `held` array of a peer's message. */
-void standby_merge_deferrals(struct standby *s, struct json_object *list, struct now now);
+/* Merges an element of the `held` array of a peer's message. */
+void standby_merge_deferral(struct standby *s, struct json_object *o, struct now now);

@@ -35,7 +35,7 @@ void standby_overflow_add(const struct edge *e, struct standby *s, const struct 
 
 void standby_overflow_find_all(const struct edge *e, struct standby *s, struct now now)
 {
-    struct arena *scratch = arena_new(0);
+    struct arena *scratch CLEARED_ARENA = arena_new(0);
 
     for (struct alert *a = alerts_from(edge_alerts(e), 0); a != NULL;
          a = a->fp == UINT64_MAX ? NULL : alerts_from(edge_alerts(e), a->fp + 1)) {
@@ -43,7 +43,6 @@ void standby_overflow_find_all(const struct edge *e, struct standby *s, struct n
             standby_overflow_add(e, s, a, now);
         arena_reset(scratch);
     }
-    arena_free(scratch);
 }
 
 void standby_overflow_each(const struct edge *e, struct standby *s,

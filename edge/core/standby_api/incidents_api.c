@@ -320,7 +320,7 @@ static void list_incidents(struct edge *e, const struct standby *s, const struct
 static void write_members(struct edge *e, const struct standby_incident *i, struct now now,
                           struct json_writer *w)
 {
-    struct arena *a = arena_new(0);
+    struct arena *a CLEARED_ARENA = arena_new(0);
     size_t shown = 0;
 
     json_key_array(w, "members");
@@ -339,7 +339,6 @@ static void write_members(struct edge *e, const struct standby_incident *i, stru
     }
     json_close_array(w);
     json_put_u64(w, "members_left_out", shown > MEMBERS_SHOWN_MAX ? shown - MEMBERS_SHOWN_MAX : 0);
-    arena_free(a);
 }
 
 struct timeline_entry {

@@ -2,7 +2,7 @@
 
 #include <assert.h>
 
-static void name_set(char *ret, struct str name)
+void duty_name_set(char *ret, struct str name)
 {
     size_t n = name.n < IDENTITY_NAME_MAX ? name.n : IDENTITY_NAME_MAX;
 
@@ -26,7 +26,7 @@ void edge_duty_set_nodes(struct edge_duty *d, const struct str *names, size_t n)
     d->nodes_n = n;
     for (size_t i = 0; i < n; i++) {
         d->nodes[i] = (struct edge_duty_node){0};
-        name_set(d->nodes[i].name, names[i]);
+        duty_name_set(d->nodes[i].name, names[i]);
         for (size_t j = 0; j < old_n; j++) {
             if (strcmp(old[j].name, d->nodes[i].name) == 0)
                 d->nodes[i] = old[j];
@@ -36,8 +36,8 @@ void edge_duty_set_nodes(struct edge_duty *d, const struct str *names, size_t n)
 
 void edge_duty_start(struct edge_duty *d, bool known, struct str granted, int64_t now_ms)
 {
-    name_set(d->granted, known ? granted : STR_EMPTY);
-    name_set(d->persisted, known ? granted : STR_EMPTY);
+    duty_name_set(d->granted, known ? granted : STR_EMPTY);
+    duty_name_set(d->persisted, known ? granted : STR_EMPTY);
     d->persist = DUTY_PERSIST_DONE;
     d->until_ms = known && granted.n == 0 ? now_ms : now_ms + edge_duty_term_ms(d->lease_ms);
     d->until_before_ms = d->until_ms;
@@ -309,7 +309,7 @@ bool edge_duty_wants_persist(const struct edge_duty *d, size_t i, int64_t now_ms
 
 void edge_duty_persisting(struct edge_duty *d, size_t i)
 {
-    name_set(d->persisted, str_from(d->nodes[i].name));
+    duty_name_set(d->persisted, str_from(d->nodes[i].name));
     d->persist = DUTY_PERSIST_UNDER_WAY;
 }
 
@@ -387,8 +387,8 @@ static void extend_term(struct edge_duty *d, size_t i, enum duty_grant kind, int
     d->own_until_before_ms = is_granted(d, i) ? d->own_until_ms : now_ms;
     if (now_ms >= d->until_ms)
         d->begun_ms = now_ms;
-    name_set(d->granted, str_from(d->nodes[i].name));
-    name_set(d->by, str_from(d->self));
+    duty_name_set(d->granted, str_from(d->nodes[i].name));
+    duty_name_set(d->by, str_from(d->self));
     d->own_until_ms = now_ms + edge_duty_term_ms(d->lease_ms);
     d->until_ms = max_i64(d->until_ms, d->own_until_ms);
     d->last_grant = kind;
@@ -492,7 +492,7 @@ static void update_granter(struct edge_duty *d, const struct edge_duty_message *
     if (w->granting && (d->granter[0] == '\0' || order <= 0)) {
         if (order != 0)
             d->granter_since_ms = now_ms;
-        name_set(d->granter, str_from(w->edge));
+        duty_name_set(d->granter, str_from(w->edge));
         d->granter_message_ms = now_ms;
     } else if (!w->granting && order == 0) {
         stop_deferring(d); /* It has stopped granting, and this message covers its last grant. */
@@ -516,8 +516,8 @@ static void merge_grant_to_other_node(struct edge_duty *d, const struct edge_dut
     }
     if (runs && !same_edge)
         d->others_until_ms = max_i64(d->others_until_ms, d->until_ms);
-    name_set(d->granted, str_from(w->node));
-    name_set(d->by, str_from(w->edge));
+    duty_name_set(d->granted, str_from(w->node));
+    duty_name_set(d->by, str_from(w->edge));
     d->granter_since_ms = d->begun_ms = now_ms;
     d->until_ms = d->until_before_ms = until_ms;
     d->own_until_ms = d->own_until_before_ms = now_ms;
@@ -544,7 +544,7 @@ void edge_duty_receive(struct edge_duty *d, const struct edge_duty_message *w, i
         return;
     }
     if (!has_own_term(d, now_ms))
-        name_set(d->by, str_from(w->edge));
+        duty_name_set(d->by, str_from(w->edge));
     /* On the sender's clock the previous term had expired, so this is a new term. */
     if (until_ms - d->until_ms > edge_duty_term_ms(d->lease_ms) - DUTY_TURN_MS)
         d->begun_ms = now_ms;
@@ -578,8 +578,8 @@ bool edge_duty_message(const struct edge_duty *d, int64_t now_ms, struct edge_du
     *ret = (struct edge_duty_message){.left_ms = d->own_until_ms - now_ms,
                                       .granting = i < d->nodes_n && !defers_to_peer(d, i) &&
                                                   now_ms - d->confirmed_ms < DUTY_MESSAGE_MS};
-    name_set(ret->edge, str_from(d->self));
-    name_set(ret->node, str_from(d->granted));
+    duty_name_set(ret->edge, str_from(d->self));
+    duty_name_set(ret->node, str_from(d->granted));
     return true;
 }
 

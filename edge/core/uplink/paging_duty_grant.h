@@ -258,3 +258,5 @@ void edge_duty_replace_holder(struct edge_duty *d, size_t i, int64_t now_ms);
 bool edge_duty_grant_is_urgent(const struct edge_duty *d, int64_t now_ms);
 /* Returns the name of the node that may currently hold the duty, or "" if there is none. */
 const char *edge_duty_holder(const struct edge_duty *d, int64_t now_ms);
+/* Copies the name of a node, truncated to IDENTITY_NAME_MAX bytes. */
+void duty_name_set(char *ret, struct str name);

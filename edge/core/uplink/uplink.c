@@ -72,15 +72,6 @@ void uplink_each_mirror(const struct uplink *u, int64_t since_mono_ms, on_edge_m
     edge_mirrors_each(u->mirrors, since_mono_ms, fn, arg);
 }
 
-static void name_set(char *ret, struct str name)
-{
-    size_t n = name.n < IDENTITY_NAME_MAX ? name.n : IDENTITY_NAME_MAX;
-
-    if (n > 0)
-        memcpy(ret, name.p, n);
-    ret[n] = '\0';
-}
-
 /* ---- configuration ---- */
 
 static struct uplink_node *node_reuse_or_new(struct uplink *u, struct str name, struct now now)
@@ -95,7 +86,7 @@ static struct uplink_node *node_reuse_or_new(struct uplink *u, struct str name, 
         }
     }
     n = xcalloc(1, sizeof(*n));
-    name_set(n->name, name);
+    duty_name_set(n->name, name);
     n->last_answer_ms = now.mono_ms;
     n->rows_max = UPLINK_BATCH_ROWS;
     n->bytes_max = UPLINK_BODY_BYTES_MAX;
@@ -139,8 +130,8 @@ void uplink_configure(struct uplink *u, const struct federation_config *federati
     u->nodes_n = n;
     u->config = federation;
     u->resolve_timeout_ms = resolve_timeout_ms;
-    name_set(u->node, node);
-    name_set(u->duty.self, node);
+    duty_name_set(u->node, node);
+    duty_name_set(u->duty.self, node);
     /* The global nodes use a fixed lease, so the edge must never assume a shorter one. */
     if (federation != NULL) {
         u->duty.lease_ms = max_i64(federation->lease_ms, DUTY_LEASE_MS);
@@ -163,7 +154,7 @@ void uplink_restore(struct uplink *u, const struct row_op *row, struct now now)
     u->lacks_alerts |= row->kind == EDGE_ROW_NODE && str_eq(row->key, KEY_UNSETTLED);
     if (row->kind == EDGE_ROW_DUTY && str_eq(row->key, KEY_GRANTED) &&
         (row->value.n == 0 || identity_name_valid(row->value))) {
-        name_set(u->granted, row->value);
+        duty_name_set(u->granted, row->value);
         u->duty_known = true;
     }
 }

@@ -30,7 +30,7 @@ static void count_teams(const struct global *g, const struct site *site)
             uint64_t hash;
 
             /* An acknowledged alert counts even if it has resolved since. */
-            if (d == NULL || !(m->holds_open || standby_report_covers(d, m)))
+            if (d == NULL || !(m->holds_open || standby_report_covers(d, m, false)))
                 continue;
             team = m->incident != NULL ? str_from(m->incident->team_name)
                                        : team_owner(node_config(g), m->s.labels)->name;

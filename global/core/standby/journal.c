@@ -123,21 +123,11 @@ static void keep_ids(struct firing_ids *ids, struct json_object *o, const char *
     }
 }
 
-bool standby_report_covers(const struct standby_report *d, const struct member *m)
+bool standby_report_covers(const struct standby_report *d, const struct member *m, bool or_refired)
 {
-    return is_listed(&d->covered, standby_firing_id(m->fp, m->s.starts_wall_ms));
-}
+    uint64_t id = standby_firing_id(m->fp, m->s.starts_wall_ms);
 
-bool standby_report_covers_as_refired(const struct standby_report *d, const struct member *m)
-{
-    return !standby_report_covers(d, m) &&
-           is_listed(&d->refired, standby_firing_id(m->fp, m->s.starts_wall_ms));
-}
-
-static void keep_covered(struct standby_report *d, struct json_object *o)
-{
-    keep_ids(&d->covered, o, "covered");
-    keep_ids(&d->refired, o, "refired");
+    return is_listed(&d->covered, id) || (or_refired && is_listed(&d->refired, id));
 }
 
 static void add_report(struct site *site, const struct standby_report *report,
@@ -148,18 +138,17 @@ static void add_report(struct site *site, const struct standby_report *report,
     HASH_FIND(hh, site->standby, report->r.id, strlen(report->r.id), d);
     if (d != NULL) {
         merge(d, report);
-        keep_notes(d, o);
-        keep_covered(d, o);
-        return;
+    } else {
+        /* At the limit, discard all reports of the site, even though steps may then be repeated. */
+        if (HASH_COUNT(site->standby) >= REPORTS_MAX)
+            standby_reports_clear(site);
+        d = xmalloc(sizeof(*d));
+        *d = *report;
+        HASH_ADD_KEYPTR(hh, site->standby, d->r.id, strlen(d->r.id), d);
     }
-    /* At the limit, discard all reports of the site, even though steps may then be repeated. */
-    if (HASH_COUNT(site->standby) >= REPORTS_MAX)
-        standby_reports_clear(site);
-    d = xmalloc(sizeof(*d));
-    *d = *report;
     keep_notes(d, o);
-    keep_covered(d, o);
-    HASH_ADD_KEYPTR(hh, site->standby, d->r.id, strlen(d->r.id), d);
+    keep_ids(&d->covered, o, "covered");
+    keep_ids(&d->refired, o, "refired");
 }
 
 int standby_merge_journal(struct global *g, const struct stream *s, struct json_object *list,

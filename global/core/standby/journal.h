@@ -56,8 +56,7 @@ void standby_reports_clear(struct site *site); /* Frees all standby reports of t
 struct standby_report *standby_report_find(const struct site *site, const char *id);
 
 /* Returns whether the report lists the member's firing ID as acknowledged. */
-bool standby_report_covers(const struct standby_report *d, const struct member *m);
-bool standby_report_covers_as_refired(const struct standby_report *d, const struct member *m);
+bool standby_report_covers(const struct standby_report *d, const struct member *m, bool or_refired);
 
 /* Writes the settings that the site's edges need on standby. These are `reopen_window_ms` and, if a
  * shared secret is configured, the `site_key` with which the edges sign their messages to each

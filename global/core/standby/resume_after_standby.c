@@ -316,7 +316,7 @@ static bool has_only_refired_alerts(const struct incident *i, const struct stand
     const struct member *m;
 
     TAILQ_FOREACH (m, &i->holding, holding_link) {
-        if (standby_report_covers(d, m))
+        if (standby_report_covers(d, m, false))
             return false;
     }
     return d->refired.n > 0;
@@ -374,12 +374,12 @@ static bool fired_before_ack(const struct global *g, const struct member *m,
     if (d->r.ack.id[0] == '\0')
         return false;
     if (!member_holds_open(g, m)) /* Other alerts have kept the incident open since. */
-        return standby_report_covers(d, m) && d->ack_mono_ms > m->incident->begun_mono_ms &&
+        return standby_report_covers(d, m, false) && d->ack_mono_ms > m->incident->begun_mono_ms &&
                !member_is_firing_elsewhere(g, m);
     if (own && m->s.episode <= d->r.ack.seq)
         return true;
     if (d->covered.n > 0)
-        return standby_report_covers(d, m) || standby_report_covers_as_refired(d, m);
+        return standby_report_covers(d, m, true);
     return !own && was_firing_at(g, m, d->r.ack.at_wall_ms);
 }
 

@@ -207,13 +207,6 @@ static struct unread decode_unread(struct str bytes)
     return u;
 }
 
-/* Writes the original full-precision timestamp `precise` if it still matches `ms`, and `ms`
- * otherwise. */
-static void add_ms(struct buf *b, uint32_t number, int64_t ms, struct pb_time precise)
-{
-    pb_add_time(b, number, pb_time_ms(precise) == ms ? precise : pb_time_of_ms(ms));
-}
-
 static void add_kept(struct buf *b, struct labels kept)
 {
     LABELS_EACH (&kept, it) {
@@ -239,13 +232,13 @@ void nflog_record_add(struct buf *b, const struct nflog_record *e)
     pb_put_bytes(b, RECEIVER_INTEGRATION, e->integration);
     pb_put_u64(b, RECEIVER_INDEX, e->index);
     pb_close(b, receiver);
-    add_ms(b, TIMESTAMP, e->at_wall_ms, u.at);
+    pb_add_ms(b, TIMESTAMP, e->at_wall_ms, u.at);
     pb_put_u64s(b, FIRING, e->firing, e->firing_n);
     pb_put_u64s(b, RESOLVED, e->resolved, e->resolved_n);
     if (e->preserved_fields.n == 0)
         add_kept(b, e->kept);
     buf_add_str(b, u.entry_rest);
     pb_close(b, entry);
-    add_ms(b, MESH_EXPIRES_AT, e->expires_wall_ms, u.expires);
+    pb_add_ms(b, MESH_EXPIRES_AT, e->expires_wall_ms, u.expires);
     buf_add_str(b, u.mesh_rest);
 }

@@ -69,3 +69,8 @@ struct pb_time pb_time_of_us(int64_t us)
 {
     return time_from_units(us, US_PER_S);
 }
+
+void pb_add_ms(struct buf *b, uint32_t number, int64_t ms, struct pb_time precise)
+{
+    pb_add_time(b, number, pb_time_ms(precise) == ms ? precise : pb_time_of_ms(ms));
+}

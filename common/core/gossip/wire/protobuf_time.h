@@ -16,6 +16,8 @@ struct pb_time {
 bool pb_get_time(struct pb_reader *r, const struct pb_field *f, struct pb_time *ret);
 /* Writes the field even if the time is zero. */
 void pb_add_time(struct buf *b, uint32_t number, struct pb_time t);
+/* Writes the original timestamp `precise` if it still matches `ms`, and `ms` otherwise. */
+void pb_add_ms(struct buf *b, uint32_t number, int64_t ms, struct pb_time precise);
 
 int64_t pb_time_ms(struct pb_time t); /* Truncates to milliseconds. */
 int64_t pb_time_us(struct pb_time t);

@@ -316,13 +316,6 @@ static struct unread decode_unread(struct str bytes)
     return u;
 }
 
-/* Writes the original full-precision timestamp `precise` if it still matches `ms`, and `ms`
- * otherwise. */
-static void add_ms(struct buf *b, uint32_t number, int64_t ms, struct pb_time precise)
-{
-    pb_add_time(b, number, pb_time_ms(precise) == ms ? precise : pb_time_of_ms(ms));
-}
-
 static void add_us(struct buf *b, uint32_t number, int64_t us, struct pb_time precise)
 {
     pb_add_time(b, number, pb_time_us(precise) == us ? precise : pb_time_of_us(us));
@@ -366,8 +359,8 @@ static void add_silence(struct buf *b, const struct silence *s, const struct unr
     pb_put_bytes(b, ID, s->id);
     if (s->sets_n > 0)
         add_matchers(b, MATCHERS, &s->sets[0]);
-    add_ms(b, STARTS_AT, s->starts_wall_ms, u->times[AT_STARTS]);
-    add_ms(b, ENDS_AT, s->ends_wall_ms, u->times[AT_ENDS]);
+    pb_add_ms(b, STARTS_AT, s->starts_wall_ms, u->times[AT_STARTS]);
+    pb_add_ms(b, ENDS_AT, s->ends_wall_ms, u->times[AT_ENDS]);
     add_us(b, UPDATED_AT, s->updated_wall_us, u->times[AT_UPDATED]);
     pb_put_bytes(b, CREATED_BY, s->created_by);
     pb_put_bytes(b, COMMENT, s->comment);
@@ -388,6 +381,6 @@ void silence_record_add(struct buf *b, const struct silence *s)
 
     add_silence(b, s, &u);
     pb_close(b, opened);
-    add_ms(b, MESH_EXPIRES_AT, s->expires_wall_ms, u.times[AT_EXPIRES]);
+    pb_add_ms(b, MESH_EXPIRES_AT, s->expires_wall_ms, u.times[AT_EXPIRES]);
     buf_add_str(b, u.mesh_rest);
 }
