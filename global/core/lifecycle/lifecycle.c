@@ -351,8 +351,6 @@ static void continue_after_pause(struct global *g, struct incident *i, const str
     (void)ack_reopen_after(g, i, m, incident_pause_ms(g, i, m));
     i->reopened_mono_ms = node_now(g).mono_ms;
     i->reopen_backlog_ms = member_backlog_ms(g, m);
-    if (escalate_ended_before(g, i, m))
-        escalate_begin_lap(g, i, out);
     incident_changed(g, i);
 }
 
@@ -396,10 +394,6 @@ void lifecycle_join(struct global *g, struct member *m, struct out *out)
     i = stays_resolved ? last : incident_for(g, d, &subject, m, out);
     ANALYZER_ASSUME(i != NULL);
     i->owner.linked |= !str_eq_c(subject.key, i->dedup_key);
-    /* This node knows the incident only from mirrors, for example after a database loss, so it may
-     * have missed a resolve. Restart the policy as lifecycle_reopen does. */
-    if (i->members_n == 0 && escalate_ended_before(g, i, m))
-        escalate_begin_lap(g, i, out);
     /* Remove and re-add the member if it stays resolved by force, or if the incident has restarted
      * since the member joined, either under a reused generation number or without this alert. */
     if (m->incident == i &&

@@ -587,15 +587,6 @@ static void watch_suppression(const struct global *g, struct incident *i)
         i->resumed_mono_ms = now_ms;
 }
 
-bool escalate_ended_before(const struct global *g, const struct incident *i, const struct member *m)
-{
-    struct next_step next = escalate_after(g, i);
-
-    return !next.exists && !i->resolved && !incident_has_ack(i) &&
-           !incident_has_paged_or_acked(i, m) &&
-           m->s.first_seen_wall_ms > i->step_wall_ms + next.delay_ms;
-}
-
 static bool is_stale(const struct global *g, const struct member *m)
 {
     return !stream_connected(m->stream) &&

@@ -94,7 +94,3 @@ void escalate_review(struct global *g, struct incident *i, struct out *out);
 
 void incident_adopt_step(struct global *g, struct incident *i, struct position at,
                          int64_t step_wall_ms);
-/* Returns whether the policy had ended without an acknowledgement before the alert began to fire.
- */
-bool escalate_ended_before(const struct global *g, const struct incident *i,
-                           const struct member *m);
