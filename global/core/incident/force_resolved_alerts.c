@@ -70,6 +70,12 @@ bool forced_alerts_contain(const struct incident *i, const struct member *m)
     return !stream_cursors_has(known, m->stream->uuid, m->s.epoch, 0);
 }
 
+bool forced_alerts_match_exactly(const struct incident *i, const struct member *m)
+{
+    return i != NULL && i->forced && find(&i->forced_alerts, firing_id(m)) < i->forced_alerts.n &&
+           stream_cursors_has(&i->notified_known, m->stream->uuid, m->s.epoch, m->s.episode);
+}
+
 void forced_alerts_write(struct json_writer *w, const struct forced_alerts *t)
 {
     if (t->n == 0)

@@ -28,6 +28,8 @@ void forced_alerts_remove_resolved(struct incident *i, const struct member *m);
 /* Returns whether the member's current firing is one for which the incident was resolved by
  * force. */
 bool forced_alerts_contain(const struct incident *i, const struct member *m);
+/* Returns whether both its start time and its episode show that. `i` may be NULL. */
+bool forced_alerts_match_exactly(const struct incident *i, const struct member *m);
 
 void forced_alerts_write(struct json_writer *w, const struct forced_alerts *t);
 void forced_alerts_read(const struct json_view *o, struct forced_alerts *t);

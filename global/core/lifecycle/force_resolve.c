@@ -60,23 +60,25 @@ void incident_move_unforced_alerts(struct global *g, struct incident *i,
     }
 }
 
-void incident_adopt_forced_alerts(struct global *g, struct incident *i, struct incident *earlier,
+void incident_adopt_forced_alerts(struct global *g, struct incident *i, struct incident *other,
                                   struct out *out)
 {
     struct member *m, *next;
-    size_t left = earlier->members_n;
-    bool all_forced = !TAILQ_EMPTY(&earlier->holding);
+    size_t left = other->members_n;
+    bool is_later = other->generation > i->generation;
+    bool all_forced = !is_later && !TAILQ_EMPTY(&other->holding);
 
-    TAILQ_FOREACH (m, &earlier->holding, holding_link)
+    TAILQ_FOREACH (m, &other->holding, holding_link)
         all_forced = all_forced && forced_alerts_contain(i, m);
-    if (all_forced && !earlier->resolved)
-        lifecycle_resolve(g, earlier, "superseded",
+    if (all_forced && !other->resolved)
+        lifecycle_resolve(g, other, "superseded",
                           "a later occurrence of the incident was resolved manually", STR_EMPTY,
                           out);
-    TAILQ_FOREACH_SAFE (m, &earlier->members, incident_link, next) {
+    TAILQ_FOREACH_SAFE (m, &other->members, incident_link, next) {
         if (left-- == 0)
             break;
-        if (!member_holds_open(g, m) || !forced_alerts_contain(i, m))
+        if (!member_holds_open(g, m) ||
+            !(is_later ? forced_alerts_match_exactly(i, m) : forced_alerts_contain(i, m)))
             continue;
         lifecycle_join(g, m, out);
         member_put(g, m, out);

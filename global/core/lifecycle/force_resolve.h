@@ -16,9 +16,9 @@ void incident_force_resolve(struct global *g, struct incident *i, struct str use
 void incident_move_unforced_alerts(struct global *g, struct incident *i,
                                    const struct stream_cursors *known, int64_t since_wall_ms,
                                    struct out *out);
-/* Moves the alerts for which `i` was resolved by force out of the generation `earlier`. If no other
- * alert holds `earlier` open, it is resolved as superseded. */
-void incident_adopt_forced_alerts(struct global *g, struct incident *i, struct incident *earlier,
+/* Moves the alerts that a user has resolved in `i` out of another generation, which they had joined
+ * on this node. */
+void incident_adopt_forced_alerts(struct global *g, struct incident *i, struct incident *other,
                                   struct out *out);
 /* Undoes a forced resolve that could not be stored, so that the firing alerts have an open incident
  * again. */

@@ -513,7 +513,7 @@ static enum merge_result merge_mirror(struct global *g, const struct mirror_upda
             if (remote->resolved && i->firing_sites.n == 1 && i->firing_sites.v[0].site->silent)
                 members_review_site(g, site_find(g, str_from(i->firing_sites.v[0].site->name)),
                                     out);
-            if (i->forced && last != NULL && last->generation < i->generation)
+            if (i->forced && last != NULL && last != i && last->generation <= i->generation + 1)
                 incident_adopt_forced_alerts(g, i, last, out);
             if (u->own)
                 timeline_recover_own(g, i, o, out);

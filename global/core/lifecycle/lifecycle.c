@@ -354,16 +354,23 @@ static void continue_after_pause(struct global *g, struct incident *i, const str
     incident_changed(g, i);
 }
 
-/* Returns the incident in which a user has resolved another edge's report of the same firing, or
+/* Returns the incident in which a user has resolved this firing, as any edge reported it, or
  * NULL. */
-static struct incident *forced_original(const struct global *g, const struct member *m)
+static struct incident *forced_original(const struct global *g, const struct dedup *d,
+                                        const struct member *m)
 {
     /* A sender may use the same start time again. */
     bool is_first_report = m->incident == NULL ||
                            (m->joined.episode != m->s.episode && m->previous_ends_wall_ms != 0 &&
                             m->previous_ends_wall_ms < m->s.starts_wall_ms);
+    uint64_t newest = d->generation > d->mirror_generation ? d->generation : d->mirror_generation;
+    char id[INCIDENT_ID_N + 1] = "";
     const struct stream *s;
 
+    if (newest > 1)
+        incident_make_id(id, str_from(d->key), newest - 1);
+    if (forced_alerts_match_exactly(incident_get(g, str_from(id)), m))
+        return incident_get(g, str_from(id));
     TAILQ_FOREACH (s, &m->stream->site->streams, site_link) {
         const struct member *same =
             s != m->stream && is_first_report && (m->s.is_copy || stream_connected(s))
@@ -381,7 +388,7 @@ void lifecycle_join(struct global *g, struct member *m, struct out *out)
 {
     struct subject subject = subject_of(g, m, out_arena(out));
     struct dedup *d = generation_key_for(g, subject.key, m);
-    struct incident *forced = forced_original(g, m), *last = forced != NULL ? forced : d->last,
+    struct incident *forced = forced_original(g, d, m), *last = forced != NULL ? forced : d->last,
                     *old, *i;
     bool over = last != NULL && last->resolved;
     bool stays_resolved = forced != NULL || (over && d->mirror_generation <= last->generation &&
