@@ -26,6 +26,7 @@
 #include "global/core/paging/targets.h"
 #include "global/core/replication/cluster.h"
 #include "global/core/replication/mirrors.h"
+#include "global/core/replication/node_status.h"
 #include "global/core/sites/paging_duty_lease.h"
 #include "global/core/sites/stream_site_tables.h"
 
@@ -489,15 +490,21 @@ static bool has_lost_duty(const struct global *g, const struct incident *i, stru
     return false;
 }
 
-/* Returns whether another live node has the incident open because of a firing that has not reached
+/* Returns whether another node has the incident open because of a firing that has not reached
  * this node yet. */
 static bool has_reopened_elsewhere(const struct global *g, const struct incident *i)
 {
+    bool hears_all = true; /* If so, the sites overrule the last mirror of a failed node. */
+
+    VEC_EACH (&i->sites, char *const, name)
+        hears_all = hears_all &&
+                    (site_find(g, str_from(*name)) == NULL || node_hears_site(g, str_from(*name)));
     for (const struct mirror *m = mirror_other_of(g, incident_id(i)); m != NULL;
          m = mirror_other_of_next(m)) {
         bool is_later = i->reopenings.last_wall_ms > incident_end_wall_ms(i);
 
-        if (m->ended_wall_ms != 0 || i->forced || !global_peer_alive(g, m->origin))
+        if (m->ended_wall_ms != 0 || i->forced ||
+            (!global_peer_alive(g, m->origin) && (!is_later || hears_all)))
             continue;
         VEC_EACH (&i->paged, struct sent_page *, p)
             is_later |= (*p)->sent_wall_ms > i->resolved_wall_ms && str_eq_c(m->origin, (*p)->by);
