@@ -255,26 +255,27 @@ static bool is_step_after_action(const struct position *at, const struct inciden
 
 static bool is_caused_by(const struct page *p, const struct incident_action *d)
 {
+    if (is_responder_reason(p->reason))
+        return responder_request(p->incident, p->reason) == d;
     if (strcmp(p->reason, "owner") == 0)
         return action_is(d, ACTION_REASSIGNED) && strcmp(d->name, p->incident->team_name) == 0;
     return strcmp(p->reason, "step") == 0 && action_is(d, ACTION_ESCALATED) &&
            is_step_after_action(&p->at, d);
 }
 
-/* Adds the user and the comment of the escalate or reassign action that caused the page, if any. */
-static void add_requester(const struct page *p, struct notice_page *page, struct arena *a)
+const struct incident_action *page_request(const struct page *p)
 {
-    VEC_EACH (&p->incident->actions, const struct incident_action, d) {
-        if (!is_caused_by(p, d))
-            continue;
-        page->by = arena_str(a, str_from(d->by));
-        page->comment = arena_str(a, str_from(d->text));
-    }
+    const struct incident_action *last = NULL;
+
+    VEC_EACH (&p->incident->actions, const struct incident_action, d)
+        last = is_caused_by(p, d) ? d : last;
+    return last;
 }
 
 static struct notice_page *page_details(const struct global *g, const struct page *p,
                                         struct arena *a)
 {
+    const struct incident_action *request = page_request(p);
     struct notice_page *page = incident_details(g, p->incident, a);
 
     page->generation = p->generation;
@@ -286,8 +287,10 @@ static struct notice_page *page_details(const struct global *g, const struct pag
     page->reason = arena_str(a, displayed_reason(p, a));
     page->dedup_key = arena_str(a, str_from(p->dedup_key));
     page->possible_duplicate = str_from(p->outgoing.duplicate_cause);
-    add_requester(p, page, a);
-    responder_add_requester(p->incident, p->reason, page, a);
+    if (request != NULL) {
+        page->by = arena_str(a, str_from(request->by));
+        page->comment = arena_str(a, str_from(request->text));
+    }
     return page;
 }
 

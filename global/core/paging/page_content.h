@@ -42,3 +42,5 @@ struct display_zone display_zone_at(const struct global *g, const struct person 
 /* Formats the end of a snooze for a message to a person. `to` may be NULL. */
 struct str snooze_end_text(const struct global *g, const struct ack *snooze,
                            const struct person *to, struct arena *a);
+/* Returns the request that caused the page, whose user and comment the page shows, or NULL. */
+const struct incident_action *page_request(const struct page *p);

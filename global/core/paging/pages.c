@@ -519,8 +519,7 @@ static const char *digest_remark(const struct page *p, struct arena *a)
  * content of its own. */
 static bool replaces(const struct page *p, const struct page *old, int64_t mono_ms)
 {
-    const struct incident_action *request = responder_request(p->incident, p->reason);
-    const struct incident_action *old_request = responder_request(p->incident, old->reason);
+    const struct incident_action *request = page_request(p), *old_request = page_request(old);
 
     return old->outgoing.digest != DIGEST_GROUP_NONE &&
            old->outgoing.attempt.to == p->outgoing.attempt.to &&

@@ -216,17 +216,6 @@ bool responder_failed(const struct incident *i, const struct incident_action *d)
     return d->paged;
 }
 
-void responder_add_requester(const struct incident *i, const char *reason, struct notice_page *page,
-                             struct arena *a)
-{
-    VEC_EACH (&i->actions, const struct incident_action, d) {
-        if (!is_request(d) || !is_reason_of(d, reason))
-            continue;
-        page->by = arena_str(a, str_from(d->by));
-        page->comment = arena_str(a, str_from(d->text));
-    }
-}
-
 /* ---- paging responders ---- */
 
 /* Returns the next request number after `last`. The number identifies the request's pages, so it

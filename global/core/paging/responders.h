@@ -15,7 +15,6 @@ struct ack;
 struct incident_action;
 struct global;
 struct incident;
-struct notice_page;
 struct out;
 struct responders;
 
@@ -49,11 +48,6 @@ bool responder_target_is_pending(const struct incident *i, const char *target);
 
 /* Returns whether the request has been processed and all of its pages have failed. */
 bool responder_failed(const struct incident *i, const struct incident_action *d);
-
-/* Sets the requesting user and their comment in `page`, if `reason` belongs to a responder
- * request. */
-void responder_add_requester(const struct incident *i, const char *reason, struct notice_page *page,
-                             struct arena *a);
 
 /* Completes a new request by assigning its number and recording the existing acknowledgements,
  * which cannot answer it. */
