@@ -464,7 +464,7 @@ int64_t escalate_ack_ends_mono(const struct global *g, const struct incident *i)
     const struct ack *snooze = ack_current_snooze(i);
 
     if ((timeout == 0 && snooze == NULL) || i->resolved ||
-        !(incident_acked(i) || (i->at.to_acker && incident_has_ack(i))))
+        !(incident_acked(i) || (i->at.to_acker && !i->at.to_assignee && incident_has_ack(i))))
         return TIME_NEVER;
     if (snooze != NULL)
         return snooze->at_mono_ms + snooze->snooze_ms;
@@ -489,7 +489,7 @@ int64_t escalate_reopened_ack_expiry_mono(const struct global *g, const struct i
 
 bool escalate_policy_runs(const struct incident *i)
 {
-    return !incident_acked(i) && !i->at.to_acker &&
+    return !incident_acked(i) && (!i->at.to_acker || i->at.to_assignee) &&
            (i->terminal == NULL || i->step_mono_ms > i->reopened_mono_ms);
 }
 
