@@ -195,8 +195,8 @@ static void update_entry(struct global *g, struct inhibitions *t, struct inhibit
         i->inhibition.acked_mono_ms = node_now(g).mono_ms;
     if (before != SOURCE_STARTING)
         e->active_mono_ms = before == SOURCE_ACTIVE ? node_now(g).mono_ms : 0;
-    /* A source whose policy is restarting still counts as active while its targets wait for it. */
-    if (!ended)
+    /* A source that is starting again keeps its minute, and gets one if it was just active. */
+    if (!ended && !(outlasts_resolve(g, i) && source_state_of(g, i) == SOURCE_STARTING))
         i->inhibition.source_mono_ms = 0;
     else if (e->active_mono_ms != 0 &&
              node_now(g).mono_ms - e->active_mono_ms < INHIBITION_WAIT_MS &&
