@@ -636,7 +636,8 @@ static int64_t not_before(struct global *g, struct page *p, struct out *out)
         return p->due_mono_ms;
     /* The preferred node is sending the page, or its failure has not been detected yet. */
     if (p->incident->claim < CLAIM_TAKEN_OVER &&
-        escalate_pager(g, p->incident, &winner) == PAGER_OTHER && !global_node_gone(g, winner) &&
+        escalate_pager(g, p->incident, &winner) == PAGER_OTHER &&
+        !pager_is_absent(g, p->incident, winner) &&
         !(p->incident->system != NULL && global_cluster_liveness(g, winner) == CLUSTER_NODE_DEAD &&
           pager_takeover_rank(g, p->incident) == 0))
         return node_now(g).mono_ms + PAGE_TAKEOVER_WAIT_MS;

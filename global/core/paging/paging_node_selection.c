@@ -528,6 +528,14 @@ bool pager_escalates_elsewhere(const struct global *g, const struct incident *i)
                                           STR("\"state\":\"triggered\""));
 }
 
+bool pager_is_absent(const struct global *g, const struct incident *i, struct str winner)
+{
+    const struct mirror *m = mirror_find(g, winner, incident_id(i));
+
+    return global_node_gone(g, winner) ||
+           (m != NULL && str_contains(m->body, STR("\"yields\":true")));
+}
+
 /* The edges are asked too, because a node's status is outdated just after a partition. */
 static bool pages_for_other_site(const struct global *g, struct str node)
 {

@@ -42,6 +42,8 @@ bool pager_fires_at_remote_site(const struct global *g, const struct incident *i
  * acknowledgements. This node lacks those alerts, so the incident only appears to be acknowledged.
  */
 bool pager_escalates_elsewhere(const struct global *g, const struct incident *i);
+/* Returns whether the preferred node is gone, or reports that it cannot send its step's pages. */
+bool pager_is_absent(const struct global *g, const struct incident *i, struct str winner);
 /* Returns whether the resolved incident may have reopened on the other side of a partition. The
  * result is false after ten minutes, because the other side may have failed permanently. */
 bool pager_may_miss_reopening(const struct global *g, const struct incident *i);

@@ -18,7 +18,6 @@
 #include "global/core/paging/responders.h"
 #include "global/core/paging/targets.h"
 #include "global/core/paging/undelivered_fallback.h"
-#include "global/core/replication/cluster.h"
 
 #include <stdio.h>
 
@@ -319,7 +318,7 @@ static void page_person(struct global *g, struct incident *i, const struct perso
     enum pager who = escalate_pager(g, i, &winner);
 
     /* The preferred node is not paging. */
-    if (who == PAGER_OTHER && (i->claim == CLAIM_TAKEN_OVER || global_node_gone(g, winner)))
+    if (who == PAGER_OTHER && (i->claim == CLAIM_TAKEN_OVER || pager_is_absent(g, i, winner)))
         who = PAGER_SELF;
     if (who == PAGER_OTHER)
         responders_review_later(g, i);
