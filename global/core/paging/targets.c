@@ -823,11 +823,6 @@ void targets_page_again(const struct global *g, struct incident *i, const char *
 
 /* ---- API output ---- */
 
-static bool is_same(const struct resolved_target *a, const struct resolved_target *b)
-{
-    return a->person != NULL ? a->person == b->person : str_eq(a->text, b->text);
-}
-
 void targets_put(struct json_writer *w, const char *key, const struct global *g,
                  const struct incident *i, const struct position *at)
 {
@@ -838,7 +833,7 @@ void targets_put(struct json_writer *w, const char *key, const struct global *g,
     VEC_EACH (&targets, const struct resolved_target, t) {
         const struct resolved_target *first = targets.v;
 
-        while (!is_same(first, t))
+        while (t->person != NULL ? first->person != t->person : !str_eq(first->text, t->text))
             first++;
         if (first == t) /* List each recipient once, even if several roles resolve to them. */
             json_add_str(w, t->person != NULL ? t->person->user.name : t->text);

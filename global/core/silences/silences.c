@@ -82,11 +82,9 @@ static void queue_compile(struct global_silences *t, struct str id)
         t->compiled_hash = 0; /* The queue is full, so recompile all silences instead. */
 }
 
-static void on_change(const struct silence *s, void *arg)
+static void collect_id(const struct silence *s, void *ids)
 {
-    struct global_silences *t = arg;
-
-    add_id(&t->changed, s->id);
+    add_id(ids, s->id);
 }
 
 struct silence_set *global_silences_set(const struct global *g)
@@ -225,13 +223,6 @@ static enum merge_result merge(struct global *g, const struct mirror_update *u, 
 static void republish(struct global *g, const struct mirror_update *u, struct out *out)
 {
     publish(g, silence_set_find(state_of(g)->set, u->id), out);
-}
-
-static void on_gone(const struct silence *s, void *arg)
-{
-    struct silence_ids *gone = arg;
-
-    add_id(gone, s->id);
 }
 
 /* ---- matching alerts ---- */
@@ -477,7 +468,7 @@ static void start(struct global *g, struct out *out)
     rand_seed(&t->rand, xxh64(node_context(g)->boot, sizeof(node_context(g)->boot),
                               fnv1a_64(FNV1A_64_BASIS, node_name(g), strlen(node_name(g)))));
     add_team_records(g, out);
-    silence_set_watch(t->set, on_change, t);
+    silence_set_watch(t->set, collect_id, &t->changed);
     for (struct member *a = member_first(g); a != NULL; a = member_next(a))
         (void)global_silences_apply(g, a);
     t->config = node_config(g);
@@ -548,7 +539,7 @@ static void tick_silences(struct global *g, struct out *out)
 {
     struct silence_ids gone = {0};
 
-    silence_set_tick(state_of(g)->set, node_now(g), on_gone, &gone);
+    silence_set_tick(state_of(g)->set, node_now(g), collect_id, &gone);
     VEC_EACH (&gone, const struct silence_id, n) {
         mirror_forget(g, mirror_name(&silence_mirror_kind, str_from(n->id), out_arena(out)), out);
         edge_matchers_drop(&state_of(g)->edges, str_from(n->id));
