@@ -9,8 +9,6 @@
 #include "global/core/incident/incident_table.h"
 #include "global/core/incident/refire_gap.h"
 #include "global/core/node/node.h"
-#include "global/core/replication/node_status.h"
-#include "global/core/sites/paging_duty_lease.h"
 #include "global/core/sites/reported_alerts.h"
 
 /* Returns whether the ack was given during the current firing of `m`. */
@@ -61,14 +59,6 @@ static bool was_flapping_at_end(const struct incident *i)
                            i->reopenings.first_flap_wall_ms <= incident_end_wall_ms(i));
 }
 
-bool reopening_is_judged_elsewhere(const struct global *g, const struct member *m)
-{
-    struct str holder = duty_holder(g, m->stream->site);
-
-    return member_backlog_ms(g, m) >= DUTY_LEASE_MS && holder.n > 0 &&
-           !str_eq_c(holder, node_name(g)) && node_status_supports(g, holder, CAN_OUTRANK);
-}
-
 bool ack_reopen_after(const struct global *g, struct incident *i, const struct member *m,
                       int64_t gap_ms)
 {
@@ -77,9 +67,9 @@ bool ack_reopen_after(const struct global *g, struct incident *i, const struct m
                                                          node_config(g)->reopen_window_ms);
     bool changed = false;
 
-    if (m != NULL && reopening_is_judged_elsewhere(g, m))
-        return false;
+    /* A node that is catching up sees gaps that another site's backlog may still fill. */
     if (m != NULL && !incident_has_paged_or_acked(i, m) &&
+        (m->stream->site->duty || member_backlog_ms(g, m) < RESOLVED_DELAY_MS) &&
         member_start_wall_ms(m) > incident_end_wall_ms(i)) {
         int64_t flap_ms = lapses ? member_start_wall_ms(m) : 0;
 

@@ -14,9 +14,6 @@ struct global;
 struct incident;
 struct member;
 
-/* A node that is catching up sees gaps that another site's backlog may still fill. It relies on the
- * replicated reopenings if another node has held paging duty since the alert fired. */
-bool reopening_is_judged_elsewhere(const struct global *g, const struct member *m);
 /* Marks the acks as outlived when the incident reopens after `gap_ms`, and as lapsed if the
  * resolved notification was due by then. Unless `m` is NULL, the acks that were given for its
  * current firing are exempt. Returns whether an active ack has become outlived. */

@@ -151,7 +151,7 @@ static void fire_again(struct global *g, struct incident *i, const struct member
         (void)ack_reopen_after(g, i, m, gap_before(g, i, m));
     lifecycle_reopen(g, i, out);
     i->reopen_backlog_ms = m != NULL ? member_backlog_ms(g, m) : 0;
-    if (!continues && (m == NULL || !reopening_is_judged_elsewhere(g, m)))
+    if (!continues)
         restart_ended_policy(g, i, out);
 }
 
