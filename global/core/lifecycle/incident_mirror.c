@@ -32,6 +32,7 @@
 #include "global/core/paging/escalate.h"
 #include "global/core/paging/followups.h"
 #include "global/core/paging/pages.h"
+#include "global/core/paging/paging_node_selection.h"
 #include "global/core/paging/responders.h"
 #include "global/core/paging/targets.h"
 #include "global/core/paging/unreachable_sites.h"
@@ -115,6 +116,9 @@ void incident_send_mirror(struct global *g, struct incident *i, struct out *out)
         incident_write_mirrored(&w, i, brevity);
         if (brevity < NO_SITES)
             cleared_streams_write(&w, g, i);
+        if (i->firing_sites.n > 0 && i->sites.n > 1 && i->claim != CLAIM_OTHER &&
+            pager_role(g, i) == PAGER_NONE)
+            json_put_bool(&w, "yields", true);
         if (i->owner.linked && any != NULL)
             json_put_str(&w, "current_key", incident_key_of(g, any, out_arena(out)));
         if (brevity < NO_KNOWN && incident_is_manual(i))
