@@ -15,6 +15,7 @@
 #include "common/core/model/cert_identity.h"
 
 #define STANDBY_COMMENT_MAX 200
+#define STANDBY_ALERT_SET_MAX 200 /* Further alerts may be paged as if they were new. */
 #define STANDBY_DELAY_MAX_MS (7 * MS_PER_DAY)
 #define STANDBY_TIMEOUT_MAX_MS (3650 * MS_PER_DAY) /* Keeps sums of times from overflowing. */
 /* Time within which all edges of a site are expected to learn of an alert or of each other's steps.

@@ -5,14 +5,6 @@
 #include "common/core/alerts/alert_table.h"
 #include "edge/core/standby/standby_internal.h"
 
-/* Maximum number of alerts per set. Further alerts may be paged as if they were new. */
-#define ALERT_SET_MAX 200
-
-static uint64_t firing_id_of(const struct alert *a)
-{
-    return standby_firing_id(a->fp, a->starts_wall_ms);
-}
-
 static struct standby_alert_entry *find(const struct standby_alert_set *l, uint64_t id,
                                         bool any_firing)
 {
@@ -29,7 +21,7 @@ static bool add(struct standby_alert_set *l, uint64_t id, bool any_firing, int64
 
     VEC_EACH (l, struct standby_alert_entry, n)
         same += n->any_firing == any_firing;
-    if (same >= ALERT_SET_MAX || find(l, id, any_firing) != NULL)
+    if (same >= STANDBY_ALERT_SET_MAX || find(l, id, any_firing) != NULL)
         return false;
     *VEC_PUSH(l) = (struct standby_alert_entry){.id = id,
                                                 .any_firing = any_firing,
@@ -41,7 +33,7 @@ static bool add(struct standby_alert_set *l, uint64_t id, bool any_firing, int64
 bool standby_alert_set_add(struct standby_alert_set *l, const struct alert *a, struct now now)
 {
     (void)add(l, a->fp, true, now.mono_ms);
-    return add(l, firing_id_of(a), false, now.mono_ms);
+    return add(l, standby_firing_id(a->fp, a->starts_wall_ms), false, now.mono_ms);
 }
 
 /* A sender may reuse the start time when an alert fires again, which gives the same firing ID. Each
@@ -49,7 +41,8 @@ bool standby_alert_set_add(struct standby_alert_set *l, const struct alert *a, s
 bool standby_alert_set_has(struct standby_alert_set *l, const struct alert *a,
                            int64_t since_mono_ms)
 {
-    struct standby_alert_entry *n = l->n > 0 ? find(l, firing_id_of(a), false) : NULL;
+    struct standby_alert_entry *n =
+        l->n > 0 ? find(l, standby_firing_id(a->fp, a->starts_wall_ms), false) : NULL;
 
     if (n == NULL)
         return false;

@@ -29,10 +29,13 @@ static void count_teams(const struct global *g, const struct site *site)
             struct str team;
             uint64_t hash;
 
-            /* An acknowledged alert counts even if it has resolved since. */
-            if (d == NULL || !(m->holds_open || standby_report_covers(d, m, false)))
+            /* The acknowledged alerts count, even if resolved. Without their full list, all firing
+             * ones do. */
+            if (d == NULL ||
+                !(standby_report_covers(d, m, true) ||
+                  (m->holds_open && (d->covered.n == 0 || d->covered.n >= STANDBY_ALERT_SET_MAX))))
                 continue;
-            team = m->incident != NULL ? str_from(m->incident->team_name)
+            team = m->incident != NULL ? m->incident->team->name
                                        : team_owner(node_config(g), m->s.labels)->name;
             hash = xxh64(team.p, team.n, 0);
             d->spans_teams =
@@ -73,9 +76,9 @@ static const char *objection(const struct global *g, const struct member *m,
     }
     if (d->teams_version != members_version(g))
         count_teams(g, m->stream->site);
-    return d->spans_teams ? "the page had alerts of several teams, and no member of this team has "
-                            "acknowledged it"
-                          : NULL;
+    if (!d->spans_teams && d->team_hash == xxh64(team->name.p, team->name.n, 0))
+        return NULL;
+    return "the page had alerts of several teams, and no member of this team has acknowledged it";
 }
 
 bool standby_ack_applies(struct global *g, const struct member *m, const struct standby_report *d,
