@@ -84,7 +84,9 @@ void generation_reuse(struct global *g, struct incident *i)
 int64_t generation_resolved_mono(const struct global *g, const struct incident *last,
                                  const struct member *m)
 {
-    if (incident_has_paged_or_acked(last, m) || pager_fires_at_remote_site(g, last))
+    if (incident_has_paged_or_acked(last, m) || pager_fires_at_remote_site(g, last) ||
+        (last->reopenings.last_wall_ms > incident_end_wall_ms(last) &&
+         is_same_firing(last->reopenings.last_wall_ms, member_start_wall_ms(m))))
         return node_now(g).mono_ms;
     /* This node's clock has gone back, so a restart has lost the age of the resolve. */
     if (last->resolved_wall_ms > node_now(g).wall_ms &&
