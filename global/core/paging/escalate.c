@@ -97,7 +97,7 @@ static int64_t takeover_mono(const struct global *g, const struct incident *i, i
 {
     if (i->at.step >= 0)
         due = max_i64(due, i->step_received_mono_ms + escalate_next(g, i).delay_ms -
-                               min_i64(marks_first_try_ms(g, i, false, 0),
+                               min_i64(marks_first_try_ms(g, i, true, 0),
                                        i->step_received_mono_ms - i->step_mono_ms));
     if (global_node_gone(g, winner))
         return due;
