@@ -178,7 +178,8 @@ static bool has_ended(const struct global *g, const struct incident *i)
     if (i->resolved || !incident_alerts_suppressed(g, i))
         return i->resolved;
     TAILQ_FOREACH (m, &i->members, incident_link) {
-        if (m->stopped_mono_ms == node_now(g).mono_ms)
+        if (m->stopped_mono_ms == node_now(g).mono_ms &&
+            node_now(g).wall_ms - m->s.ends_wall_ms < INHIBITION_WAIT_MS)
             return true;
     }
     return outlasts_resolve(g, i);
@@ -210,7 +211,8 @@ static void update_entry(struct global *g, struct inhibitions *t, struct inhibit
     }
     if (i->resolved && !outlasts_resolve(g, i))
         rule_index_remove(t->index, &e->index);
-    else
+    /* The alerts of a source that was resolved manually keep firing, and may be silenced next. */
+    else if (!i->forced || e->index.sources.n == 0 || e->index.targets.n > 0)
         rule_index_update(g, t->index, &e->index, !i->resolved && may_be_inhibited(g, i));
     is_source = e->index.sources.n > 0;
     e->state = !is_source || t->suspended ? SOURCE_NONE
