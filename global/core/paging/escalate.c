@@ -211,8 +211,9 @@ static bool may_have_claimed_before_crash(const struct global *g, const struct i
     if (i->begun_mono_ms == 0 || urgency_defer_mono(g, i, started_mono_ms) > started_mono_ms)
         return false;
     /* The previous process cannot have followed a step that was taken after it had crashed. */
-    if (i->at.step >= 0 && i->claim == CLAIM_OTHER &&
-        i->step_wall_ms > started_wall_ms + MS_PER_MIN)
+    if (i->at.step >= 0 &&
+        ((i->claim == CLAIM_HERE && i->step_mono_ms >= i->begun_mono_ms && !i->at.to_acker) ||
+         (i->claim == CLAIM_OTHER && i->step_wall_ms > started_wall_ms + MS_PER_MIN)))
         return false;
     /* An alarm has no start time, so only a lost database could tell whether it is new. */
     if (i->system != NULL)
