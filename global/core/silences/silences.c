@@ -185,6 +185,15 @@ static bool is_scoped(struct str body, struct arena *a)
            JSON_GET(o, NULL, INTO("scoped", &scoped)) == 0 && scoped;
 }
 
+static bool has_paging_duty(const struct global *g)
+{
+    const struct site *s = site_first(g);
+
+    while (s != NULL && !s->duty)
+        s = site_next(s);
+    return s != NULL;
+}
+
 static enum merge_result merge(struct global *g, const struct mirror_update *u, struct out *out)
 {
     struct global_silences *t = state_of(g);
@@ -206,6 +215,8 @@ static enum merge_result merge(struct global *g, const struct mirror_update *u, 
             add_team_record(g, u->id, out);
             /* An older node may have sent the edges matcher sets that cover too many teams. */
             queue_compile(t, u->id);
+        } else if (!u->replayed && has_paging_duty(g)) { /* The origin may not reach every edge. */
+            publish(g, silence_set_find(t->set, u->id), out);
         }
         return MERGE_CHANGED;
     case SILENCE_OLD:
