@@ -470,6 +470,8 @@ static void give_up(struct global *g, struct page *p, const char *cause, struct 
     incident_add_entry(g, i, out, "page refused", str_from(p->target),
                        str_from(p->outgoing.attempt.error));
     opt_outs_on_rejection(g, p, out);
+    if (attempt_may_have_arrived(&p->outgoing.attempt))
+        sent_pages_add_own(g, p, out);
     free_page(g, p, out);
     if (m != NULL && !has_pages(i, m)) {
         m->done = m->done || m->partly_accepted;
