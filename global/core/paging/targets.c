@@ -449,7 +449,7 @@ bool marks_may_await_digest(const struct global *g, const struct incident *i)
     return false;
 }
 
-/* Returns whether the page was due when its step or request began. */
+/* Returns whether the page was due when its step or request began, and was not skipped. */
 static bool begins_step(const struct mark *m)
 {
     static const char *const later[] = {"severity", "threshold", REASON_FIRING_AGAIN};
@@ -458,7 +458,7 @@ static bool begins_step(const struct mark *m)
         if (str_starts(str_from(m->reason), str_from(later[n])))
             return false;
     }
-    return m->due_wall_ms == 0;
+    return m->due_wall_ms == 0 && (!m->failed || m->tried_after_ms > 0);
 }
 
 static bool is_untried(const struct mark *m)
