@@ -13,6 +13,7 @@
 #include "global/core/lifecycle/lifecycle_internal.h"
 #include "global/core/node/node.h"
 #include "global/core/paging/escalate.h"
+#include "global/core/paging/next_step.h"
 #include "global/core/paging/pages.h"
 #include "global/core/paging/paging_node_selection.h"
 #include "global/core/paging/responders.h"
@@ -139,7 +140,8 @@ static bool is_being_sent(const struct global *g, struct mark *m)
  * again. */
 static void cancel_obsolete_pages(const struct global *g, struct incident *i)
 {
-    const struct incident_action *action = actions_step_override(i);
+    const struct incident_action *action =
+        escalate_assignment(i) != NULL ? escalate_assignment(i) : actions_step_override(i);
     size_t kept = 0;
 
     if (action == NULL)
