@@ -80,6 +80,20 @@ static bool only_repeats_claim(const struct incident *i)
     return i->marks.n > 0;
 }
 
+/* Returns whether a node that has the resolved incident open can be reached only through edges,
+ * which may all be at other sites. */
+static bool resolve_needs_relay(const struct global *g, const struct incident *i)
+{
+    const struct mirror *m = i->resolved ? mirror_other_of(g, incident_id(i)) : NULL;
+
+    for (; m != NULL; m = mirror_other_of_next(m)) {
+        if (m->ended_wall_ms == 0 && global_cluster_liveness(g, m->origin) == CLUSTER_NODE_DEAD &&
+            global_peer_alive(g, m->origin))
+            return true;
+    }
+    return false;
+}
+
 void incident_send_mirror(struct global *g, struct incident *i, struct out *out)
 {
     struct site **sites;
@@ -88,8 +102,8 @@ void incident_send_mirror(struct global *g, struct incident *i, struct out *out)
     struct buf b;
     const struct mirror *sent = mirror_find(g, str_from(node_name(g)), incident_id(i));
     /* An edge that has received the mirror once must also learn that the incident is resolved. */
-    bool to_all =
-        i->system != NULL || (sent != NULL && sent->all_sites) || unreachable_needs_relay(g, i);
+    bool to_all = i->system != NULL || (sent != NULL && sent->all_sites) ||
+                  unreachable_needs_relay(g, i) || resolve_needs_relay(g, i);
     const struct member *any =
         TAILQ_EMPTY(&i->holding) ? TAILQ_FIRST(&i->members) : TAILQ_FIRST(&i->holding);
     bool fits = false;
