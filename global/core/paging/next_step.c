@@ -321,8 +321,8 @@ static int64_t delay_after_actions(const struct global *g, const struct incident
     int64_t from_ms = max_i64(0, d->received_mono_ms - i->step_mono_ms);
 
     VEC_EACH (&i->marks, const struct mark, m) { /* Another node may have paged much earlier. */
-        if (m->tried_after_ms > 1 && responder_request(i, m->reason) == d)
-            from_ms = min_i64(from_ms, m->tried_after_ms);
+        if (!m->own && m->tried_after_ms > 1 && responder_request(i, m->reason) == d)
+            from_ms = clamp_i64(m->tried_after_ms - mark_time_offset_ms(g, i, m), 0, from_ms);
     }
     return marks_first_try_ms(g, i, true, from_ms) +
            (responder_failed(i, d) ? min_i64(delay_ms, FAILED_STEP_DELAY_MS) : delay_ms);

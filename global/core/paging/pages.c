@@ -778,7 +778,7 @@ static void on_sent(void *g, struct outbox_message *m, struct out *out)
         mark->tried_after_ms =
             after_ms >= MS_PER_S &&
                     (mark->own || is_responder_reason(p->reason) || m->digest != DIGEST_GROUP_NONE)
-                ? after_ms
+                ? max_i64(1, after_ms + mark_time_offset_ms(g, p->incident, mark))
                 : 1;
     add_ledger_row(out, LEDGER_PAGE_SENT, p, m->duplicate_cause);
 }

@@ -485,6 +485,13 @@ bool mark_awaits_first_try(const struct global *g, const struct mark *m)
     return is_untried(m) && (m->own || target_gets_digests(node_config(g), str_from(m->target)));
 }
 
+int64_t mark_time_offset_ms(const struct global *g, const struct incident *i, const struct mark *m)
+{
+    int64_t age_ms = node_now(g).mono_ms - i->step_mono_ms;
+
+    return is_responder_reason(m->reason) ? node_now(g).wall_ms - i->step_wall_ms - age_ms : 0;
+}
+
 int64_t marks_first_try_ms(const struct global *g, const struct incident *i, bool of_assignee,
                            int64_t from_ms)
 {
@@ -506,7 +513,7 @@ int64_t marks_first_try_ms(const struct global *g, const struct incident *i, boo
             continue;
         any = true;
         if (m->tried_after_ms > 1)
-            ret = max_i64(ret, m->tried_after_ms);
+            ret = max_i64(ret, m->tried_after_ms - mark_time_offset_ms(g, i, m));
         else if (mark_awaits_first_try(g, m))
             ret = max_i64(ret, node_now(g).mono_ms - i->step_mono_ms);
     }

@@ -45,6 +45,9 @@ bool marks_may_await_digest(const struct global *g, const struct incident *i);
 bool marks_step_is_untried(const struct incident *i);
 /* Returns whether the page is unsent at this node, or may be waiting for another node's digest. */
 bool mark_awaits_first_try(const struct global *g, const struct mark *m);
+/* A request can come long after its step, whose monotonic age differs between nodes. Its
+ * `tried_after_ms` therefore counts from `step_wall_ms`. Returns how much that adds. */
+int64_t mark_time_offset_ms(const struct global *g, const struct incident *i, const struct mark *m);
 /* Returns how long after the beginning of the step its delay starts. That is when each of its
  * recipients has had a first attempt, but within 65 seconds of `from_ms`. */
 int64_t marks_first_try_ms(const struct global *g, const struct incident *i, bool of_assignee,
