@@ -33,14 +33,19 @@ static bool is_from_other_edge(const struct ack *a, const struct member *m)
     return has_site && a->at_wall_ms > m->s.first_seen_wall_ms;
 }
 
-bool ack_reopen_needs_renewal(const struct incident *i)
+static bool are_all_outlived(const struct incident *i)
 {
     VEC_EACH (&i->acks, const struct ack, a) {
         if (!a->revoked && !a->outlived)
             return false;
     }
-    return !i->resolved && incident_has_ack(i) && ack_current_snooze(i) == NULL &&
-           (i->rule == NULL || !i->rule->ack_covers_all);
+    return true;
+}
+
+bool ack_reopen_needs_renewal(const struct incident *i)
+{
+    return are_all_outlived(i) && !i->resolved && incident_has_ack(i) &&
+           ack_current_snooze(i) == NULL && (i->rule == NULL || !i->rule->ack_covers_all);
 }
 
 bool ack_reopen_has_lapsed(const struct incident *i)
@@ -131,9 +136,10 @@ void ack_reopen_apply_reopenings(const struct global *g, struct incident *i)
     }
 }
 
+/* Each gap is judged once, because a second edge's earlier resolves would make it look longer. */
 void ack_reopen_review(struct global *g, struct incident *i)
 {
-    const struct member *first = !i->resolved && incident_has_ack(i) && incident_may_pause(i, 1)
+    const struct member *first = !i->resolved && !are_all_outlived(i) && incident_may_pause(i, 1)
                                      ? first_after_pause(g, i)
                                      : NULL;
 
