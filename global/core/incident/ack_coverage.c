@@ -18,6 +18,7 @@
 
 #include "global/core/incident/firing_by_site.h"
 #include "global/core/incident/refire_gap.h"
+#include "global/core/sites/site_liveness.h"
 
 /* Alerts from a backlog wait at least this long, because their ack may be in the same backlog. */
 #define CATCH_UP_MS (10 * MS_PER_S)
@@ -57,8 +58,9 @@ static void list_alerts(const struct incident *i, struct ack *a, bool only_known
     VEC_EACH (&i->acks, const struct ack, other)
         listed += other->revoked ? 0 : other->alerts.n;
     TAILQ_FOREACH (m, &i->members, incident_link) {
+        /* A resolved alert may have fired again at an edge that this node cannot reach. */
         if (only_known &&
-            (m->refired_elsewhere ||
+            (m->refired_elsewhere || (!m->s.firing && !stream_connected(m->stream)) ||
              !stream_cursors_has(&a->known, m->stream->uuid, m->joined.epoch, m->joined.episode)))
             continue;
         if (listed < ACK_ALERTS_MAX && !is_listed_by_ack(i, alert_hash(m))) {
@@ -164,10 +166,15 @@ void ack_coverage_note_firing(const struct global *g, struct member *m)
     const struct stream *s;
 
     m->refired_elsewhere = false;
-    if (incident_has_ack(m->incident))
-        return;
+    /* An ack can arrive before a firing that preceded it. */
+    VEC_EACH (&m->incident->acks, const struct ack, a) {
+        if (!a->revoked && (m->joined.episode == m->s.episode || member_backlog_ms(g, m) == 0 ||
+                            a->at_wall_ms <= m->s.first_seen_wall_ms))
+            return;
+    }
     m->joined.epoch = m->s.epoch;
     m->joined.episode = m->s.episode;
+    m->covered = is_covered_by_ack(m->incident, m);
     TAILQ_FOREACH (s, &m->stream->site->streams, site_link) {
         struct member *same = s == m->stream ? NULL : member_find(g, s, m->fp);
 
