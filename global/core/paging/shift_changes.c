@@ -451,9 +451,18 @@ void shift_changes_apply_config(struct global *g, struct incident *i, struct out
         return;
     for (; (p = targets_find_successor(g, i)) != NULL && p != last; last = p)
         page_person(g, i, p, "shift_change");
-    /* This is repeated, because another node's mirror can restore the predecessor's marks. */
-    VEC_EACH (&i->marks, const struct mark, m)
-        has_successor |= strcmp(m->reason, "shift_change") == 0;
+    /* Another node's mirror can restore the predecessor's marks. A successor who was paged earlier
+     * in the lap still takes over the step's unsent pages. */
+    for (size_t n = 0; n < i->marks.n; n++) {
+        const struct mark *m = &i->marks.v[n];
+
+        has_successor |= strcmp(m->reason, "shift_change") == 0 ||
+                         (!m->done && m->due_wall_ms == 0 && strcmp(m->reason, "step") == 0 &&
+                          !m->failed && target_user(m->target).n > 0 &&
+                          target_receiver(node_config(g), str_from(m->target), NULL) != NULL &&
+                          !is_still_named(g, i, m, NULL) && pager_role(g, i) == PAGER_SELF &&
+                          targets_replace(g, i, str_from(m->target), STR("step")));
+    }
     if (has_successor || last != NULL)
         cancel_outgoing(g, i, &(struct shift_change){.wall_ms = 1}, NULL, out);
 }
