@@ -120,9 +120,13 @@ static void set_pager(struct global *g, const struct stream *of, struct str page
 static struct str choose_pager(const struct global *g, const struct stream *of, struct str fallback)
 {
     struct str holder = last_holder(of);
+    const struct stream *s;
 
-    if (node_status_group_on_duty(g, of) ||
-        node_status_peer_contact_ago(g, of->site, of) != TIME_NEVER)
+    TAILQ_FOREACH (s, &of->site->streams, site_link) {
+        if (stream_same_group(s, of) && node_status_peer_contact_ago(g, s->site, s) != TIME_NEVER)
+            return STR("");
+    }
+    if (node_status_group_on_duty(g, of))
         return STR("");
     return holder.n > 0 && is_live(g, holder) ? holder : fallback;
 }
