@@ -41,9 +41,10 @@ struct shift_users {
 struct shift_change {
     char *schedule;
     struct shift_users on_call, outgoing;
-    bool observed;   /* False until the schedule is first looked up. */
-    int64_t wall_ms; /* Time of the latest change, or 0 if no change is known. */
-    bool is_new;     /* The last check found that change. */
+    bool observed;         /* False until the schedule is first looked up. */
+    int64_t wall_ms;       /* Time of the latest change, or 0 if no change is known. */
+    int64_t until_wall_ms; /* The end of the shift at the last check. */
+    bool is_new;           /* The last check found that change. */
 };
 
 struct shift_changes {
@@ -156,6 +157,8 @@ static int64_t update_schedule(const struct global *g, const struct schedule *s,
     struct schedule_overrides overrides = overrides_of(g, s, a);
     int64_t at = node_now(g).wall_ms - (c->observed ? 0 : LOOK_BACK_MS);
 
+    if (c->observed && c->until_wall_ms < at - TAKEOVER_MS) /* This node was paused. */
+        at = max_i64(c->until_wall_ms, at - LOOK_BACK_MS);
     c->is_new = false;
     do {
         struct shift shift =
@@ -164,6 +167,7 @@ static int64_t update_schedule(const struct global *g, const struct schedule *s,
         c->is_new |= observe(c, &shift.people, at);
         at = shift.until_wall_ms;
     } while (at <= node_now(g).wall_ms);
+    c->until_wall_ms = at;
     return at;
 }
 
