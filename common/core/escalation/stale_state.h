@@ -16,8 +16,7 @@ struct standby_hold {
     int64_t for_ms;        /* Counted from the loss of contact. 0 if the alerts are not held. */
     int64_t until_wall_ms; /* The start of support hours, the end of a silence, or 0. */
     uint64_t alerts_hash; /* Changes with the alerts, so that the edges receive their list again. */
-    /* 1 if the alerts page although the site suppresses them, because of a request or a
-     * reassignment. */
+    /* 1 if a reassignment overrides the reported suppressions, and 2 if a request overrides all. */
     int64_t overrides;
 };
 

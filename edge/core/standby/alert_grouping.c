@@ -284,8 +284,9 @@ static void review_spool_row(const struct spool_row *row, void *arg)
     if ((f.alert->from_peer || is_known) &&
         standby_global_is_forced(v->s->global_state, edge_config(v->e)->federation->site, f.alert))
         return;
-    if (f.suppressed && uplink_row_is_delivered(edge_uplink(v->e), row->seq))
-        f.suppressed = !standby_global_overrides_suppression(v->s->global_state, row->fp);
+    if (f.suppressed && is_known)
+        f.suppressed = !standby_global_overrides_suppression(
+            v->s->global_state, row->fp, uplink_row_is_delivered(edge_uplink(v->e), row->seq));
     make_id(v, f.alert, id);
     if (is_known)
         standby_global_alert_due(v->s->global_state, id, f.alert, uplink_spool(edge_uplink(v->e)),

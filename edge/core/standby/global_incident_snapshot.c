@@ -632,9 +632,10 @@ int64_t standby_global_held_until_mono(const struct standby_global_state *k,
                                  k->ahead_ms - k->now.wall_ms);
 }
 
-bool standby_global_overrides_suppression(const struct standby_global_state *k, uint64_t fp)
+bool standby_global_overrides_suppression(const struct standby_global_state *k, uint64_t fp,
+                                          bool is_reported)
 {
     const struct snapshot_alert *a = find_alert(k, fp);
 
-    return a != NULL && a->hold.overrides;
+    return a != NULL && a->hold.overrides >= (is_reported ? 1 : 2);
 }

@@ -79,4 +79,5 @@ bool standby_global_ack_is_revoked(const struct standby_global_state *k, const c
 int64_t standby_global_held_until_mono(const struct standby_global_state *k,
                                        const struct spool_row *row, int64_t contact_mono_ms);
 /* Returns whether the global tier pages for the alert although this site suppresses it. */
-bool standby_global_overrides_suppression(const struct standby_global_state *k, uint64_t fp);
+bool standby_global_overrides_suppression(const struct standby_global_state *k, uint64_t fp,
+                                          bool is_reported);

@@ -34,13 +34,12 @@ static int64_t silenced_until_wall_ms(const struct global *g, const struct incid
 
 static bool overrides_site(const struct incident *i)
 {
-    bool outranks = incident_outranks(i);
     const struct member *m;
 
-    if (!outranks && i->owner.lap == 0)
+    if (i->owner.lap == 0)
         return false;
     TAILQ_FOREACH (m, &i->holding, holding_link) {
-        if (m->edge_suppressed && (outranks || m->ignores_copy))
+        if (m->edge_suppressed && m->ignores_copy)
             return true;
     }
     return false;
@@ -53,7 +52,7 @@ struct standby_hold standby_hold_of(const struct global *g, const struct inciden
 
     if (i->resolved || i->system != NULL)
         return hold;
-    hold.overrides = overrides_site(i);
+    hold.overrides = incident_outranks(i) ? 2 : overrides_site(i);
     if (incident_assigned_team(g, i) != NULL && incident_gate(g, i) == GATE_ALERTS_SUPPRESSED)
         hold.until_wall_ms = silenced_until_wall_ms(g, i);
     if (hold.until_wall_ms != 0) {
