@@ -177,7 +177,7 @@ void site_heard(struct global *g, struct stream *s, struct out *out)
         node_now(g).mono_ms - site->last_heard_mono_ms >= OUTAGE_MS) {
         site->outage_start_mono_ms = site->last_heard_mono_ms;
         site->outage_end_mono_ms = node_now(g).mono_ms;
-    } else if (site->last_heard_mono_ms < 0 && TAILQ_FIRST(&site->streams)->at.cursor > 0) {
+    } else if (site->last_heard_mono_ms < 0 && site->last_heard_wall_ms != 0) {
         /* This node has restarted, and does not know how long it was down. */
         site->outage_start_mono_ms = node_context(g)->started_mono_ms - MS_PER_DAY;
         site->outage_end_mono_ms = node_now(g).mono_ms;
