@@ -77,7 +77,8 @@ static void apply_ack(struct edge *e, struct standby *s, struct standby_incident
     i->ack_timed_out = false;
 
     r->ack.epoch = spool_epoch(spool);
-    r->ack.seq = standby_ack_cover(e, i, s->by_link && r->steps > 0, now) ? spool_high(spool) : 0;
+    r->ack.seq =
+        standby_ack_cover(e, i, s->by_link && r->step_wall_ms != 0, now) ? spool_high(spool) : 0;
     s->count.acks++;
     s->count.snoozes += a->snooze_ms > 0;
     i->unsuppressed = 0;
