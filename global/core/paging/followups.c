@@ -153,8 +153,9 @@ static void evict_record(struct global *g, struct incident *i, struct out *out)
     VEC_REMOVE(&i->paged, at);
 }
 
-static struct sent_page *add(struct global *g, struct incident *i, struct str target,
-                             const struct receiver_integration *to, struct str key, struct out *out)
+struct sent_page *sent_pages_add(struct global *g, struct incident *i, struct str target,
+                                 const struct receiver_integration *to, struct str key,
+                                 struct out *out)
 {
     const char *name = arena_str(out_arena(out), target).p;
     const char *entry = arena_fmt(out_arena(out), "%s[%zu]", to->integration->name, to->index).p;
@@ -176,18 +177,12 @@ static struct sent_page *add(struct global *g, struct incident *i, struct str ta
     return p;
 }
 
-void sent_pages_add(struct global *g, struct incident *i, struct str target,
-                    const struct receiver_integration *to, struct str key, struct out *out)
-{
-    (void)add(g, i, target, to, key, out);
-}
-
 void sent_pages_add_own(struct global *g, const struct page *page, struct out *out)
 {
     struct str key = page->outgoing.call.continues_open_page ? page->outgoing.call.notice->page->key
                                                              : str_from(page->dedup_key);
-    struct sent_page *p =
-        add(g, page->incident, str_from(page->target), page->outgoing.attempt.to, key, out);
+    struct sent_page *p = sent_pages_add(g, page->incident, str_from(page->target),
+                                         page->outgoing.attempt.to, key, out);
 
     p->sent_wall_ms -= node_now(g).mono_ms - page->outgoing.attempt.began_mono_ms;
     if (!page->outgoing.call.continues_open_page && page->outgoing.digest_id == 0) {
@@ -593,12 +588,6 @@ static const char *duplicate_cause_of(const struct global *g, const struct follo
                : "";
 }
 
-static bool is_outdated(const struct followup_message *m, struct followup o)
-{
-    return o.event != m->event ||
-           (m->outgoing.attempt.tries == 0 && o.due_mono_ms < m->due_mono_ms);
-}
-
 /* Returns whether the incident has reopened after an unreachable node was due to send `m`. */
 static bool may_have_notified_elsewhere(const struct global *g, const struct followup_message *m)
 {
@@ -642,7 +631,9 @@ void followups_review(struct global *g, struct incident *i, struct out *out)
 
         if (p->message != NULL && outbox_is_in_flight(&p->message->outgoing))
             continue; /* Wait for the response before changing this follow-up. */
-        if (p->message != NULL && is_outdated(p->message, o)) {
+        if (p->message != NULL &&
+            (o.event != p->message->event || (p->message->outgoing.attempt.tries == 0 &&
+                                              o.due_mono_ms < p->message->due_mono_ms))) {
             withdraw(g, p->message, o.event, out);
             o = due_followup(g, i, p);
         }

@@ -77,8 +77,9 @@ struct global_followups *global_followups_new(void);
 void global_followups_free(struct global *g);
 
 /* Records that the integration `to` has accepted a page, or may have accepted it. */
-void sent_pages_add(struct global *g, struct incident *i, struct str target,
-                    const struct receiver_integration *to, struct str key, struct out *out);
+struct sent_page *sent_pages_add(struct global *g, struct incident *i, struct str target,
+                                 const struct receiver_integration *to, struct str key,
+                                 struct out *out);
 /* Works like sent_pages_add for a page that this process has sent, and also records its
  * destination. */
 void sent_pages_add_own(struct global *g, const struct page *page, struct out *out);
