@@ -39,9 +39,15 @@ int64_t standby_ack_timeout_ms(const struct edge *e, const struct standby *s, co
 bool standby_ack_cover(const struct edge *e, struct standby_incident *i, bool only_paged,
                        struct now now)
 {
-    int64_t page_age_ms = now.mono_ms - max_i64(max_i64(i->step_mono_ms, i->reopened_mono_ms) +
-                                                    STANDBY_PROPAGATION_MS,
-                                                i->covered_mono_ms);
+    /* A reopening counts only if this edge has paged for it. */
+    int64_t sent_ms =
+        i->page_log.n == 0
+            ? 0
+            : now.mono_ms - (now.wall_ms - i->page_log.v[i->page_log.n - 1].at_wall_ms);
+    int64_t page_age_ms =
+        now.mono_ms - max_i64(max_i64(i->step_mono_ms, min_i64(i->reopened_mono_ms, sent_ms)) +
+                                  STANDBY_PROPAGATION_MS,
+                              i->covered_mono_ms);
     bool all = true;
 
     i->due_since_mono_ms = i->reopened_mono_ms = 0;
