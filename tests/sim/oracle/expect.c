@@ -33,7 +33,7 @@ void restart(struct watch *w, enum rule rule, const char *check)
 {
     w->ack = NULL;
     w->is_snoozed = w->reached_in_round = w->goes_to_root = false;
-    w->covered = w->maybe_covered = w->covered_on_standby = w->paged = 0;
+    w->covered = w->maybe_covered = w->covered_on_standby = w->paged = w->called = 0;
     w->level = w->policy_level = NO_LEVEL;
     w->round = 0;
     for (struct promise *p = w->promises; p < w->promises + ARRAY_SIZE(w->promises); p++)
@@ -45,7 +45,9 @@ void restart(struct watch *w, enum rule rule, const char *check)
  * restarted the policy. */
 void continue_on_standby(struct watch *w)
 {
-    int contact = next_contact(w->paths, sites_of(w->firing & ~w->dismissed), w->now);
+    unsigned alerts =
+        w->audible != 0 && w->opened_at < w->now ? w->audible : w->firing & ~w->dismissed;
+    int contact = next_contact(w->paths, sites_of(alerts), w->now);
 
     w->step.due = (int)max_i64(w->step.due, min_i64(contact, w->next_standby_step));
 }
@@ -125,6 +127,15 @@ static bool counts_for_team(struct watch *w, const struct event *e, const struct
     return !is_removed(w, e->by) && (!is_shared || (e->by - ANN) / 3 == w->team - TEAM_DB);
 }
 
+/* Returns whether a concurrent change at another node takes precedence over the action. */
+static bool is_overtaken(struct watch *w, const struct event *e)
+{
+    if (!is_unaware(w, __builtin_ctz(e->nodes)) || !other_reading(w))
+        return false;
+    judge(w, TRUTHFUL, "", e->by, PAGER_UNAWARE);
+    return true;
+}
+
 static void acknowledge(struct watch *w, const struct event *e)
 {
     const struct message *m = e->verb == ANSWER ? answered_message(w, e) : NULL;
@@ -134,6 +145,10 @@ static void acknowledge(struct watch *w, const struct event *e)
     if (alerts == 0 || (e->response == NO_RESPONSE && other_reading(w)))
         return;
 
+    /* The node still shows the previous occurrence. */
+    if (w->is_open && w->resolved_at > 0 && w->resolved_at < w->opened_at &&
+        known_at(w->paths, w->end, node) > w->now && is_overtaken(w, e))
+        return;
     /* An answer need not be recorded if it adds nothing to an acknowledgement. */
     if (e->verb == ANSWER && w->ack != NULL && !(alerts & w->audible & ~w->covered) &&
         other_reading(w))
@@ -186,7 +201,7 @@ static void acknowledge(struct watch *w, const struct event *e)
         const struct promise *p = &w->promises[i];
 
         if (p->is_requested ? HAS(p->people, e->by) || e->verb == ANSWER
-                            : p->what == A_CALL || (p->people == ANYONE && (p->senders & GLOBALS)))
+                            : p->what != A_NOTICE && (p->senders & GLOBALS))
             w->promises[i].is_optional = true;
     }
 }
@@ -217,19 +232,10 @@ static void escalate(struct watch *w)
         p->is_optional |= (p->what == A_CALL || p->people == ONE(w->request->by)) &&
                           !p->is_requested; /* The user may have been paged. */
     /* A policy that has ended starts again. */
-    if (w->level == NO_LEVEL || (was_acknowledged && levels != w->next))
+    if (w->level == NO_LEVEL || (was_acknowledged && (levels != w->next || w->level == ASSIGNEE)))
         levels |= ONE(first_level(w));
     w->has_diverged |= levels != w->next;
     promise_step(w, TRUTHFUL, "escalate", levels, w->now);
-}
-
-/* Returns whether a concurrent change at another node takes precedence over the action. */
-static bool is_overtaken(struct watch *w, const struct event *e)
-{
-    if (!is_unaware(w, __builtin_ctz(e->nodes)) || !other_reading(w))
-        return false;
-    judge(w, TRUTHFUL, "", e->by, PAGER_UNAWARE);
-    return true;
 }
 
 /* R7: A request pages someone, or fails and changes nothing. */
@@ -318,6 +324,7 @@ static void fire_again(struct watch *w, const struct event *e)
 {
     int gap = w->now - w->resolved_at, notice_due = w->is_flapping ? REOPEN_WINDOW_S : NOTICE_DUE_S;
     bool is_hidden = false;
+    struct promise *p;
 
     EACH_IN (w->record->org.nodes &GLOBALS, node)
         is_hidden |= resolve_known_at(w, (int)node) > w->resolved_at + EARLY_S;
@@ -347,6 +354,7 @@ static void fire_again(struct watch *w, const struct event *e)
     w->is_open = true;
     w->reopened_at = w->now;
     w->is_flapping |= gap >= notice_due;
+    w->covered_on_standby = gap >= notice_due && w->ack == NULL ? 0 : w->covered_on_standby;
     w->cause = e;
     if (w->has_new_primary && w->level != NO_LEVEL)
         allow_page(w, ONE(PRIMARY));
@@ -369,7 +377,9 @@ static void fire_again(struct watch *w, const struct event *e)
             other_reading(w))
             w->reached_in_round = false;
         allow_page(w, ONE(w->level));
-        promise(w, PAGED, "fires_again", ANYONE, w->now)->is_optional =
+        p = promise(w, PAGED, "fires_again", ANYONE, w->now);
+        p->basis = (struct event){.t = w->notified_at, .nodes = w->notified_by & GLOBALS};
+        p->is_optional =
             w->notified_at < w->resolved_at || !(w->notified_by & (GLOBALS | sites_of(e->alerts)));
     }
 }

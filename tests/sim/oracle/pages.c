@@ -8,6 +8,7 @@ enum {
     NEW_ALERTS_INTERVAL_S = 300,
 
     STANDBY_ENDS_S = 60,
+    SEND_TIMEOUT_S = 10,
 };
 
 static void take_step(struct watch *w, const struct message *m, enum level level, bool is_repeat);
@@ -218,6 +219,11 @@ static void judge_policy_page(struct watch *w, const struct message *m, bool is_
     bool is_early = w->now + EARLY_S < w->not_before;
     const struct message *last = w->last_page[0][m->to];
 
+    if (last != NULL && w->unconfirmed_notice[m->to] != NULL &&
+        last->t - w->unconfirmed_notice[m->to]->t <= SEND_TIMEOUT_S) {
+        is_named = true;
+        w->unconfirmed_notice[m->to] = NULL;
+    }
     /* R8: A successor is paged once the policy continues after an assignee. */
     is_named |= (int)m->to == w->primary && w->assignee != NOBODY &&
                 (w->level != ASSIGNEE || !is_early) && w->level != NO_LEVEL &&
@@ -369,6 +375,8 @@ static void judge_notice(struct watch *w, const struct message *m)
     w->is_flapping |= w->is_open && m->node >= G1 &&
                       (is_unaware(w, m->node) || !(w->firing & ~w->doubtful)) && other_reading(w);
     w->last_page[m->method == BY_STANDBY][m->to] = NULL;
+    /* A notification without a response may arrive after the next page, which is then repeated. */
+    w->unconfirmed_notice[m->to] = m->is_unconfirmed ? m : NULL;
     /* A user who was wrongly notified may be paged again. */
     w->may_repeat |= w->is_open && m->node >= G1 && HAS(levels_of(w, m), w->level);
     EACH_IN (w->is_open ? w->firing & ~w->doubtful & ~w->dismissed &own : 0, a) {
@@ -394,7 +402,9 @@ void pages_judge(struct watch *w, const struct message *m)
         w->step.due =
             w->step.senders & EDGES ? (int)max_i64(w->step.due, w->next_standby_step) : w->step.due;
         for (struct promise *p = w->promises; p < w->promises + ARRAY_SIZE(w->promises); p++)
-            p->due = p->what == A_PAGE && !(p->senders & GLOBALS) ? w->next_standby_step : p->due;
+            p->due = p->what == A_PAGE && p->senders == sites_of(ONE(m->node))
+                         ? w->next_standby_step
+                         : p->due;
     }
     w->features |= m->is_digest ? ONE(FEATURE_DIGESTS) : 0;
     if (!m->is_page) {
@@ -418,6 +428,7 @@ void pages_judge(struct watch *w, const struct message *m)
     } else if (m->method == BY_CALL) {
         if (!keep_promises(w, m) && !is_requested && !may_be_called(w, m))
             object(w, m, RIGHT_PERSON, "call_not_named");
+        w->called |= m->delivery == DELIVERED ? ONE(m->to) : 0;
     } else if (first != NULL) {
         judge(w, ONCE, "unmarked_copy", m->to, judge_copy(w, first, m));
         if (first->delivery == TO_BE_RETRIED || first->node != m->node)

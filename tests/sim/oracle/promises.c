@@ -159,6 +159,8 @@ static int limit(const struct watch *w, const struct promise *p, enum outcome *r
     EACH_IN (senders_of(w, p), node) {
         informed[0][node] = basis_known_at(w, p, (int)node);
         informed[1][node] = is_action ? known_at(w->paths, p->cause, (int)node) : 0;
+        if (p->what == A_PAGE && p->basis.nodes != 0 && node >= G1)
+            informed[1][node] = known_at(w->paths, &p->basis, (int)node);
         if (w->reassignment != NULL && node >= G1 && p->what != A_NOTICE)
             informed[1][node] =
                 (int)max_i64(informed[1][node], known_at(w->paths, w->reassignment, (int)node));

@@ -126,7 +126,9 @@ static void follow_people(struct watch *w)
         uses(w, FEATURE_RELOADS);
         restart(w, ESCALATES, "acknowledger_removed");
     } else if (((moves && !is_new) ||
-                (lost_assignee && (w->level == ASSIGNEE || w->level == NO_LEVEL))) &&
+                (lost_assignee &&
+                 (w->level == NO_LEVEL ||
+                  (w->level == ASSIGNEE && !(w->begins <= w->now && other_reading(w)))))) &&
                w->ack == NULL) {
         uses(w, FEATURE_RELOADS);
         restart(w, ESCALATES, moves ? "new_owner" : "successor");
@@ -136,8 +138,10 @@ static void follow_people(struct watch *w)
     }
     primary = w->team != TEAM_ROOT ? find_primary(w, &cause) : NOBODY;
     /* The shift may have changed just before the override was created. */
-    if (cause != NULL && cause->t == w->now && w->now == w->record->org.handoff)
-        promise(w, ESCALATES, "", ONE(FIRST_MEMBER(w->team) + 1), w->now)->is_optional = true;
+    if (cause != NULL && cause->t == w->now && w->now == w->record->org.handoff) {
+        EACH_IN (ONE(primary) | ONE(FIRST_MEMBER(w->team) + 1), user)
+            promise(w, ESCALATES, "", ONE(user), w->now)->is_optional = true;
+    }
     if (primary == w->primary)
         return;
     w->former_primary = w->primary;
@@ -147,6 +151,8 @@ static void follow_people(struct watch *w)
     if (w->level == NO_LEVEL && w->next == ONE(SECONDARY)) {
         w->next |= ONE(PRIMARY);
         allow_page(w, ONE(PRIMARY));
+    } else if (w->level == NO_LEVEL && w->cause->verb == UNACK && w->cause->by == primary) {
+        w->next |= ONE(SECONDARY);
     }
     if (HAS(w->next, PRIMARY)) /* A page that was waiting for a digest now goes to the successor. */
         w->step.due = (int)max_i64(w->step.due, w->now);
@@ -159,7 +165,7 @@ static void follow_people(struct watch *w)
     if (w->ack == NULL && w->level != NO_LEVEL && w->is_open) {
         struct promise *p = promise(w, ESCALATES, "successor", ONE(primary), w->now);
 
-        p->is_optional = HAS(w->paged, primary) || !HAS(w->paged, w->former_primary) ||
+        p->is_optional = HAS(w->paged | w->called, primary) || !HAS(w->paged, w->former_primary) ||
                          w->step.check == NULL || w->assignee != NOBODY || w->reopened_at == w->now;
         p->cause = cause;
     }
@@ -254,7 +260,9 @@ static void follow_as_source(struct watch *w)
 static void end_suppression(struct watch *w, bool is_certain)
 {
     /* R7: A request that outranks the suppression has its own step. */
-    if (w->level == NO_LEVEL || w->ack != NULL || !w->is_open || w->outranks)
+    if (w->level == NO_LEVEL || !w->is_open || w->outranks ||
+        (w->ack != NULL &&
+         (w->level != ACKNOWLEDGER || w->step.check == NULL || w->level_at <= w->acknowledged_at)))
         return;
     w->may_repeat = true;
     allow_page(w, ONE(w->level));

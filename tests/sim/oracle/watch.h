@@ -33,7 +33,7 @@ struct promise {
     bool is_optional;  /* The message is allowed, but not owed. */
     bool is_requested; /* The message is for an added responder, whom nothing else stops. */
     const struct event *cause;
-    struct event basis; /* For A_NOTICE, the page that the sender must know of. */
+    struct event basis; /* The earlier message that the sender must know of. */
     int judge_at;
     bool is_counted;
 };
@@ -101,7 +101,8 @@ struct watch {
     struct event step_page;                 /* When and where the current level was paged. */
     bool may_repeat, repeat_restarts_delay; /* The current level may be paged again. */
     bool reached, reached_in_round, goes_to_root;
-    unsigned paged; /* The users who were paged since the policy started. */
+    unsigned paged, called; /* The users who were paged since the policy started. */
+    const struct message *unconfirmed_notice[USERS];
     const struct message *last_page[2][USERS]; /* Unresolved pages, global and on standby. */
 };
 
