@@ -188,7 +188,7 @@ struct uplink {
     int64_t clock_corrected_ms; /* how far the wall time in `now` is ahead of the system clock */
     int64_t started_ms;
     bool started;
-    bool clean_start; /* The previous run shut down cleanly, and its database is complete. */
+    bool clean_start;  /* The previous run shut down cleanly, and its database is complete. */
     bool lacks_alerts; /* The database had not settled since it was created or lost rows. */
     bool sent_settled;
     bool duty_known; /* the database has a record of the last paging duty grant */
