@@ -208,11 +208,12 @@ static bool waits_for_templates(struct outbox *o, struct outbox_message *m, stru
     return true;
 }
 
+/* A message that became due again while it was in flight waits for the result of that attempt. */
 static void try_to_send(struct outbox *o, struct outbox_message *m, struct now now, struct out *out)
 {
     if (outbox_is_queue_request(m))
         outbox_queue_resume(o, m, now, out);
-    else if (m->queue == NULL && outbox_prepare(o, m, now, out) &&
+    else if (m->queue == NULL && !outbox_is_in_flight(m) && outbox_prepare(o, m, now, out) &&
              !waits_for_templates(o, m, now, out) && !outbox_enqueue(o, m, now, out) &&
              attempt_request_slot(&o->attempts, &m->attempt, now))
         outbox_send(o, m, now, out);
