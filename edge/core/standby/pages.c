@@ -309,7 +309,8 @@ static const struct notice *build_digest(void *e, struct outbox_message *const *
     struct standby_incident *first = standby_find(edge_standby(e), outbox_series_opener(v[0]));
     struct standby_page opener = {
         .incident = first, .receiver = page_of(v[0])->receiver, .step = 1, .outgoing = *v[0]};
-    bool is_unanswered = first != NULL && first->unsuppressed > 0 && first->r.ack.id[0] == '\0' &&
+    bool is_unanswered = first != NULL && first->unsuppressed > 0 &&
+                         (first->r.ack.id[0] == '\0' || first->step_mono_ms > first->ack_mono_ms) &&
                          first->reopened_mono_ms <= first->step_mono_ms;
     const struct notice *ret;
     struct notice_page *page;
