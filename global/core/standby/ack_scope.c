@@ -18,7 +18,8 @@
 #define IGNORED_KEY "ignored/"
 
 /* Updates all reports of the site in one pass, because a user may have acknowledged thousands. */
-static void count_teams(const struct global *g, const struct site *site)
+static void count_teams(const struct global *g, const struct site *site,
+                        const struct standby_report *unlisted)
 {
     const struct stream *s;
     const struct member *m;
@@ -31,9 +32,9 @@ static void count_teams(const struct global *g, const struct site *site)
 
             /* The acknowledged alerts count, even if resolved. Without their full list, all firing
              * ones do. */
-            if (d == NULL ||
-                !(standby_report_covers(d, m, true) ||
-                  (m->holds_open && (d->covered.n == 0 || d->covered.n >= STANDBY_ALERT_SET_MAX))))
+            if (d == NULL || !(standby_report_covers(d, m, true) ||
+                               (m->holds_open && (d == unlisted || d->covered.n == 0 ||
+                                                  d->covered.n >= STANDBY_ALERT_SET_MAX))))
                 continue;
             team = m->incident != NULL ? m->incident->team->name
                                        : team_owner(node_config(g), m->s.labels)->name;
@@ -75,7 +76,9 @@ static const char *objection(const struct global *g, const struct member *m,
             return NULL;
     }
     if (d->teams_version != members_version(g))
-        count_teams(g, m->stream->site);
+        count_teams(g, m->stream->site, NULL);
+    if (d->teams_version != members_version(g)) /* The listed firings have not arrived yet. */
+        count_teams(g, m->stream->site, d);
     if (!d->spans_teams && d->team_hash == xxh64(team->name.p, team->name.n, 0))
         return NULL;
     return "the page had alerts of several teams, and no member of this team has acknowledged it";
