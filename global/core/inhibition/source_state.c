@@ -8,7 +8,6 @@
 #include "global/core/node/node.h"
 #include "global/core/paging/deliveries.h"
 #include "global/core/paging/escalate.h"
-#include "global/core/paging/paging_node_selection.h"
 #include "global/core/paging/targets.h"
 #include "global/core/replication/node_status.h"
 #include "global/core/sites/reported_alerts.h"
@@ -74,15 +73,6 @@ static enum source_state active_unless_overdue(const struct global *g, int64_t d
     return node_now(g).mono_ms - SOURCE_OVERDUE_MS < due_mono_ms ? SOURCE_ACTIVE : SOURCE_NONE;
 }
 
-/* Returns since when the next step has been late. No step is late during an acknowledgement, or
- * while this node itself postpones it, for example after a standby step. */
-static int64_t late_since_mono(const struct global *g, const struct incident *i, int64_t due_ms)
-{
-    if (heap_has(&i->due) && pager_role(g, i) == PAGER_SELF && escalate_may_send(g, i))
-        return TIME_NEVER;
-    return max_i64(due_ms, i->inhibition.acked_mono_ms);
-}
-
 static enum source_state state_of(const struct global *g, const struct incident *i)
 {
     int64_t due_mono_ms;
@@ -97,8 +87,8 @@ static enum source_state state_of(const struct global *g, const struct incident 
     due_mono_ms = escalate_next(g, i).due_mono_ms;
     if (due_mono_ms == TIME_NEVER) /* The policy has stopped or is paused. */
         return SOURCE_NONE;
-    if (has_reached_person(g, i))
-        return active_unless_overdue(g, late_since_mono(g, i, due_mono_ms));
+    if (has_reached_person(g, i)) /* No step was due during an acknowledgement. */
+        return active_unless_overdue(g, max_i64(due_mono_ms, i->inhibition.acked_mono_ms));
     return is_page_under_way(g, i, due_mono_ms) ? SOURCE_STARTING : SOURCE_NONE;
 }
 
