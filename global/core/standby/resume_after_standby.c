@@ -342,15 +342,11 @@ static bool cover_member(struct global *g, struct incident *i, const struct memb
         i->reopened_mono_ms = node_now(g).mono_ms;
         i->reopen_backlog_ms = member_backlog_ms(g, m);
     }
-    if (!a->revoked && m->s.episode != m->joined.episode && standby_report_covers(d, m, false) &&
-        !stream_cursors_is_full(&a->known, uuid) &&
-        !stream_cursors_has(&a->known, m->stream->uuid, m->s.epoch, m->s.episode)) {
+    if (!a->revoked && m->s.episode != m->joined.episode && standby_report_covers(d, m, false)) {
         stream_cursors_add_row(&a->known, uuid, m->s.epoch, m->s.episode);
         /* A backlog can show a gap from before the firing that was acknowledged. */
-        if (a->outlived && m->holds_open) {
+        if (m->holds_open && m->stream->unreachable_pager[0] == '\0')
             a->outlived = a->lapsed = false;
-            changed = true;
-        }
     }
     if (a->revoked || !a->bounded || stream_cursors_is_full(&a->known, uuid) ||
         stream_cursors_has(&a->known, m->stream->uuid, m->joined.epoch, m->joined.episode))
