@@ -75,14 +75,16 @@ static const struct incident_action *open_override(const struct incident *i)
 }
 
 /* The paging node may have taken a step just before the request reached it. Both clocks must show
- * that, because a restart resets one and the other may be wrong. */
+ * that, because a restart resets one and the other may be wrong. Only another node's step can
+ * arrive late. */
 const struct incident_action *escalate_assignment(const struct incident *i)
 {
     const struct incident_action *d = open_override(i), *last = actions_last_request(i);
 
     if (d == NULL && last != NULL && responder_request_waits(i, last) && i->at.step >= 0 &&
         !i->at.to_acker && i->step_wall_ms < last->at_wall_ms + MS_PER_S &&
-        i->step_received_mono_ms < last->received_mono_ms + MS_PER_S)
+        i->step_received_mono_ms <
+            last->received_mono_ms + (i->claim >= CLAIM_TAKEN_OVER ? 0 : MS_PER_S))
         d = last;
     return d != NULL && action_is(d, ACTION_REASSIGNED) ? d : NULL;
 }
