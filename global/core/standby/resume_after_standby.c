@@ -345,7 +345,8 @@ static bool cover_member(struct global *g, struct incident *i, const struct memb
     if (!a->revoked && m->s.episode != m->joined.episode && standby_report_covers(d, m, false)) {
         stream_cursors_add_row(&a->known, uuid, m->s.epoch, m->s.episode);
         /* A backlog can show a gap from before the firing that was acknowledged. */
-        if (m->holds_open && m->stream->unreachable_pager[0] == '\0')
+        if (m->holds_open && m->s.starts_wall_ms <= a->at_wall_ms &&
+            m->stream->unreachable_pager[0] == '\0')
             a->outlived = a->lapsed = false;
     }
     if (a->revoked || !a->bounded || stream_cursors_is_full(&a->known, uuid) ||
