@@ -45,7 +45,7 @@ bool incident_has_hidden_pause(const struct global *g, const struct incident *i,
  * case if all of them began at least reopen_window after the last resolution, and there has been no
  * page or ack since they began. */
 bool incident_is_new_after_late_end(const struct global *g, const struct incident *i);
-/* Moves the end of a resolved incident to that of a later firing that this node has missed, so that
+/* Updates a resolved incident's end time if this node has missed a later firing, so that
  * all nodes use the same reopen window. */
 void incident_extend_end(const struct global *g, struct incident *i, int64_t ended_wall_ms);
 /* Returns when the last alert resolved, by its sender's clock if that is known. */

@@ -517,8 +517,8 @@ static const char *digest_remark(const struct page *p, struct arena *a)
 }
 
 /* Returns whether `p`, sent at `mono_ms`, makes the earlier page `old` unnecessary. Both wait for
- * the same contact method, and would show the same state of the incident. Only a request adds
- * content of its own. */
+ * the same contact method, and would show the same state of the incident. A page for a request also
+ * shows its author and text, so these must match. */
 static bool replaces(const struct page *p, const struct page *old, int64_t mono_ms)
 {
     const struct incident_action *request = page_request(p), *old_request = page_request(old);

@@ -85,8 +85,8 @@ static void write_alerts(const struct global *g, const struct incident *i, const
     json_close_array(w);
 }
 
-/* Writes what the edge cannot derive from its own row numbers: the firings that only its peers have
- * reported, and those that an acknowledgement covers. */
+/* Writes the firings that are acknowledged or that only the edge's peers have reported, because the
+ * edge cannot derive them from its row numbers. */
 static void write_firings(const struct global *g, const struct incident *i, const struct stream *s,
                           struct json_writer *w)
 {
