@@ -103,6 +103,32 @@ def test_a_standby_user_must_exist_at_the_global_tier(check, files):
     assert known.returncode == 0 and warning not in known.stdout
 
 
+def test_every_reference_to_a_removed_user_has_its_file_and_line(check):
+    users = "users: [{name: bob, logins: [b@example.org], notify: [{receiver: sre}]}]\nuser_files: [people/*.yml]\n"
+    steps = "[{receiver: a, user: bob}, {receiver: a, user: dan}]},\n    {notify: [{receiver: a, user: cem}]"
+    federation = FEDERATION.replace("[{receiver: a}]", steps)
+    password = "$2y$10$" + "a" * 53
+    web = f"basic_auth_users:\n  b@example.org: {password}\n  ann: {password}\n  cem: {password}\naccess:\n  roles: {{dan: admin}}\n"
+    files = {"global.yml": GLOBAL + ACCESS + users, "people/cem.yml": "users: [{name: cem, notify: [{receiver: sre}]}]\n",
+             "e1/fed": federation, "e1/web": web, "e2/fed": "# Second edge\n" + federation, "e2/web": web}
+
+    def findings(*args, **changed):
+        done = check(*args, **changed)
+        return done.returncode, re.findall(r'^(\S+:\d+): .*"(\S+)".* is not a user .*\((\w+)\)$', done.stdout, re.MULTILINE)
+
+    edges = ["e1/fed", "e2/fed", "e1/web", "e2/web"]
+    assert findings("--strict", *edges, **files) == (0, [])
+    assert findings("global.yml", *edges) == (0, [("e1/fed:6", "dan", "warning"), ("e2/fed:7", "dan", "warning"),
+                                                  ("e1/web:6", "dan", "note"), ("e2/web:6", "dan", "note")])
+    assert findings("--strict", "global.yml", "e1/fed")[0] == 1
+    assert findings("--strict", "global.yml", "e1/web")[0] == 0
+
+    # Only the second global node has lost cem.
+    outdated = {"g2/global.yml": GLOBAL + ACCESS + users.splitlines()[0]}
+    assert findings("global.yml", "g2/global.yml", "e1/fed", "e1/web", **outdated)[1] == [
+        ("e1/fed:6", "dan", "warning"), ("e1/fed:7", "cem", "note"), ("e1/web:4", "cem", "note"), ("e1/web:6", "dan", "note")]
+
+
 def test_an_edge_where_nobody_can_acknowledge_is_a_warning(check):
     files = ("--federation.config", "fed", "am")
     nobody = ("fed: no users are configured in --web.config.file, so no one can acknowledge incidents at the edge while it is on standby"

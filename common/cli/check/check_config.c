@@ -236,8 +236,6 @@ static bool check_federation(const struct named_file *f, const struct alertmanag
     if (config_report_parse(report, buf_str(&f->text), true, a, &root) == 0) {
         federation_load(&l, root, am->config, &c);
         incomplete = am->config == NULL && load_without_alertmanager(&l, root, &c);
-        if (report->errors.n == 0)
-            check_standby_users(f, &c.standby, check, &report->warnings);
     }
     config_report_sort(report);
     if (incomplete && report->errors.n == 0)
@@ -332,6 +330,7 @@ static bool check_file(const struct named_file *f, struct alertmanager *am,
     if (!check_readable(f))
         return false;
     config_report_init(&report, str_from(f->path));
+    check_user_references(f, check, &report.warnings);
     switch (f->kind) {
     case CONFIG_OF_EDGE:
         good = check_alertmanager(f, am, check, &report);
@@ -456,7 +455,7 @@ static int run(const struct cli_args *a)
         (files->n == 0 || stdin_has_data()))
         file_list_add(files, "/dev/stdin");
     file_list_pair(files);
-    check.contexts = check_contexts_new();
+    check.contexts = check_contexts_new(files);
     status = files->n > 0
                  ? check_files(&check)
                  : cli_fail("no files to check; pass a file as an argument or on standard input");
@@ -537,6 +536,8 @@ static const struct cli_command commands[] = {
                 "route tests are run against it. If you pass several Alertmanager files, the\n"
                 "file in the same directory is used. If there is none, a note says what was not\n"
                 "checked.\n\n"
+                "If you pass global.yml together with federation files or web configurations,\n"
+                "the command lists every standby step and login that names an unknown user.\n\n"
                 "Each problem is printed with its file name and line number. Errors always\n"
                 "cause exit status 1. Warnings describe valid settings that produce a wrong\n"
                 "result, such as a route that no alert can reach, and cause exit status 1\n"

@@ -10,7 +10,6 @@
 #include "common/io/sys/files.h"
 #include "common/io/sys/template_files.h"
 #include "common/io/sys/zoneinfo.h"
-#include "edge/core/config/config.h"
 #include "global/core/config/logins.h"
 #include "global/core/config/oncall_coverage_check.h"
 #include "global/io/config_loader.h"
@@ -274,7 +273,9 @@ struct context {
 };
 
 struct check_contexts {
-    struct context on_disk, substituted;
+    struct context on_disk, substituted; /* The most recently used ones. */
+    size_t named_n;
+    struct context named[]; /* One for each file of the command. */
 };
 
 static void context_clear(struct context *x)
@@ -285,15 +286,20 @@ static void context_clear(struct context *x)
     arena_free(x->arena);
 }
 
-struct check_contexts *check_contexts_new(void)
+struct check_contexts *check_contexts_new(const struct file_list *files)
 {
-    return xcalloc(1, sizeof(struct check_contexts));
+    struct check_contexts *all = xcalloc(1, sizeof(*all) + files->n * sizeof(all->named[0]));
+
+    all->named_n = files->n;
+    return all;
 }
 
 void check_contexts_free(struct check_contexts *all)
 {
     context_clear(&all->on_disk);
     context_clear(&all->substituted);
+    for (size_t i = 0; i < all->named_n; i++)
+        context_clear(&all->named[i]);
     free(all);
 }
 
@@ -318,13 +324,10 @@ static void load_context(struct context *x, const struct named_file *global,
         x->ids[i] = file_id(x->l.c->files[i]->report.name.p);
 }
 
-static const struct context *cached_context(const struct named_file *global,
+static const struct context *cached_context(struct context *x, const struct named_file *global,
                                             struct config_load_options options,
                                             const struct check *check)
 {
-    struct context *x =
-        options.substitute_team.n > 0 ? &check->contexts->substituted : &check->contexts->on_disk;
-
     if (x->arena == NULL || !str_eq_c(x->path, global->path) ||
         !str_eq(x->substitute_path, options.substitute_path)) {
         context_clear(x);
@@ -342,7 +345,9 @@ static const struct context *get_context(const struct named_file *f,
                                          struct config_load_options options,
                                          const struct check *check)
 {
-    const struct context *x = cached_context(global, options, check);
+    struct check_contexts *all = check->contexts;
+    const struct context *x = cached_context(
+        options.substitute_team.n > 0 ? &all->substituted : &all->on_disk, global, options, check);
 
     if (x->errors.n == 0)
         return x;
@@ -514,28 +519,95 @@ bool check_scenarios(const struct named_file *f, const struct check *check,
     return good;
 }
 
-void check_standby_users(const struct named_file *f, const struct standby_config *standby,
-                         const struct check *check, struct error_list *warnings)
+/* ---- users that other files refer to ---- */
+
+struct user_search {
+    const char *missing_in; /* The first global.yml that lacks the user, or NULL. */
+    bool is_found;          /* Whether any global.yml has the user. */
+};
+
+static struct user_search search_user(struct str name, const struct check *check, struct arena *a)
 {
-    struct arena *a CLEARED_ARENA = arena_new(0);
-    struct named_file global;
-    const struct context *x;
+    struct user_search ret = {0};
 
-    if (standby->steps == NULL || check->files.of_kind[CONFIG_OF_GLOBAL] != 1)
-        return;
-    global = read_context(f, check, a);
-    x = cached_context(&global, (struct config_load_options){0}, check);
-    for (size_t n = 0; n < standby->steps_n && x->errors.n == 0; n++) {
-        for (size_t k = 0; k < standby->steps[n].notify_n; k++) {
-            struct str user = standby->steps[n].users[k];
+    for (size_t i = 0; i < check->files.n; i++) {
+        const struct named_file *global = &check->files.v[i];
+        const struct context *x;
 
-            if (user.n > 0 && login_owner(x->l.c, user, a).n == 0)
-                error_list_add(warnings, 0,
-                               "standby step %zu pages \"" STR_FMT
-                               "\", who is not a user in %s, so the global tier ignores their "
-                               "acknowledgements; add the user or change the step",
-                               n + 1, STR_ARG(user), global.path);
+        if (global->kind != CONFIG_OF_GLOBAL)
+            continue;
+        x = cached_context(&check->contexts->named[i], global, (struct config_load_options){0},
+                           check);
+        if (x->errors.n > 0)
+            continue;
+        if (login_owner(x->l.c, name, a).n > 0)
+            ret.is_found = true;
+        else if (ret.missing_in == NULL)
+            ret.missing_in = global->path;
+    }
+    return ret;
+}
+
+static size_t count_of(const struct yaml_node *n, enum yaml_kind kind)
+{
+    return n != NULL && n->kind == kind ? n->n : 0;
+}
+
+/* A user whom only some global.yml files lack gets a note, because the files can belong to
+ * different installations. */
+static void check_step_users(const struct yaml_node *steps, const struct check *check,
+                             struct arena *a, struct error_list *warnings)
+{
+    for (size_t n = 0; n < count_of(steps, YAML_LIST); n++) {
+        const struct yaml_node *notify = yaml_find(steps->items[n], "notify");
+
+        for (size_t k = 0; k < count_of(notify, YAML_LIST); k++) {
+            const struct yaml_node *user = yaml_find(notify->items[k], "user");
+            struct user_search s;
+
+            if (user == NULL || user->kind != YAML_SCALAR)
+                continue;
+            s = search_user(user->text, check, a);
+            if (s.missing_in != NULL)
+                (s.is_found ? error_list_add_note : error_list_add)(
+                    warnings, user->line,
+                    "standby step %zu pages \"%.70s\", who is not a user in %s, so the global tier "
+                    "ignores their acknowledgements; add the user or change the step",
+                    n + 1, user->text.p, s.missing_in);
         }
     }
-    buf_clear(&global.text);
+}
+
+/* Adds notes instead of warnings, because a login can be shared or belong to a sender. */
+static void check_logins(const struct yaml_node *map, const char *what, const struct check *check,
+                         struct arena *a, struct error_list *warnings)
+{
+    for (size_t i = 0; i < count_of(map, YAML_MAP); i++) {
+        struct user_search s = search_user(map->keys[i], check, a);
+
+        if (s.missing_in != NULL)
+            error_list_add_note(warnings, map->key_lines[i],
+                                "\"" STR_FMT "\" has a %s here, but is not a user or an account in "
+                                "%s; if this person has left, remove the entry",
+                                STR_ARG(str_sub(map->keys[i], 0, 70)), what, s.missing_in);
+    }
+}
+
+/* Reads the YAML tree instead of the loaded configuration, which has no line numbers. */
+void check_user_references(const struct named_file *f, const struct check *check,
+                           struct error_list *warnings)
+{
+    struct arena *a CLEARED_ARENA = arena_new(0);
+    struct error_list ignored;
+    struct yaml_node *root;
+
+    error_list_init(&ignored);
+    if (f->kind == CONFIG_OF_FEDERATION &&
+        yaml_parse_standard(buf_str(&f->text), a, &root, &ignored) == 0)
+        check_step_users(yaml_find(yaml_find(root, "standby"), "steps"), check, a, warnings);
+    if (f->kind == CONFIG_OF_WEB && yaml_parse(buf_str(&f->text), a, &root, &ignored) == 0) {
+        check_logins(yaml_find(root, "basic_auth_users"), "password", check, a, warnings);
+        check_logins(yaml_find(yaml_find(root, "access"), "roles"), "role", check, a, warnings);
+    }
+    error_list_clear(&ignored);
 }

@@ -11,11 +11,11 @@ bool check_team_file(const struct named_file *f, const struct check *check);
 bool check_scenarios(const struct named_file *f, const struct check *check,
                      struct config_report *report);
 
-/* Keeps the most recently loaded global.yml, so that checking many files loads it only once. */
-struct check_contexts *check_contexts_new(void);
+/* Caches each global.yml, so that checking many files loads it only once. */
+struct check_contexts *check_contexts_new(const struct file_list *files);
 void check_contexts_free(struct check_contexts *all);
 
-struct standby_config;
-/* Warns about each user in the standby steps that global.yml lacks, if that file was given too. */
-void check_standby_users(const struct named_file *f, const struct standby_config *standby,
-                         const struct check *check, struct error_list *warnings);
+/* Reports each standby step of a federation file, or each login of a web configuration file, that
+ * names a user who is unknown at the global tier. Does nothing unless global.yml was given too. */
+void check_user_references(const struct named_file *f, const struct check *check,
+                           struct error_list *warnings);
