@@ -231,7 +231,7 @@ static const struct cli_command commands[] = {
                 "\n"
                 "Examples:\n"
                 "\n"
-                "  tocsinctl simulate alertname=DiskFull team=storage --site fra1 --at 03:00\n"
+                "  tocsinctl simulate DiskFull severity=critical team=storage --at 03:00\n"
                 "  tocsinctl simulate --global.config global.yml --tests scenarios.yml",
         .sets = {CLI_SET(options), CLI_SET(cli_http_options)},
         .settings = CLI_SETTINGS_OWN,

@@ -2,6 +2,7 @@
 
 #include "common/base/json/json_fields.h"
 #include "common/base/text/time_text.h"
+#include "common/cli/lib/command_framework.h"
 #include "common/cli/lib/table.h"
 #include "global/core/preview/simulation.h"
 
@@ -124,6 +125,11 @@ void simulate_print(struct json_object *result)
 {
     struct arena *a CLEARED_ARENA = arena_new(0);
 
+    /* Only the edges know their forward matchers, so compare the alert with the default. */
+    if (strcmp(text(member(result, "labels"), "severity"), "critical") != 0)
+        cli_warn("by default, edges forward only alerts with severity=\"critical\", so this alert "
+                 "pages no one. The following result applies only if it matches forward.matchers "
+                 "in your federation file.");
     print_head(result, a);
     print_timeline(list(result, "timeline"), a);
     print_end(member(result, "end"), a);
