@@ -442,9 +442,34 @@ def test_long_help_has_every_command(run):
     assert "usage: tocsinctl COMMAND" in text and "usage: tocsinctl silence add" in text and "--duration" in text
 
 
+def listed_commands(text):
+    return re.findall(r"^  ([a-z-]+(?: [a-z-]+)*?)(?=  | [A-Z\[]|$)", text, re.M)
+
+
+def test_help_lists_the_everyday_commands_and_all_commands_on_request(run):
+    short, full = run("--help").stdout, run("help", "--all").stdout
+    assert 20 <= len(listed_commands(short)) <= 22 and '"tocsinctl help --all"' in short
+    assert {"init", "incidents ack", "silence add"} < set(listed_commands(short)) < set(listed_commands(full))
+    assert run().stdout == run("help").stdout == short
+    assert run("--help", "--all").stdout == full
+    manual = run("--help-long").stdout
+    assert manual.startswith(full) and len(listed_commands(full)) == manual.count("\nusage: tocsinctl ")
+    assert "see tocsinctl help --all" in run("frobnicate").stderr
+
+
+def test_an_action_that_selects_nothing_prints_a_warning(run, stub):
+    stub.answers["POST", "/api/v1/incidents/acts"] = (200, {"incidents": []})
+    for args in ["ack", "--yes"], ["ack"], ["resolve", "--yes", "-o", "json"]:
+        r = run("incidents", *args, "alertname=Typo")
+        assert r.returncode == 0 and r.stderr.startswith("Warning: no incidents were changed"), args
+    stub.answers["POST", "/api/v1/incidents/acts"] = (200, {"incidents": [{"id": "00ff00", "status": 200, "answer": {}}]})
+    r = run("incidents", "ack", "--yes", "alertname=DiskFull")
+    assert (r.returncode, r.stdout, r.stderr) == (0, "incident 00ff00: acknowledged\n", "")
+
+
 def test_the_manual_has_the_commands_and_options_of_help_and_no_others(run):
     manual = re.sub(r"\\f.|\\", "", open(MAN).read())
-    commands = re.findall(r"^  ([a-z-]+(?: [a-z-]+)*?)(?=  | [A-Z\[]|$)", run("--help").stdout, re.M)
+    commands = listed_commands(run("help", "--all").stdout)
     assert len(commands) > 25
     options = {"--help", "--help-long", "--version", "--name", "--no", "--completion-script-bash", "--completion-script-zsh"}
     for command in commands:

@@ -53,7 +53,7 @@ def test_switches_together_and_off(stub, am):  # noqa: F811
 
 
 def test_help_of_groups_commands_and_the_rest(am):
-    for args, words in [(["--help"], "silence import [FILE]"), (["help", "silence", "add"], "--annotation"), (["silence", "--help"], "silence expire"),
+    for args, words in [(["help", "--all"], "silence import [FILE]"), (["help", "silence", "add"], "--annotation"), (["silence", "--help"], "silence expire"),
                         (["config", "routes", "test", "-h"], "--tests FILE"), (["silence", "add", "--help"], "(default: 1h)")]:
         r = am(*args)
         assert r.returncode == 0 and words in r.stdout and r.stderr == ""
@@ -272,6 +272,7 @@ def test_a_link_named_amtool_speaks_as_amtool(tmp_path):
     r = subprocess.run([tmp_path / "amtool", "check-config", "nowhere"], capture_output=True, text=True, timeout=60)
     assert (r.returncode, r.stderr) == (1, "amtool: error: failed to validate 1 file(s)\n\n")
     for args, words in ((["alert", "--nothing"], "see amtool alert query --help"), (["--help"], "usage: amtool COMMAND "),
+                        (["--help"], "silence import [FILE]"),
                         (["--completion-script-bash"], "-F _tocsinctl amtool\n"), (["--completion-script-zsh"], "#compdef amtool\n")):
         r = subprocess.run([tmp_path / "amtool", *args], capture_output=True, text=True, timeout=60)
         assert words in r.stdout + r.stderr

@@ -48,7 +48,7 @@ def test_every_flag_of_the_daemons_is_taken(program: str, release: Release) -> N
 
 
 def test_every_command_has_its_flags(release: Release) -> None:
-    listing = run(release.programs, "tocsinctl", "--help")[1]
+    listing = run(release.programs, "tocsinctl", "help", "--all")[1]
     commands = re.findall(r"^  ([a-z][a-z-]*(?: [a-z]+)*)(?: [\[A-Z].*)?(?:  .*)?$", listing, re.MULTILINE)
     assert len(commands) > 20
     for command in commands:

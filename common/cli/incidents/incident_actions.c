@@ -271,6 +271,9 @@ static int change_matching(const struct cli_http *http, const struct cli_args *a
         else if (rc == 0 && print_results(http, v, list, action_body) != 0)
             rc = 1;
     }
+    if (rc == 0 && json_object_array_length(list != NULL ? list : only) == 0)
+        cli_warn("no incidents were changed, because none match or the action does not apply to "
+                 "them; check your selection with \"tocsinctl incidents list\"");
     cli_response_clear(&shown);
     cli_response_clear(&response);
     return rc < 0 ? cli_fail("%s", err.text) : rc;

@@ -228,6 +228,11 @@ static const char *next_given(const struct cli_args *a, const char *name, size_t
     return NULL;
 }
 
+bool cli_has_option(const struct cli_args *a, const char *name)
+{
+    return find_option(a->command, str_from(name), '\0') != NULL;
+}
+
 static const char *default_of(const struct cli_args *a, const char *name)
 {
     const struct cli_option *o = find_option(a->command, str_from(name), '\0');
@@ -256,7 +261,7 @@ const char *cli_get_given(const struct cli_args *a, const char *name)
     const char *value, *last = NULL;
     size_t at = 0;
 
-    assert(find_option(a->command, str_from(name), '\0') != NULL);
+    assert(cli_has_option(a, name));
     while ((value = next_given(a, name, &at)) != NULL)
         last = value;
     return last;

@@ -223,19 +223,23 @@ static int unknown_command(const struct line *l)
     if (similar.n > 0)
         return cli_fail("unknown command \"%s%s%s\"; did you mean \"" STR_FMT "\"?", l->name, space,
                         l->word, STR_ARG(similar));
-    return cli_fail("unknown command \"%s%s%s\"; see %s %s%s--help", l->name, space, l->word,
-                    cli_program(), l->name, space);
+    return cli_fail("unknown command \"%s%s%s\"; see %s %s%s", l->name, space, l->word,
+                    cli_program(), l->name, l->name[0] != '\0' ? " --help" : "help --all");
 }
 
 static int no_command(const struct line *l)
 {
+    bool all = invoked_as_amtool; /* amtool's help lists all of its commands. */
+
     if (l->name[0] != '\0' && (l->word == NULL || l->help))
         return cli_help_group(l->tables, l->tables_n, l->name) && l->help ? 0 : 1;
     if (l->word != NULL)
         return unknown_command(l);
-    return l->rest_n > 0 && !l->help
-               ? cli_fail("no command specified; see %s --help", cli_program())
-               : cli_help_all(l->tables, l->tables_n);
+    if (l->rest_n > 0 && !l->help)
+        return cli_fail("no command specified; see %s --help", cli_program());
+    for (int i = 0; i < l->rest_n; i++)
+        all |= strcmp(l->rest[i], "--all") == 0;
+    return cli_help_list(l->tables, l->tables_n, all);
 }
 
 static bool is_one_of(const char *word, const char *const *words, size_t n)

@@ -104,6 +104,7 @@ extern const struct cli_table cli_alert, cli_silence, cli_check_config, cli_conf
 const char *cli_get(const struct cli_args *a, const char *name);
 /* Returns the option's last value on the command line, ignoring settings and defaults. */
 const char *cli_get_given(const struct cli_args *a, const char *name);
+bool cli_has_option(const struct cli_args *a, const char *name);
 /* Returns whether a switch (--name or --no-name) is on. */
 bool cli_on(const struct cli_args *a, const char *name);
 /* Iterates over the values of a repeatable option. Start with *at = 0. Returns NULL after the last
@@ -124,8 +125,9 @@ void cli_warn(const char *fmt, ...) PRINTF_LIKE(1, 2); /* Prints "Warning: …" 
 enum cli_color { CLI_PLAIN, CLI_RED, CLI_YELLOW, CLI_GREEN, CLI_BOLD };
 const char *cli_color(enum cli_color c);
 
-/* Prints the usage and the list of commands. The help functions are in help.c. */
-int cli_help_all(const struct cli_table *const *tables, size_t tables_n);
+/* Prints the usage and lists either all commands or the everyday ones. The help functions are in
+ * help.c. */
+int cli_help_list(const struct cli_table *const *tables, size_t tables_n, bool all);
 /* Prints the list of commands, the topics that apply to all commands, and the full help of every
  * command. */
 int cli_help_long(const struct cli_table *const *tables, size_t tables_n);

@@ -79,7 +79,15 @@ static const char general_help[] =
     "  eval \"$(tocsinctl --completion-script-bash)\"\n\n"
     "Exit status:\n\n"
     "The exit status is 0 on success and 1 on failure. The \"plan\" command exits\n"
-    "with status 2 if it finds a change.";
+    "with status 2 if it finds a change. The \"status\" command exits like a\n"
+    "monitoring plugin, with 0 for OK, 1 for a warning, 2 for a critical problem\n"
+    "and 3 for an unknown result.";
+
+/* The commands that --help lists. */
+static const char everyday[] =
+    "alert query,silence query,silence add,silence expire,maintenance add,incidents list,"
+    "incidents show,incidents create,incidents ack,incidents snooze,incidents resolve,oncall,"
+    "schedule override,test-page,simulate,plan,status,explain,init,check-config,login";
 
 /* Headings of the command list. A command belongs to the section that lists the first word of its
  * name, and otherwise to the last section. */
@@ -89,7 +97,7 @@ static const struct {
     {"Alerts and silences", "alert silence maintenance heartbeats sender"},
     {"Incidents", "incidents digest"},
     {"Teams and on-call schedules", "teams oncall schedule test-page simulate plan report"},
-    {"Status and troubleshooting", "explain history audit duplicates latency sites cluster"},
+    {"Status and troubleshooting", "status explain history audit duplicates latency sites cluster"},
     {"Setup and configuration", "init check-config config config-reference config-schema template "
                                 "receivers hash-password capacity"},
     {"Logins and API tokens", "login logout whoami token"},
@@ -98,17 +106,24 @@ static const struct {
     {"Other commands", ""},
 };
 
+static bool is_listed(const char *list, char separator, struct str name)
+{
+    struct str rest = str_from(list), item;
+
+    while (rest.n > 0 && str_split(&rest, separator, &item)) {
+        if (str_eq(item, name))
+            return true;
+    }
+    return false;
+}
+
 static size_t section_of(const struct cli_command *c)
 {
     struct str name = str_from(c->name), first = str_sub(name, 0, str_find_char(name, ' '));
 
     for (size_t s = 0; s + 1 < ARRAY_SIZE(sections); s++) {
-        struct str words = str_from(sections[s].words), word;
-
-        while (words.n > 0 && str_split(&words, ' ', &word)) {
-            if (str_eq(word, first))
-                return s;
-        }
+        if (is_listed(sections[s].words, ' ', first))
+            return s;
     }
     return ARRAY_SIZE(sections) - 1;
 }
@@ -213,25 +228,28 @@ bool cli_help_group(const struct cli_table *const *tables, size_t tables_n, cons
     return found;
 }
 
-static void help_section(const struct cli_table *const *tables, size_t tables_n, size_t section)
+static void help_section(const struct cli_table *const *tables, size_t tables_n, size_t section,
+                         bool all)
 {
     bool found = false;
 
     for (size_t t = 0; t < tables_n; t++) {
         for (size_t i = 0; i < tables[t]->n; i++) {
-            if (section_of(&tables[t]->commands[i]) != section)
+            const struct cli_command *c = &tables[t]->commands[i];
+
+            if (section_of(c) != section || !(all || is_listed(everyday, ',', str_from(c->name))))
                 continue;
             if (!found)
                 printf("\n%s:\n", sections[section].title);
             found = true;
-            help_summary(&tables[t]->commands[i]);
+            help_summary(c);
         }
     }
 }
 
 int cli_help_long(const struct cli_table *const *tables, size_t tables_n)
 {
-    cli_help_all(tables, tables_n);
+    cli_help_list(tables, tables_n, true);
     printf("\n%s\n", general_help);
     for (size_t t = 0; t < tables_n; t++) {
         for (size_t i = 0; i < tables[t]->n; i++) {
@@ -242,7 +260,7 @@ int cli_help_long(const struct cli_table *const *tables, size_t tables_n)
     return 0;
 }
 
-int cli_help_all(const struct cli_table *const *tables, size_t tables_n)
+int cli_help_list(const struct cli_table *const *tables, size_t tables_n, bool all)
 {
     const char *program = cli_program();
 
@@ -250,10 +268,13 @@ int cli_help_all(const struct cli_table *const *tables, size_t tables_n)
            "Command-line client for tocsin-edge, tocsin-global and Alertmanager.\n",
            program);
     for (size_t s = 0; s < ARRAY_SIZE(sections); s++)
-        help_section(tables, tables_n, s);
+        help_section(tables, tables_n, s, all);
+    if (!all)
+        printf("\nThese are the everyday commands. Run \"%s help --all\" to list all commands.\n",
+               program);
     printf("\nRun \"%s COMMAND --help\" for help with a command. Run\n"
-           "\"%s --help-long\" for all commands and for general topics, such as\n"
-           "connecting to a node, time formats and config files.\n",
+           "\"%s --help-long\" for the complete manual, including how to connect\n"
+           "to a node, time formats and config files.\n",
            program, program);
     return 0;
 }
