@@ -334,7 +334,7 @@ def test_a_released_deployment_is_upgraded_restored_and_removed(bare, new, hosts
         wait_for("the page", PATIENCE_S, lambda: pages_of(receiver, "Drill"))
         drill = next(i for i in incidents(client) if "Drill" in i)[0]
         client.run(f"tocsinctl incidents ack {drill}")
-        silence = client.run("tocsinctl --alertmanager.url=http://e1.fra1.example.org:9093 silence add alertname=Muted --comment=x").strip()
+        silence = client.run("tocsinctl --alertmanager.url=http://e1.fra1.example.org:9093 silence add Muted --comment=x").split()[0]
 
         for host in d.edges + d.globals:
             kind = "tocsin-global" if host in d.globals else "tocsin-edge"
@@ -573,7 +573,7 @@ def test_takes_the_place_of_debians_alertmanagers_and_gives_it_back(bare, new, h
         for host in hosts:
             assert muted in host.run("tocsinctl --alertmanager.url=http://localhost:9093 silence query -q")
             assert "imported an Alertmanager data file" in host.log("tocsin-edge")
-        later = hosts[1].run("tocsinctl --alertmanager.url=http://localhost:9093 silence add alertname=Later --comment=x").strip()
+        later = hosts[1].run("tocsinctl --alertmanager.url=http://localhost:9093 silence add alertname=Later --comment=x").split()[0]
         netns.until(time.time() + 5)
         prometheus.fire("Later")
 

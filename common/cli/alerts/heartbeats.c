@@ -108,6 +108,10 @@ static int run(const struct cli_args *a)
     return rc < 0 ? cli_fail("%s", err.text) : rc;
 }
 
+static const struct cli_option options[] = {
+    {.name = "global.url", .value = "URL", .help = "Query this global node instead of an edge"},
+};
+
 static const struct cli_command commands[] = {
     {
         .name = "heartbeats",
@@ -119,11 +123,11 @@ static const struct cli_command commands[] = {
                 "of a reported failure.\n\n"
                 "Without --alertmanager.url, the command queries the global node that is set\n"
                 "in TOCSIN_GLOBAL_URL or as global.url in tocsinctl.yml. If that file also sets\n"
-                "alertmanager.url, select the global node with an empty --alertmanager.url=.\n\n"
+                "alertmanager.url, select the global node with --global.url.\n\n"
                 "The exit status is 1 if any heartbeat is missing or any job has failed.\n\n"
                 "Example:\n"
                 "  tocsinctl heartbeats --alertmanager.url http://edge-1:9093",
-        .sets = {CLI_SET(am_options)},
+        .sets = {CLI_SET(options), CLI_SET(am_options)},
         .settings = CLI_SETTINGS_AMTOOL,
         .run = run,
     },

@@ -237,6 +237,8 @@ static int run_add(const struct cli_args *a)
         rc = silences_post(&am, body.p, NULL, &id, &status, &err);
     if (rc == 0)
         printf(STR_FMT "\n", STR_ARG(id));
+    if (rc == 0)
+        silences_print_scope(&am);
     buf_clear(&body);
     am_close(&am);
     return rc < 0 ? cli_fail("%s", err.text) : 0;
@@ -348,6 +350,11 @@ static int run_expire(const struct cli_args *a)
 
 /* --- Commands --- */
 
+static const struct cli_option scope_options[] = {
+    {.name = "all-sites", .help = "Use the global tier, whose silences apply at every site"},
+    {.name = "global.url", .value = "URL", .help = "URL of a global node; implies --all-sites"},
+};
+
 static const struct cli_option query_options[] = {
     {.name = "expired", .help = "Show expired silences instead of active and pending silences"},
     {.name = "quiet", .letter = 'q', .help = "Print only the silence IDs"},
@@ -416,7 +423,7 @@ static const struct cli_command commands[] = {
             "  tocsinctl silence query DiskFull\n"
             "  tocsinctl silence query --expired --within 1d",
         .is_group_default = true,
-        .sets = {CLI_SET(query_options), CLI_SET(am_options)},
+        .sets = {CLI_SET(query_options), CLI_SET(scope_options), CLI_SET(am_options)},
         .settings = CLI_SETTINGS_AMTOOL,
         .run = run_query,
     },
@@ -426,10 +433,12 @@ static const struct cli_command commands[] = {
         .args_max = CLI_ARGS_ANY,
         .summary = "Create a silence",
         .text = "Silences the alerts that match all of the given matchers, and prints the ID\n"
-                "of the new silence.\n\n" CLI_HELP_MATCHERS "\n\n" CLI_HELP_TIMES "\n\n"
+                "of the new silence. A silence on an edge applies only at that edge's site. To\n"
+                "silence the alerts at every site, use --all-sites.\n\n" CLI_HELP_MATCHERS
+                "\n\n" CLI_HELP_TIMES "\n\n"
                 "Example:\n"
                 "  tocsinctl silence add DiskFull node=n1 -d 2h -c \"replacing the disk\"",
-        .sets = {CLI_SET(add_options), CLI_SET(am_options)},
+        .sets = {CLI_SET(add_options), CLI_SET(scope_options), CLI_SET(am_options)},
         .settings = CLI_SETTINGS_AMTOOL,
         .run = run_add,
     },
@@ -444,7 +453,7 @@ static const struct cli_command commands[] = {
                 "ID.\n\n" CLI_HELP_TIMES "\n\n"
                 "Example:\n"
                 "  tocsinctl silence update 6f1c0a9b-2d4e-4c57-9a3b-8e5d7f012c64 --end 18:00",
-        .sets = {CLI_SET(update_options), CLI_SET(am_options)},
+        .sets = {CLI_SET(update_options), CLI_SET(scope_options), CLI_SET(am_options)},
         .settings = CLI_SETTINGS_AMTOOL,
         .run = run_update,
     },
@@ -457,7 +466,7 @@ static const struct cli_command commands[] = {
                 "that cannot be expired.\n\n"
                 "Example:\n"
                 "  tocsinctl silence expire $(tocsinctl silence query -q DiskFull)",
-        .sets = {CLI_SET(am_options)},
+        .sets = {CLI_SET(scope_options), CLI_SET(am_options)},
         .settings = CLI_SETTINGS_AMTOOL,
         .run = run_expire,
     },
@@ -474,7 +483,7 @@ static const struct cli_command commands[] = {
                 "Example:\n"
                 "  tocsinctl silence query -o json --alertmanager.url http://old:9093 > all.json\n"
                 "  tocsinctl silence import all.json --alertmanager.url http://edge-1:9093",
-        .sets = {CLI_SET(import_options), CLI_SET(am_options)},
+        .sets = {CLI_SET(import_options), CLI_SET(scope_options), CLI_SET(am_options)},
         .settings = CLI_SETTINGS_AMTOOL,
         .run = silences_run_import,
     },

@@ -1,6 +1,7 @@
 #include "common/cli/alerts/silence_common.h"
 
 #include "common/cli/lib/amtool_list_helpers.h"
+#include "common/cli/lib/table.h"
 
 static bool flag_of(struct json_object *o, const char *key, bool absent)
 {
@@ -83,6 +84,25 @@ void silences_print(const struct am *am, struct json_object *silences)
     tabbed_print(&t);
     tabbed_clear(&t);
     free((void *)v);
+}
+
+void silences_print_scope(const struct am *am)
+{
+    struct cli_response node = {0};
+
+    (void)fflush(stdout);
+    /* amtool prints only the ID. */
+    if (strcmp(cli_program(), "amtool") != 0 &&
+        cli_http_get(&am->http, "/api/tocsin/v1/node", &node, NULL) == 0) {
+        if (str_eq_c(am_text_of(node.json, "tier"), "global"))
+            table_print_line(stderr, "Silenced on the global tier, which covers all sites.");
+        else if (am_text_of(node.json, "site").n > 0)
+            table_print_line(stderr,
+                             "Silenced only at site " STR_FMT ", so other sites can still page. "
+                             "To silence at every site, add --all-sites.",
+                             STR_ARG(am_text_of(node.json, "site")));
+    }
+    cli_response_clear(&node);
 }
 
 void silences_put_postable(struct json_writer *w, struct json_object *silence, const char *id)

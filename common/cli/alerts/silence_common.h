@@ -14,6 +14,9 @@ void silences_print(const struct am *am, struct json_object *silences);
 void silences_put_matchers(struct json_writer *w, const struct matchers *m);
 /* Prints a warning to stderr for each matcher that is valid but probably unintended. */
 void silences_warn(const struct matchers *m);
+/* Prints to stderr the sites at which the server's silences apply. Prints nothing if the server is
+ * not part of a federation. */
+void silences_print_scope(const struct am *am);
 
 /* Writes a silence that came from the API as a POST body, leaving out the read-only status and
  * update time. If `id` is NULL, the body has no ID. */

@@ -153,6 +153,8 @@ static int import(const struct cli_args *a, const struct am *am, struct json_obj
     for (size_t i = 0; i < n; i++)
         fill_job(&jobs[i], json_object_array_get_idx(silences, i), cli_on(a, "force"));
     failed = run(am, jobs, n, workers);
+    if (failed < n)
+        silences_print_scope(am);
     for (size_t i = 0; i < n; i++) {
         arena_free(jobs[i].arena);
         free(jobs[i].id);

@@ -117,22 +117,36 @@ static struct str with_scheme(struct arena *a, const char *url)
     return arena_fmt(a, "http://%s", url);
 }
 
+static const char *given_global_url(const struct cli_args *a)
+{
+    return cli_has_option(a, "global.url") ? cli_get_given(a, "global.url") : NULL;
+}
+
+/* Returns whether the options select the global tier instead of an edge. The command line takes
+ * precedence over "all-sites" in a settings file. */
+static bool selects_global(const struct cli_args *a)
+{
+    if (!cli_has_option(a, "all-sites"))
+        return strcmp(a->command->name, "heartbeats") == 0 && given_global_url(a) != NULL;
+    return given_global_url(a) != NULL ||
+           (cli_on(a, "all-sites") && (cli_get_given(a, "all-sites") != NULL ||
+                                       cli_get_given(a, "alertmanager.url") == NULL));
+}
+
 /* Returns the server URL. Commands that global nodes serve in the same way as edges fall back to
- * the global URL, so that it need not be configured twice. Other commands require
- * --alertmanager.url, because a silence meant for one edge must not be applied to the whole
- * organization. */
+ * the global URL, so that it need not be configured twice. Other commands never do, because a
+ * silence meant for one edge must not be applied to the whole organization. */
 static const char *server_url(const struct cli_args *a)
 {
-    static const char *const of_both[] = {"config files", "heartbeats"};
-    const char *url = cli_get(a, "alertmanager.url"), *global = getenv("TOCSIN_GLOBAL_URL");
+    const char *url = cli_get(a, "alertmanager.url"), *global = given_global_url(a);
+    bool falls_back = strcmp(a->command->name, "config files") == 0 ||
+                      strcmp(a->command->name, "heartbeats") == 0;
 
+    if (global == NULL)
+        global = getenv("TOCSIN_GLOBAL_URL");
     if (global == NULL && a->settings != NULL)
         global = settings_find(a->settings, "global.url", CLI_SETTINGS_OWN);
-    for (size_t i = 0; i < ARRAY_SIZE(of_both) && (url == NULL || url[0] == '\0'); i++) {
-        if (strcmp(a->command->name, of_both[i]) == 0)
-            url = global;
-    }
-    return url;
+    return selects_global(a) || (falls_back && str_from(url).n == 0) ? global : url;
 }
 
 /* The login for the global tier must never be sent to an edge. */
@@ -146,15 +160,23 @@ static int use_global_login(const struct cli_args *a, struct cli_http *h, bool i
 
 int am_connect(const struct cli_args *a, struct am *am, bool check_version, struct err *err)
 {
-    const char *url = server_url(a), *file = cli_get(a, "http.config.file");
+    bool global = selects_global(a);
+    /* An http.config.file from the settings holds the login for the edge. */
+    const char *url = server_url(a),
+               *file = (global ? cli_get_given : cli_get)(a, "http.config.file");
     struct cli_http *h = &am->http;
 
+    if (global && str_from(cli_get_given(a, "alertmanager.url")).n > 0)
+        return err_set(err, -EINVAL,
+                       "--alertmanager.url cannot be combined with --all-sites or --global.url");
     if (url == NULL || url[0] == '\0')
-        return err_set(err, -EINVAL, "required flag --alertmanager.url not provided");
+        return err_set(err, -EINVAL, "%s",
+                       global ? CLI_HTTP_NO_GLOBAL
+                              : "required flag --alertmanager.url not provided");
     h->arena = am->arena;
     h->follow = true;
     if (cli_http_set_url(h, with_scheme(am->arena, url), err) < 0)
-        return err_wrap(err, "invalid --alertmanager.url \"%s\"", url);
+        return err_wrap(err, "invalid --%s.url \"%s\"", global ? "global" : "alertmanager", url);
     if (cli_http_timeout(cli_get(a, "timeout"), &h->timeout_ms, err) < 0)
         return err->code;
     h->verbose = cli_on(a, "verbose");

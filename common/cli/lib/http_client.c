@@ -195,9 +195,7 @@ static int apply_options(const struct cli_args *a, struct cli_http *h, struct er
     const char *url = find_url(a), *timeout = cli_get(a, "timeout");
 
     if (url == NULL)
-        return err_set(err, -EINVAL,
-                       "no global node specified; use --global.url, set TOCSIN_GLOBAL_URL, or set "
-                       "global.url in ~/.config/tocsin/tocsinctl.yml");
+        return err_set(err, -EINVAL, CLI_HTTP_NO_GLOBAL);
     if (cli_http_set_url(h, str_from(url), err) < 0)
         return err_wrap(err, "invalid global node URL");
     if (cli_http_timeout(timeout, &h->timeout_ms, err) < 0)

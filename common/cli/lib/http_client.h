@@ -14,6 +14,10 @@
 #define CLI_HTTP_CONNECTION_OPTIONS_N 8 /* All options except the last one, which is --output. */
 extern const struct cli_option cli_http_options[CLI_HTTP_OPTIONS_N];
 
+#define CLI_HTTP_NO_GLOBAL \
+    "no global node specified; use --global.url, set TOCSIN_GLOBAL_URL, or set global.url in " \
+    "~/.config/tocsin/tocsinctl.yml"
+
 struct cli_tls {
     const char *ca, *cert, *key; /* File paths, or NULL if not set. */
     /* Inline PEM data as an alternative to the files, or NULL. */
