@@ -4,8 +4,11 @@ import json
 import os
 import pty
 import random
+import re
 import shlex
+import socket
 import subprocess
+import textwrap
 from pathlib import Path
 
 import pytest
@@ -64,7 +67,7 @@ def test_two_sites_on_one_machine_share_an_incident(tmp_path):
         assert request(f"http://127.0.0.1:{base}/api/v1/incidents")[0] == 401
 
         second_edge = f"--alertmanager.url=http://127.0.0.1:{base + 4}"
-        silence = run(setup / "tocsinctl", "silence", "add", "alertname=Quiet", "--comment=c", "--author=a", second_edge).split()[-1]
+        silence = run(setup / "tocsinctl", "silence", "add", "alertname=Quiet", "--comment=c", "--author=a", second_edge).split()[0]
         run(setup / "tocsinctl", "alert", "add", "alertname=Quiet", "severity=critical", second_edge)
         wait_for("the silenced incident", 60, lambda: "Quiet" in run(setup / "tocsinctl", "incidents", "list"))
         wait_for("a hint for the other site", 60, lambda: f"expire {silence} --alertmanager.url=URL" in explain(setup, "Quiet"))
@@ -128,6 +131,43 @@ def test_a_user_who_comes_on_call_gets_a_handover_and_sees_the_shift(tmp_path):
         assert "cannot be combined" in run(ctl, "oncall", "--me", "--team=root", status=1)
     finally:
         run(tmp_path / "s/stop")
+
+
+def test_a_silence_states_its_scope_and_can_cover_all_sites(tmp_path):
+    base = free_port_base(5)
+    init(tmp_path / "s", "--site=fra1", "--site=ams1", f"--port-base={base}")
+    ctl, ams1, g1 = tmp_path / "s/tocsinctl", f"--alertmanager.url=http://127.0.0.1:{base + 4}", f"--global.url=http://127.0.0.1:{base}"
+    try:
+        run(tmp_path / "s/start")
+        local = subprocess.run([ctl, "silence", "add", "Local", "-c", "c"], capture_output=True, text=True, check=True)
+        assert len(local.stdout.split()) == 1 and "only at site fra1" in local.stderr and "--all-sites" in local.stderr
+        silence, scope = run(ctl, "silence", "add", "Quiet", "-c", "c", "--all-sites").splitlines()
+        assert "covers all sites" in scope
+        for edge in [], [ams1]:
+            wait_for("the silence at the edge", 60, lambda edge=edge: "Quiet" in run(ctl, "silence", "query", *edge))
+        assert run(ctl, "silence", "query", "-q", g1) == f"{silence}\n"
+        assert "longer" in run(ctl, "silence", "update", silence, "-c", "longer", "--all-sites")
+        run(ctl, "silence", "expire", silence, "--all-sites")
+        assert run(ctl, "silence", "query", "-q", "--all-sites") == ""
+        assert "cannot be combined" in run(ctl, "silence", "add", "Quiet", "-c", "c", "--all-sites", ams1, status=1)
+        assert f":{base}/api/v1/heartbeats" in run(ctl, "heartbeats", "-v", g1)
+
+        # A default in the settings applies unless the command names an edge.
+        with open(tmp_path / "s/config/tocsin/tocsinctl.yml", "a") as file:
+            file.write("all-sites: true\n")
+        assert "covers all sites" in run(ctl, "silence", "add", "Other", "-c", "c")
+        assert "only at site ams1" in run(ctl, "silence", "add", "Other", "-c", "c", ams1)
+    finally:
+        run(tmp_path / "s/stop")
+
+
+@pytest.mark.parametrize("offset", range(5))
+def test_init_rejects_a_port_that_is_in_use(tmp_path, offset):
+    base = free_port_base(5)
+    with socket.create_server(("127.0.0.1", base + offset)):
+        printed = init(tmp_path / "s", "--site=a", "--site=b", f"--port-base={base}", status=1)
+    assert f"port {base + offset} is already in use" in printed and "--port-base" in printed
+    assert os.listdir(tmp_path) == []
 
 
 def test_start_reports_a_port_that_is_in_use(tmp_path):
@@ -202,6 +242,41 @@ def test_a_setup_for_several_machines_pages_once(tmp_path):
     assert len(pages(receiver)) == 1
 
 
+def test_prometheus_scrapes_a_generated_setup_with_the_jobs_of_the_guide(tmp_path):
+    setup, port, network = tmp_path / "s", free_port_base(1), f"127.{random.randrange(1, 255)}.{random.randrange(255)}"
+    hosts, fetched = {"g1": f"{network}.1", "fra1-e1": f"{network}.2"}, Path(os.environ["FETCHED"]).absolute()
+    fetched.mkdir(parents=True, exist_ok=True)
+    run("bash", "-ec", '. deploy/lib/packages.sh; fetch_prometheus "$1"', "fetch", fetched, cwd=ROOT)
+    init(setup, "--global", hosts["g1"], "--site", f"fra1={hosts['fra1-e1']}", "--webhook", f"http://127.0.0.1:{port}/unused")
+    printed = run(TOCSINCTL, "token", "create", "prometheus", "--purpose=metrics", f"--output-file={tmp_path}/tocsin.token")
+    config = load(setup / "g1/global.yml")
+    config["access"] |= yaml.safe_load(re.search(r"^ *access:\n( .*\n)+", printed, re.MULTILINE)[0])["access"]
+    (setup / "g1/global.yml").write_text(yaml.safe_dump(config))
+    (tmp_path / "tocsin-ca.pem").write_text((setup / "pki/ca.pem").read_text())
+
+    block = re.search(r"```yaml\n( *# prometheus.yml\n.*?)```", (ROOT / "docs/operate/monitoring.md").read_text(), re.DOTALL)[1]
+    jobs = yaml.safe_load(textwrap.dedent(block).replace("/etc/prometheus", str(tmp_path)))["scrape_configs"]
+    for job, target in zip(jobs, [f"{hosts['fra1-e1']}:9093", f"{hosts['g1']}:9193"], strict=True):
+        job["static_configs"][0]["targets"] = [target]
+    (tmp_path / "prometheus.yml").write_text(yaml.safe_dump({"global": {"scrape_interval": "1s"}, "scrape_configs": jobs}))
+
+    def health():
+        status, body = request(f"http://127.0.0.1:{port}/api/v1/targets")
+        return status == 200 and [target["health"] for target in body["data"]["activeTargets"]]
+
+    processes = []
+    try:
+        for name, host in hosts.items():
+            processes.append(install_and_start(setup / name, host, tmp_path / name))
+        processes.append(subprocess.Popen([fetched / "prometheus/usr/bin/prometheus", "--config.file=prometheus.yml",
+                                           "--storage.tsdb.path=data", f"--web.listen-address=127.0.0.1:{port}"], cwd=tmp_path))
+        wait_for("both targets to be up", 90, lambda: health() == ["up", "up"])
+    finally:
+        for process in processes:
+            process.terminate()
+            process.wait()
+
+
 def answer_questions(directory, answers, status=0):
     terminal, stdin = pty.openpty()
     os.write(terminal, answers.encode())
@@ -239,13 +314,13 @@ def test_ending_the_input_writes_nothing(tmp_path):
 
 @pytest.mark.parametrize("user", ["sre", "root", "default", "page-log", "primary", "007", "Yes"])
 def test_any_valid_user_name_gives_a_valid_setup(tmp_path, user):
-    init(tmp_path / "s", f"--user={user}")
+    init(tmp_path / "s", f"--user={user}", f"--port-base={free_port_base(4)}")
     check_nodes(tmp_path / "s", "--pedantic")
     assert load(tmp_path / "s/g1/global.yml")["users"][0]["name"] == user
 
 
 def test_slack_is_a_valid_contact_method(tmp_path):
-    init(tmp_path / "s", "--slack=https://slack.example.org/services/T/B/x")
+    init(tmp_path / "s", "--slack=https://slack.example.org/services/T/B/x", f"--port-base={free_port_base(4)}")
     check_nodes(tmp_path / "s")
 
 
@@ -278,11 +353,11 @@ def test_invalid_options_write_nothing(tmp_path, args, error):
 
 def test_existing_files_are_never_overwritten(tmp_path):
     (tmp_path / "s").mkdir()
-    init(tmp_path / "s")
+    init(tmp_path / "s", f"--port-base={free_port_base(4)}")
     before = {path: path.read_bytes() for path in tmp_path.rglob("*") if path.is_file()}
     assert "never overwrites" in init(tmp_path / "s", status=1)
     assert "Not a directory" in init(tmp_path / "s/start", status=1)
-    assert "No such file" in init(tmp_path / "missing/s", status=1)
+    assert "No such file" in init(tmp_path / "missing/s", f"--port-base={free_port_base(4)}", status=1)
     assert {path: path.read_bytes() for path in tmp_path.rglob("*") if path.is_file()} == before
     assert os.listdir(tmp_path) == ["s"]
 

@@ -8,6 +8,7 @@
 #include "common/cli/lib/table.h"
 #include "common/cli/lib/text_input.h"
 
+#include <netinet/in.h>
 #include <stdlib.h>
 #include <unistd.h>
 
@@ -82,6 +83,37 @@ static int read_options(const struct cli_args *a, struct plan *p, struct err *er
     return read_contact_options(a, p, err);
 }
 
+/* Binds without listening, so that a process which starts at the same time can still use the port.
+ */
+static int check_port(unsigned port, struct err *err)
+{
+    struct sockaddr_in at = {.sin_family = AF_INET,
+                             .sin_port = htons((uint16_t)port),
+                             .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
+    int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0), one = 1, rc = 0;
+
+    if (fd < 0)
+        return err_set(err, -errno, "cannot check port %u: %s", port, strerror(errno));
+    (void)setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &one, sizeof(one));
+    if (bind(fd, (struct sockaddr *)&at, sizeof(at)) < 0 && errno == EADDRINUSE)
+        rc = err_set(err, -EADDRINUSE,
+                     "port %u is already in use on this machine; stop the process that uses it, or "
+                     "choose other ports with --port-base PORT",
+                     port);
+    (void)close(fd);
+    return rc;
+}
+
+static int check_local_ports(const struct plan *p, struct err *err)
+{
+    const struct plan_node *n;
+    int rc = check_port(p->federation_port, err);
+
+    for (size_t i = 0; rc == 0 && (n = plan_node_at(p, i)) != NULL; i++)
+        rc = check_port(n->web_port, err);
+    return rc == 0 && p->contact == CONTACT_LOG ? check_port(p->log_port, err) : rc;
+}
+
 static int make_plan(const struct cli_args *a, struct plan *p, struct err *err)
 {
     const char *port_text = cli_get(a, "port-base");
@@ -118,7 +150,7 @@ static int run_init(const struct cli_args *a)
 
     p->arena = arena;
     if (setup_check_directory(directory, &err) < 0 || make_plan(a, p, &err) < 0 ||
-        setup_write(p, directory, &err) < 0)
+        (p->local && check_local_ports(p, &err) < 0) || setup_write(p, directory, &err) < 0)
         return cli_fail("%s", err.text);
     init_next_steps(&text, p, directory);
     (void)fputs(text.p, stdout);
