@@ -56,6 +56,9 @@ static void queue_copy(struct daemon *d, const struct engine_input *in)
     if (in->kind == ENGINE_REQUEST && in->request.query.n > 0) {
         p->body = xstrndup(in->request.query.p, in->request.query.n);
         p->input.request.query = str_from(p->body);
+    } else if (in->kind == ENGINE_HEALTH && in->health.logins.names.n > 0) {
+        p->body = xstrndup(in->health.logins.names.p, in->health.logins.names.n);
+        p->input.health.logins.names.p = p->body;
     }
 }
 
@@ -141,6 +144,7 @@ static void on_health(void *arg)
                               .health = {.cert_ends_wall_ms = TIME_NEVER,
                                          .ca_ends_wall_ms = TIME_NEVER,
                                          .crl_ends_wall_ms = TIME_NEVER}};
+    struct buf names CLEARED = BUF_EMPTY;
     struct store_stats store;
 
     if (d->uplink_tls != NULL) {
@@ -164,6 +168,9 @@ static void on_health(void *arg)
     d->health_mono_ms = loop_now(d->loop).mono_ms + DAEMON_HEALTH_MS;
     loop_timer_set(&d->health, d->health_mono_ms);
     web_health_get(d, &in.health);
+    local_logins_add_names(web_config_logins(d->web), &names);
+    in.health.logins =
+        (struct engine_logins){buf_str(&names), local_logins_hash(web_config_logins(d->web))};
     daemon_step(d, &in);
 }
 

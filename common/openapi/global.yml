@@ -793,8 +793,10 @@ paths:
     get:
       operationId: listTeamFiles
       tags: [Sites and teams]
-      summary: List team files and user files with their state
+      summary: List team files and user files with their state, and all files that differ between nodes
       x-permission: view
+      parameters:
+        - {name: files, in: query, description: "If false, the `files` list is empty.", schema: *boolean}
       responses:
         <<: *rejections
         200:
@@ -808,7 +810,19 @@ paths:
                   v: *v
                   node: *text
                   globals: *globals
-                  differing: {type: integer, description: The number of files that differ between the reachable global nodes.}
+                  differing: {type: integer, description: The number of team files and user files that differ between the reachable global nodes.}
+                  differences:
+                    type: array
+                    items:
+                      type: object
+                      required: [file, description, since]
+                      properties: {file: *text, team: *text, site: *text, group: *text, description: *text, since: *time}
+                  not_compared:
+                    type: array
+                    items:
+                      type: object
+                      required: [node]
+                      properties: {node: *text, site: *text, group: *text}
                   files:
                     type: array
                     items:

@@ -1,10 +1,12 @@
-/* Shows the state of a team file on the global nodes. */
-import { element, link } from "./page.js";
-import { badge, padded, panel } from "./ui.js";
+/* Shows the state of a team file on the global nodes, and the files that differ between nodes. */
+import { callApi, element, link } from "./page.js";
+import { when } from "./times.js";
+import { badge, padded, panel, table } from "./ui.js";
 
 /**
  * @typedef {{node: string, url: string, state: string, differs: boolean, error: string}} FileOnNode
  * @typedef {{name: string, nodes: FileOnNode[]}} TeamFile The first node is the node that serves the view.
+ * @typedef {{file: string, site: string, group: string, description: string, since: string}} Difference
  */
 
 /** @type {Map<string, [text: string, tone: import("./ui.js").Tone, consequence: string]>} The worst state comes first. */
@@ -58,4 +60,39 @@ export function filePanel(team, file) {
       n.error && element("p", { class: "text file-error" }, n.error),
       consequence ? element("small", {}, consequence) : "");
   }))]);
+}
+
+const DIFFERENCES_SHOWN_MAX = 50;
+
+/** @param {{site: string, group: string}} place */
+function placeName({ site, group }) {
+  if (!site) return "global tier";
+  return group === "main" ? site : `${site}/${group}`;
+}
+
+/**
+ * Returns a panel with the files that differ and the nodes that were not compared, or nothing if there are none.
+ * @returns {Promise<HTMLElement[]>}
+ */
+export async function differencesPanel() {
+  /** @type {{differences?: Difference[], not_compared?: {node: string, site: string, group: string}[]}} */
+  const { differences = [], not_compared: skipped = [] } = await callApi("api/v1/team-files?files=false");
+  /** @type {HTMLElement[]} */
+  const content = [];
+  if (differences.length) {
+    content.push(table("Configuration differences", [
+      { name: "File", kind: "primary", cell: d => element("code", {}, d.file) },
+      { name: "Location", cell: placeName },
+      { name: "Nodes", cell: d => d.description },
+      { name: "Since", cell: d => when(d.since) },
+    ], differences.slice(0, DIFFERENCES_SHOWN_MAX), d => ({ "data-key": `${d.site}/${d.group}/${d.file}` })),
+    padded(element("p", {}, differences.length > DIFFERENCES_SHOWN_MAX ? `Showing ${DIFFERENCES_SHOWN_MAX} of ${differences.length} files. ` : "",
+      "Deploy the same configuration to these nodes, and reload them.")));
+  }
+  if (skipped.length) {
+    const names = skipped.slice(0, DIFFERENCES_SHOWN_MAX).map(n => `${n.node} (${placeName(n)})`).join(", ");
+    content.push(padded(element("p", { class: "soft" }, "These nodes were not compared, because they run another release or have not reported yet: ",
+      names, skipped.length > DIFFERENCES_SHOWN_MAX ? ` and ${skipped.length - DIFFERENCES_SHOWN_MAX} more.` : ".")));
+  }
+  return content.length ? [panel("Configuration differences", content)] : [];
 }

@@ -3,7 +3,7 @@ import { loadOpenCounts, openCountLinks } from "./open_counts.js";
 import { callApi, count, element } from "./page.js";
 import { contactWarnings, recipients, teamLink } from "./paging_text.js";
 import { simulator, simulatorTabs, wantsSimulator } from "./simulator.js";
-import { fileBadge } from "./team_files.js";
+import { differencesPanel, fileBadge } from "./team_files.js";
 import { when } from "./times.js";
 import { emptyState, heading, searchBox, table } from "./ui.js";
 
@@ -83,11 +83,12 @@ export async function teams(asked) {
     return [heading("Teams", { about: ["Check which team owns an alert, and who is paged for it."] }), tabs, ...parts];
   }
   const filter = { search: asked.get("search") || "", below: asked.get("below") || "" }, offset = asked.get("offset") || "0";
-  /** @type {[Tree, import("./open_counts.js").OpenCounts]} */
-  const [tree, counts] = await Promise.all([callApi(`api/v1/team-tree?${new URLSearchParams({ ...filter, offset })}`), loadOpenCounts()]);
+  /** @type {[Tree, import("./open_counts.js").OpenCounts, HTMLElement[]]} */
+  const [tree, counts, differences] = await Promise.all([callApi(`api/v1/team-tree?${new URLSearchParams({ ...filter, offset })}`), loadOpenCounts(),
+    differencesPanel()]);
   const about = `${count(tree.matching, filter.search ? "matching team" : "team")}${filter.below && ` below ${filter.below}`}`;
   document.title = "Teams";
-  return [heading("Teams", { about: [about], actions: [searchForm(filter.search)] }), tabs,
+  return [heading("Teams", { about: [about], actions: [searchForm(filter.search)] }), tabs, ...differences,
     tree.teams.length ? teamTable(tree.teams, counts, filter.search ? Infinity : 0)
       : emptyState("search", "No teams found", element("a", { href: "#/teams" }, "Show all teams")),
     ...pageLinks(tree, filter, Number(offset))];

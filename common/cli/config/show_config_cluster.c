@@ -12,6 +12,7 @@
 
 #include <arpa/inet.h>
 #include <stdio.h>
+#include <stdlib.h>
 
 /* Fetches /status and passes the response to `print`. */
 static int run_status(const struct cli_args *a,
@@ -104,13 +105,32 @@ static int print_files(const struct am *am, struct json_object *files)
     return is_applied ? status : FILES_REJECTED;
 }
 
+/* Without --alertmanager.url, am_start connects to TOCSIN_GLOBAL_URL with the saved login. */
+static int connect_for_files(const struct cli_args *a, struct am *ret, struct err *err)
+{
+    const char *global = cli_get_given(a, "global.url"),
+               *edge = cli_get_given(a, "alertmanager.url");
+    struct cli_args without_edge = *a;
+
+    if (global == NULL)
+        return am_start(a, ret, err);
+    if (edge != NULL && edge[0] != '\0')
+        return err_set(err, -EINVAL, "use either --global.url or --alertmanager.url, not both");
+    (void)setenv("TOCSIN_GLOBAL_URL", global, 1);
+    for (size_t i = 0; i < a->given_n; i++) {
+        if (strcmp(a->given[i].option->name, "global.url") == 0)
+            without_edge.given[i] = (struct cli_given){&am_options[0], ""};
+    }
+    return am_start(&without_edge, ret, err);
+}
+
 static int run_files(const struct cli_args *a)
 {
     struct cli_response response = {0};
     struct json_object *files = NULL;
     struct err err;
     struct am am;
-    int rc = am_start(a, &am, &err);
+    int rc = connect_for_files(a, &am, &err);
 
     if (rc < 0)
         return cli_fail("%s", err.text);
@@ -285,6 +305,10 @@ static int run_cluster(const struct cli_args *a)
 
 static const struct cli_option show_options[] = {CONFIG_FILE};
 
+static const struct cli_option files_options[] = {
+    {.name = "global.url", .value = "URL", .help = "URL of a global node, such as https://g1:9193"},
+};
+
 static const struct cli_option test_options[] = {
     CONFIG_FILE,
     {.name = "verify.receivers",
@@ -315,19 +339,20 @@ static const struct cli_command config_commands[] = {
                 "configuration files. If a file is unreadable or invalid, the node keeps\n"
                 "using the previous version. In that case, the command shows why and since\n"
                 "when the file has failed to load, and exits with status 1.\n\n"
-                "On a global node, the command also compares the team files and user files of\n"
-                "all global nodes. A file's state is current, last_good (rejected, and its last\n"
-                "good version is active), not_loaded (rejected, with no usable earlier version)\n"
-                "or absent (not in that node's configuration). If there are more than 20 files,\n"
-                "only the first 20 with problems are listed, unless you use -o extended or\n"
-                "-o json. The exit status is 1 if any node has rejected a file. Otherwise, it is\n"
-                "2 if the nodes have different versions or another node cannot be checked.\n\n"
-                "Without --alertmanager.url, the command queries the global node that is set\n"
-                "in TOCSIN_GLOBAL_URL or as global.url in tocsinctl.yml. If that file also sets\n"
-                "alertmanager.url, select the global node with an empty --alertmanager.url=.\n\n"
-                "Example:\n"
+                "On a global node, the command also lists every file that differs between the\n"
+                "global nodes, or between the edges of a group. The state of a team file or user\n"
+                "file is current, last_good (rejected, and its last good version is active),\n"
+                "not_loaded (rejected, with no usable earlier version) or absent (not in that\n"
+                "node's configuration). If there are more than 20 such files, only the first 20\n"
+                "with problems are listed, unless you use -o extended or -o json. The exit\n"
+                "status is 1 if any node has rejected a file. Otherwise, it is 2 if a file\n"
+                "differs or another node's team files cannot be checked.\n\n"
+                "Without a URL option, the command queries alertmanager.url in tocsinctl.yml.\n"
+                "If that is not set, it queries TOCSIN_GLOBAL_URL or global.url.\n\n"
+                "Examples:\n"
+                "  tocsinctl config files --global.url https://g1:9193\n"
                 "  tocsinctl config files --alertmanager.url http://edge-1:9093",
-        .sets = {CLI_SET(am_options)},
+        .sets = {CLI_SET(files_options), CLI_SET(am_options)},
         .settings = CLI_SETTINGS_AMTOOL,
         .run = run_files,
     },

@@ -4,6 +4,7 @@
 #include "common/base/vec.h"
 #include "common/cli/lib/discovered_node.h"
 #include "common/cli/lib/table.h"
+#include "common/core/model/cert_identity.h"
 
 #define PATH "/api/v1/team-files"
 #define FILES_SHOWN_MAX 20 /* Without -o extended. */
@@ -319,6 +320,67 @@ static void print_text(const struct survey *s, bool is_extended)
     }
 }
 
+/* ---- the other configuration files, which the first node compares ---- */
+
+static struct str place_of(struct json_object *o, struct arena *a)
+{
+    struct str site = am_text_of(o, "site"), group = am_text_of(o, "group");
+
+    if (site.n == 0)
+        return STR("global tier");
+    return str_eq_c(group, IDENTITY_GROUP_DEFAULT)
+               ? site
+               : arena_fmt(a, STR_FMT "/" STR_FMT, STR_ARG(site), STR_ARG(group));
+}
+
+static void add_finding(struct json_object *list, struct json_object *o, const char *name_key,
+                        struct str kind)
+{
+    struct json_object *entry = add_entry(list, am_text_of(o, name_key), kind, STR_EMPTY);
+    static const char *const keys[] = {"site", "group", "description", "since"};
+
+    for (size_t i = 0; i < ARRAY_SIZE(keys); i++)
+        put_text(entry, keys[i], am_text_of(o, keys[i]));
+}
+
+/* Returns the number of differences. */
+static size_t report_differences(const struct am *am, struct json_object *response,
+                                 struct json_object *json_list)
+{
+    struct json_object *differences = NULL, *uncompared = NULL;
+    size_t n = 0;
+
+    if (JSON_GET(response, NULL, INTO_ARRAY("differences", &differences),
+                 INTO_ARRAY("not_compared", &uncompared)) < 0 ||
+        differences == NULL)
+        return 0;
+    if (am->output != AM_JSON)
+        (void)printf("\n");
+    JSON_EACH (differences, it) {
+        if (am_text_of(it.o, "team").n > 0)
+            continue;
+        n++;
+        if (am->output == AM_JSON)
+            add_finding(json_list, it.o, "file", STR("difference"));
+        else
+            table_print_line(stdout, "Different " STR_FMT " (" STR_FMT "): " STR_FMT,
+                             STR_ARG(am_text_of(it.o, "file")), STR_ARG(place_of(it.o, am->arena)),
+                             STR_ARG(am_text_of(it.o, "description")));
+    }
+    if (n == 0 && am->output != AM_JSON)
+        (void)printf("Main files, templates and logins: no differences between running nodes.\n");
+    JSON_EACH (uncompared, it) {
+        if (am->output == AM_JSON)
+            add_finding(json_list, it.o, "node", STR("not_compared"));
+        else
+            table_print_line(stdout,
+                             "Not compared: " STR_FMT " (" STR_FMT
+                             "), which runs another release or has not reported yet",
+                             STR_ARG(am_text_of(it.o, "node")), STR_ARG(place_of(it.o, am->arena)));
+    }
+    return n;
+}
+
 int team_files_report(const struct am *am, struct json_object *json_list)
 {
     struct survey s = {.arena = am->arena};
@@ -329,6 +391,8 @@ int team_files_report(const struct am *am, struct json_object *json_list)
         add_json(&s, json_list);
     else if (s.files.n + s.unreachable_n > 0)
         print_text(&s, am->output == AM_EXTENDED);
+    if (s.nodes.v[0].failure.n == 0)
+        s.differing_n += report_differences(am, s.nodes.v[0].response.json, json_list);
     VEC_EACH (&s.nodes, struct node, node)
         cli_response_clear(&node->response);
     VEC_CLEAR(&s.nodes);

@@ -72,3 +72,28 @@ void web_user_tag(const struct web_user *u, const char *purpose, char ret[PASSWO
     hmac_sha256(u->hash, buf_str(&text), mac);
     hex_text(mac, PASSWORD_TAG_N / 2, ret);
 }
+
+void local_logins_add_names(const struct local_logins *local, struct buf *b)
+{
+    for (size_t i = 0; i < local->users_n; i++)
+        buf_add_fmt(b, STR_FMT "\n", STR_ARG(local->users[i].name));
+    for (size_t i = 0; local->access != NULL && i < local->access->roles_n; i++) {
+        if (local_logins_find(local, local->access->roles[i].login) == NULL)
+            buf_add_fmt(b, STR_FMT "\n", STR_ARG(local->access->roles[i].login));
+    }
+}
+
+uint64_t local_logins_hash(const struct local_logins *local)
+{
+    const struct edge_access *access = local->access;
+    uint64_t hash = access != NULL ? 2 + access->default_role : 1;
+
+    for (size_t i = 0; i < local->users_n; i++)
+        hash += xxh64(local->users[i].name.p, local->users[i].name.n, 0);
+    for (size_t i = 0; access != NULL && i < access->roles_n; i++)
+        hash +=
+            xxh64(access->roles[i].login.p, access->roles[i].login.n, 1 + access->roles[i].role);
+    for (size_t i = 0; access != NULL && i < access->tokens.n; i++)
+        hash += xxh64(access->tokens.v[i].user.p, access->tokens.v[i].user.n, 0);
+    return hash;
+}

@@ -1,6 +1,7 @@
 #include "common/core/config/am_config.h"
 
 #include "common/base/text/text_encoding.h"
+#include "common/core/config/config_hashes.h"
 
 #include <errno.h>
 
@@ -116,8 +117,10 @@ int am_config_parse(struct str text, enum matcher_mode mode, struct am_config **
     if (text_file_decode(text, tree, &c->original, &line, NULL) < 0)
         c->original = text;
     c->original = arena_str(arena, c->original);
-    if (config_report_parse(report, text, false, tree, &root) == 0)
+    if (config_report_parse(report, text, false, tree, &root) == 0) {
+        c->content_hash = config_content_hash(root);
         load(&l, root, c);
+    }
     arena_free(tree);
     config_report_sort(report);
     if (report->errors.n > 0) {

@@ -11,7 +11,8 @@
 #include "common/core/schema/diagnostics.h"
 
 struct am_config {
-    struct str original; /* Original text of the file. */
+    struct str original;   /* Original text of the file. */
+    uint64_t content_hash; /* See config_content_hash. */
     struct am_global global;
     struct receivers receivers;
     const struct route *root;

@@ -61,8 +61,20 @@ struct engine_output engine_step(struct engine *e, const struct engine_input *in
                                  struct arena *arena)
 {
     struct out out = {.engine = e, .arena = arena};
+    void *old_names = NULL;
+    struct engine_input copy;
 
+    if (in->kind == ENGINE_HEALTH) {
+        struct str names = in->health.logins.names;
+
+        old_names = writable(e->logins.names.p);
+        copy = *in;
+        copy.health.logins.names.p = xstrndup(names.n > 0 ? names.p : "", names.n);
+        e->logins = copy.health.logins;
+        in = &copy;
+    }
     out.o.wake_mono_ms = e->ops->step(e, in, &out);
+    free(old_names);
     if (out.o.rows_n > 0) {
         out.o.txn = e->next_txn++;
         if (out.soon_n == out.o.rows_n)
@@ -73,8 +85,10 @@ struct engine_output engine_step(struct engine *e, const struct engine_input *in
 
 void engine_free(struct engine *e)
 {
-    if (e != NULL)
-        e->ops->free(e);
+    if (e == NULL)
+        return;
+    free(writable(e->logins.names.p));
+    e->ops->free(e);
 }
 
 uint64_t engine_digest(const struct engine *e)
@@ -85,6 +99,11 @@ uint64_t engine_digest(const struct engine *e)
 struct arena *out_arena(struct out *out)
 {
     return out->arena;
+}
+
+const struct engine_logins *out_logins(const struct out *out)
+{
+    return &out->engine->logins;
 }
 
 void out_reply(struct out *out, const struct engine_reply *reply)

@@ -178,6 +178,13 @@ struct engine_import {
     bool last; /* True for the last chunk of the file. */
 };
 
+/* The logins in this node's web configuration file. */
+struct engine_logins {
+    /* The local accounts and the logins in `access.roles`, each followed by a line break. */
+    struct str names;
+    uint64_t hash; /* See local_logins_hash. It is 0 before the first ENGINE_HEALTH input. */
+};
+
 /* Health status of this node. Expiry times are wall-clock times, or TIME_NEVER if not
  * applicable. */
 struct engine_health {
@@ -190,6 +197,8 @@ struct engine_health {
     bool authentication_removed;
     /* Describes a sender whose alerts are being rejected, or "" if there is none. */
     char alerts_rejected[256];
+    /* engine_step copies the names, so they stay valid until the next ENGINE_HEALTH input. */
+    struct engine_logins logins;
 };
 
 enum cluster_event {
@@ -392,6 +401,7 @@ struct engine {
     uint64_t next_send_id;
     /* ROW_KIND mask of the kinds whose rows do not have to be restored in key order. */
     uint64_t any_order_kinds;
+    struct engine_logins logins; /* From the last ENGINE_HEALTH input. Owns the names. */
 };
 
 /* Builds the output of the current step. The out_* functions copy their arguments into the arena
@@ -407,6 +417,7 @@ struct engine_ops {
 
 /* Returns the step's arena, for strings that the output borrows. */
 struct arena *out_arena(struct out *out);
+const struct engine_logins *out_logins(const struct out *out);
 
 /* Adds a reply. The body and the header values are borrowed, so they must be static or allocated in
  * out_arena. The same applies to the body of out_reply_json. */

@@ -18,8 +18,16 @@ static void load_federation(struct edge_config *c, struct str text, enum matcher
     struct yaml_node *root;
 
     c->federation = ARENA_NEW(c->arena, struct federation_config);
-    if (config_report_parse(report, text, true, tree, &root) == 0)
+    if (config_report_parse(report, text, true, tree, &root) == 0) {
+        uint32_t defaults = (uint32_t)template_set_hash(c->templates);
+
         federation_load(&l, root, c->am, c->federation);
+        c->federation->hashes = (struct config_hashes){
+            {[CONFIG_PART_RELEASE] = defaults,
+             [CONFIG_PART_MAIN] = c->am != NULL ? (uint32_t)c->am->content_hash : 0,
+             [CONFIG_PART_FEDERATION] = (uint32_t)config_content_hash(root),
+             [CONFIG_PART_TEMPLATES] = defaults}};
+    }
     c->watch = c->federation->watch;
     arena_free(tree);
     config_report_sort(report);
@@ -86,6 +94,8 @@ void edge_config_set_templates(struct edge_config *c, struct template_set *set)
 {
     template_set_free(c->templates);
     c->templates = set;
+    if (c->federation != NULL)
+        c->federation->hashes.of[CONFIG_PART_TEMPLATES] = (uint32_t)template_set_hash(set);
 }
 
 struct edge_config *edge_config_ref(struct edge_config *c)

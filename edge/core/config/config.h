@@ -4,6 +4,7 @@
 #pragma once
 
 #include "common/core/config/am_config.h"
+#include "common/core/config/config_hashes.h"
 #include "common/core/monitoring/heartbeat_monitors_load.h"
 #include "common/core/monitoring/snitch.h"
 #include "common/core/schema/node_list_load.h"
@@ -92,6 +93,7 @@ struct federation_config {
     size_t fallbacks_n;
     struct watch_config watch;
     struct standby_config standby;
+    struct config_hashes hashes; /* Of the edge's whole configuration, except for the logins. */
 };
 
 struct edge_config {

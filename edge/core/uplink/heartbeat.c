@@ -32,9 +32,11 @@ static void write_globals(const struct uplink *u, size_t i, struct now now, stru
 static void send_heartbeat(struct uplink *u, struct uplink_node *n, size_t i, struct now now,
                            struct out *out)
 {
+    struct config_hashes hashes = u->config->hashes;
     struct json_writer w;
     struct buf b;
 
+    hashes.of[CONFIG_PART_LOGINS] = (uint32_t)out_logins(out)->hash;
     uplink_open_body(u, &b, &w);
     JSON_PUT(&w, KV("boot", u->boot), KV("high", spool_high(u->spool)),
              kv_bool("settled", uplink_settled(u, now)),
@@ -60,6 +62,7 @@ static void send_heartbeat(struct uplink *u, struct uplink_node *n, size_t i, st
     JSON_PUT(&w, KV("holder", uplink_holder(u, now)),
              KV("granter", edge_duty_granter(&u->duty, now.mono_ms)));
     write_globals(u, i, now, &w);
+    config_hashes_put(&w, &hashes);
     orphaned_alerts_write(&n->orphaned, now, &w);
     JSON_PUT(&w, KV("wall_ms", now.wall_ms - u->clock_corrected_ms),
              KV("corrected_ms", u->clock_corrected_ms));

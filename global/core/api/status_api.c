@@ -5,6 +5,7 @@
 #include "global/core/api/response.h"
 #include "global/core/api/routes.h"
 #include "global/core/config/config.h"
+#include "global/core/health/file_alarms.h"
 #include "global/core/node/node.h"
 #include "global/core/replication/cluster.h"
 #include "global/core/replication/file_hashes.h"
@@ -131,26 +132,51 @@ static void add_file(struct json_writer *w, const struct global *g, const struct
     json_open_object(w);
     JSON_PUT(w, KV("name", f->name), KV("kind", f->has_only_users ? STR("users") : STR("team")),
              KV("team", f->team->name), KV("state", config_file_state_name(f->state)),
-             kv_bool("differs", file_differs_since(g, f->name) != TIME_NEVER));
+             kv_bool("differs", file_differs(g, f->name)));
     if (f->hash != 0) {
         json_key(w, "hash");
-        json_add_hex(w, f->hash);
+        json_add_hex(w, file_shown_hash(g, f));
     }
     if (f->error.n > 0)
         json_put_str(w, "error", f->error);
     json_close_object(w);
 }
 
+static void put_differences(struct json_writer *w, const struct global *g, struct arena *a)
+{
+    struct config_differences all = config_differences(g, a);
+
+    json_key_array(w, "differences");
+    for (const struct config_difference *d = all.v; d != all.v + all.n; d++) {
+        json_open_object(w);
+        JSON_PUT(w, KV("file", d->place.file), KV("team", d->place.team), KV("site", d->place.site),
+                 KV("group", d->place.group), KV("description", d->text));
+        json_put_time(w, "since", d->since_wall_ms);
+        json_close_object(w);
+    }
+    json_close_array(w);
+    json_key_array(w, "not_compared");
+    for (size_t i = 0; i < all.uncompared_n; i++) {
+        const struct uncompared_node *n = &all.uncompared[i];
+
+        JSON_OBJECT(w, KV("node", n->node), KV("site", n->site), KV("group", n->group));
+    }
+    json_close_array(w);
+}
+
 void team_files_list(struct global *g, const struct engine_request *r, struct out *out)
 {
     const struct global_config *c = node_config(g);
+    struct http_params q = http_query_parse(r->query, out_arena(out));
+    size_t files_n = http_param_bool(&q, "files", true) ? c->files_n : 0;
     struct body b;
 
     body_begin(&b);
     body_add_globals(&b.w, g);
     json_put_u64(&b.w, "differing", file_hashes_differing(g));
+    put_differences(&b.w, g, out_arena(out));
     json_key_array(&b.w, "files");
-    for (size_t i = 0; i < c->files_n; i++)
+    for (size_t i = 0; i < files_n; i++)
         add_file(&b.w, g, c->files[i]);
     json_close_array(&b.w);
     body_reply(&b, out, r->id, 200);

@@ -3,6 +3,7 @@
 
 #include "common/base/ascii_and_encodings.h"
 #include "common/base/hash.h"
+#include "common/core/config/config_hashes.h"
 #include "global/core/config/logins.h"
 #include "global/core/config/permissions.h"
 #include "global/core/config/sections.h"
@@ -318,8 +319,11 @@ int global_loader_load_root(struct global_loader *l, struct str text, struct con
 
     c->templates = template_set_load(NULL, 0, NULL);
     c->hash = xxh64(text.p, text.n, 0);
-    if (config_report_parse(report, text, true, tree, &root) == 0)
+    c->default_templates_hash = template_set_hash(c->templates);
+    if (config_report_parse(report, text, true, tree, &root) == 0) {
+        c->content_hash = config_content_hash(root);
         load(l, root);
+    }
     config_report_sort(report);
     if (report->errors.n > 0)
         return -EINVAL;

@@ -145,6 +145,10 @@ struct global_inhibit_rule {
 
 struct global_config {
     uint64_t hash; /* Hash of the file's contents. */
+    /* See config_content_hash. In a combination, it covers only global.yml. In the part of a team
+     * file, it also covers the team's user files and templates. */
+    uint64_t content_hash;
+    uint64_t default_templates_hash; /* See CONFIG_PART_RELEASE. */
     /* Hash of the teams, the roles, the rules and the inhibition rules. These determine an
      * alert's owner and incident, the teams that a silence covers, and what is inhibited. */
     uint64_t ownership_hash;

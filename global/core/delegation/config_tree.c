@@ -1,7 +1,9 @@
 /* Walks the tree of files, and decides which version of each file is used. */
 #include "global/core/delegation/config_tree.h"
 
+#include "common/base/hash.h"
 #include "common/base/vec.h"
+#include "common/core/config/config_hashes.h"
 #include "global/core/delegation/tree_internal.h"
 
 static const struct config_section *const pool_sections[POOLS] = {
@@ -104,6 +106,7 @@ static void parse_file(struct load *d, struct config_file *f, struct config_repo
     if (!load_read(d, 0, d->place.file_name, &text) ||
         config_report_parse(report, text, true, yaml, &root) < 0)
         return;
+    d->l.c->content_hash = config_content_hash(root);
     if (f->has_only_users)
         user_file_load(d, root);
     else
@@ -198,11 +201,13 @@ static void load_user_file(struct load *owner, int line, struct str path)
         return;
     }
     f->team = owner->l.file->team;
-    if (try_version(&d, f, &f->report))
+    if (try_version(&d, f, &f->report)) {
         file_version_add(owner->version, f->version->inputs[0], d.tree->arena);
-    else
+        owner->l.c->content_hash = hash_mix(owner->l.c->content_hash, f->part->content_hash);
+    } else {
         config_error(&owner->l.base, line, STR_FMT,
                      STR_ARG(first_error(&f->report, f->name, d.tree->arena)));
+    }
 }
 
 void load_user_files(struct global_loader *l, const struct yaml_node *patterns)

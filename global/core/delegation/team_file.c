@@ -1,4 +1,5 @@
 /* Parses and validates a team file or a user file. */
+#include "common/base/hash.h"
 #include "common/base/text/text_encoding.h"
 #include "global/core/config/logins.h"
 #include "global/core/config/permissions.h"
@@ -170,6 +171,7 @@ static void add_template_file(struct load *d, int line, struct str path)
 
     if (!load_read(d, line, path, &text))
         return;
+    d->l.c->content_hash = xxh64(text.p, text.n, d->l.c->content_hash);
     if (text_file_decode(text, d->l.base.arena, &text, &bad_line, &err) < 0 ||
         template_set_add(d->l.c->templates, str_sub(path, path_directory(path).n, path.n), text,
                          &err) < 0)

@@ -30,7 +30,7 @@ struct heartbeat {
     int64_t wall_ms, corrected_ms;
     bool settled, failover;
     unsigned capabilities;
-    struct str boot, holder, granter;
+    struct str boot, holder, granter, config;
     struct {
         bool present;
         struct str node, boot;
@@ -98,8 +98,7 @@ static int read_heartbeat(const struct json_view *o, struct now now, struct hear
                  INTO("firing", &h->firing), INTO("wall_ms", &h->wall_ms),
                  INTO("corrected_ms", &h->corrected_ms), INTO("settled", &h->settled),
                  INTO("boot", &h->boot), INTO("holder", &h->holder), INTO("granter", &h->granter),
-
-                 INTO("failover", &h->failover)) < 0 ||
+                 INTO("config", &h->config), INTO("failover", &h->failover)) < 0 ||
         read_echo(o, h, err) < 0 || read_peers(o, now, h, err) < 0)
         return -EINVAL;
     h->boot = wire_str_or_empty(h->boot, STREAM_BOOT_MAX);
@@ -139,6 +138,7 @@ static void apply_heartbeat(const struct global *g, struct stream *s, const stru
     s->firing = h->firing;
     memcpy(s->peers, h->peers, sizeof(s->peers));
     s->peers_n = h->peers_n;
+    s->config = config_hashes_parse(h->config);
 }
 
 /* Returns whether the edge has just replaced another node as the holder. This node may be waiting

@@ -1,5 +1,7 @@
 #include "global/core/health/file_alarms.h"
 
+#include "common/base/hash.h"
+#include "common/base/vec.h"
 #include "common/core/metrics/metrics_writer.h"
 #include "global/core/config/config.h"
 #include "global/core/health/missing_users.h"
@@ -12,9 +14,19 @@
 
 /* After a start, the other nodes' hashes need time to arrive before an incident can be resolved. */
 #define STARTUP_DELAY_MS MS_PER_MIN
+#define CHECK_MS (10 * MS_PER_S)
+
+struct known_differences {
+    struct known_difference {
+        uint64_t key; /* See key_of. It must be the first member. */
+        int64_t since_mono_ms;
+    } * v; /* Sorted by key. */
+    size_t n, cap;
+};
 
 struct file_alarms {
-    uint64_t generation; /* The file_hashes_generation at the last check. */
+    struct known_differences known;
+    bool has_reviewed; /* The incidents have been reviewed since a difference last ended. */
     int64_t check_mono_ms;
 };
 
@@ -25,6 +37,7 @@ struct file_alarms *file_alarms_new(void)
 
 void file_alarms_free(struct global *g)
 {
+    VEC_CLEAR(&node_file_alarms(g)->known);
     free(node_file_alarms(g));
 }
 
@@ -39,24 +52,42 @@ static const struct alarm rejected[] = {
     {FILE_REJECTED_ALERTNAME, "not_loaded", "file-rejected", "the state of the file has changed"}};
 static const struct alarm mismatch = {FILE_MISMATCH_ALERTNAME, "differing", "file-mismatch",
                                       "the global nodes have the same version of the file"};
+static const struct alarm config_mismatch = {CONFIG_MISMATCH_ALERTNAME, "differing",
+                                             "config-mismatch", "the nodes no longer differ"};
+
+static struct str key_of(const struct alarm *alarm, const struct config_place *p, struct arena *a)
+{
+    struct str key =
+        arena_fmt(a, "%s\xff%s\xff" STR_FMT, alarm->alertname, alarm->state, STR_ARG(p->file));
+
+    return p->site.n == 0 ? key
+                          : arena_fmt(a, STR_FMT "\xff" STR_FMT "\xff" STR_FMT, STR_ARG(key),
+                                      STR_ARG(p->site), STR_ARG(p->group));
+}
 
 /* Opens or updates the file's incident, or resolves it if `summary` is empty. */
-static void update(struct global *g, const struct alarm *alarm, struct str file, struct str team,
+static void update(struct global *g, const struct alarm *alarm, const struct config_place *p,
                    struct str summary, struct out *out)
 {
     struct arena *a = out_arena(out);
     struct label v[] = {{STR_INIT("alertname"), str_from(alarm->alertname)},
-                        {STR_INIT("file"), file},
+                        {STR_INIT("file"), p->file},
+                        {STR_INIT("group"), p->group},
                         {STR_INIT("severity"), STR_INIT("warning")},
+                        {STR_INIT("site"), p->site},
                         {STR_INIT("state"), str_from(alarm->state)},
-                        {STR_INIT("team"), team}};
-    struct system_alert alert = {
-        .labels = {v, ARRAY_SIZE(v)}, .summary = summary, .resolved = summary.n == 0};
-    struct incident *i = incident_update_system(
-        g, arena_fmt(a, "%s\xff%s\xff" STR_FMT, alarm->alertname, alarm->state, STR_ARG(file)),
-        &alert, str_from(alarm->rule), arena_fmt(a, "%s " STR_FMT, alarm->alertname, STR_ARG(file)),
-        alarm->resolve_cause, out);
+                        {STR_INIT("team"), p->team}};
+    struct system_alert alert = {.labels = {v, 0}, .summary = summary, .resolved = summary.n == 0};
+    struct incident *i;
 
+    for (size_t k = 0; k < ARRAY_SIZE(v); k++) {
+        if (v[k].value.n > 0)
+            v[alert.labels.n++] = v[k];
+    }
+    i = incident_update_system(
+        g, key_of(alarm, p, a), &alert, str_from(alarm->rule),
+        arena_fmt(a, "%s " STR_FMT, alarm->alertname, STR_ARG(config_place_text(p, a))),
+        alarm->resolve_cause, out);
     if (summary.n > 0)
         incident_set_system_summary(g, i, summary);
 }
@@ -110,73 +141,140 @@ void file_alarms_on_config(struct global *g, const struct global_config *old, st
 
             if (file.n > 0 && !has_alarm(c, file, alarm) &&
                 (old == NULL || has_alarm(old, file, alarm)))
-                update(g, alarm, file, STR_EMPTY, STR_EMPTY, out);
+                update(g, alarm, &(struct config_place){.file = file}, STR_EMPTY, out);
         }
     }
     for (size_t i = 0; i < c->files_n; i++) {
         const struct config_file *f = c->files[i];
 
         if (f->error.n > 0)
-            update(g, alarm_of(f), f->name, f->team->name,
+            update(g, alarm_of(f), &(struct config_place){.file = f->name, .team = f->team->name},
                    arena_fmt(a, STR_FMT "%s %s", STR_ARG(f->error),
                              str_ends(f->error, STR("?")) ? "" : ".", consequence(f)),
                    out);
     }
     missing_users_on_config(g, old, out);
-    node_file_alarms(g)->check_mono_ms = node_context(g)->started_mono_ms + STARTUP_DELAY_MS;
+    node_file_alarms(g)->has_reviewed = false;
 }
 
 /* ---- files that differ between nodes ---- */
 
-static int64_t check_mismatches(struct global *g, struct out *out)
+static int by_key(const void *a, const void *b)
 {
-    const struct global_config *c = node_config(g);
+    uint64_t x = *(const uint64_t *)a, y = *(const uint64_t *)b;
+
+    return (x > y) - (x < y);
+}
+
+static const struct alarm *mismatch_of(const struct config_place *p)
+{
+    return p->team.n > 0 ? &mismatch : &config_mismatch;
+}
+
+/* Returns the entry from the last check, or a new entry with a start time of TIME_NEVER. */
+static struct known_difference recall(const struct global *g, const struct config_place *p,
+                                      struct arena *a)
+{
+    const struct known_differences *all = &node_file_alarms(g)->known;
+    struct str text = key_of(mismatch_of(p), p, a);
+    struct known_difference d = {.key = xxh64(text.p, text.n, 0), .since_mono_ms = TIME_NEVER};
+    const struct known_difference *found =
+        all->n > 0 ? bsearch(&d, all->v, all->n, sizeof(d), by_key) : NULL;
+
+    return found != NULL ? *found : d;
+}
+
+struct config_differences config_differences(const struct global *g, struct arena *a)
+{
+    struct config_differences all = config_compare(g, a);
+
+    for (size_t i = 0; i < all.n; i++) {
+        int64_t since_ms = recall(g, &all.v[i].place, a).since_mono_ms;
+
+        all.v[i].since_wall_ms = node_now(g).wall_ms - max_i64(node_now(g).mono_ms - since_ms, 0);
+    }
+    return all;
+}
+
+static void report(struct global *g, const struct config_difference *d, struct out *out)
+{
     struct arena *a = out_arena(out);
-    int64_t next_ms = TIME_NEVER;
+
+    update(g, mismatch_of(&d->place), &d->place,
+           arena_fmt(a,
+                     "The %s have different versions of " STR_FMT ": " STR_FMT
+                     ".%s Deploy the same "
+                     "configuration to all of them, reload them, and check it with \"tocsinctl "
+                     "config files\".",
+                     d->place.site.n > 0 ? "edges" : "global nodes",
+                     STR_ARG(config_place_text(&d->place, a)), STR_ARG(d->text),
+                     d->place.team.n > 0 ? " The team may be paged twice." : ""),
+           out);
+}
+
+static void resolve_ended(struct global *g, const struct alarm *alarm, struct out *out)
+{
+    struct arena *a = out_arena(out);
 
     for (const struct incident *i = incident_first(g); i != NULL; i = incident_next(i)) {
-        struct str file = file_of(i, &mismatch, a);
+        struct config_place p = {.file = file_of(i, alarm, a)};
 
-        if (file.n > 0 && file_differs_since(g, file) == TIME_NEVER)
-            update(g, &mismatch, file, STR_EMPTY, STR_EMPTY, out);
-    }
-    for (size_t i = 0; i < c->files_n; i++) {
-        const struct config_file *f = c->files[i];
-        int64_t since_ms = file_differs_since(g, f->name);
-
-        if (since_ms == TIME_NEVER)
+        if (p.file.n == 0)
             continue;
-        if (since_ms + FILE_MISMATCH_ALARM_MS > node_now(g).mono_ms)
-            next_ms = min_i64(next_ms, since_ms + FILE_MISMATCH_ALARM_MS);
-        else
-            update(g, &mismatch, f->name, f->team->name,
-                   arena_fmt(a,
-                             "The global nodes have different versions of " STR_FMT ", so the team "
-                             "may be paged twice. Run \"tocsinctl config files\" to compare them.",
-                             STR_ARG(f->name)),
-                   out);
+        p.team = labels_get(i->system->labels, STR("team"));
+        p.site = labels_get(i->system->labels, STR("site"));
+        p.group = labels_get(i->system->labels, STR("group"));
+        if (recall(g, &p, a).since_mono_ms == TIME_NEVER)
+            update(g, alarm, &p, STR_EMPTY, out);
     }
-    return next_ms;
+}
+
+static void check_mismatches(struct global *g, struct file_alarms *t, struct out *out)
+{
+    struct arena *a CLEARED_ARENA = arena_new(0);
+    struct config_differences all = config_compare(g, a);
+    int64_t now_ms = node_now(g).mono_ms;
+    struct known_differences known = {.n = 0};
+    size_t kept = 0;
+
+    for (const struct config_difference *d = all.v; d != all.v + all.n; d++) {
+        struct known_difference k = recall(g, &d->place, a);
+
+        kept += k.since_mono_ms != TIME_NEVER;
+        k.since_mono_ms = min_i64(k.since_mono_ms, now_ms);
+        if (now_ms - k.since_mono_ms >= FILE_MISMATCH_ALARM_MS && !d->is_unnamed)
+            report(g, d, out);
+        *VEC_PUSH(&known) = k;
+    }
+    if (known.n > 1)
+        qsort(known.v, known.n, sizeof(*known.v), by_key);
+    t->has_reviewed &= kept == t->known.n;
+    VEC_CLEAR(&t->known);
+    t->known = known;
+    if (t->has_reviewed || now_ms < node_context(g)->started_mono_ms + STARTUP_DELAY_MS)
+        return;
+    t->has_reviewed = true;
+    resolve_ended(g, &mismatch, out);
+    resolve_ended(g, &config_mismatch, out);
 }
 
 int64_t file_alarms_run(struct global *g, struct out *out)
 {
     struct file_alarms *t = node_file_alarms(g);
 
-    if (node_config(g)->nodes_n <= 1 && t->generation == 0)
-        return TIME_NEVER;
-    if (t->generation != file_hashes_generation(g))
-        t->check_mono_ms = node_context(g)->started_mono_ms + STARTUP_DELAY_MS;
-    t->generation = file_hashes_generation(g);
-    if (t->check_mono_ms <= node_now(g).mono_ms)
-        t->check_mono_ms = check_mismatches(g, out);
-    /* Without team files, a check that is due can wait for the next step. */
-    return node_config(g)->files_n > 0 ? t->check_mono_ms : TIME_NEVER;
+    if (t->check_mono_ms <= node_now(g).mono_ms) {
+        t->check_mono_ms = node_now(g).mono_ms + CHECK_MS;
+        check_mismatches(g, t, out);
+    }
+    /* A new difference needs no timer, because live edges and peers cause steps regularly. */
+    return t->known.n > 0 ? t->check_mono_ms : TIME_NEVER;
 }
 
 void file_alarms_metrics(const struct global *g, struct metrics *m)
 {
     const struct global_config *c = node_config(g);
+    struct arena *a CLEARED_ARENA = arena_new(0);
+    struct config_differences all = config_compare(g, a);
     int64_t rejected_n = 0;
 
     for (size_t i = 0; i < c->files_n; i++)
@@ -189,4 +287,17 @@ void file_alarms_metrics(const struct global *g, struct metrics *m)
     metrics_gauge(m, "tocsin_global_team_files_differing",
                   "Number of team files and user files that differ between the live global nodes.",
                   (int64_t)file_hashes_differing(g));
+    metrics_gauge(m, "tocsin_global_config_differences",
+                  "Number of files that differ between global nodes or the edges of a group.",
+                  (int64_t)all.n);
+    metrics_family(m, "tocsin_global_config_difference_info", "gauge",
+                   "A file that differs, with the nodes that have each version. Always 1.");
+    for (const struct config_difference *d = all.v; d != all.v + all.n; d++) {
+        const struct metric_label labels[] = {{"file", d->place.file},
+                                              {"group", d->place.group},
+                                              {"nodes", d->text},
+                                              {"site", d->place.site}};
+
+        metrics_u64(m, "tocsin_global_config_difference_info", labels, ARRAY_SIZE(labels), 1);
+    }
 }

@@ -1,15 +1,18 @@
-/* Notifies a team, with a low-urgency incident, if its file was rejected or if the global nodes
- * have had different versions of it for a long time. */
+/* Opens a low-urgency incident if a team file was rejected, or if nodes have had different versions
+ * of a configuration file for a long time. */
 #pragma once
 
-#include "common/base/base.h"
+#include "global/core/health/config_comparison.h"
 
+#define CONFIG_MISMATCH_ALERTNAME "TocsinConfigMismatch"
 #define FILE_MISMATCH_ALARM_MS (10 * MS_PER_MIN)
 
-struct global;
 struct global_config;
 struct metrics;
 struct out;
+
+/* Returns the differences that exist now, and since when. The result is allocated in the arena. */
+struct config_differences config_differences(const struct global *g, struct arena *a);
 
 struct file_alarms *file_alarms_new(void);
 void file_alarms_free(struct global *g);

@@ -32,26 +32,25 @@ struct entries {
 struct peer {
     char name[IDENTITY_NAME_MAX + 1];
     struct entries files;
+    uint64_t key; /* Identifies the key of the hashes. It is 0 if the node runs an older release. */
+    bool is_plain; /* The hashes in `files` are not keyed. */
+    struct config_hashes config;
     struct json_object *rejected; /* The mirror's array of rejected files, or NULL. Owned. */
     bool rejected_left_out;
 };
 
-struct differences {
-    struct difference {
-        uint32_t name;
-        int64_t since_mono_ms;
-    } * v; /* Sorted by name. */
-    size_t n, cap;
-};
-
 struct file_hashes {
-    struct entries own;
+    struct entries keyed, plain; /* This node's files. */
+    struct config_hashes config;
+    uint64_t key;
+    bool is_plain; /* This node publishes `plain`. */
     struct {
         struct peer *v;
         size_t n, cap;
     } peers;
-    struct differences differing;
-    uint64_t configs, generation; /* `own` belongs to this node_context.configs. */
+    struct entries differing;      /* The IDs of the differing files. */
+    uint64_t configs, logins_hash; /* The node_context for which the hashes were computed. */
+    uint64_t generation;
     int64_t check_mono_ms;
 };
 
@@ -74,12 +73,13 @@ static void free_state(void *state)
         json_object_put(p->rejected);
     }
     VEC_CLEAR(&t->peers);
-    VEC_CLEAR(&t->own);
+    VEC_CLEAR(&t->keyed);
+    VEC_CLEAR(&t->plain);
     VEC_CLEAR(&t->differing);
     free(t);
 }
 
-static uint32_t name_hash(struct str name)
+uint32_t config_file_id(struct str name)
 {
     return (uint32_t)xxh64(name.p, name.n, 0);
 }
@@ -136,7 +136,7 @@ static enum merge_result merge(struct global *g, const struct mirror_update *u,
     struct file_hashes *t = state_of(g);
     struct peer *p = find_peer(t, u->origin);
     struct json_object *o = NULL;
-    struct str text = STR_EMPTY;
+    struct str text = STR_EMPTY, keyed = STR_EMPTY, config = STR_EMPTY;
     uint64_t entry;
 
     if (u->own || !identity_name_valid(u->origin) ||
@@ -147,7 +147,13 @@ static enum merge_result merge(struct global *g, const struct mirror_update *u,
         *p = (struct peer){.files.n = 0};
         memcpy(p->name, u->origin.p, u->origin.n);
     }
-    (void)!JSON_GET(o, NULL, INTO("files", &text));
+    p->key = 0;
+    (void)!JSON_GET(o, NULL, INTO("files", &text), INTO("keyed_files", &keyed),
+                    INTO_HEX("key", &p->key), INTO("config", &config));
+    p->config = config_hashes_parse(config);
+    p->is_plain = p->key == 0 || text.n > 0;
+    if (!p->is_plain)
+        text = keyed;
     p->files.n = 0;
     for (; str_to_hex_u64(str_sub(text, 0, ENTRY_DIGITS), &entry);
          text = str_sub(text, ENTRY_DIGITS, text.n))
@@ -159,62 +165,109 @@ static enum merge_result merge(struct global *g, const struct mirror_update *u,
     return MERGE_CHANGED;
 }
 
-static uint64_t entry_of(const struct config_file *f)
+static uint64_t keyed_hash(const struct global *g, uint64_t hash)
 {
-    return (uint64_t)name_hash(f->name) << 32 | (uint32_t)f->hash;
+    char text[sizeof("configuration ") + ENTRY_DIGITS];
+    uint8_t mac[SHA256_BYTES];
+
+    (void)snprintf(text, sizeof(text), "configuration %016lx", hash);
+    hmac_sha256(node_config(g)->secret, str_from(text), mac);
+    return xxh64(mac, sizeof(mac), 0) | 1;
 }
 
-/* Appends the members that describe the rejected files, if there are any. */
-static void add_rejected(struct buf *b, const struct global_config *c)
+static uint64_t hash_of(const struct global *g, const struct config_file *f, bool is_plain)
 {
-    struct buf list CLEARED = BUF_EMPTY;
-    struct json_writer w;
+    return is_plain || f->hash == 0 ? f->hash : keyed_hash(g, f->part->content_hash);
+}
+
+static void hash_own_config(const struct global *g, struct file_hashes *t)
+{
+    const struct global_config *c = node_config(g);
+
+    t->configs = node_context(g)->configs;
+    t->logins_hash = node_context(g)->health.logins.hash;
+    t->key = keyed_hash(g, 0);
+    t->config = (struct config_hashes){
+        {[CONFIG_PART_RELEASE] = (uint32_t)keyed_hash(g, c->default_templates_hash),
+         [CONFIG_PART_MAIN] = (uint32_t)keyed_hash(g, c->content_hash),
+         [CONFIG_PART_TEMPLATES] = (uint32_t)keyed_hash(g, template_set_hash(c->templates)),
+         [CONFIG_PART_LOGINS] = t->logins_hash != 0 ? (uint32_t)keyed_hash(g, t->logins_hash) : 0}};
+    t->keyed.n = t->plain.n = 0;
+    for (size_t i = 0; i < c->files_n && i < TEAM_FILES_MAX; i++) {
+        uint64_t upper = (uint64_t)config_file_id(c->files[i]->name) << 32;
+
+        *VEC_PUSH(&t->keyed) = upper | (uint32_t)hash_of(g, c->files[i], false);
+        *VEC_PUSH(&t->plain) = upper | (uint32_t)hash_of(g, c->files[i], true);
+    }
+    sort(&t->keyed);
+    sort(&t->plain);
+}
+
+static void put_rejected(struct json_writer *w, const struct global_config *c)
+{
+    size_t limit = w->out->n + ERRORS_BYTES_MAX;
     bool any = false, left_out = false;
 
-    json_writer_init(&w, &list);
-    json_open_array(&w);
     for (size_t i = 0; i < c->files_n; i++) {
         const struct config_file *f = c->files[i];
         struct buf sealed CLEARED = BUF_EMPTY;
 
         if (f->state == CONFIG_FILE_CURRENT)
             continue;
+        if (!any)
+            json_key_array(w, "rejected");
         any = true;
-        left_out = list.n > ERRORS_BYTES_MAX;
+        left_out = w->out->n > limit;
         if (left_out)
             break;
         (void)!aead_encrypt(&sealed, c->secret, ERROR_PURPOSE,
                             str_sub(f->error, 0, utf8_truncated_length(f->error, ERROR_BYTES_MAX)));
-        JSON_OBJECT(&w, KV("file", (uint64_t)name_hash(f->name)), KV("error", buf_str(&sealed)));
+        JSON_OBJECT(w, KV("file", (uint64_t)config_file_id(f->name)),
+                    KV("error", buf_str(&sealed)));
     }
-    json_close_array(&w);
-    if (any)
-        buf_add_fmt(b, ",\"rejected\":" STR_FMT ",\"rejected_left_out\":%s",
-                    STR_ARG(buf_str(&list)), left_out ? "true" : "false");
+    if (!any)
+        return;
+    json_close_array(w);
+    json_put_bool(w, "rejected_left_out", left_out);
 }
 
-static void publish(struct global *g, struct file_hashes *t, struct out *out)
+static bool has_older_peer(const struct global *g, const struct file_hashes *t)
 {
-    const struct global_config *c = node_config(g);
-    struct buf b CLEARED = BUF_EMPTY;
+    VEC_EACH (&t->peers, const struct peer, p) {
+        if (p->key == 0 && global_config_find_node(node_config(g), str_from(p->name)) != NULL)
+            return true;
+    }
+    return false;
+}
 
-    t->own.n = 0;
-    for (size_t i = 0; i < c->files_n && i < TEAM_FILES_MAX; i++)
-        *VEC_PUSH(&t->own) = entry_of(c->files[i]);
-    sort(&t->own);
-    if (c->nodes_n <= 1 ||
-        (t->own.n == 0 && mirror_find_own(g, &file_hashes_mirror_kind, STR_EMPTY) == NULL))
+static void publish(struct global *g, const struct file_hashes *t, struct out *out)
+{
+    struct buf b CLEARED = BUF_EMPTY, files CLEARED = BUF_EMPTY;
+    struct json_writer w = {.out = &b};
+
+    if (node_config(g)->nodes_n <= 1)
         return;
-    buf_add_str(&b, STR("{\"files\":\""));
-    VEC_EACH (&t->own, const uint64_t, entry)
-        buf_add_hex_u64(&b, *entry);
-    buf_add_char(&b, '"');
-    add_rejected(&b, c);
-    buf_add_char(&b, '}');
+    VEC_EACH (t->is_plain ? &t->plain : &t->keyed, const uint64_t, entry)
+        buf_add_hex_u64(&files, *entry);
+    json_open_object(&w);
+    json_put_str(&w, t->is_plain ? "files" : "keyed_files", buf_str(&files));
+    JSON_PUT(&w, KV_HEX("key", t->key));
+    config_hashes_put(&w, &t->config);
+    put_rejected(&w, node_config(g));
+    json_close_object(&w);
     mirror_publish(g, &file_hashes_mirror_kind, STR_EMPTY, buf_str(&b), out);
 }
 
 /* ---- comparison ---- */
+
+/* Returns this node's entries in the peer's format, or NULL if the peer uses another key. A peer
+ * that has published nothing is NULL, and counts as having no files. */
+static const struct entries *own_entries_for(const struct file_hashes *t, const struct peer *p)
+{
+    if (p == NULL || p->is_plain)
+        return &t->plain;
+    return p->key == t->key ? &t->keyed : NULL;
+}
 
 /* Adds the names of the entries that only one of the lists has. */
 static void add_differences(struct entries *names, const struct entries *a, const struct entries *b)
@@ -231,64 +284,57 @@ static void add_differences(struct entries *names, const struct entries *a, cons
     }
 }
 
-static int by_name(const void *a, const void *b)
-{
-    uint32_t x = ((const struct difference *)a)->name, y = ((const struct difference *)b)->name;
-
-    return (x > y) - (x < y);
-}
-
-static const struct difference *find_difference(const struct differences *all, uint32_t name)
-{
-    const struct difference key = {.name = name};
-
-    return all->n > 0 ? bsearch(&key, all->v, all->n, sizeof(key), by_name) : NULL;
-}
-
 static void compare(struct global *g, struct file_hashes *t)
 {
-    struct differences now = {.n = 0};
-    struct entries names = {.n = 0};
+    struct entries ids = {.n = 0};
     const struct entries none = {.n = 0};
-    size_t kept = 0;
+    size_t n = 0;
 
     for (size_t i = 0; i < node_config(g)->nodes_n; i++) {
         struct str node = node_config(g)->nodes[i].name;
         const struct peer *p = find_peer(t, node);
+        const struct entries *own = own_entries_for(t, p);
 
-        if (!str_eq_c(node, node_name(g)) && global_peer_alive(g, node))
-            add_differences(&names, &t->own, p != NULL ? &p->files : &none);
+        if (own != NULL && !str_eq_c(node, node_name(g)) && global_peer_alive(g, node))
+            add_differences(&ids, own, p != NULL ? &p->files : &none);
     }
-    sort(&names);
-    for (size_t i = 0; i < names.n; i++) {
-        const struct difference *before = find_difference(&t->differing, (uint32_t)names.v[i]);
-
-        if (i > 0 && names.v[i] == names.v[i - 1])
-            continue;
-        kept += before != NULL;
-        *VEC_PUSH(&now) = before != NULL
-                              ? *before
-                              : (struct difference){(uint32_t)names.v[i], node_now(g).mono_ms};
+    sort(&ids);
+    for (size_t i = 0; i < ids.n; i++) {
+        if (n == 0 || ids.v[i] != ids.v[n - 1])
+            ids.v[n++] = ids.v[i];
     }
-    t->generation += kept != now.n || kept != t->differing.n;
+    ids.n = n;
+    t->generation +=
+        n != t->differing.n || (n > 0 && memcmp(ids.v, t->differing.v, n * sizeof(*ids.v)) != 0);
     VEC_CLEAR(&t->differing);
-    VEC_CLEAR(&names);
-    t->differing = now;
+    t->differing = ids;
+}
+
+static bool any_node_has_files(const struct file_hashes *t)
+{
+    VEC_EACH (&t->peers, const struct peer, p) {
+        if (p->files.n > 0)
+            return true;
+    }
+    return t->plain.n > 0;
 }
 
 static int64_t step(struct global *g, struct out *out)
 {
     struct file_hashes *t = state_of(g);
+    bool changed = t->configs != node_context(g)->configs ||
+                   t->logins_hash != node_context(g)->health.logins.hash;
 
-    if (t->configs != node_context(g)->configs) {
-        t->configs = node_context(g)->configs;
-        t->check_mono_ms = 0;
+    if (changed)
+        hash_own_config(g, t);
+    else if (node_now(g).mono_ms < t->check_mono_ms)
+        return t->check_mono_ms;
+    if (changed || t->is_plain != has_older_peer(g, t)) {
+        t->is_plain = has_older_peer(g, t);
         publish(g, t, out);
     }
-    if (node_now(g).mono_ms < t->check_mono_ms)
-        return t->check_mono_ms;
     compare(g, t);
-    t->check_mono_ms = node_config(g)->nodes_n > 1 && (t->own.n > 0 || t->peers.n > 0)
+    t->check_mono_ms = node_config(g)->nodes_n > 1 && any_node_has_files(t)
                            ? node_now(g).mono_ms + CHECK_MS
                            : TIME_NEVER;
     return t->check_mono_ms;
@@ -305,14 +351,18 @@ const struct mirror_kind file_hashes_mirror_kind = {
 
 /* ---- queries ---- */
 
-/* Returns the peer's entry for the file, or NULL if the peer does not have the file. */
-static const uint64_t *find_entry(const struct peer *p, uint32_t name)
+static int by_id(const void *id, const void *entry)
 {
-    VEC_EACH (&p->files, const uint64_t, entry) {
-        if (*entry >> 32 == name)
-            return entry;
-    }
-    return NULL;
+    return by_value(id, &(uint64_t){*(const uint64_t *)entry >> 32});
+}
+
+/* Returns the hash of the file's version, which is 0 if it is not loaded, or
+ * FILE_VERSION_ABSENT. */
+static uint64_t version_in(const struct entries *e, uint64_t id)
+{
+    const uint64_t *entry = e->n > 0 ? bsearch(&id, e->v, e->n, sizeof(id), by_id) : NULL;
+
+    return entry != NULL ? (uint32_t)*entry : FILE_VERSION_ABSENT;
 }
 
 static struct str find_error(const struct peer *p, uint32_t name)
@@ -332,36 +382,74 @@ static struct str find_error(const struct peer *p, uint32_t name)
 struct peer_file file_on_peer(const struct global *g, struct str node, const struct config_file *f)
 {
     const struct peer *p = find_peer(state_of(g), node);
-    const uint64_t *entry = p != NULL ? find_entry(p, name_hash(f->name)) : NULL;
+    const struct entries *own = own_entries_for(state_of(g), p);
+    uint32_t id = config_file_id(f->name);
+    uint64_t version = p != NULL ? version_in(&p->files, id) : FILE_VERSION_ABSENT;
+    bool differs = own != NULL && version != version_in(own, id);
     enum config_file_state state = CONFIG_FILE_CURRENT;
     struct str error;
 
     if (!global_peer_alive(g, node))
         return (struct peer_file){STR("unreachable"), STR_EMPTY, false};
-    if (entry == NULL)
+    if (version == FILE_VERSION_ABSENT)
         return (struct peer_file){STR("missing"), STR_EMPTY, true};
-    error = find_error(p, name_hash(f->name));
-    if ((uint32_t)*entry == 0)
+    error = find_error(p, id);
+    if (version == 0)
         state = CONFIG_FILE_NOT_LOADED;
     else if (error.n > 0)
         state = CONFIG_FILE_LAST_GOOD;
-    else if (p->rejected_left_out)
-        return (struct peer_file){STR("unknown"), STR_EMPTY, *entry != entry_of(f)};
-    return (struct peer_file){str_from(config_file_state_name(state)), error,
-                              *entry != entry_of(f)};
+    else if (p->rejected_left_out || own == NULL)
+        return (struct peer_file){STR("unknown"), STR_EMPTY, differs};
+    return (struct peer_file){str_from(config_file_state_name(state)), error, differs};
 }
 
-int64_t file_differs_since(const struct global *g, struct str name)
+uint64_t file_shown_hash(const struct global *g, const struct config_file *f)
 {
-    const struct difference *d = find_difference(&state_of(g)->differing, name_hash(name));
+    return hash_of(g, f, state_of(g)->is_plain);
+}
 
-    return d != NULL ? d->since_mono_ms : TIME_NEVER;
+struct config_hashes node_config_hashes(const struct global *g, struct str node)
+{
+    const struct peer *p = find_peer(state_of(g), node);
+
+    if (str_eq_c(node, node_name(g)))
+        return state_of(g)->config;
+    return p != NULL ? p->config : (struct config_hashes){{0}};
+}
+
+bool file_version_on(const struct global *g, struct str node, uint32_t id, uint64_t *ret)
+{
+    const struct file_hashes *t = state_of(g);
+    const struct peer *p = find_peer(t, node);
+    const struct entries *own = own_entries_for(t, p);
+
+    *ret = version_in(&t->plain, id);
+    if (str_eq_c(node, node_name(g)))
+        return true;
+    if (own == NULL || !global_peer_alive(g, node))
+        return false;
+    if (p == NULL || version_in(&p->files, id) != version_in(own, id))
+        *ret = p != NULL ? version_in(&p->files, id) : FILE_VERSION_ABSENT;
+    return true;
+}
+
+uint32_t file_differing_at(const struct global *g, size_t i)
+{
+    return (uint32_t)state_of(g)->differing.v[i];
+}
+
+bool file_differs(const struct global *g, struct str name)
+{
+    const struct entries *ids = &state_of(g)->differing;
+    uint64_t id = config_file_id(name);
+
+    return ids->n > 0 && bsearch(&id, ids->v, ids->n, sizeof(id), by_value) != NULL;
 }
 
 bool file_hashes_agree_for(const struct global *g, const struct team *t)
 {
     for (const struct config_file *f = t != NULL ? t->file : NULL; f != NULL; f = f->parent) {
-        if (file_differs_since(g, f->name) != TIME_NEVER)
+        if (file_differs(g, f->name))
             return false;
     }
     return true;

@@ -12,6 +12,7 @@
 #include "common/base/heap.h"
 #include "common/base/map.h"
 #include "common/base/queue.h"
+#include "common/core/config/config_hashes.h"
 #include "common/core/engine/engine.h"
 #include "common/core/escalation/stream_cursor_snapshot.h"
 #include "common/core/model/capabilities.h"
@@ -145,6 +146,7 @@ struct stream {
     int64_t time_ahead_ms;  /* How far the edge's corrected time is ahead of this node's. */
     struct stream_peer peers[STREAM_PEERS_MAX];
     size_t peers_n;
+    struct config_hashes config; /* Not keyed, so they must never be stored, shown or sent on. */
 
     /* End of the term that this edge granted, or 0. See paging_duty_lease.h. */
     int64_t duty_until_mono_ms;

@@ -15,14 +15,14 @@ static struct global_cluster *cluster_of(struct cluster_pair *p, int i)
     return node_cluster(global_of_world(&p->v[i]));
 }
 
-/* Returns the number of mirrors on node `i`, excluding the status mirrors of the nodes. */
+/* Returns the number of mirrors on node `i`, excluding the mirrors that describe the nodes. */
 static size_t mirrors_of_incidents(struct cluster_pair *p, int i)
 {
     size_t n = 0;
 
     for (const struct mirror *m = mirror_first(global_of_world(&p->v[i])); m != NULL;
          m = mirror_next(m))
-        n += !str_eq_c(m->incident, "node");
+        n += !str_starts(m->incident, STR("node"));
     return n;
 }
 
