@@ -1,6 +1,5 @@
 /* Implements "tocsinctl alert query" and "tocsinctl alert add", which are compatible with
  * amtool. */
-#include "common/base/ascii_and_encodings.h"
 #include "common/base/json/json.h"
 #include "common/cli/config/label_typos.h"
 #include "common/cli/lib/am_client.h"
@@ -13,12 +12,6 @@
 
 /* --- alert query --- */
 
-static void add_param(struct buf *path, const char *name, const char *value)
-{
-    buf_add_fmt(path, "%c%s=", str_find_char(buf_str(path), '?') < path->n ? '&' : '?', name);
-    url_escape(path, str_from(value), "");
-}
-
 static void make_query(const struct cli_args *a, struct am *am, struct buf *path)
 {
     static const char *const states[] = {"active", "inhibited", "silenced", "unprocessed"};
@@ -30,12 +23,13 @@ static void make_query(const struct cli_args *a, struct am *am, struct buf *path
         any = any || cli_on(a, states[i]);
     buf_add_str(path, STR("/alerts"));
     for (size_t i = 0; i < ARRAY_SIZE(states); i++)
-        add_param(path, states[i], cli_on(a, states[i]) || (!any && i == 0) ? "true" : "false");
+        cli_path_add_param(path, states[i],
+                           cli_on(a, states[i]) || (!any && i == 0) ? "true" : "false");
     if (cli_get(a, "receiver") != NULL && cli_get(a, "receiver")[0] != '\0')
-        add_param(path, "receiver", cli_get(a, "receiver"));
+        cli_path_add_param(path, "receiver", cli_get(a, "receiver"));
     /* Let the server parse the filters, because its matcher mode may differ from the client's. */
     for (size_t i = 0; i < n; i++)
-        add_param(path, "filter", filters[i]);
+        cli_path_add_param(path, "filter", filters[i]);
 }
 
 /* Adds a cell with sorted, space-separated name="value" pairs. The values are not escaped. */
@@ -87,23 +81,11 @@ static void add_row(const struct am *am, struct tabbed *t, struct json_object *a
 
 static void print_table(const struct am *am, struct json_object *alerts)
 {
-    static const char *const simple[] = {"Alertname", "Starts At", "Summary", "State"};
-    static const char *const extended[] = {"Labels",  "Annotations",   "Starts At",
-                                           "Ends At", "Generator URL", "State"};
-    bool short_form = am->output == AM_SIMPLE;
-    size_t n = short_form ? ARRAY_SIZE(simple) : ARRAY_SIZE(extended);
-    struct json_object **v = list_by_time(alerts, "startsAt");
-    struct tabbed t;
-
-    tabbed_init(&t);
-    for (size_t i = 0; i < n; i++)
-        tabbed_add(&t, str_from(short_form ? simple[i] : extended[i]), CLI_PLAIN);
-    tabbed_end(&t, STR_EMPTY);
-    for (size_t i = 0; i < json_object_array_length(alerts); i++)
-        add_row(am, &t, v[i]);
-    tabbed_print(&t);
-    tabbed_clear(&t);
-    free((void *)v);
+    list_print_table(am, alerts, "startsAt",
+                     am->output == AM_SIMPLE
+                         ? "Alertname,Starts At,Summary,State"
+                         : "Labels,Annotations,Starts At,Ends At,Generator URL,State",
+                     add_row);
 }
 
 static int run_query(const struct cli_args *a)

@@ -43,11 +43,6 @@ static bool any_unhealthy(struct json_object *list)
     return false;
 }
 
-static void set_text(struct json_object *o, const char *key, struct str text)
-{
-    (void)json_object_object_add(o, key, json_object_new_string_len(text.p, (int)text.n));
-}
-
 /* Adds the fields that only the table uses. */
 static void add_table_fields(struct json_object *monitor)
 {
@@ -58,12 +53,12 @@ static void add_table_fields(struct json_object *monitor)
         buf_add_fmt(&b, STR_FMT " (" STR_FMT ", grace " STR_FMT ")",
                     STR_ARG(am_text_of(monitor, "cron")), STR_ARG(am_text_of(monitor, "time_zone")),
                     STR_ARG(am_text_of(monitor, "grace")));
-        set_text(monitor, "schedule", buf_str(&b));
+        objects_set_text(monitor, "schedule", buf_str(&b));
     }
     if (json_get_object(monitor, "failure", &failure, NULL) == 0 && failure != NULL) {
         struct str message = am_text_of(failure, "message");
 
-        set_text(monitor, "failure_text", message.n > 0 ? message : STR("(no message)"));
+        objects_set_text(monitor, "failure_text", message.n > 0 ? message : STR("(no message)"));
     }
 }
 

@@ -192,7 +192,7 @@ static int run_add(const struct cli_args *a)
 
 /* ---- maintenance list and end ---- */
 
-static int run_list(const struct cli_args *a)
+static void print_list(struct json_object *list)
 {
     static const struct object_column columns[] = {
         {"ID", {"id"}},
@@ -206,25 +206,14 @@ static int run_list(const struct cli_args *a)
         {"COMMENT", {"comment"}},
         {"LIMITED TO TEAMS", {"teams"}, "(none)"},
     };
-    struct json_object *list = NULL;
-    struct cli_response response = {0};
-    struct cli_http http;
-    struct err err;
-    int rc = cli_http_open(a, &http, &err);
 
-    if (rc < 0)
-        return cli_fail("%s", err.text);
-    rc = cli_http_get(&http, "/api/v1/silences", &response, &err);
-    if (rc == 0)
-        rc = json_get_array(response.json, "silences", &list, &err);
-    if (rc == 0 && http.json)
-        objects_print_json(&response);
-    else if (rc == 0)
-        objects_print_table(list, columns, ARRAY_SIZE(columns),
-                            "no maintenance windows or global silences");
-    cli_response_clear(&response);
-    cli_http_close(&http);
-    return rc < 0 ? cli_fail("%s", err.text) : 0;
+    objects_print_table(list, columns, ARRAY_SIZE(columns),
+                        "no maintenance windows or global silences");
+}
+
+static int run_list(const struct cli_args *a)
+{
+    return objects_show(a, "/api/v1/silences", "silences", print_list);
 }
 
 static const char *unknown_id_message(const char *id)

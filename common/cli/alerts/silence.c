@@ -3,6 +3,7 @@
 #include "common/base/text/time_text.h"
 #include "common/cli/alerts/silence_common.h"
 #include "common/cli/config/label_typos.h"
+#include "common/cli/lib/human_output.h"
 #include "common/cli/lib/matcher_args.h"
 #include "common/io/sys/clock_and_entropy.h"
 
@@ -97,12 +98,9 @@ static int run_query(const struct cli_args *a)
         return cli_fail("%s", err.text);
     filters = args_expand_matchers(a->args, &n, am.mode, am.arena);
     buf_add_str(&path, STR("/silences"));
-    for (size_t i = 0; i < n; i++) {
-        /* Let the server parse the filters, because its matcher mode may differ from the
-         * client's. */
-        buf_add_fmt(&path, "%cfilter=", i == 0 ? '?' : '&');
-        url_escape(&path, str_from(filters[i]), "");
-    }
+    /* Let the server parse the filters, because its matcher mode may differ from the client's. */
+    for (size_t i = 0; i < n; i++)
+        cli_path_add_param(&path, "filter", filters[i]);
 
     int rc = am_get(&am, path.p, json_type_array, &response, &err);
 
@@ -155,11 +153,6 @@ static const char *user_name(void)
     return p != NULL ? p->pw_name : "";
 }
 
-static const char *text_or_empty(const char *text)
-{
-    return text != NULL ? text : "";
-}
-
 static const char *text_or_null(const char *text)
 {
     return text != NULL && text[0] != '\0' ? text : NULL;
@@ -188,7 +181,8 @@ static int make_silence(const struct cli_args *a, const struct am *am, struct bu
                         struct labels *ret, struct err *err)
 {
     struct go_time now = go_time_from_ms(clock_wall_ms()), start, end = now;
-    const char *author = cli_get(a, "author"), *comment = text_or_empty(cli_get(a, "comment"));
+    const char *author = cli_get(a, "author");
+    struct str comment = str_from(cli_get(a, "comment"));
     struct args_span span = span_of(a);
     struct matchers m = {0};
     struct json_writer w;
@@ -198,7 +192,7 @@ static int make_silence(const struct cli_args *a, const struct am *am, struct bu
         rc = err_set(err, -EINVAL, "no matchers specified");
     if (rc == 0)
         rc = args_span(&span, now, &start, &end, err);
-    if (rc == 0 && cli_on(a, "require-comment") && comment[0] == '\0')
+    if (rc == 0 && cli_on(a, "require-comment") && comment.n == 0)
         rc = err_set(err, -EINVAL, "comment required by config");
     if (rc == 0) {
         json_writer_init(&w, body);
@@ -246,11 +240,6 @@ static int run_add(const struct cli_args *a)
 
 /* --- silence update --- */
 
-static void set_text(struct json_object *o, const char *key, struct str text)
-{
-    json_object_object_add(o, key, json_object_new_string_len(text.p, (int)text.n));
-}
-
 static int apply_changes(const struct cli_args *a, const struct am *am, struct json_object *s,
                          struct err *err)
 {
@@ -260,10 +249,10 @@ static int apply_changes(const struct cli_args *a, const struct am *am, struct j
 
     if (args_span(&span, am_time_of(s, "startsAt"), &start, &end, err) < 0)
         return -EINVAL;
-    set_text(s, "startsAt", args_time_text(am->arena, start));
-    set_text(s, "endsAt", args_time_text(am->arena, end));
+    objects_set_text(s, "startsAt", args_time_text(am->arena, start));
+    objects_set_text(s, "endsAt", args_time_text(am->arena, end));
     if (comment != NULL)
-        set_text(s, "comment", str_from(comment));
+        objects_set_text(s, "comment", str_from(comment));
     return 0;
 }
 
@@ -290,7 +279,7 @@ static int update_one(const struct cli_args *a, const struct am *am, const char 
         rc = silences_post(am, b.p, NULL, &new_id, &status, err);
     }
     if (rc == 0) { /* Some changes make the server create a new silence with a new ID. */
-        set_text(response.json, "id", new_id);
+        objects_set_text(response.json, "id", new_id);
         json_object_array_add(updated, json_object_get(response.json));
     }
     cli_response_clear(&response);

@@ -62,28 +62,14 @@ static void add_row(const struct am *am, struct tabbed *t, struct json_object *s
 
 void silences_print(const struct am *am, struct json_object *silences)
 {
-    static const char *const simple[] = {"ID", "Matchers", "Ends At", "Created By", "Comment"};
-    static const char *const extended[] = {"ID",         "Matchers",   "Starts At", "Ends At",
-                                           "Updated At", "Created By", "Comment"};
-    bool short_form = am->output == AM_SIMPLE;
-    size_t n = short_form ? ARRAY_SIZE(simple) : ARRAY_SIZE(extended);
-    struct json_object **v;
-    struct tabbed t;
-
-    if (am->output == AM_JSON) {
+    if (am->output == AM_JSON)
         list_print_json(silences);
-        return;
-    }
-    v = list_by_time(silences, "endsAt");
-    tabbed_init(&t);
-    for (size_t i = 0; i < n; i++)
-        tabbed_add(&t, str_from(short_form ? simple[i] : extended[i]), CLI_PLAIN);
-    tabbed_end(&t, STR_EMPTY);
-    for (size_t i = 0; i < json_object_array_length(silences); i++)
-        add_row(am, &t, v[i]);
-    tabbed_print(&t);
-    tabbed_clear(&t);
-    free((void *)v);
+    else
+        list_print_table(am, silences, "endsAt",
+                         am->output == AM_SIMPLE
+                             ? "ID,Matchers,Ends At,Created By,Comment"
+                             : "ID,Matchers,Starts At,Ends At,Updated At,Created By,Comment",
+                         add_row);
 }
 
 void silences_print_scope(const struct am *am)

@@ -144,21 +144,13 @@ static int run_list(const struct cli_args *a)
     struct cli_http http;
     struct buf path CLEARED = BUF_EMPTY;
     struct err err;
-    char sep = '?';
     int rc = cli_http_open(a, &http, &err);
 
     if (rc < 0)
         return cli_fail("%s", err.text);
     buf_add_fmt(&path, API);
-    for (size_t i = 0; i < ARRAY_SIZE(list_parameters); i++) {
-        const char *value = list_parameter_value(a, i);
-
-        if (value == NULL)
-            continue;
-        buf_add_fmt(&path, "%c%s=", sep, list_parameters[i].parameter);
-        url_escape(&path, str_from(value), "");
-        sep = '&';
-    }
+    for (size_t i = 0; i < ARRAY_SIZE(list_parameters); i++)
+        cli_path_add_param(&path, list_parameters[i].parameter, list_parameter_value(a, i));
     rc = cli_http_get(&http, path.p, &response, &err);
     if (rc == 0)
         rc = json_get_array(response.json, "incidents", &list, &err);

@@ -3,6 +3,7 @@
 #include "common/base/ascii_and_encodings.h"
 #include "common/base/json/json_fields.h"
 #include "common/cli/incidents/my_shifts.h"
+#include "common/cli/lib/am_client.h"
 #include "common/cli/lib/human_output.h"
 #include "common/cli/lib/time_args.h"
 #include "common/io/sys/clock_and_entropy.h"
@@ -12,15 +13,6 @@
 
 #define API "/api/v1/schedules"
 
-/* Appends name=value to the query string, unless `value` is NULL. */
-static void add_param(struct buf *path, const char *name, const char *value)
-{
-    if (value == NULL)
-        return;
-    buf_add_fmt(path, "%c%s=", str_contains(buf_str(path), STR("?")) ? '&' : '?', name);
-    url_escape(path, str_from(value), "");
-}
-
 static void add_name(struct buf *path, const char *name)
 {
     buf_add_char(path, '/');
@@ -28,27 +20,6 @@ static void add_name(struct buf *path, const char *name)
 }
 
 /* ---- Showing schedules ---- */
-
-typedef void (*print_fn)(struct json_object *response);
-
-static int get(const struct cli_args *a, const char *path, print_fn print)
-{
-    struct cli_response response = {0};
-    struct cli_http http;
-    struct err err;
-    int rc = cli_http_open(a, &http, &err);
-
-    if (rc < 0)
-        return cli_fail("%s", err.text);
-    rc = cli_http_get(&http, path, &response, &err);
-    if (rc == 0 && http.json)
-        objects_print_json(&response);
-    else if (rc == 0)
-        print(response.json);
-    cli_response_clear(&response);
-    cli_http_close(&http);
-    return rc < 0 ? cli_fail("%s", err.text) : 0;
-}
 
 static struct json_object *list_of(struct json_object *response, const char *name)
 {
@@ -109,16 +80,16 @@ static int run_on_call(const struct cli_args *a)
     if (cli_on(a, "me") && (at != NULL || cli_get(a, "team") != NULL))
         return cli_fail("--me cannot be combined with --at or --team");
     if (cli_on(a, "me"))
-        return get(a, MY_SHIFTS_PATH, my_shifts_print);
+        return objects_show(a, MY_SHIFTS_PATH, NULL, my_shifts_print);
     buf_add_fmt(&path, "/api/v1/oncall");
     if (at != NULL && time_arg(&c, str_from(at), &t, &err) < 0)
         return cli_fail("--at: %s", err.text);
     if (at != NULL) {
         go_time_rfc3339(&at_text, t);
-        add_param(&path, "at", at_text.p);
+        cli_path_add_param(&path, "at", at_text.p);
     }
-    add_param(&path, "team", cli_get(a, "team"));
-    return get(a, path.p, print_on_call);
+    cli_path_add_param(&path, "team", cli_get(a, "team"));
+    return objects_show(a, path.p, NULL, print_on_call);
 }
 
 /* Prints a note that the time is interpreted in the schedule's time zone. Lookup errors are
@@ -178,9 +149,8 @@ static void print_schedules(struct json_object *response)
 static void mark_removed_user(struct json_object *o, const char *key)
 {
     struct buf text CLEARED = BUF_EMPTY;
-    struct str user = STR_EMPTY;
+    struct str user = am_text_of(o, key);
 
-    (void)!json_get_str(o, key, &user, NULL);
     JSON_EACH (list_of(o, "removed_users"), it) {
         if (user.n > 0 && str_eq(user, str_from(json_object_get_string(it.o)))) {
             buf_add_fmt(&text, STR_FMT " (removed)", STR_ARG(user));
@@ -259,13 +229,13 @@ static int run_show(const struct cli_args *a)
 
     buf_add_fmt(&path, API);
     if (a->args_n == 0)
-        return get(a, path.p, print_schedules);
+        return objects_show(a, path.p, NULL, print_schedules);
     add_name(&path, a->args[0]);
     if (!read_time(a, "from", &from) || !read_time(a, "until", &until))
         return 1;
-    add_param(&path, "from", from.n > 0 ? from.p : NULL);
-    add_param(&path, "until", until.n > 0 ? until.p : NULL);
-    return get(a, path.p, print_shifts);
+    cli_path_add_param(&path, "from", from.n > 0 ? from.p : NULL);
+    cli_path_add_param(&path, "until", until.n > 0 ? until.p : NULL);
+    return objects_show(a, path.p, NULL, print_shifts);
 }
 
 static void print_address(struct json_object *response)
@@ -286,7 +256,7 @@ static int run_calendar(const struct cli_args *a)
     buf_add_fmt(&path, "%s", user != NULL ? "/api/v1/users" : API);
     add_name(&path, user != NULL ? user : a->args[0]);
     buf_add_fmt(&path, "/calendar");
-    return get(a, path.p, print_address);
+    return objects_show(a, path.p, NULL, print_address);
 }
 
 /* ---- Overrides ---- */
@@ -300,14 +270,6 @@ struct override_request {
 #define DATE_N 10    /* Length of "2026-12-24". */
 #define MINUTES_N 16 /* Length of "2026-12-24T09:00". */
 #define SECONDS_N 19 /* Length of "2026-12-24T09:00:00". */
-
-static struct str text_of(struct json_object *o, const char *key)
-{
-    struct str text = STR_EMPTY;
-
-    (void)!json_get_str(o, key, &text, NULL);
-    return text;
-}
 
 /* Appends an RFC 3339 time in the form "2026-12-24 09:00 +01:00". */
 static void add_time(struct buf *b, struct str time)
@@ -352,16 +314,16 @@ static void add_covered_users(const struct cli_http *http, struct json_object *c
     struct err err;
 
     buf_add_fmt(&path, API);
-    add_name(&path, arena_str(http->arena, text_of(created, "schedule")).p);
-    add_param(&path, "from", arena_str(http->arena, text_of(created, "from")).p);
-    add_param(&path, "until", arena_str(http->arena, text_of(created, "until")).p);
+    add_name(&path, arena_str(http->arena, am_text_of(created, "schedule")).p);
+    cli_path_add_param(&path, "from", arena_str(http->arena, am_text_of(created, "from")).p);
+    cli_path_add_param(&path, "until", arena_str(http->arena, am_text_of(created, "until")).p);
     if (cli_http_get(http, path.p, &response, &err) == 0) {
         JSON_EACH (list_of(response.json, "shifts"), it) {
             struct json_object *replaced = list_of(it.o, "replaced");
 
-            if (!str_eq(text_of(it.o, "user"), text_of(created, "user")))
+            if (!str_eq(am_text_of(it.o, "user"), am_text_of(created, "user")))
                 continue;
-            add_once(b, seen, arena_str(http->arena, text_of(it.o, "planned")).p);
+            add_once(b, seen, arena_str(http->arena, am_text_of(it.o, "planned")).p);
             JSON_EACH (replaced, name)
                 add_once(b, seen, json_object_get_string(name.o));
         }
@@ -387,9 +349,9 @@ static void print_coverage(const struct cli_http *http, const struct override_re
     else
         buf_add_fmt(&b, "%s is on call", o->user);
     buf_add_str(&b, STR(" from "));
-    add_time(&b, text_of(created, "from"));
+    add_time(&b, am_text_of(created, "from"));
     buf_add_str(&b, STR(" until "));
-    add_time(&b, text_of(created, "until"));
+    add_time(&b, am_text_of(created, "until"));
     buf_add_char(&b, '.');
     table_print_clean("", buf_str(&b));
 }
@@ -399,10 +361,10 @@ static void print_coverage(const struct cli_http *http, const struct override_re
 static void print_created(const struct cli_http *http, const struct override_request *o,
                           struct json_object *created)
 {
-    struct str schedule = text_of(created, "schedule"), from = text_of(created, "from");
+    struct str schedule = am_text_of(created, "schedule"), from = am_text_of(created, "from");
 
     table_print_line(stdout, "Created %s " STR_FMT " in schedule " STR_FMT ".",
-                     o->swap ? "swap" : "override", STR_ARG(text_of(created, "id")),
+                     o->swap ? "swap" : "override", STR_ARG(am_text_of(created, "id")),
                      STR_ARG(schedule));
     print_coverage(http, o, created);
     if (is_start_moved(o->from, from))
@@ -411,12 +373,12 @@ static void print_created(const struct cli_http *http, const struct override_req
     table_print_line(stdout,
                      "To see the shifts, run: tocsinctl schedule show " STR_FMT " --from " STR_FMT
                      " --until " STR_FMT,
-                     STR_ARG(schedule), STR_ARG(from), STR_ARG(text_of(created, "until")));
+                     STR_ARG(schedule), STR_ARG(from), STR_ARG(am_text_of(created, "until")));
     if (!table_is_compact(stdout)) {
         (void)printf("\n");
         objects_print_fields(created);
-    } else if (text_of(created, "warning").n > 0) {
-        cli_warn(STR_FMT, STR_ARG(text_of(created, "warning")));
+    } else if (am_text_of(created, "warning").n > 0) {
+        cli_warn(STR_FMT, STR_ARG(am_text_of(created, "warning")));
     }
 }
 

@@ -8,31 +8,6 @@
 
 #include <stdio.h>
 
-/* Fetches `path` and prints the array named `list` as a table. With -o json, prints the response
- * unchanged. */
-static int run_get(const struct cli_args *a, const char *path, const char *list,
-                   void (*print)(struct json_object *list))
-{
-    struct json_object *found = NULL;
-    struct cli_response response = {0};
-    struct cli_http http;
-    struct err err;
-    int rc = cli_http_open(a, &http, &err);
-
-    if (rc < 0)
-        return cli_fail("%s", err.text);
-    rc = cli_http_get(&http, path, &response, &err);
-    if (rc == 0)
-        rc = json_get_array(response.json, list, &found, &err);
-    if (rc == 0 && http.json)
-        objects_print_json(&response);
-    else if (rc == 0)
-        print(found);
-    cli_response_clear(&response);
-    cli_http_close(&http);
-    return rc < 0 ? cli_fail("%s", err.text) : 0;
-}
-
 /* Returns one row per stream, combining the fields of the site and the stream. A site without
  * streams gets a single row. The rows are new objects that share their values with `sites`. */
 static struct json_object *flatten(struct json_object *sites)
@@ -82,7 +57,7 @@ static void format_last_seen(struct json_object *row)
     if (ms >= 0)
         duration_add(&text, ms - ms % MS_PER_S);
     buf_add_str(&text, ms >= 0 ? STR(" ago") : STR("unknown"));
-    (void)json_object_object_add(row, "last_seen_ms_ago", json_object_new_string(text.p));
+    objects_set_text(row, "last_seen_ms_ago", buf_str(&text));
 }
 
 /* Returns whether any edge belongs to a group other than the default one. */
@@ -134,12 +109,12 @@ static void print_teams(struct json_object *teams)
 
 static int run_sites(const struct cli_args *a)
 {
-    return run_get(a, "/api/v1/sites", "sites", print_sites);
+    return objects_show(a, "/api/v1/sites", "sites", print_sites);
 }
 
 static int run_teams(const struct cli_args *a)
 {
-    return run_get(a, "/api/v1/teams", "teams", print_teams);
+    return objects_show(a, "/api/v1/teams", "teams", print_teams);
 }
 
 static const struct cli_command commands[] = {

@@ -293,22 +293,21 @@ int am_get(const struct am *am, const char *path, enum json_type type, struct cl
 
 /* --- Values --- */
 
-int am_time_parse(struct str text, struct go_time *ret, struct err *err)
+struct go_time am_time_of(struct json_object *o, const char *key)
 {
+    struct str text = am_text_of(o, key);
     struct go_time t;
     struct tm local;
     time_t sec;
-    int rc = go_time_parse(&t, STR("2006-01-02T15:04:05Z07:00"), text, err);
 
-    if (rc < 0)
-        return rc;
+    if (go_time_parse(&t, STR("2006-01-02T15:04:05Z07:00"), text, NULL) < 0)
+        return go_time_zero();
     sec = (time_t)t.sec;
     /* tm_zone stays valid until the process changes its time zone. */
     if (!str_ends(text, STR("Z")) && localtime_r(&sec, &local) != NULL &&
         local.tm_gmtoff == t.offset_s)
         t.zone = str_from(local.tm_zone);
-    *ret = t;
-    return 0;
+    return t;
 }
 
 void am_add_date(const struct am *am, struct buf *b, struct go_time t)
@@ -324,13 +323,6 @@ struct str am_text_of(struct json_object *o, const char *key)
         !json_object_object_get_ex(o, key, &v) || !json_object_is_type(v, json_type_string))
         return STR_EMPTY;
     return json_str(v);
-}
-
-struct go_time am_time_of(struct json_object *o, const char *key)
-{
-    struct go_time t;
-
-    return am_time_parse(am_text_of(o, key), &t, NULL) == 0 ? t : go_time_zero();
 }
 
 void am_put_json(struct json_writer *w, struct json_object *v)

@@ -42,12 +42,10 @@ MUST_CHECK int am_call(const struct am *am, const char *method, const char *path
 MUST_CHECK int am_get(const struct am *am, const char *path, enum json_type type,
                       struct cli_response *ret, struct err *err);
 
-/* Parses an RFC 3339 time from the API or the command line. Like Go, it attaches the name of the
- * local time zone if the offset equals the local offset at that time. */
-MUST_CHECK int am_time_parse(struct str text, struct go_time *ret, struct err *err);
 /* Appends the time, formatted according to --date.format. */
 void am_add_date(const struct am *am, struct buf *b, struct go_time t);
-/* Returns the time stored under `key`, or the zero time if it is missing or invalid. */
+/* Returns the time stored under `key`, or the zero time if it is missing or invalid. Like Go, it
+ * attaches the name of the local time zone if the offset equals the local offset at that time. */
 struct go_time am_time_of(struct json_object *o, const char *key);
 /* Returns the string stored under `key`, or "" if there is none. */
 struct str am_text_of(struct json_object *o, const char *key);

@@ -64,3 +64,21 @@ void list_add_date(const struct am *am, struct tabbed *t, struct json_object *o,
     am_add_date(am, &b, am_time_of(o, key));
     tabbed_add(t, buf_str(&b), CLI_PLAIN);
 }
+
+void list_print_table(const struct am *am, struct json_object *array, const char *time_key,
+                      const char *titles, list_add_row_fn add_row)
+{
+    struct json_object **v = list_by_time(array, time_key);
+    struct str rest = str_from(titles), title;
+    struct tabbed t;
+
+    tabbed_init(&t);
+    while (str_split(&rest, ',', &title))
+        tabbed_add(&t, title, CLI_PLAIN);
+    tabbed_end(&t, STR_EMPTY);
+    for (size_t i = 0; i < json_object_array_length(array); i++)
+        add_row(am, &t, v[i]);
+    tabbed_print(&t);
+    tabbed_clear(&t);
+    free((void *)v);
+}

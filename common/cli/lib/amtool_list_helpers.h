@@ -12,3 +12,9 @@ void list_sort_strs(struct str *v, size_t n); /* Sorts the strings in byte order
 void list_print_json(struct json_object *v);  /* Prints the value to stdout as one line of JSON. */
 /* Adds a cell that shows the time stored under `key`. */
 void list_add_date(const struct am *am, struct tabbed *t, struct json_object *o, const char *key);
+
+typedef void (*list_add_row_fn)(const struct am *am, struct tabbed *t, struct json_object *o);
+/* Prints one row for each object, sorted by the time under `time_key`. `titles` is a
+ * comma-separated list. */
+void list_print_table(const struct am *am, struct json_object *array, const char *time_key,
+                      const char *titles, list_add_row_fn add_row);

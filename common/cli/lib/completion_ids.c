@@ -11,12 +11,11 @@
 
 static void print_ids(struct json_object *list, bool all)
 {
-    for (size_t i = 0; list != NULL && i < json_object_array_length(list); i++) {
-        struct json_object *o = json_object_array_get_idx(list, i);
-        struct json_object *status = json_find_nocase(o, "status");
+    JSON_EACH (list, it) {
+        struct json_object *status = json_find_nocase(it.o, "status");
 
         if (all || !str_eq_c(am_text_of(status, "state"), "expired"))
-            printf(STR_FMT "\n", STR_ARG(am_text_of(o, "id")));
+            printf(STR_FMT "\n", STR_ARG(am_text_of(it.o, "id")));
     }
 }
 

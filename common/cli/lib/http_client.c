@@ -722,3 +722,11 @@ void cli_add_json(struct buf *b, struct json_object *v)
                            v, JSON_C_TO_STRING_PLAIN | JSON_C_TO_STRING_NOSLASHESCAPE)));
     }
 }
+
+void cli_path_add_param(struct buf *path, const char *name, const char *value)
+{
+    if (value == NULL)
+        return;
+    buf_add_fmt(path, "%c%s=", str_contains(buf_str(path), STR("?")) ? '&' : '?', name);
+    url_escape(path, str_from(value), "");
+}

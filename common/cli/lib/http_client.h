@@ -107,3 +107,6 @@ MUST_CHECK int cli_http_use_saved_login(const struct cli_args *a, struct cli_htt
  * if h->url is the configured global URL, and a session only if it was saved for h->url. */
 MUST_CHECK int cli_http_use_login_if_global(const struct cli_args *a, struct cli_http *h,
                                             struct err *err);
+
+/* Appends name=value to the query string of the path, unless `value` is NULL. */
+void cli_path_add_param(struct buf *path, const char *name, const char *value);

@@ -1,5 +1,6 @@
 #include "common/cli/lib/human_output.h"
 
+#include "common/base/json/json.h"
 #include "common/base/vec.h"
 
 #include <stdio.h>
@@ -155,4 +156,32 @@ struct json_object *objects_unwrap(struct json_object *response, const char *key
     struct json_object *o = NULL;
 
     return json_object_object_get_ex(response, key, &o) && is_object(o) ? o : response;
+}
+
+void objects_set_text(struct json_object *o, const char *key, struct str text)
+{
+    (void)json_object_object_add(o, key, json_object_new_string_len(text.p, (int)text.n));
+}
+
+int objects_show(const struct cli_args *a, const char *path, const char *list,
+                 void (*print)(struct json_object *o))
+{
+    struct json_object *found = NULL;
+    struct cli_response response = {0};
+    struct cli_http http;
+    struct err err;
+    int rc = cli_http_open(a, &http, &err);
+
+    if (rc < 0)
+        return cli_fail("%s", err.text);
+    rc = cli_http_get(&http, path, &response, &err);
+    if (rc == 0 && list != NULL)
+        rc = json_get_array(response.json, list, &found, &err);
+    if (rc == 0 && http.json)
+        objects_print_json(&response);
+    else if (rc == 0)
+        print(list != NULL ? found : response.json);
+    cli_response_clear(&response);
+    cli_http_close(&http);
+    return rc < 0 ? cli_fail("%s", err.text) : 0;
 }

@@ -32,3 +32,12 @@ struct json_object *objects_unwrap(struct json_object *response, const char *key
 
 /* Prints the response body unchanged, adding a final newline if it is missing. */
 void objects_print_json(const struct cli_response *a);
+
+/* Stores a string in the object, for example to change the text of a table cell. */
+void objects_set_text(struct json_object *o, const char *key, struct str text);
+
+/* Runs a command that fetches `path` from a global node, and returns its exit status. `print` gets
+ * the array named `list`, or the whole response if `list` is NULL. With -o json, the response is
+ * printed unchanged instead. */
+int objects_show(const struct cli_args *a, const char *path, const char *list,
+                 void (*print)(struct json_object *o));
