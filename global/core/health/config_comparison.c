@@ -62,20 +62,19 @@ static void add_equal_nodes(struct buf *b, const struct copies *all, struct copy
 static void compare_versions(struct comparison *c, struct config_difference d)
 {
     struct buf b CLEARED = BUF_EMPTY;
-    const struct copy *first = NULL;
     const char *separator = NULL;
     bool differs = false;
 
-    VEC_EACH (&c->copies, const struct copy, x) {
-        first = first == NULL && x->equal_n > 0 ? x : first;
-        differs |= x->equal_n > 0 && x->version != first->version;
+    VEC_EACH (&c->copies, struct copy, x) {
+        VEC_EACH (&c->copies, const struct copy, y) {
+            if (x == y || x->equal_n == 0 || y->equal_n == 0)
+                continue;
+            x->equal_n += x->version == y->version;
+            differs |= x->version != y->version;
+        }
     }
     if (!differs)
         return;
-    VEC_EACH (&c->copies, struct copy, x) {
-        VEC_EACH (&c->copies, const struct copy, y)
-            x->equal_n += x != y && x->equal_n > 0 && y->equal_n > 0 && x->version == y->version;
-    }
     qsort(c->copies.v, c->copies.n, sizeof(*c->copies.v), by_rarity);
     VEC_EACH (&c->copies, struct copy, x) {
         if (x->equal_n == 0)
