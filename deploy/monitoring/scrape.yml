@@ -15,6 +15,7 @@ scrape_configs:
   # Do not add a `site` label, because the metrics of the global nodes already have one.
   - job_name: tocsin-global
     scheme: https
+    tls_config: {ca_file: /etc/prometheus/tocsin-ca.pem} # A copy of pki/ca.pem. Remove this line if you use a public CA.
     authorization: {credentials_file: /etc/prometheus/tocsin.token}
     static_configs:
       - targets: ['g1.example.org:9193', 'g2.example.org:9193', 'g3.example.org:9193']
