@@ -98,6 +98,7 @@ nav:
           - operate/lifecycle.md
           - operate/capacity.md
       - Observability:
+          - operate/status.md
           - operate/monitoring.md
           - operate/alarms.md
           - operate/runbooks.md

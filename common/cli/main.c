@@ -16,6 +16,7 @@ static const struct cli_table *const tables[] = {
     &cli_incident_create,
     &cli_incident_actions,
     &cli_incident_pages,
+    &cli_status,
     &cli_sites_and_teams,
     &cli_schedules,
     &cli_test_page,

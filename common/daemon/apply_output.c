@@ -151,9 +151,8 @@ void daemon_on_delivered(const struct client_result *r, void *arg)
     p->input = in;
 }
 
-/* Schedules an immediate health report to the engine. Does nothing during teardown, when the store
- * still reports finished commits but no timer may remain set. */
-static void report_health_now(struct daemon *d)
+/* During teardown, the store still reports finished commits, but no timer may remain set. */
+void daemon_report_health(struct daemon *d)
 {
     if (!d->tearing_down)
         loop_timer_set(&d->health, loop_now(d->loop).mono_ms);
@@ -164,7 +163,7 @@ static void on_store_failing(struct daemon *d, const struct store_stats *stats)
     if (d->store_failing)
         return;
     d->store_failing = true;
-    report_health_now(d);
+    daemon_report_health(d);
     log_error("failed to write to the database; alerts are still processed, but changes are not "
               "saved to disk",
               KV("err", (const char *)stats->last_error_text));
@@ -194,7 +193,7 @@ void daemon_on_stored(const struct store_report *report, void *arg)
         on_store_failing(d, &stats);
     } else if (report->recovered) {
         d->store_failing = false;
-        report_health_now(d);
+        daemon_report_health(d);
         log_warn("database writes are working again", KV("refused_transactions", report->lost),
                  KV("last_err", (const char *)stats.last_error_text));
         if (must_stop(d, report)) {

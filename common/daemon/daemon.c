@@ -1,6 +1,7 @@
 #include "common/daemon/daemon_internal.h"
 
 #include "common/daemon/cluster_options.h"
+#include "common/daemon/reload_report.h"
 #include "common/io/sys/clock_and_entropy.h"
 #include "common/io/sys/log_writer.h"
 #include "common/io/sys/systemd.h"
@@ -171,6 +172,9 @@ static void on_health(void *arg)
     local_logins_add_names(web_config_logins(d->web), &names);
     in.health.logins =
         (struct engine_logins){buf_str(&names), local_logins_hash(web_config_logins(d->web))};
+    reload_status_error(d, in.health.load_error, sizeof(in.health.load_error));
+    (void)snprintf(in.health.version, sizeof(in.health.version), "%s (%.8s)", TOCSIN_VERSION,
+                   d->program->commit != NULL ? d->program->commit : "");
     daemon_step(d, &in);
 }
 

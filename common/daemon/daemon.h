@@ -110,6 +110,7 @@ struct file_digests;
 /* The callbacks and settings that differ between the edge and global daemons. */
 struct daemon_program {
     const char *name;          /* Binary name, such as "tocsin-edge". */
+    const char *commit;        /* The commit ID of the binary. May be NULL. */
     const char *user_agent;    /* User-Agent for requests to receivers. */
     int64_t unacknowledged_ms; /* As in struct client_options. */
     void *arg;

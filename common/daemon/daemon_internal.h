@@ -149,6 +149,8 @@ void daemon_reply_direct(struct daemon *d, struct active_request *e,
                          const struct http_reply *reply);
 
 /* ---- web_listener_alarms.c ---- */
+/* Schedules an immediate ENGINE_HEALTH input. */
+void daemon_report_health(struct daemon *d);
 void web_health_init(struct daemon *d);
 /* Called for each request that passed the authentication guard. `status` is 404 if the path is
  * outside the route prefix, and otherwise the status of the engine's response. */

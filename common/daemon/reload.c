@@ -13,6 +13,7 @@ void daemon_pass_files(struct secret_files *files, void *arg)
     struct engine_input in = {.kind = ENGINE_FILES, .files = files};
 
     daemon_step(arg, &in);
+    daemon_report_health(arg);
 }
 
 /* Passes a configuration to the engine. The secret files go first, because the new configuration
@@ -101,6 +102,7 @@ static void finish(void *arg)
     if (d->tearing_down)
         return;
     r = reload_files(d, &err);
+    daemon_report_health(d);
     service_notify(d->stopping ? "STOPPING=1" : "READY=1");
     answer(d, &d->reload.current, r, &err);
     d->reload.is_running = false;

@@ -51,6 +51,16 @@ bool reload_status_ok(const struct daemon *d)
     return good;
 }
 
+void reload_status_error(const struct daemon *d, char *ret, size_t size)
+{
+    struct row rows[ROWS_MAX];
+
+    for (size_t i = collect(d, rows); i-- > 0;) {
+        if (reload_status_is_failing(&rows[i].load))
+            (void)snprintf(ret, size, "%s", rows[i].load.reason);
+    }
+}
+
 void reload_status_metrics(const struct daemon *d, struct buf *b)
 {
     static const char name[] = "tocsin_files_failing";

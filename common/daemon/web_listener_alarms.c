@@ -77,8 +77,12 @@ void web_health_get(struct daemon *d, struct engine_health *ret)
 {
     const struct rejected_sender *sender =
         rejected_posts_failing(&d->rejected_posts, loop_now(d->loop).mono_ms);
+    struct tls_server_info tls = {.cert_ends_wall_ms = TIME_NEVER};
     struct web_config_stats web;
 
+    if (web_config_tls(d->web) != NULL)
+        tls_server_info_get(web_config_tls(d->web), &tls);
+    ret->web_cert_ends_wall_ms = tls.cert_ends_wall_ms;
     web_config_stats_get(d->web, &web);
     ret->authentication_removed = web.authentication_removed;
     if (sender != NULL)

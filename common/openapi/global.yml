@@ -596,6 +596,46 @@ paths:
         404: *v2_error
         415: *v2_error
         422: *v2_error
+  /api/v1/status:
+    get:
+      operationId: checkPaging
+      tags: [Sites and teams]
+      summary: Check that paging works in the whole deployment
+      x-permission: view
+      parameters:
+        - {name: max_age, in: query, description: Reuse a check that began less than this duration ago., schema: {type: string, example: 15s}}
+        - {name: expect, in: query, description: "Edges that must be up, as a comma-separated list of SITE/EDGE.", schema: *text}
+      responses:
+        <<: *rejections
+        200:
+          description: The result, also if it is not healthy.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [v, node, checked_at, state, summary, checks, problems, nodes, sites]
+                properties:
+                  v: *v
+                  node: *text
+                  checked_at: {type: string, format: date-time}
+                  state: &check_state {type: string, enum: [ok, warning, critical, unknown]}
+                  summary: *text
+                  checks:
+                    type: array
+                    items: {type: object, properties: {name: *text, title: *text, state: *check_state, summary: *text}}
+                  problems:
+                    type: array
+                    items: {type: object, properties: {check: *text, state: *check_state, problem: *text, action: *text}}
+                  nodes: &checked_nodes
+                    type: array
+                    items: {type: object, properties: {name: *text, state: {type: string, enum: [up, down, unknown]}, version: *text}}
+                  sites:
+                    type: array
+                    items:
+                      type: object
+                      properties: {site: *text, group: *text, paging_node: *text, probe_ms: {type: integer}, edges: *checked_nodes}
+        400: *error
+        429: *error
   /api/v1/sites:
     get:
       operationId: listSites

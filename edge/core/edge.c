@@ -34,6 +34,7 @@
 #include "edge/core/health/clock_skew.h"
 #include "edge/core/health/heartbeat_monitors.h"
 #include "edge/core/health/missing_peers.h"
+#include "edge/core/health/probe.h"
 #include "edge/core/health/receiver_outages.h"
 #include "edge/core/health/snitch.h"
 #include "edge/core/node/node.h"
@@ -463,7 +464,8 @@ static int64_t run_federation(struct edge *e, struct now now, struct out *out)
 
     if (now.mono_ms < wake && !e->stopping)
         return wake;
-    wake = forward_run(e, now, out);
+    e->probe_ends_mono_ms = edge_probe_run(e, e->probe_ends_mono_ms, now, out);
+    wake = min_i64(forward_run(e, now, out), e->probe_ends_mono_ms);
     edge_alarm_uplink(e, now, out);
     /* Standby runs after the uplink, because a paging duty grant sent in this step ends standby. */
     wake = min_i64(wake, standby_run(e, e->standby, now, out));

@@ -73,6 +73,8 @@
 #include "global/core/standby/journal_timeline.h"
 #include "global/core/standby/resume_after_standby.h"
 #include "global/core/state_digest.h"
+#include "global/core/status/requests.h"
+#include "global/core/status/self_check.h"
 #include "global/core/webhooks/button_press.h"
 #include "global/core/webhooks/pagerduty_acks.h"
 #include "global/core/webhooks/pagerduty_lookups.h"
@@ -325,6 +327,7 @@ static int64_t run_background(struct global *g, struct out *out)
     wake = min_i64(wake, node_status_check_silent(g, out));
     wake = min_i64(wake, clocks_run(g, out));
     wake = min_i64(wake, file_alarms_run(g, out));
+    wake = min_i64(wake, status_run(g, out));
     wake = min_i64(wake, alerts_view_run(g, out));
     return min_i64(wake, table_limits_run(g, out));
 }
@@ -478,6 +481,8 @@ static const struct global_events events = {
     .on_silent_node = incident_on_silent_node,
     .on_ack_asked = incident_on_ack_asked,
     .on_ack_holds = incident_on_ack_confirmed,
+    .on_status_asked = self_check_start,
+    .on_status_report = status_on_report,
     .write_job_heartbeats = job_heartbeats_write,
     .on_job_heartbeats = job_heartbeats_merge,
     .on_overrides_changed = on_schedules_changed,
@@ -524,6 +529,8 @@ static void new_modules(struct global *g, const struct global_options *options)
     g->snitch = global_snitch_new();
     g->oncall_gaps = oncall_gaps_new();
     g->file_alarms = file_alarms_new();
+    g->self_check = self_check_new();
+    g->status_requests = status_requests_new();
     g->ingest = ingest_new();
     g->federation_counts = federation_counts_new();
     g->pagerduty_lookups = pagerduty_lookups_new();
@@ -559,6 +566,8 @@ static void free_modules(struct global *g)
     pagerduty_lookups_free(g);
     federation_counts_free(g);
     ingest_free(g);
+    status_requests_free(g);
+    self_check_free(g);
     oncall_gaps_free(g);
     file_alarms_free(g);
     global_snitch_free(g);

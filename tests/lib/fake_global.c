@@ -353,6 +353,12 @@ static int on_poll(struct fake_global *g, const char *url, struct buf *b)
                     (unsigned long long)g->directive_epoch, (unsigned long long)g->confirmed);
         return 200;
     }
+    if (g->probe != 0) {
+        buf_add_fmt(b, "{\"v\":1,\"epoch\":%lu,\"upto\":%lu,\"probe\":\"%016lx\"}",
+                    g->directive_epoch, g->confirmed, g->probe);
+        g->probe = 0;
+        return 200;
+    }
     if (g->mirrors == NULL || g->confirmed == g->mirrors_upto)
         return 0;
     buf_add_fmt(b, "{\"v\":1,\"epoch\":%llu,\"upto\":%llu,\"mirrors\":%s}",

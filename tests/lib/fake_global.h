@@ -36,6 +36,7 @@ struct fake_global {
     size_t registers_n;
     uint64_t fence; /* Batches with this epoch or an older one get 409 fenced. */
     bool released;
+    uint64_t probe;           /* If not 0, the next poll is answered with this probe ID. */
     int batch_status;         /* If not 0, batches get this status, with batch_body. */
     const char *batch_body;   /* NULL for an empty body. */
     const char *rejected_row; /* If set, only batches that contain this string get batch_status. */

@@ -17,6 +17,7 @@ set_tests_properties(upgrade_stores PROPERTIES LABELS upgrade TIMEOUT 900 COST 1
 tocsin_upgrade_test(offers test_offers.py)
 tocsin_upgrade_test(downgrade test_downgrade.py)
 tocsin_upgrade_test(job_failures test_job_failures.py)
+tocsin_upgrade_test(status test_status.py)
 tocsin_upgrade_test(permissions test_permissions.py)
 tocsin_upgrade_test(manual_incidents test_manual_incidents.py)
 # Most cases of test_digests.py wait for a lease to expire, so they are split into two tests that run in parallel.

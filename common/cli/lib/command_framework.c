@@ -179,16 +179,18 @@ static int run_command(const struct cli_command *c, const struct line *l,
     static struct cli_args a; /* Static because the struct is large. */
     struct settings *settings = NULL;
     struct err err;
-    int status;
+    int status = c->usage_status != 0 ? c->usage_status : 1;
 
     a.command = c;
     a.tables = l->tables;
     a.tables_n = l->tables_n;
-    if (c->settings != CLI_SETTINGS_NONE && settings_load(c->settings, &settings, &err) < 0)
-        return cli_fail("%s", err.text);
+    if (c->settings != CLI_SETTINGS_NONE && settings_load(c->settings, &settings, &err) < 0) {
+        (void)cli_fail("%s", err.text);
+        return status;
+    }
     a.settings = settings;
     a.args = xcalloc((size_t)l->rest_n + 1, sizeof(*a.args));
-    status = cli_parse(&a, l->rest_n, l->rest) ? run(&a) : 1;
+    status = cli_parse(&a, l->rest_n, l->rest) ? run(&a) : status;
     settings_free(settings);
     free(a.args);
     return status;

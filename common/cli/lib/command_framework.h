@@ -65,6 +65,7 @@ struct cli_command {
     bool creates_file;
     enum cli_settings settings;
     struct cli_option_set sets[CLI_SETS_MAX];
+    int usage_status; /* The exit status for invalid options or settings, if it is not 1. */
     /* Runs the command and returns the exit status, which is 1 on failure. */
     int (*run)(const struct cli_args *a);
 };
@@ -96,7 +97,7 @@ extern const struct cli_table cli_alert, cli_silence, cli_check_config, cli_conf
     cli_incident_pages, cli_sites_and_teams, cli_pki, cli_heartbeats, cli_maintenance,
     cli_schedules, cli_history, cli_explain, cli_export, cli_backup, cli_capacity, cli_init,
     cli_hash_password, cli_receivers_listen, cli_digests, cli_test_page, cli_plan, cli_simulate,
-    cli_login, cli_token, cli_import, cli_report;
+    cli_login, cli_token, cli_import, cli_report, cli_status;
 
 /* Returns the effective value of an option, or NULL if it has none. The last occurrence on the
  * command line takes precedence, followed by the settings files and then the default. Asserts that

@@ -191,6 +191,9 @@ struct engine_health {
     int64_t cert_ends_wall_ms; /* Expiry of this node's federation certificate. */
     int64_t ca_ends_wall_ms;   /* Earliest expiry in the CA file. */
     int64_t crl_ends_wall_ms;  /* The CRL's nextUpdate time. */
+    int64_t web_cert_ends_wall_ms;
+    char version[64];     /* The version and the commit of this binary. */
+    char load_error[480]; /* Why a file failed to load, or "" if all files are loaded. */
     bool store_failing;
     uint64_t free_bytes; /* Free space on the database's file system. */
     /* True if --web.config.file was rejected because it has no logins left. */

@@ -7,6 +7,7 @@ enum capability {
     CAN_SHORT_LEASE = 2,
     CAN_MANUAL_INCIDENTS = 4,
     CAN_OUTRANK = 8, /* A request outranks suppressions, and can raise the urgency. */
+    CAN_PROBE = 16,  /* The node takes part in status checks. */
 };
 
 struct json_object;

@@ -17,6 +17,7 @@ void attempts_init(struct attempts *m, const char *component, const char *about_
                    struct rand *rand)
 {
     *m = (struct attempts){.component = component, .about_key = about_key, .rand = rand};
+    m->outages = &m->own_outages;
     slots_init(&m->slots);
     m->mail_retry = mail_retry_new(component);
 }
@@ -25,7 +26,7 @@ void attempts_clear(struct attempts *m)
 {
     assert(m->by_send == NULL);
     slots_clear(&m->slots);
-    outages_clear(&m->outages);
+    outages_clear(&m->own_outages);
     mail_retry_free(m->mail_retry);
 }
 
@@ -251,7 +252,7 @@ static enum attempt_state handle_failure(struct attempts *m, struct attempt *a, 
 
     slot_release(&m->slots, &a->slot);
     entry_failed(&m->slots, e);
-    outages_failed(&m->outages, a->entry, a->error, now);
+    outages_failed(m->outages, a->entry, a->error, now);
     a->retry_mono_ms = retry_at_ms(m->rand, a->tries, a->began_mono_ms, now.mono_ms, delay_ms);
     log_failure(m, a, now, out);
     return ATTEMPT_FAILED;
@@ -263,14 +264,14 @@ static enum attempt_state handle_accepted(struct attempts *m, struct attempt *a)
 
     slot_release(&m->slots, &a->slot);
     entry_accepted(&m->slots, e);
-    outages_recovered(&m->outages, a->entry);
+    outages_recovered(m->outages, a->entry);
     return ATTEMPT_ACCEPTED;
 }
 
 static enum attempt_state handle_rejected(struct attempts *m, struct attempt *a, struct now now)
 {
     slot_release(&m->slots, &a->slot);
-    outages_failed(&m->outages, a->entry, a->error, now);
+    outages_failed(m->outages, a->entry, a->error, now);
     return ATTEMPT_REJECTED;
 }
 

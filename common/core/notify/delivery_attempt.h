@@ -33,7 +33,8 @@ struct attempts { /* Shared by all attempts of one engine. Their owners may read
     const char *component; /* component name in log records; a string constant */
     const char *about_key; /* log field name for attempt.about; a string constant */
     struct slots slots;
-    struct outages outages;
+    /* `outages` points to `own_outages`, unless the owner shares a set among its outboxes. */
+    struct outages own_outages, *outages;
     struct mail_retries *mail_retry;
     struct attempt *by_send;
     struct rand *rand;                /* borrowed */

@@ -624,7 +624,7 @@ void notifier_free(struct notifier *n)
 
 const struct outages *notifier_outages(const struct notifier *n)
 {
-    return &n->attempts.outages;
+    return n->attempts.outages;
 }
 
 size_t notifier_sending(const struct notifier *n)

@@ -3,6 +3,7 @@
 #include "common/core/notify/outbox_queues.h"
 
 #include <assert.h>
+#include <errno.h>
 
 void outbox_init(struct outbox *o, const struct outbox_kind *kind, const struct outbox_host *host,
                  void *engine, struct rand *rand)
@@ -160,6 +161,31 @@ void outbox_begin_try(struct outbox *o, struct outbox_message *m, struct now now
     m->call.is_informational = o->kind->is_informational;
     m->call.handle = STR_EMPTY;
     m->call.buttons = (struct message_buttons){.token = STR_EMPTY};
+}
+
+int outbox_try_build(const struct outbox *o, const struct receiver_integration *to,
+                     const struct notice *notice, struct now now, struct err *err)
+{
+    struct arena *a CLEARED_ARENA = arena_new(0);
+    struct integration_env env = o->host->env(o->engine, o->host->current_config(o->engine));
+    struct integration_call call = {
+        .config = to->config, .notice = notice, .env = &env, .arena = a};
+    struct integration_memory memory = {.text = NULL};
+    struct engine_send request;
+    uint64_t template_work = 0;
+    int r;
+
+    env.templates = to->templates != NULL ? to->templates : env.templates;
+    env.template_work = to->templates_ready_mono_us != NULL ? &template_work : NULL;
+    env.files = o->host->secret_files(o->engine);
+    env.memory = &memory;
+    env.now = now;
+    r = integration_build(to->integration, &call, &request, err);
+    if (r == 0 && request.mail == NULL &&
+        !str_eq_nocase(str_sub(request.url, 0, 7), STR("http://")) &&
+        !str_eq_nocase(str_sub(request.url, 0, 8), STR("https://")))
+        return err_set(err, -EINVAL, "the URL does not start with http:// or https://");
+    return r;
 }
 
 void outbox_add_buttons(struct outbox *o, struct outbox_message *m, struct integration_call *call)

@@ -165,6 +165,10 @@ void outbox_cancel(struct outbox *o, struct outbox_message *m, struct out *out);
 /* Cancels the message and releases its resources. The caller may then free it. */
 void outbox_remove(struct outbox *o, struct outbox_message *m, struct out *out);
 
+/* Builds the request for a message with the current configuration, and discards it. */
+MUST_CHECK int outbox_try_build(const struct outbox *o, const struct receiver_integration *to,
+                                const struct notice *notice, struct now now, struct err *err);
+
 /* Sends the messages that are due. */
 void outbox_run(struct outbox *o, struct now now, struct out *out);
 /* Returns when outbox_run has to be called next (mono). */

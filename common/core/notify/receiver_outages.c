@@ -15,6 +15,13 @@ const struct outage *outages_find(const struct outages *o, struct str entry)
     return find(o, entry);
 }
 
+struct str outage_recipient(const struct outage *o)
+{
+    const char *slash = memrchr(o->entry.p, '/', o->entry.n);
+
+    return str_sub(o->entry, 0, slash != NULL ? (size_t)(slash - o->entry.p) : 0);
+}
+
 static void drop(struct outages *o, struct outage *x)
 {
     HASH_DEL(o->all, x);

@@ -24,6 +24,9 @@ void outages_recovered(struct outages *o, struct str entry);
 /* Returns the integration's outage, or NULL if it is not known to be failing. */
 const struct outage *outages_find(const struct outages *o, struct str entry);
 
+/* Returns the entry without its integration, such as "team". */
+struct str outage_recipient(const struct outage *o);
+
 struct notifier;
 /* Returns the notifier's outages, which are borrowed until the next call to the notifier. */
 const struct outages *notifier_outages(const struct notifier *n);

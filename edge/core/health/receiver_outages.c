@@ -33,21 +33,16 @@ void edge_receivers_free(struct edge_receivers *receivers)
     free(receivers);
 }
 
-/* Returns whether the integration `entry`, such as "team/webhook[0]", still exists. A reload may
- * have removed it. */
-static bool is_configured(const struct edge *e, struct str entry)
+/* Returns whether the integration still exists. A reload may have removed it. */
+static bool is_configured(const struct edge *e, const struct outage *o)
 {
-    size_t slash = entry.n;
-    const struct receiver *r;
+    struct str receiver = outage_recipient(o);
+    const struct receiver *r = receivers_find(&edge_config(e)->am->receivers, receiver);
     char name[64];
 
-    while (slash > 0 && entry.p[slash - 1] != '/')
-        slash--;
-    r = slash > 0 ? receivers_find(&edge_config(e)->am->receivers, str_sub(entry, 0, slash - 1))
-                  : NULL;
     for (size_t i = 0; r != NULL && i < r->n; i++) {
         (void)snprintf(name, sizeof(name), "%s[%zu]", r->v[i].integration->name, r->v[i].index);
-        if (str_eq_c(str_sub(entry, slash, entry.n), name))
+        if (str_eq_c(str_sub(o->entry, receiver.n + 1, o->entry.n), name))
             return true;
     }
     return false;
@@ -59,7 +54,7 @@ static bool is_failing(const struct edge *e, struct str entry, struct now now)
 
     if (o == NULL) /* The integration works, or nothing has been sent to it since startup. */
         return now.mono_ms - edge_started_at(e).mono_ms < SETTLE_MS;
-    return is_configured(e, entry) && now.mono_ms - o->last_mono_ms < FORGET_MS;
+    return is_configured(e, o) && now.mono_ms - o->last_mono_ms < FORGET_MS;
 }
 
 static struct str summary(const struct outage *o, struct now now, struct arena *a)

@@ -214,10 +214,31 @@ static void supersede(struct spool *s, struct kept_row *r, uint64_t by, struct o
     spool_table_drop(s, r);
 }
 
+static void delete_withdrawn(struct spool *s, struct out *out)
+{
+    if (s->withdrawn_seq != 0)
+        spool_delete_row(s, s->withdrawn_seq, out);
+    s->withdrawn_seq = 0;
+}
+
+void spool_withdraw_probe(struct spool *s, uint64_t fp, struct out *out)
+{
+    struct kept_row *r = spool_find_newest(s, fp);
+
+    if (r == NULL || !str_eq(r->kind, SPOOL_PROBE))
+        return;
+    s->stats.coalesced++;
+    record_in_ledger(s, LEDGER_COALESCED, r, 0, out);
+    delete_withdrawn(s, out);
+    s->withdrawn_seq = r->seq;
+    spool_table_drop(s, r);
+}
+
 static void add_row(struct spool *s, struct kept_row *r, struct now now, struct out *out)
 {
     uint64_t txn = out_txn(out);
 
+    delete_withdrawn(s, out);
     spool_table_add(s, r, now);
     s->stats.accepted++;
     record_in_ledger(s, LEDGER_ACCEPTED, r, 0, out);
@@ -401,6 +422,7 @@ void spool_raise_epoch(struct spool *s, uint64_t above, struct now now, struct o
     uint64_t old_epoch = s->epoch, old_floor = s->floor;
     uint64_t new_epoch = (above > s->epoch ? above : s->epoch) + 1;
 
+    delete_withdrawn(s, out);
     s->entries.v = NULL;
     s->entries.n = s->entries.cap = s->dropped = 0;
     HASH_CLEAR(hh, s->by_fp);

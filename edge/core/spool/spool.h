@@ -28,6 +28,7 @@ struct spool;
 #define SPOOL_KIND_CHARS 15
 #define SPOOL_KINDS_MAX 16
 #define SPOOL_EPISODE STR("episode")
+#define SPOOL_PROBE STR("probe")
 #define SPOOL_ROW_TEXT_MAX KIB(512) /* a larger row omits annotations and generator URL */
 #define SPOOL_ROW_FULL_BYTES KIB(4) /* the spool counts as full if it has less room than this */
 #define SPOOL_ROW_OVERHEAD 160 /* bytes of bookkeeping counted per row, in addition to its JSON */
@@ -74,6 +75,7 @@ struct spool_change {
     int64_t starts_wall_ms, ends_wall_ms; /* WALL_ABSENT is sent as 0 */
     int64_t suppressed_until_wall_ms;     /* The end of the silence or time interval, or 0. */
     bool is_copy;                         /* The alert came from a peer. */
+    struct str report;                    /* For a probe, a JSON object. Otherwise empty. */
 };
 
 struct spool *spool_new(uint64_t bytes_max);
@@ -90,6 +92,8 @@ bool spool_admits(const struct spool *s, size_t bytes);
  * there is one, and opens a new episode otherwise. */
 uint64_t spool_append(struct spool *s, const struct spool_change *c, struct now now,
                       struct out *out);
+/* Stops sending the probe row with this `fp`, if there is one. */
+void spool_withdraw_probe(struct spool *s, uint64_t fp, struct out *out);
 /* Moves the newest row of `fp` to a new sequence number, so that it is sent again. Returns that
  * number, or 0 if `fp` has no row. */
 uint64_t spool_refresh(struct spool *s, uint64_t fp, struct now now, struct out *out);

@@ -73,6 +73,8 @@ static void write_tail(struct buf *b, const struct spool_change *c, bool with_an
     JSON_PUT(&w, KV("generator_url", with_annotations ? c->generator_url : STR_EMPTY),
              KV("starts_at_ms", wire_wall_ms(c->starts_wall_ms)),
              KV("ends_at_ms", wire_wall_ms(c->ends_wall_ms)));
+    if (c->report.n > 0)
+        json_put_raw(&w, "report", c->report);
     if (c->is_copy)
         json_put_bool(&w, "copy", true);
     if (c->suppressed_until_wall_ms > 0)

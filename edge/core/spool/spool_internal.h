@@ -65,6 +65,9 @@ struct spool {
     char stream[SPOOL_STREAM_CHARS + 1];
     uint64_t epoch;
     uint64_t high, floor, sendable, start_high;
+    /* A withdrawn probe, or 0. It stays in the database until a later row is stored, because a
+     * restart derives `high` from the stored rows. */
+    uint64_t withdrawn_seq;
     struct {
         struct spool_entry *v;
         size_t n, cap;

@@ -387,11 +387,14 @@ static uint64_t received_up_to(const struct uplink_node *n)
 void lanes_watch(const struct uplink *u, struct uplink_node *n, struct now now)
 {
     uint64_t at = received_up_to(n);
+    struct spool_row row;
 
     if (n->rejected_ms != 0)
         prune_rejected(n, now);
 
-    if (!n->known || at >= spool_sendable(u->spool))
+    /* If no row is left above the floor, the node lacks only withdrawn probes. */
+    if (!n->known || at >= spool_sendable(u->spool) ||
+        (at >= spool_floor(u->spool) && !spool_next(u->spool, at + 1, &row)))
         n->stuck_since_ms = TIME_NEVER;
     else if (n->stuck_since_ms == TIME_NEVER || at != n->stuck_at)
         n->stuck_since_ms = now.mono_ms;

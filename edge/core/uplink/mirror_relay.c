@@ -120,7 +120,7 @@ void relay_poll_answered(struct uplink *u, struct uplink_node *n, const struct c
     struct channel *c = &n->channels[CHANNEL_POLL];
     const struct json_view *o = d->status == 200 ? uplink_answer_view(u, n, d->body, out) : NULL;
     const struct json_view *list = NULL;
-    uint64_t epoch = 0, upto = 0;
+    uint64_t epoch = 0, upto = 0, probe = 0;
     bool moved, released = false;
 
     if (o == NULL || JSON_GET(o, NULL, INTO("epoch", &epoch), INTO("upto", &upto),
@@ -133,8 +133,12 @@ void relay_poll_answered(struct uplink *u, struct uplink_node *n, const struct c
     u->standby.on_directives(o, out, u->standby.arg);
     channel_ok(c, now);
     moved = epoch != n->poll_epoch || upto != n->poll_since;
-    if (!moved && now.mono_ms - sent->sent_ms < POLL_PAUSE_MS)
+    if (JSON_GET(o, NULL, INTO_HEX("probe", &probe)) == 0 && probe != 0 && probe != n->probe) {
+        n->probe = probe;
+        u->probe_wanted = true;
+    } else if (!moved && now.mono_ms - sent->sent_ms < POLL_PAUSE_MS) {
         c->next_ms = now.mono_ms + POLL_PAUSE_MS;
+    }
     /* A different epoch means that the node's database is new or was restored from a backup. */
     if (n->poll_epoch != 0 && epoch != n->poll_epoch)
         edge_mirrors_forget_receipts(u->mirrors, uplink_index(u, n), false);

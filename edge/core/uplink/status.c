@@ -126,6 +126,26 @@ void uplink_status(const struct uplink *u, struct arena *a, struct api_status *r
     ret->uplinks_n = u->nodes_n;
 }
 
+bool uplink_take_probe_request(struct uplink *u)
+{
+    bool wanted = u->probe_wanted;
+
+    u->probe_wanted = false;
+    return wanted;
+}
+
+void uplink_write_probes(const struct uplink *u, struct json_writer *w)
+{
+    json_key_object(w, "probes");
+    for (size_t i = 0; i < u->nodes_n; i++)
+        JSON_PUT(w, KV_HEX(u->nodes[i]->name, u->nodes[i]->probe));
+    json_close_object(w);
+    json_key_object(w, "errors");
+    for (size_t i = 0; i < u->nodes_n; i++)
+        json_put_str(w, u->nodes[i]->name, str_from(u->nodes[i]->last_error));
+    json_close_object(w);
+}
+
 bool uplink_spool_full(const struct uplink *u)
 {
     return !spool_admits(u->spool, SPOOL_ROW_FULL_BYTES);

@@ -6,6 +6,7 @@
 
 struct api_status;
 struct arena;
+struct json_writer;
 struct uplink;
 
 /* Returns whether some global node has reported that it has the row with sequence number `seq`.
@@ -25,6 +26,12 @@ bool uplink_is_reachable(const struct uplink *u);
 /* Returns the current error of each global node as one string, or "" if there are no errors. */
 struct str uplink_errors(const struct uplink *u, struct arena *a);
 void uplink_status(const struct uplink *u, struct arena *a, struct api_status *ret);
+
+/* Returns true once after a global node has asked for a probe. */
+bool uplink_take_probe_request(struct uplink *u);
+/* Writes "probes" and "errors", which map a global node to the ID of its last probe and to the
+ * error in reaching it. */
+void uplink_write_probes(const struct uplink *u, struct json_writer *w);
 
 bool uplink_spool_full(const struct uplink *u);
 /* Returns the name of the node that holds paging duty for this site as far as this edge knows, or

@@ -148,7 +148,8 @@ struct uplink_node {
     size_t bytes_max;
     /* The last digest matched and the node supports totals, so the next one omits its buckets. */
     bool digest_as_total;
-    bool echoed; /* the heartbeat in flight carries a paging duty grant */
+    uint64_t probe; /* The ID of the last probe that the node has asked for, or 0. */
+    bool echoed;    /* the heartbeat in flight carries a paging duty grant */
     /* The site's other live edge with the lowest name, according to this node. */
     struct edge_duty_other lowest;
     struct orphaned_alerts orphaned;
@@ -191,6 +192,7 @@ struct uplink {
     bool clean_start;  /* The previous run shut down cleanly, and its database is complete. */
     bool lacks_alerts; /* The database had not settled since it was created or lost rows. */
     bool sent_settled;
+    bool probe_wanted;
     bool duty_known; /* the database has a record of the last paging duty grant */
     char granted[IDENTITY_NAME_MAX + 1]; /* the node named in that record */
     char recorded_holder[IDENTITY_NAME_MAX +

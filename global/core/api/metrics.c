@@ -24,6 +24,7 @@
 #include "global/core/sites/paging_duty_lease.h"
 #include "global/core/sites/reported_alerts.h"
 #include "global/core/sites/stream_site_tables.h"
+#include "global/core/status/requests.h"
 #include "global/core/webhooks/button_press.h"
 #include "global/core/webhooks/pagerduty_acks.h"
 #include "global/core/webhooks/pushover_receipts.h"
@@ -68,6 +69,7 @@ static void alerting_metrics(const struct global *g, struct metrics *m)
     pushover_receipts_metrics(g, m);
     oncall_gaps_metrics(g, m);
     file_alarms_metrics(g, m);
+    status_metrics(g, m);
     incident_metrics(g, m);
     manual_incidents_metrics(g, m);
     outboxes_metrics(g, m);

@@ -36,6 +36,7 @@
 #include "global/core/node/rejected_requests.h"
 #include "global/core/paging/ack_links.h"
 #include "global/core/preview/simulate_api.h"
+#include "global/core/status/requests.h"
 #include "global/core/webhooks/button_webhooks.h"
 #include "global/core/webhooks/pagerduty_acks.h"
 #include "global/core/webhooks/twilio_acks.h"
@@ -143,6 +144,7 @@ static const struct route_row {
     ROUTE("DELETE", "/api/v2/silence/{id}", RESPOND, "silence.expire", 0, global_silence_delete),
 
     ROUTE("POST", "/api/v1/simulate", VIEW, "simulate", UNAUDITED, simulate_post),
+    ROUTE("GET", "/api/v1/status", VIEW, "status.show", 0, status_get),
     ROUTE("GET", "/api/v1/sites", VIEW, "site.list", 0, sites_list),
     ROUTE("DELETE", "/api/v1/sites/{site}", ADMIN, "site.retire", 0, site_delete),
     ROUTE("DELETE", "/api/v1/edges/{site}/{edge}", ADMIN, "edge.retire", ENDPOINT_SLASHES, edge_delete),

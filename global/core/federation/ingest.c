@@ -12,6 +12,7 @@
 #include "global/core/sites/reported_alerts.h"
 #include "global/core/sites/stale_reports.h"
 #include "global/core/sites/stream_site_tables.h"
+#include "global/core/status/self_check.h"
 
 #include <assert.h>
 #include <errno.h>
@@ -34,17 +35,6 @@ struct ingest {
     int64_t applied_mono_ms; /* When the last slice was applied. */
 };
 
-/* The kinds of rows that edges send. `apply` returns false if the row was already known. To add a
- * kind, add an entry here, send it from the edge with spool_append, and describe it in
- * docs/formats/federation.md. */
-static const struct row_kind {
-    const char *name;
-    bool (*apply)(struct global *g, struct stream *s, uint64_t fp, const struct member_state *row,
-                  struct out *out);
-} kinds[] = {
-    {"episode", member_apply},
-};
-
 struct batch_row {
     const struct row_kind *kind;
     uint64_t fp;
@@ -52,6 +42,31 @@ struct batch_row {
     /* The version under which the edge originally sent this row, if it is resending the row after
      * its database lost data. Both are 0 otherwise. */
     uint64_t was_epoch, was_seq;
+    const struct json_view *report; /* Only a probe has one. */
+};
+
+static bool apply_episode(struct global *g, struct stream *s, const struct batch_row *row,
+                          struct out *out)
+{
+    return member_apply(g, s, row->fp, &row->state, out);
+}
+
+static bool apply_probe(struct global *g, struct stream *s, const struct batch_row *row,
+                        struct out *out)
+{
+    self_check_on_probe(g, s, row->report, out);
+    return true;
+}
+
+/* The kinds of rows that edges send. `apply` returns false if the row was already known. To add a
+ * kind, add an entry here, send it from the edge with spool_append, and describe it in
+ * docs/formats/federation.md. */
+static const struct row_kind {
+    const char *name;
+    bool (*apply)(struct global *g, struct stream *s, const struct batch_row *row, struct out *out);
+} kinds[] = {
+    {"episode", apply_episode},
+    {"probe", apply_probe},
 };
 
 /* A parsed and validated batch. Its strings are in the arena of its ingest_job. */
@@ -120,7 +135,7 @@ static int read_row(const struct json_view *o, struct str site, struct arena *a,
         return 0;
     }
     if (JSON_GET(o, err, INTO("fp", &fp), INTO("was_epoch", &row->was_epoch),
-                 INTO("was_seq", &row->was_seq)) < 0 ||
+                 INTO("was_seq", &row->was_seq), INTO_OBJECT("report", &row->report)) < 0 ||
         member_row_read(o, site, a, &row->state, &b->limits, err) < 0)
         return -EINVAL;
     if (!str_to_hex_u64(fp, &row->fp))
@@ -277,7 +292,7 @@ static bool has_room_for(const struct global *g, const struct stream *s, const s
     for (size_t i = 0; i < b->rows_n; i++) {
         const struct batch_row *row = &b->rows[i];
 
-        added += row->kind->apply == member_apply && (row->state.firing || limit == 0) &&
+        added += row->kind->apply == apply_episode && (row->state.firing || limit == 0) &&
                  member_find(g, s, row->fp) == NULL;
     }
     for (const struct stream *it = stream_first(g); it != NULL && added > 0; it = stream_next(it))
@@ -361,7 +376,7 @@ static bool is_outdated_resend(const struct global *g, struct stream *s,
     if (m != NULL &&
         (m->s.epoch != row->was_epoch ? m->s.epoch > row->was_epoch : m->s.seq > row->was_seq))
         return true;
-    return row->kind->apply == member_apply && incident_ended_since(g, &reported, a);
+    return row->kind->apply == apply_episode && incident_ended_since(g, &reported, a);
 }
 
 /* Applies the rows of one slice and advances the stream's position. If the slice is rejected, sends
@@ -397,7 +412,7 @@ static bool apply_slice(struct global *g, const struct engine_request *r, struct
 
         if (unseen && is_outdated_resend(g, s, row, out_arena(out)))
             note_duplicate(g, s, row, STR("overruled"), out);
-        else if (unseen && row->kind->apply(g, s, row->fp, &row->state, out))
+        else if (unseen && row->kind->apply(g, s, row, out))
             node_federation_counts(g)->rows_applied++;
         else
             note_duplicate(g, s, row, STR_EMPTY, out);

@@ -115,6 +115,11 @@ static void answer_poll(struct global *g, struct stream *s, struct out *out)
     json_close_array(&w);
     if (node_context(g)->handed_over)
         json_put_bool(&w, "released", true);
+    if (s->probe_request != 0) {
+        JSON_PUT(&w, KV_HEX("probe", s->probe_request));
+        s->probe_request = 0;
+        s->probe_asked_mono_ms = node_now(g).mono_ms;
+    }
     json_put_u64(&w, "upto", upto > s->poll_since ? upto : s->poll_since);
     out_reply_json(out, s->poll_request, 200, wire_close(&w, &b, out));
     stream_poll_end(g, s);
@@ -276,7 +281,8 @@ void directives_request(struct global *g, const struct engine_request *r, struct
     s->poll_since = same_epoch ? since : 0;
     if (same_epoch)
         record_confirmation(g, s, since, out);
-    if (!same_epoch || node_context(g)->handed_over || has_new_mirrors(g, s))
+    if (!same_epoch || node_context(g)->handed_over || s->probe_request != 0 ||
+        has_new_mirrors(g, s))
         answer_poll(g, s, out);
     else
         stream_poll_set_due(g, s,

@@ -83,6 +83,9 @@ struct global_events {
     void (*on_ack_asked)(struct global *g, struct str node, struct str incident, struct str ack);
     /* The paging node confirms an acknowledgement that this node asked about. */
     void (*on_ack_holds)(struct global *g, struct str incident, struct str ack);
+    /* Another node asks for this node's report for its status check, or sends its own report. */
+    void (*on_status_asked)(struct global *g, struct str node, uint64_t check);
+    void (*on_status_report)(struct global *g, struct str node, uint64_t check, struct str report);
     /* Writes at most `room` bytes of job heartbeats into this node's status mirror. */
     void (*write_job_heartbeats)(struct global *g, struct json_writer *w, size_t room);
     /* Another node's status mirror has arrived. Its body may contain job heartbeats. */

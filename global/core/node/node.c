@@ -202,6 +202,16 @@ struct file_alarms *node_file_alarms(const struct global *g)
     return g->file_alarms;
 }
 
+struct self_check *node_self_check(const struct global *g)
+{
+    return g->self_check;
+}
+
+struct status_requests *node_status_requests(const struct global *g)
+{
+    return g->status_requests;
+}
+
 struct oncall_gaps *node_oncall_gaps(const struct global *g)
 {
     return g->oncall_gaps;

@@ -215,6 +215,10 @@ NODE_STATE struct snitch *node_snitch(const struct global *g);
 NODE_STATE struct file_alarms *node_file_alarms(const struct global *g);
 NODE_STATE struct oncall_gaps *node_oncall_gaps(const struct global *g);
 
+/* status/ */
+NODE_STATE struct self_check *node_self_check(const struct global *g);
+NODE_STATE struct status_requests *node_status_requests(const struct global *g);
+
 /* federation/ */
 NODE_STATE struct ingest *node_ingest(const struct global *g);
 NODE_STATE struct federation_counts *node_federation_counts(const struct global *g);

@@ -13,6 +13,7 @@
 
 struct outboxes {
     struct pacer pacer;
+    struct outages outages;
     size_t n;
     struct seeded_outbox {
         struct outbox outbox;
@@ -79,6 +80,7 @@ struct outboxes *outboxes_new(struct global *g, const struct outbox_kind *const 
     for (size_t i = 0; i < n; i++) {
         rand_seed(&all->v[i].rand, seed);
         outbox_init(&all->v[i].outbox, kinds[i], &host, g, &all->v[i].rand);
+        all->v[i].outbox.attempts.outages = &all->outages;
     }
     return all;
 }
@@ -90,7 +92,13 @@ void outboxes_free(struct global *g)
     for (size_t i = 0; i < all->n; i++)
         outbox_clear(&all->v[i].outbox);
     pacer_clear(&all->pacer);
+    outages_clear(&all->outages);
     free(all);
+}
+
+const struct outages *outboxes_outages(const struct global *g)
+{
+    return &node_outboxes(g)->outages;
 }
 
 void outboxes_set_dry_run(struct global *g)

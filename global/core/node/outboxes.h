@@ -22,6 +22,9 @@ void outboxes_set_dry_run(struct global *g);
 __attribute__((pure, returns_nonnull)) struct outbox *outbox_of(const struct global *g,
                                                                 const struct outbox_kind *kind);
 
+/* Returns the integrations whose last message, of any kind, has failed. */
+const struct outages *outboxes_outages(const struct global *g);
+
 /* Sends the messages that are due in all outboxes. */
 void outboxes_run(struct global *g, struct out *out);
 /* Returns when outboxes_run must be called next, on the monotonic clock. */

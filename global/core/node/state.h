@@ -118,6 +118,8 @@ struct global {
     struct snitch *snitch;
     struct oncall_gaps *oncall_gaps;
     struct file_alarms *file_alarms;
+    struct self_check *self_check;
+    struct status_requests *status_requests;
 
     /* federation/ */
     struct ingest *ingest;

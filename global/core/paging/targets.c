@@ -879,6 +879,16 @@ struct planned_pages targets_plan(const struct global *g, const struct incident 
     return plan(targets, a);
 }
 
+struct planned_pages targets_plan_first(const struct global *g, const struct team *team,
+                                        struct arena *a)
+{
+    struct target_list targets = {.rules = RULES_HIGH_URGENCY};
+
+    for (size_t step = 0; step < team->policy->steps_n && targets.n == 0; step++)
+        add_step_targets(g, team, &team->policy->steps[step], 0, &targets);
+    return plan(targets, a);
+}
+
 struct planned_pages targets_plan_request(const struct global *g, const struct incident *i,
                                           const char *target_kind, struct str name, struct arena *a)
 {

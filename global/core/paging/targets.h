@@ -146,6 +146,10 @@ struct planned_pages {
 /* Returns the pages that the step at `at` would send if it were taken now. */
 struct planned_pages targets_plan(const struct global *g, const struct incident *i,
                                   const struct position *at, struct arena *a);
+/* Returns the first pages that a high-urgency incident of the team would cause now. They come from
+ * the first step that has someone to page. */
+struct planned_pages targets_plan_first(const struct global *g, const struct team *team,
+                                        struct arena *a);
 /* Returns the pages that a responder request would send now. */
 struct planned_pages targets_plan_request(const struct global *g, const struct incident *i,
                                           const char *target_kind, struct str name,

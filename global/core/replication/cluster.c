@@ -120,18 +120,17 @@ static void check_gone_nodes(struct global *g, struct out *out)
     }
 }
 
-/* ---- acks ---- */
+/* ---- acks and status checks ---- */
 
-static bool send_ack_message(struct global *g, const struct cluster_node *n,
-                             enum cluster_message_kind kind, struct str incident, struct str ack)
+static bool send_to(struct global *g, struct str node, struct cluster_message w)
 {
-    struct cluster_message w = {.node = str_from(node_name(g)),
-                                .peer = gossip_self(node_cluster(g)->base.gossip)->name,
-                                .kind = kind,
-                                .incident = incident,
-                                .ack = ack};
+    const struct cluster_node *n = node_find(g, node);
     struct buf data CLEARED = BUF_EMPTY;
 
+    if (n == NULL)
+        return false;
+    w.node = str_from(node_name(g));
+    w.peer = gossip_self(node_cluster(g)->base.gossip)->name;
     cluster_message_add(g, &data, &w);
     return cluster_send(&node_cluster(g)->base, str_from(n->peer), STR(PART_MIRRORS),
                         buf_str(&data));
@@ -139,21 +138,31 @@ static bool send_ack_message(struct global *g, const struct cluster_node *n,
 
 bool global_cluster_ask_ack(struct global *g, struct str incident, struct str ack)
 {
+    const struct cluster_message w = {
+        .kind = CLUSTER_MESSAGE_ACK_ASK, .incident = incident, .ack = ack};
     bool asked = false;
 
     for (size_t i = 0; i < node_cluster(g)->nodes_n; i++)
-        asked |=
-            send_ack_message(g, &node_cluster(g)->nodes[i], CLUSTER_MESSAGE_ACK_ASK, incident, ack);
+        asked |= send_to(g, str_from(node_cluster(g)->nodes[i].name), w);
     return asked;
 }
 
 void global_cluster_answer_ack(struct global *g, struct str node, struct str incident,
                                struct str ack)
 {
-    const struct cluster_node *n = node_find(g, node);
+    (void)send_to(g, node,
+                  (struct cluster_message){
+                      .kind = CLUSTER_MESSAGE_ACK_CONFIRM, .incident = incident, .ack = ack});
+}
 
-    if (n != NULL)
-        (void)send_ack_message(g, n, CLUSTER_MESSAGE_ACK_CONFIRM, incident, ack);
+bool global_cluster_send_status(struct global *g, struct str node, uint64_t check,
+                                struct str report)
+{
+    return send_to(g, node,
+                   (struct cluster_message){.kind = report.n > 0 ? CLUSTER_MESSAGE_STATUS
+                                                                 : CLUSTER_MESSAGE_STATUS_ASK,
+                                            .since = check,
+                                            .incident = report});
 }
 
 /* ---- incoming messages ---- */
@@ -190,6 +199,12 @@ static void dispatch_message(struct global *g, const struct cluster_message *w, 
         break;
     case CLUSTER_MESSAGE_ACK_CONFIRM:
         node_events(g)->on_ack_holds(g, w->incident, w->ack);
+        break;
+    case CLUSTER_MESSAGE_STATUS_ASK:
+        node_events(g)->on_status_asked(g, w->node, w->since);
+        break;
+    case CLUSTER_MESSAGE_STATUS:
+        node_events(g)->on_status_report(g, w->node, w->since, w->incident);
         break;
     default: /* Ignore message kinds that were added by a later version. */
         break;

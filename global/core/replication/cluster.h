@@ -71,4 +71,9 @@ bool global_cluster_ask_ack(struct global *g, struct str incident, struct str ac
 void global_cluster_answer_ack(struct global *g, struct str node, struct str incident,
                                struct str ack);
 
+/* Sends this node's report for a status check, or asks for the node's report if `report` is empty.
+ * Returns false if the node cannot be reached. */
+bool global_cluster_send_status(struct global *g, struct str node, uint64_t check,
+                                struct str report);
+
 void global_cluster_metrics(const struct global *g, struct metrics *m);

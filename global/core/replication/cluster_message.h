@@ -1,6 +1,7 @@
 /* Encodes and decodes the messages that global nodes exchange over their cluster. A message carries
- * signed mirrors and the sender's latest version, requests missing mirrors, or asks about or
- * confirms an ack. See "Among global nodes" in docs/formats/gossip.md. */
+ * signed mirrors and the sender's latest version, requests missing mirrors, asks about or
+ * confirms an ack, or belongs to a status check. See "Among global nodes" in
+ * docs/formats/gossip.md. */
 #pragma once
 
 #include "common/base/arena.h"
@@ -20,7 +21,9 @@ enum cluster_message_kind {
     CLUSTER_MESSAGE_ASK, /* Requests the recipient's mirrors that are newer than (epoch, since). */
     /* Asks whether an ack has taken effect on the node that pages for the incident. */
     CLUSTER_MESSAGE_ACK_ASK,
-    CLUSTER_MESSAGE_ACK_CONFIRM /* Confirms that an ack has taken effect on the paging node. */
+    CLUSTER_MESSAGE_ACK_CONFIRM, /* Confirms that an ack has taken effect on the paging node. */
+    CLUSTER_MESSAGE_STATUS_ASK,  /* Asks for a report for the status check numbered `since`. */
+    CLUSTER_MESSAGE_STATUS       /* Carries that report in `incident`. */
 };
 
 struct cluster_message {

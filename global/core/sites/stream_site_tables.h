@@ -158,6 +158,9 @@ struct stream {
     uint64_t poll_request; /* Request id of the pending long poll, or 0 if there is none. */
     uint64_t poll_since;   /* The pending long poll asks for the versions after this one. */
     struct heap_node poll; /* Deadline for responding to the pending long poll. */
+    /* The ID of a probe that the next response to a long poll asks for, or 0. */
+    uint64_t probe_request;
+    int64_t probe_asked_mono_ms; /* When a probe was last requested. */
     /* The edge lists the kinds of directives that it supports. Such an edge also returns this
      * node's earlier mirrors before it polls for new ones. */
     bool names_kinds;

@@ -1,0 +1,167 @@
+/* Implements "tocsinctl status", which has the exit statuses of a monitoring plugin. */
+#include "common/base/json/json_fields.h"
+#include "common/cli/lib/human_output.h"
+#include "common/cli/lib/terminal.h"
+#include "common/core/model/cert_identity.h"
+
+#include <errno.h>
+#include <stdio.h>
+
+#define STATUS_UNKNOWN 3
+
+/* In the order of the exit statuses. */
+static const struct state {
+    const char *name, *label;
+    enum cli_color color;
+} states[] = {{"ok", "OK", CLI_GREEN},
+              {"warning", "WARNING", CLI_YELLOW},
+              {"critical", "CRITICAL", CLI_RED},
+              {"unknown", "UNKNOWN", CLI_YELLOW}};
+
+static struct str text_of(struct json_object *o, const char *key)
+{
+    struct str text = STR_EMPTY;
+
+    (void)!json_get_str(o, key, &text, NULL);
+    return text;
+}
+
+static const struct state *state_of(struct json_object *o)
+{
+    size_t i = 0;
+
+    while (i < STATUS_UNKNOWN && !str_eq_c(text_of(o, "state"), states[i].name))
+        i++;
+    return &states[i];
+}
+
+/* Receivers' errors come from other systems, so control characters are replaced. */
+static void print_line(const char *label, enum cli_color color, struct str text)
+{
+    size_t width = terminal_width(stdout);
+    struct buf b CLEARED = BUF_EMPTY;
+
+    for (size_t i = 0; i < text.n; i++)
+        buf_add(&b, (unsigned char)text.p[i] < ' ' || text.p[i] == 0x7f ? " " : text.p + i, 1);
+    printf("%s%s:%s ", cli_color(color), label, cli_color(CLI_PLAIN));
+    terminal_print_wrapped(stdout, buf_str(&b), strlen(label) + 2, 2, width > 0 ? width : SIZE_MAX);
+}
+
+static void print_answer(struct json_object *o)
+{
+    static const char *const columns[] = {"CHECK", "STATE", "DETAILS"};
+    struct json_object *checks = NULL, *problems = NULL;
+    struct table t;
+
+    (void)!JSON_GET(o, NULL, INTO_ARRAY("checks", &checks), INTO_ARRAY("problems", &problems));
+    print_line(state_of(o)->label, state_of(o)->color, text_of(o, "summary"));
+    JSON_EACH (problems, it) {
+        printf("\n");
+        print_line(state_of(it.o)->label, state_of(it.o)->color, text_of(it.o, "problem"));
+        print_line("  Next", CLI_PLAIN, text_of(it.o, "action"));
+    }
+    table_init(&t, columns, ARRAY_SIZE(columns));
+    JSON_EACH (checks, it) {
+        table_add(&t, text_of(it.o, "title"));
+        table_add_colored(&t, text_of(it.o, "state"), state_of(it.o)->color);
+        table_add(&t, text_of(it.o, "summary"));
+    }
+    if (checks != NULL) {
+        printf("\n");
+        table_print(&t, stdout);
+    }
+    table_clear(&t);
+}
+
+/* Prints an answer in the server's format for a check that could not run. */
+static void print_failure(const struct cli_args *a, const char *error, long status)
+{
+    const char *action =
+        status == 0     ? "Check the options, or ask another global node with --global.url."
+        : status == 404 ? "Check that --global.url is a global node, and upgrade that node."
+                        : "Fix this error, and check again.";
+    struct json_object *o = NULL;
+    struct json_writer w;
+    struct buf b;
+
+    json_begin(&w, &b);
+    JSON_PUT(&w, KV("v", 1), KV("state", "unknown"), KV("summary", "Paging could not be checked."));
+    json_key_array(&w, "problems");
+    JSON_OBJECT(&w, KV("check", "nodes"), KV("state", "unknown"), KV("problem", error),
+                KV("action", action));
+    json_close_array(&w);
+    json_close_object(&w);
+    if (str_eq_c(str_from(cli_get(a, "output")), "json"))
+        printf("%s\n", b.p);
+    else if (json_parse_object(buf_str(&b), &o, NULL) == 0)
+        print_answer(o);
+    json_object_put(o);
+    buf_clear(&b);
+}
+
+static int make_path(const struct cli_args *a, struct buf *path, struct err *err)
+{
+    const char *separator = "?expect=", *edge;
+
+    buf_add_str(path, STR("/api/v1/status"));
+    for (size_t at = 0; (edge = cli_next(a, "expect", &at)) != NULL; separator = ",") {
+        struct str name = str_from(edge), site = STR_EMPTY;
+
+        (void)str_split(&name, '/', &site);
+        if (!identity_name_valid(site) || !identity_name_valid(name))
+            return err_set(err, -EINVAL, "--expect: \"%s\" is not of the form SITE/EDGE", edge);
+        buf_add_fmt(path, "%s%s", separator, edge);
+    }
+    return 0;
+}
+
+static int run_status(const struct cli_args *a)
+{
+    struct cli_response response = {0};
+    struct buf path CLEARED = BUF_EMPTY;
+    int status = STATUS_UNKNOWN;
+    struct cli_http http;
+    struct err err;
+
+    if (make_path(a, &path, &err) < 0 || cli_http_open(a, &http, &err) < 0) {
+        print_failure(a, err.text, 0);
+        return STATUS_UNKNOWN;
+    }
+    if (cli_http_get(&http, path.p, &response, &err) < 0) {
+        print_failure(a, err.text, response.status);
+    } else {
+        status = (int)(state_of(response.json) - states);
+        if (http.json)
+            objects_print_json(&response);
+        else
+            print_answer(response.json);
+    }
+    cli_response_clear(&response);
+    cli_http_close(&http);
+    return status;
+}
+
+static const struct cli_option options[] = {
+    {.name = "expect",
+     .value = "SITE/EDGE",
+     .help = "An edge that must be up, even if it has never connected",
+     .repeat = true},
+};
+
+static const struct cli_command commands[] = {
+    {
+        .name = "status",
+        .summary = "Check that paging works, without paging anyone",
+        .text = "Checks all global nodes and edges, paging duty, standby, the configuration,\n"
+                "certificates, schedules and receivers. Each edge also sends a probe, which\n"
+                "takes the path of a critical alert and stops just before the delivery.\n\n"
+                "Each problem is printed with the next thing to do. The exit status is 0 (OK),\n"
+                "1 (warning), 2 (critical) or 3 (unknown), as for a monitoring plugin.",
+        .sets = {CLI_SET(options), CLI_SET(cli_http_options)},
+        .settings = CLI_SETTINGS_OWN,
+        .usage_status = STATUS_UNKNOWN,
+        .run = run_status,
+    },
+};
+
+const struct cli_table cli_status = {.commands = commands, .n = ARRAY_SIZE(commands)};

@@ -1,0 +1,78 @@
+/* The problems that `tocsinctl status` reports. Edges and global nodes both collect findings about
+ * themselves, and send them to the global node that answers the request. */
+#pragma once
+
+#include "common/base/json/json_fields.h"
+#include "common/base/now.h"
+
+struct engine_health;
+struct outage;
+struct outbox;
+struct receiver;
+struct user;
+
+/* Further findings of one check and state are replaced by a note. */
+#define FINDINGS_PER_CHECK_MAX 20
+
+/* From best to worst. A known problem matters more than an incomplete check. */
+enum check_state { CHECK_OK, CHECK_UNKNOWN, CHECK_WARNING, CHECK_CRITICAL, CHECK_STATES };
+
+enum check {
+    CHECK_NODES,
+    CHECK_EDGES,
+    CHECK_VERSIONS,
+    CHECK_DUTY,
+    CHECK_STANDBY,
+    CHECK_CONFIGURATION,
+    CHECK_CERTIFICATES,
+    CHECK_STORAGE,
+    CHECK_ONCALL,
+    CHECK_USERS,
+    CHECK_RECEIVERS,
+    CHECK_PROBE,
+    CHECKS
+};
+
+struct finding {
+    enum check check;
+    enum check_state state;
+    struct str problem, action; /* Complete sentences. */
+};
+
+struct findings {
+    struct arena *arena; /* Holds the strings. The owner frees `v` with VEC_CLEAR. */
+    struct finding *v;
+    size_t n, cap;
+    size_t counts[CHECKS][CHECK_STATES];
+};
+
+const char *check_name(enum check c);
+const char *check_state_name(enum check_state s);
+
+/* Adds a finding whose problem is given by `fmt`. `action` is what the operator should do next. */
+void findings_add(struct findings *f, enum check check, enum check_state state, const char *action,
+                  const char *fmt, ...) PRINTF_LIKE(5, 6);
+/* Returns the state of the check's worst finding. */
+enum check_state findings_state(const struct findings *f, enum check check);
+/* Writes the array "problems", worst first. findings_read adds the findings in an object's array.
+ */
+void findings_write(struct json_writer *w, const struct findings *f);
+void findings_read(struct findings *f, const struct json_view *o);
+
+/* In the next functions, `node` is a name such as "edge fra1/e1" or "global node g1". */
+
+/* Adds the problems with the node's certificates, files and database. Writes its "version" and its
+ * earliest certificate expiry, "expires_ms". */
+void findings_add_health(struct findings *f, const char *node, const struct engine_health *h,
+                         int64_t wall_ms, struct json_writer *w);
+/* Adds a receiver whose last delivery failed, unless that was more than a day ago. */
+void findings_add_outage(struct findings *f, const char *node, const struct outage *o,
+                         int64_t mono_ms);
+/* Builds a page for the receiver with the outbox's templates and secrets, and adds any error. The
+ * page is not sent. `user` is NULL for a shared receiver. */
+void findings_try_page(struct findings *f, enum check check, const char *node,
+                       const struct outbox *o, const struct receiver *r, const struct user *user,
+                       struct str site, struct now now);
+
+/* Formats a duration for people, such as "45s", "12m" or "89d". */
+const char *findings_duration(struct arena *a, int64_t ms);

@@ -1,0 +1,105 @@
+#include "edge/core/health/probe.h"
+
+#include "common/base/vec.h"
+#include "common/core/monitoring/findings.h"
+#include "edge/core/cluster/cluster.h"
+#include "edge/core/node/node.h"
+#include "edge/core/spool/spool.h"
+#include "edge/core/standby/standby_internal.h"
+#include "edge/core/uplink/status.h"
+#include "edge/core/uplink/uplink.h"
+
+#define PROBE_FP UINT64_C(0x70726f6265) /* "probe" in ASCII. */
+#define PROBE_LIFETIME_MS (5 * MS_PER_S)
+#define LOGINS_BYTES_MAX KIB(64)
+
+static void check_outages(const struct edge *e, const char *node, const struct outages *all,
+                          struct now now, struct findings *f)
+{
+    for (const struct outage *o = all->all; o != NULL; o = o->hh.next) {
+        if (edge_config_find_receiver(edge_config(e), outage_recipient(o)) != NULL)
+            findings_add_outage(f, node, o, now.mono_ms);
+    }
+}
+
+/* Also writes the users of the standby steps, because only the global tier can check them. */
+static void check_standby(const struct edge *e, const char *node, struct now now,
+                          struct findings *f, struct json_writer *w)
+{
+    const struct federation_config *c = edge_config(e)->federation;
+    const struct standby *s = edge_standby(e);
+
+    if (c->standby.steps_n == 0)
+        findings_add(f, CHECK_STANDBY, CHECK_WARNING, "Add standby.steps to its federation file.",
+                     "There are no standby steps on %s, so it pages no one while it is "
+                     "disconnected from the global tier.",
+                     node);
+    else if (s->on)
+        findings_add(f, CHECK_STANDBY, CHECK_WARNING,
+                     "Wait a minute. If standby continues, see the edge's log.",
+                     "Standby is active on %s, so its pages bypass teams and schedules.", node);
+    json_key_array(w, "standby_users");
+    for (size_t i = 0; i < c->standby.steps_n; i++) {
+        const struct standby_step *step = &c->standby.steps[i];
+
+        for (size_t k = 0; k < step->notify_n; k++) {
+            findings_try_page(f, CHECK_STANDBY, node, &s->pages, step->notify[k], NULL, c->site,
+                              now);
+            if (step->users[k].n > 0)
+                JSON_OBJECT(w, KV("step", i + 1), KV("user", step->users[k]));
+        }
+    }
+    json_close_array(w);
+    check_outages(e, node, s->pages.attempts.outages, now, f);
+}
+
+static struct str report(struct edge *e, struct now now, struct arena *a)
+{
+    const char *node =
+        arena_fmt(a, "edge " STR_FMT "/" STR_FMT, STR_ARG(edge_config(e)->federation->site),
+                  STR_ARG(edge_options(e)->node))
+            .p;
+    struct str logins = edge_health(e)->logins.names;
+    struct findings f = {.arena = a};
+    struct json_writer w;
+    struct buf b;
+
+    json_begin(&w, &b);
+    uplink_write_probes(edge_uplink(e), &w);
+    JSON_PUT(&w, KV("peers_missing", edge_peers_missing(e)));
+    if (logins.n <= LOGINS_BYTES_MAX)
+        json_put_str(&w, "logins", logins);
+    else
+        findings_add(&f, CHECK_USERS, CHECK_UNKNOWN, "Use \"tocsinctl check-config\" instead.",
+                     "There are too many logins on %s to compare them.", node);
+    if (uplink_spool_full(edge_uplink(e)))
+        findings_add(&f, CHECK_STORAGE, CHECK_CRITICAL,
+                     "Reconnect the edge to all global nodes, or increase the size of its spool.",
+                     "The spool of %s is full, so it rejects new critical alerts.", node);
+    findings_add_health(&f, node, edge_health(e), now.wall_ms, &w);
+    check_standby(e, node, now, &f, &w);
+    check_outages(e, node, notifier_outages(edge_notifier(e)), now, &f);
+    findings_write(&w, &f);
+    VEC_CLEAR(&f);
+    json_close_object(&w);
+    return buf_take(&b, a);
+}
+
+int64_t edge_probe_run(struct edge *e, int64_t ends_mono_ms, struct now now, struct out *out)
+{
+    struct spool *spool = uplink_spool(edge_uplink(e));
+    bool wanted = uplink_take_probe_request(edge_uplink(e));
+
+    if (!wanted && now.mono_ms < ends_mono_ms)
+        return ends_mono_ms;
+    spool_withdraw_probe(spool, PROBE_FP, out);
+    if (!wanted)
+        return TIME_NEVER;
+    (void)spool_append(spool,
+                       &(struct spool_change){.kind = SPOOL_PROBE,
+                                              .fp = PROBE_FP,
+                                              .reason = "probe",
+                                              .report = report(e, now, out_arena(out))},
+                       now, out);
+    return now.mono_ms + PROBE_LIFETIME_MS;
+}

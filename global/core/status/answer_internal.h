@@ -1,0 +1,35 @@
+/* The state that answer.c, answer_sites.c and answer_on_call.c share while they write an answer. */
+#pragma once
+
+#include "common/core/monitoring/findings.h"
+#include "global/core/status/answer.h"
+
+struct answer {
+    const struct global *g;
+    struct arena *a;
+    const struct status_reports *reports;
+    const char *node_states[CONFIG_NODES_MAX + 1]; /* In the order of `reports`. */
+    struct {
+        struct sighting *v; /* Sorted by site, group and edge. */
+        size_t n, cap;
+    } edges;
+    struct json_writer w;
+    struct findings f;
+    struct str summaries[CHECKS];
+    struct str version; /* The version of the first node, which is `version_name`. */
+    const char *version_name;
+    int64_t expires_ms;
+    size_t unchecked; /* The number of nodes and edges that have not reported. */
+    const char *unchecked_name;
+};
+
+/* Records and writes the version of a node or an edge. `report` is NULL if it has not reported. */
+void answer_note_node(struct answer *t, const char *name, const struct json_view *report);
+
+void answer_read_edges(struct answer *t, struct str expected);
+/* Returns an edge's error in reaching the node, or "" if any edge that has reported reaches it. */
+struct str answer_edges_error(const struct answer *t, struct str node);
+/* Checks the edges, paging duty and the probes, and writes the array "sites". */
+void answer_check_sites(struct answer *t);
+
+void answer_check_on_call(struct answer *t);

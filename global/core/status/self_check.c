@@ -1,0 +1,332 @@
+#include "global/core/status/self_check.h"
+
+#include "common/base/aead.h"
+#include "common/base/hash.h"
+#include "common/base/vec.h"
+#include "common/core/monitoring/findings.h"
+#include "global/core/config/config.h"
+#include "global/core/config/logins.h"
+#include "global/core/node/node.h"
+#include "global/core/node/outboxes.h"
+#include "global/core/paging/pages.h"
+#include "global/core/paging/targets.h"
+#include "global/core/replication/cluster.h"
+#include "global/core/sites/federation_codec.h"
+#include "global/core/sites/paging_duty_lease.h"
+#include "global/core/sites/site_liveness.h"
+#include "global/core/sites/stream_site_tables.h"
+#include "global/core/status/answer.h"
+#include "global/core/status/requests.h"
+
+/* The size of all edges' findings in one report, which must fit in a cluster message. */
+#define FINDINGS_BYTES_MAX MIB(1)
+
+struct probe {
+    char stream[STREAM_UUID_MAX + 1];
+    uint64_t txn; /* A page would wait for this transaction. */
+    int64_t asked_mono_ms, latency_ms;
+    struct str details; /* A JSON object. */
+    UT_hash_handle hh;
+};
+
+struct self_check {
+    struct arena *arena; /* NULL if no check is running. */
+    uint64_t id;
+    int64_t began_mono_ms;
+    size_t awaited, bytes;
+    struct probe *probes;
+    struct probe *unstored; /* The first probe whose transaction is not committed, or NULL. */
+    struct {
+        struct asker {
+            struct str node;
+            uint64_t check;
+        } * v;
+        size_t n, cap;
+    } askers;
+};
+
+struct self_check *self_check_new(void)
+{
+    return xcalloc(1, sizeof(struct self_check));
+}
+
+static void end_check(struct self_check *t)
+{
+    HASH_CLEAR(hh, t->probes);
+    VEC_CLEAR(&t->askers);
+    arena_free(t->arena);
+    *t = (struct self_check){.id = t->id};
+}
+
+void self_check_free(struct global *g)
+{
+    end_check(node_self_check(g));
+    free(node_self_check(g));
+}
+
+static void ask_edges(struct global *g, struct self_check *t)
+{
+    t->arena = arena_new(0);
+    t->id = xxh64(node_context(g)->boot, sizeof(node_context(g)->boot), t->id) | 1;
+    t->began_mono_ms = node_now(g).mono_ms;
+    for (struct stream *s = stream_first(g); s != NULL; s = stream_next(s)) {
+        if (!(s->capabilities & CAN_PROBE) || !stream_live(s) || !stream_connected(s) ||
+            stream_is_replaced(s))
+            continue;
+        t->awaited++;
+        s->probe_request = t->id;
+        if (s->poll_request != 0)
+            stream_poll_set_due(g, s, node_now(g).mono_ms);
+    }
+}
+
+void self_check_start(struct global *g, struct str node, uint64_t check)
+{
+    struct self_check *t = node_self_check(g);
+
+    if (t->arena == NULL)
+        ask_edges(g, t);
+    VEC_EACH (&t->askers, struct asker, it) {
+        if (str_eq(it->node, node)) {
+            it->check = check;
+            return;
+        }
+    }
+    *VEC_PUSH(&t->askers) = (struct asker){arena_str(t->arena, node), check};
+}
+
+/* ---- probes ---- */
+
+static const char *own_name(const struct global *g, struct arena *a)
+{
+    return arena_fmt(a, "global node %s", node_name(g)).p;
+}
+
+static void check_users(const struct global *g, const struct stream *s,
+                        const struct json_view *report, struct findings *f)
+{
+    const struct json_view *steps = NULL;
+    struct str logins = STR_EMPTY, login;
+
+    (void)!JSON_GET(report, NULL, INTO_ARRAY("standby_users", &steps), INTO("logins", &logins));
+    JSON_VIEW_EACH (steps, it) {
+        struct str user = STR_EMPTY;
+        uint64_t step = 0;
+
+        if (JSON_GET(it, NULL, INTO("user", &user), INTO("step", &step)) == 0 &&
+            !login_is_user(node_config(g), user))
+            findings_add(f, CHECK_USERS, CHECK_WARNING,
+                         "Replace the user and the address in the edge's federation file.",
+                         "Standby step %lu of edge %s/%s pages %s, who is not a user of the global "
+                         "tier.",
+                         step, s->site->name, s->node, user.p);
+    }
+    while (logins.n > 0 && str_split(&logins, '\n', &login)) {
+        if (login.n > 0 && login_owner(node_config(g), login, f->arena).n == 0)
+            findings_add(f, CHECK_USERS, CHECK_WARNING,
+                         "Remove it from the edge's web configuration. If it is not a person's, "
+                         "add it to access.accounts in global.yml.",
+                         "Edge %s/%s has the login " STR_FMT
+                         ", which is not a user of the global tier.",
+                         s->site->name, s->node, STR_ARG(login));
+    }
+}
+
+/* Does the paging node's work for a critical alert from the site, up to the delivery. */
+static void build_pages(const struct global *g, const struct stream *s, struct findings *f)
+{
+    const struct global_config *c = node_config(g);
+    const struct label labels[] = {{STR_INIT("alertname"), STR_INIT("TocsinProbe")},
+                                   {STR_INIT("severity"), STR_INIT("critical")},
+                                   {STR_INIT("site"), str_from(s->site->name)}};
+    const struct team *owner = team_owner(c, (struct labels){labels, ARRAY_SIZE(labels)});
+    struct planned_pages pages = targets_plan_first(g, owner, f->arena);
+
+    if (pages.n == 0)
+        pages = targets_plan_first(g, c->root, f->arena);
+    if (pages.n == 0)
+        findings_add(f, CHECK_PROBE, CHECK_CRITICAL, "Add an override to the root team's schedule.",
+                     "A critical alert from site %s would page no one.", s->site->name);
+    for (size_t i = 0; i < pages.n; i++) {
+        const struct person *p = global_config_find_user(c, pages.v[i].user);
+
+        findings_try_page(f, CHECK_PROBE, own_name(g, f->arena), outbox_of(g, &page_kind),
+                          receivers_find(&c->receivers, pages.v[i].receiver),
+                          p != NULL ? &p->user : NULL, labels[2].value, node_now(g));
+    }
+}
+
+static struct str describe_probe(const struct global *g, const struct stream *s,
+                                 const struct json_view *report, struct arena *scratch)
+{
+    const struct json_view *errors = NULL;
+    struct findings f = {.arena = scratch};
+    struct str version = STR_EMPTY;
+    int64_t expires_ms = TIME_NEVER;
+    uint64_t peers_missing = 0;
+    struct json_writer w;
+    struct buf b;
+
+    (void)!JSON_GET(report, NULL, INTO("version", &version), INTO("expires_ms", &expires_ms),
+                    INTO("peers_missing", &peers_missing), INTO_OBJECT("errors", &errors));
+    if (node_self_check(g)->bytes < FINDINGS_BYTES_MAX) {
+        findings_read(&f, report);
+        check_users(g, s, report, &f);
+    } else {
+        findings_add(&f, CHECK_EDGES, CHECK_UNKNOWN, "Fix the listed problems, and check again.",
+                     "The edges report too many problems to show all of them.");
+    }
+    if (duty_allows_send(g, s))
+        build_pages(g, s, &f);
+    json_begin(&w, &b);
+    JSON_PUT(&w, KV("version", wire_str_or_empty(version, 64)), KV("expires_ms", expires_ms),
+             KV("peers_missing", peers_missing), kv_bool("built", duty_allows_send(g, s)));
+    json_key_object(&w, "errors");
+    JSON_VIEW_EACH (errors, it) {
+        if (json_view_is(it, JSON_STRING) && it->text.n > 0 && it < errors->v + CONFIG_NODES_MAX)
+            JSON_PUT(&w, KV(it->key.p, wire_str_or_empty(it->text, 256)));
+    }
+    json_close_object(&w);
+    findings_write(&w, &f);
+    VEC_CLEAR(&f);
+    json_close_object(&w);
+    return buf_take(&b, node_self_check(g)->arena);
+}
+
+static struct probe *find_probe(const struct self_check *t, const struct stream *s)
+{
+    struct probe *p = NULL;
+
+    HASH_FIND_STR(t->probes, s->uuid, p);
+    return p;
+}
+
+void self_check_on_probe(struct global *g, const struct stream *s, const struct json_view *report,
+                         struct out *out)
+{
+    struct self_check *t = node_self_check(g);
+    uint64_t id = 0;
+    struct probe *p;
+
+    if (t->arena == NULL || find_probe(t, s) != NULL ||
+        JSON_GET(json_view_find(report, STR("probes")), NULL, INTO_HEX(node_name(g), &id)) < 0 ||
+        id != t->id)
+        return;
+    p = ARENA_NEW(t->arena, struct probe);
+    memcpy(p->stream, s->uuid, sizeof(p->stream));
+    p->txn = global_txn(g, out);
+    p->asked_mono_ms = s->probe_asked_mono_ms;
+    p->latency_ms = -1;
+    p->details = describe_probe(g, s, report, out_arena(out));
+    t->bytes += p->details.n;
+    HASH_ADD_STR(t->probes, stream, p);
+    if (t->unstored == NULL)
+        t->unstored = p;
+}
+
+/* ---- the report ---- */
+
+static void write_edge(const struct global *g, const struct stream *s, struct json_writer *w)
+{
+    const struct self_check *t = node_self_check(g);
+    const struct probe *p = find_probe(t, s);
+    bool is_heard = s->last_heard_mono_ms >= 0;
+    enum edge_contact contact = EDGE_DOWN;
+
+    if (p != NULL)
+        contact = EDGE_PROBED;
+    else if (!(s->capabilities & CAN_PROBE) && is_heard && stream_connected(s))
+        contact = EDGE_OLDER;
+    else if (s->last_heard_mono_ms > t->began_mono_ms ||
+             (s->last_heard_mono_ms == t->began_mono_ms && s->poll_request != 0))
+        contact = EDGE_SLOW;
+    json_open_object(w);
+    JSON_PUT(w, KV("site", s->site->name), KV("group", s->group), KV("name", s->node),
+             KV("contact", (unsigned)contact), kv_bool("duty", duty_allows_send(g, s)),
+             KV("holder", duty_reported_lately(g, s) ? s->holder : ""));
+    if (is_heard)
+        json_put_i64(w, "quiet_ms", node_now(g).mono_ms - s->last_heard_mono_ms);
+    if (p != NULL) {
+        json_put_i64(w, "latency_ms", p->latency_ms);
+        json_put_raw(w, "probe", p->details);
+    }
+    json_close_object(w);
+}
+
+static void check_node(const struct global *g, size_t firing, struct findings *f,
+                       struct json_writer *w)
+{
+    const struct global_config *c = node_config(g);
+    const char *node = own_name(g, f->arena);
+
+    findings_add_health(f, node, &node_context(g)->health, node_now(g).wall_ms, w);
+    if (node_self_check(g)->unstored != NULL && !node_context(g)->health.store_failing)
+        findings_add(f, CHECK_STORAGE, CHECK_WARNING, "Check the latency of the node's disk.",
+                     "The database of %s is slow, which delays pages.", node);
+    if (firing >= node_context(g)->limits.members_max)
+        findings_add(f, CHECK_STORAGE, CHECK_CRITICAL,
+                     "Find the source of the alerts, or increase --alerts.max.",
+                     "The limit of %zu alerts is reached on %s, so it rejects new ones.",
+                     node_context(g)->limits.members_max, node);
+    for (size_t i = 0; i < c->files_n; i++) {
+        if (c->files[i]->error.n > 0)
+            findings_add(f, CHECK_CONFIGURATION, CHECK_WARNING,
+                         "Correct the file and reload the node.",
+                         "The file " STR_FMT " was rejected on %s: " STR_FMT,
+                         STR_ARG(c->files[i]->name), node, STR_ARG(c->files[i]->error));
+    }
+    for (const struct outage *o = outboxes_outages(g)->all; o != NULL; o = o->hh.next) {
+        if (target_receiver(c, outage_recipient(o), NULL) != NULL)
+            findings_add_outage(f, node, o, node_now(g).mono_ms);
+    }
+    findings_write(w, f);
+}
+
+static struct str write_report(const struct global *g, struct arena *a)
+{
+    struct findings f = {.arena = a};
+    struct json_writer w;
+    size_t firing = 0;
+    struct buf b;
+
+    json_begin(&w, &b);
+    json_key_array(&w, "edges");
+    for (struct stream *s = stream_first(g); s != NULL; s = stream_next(s)) {
+        firing += s->firing_n;
+        s->probe_request = 0;
+        if (!stream_is_replaced(s))
+            write_edge(g, s, &w);
+    }
+    json_close_array(&w);
+    check_node(g, firing, &f, &w);
+    VEC_CLEAR(&f);
+    json_close_object(&w);
+    return buf_take(&b, a);
+}
+
+int64_t self_check_run(struct global *g, struct out *out)
+{
+    struct self_check *t = node_self_check(g);
+    struct buf sealed CLEARED = BUF_EMPTY;
+
+    if (t->arena == NULL)
+        return TIME_NEVER;
+    for (; t->unstored != NULL && !node_is_committing(g, t->unstored->txn);
+         t->unstored = t->unstored->hh.next)
+        t->unstored->latency_ms = node_now(g).mono_ms - t->unstored->asked_mono_ms;
+    if ((HASH_COUNT(t->probes) < t->awaited || t->unstored != NULL) &&
+        node_now(g).mono_ms < t->began_mono_ms + PROBE_WAIT_MS)
+        return t->began_mono_ms + PROBE_WAIT_MS;
+    /* The cluster may be unencrypted, and an error can quote a file. */
+    if (aead_encrypt(&sealed, node_config(g)->secret, STATUS_REPORT_PURPOSE,
+                     write_report(g, out_arena(out)))) {
+        VEC_EACH (&t->askers, const struct asker, it) {
+            if (str_eq_c(it->node, node_name(g)))
+                status_on_report(g, it->node, it->check, buf_str(&sealed));
+            else
+                (void)global_cluster_send_status(g, it->node, it->check, buf_str(&sealed));
+        }
+    }
+    end_check(t);
+    return TIME_NEVER;
+}

@@ -1,0 +1,102 @@
+/* Tests that a probe reaches only the nodes that support it, and leaves no trace at the edge. */
+#include "edge/core/node/node.h"
+#include "edge/core/spool/spool_query.h"
+#include "edge/core/uplink/uplink.h"
+#include "tests/unit/edge/uplink_world.h"
+
+static const struct spool *spool_of(struct world *w)
+{
+    return uplink_spool(edge_uplink(edge_of(w->d.engine)));
+}
+
+static void start(struct world *w, const char *fed)
+{
+    setup(w, fed);
+    w->g[0].kind = "probe";
+    run(w, 15 * MS_PER_S);
+}
+
+static void probe(struct world *w, uint64_t id)
+{
+    w->g[0].probe = id;
+    run(w, 100);
+}
+
+static void an_older_node_gets_a_void(void **state)
+{
+    struct world w;
+
+    (void)state;
+    start(&w, FED2);
+    probe(&w, 1);
+    assert_int_equal(w.g[0].rows_of_kind, 1);
+    assert_int_equal(w.g[1].rows_of_kind + w.g[1].registers_n, 0);
+    assert_int_equal(w.g[1].cursor, 1);
+    probe(&w, 1);
+    assert_int_equal(w.g[0].rows_of_kind, 1);
+    run(&w, 10 * MS_PER_S);
+    assert_int_equal(spool_rows(&w), 0);
+    teardown(&w);
+}
+
+static void probes_that_a_node_misses_do_not_accumulate(void **state)
+{
+    struct world w;
+
+    (void)state;
+    start(&w, FED2);
+    w.g[1].mode = FAKE_UNREACHABLE;
+    for (uint64_t id = 1; id <= 20; id++)
+        probe(&w, id);
+    assert_int_equal(w.g[0].rows_of_kind, 20);
+    assert_int_equal(spool_rows(&w), 1);
+    run(&w, 10 * MS_PER_S);
+    assert_int_equal(spool_pending(spool_of(&w)), 0);
+    teardown(&w);
+}
+
+/* An alert that waited this long would raise the alarm, which is critical. */
+static void an_undelivered_probe_raises_no_alarm(void **state)
+{
+    struct world w;
+
+    (void)state;
+    start(&w, FED);
+    w.g[0].batch_status = 503;
+    probe(&w, 1);
+    run(&w, 10 * MS_PER_MIN);
+    assert_false(has_alarm(&w, "TocsinUplinkDown"));
+    teardown(&w);
+}
+
+static void a_withdrawn_probe_does_not_look_like_data_loss(void **state)
+{
+    struct world w;
+
+    (void)state;
+    start(&w, FED2);
+    w.g[1].mode = FAKE_UNREACHABLE;
+    probe(&w, 1);
+    run(&w, 10 * MS_PER_S);
+    edge_restart(&w.d, AM, FED2);
+    run(&w, 15 * MS_PER_S);
+    assert_int_equal(spool_epoch(spool_of(&w)), 1);
+    assert_int_equal(spool_pending(spool_of(&w)), 0);
+    assert_int_equal(post(&w, 0, 1, true), 200);
+    run(&w, 100);
+    assert_int_equal(fake_global_firing(&w.g[0]), 1);
+    assert_int_equal(spool_rows(&w), 1);
+    teardown(&w);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(an_older_node_gets_a_void),
+        cmocka_unit_test(probes_that_a_node_misses_do_not_accumulate),
+        cmocka_unit_test(an_undelivered_probe_raises_no_alarm),
+        cmocka_unit_test(a_withdrawn_probe_does_not_look_like_data_loss),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
