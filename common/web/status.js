@@ -1,6 +1,7 @@
-/* The status view, which shows this node's version, peers, global nodes and configuration. */
+/* The status view, which shows whether paging works, and this node's version, peers and configuration. */
 import { nodeInfo } from "./node_info.js";
 import { callApi, count, element, labelOf, link, send, timeoutSignal } from "./page.js";
+import { answerPanels, loadAnswer, nodesPanel } from "./status_answer.js";
 import { edge } from "./tier.js";
 import { timeDistance, when } from "./times.js";
 import { badge, banner, button, dialog, facts, heading, padded, panel, table } from "./ui.js";
@@ -61,7 +62,8 @@ function nodePanel(s, info) {
   if (info.site) rows.push(["Site", info.site]);
   if (s.cluster?.name && s.cluster.name !== info.node) rows.push(["Peer name", s.cluster.name]);
   if (s.versionInfo?.version) rows.push(["Version", s.versionInfo.version]);
-  rows.push(["Uptime", `${timeDistance(s.uptime)}, since `, when(s.uptime)], ["Cluster", s.cluster?.status || "none"]);
+  rows.push(["Uptime", `${timeDistance(s.uptime)}, since `, when(s.uptime)]);
+  if (edge) rows.push(["Cluster", s.cluster?.status || "none"]);
   return panel("This node", [padded(facts(rows))], element("a", { href: "metrics" }, "View metrics"));
 }
 
@@ -96,17 +98,18 @@ function filesPanel(files) {
 export async function status() {
   /** @type {Status} */
   const s = await callApi("api/v2/status"), { cluster = {} } = s;
-  /** @type {[import("./node_info.js").NodeInfo, {files: FileSet[]}]} */
-  const [info, { files }] = await Promise.all([nodeInfo(), callApi("api/tocsin/v1/files")]);
+  /** @type {[import("./node_info.js").NodeInfo, {files: FileSet[]}, import("./status_answer.js").Answer | undefined]} */
+  const [info, { files }, answer] = await Promise.all([nodeInfo(), callApi("api/tocsin/v1/files"), edge ? undefined : loadAnswer()]);
   const found = problems(cluster, files);
   document.title = "Status";
   return [
-    heading("Status", { news: found.join(" "),
+    heading("Status", { news: [answer?.summary ?? "", ...found].join(" ").trim(),
       actions: [button("Reload configuration", confirmReload, { shape: "history", denied: info.denied["config.reload"], attributes: { id: "reload" } })] }),
     element("div", {}, ...(Date.now() - reloadedAt < CONFIRMATION_MS ? [banner("fine", "The configuration was reloaded.")] : []),
       ...found.map(text => banner("critical", text))),
+    element("div", { class: "status-panels" }, ...(answer ? answerPanels(answer) : [])),
     element("div", { class: "grid status-panels" }, element("div", {}, nodePanel(s, info), filesPanel(files)),
-      element("div", {}, ...(cluster.globalNodes?.length ? [globalNodesPanel(cluster.globalNodes)] : []), peersPanel(cluster))),
+      element("div", {}, ...(cluster.globalNodes?.length ? [globalNodesPanel(cluster.globalNodes)] : []), answer ? nodesPanel(answer) : peersPanel(cluster))),
     ...(s.config?.original ? [panel("Configuration", [padded(element("pre", { tabindex: "0" }, s.config.original))])] : []),
   ];
 }
