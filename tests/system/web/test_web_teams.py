@@ -111,7 +111,8 @@ def test_the_teams_view_lists_the_files_that_differ(world, screen):
     world.write_team_file("search", company.team_yml("search").rstrip() + "\nrules: [{name: extra, matchers: [a=b]}]\n")
     assert world.cluster.ask("g2", "/-/reload", {})[0] == 200
     show(world, screen, "teams", "g1 differs from g2")
-    assert texts(screen, "[aria-label='Configuration differences'] td")[:3] == ["teams/search/team.yml", "global tier", "g1 differs from g2"]
+    cells = texts(screen, "[aria-label='Configuration differences'] td")
+    assert cells[:3] == ["teams/search/team.yml", "global tier", "g1 differs from g2"]
     world.write_team_file("search", company.team_yml("search"))
     assert world.cluster.ask("g2", "/-/reload", {})[0] == 200
     wait_for("the nodes to agree", 60, lambda: not world.ask("/api/v1/team-files?files=false")["differences"])
