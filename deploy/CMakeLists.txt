@@ -5,6 +5,7 @@ install(FILES ${CMAKE_SOURCE_DIR}/docs/man/tocsin-takeover.8 DESTINATION ${CMAKE
 install(FILES completions/tocsinctl DESTINATION ${CMAKE_INSTALL_DATADIR}/bash-completion/completions)
 install(FILES completions/_tocsinctl DESTINATION ${CMAKE_INSTALL_DATADIR}/zsh/site-functions)
 install(DIRECTORY examples DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/tocsin PATTERN config-repository EXCLUDE)
+install(DIRECTORY ansible DESTINATION ${CMAKE_INSTALL_DATADIR}/tocsin PATTERN ".*" EXCLUDE PATTERN __pycache__ EXCLUDE)
 
 # The units contain absolute paths to the binaries. They are rewritten at install time, because --prefix can change the paths.
 foreach(unit IN ITEMS tocsin-edge.service tocsin-edge.socket tocsin-global.service tocsin-backup@.service tocsin-backup@.timer

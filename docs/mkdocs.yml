@@ -61,6 +61,7 @@ nav:
       - Installation:
           - operate/install.md
           - operate/setup.md
+          - operate/setup-manual.md
           - operate/kubernetes.md
           - operate/migration.md
           - operate/compatibility.md

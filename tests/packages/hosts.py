@@ -1,16 +1,19 @@
 """Hosts with a bare Debian each: a folder tree of its own (chroot on an overlay) and a network of its own (tests/system/netns.py).
 systemd does not run there; tests/packages/systemctl stands in for it."""
+import contextlib
 import ctypes
 import os
 import re
 import shutil
 import stat
 import subprocess
+import textwrap
 
 import netns
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 ROOT = os.path.join(HERE, "../..")
+FOLDER = os.path.abspath(os.environ.get("DRILL", os.path.join(ROOT, "build/drill")))
 CLONE_NEWNS = 0x20000
 ENVIRONMENT = {"PATH": "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin", "HOME": "/root", "LANG": "C.UTF-8", "TERM": "dumb",
                "DEBIAN_FRONTEND": "noninteractive", "USER": "root"}
@@ -33,6 +36,16 @@ def debootstrap(folder):
                    stdout=subprocess.DEVNULL)
     os.rename(new, folder)
     return folder
+
+
+def bare_system():
+    """Prepares FOLDER for the hosts, and returns the bare Debian that they are based on."""
+    own_mounts()
+    os.makedirs(FOLDER, exist_ok=True)
+    trees = os.path.join(FOLDER, "trees")
+    os.makedirs(trees, exist_ok=True)
+    subprocess.run(["mount", "-t", "tmpfs", "tmpfs", trees], check=True)  # dpkg syncs after every file
+    return debootstrap(os.path.join(FOLDER, "bare"))
 
 
 class Tree:
@@ -95,16 +108,39 @@ class Tree:
         os.unlink(self.path("/usr/sbin/policy-rc.d"))
 
 
+def systemd_cgroups():
+    """Returns the cgroups of this process in the hierarchies that systemd uses to track services."""
+    with open("/proc/self/cgroup", encoding="utf-8") as f:
+        own = dict(line.strip().split(":", 2)[1:] for line in f)
+    mounts = {"/sys/fs/cgroup": "", "/sys/fs/cgroup/unified": "", "/sys/fs/cgroup/systemd": "name=systemd"}
+    return [mount + own[hierarchy] for mount, hierarchy in mounts.items() if os.path.exists(f"{mount}/cgroup.procs")]
+
+
 class Machine(Tree):
     """One that systemd has booted, by systemd-nspawn; its network leads nowhere."""
 
-    def boot(self):
+    def boot(self, network=None):
+        """network is the path of a network namespace to join."""
         for path in ("dev/pts", "dev", "sys", "proc"):  # it mounts its own
             subprocess.run(["umount", self.path(path)], check=True)
+        name = f"tocsin-{os.getpid()}-{os.path.basename(os.path.dirname(self.root))}"
+        self.cgroups = [os.path.join(parent, name) for parent in systemd_cgroups()]
+        for cgroup in self.cgroups:  # Machines that shared a cgroup would stop each other's services.
+            os.mkdir(cgroup)
+        join = "".join(f"echo $$ >{cgroup}/cgroup.procs; " for cgroup in self.cgroups)
         with open(os.path.join(self.upper, "../console"), "wb") as console:
-            self.nspawn = subprocess.Popen(["systemd-nspawn", "--quiet", "--register=no", "--keep-unit", "--private-network", "--boot",
-                                            f"--machine=tocsin-{os.getpid()}", f"--directory={self.root}"],
+            self.nspawn = subprocess.Popen(["sh", "-ec", f'{join}exec "$@"', "sh", "systemd-nspawn", "--quiet", "--register=no",
+                                            "--keep-unit", f"--network-namespace-path={network}" if network else "--private-network",
+                                            "--boot", f"--machine={name}", f"--directory={self.root}"],
                                            stdin=subprocess.DEVNULL, stdout=console, stderr=console, start_new_session=True)
+
+    def halt(self):
+        self.nspawn.terminate()
+        self.nspawn.wait(120)
+        for cgroup in self.cgroups:
+            for path, _, _ in os.walk(cgroup, topdown=False):
+                with contextlib.suppress(OSError):
+                    os.rmdir(path)
 
     def is_up(self):
         """Whether its services are there."""
@@ -147,3 +183,23 @@ def debs(folder, *names):
     """The packages of these names that deploy/package has made there."""
     found = {re.match(r"[^_]*", f)[0]: os.path.join(folder, f) for f in os.listdir(folder) if f.endswith(".deb")}
     return [found[n] for n in names or sorted(found)]
+
+
+def package(name, source, commit):
+    folder = os.environ.get(name) or os.path.join(FOLDER, name.lower())
+    if not os.path.isdir(folder) or not os.environ.get(name):
+        subprocess.run([os.path.join(ROOT, "deploy/package"), "--dir", folder, "--commit", commit, source], check=True)
+    return folder
+
+
+def needs(folder, *names):
+    """The packages of Debian that ours depend on: hosts reach no archive."""
+    said = [subprocess.check_output(["dpkg-deb", "-f", package, "Depends"], text=True) for package in debs(folder, *names)]
+    return {re.match(r"\S+", n.strip())[0] for n in ",".join(said).split(",")} - {"tocsinctl"}
+
+
+def blocks(guide, heading, language):
+    """Returns the code blocks in that language between a heading and the next one."""
+    with open(os.path.join(ROOT, "docs/operate", guide), encoding="utf-8") as f:
+        section = re.search(rf"^##+ (?:\d\. )?{re.escape(heading)}\n(.*?)(?=^##+ |\Z)", f.read(), re.MULTILINE | re.DOTALL)[1]
+    return [textwrap.dedent(text) for text in re.findall(rf"^ *```{language}\n(.*?)^ *```$", section, re.MULTILINE | re.DOTALL)]

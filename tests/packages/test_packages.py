@@ -1,5 +1,5 @@
-"""Tests the packages on minimal Debian systems with the commands from the manual. One deployment follows docs/operate/setup.md, and another
-is upgraded from the released commit, backed up, restored and purged.
+"""Tests the packages on minimal Debian systems with the commands from the manual. One deployment follows docs/operate/setup-manual.md, and
+another is upgraded from the released commit, backed up, restored and purged.
 
 It takes root, debootstrap, systemd-container, Debian's archive and half an hour, so it runs only with TOCSIN_LONG=1. PACKAGES and
 PACKAGES_BEFORE may name folders with packages that deploy/package has made; otherwise it makes them."""
@@ -12,7 +12,6 @@ import re
 import shutil
 import subprocess
 import tarfile
-import textwrap
 import threading
 import time
 
@@ -20,10 +19,9 @@ import pytest
 import told
 import yaml
 from cluster import Receiver, request, wait_for
-from hosts import ROOT, Host, Machine, Tree, debootstrap, debs, netns, own_mounts
+from hosts import FOLDER, ROOT, Host, Machine, Tree, bare_system, blocks, debs, needs, netns, package
 
 pytestmark = pytest.mark.skipif(os.environ.get("TOCSIN_LONG") != "1", reason="TOCSIN_LONG=1 installs the packages on bare Debians")
-FOLDER = os.path.abspath(os.environ.get("DRILL", os.path.join(ROOT, "build/drill")))
 RELEASED = "d703e0e"  # it has no packaging of its own: that of today is put beside its sources
 SITES, GLOBALS = ["fra1", "ams1"], ["g1", "g2"]
 EDGES = ["e1", "e2"]
@@ -33,13 +31,6 @@ HOME = "/root"  # The home directory inside each test machine.
 
 
 # ---- packages and hosts ----
-
-def package(name, source, commit):
-    folder = os.environ.get(name) or os.path.join(FOLDER, name.lower())
-    if not os.path.isdir(folder) or not os.environ.get(name):
-        subprocess.run([os.path.join(ROOT, "deploy/package"), "--dir", folder, "--commit", commit, source], check=True)
-    return folder
-
 
 def released_with_packaging():
     """A repository whose newest commit is the released one with today's packaging."""
@@ -56,12 +47,7 @@ def released_with_packaging():
 
 @pytest.fixture(scope="module")
 def bare():
-    own_mounts()
-    os.makedirs(FOLDER, exist_ok=True)
-    trees = os.path.join(FOLDER, "trees")
-    os.makedirs(trees, exist_ok=True)
-    subprocess.run(["mount", "-t", "tmpfs", "tmpfs", trees], check=True)  # dpkg syncs after every file
-    return debootstrap(os.path.join(FOLDER, "bare"))
+    return bare_system()
 
 
 @pytest.fixture
@@ -79,12 +65,6 @@ def new():
     return package("PACKAGES", ROOT, "HEAD")
 
 
-def needs(folder, *names):
-    """The packages of Debian that ours depend on: hosts reach no archive."""
-    said = [subprocess.check_output(["dpkg-deb", "-f", package, "Depends"], text=True) for package in debs(folder, *names)]
-    return {re.match(r"\S+", n.strip())[0] for n in ",".join(said).split(",")} - {"tocsinctl"}
-
-
 def tree(name, below, folder, later, *packages, kind=Tree, more=()):
     """With these packages of ours installed, as the page says, and what their later versions need."""
     t = kind(os.path.join(FOLDER, "trees"), name, below)
@@ -93,13 +73,6 @@ def tree(name, below, folder, later, *packages, kind=Tree, more=()):
 
 
 # ---- following the guides ----
-
-def blocks(guide, heading, language):
-    """Returns the code blocks in that language between a heading and the next one."""
-    with open(os.path.join(ROOT, "docs/operate", guide), encoding="utf-8") as f:
-        section = re.search(rf"^##+ (?:\d\. )?{re.escape(heading)}\n(.*?)(?=^##+ |\Z)", f.read(), re.MULTILINE | re.DOTALL)[1]
-    return [textwrap.dedent(text) for text in re.findall(rf"^ *```{language}\n(.*?)^ *```$", section, re.MULTILINE | re.DOTALL)]
-
 
 def commands(guide, heading):
     return blocks(guide, heading, "sh")[0]
@@ -176,12 +149,12 @@ class Deployment:
 
     def generate(self):
         script, found = re.subn(r"--email \S+ --smtp \S+", f"--webhook http://{netns.HUB}:{PORT}/alice",
-                                commands("setup.md", "Generate the configuration"))
+                                commands("setup-manual.md", "Generate the configuration"))
         assert found
         self.run(script)
 
     def start(self):
-        for script in blocks("setup.md", "Install and start the nodes", "sh"):
+        for script in blocks("setup-manual.md", "Install and start the nodes", "sh"):
             self.run(script)
 
     def log_in(self, host):
@@ -193,8 +166,8 @@ class Deployment:
 
     def use_trusted_certificate(self):
         heading = "Use a trusted web certificate"
-        copy, reload = blocks("setup.md", heading, "sh")
-        web, web_url, settings = blocks("setup.md", heading, "yaml")
+        copy, reload = blocks("setup-manual.md", heading, "sh")
+        web, web_url, settings = blocks("setup-manual.md", heading, "yaml")
         web_certificates(self.admin.path("/root"), [f"{name}.example.org" for name in (*GLOBALS, "g3", "tocsin")])
         trust(self.admin, self.admin.path(f"{HOME}/trusted.crt"))
         self.run(copy)
@@ -205,8 +178,8 @@ class Deployment:
         edit(self.admin, f"{HOME}/.config/tocsin/tocsinctl.yml", settings, remove=["ca"])
 
     def add_site(self):
-        issue, flags, start = blocks("setup.md", "Add a site", "sh")
-        (federation,) = blocks("setup.md", "Add a site", "yaml")
+        issue, flags, start = blocks("setup-manual.md", "Add a site", "sh")
+        (federation,) = blocks("setup-manual.md", "Add a site", "yaml")
         added = {edge: self.add_host(f"nyc1-{edge}", "edge") for edge in EDGES}
         self.run(issue, f"{HOME}/tocsin")
         first_line, other_lines = flags.split("\n", 1)
@@ -217,8 +190,8 @@ class Deployment:
         self.edges += added.values()
 
     def add_global_node(self):
-        issue, flags, start = blocks("setup.md", "Add a global node", "sh")
-        global_nodes, uplink = blocks("setup.md", "Add a global node", "yaml")
+        issue, flags, start = blocks("setup-manual.md", "Add a global node", "sh")
+        global_nodes, uplink = blocks("setup-manual.md", "Add a global node", "yaml")
         added = self.add_host("g3", "global")
         for host in self.globals:
             edit(host, "/etc/tocsin/global.yml", global_nodes)
@@ -417,7 +390,7 @@ def test_systemd_runs_the_units_as_they_ship(bare, new):
         assert not timers(m) and traces(m) == []
         m.power_off()
     finally:
-        m.nspawn.terminate()
+        m.halt()
 
 
 # ---- from Debian's Alertmanager and back ----

@@ -11,6 +11,10 @@ set_tests_properties(tidy_layers tidy_layers_can_fail PROPERTIES LABELS tidy TIM
 add_test(NAME tidy_endpoints COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/endpoints.py ${CMAKE_SOURCE_DIR})
 add_test(NAME tidy_oracle COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/oracle.py ${CMAKE_SOURCE_DIR})
 set_tests_properties(tidy_endpoints tidy_oracle PROPERTIES LABELS tidy TIMEOUT 60)
+add_test(NAME tidy_ansible COMMAND ansible-lint --nocolor --strict --project-dir . rollout.yml renew.yml roles/tocsin
+    WORKING_DIRECTORY ${CMAKE_SOURCE_DIR}/deploy/ansible)
+set_tests_properties(tidy_ansible PROPERTIES LABELS tidy TIMEOUT 300
+    ENVIRONMENT "LC_ALL=C.UTF-8;XDG_CACHE_HOME=${CMAKE_CURRENT_BINARY_DIR}/cache;ANSIBLE_HOME=${CMAKE_CURRENT_BINARY_DIR}/ansible")
 add_test(NAME tidy_can_fail COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/test_tidy.py)
 set_tests_properties(tidy_can_fail PROPERTIES LABELS tidy TIMEOUT 120 PROCESSORS 2)
 

@@ -1,0 +1,29 @@
+---
+# Set these variables for the whole deployment.
+
+# The directory on the control machine that contains config, secrets and .rollout.
+tocsin_directory: "{{ inventory_dir }}"
+# The directory on the control machine that contains the Debian packages. If it is empty, the role installs no packages.
+tocsin_packages: ""
+# The name of the deployment in its certificates. It is used only when the role creates the CA.
+tocsin_trust_domain: tocsin.internal
+# Renew the certificates and the revocation list if they expire within this number of days.
+tocsin_renew_days: 30
+# Stop the rollout if check-config prints a warning. Errors always stop it.
+tocsin_strict: false
+# Replace the files of a node that was configured by hand or has another CA.
+tocsin_overwrite: false
+# How many times to run "tocsinctl status", 5 seconds apart, until it reports OK.
+tocsin_status_attempts: 12
+# The tocsinctl binary on the control machine.
+tocsin_ctl: tocsinctl
+
+# Set these variables for a host or a group.
+
+# tocsin_site     The site of an edge. Required.
+# tocsin_name     The name of the node. Defaults to the first label of its name in the inventory.
+# tocsin_address  The DNS name or IPv4 address at which users and other nodes reach the node. Defaults to its name in the inventory.
+# tocsin_flags    A list of additional command-line flags, such as ["--log.level=debug"].
+
+# The host and port at which the node reads its own metrics to verify a reload. Change it if tocsin_flags moves the web interface.
+tocsin_local_address: "localhost:{{ 9193 if 'tocsin_global' in group_names else 9093 }}"

@@ -1,0 +1,466 @@
+"""The Ansible module that issues the certificates and renders the files of every node on the control machine."""
+import base64
+import copy
+import hashlib
+import json
+import os
+import re
+import shutil
+import subprocess
+from dataclasses import dataclass
+from datetime import UTC, datetime, timedelta
+from pathlib import Path
+from typing import Any
+
+import yaml  # type: ignore
+from ansible.module_utils.basic import AnsibleModule  # type: ignore
+from cryptography import x509  # type: ignore
+
+DOCUMENTATION = """
+module: tocsin_render
+short_description: Issue the certificates and render the files of every node
+description:
+  - Writes OUTPUT/bundles/HOST for the tocsin_node module, and OUTPUT/files with the files of one node of each cluster for check-config.
+  - The result contains no secrets and no file contents.
+"""
+
+GROUP = re.compile(r"people\(([\w.-]+)\)")
+CONTACT = re.compile(r"\{\{\s*\.User\.(\w+)\s*\}\}")
+NAME = re.compile(r"[a-z0-9-]{1,63}")
+CHECKED = {"global.yml", "alertmanager.yml", "federation.yml", "web.yml", "scenarios.yml", "route-tests.yml"}
+Files = dict[str, bytes]
+
+
+class Invalid(Exception):
+    """An error in the operator's files. The message must not quote a value, which could be a secret."""
+
+
+@dataclass
+class Node:
+    host: str
+    is_global: bool
+    site: str
+    name: str
+    address: str
+    flags: list[str]
+
+    @property
+    def cluster(self) -> str:
+        return "global" if self.is_global else f"sites/{self.site}"
+
+    @property
+    def identity(self) -> str:
+        """The path of the URI in the node's certificate."""
+        return f"global/{self.name}" if self.is_global else f"site/{self.site}/edge/{self.name}"
+
+    @property
+    def certificate(self) -> str:
+        return self.identity.replace("/", ".")
+
+
+def check_inventory(nodes: list[Node]) -> None:
+    if not any(node.is_global for node in nodes):
+        raise Invalid("the inventory has no global node; add a host to the group tocsin_global")
+    hosts: set[str] = set()
+    owners: dict[str, str] = {}
+    for node in nodes:
+        node.site, node.name = str(node.site), str(node.name)
+        if node.host in hosts:
+            raise Invalid(f"{node.host} is in both tocsin_global and tocsin_edge; the role needs a separate host for each node")
+        hosts.add(node.host)
+        if not node.is_global and not NAME.fullmatch(node.site):
+            raise Invalid(f"{node.host} has no valid site; set tocsin_site to up to 63 lowercase letters, digits and hyphens")
+        if not NAME.fullmatch(node.name):
+            raise Invalid(f"{node.host} has no valid node name; set tocsin_name to up to 63 lowercase letters, digits and hyphens")
+        if owners.setdefault(node.identity, node.host) != node.host:
+            raise Invalid(f"{owners[node.identity]} and {node.host} are both named {node.name}; set tocsin_name for one of them")
+        if not isinstance(node.flags, list) or any(re.search(r"\s", str(flag)) for flag in node.flags):
+            raise Invalid(f"tocsin_flags of {node.host} must be a list of flags without spaces, such as ['--log.level=debug']")
+
+
+# ---- YAML ----
+
+class Plain(str):
+    """An unquoted scalar. It is written back unchanged, because PyYAML and tocsin disagree about values such as 09:00 and +4917."""
+
+
+class Loader(yaml.BaseLoader):
+    def construct_scalar(self, node: Any) -> Any:
+        return node.value if node.style else Plain(node.value)
+
+    def construct_mapping(self, node: Any, deep: bool = False) -> Any:
+        mapping = super().construct_mapping(node, deep)
+        if len(mapping) != len(node.value):
+            raise yaml.MarkedYAMLError(problem="this mapping has a duplicate key", problem_mark=node.start_mark)
+        return mapping
+
+
+class Dumper(yaml.SafeDumper):
+    def represent_plain(self, value: Plain) -> Any:
+        return self.represent_scalar(self.resolve(yaml.ScalarNode, value, (True, False)), str(value))
+
+
+Dumper.add_representer(Plain, Dumper.represent_plain)
+
+
+def load(name: str, text: bytes) -> dict[str, Any]:
+    try:
+        document = yaml.load(text, Loader) or {}
+    except yaml.MarkedYAMLError as error:
+        raise Invalid(f"{name}:{error.problem_mark.line + 1}: invalid YAML: {error.problem}") from None
+    except yaml.YAMLError:
+        raise Invalid(f"{name}: invalid YAML: the file is not UTF-8 text") from None
+    if not isinstance(document, dict):
+        raise Invalid(f"{name}: the file must contain a mapping")
+    return document
+
+
+def dump(document: dict[str, Any]) -> bytes:
+    return yaml.dump(document, Dumper=Dumper, sort_keys=False, allow_unicode=True, width=1 << 20, encoding="utf-8")
+
+
+def section(name: str, parent: dict[str, Any], key: str, kind: type = dict) -> Any:
+    """Returns a mapping or list in the parent, and creates it if necessary."""
+    parent[key] = parent.get(key) or kind()
+    if not isinstance(parent[key], kind):
+        raise Invalid(f"{name}: {key} must be a {'list' if kind is list else 'mapping'}")
+    return parent[key]
+
+
+def entries(name: str, parent: dict[str, Any], key: str) -> list[dict[str, Any]]:
+    found = section(name, parent, key, list)
+    if not all(isinstance(entry, dict) for entry in found):
+        raise Invalid(f"{name}: each entry of {key} must be a mapping")
+    return found
+
+
+# ---- people ----
+
+class People:
+    def __init__(self, text: bytes) -> None:
+        self.document = load("people.yml", text)
+        self.hashes: dict[str, str] = {}
+        self.groups: dict[str, list[dict[str, Any]]] = {}
+        for user in entries("people.yml", self.document, "users"):
+            if not isinstance(user.get("name"), str):
+                raise Invalid("people.yml: each user needs a name")
+            for group in section("people.yml", user, "groups", list):
+                self.groups.setdefault(str(group), []).append(user)
+            del user["groups"]
+            if "password_hash" in user:
+                self.hashes[user["name"]] = user.pop("password_hash")
+
+    def members(self, place: str, value: Any) -> list[dict[str, Any]]:
+        """Returns the users that people(GROUP) stands for, or an empty list for any other value."""
+        match = GROUP.fullmatch(value) if isinstance(value, Plain) else None
+        if match and match[1] not in self.groups:
+            raise Invalid(f"{place}: no one is in the group {match[1]}; add the group to a user in people.yml")
+        return self.groups[match[1]] if match else []
+
+    def expand_lists(self, name: str, content: bytes) -> bytes:
+        """Replaces people(GROUP) with a list of names on the same line, so that check-config reports the operator's line numbers."""
+        if b"people(" not in content:
+            return content
+        load(name, content)
+        text = content.decode("utf-8-sig")
+        for token in reversed(list(yaml.scan(text))):
+            if isinstance(token, yaml.ScalarToken) and token.plain:
+                users = self.members(f"{name}:{token.start_mark.line + 1}", Plain(token.value))
+                if users:
+                    text = text[:token.start_mark.index] + json.dumps([user["name"] for user in users]) + text[token.end_mark.index:]
+        return text.encode()
+
+    def expand_standby(self, name: str, federation: dict[str, Any]) -> None:
+        """Replaces each recipient whose user is people(GROUP) with one recipient and one copy of the receiver for each user."""
+        if not isinstance(federation.get("standby"), dict):
+            return
+        receivers = entries(name, federation, "receivers")
+        copies, copied, used = {}, [], []
+        for step in entries(name, federation["standby"], "steps"):
+            recipients = []
+            for recipient in entries(name, step, "notify"):
+                users = self.members(name, recipient.get("user"))
+                if not users:
+                    recipients.append(recipient)
+                    used.append(recipient.get("receiver"))
+                    continue
+                receiver = next((r for r in receivers if r.get("name") == recipient.get("receiver")), None)
+                if receiver is None:
+                    raise Invalid(f"{name}: the receiver for {recipient['user']} must be defined under receivers in this file")
+                copied.append(receiver["name"])
+                for user in users:
+                    own = f"{receiver['name']}/{user['name']}"
+                    copies[own] = with_contacts(name, receiver, user) | {"name": own}
+                    recipients.append(recipient | {"receiver": own, "user": user["name"]})
+            step["notify"] = recipients
+        receivers[:] = [r for r in receivers if r.get("name") not in copied or r.get("name") in used] + list(copies.values())
+
+
+def with_contacts(name: str, value: Any, user: dict[str, Any]) -> Any:
+    """Returns a copy of a receiver in which {{ .User.KEY }} is replaced, because edges do not know the users."""
+    def contact(match: re.Match[str]) -> str:
+        contacts = section("people.yml", copy.copy(user), "contacts") | {"name": user["name"]}
+        if match[1] not in contacts:
+            raise Invalid(f'{name}: a standby step pages {user["name"]}, who has no contact named "{match[1]}"; add it to people.yml')
+        return str(contacts[match[1]])
+
+    if isinstance(value, dict):
+        return {key: with_contacts(name, item, user) for key, item in value.items()}
+    if isinstance(value, list):
+        return [with_contacts(name, item, user) for item in value]
+    return CONTACT.sub(contact, value) if CONTACT.search(value) else value
+
+
+# ---- certificates ----
+
+def run(*argv: str, cwd: Path | None = None) -> str:
+    done = subprocess.run(argv, cwd=cwd, capture_output=True, text=True, check=False)
+    if done.returncode != 0:
+        raise Invalid(f"{' '.join(argv)} failed: {done.stderr.strip()}")
+    return done.stdout
+
+
+def expiry(item: Any, attribute: str) -> datetime:
+    """Older versions of the cryptography library have only the attribute without a time zone."""
+    return getattr(item, f"{attribute}_utc", None) or getattr(item, attribute).replace(tzinfo=UTC)
+
+
+class Authority:
+    """The CA directory, as described in docs/formats/pki.md."""
+
+    def __init__(self, directory: Path, tocsinctl: str) -> None:
+        self.directory, self.tocsinctl = directory, tocsinctl
+        header, *lines = (directory / "index.tsv").read_text().splitlines()
+        self.trust_domain = header.split()[-1]
+        rows = [line.split("\t") for line in lines if not line.startswith("#")]
+        self.valid = {int(row[0], 16): row[2].split("/", 3)[3] for row in rows
+                      if row[1] == "valid" and datetime.fromisoformat(row[4]) > datetime.now(UTC)}
+
+    def pki(self, *arguments: str) -> None:
+        run(self.tocsinctl, "pki", *arguments, "--dir", self.directory.name, cwd=self.directory.parent)
+
+    def is_current(self, node: Node, deadline: datetime) -> bool:
+        path = self.directory / f"{node.certificate}.pem"
+        if not path.exists():
+            return False
+        certificate = x509.load_pem_x509_certificate(path.read_bytes())
+        names = [str(name.value) for name in certificate.extensions.get_extension_for_class(x509.SubjectAlternativeName).value]
+        return (certificate.serial_number in self.valid and expiry(certificate, "not_valid_after") > deadline
+                and (not node.is_global or node.address in names))
+
+    def update(self, nodes: list[Node], days: int) -> list[str]:
+        """Replaces the files that are missing, revoked or about to expire, and returns their names."""
+        deadline = datetime.now(UTC) + timedelta(days=days)
+        issued = []
+        for node in nodes:
+            if self.is_current(node, deadline):
+                continue
+            if node.is_global:
+                self.pki("issue", "global", node.name, "--ip" if re.fullmatch(r"[\d.]+", node.address) else "--dns", node.address)
+            else:
+                self.pki("issue", "site", f"{node.site}/{node.name}")
+            issued.append(f"{node.certificate}.pem")
+        if expiry(x509.load_pem_x509_crl((self.directory / "ca.crl").read_bytes()), "next_update") <= deadline:
+            self.pki("crl")
+            issued.append("ca.crl")
+        return issued
+
+    def strangers(self, nodes: list[Node]) -> list[str]:
+        """Returns the nodes that have a valid certificate but are not in the inventory, named as "pki revoke" expects."""
+        others = set(self.valid.values()) - {node.identity for node in nodes}
+        return sorted(re.sub(r"^site/(.*)/edge/", r"\1/", name) for name in others if re.match(r"global/|site/[^/]+/edge/", name))
+
+    def files(self, node: Node) -> Files:
+        sources = {"ca.pem": "ca.pem", "ca.crl": "ca.crl", "node.pem": f"{node.certificate}.pem", "node.key": f"{node.certificate}.key"}
+        return {name: (self.directory / source).read_bytes() for name, source in sources.items()}
+
+
+# ---- the files of a node ----
+
+def read_tree(directory: Path) -> Files:
+    """Skips hidden files and the backups that editors make."""
+    files = {}
+    for parent, directories, names in os.walk(directory, followlinks=True):
+        directories[:] = [name for name in directories if not name.startswith(".")]
+        for path in (Path(parent, name) for name in names if not name.startswith(".") and not name.endswith("~")):
+            files[str(path.relative_to(directory))] = path.read_bytes()
+    return files
+
+
+def add_generated(cluster: str, files: Files, generated: Files) -> Files:
+    for name in files.keys() & generated.keys():
+        raise Invalid(f"{cluster}/{name}: the rollout generates a file of this name; remove or rename yours")
+    return files | generated
+
+
+class Deployment:
+    def __init__(self, directory: Path, nodes: list[Node], authority: Authority, token: str) -> None:
+        self.config, self.secrets, self.nodes, self.authority = directory / "config", directory / "secrets", nodes, authority
+        self.people = People((self.config / "people.yml").read_bytes())
+        self.token_hash = "sha256:" + hashlib.sha256(token.encode()).hexdigest()
+
+    def global_nodes(self, port: int) -> list[dict[str, str]]:
+        return [{"name": node.name, "url": f"https://{node.address}:{port}"} for node in self.nodes if node.is_global]
+
+    def peers(self, node: Node) -> list[Node]:
+        return [peer for peer in self.nodes if peer.cluster == node.cluster]
+
+    def web(self, name: str, content: bytes) -> dict[str, Any]:
+        web = load(name, content)
+        section(name, web, "basic_auth_users").update(self.people.hashes)
+        return web
+
+    def global_files(self) -> Files:
+        files = read_tree(self.config / "global")
+        if self.token_hash.encode() not in files.get("global.yml", b""):
+            raise Invalid(f"config/global/global.yml must accept secrets/rollout.token; add this entry to access.tokens: "
+                          f"{{name: rollout, role: viewer, expires: never, hash: {self.token_hash}}}")
+        for name in files:
+            if name.endswith((".yml", ".yaml")):
+                files[name] = self.people.expand_lists(f"global/{name}", files[name])
+        files["global.yml"] += f"\nglobals: {json.dumps(self.global_nodes(9193))}\n".encode()
+        web = self.web("global/web.yml", files.get("web.yml", b""))
+        web.setdefault("tls_server_config", {"cert_file": "node.pem", "key_file": "node.key"})
+        files["web.yml"] = dump(web)
+        return add_generated("global", files,
+                             {"people.yml": dump(self.people.document), "cluster.key": (self.secrets / "cluster.key").read_bytes()})
+
+    def edge_files(self, node: Node) -> Files:
+        own = read_tree(self.config / node.cluster)
+        files = read_tree(self.config / "edge") | own
+        for name in {"alertmanager.yml", "federation.yml"} - files.keys():
+            raise Invalid(f"site {node.site} has no {name}; create it in config/edge or config/{node.cluster}")
+
+        name = f"{node.cluster if 'federation.yml' in own else 'edge'}/federation.yml"
+        federation = load(name, files["federation.yml"])
+        federation["site"] = node.site
+        section(name, federation, "peers")["expected"] = len(self.peers(node))
+        section(name, federation, "uplink").update(
+            trust_domain=self.authority.trust_domain, globals=self.global_nodes(9195),
+            tls={"cert_file": "node.pem", "key_file": "node.key", "ca_file": "ca.pem", "crl_file": "ca.crl"})
+        self.people.expand_standby(name, federation)
+        files["federation.yml"] = dump(federation)
+
+        if "web.yml" in files:
+            name = f"{node.cluster if 'web.yml' in own else 'edge'}/web.yml"
+            web = self.web(name, files["web.yml"])
+            access = section(name, web, "access")
+            entries(name, access, "tokens").append({"name": "rollout", "hash": self.token_hash, "expires": "never", "role": "viewer"})
+            roles = section(name, access, "roles")
+            for key in list(roles):
+                if users := self.people.members(name, key):
+                    roles.update(dict.fromkeys((user["name"] for user in users), roles.pop(key)))
+            files["web.yml"] = dump(web)
+        return files
+
+    def defaults(self, node: Node, files: Files) -> bytes:
+        """Returns the file in /etc/default. It names the node, because a node must restart to change its name or its site."""
+        has_tls = "tls_server_config" in load("web.yml", files.get("web.yml", b""))
+        flags = [f"--web.external-url={'https' if has_tls else 'http'}://{node.address}:{9193 if node.is_global else 9093}"]
+        if "web.yml" in files:
+            flags.append("--web.config.file=/etc/tocsin/web.yml")
+        if node.is_global:
+            flags += [f"--federation.trust-domain={self.authority.trust_domain}", "--federation.cert-file=/etc/tocsin/node.pem",
+                      "--federation.key-file=/etc/tocsin/node.key", "--federation.ca-file=/etc/tocsin/ca.pem",
+                      "--federation.crl-file=/etc/tocsin/ca.crl"]
+        else:
+            flags += ["--federation.config=/etc/tocsin/federation.yml", f"--cluster.peer-name={node.name}"]
+        peers = sorted(f"--cluster.peer={peer.address}:{9194 if node.is_global else 9094}" for peer in self.peers(node))
+        flags += peers if len(peers) > 1 else ["--cluster.listen-address="]
+        replaced = {flag.split("=")[0] for flag in node.flags} - {"--cluster.peer"}
+        flags = [flag for flag in flags if flag.split("=")[0] not in replaced] + node.flags
+        arguments = " \\\n    ".join(re.sub(r'[\\"]', r"\\\g<0>", flag) for flag in flags)
+        return f'# Flags of {node.identity}. Ansible overwrites this file, so set tocsin_flags instead.\nARGS="{arguments}"\n'.encode()
+
+
+def write(path: Path, content: bytes) -> None:
+    path.parent.mkdir(parents=True, exist_ok=True)
+    path.write_bytes(content)
+
+
+def write_bundle(path: Path, token: str, files: Files, others: Files) -> None:
+    paths = {f"/etc/tocsin/{name}": content for name, content in files.items()} | others
+    bundle = {"token": token, "files": {name: base64.b64encode(content).decode() for name, content in paths.items()}}
+    write(path, base64.b64encode(json.dumps(bundle).encode()))
+
+
+def find_packages(directory: Path) -> dict[str, dict[str, str]]:
+    packages = {}
+    for name in ("tocsin-edge", "tocsin-global", "tocsinctl"):
+        found = list(directory.glob(f"{name}_*.deb"))
+        if len(found) != 1:
+            raise Invalid(f"{directory} must contain one {name} package, but contains {len(found)}; check tocsin_packages")
+        packages[name] = {"path": str(found[0]), "version": run("dpkg-deb", "--field", str(found[0]), "Version").strip()}
+    if len({package["version"] for package in packages.values()}) > 1:
+        raise Invalid(f"the packages in {directory} have different versions; copy all three from the same build")
+    return packages
+
+
+def render(module: AnsibleModule) -> dict[str, Any]:
+    directory, output = Path(module.params["directory"]), Path(module.params["output"])
+    secrets = directory / "secrets"
+    nodes = [Node(**node) for node in module.params["nodes"]]
+    check_inventory(nodes)
+    for name in ("pki/ca.key", "cluster.key", "rollout.token"):
+        if not (secrets / name).exists():  # New secrets would disconnect the nodes that still have the old ones.
+            raise Invalid(f"{secrets / name} is missing; restore the secrets directory from your backup")
+    token = (secrets / "rollout.token").read_text().strip()
+    authority = Authority(secrets / "pki", module.params["tocsinctl"])
+    issued = authority.update(nodes, module.params["renew_days"])
+    for name in authority.strangers(nodes):
+        module.warn(f"{name} is not in the inventory but has a valid certificate. If you retired the node, run "
+                    f'"tocsinctl pki revoke {name} --dir secrets/pki" and roll out again.')
+    shutil.rmtree(output, ignore_errors=True)
+    if module.params["certificates_only"]:
+        for node in nodes:
+            write_bundle(output / "bundles" / node.host, token, authority.files(node), {})
+        return {"changed": bool(issued), "issued": issued}
+
+    deployment = Deployment(directory, nodes, authority, token)
+    for site in sorted(directory.glob("config/sites/[!.]*")):
+        if not any(node.cluster == f"sites/{site.name}" for node in nodes):
+            module.warn(f"config/sites/{site.name} is not used, because no edge in the inventory has this tocsin_site.")
+    clusters: dict[str, Files] = {}
+    for node in nodes:
+        is_first = node.cluster not in clusters
+        if is_first:
+            clusters[node.cluster] = deployment.global_files() if node.is_global else deployment.edge_files(node)
+        files = add_generated(node.cluster, clusters[node.cluster], authority.files(node))
+        defaults = f"/etc/default/tocsin-{'global' if node.is_global else 'edge'}"
+        write_bundle(output / "bundles" / node.host, token, files, {defaults: deployment.defaults(node, files)})
+        for name in files if is_first else ():
+            write(output / "files" / node.cluster / name, files[name])
+
+    status_options = ["--token-file", str(secrets / "rollout.token")]
+    if load("web.yml", clusters["global"]["web.yml"])["tls_server_config"] == {"cert_file": "node.pem", "key_file": "node.key"}:
+        status_options += ["--ca", str(secrets / "pki/ca.pem")]
+    return {
+        "changed": bool(issued),
+        "issued": issued,
+        "packages": find_packages(directory / module.params["packages"]) if module.params["packages"] else {},
+        "files_to_check": [f"{cluster}/{name}" for cluster, files in clusters.items() for name in sorted(files)
+                           if name in CHECKED or name.endswith("/scenarios.yml")],
+        "urls": {node.host: f"https://{node.address}:9193" for node in nodes if node.is_global},
+        "status_options": status_options + [f"--expect={node.site}/{node.name}" for node in nodes if not node.is_global],
+    }
+
+
+def main() -> None:
+    module = AnsibleModule(argument_spec={
+        "directory": {"type": "path", "required": True},
+        "output": {"type": "path", "required": True},
+        "nodes": {"type": "list", "elements": "dict", "required": True},
+        "packages": {"type": "path", "default": ""},
+        "renew_days": {"type": "int", "required": True},
+        "tocsinctl": {"type": "str", "required": True},
+        "certificates_only": {"type": "bool", "default": False},
+    })
+    os.umask(0o077)
+    try:
+        module.exit_json(**render(module))
+    except (Invalid, OSError) as error:
+        module.fail_json(msg=f"{error}. No node was changed.")
+
+
+if __name__ == "__main__":
+    main()

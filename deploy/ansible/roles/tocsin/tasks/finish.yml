@@ -1,0 +1,31 @@
+---
+- name: Finish on the control machine
+  delegate_to: localhost
+  run_once: true # noqa: run-once[task]
+  become: false
+  when: not ansible_check_mode
+  environment: "{{ tocsin_ctl_environment }}"
+  block:
+    - name: Keep the configuration for the next plan # noqa: deprecated-command-syntax
+      ansible.builtin.shell:
+        cmd: rm -rf current && cp -a next/files/global current
+        chdir: "{{ tocsin_root }}/.rollout"
+      changed_when: false
+
+    - name: Run status
+      vars:
+        # With --limit, ask a global node that took part in the rollout, because the others may be down.
+        tocsin_asked: "{{ (groups.tocsin_global | select('in', ansible_play_hosts) | list + groups.tocsin_global) | first }}"
+      ansible.builtin.command:
+        argv: "{{ [tocsin_ctl, 'status', '--global.url', tocsin_rendered.urls[tocsin_asked]] + tocsin_rendered.status_options }}"
+      register: tocsin_status
+      until: tocsin_status.rc == 0 or tocsin_status.attempts >= tocsin_status_attempts | int
+      retries: "{{ tocsin_status_attempts }}"
+      delay: 5
+      changed_when: false
+      failed_when: false
+
+    - name: Show the status
+      ansible.builtin.debug:
+        msg: "{{ tocsin_status.stdout_lines + tocsin_status.stderr_lines }}"
+      failed_when: tocsin_status.rc not in [0, 1]

@@ -1,0 +1,30 @@
+---
+- name: Install the packages
+  when: tocsin_rendered.packages | length > 0
+  vars:
+    tocsin_debs: "{{ [tocsin_service, 'tocsinctl'] | map('extract', tocsin_rendered.packages) | list }}"
+  block:
+    - name: Read the installed versions
+      ansible.builtin.command:
+        argv: [dpkg-query, --show, "--showformat=${db:Status-Status} ${Version}\\n", "{{ tocsin_service }}", tocsinctl]
+      register: tocsin_installed
+      check_mode: false
+      changed_when: tocsin_installed.stdout_lines != ['installed ' ~ tocsin_debs[0].version] * 2
+      failed_when: tocsin_installed.rc > 1
+
+    - name: Install the new version
+      ansible.builtin.include_tasks: packages.yml
+      when: tocsin_installed is changed and not ansible_check_mode
+
+- name: Apply the configuration
+  tocsin_node:
+    service: "{{ tocsin_service }}"
+    bundle: "{{ lookup('ansible.builtin.file', tocsin_next ~ '/bundles/' ~ inventory_hostname) }}"
+    address: "{{ tocsin_local_address }}"
+    overwrite: "{{ tocsin_overwrite }}"
+  register: tocsin_applied
+
+- name: Show the changes
+  ansible.builtin.debug:
+    msg: "{{ tocsin_applied.changes }}"
+  when: tocsin_applied is changed # noqa: no-handler

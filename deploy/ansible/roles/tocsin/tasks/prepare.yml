@@ -1,0 +1,51 @@
+---
+- name: Prepare the files on the control machine
+  delegate_to: localhost
+  run_once: true # noqa: run-once[task]
+  become: false
+  check_mode: false # These tasks change no node, and --check is how operators preview a rollout.
+  environment: "{{ tocsin_ctl_environment }}"
+  block:
+    - name: Create the starter configuration
+      ansible.builtin.include_tasks:
+        file: starter.yml
+        apply: {delegate_to: localhost, diff: false}
+      when: (tocsin_root ~ '/config') is not exists
+
+    - name: Issue the certificates and render the files
+      tocsin_render:
+        directory: "{{ tocsin_root }}"
+        output: "{{ tocsin_next }}"
+        nodes: "{{ tocsin_nodes }}"
+        packages: "{{ tocsin_packages }}"
+        renew_days: "{{ tocsin_renew_days }}"
+        tocsinctl: "{{ tocsin_ctl }}"
+      register: tocsin_rendered
+
+    - name: Run check-config
+      ansible.builtin.command:
+        argv: "{{ [tocsin_ctl, 'check-config'] + (['--strict'] if tocsin_strict | bool else []) + tocsin_rendered.files_to_check }}"
+        chdir: "{{ tocsin_next }}/files"
+      register: tocsin_check
+      changed_when: false
+      failed_when: false
+
+    - name: Show the findings of check-config
+      ansible.builtin.debug:
+        msg: "{{ (tocsin_check.stdout_lines + tocsin_check.stderr_lines) | reject('match', '$|Found:| - ') | list }}"
+      failed_when: tocsin_check.rc != 0
+
+    - name: Compare with the last rollout
+      when: (tocsin_current ~ '/global.yml') is exists
+      block:
+        - name: Run plan
+          ansible.builtin.command:
+            argv: ["{{ tocsin_ctl }}", plan, --global.url=, "{{ tocsin_current }}/global.yml", "{{ tocsin_next }}/files/global/global.yml"]
+          register: tocsin_plan
+          changed_when: false
+          failed_when: false
+
+        - name: Show the plan
+          ansible.builtin.debug:
+            msg: "{{ tocsin_plan.stdout_lines + tocsin_plan.stderr_lines }}"
+          failed_when: tocsin_plan.rc not in [0, 2]

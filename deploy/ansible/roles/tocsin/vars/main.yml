@@ -1,0 +1,22 @@
+---
+tocsin_root: "{{ tocsin_directory | expanduser | realpath }}"
+tocsin_service: "{{ 'tocsin-global' if 'tocsin_global' in group_names else 'tocsin-edge' }}"
+tocsin_next: "{{ tocsin_root }}/.rollout/next"
+tocsin_current: "{{ tocsin_root }}/.rollout/current"
+# The operator's own settings for tocsinctl must not affect a rollout.
+tocsin_ctl_environment: {XDG_CONFIG_HOME: /nonexistent, TOCSIN_GLOBAL_URL: "", TOCSIN_TOKEN: ""}
+tocsin_nodes: |-
+  {% set nodes = [] %}
+  {% for group in ['tocsin_global', 'tocsin_edge'] %}
+  {%   for host in groups[group] | default([]) %}
+  {%     set _ = nodes.append({
+           'host': host,
+           'is_global': group == 'tocsin_global',
+           'site': hostvars[host].tocsin_site | default(''),
+           'name': hostvars[host].tocsin_name | default(host.split('.')[0]),
+           'address': hostvars[host].tocsin_address | default(host),
+           'flags': hostvars[host].tocsin_flags | default([])}) %}
+  {%   endfor %}
+  {% endfor %}
+  {{ nodes }}
+tocsin_ctl_settings: "{{ lookup('ansible.builtin.env', 'XDG_CONFIG_HOME') or '~/.config' }}/tocsin"

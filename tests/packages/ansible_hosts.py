@@ -1,0 +1,85 @@
+#!/usr/bin/env python3
+"""Empty Debian hosts for the Ansible role, with real systemd and SSH. Each is a container on a network that leads nowhere else.
+
+To try the setup guide by hand, run this file as root. It prints how to enter the hosts, and removes them when you end it.
+
+usage: tests/packages/ansible_hosts.py PACKAGE-DIRECTORY"""
+import contextlib
+import os
+import re
+import shlex
+import shutil
+import signal
+import sys
+
+HERE = os.path.dirname(os.path.abspath(__file__))
+sys.path[:0] = [os.path.join(HERE, "../../deploy/lib"), os.path.join(HERE, "../system")]
+
+from cluster import Receiver, wait_for
+from hosts import ENVIRONMENT, FOLDER, Machine, Tree, bare_system, debs, needs, netns
+
+NODES = ["g1", "g2", "g3", "e1.fra1", "e2.fra1", "e1.ams1", "e2.ams1"]
+SPARES = ["g4", "e1.nyc1", "e2.nyc1"]
+WEBHOOK = f"http://{netns.HUB}:8080/pages"
+
+
+class Hosts:
+    """The control machine has the packages in /srv/packages. Their dependencies are installed, because no host reaches an archive."""
+
+    def __init__(self, bare, packages):
+        self.trees, self.machines = os.path.join(FOLDER, "trees"), {}
+        node = Tree(self.trees, "ansible-node", [bare])
+        node.install("--no-install-recommends", "systemd-sysv", "dbus", "openssh-server", "python3", "ca-certificates", "tzdata",
+                     *needs(packages) - {"tocsin-edge", "tocsin-global"})
+        node.run("ssh-keygen -q -t ed25519 -N '' -f /root/.ssh/id_ed25519; cp /root/.ssh/id_ed25519.pub /root/.ssh/authorized_keys\n"
+                 "echo \"* $(cat /etc/ssh/ssh_host_ed25519_key.pub)\" >/root/.ssh/known_hosts")
+        control = Tree(self.trees, "ansible-control", node.layers)
+        control.install("--no-install-recommends", "ansible-core", "cron", "curl", "nano")
+        os.mkdir(control.path("/srv/packages"))
+        for package in debs(packages):
+            shutil.copy(package, control.path("/srv/packages"))
+        self.layers = {"control": control.layers} | dict.fromkeys(NODES + SPARES, node.layers)
+
+    def __enter__(self):
+        with contextlib.ExitStack() as stack:
+            self.net = stack.enter_context(netns.Net(self.layers))
+            with self.net.inside():
+                self.receiver = Receiver(8080, os.path.join(FOLDER, "ansible-pages.jsonl"), host=netns.HUB)
+            stack.callback(self.receiver.close)
+            addresses = "".join(f"{self.net.address(name)} {name}.example.org\n" for name in self.layers)
+            for name, layers in self.layers.items():
+                machine = self.machines[name] = Machine(self.trees, name, layers)
+                machine.write("/etc/hosts", f"127.0.0.1 localhost\n{addresses}")
+                machine.write("/etc/hostname", f"{name.replace('.', '-')}\n")
+                machine.run(": >/etc/apt/sources.list; : >/etc/resolv.conf; : >/etc/machine-id")
+                machine.boot(os.path.join(netns.FOLDER, self.net.namespace(name)))
+                stack.callback(machine.halt)
+            for name, machine in self.machines.items():
+                wait_for(f"systemd on {name}", 180, machine.is_up, every=1)
+            self.control, self.stack = self.machines["control"], stack.pop_all()
+        return self
+
+    def __exit__(self, *error):
+        self.stack.close()
+
+    def wait(self):
+        """Keeps the hosts running until this process is interrupted or terminated."""
+        enter = os.path.join(FOLDER, "control")
+        environment = shlex.join(f"{key}={value}" for key, value in ENVIRONMENT.items())
+        with open(enter, "w", encoding="utf-8") as f:
+            f.write(f'#!/bin/sh\nexec nsenter --target {self.control.init} --all env -i {environment} bash -c "cd; ${{*:-bash}}"\n')
+        os.chmod(enter, 0o755)
+        print(f"Run {enter} [COMMAND] to enter the control machine, which has SSH access to these hosts in example.org:\n"
+              f"  {' '.join(NODES + SPARES)}\n"
+              f"The packages are in /srv/packages. Requests to {WEBHOOK} are logged in {self.receiver.path}.\n"
+              f"To remove the hosts, run: kill {os.getpid()}", flush=True)
+        signal.signal(signal.SIGTERM, signal.default_int_handler)
+        with contextlib.suppress(KeyboardInterrupt):
+            signal.pause()
+
+
+if __name__ == "__main__":
+    if len(sys.argv) != 2 or not os.path.isdir(sys.argv[1]):
+        sys.exit(re.search("usage.*", __doc__)[0])
+    with Hosts(bare_system(), os.path.abspath(sys.argv[1])) as hosts:
+        hosts.wait()
