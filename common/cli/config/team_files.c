@@ -350,12 +350,8 @@ static size_t report_differences(const struct am *am, struct json_object *respon
     struct json_object *differences = NULL, *uncompared = NULL;
     size_t n = 0;
 
-    if (JSON_GET(response, NULL, INTO_ARRAY("differences", &differences),
-                 INTO_ARRAY("not_compared", &uncompared)) < 0 ||
-        differences == NULL)
-        return 0;
-    if (am->output != AM_JSON)
-        (void)printf("\n");
+    (void)!JSON_GET(response, NULL, INTO_ARRAY("differences", &differences),
+                    INTO_ARRAY("not_compared", &uncompared));
     JSON_EACH (differences, it) {
         if (am_text_of(it.o, "team").n > 0)
             continue;
@@ -367,8 +363,6 @@ static size_t report_differences(const struct am *am, struct json_object *respon
                              STR_ARG(am_text_of(it.o, "file")), STR_ARG(place_of(it.o, am->arena)),
                              STR_ARG(am_text_of(it.o, "description")));
     }
-    if (n == 0 && am->output != AM_JSON)
-        (void)printf("Main files, templates and logins: no differences between running nodes.\n");
     JSON_EACH (uncompared, it) {
         if (am->output == AM_JSON)
             add_finding(json_list, it.o, "node", STR("not_compared"));
