@@ -145,6 +145,7 @@ static void on_health(void *arg)
                               .health = {.cert_ends_wall_ms = TIME_NEVER,
                                          .ca_ends_wall_ms = TIME_NEVER,
                                          .crl_ends_wall_ms = TIME_NEVER}};
+    const char *commit = d->program->commit != NULL ? d->program->commit : "";
     struct buf names CLEARED = BUF_EMPTY;
     struct store_stats store;
 
@@ -173,8 +174,8 @@ static void on_health(void *arg)
     in.health.logins =
         (struct engine_logins){buf_str(&names), local_logins_hash(web_config_logins(d->web))};
     reload_status_error(d, in.health.load_error, sizeof(in.health.load_error));
-    (void)snprintf(in.health.version, sizeof(in.health.version), "%s (%.8s)", TOCSIN_VERSION,
-                   d->program->commit != NULL ? d->program->commit : "");
+    (void)snprintf(in.health.version, sizeof(in.health.version), "%s%s%.8s", TOCSIN_VERSION,
+                   commit[0] != '\0' ? "+" : "", commit);
     daemon_step(d, &in);
 }
 

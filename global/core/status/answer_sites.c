@@ -12,6 +12,14 @@ struct sighting {
     const struct json_view *probe;
 };
 
+/* An edge group has its own paging duty, so the answer treats it as a site. */
+struct group {
+    const char *name, *pager;
+    struct str holder; /* The paging node according to the edges, or "". */
+    size_t edges, down, older;
+    int64_t latency_ms; /* The slowest probe that reached the paging node, or -1. */
+};
+
 struct totals {
     size_t edges, up, groups, with_duty, probed;
     const char *pager; /* The node that pages for all groups so far, or NULL if there are more. */
@@ -130,13 +138,13 @@ static void check_links(struct answer *t, const char *name, const struct sightin
 
 /* [s, end) are the sightings of one edge. */
 static void check_edge(struct answer *t, const struct sighting *s, const struct sighting *end,
-                       size_t down)
+                       const struct group *p)
 {
     const char *name = arena_fmt(t->a, "edge %s/%s", s->site.p, s->name.p).p;
     const char *id = name + strlen("edge ");
     uint64_t missing = 0;
 
-    if (s->contact == EDGE_DOWN)
+    if (s->contact == EDGE_DOWN && p->down < p->edges)
         findings_add(
             &t->f, CHECK_EDGES, CHECK_WARNING,
             arena_fmt(t->a,
@@ -154,7 +162,7 @@ static void check_edge(struct answer *t, const struct sighting *s, const struct 
                      "Edge %s is connected, but its release does not support this check.", id);
     if (s->contact != EDGE_DOWN)
         check_links(t, name, s, end);
-    if (JSON_GET(s->probe, NULL, INTO("peers_missing", &missing)) == 0 && missing > down)
+    if (JSON_GET(s->probe, NULL, INTO("peers_missing", &missing)) == 0 && missing > p->down)
         findings_add(&t->f, CHECK_EDGES, CHECK_WARNING,
                      "Check that all edges of the site are running, that their cluster port is "
                      "open, and that peers.expected is correct.",
@@ -167,14 +175,6 @@ static void check_edge(struct answer *t, const struct sighting *s, const struct 
 }
 
 /* ---- sites ---- */
-
-/* An edge group has its own paging duty, so the answer treats it as a site. */
-struct group {
-    const char *name, *pager;
-    struct str holder; /* The paging node according to the edges, or "". */
-    size_t edges, down, older;
-    int64_t latency_ms; /* The slowest probe that reached the paging node, or -1. */
-};
 
 static const char *state_of_node(const struct answer *t, struct str node)
 {
@@ -189,8 +189,8 @@ static void check_paging(struct answer *t, const struct group *p, const struct s
 {
     if (p->down == p->edges) {
         findings_add(&t->f, CHECK_EDGES, CHECK_CRITICAL,
-                     "Check the site's network and power. If its edges are running, they page on "
-                     "standby.",
+                     "Check the site's network and its edges. If they are running, they page on "
+                     "standby. If the site was shut down, run \"tocsinctl sites retire\".",
                      "Site %s is unreachable. %s", p->name, last_contact(t, first));
         t->f.counts[CHECK_DUTY][CHECK_UNKNOWN]++;
     } else if (p->pager == NULL && strcmp(state_of_node(t, p->holder), "unknown") == 0) {
@@ -243,7 +243,7 @@ static void check_group(struct answer *t, const struct sighting *first, const st
     for (const struct sighting *s = first, *next = first; s < end; s = next) {
         while (next < end && str_eq(next->name, s->name))
             next++;
-        check_edge(t, s, next, p.down);
+        check_edge(t, s, next, &p);
     }
     json_close_array(&t->w);
     json_close_object(&t->w);
