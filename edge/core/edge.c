@@ -718,7 +718,7 @@ struct engine *edge_new(const struct edge_options *options)
     e->standby = standby_new(e);
     /* The uplink exists even without a federation file, so that its rows are preserved while
      * federation is turned off. */
-    e->uplink = uplink_new(standby_uplink_hooks(e->standby));
+    e->uplink = uplink_new(standby_uplink_hooks(e->standby), e->options.external_url);
     e->hooks = &alert_hooks;
     new_modules(e);
     groups_set_late(e->groups, edge_cluster_flush_delay_ms, e);

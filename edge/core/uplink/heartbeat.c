@@ -61,6 +61,10 @@ static void send_heartbeat(struct uplink *u, struct uplink_node *n, size_t i, st
     u->duty.must_announce = true;
     JSON_PUT(&w, KV("holder", uplink_holder(u, now)),
              KV("granter", edge_duty_granter(&u->duty, now.mono_ms)));
+    json_put_bool(&w, "standby", u->config->standby.steps_n > 0);
+    if (u->config->standby.steps_n > 0)
+        json_put_str(&w, "standby_url",
+                     u->config->web_url.n > 0 ? u->config->web_url : u->external_url);
     write_globals(u, i, now, &w);
     config_hashes_put(&w, &hashes);
     orphaned_alerts_write(&n->orphaned, now, &w);

@@ -20,13 +20,14 @@
 #define KEY_GRANTED STR("granted")
 #define KEY_UNSETTLED STR("unsettled")
 
-struct uplink *uplink_new(struct uplink_standby_hooks standby)
+struct uplink *uplink_new(struct uplink_standby_hooks standby, struct str external_url)
 {
     struct uplink *u = xcalloc(1, sizeof(*u));
 
     u->spool = spool_new(0);
     u->mirrors = edge_mirrors_new();
     u->standby = standby;
+    u->external_url = external_url;
     edge_duty_init(&u->duty, DUTY_LEASE_MS);
     return u;
 }

@@ -44,7 +44,8 @@ struct uplink_standby_hooks {
     void *arg;
 };
 
-struct uplink *uplink_new(struct uplink_standby_hooks standby);
+/* `external_url` is the address of this edge, and is borrowed until uplink_free. */
+struct uplink *uplink_new(struct uplink_standby_hooks standby, struct str external_url);
 void uplink_free(struct uplink *u);
 
 /* Applies a configuration. The first call must come before any row is restored. `federation` is

@@ -185,6 +185,7 @@ struct uplink {
     size_t nodes_n;
     char node[IDENTITY_NAME_MAX + 1]; /* name of this edge */
     char boot[17];
+    struct str external_url;
     int64_t resolve_timeout_ms;
     int64_t clock_corrected_ms; /* how far the wall time in `now` is ahead of the system clock */
     int64_t started_ms;

@@ -12,6 +12,7 @@
 #include "global/core/listing/incident_list.h"
 #include "global/core/node/node.h"
 #include "global/core/paging/ack_links.h"
+#include "global/core/status/site_contact.h"
 
 #define PREFIX "/api/v1/digests/"
 
@@ -59,6 +60,7 @@ void digest_show(struct global *g, const struct engine_request *r, struct out *o
              KV_TIME("sent_at", members.sent_wall_ms), KV("missing", (uint64_t)members.missing),
              KV("you", r->who.user), kv_bool("by_link", link_authenticated_request(g)));
     put_denied(&b.w, g, r, id, out_arena(out));
+    site_contact_put_unreachable(&b.w, g, (const struct incident *const *)members.v, members.n);
     json_key_array(&b.w, "incidents");
     for (size_t n = 0; n < members.n; n++) {
         json_open_object(&b.w);

@@ -16,6 +16,7 @@
 #include "global/core/incident/system_alert.h"
 #include "global/core/incident/urgency.h"
 #include "global/core/inhibition/inhibition_json.h"
+#include "global/core/lifecycle/ack_propagation_check.h"
 #include "global/core/lifecycle/incident_json.h"
 #include "global/core/lifecycle/reassign.h"
 #include "global/core/node/node.h"
@@ -27,6 +28,7 @@
 #include "global/core/paging/targets.h"
 #include "global/core/preview/escalation_forecast.h"
 #include "global/core/sites/reported_alerts.h"
+#include "global/core/status/site_contact.h"
 
 #define MEMBERS_SHOWN_MAX 1000
 
@@ -305,6 +307,9 @@ void incident_view_details(struct json_writer *w, const struct global *g, const 
         labels_put_json(w, "alarm_labels", i->system->labels);
     add_next(w, g, i);
     escalation_forecast_put(w, g, i);
+    site_contact_put_unreachable(w, g, &i, 1);
+    if (!i->resolved && incident_has_ack(i))
+        (void)ack_propagation_write_sites(g, i, false, w);
     add_owner(w, g, i);
     add_members(w, g, i);
     if (!link_authenticated_request(g))

@@ -13,6 +13,7 @@
 #include "global/core/sites/site_liveness.h"
 #include "global/core/sites/stream_site_tables.h"
 #include "global/core/standby/journal.h"
+#include "global/core/status/site_contact.h"
 
 #define UNREACHABLE_NAMED_MAX 5
 
@@ -23,6 +24,7 @@ static void add_stream(struct json_writer *w, const struct global *g, const stru
     json_put_str(w, "group", str_from(s->group));
     json_put_str(w, "stream", str_from(s->uuid));
     json_put_bool(w, "live", stream_live(s));
+    json_put_bool(w, "reachable", site_contact_has_edge(g, s));
     json_put_i64(w, "last_seen_ms_ago",
                  s->last_heard_mono_ms < 0 ? -1 : node_now(g).mono_ms - s->last_heard_mono_ms);
     json_put_str(w, "duty_holder", duty_reported_lately(g, s) ? str_from(s->holder) : STR_EMPTY);
@@ -77,6 +79,7 @@ void sites_list(struct global *g, const struct engine_request *r, struct out *ou
         json_open_object(&b.w);
         json_put_str(&b.w, "site", str_from(s->name));
         json_put_str(&b.w, "state", s->silent ? STR("silent") : STR("live"));
+        json_put_bool(&b.w, "reachable", site_contact_has_any_edge(g, s));
         json_put_bool(&b.w, "duty_here", until > node_now(g).mono_ms);
         json_put_str(&b.w, "duty_holder",
                      until > node_now(g).mono_ms ? str_from(node_name(g)) : duty_holder(g, s));
@@ -212,7 +215,7 @@ void node_info_show(struct global *g, const struct engine_request *r, struct out
     JSON_PUT(&b.w, KV("tier", STR("global")), KV("node", str_from(node_name(g))));
     json_key_array(&b.w, "unreachable_sites");
     for (struct site *s = site_first(g); s != NULL; s = site_next(s)) {
-        if (s->silent && unreachable++ < UNREACHABLE_NAMED_MAX)
+        if (!site_contact_has_any_edge(g, s) && unreachable++ < UNREACHABLE_NAMED_MAX)
             json_add_str(&b.w, str_from(s->name));
     }
     json_close_array(&b.w);

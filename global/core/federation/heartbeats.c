@@ -28,9 +28,9 @@ struct heartbeat {
     uint64_t epoch, high, firing;
     /* Both are 0 if the edge runs an older version that does not report its clock. */
     int64_t wall_ms, corrected_ms;
-    bool settled, failover;
+    bool settled, failover, standby;
     unsigned capabilities;
-    struct str boot, holder, granter, config;
+    struct str boot, holder, granter, config, standby_url;
     struct {
         bool present;
         struct str node, boot;
@@ -93,12 +93,15 @@ static int read_heartbeat(const struct json_view *o, struct now now, struct hear
     *h = (struct heartbeat){.boot = STR_EMPTY,
                             .holder = STR_EMPTY,
                             .granter = STR_EMPTY,
+                            .standby = true, /* An older edge may have standby steps. */
+                            .standby_url = STR_EMPTY,
                             .capabilities = capabilities_read(o)};
     if (JSON_GET(o, err, INTO("epoch", &h->epoch), INTO("high", &h->high),
                  INTO("firing", &h->firing), INTO("wall_ms", &h->wall_ms),
                  INTO("corrected_ms", &h->corrected_ms), INTO("settled", &h->settled),
                  INTO("boot", &h->boot), INTO("holder", &h->holder), INTO("granter", &h->granter),
-                 INTO("config", &h->config), INTO("failover", &h->failover)) < 0 ||
+                 INTO("config", &h->config), INTO("failover", &h->failover),
+                 INTO("standby", &h->standby), INTO("standby_url", &h->standby_url)) < 0 ||
         read_echo(o, h, err) < 0 || read_peers(o, now, h, err) < 0)
         return -EINVAL;
     h->boot = wire_str_or_empty(h->boot, STREAM_BOOT_MAX);
@@ -211,7 +214,8 @@ void heartbeat_request(struct global *g, const struct engine_request *r, struct 
             bool moved = replaces_other_holder(g, s, &h), had_duty = s->site->duty;
 
             apply_heartbeat(g, s, &h);
-            if (s->capabilities != h.capabilities) {
+            if (stream_set_standby(s, h.standby, h.standby_url) ||
+                s->capabilities != h.capabilities) {
                 s->capabilities = h.capabilities;
                 stream_put(s, out);
             }

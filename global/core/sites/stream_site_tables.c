@@ -2,6 +2,7 @@
 
 #include "common/base/json/json_fields.h"
 #include "common/core/engine/deferred_replies.h"
+#include "common/core/schema/scalar.h"
 #include "global/core/node/node.h"
 #include "global/core/node/rejected_requests.h"
 #include "global/core/node/rows.h"
@@ -239,6 +240,19 @@ struct stream *stream_open(struct global *g, const struct engine_request *r, str
     return s;
 }
 
+bool stream_set_standby(struct stream *s, bool has_steps, struct str url)
+{
+    struct err err;
+
+    if (url.n > STREAM_URL_MAX || config_check_url(url, &err) < 0)
+        url = STR_EMPTY;
+    if (s->lacks_standby != has_steps && str_eq_c(url, s->standby_url))
+        return false;
+    s->lacks_standby = !has_steps;
+    copy_name(s->standby_url, sizeof(s->standby_url), url);
+    return true;
+}
+
 void stream_put(struct stream *s, struct out *out)
 {
     struct buf b;
@@ -248,6 +262,10 @@ void stream_put(struct stream *s, struct out *out)
     JSON_PUT(&w, KV("site", s->site->name), KV("group", s->group), KV("node", s->node));
     wire_put_position(&w, &s->at);
     JSON_PUT(&w, KV("silent", s->silent), KV("silence_order", s->silence_order));
+    if (s->lacks_standby)
+        json_put_bool(&w, "standby", false);
+    if (s->standby_url[0] != '\0')
+        json_put_str(&w, "standby_url", str_from(s->standby_url));
     /* Short leases depend on the edge's configuration, which may change while this node is down. */
     capabilities_write(&w, s->capabilities & ~CAN_SHORT_LEASE);
     out_put(out, GLOBAL_ROW_STREAM, str_from(s->uuid), json_end(&w));
@@ -311,16 +329,17 @@ static int restore_live(struct json_object *o, struct stream_position *at)
 
 static bool restore_stream(struct global *g, struct str uuid, struct json_object *o)
 {
-    struct str site = STR_EMPTY, group = STR_EMPTY, node = STR_EMPTY;
+    struct str site = STR_EMPTY, group = STR_EMPTY, node = STR_EMPTY, url = STR_EMPTY;
     struct stream_position at = {0};
     uint64_t silence_order = 0;
-    bool silent = false;
+    bool silent = false, standby = true;
     struct stream *s;
 
     if (JSON_GET(o, NULL, INTO("site", &site), INTO("group", &group), INTO("node", &node),
                  INTO("epoch", &at.epoch), INTO("cursor", &at.cursor)) < 0 ||
         restore_live(o, &at) < 0 ||
-        JSON_GET(o, NULL, INTO("silent", &silent), INTO("silence_order", &silence_order)) < 0)
+        JSON_GET(o, NULL, INTO("silent", &silent), INTO("silence_order", &silence_order),
+                 INTO("standby", &standby), INTO("standby_url", &url)) < 0)
         return false;
     if (!uuid_valid(uuid) || !identity_name_valid(site) || !identity_name_valid(group) ||
         !identity_name_valid(node) || stream_find(g, uuid) != NULL)
@@ -330,6 +349,7 @@ static bool restore_stream(struct global *g, struct str uuid, struct json_object
     s->silent = silent;
     s->contact = silent ? CONTACT_LOST : CONTACT_CONNECTED;
     s->capabilities = capabilities_read_object(o);
+    (void)stream_set_standby(s, standby, url);
     s->silence_order = silence_order;
     if (silence_order > node_streams(g)->silences)
         node_streams(g)->silences = silence_order;

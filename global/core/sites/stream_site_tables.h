@@ -27,6 +27,7 @@ void streams_free(struct global *g);
 TAILQ_HEAD(mirror_links, mirror_link);
 
 #define STREAM_BOOT_MAX 32
+#define STREAM_URL_MAX 255
 #define STREAM_PEERS_MAX 16 /* Maximum number of other global nodes in a heartbeat. */
 /* Maximum number of uncommitted positions per stream. Beyond that, the oldest is dropped, because
  * the next one includes it. */
@@ -113,6 +114,10 @@ struct stream {
     int64_t reconnected_mono_ms;
     bool silent;           /* No request has arrived for silent_after. Stored in the database. */
     unsigned capabilities; /* As reported in the edge's last heartbeat. Stored in the database. */
+    /* The address of the edge's web interface, or "" if it is unknown or the edge has no standby
+     * steps. Both fields are stored in the database. Older edges report neither. */
+    char standby_url[STREAM_URL_MAX + 1];
+    bool lacks_standby;
     /* Value of streams.silences when the stream last became silent, or 0 if it never did. */
     uint64_t silence_order;
     struct heap_node silence; /* Timer that marks the stream as silent. */
@@ -220,6 +225,9 @@ struct stream *stream_open(struct global *g, const struct engine_request *r, str
 /* Stores the stream after `at` has changed, and tracks the new position until it is durable. */
 void stream_changed(struct global *g, struct stream *s, struct out *out);
 void stream_put(struct stream *s, struct out *out);
+/* Sets what the edge has reported about standby, and returns whether that has changed. Ignores a
+ * URL that is invalid or too long. */
+bool stream_set_standby(struct stream *s, bool has_steps, struct str url);
 /* Deletes a stream and its row. The stream must have no members. */
 void stream_delete(struct global *g, struct stream *s, struct out *out);
 /* Deletes a site that has no streams, and its row. No other module may still refer to it. */
