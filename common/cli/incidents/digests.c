@@ -1,5 +1,6 @@
 /* Implements "tocsinctl digest", which shows and acknowledges the incidents of a digest. */
 #include "common/base/json/json_fields.h"
+#include "common/cli/incidents/incident_text.h"
 #include "common/cli/incidents/incidents.h"
 #include "common/cli/lib/human_output.h"
 #include "common/cli/lib/table.h"
@@ -22,6 +23,7 @@ static void print_incidents(const struct cli_response *response)
     struct json_object *list = NULL;
 
     (void)!json_get_array(response->json, "incidents", &list, NULL);
+    incident_warn_if_unreachable(response->json);
     incidents_print(list);
 }
 

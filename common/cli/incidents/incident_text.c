@@ -31,8 +31,11 @@ static void print_acknowledged(struct json_object *incident)
 {
     struct buf b CLEARED = BUF_EMPTY;
 
-    table_print_line(stdout, STR_FMT " acknowledged this incident, which stopped the escalation.",
-                     STR_ARG(am_text_of(incident, "acked_by")));
+    table_print_line(stdout, STR_FMT " acknowledged this incident, %s.",
+                     STR_ARG(am_text_of(incident, "acked_by")),
+                     json_object_object_get_ex(incident, "cut_off", NULL)
+                         ? "but the acknowledgement may not have reached all of its sites"
+                         : "which stopped the escalation");
     if (am_text_of(incident, "ack_ends_at").n == 0)
         return;
     add_time_until(&b, incident, "ack_ends_at");
@@ -107,6 +110,19 @@ static void print_inhibited(struct json_object *source)
                      STR_ARG(am_text_of(source, "id")), STR_ARG(am_text_of(source, "title")));
 }
 
+void incident_warn_if_unreachable(struct json_object *response)
+{
+    struct json_object *unreachable = json_object_object_get(response, "unreachable"), *urls = NULL;
+
+    if (!json_object_is_type(unreachable, json_type_object))
+        return;
+    table_print_clean("Warning: ", am_text_of(unreachable, "message"));
+    (void)!json_get_array(unreachable, "urls", &urls, NULL);
+    JSON_EACH (urls, it)
+        table_print_clean("  ", str_from(json_object_get_string(it.o)));
+    printf("\n");
+}
+
 void incident_print_status(struct json_object *incident)
 {
     struct str state = am_text_of(incident, "state"),
@@ -147,6 +163,7 @@ static const char *const field_names[][2] = {
     {"generation", "Occurrence"},
     {"affected_sites", "Affected sites"},
     {"known_as", "IDs used on standby"},
+    {"cut_off", "Not received by"},
     {"stale_members", "Stale alerts"},
     {"opened_at", "Opened at"},
     {"created_by", "Created by"},

@@ -223,6 +223,8 @@ static void print_incident(struct json_object *response)
     drop_details(o);
     complete_title(o);
     incident_print_status(o);
+    incident_warn_if_unreachable(o);
+    json_object_object_del(o, "unreachable");
     incident_print_fields(o);
     print_lists(o);
     if (o != response)
