@@ -50,7 +50,7 @@ function labeledSeries(report) {
 export function incidentChart(report) {
   return columnChart({ id: "chart-incidents", label: `Incidents per ${report.bucket}`, series: ["High urgency", "Low urgency"],
     points: labeledSeries(report).map(({ bucket, ...labels }) => ({ ...labels, values: [bucket.high_urgency, bucket.low_urgency],
-      notes: [["All incidents", formatCount(bucket.incidents)], ["Pages", formatCount(bucket.pages)]] })) });
+      notes: [["All incidents", formatCount(bucket.incidents)], ["Messages", formatCount(bucket.messages)]] })) });
 }
 
 /**
@@ -64,11 +64,12 @@ export function timingChart(report, action) {
 }
 
 /**
- * Draws the people who received the most pages.
+ * Draws the people who received the most messages.
  * @param {Report} report
  */
 export function peopleChart(report) {
-  const top = report.people.filter(p => p.pages).sort((a, b) => b.pages - a.pages).slice(0, MAX_PEOPLE);
-  return barChart({ id: "chart-people", label: "Pages and wake-ups per person", series: ["Pages", "Wake-ups"],
-    points: top.map(p => ({ title: p.user, tick: p.user, values: [p.pages, p.wakeups], notes: [["Night pages", formatCount(p.night_pages)]] })) });
+  const top = report.people.filter(p => p.messages).sort((a, b) => b.messages - a.messages).slice(0, MAX_PEOPLE);
+  return barChart({ id: "chart-people", label: "Messages and wake-ups per person", series: ["Messages", "Wake-ups"],
+    points: top.map(p => ({ title: p.user, tick: p.user, values: [p.messages, p.wakeups],
+      notes: [["Night messages", formatCount(p.night_messages)], ["Incidents", formatCount(p.paged_incidents)]] })) });
 }

@@ -91,12 +91,14 @@ export function peopleTable(rows) {
   return sortableTable("report-people", "People", [
     { name: "Person", kind: "primary", value: p => p.user, cell: p => person(p.user) },
     { name: "Time zone", kind: "optional soft", value: p => p.time_zone, cell: p => p.time_zone },
-    countColumn("Pages", p => p.pages),
-    countColumn("Night pages", p => p.night_pages),
+    countColumn("Incidents", p => p.paged_incidents),
+    countColumn("Night incidents", p => p.night_incidents),
+    countColumn("Messages", p => p.messages),
+    countColumn("Night messages", p => p.night_messages),
     countColumn("Wake-ups", p => p.wakeups),
     countColumn("Acknowledged", p => p.acknowledged),
     { name: "Hours on call", kind: "number", value: p => p.on_call_hours, cell: p => p.on_call_hours.toFixed(2) },
-  ], rows, "Pages");
+  ], rows, "Messages");
 }
 
 /**
@@ -107,7 +109,7 @@ export function teamTable(rows, teamLink) {
   return sortableTable("report-teams", "Teams", [
     { name: "Team", kind: "primary name", value: t => t.team, cell: t => teamLink(t.team) },
     countColumn("Incidents", t => t.incidents),
-    countColumn("Pages", t => t.pages),
+    countColumn("Messages", t => t.messages),
     countColumn("Wake-ups", t => t.wakeups),
     ...TIMING_COLUMNS,
   ], rows, "Incidents");
@@ -122,8 +124,8 @@ export function alertTable(rows, teamLink) {
     { name: "Alert", kind: "primary name", value: a => a.name, cell: a => a.name || "(no name)" },
     { name: "Team", kind: "wide", value: a => a.team, cell: a => a.team && teamLink(a.team) },
     countColumn("Incidents", a => a.incidents),
-    countColumn("Pages", a => a.pages),
-    countColumn("Night pages", a => a.night_pages),
+    countColumn("Messages", a => a.messages),
+    countColumn("Night messages", a => a.night_messages),
   ], rows, "Incidents");
 }
 
@@ -138,7 +140,7 @@ export function seriesTable(rows, title) {
     countColumn("Incidents", b => b.incidents),
     countColumn("High urgency", b => b.high_urgency),
     countColumn("Low urgency", b => b.low_urgency),
-    countColumn("Pages", b => b.pages),
+    countColumn("Messages", b => b.messages),
     ...TIMING_COLUMNS,
   ], rows, "Start");
 }

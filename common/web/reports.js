@@ -12,7 +12,8 @@ import { banner, button, emptyState, field, heading, panel, refreshView, select,
 /**
  * @typedef {{count: number, median: number | null, p90: number | null}} Timing In seconds.
  * @typedef {{time_to_acknowledge: Timing, time_to_resolve: Timing}} Timings
- * @typedef {Timings & {incidents: number, high_urgency: number, low_urgency: number, pages: number}} Figures
+ * @typedef {{messages: number, night_messages: number, paged_incidents: number, night_incidents: number, wakeups: number}} Paging
+ * @typedef {Timings & Paging & {incidents: number, high_urgency: number, low_urgency: number}} Figures
  * @typedef {object} Report
  * @property {string} team
  * @property {string} since
@@ -20,12 +21,12 @@ import { banner, button, emptyState, field, heading, panel, refreshView, select,
  * @property {string} time_zone
  * @property {boolean} complete
  * @property {{text: string, from?: string, until?: string}[]} gaps
- * @property {Figures & {acknowledged: number, resolved: number, escalated: number, wakeups: number}} summary
+ * @property {Figures & {acknowledged: number, resolved: number, escalated: number}} summary
  * @property {string} bucket
  * @property {(Figures & {start: string})[]} series
- * @property {(Timings & {team: string, incidents: number, pages: number, wakeups: number})[]} teams
- * @property {{user: string, time_zone: string, pages: number, night_pages: number, wakeups: number, acknowledged: number, on_call_hours: number}[]} people
- * @property {{name: string, team: string, incidents: number, pages: number, night_pages: number}[]} alerts
+ * @property {(Figures & {team: string})[]} teams
+ * @property {(Paging & {user: string, time_zone: string, acknowledged: number, on_call_hours: number})[]} people
+ * @property {(Paging & {name: string, team: string, incidents: number})[]} alerts
  * @property {number} alerts_total The number of alerts before the list was limited.
  * @typedef {import("./report_period.js").Choice & {team: string, time_zone: string}} Choice
  */
@@ -123,8 +124,8 @@ function tiles({ summary: s, people }) {
     stat("Escalated", formatCount(s.escalated), { note: s.incidents ? `${Math.round(100 * s.escalated / s.incidents)}% of incidents` : "" }),
     timed("Time to acknowledge", s.time_to_acknowledge),
     timed("Time to resolve", s.time_to_resolve),
-    stat("Pages", formatCount(s.pages), { note: `${persons(people.filter(p => p.pages).length)} paged` }),
-    stat("Wake-ups", formatCount(s.wakeups), { note: `${persons(people.filter(p => p.wakeups).length)} woken` }));
+    stat("Messages", formatCount(s.messages), { note: `${formatCount(s.night_messages)} at night\n${persons(people.filter(p => p.messages).length)} paged` }),
+    stat("Wake-ups", formatCount(s.wakeups), { note: `${persons(people.filter(p => p.wakeups).length)} woken\n${formatCount(s.night_incidents)} night ${s.night_incidents === 1 ? "incident" : "incidents"}` }));
 }
 
 /**
@@ -139,7 +140,7 @@ function charts(report) {
   return [
     element("div", { class: "report-charts" },
       panel(`Incidents per ${bucket}`, [summary.incidents ? incidentChart(report) : emptyState("bell", "No incidents")]),
-      panel("Most paged people", [report.people.some(p => p.pages) ? peopleChart(report) : emptyState("people", "No one was paged")]),
+      panel("Most paged people", [report.people.some(p => p.messages) ? peopleChart(report) : emptyState("people", "No one was paged")]),
       timing("acknowledge"), timing("resolve")),
     element("details", { id: "report-data" }, element("summary", {}, "Show the chart data as a table"),
       panel(`Figures per ${bucket}`, [seriesTable(report.series, bucketTitle(report))], csvLink(report, "series"))),
@@ -159,11 +160,12 @@ function content(report, choice) {
   return [
     ...(report.complete ? [] : [gapBanner(report)]),
     tiles(report),
-    ...(summary.incidents || summary.pages ? charts(report) : [emptyState("chart", "No incidents in this period", "Select a longer period or another team.")]),
+    ...(summary.incidents || summary.messages ? charts(report) : [emptyState("chart", "No incidents in this period", "Select a longer period or another team.")]),
     ...(people.length ? [panel("People", [peopleTable(people)], csvLink(report, "people"))] : []),
     ...(teams.length ? [panel("Teams", [teamTable(teams, teamLink)], csvLink(report, "teams"))] : []),
     ...(alerts.length ? [panel(`Noisiest alerts${limited}`, [alertTable(alerts, teamLink)], csvLink(report, "alerts"))] : []),
     element("p", { class: "soft" }, "The median is the time within which half of the incidents were acknowledged or resolved, and p90 is the time for 90% of them. ",
+      "A digest is one message, however many incidents it lists. ",
       "Night is from 22:00 to 07:00 in each person's own time zone. Further pages within an hour of a wake-up do not count as new wake-ups."),
   ];
 }

@@ -168,7 +168,9 @@ def check(run: Run, report: dict[str, Any], hours: float) -> None:
 
     def counts(titles: list[str], users: list[str]) -> dict[str, int]:
         selected = [(user, title) for user, title in pages if title in titles and user in users]
-        return {"pages": len(selected), "night_pages": sum(user in AT_NIGHT for user, _ in selected),
+        at_night = [title for user, title in selected if user in AT_NIGHT]
+        return {"pages": len(selected), "night_pages": len(at_night), "messages": len(selected), "night_messages": len(at_night),
+                "paged_incidents": len({title for _, title in selected}), "night_incidents": len(set(at_night)),
                 "wakeups": sum(page in selected for page in wakeups)}
 
     everyone, everything = list(ZONES), list(run.teams)
@@ -184,7 +186,7 @@ def check(run: Run, report: dict[str, Any], hours: float) -> None:
         title: {"name": title, "team": team, "incidents": 1} | counts([title], everyone) for title, team in run.teams.items()}
     assert {row["user"]: row for row in report["people"]} == {
         user: {"user": user, "time_zone": zone, "acknowledged": len(run.times["time_to_acknowledge"]) * (user == USER),
-               "on_call_hours": pytest.approx(hours * (user == "ann"), abs=0.006)} | counts(everything, [user])
+               "on_call_hours": pytest.approx(hours * (user != USER), abs=0.006)} | counts(everything, [user])
         for user, zone in ZONES.items()}
 
 
@@ -224,6 +226,25 @@ def test_both_nodes_report_what_happened(tmp_path: Path) -> None:
     finally:
         c.stop()
         run.receiver.close()
+
+
+def test_a_digest_counts_as_one_message(tmp_path: Path) -> None:
+    c = Cluster(tmp_path, os.environ["PROGRAMS"], free_port_base(20), {SITE: ["e1"]}, ["g1"])
+    receiver = Receiver(c.port("receiver"), c.path("pages.jsonl"))
+    try:
+        c.make_pki()
+        c.write_configs(global_yml().replace('{"name": "push",', '{"name": "push", "digest": true,'),
+                        "route: {receiver: none}\nreceivers: [{name: none}]\n")
+        c.start_all()
+        alerts = [{"labels": {"alertname": f"Storm{n}", "severity": "critical", "team": "storage"}} for n in range(71)]
+        assert c.post_alerts(SITE, "e1", alerts) == 200
+        ann = wait_for("all pages", 120, lambda: next((p for p in get_report(c, "g1")["people"] if p["pages"] == 71), None), every=0.5)
+        assert ann["messages"] == ann["night_messages"] == len(receiver.pages()) < 71
+        assert ann["paged_incidents"] == ann["night_incidents"] == 71
+        assert f"Messages:             {ann['messages']} ({ann['messages']} at night)" in c.tocsinctl("report").stdout
+    finally:
+        c.stop()
+        receiver.close()
 
 
 # ---- a single node with a prepared history ----

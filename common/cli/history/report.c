@@ -23,18 +23,20 @@ struct column {
     }
 
 static const struct column series[] = {
-    {"START", "start"}, {"INCIDENTS", "incidents"}, {"LOW URGENCY", "low_urgency"},
-    {"PAGES", "pages"}, DURATION_COLUMNS,
+    {"START", "start"},       {"INCIDENTS", "incidents"}, {"LOW URGENCY", "low_urgency"},
+    {"MESSAGES", "messages"}, DURATION_COLUMNS,
 };
 static const struct column teams[] = {
-    {"TEAM", "team"},        {"INCIDENTS", "incidents"}, {"PAGES", "pages"},
+    {"TEAM", "team"},        {"INCIDENTS", "incidents"}, {"MESSAGES", "messages"},
     {"WAKE-UPS", "wakeups"}, DURATION_COLUMNS,
 };
 static const struct column people[] = {
     {"USER", "user"},
     {"TIME ZONE", "time_zone"},
-    {"PAGES", "pages"},
-    {"NIGHT PAGES", "night_pages"},
+    {"INCIDENTS", "paged_incidents"},
+    {"NIGHT INCIDENTS", "night_incidents"},
+    {"MESSAGES", "messages"},
+    {"NIGHT MESSAGES", "night_messages"},
     {"WAKE-UPS", "wakeups"},
     {"ACKNOWLEDGED", "acknowledged"},
     {"ON-CALL HOURS", "on_call_hours"},
@@ -43,8 +45,8 @@ static const struct column alerts[] = {
     {"ALERT", "name"},
     {"TEAM", "team"},
     {"INCIDENTS", "incidents"},
-    {"PAGES", "pages"},
-    {"NIGHT PAGES", "night_pages"},
+    {"MESSAGES", "messages"},
+    {"NIGHT MESSAGES", "night_messages"},
     {"WAKE-UPS", "wakeups"},
 };
 
@@ -89,8 +91,10 @@ static void print_summary(struct arena *a, const struct json_view *report)
     table_print_line(stdout, "Acknowledged:         %s", cell(a, s, "acknowledged"));
     table_print_line(stdout, "Resolved:             %s", cell(a, s, "resolved"));
     table_print_line(stdout, "Escalated:            %s", cell(a, s, "escalated"));
-    table_print_line(stdout, "Pages:                %s (%s at night)", cell(a, s, "pages"),
-                     cell(a, s, "night_pages"));
+    table_print_line(stdout, "Incidents that paged: %s (%s at night)",
+                     cell(a, s, "paged_incidents"), cell(a, s, "night_incidents"));
+    table_print_line(stdout, "Messages:             %s (%s at night)", cell(a, s, "messages"),
+                     cell(a, s, "night_messages"));
     table_print_line(stdout, "Wake-ups:             %s", cell(a, s, "wakeups"));
     table_print_line(stdout, "Time to acknowledge:  median %s, p90 %s",
                      cell(a, s, "time_to_acknowledge.median"),

@@ -2,10 +2,12 @@
 
 #include "common/base/utf8.h"
 
+/* Spreadsheets may refer to columns by position, so new columns go at the end. */
+#define MESSAGES " messages night_messages paged_incidents night_incidents"
 #define TOTALS \
     "incidents high_urgency low_urgency acknowledged resolved escalated pages night_pages " \
     "wakeups time_to_acknowledge.median time_to_acknowledge.p90 time_to_resolve.median " \
-    "time_to_resolve.p90"
+    "time_to_resolve.p90" MESSAGES
 
 static const struct csv_table {
     const char *name;
@@ -14,8 +16,8 @@ static const struct csv_table {
     {"summary", "team since until complete " TOTALS},
     {"series", "start " TOTALS},
     {"teams", "team " TOTALS},
-    {"people", "user time_zone pages night_pages wakeups acknowledged on_call_hours"},
-    {"alerts", "name team incidents pages night_pages wakeups"},
+    {"people", "user time_zone pages night_pages wakeups acknowledged on_call_hours" MESSAGES},
+    {"alerts", "name team incidents pages night_pages wakeups" MESSAGES},
 };
 
 static const struct csv_table *find_table(struct str name)

@@ -21,10 +21,16 @@ struct samples {
     size_t n, cap;
 };
 
-struct sorted_page {
+struct page_effect {
+    struct str user; /* Empty for a shared receiver. */
+    bool at_night, wakes_up;
+};
+
+struct incident_page {
     const struct summary_page *page;
     const struct incident_summary *incident;
     bool covered; /* The report covers the incident's team. */
+    struct page_effect effect;
 };
 
 struct calculation {
@@ -33,9 +39,10 @@ struct calculation {
     struct report_figures figures;
     struct samples samples[REPORT_DURATIONS];
     struct {
-        struct sorted_page *v;
+        struct incident_page *v;
         size_t n, cap;
     } pages;
+    struct id_map messages;       /* The digests that each row has counted. */
     struct id_map awake_until_ms; /* By the hash of the user's name. */
     struct id_map covered_teams;  /* 1 plus whether the team is covered, by the hash of its name. */
 };
@@ -174,11 +181,6 @@ static void find_percentiles(struct calculation *c, size_t duration)
 
 /* ---- pages ---- */
 
-struct page_effect {
-    struct str user; /* Empty for a shared receiver. */
-    bool at_night, wakes_up;
-};
-
 /* Returns the name of the user who received the page, or "" for a shared receiver. The global tier
  * does not know the receivers of the edges. */
 static struct str recipient_of(const struct global_config *config, const struct summary_page *p,
@@ -215,23 +217,66 @@ static struct page_effect effect_of(struct calculation *c, const struct summary_
     return (struct page_effect){.user = user, .at_night = true, .wakes_up = true};
 }
 
-static void count_page(struct report_figures *f, const struct sorted_page *p, struct page_effect e)
+/* Identifies the message that contained a page in a digest. A digest keeps its ID if it is sent
+ * again or through several integrations, so the key includes the number of earlier copies. */
+static uint64_t message_key(const struct incident_page *p)
 {
+    uint64_t copies = 0;
+
+    for (const struct summary_page *earlier = p->incident->pages; earlier < p->page; earlier++)
+        copies +=
+            earlier->digest_id == p->page->digest_id && str_eq(earlier->target, p->page->target);
+    return xxh64(p->page->target.p, p->page->target.n, p->page->digest_id + copies);
+}
+
+/* Returns true the first time that it is called for a message and a row. */
+static bool is_new_message(struct calculation *c, uint64_t message, size_t table,
+                           const struct report_row *row)
+{
+    const uint64_t parts[] = {message, table, (uint64_t)row->start_wall_ms,
+                              xxh64(row->name.p, row->name.n, 0),
+                              xxh64(row->team.p, row->team.n, 0)};
+    uint64_t key = xxh64(parts, sizeof(parts), 0);
+
+    if (id_map_find(&c->messages, key) != 0)
+        return false;
+    id_map_add(&c->messages, key, 1);
+    return true;
+}
+
+/* Call it for all pages of one incident before those of the next. */
+static void count_page(struct calculation *c, const struct incident_page *p)
+{
+    struct report_figures *f = &c->figures;
+    struct page_effect e = p->effect;
     struct report_row *rows[] = {&f->summary, interval_at(&f->series, p->page->wall_ms),
                                  row_named(&f->teams, p->incident->team, STR_EMPTY),
                                  row_named(&f->alerts, p->incident->title, p->incident->team),
                                  e.user.n > 0 ? row_named(&f->people, e.user, STR_EMPTY) : NULL};
+    uint64_t message = p->page->digest_id != 0 ? message_key(p) : 0;
 
     for (size_t n = 0; n < ARRAY_SIZE(rows) && rows[n] != NULL; n++) {
-        rows[n]->pages++;
-        rows[n]->night_pages += e.at_night;
-        rows[n]->wake_ups += e.wakes_up;
+        struct report_row *row = rows[n];
+        bool is_message = message == 0 || is_new_message(c, message, n, row);
+
+        row->pages++;
+        row->night_pages += e.at_night;
+        row->wake_ups += e.wakes_up;
+        row->messages += is_message;
+        row->night_messages += is_message && e.at_night;
+        row->paged_incidents += row->last_paged != p->incident;
+        row->last_paged = p->incident;
+        if (e.at_night) {
+            row->night_incidents += row->last_at_night != p->incident;
+            row->last_at_night = p->incident;
+        }
     }
 }
 
 static int by_time(const void *pa, const void *pb)
 {
-    const struct sorted_page *a = pa, *b = pb;
+    const struct incident_page *a = *(struct incident_page *const *)pa;
+    const struct incident_page *b = *(struct incident_page *const *)pb;
 
     if (a->page->wall_ms != b->page->wall_ms)
         return a->page->wall_ms < b->page->wall_ms ? -1 : 1;
@@ -241,14 +286,19 @@ static int by_time(const void *pa, const void *pb)
 /* Pages for other teams and from before the period are not counted, but they can wake a user. */
 static void count_pages(struct calculation *c)
 {
-    if (c->pages.n > 0)
-        qsort(c->pages.v, c->pages.n, sizeof(*c->pages.v), by_time);
-    VEC_EACH (&c->pages, const struct sorted_page, p) {
-        struct page_effect effect = effect_of(c, p->page);
+    struct incident_page **in_time_order = xcalloc(c->pages.n + 1, sizeof(void *));
 
+    for (size_t n = 0; n < c->pages.n; n++)
+        in_time_order[n] = &c->pages.v[n];
+    qsort(in_time_order, c->pages.n, sizeof(void *), by_time);
+    for (size_t n = 0; n < c->pages.n; n++)
+        in_time_order[n]->effect = effect_of(c, in_time_order[n]->page);
+    VEC_EACH (&c->pages, const struct incident_page, p) {
         if (p->covered && in_period(c, p->page->wall_ms))
-            count_page(&c->figures, p, effect);
+            count_page(c, p);
     }
+    free(in_time_order);
+    id_map_clear(&c->messages);
     VEC_CLEAR(&c->pages);
 }
 
@@ -301,7 +351,8 @@ struct report_figures report_figures_compute(struct report_request *r,
         if (covered && in_period(&c, s->opened_wall_ms))
             count_incident(&c, s);
         for (size_t k = 0; k < s->pages_n; k++)
-            *VEC_PUSH(&c.pages) = (struct sorted_page){&s->pages[k], s, covered};
+            *VEC_PUSH(&c.pages) =
+                (struct incident_page){.page = &s->pages[k], .incident = s, .covered = covered};
     }
     count_pages(&c);
     for (size_t d = 0; d < REPORT_DURATIONS; d++)

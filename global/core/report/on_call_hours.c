@@ -63,6 +63,31 @@ static void add_schedule(const struct report_request *r, const struct schedule *
     }
 }
 
+static void add_role(const struct report_request *r, const struct team_role *role,
+                     struct spans *all)
+{
+    if (role != NULL && role->person != NULL)
+        *VEC_PUSH(all) = (struct span){(size_t)(role->person - r->config->users), r->since_wall_ms,
+                                       report_request_end(r)};
+}
+
+/* A user who holds a role without a schedule is always on call. The policy may page inherited
+ * roles too. */
+static void add_permanent_roles(const struct report_request *r, const struct team *t,
+                                struct spans *all)
+{
+    for (size_t n = 0; n < t->roles_n; n++)
+        add_role(r, &t->roles[n], all);
+    for (size_t n = 0; n < t->policy->steps_n; n++) {
+        const struct policy_step *step = &t->policy->steps[n];
+
+        for (size_t k = 0; k < step->targets_n; k++) {
+            if (step->targets[k].kind == TARGET_ROLE)
+                add_role(r, team_role(t, step->targets[k].role), all);
+        }
+    }
+}
+
 static int by_start(const void *pa, const void *pb)
 {
     const struct span *a = pa, *b = pb;
@@ -99,6 +124,10 @@ const int64_t *report_on_call_ms(struct report_request *r, struct interval_zones
     for (size_t n = 0; n < c->schedules_n; n++) {
         if (selected[n])
             add_schedule(r, &c->schedules[n], zones, &all);
+    }
+    for (size_t n = 0; n < c->teams_n; n++) {
+        if (report_request_covers(r, &c->teams[n]))
+            add_permanent_roles(r, &c->teams[n], &all);
     }
     if (all.n > 0)
         qsort(all.v, all.n, sizeof(*all.v), by_start);

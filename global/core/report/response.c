@@ -23,14 +23,22 @@ static void put_durations(struct json_writer *w, const struct report_row *row)
     }
 }
 
+static void put_paging(struct json_writer *w, const struct report_row *row)
+{
+    JSON_PUT(w, KV("pages", row->pages), KV("night_pages", row->night_pages),
+             KV("wakeups", row->wake_ups), KV("messages", row->messages),
+             KV("night_messages", row->night_messages), KV("paged_incidents", row->paged_incidents),
+             KV("night_incidents", row->night_incidents));
+}
+
 static void put_totals(struct json_writer *w, const struct report_row *row)
 {
     JSON_PUT(
         w, KV("incidents", row->incidents), KV("high_urgency", row->incidents - row->low_urgency),
         KV("low_urgency", row->low_urgency),
         KV("acknowledged", row->durations[TIME_TO_ACKNOWLEDGE].count),
-        KV("resolved", row->durations[TIME_TO_RESOLVE].count), KV("escalated", row->escalated),
-        KV("pages", row->pages), KV("night_pages", row->night_pages), KV("wakeups", row->wake_ups));
+        KV("resolved", row->durations[TIME_TO_RESOLVE].count), KV("escalated", row->escalated));
+    put_paging(w, row);
     put_durations(w, row);
 }
 
@@ -67,8 +75,8 @@ static void put_people(struct json_writer *w, const struct report_rows *people)
         json_open_object(w);
         JSON_PUT(w, KV("user", row->name),
                  KV("time_zone", row->time_zone.n > 0 ? row->time_zone : STR("UTC")),
-                 KV("pages", row->pages), KV("night_pages", row->night_pages),
-                 KV("wakeups", row->wake_ups), KV("acknowledged", row->acknowledged));
+                 KV("acknowledged", row->acknowledged));
+        put_paging(w, row);
         json_key(w, "on_call_hours");
         json_add_double(w, (double)hundredths / 100);
         json_close_object(w);
@@ -82,9 +90,10 @@ static void put_alerts(struct json_writer *w, const struct report_rows *alerts)
     for (size_t n = 0; n < alerts->n && n < REPORT_ALERTS_MAX; n++) {
         const struct report_row *row = &alerts->v[n];
 
-        JSON_OBJECT(w, KV("name", row->name), KV("team", row->team),
-                    KV("incidents", row->incidents), KV("pages", row->pages),
-                    KV("night_pages", row->night_pages), KV("wakeups", row->wake_ups));
+        json_open_object(w);
+        JSON_PUT(w, KV("name", row->name), KV("team", row->team), KV("incidents", row->incidents));
+        put_paging(w, row);
+        json_close_object(w);
     }
     json_close_array(w);
     json_put_u64(w, "alerts_total", alerts->n);

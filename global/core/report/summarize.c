@@ -82,6 +82,13 @@ static unsigned flags_of(const struct timeline_event *e)
            (str_starts(e->text, STR(PAGE_REMARK_STANDBY)) ? SUMMARY_PAGE_STANDBY : 0);
 }
 
+static uint64_t digest_of(const struct timeline_event *e)
+{
+    uint64_t id = 0;
+
+    return str_to_hex_u64(entry_field(e->text, STR(", in digest ")), &id) ? id : 0;
+}
+
 static struct str target_of(const struct timeline_event *e, struct arena *a)
 {
     const char *remark;
@@ -144,7 +151,8 @@ static void add_pages(struct gathered_entries *all, struct arena *a, struct inci
             continue;
         s->pages[s->pages_n++] = (struct summary_page){.wall_ms = e->event.at_wall_ms,
                                                        .target = target_of(&e->event, a),
-                                                       .flags = flags_of(&e->event)};
+                                                       .flags = flags_of(&e->event),
+                                                       .digest_id = digest_of(&e->event)};
         add_unlisted_pages(all, e, s);
         last = e;
     }

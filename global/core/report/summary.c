@@ -32,6 +32,8 @@ void incident_summary_write(struct buf *b, const struct incident_summary *s)
         json_add_i64(&w, s->pages[n].wall_ms);
         json_add_str(&w, s->pages[n].target);
         json_add_u64(&w, s->pages[n].flags);
+        if (s->pages[n].digest_id != 0)
+            json_add_u64(&w, s->pages[n].digest_id);
         json_close_array(&w);
     }
     json_close_array(&w);
@@ -47,8 +49,10 @@ static bool read_page(const struct json_view *o, struct summary_page *ret)
 {
     uint64_t flags = 0;
 
+    ret->digest_id = 0;
     if (!json_view_is(o, JSON_ARRAY) || o->n < 3 || !json_view_i64(&o->v[0], &ret->wall_ms) ||
-        !json_view_is(&o->v[1], JSON_STRING) || !json_view_u64(&o->v[2], &flags))
+        !json_view_is(&o->v[1], JSON_STRING) || !json_view_u64(&o->v[2], &flags) ||
+        (o->n > 3 && !json_view_u64(&o->v[3], &ret->digest_id)))
         return false;
     ret->target = o->v[1].text;
     ret->flags = (unsigned)flags;

@@ -16,6 +16,7 @@ struct summary_page {
     struct str target; /* RECEIVER or USER/RECEIVER. On standby it has the second form, but USER may
                           be empty. */
     unsigned flags;
+    uint64_t digest_id; /* 0 if the page was a message of its own. */
 };
 
 struct incident_summary {

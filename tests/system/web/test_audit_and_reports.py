@@ -193,12 +193,13 @@ def assert_tiles(screen, report):
     s, people = report["summary"], report["people"]
     timed = [[duration(t["median"]), f"Median\np90: {duration(t['p90'])}" if t["count"] else "No data"]
              for t in (s["time_to_acknowledge"], s["time_to_resolve"])]
-    paged, woken = (f"{(n := sum(p[key] > 0 for p in people))} {'person' if n == 1 else 'people'}" for key in ("pages", "wakeups"))
+    paged, woken = (f"{(n := sum(p[key] > 0 for p in people))} {'person' if n == 1 else 'people'}" for key in ("messages", "wakeups"))
     assert cells(screen, ".stat") == [
         ["Incidents", *counts(s, "incidents"), f"{s['high_urgency']} high urgency\n{s['low_urgency']} low urgency"],
         ["Escalated", *counts(s, "escalated"), f"{int(100 * s['escalated'] / s['incidents'] + 0.5)}% of incidents"],
         ["Time to acknowledge", *timed[0]], ["Time to resolve", *timed[1]],
-        ["Pages", *counts(s, "pages"), f"{paged} paged"], ["Wake-ups", *counts(s, "wakeups"), f"{woken} woken"]]
+        ["Messages", *counts(s, "messages"), f"{s['night_messages']} at night\n{paged} paged"],
+        ["Wake-ups", *counts(s, "wakeups"), f"{woken} woken\n{s['night_incidents']} night incident{'s' * (s['night_incidents'] != 1)}"]]
     assert len(texts(screen, "#report-gaps li")) == len(report["gaps"])
     assert ("The history is incomplete" in screen.text()) != report["complete"]
 
@@ -206,14 +207,14 @@ def assert_tiles(screen, report):
 def assert_tables(screen, report):
     screen.run("document.querySelectorAll('.report-table > .acts button').forEach(b => b.click())")
     expected = {
-        "people": [[p["user"], p["time_zone"], *counts(p, "pages", "night_pages", "wakeups", "acknowledged"), f"{p['on_call_hours']:.2f}"]
-                   for p in report["people"]],
-        "teams": [[t["team"], *counts(t, "incidents", "pages", "wakeups"), *timings(t)] for t in report["teams"]],
-        "alerts": [[a["name"], a["team"], *counts(a, "incidents", "pages", "night_pages")] for a in report["alerts"]]}
+        "people": [[p["user"], p["time_zone"], *counts(p, "paged_incidents", "night_incidents", "messages", "night_messages", "wakeups"),
+                    *counts(p, "acknowledged"), f"{p['on_call_hours']:.2f}"] for p in report["people"]],
+        "teams": [[t["team"], *counts(t, "incidents", "messages", "wakeups"), *timings(t)] for t in report["teams"]],
+        "alerts": [[a["name"], a["team"], *counts(a, "incidents", "messages", "night_messages")] for a in report["alerts"]]}
     for table, rows in expected.items():
         assert rows and sorted(cells(screen, f"#report-{table} tbody tr")) == sorted(rows)
     assert [row[1:] for row in cells(screen, "#report-series tbody tr")] == [
-        [*counts(b, "incidents", "high_urgency", "low_urgency", "pages"), *timings(b)] for b in report["series"]]
+        [*counts(b, "incidents", "high_urgency", "low_urgency", "messages"), *timings(b)] for b in report["series"]]
 
 
 def assert_charts(screen, report):
@@ -221,18 +222,19 @@ def assert_charts(screen, report):
     starts = [datetime.fromisoformat(b["start"]).astimezone(ZoneInfo(report["time_zone"])) for b in series]
     titles = [f"{t:%a, %b} {t.day}" + (f", {t:%H:%M}" if report["bucket"] == "hour" else "") for t in starts]
     assert tooltips(screen, "incidents", len(series)) == [
-        [title, *counts(b, "high_urgency", "low_urgency", "incidents", "pages")] for title, b in zip(titles, series)]
+        [title, *counts(b, "high_urgency", "low_urgency", "incidents", "messages")] for title, b in zip(titles, series)]
     for action in ("acknowledge", "resolve"):
         if report["summary"][f"time_to_{action}"]["count"]:
             assert tooltips(screen, action, len(series)) == [
                 [title, *timings(b, [action]), *counts(b[f"time_to_{action}"], "count")] for title, b in zip(titles, series)]
         else:
             assert f"No incidents were {action}d" in screen.text()
-    top = sorted((p for p in report["people"] if p["pages"]), key=lambda p: -p["pages"])[:6]
-    assert tooltips(screen, "people", len(top)) == [[p["user"], *counts(p, "pages", "wakeups", "night_pages")] for p in top]
+    top = sorted((p for p in report["people"] if p["messages"]), key=lambda p: -p["messages"])[:6]
+    assert tooltips(screen, "people", len(top)) == [
+        [p["user"], *counts(p, "messages", "wakeups", "night_messages", "paged_incidents")] for p in top]
     # Measure the marks against the axis, as a reader does.
     for chart, size, values in (("incidents", "height", [b[key] for key in ("high_urgency", "low_urgency") for b in series if b[key]]),
-                                ("people", "width", [p[key] for key in ("pages", "wakeups") for p in top])):
+                                ("people", "width", [p[key] for key in ("messages", "wakeups") for p in top])):
         assert screen.run("""const [id, size] = arguments, ticks = [...document.querySelectorAll(`${id} .value-tick`)];
             const [zero, end] = [ticks[0], ticks.at(-1)].map(t => t.previousSibling.getBBox()[size === 'width' ? 'x' : 'y']);
             return [...document.querySelectorAll(`${id} .plot g > rect`)]

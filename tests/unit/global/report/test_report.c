@@ -12,6 +12,7 @@
     "users:\n" \
     "- {name: ann, time_zone: Europe/Berlin, notify: [{receiver: push}]}\n" \
     "- {name: bob, notify: [{receiver: push}]}\n" \
+    "- {name: cat, notify: [{receiver: push}]}\n" \
     "schedules:\n" \
     "- {name: daily, time_zone: UTC, layers: [{users: [ann, bob], start: 2026-03-02, every: " \
     "1d}]}\n" \
@@ -20,6 +21,8 @@
     "teams:\n" \
     "- {name: root, escalation_policy: p, roles: {primary: always}}\n" \
     "- {name: storage, owns: ['team=~\"storage|disks\"'], roles: {primary: daily}}\n" \
+    "- {name: office, owns: ['team=~\"office|desks\"'], roles: {primary: cat, lead: cat}}\n" \
+    "- {name: desks, parent: office, owns: ['team=\"desks\"']}\n" \
     "- {name: disks, parent: storage, owns: ['team=\"disks\"']}\n"
 
 #define MONDAY INT64_C(1772409600000) /* 2026-03-02T00:00:00Z */
@@ -84,7 +87,8 @@ static void add_page(const char *team, int64_t wall_ms, const char *target, unsi
 {
     add((struct incident_summary){.team = str_from(team),
                                   .opened_wall_ms = wall_ms,
-                                  .pages = &(struct summary_page){wall_ms, str_from(target), flags},
+                                  .pages =
+                                      &(struct summary_page){wall_ms, str_from(target), flags, 0},
                                   .pages_n = 1});
 }
 
@@ -115,16 +119,16 @@ static void percentiles_use_the_nearest_rank(void **state UNUSED)
         add((struct incident_summary){.opened_wall_ms = MONDAY,
                                       .acknowledged_wall_ms = n <= 4 ? MONDAY + n * 1000 + 999 : 0,
                                       .resolved_wall_ms = MONDAY + n * MS_PER_MIN});
-    assert_contains(report("teams"), "\"storage\",11,11,0,4,11,0,0,0,0,2,4,360,600\r\n");
+    assert_contains(report("teams"), "\"storage\",11,11,0,4,11,0,0,0,0,2,4,360,600,0,0,0,0\r\n");
 }
 
 static void incidents_and_pages_count_when_they_happen(void **state UNUSED)
 {
     add((struct incident_summary){.opened_wall_ms = MONDAY - 1,
-                                  .pages = &(struct summary_page){MONDAY, STR("chat"), 0},
+                                  .pages = &(struct summary_page){MONDAY, STR("chat"), 0, 0},
                                   .pages_n = 1});
     add_page("storage", HOURS(72), "chat", 0);
-    assert_contains(report("teams"), "\"storage\",0,0,0,0,0,0,1,0,0,,,,\r\n");
+    assert_contains(report("teams"), "\"storage\",0,0,0,0,0,0,1,0,0,,,,,1,0,1,0\r\n");
     assert_lacks(report("people"), "chat");
 }
 
@@ -132,7 +136,7 @@ static void the_newest_summary_wins_but_never_loses_pages(void **state UNUSED)
 {
     struct incident_summary s = {.id = STR("a"),
                                  .opened_wall_ms = HOURS(12),
-                                 .pages = &(struct summary_page){HOURS(12), STR("bob/push"), 0},
+                                 .pages = &(struct summary_page){HOURS(12), STR("bob/push"), 0, 0},
                                  .pages_n = 1};
 
     add(s);
@@ -140,7 +144,7 @@ static void the_newest_summary_wins_but_never_loses_pages(void **state UNUSED)
                                   .team = STR("disks"),
                                   .opened_wall_ms = HOURS(11),
                                   .resolved_wall_ms = HOURS(13)});
-    assert_contains(report("teams"), "\"disks\",1,1,0,0,1,0,1,0,0,,,7200,7200\r\n");
+    assert_contains(report("teams"), "\"disks\",1,1,0,0,1,0,1,0,0,,,7200,7200,1,0,1,0\r\n");
     assert_lacks(report("teams"), "storage");
     add((struct incident_summary){.id = s.id, .opened_wall_ms = HOURS(50)}); /* The ID is reused. */
     assert_contains(report(""), "\"summary\":{\"incidents\":2,");
@@ -180,10 +184,44 @@ static void on_call_hours_count_once_and_include_overrides(void **state UNUSED)
 
     request.overrides = (struct override_list){&cover, 1};
     assert_contains(report("people"),
-                    "\"Europe/Berlin\",0,0,0,0,72\r\n\"bob\",\"UTC\",0,0,0,0,25.5\r\n");
+                    "\"Europe/Berlin\",0,0,0,0,72,0,0,0,0\r\n\"bob\",\"UTC\",0,0,0,0,25.5,");
     request.team = global_config_find_team(request.config, STR("disks"));
     request.now_wall_ms = HOURS(50);
-    assert_contains(report("people"), "\"Europe/Berlin\",0,0,0,0,24.5\r\n");
+    assert_contains(report("people"), "\"Europe/Berlin\",0,0,0,0,24.5,");
+}
+
+static void a_permanent_role_counts_as_on_call_time(void **state UNUSED)
+{
+    assert_contains(report("people"), "\"cat\",\"UTC\",0,0,0,0,72,");
+    request.team = global_config_find_team(request.config, STR("desks"));
+    request.now_wall_ms = HOURS(50);
+    assert_contains(report("people"), "\"cat\",\"UTC\",0,0,0,0,50,");
+    request.team = global_config_find_team(request.config, STR("storage"));
+    assert_lacks(report("people"), "cat");
+}
+
+static void a_digest_is_one_message(void **state UNUSED)
+{
+    /* The first incident pages alone. The digest of the others is sent again during the day. */
+    for (size_t n = 0; n < 71; n++) {
+        uint64_t digest = n > 0 ? UINT64_MAX : 0;
+        struct summary_page pages[] = {{HOURS(1), STR("bob/push"), 0, digest},
+                                       {HOURS(1), STR("bob/chat"), 0, digest},
+                                       {HOURS(12), STR("bob/push"), 0, digest}};
+
+        add((struct incident_summary){.team = str_from(n % 2 == 0 ? "storage" : "disks"),
+                                      .opened_wall_ms = HOURS(1),
+                                      .pages = pages,
+                                      .pages_n = ARRAY_SIZE(pages)});
+    }
+    add_page("storage", HOURS(13), "bob/push", 0);
+    assert_contains(report("people"),
+                    "user,time_zone,pages,night_pages,wakeups,acknowledged,on_call_hours,messages,"
+                    "night_messages,paged_incidents,night_incidents\r\n"
+                    "\"bob\",\"UTC\",214,142,1,0,24,7,4,72,71\r\n");
+    assert_contains(report("summary"), ",7,4,72,71\r\n");
+    assert_contains(report("teams"), ",7,4,37,36\r\n\"disks\"");
+    assert_contains(report("teams"), ",3,2,35,35\r\n");
 }
 
 static void intervals_follow_the_local_calendar(void **state UNUSED)
@@ -246,6 +284,8 @@ int main(void)
         TEST(night_is_in_the_time_zone_of_the_user),
         TEST(only_some_night_pages_are_wake_ups),
         TEST(on_call_hours_count_once_and_include_overrides),
+        TEST(a_permanent_role_counts_as_on_call_time),
+        TEST(a_digest_is_one_message),
         TEST(intervals_follow_the_local_calendar),
         TEST(only_gaps_in_the_period_are_reported),
         TEST(text_never_becomes_a_formula),
