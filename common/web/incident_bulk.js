@@ -7,7 +7,7 @@ import { banner, button, dialog, field, sentence } from "./ui.js";
 
 /**
  * @typedef {import("./incident_table.js").Row} Row
- * @typedef {{action: keyof typeof DONE, total: number, unconfirmed: number, failures: {incident: Row, reason: string}[],
+ * @typedef {{action: keyof typeof DONE, total: number, unconfirmed: number, failures: {title: string, reason: string}[],
  *   shown?: boolean}} Result
  */
 
@@ -23,17 +23,28 @@ addEventListener("hashchange", () => {
   lastResult = undefined;
 });
 
+/** @param {Result} result */
+export function setBulkResult(result) {
+  lastResult = result;
+}
+
+/** @param {Row[]} rows */
+export function selectRows(rows) {
+  for (const i of rows) selected.add(i.id);
+}
+
 /** @param {Row} i */
 export function isSelected(i) {
   return selected.has(i.id);
 }
 
 /**
- * Deselects the incidents that have left the view, so that an action applies only to rows that the user can see.
+ * Deselects the incidents that have left the list, so that an action applies only to incidents that still match the filters.
  * @param {Row[]} rows
  */
 export function keepSelection(rows) {
-  for (const id of selected) if (!rows.some(i => i.id === id)) selected.delete(id);
+  const listed = new Set(rows.map(i => i.id));
+  for (const id of selected) if (!listed.has(id)) selected.delete(id);
 }
 
 /**
@@ -84,7 +95,7 @@ async function applyToAll(action, incidents, body) {
         selected.delete(incident.id);
       } catch (e) {
         if (e instanceof ApiError && (e.status === 0 || e.status === 401)) fatal = e;
-        result.failures.push({ incident, reason: e instanceof Error ? e.message : String(e) });
+        result.failures.push({ title: fullTitle(incident), reason: e instanceof Error ? e.message : String(e) });
       }
     }
   };
@@ -137,20 +148,28 @@ function actionButtons(incidents, run) {
 
 /**
  * Renders the checkbox that selects all rows, and the actions if there is a selection.
- * @param {() => Row[]} rows Returns the rows that are currently displayed.
+ * @param {() => Row[]} rows Returns the rows that can be selected.
  * @param {import("./incident_table.js").Run} run
  * @param {() => void} redraw
+ * @param {HTMLElement[]} extend Offers to select the other pages too. It is shown when all rows are selected.
  */
-export function bulkBar(rows, run, redraw) {
+export function bulkBar(rows, run, redraw, extend) {
   const incidents = rows().filter(isSelected);
   const all = checkbox({ id: "select-all" }, incidents.length === rows().length, checked => {
     selected.clear();
-    if (checked) for (const i of rows()) selected.add(i.id);
+    if (checked) selectRows(rows());
     redraw();
   });
   return element("div", { id: "bulk", class: incidents.length ? "bulk active" : "bulk", role: "group", "aria-label": "Bulk actions" },
     element("label", {}, all, incidents.length ? `${incidents.length} of ${rows().length} selected` : "Select all"),
+    ...(incidents.length === rows().length ? extend : []),
     ...(incidents.length ? [element("div", { class: "acts" }, ...actionButtons(incidents, run))] : []));
+}
+
+/** @param {Result["failures"]} failures */
+function failureList(failures) {
+  return element("ul", { tabindex: "0", "aria-label": "Failures" }, ...failures.map(({ title, reason }) =>
+    element("li", {}, element("strong", {}, title), `: ${sentence(reason)}`)));
 }
 
 /** Reports the result of the last bulk action. */
@@ -160,8 +179,7 @@ export function bulkResult() {
   const result = banner(failures.length || unconfirmed ? "warning" : "fine",
     `${DONE[action]} ${failures.length ? `${total - failures.length} of ` : ""}${count(total, "incident")}.`,
     unconfirmed ? ` For ${count(unconfirmed, "incident")}, the change has not reached all nodes yet${action === "note" ? "" : ", so another page may still be sent"}.` : "",
-    ...(failures.length ? [` The action failed for ${count(failures.length, "incident")}:`, element("ul", {}, ...failures.map(({ incident, reason }) =>
-      element("li", {}, element("strong", {}, fullTitle(incident)), `: ${sentence(reason)}`)))] : []));
+    ...(failures.length ? [` The action failed for ${count(failures.length, "incident")}:`, failureList(failures)] : []));
   result.id = "bulk-result";
   if (failures.length || unconfirmed) {
     result.setAttribute("role", "alert");

@@ -1,15 +1,17 @@
 /* The tabs and filters of the incident list. Their state is in the URL. */
 import { callApi, element } from "./page.js";
 import { edge } from "./tier.js";
-import { searchBox, select, tabs } from "./ui.js";
+import { button, searchBox, select, tabs } from "./ui.js";
 
 /** @typedef {{teams: string[], sites: string[]}} Choices */
 
 const FILTERS = ["q", "mine", "team", "subteams", "site", "urgency", "folded_under"];
+export const GROUPINGS = new Map([["site", "Site"], ["team", "Team"], ["title", "Alert name"]]);
 const CHOICES_MAX_AGE_MS = 60000;
 /** @type {Choices} */
 let choices = { teams: [], sites: [] };
 let choicesLoadedAt = -Infinity;
+let unfolded = false; // Whether a narrow screen shows all filters.
 
 /**
  * Returns the filters in the URL, as parameters for the API.
@@ -26,7 +28,7 @@ export function filtersOf(asked) {
  * @param {Record<string, string>} changes
  */
 export function listAddress(asked, changes) {
-  const all = { state: asked.get("state") || "", ...filtersOf(asked), ...changes };
+  const all = { state: asked.get("state") || "", ...filtersOf(asked), group_by: asked.get("group_by") || "", ...changes };
   const query = Object.entries(all).filter(([, value]) => value).map(([name, value]) => `${name}=${encodeURIComponent(value)}`).join("&");
   return `#/incidents${query && `?${query}`}`;
 }
@@ -92,7 +94,15 @@ function checkbox(asked, name, label) {
 function globalFilters(asked) {
   /** @type {(names: string[]) => [string, string][]} */
   const options = names => names.map(name => [name, name]);
+  const active = ["mine", "team", "site", "urgency"].filter(name => asked.get(name)).length;
+  const toggle = button(active ? `Filters (${active})` : "Filters", () => {
+    unfolded = !unfolded;
+    toggle.setAttribute("aria-expanded", String(unfolded));
+  }, { attributes: { id: "more-filters", "aria-expanded": String(unfolded) } });
   return [
+    dropdown(asked, "group_by", "Group by", [["", "Ungrouped"],
+      ...[...GROUPINGS].map(([by, text]) => /** @type {[string, string]} */ ([by, `By ${text.toLowerCase()}`]))]),
+    toggle,
     checkbox(asked, "mine", "Mine"),
     dropdown(asked, "team", "Team", [["", "All teams"], ...options(choices.teams)]),
     dropdown(asked, "site", "Site", [["", "All sites"], ...options(choices.sites)]),
@@ -104,12 +114,12 @@ function globalFilters(asked) {
 /** @param {URLSearchParams} asked */
 export function filterForm(asked) {
   const search = /** @type {HTMLInputElement} */ (element("input", { type: "search", id: "filter", name: "q", value: asked.get("q") || "", maxlength: "200",
-    "aria-label": "Search incidents", "aria-keyshortcuts": "/", placeholder: "Search incidents", autocomplete: "off", autocapitalize: "off", enterkeyhint: "search" }));
+    "aria-label": "Search incidents", "aria-keyshortcuts": "/", placeholder: "Search", autocomplete: "off", autocapitalize: "off", enterkeyhint: "search" }));
   const form = /** @type {HTMLFormElement} */ (element("form", { class: "incident-filters", role: "search" },
     searchBox(search), ...(edge ? [] : globalFilters(asked)),
     ...(Object.keys(filtersOf(asked)).length ? [element("a", { id: "clear-filters", href: unfilteredAddress(asked) }, "Clear filters")] : [])));
   const apply = () => {
-    const data = new FormData(form), values = Object.fromEntries((edge ? ["q"] : FILTERS).map(name => [name, String(data.get(name) || "").trim()]));
+    const data = new FormData(form), values = Object.fromEntries((edge ? ["q"] : [...FILTERS, "group_by"]).map(name => [name, String(data.get(name) || "").trim()]));
     // A team includes its subteams when it is first selected.
     if (!edge && (!values.team || !asked.get("team"))) values.subteams = values.team ? "true" : "";
     location.hash = listAddress(asked, values);

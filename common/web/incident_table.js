@@ -25,7 +25,8 @@ const NAMES_SHOWN = 3;
 
 /**
  * Loads incidents for the table, with the unacknowledged and severe ones first.
- * @param {Record<string, string>} filters Parameters of the API, such as `{mine: "true"}`. The maximum `limit` is 100.
+ * @param {Record<string, string>} filters Parameters of the API, such as `{mine: "true"}`. The maximum `limit` is 100,
+ *     unless `permissions` is "false".
  * @returns {Promise<Listing>}
  */
 export async function loadIncidents(filters) {

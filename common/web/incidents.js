@@ -1,7 +1,8 @@
 /* The incident list. The node searches, filters, counts and sorts, and this view shows one page of the result. */
-import { bulkBar, bulkResult, isSelected, keepSelection, selectionColumn } from "./incident_bulk.js";
+import { bulkBar, bulkResult, isSelected, keepSelection, selectRows, selectionColumn } from "./incident_bulk.js";
 import { createIncidentDialog } from "./incident_create.js";
 import { filterForm, filtersOf, listAddress, loadChoices, stateTabs, unfilteredAddress } from "./incident_filters.js";
+import { groupTable, loadGroups, needResponse } from "./incident_groups.js";
 import { incidentTable, loadIncidents } from "./incident_table.js";
 import { element } from "./page.js";
 import { isCurrent } from "./places.js";
@@ -16,11 +17,15 @@ import { banner, button, emptyState, heading, refreshView, sentence } from "./ui
  * @property {URLSearchParams} asked
  * @property {import("./incident_table.js").Run} run
  * @property {import("./incident_table.js").Listing} listing
+ * @property {Record<string, string>} query The filters and the grouping, as parameters for the API.
+ * @property {import("./incident_groups.js").Grouping | undefined} grouping
+ * @property {Row[]} allPages The incidents of all pages, if the user has selected them.
  * @property {number} page Counted from 1.
  * @property {Map<string, Row[]>} folded The first inhibited incidents of each expanded source.
  */
 
 const PAGE_SIZE = 50;
+const SELECTION_MAX = 500;
 const FOLDED_SHOWN = 20;
 /** @type {Record<string, string>} */
 const EMPTY_HINTS = {
@@ -33,6 +38,9 @@ const EMPTY_HINTS = {
 const expanded = new Set();
 /** @type {Data} The data that was loaded last. */
 let data;
+let selectsAllPages = false;
+
+addEventListener("hashchange", () => { selectsAllPages = false; });
 
 /** @param {number} n */
 function number(n) {
@@ -42,6 +50,27 @@ function number(n) {
 /** Returns the displayed rows, in which each expanded source is followed by its inhibited incidents. */
 function rows() {
   return data.listing.incidents.flatMap(i => [i, ...data.folded.get(i.id) || []]);
+}
+
+function selectableRows() {
+  return [...new Map([...data.allPages, ...rows()].map(i => [i.id, i])).values()];
+}
+
+/** @param {Record<string, string>} query */
+async function loadAllPages(query) {
+  return (await loadIncidents({ ...query, fold: "true", permissions: "false", limit: String(SELECTION_MAX) })).incidents;
+}
+
+function selectAllPagesButton() {
+  const { listing, run, query, address } = data, total = listing.matching - (listing.folded || 0);
+  if (selectsAllPages || total <= listing.incidents.length) return [];
+  return [button(total > SELECTION_MAX ? `Select first ${SELECTION_MAX}` : `Select all ${total}`, () => run(async () => {
+    const all = await loadAllPages(query);
+    if (address !== location.hash) return;
+    selectsAllPages = true;
+    data.allPages = all;
+    selectRows(all);
+  }), { attributes: { id: "select-all-pages" } })];
 }
 
 /** Renders the view again without a request, for example after the selection has changed. */
@@ -82,17 +111,20 @@ function nothingToShow() {
 }
 
 function results() {
+  if (data.grouping) return groupTable(data.asked, data.query, data.grouping, data.run);
   const inhibited = new Set([...data.folded.values()].flat());
-  return [bulkBar(rows, data.run, redraw), incidentTable(rows(), data.run, { first: selectionColumn(redraw), below: foldButton,
+  return [bulkBar(selectableRows, data.run, redraw, selectAllPagesButton()), incidentTable(rows(), data.run, { first: selectionColumn(redraw), below: foldButton,
     classes: i => `${isSelected(i) ? "selected" : ""} ${inhibited.has(i) ? "folded" : ""}` }), pager()];
 }
 
 /** @returns {HTMLElement[]} */
 function render() {
   const { asked, listing } = data, { open, unacknowledged, suppressed } = listing.counts, filtered = Object.keys(filtersOf(asked)).length > 0;
-  const news = `${number(open)} ${filtered ? "matching " : ""}open ${open === 1 ? "incident" : "incidents"}, ${number(unacknowledged)} unacknowledged`;
+  const news = `${number(open)} ${filtered ? "matching " : ""}open ${open === 1 ? "incident" : "incidents"}, ${needResponse(unacknowledged)}`;
   const create = button("New incident", () => createIncidentDialog(asked.get("team") || ""), { shape: "plus", denied: listing.denied?.create, attributes: { id: "create" } });
-  keepSelection(rows());
+  keepSelection(selectableRows());
+  selectsAllPages &&= selectableRows().some(isSelected);
+  if (!selectsAllPages) data.allPages = [];
   document.title = `${unacknowledged ? `● ${unacknowledged} · ` : ""}Incidents`;
   return [
     heading("Incidents", { about: [news, suppressed ? `, ${number(suppressed)} suppressed` : ""], news, actions: edge ? [] : [create] }),
@@ -112,8 +144,10 @@ function render() {
  */
 export async function incidents(asked, run) {
   const address = location.hash, filters = { state: asked.get("state") || "open", ...filtersOf(asked) };
-  const page = /^[1-9]\d{0,5}$/.test(asked.get("page") || "") ? Number(asked.get("page")) : 1;
-  const listing = await loadIncidents({ ...filters, fold: "true", limit: String(PAGE_SIZE), offset: String((page - 1) * PAGE_SIZE) });
+  const groupBy = (!edge && asked.get("group_by")) || "", query = { ...filters, ...(groupBy ? { group_by: groupBy } : {}) };
+  const page = !groupBy && /^[1-9]\d{0,5}$/.test(asked.get("page") || "") ? Number(asked.get("page")) : 1;
+  const listing = await loadIncidents({ ...filters, fold: "true", limit: String(groupBy ? 1 : PAGE_SIZE), offset: String((page - 1) * PAGE_SIZE) });
+  const grouping = groupBy ? await loadGroups(query) : undefined, allPages = selectsAllPages ? await loadAllPages(query) : undefined;
   const folded = await Promise.all(listing.incidents.filter(i => i.folded && expanded.has(i.id)).map(async i =>
     /** @type {[string, Row[]]} */ ([i.id, (await loadIncidents({ ...filters, folded_under: i.id, limit: String(FOLDED_SHOWN) })).incidents])));
   if (address !== location.hash) return []; // The user has moved on, so this response must not replace newer data.
@@ -123,6 +157,6 @@ export async function incidents(asked, run) {
       "An edge lists incidents only while its site is on standby.", element("p", {}, sentence(listing.idle || "")))];
   }
   loadChoices(redraw); // This waits for the first response, so that the browser does not show several login prompts.
-  data = { address, asked, run, listing, page, folded: new Map(folded) };
+  data = { address, asked, run, listing, query, grouping, allPages: allPages || (selectsAllPages ? data.allPages : []), page, folded: new Map(folded) };
   return render();
 }

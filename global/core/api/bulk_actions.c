@@ -109,8 +109,8 @@ static size_t find_incidents(const struct global *g, const struct bulk_params *w
     size_t n = 0;
 
     for (struct incident *i = incident_last(g); i != NULL; i = incident_prev(i)) {
-        if (i->resolved || !bulk_params_allow(w, incident_id(i), incident_state(i)) ||
-            (w->team.n > 0 && !str_eq_c(w->team, i->team_name)) || !affects_site(i, w->site) ||
+        if (i->resolved || (w->team.n > 0 && !str_eq_c(w->team, i->team_name)) ||
+            !affects_site(i, w->site) || !bulk_params_allow(w, incident_id(i), incident_state(i)) ||
             !has_matching_alert(g, i, &w->matchers))
             continue;
         if (n < BULK_INCIDENTS_MAX)

@@ -1,4 +1,5 @@
-/* Serves GET /api/v1/incident-counts, which counts the open incidents by team and by site. */
+/* Serves GET /api/v1/incident-counts, which counts the open incidents by team and by site, or
+ * groups the incidents that match the filters of the incident list. */
 #pragma once
 
 #include "common/core/engine/engine.h"

@@ -9,10 +9,10 @@ struct incident;
 struct listed_incident {
     const struct incident *incident;
     uint64_t folded; /* Number of inhibited incidents that are folded under this one. */
+    enum incident_group group;
 
     /* Private to incident_list.c. */
     const struct incident *source; /* The incident that this one is folded under, or NULL. */
-    enum incident_group group;
     bool low_urgency;
     unsigned severity;
     size_t position;

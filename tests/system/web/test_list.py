@@ -40,6 +40,9 @@ class Installation(World):
     def listing(self, query: str = "", user: str = USER, node: str = "g1") -> Any:
         return self.call(node, "GET", f"/api/v1/incidents?{query}", password(user)).body
 
+    def grouping(self, query: str) -> Any:
+        return self.call("g1", "GET", f"/api/v1/incident-counts?{query}", password(USER)).body
+
     def titles(self, query: str = "", user: str = USER, node: str = "g1") -> list[str]:
         return [i["title"] for i in self.listing(query, user, node)["incidents"]]
 
@@ -103,6 +106,19 @@ def test_the_api_says_which_actions_are_denied(world: Installation) -> None:
     assert denied("dave", "diskfull") == ["create", "ack", "snooze", "note", "resolve", "reassign"]
 
 
+def test_the_api_groups_the_matching_incidents(world: Installation) -> None:
+    def groups(query: str) -> list[tuple[str, int, int]]:
+        return [(g["name"], g["incidents"], g["unacknowledged"]) for g in world.grouping(query)["groups"]]
+
+    assert groups("group_by=team") == [("storage", 2, 2), ("network", 3, 1), ("db", 1, 1)]
+    assert groups("group_by=team&team=storage&subteams=true&urgency=high") == [("db", 1, 1), ("storage", 1, 1)]
+    assert groups("group_by=title&team=network&fold=true&limit=1") == [("LinkDown", 1, 1), ("HostDown", 2, 0)]
+    assert groups("group_by=site") == groups("group_by=site&site=fra1") == [("fra1", 6, 4)]
+    assert groups("group_by=site&site=ams1") == groups("group_by=site&state=resolved") == world.grouping("group_by=site")["members"] == []
+    assert [i["id"] for i in world.grouping("group_by=team&group=network")["members"]] == [world.one("linkdown")["id"]]
+    assert "error" in world.grouping("group_by=x") and "error" in world.grouping("group_by=team&state=x")
+
+
 def test_the_cli_passes_the_filters(world: Installation) -> None:
     def titles(*options: str) -> list[str]:
         return [line.split()[-1] for line in world.tocsinctl("incidents", "list", *options).stdout.splitlines()[1:]]
@@ -124,7 +140,7 @@ class Phone(browser.Browser):
         self.open("about:blank")
         self.log_in(user, PASSWORD)
         self.open(url)
-        self.until(" unacknowledged")
+        self.until(" a response")
 
     def shows(self, listing: Any) -> None:
         """Waits until the rows and all counts equal those in the API's response."""
@@ -132,7 +148,7 @@ class Phone(browser.Browser):
         states = ["open", "triggered", "acknowledged"] + ([] if "standby" in listing else ["resolved"])
         wait_for(f"{titles} and {counts}", PATIENCE_S, lambda: self.run(ROWS) == titles and self.run(TABS) == [
             [state, str(counts[state])] for state in states])
-        assert re.search(rf"\b{counts['open']} (matching )?open incidents?, {counts['unacknowledged']} unacknowledged", self.text())
+        assert re.search(rf"\b{counts['open']} (matching )?open incidents?, {counts['unacknowledged']} needs? a response", self.text())
         assert not counts["suppressed"] or f", {counts['suppressed']} suppressed" in self.text()
         assert not titles or f" of {listing['matching'] - listing.get('folded', 0)}" in self.text()
         assert self.run(FITS)
@@ -166,6 +182,8 @@ def page_of(world: Installation, query: str = "", user: str = USER, node: str = 
 def test_filters_are_kept_in_the_url(world: Installation, phone: Phone) -> None:
     phone.visit(f"{world.url('g1')}/#/incidents?team=storage", "bob")
     phone.shows(page_of(world, "team=storage"))
+    assert phone.run("return document.querySelector('tbody tr').getBoundingClientRect().top < innerHeight / 2")
+    phone.press("#more-filters")
     phone.press("#clear-filters")
     phone.shows(page_of(world))
     assert HOSTILE in phone.text() and phone.run("return document.querySelector('main img')") is None
@@ -197,7 +215,7 @@ def test_inhibited_incidents_are_folded_and_a_refresh_keeps_the_selection(world:
 def test_a_viewer_is_told_why_an_action_is_denied(world: Installation, phone: Phone) -> None:
     phone.visit(f"{world.url('g1')}/#/incidents", "dave")
     phone.press("#select-all")
-    assert phone.run("return document.querySelectorAll('main button:not(.fold, [aria-disabled])').length") == 0
+    assert phone.run("return document.querySelectorAll('main button:not(.fold, #more-filters, [aria-disabled])').length") == 0
     phone.press("#bulk-ack")
     phone.until("dave needs the responder role")
 
@@ -261,6 +279,50 @@ def test_creating_an_incident_pages_its_recipient(world: Installation, phone: Ph
     incident = world.one("cannot+pay")
     assert incident["created_by"] == "alice" and world.titles("mine=true", "dave") == ["CheckoutDown"]
     wait_for("the incident view", PATIENCE_S, lambda: phone.run("return location.hash") == f"#/incidents/{incident['id']}")
+
+
+def test_a_storm_is_selected_across_pages_and_acknowledged_by_group(world: Installation, phone: Phone) -> None:
+    def storm(name: str, *services: int, **more: str) -> None:
+        world.post(*((name, "storage", "critical", {"service": f"s{n:02}", **more}, "gale") for n in services))
+
+    def triggered() -> list[str]:
+        return sorted(f"{i['title']} {i['detail']}" for i in world.listing("q=gale&state=triggered")["incidents"])
+
+    storm("Storm", *range(70))
+    storm("StormWarning", 70)
+    wait_for("the incidents", PATIENCE_S, lambda: len(triggered()) == 71)
+    phone.visit(f"{world.url('g1')}/#/incidents?q=gale", "alice")
+    phone.press("#select-all")
+    phone.press("#select-all-pages")
+    phone.until("71 of 71 selected")
+    phone.press("#bulk-note")
+    phone.type("#bulk-text", "Power loss")
+    phone.press("#dialog-submit")
+    phone.until("Added the note to 71 incidents.")
+
+    phone.press("#group_by [value=title]")
+    phone.until("70 need a response")
+    assert phone.run("return location.hash") == "#/incidents?q=gale&group_by=title"
+    assert phone.run(ROWS) == ["Storm", "StormWarning"] and phone.run(FITS)
+    phone.press("#ack-group-Storm")
+    phone.until("Acknowledge 70 incidents")
+    # While the dialog is open, one incident opens, one gets a new alert, and one is acknowledged by another user.
+    storm("Storm", 71)
+    storm("Storm", 1, instance="db2.example")
+    assert world.call("g1", "POST", f"/api/v1/incidents/{world.one('gale+s02')['id']}/ack", password("carol"), {}).status == 200
+    grown = f"/api/v1/incidents/{world.one('gale+s01')['id']}"
+    wait_for("the changes", PATIENCE_S, lambda: len(triggered()) == 71 and "db2.example" in str(world.ask("g1", grown)[1]["members"]))
+    phone.press("#dialog-submit")
+    text = phone.until("Acknowledged 68 of 70 incidents.")
+    assert "Storm (s01): Skipped because it got new alerts" in text and "Storm (s02): Skipped because it was acknowledged" in text
+    assert triggered() == ["Storm s01", "Storm s71", "StormWarning s70"]
+
+    phone.visit(f"{world.url('g1')}/#/incidents?q=gale+s7&group_by=team", "dave")
+    phone.type("#ack-group-storage", "\n")
+    phone.press("#dialog-submit")
+    assert "Storm (s71): Permission denied" in phone.until("Acknowledged 0 of 2 incidents.")
+    phone.press("tbody a.name")
+    phone.shows(page_of(world, "q=gale+s7"))
 
 
 @long_form
