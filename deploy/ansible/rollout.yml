@@ -15,8 +15,8 @@
   hosts: tocsin_global:tocsin_edge
   gather_facts: false
   become: true
+  # Ansible stops when a whole batch fails. Do not add any_errors_fatal, with which Ansible 2.14 continues after an unreachable host.
   serial: 1
-  any_errors_fatal: true
   roles: [tocsin]
 
 - name: Check the deployment
