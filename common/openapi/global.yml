@@ -1055,6 +1055,10 @@ components:
         pages: *integer
         night_pages: *integer
         wakeups: *integer
+        messages: *integer
+        night_messages: *integer
+        paged_incidents: *integer
+        night_incidents: *integer
         time_to_acknowledge: &percentiles
           type: object
           description: Durations in seconds, which are null if `count` is 0.
@@ -1085,6 +1089,10 @@ components:
               pages: *integer
               night_pages: *integer
               wakeups: *integer
+              messages: *integer
+              night_messages: *integer
+              paged_incidents: *integer
+              night_incidents: *integer
               acknowledged: *integer
               on_call_hours: {type: number}
         alerts:
@@ -1092,7 +1100,8 @@ components:
           description: The 100 alerts with the most incidents.
           items:
             type: object
-            properties: {name: *text, team: *text, incidents: *integer, pages: *integer, night_pages: *integer, wakeups: *integer}
+            properties: {name: *text, team: *text, incidents: *integer, pages: *integer, night_pages: *integer, wakeups: *integer,
+              messages: *integer, night_messages: *integer, paged_incidents: *integer, night_incidents: *integer}
         alerts_total: *integer
     Heartbeat:
       properties:

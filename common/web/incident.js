@@ -129,7 +129,7 @@ function header(i) {
   /** @type {(name: string, ...value: (Node | string)[]) => HTMLElement} */
   const fact = (name, ...value) => element("div", {}, element("dt", {}, name), element("dd", {}, ...value));
   return element("div", { class: "incident-head" },
-    heading(fullTitle(i), { ...(i.by_link ? {} : { parent: ["Incidents", "#/incidents"] }), news: `${i.title}: ${i.state}${i.acked_by ? ` by ${i.acked_by}` : ""}` }),
+    heading(fullTitle(i), { ...(i.by_link ? {} : { parent: ["Incidents", "#/incidents"] }), news: `${i.title}: ${i.state}${i.state === "acknowledged" && i.acked_by ? ` by ${i.acked_by}` : ""}` }),
     element("div", { class: "line", id: "badges" }, stateBadge(i.state), severityBadge(i.severity),
       ...(open && i.snoozed_until ? [stateBadge("snoozed")] : []), ...(i.suppressed ? [stateBadge(i.suppressed)] : []),
       ...(i.urgency ? [badge(`${i.urgency} urgency`, "neutral")] : [])),
