@@ -219,12 +219,14 @@ def metrics_of_code(source):
 def check_metrics(source, build):
     """Every metric of our own has a row in the page of metrics, and no page, rule or dashboard names one that there is not."""
     known, rows = metrics_of_code(source), set()
+    ansible_names = {word for name in tracked(source, (".yml",)) if name.startswith("deploy/ansible/")
+                     for _, line in lines(source, name) for word in re.findall(r"\btocsin_\w+", line)}
     for name in tracked(source, (".md",)):
         for number, line in lines(source, name):
             if name == METRICS_PAGE:
                 rows.update(re.findall(r"^\| `(tocsin_\w+)", line))
             for metric in re.findall(r"\b(tocsin_[a-z0-9_]*[a-z0-9])\b(?![*_])", line):
-                if metric not in known:
+                if metric not in known and metric not in ansible_names:
                     yield f"{name}:{number}: there is no metric {metric}"
     for metric in sorted(m for m in set(known) - rows if m.startswith("tocsin_")):
         yield f"{known[metric]}: {metric} is not in {METRICS_PAGE}"
