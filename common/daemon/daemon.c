@@ -47,16 +47,18 @@ struct pending_input *daemon_queue_input(struct daemon *d)
     return p;
 }
 
-/* Queues a copy of the input. A request's strings belong to its connection, except for the query,
- * which the caller may have built from a page link's key. */
+/* Queues a copy of the input. A request's strings belong to its connection, except for the path
+ * and the query, which the caller may have built from a page's link. */
 static void queue_copy(struct daemon *d, const struct engine_input *in)
 {
     struct pending_input *p = daemon_queue_input(d);
 
     p->input = *in;
     if (in->kind == ENGINE_REQUEST && in->request.query.n > 0) {
-        p->body = xstrndup(in->request.query.p, in->request.query.n);
-        p->input.request.query = str_from(p->body);
+        p->body = xcalloc(in->request.query.n + in->request.path.n + 2, 1);
+        p->input.request.query.p = memcpy(p->body, in->request.query.p, in->request.query.n);
+        p->input.request.path.p =
+            memcpy(p->body + in->request.query.n + 1, in->request.path.p, in->request.path.n);
     } else if (in->kind == ENGINE_HEALTH && in->health.logins.names.n > 0) {
         p->body = xstrndup(in->health.logins.names.p, in->health.logins.names.n);
         p->input.health.logins.names.p = p->body;

@@ -1,9 +1,10 @@
 /* Converts HTTP requests to engine inputs and engine replies to HTTP responses. Also serves the
  * endpoints that the daemon handles itself, and decides which paths require authentication. */
 #include "common/core/api/cors.h"
-#include "common/core/model/ack_link_key.h"
 #include "common/core/template/gotime.h"
+#include "common/core/web/link_page.h"
 #include "common/daemon/daemon_internal.h"
+#include "common/daemon/gzip.h"
 #include "common/daemon/reload_report.h"
 #include "common/daemon/request_identity.h"
 #include "common/io/sys/log_writer.h"
@@ -43,6 +44,15 @@ static bool has_link_key(const struct daemon *d, const struct http_request *req)
         return false;
     e = daemon_endpoint_of(d, req);
     return e != NULL && (e->flags & ENDPOINT_LINK) != 0;
+}
+
+/* Returns whether the request is for the page of a quick link. Only edges have the path /act/. */
+static bool is_link_page(const struct daemon *d, const struct http_request *req,
+                         struct ack_link *ret)
+{
+    return (str_eq_c(req->method, "GET") || str_eq_c(req->method, "POST")) &&
+           ack_link_parse(strip_route_prefix(d, req->path), req->query, ret) &&
+           ret->at_edge != d->program->requires_login;
 }
 
 /* Returns the query to pass to the engine. If the request has a page link's key in a header, the
@@ -110,7 +120,13 @@ static void pass_to_engine(struct daemon *d, const struct http_request *req,
                     .has_login_form =
                         listener == LISTENER_WEB && web_config_has_login_form(d->web, req),
                     .body = req->body}};
+    struct arena *a CLEARED_ARENA = NULL;
+    struct ack_link link;
 
+    if (listener == LISTENER_WEB && is_link_page(d, req, &link)) {
+        a = arena_new(0);
+        in.request = link_page_request(&link, &in.request, a);
+    }
     daemon_step(d, &in);
 }
 
@@ -301,6 +317,7 @@ void daemon_on_web_request(const struct http_request *req, void *arg)
     struct active_request *e = active_request_begin(&d->exchanges, req->id, req->method, path);
     bool get = str_eq_c(req->method, "GET") || str_eq_c(req->method, "HEAD");
     const char *canonical = canonical_request_path(path);
+    struct ack_link link;
 
     ANALYZER_ASSUME(req->path.p != NULL);
     if (e == NULL) {
@@ -313,7 +330,7 @@ void daemon_on_web_request(const struct http_request *req, void *arg)
     if (cors_rejects(req->method, http_request_header(req, "origin"),
                      http_request_header(req, "host"), str_from(d->external_url),
                      d->settings->cors_allow_writes || origin_allowed(d, req)) &&
-        !endpoint_has_flag(d, req, ENDPOINT_ANY_ORIGIN))
+        !endpoint_has_flag(d, req, ENDPOINT_ANY_ORIGIN) && !is_link_page(d, req, &link))
         reject_cross_origin(d, req, e);
     else if (path.p == NULL && str_eq_c(req->path, "/") && get)
         redirect(d, e, 302, STR(""), STR_EMPTY);
@@ -411,13 +428,12 @@ static void reply_slice(struct daemon *d, struct active_request *e,
 void daemon_reply(struct daemon *d, const struct engine_reply *reply)
 {
     struct active_request *e = active_request_find(&d->exchanges, reply->request_id);
-    struct http_header headers[ENGINE_REPLY_HEADERS_MAX];
-    struct http_reply r = {.status = reply->status,
-                           .content_type = str_from(reply->content_type),
-                           .headers = headers,
-                           .body = reply->body,
-                           .more = reply->more};
-    struct buf with_io CLEARED = BUF_EMPTY;
+    struct http_header headers[ENGINE_REPLY_HEADERS_MAX + 2];
+    struct buf changed CLEARED = BUF_EMPTY;
+    struct arena *a CLEARED_ARENA = NULL;
+    struct engine_reply page;
+    struct ack_link link;
+    struct http_reply r;
 
     if (e == NULL) /* The client has disconnected or the request has timed out. */
         return;
@@ -433,15 +449,32 @@ void daemon_reply(struct daemon *d, const struct engine_reply *reply)
     if (e->req != NULL)
         web_health_answered(d, e->req, reply->status);
     audit_log_finish(d, e, reply->status, reply->body);
+    if (e->req != NULL && is_link_page(d, e->req, &link)) {
+        a = arena_new(0);
+        page = link_page_reply(&link, str_eq_c(e->req->method, "POST"), reply, a);
+        reply = &page;
+    }
+    r = (struct http_reply){.status = reply->status,
+                            .content_type = str_from(reply->content_type),
+                            .headers = headers,
+                            .body = reply->body,
+                            .more = reply->more};
     for (size_t i = 0; i < ENGINE_REPLY_HEADERS_MAX && reply->headers[i].name != NULL; i++)
         headers[r.headers_n++] = (struct http_header){.name = str_from(reply->headers[i].name),
                                                       .value = reply->headers[i].value};
     if (reply->io_metrics) {
-        buf_add_str(&with_io, reply->body);
-        io_metrics_add(d, &with_io);
+        buf_add_str(&changed, reply->body);
+        io_metrics_add(d, &changed);
         if (d->events != NULL)
-            recorder_metrics(d->events, &with_io);
-        r.body = buf_str(&with_io);
+            recorder_metrics(d->events, &changed);
+        r.body = buf_str(&changed);
+    }
+    if (reply->compress && e->req != NULL) {
+        headers[r.headers_n++] = (struct http_header){STR("Vary"), STR("Accept-Encoding")};
+        if (gzip_response(&changed, r.body, http_request_header(e->req, "accept-encoding"))) {
+            headers[r.headers_n++] = (struct http_header){STR("Content-Encoding"), STR("gzip")};
+            r.body = buf_str(&changed);
+        }
     }
     active_request_set_status(e, reply->status);
     e->bytes = r.body.n;
@@ -470,7 +503,10 @@ static bool has_login(const struct daemon *d, const struct http_request *req)
 static bool is_public(const struct daemon *d, const struct http_request *req, struct str path)
 {
     const struct endpoint *e;
+    struct ack_link link;
 
+    if (is_link_page(d, req, &link))
+        return true;
     if (!d->program->requires_login && web_config_logins(d->web)->access == NULL &&
         !str_starts(path, STR(ACK_LINK_PATH_PREFIX "/")) && !str_eq_c(path, LOGOUT_PATH))
         return endpoint_has_flag(d, req, ENDPOINT_SENDER_KEY);

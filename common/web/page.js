@@ -91,8 +91,7 @@ function parseJson(text) {
 const TIMEOUT_MS = 20000;
 
 /**
- * Returns the key from a page link, or "" if there is none. The key is kept in the URL fragment, which browsers do not
- * send, and is passed to the API in a header, because URLs end up in logs.
+ * Returns the key from a page link, or "" if there is none. The key is passed to the API in a header.
  * @returns {string}
  */
 export function linkKey() {

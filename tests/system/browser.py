@@ -78,7 +78,9 @@ class Browser:
         self.cdp("Emulation.setDeviceMetricsOverride", width=width, height=height, deviceScaleFactor=1, mobile=width < 500)
         self.cdp("Emulation.setEmulatedMedia", features=[{"name": "prefers-color-scheme", "value": "dark" if dark else "light"}])
 
-    def open(self, url: str) -> None:
+    def open(self, url: str, quick: bool = False) -> None:
+        """For the link in a page, skips the quick page and opens the complete interface, unless `quick` is set."""
+        url = url if quick or "?key=" not in url else url.replace("/#/", "/?full#/", 1)
         self.ask("POST", "/url", {"url": url})
 
     def run(self, script: str, *args: object) -> Any:

@@ -85,7 +85,7 @@ class Phones:
 
     def read(self, sent: dict[str, Any]) -> Page:
         user = next(user for user, number in NUMBERS.items() if number == sent["to"])
-        page_id = re.findall(r"(?:#/digests/|#/incidents/|Reference )([0-9a-f]+)", sent["text"])[0]
+        page_id = re.findall(r"(?:\?[id]=|#/digests/|#/incidents/|Reference )([0-9a-f]+)", sent["text"])[0]
         method = "call" if sent["sid"].startswith("CA") else "sms"
         return Page(user, method, sent["at"], sent["text"], page_id, self.services_of(page_id, sent["text"]), sent)
 
@@ -130,7 +130,7 @@ def link_of(page: Page) -> str:
 
 def acknowledge_by_link(page: Page) -> Any:
     """Sends the same request as the button in the digest view, without a login."""
-    base, key = re.findall(rf"^(.*)#/digests/{page.id}\?key=(\w+)$", link_of(page))[0]
+    base, key = re.findall(rf"^(.*)\?d={page.id}\.(\w+)", link_of(page))[0]
     status, response = request(f"{base}api/v1/digests/{page.id}/ack", {"comment": ""}, headers={"Tocsin-Key": key}, timeout=60)
     assert status == 200, response
     return response

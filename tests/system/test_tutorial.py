@@ -10,7 +10,7 @@ from cluster import wait_for
 
 TUTORIAL = (Path(__file__).parents[2] / "docs/get-started.md").read_text()
 # The parts of the output that differ on every run.
-VARIABLE = [(r"\d{4}-\d\d-\d\dT[\d:.]+Z", "TIME"), (r"\d+ [A-Z][a-z]{2} \d\d:\d\d", "TIME"), (r"key=\w+…?", "key=KEY"),
+VARIABLE = [(r"\d{4}-\d\d-\d\dT[\d:.]+Z", "TIME"), (r"\d+ [A-Z][a-z]{2} \d\d:\d\d", "TIME"), (r"\?i=\w+\.\w+…?", "?i=LINK"),
             (r"\b[0-9a-f]{8,24}\b", "ID")]
 
 
@@ -33,7 +33,7 @@ def follow_tutorial(directory):
     try:
         for command, output in steps:
             if command.startswith("cat "):  # A reader is slower than the page, but this test is not.
-                wait_for("the page", 60, lambda command=command: "key=KEY" in run(command))
+                wait_for("the page", 60, lambda command=command: "?i=LINK" in run(command))
             assert run(command) == normalized(output), command
         assert run("demo/tocsinctl incidents list --state acknowledged").count("TestPage") == 1
         block = re.search(r"# prometheus.yml\n(.*?)```", TUTORIAL, re.DOTALL).group(1)

@@ -23,7 +23,7 @@ def test_the_files_are_small_and_name_no_host(tmp_path: Path) -> None:
                 found[path] = response.read()
             text = "" if path.endswith(".png") else found[path].decode()
             assert not re.search(r"""["'`(](https?:)?//\w|@import|url\(""", text.replace(SVG_NAMESPACE, "")), path
-            for name in re.findall(r'(?:(?:\bfrom |\bimport\(|\bsrc=|\bhref=)"(?:\./|web/)|"src": ")([\w.-]+)"', text):
+            for name in re.findall(r'(?:(?:\bfrom |\bimport\(|\bsrc=|\bhref=)"(?:\./|web/)|"src": ")([\w.-]+)["?]', text):
                 if f"/web/{name}" not in found and f"/web/{name}" not in asked:
                     asked.append(f"/web/{name}")
         assert len(found) > 10 and "/web/icon_512.png" in found

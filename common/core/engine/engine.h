@@ -269,6 +269,7 @@ struct engine_reply {
     bool more;
     /* If true, the daemon appends its database, HTTP, client and process metrics to the body. */
     bool io_metrics;
+    bool compress; /* If true, the daemon uses gzip for a client that accepts it. */
     /* If true, the engine has only authorized the request, and the daemon must serve it. */
     bool for_daemon;
 };

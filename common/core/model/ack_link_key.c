@@ -104,6 +104,45 @@ bool ack_link_allows_path(struct str path)
     return rest.n == 0 || (rest.p[0] == '/' && verb != NULL && verb->by_link);
 }
 
+struct str ack_link_quick(struct arena *a, struct str url, bool keep_fragment)
+{
+    struct str fragment = str_sub(url, str_find_char(url, '#'), url.n), rest = fragment, view, id;
+
+    rest = str_sub(rest, strlen("#/"), rest.n);
+    if (!str_contains(rest, STR("?" ACK_LINK_QUERY)) || !str_split(&rest, '/', &view) ||
+        view.n == 0 || !str_split(&rest, '?', &id))
+        return url;
+    return arena_fmt(a, STR_FMT "?%c=" STR_FMT "." STR_FMT STR_FMT,
+                     STR_ARG(str_sub(url, 0, url.n - fragment.n)), view.p[0], STR_ARG(id),
+                     STR_ARG(str_sub(rest, strlen(ACK_LINK_QUERY), rest.n)),
+                     STR_ARG(keep_fragment ? fragment : STR_EMPTY));
+}
+
+/* Returns the letters and digits at the start of the text. Mail and chat services add parameters.
+ */
+static struct str leading_word(struct str text)
+{
+    size_t n = 0;
+
+    while (n < text.n && ascii_is_alnum(text.p[n]))
+        n++;
+    return str_sub(text, 0, n);
+}
+
+bool ack_link_parse(struct str path, struct str query, struct ack_link *ret)
+{
+    bool is_digest = str_starts(query, STR("d="));
+
+    ret->at_edge = str_eq_c(path, ACK_LINK_PATH_PREFIX "/");
+    if ((!ret->at_edge && !str_eq_c(path, "/")) || (!is_digest && !str_starts(query, STR("i="))))
+        return false;
+    ret->is_pending = str_ends(query, STR(ACK_LINK_PENDING));
+    ret->view = is_digest ? "digests" : "incidents";
+    ret->id = leading_word(str_sub(query, 2, query.n));
+    ret->key = leading_word(str_sub(query, 3 + ret->id.n, query.n));
+    return ret->id.n == (is_digest ? DIGEST_ID_DIGITS : INCIDENT_ID_DIGITS) && ret->key.n > 0;
+}
+
 struct str ack_link_comment(struct arena *a, struct str comment)
 {
     return comment.n > 0 ? arena_fmt(a, STR_FMT " (via link)", STR_ARG(comment)) : STR("via link");

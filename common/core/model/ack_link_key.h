@@ -10,7 +10,7 @@
 #include "common/base/arena.h"
 #include "common/base/now.h"
 
-/* Request header that carries the key. A header is used because URLs end up in logs. */
+/* Request header that carries the key in API requests. */
 #define ACK_LINK_HEADER "Tocsin-Key"
 /* The daemon copies the key into engine_request.query, after this prefix. */
 #define ACK_LINK_QUERY "key="
@@ -35,6 +35,25 @@ enum ack_link_status {
  * key, allocated in the arena. */
 enum ack_link_status ack_link_check(struct arena *a, struct str secret, struct str incident,
                                     struct str key, struct now now, struct str *ret_user);
+
+/* A link has two forms. The full form, BASE/#/incidents/ID?key=KEY, works at every release. The
+ * quick form, BASE/?i=ID.KEY (?d= for a digest), lets the node respond with the summary, because
+ * browsers do not send fragments. */
+struct ack_link {
+    const char *view; /* "incidents" or "digests". */
+    struct str id, key;
+    bool at_edge;
+    bool is_pending; /* The link ends with ACK_LINK_PENDING. */
+};
+
+/* Added to a quick link after an acknowledgement that not all nodes have confirmed. */
+#define ACK_LINK_PENDING "&pending"
+
+/* Converts a link to the quick form, followed by the fragment if an older node may serve it. Any
+ * other URL is returned unchanged. */
+struct str ack_link_quick(struct arena *a, struct str url, bool keep_fragment);
+/* Returns false if the request is not for a quick link. */
+bool ack_link_parse(struct str path, struct str query, struct ack_link *ret);
 
 /* Error messages shown to the person who opened the link. */
 #define ACK_LINK_ERROR_INVALID \

@@ -8,6 +8,7 @@ enum capability {
     CAN_MANUAL_INCIDENTS = 4,
     CAN_OUTRANK = 8, /* A request outranks suppressions, and can raise the urgency. */
     CAN_PROBE = 16,  /* The node takes part in status checks. */
+    CAN_LINK_PAGE = 32,
 };
 
 struct json_object;

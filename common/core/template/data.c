@@ -1,5 +1,6 @@
 /* Builds Alertmanager's template data and implements its methods. */
 #include "common/core/template/data.h"
+#include "common/core/model/ack_link_key.h"
 
 #include "common/base/vec.h"
 #include "common/core/template/exec.h"
@@ -67,7 +68,7 @@ static struct tv incident_value(struct arena *a, const struct notice_page *p)
         sites[i] = tv_str(p->affected_sites[i]);
     f[0] = tv_str(p->incident);
     f[1] = tv_str(p->title);
-    f[2] = tv_str(p->url);
+    f[2] = tv_str(ack_link_quick(a, p->url, p->url_may_be_older));
     f[3] = tv_list(TVT_STRINGS, sites, p->affected_sites_n);
     f[4] = tv_str(p->team);
     f[5] = tv_str(p->severity);

@@ -269,6 +269,7 @@ static const struct notice *notice_of(const struct edge *e, const struct standby
     n->common_labels = notice_common_labels(v, n->alerts_n, a);
     n->common_annotations = notice_common_annotations(v, n->alerts_n, a);
     set_team_and_severity(s, i, n->common_labels, page, a);
+    page->url_may_be_older = edge_config(e)->federation->web_url.n > 0;
     page->url = standby_link_url(e, p->outgoing.config, p->receiver->name, "incidents",
                                  page->incident, now, a);
     if (p->repaged_wall_ms == 0)
@@ -320,6 +321,7 @@ static const struct notice *build_digest(void *e, struct outbox_message *const *
     ret = digest_notice(entries, n, is_unanswered ? digest_entry_of(e, &opener, a).page : NULL,
                         &recipient, &page, a);
     page->target = receiver;
+    page->url_may_be_older = edge_config(e)->federation->web_url.n > 0;
     page->url = standby_link_url(e, v[0]->config, receiver, "digests", page->incident, now, a);
     for (size_t k = 0; k < n + (page->digest->opener != NULL); k++) {
         struct standby_page *p = k < n ? page_of(v[k]) : &opener;

@@ -22,6 +22,7 @@
 #include "global/core/paging/pages.h"
 #include "global/core/paging/responders.h"
 #include "global/core/paging/targets.h"
+#include "global/core/replication/node_status.h"
 #include "global/core/sites/reported_alerts.h"
 
 #define PAGE_ALERTS_MAX 30 /* Limit per message. Further alerts are only counted. */
@@ -204,6 +205,7 @@ static const struct notice *build_notice(const struct global *g, const struct in
     const struct receiver *to = target_receiver(node_config(g), page->target, &person);
 
     page->url = link_url(g, "incidents", incident_id(i), person, a);
+    page->url_may_be_older = node_lacking(g, CAN_LINK_PAGE).n > 0;
     page->stores_keys = node_config(g)->secret.n > 0;
     set_time_zone(g, person, page, a);
     if (snooze != NULL)
@@ -436,6 +438,7 @@ const struct notice *digest_for_target(const struct global *g, struct digest_ent
         return ret;
     }
     page->url = link_url(g, "digests", page->incident, person, a);
+    page->url_may_be_older = node_lacking(g, CAN_LINK_PAGE).n > 0;
     page->ack_url = arena_fmt(a, "%s/api/v1/digests/" STR_FMT "/ack", node_context(g)->external_url,
                               STR_ARG(page->incident));
     return ret;

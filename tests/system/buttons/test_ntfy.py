@@ -65,7 +65,7 @@ def test_the_action_acknowledges_once(server, world):
     world.wait_paged("DiskFull")
     [action] = page["actions"]
     assert (page["priority"], action["label"]) == (5, "Acknowledge") and 'The "data" disk is <full>' in page["message"]
-    assert page["click"].startswith(f"{world.global_url('g1')}/#/incidents/{world.incident('DiskFull')['id']}?key=")
+    assert page["click"].startswith(f"{world.global_url('g1')}/?i={world.incident('DiskFull')['id']}.")
     for body, status in ((action["body"].replace('"ann"', '"bob"'), 401), ("[]", 400), (" " * 2000, 413)):
         assert tap({**action, "body": body}) == status
     assert world.incident("DiskFull")["state"] == "triggered"

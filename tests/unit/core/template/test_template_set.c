@@ -234,7 +234,7 @@ static void default_templates_accept_the_same_data_as_alertmanager(void **state)
 
 #define LINE "Severity: critical. Started 31 Dec 23:00 UTC."
 #define CPU "Cpu <a> warning"
-#define URL "http://g/#/incidents/a844?key=x"
+#define URL "http://g/?i=a844.x"
 
 static void page_shows_team_problem_and_sites(void **state)
 {

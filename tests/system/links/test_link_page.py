@@ -1,0 +1,139 @@
+"""The page that the link in a page opens, and how the other files of the web interface are served. The tests run in order."""
+import gzip
+import json
+import re
+import urllib.error
+import urllib.request
+
+import browser
+import pytest
+import web_checks
+from cluster import request, wait_for
+from link_world import SITE, LinkWorld
+
+HOSTILE = "<img src=x onerror=alert(1)> & '$' \"</main>"
+needs_browser = pytest.mark.skipif(bool(browser.missing), reason=browser.missing)
+
+
+@pytest.fixture(scope="module")
+def world(tmp_path_factory):
+    with LinkWorld(tmp_path_factory.mktemp("links")) as w:
+        w.fire("DiskFull", summary=HOSTILE)
+        w.link("/page", "?i=")
+        w.fire("Second", HOSTILE)
+        yield w
+
+
+@pytest.fixture(scope="module")
+def phone(tmp_path_factory):
+    screen = browser.Browser(str(tmp_path_factory.mktemp("browser")))
+    yield screen
+    screen.close()
+
+
+def fetch(url, post=False, **headers):
+    """Returns the status, the headers and the body as it was sent."""
+    r = urllib.request.Request(url, data=b"" if post else None, headers={k.replace("_", "-"): v for k, v in headers.items()})
+    try:
+        with urllib.request.urlopen(r, timeout=30) as response:
+            return response.status, response.headers, response.read()
+    except urllib.error.HTTPError as e:
+        return e.code, e.headers, e.read()
+
+
+def check_page(phone):
+    for dark in (False, True):
+        phone.emulate(360, 740, dark)
+        assert web_checks.accessibility(phone, thorough=True) == []
+    assert phone.run("return document.documentElement.scrollWidth <= innerWidth && !document.querySelector('img')")
+    assert phone.run("return getComputedStyle(document.body).maxWidth") != "none"  # The policy allows the style.
+
+
+def test_files_are_compressed_and_cached_under_their_hash(world):
+    for base in (world.url("g1"), world.url(f"{SITE}/e1") + "/act"):
+        _, headers, index = fetch(base + "/")
+        assert headers["Cache-Control"] == "no-cache" and "Content-Encoding" not in headers
+        imports = json.loads(re.search(rb'"importmap">(.*?)</script>', index)[1])["imports"]
+        for path in (imports["./web/tier.js"], imports["./web/ui.js"], re.search(rb'"(web/style.css[^"]*)', index)[1].decode()):
+            _, headers, body = fetch(f"{base}/{path.removeprefix('./')}", Accept_Encoding="br, gzip;q=0.5")
+            _, plain_headers, plain = fetch(f"{base}/{path.removeprefix('./')}0", Accept_Encoding="gzip;q=0")
+            assert "immutable" in headers["Cache-Control"] and headers["Vary"] == "Accept-Encoding"
+            assert plain_headers["Cache-Control"] == "no-cache"  # This hash belongs to another release.
+            assert (gzip.decompress(body) if headers["Content-Encoding"] else body) == plain
+        assert len(body) < len(plain) / 3
+        assert fetch(f"{base}/{path}", If_None_Match=headers["ETag"])[0] == 304
+
+
+def test_the_first_response_has_the_summary_and_changes_nothing(world):
+    link = world.link("/page", "?i=")
+    assert re.fullmatch(re.escape(world.url("g1")) + r"/\?i=[0-9a-f]{24}\.\w+", link)
+    status, headers, body = fetch(link + "&utm_source=mail")
+    assert status == 200 and headers["Cache-Control"] == "no-store" and headers["Referrer-Policy"] == "no-referrer"
+    assert b"<h1>DiskFull</h1>" in body and b"onerror" in body and b"<button" in body
+    assert not re.search(rb"<img|<script|stylesheet", body)
+    assert world.states()["DiskFull"] == "triggered"
+
+
+def test_a_wrong_key_shows_nothing_and_changes_nothing(world):
+    link = world.link("/page", "?i=")
+    for post in (False, True):
+        status, _, body = fetch(link[:-1], post)
+        assert status == 403 and b"Log in" in body and b"DiskFull" not in body
+    assert fetch(link.replace(world.url("g1"), world.url(f"{SITE}/e1")))[0] == 401
+    assert world.states()["DiskFull"] == "triggered"
+
+
+@needs_browser
+def test_the_link_in_a_webhook_keeps_its_form_and_opens_the_quick_page(world, phone):
+    link = world.link("/webhook", "/incidents/")
+    assert re.fullmatch(re.escape(world.url("g1")) + r"/#/incidents/[0-9a-f]{24}\?key=\w+", link)
+    phone.open(link, quick=True)
+    assert HOSTILE in phone.until("Details and more actions")
+    check_page(phone)
+    phone.click("#more")
+    phone.until("Snooze")
+
+
+@needs_browser
+def test_acknowledging_needs_no_javascript(world, phone):
+    phone.open(world.link("/page", "?i="))
+    x, y = phone.run("const box = document.getElementById('ack').getBoundingClientRect(); return [box.x + 9, box.y + 9]")
+    assert phone.run("return document.scripts.length") == 0
+    phone.cdp("Emulation.setScriptExecutionDisabled", value=True)
+    try:
+        for event in ("mousePressed", "mouseReleased"):  # The driver's own clicks need scripts.
+            phone.cdp("Input.dispatchMouseEvent", type=event, x=x, y=y, button="left", clickCount=1)
+        wait_for("the acknowledgement", 60, lambda: world.states()["DiskFull"] == "acknowledged")
+    finally:
+        phone.cdp("Emulation.setScriptExecutionDisabled", value=False)
+    phone.until("Acknowledged by ann")
+    check_page(phone)
+    assert b"Acknowledged by ann" in fetch(world.link("/page", "?i="))[2]
+    key = world.link("/page", "?i=").split(".")[-1]
+    with open(world.path("g1.log"), encoding="utf-8") as log:
+        text = log.read()
+    assert "action=incident.ack user=ann by=link" in text and key not in text
+
+
+@needs_browser
+def test_the_link_of_a_digest_acknowledges_its_incidents(world, phone):
+    phone.open(world.link("/page", "?d="))
+    assert HOSTILE in phone.until("Digest of 2 incidents")
+    check_page(phone)
+    phone.click("#ack")
+    wait_for("the acknowledgements", 60, lambda: set(world.states().values()) == {"acknowledged"})
+
+
+def test_the_link_in_a_standby_page_works_at_the_edge(world):
+    world.cut(SITE)
+    world.fire("Offline")
+    link = world.link("/standby", "/act/?i=")
+    assert b"<h1>Offline</h1>" in fetch(link)[2]
+    assert fetch(link[:-1], post=True)[0] == 403
+    assert b"Acknowledged by ann" in fetch(link, post=True, Origin="null")[2]
+    incidents = request(world.url(f"{SITE}/e1") + "/api/v1/incidents", user=world.edge_user)[1]["incidents"]
+    assert [i["acked_by"] for i in incidents if i["title"] == "Offline"] == ["ann"]
+
+    old = world.link("/page", "?i=")
+    wait_for("the warning", 60, lambda: b"Site fra1 is unreachable" in fetch(old)[2])
+    assert world.url(f"{SITE}/e1").encode() in fetch(old, post=True)[2]
