@@ -30,11 +30,6 @@ static struct tv receiver_text(struct arena *a, struct str name)
     return tv_str((struct str){.p = escaped, .n = n});
 }
 
-static struct tv status(bool resolved)
-{
-    return tv_str(resolved ? STR("resolved") : STR("firing"));
-}
-
 struct str data_status(const struct notice *n)
 {
     if (n->page != NULL && n->page->event != NOTICE_PAGE && n->page->event != NOTICE_REOPENED)
@@ -121,7 +116,7 @@ static struct tv alert_value(struct arena *a, const struct notice_alert *alert)
 {
     struct tv *f = ARENA_ARRAY(a, struct tv, DATA_ALERT_FIELDS);
 
-    f[0] = status(alert->resolved);
+    f[0] = tv_str(alert->resolved ? STR("resolved") : STR("firing"));
     f[1] = data_kv(a, alert->labels);
     f[2] = data_kv(a, alert->annotations);
     f[3] = tv_time(a, go_time_from_ms(alert->starts_wall_ms));
@@ -342,9 +337,8 @@ void data_string(struct buf *b, struct tv v)
 
 static int method_string(struct tv_call *c)
 {
-    struct buf b;
+    struct buf b = EXEC_BUF(c);
 
-    buf_init(&b, c->x->limits.output_bytes);
     data_string(&b, c->self);
     return exec_take_buf(c, &b, TVT_STRING);
 }

@@ -119,11 +119,6 @@ int exec_take_buf(struct tv_call *c, struct buf *b, enum tv_type type)
     return overflow ? tv_fail(c, "result is too long") : 0;
 }
 
-static void push_var(struct exec *x, struct str name, struct tv value)
-{
-    *VEC_PUSH(&x->vars) = (struct exec_var){.name = name, .value = value};
-}
-
 static int walk_if(struct exec *x, struct tv dot, const struct node *n)
 {
     size_t vars_n = x->vars.n;
@@ -234,7 +229,7 @@ static int run_tree(struct exec *x, const struct tree *tree, struct tv data)
 
     x->vars.v = NULL;
     x->vars.n = x->vars.cap = 0;
-    push_var(x, STR("$"), data);
+    *VEC_PUSH(&x->vars) = (struct exec_var){.name = STR("$"), .value = data};
     x->tree = tree;
     rc = walk_list(x, data, tree->root);
     x->tree = outer;
@@ -325,10 +320,9 @@ static int walk_list(struct exec *x, struct tv dot, const struct node_list *l)
 static int run(struct exec *x, const struct template *t, struct str *ret)
 {
     const struct template *outer = x->t;
-    struct buf out, *outer_out = x->out;
+    struct buf out = BUF_UP_TO(x->limits.output_bytes), *outer_out = x->out;
     int rc;
 
-    buf_init(&out, x->limits.output_bytes);
     x->t = t;
     x->out = &out;
     rc = run_tree(x, t->root, x->data);

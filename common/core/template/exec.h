@@ -86,6 +86,8 @@ struct exec {
 /* Copies the content of `b` into the arena as the call's result, a string of the given type, and
  * clears `b`. Fails if the buffer overflowed. */
 MUST_CHECK int exec_take_buf(struct tv_call *c, struct buf *b, enum tv_type type);
+/* Initializes a buffer for the result of a function. */
+#define EXEC_BUF(c) BUF_UP_TO((c)->x->limits.output_bytes)
 
 /* Returns an array in the arena with the `n` elements of `v` followed by the `more_n` elements of
  * `more`. It extends `v` in place if `g` has room for that. */

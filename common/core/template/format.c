@@ -5,6 +5,7 @@
 #include "common/base/text/float_text.h"
 #include "common/base/utf8.h"
 #include "common/core/template/data.h"
+#include "common/core/template/truncate.h"
 
 #include <math.h>
 
@@ -23,11 +24,6 @@ static void add_verb(struct buf *b, const struct verb *f, struct tv v, unsigned 
 static const struct verb plain = {.width = -1, .precision = -1, .rune = 'v'};
 
 /* --- numbers --- */
-
-static void add_exponent(struct buf *b, char letter, int e)
-{
-    buf_add_fmt(b, "%c%c%02d", letter, e < 0 ? '-' : '+', abs(e));
-}
 
 static bool add_special(struct buf *b, double v, bool plus)
 {
@@ -62,7 +58,7 @@ static void add_shortest(struct buf *b, double v, char letter)
         buf_add_char(b, '.');
         buf_add(b, digits + 1, n - 1);
     }
-    add_exponent(b, letter, point - 1);
+    buf_add_fmt(b, "%c%+03d", letter, point - 1);
 }
 
 void format_float(struct buf *b, double v)
@@ -248,14 +244,10 @@ static void add_float(struct buf *b, const struct verb *f, struct tv v, unsigned
 
 /* --- strings --- */
 
-static struct str first_runes(struct str s, int64_t n)
+/* Limits `s` to the precision of the verb, if it has one. */
+static struct str first_runes(const struct verb *f, struct str s)
 {
-    struct str rest = s;
-    uint32_t rune;
-
-    while (n-- > 0 && rest.n > 0)
-        rest = str_sub(rest, utf8_decode(rest, &rune), rest.n);
-    return str_sub(s, 0, s.n - rest.n);
+    return f->precision >= 0 ? str_sub(s, 0, runes_end(s, (size_t)f->precision)) : s;
 }
 
 static void add_hex(struct buf *b, const struct verb *f, struct str s)
@@ -307,9 +299,8 @@ static void add_ascii_quoted(struct buf *b, struct str s)
 static void add_string(struct buf *b, const struct verb *f, struct tv v, struct str s,
                        unsigned depth)
 {
-    struct buf text;
+    struct buf text CLEARED = BUF_UP_TO(b->max);
 
-    buf_init(&text, b->max);
     switch (f->rune) {
     case 'v':
         if (f->sharp) {
@@ -318,10 +309,10 @@ static void add_string(struct buf *b, const struct verb *f, struct tv v, struct 
         }
         __attribute__((fallthrough));
     case 's':
-        buf_add_str(&text, f->precision >= 0 ? first_runes(s, f->precision) : s);
+        buf_add_str(&text, first_runes(f, s));
         break;
     case 'q':
-        s = f->precision >= 0 ? first_runes(s, f->precision) : s;
+        s = first_runes(f, s);
         if (f->sharp && can_backquote(s))
             buf_add_fmt(&text, "`" STR_FMT "`", STR_ARG(s));
         else if (f->plus)
@@ -335,11 +326,9 @@ static void add_string(struct buf *b, const struct verb *f, struct tv v, struct 
         break;
     default:
         add_bad_verb(b, f, v, depth);
-        buf_clear(&text);
         return;
     }
     add_padded(b, f, buf_str(&text));
-    buf_clear(&text);
 }
 
 /* --- composites --- */
@@ -423,8 +412,6 @@ static void add_composite(struct buf *b, const struct verb *f, struct tv v, unsi
 
 static void add_verb(struct buf *b, const struct verb *f, struct tv v, unsigned depth)
 {
-    struct buf text;
-
     if (b->overflow || depth > VALUE_DEPTH_MAX)
         return;
     if (f->rune == 'T') {
@@ -433,15 +420,12 @@ static void add_verb(struct buf *b, const struct verb *f, struct tv v, unsigned 
     }
     if (f->rune < 0x80 && f->rune != 0 && strchr("vsqxX", (int)f->rune) != NULL &&
         !(f->rune == 'v' && f->sharp)) {
-        bool is;
+        struct buf text CLEARED = BUF_UP_TO(b->max);
 
-        buf_init(&text, b->max);
-        is = stringer(&text, v);
-        if (is)
+        if (stringer(&text, v)) {
             add_string(b, f, v, buf_str(&text), depth);
-        buf_clear(&text);
-        if (is)
             return;
+        }
     }
     switch (tv_kind(v)) {
     case TV_NONE:
@@ -595,26 +579,13 @@ static bool parse_width_or_precision(struct printf_state *p, int64_t *ret, bool 
 
 static void parse_flags(struct printf_state *p, struct verb *f)
 {
-    for (; p->format.n > 0; p->format = str_sub(p->format, 1, p->format.n)) {
-        switch (p->format.p[0]) {
-        case '#':
-            f->sharp = true;
-            continue;
-        case '0':
-            f->zero = true;
-            continue;
-        case '+':
-            f->plus = true;
-            continue;
-        case '-':
-            f->minus = true;
-            continue;
-        case ' ':
-            f->space = true;
-            continue;
-        default:
-            return;
-        }
+    for (; p->format.n > 0 && p->format.p[0] != '\0' && strchr("#0+- ", p->format.p[0]) != NULL;
+         p->format = str_sub(p->format, 1, p->format.n)) {
+        f->sharp |= p->format.p[0] == '#';
+        f->zero |= p->format.p[0] == '0';
+        f->plus |= p->format.p[0] == '+';
+        f->minus |= p->format.p[0] == '-';
+        f->space |= p->format.p[0] == ' ';
     }
 }
 

@@ -11,18 +11,14 @@
 #include "common/core/template/unicode.h"
 
 #include <math.h>
-
-static void call_buf(struct tv_call *c, struct buf *b)
-{
-    buf_init(b, c->x->limits.output_bytes);
-}
+#include <unicase.h>
+#include <unictype.h>
 
 static int map_runes(struct tv_call *c, uint32_t (*map)(uint32_t rune))
 {
     struct str s = c->args[0].s;
-    struct buf b;
+    struct buf b = EXEC_BUF(c);
 
-    call_buf(c, &b);
     while (s.n > 0) {
         uint32_t rune;
         size_t n = utf8_decode(s, &rune);
@@ -35,28 +31,27 @@ static int map_runes(struct tv_call *c, uint32_t (*map)(uint32_t rune))
 
 static int fn_to_upper(struct tv_call *c)
 {
-    return map_runes(c, unicode_upper);
+    return map_runes(c, uc_toupper);
 }
 
 static int fn_to_lower(struct tv_call *c)
 {
-    return map_runes(c, unicode_lower);
+    return map_runes(c, uc_tolower);
 }
 
 static int fn_title(struct tv_call *c)
 {
     struct str s = c->args[0].s;
     bool in_word = false; /* True once the current word's first letter has been capitalized. */
-    struct buf b;
+    struct buf b = EXEC_BUF(c);
 
-    call_buf(c, &b);
     while (s.n > 0) {
         uint32_t rune;
         size_t n = utf8_decode(s, &rune);
 
         s = str_sub(s, n, s.n);
-        if (unicode_cased(rune)) {
-            utf8_encode(&b, in_word ? unicode_lower(rune) : unicode_title(rune));
+        if (uc_is_property_cased(rune)) {
+            utf8_encode(&b, in_word ? uc_tolower(rune) : uc_totitle(rune));
             in_word = true;
         } else {
             utf8_encode(&b, rune);
@@ -68,28 +63,14 @@ static int fn_title(struct tv_call *c)
 
 static int fn_trim_space(struct tv_call *c)
 {
-    struct str s = c->args[0].s, rest = s;
-    size_t start = s.n, end = s.n;
-    uint32_t rune;
-
-    while (rest.n > 0) {
-        size_t at = (size_t)(rest.p - s.p), n = utf8_decode(rest, &rune);
-
-        if (!unicode_space(rune)) {
-            start = start == s.n ? at : start;
-            end = at + n;
-        }
-        rest = str_sub(rest, n, rest.n);
-    }
-    c->ret = tv_str(start == s.n ? STR_EMPTY : str_sub(s, start, end));
+    c->ret = tv_str(unicode_trim(c->args[0].s));
     return 0;
 }
 
 static int join(struct tv_call *c, struct str separator, struct tv list)
 {
-    struct buf b;
+    struct buf b = EXEC_BUF(c);
 
-    call_buf(c, &b);
     for (size_t i = 0; i < list.list.n && !b.overflow; i++) {
         if (i > 0)
             buf_add_str(&b, separator);
@@ -155,12 +136,11 @@ static int fn_re_replace_all(struct tv_call *c)
 {
     struct regex *r;
     struct err err = {0};
-    struct buf b;
+    struct buf b = EXEC_BUF(c);
 
     if (compile_regex(c, c->args[2].s, &r, &err) < 0)
         return tv_fail(c, "regexp: Compile(`" STR_FMT "`): error parsing regexp: %s",
                        STR_ARG(str_sub(c->args[0].s, 0, 200)), err.text);
-    call_buf(c, &b);
     regex_replace_all(r, c->args[2].s, c->args[1].s, &b);
     return exec_take_buf(c, &b, TVT_STRING);
 }
@@ -180,10 +160,9 @@ static int fn_safe_url(struct tv_call *c)
 static int fn_url_unescape(struct tv_call *c)
 {
     struct str s = c->args[0].s;
-    struct buf b;
+    struct buf b = EXEC_BUF(c);
     size_t error_offset;
 
-    call_buf(c, &b);
     if (url_unescape(&b, s, true, &error_offset))
         return exec_take_buf(c, &b, TVT_STRING);
     buf_clear(&b);
@@ -208,9 +187,8 @@ static int fn_route_labels(struct tv_call *c)
 
 static int fn_date(struct tv_call *c)
 {
-    struct buf b;
+    struct buf b = EXEC_BUF(c);
 
-    call_buf(c, &b);
     go_time_format(&b, c->args[0].s, *c->args[1].time);
     return exec_take_buf(c, &b, TVT_STRING);
 }
@@ -348,22 +326,20 @@ static void humanize(struct buf *b, double v)
 
 static int fn_humanize_duration(struct tv_call *c)
 {
-    struct buf b;
+    struct buf b = EXEC_BUF(c);
     double v = 0;
     int rc = to_float(c, c->args[0], &v);
 
     if (rc < 0)
         return rc;
-    call_buf(c, &b);
     humanize(&b, v);
     return exec_take_buf(c, &b, TVT_STRING);
 }
 
 static int fn_to_json(struct tv_call *c)
 {
-    struct buf b;
+    struct buf b = EXEC_BUF(c);
 
-    call_buf(c, &b);
     if (!format_json(&b, c->args[0])) {
         buf_clear(&b);
         return tv_fail(c, "json: unsupported value");
@@ -373,19 +349,17 @@ static int fn_to_json(struct tv_call *c)
 
 static int fn_base64_encode(struct tv_call *c)
 {
-    struct buf b;
+    struct buf b = EXEC_BUF(c);
 
-    call_buf(c, &b);
     base64_add(&b, c->args[0].s, true);
     return exec_take_buf(c, &b, TVT_STRING);
 }
 
 static int fn_base64_decode(struct tv_call *c)
 {
-    struct buf b;
+    struct buf b = EXEC_BUF(c);
     size_t error_offset;
 
-    call_buf(c, &b);
     if (base64_read(&b, c->args[0].s, true, &error_offset))
         return exec_take_buf(c, &b, TVT_STRING);
     buf_clear(&b);

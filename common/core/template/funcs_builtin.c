@@ -275,34 +275,26 @@ static int fn_slice(struct tv_call *c)
     return 0;
 }
 
-static void call_buf(struct tv_call *c, struct buf *b)
-{
-    buf_init(b, c->x->limits.output_bytes);
-}
-
 static int fn_print(struct tv_call *c)
 {
-    struct buf b;
+    struct buf b = EXEC_BUF(c);
 
-    call_buf(c, &b);
     format_print(&b, c->args, c->n);
     return exec_take_buf(c, &b, TVT_STRING);
 }
 
 static int fn_println(struct tv_call *c)
 {
-    struct buf b;
+    struct buf b = EXEC_BUF(c);
 
-    call_buf(c, &b);
     format_println(&b, c->args, c->n);
     return exec_take_buf(c, &b, TVT_STRING);
 }
 
 static int fn_printf(struct tv_call *c)
 {
-    struct buf b;
+    struct buf b = EXEC_BUF(c);
 
-    call_buf(c, &b);
     format_printf(&b, c->args[0].s, c->args + 1, c->n - 1);
     return exec_take_buf(c, &b, TVT_STRING);
 }
@@ -311,7 +303,6 @@ static int fn_printf(struct tv_call *c)
  * that a missing value becomes "<no value>". */
 static void escaper_text(struct tv_call *c, struct buf *b)
 {
-    call_buf(c, b);
     for (size_t i = 0; i < c->n; i++) {
         struct tv v = absent(c->args[i]) ? tv_str(STR("<no value>")) : c->args[i];
 
@@ -324,46 +315,29 @@ static void escaper_text(struct tv_call *c, struct buf *b)
 
 static int fn_html(struct tv_call *c)
 {
-    struct buf text, b;
+    static const char *const escapes[] = {
+        ['<'] = "&lt;",  ['>'] = "&gt;",   ['&'] = "&amp;",
+        ['"'] = "&#34;", ['\''] = "&#39;", ['\0'] = "\xef\xbf\xbd"};
+    struct buf text CLEARED = EXEC_BUF(c), b = EXEC_BUF(c);
 
     escaper_text(c, &text);
-    call_buf(c, &b);
     for (size_t i = 0; i < text.n; i++) {
-        switch (text.p[i]) {
-        case '<':
-            buf_add_str(&b, STR("&lt;"));
-            break;
-        case '>':
-            buf_add_str(&b, STR("&gt;"));
-            break;
-        case '&':
-            buf_add_str(&b, STR("&amp;"));
-            break;
-        case '"':
-            buf_add_str(&b, STR("&#34;"));
-            break;
-        case '\'':
-            buf_add_str(&b, STR("&#39;"));
-            break;
-        case '\0':
-            buf_add_str(&b, STR("\xef\xbf\xbd"));
-            break;
-        default:
+        unsigned char ch = (unsigned char)text.p[i];
+
+        if (ch < ARRAY_SIZE(escapes) && escapes[ch] != NULL)
+            buf_add_str(&b, str_from(escapes[ch]));
+        else
             buf_add_char(&b, text.p[i]);
-            break;
-        }
     }
-    buf_clear(&text);
     return exec_take_buf(c, &b, TVT_STRING);
 }
 
 static int fn_js(struct tv_call *c)
 {
-    struct buf text, b;
+    struct buf text CLEARED = EXEC_BUF(c), b = EXEC_BUF(c);
     struct str s;
 
     escaper_text(c, &text);
-    call_buf(c, &b);
     for (s = buf_str(&text); s.n > 0;) {
         uint32_t rune;
         size_t n = utf8_decode(s, &rune);
@@ -377,18 +351,15 @@ static int fn_js(struct tv_call *c)
             buf_add(&b, s.p, n);
         s = str_sub(s, n, s.n);
     }
-    buf_clear(&text);
     return exec_take_buf(c, &b, TVT_STRING);
 }
 
 static int fn_urlquery(struct tv_call *c)
 {
-    struct buf text, b;
+    struct buf text CLEARED = EXEC_BUF(c), b = EXEC_BUF(c);
 
     escaper_text(c, &text);
-    call_buf(c, &b);
     url_escape(&b, buf_str(&text), " ");
-    buf_clear(&text);
     return exec_take_buf(c, &b, TVT_STRING);
 }
 

@@ -1,6 +1,7 @@
 #include "common/core/template/gotime.h"
 
 #include "common/base/ascii_and_encodings.h"
+#include "common/base/text/search.h"
 #include "common/base/text/time_text.h"
 
 #define NS_PER_S INT64_C(1000000000)
@@ -248,19 +249,21 @@ static void add_fraction(struct buf *b, int32_t nsec, struct str layout, bool tr
 
 static void add_zone(struct buf *b, struct go_time t)
 {
-    if (t.zone.n > 0) {
+    if (t.zone.n > 0)
         buf_add_str(b, t.zone);
-        return;
-    }
-    buf_add_fmt(b, "%c%02d", t.offset_s < 0 ? '-' : '+', abs(t.offset_s) / 3600);
-    buf_add_fmt(b, "%02d", abs(t.offset_s) / 60 % 60);
+    else
+        add_offset(b, t.offset_s, &(struct item){.e = E_OFFSET});
+}
+
+/* Pads the number to the width of its layout element, such as "2", "02" or "_2". */
+static void add_number(struct buf *b, struct str element, int v)
+{
+    buf_add_fmt(b, element.p[0] == '_' ? "%*d" : "%0*d", (int)element.n, v);
 }
 
 static void add_item(struct buf *b, const struct item *item, struct str text, struct go_time t,
                      const struct go_civil *c)
 {
-    int hour12 = c->hour % 12 == 0 ? 12 : c->hour % 12;
-
     switch (item->e) {
     case E_LITERAL:
         buf_add_str(b, text);
@@ -272,10 +275,8 @@ static void add_item(struct buf *b, const struct item *item, struct str text, st
         buf_add_fmt(b, "%.3s", months[c->month - 1]);
         break;
     case E_NUM_MONTH:
-        buf_add_fmt(b, "%d", c->month);
-        break;
     case E_ZERO_MONTH:
-        buf_add_fmt(b, "%02d", c->month);
+        add_number(b, text, c->month);
         break;
     case E_LONG_WEEKDAY:
         buf_add_fmt(b, "%s", weekdays[c->weekday]);
@@ -284,40 +285,28 @@ static void add_item(struct buf *b, const struct item *item, struct str text, st
         buf_add_fmt(b, "%.3s", weekdays[c->weekday]);
         break;
     case E_DAY:
-        buf_add_fmt(b, "%d", c->day);
-        break;
     case E_UNDER_DAY:
-        buf_add_fmt(b, "%2d", c->day);
-        break;
     case E_ZERO_DAY:
-        buf_add_fmt(b, "%02d", c->day);
+        add_number(b, text, c->day);
         break;
     case E_UNDER_YEARDAY:
-        buf_add_fmt(b, "%3d", c->yearday);
-        break;
     case E_ZERO_YEARDAY:
-        buf_add_fmt(b, "%03d", c->yearday);
+        add_number(b, text, c->yearday);
         break;
     case E_HOUR:
-        buf_add_fmt(b, "%02d", c->hour);
+        add_number(b, text, c->hour);
         break;
     case E_HOUR12:
-        buf_add_fmt(b, "%d", hour12);
-        break;
     case E_ZERO_HOUR12:
-        buf_add_fmt(b, "%02d", hour12);
+        add_number(b, text, c->hour % 12 == 0 ? 12 : c->hour % 12);
         break;
     case E_MINUTE:
-        buf_add_fmt(b, "%d", c->minute);
-        break;
     case E_ZERO_MINUTE:
-        buf_add_fmt(b, "%02d", c->minute);
+        add_number(b, text, c->minute);
         break;
     case E_SECOND:
-        buf_add_fmt(b, "%d", c->second);
-        break;
     case E_ZERO_SECOND:
-        buf_add_fmt(b, "%02d", c->second);
+        add_number(b, text, c->second);
         break;
     case E_LONG_YEAR:
         if (c->year < 0)
@@ -533,7 +522,7 @@ static bool parse_name(struct str *s, const char *const *names, size_t n, size_t
 
         if (cut > 0)
             name = str_sub(name, 0, cut);
-        if (s->n >= name.n && str_eq_nocase(str_sub(*s, 0, name.n), name)) {
+        if (str_starts_nocase(*s, name)) {
             *s = str_sub(*s, name.n, s->n);
             *ret = (int64_t)i;
             return true;

@@ -141,15 +141,12 @@ const struct tv_func *html_escaper(enum html_escaper e);
 
 /* Functions shared by the HTML, JavaScript and CSS escapers. */
 void html_css_decode(struct buf *b, struct str s); /* Appends `s` with its CSS escapes decoded. */
-/* Returns the arguments of an escaper call as one string, using `scratch` as storage if necessary.
- * *ret_mark is TVT_HTML or TVT_URL if the argument is marked as safe, and TVT_STRING otherwise. */
-struct str html_call_text(struct tv_call *c, struct buf *scratch, enum tv_type *ret_mark);
 int html_escape_js_value(struct tv_call *c);
-int html_escape_js_string(struct tv_call *c);
-int html_escape_js_tmpl(struct tv_call *c);
-int html_escape_js_regexp(struct tv_call *c);
-int html_escape_css_string(struct tv_call *c);
-int html_escape_css_value(struct tv_call *c);
+void html_add_js_string(struct buf *b, struct str s, enum tv_type mark);
+void html_add_js_tmpl(struct buf *b, struct str s, enum tv_type mark);
+void html_add_js_regexp(struct buf *b, struct str s, enum tv_type mark);
+void html_add_css_string(struct buf *b, struct str s, enum tv_type mark);
+void html_add_css_value(struct buf *b, struct str s, enum tv_type mark);
 
 /* --- whole templates --- */
 

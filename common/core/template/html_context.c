@@ -2,6 +2,7 @@
 #include "common/core/template/html.h"
 
 #include "common/base/ascii_and_encodings.h"
+#include "common/base/text/search.h"
 
 bool html_ctx_eq(const struct html_ctx *a, const struct html_ctx *b)
 {
@@ -136,33 +137,17 @@ void html_ctx_describe(struct buf *b, const struct html_ctx *c)
 
 /* --- attributes --- */
 
-static bool listed(struct str name, const char *const *v)
-{
-    for (; *v != NULL; v++) {
-        if (str_eq_c(name, *v))
-            return true;
-    }
-    return false;
-}
-
 static enum html_attr kind_of_lower(struct str name)
 {
-    static const char *const urls[] = {"action",   "archive", "background", "cite",       "classid",
-                                       "codebase", "data",    "href",       "formaction", "icon",
-                                       "src",      "usemap",  "longdesc",   "manifest",   "poster",
-                                       "profile",  "xmlns",   NULL};
-    /* These attributes change how other content is interpreted, or what data is sent where. */
-    static const char *const unsafe[] = {
-        "accept-charset", "async",      "challenge", "charset",  "content",
-        "crossorigin",    "defer",      "enctype",   "form",     "formenctype",
-        "formmethod",     "http-equiv", "keytype",   "language", "method",
-        "formnovalidate", "novalidate", "pattern",   "rel",      "sandbox",
-        "srcdoc",         "type",       "value",     NULL};
-    static const struct str hints[] = {STR_INIT("src"), STR_INIT("uri"), STR_INIT("url")};
-
-    if (listed(name, urls))
+    if (STR_IS_ONE_OF(name, "action", "archive", "background", "cite", "classid", "codebase",
+                      "data", "href", "formaction", "icon", "src", "usemap", "longdesc", "manifest",
+                      "poster", "profile", "xmlns"))
         return ATTR_URL;
-    if (listed(name, unsafe))
+    /* These attributes change how other content is interpreted, or what data is sent where. */
+    if (STR_IS_ONE_OF(name, "accept-charset", "async", "challenge", "charset", "content",
+                      "crossorigin", "defer", "enctype", "form", "formenctype", "formmethod",
+                      "http-equiv", "keytype", "language", "method", "formnovalidate", "novalidate",
+                      "pattern", "rel", "sandbox", "srcdoc", "type", "value"))
         return ATTR_UNSAFE;
     if (str_eq_c(name, "srcset"))
         return ATTR_SRCSET;
@@ -172,16 +157,14 @@ static enum html_attr kind_of_lower(struct str name)
         return ATTR_PLAIN;
     if (str_starts(name, STR("on")))
         return ATTR_JS;
-    for (size_t i = 0; i < ARRAY_SIZE(hints); i++) {
-        if (str_contains(name, hints[i]))
-            return ATTR_URL;
-    }
+    if (str_contains(name, STR("src")) || str_contains(name, STR("uri")) ||
+        str_contains(name, STR("url")))
+        return ATTR_URL;
     return ATTR_PLAIN;
 }
 
 enum html_attr html_attr_kind(struct str name)
 {
-    enum html_attr kind;
     struct buf lower CLEARED = BUF_EMPTY;
     struct str s;
     size_t colon;
@@ -196,6 +179,5 @@ enum html_attr html_attr_kind(struct str name)
         s = STR("xmlns");
     else if (colon < s.n)
         s = str_sub(s, colon + 1, s.n);
-    kind = kind_of_lower(s);
-    return kind;
+    return kind_of_lower(s);
 }

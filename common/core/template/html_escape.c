@@ -4,6 +4,7 @@
 #include "common/core/template/html.h"
 
 #include "common/base/ascii_and_encodings.h"
+#include "common/base/text/search.h"
 #include "common/base/utf8.h"
 
 #define UNSAFE_PLACEHOLDER "ZgotmplZ" /* The placeholder that Go uses for an unsafe value. */
@@ -56,12 +57,13 @@ static void substitute_nospace(struct buf *b, struct str s, substitutes table)
     }
 }
 
-struct str html_call_text(struct tv_call *c, struct buf *scratch, enum tv_type *ret_mark)
+/* Returns the arguments of an escaper call as one string, using `scratch` as storage if necessary.
+ * *ret_mark is TVT_HTML or TVT_URL if the argument is marked as safe, and TVT_STRING otherwise. */
+static struct str call_text(struct tv_call *c, struct buf *scratch, enum tv_type *ret_mark)
 {
     struct tv *some = ARENA_ARRAY(c->arena, struct tv, c->n);
     size_t n = 0;
 
-    buf_init(scratch, c->x->limits.output_bytes);
     *ret_mark = TVT_STRING;
     for (size_t i = 0; i < c->n; i++) {
         enum tv_kind kind = tv_kind(c->args[i]);
@@ -84,15 +86,12 @@ typedef void (*append_fn)(struct buf *b, struct str s, enum tv_type mark);
 
 static int escape(struct tv_call *c, append_fn append)
 {
+    struct buf scratch CLEARED = EXEC_BUF(c), b = EXEC_BUF(c);
     enum tv_type mark;
-    struct buf scratch, b;
-    struct str text = html_call_text(c, &scratch, &mark);
-    bool overflow = scratch.overflow;
+    struct str text = call_text(c, &scratch, &mark);
 
-    buf_init(&b, c->x->limits.output_bytes);
     append(&b, text, mark);
-    b.overflow = b.overflow || overflow;
-    buf_clear(&scratch);
+    b.overflow = b.overflow || scratch.overflow;
     return exec_take_buf(c, &b, TVT_STRING);
 }
 
@@ -111,15 +110,13 @@ static void add_rcdata(struct buf *b, struct str s, enum tv_type mark)
 
 static void add_stripped(struct buf *b, struct str html, substitutes table, bool nospace)
 {
-    struct buf bare;
+    struct buf bare CLEARED = BUF_UP_TO(b->max);
 
-    buf_init(&bare, b->max);
     html_strip_tags(&bare, html);
     if (nospace)
         substitute_nospace(b, buf_str(&bare), table);
     else
         substitute(b, buf_str(&bare), table);
-    buf_clear(&bare);
 }
 
 static void add_attr(struct buf *b, struct str s, enum tv_type mark)
@@ -143,11 +140,10 @@ static void add_nospace(struct buf *b, struct str s, enum tv_type mark)
         buf_add_str(b, STR(UNSAFE_PLACEHOLDER));
 }
 
-static void add_name(struct buf *b, struct str s, enum tv_type mark)
+static void add_name(struct buf *b, struct str s, enum tv_type mark UNUSED)
 {
     bool good = s.n > 0 && html_attr_kind(s) == ATTR_PLAIN;
 
-    (void)mark;
     for (size_t i = 0; i < s.n; i++)
         good = good && ascii_is_alnum(s.p[i]);
     if (!good)
@@ -164,8 +160,7 @@ static bool is_safe_url(struct str s)
     struct str scheme = str_sub(s, 0, colon);
 
     return colon == s.n || str_find_char(scheme, '/') < scheme.n ||
-           str_eq_nocase(scheme, STR("http")) || str_eq_nocase(scheme, STR("https")) ||
-           str_eq_nocase(scheme, STR("mailto"));
+           STR_IS_ONE_OF_NOCASE(scheme, "http", "https", "mailto");
 }
 
 static void add_percent(struct buf *b, struct str s, bool whole)
@@ -190,9 +185,8 @@ static void add_filtered_url(struct buf *b, struct str s, enum tv_type mark)
     buf_add_str(b, mark == TVT_URL || is_safe_url(s) ? s : STR("#" UNSAFE_PLACEHOLDER));
 }
 
-static void add_normal_url(struct buf *b, struct str s, enum tv_type mark)
+static void add_normal_url(struct buf *b, struct str s, enum tv_type mark UNUSED)
 {
-    (void)mark;
     add_percent(b, s, true);
 }
 
@@ -266,6 +260,11 @@ ESCAPER(escape_url_filter, add_filtered_url)
 ESCAPER(escape_url_normalize, add_normal_url)
 ESCAPER(escape_url, add_url)
 ESCAPER(escape_srcset, add_srcset)
+ESCAPER(escape_css_string, html_add_css_string)
+ESCAPER(escape_css_value, html_add_css_value)
+ESCAPER(escape_js_string, html_add_js_string)
+ESCAPER(escape_js_tmpl, html_add_js_tmpl)
+ESCAPER(escape_js_regexp, html_add_js_regexp)
 
 static int escape_drop(struct tv_call *c)
 {
@@ -275,9 +274,8 @@ static int escape_drop(struct tv_call *c)
 
 static int escape_print(struct tv_call *c)
 {
-    struct buf b;
+    struct buf b = EXEC_BUF(c);
 
-    buf_init(&b, c->x->limits.output_bytes);
     format_print(&b, c->args, c->n);
     return exec_take_buf(c, &b, TVT_STRING);
 }
@@ -296,12 +294,12 @@ const struct tv_func *html_escaper(enum html_escaper e)
         ROW(ESCAPE_URL_NORMALIZE, "normalizeURL", escape_url_normalize),
         ROW(ESCAPE_URL, "escapeURL", escape_url),
         ROW(ESCAPE_SRCSET, "filterSrcset", escape_srcset),
-        ROW(ESCAPE_CSS_STRING, "escapeCSS", html_escape_css_string),
-        ROW(ESCAPE_CSS_VALUE, "filterCSS", html_escape_css_value),
+        ROW(ESCAPE_CSS_STRING, "escapeCSS", escape_css_string),
+        ROW(ESCAPE_CSS_VALUE, "filterCSS", escape_css_value),
         ROW(ESCAPE_JS_VALUE, "jsValue", html_escape_js_value),
-        ROW(ESCAPE_JS_STRING, "escapeJSString", html_escape_js_string),
-        ROW(ESCAPE_JS_TMPL, "escapeJSTemplate", html_escape_js_tmpl),
-        ROW(ESCAPE_JS_REGEXP, "escapeJSRegexp", html_escape_js_regexp),
+        ROW(ESCAPE_JS_STRING, "escapeJSString", escape_js_string),
+        ROW(ESCAPE_JS_TMPL, "escapeJSTemplate", escape_js_tmpl),
+        ROW(ESCAPE_JS_REGEXP, "escapeJSRegexp", escape_js_regexp),
         ROW(ESCAPE_DROP, "dropInComment", escape_drop),
         ROW(ESCAPE_PRINT, "printArguments", escape_print),
     };

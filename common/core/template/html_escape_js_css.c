@@ -1,22 +1,15 @@
 /* Implements the escapers for JavaScript and CSS (see html.h). */
-#include "common/core/template/data.h"
 #include "common/core/template/exec.h"
 #include "common/core/template/format.h"
 #include "common/core/template/html.h"
 
 #include "common/base/ascii_and_encodings.h"
 #include "common/base/utf8.h"
-
-#include <stdio.h>
+#include "common/core/template/html_scan.h"
 
 #define UNSAFE_PLACEHOLDER "ZgotmplZ"
 
 /* --- JavaScript --- */
-
-static bool is_ident(char ch)
-{
-    return ascii_is_alnum(ch) || ch == '_' || ch == '$' || (unsigned char)ch >= 0x80;
-}
 
 /* Returns true for types that have a String method in Go but no custom JSON encoding. Their values
  * appear in JavaScript as strings. */
@@ -28,14 +21,10 @@ static bool is_stringer(enum tv_type type)
 
 int html_escape_js_value(struct tv_call *c)
 {
-    size_t limit = c->x->limits.output_bytes;
     struct tv v = c->n == 1 ? c->args[0] : tv_str(STR_EMPTY);
-    struct buf text, json, b;
-    bool good, pad, overflow;
+    struct buf text CLEARED = EXEC_BUF(c), json CLEARED = EXEC_BUF(c), b = EXEC_BUF(c);
+    bool good, pad;
 
-    buf_init(&text, limit);
-    buf_init(&json, limit);
-    buf_init(&b, limit);
     if (c->n > 1)
         format_print(&text, c->args, c->n);
     else if (is_stringer(v.type))
@@ -43,29 +32,20 @@ int html_escape_js_value(struct tv_call *c)
     if (c->n > 1 || is_stringer(v.type))
         v = tv_str(buf_str(&text));
     good = format_json(&json, v) && json.n > 0;
-    pad = good && (is_ident(json.p[0]) || is_ident(json.p[json.n - 1]));
+    pad = good && (scan_is_ident(json.p[0]) || scan_is_ident(json.p[json.n - 1]));
     if (!good) /* The leading space stops a preceding "/" from forming a line comment. */
         buf_add_str(&b, STR(" /* error */null "));
     else
         buf_add_fmt(&b, "%s" STR_FMT "%s", pad ? " " : "", STR_ARG(buf_str(&json)), pad ? " " : "");
-    overflow = text.overflow || json.overflow;
-    b.overflow = b.overflow || overflow;
-    buf_clear(&text);
-    buf_clear(&json);
+    b.overflow = b.overflow || text.overflow || json.overflow;
     return exec_take_buf(c, &b, TVT_STRING);
 }
 
 /* Escapes a value for a JavaScript literal. Control characters and the characters in `as_code`,
  * which could end the literal or the script, are written as escape sequences such as \u003c.
  * Characters in `backslashed` get a backslash. */
-static int escape_js(struct tv_call *c, const char *as_code, const char *backslashed)
+static void escape_js(struct buf *b, struct str s, const char *as_code, const char *backslashed)
 {
-    enum tv_type mark;
-    struct buf scratch, b;
-    struct str s = html_call_text(c, &scratch, &mark);
-    bool overflow = scratch.overflow;
-
-    buf_init(&b, c->x->limits.output_bytes);
     while (s.n > 0) {
         static const char *const short_forms[] = {
             ['\t'] = "\\t", ['\n'] = "\\n", ['\f'] = "\\f", ['\r'] = "\\r"};
@@ -74,47 +54,37 @@ static int escape_js(struct tv_call *c, const char *as_code, const char *backsla
         bool ascii = rune > 0 && rune < 0x80;
 
         if (rune < ARRAY_SIZE(short_forms) && short_forms[rune] != NULL)
-            buf_add_str(&b, str_from(short_forms[rune]));
+            buf_add_str(b, str_from(short_forms[rune]));
         else if (rune < 0x20 || rune == 0x2028 || rune == 0x2029 ||
                  (ascii && strchr(as_code, (int)rune) != NULL))
-            buf_add_fmt(&b, "\\u%04x", rune);
+            buf_add_fmt(b, "\\u%04x", rune);
         else if (ascii && strchr(backslashed, (int)rune) != NULL)
-            buf_add_fmt(&b, "\\%c", (char)rune);
+            buf_add_fmt(b, "\\%c", (char)rune);
         else
-            buf_add(&b, s.p, n);
+            buf_add(b, s.p, n);
         s = str_sub(s, n, s.n);
     }
-    b.overflow = b.overflow || overflow;
-    buf_clear(&scratch);
-    return exec_take_buf(c, &b, TVT_STRING);
 }
 
-int html_escape_js_string(struct tv_call *c)
+void html_add_js_string(struct buf *b, struct str s, enum tv_type mark UNUSED)
 {
-    return escape_js(c, "\"'`&+<>", "/\\");
+    escape_js(b, s, "\"'`&+<>", "/\\");
 }
 
-int html_escape_js_tmpl(struct tv_call *c)
+void html_add_js_tmpl(struct buf *b, struct str s, enum tv_type mark UNUSED)
 {
-    return escape_js(c, "\"'`&+<>${}", "/\\");
+    escape_js(b, s, "\"'`&+<>${}", "/\\");
 }
 
-int html_escape_js_regexp(struct tv_call *c)
+void html_add_js_regexp(struct buf *b, struct str s, enum tv_type mark UNUSED)
 {
-    int rc = escape_js(c, "\"'`&+<>", "/\\$()*-.?[]^{|}");
-
     /* An empty regular expression would read "//", which starts a comment. */
-    if (rc == 0 && c->ret.s.n == 0)
-        c->ret = tv_str(STR("(?:)"));
-    return rc;
+    if (s.n == 0)
+        buf_add_str(b, STR("(?:)"));
+    escape_js(b, s, "\"'`&+<>", "/\\$()*-.?[]^{|}");
 }
 
 /* --- CSS --- */
-
-static bool is_css_name(char ch)
-{
-    return ascii_is_alnum(ch) || ch == '-' || ch == '_' || (unsigned char)ch >= 0x80;
-}
 
 /* Decodes the CSS escape that starts at index `i`, after the backslash, and returns the index of
  * its end. An escape is either up to six hex digits and an optional white space character, or any
@@ -155,70 +125,51 @@ void html_css_decode(struct buf *b, struct str s)
     }
 }
 
-int html_escape_css_string(struct tv_call *c)
+void html_add_css_string(struct buf *b, struct str s, enum tv_type mark UNUSED)
 {
     static const char special[] = "\t\n\f\r\"&'()+/:;<>\\{}";
-    enum tv_type mark;
-    struct buf scratch, b;
-    struct str s = html_call_text(c, &scratch, &mark);
-    bool overflow = scratch.overflow;
 
-    buf_init(&b, c->x->limits.output_bytes);
     for (size_t i = 0; i < s.n; i++) {
         char ch = s.p[i];
 
         if (ch != '\0' && strchr(special, ch) == NULL) {
-            buf_add_char(&b, ch);
+            buf_add_char(b, ch);
         } else if (ch == '\\') {
-            buf_add_str(&b, STR("\\\\"));
+            buf_add_str(b, STR("\\\\"));
         } else {
             /* End the hex escape with a space if the next character could be read as part of it. */
-            buf_add_fmt(&b, "\\%x", (unsigned char)ch);
+            buf_add_fmt(b, "\\%x", (unsigned char)ch);
             if (i + 1 == s.n || hex_digit(s.p[i + 1]) >= 0 || ascii_is_space(s.p[i + 1]))
-                buf_add_char(&b, ' ');
+                buf_add_char(b, ' ');
         }
     }
-    b.overflow = b.overflow || overflow;
-    buf_clear(&scratch);
-    return exec_take_buf(c, &b, TVT_STRING);
 }
 
 /* Returns true if `s` contains only CSS words and numbers, and nothing that could end the value,
  * start another one or execute code. */
 static bool is_safe_css(struct str s)
 {
-    struct buf word; /* The letters, digits and underscores of `s`, in lowercase. */
+    /* The letters, digits and underscores of `s`, in lowercase. */
+    struct buf word CLEARED = BUF_EMPTY;
     bool good = true;
 
-    buf_init(&word, 0);
     for (size_t i = 0; good && i < s.n; i++) {
         char ch = s.p[i];
 
         good = ch != '\0' && strchr("\"'()/;@[\\]`{}<>", ch) == NULL &&
                !(ch == '-' && i > 0 && s.p[i - 1] == '-');
-        if ((unsigned char)ch < 0x80 && ch != '-' && is_css_name(ch))
+        if ((unsigned char)ch < 0x80 && ch != '-' && scan_is_css_name(ch))
             buf_add_char(&word, ascii_lower(ch));
     }
-    good = good && !str_contains(buf_str(&word), STR("expression")) &&
+    return good && !str_contains(buf_str(&word), STR("expression")) &&
            !str_contains(buf_str(&word), STR("mozbinding"));
-    buf_clear(&word);
-    return good;
 }
 
-int html_escape_css_value(struct tv_call *c)
+void html_add_css_value(struct buf *b, struct str s, enum tv_type mark UNUSED)
 {
-    enum tv_type mark;
-    struct buf scratch, b;
-    struct str s = html_call_text(c, &scratch, &mark);
-    bool overflow = scratch.overflow;
-
-    buf_init(&b, c->x->limits.output_bytes);
-    html_css_decode(&b, s);
-    if (!is_safe_css(buf_str(&b))) {
-        buf_reset(&b);
-        buf_add_str(&b, STR(UNSAFE_PLACEHOLDER));
+    html_css_decode(b, s);
+    if (!is_safe_css(buf_str(b))) {
+        buf_reset(b);
+        buf_add_str(b, STR(UNSAFE_PLACEHOLDER));
     }
-    b.overflow = b.overflow || overflow;
-    buf_clear(&scratch);
-    return exec_take_buf(c, &b, TVT_STRING);
 }

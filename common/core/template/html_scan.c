@@ -1,6 +1,7 @@
 #include "common/core/template/html_scan.h"
 
 #include "common/base/ascii_and_encodings.h"
+#include "common/base/text/search.h"
 #include "common/core/template/html_entity.h"
 
 #include <stdio.h>
@@ -28,11 +29,6 @@ void scan_put(struct scanner *s, struct str text)
         put_text(s, text);
 }
 
-bool scan_is_space(char ch)
-{
-    return ch == ' ' || ch == '\t' || ch == '\n' || ch == '\f' || ch == '\r';
-}
-
 size_t scan_find_any(struct str text, size_t from, const char *chars)
 {
     while (from < text.n && (text.p[from] == '\0' || strchr(chars, text.p[from]) == NULL))
@@ -40,14 +36,9 @@ size_t scan_find_any(struct str text, size_t from, const char *chars)
     return from;
 }
 
-bool scan_starts_nocase(struct str text, struct str prefix)
-{
-    return text.n >= prefix.n && str_eq_nocase(str_sub(text, 0, prefix.n), prefix);
-}
-
 static size_t skip_space(struct str text, size_t i)
 {
-    while (i < text.n && scan_is_space(text.p[i]))
+    while (i < text.n && ascii_is_space(text.p[i]))
         i++;
     return i;
 }
@@ -107,10 +98,9 @@ static bool could_become_special(struct str name)
     bool could = false;
 
     for (size_t i = 1; i < ARRAY_SIZE(elements); i++)
-        could =
-            could || (name.n < elements[i].name.n && scan_starts_nocase(elements[i].name, name));
+        could = could || (name.n < elements[i].name.n && str_starts_nocase(elements[i].name, name));
     for (size_t i = 0; i < ARRAY_SIZE(others); i++)
-        could = could || (name.n < others[i].n && scan_starts_nocase(others[i], name));
+        could = could || (name.n < others[i].n && str_starts_nocase(others[i], name));
     return could;
 }
 
@@ -137,7 +127,7 @@ static size_t step_text(struct scanner *s, struct str text)
                 s->c->element = ELEMENT_UNSURE;
             return end;
         }
-        if (scan_starts_nocase(str_sub(text, lt, text.n), STR("<!doctype")))
+        if (str_starts_nocase(str_sub(text, lt, text.n), STR("<!doctype")))
             scan_put(s, STR("<"));
         else
             put_lone_lt(s);
@@ -185,7 +175,7 @@ static size_t attr_name_end(struct scanner *s, struct str text, size_t i)
  * name, because a browser would read anything else as part of it. */
 static size_t step_tag_name(struct scanner *s, struct str text)
 {
-    if (!scan_is_space(text.p[0]) && text.p[0] != '/' && text.p[0] != '>') {
+    if (!ascii_is_space(text.p[0]) && text.p[0] != '/' && text.p[0] != '>') {
         (void)scan_fail(s, HTML_CUT_NAME);
         return text.n;
     }
@@ -204,7 +194,7 @@ static size_t step_tag(struct scanner *s, struct str text)
     size_t i = 0, end;
     struct str name;
 
-    while (i < text.n && (scan_is_space(text.p[i]) || text.p[i] == '/'))
+    while (i < text.n && (ascii_is_space(text.p[i]) || text.p[i] == '/'))
         i++;
     scan_put(s, str_sub(text, 0, i));
     if (i == text.n)
@@ -231,7 +221,7 @@ static size_t step_tag(struct scanner *s, struct str text)
     else if (s->c->attr == ATTR_UNSAFE)
         s->c->attr = ATTR_PLAIN;
     if (end == text.n &&
-        (scan_starts_nocase(name, STR("data-")) || scan_starts_nocase(name, STR("aria-"))))
+        (str_starts_nocase(name, STR("data-")) || str_starts_nocase(name, STR("aria-"))))
         s->c->attr = ATTR_INERT;
     s->c->state = end == text.n ? HTML_ATTR_NAME : HTML_AFTER_NAME;
     scan_put(s, name);
@@ -299,7 +289,7 @@ static size_t step_meta(struct scanner *s, struct str text)
         struct str rest = str_sub(text, i, text.n);
         size_t eq = 3;
 
-        if (!scan_starts_nocase(rest, STR("url")))
+        if (!str_starts_nocase(rest, STR("url")))
             continue;
         eq = skip_space(rest, 3);
         if (eq < rest.n && rest.p[eq] == '=') {
@@ -320,9 +310,8 @@ static size_t step_meta_url(struct scanner *s, struct str text)
     return i + 1;
 }
 
-static size_t step_opaque(struct scanner *s, struct str text)
+static size_t step_opaque(struct scanner *s UNUSED, struct str text)
 {
-    (void)s;
     return text.n;
 }
 
@@ -375,35 +364,15 @@ static void run_steps(struct scanner *s, struct str text)
  * scanned as JavaScript. */
 static bool is_js_type(struct str type)
 {
-    static const char *const known[] = {"",
-                                        "application/ecmascript",
-                                        "application/javascript",
-                                        "application/json",
-                                        "application/ld+json",
-                                        "application/x-ecmascript",
-                                        "application/x-javascript",
-                                        "importmap",
-                                        "speculationrules",
-                                        "module",
-                                        "text/ecmascript",
-                                        "text/javascript",
-                                        "text/javascript1.0",
-                                        "text/javascript1.1",
-                                        "text/javascript1.2",
-                                        "text/javascript1.3",
-                                        "text/javascript1.4",
-                                        "text/javascript1.5",
-                                        "text/jscript",
-                                        "text/livescript",
-                                        "text/x-ecmascript",
-                                        "text/x-javascript"};
     struct str bare = str_trim(str_sub(type, 0, str_find_char(type, ';')));
 
-    for (size_t i = 0; i < ARRAY_SIZE(known); i++) {
-        if (str_eq_nocase(bare, str_from(known[i])))
-            return true;
-    }
-    return false;
+    return STR_IS_ONE_OF_NOCASE(
+        bare, "", "application/ecmascript", "application/javascript", "application/json",
+        "application/ld+json", "application/x-ecmascript", "application/x-javascript", "importmap",
+        "speculationrules", "module", "text/ecmascript", "text/javascript", "text/javascript1.0",
+        "text/javascript1.1", "text/javascript1.2", "text/javascript1.3", "text/javascript1.4",
+        "text/javascript1.5", "text/jscript", "text/livescript", "text/x-ecmascript",
+        "text/x-javascript");
 }
 
 /* Scans the part of an attribute value that extends to the end of the literal text. Entities are
@@ -461,8 +430,8 @@ static size_t scan_value(struct scanner *s, struct str text)
 static size_t search_end_tag(struct str text, struct str tag)
 {
     for (size_t i = 0; i + tag.n < text.n; i++) {
-        if (text.p[i] == '<' && scan_starts_nocase(str_sub(text, i, text.n), tag) &&
-            (scan_is_space(text.p[i + tag.n]) || text.p[i + tag.n] == '/' ||
+        if (text.p[i] == '<' && str_starts_nocase(str_sub(text, i, text.n), tag) &&
+            (ascii_is_space(text.p[i + tag.n]) || text.p[i + tag.n] == '/' ||
              text.p[i + tag.n] == '>'))
             return i;
     }

@@ -30,8 +30,8 @@ scan_step scan_js, scan_js_literal, scan_js_line, scan_js_block, scan_css, scan_
 
 void scan_url_part(struct html_ctx *c, struct str text);
 
-bool scan_is_space(char ch); /* Returns true for white space as HTML defines it. */
+bool scan_is_ident(char ch);
+bool scan_is_css_name(char ch);
 /* Returns the index of the first byte from `from` onward that is in `chars`, or text.n if there is
  * none. */
 size_t scan_find_any(struct str text, size_t from, const char *chars);
-bool scan_starts_nocase(struct str text, struct str prefix);

@@ -3,11 +3,12 @@
 #include "common/core/template/html_scan.h"
 
 #include "common/base/ascii_and_encodings.h"
+#include "common/base/text/search.h"
 
 /* --- JavaScript --- */
 
 /* Non-ASCII bytes count as letters. */
-static bool is_ident(char ch)
+bool scan_is_ident(char ch)
 {
     return ascii_is_alnum(ch) || ch == '_' || ch == '$' || (unsigned char)ch >= 0x80;
 }
@@ -21,7 +22,7 @@ static bool is_line_end(struct str s)
 static struct str trim_js_space(struct str s)
 {
     for (;;) {
-        if (s.n > 0 && scan_is_space(s.p[s.n - 1]))
+        if (s.n > 0 && ascii_is_space(s.p[s.n - 1]))
             s.n--;
         else if (s.n >= 3 && is_line_end(str_sub(s, s.n - 3, s.n)) && (s.p[s.n - 1] & 0x80) != 0)
             s.n -= 3;
@@ -32,15 +33,8 @@ static struct str trim_js_space(struct str s)
 
 static bool is_keyword_before_operand(struct str word)
 {
-    static const char *const words[] = {"break", "case",    "continue", "delete",     "do",
-                                        "else",  "finally", "in",       "instanceof", "return",
-                                        "throw", "try",     "typeof",   "void"};
-
-    for (size_t i = 0; i < ARRAY_SIZE(words); i++) {
-        if (str_eq_c(word, words[i]))
-            return true;
-    }
-    return false;
+    return STR_IS_ONE_OF(word, "break", "case", "continue", "delete", "do", "else", "finally", "in",
+                         "instanceof", "return", "throw", "try", "typeof", "void");
 }
 
 /* Returns whether a "/" after `code` starts a regular expression or is a division. `code` contains
@@ -65,7 +59,7 @@ static enum html_slash slash_after(struct str code, enum html_slash before)
         return s.n > 1 && ascii_is_digit(s.p[s.n - 2]) ? SLASH_DIVISION : SLASH_REGEXP;
     if (last != '\0' && strchr(",<>=*%&|^?!~([:;{}", last) != NULL)
         return SLASH_REGEXP;
-    while (i > 0 && is_ident(s.p[i - 1]))
+    while (i > 0 && scan_is_ident(s.p[i - 1]))
         i--;
     return is_keyword_before_operand(str_sub(s, i, s.n)) ? SLASH_REGEXP : SLASH_DIVISION;
 }
@@ -261,11 +255,9 @@ size_t scan_js_line(struct scanner *s, struct str text)
 
 static size_t find_block_end(struct str text)
 {
-    for (size_t i = 0; i + 1 < text.n; i++) {
-        if (text.p[i] == '*' && text.p[i + 1] == '/')
-            return i + 2;
-    }
-    return 0;
+    size_t at = str_find(text, STR("*/"));
+
+    return at < text.n ? at + 2 : 0;
 }
 
 /* Removes a block comment. A comment that contains a line break is replaced with a newline, because
@@ -288,22 +280,21 @@ size_t scan_js_block(struct scanner *s, struct str text)
 
 /* --- CSS --- */
 
-static bool is_css_name(char ch)
+bool scan_is_css_name(char ch)
 {
     return ascii_is_alnum(ch) || ch == '-' || ch == '_' || (unsigned char)ch >= 0x80;
 }
 
 static bool ends_with_url(struct str s)
 {
-    while (s.n > 0 && scan_is_space(s.p[s.n - 1]))
+    while (s.n > 0 && ascii_is_space(s.p[s.n - 1]))
         s.n--;
-    return s.n >= 3 && str_eq_nocase(str_sub(s, s.n - 3, s.n), STR("url")) &&
-           (s.n == 3 || !is_css_name(s.p[s.n - 4]));
+    return str_ends_nocase(s, STR("url")) && (s.n == 3 || !scan_is_css_name(s.p[s.n - 4]));
 }
 
 static size_t css_open_url(struct scanner *s, struct str text, size_t i)
 {
-    while (i < text.n && scan_is_space(text.p[i]))
+    while (i < text.n && ascii_is_space(text.p[i]))
         i++;
     s->c->state = HTML_CSS_URL;
     if (i < text.n && (text.p[i] == '"' || text.p[i] == '\''))

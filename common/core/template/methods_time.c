@@ -4,18 +4,16 @@
 
 static int time_format(struct tv_call *c)
 {
-    struct buf b;
+    struct buf b = EXEC_BUF(c);
 
-    buf_init(&b, c->x->limits.output_bytes);
     go_time_format(&b, c->args[0].s, *c->self.time);
     return exec_take_buf(c, &b, TVT_STRING);
 }
 
 static int method_string(struct tv_call *c)
 {
-    struct buf b;
+    struct buf b = EXEC_BUF(c);
 
-    buf_init(&b, c->x->limits.output_bytes);
     format_value(&b, c->self);
     return exec_take_buf(c, &b, TVT_STRING);
 }

@@ -2,6 +2,7 @@
  * trees described in tree.h. */
 #include "common/core/template/tree.h"
 
+#include "common/base/arrays.h"
 #include "common/base/ascii_and_encodings.h"
 #include "common/base/text/float_text.h"
 #include "common/base/utf8.h"
@@ -66,23 +67,8 @@ static int fail(struct parser *p, size_t pos, const char *fmt, ...)
 #define fail(...) err_assume_negative(fail(__VA_ARGS__))
 #endif
 
-/* Makes room for one more element in an arena array. A full array is copied to one of twice the
- * size, and the old copy stays in the arena. */
-static void *grow(struct arena *a, void *v, size_t n, size_t *cap, size_t size)
-{
-    void *bigger;
-
-    if (n < *cap)
-        return v;
-    *cap = *cap == 0 ? 4 : *cap * 2;
-    bigger = arena_alloc_array(a, *cap, size);
-    if (n > 0)
-        memcpy(bigger, v, n * size);
-    return bigger;
-}
-
 #define PUSH(p, v, n, cap) \
-    ((v) = grow((p)->arena, (v), (n), &(cap), sizeof(__typeof__(*(v)))), &(v)[(n)++])
+    ((v) = arena_grow((p)->arena, (v), (n), &(cap), sizeof(__typeof__(*(v)))), &(v)[(n)++])
 
 static const struct tok *peek(const struct parser *p)
 {

@@ -168,13 +168,11 @@ int template_parse(struct template **ret, const struct template_set *s, struct s
 int template_parse_html(struct template **ret, const struct template_set *s, struct str text,
                         struct err *err)
 {
-    struct template *t;
+    struct template *t = NULL;
     int rc = template_parse(&t, s, text, err);
 
     if (rc == 0)
         rc = html_plan(&t->root, t, t->arena, err);
-    else
-        t = NULL;
     if (rc < 0)
         template_free(t);
     else
@@ -184,17 +182,13 @@ int template_parse_html(struct template **ret, const struct template_set *s, str
 
 int template_check(struct str text, enum template_functions functions, struct err *err)
 {
-    struct arena *a = arena_new(0);
+    struct arena *a CLEARED_ARENA = arena_new(0);
     struct tree *trees;
-    int rc;
 
     if (text.n > TEMPLATE_TEXT_BYTES_MAX)
-        rc = err_set(err, -EFBIG, "template: the template is too large (%zu bytes, maximum %zu)",
-                     text.n, (size_t)TEMPLATE_TEXT_BYTES_MAX);
-    else
-        rc = tree_parse(&trees, STR_EMPTY, text, functions == TEMPLATE_BUILTINS, a, err);
-    arena_free(a);
-    return rc;
+        return err_set(err, -EFBIG, "template: the template is too large (%zu bytes, maximum %zu)",
+                       text.n, (size_t)TEMPLATE_TEXT_BYTES_MAX);
+    return tree_parse(&trees, STR_EMPTY, text, functions == TEMPLATE_BUILTINS, a, err);
 }
 
 void template_free(struct template *t)

@@ -5,8 +5,7 @@
 #define ELLIPSIS "\xe2\x80\xa6"
 #define ELLIPSIS_BYTES 3
 
-/* Returns the length in bytes of the first `n` code points, or of all of `s` if it has fewer. */
-static size_t runes_end(struct str s, size_t n)
+size_t runes_end(struct str s, size_t n)
 {
     size_t at = 0;
 

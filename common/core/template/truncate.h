@@ -12,3 +12,6 @@ struct str truncate_runes(struct str s, size_t n, struct arena *a, bool *ret_cut
 /* Truncates `s` to at most `n` bytes, including the three-byte "…", without splitting a code point.
  * If `n` is 2 or less, a truncated result consists of `n` dots. */
 struct str truncate_bytes(struct str s, size_t n, struct arena *a, bool *ret_cut);
+
+/* Returns the length in bytes of the first `n` code points, or of all of `s` if it has fewer. */
+size_t runes_end(struct str s, size_t n);

@@ -1,6 +1,7 @@
 #include "common/core/template/unicode.h"
 
-#include <unicase.h>
+#include "common/base/utf8.h"
+
 #include <unictype.h>
 #include <uniwbrk.h>
 
@@ -12,11 +13,6 @@ bool unicode_letter(uint32_t rune)
 bool unicode_digit(uint32_t rune)
 {
     return uc_is_general_category_withtable(rune, UC_CATEGORY_MASK_Nd);
-}
-
-bool unicode_cased(uint32_t rune)
-{
-    return uc_is_property_cased(rune);
 }
 
 bool unicode_in_word(uint32_t rune)
@@ -38,22 +34,22 @@ bool unicode_in_word(uint32_t rune)
     }
 }
 
+struct str unicode_trim(struct str s)
+{
+    size_t from = s.n, to = s.n;
+    uint32_t rune;
+
+    for (size_t i = 0, n; i < s.n; i += n) {
+        n = utf8_decode(str_sub(s, i, s.n), &rune);
+        if (uc_is_property_white_space(rune))
+            continue;
+        from = from == s.n ? i : from;
+        to = i + n;
+    }
+    return str_sub(s, from, to);
+}
+
 bool unicode_space(uint32_t rune)
 {
     return uc_is_property_white_space(rune);
-}
-
-uint32_t unicode_upper(uint32_t rune)
-{
-    return uc_toupper(rune);
-}
-
-uint32_t unicode_lower(uint32_t rune)
-{
-    return uc_tolower(rune);
-}
-
-uint32_t unicode_title(uint32_t rune)
-{
-    return uc_totitle(rune);
 }
