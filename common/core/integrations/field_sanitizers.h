@@ -15,3 +15,6 @@ struct str required_https(struct str url);
 /* Replaces line breaks and other control characters with spaces. Returns an empty string if only
  * white space remains. */
 struct str required_line(struct str text, struct arena *a);
+
+/* Returns `text` with each invalid byte replaced with U+FFFD. Valid text is not copied. */
+struct str required_utf8(struct str text, struct arena *a);

@@ -2,6 +2,7 @@
 
 #include "common/base/ascii_and_encodings.h"
 #include "common/base/buf.h"
+#include "common/base/text/search.h"
 #include "common/base/utf8.h"
 
 /* Maximum tag nesting depth. The text is truncated before a tag that exceeds it. */
@@ -45,16 +46,10 @@ static bool read_tag(struct str s, struct token *ret)
  * and displays all others literally. */
 static bool is_supported_entity(struct str name)
 {
-    static const char *const names[] = {"lt", "gt", "amp", "quot"};
     size_t i = 1;
 
-    if (name.p[0] != '#') {
-        for (i = 0; i < ARRAY_SIZE(names); i++) {
-            if (str_eq_c(name, names[i]))
-                return true;
-        }
-        return false;
-    }
+    if (name.p[0] != '#')
+        return STR_IS_ONE_OF(name, "lt", "gt", "amp", "quot");
     while (i < name.n && ascii_is_alnum(name.p[i]))
         i++;
     return i == name.n && i > 1;

@@ -1,5 +1,7 @@
+#include "common/base/arrays.h"
 #include "common/base/ascii_and_encodings.h"
 #include "common/base/rand.h"
+#include "common/base/text/search.h"
 #include "common/core/integrations/secret_redaction.h"
 #include "common/core/integrations/service_limits.h"
 
@@ -254,12 +256,10 @@ int integration_build(const struct integration *in, struct integration_call *c,
     c->continues_open_page = page != NULL && page->repeats_open;
     if (!c->continues_open_page || r < 0 || str_eq(c->address, page->address))
         return r;
-    new_page = ARENA_NEW(c->arena, struct notice_page);
-    *new_page = *page;
+    new_page = arena_copy(c->arena, page, sizeof(*page));
     new_page->key = new_page->address = STR_EMPTY;
     new_page->repeats_open = c->continues_open_page = false;
-    notice = ARENA_NEW(c->arena, struct notice);
-    *notice = *c->notice;
+    notice = arena_copy(c->arena, c->notice, sizeof(*notice));
     notice->page = new_page;
     c->notice = notice;
     return build_notice(in, c, ret, err);
@@ -340,9 +340,7 @@ static bool number_after(struct str text, struct str words, double *ret)
     size_t digits = 0;
     uint64_t n;
 
-    while (text.n > 0 && !str_starts(text, words))
-        text = str_sub(text, 1, text.n);
-    text = str_sub(text, words.n, text.n);
+    text = str_sub(text, str_find(text, words) + words.n, text.n);
     while (digits < text.n && ascii_is_digit(text.p[digits]))
         digits++;
     if (!str_to_u64(str_sub(text, 0, digits), &n))
@@ -431,13 +429,9 @@ static struct integration_result apply_error_rules(const struct integration *in,
  * too, because many servers label any text as HTML. */
 static bool is_web_page(const struct engine_delivery *d)
 {
-    static const struct str types[] = {STR_INIT("text/html"), STR_INIT("application/xhtml+xml")};
-
-    for (size_t i = 0; i < ARRAY_SIZE(types); i++) {
-        if (str_eq_nocase(str_sub(d->content_type, 0, types[i].n), types[i]))
-            return str_starts(str_trim(d->body), STR("<"));
-    }
-    return false;
+    return (str_starts_nocase(d->content_type, STR("text/html")) ||
+            str_starts_nocase(d->content_type, STR("application/xhtml+xml"))) &&
+           str_starts(str_trim(d->body), STR("<"));
 }
 
 static struct integration_result classify_delivery(const struct integration *in,

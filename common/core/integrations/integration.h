@@ -207,4 +207,11 @@ struct engine_send integration_copy_send(const struct engine_send *s, struct are
            "new page. " \
            "Not allowed in `alertmanager.yml`.", \
            .fallback = "1h", .max = 7 * MS_PER_DAY, .omit_default = true, .tocsin_only = true)
+/* Defines the timeout setting. The configuration struct must have a member `int64_t timeout_ms`. */
+#define ATTEMPT_TIMEOUT(...) \
+    KEY_AT(timeout, timeout_ms, GO_DURATION, \
+           "Timeout for one delivery attempt. If unset or `0`, the timeout is 30 seconds for " \
+           "pages. For other notifications, it starts at 1 minute and doubles with each retry.", \
+           __VA_ARGS__)
+
 #define TEMPLATE_CALL(name) "{{ template \"" name "\" . }}"

@@ -1,7 +1,7 @@
 #include "common/core/integrations/mail_address.h"
 
+#include "common/base/arrays.h"
 #include "common/base/utf8.h"
-#include "common/base/vec.h"
 
 /* Parser state. Parsing functions consume the input that they read. On failure, they set `err` and
  * return its code. */
@@ -237,6 +237,17 @@ static int parse_literal(struct parser *p, struct str *ret)
     return 0;
 }
 
+void address_add_quoted(struct buf *b, struct str s)
+{
+    buf_add_char(b, '"');
+    for (size_t i = 0; i < s.n; i++) {
+        if (s.p[i] == '"' || s.p[i] == '\\')
+            buf_add_char(b, '\\');
+        buf_add_char(b, s.p[i]);
+    }
+    buf_add_char(b, '"');
+}
+
 /* Returns the local part unchanged if it is a dot-atom, and quoted otherwise. */
 static struct str local_part(struct parser *p, struct str text)
 {
@@ -246,13 +257,7 @@ static struct str local_part(struct parser *p, struct str text)
 
     if (parse_atom(&plain, DOTS_BETWEEN, &atom) == 0 && plain.rest.n == 0)
         return text;
-    buf_add_char(&b, '"');
-    for (size_t i = 0; i < text.n; i++) {
-        if (text.p[i] == '"' || text.p[i] == '\\')
-            buf_add_char(&b, '\\');
-        buf_add_char(&b, text.p[i]);
-    }
-    buf_add_char(&b, '"');
+    address_add_quoted(&b, text);
     return buf_take(&b, p->arena);
 }
 
@@ -306,7 +311,7 @@ static int parse_address(struct parser *p, bool may_be_group)
     if (parse_spec(p, &found.spec) == 0) {
         int r = parse_name_comment(p, &found.name);
 
-        *VEC_PUSH(&p->found) = found;
+        *ARENA_PUSH(p->arena, &p->found) = found;
         return r;
     }
     *p = before;
@@ -321,7 +326,7 @@ static int parse_address(struct parser *p, bool may_be_group)
         return p->err->code;
     if (!consume(p, '>'))
         return fail(p, "unclosed angle-addr");
-    *VEC_PUSH(&p->found) = found;
+    *ARENA_PUSH(p->arena, &p->found) = found;
     return 0;
 }
 
@@ -364,19 +369,12 @@ int address_list_read(struct arena *a, struct str text, const struct address **r
 {
     struct err why = {0};
     struct parser p = {.arena = a, .rest = text, .err = &why};
-    struct address *copy;
     int r = parse_list(&p);
 
-    if (r < 0) {
-        VEC_CLEAR(&p.found);
+    if (r < 0)
         return err_set(err, r, "%s", why.text);
-    }
-    copy = ARENA_ARRAY(a, struct address, p.found.n);
-    if (p.found.n > 0)
-        memcpy(copy, p.found.v, p.found.n * sizeof(*copy));
     *ret_n = p.found.n;
-    *ret = copy;
-    VEC_CLEAR(&p.found);
+    *ret = p.found.v;
     return 0;
 }
 

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "common/base/arena.h"
+#include "common/base/buf.h"
 #include "common/base/err.h"
 
 /* Parses an address list and returns the bare addresses (local-part@domain) for an SMTP envelope. A
@@ -19,3 +20,6 @@ struct address {
 /* Parses an address list like address_list_parse, but also returns the display names. */
 MUST_CHECK int address_list_read(struct arena *a, struct str text, const struct address **ret,
                                  size_t *ret_n, struct err *err);
+
+/* Appends `s` as a quoted string. */
+void address_add_quoted(struct buf *b, struct str s);

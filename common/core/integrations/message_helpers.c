@@ -1,11 +1,11 @@
 #include "common/core/integrations/message_helpers.h"
 
 #include "common/base/hash.h"
+#include "common/base/text/search.h"
 #include "common/base/text/time_text.h"
 #include "common/base/utf8.h"
 #include "common/core/template/data.h"
 #include "common/core/template/truncate.h"
-#include "common/core/template/unicode.h"
 
 #include <assert.h>
 #include <errno.h>
@@ -67,15 +67,10 @@ static const struct config_field *find_field(const struct integration_call *c, s
  * which counts as main text if the user defines the payload. */
 static bool is_main_text(const struct integration_call *c, const struct config_field *f)
 {
-    static const char *const names[] = {"text", "message", "description", "state_message", "html"};
-
     if (f == NULL)
         return c->integration != NULL && c->integration->has_free_form_body;
-    for (size_t i = 0; f != NULL && i < ARRAY_SIZE(names); i++) {
-        if (strcmp(f->name, names[i]) == 0)
-            return true;
-    }
-    return false;
+    return STR_IS_ONE_OF(str_from(f->name), "text", "message", "description", "state_message",
+                         "html");
 }
 
 #define PLAIN_ALERTS \
@@ -185,21 +180,6 @@ struct str message_html(struct message *m, struct str text)
     return render(m, TEMPLATE_HTML, m->data, text);
 }
 
-struct str message_trim(struct str s)
-{
-    size_t from = s.n, to = s.n;
-    uint32_t rune;
-
-    for (size_t i = 0, n; i < s.n; i += n) {
-        n = utf8_decode(str_sub(s, i, s.n), &rune);
-        if (unicode_space(rune))
-            continue;
-        from = from == s.n ? i : from;
-        to = i + n;
-    }
-    return str_sub(s, from, to);
-}
-
 int message_check(const struct message *m, struct err *err)
 {
     if (m->failed < 0)
@@ -222,21 +202,23 @@ struct str message_runes(struct message *m, struct str text, size_t n)
     return ret;
 }
 
-void message_render(struct message *m, void *config, const size_t *offsets, size_t n)
+void message_render(struct message *m, struct str *const *texts)
 {
-    for (size_t i = 0; i < n; i++) {
-        struct str *text = (struct str *)(void *)((char *)config + offsets[i]);
+    for (; *texts != NULL; texts++)
+        **texts = message_text(m, **texts);
+}
 
-        *text = message_text(m, *text);
-    }
+struct str message_hash(const struct integration_call *c, struct str text)
+{
+    char hex[2 * SHA256_BYTES + 1];
+
+    sha256_hex(text.p, text.n, hex);
+    return arena_str(c->arena, str_from(hex));
 }
 
 struct str message_group_hash(const struct integration_call *c)
 {
-    char hex[2 * SHA256_BYTES + 1];
-
-    sha256_hex(c->notice->group_key.p, c->notice->group_key.n, hex);
-    return arena_str(c->arena, str_from(hex));
+    return message_hash(c, c->notice->group_key);
 }
 
 struct str message_key(const struct integration_call *c)
@@ -265,11 +247,6 @@ int message_secret(const struct integration_call *c, struct str inline_text, str
 
 /* ---- Alertmanager's webhook payload ---- */
 
-static void put_status(struct json_writer *w, bool resolved)
-{
-    json_put_str(w, "status", resolved ? STR("resolved") : STR("firing"));
-}
-
 /* Writes a timestamp as Go does, without trailing zeros in the fractional seconds. WALL_ABSENT is
  * written as the year 1. */
 static void put_time(struct json_writer *w, const char *key, int64_t wall_ms)
@@ -289,7 +266,7 @@ static void put_time(struct json_writer *w, const char *key, int64_t wall_ms)
 static void put_alert(struct json_writer *w, const struct notice_alert *a)
 {
     json_open_object(w);
-    put_status(w, a->resolved);
+    json_put_str(w, "status", a->resolved ? STR("resolved") : STR("firing"));
     labels_put_json(w, "labels", a->labels);
     labels_put_json(w, "annotations", a->annotations);
     put_time(w, "startsAt", a->starts_wall_ms);

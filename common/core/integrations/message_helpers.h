@@ -5,6 +5,7 @@
 #include "common/base/json/json.h"
 #include "common/base/yaml/yaml.h"
 #include "common/core/integrations/notice_alert_selection.h"
+#include "common/core/template/unicode.h"
 
 #define MESSAGE_BYTES_MAX MIB(64) /* Maximum size of a request body. */
 
@@ -32,8 +33,6 @@ struct str message_text(struct message *m, struct str text);
 struct str message_html(struct message *m, struct str text);
 /* Renders `text` with the data of all alerts, even if the message lists only some of them. */
 struct str message_text_all_alerts(struct message *m, struct str text);
-/* Returns `s` without leading and trailing Unicode white space. The result points into `s`. */
-struct str message_trim(struct str s);
 /* Returns the code of the first rendering error and sets *err, or returns 0 if there was none. */
 MUST_CHECK int message_check(const struct message *m, struct err *err);
 /* Records any rendering error in call->ignored_error for the caller of `build` to log. This is for
@@ -41,9 +40,10 @@ MUST_CHECK int message_check(const struct message *m, struct err *err);
 void message_ignore(const struct message *m);
 /* Truncates `text` to at most `n` code points, and sets call->truncated if it was longer. */
 struct str message_runes(struct message *m, struct str text, size_t n);
-/* Renders in place the templates (struct str) at the given offsets of `config`, which must be a
- * copy of the configuration. If several templates fail, the first one in `offsets` is reported. */
-void message_render(struct message *m, void *config, const size_t *offsets, size_t n);
+/* Renders templates in place, for example MESSAGE_RENDER(m, &c->title, &c->text), where `c` is a
+ * copy of the configuration. If several templates fail, the first one is reported. */
+#define MESSAGE_RENDER(m, ...) message_render((m), (struct str *const[]){__VA_ARGS__, NULL})
+void message_render(struct message *m, struct str *const *texts);
 
 /* Writes a nested configuration value as JSON. Each string in it is rendered as a template, and the
  * output is then parsed as YAML. With MESSAGE_KEYS_LITERAL, the top-level keys are not rendered.
@@ -53,7 +53,8 @@ MUST_CHECK int message_render_nested(struct message *m, const struct yaml_node *
                                      enum message_keys keys, struct json_writer *w,
                                      struct err *err);
 
-/* Returns the SHA-256 hash of the group key in lowercase hex. */
+/* These functions return the SHA-256 hash of `text` or of the group key, in lowercase hex. */
+struct str message_hash(const struct integration_call *c, struct str text);
 struct str message_group_hash(const struct integration_call *c);
 /* Returns the key that identifies the alert to open, acknowledge or close at a paging service. For
  * a group notification, this is the hash of the group key. Each page has a separate key, which its
@@ -106,6 +107,12 @@ void message_add_header(struct engine_send *s, const char *name, struct str valu
 struct integration_result message_classify_response(const struct integration_call *c,
                                                     const struct engine_delivery *d,
                                                     const int *retry, struct str details);
+/* The default response handler. It treats any 2xx response as success and retries after a 5xx.
+ * Service-specific rules are applied afterward (see service_limits.h). */
+struct integration_result message_handle_response(struct integration_call *c,
+                                                  const struct engine_delivery *d,
+                                                  struct engine_send *next);
+
 /* Returns `j` with `words` prepended to its error message. If there is no error message, `j` is
  * returned unchanged. */
 struct integration_result message_wrap(struct integration_result j, struct arena *a,

@@ -60,7 +60,7 @@ static int put_text(struct nested_writer *d, struct str template)
     struct yaml_node *read = NULL;
     struct yaml_value meaning;
     struct str text, trimmed;
-    struct arena *a;
+    struct arena *a CLEARED_ARENA = NULL;
     bool verbatim;
     int r = render(d, template, &text);
 
@@ -77,7 +77,6 @@ static int put_text(struct nested_writer *d, struct str template)
         json_add_str(d->w, text);
     else
         r = put_value(&final, read, MESSAGE_KEYS_LITERAL);
-    arena_free(a);
     return r;
 }
 

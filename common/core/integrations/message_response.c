@@ -31,7 +31,7 @@ bool message_parse_response(const struct engine_delivery *d, bool whole, struct 
 
 bool message_response_string(struct json_object *o, const char *key, struct str *ret)
 {
-    struct json_object *v = o != NULL ? json_find_nocase(o, key) : NULL;
+    struct json_object *v = json_find_nocase(o, key);
 
     if (v != NULL && !json_object_is_type(v, json_type_string))
         return false;
@@ -42,7 +42,7 @@ bool message_response_string(struct json_object *o, const char *key, struct str 
 bool message_response_strings(struct json_object *o, const char *key, const char *between,
                               struct arena *a, struct str *ret)
 {
-    struct json_object *v = o != NULL ? json_find_nocase(o, key) : NULL;
+    struct json_object *v = json_find_nocase(o, key);
     bool good = v == NULL || json_object_is_type(v, json_type_array);
     struct buf b CLEARED = BUF_EMPTY;
 
@@ -143,6 +143,13 @@ struct integration_result message_classify_response(const struct integration_cal
     j.error = arena_fmt(c->arena, "unexpected status code %d%s" STR_FMT, d->status,
                         details.n > 0 ? ": " : "", STR_ARG(details));
     return j;
+}
+
+struct integration_result message_handle_response(struct integration_call *c,
+                                                  const struct engine_delivery *d,
+                                                  struct engine_send *next UNUSED)
+{
+    return message_classify_response(c, d, NULL, d->body);
 }
 
 struct integration_result message_failure(struct arena *a, enum verdict v, const char *reason,

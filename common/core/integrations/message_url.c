@@ -1,11 +1,36 @@
 #include "common/core/integrations/message_url.h"
 
+#include "common/base/arrays.h"
 #include "common/base/ascii_and_encodings.h"
 #include "common/base/buf.h"
-#include "common/base/vec.h"
-#include "common/core/integrations/form_encoding.h"
 
 #include <stdlib.h>
+
+void query_add(struct buf *b, const char *name, struct str value)
+{
+    if (b->n > 0)
+        buf_add_char(b, '&');
+    url_escape(b, str_from(name), " ");
+    buf_add_char(b, '=');
+    url_escape(b, value, " ");
+}
+
+int query_order(const void *x, const void *y)
+{
+    const struct label *a = x, *b = y;
+    int order = str_cmp(a->name, b->name);
+
+    return order != 0 ? order : str_cmp(a->value, b->value);
+}
+
+struct str basic_auth_value(struct str user, struct str password, struct arena *a)
+{
+    struct buf b = BUF_EMPTY;
+
+    buf_add_str(&b, STR("Basic "));
+    base64_add(&b, arena_fmt(a, STR_FMT ":" STR_FMT, STR_ARG(user), STR_ARG(password)), false);
+    return buf_take(&b, a);
+}
 
 struct str url_segment(struct arena *a, struct str s)
 {
@@ -137,9 +162,9 @@ static void parse_query(struct parameters *to, struct str query, struct arena *a
             url_unescape(&value, str_sub(piece, equals + 1, piece.n), true, NULL)) {
             size_t position = to->n;
 
-            *VEC_PUSH(to) = (struct parameter){.key = arena_str(a, buf_str(&key)),
-                                               .value = arena_str(a, buf_str(&value)),
-                                               position};
+            *ARENA_PUSH(a, to) = (struct parameter){.key = arena_str(a, buf_str(&key)),
+                                                    .value = arena_str(a, buf_str(&value)),
+                                                    position};
         }
     }
 }
@@ -149,20 +174,17 @@ struct str url_with_parameter(struct arena *a, struct str url, const char *key, 
     struct parts p = split(url);
     struct parameters all = {0};
     struct buf query CLEARED = BUF_EMPTY;
-    struct str ret;
     size_t position;
 
     if (p.query.n > 0)
         parse_query(&all, str_sub(p.query, 1, p.query.n), a);
     position = all.n;
-    *VEC_PUSH(&all) = (struct parameter){.key = str_from(key), .value = value, position};
+    *ARENA_PUSH(a, &all) = (struct parameter){.key = str_from(key), .value = value, position};
     qsort(all.v, all.n, sizeof(*all.v), compare);
     for (size_t i = 0; i < all.n; i++) {
         if (str_eq_c(all.v[i].key, key) && all.v[i].position != position)
             continue;
         query_add(&query, all.v[i].key.p, all.v[i].value);
     }
-    ret = assemble(a, p.origin, p.path, arena_fmt(a, "?" STR_FMT, STR_ARG(buf_str(&query))));
-    VEC_CLEAR(&all);
-    return ret;
+    return assemble(a, p.origin, p.path, arena_fmt(a, "?" STR_FMT, STR_ARG(buf_str(&query))));
 }

@@ -1,6 +1,7 @@
 #include "common/core/integrations/phone_number.h"
 
 #include "common/base/ascii_and_encodings.h"
+#include "common/base/text/search.h"
 #include "common/base/utf8.h"
 
 #include <unictype.h>
@@ -21,11 +22,6 @@ static bool is_separator(uint32_t rune)
                                                       UC_CATEGORY_MASK_Cf);
 }
 
-static bool starts_with_tel(struct str s)
-{
-    return str_eq_nocase(str_sub(s, 0, strlen("tel:")), STR("tel:"));
-}
-
 struct str phone_number(struct str written, struct arena *a)
 {
     /* Trunk prefix, dialed only within the country. */
@@ -43,7 +39,7 @@ struct str phone_number(struct str written, struct arena *a)
             p[n++] = s.p[i];
         else if (n == 0 && (rune == '+' || rune == FULLWIDTH_PLUS))
             p[n++] = '+';
-        else if (n == 0 && starts_with_tel(rest))
+        else if (n == 0 && str_starts_nocase(rest, STR("tel:")))
             length = strlen("tel:");
         else if (n > 0 && p[0] == '+' && str_starts(rest, trunk))
             length = trunk.n;
@@ -92,7 +88,7 @@ static bool has_scheme(struct str s)
 
     while (n < s.n && ascii_is_letter(s.p[n]))
         n++;
-    return n > 0 && n < s.n && s.p[n] == ':' && !starts_with_tel(s);
+    return n > 0 && n < s.n && s.p[n] == ':' && !str_starts_nocase(s, STR("tel:"));
 }
 
 const char *phone_number_error(struct str written, struct arena *a)

@@ -1,5 +1,6 @@
 #include "common/core/integrations/secret_file_table.h"
 
+#include "common/base/arrays.h"
 #include "common/base/confined_path.h"
 
 #include <errno.h>
@@ -11,13 +12,6 @@ struct secret_files {
     size_t n;
 };
 
-static int compare(const void *x, const void *y)
-{
-    const struct secret_file *a = x, *b = y;
-
-    return str_cmp(a->path, b->path);
-}
-
 struct secret_files *secret_files_new(const struct secret_file *v, size_t n)
 {
     struct arena *a = arena_new(0);
@@ -28,7 +22,7 @@ struct secret_files *secret_files_new(const struct secret_file *v, size_t n)
         f->v[i] = (struct secret_file){.path = arena_str(a, v[i].path),
                                        .content = arena_str(a, v[i].content),
                                        .error = arena_str(a, v[i].error)};
-    qsort(f->v, n, sizeof(*f->v), compare);
+    qsort(f->v, n, sizeof(*f->v), order_by_str);
     return f;
 }
 
@@ -41,11 +35,10 @@ void secret_files_free(struct secret_files *f)
 int secret_files_get(const struct secret_files *files, struct str path, struct str *ret,
                      struct err *err)
 {
-    struct secret_file probe = {.path = path}, *found;
+    const struct secret_file *found = NULL;
 
-    found = files != NULL && files->n > 0
-                ? bsearch(&probe, files->v, files->n, sizeof(probe), compare)
-                : NULL;
+    if (files != NULL && files->n > 0)
+        found = bsearch(&path, files->v, files->n, sizeof(*found), order_by_str);
     if (found == NULL)
         return err_set(err, -ENOENT, "secret file " STR_FMT " has not been loaded", STR_ARG(path));
     if (found->error.n > 0) {

@@ -1,5 +1,6 @@
 /* Fits rendered strings to the length limits of a service (see service_limits.h). */
 #include "common/base/utf8.h"
+#include "common/core/integrations/field_sanitizers.h"
 #include "common/core/integrations/html_truncate.h"
 #include "common/core/integrations/service_limits.h"
 #include "common/core/template/truncate.h"
@@ -58,19 +59,6 @@ static size_t wire_bytes(struct str s)
     return ret;
 }
 
-static struct str repair_utf8(struct str s, struct arena *a)
-{
-    struct str ret = s;
-    struct buf b;
-
-    if (!utf8_valid(s)) {
-        buf_init(&b, 0);
-        utf8_add_repaired(&b, s);
-        ret = buf_take(&b, a);
-    }
-    return ret;
-}
-
 static size_t length_in(struct str s, enum service_unit unit)
 {
     switch (unit) {
@@ -114,7 +102,7 @@ static struct str cut(struct str s, size_t max, enum service_unit unit, struct a
     case SERVICE_BYTES:
         break;
     }
-    return truncate_bytes(repair_utf8(s, a), max, a, NULL);
+    return truncate_bytes(required_utf8(s, a), max, a, NULL);
 }
 
 /* Returns the "… and N more alerts" suffix for a field. The suffix is empty if the field does not

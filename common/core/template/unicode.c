@@ -48,8 +48,3 @@ struct str unicode_trim(struct str s)
     }
     return str_sub(s, from, to);
 }
-
-bool unicode_space(uint32_t rune)
-{
-    return uc_is_property_white_space(rune);
-}

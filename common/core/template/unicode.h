@@ -10,4 +10,3 @@ bool unicode_digit(uint32_t rune); /* Returns true for decimal digits (category 
 bool unicode_in_word(uint32_t rune);
 /* Returns `s` without leading and trailing white space, like Go's strings.TrimSpace. */
 struct str unicode_trim(struct str s);
-bool unicode_space(uint32_t rune); /* Equivalent to Go's unicode.IsSpace. */

@@ -4,7 +4,7 @@
 #include "common/base/json/json_fields.h"
 #include "common/core/access/cookies.h"
 #include "common/core/api/http_params.h"
-#include "common/core/integrations/form_encoding.h"
+#include "common/core/integrations/message_url.h"
 #include "global/core/access/oidc_exchange.h"
 #include "global/core/access/sessions.h"
 #include "global/core/node/node.h"

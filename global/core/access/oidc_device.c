@@ -1,7 +1,7 @@
 #include "global/core/access/oidc_device.h"
 
 #include "common/core/access/cookies.h"
-#include "common/core/integrations/form_encoding.h"
+#include "common/core/integrations/message_url.h"
 #include "global/core/access/id_token.h"
 #include "global/core/access/oidc_exchange.h"
 #include "global/core/access/sessions.h"

@@ -1,7 +1,7 @@
 #include "global/core/access/oidc_provider.h"
 
 #include "common/base/ascii_and_encodings.h"
-#include "common/core/integrations/form_encoding.h"
+#include "common/core/integrations/message_url.h"
 #include "common/core/schema/http_config.h"
 #include "global/core/access/id_token.h"
 

@@ -2,6 +2,7 @@
 
 #include "common/base/ascii_and_encodings.h"
 #include "common/base/buf.h"
+#include "common/base/text/search.h"
 #include "common/base/text/time_text.h"
 
 #include <errno.h>
@@ -185,13 +186,6 @@ struct str aws_endpoint(struct arena *a, const char *service, struct str region)
 
 /* ---- responses ---- */
 
-static size_t find(struct str s, struct str what)
-{
-    const char *p = s.n >= what.n ? memmem(s.p, s.n, what.p, what.n) : NULL;
-
-    return p != NULL ? (size_t)(p - s.p) : s.n;
-}
-
 static struct str resolve_entities(struct arena *a, struct str s)
 {
     static const struct {
@@ -225,12 +219,12 @@ static struct str resolve_entities(struct arena *a, struct str s)
 struct str aws_xml_text(struct arena *a, struct str body, const char *tag)
 {
     struct str open = arena_fmt(a, "<%s>", tag), close = arena_fmt(a, "</%s>", tag);
-    size_t at = find(body, open), end;
+    size_t at = str_find(body, open), end;
 
     if (at == body.n)
         return STR_EMPTY;
     body = str_sub(body, at + open.n, body.n);
-    end = find(body, close);
+    end = str_find(body, close);
     return end == body.n ? STR_EMPTY : resolve_entities(a, str_trim(str_sub(body, 0, end)));
 }
 

@@ -135,13 +135,6 @@ int chat_post(struct message *m, const struct chat_post *p, struct engine_send *
 
 /* ---- responses ---- */
 
-struct integration_result chat_handle_response(struct integration_call *c,
-                                               const struct engine_delivery *d,
-                                               struct engine_send *next UNUSED)
-{
-    return message_classify_response(c, d, NULL, d->body);
-}
-
 void chat_remember_channel(struct integration_call *c, struct str channel)
 {
     struct str *flow = ARENA_NEW(c->arena, struct str);
@@ -159,8 +152,7 @@ struct integration_result chat_prefix_channel(const struct integration_call *c,
     buf_add_str(&b, STR("channel "));
     go_quote(&b, *flow);
     buf_add_str(&b, STR(": "));
-    j = message_wrap(j, c->arena, buf_str(&b));
-    return j;
+    return message_wrap(j, c->arena, buf_str(&b));
 }
 
 struct integration_result chat_invalid_response(const struct integration_call *c,

@@ -63,11 +63,6 @@ MUST_CHECK int chat_post(struct message *m, const struct chat_post *p, struct en
 
 /* ---- responses ---- */
 
-/* Treats any 2xx response as success and retries after a 5xx. Service-specific rules are applied
- * afterward (see service_limits.h). */
-struct integration_result chat_handle_response(struct integration_call *c,
-                                               const struct engine_delivery *d,
-                                               struct engine_send *next);
 /* Handles a response from Microsoft Teams. A connector returns 200 even if Teams rejected the card,
  * so the body is checked for an error message too. */
 struct integration_result chat_handle_teams_response(struct integration_call *c,

@@ -1,10 +1,10 @@
 /* The Discord integration. It posts a message with one embed to an incoming webhook. */
+#include "common/base/text/search.h"
 #include "common/base/utf8.h"
 #include "common/core/integrations/field_sanitizers.h"
 #include "common/core/integrations/message_url.h"
 #include "common/core/integrations/services/chat_common.h"
 #include "common/core/integrations/services/registry.h"
-#include "common/core/schema/scalar.h"
 
 #define USERNAME_RUNES_MAX 80
 
@@ -28,14 +28,6 @@ static const struct config_field fields[] = {
     KEY(avatar_url, STR, "URL of the author's avatar image."),
 };
 
-/* Returns true if the avatar URL is valid. Discord rejects the whole message if it is not. */
-static bool is_valid_avatar(struct str url)
-{
-    struct err err = {0};
-
-    return config_check_url(url, &err) == 0;
-}
-
 static bool contains_nocase(struct str s, struct str part)
 {
     for (size_t i = 0; i + part.n <= s.n; i++) {
@@ -54,7 +46,7 @@ static bool is_valid_username(struct str name)
 
     for (size_t at = 0; at < name.n; runes++)
         at += utf8_decode(str_sub(name, at, name.n), &rune);
-    return runes <= USERNAME_RUNES_MAX && message_trim(name).n > 0 &&
+    return runes <= USERNAME_RUNES_MAX && unicode_trim(name).n > 0 &&
            !contains_nocase(name, STR("discord")) && !contains_nocase(name, STR("clyde"));
 }
 
@@ -72,8 +64,8 @@ static void put_message(struct json_writer *w, const void *config, enum chat_sta
     json_close_array(w);
     if (is_valid_username(c->username))
         json_put_str(w, "username", c->username);
-    if (is_valid_avatar(c->avatar_url))
-        json_put_str(w, "avatar_url", c->avatar_url);
+    /* Discord rejects the whole message if the URL is invalid. */
+    message_put_nonempty(w, "avatar_url", required_url(c->avatar_url));
     json_close_object(w);
 }
 
@@ -81,16 +73,12 @@ static void put_message(struct json_writer *w, const void *config, enum chat_sta
  * even for a message that it fails to save. */
 static struct str with_wait_parameter(struct str url, struct arena *a)
 {
-    static const char *const hosts[] = {"discord.com", "discordapp.com"};
     struct str host = url_authority(url), query = str_sub(url, str_find_char(url, '?'), url.n);
 
-    for (size_t i = 0; i < ARRAY_SIZE(hosts); i++) {
-        size_t n = strlen(hosts[i]);
-
-        if (host.n >= n && str_eq_nocase(str_sub(host, host.n - n, host.n), str_from(hosts[i])) &&
-            !str_contains(query, STR("wait=")))
-            return url_with_parameter(a, url, "wait", STR("true"));
-    }
+    if ((str_ends_nocase(host, STR("discord.com")) ||
+         str_ends_nocase(host, STR("discordapp.com"))) &&
+        !str_contains(query, STR("wait=")))
+        return url_with_parameter(a, url, "wait", STR("true"));
     return url;
 }
 
@@ -104,7 +92,7 @@ static int discord_build(struct integration_call *call, struct engine_send *ret,
     c.title = service_text(&m, "title", c.title);
     c.message = service_text(&m, "message", c.message);
     c.content = service_text(&m, "content", c.content);
-    if (message_trim(c.title).n + message_trim(c.message).n + message_trim(c.content).n == 0)
+    if (unicode_trim(c.title).n + unicode_trim(c.message).n + unicode_trim(c.content).n == 0)
         c.title = required_text(&m, "title", c.title); /* Discord rejects an empty message. */
     r = chat_post(&m,
                   &(struct chat_post){.url = c.webhook_url,
@@ -123,5 +111,5 @@ const struct integration integration_discord = {
     .is_quiet = true,
     .section = {"discord_configs", KEYS(fields)},
     .build = discord_build,
-    .handle_response = chat_handle_response,
+    .handle_response = message_handle_response,
 };

@@ -2,6 +2,7 @@
  * which delivers an empty or partial email if a template fails. */
 #include "common/core/integrations/services/email.h"
 
+#include "common/base/arrays.h"
 #include "common/base/hash.h"
 #include "common/core/integrations/mail_address.h"
 #include "common/core/integrations/page_details.h"
@@ -135,13 +136,6 @@ static bool is_generated_header(struct str name)
            str_eq_c(name, "Mime-Version");
 }
 
-static int cmp_name(const void *a, const void *b)
-{
-    const struct label *x = a, *y = b;
-
-    return str_cmp(x->name, y->name);
-}
-
 /* Returns the configured headers plus the defaults for missing ones, sorted by name. A page is
  * marked as Auto-Submitted (RFC 3834), so that out-of-office responders do not reply to it. */
 static struct labels all_headers(const struct email_config *c, bool page, struct arena *a)
@@ -161,7 +155,7 @@ static struct labels all_headers(const struct email_config *c, bool page, struct
         v[n++] = (struct label){STR("From"), c->from};
     if (page && !has_header(c, "Auto-Submitted"))
         v[n++] = (struct label){STR("Auto-Submitted"), STR("auto-generated")};
-    qsort(v, n, sizeof(*v), cmp_name);
+    qsort(v, n, sizeof(*v), order_by_str);
     return (struct labels){.v = v, .n = n};
 }
 
@@ -280,7 +274,6 @@ int email_build(struct integration_call *call, struct engine_send *ret, struct e
 {
     const struct email_config *c = call->config;
     struct engine_mail *mail = ARENA_NEW(call->arena, struct engine_mail);
-    struct engine_send *sent;
     struct message m;
     struct buf b CLEARED = BUF_UP_TO(MESSAGE_BYTES_MAX);
     int r;
@@ -297,9 +290,7 @@ int email_build(struct integration_call *call, struct engine_send *ret, struct e
                                     .mail = mail,
                                     .body = arena_str(call->arena, buf_str(&b)),
                                     .timeout_ms = DELIVERY_TIMEOUT_MS};
-    sent = ARENA_NEW(call->arena, struct engine_send);
-    *sent = *ret;
-    call->flow = sent;
+    call->flow = arena_copy(call->arena, ret, sizeof(*ret));
     return r;
 }
 

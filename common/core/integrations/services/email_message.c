@@ -1,5 +1,6 @@
 #include "common/core/integrations/services/email_message.h"
 
+#include "common/base/text/search.h"
 #include "common/base/utf8.h"
 #include "common/core/integrations/mail_address.h"
 
@@ -145,26 +146,11 @@ void email_add_header(struct buf *b, struct str name, struct str value)
 
 bool email_is_address_header(struct str name)
 {
-    static const char *const names[] = {"From", "Sender", "Reply-To", "To", "Cc", "Bcc"};
     struct str rest = str_starts(name, STR("Resent-")) ? str_sub(name, 7, name.n) : name;
 
-    for (size_t i = 0; i < ARRAY_SIZE(names); i++) {
-        if (str_eq_c(rest, names[i]))
-            return true;
-    }
-    return str_eq_c(name, "Disposition-Notification-To") || str_eq_c(name, "Errors-To") ||
-           str_eq_c(name, "Return-Receipt-To") || str_eq_c(name, "Mail-Followup-To");
-}
-
-static void add_quoted(struct buf *b, struct str s)
-{
-    buf_add_char(b, '"');
-    for (size_t i = 0; i < s.n; i++) {
-        if (s.p[i] == '"' || s.p[i] == '\\')
-            buf_add_char(b, '\\');
-        buf_add_char(b, s.p[i]);
-    }
-    buf_add_char(b, '"');
+    return STR_IS_ONE_OF(rest, "From", "Sender", "Reply-To", "To", "Cc", "Bcc") ||
+           STR_IS_ONE_OF(name, "Disposition-Notification-To", "Errors-To", "Return-Receipt-To",
+                         "Mail-Followup-To");
 }
 
 static void add_address(struct buf *b, const struct address *a)
@@ -178,7 +164,7 @@ static void add_address(struct buf *b, const struct address *a)
     else if (str_starts(a->name, STR("=?"))) /* The name is already an encoded word. */
         buf_add_str(b, a->name);
     else
-        add_quoted(b, a->name);
+        address_add_quoted(b, a->name);
     buf_add_fmt(b, " <" STR_FMT ">", STR_ARG(a->spec));
 }
 

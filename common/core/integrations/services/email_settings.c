@@ -1,6 +1,8 @@
 /* Defines and validates the settings of the email integration. */
 #include "common/core/integrations/services/email.h"
 
+#include "common/base/arrays.h"
+#include "common/base/text/search.h"
 #include "common/core/integrations/services/registry.h"
 #include "common/core/schema/am_global_section.h"
 #include "common/core/schema/scalar.h"
@@ -64,13 +66,6 @@ static const struct config_field fields[] = {
         .section = &threading_section),
 };
 
-static int cmp_name(const void *a, const void *b)
-{
-    const struct label *x = a, *y = b;
-
-    return str_cmp(x->name, y->name);
-}
-
 static int canonical_headers(struct email_config *c, struct arena *a, struct err *err)
 {
     struct label *v = ARENA_ARRAY(a, struct label, c->headers.n);
@@ -79,8 +74,7 @@ static int canonical_headers(struct email_config *c, struct arena *a, struct err
     for (size_t i = 0; i < n; i++)
         v[i] = (struct label){.name = header_canonical(a, c->headers.v[i].name),
                               .value = c->headers.v[i].value};
-    if (n > 1)
-        qsort(v, n, sizeof(*v), cmp_name);
+    qsort(v, n, sizeof(*v), order_by_str);
     for (size_t i = 1; i < n; i++) {
         if (str_eq(v[i - 1].name, v[i].name))
             return err_set(err, -EINVAL, "duplicate header \"" STR_FMT "\" in email config",
@@ -108,8 +102,7 @@ static int check(void *config, struct arena *a, struct err *err)
                 " header",
                 STR_ARG(it->name));
     }
-    if (!str_eq_c(c->threading.thread_by_date, "none") &&
-        !str_eq_c(c->threading.thread_by_date, "daily"))
+    if (!STR_IS_ONE_OF(c->threading.thread_by_date, "none", "daily"))
         return err_set(err, -EINVAL, "threading.thread_by_date must be either 'none' or 'daily'");
     return 0;
 }

@@ -4,7 +4,6 @@
  * values are reduced to one line. */
 #include "common/base/ascii_and_encodings.h"
 #include "common/core/integrations/field_sanitizers.h"
-#include "common/core/integrations/form_encoding.h"
 #include "common/core/integrations/message_url.h"
 #include "common/core/integrations/services/registry.h"
 
@@ -62,9 +61,7 @@ static const struct config_field fields[] = {
     KEY(accepted, STR,
         "Text that a response must contain, as whole words, to count as successful. Use it for "
         "services that report errors with status 200."),
-    KEY_AT(timeout, timeout_ms, GO_DURATION,
-           "Timeout for one delivery attempt. If unset or `0`, the timeout is 30 seconds for "
-           "pages. For other notifications, it starts at 1 minute and doubles with each retry."),
+    ATTEMPT_TIMEOUT(),
     KEY(send_acknowledged, BOOL, "Whether to send a notification when a page is acknowledged."),
 };
 
@@ -184,8 +181,8 @@ static int build_target(struct message *m, const struct request_config *c, struc
 
     if (r < 0)
         return err_wrap(err, "url_file");
-    ret->url = message_trim(message_text(m, url));
-    ret->method = message_trim(message_text(m, c->method));
+    ret->url = unicode_trim(message_text(m, url));
+    ret->method = unicode_trim(message_text(m, c->method));
     r = message_check(m, err);
     if (r == 0 && required_url(ret->url).n == 0)
         r = err_set(err, -EINVAL, "the rendered url is not a valid HTTP or HTTPS URL");

@@ -30,10 +30,7 @@ static const struct config_field fields[] = {
     KEY_FILE(alert_source_token),
     KEY(max_alerts, INT, "Maximum number of alerts in one message. Use 0 for no limit.",
         .always = true),
-    KEY_AT(timeout, timeout_ms, GO_DURATION,
-           "Timeout for one delivery attempt. If unset or `0`, the timeout is 30 seconds for "
-           "pages. For other notifications, it starts at 1 minute and doubles with each retry.",
-           .always = true),
+    ATTEMPT_TIMEOUT(.always = true),
     KEY(metadata, MAP, "Key-value pairs to send in the `metadata` field. The values are templates.",
         .rendering = CONFIG_AS_TEXT),
 };
@@ -60,14 +57,6 @@ static int complete(void *config, const struct am_global *g, struct arena *a UNU
     struct incidentio_config *c = config;
 
     c->http = c->http_config != NULL ? c->http_config : g->http_config;
-    return 0;
-}
-
-static int build_url(struct integration_call *call, const struct incidentio_config *c,
-                     struct str *ret, struct err *err)
-{
-    if (message_secret(call, c->url, c->url_file, ret, err) < 0)
-        return err_wrap(err, "read url_file");
     return 0;
 }
 
@@ -112,10 +101,10 @@ static int incidentio_build(struct integration_call *call, struct engine_send *r
     struct str token = STR_EMPTY, url = STR_EMPTY, body = STR_EMPTY;
     int r = build_body(call, &cut, &body, err);
 
-    if (r == 0)
-        r = build_url(call, c, &url, err);
     if (r < 0)
         return r;
+    if (message_secret(call, c->url, c->url_file, &url, err) < 0)
+        return err_wrap(err, "read url_file");
     if (message_secret(call, c->alert_source_token, c->alert_source_token_file, &token, err) < 0)
         return err_wrap(err, "failed to read alert_source_token_file");
     *ret = message_post_json(url, body, c->http);

@@ -5,6 +5,7 @@
  * match the alerts, the attempt also looks up the configured transition by name and applies it. All
  * templates are rendered at the start, so that the requests of one attempt are consistent, but an
  * error in the issue's templates is reported only if the issue has to be written. */
+#include "common/base/text/search.h"
 #include "common/base/utf8.h"
 #include "common/core/integrations/message_url.h"
 #include "common/core/integrations/pinned_destination.h"
@@ -86,13 +87,12 @@ static void add_jql(struct buf *b, const struct integration_call *call, bool fir
  * name, which ends in atlassian.net or is api.atlassian.com (used for scoped tokens). */
 static bool is_cloud(const struct jira_config *c)
 {
-    struct str host = url_authority(c->api_url), site = STR("atlassian.net");
+    struct str host = url_authority(c->api_url);
 
     host = str_sub(host, 0, str_find_char(host, ':'));
     return str_eq_c(c->api_type, "cloud") ||
-           (str_eq_c(c->api_type, "auto") &&
-            (str_eq_nocase(host, STR("api.atlassian.com")) ||
-             (host.n >= site.n && str_eq_nocase(str_sub(host, host.n - site.n, host.n), site))));
+           (str_eq_c(c->api_type, "auto") && (str_eq_nocase(host, STR("api.atlassian.com")) ||
+                                              str_ends_nocase(host, STR("atlassian.net"))));
 }
 
 /* Returns the URL of the search endpoint. Jira Cloud uses a different path, which exists only in
@@ -101,13 +101,12 @@ static struct str search_url(const struct integration_call *call, bool cloud)
 {
     static const struct str v2 = STR_INIT("/rest/api/2/");
     struct str url = api_url_for(call, cloud ? STR("search/jql") : STR("search"));
+    size_t at = str_find(url, v2);
 
-    for (size_t i = 0; cloud && i + v2.n <= url.n; i++) {
-        if (str_starts(str_sub(url, i, url.n), v2))
-            return arena_fmt(call->arena, STR_FMT "/rest/api/3/" STR_FMT,
-                             STR_ARG(str_sub(url, 0, i)), STR_ARG(str_sub(url, i + v2.n, url.n)));
-    }
-    return url;
+    if (!cloud || at == url.n)
+        return url;
+    return arena_fmt(call->arena, STR_FMT "/rest/api/3/" STR_FMT, STR_ARG(str_sub(url, 0, at)),
+                     STR_ARG(str_sub(url, at + v2.n, url.n)));
 }
 
 #define KEPT_ISSUE "issueId"
@@ -127,21 +126,17 @@ static int search(const struct integration_call *call, const struct flow *f,
                   struct engine_send *ret, struct err *err)
 {
     struct str body = STR_EMPTY;
-    struct buf b = BUF_UP_TO(MESSAGE_BYTES_MAX), jql;
+    struct buf b = BUF_UP_TO(MESSAGE_BYTES_MAX), jql CLEARED = BUF_UP_TO(MESSAGE_BYTES_MAX);
     struct json_writer w = {.out = &b};
     int r;
 
-    buf_init(&jql, MESSAGE_BYTES_MAX);
     add_jql(&jql, call, f->firing, f->project);
     json_open_object(&w);
-    json_key_array(&w, "fields");
-    json_add_str(&w, STR("status"));
-    json_close_array(&w);
+    json_put_raw(&w, "fields", STR("[\"status\"]"));
     JSON_PUT(&w, KV("jql", buf_str(&jql)), KV("maxResults", 2));
     put_reconciled(&w, f);
     json_close_object(&w);
     r = message_body(&b, call->arena, &body, err);
-    buf_clear(&jql);
     *ret = request(call, "POST", search_url(call, f->cloud), body);
     return r;
 }
@@ -178,18 +173,18 @@ static struct integration_result invalid_response(struct integration_call *call,
                            "%sJira returned a response in an unexpected format", prefix);
 }
 
+static bool is_object_or_null(struct json_object *o)
+{
+    return o == NULL || json_object_is_type(o, json_type_object);
+}
+
 static bool read_status(struct json_object *fields, struct flow *f)
 {
-    struct json_object *status = fields != NULL ? json_find_nocase(fields, "status") : NULL;
-    struct json_object *category = NULL;
+    struct json_object *status = json_find_nocase(fields, "status");
+    struct json_object *category = json_find_nocase(status, "statusCategory");
     struct str key;
 
-    if ((fields != NULL && !json_object_is_type(fields, json_type_object)) ||
-        (status != NULL && !json_object_is_type(status, json_type_object)))
-        return false;
-    if (status != NULL)
-        category = json_find_nocase(status, "statusCategory");
-    if ((category != NULL && !json_object_is_type(category, json_type_object)) ||
+    if (!is_object_or_null(fields) || !is_object_or_null(status) || !is_object_or_null(category) ||
         !message_response_string(category, "key", &key))
         return false;
     f->has_status = status != NULL;
@@ -201,8 +196,7 @@ static bool read_status(struct json_object *fields, struct flow *f)
  * response is malformed. */
 static bool read_issue(struct integration_call *call, struct json_object *response, struct flow *f)
 {
-    struct json_object *list = response != NULL ? json_find_nocase(response, "issues") : NULL,
-                       *first;
+    struct json_object *list = json_find_nocase(response, "issues"), *first;
     struct str key;
 
     if (list == NULL)
@@ -348,7 +342,7 @@ static struct integration_result after_write(struct integration_call *call, stru
  * there is none. Returns false if the response is malformed. */
 static bool read_transition(struct json_object *response, const struct flow *f, struct str *ret)
 {
-    struct json_object *list = response != NULL ? json_find_nocase(response, "transitions") : NULL;
+    struct json_object *list = json_find_nocase(response, "transitions");
     bool found = false;
 
     if (list != NULL && !json_object_is_type(list, json_type_array))
@@ -357,8 +351,8 @@ static bool read_transition(struct json_object *response, const struct flow *f, 
         struct json_object *o = json_object_array_get_idx(list, i);
         struct str id, name;
 
-        if ((o != NULL && !json_object_is_type(o, json_type_object)) ||
-            !message_response_string(o, "id", &id) || !message_response_string(o, "name", &name))
+        if (!is_object_or_null(o) || !message_response_string(o, "id", &id) ||
+            !message_response_string(o, "name", &name))
             return false;
         if (!found && str_eq(name, f->transition)) {
             *ret = id;
@@ -374,9 +368,8 @@ static struct str transition_body(struct integration_call *call, struct str id)
     struct json_writer w = {.out = &b};
 
     json_open_object(&w);
-    json_key_object(&w, "transition");
-    json_put_str(&w, "id", id);
-    json_close_object(&w);
+    json_key(&w, "transition");
+    JSON_OBJECT(&w, KV("id", id));
     json_close_object(&w);
     buf_add_char(&b, '\n');
     return buf_take(&b, call->arena);

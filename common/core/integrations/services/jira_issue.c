@@ -1,5 +1,6 @@
 #include "common/core/integrations/services/jira_issue.h"
 
+#include "common/base/arrays.h"
 #include "common/base/json/json_compact.h"
 #include "common/core/integrations/field_sanitizers.h"
 #include "common/core/integrations/message_url.h"
@@ -30,21 +31,13 @@ struct issue {
     size_t n;
 };
 
-static struct str move_to_arena(struct buf *b, struct arena *a)
-{
-    struct str ret = arena_str(a, buf_str(b));
-
-    buf_clear(b);
-    return ret;
-}
-
 static struct str json_text(struct arena *a, struct str text)
 {
     struct buf b = BUF_UP_TO(MESSAGE_BYTES_MAX);
     struct json_writer w = {.out = &b};
 
     json_add_str(&w, text);
-    return move_to_arena(&b, a);
+    return buf_take(&b, a);
 }
 
 /* Returns the JSON object {"KEY":"TEXT"}, or {} if `text` is empty and `always` is false. */
@@ -81,7 +74,7 @@ static int add_custom_fields(struct message *m, const struct yaml_node *fields, 
             r = err_set(err, -E2BIG, "the rendered field is too large (maximum %zu bytes)",
                         MESSAGE_BYTES_MAX);
         issue->v[issue->n++] =
-            (struct field){.key = fields->keys[i], .json = move_to_arena(&b, m->call->arena)};
+            (struct field){.key = fields->keys[i], .json = buf_take(&b, m->call->arena)};
         if (r == -EDOM)
             return r;
         if (r < 0)
@@ -125,24 +118,17 @@ static int add_description(struct message *m, const struct jira_config *c, struc
         return 0;
     }
     r = render(m, c->description.template, "description", &text, err);
-    text = message_trim(text);
+    text = unicode_trim(text);
     if (r == 0)
         r = check_document(m, text, err);
     if (r < 0 || text.n == 0)
         return r;
     if (json_compact(text, &b))
-        add_field(issue, "description", move_to_arena(&b, m->call->arena),
+        add_field(issue, "description", buf_take(&b, m->call->arena),
                   !c->description.enable_update);
     else
         r = err_set(err, -EINVAL, "description template: invalid JSON for API v3");
     return r;
-}
-
-static int compare_texts(const void *x, const void *y)
-{
-    const struct str *a = x, *b = y;
-
-    return str_cmp(*a, *b);
 }
 
 /* Renders a label and replaces white space with underscores, because Jira labels cannot contain
@@ -172,12 +158,12 @@ static int add_labels(struct message *m, const struct jira_config *c, struct iss
         n += v[n].n > 0;
     }
     v[n++] = jira_alert_label(m->call);
-    qsort(v, n, sizeof(*v), compare_texts);
+    qsort(v, n, sizeof(*v), order_by_str);
     json_open_array(&w);
     for (size_t i = 0; i < n; i++)
         json_add_str(&w, v[i]);
     json_close_array(&w);
-    add_field(issue, "labels", move_to_arena(&b, m->call->arena), false);
+    add_field(issue, "labels", buf_take(&b, m->call->arena), false);
     return 0;
 }
 

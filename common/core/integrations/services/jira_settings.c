@@ -1,6 +1,7 @@
 /* Defines and validates the settings of the Jira integration. */
 #include "common/core/integrations/services/jira_settings.h"
 
+#include "common/base/text/search.h"
 #include "common/core/integrations/services/registry.h"
 #include "common/core/schema/am_global_section.h"
 #include "common/core/schema/schema_to_yaml.h"
@@ -98,8 +99,7 @@ static int check(void *config, struct arena *a UNUSED, struct err *err)
         return err_set(err, -EINVAL, "missing project in jira_config");
     if (c->issue_type.n == 0)
         return err_set(err, -EINVAL, "missing issue_type in jira_config");
-    if (!str_eq_c(c->api_type, "auto") && !str_eq_c(c->api_type, "cloud") &&
-        !str_eq_c(c->api_type, "datacenter"))
+    if (!STR_IS_ONE_OF(c->api_type, "auto", "cloud", "datacenter"))
         return err_set(err, -EINVAL,
                        "unknown api_type on jira_config, must be auto, cloud or datacenter");
     return 0;

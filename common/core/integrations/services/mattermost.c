@@ -1,6 +1,7 @@
 /* The Mattermost integration. It posts to an incoming webhook, with either the configured
  * attachments or a single attachment built from the top-level settings. See
  * https://developers.mattermost.com/integrate/webhooks/incoming */
+#include "common/base/arrays.h"
 #include "common/core/integrations/service_limits.h"
 #include "common/core/integrations/services/chat_common.h"
 #include "common/core/integrations/services/registry.h"
@@ -144,34 +145,19 @@ static int complete(void *config, const struct am_global *g UNUSED, struct arena
 
 static void render_attachment(struct message *m, struct mattermost_attachment *t)
 {
-    static const size_t before[] = {offsetof(struct mattermost_attachment, fallback),
-                                    offsetof(struct mattermost_attachment, color),
-                                    offsetof(struct mattermost_attachment, pretext)};
-    static const size_t parts[] = {offsetof(struct mattermost_attachment, author_name),
-                                   offsetof(struct mattermost_attachment, author_link),
-                                   offsetof(struct mattermost_attachment, author_icon),
-                                   offsetof(struct mattermost_attachment, title),
-                                   offsetof(struct mattermost_attachment, title_link),
-                                   offsetof(struct mattermost_attachment, thumb_url),
-                                   offsetof(struct mattermost_attachment, footer),
-                                   offsetof(struct mattermost_attachment, footer_icon),
-                                   offsetof(struct mattermost_attachment, image_url)};
-
-    message_render(m, t, before, ARRAY_SIZE(before));
+    MESSAGE_RENDER(m, &t->fallback, &t->color, &t->pretext);
     t->text = service_text(m, "attachments", t->text);
-    message_render(m, t, parts, ARRAY_SIZE(parts));
+    MESSAGE_RENDER(m, &t->author_name, &t->author_link, &t->author_icon, &t->title, &t->title_link,
+                   &t->thumb_url, &t->footer, &t->footer_icon, &t->image_url);
     t->fields = chat_render_fields(m, t->fields, CONFIG_UNSET);
 }
 
 static struct config_list render_attachments(struct message *m, struct config_list from)
 {
-    struct mattermost_attachment *v =
-        ARENA_ARRAY(m->call->arena, struct mattermost_attachment, from.n);
+    struct mattermost_attachment *v = arena_copy(m->call->arena, from.v, from.n * sizeof(*v));
 
-    for (size_t i = 0; i < from.n; i++) {
-        v[i] = ((const struct mattermost_attachment *)from.v)[i];
+    for (size_t i = 0; i < from.n; i++)
         render_attachment(m, &v[i]);
-    }
     return (struct config_list){.v = v, .n = from.n};
 }
 
@@ -199,16 +185,12 @@ static const struct mattermost_priority *render_priority(struct message *m,
 
 static void render(struct message *m, struct mattermost_config *c)
 {
-    static const size_t first[] = {
-        offsetof(struct mattermost_config, channel), offsetof(struct mattermost_config, username),
-        offsetof(struct mattermost_config, icon_url),
-        offsetof(struct mattermost_config, icon_emoji), offsetof(struct mattermost_config, type)};
     struct mattermost_props *props = ARENA_NEW(m->call->arena, struct mattermost_props);
     struct str text;
 
     c->own.fields = chat_page_fields(m, c->own.fields, c->own.text, DEFAULT("text"));
     c->own.text = service_text(m, c->attachments.n > 0 ? "text" : "attachments", c->own.text);
-    message_render(m, c, first, ARRAY_SIZE(first));
+    MESSAGE_RENDER(m, &c->channel, &c->username, &c->icon_url, &c->icon_emoji, &c->type);
     c->priority = render_priority(m, c->priority);
     if (c->props != NULL && c->props->card.n > 0)
         props->card = message_text(m, c->props->card);
@@ -316,7 +298,7 @@ static struct integration_result mattermost_handle_response(struct integration_c
                                                             const struct engine_delivery *d,
                                                             struct engine_send *next)
 {
-    return chat_prefix_channel(c, chat_handle_response(c, d, next));
+    return chat_prefix_channel(c, message_handle_response(c, d, next));
 }
 
 const struct integration integration_mattermost = {

@@ -40,7 +40,7 @@ static int msteams_build(struct integration_call *call, struct engine_send *ret,
     message_init(&m, call);
     c.title = service_text(&m, "title", c.title);
     c.text = service_text(&m, "text", c.text);
-    if (message_trim(c.text).n > 0)
+    if (unicode_trim(c.text).n > 0)
         c.summary = service_text(&m, "summary", c.summary);
     else /* A card needs either a text or a summary. */
         c.summary = required_text(&m, "summary", c.summary);
@@ -61,7 +61,7 @@ struct integration_result chat_handle_teams_response(struct integration_call *c,
                                                      const struct engine_delivery *d,
                                                      struct engine_send *next)
 {
-    struct integration_result j = chat_handle_response(c, d, next);
+    struct integration_result j = message_handle_response(c, d, next);
     bool maybe_failed = d->outcome != SEND_ANSWERED && str_starts(STR(DELIVERY_FAILED), d->body);
 
     if (j.verdict != VERDICT_SENT ||

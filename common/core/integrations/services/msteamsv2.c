@@ -49,11 +49,6 @@ static void put_title(struct json_writer *w, struct str title, enum chat_state s
                 KV("color", str_from(colors[state])));
 }
 
-static void put_text(struct json_writer *w, struct str text)
-{
-    JSON_OBJECT(w, KV("type", STR("TextBlock")), KV("text", text), kv_bool("wrap", true));
-}
-
 static void put_card(struct json_writer *w, const struct msteamsv2_config *c, enum chat_state state)
 {
     json_open_object(w);
@@ -61,7 +56,7 @@ static void put_card(struct json_writer *w, const struct msteamsv2_config *c, en
              KV("type", STR("AdaptiveCard")), KV("version", STR("1.2")));
     json_key_array(w, "body");
     put_title(w, c->title, state);
-    put_text(w, c->text);
+    JSON_OBJECT(w, KV("type", STR("TextBlock")), KV("text", c->text), kv_bool("wrap", true));
     json_close_array(w);
     json_put_raw(w, "msteams", STR("{\"width\":\"full\"}"));
     json_close_object(w);
@@ -76,8 +71,7 @@ static void put_message(struct json_writer *w, const void *config, enum chat_sta
     json_key_array(w, "attachments");
     json_open_object(w);
     json_put_str(w, "contentType", STR("application/vnd.microsoft.card.adaptive"));
-    json_key(w, "contentUrl");
-    json_add_null(w);
+    json_put_raw(w, "contentUrl", STR("null"));
     json_key(w, "content");
     put_card(w, c, state);
     json_close_object(w);

@@ -117,7 +117,7 @@ static int build_publish(struct message *m, struct str topic, struct engine_send
     struct integration_call *call = m->call;
     const struct ntfy_config *c = call->config;
     struct str title = service_text(m, "title", c->title);
-    struct str text = message_trim(required_text(m, "message", c->message));
+    struct str text = unicode_trim(required_text(m, "message", c->message));
     struct str click = service_text(m, "click", c->click);
     struct str sequence_id = message_to_update(call);
     struct message_json body;
@@ -174,7 +174,7 @@ static struct integration_result ntfy_handle_response(struct integration_call *c
                                                       const struct engine_delivery *d,
                                                       struct engine_send *next)
 {
-    struct integration_result result = chat_handle_response(call, d, next);
+    struct integration_result result = message_handle_response(call, d, next);
 
     if (d->outcome == SEND_ANSWERED && d->status == 403 && call->retries < FORBIDDEN_RETRIES_MAX)
         result.verdict = VERDICT_RETRY;

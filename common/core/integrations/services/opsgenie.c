@@ -7,7 +7,7 @@
  * acknowledging or closing the alert affects all senders. So if another route or integration has
  * the same group key, the alert gets a distinct alias. That alias is stored until the incident is
  * resolved, so that the alert is closed even if the configuration changes in the meantime. */
-#include "common/base/hash.h"
+#include "common/base/arrays.h"
 #include "common/core/integrations/field_sanitizers.h"
 #include "common/core/integrations/message_url.h"
 #include "common/core/integrations/page_details.h"
@@ -31,20 +31,6 @@ struct responder_list {
     struct opsgenie_responder *v;
     size_t n, cap;
 };
-
-static void add_responder(struct arena *a, struct responder_list *to, struct opsgenie_responder r)
-{
-    if (to->n == to->cap) {
-        size_t cap = to->cap * 2 + 8;
-        struct opsgenie_responder *v = ARENA_ARRAY(a, struct opsgenie_responder, cap);
-
-        if (to->n > 0)
-            memcpy(v, to->v, to->n * sizeof(*v));
-        to->v = v;
-        to->cap = cap;
-    }
-    to->v[to->n++] = r;
-}
 
 /* Gets the next non-empty item of a comma-separated list, or returns false at the end. Items are
  * not trimmed. */
@@ -76,22 +62,15 @@ static struct responder_list render_responders(struct message *m, const struct c
         if (r.type.n == 0)
             r.type = r.username.n > 0 ? STR("user") : STR("team");
         if (!str_eq_c(r.type, "teams")) {
-            add_responder(m->call->arena, &to, r);
+            *ARENA_PUSH(m->call->arena, &to) = r;
             continue;
         }
         /* Team names are not rendered again, because they may come from a label. */
         while (next_item(&rest, &team))
-            add_responder(m->call->arena, &to,
-                          (struct opsgenie_responder){.name = team, .type = STR("team")});
+            *ARENA_PUSH(m->call->arena, &to) =
+                (struct opsgenie_responder){.name = team, .type = STR("team")};
     }
     return to;
-}
-
-static int compare_labels(const void *x, const void *y)
-{
-    const struct label *a = x, *b = y;
-
-    return str_cmp(a->name, b->name);
 }
 
 /* Truncates the long values if the details together exceed Opsgenie's limit, so that the short ones
@@ -139,7 +118,7 @@ static struct labels render_details(struct message *m, const struct opsgenie_con
             v[n++] = (struct label){str_from(incident_fields[i].name),
                                     message_text_all_alerts(m, str_from(incident_fields[i].value))};
     }
-    qsort(v, n, sizeof(*v), compare_labels);
+    qsort(v, n, sizeof(*v), order_by_str);
     truncate_details(m, v, n);
     return (struct labels){.v = v, .n = n};
 }
@@ -203,7 +182,6 @@ static struct str alias(struct integration_call *call)
 {
     const struct notice *n = call->notice;
     struct str kept = labels_get(call->receiver_data, STR(KEPT_ALIAS)), whole;
-    char hex[2 * SHA256_BYTES + 1];
     struct label *l;
 
     if (n->page != NULL)
@@ -214,9 +192,8 @@ static struct str alias(struct integration_call *call)
         return message_group_hash(call);
     whole =
         arena_fmt(call->arena, STR_FMT "\n" STR_FMT, STR_ARG(n->group_key), STR_ARG(n->key_suffix));
-    sha256_hex(whole.p, whole.n, hex);
     l = ARENA_NEW(call->arena, struct label);
-    *l = (struct label){STR(KEPT_ALIAS), arena_str(call->arena, str_from(hex))};
+    *l = (struct label){STR(KEPT_ALIAS), message_hash(call, whole)};
     call->receiver_data = (struct labels){.v = l, .n = 1};
     return l->value;
 }
@@ -230,10 +207,8 @@ static void put_items(struct json_writer *w, struct message *m, const char *key,
     size_t n = 0;
 
     while (n < limit && next_item(&rest, &item)) {
-        if (n++ == 0) {
-            json_key(w, key);
-            json_open_array(w);
-        }
+        if (n++ == 0)
+            json_key_array(w, key);
         json_add_str(w, service_fit(m, one, item));
     }
     if (n > 0)
@@ -244,8 +219,7 @@ static void put_responders(struct json_writer *w, const struct responder_list *r
 {
     if (responders->n == 0)
         return;
-    json_key(w, "responders");
-    json_open_array(w);
+    json_key_array(w, "responders");
     for (size_t i = 0; i < responders->n && i < RESPONDERS_MAX; i++) {
         json_open_object(w);
         message_put_nonempty(w, "id", responders->v[i].id);
@@ -317,17 +291,6 @@ static int add_request(struct integration_call *call, struct flow *f, const stru
     return r;
 }
 
-/* Writes an object with one string member. An empty value is omitted unless `always` is set. */
-static void put_single_member(struct json_writer *w, const char *key, struct str v, bool always)
-{
-    json_open_object(w);
-    if (always)
-        json_put_str(w, key, v);
-    else
-        message_put_nonempty(w, key, v);
-    json_close_object(w);
-}
-
 /* Writes the body of an acknowledge or close request, including the user and their comment if a
  * person performed the action. */
 static void put_action(struct json_writer *w, struct message *m, struct str source)
@@ -362,12 +325,14 @@ static int add_requests(struct message *m, struct flow *f, const struct texts *t
     if (r < 0 || !c->update_alerts)
         return r;
     json_writer_init(&w, &b);
-    put_single_member(&w, "message", t->message, false);
+    json_open_object(&w);
+    message_put_nonempty(&w, "message", t->message);
+    json_close_object(&w);
     r = add_request(call, f, &new_message, key, &b, err);
     if (r < 0 || t->description.n == 0) /* Opsgenie rejects an empty description. */
         return r;
     json_writer_init(&w, &b);
-    put_single_member(&w, "description", t->description, false);
+    JSON_OBJECT(&w, KV("description", t->description));
     return add_request(call, f, &new_description, key, &b, err);
 }
 

@@ -1,23 +1,13 @@
 /* Defines and validates the settings of the Opsgenie integration. */
 #include "common/core/integrations/services/opsgenie_settings.h"
 
+#include "common/base/text/search.h"
 #include "common/core/integrations/services/registry.h"
 #include "common/core/schema/am_global_section.h"
 #include "common/core/schema/scalar.h"
 #include "common/core/template/template.h"
 
 #include <errno.h>
-
-static bool is_responder_type(struct str type)
-{
-    static const char *const types[] = {"team", "teams", "user", "escalation", "schedule"};
-
-    for (size_t i = 0; i < ARRAY_SIZE(types); i++) {
-        if (str_eq_nocase(type, str_from(types[i])))
-            return true;
-    }
-    return false;
-}
 
 static int check_responder(void *config, struct arena *a UNUSED, struct err *err)
 {
@@ -30,7 +20,7 @@ static int check_responder(void *config, struct arena *a UNUSED, struct err *err
     if (str_contains(c->type, STR("{{"))) {
         if (template_check(c->type, TEMPLATE_BUILTINS, err) < 0)
             return err_wrap(err, "opsGenieConfig responder type contains invalid template syntax");
-    } else if (!is_responder_type(c->type)) {
+    } else if (!STR_IS_ONE_OF_NOCASE(c->type, "team", "teams", "user", "escalation", "schedule")) {
         return err_set(err, -EINVAL,
                        "opsGenieConfig responder type does not match valid options "
                        "^(team|teams|user|escalation|schedule)$");

@@ -1,6 +1,7 @@
 /* The PagerDuty integration. It uses Events API v1 if a service key is set, and v2 otherwise.
  * Alertmanager uses one struct for both versions, so v1 events also contain the empty v2 fields
  * event_action and payload. */
+#include "common/base/arrays.h"
 #include "common/core/integrations/field_sanitizers.h"
 #include "common/core/integrations/page_details.h"
 #include "common/core/integrations/pinned_destination.h"
@@ -40,39 +41,22 @@ static const struct yaml_node *with_total_counts(struct message *m, const struct
                                         STR_INIT("{{ .Alerts.Resolved | len }}")};
     const struct notice *n = m->call->notice;
     struct arena *a = m->call->arena;
-    struct yaml_node *ret, *left_out;
+    struct yaml_node *ret, *count;
 
     if (n->truncated_alerts == 0)
         return details;
-    ret = ARENA_NEW(a, struct yaml_node);
-    left_out = ARENA_NEW(a, struct yaml_node);
-    *ret = *details;
-    ret->items = ARENA_ARRAY(a, struct yaml_node *, details->n + 1);
-    ret->keys = ARENA_ARRAY(a, struct str, details->n + 1);
+    ret = pagerduty_details_copy(a, details, 1);
     for (size_t i = 0; i < details->n; i++) {
-        ret->keys[i] = details->keys[i];
-        ret->items[i] = details->items[i];
         if (!str_eq(details->items[i]->text, counts[0]) &&
             !str_eq(details->items[i]->text, counts[1]))
             continue;
-        ret->items[i] = ARENA_NEW(a, struct yaml_node);
-        *ret->items[i] = *details->items[i];
+        ret->items[i] = arena_copy(a, details->items[i], sizeof(struct yaml_node));
         ret->items[i]->text = message_text_all_alerts(m, details->items[i]->text);
     }
-    *left_out =
-        (struct yaml_node){.kind = YAML_SCALAR, .text = arena_fmt(a, "%zu", n->truncated_alerts)};
-    ret->keys[ret->n] = STR("truncated_alerts");
-    ret->items[ret->n++] = left_out;
+    count = pagerduty_details_add(a, ret, "truncated_alerts",
+                                  arena_fmt(a, "%zu", n->truncated_alerts).p);
+    count->quoted = false; /* It is sent as a number. */
     return ret;
-}
-
-static void add_detail(struct arena *a, struct yaml_node *to, const char *name, const char *text)
-{
-    struct yaml_node *n = ARENA_NEW(a, struct yaml_node);
-
-    *n = (struct yaml_node){.kind = YAML_SCALAR, .quoted = true, .text = str_from(text)};
-    to->keys[to->n] = str_from(name);
-    to->items[to->n++] = n;
 }
 
 /* Appends a page's incident fields to the details, except for names that are already present. */
@@ -86,17 +70,10 @@ static const struct yaml_node *with_page_fields(const struct message *m,
 
     if (n == 0)
         return details;
-    ret = ARENA_NEW(a, struct yaml_node);
-    *ret = *details;
-    ret->items = ARENA_ARRAY(a, struct yaml_node *, details->n + n);
-    ret->keys = ARENA_ARRAY(a, struct str, details->n + n);
-    for (size_t i = 0; i < details->n; i++) {
-        ret->items[i] = details->items[i];
-        ret->keys[i] = details->keys[i];
-    }
+    ret = pagerduty_details_copy(a, details, n);
     for (size_t i = 0; i < n; i++) {
         if (yaml_find(details, incident_fields[i].name) == NULL)
-            add_detail(a, ret, incident_fields[i].name, incident_fields[i].value);
+            pagerduty_details_add(a, ret, incident_fields[i].name, incident_fields[i].value);
     }
     return ret;
 }
@@ -189,7 +166,7 @@ static int render_v2(struct message *m, struct event *e, struct err *err)
     e->source = message_text_all_alerts(m, page_text(m, c->source,
                                                      TEMPLATE_CALL("pagerduty.default.client"),
                                                      TEMPLATE_CALL("__tocsin_sites")));
-    if (message_trim(e->source).n == 0)
+    if (unicode_trim(e->source).n == 0)
         e->source = STR("Alertmanager");
     e->severity = page_text(m, c->severity, "error", "{{ .Incident.Severity }}");
     e->severity =
@@ -225,10 +202,9 @@ static void put_images(struct json_writer *w, const struct event *e)
     if (e->images_n == 0)
         return;
     json_key_array(w, "images");
-    for (size_t i = 0; i < e->images_n; i++) {
+    for (size_t i = 0; i < e->images_n; i++)
         JSON_OBJECT(w, KV("src", e->images[i].src), KV("alt", e->images[i].alt),
                     KV("href", e->images[i].href));
-    }
     json_close_array(w);
 }
 
@@ -237,9 +213,8 @@ static void put_links(struct json_writer *w, const struct event *e)
     if (e->links_n == 0)
         return;
     json_key_array(w, "links");
-    for (size_t i = 0; i < e->links_n; i++) {
+    for (size_t i = 0; i < e->links_n; i++)
         JSON_OBJECT(w, KV("href", e->links[i].href), KV("text", e->links[i].text));
-    }
     json_close_array(w);
 }
 

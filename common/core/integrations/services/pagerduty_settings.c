@@ -1,6 +1,7 @@
 /* Defines and validates the settings of the PagerDuty integration. */
 #include "common/core/integrations/services/pagerduty_settings.h"
 
+#include "common/base/arrays.h"
 #include "common/core/integrations/services/registry.h"
 #include "common/core/schema/am_global_section.h"
 
@@ -35,29 +36,44 @@ static const struct {
     {"num_resolved", "{{ .Alerts.Resolved | len }}"},
 };
 
+struct yaml_node *pagerduty_details_copy(struct arena *a, const struct yaml_node *details,
+                                         size_t room)
+{
+    struct yaml_node *ret = arena_copy(a, details, sizeof(*details));
+
+    ret->items = ARENA_ARRAY(a, struct yaml_node *, details->n + room);
+    ret->keys = ARENA_ARRAY(a, struct str, details->n + room);
+    for (size_t i = 0; i < details->n; i++) {
+        ret->items[i] = details->items[i];
+        ret->keys[i] = details->keys[i];
+    }
+    return ret;
+}
+
+struct yaml_node *pagerduty_details_add(struct arena *a, struct yaml_node *to, const char *name,
+                                        const char *text)
+{
+    struct yaml_node *n = ARENA_NEW(a, struct yaml_node);
+
+    *n = (struct yaml_node){.kind = YAML_SCALAR, .quoted = true, .text = str_from(text)};
+    to->keys[to->n] = str_from(name);
+    to->items[to->n++] = n;
+    return n;
+}
+
 static struct yaml_node *add_default_details(struct arena *a, const struct yaml_node *configured)
 {
-    struct yaml_node *all = ARENA_NEW(a, struct yaml_node);
-    size_t n = configured != NULL ? configured->n : 0;
+    struct yaml_node map = {.kind = YAML_MAP}, *all;
 
-    all->kind = YAML_MAP;
-    all->items = ARENA_ARRAY(a, struct yaml_node *, n + ARRAY_SIZE(default_details));
-    all->keys = ARENA_ARRAY(a, struct str, n + ARRAY_SIZE(default_details));
-    for (size_t i = 0; i < n; i++) {
-        all->items[i] = configured->items[i];
-        all->keys[i] = configured->keys[i];
-    }
-    all->n = n;
+    if (configured != NULL)
+        map = (struct yaml_node){.kind = YAML_MAP,
+                                 .keys = configured->keys,
+                                 .items = configured->items,
+                                 .n = configured->n};
+    all = pagerduty_details_copy(a, &map, ARRAY_SIZE(default_details));
     for (size_t i = 0; i < ARRAY_SIZE(default_details); i++) {
-        struct yaml_node *text;
-
-        if (configured != NULL && yaml_find(configured, default_details[i].key) != NULL)
-            continue;
-        text = ARENA_NEW(a, struct yaml_node);
-        *text = (struct yaml_node){
-            .kind = YAML_SCALAR, .quoted = true, .text = str_from(default_details[i].text)};
-        all->keys[all->n] = str_from(default_details[i].key);
-        all->items[all->n++] = text;
+        if (yaml_find(&map, default_details[i].key) == NULL)
+            pagerduty_details_add(a, all, default_details[i].key, default_details[i].text);
     }
     return all;
 }
@@ -107,10 +123,7 @@ static const struct config_field fields[] = {
     KEY(group, TEMPLATE,
         "Logical group that the affected component belongs to. For pages, the default is the "
         "incident's team."),
-    KEY_AT(timeout, timeout_ms, GO_DURATION,
-           "Timeout for one delivery attempt. If unset or `0`, the timeout is 30 seconds for "
-           "pages. For other notifications, it starts at 1 minute and doubles with each retry.",
-           .always = true, .omit_default = true),
+    ATTEMPT_TIMEOUT(.always = true, .omit_default = true),
     RETRIGGER_AFTER,
 };
 

@@ -29,3 +29,9 @@ int pagerduty_build(struct integration_call *call, struct engine_send *ret, stru
 struct integration_result pagerduty_handle_response(struct integration_call *c,
                                                     const struct engine_delivery *d,
                                                     struct engine_send *next);
+
+/* Copies a map of details, with room for pagerduty_details_add to add `room` more strings. */
+struct yaml_node *pagerduty_details_copy(struct arena *a, const struct yaml_node *details,
+                                         size_t room);
+struct yaml_node *pagerduty_details_add(struct arena *a, struct yaml_node *to, const char *name,
+                                        const char *text);

@@ -5,7 +5,6 @@
  * cancels the page by its tag. See https://pushover.net/api/receipts#cancel_by_tag */
 #include "common/core/integrations/services/pushover.h"
 #include "common/base/hash.h"
-#include "common/core/integrations/form_encoding.h"
 #include "common/core/integrations/message_url.h"
 #include "common/core/integrations/page_details.h"
 #include "common/core/integrations/pinned_destination.h"
@@ -90,7 +89,7 @@ static struct str render_message(struct message *m, const struct pushover_config
 {
     struct str text = c->html ? message_html(m, c->message) : message_text(m, c->message);
 
-    text = service_fit(m, "message", message_trim(text));
+    text = service_fit(m, "message", unicode_trim(text));
     return text.n > 0 ? text : STR("(no details)");
 }
 

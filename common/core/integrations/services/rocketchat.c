@@ -1,5 +1,6 @@
 /* The Rocket.Chat integration. It posts a message with one attachment as a user, through
  * chat.postMessage in the REST API. */
+#include "common/base/arrays.h"
 #include "common/core/integrations/field_sanitizers.h"
 #include "common/core/integrations/message_url.h"
 #include "common/core/integrations/page_details.h"
@@ -128,14 +129,10 @@ struct flow {
  * configuration. */
 static struct config_list render_actions(struct message *m, struct config_list actions)
 {
-    static const size_t rendered[] = {offsetof(struct rocketchat_action, text),
-                                      offsetof(struct rocketchat_action, url),
-                                      offsetof(struct rocketchat_action, msg)};
-    struct rocketchat_action *v = ARENA_ARRAY(m->call->arena, struct rocketchat_action, actions.n);
+    struct rocketchat_action *v = arena_copy(m->call->arena, actions.v, actions.n * sizeof(*v));
 
     for (size_t i = 0; i < actions.n; i++) {
-        v[i] = ((const struct rocketchat_action *)actions.v)[i];
-        message_render(m, &v[i], rendered, ARRAY_SIZE(rendered));
+        MESSAGE_RENDER(m, &v[i].text, &v[i].url, &v[i].msg);
         v[i].url = required_url(v[i].url);
     }
     return (struct config_list){.v = v, .n = actions.n};
@@ -165,25 +162,18 @@ static struct str avatar_url(struct str url)
 
 static void render(struct message *m, struct rocketchat_config *c)
 {
-    static const size_t attachment[] = {offsetof(struct rocketchat_config, image_url),
-                                        offsetof(struct rocketchat_config, thumb_url),
-                                        offsetof(struct rocketchat_config, color)};
-    static const size_t rest[] = {offsetof(struct rocketchat_config, channel),
-                                  offsetof(struct rocketchat_config, emoji),
-                                  offsetof(struct rocketchat_config, icon_url)};
-
     c->fields = chat_page_fields(m, c->fields, c->text, TEMPLATE_CALL("rocketchat.default.text"));
     c->color = page_text(m, c->color, DEFAULT_COLOR, PAGE_COLOR);
     c->title = service_text(m, "title", c->title);
     c->title_link = required_url(message_text(m, c->title_link));
     c->text = service_text(m, "text", c->text);
-    message_render(m, c, attachment, ARRAY_SIZE(attachment));
+    MESSAGE_RENDER(m, &c->image_url, &c->thumb_url, &c->color);
     c->image_url = required_url(c->image_url);
     c->thumb_url = required_url(c->thumb_url);
     c->fields = complete_fields(
         chat_render_fields(m, c->fields, c->short_fields ? CONFIG_YES : CONFIG_NO), m->call->arena);
     c->actions = render_actions(m, c->actions);
-    message_render(m, c, rest, ARRAY_SIZE(rest));
+    MESSAGE_RENDER(m, &c->channel, &c->emoji, &c->icon_url);
     c->icon_url = avatar_url(c->icon_url);
     c->message_text = service_text(m, "message_text", c->message_text);
 }
@@ -310,7 +300,7 @@ static struct integration_result rocketchat_handle_response(struct integration_c
                                                             struct engine_send *next)
 {
     const struct flow *flow = c->flow;
-    struct integration_result j = chat_handle_response(c, d, next);
+    struct integration_result j = message_handle_response(c, d, next);
 
     if (j.verdict == VERDICT_SENT)
         j = read_response(c, d);

@@ -4,41 +4,22 @@
 #include "common/base/buf.h"
 #include "common/base/hash.h"
 #include "common/base/vec.h"
+#include "common/core/integrations/message_url.h"
 #include "common/core/template/gotime.h"
 
 #include <stdlib.h>
 
 /* ---- canonical request ---- */
 
-struct pair {
-    struct str name, value;
-};
-
 struct pairs {
-    struct pair *v;
+    struct label *v;
     size_t n, cap;
 };
-
-static int cmp_pair(const void *a, const void *b)
-{
-    const struct pair *x = a, *y = b;
-    int c = str_cmp(x->name, y->name);
-
-    return c != 0 ? c : str_cmp(x->value, y->value);
-}
 
 static void sort_pairs(struct pairs *p)
 {
     if (p->n > 1)
-        qsort(p->v, p->n, sizeof(*p->v), cmp_pair);
-}
-
-static struct str move_to_arena(struct arena *a, struct buf *b)
-{
-    struct str s = arena_str(a, buf_str(b));
-
-    buf_clear(b);
-    return s;
+        qsort(p->v, p->n, sizeof(*p->v), query_order);
 }
 
 /* Appends the canonical path. It is escaped a second time, as all AWS services except S3
@@ -59,7 +40,7 @@ static void add_query(struct buf *b, struct str query)
         size_t eq = str_find_char(part, '=');
 
         if (part.n > 0)
-            *VEC_PUSH(&p) = (struct pair){str_sub(part, 0, eq), str_sub(part, eq + 1, part.n)};
+            *VEC_PUSH(&p) = (struct label){str_sub(part, 0, eq), str_sub(part, eq + 1, part.n)};
     }
     sort_pairs(&p);
     for (size_t i = 0; i < p.n; i++)
@@ -78,7 +59,7 @@ static struct str collapse_spaces(struct arena *a, struct str value)
         if (value.p[i] != ' ' || value.p[i - 1] != ' ')
             buf_add_char(&b, value.p[i]);
     }
-    return move_to_arena(a, &b);
+    return buf_take(&b, a);
 }
 
 static struct pairs signed_headers(struct arena *a, const struct sigv4_request *r,
@@ -87,11 +68,11 @@ static struct pairs signed_headers(struct arena *a, const struct sigv4_request *
     struct pairs p = {0};
 
     for (size_t i = 0; i < r->headers_n; i++)
-        *VEC_PUSH(&p) = (struct pair){ascii_lower_copy(str_from(r->headers[i].name), a),
-                                      collapse_spaces(a, r->headers[i].value)};
-    *VEC_PUSH(&p) = (struct pair){STR("x-amz-date"), date};
+        *VEC_PUSH(&p) = (struct label){ascii_lower_copy(str_from(r->headers[i].name), a),
+                                       collapse_spaces(a, r->headers[i].value)};
+    *VEC_PUSH(&p) = (struct label){STR("x-amz-date"), date};
     if (keys->session_token.n > 0)
-        *VEC_PUSH(&p) = (struct pair){STR("x-amz-security-token"), keys->session_token};
+        *VEC_PUSH(&p) = (struct label){STR("x-amz-security-token"), keys->session_token};
     sort_pairs(&p);
     return p;
 }
@@ -100,12 +81,9 @@ static struct str names_of(struct arena *a, const struct pairs *p)
 {
     struct buf b = BUF_EMPTY;
 
-    for (size_t i = 0; i < p->n; i++) {
-        if (i > 0)
-            buf_add_char(&b, ';');
-        buf_add_str(&b, p->v[i].name);
-    }
-    return move_to_arena(a, &b);
+    for (size_t i = 0; i < p->n; i++)
+        buf_add_fmt(&b, "%s" STR_FMT, i > 0 ? ";" : "", STR_ARG(p->v[i].name));
+    return buf_take(&b, a);
 }
 
 /* Computes the hash of the canonical request, which is signed together with the time and the
@@ -158,7 +136,7 @@ struct sigv4_signature sigv4_sign(struct arena *a, const struct sigv4_request *r
     struct buf b = BUF_EMPTY;
 
     go_time_format(&b, STR("20060102T150405Z"), go_time_from_ms(r->wall_ms));
-    s.date = move_to_arena(a, &b);
+    s.date = buf_take(&b, a);
     day = str_sub(s.date, 0, 8);
     scope = arena_fmt(a, STR_FMT "/" STR_FMT "/" STR_FMT "/aws4_request", STR_ARG(day),
                       STR_ARG(r->region), STR_ARG(r->service));

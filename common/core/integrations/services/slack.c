@@ -3,9 +3,10 @@
  * through chat.update. With post_updates_to_thread, they are posted as replies to it. With
  * buttons, the follow-ups of a page that a bot has posted always edit the page. */
 #include "common/core/integrations/services/slack.h"
+#include "common/base/arrays.h"
+#include "common/base/text/search.h"
 #include "common/core/integrations/buttons.h"
 #include "common/core/integrations/field_sanitizers.h"
-#include "common/core/integrations/page_details.h"
 #include "common/core/integrations/services/registry.h"
 
 #include <errno.h>
@@ -16,26 +17,16 @@
 
 static struct config_list render_actions(struct message *m, struct config_list from)
 {
-    static const size_t parts[] = {
-        offsetof(struct slack_action, type), offsetof(struct slack_action, text),
-        offsetof(struct slack_action, url),  offsetof(struct slack_action, style),
-        offsetof(struct slack_action, name), offsetof(struct slack_action, value)};
-    static const size_t confirm_parts[] = {
-        offsetof(struct slack_confirm, title), offsetof(struct slack_confirm, text),
-        offsetof(struct slack_confirm, ok_text), offsetof(struct slack_confirm, dismiss_text)};
-    struct slack_action *v = ARENA_ARRAY(m->call->arena, struct slack_action, from.n);
+    struct slack_action *v = arena_copy(m->call->arena, from.v, from.n * sizeof(*v));
 
     for (size_t i = 0; i < from.n; i++) {
-        struct slack_confirm *confirm;
+        struct slack_confirm *c;
 
-        v[i] = ((const struct slack_action *)from.v)[i];
-        message_render(m, &v[i], parts, ARRAY_SIZE(parts));
+        MESSAGE_RENDER(m, &v[i].type, &v[i].text, &v[i].url, &v[i].style, &v[i].name, &v[i].value);
         if (v[i].confirm == NULL)
             continue;
-        confirm = ARENA_NEW(m->call->arena, struct slack_confirm);
-        *confirm = *v[i].confirm;
-        message_render(m, confirm, confirm_parts, ARRAY_SIZE(confirm_parts));
-        v[i].confirm = confirm;
+        v[i].confirm = c = arena_copy(m->call->arena, v[i].confirm, sizeof(*c));
+        MESSAGE_RENDER(m, &c->title, &c->text, &c->ok_text, &c->dismiss_text);
     }
     return (struct config_list){.v = v, .n = from.n};
 }
@@ -62,9 +53,9 @@ static struct config_list page_actions(const struct message *m, const struct sla
  * nothing. */
 static bool is_blank(const struct slack_config *c)
 {
-    return c->fields.n == 0 && message_trim(c->title).n + message_trim(c->text).n +
-                                       message_trim(c->pretext).n +
-                                       message_trim(c->message_text).n ==
+    return c->fields.n == 0 && unicode_trim(c->title).n + unicode_trim(c->text).n +
+                                       unicode_trim(c->pretext).n +
+                                       unicode_trim(c->message_text).n ==
                                    0;
 }
 
@@ -72,25 +63,16 @@ static bool is_blank(const struct slack_config *c)
  * integration_build rebuilds it with fallback text (see message_helpers.h). */
 static void render(struct message *m, struct slack_config *c)
 {
-    static const size_t attachment[] = {
-        offsetof(struct slack_config, callback_id), offsetof(struct slack_config, image_url),
-        offsetof(struct slack_config, thumb_url), offsetof(struct slack_config, footer),
-        offsetof(struct slack_config, color)};
-    static const size_t message[] = {
-        offsetof(struct slack_config, channel), offsetof(struct slack_config, username),
-        offsetof(struct slack_config, icon_emoji), offsetof(struct slack_config, icon_url)};
-
     c->fields = chat_page_fields(m, c->fields, c->text, DEFAULT_TEXT);
     c->actions = page_actions(m, c);
     c->title = service_text(m, "title", c->title);
-    c->title_link = message_text(m, c->title_link);
-    c->pretext = message_text(m, c->pretext);
+    MESSAGE_RENDER(m, &c->title_link, &c->pretext);
     c->text = service_text(m, "text", c->text);
     c->fallback = service_text(m, "fallback", c->fallback);
-    message_render(m, c, attachment, ARRAY_SIZE(attachment));
+    MESSAGE_RENDER(m, &c->callback_id, &c->image_url, &c->thumb_url, &c->footer, &c->color);
     c->fields = chat_render_fields(m, c->fields, c->short_fields ? CONFIG_YES : CONFIG_NO);
     c->actions = render_actions(m, c->actions);
-    message_render(m, c, message, ARRAY_SIZE(message));
+    MESSAGE_RENDER(m, &c->channel, &c->username, &c->icon_emoji, &c->icon_url);
     c->message_text = service_text(m, "message_text", c->message_text);
     if (is_blank(c))
         c->title = required_text(m, "title", c->title);
@@ -328,23 +310,10 @@ static void save_first_message(struct integration_call *c, struct str channel, s
  * by another with the same name. */
 static bool cannot_be_changed(struct str error)
 {
-    static const char *const errors[] = {"message_not_found",
-                                         "cant_update_message",
-                                         "edit_window_closed",
-                                         "channel_not_found",
-                                         "is_inactive",
-                                         "update_failed",
-                                         "block_mismatch",
-                                         "streaming_state_conflict",
-                                         "thread_not_found",
-                                         "cannot_reply_to_message",
-                                         "restricted_action_thread_locked"};
-
-    for (size_t i = 0; i < ARRAY_SIZE(errors); i++) {
-        if (str_eq_c(error, errors[i]))
-            return true;
-    }
-    return false;
+    return STR_IS_ONE_OF(error, "message_not_found", "cant_update_message", "edit_window_closed",
+                         "channel_not_found", "is_inactive", "update_failed", "block_mismatch",
+                         "streaming_state_conflict", "thread_not_found", "cannot_reply_to_message",
+                         "restricted_action_thread_locked");
 }
 
 static struct integration_result rejected(const struct integration_call *c, const char *prefix,
@@ -415,7 +384,7 @@ struct integration_result slack_handle_response(struct integration_call *c,
                                                 const struct engine_delivery *d,
                                                 struct engine_send *next)
 {
-    struct integration_result j = chat_handle_response(c, d, next);
+    struct integration_result j = message_handle_response(c, d, next);
 
     if (j.verdict == VERDICT_SENT)
         j = read_response(c, d, next);

@@ -121,10 +121,7 @@ static const struct config_field fields[] = {
         "Whether pages have buttons to acknowledge, snooze and escalate. Requires `buttons.slack` "
         "in `global.yml`. Not allowed in `alertmanager.yml`.",
         .omit_default = true, .tocsin_only = true),
-    KEY_AT(timeout, timeout_ms, GO_DURATION,
-           "Timeout for one delivery attempt. If unset or `0`, the timeout is 30 seconds for "
-           "pages. For other notifications, it starts at 1 minute and doubles with each retry.",
-           .always = true, .omit_default = true),
+    ATTEMPT_TIMEOUT(.always = true, .omit_default = true),
 };
 
 static bool has_url(const struct slack_config *c)

@@ -2,12 +2,14 @@
  * calls AssumeRole and caches the temporary credentials until shortly before they expire. */
 #include "common/core/integrations/services/sns.h"
 
+#include "common/base/arrays.h"
 #include "common/base/ascii_and_encodings.h"
 #include "common/base/hash.h"
+#include "common/base/text/search.h"
 #include "common/base/utf8.h"
 #include "common/base/vec.h"
 #include "common/core/integrations/field_sanitizers.h"
-#include "common/core/integrations/form_encoding.h"
+#include "common/core/integrations/message_url.h"
 #include "common/core/integrations/services/aws_credentials.h"
 #include "common/core/schema/scalar.h"
 
@@ -40,13 +42,9 @@ struct sns_flow {
 static void split_url(struct str url, struct str *ret_host, struct str *ret_path)
 {
     bool tls = str_starts(url, STR("https"));
-    struct str rest = url, user;
-    size_t end;
+    struct str rest = str_sub(url, str_find(url, STR("://")) + 3, url.n), user;
+    size_t end = str_find_char(rest, '/');
 
-    while (rest.n > 0 && !str_starts(rest, STR("://")))
-        rest = str_sub(rest, 1, rest.n);
-    rest = str_sub(rest, 3, rest.n);
-    end = str_find_char(rest, '/');
     *ret_path = str_sub(rest, end, rest.n);
     rest = str_sub(rest, 0, end);
     while (str_find_char(rest, '@') < rest.n)
@@ -123,13 +121,6 @@ static int check_text(struct message *m, const char *name, struct err *err)
     return message_check(m, err) < 0 ? err_wrap(err, "execute '%s' template", name) : 0;
 }
 
-static int cmp_name(const void *a, const void *b)
-{
-    const struct label *x = a, *y = b;
-
-    return str_cmp(x->name, y->name);
-}
-
 struct publication {
     struct label *attributes; /* Sorted by name. */
     size_t attributes_n;
@@ -197,16 +188,6 @@ static size_t attribute_bytes(const struct publication *p)
     return ret;
 }
 
-static struct str repair_utf8(struct arena *a, struct str s)
-{
-    struct buf b = BUF_EMPTY;
-
-    if (utf8_valid(s))
-        return s;
-    utf8_add_repaired(&b, s);
-    return buf_take(&b, a);
-}
-
 /* Returns how many bytes of the message fit within the SMS limit, or within the SNS size limit
  * together with the current attributes. */
 static size_t message_room(const struct sns_config *c, const struct publication *p)
@@ -230,7 +211,7 @@ static int render_message(struct message *m, const struct sns_config *c, struct 
     bool whole = call->notice->alerts_n == call->whole->alerts_n && call->text_max == 0;
     size_t limit;
 
-    p->message = repair_utf8(call->arena, required_text(m, "message", c->message));
+    p->message = required_utf8(required_text(m, "message", c->message), call->arena);
     if (check_text(m, "message", err) < 0)
         return err->code;
     if (whole && p->message.n <= message_room(c, p))
@@ -274,8 +255,8 @@ static int render(struct message *m, const struct sns_config *c, struct publicat
         return err->code;
     if (render_message(m, c, p, err) < 0)
         return err->code;
-    qsort(p->attributes, p->attributes_n, sizeof(*p->attributes), cmp_name);
-    p->subject = required_line(repair_utf8(a, service_text(m, "subject", c->subject)), a);
+    qsort(p->attributes, p->attributes_n, sizeof(*p->attributes), order_by_str);
+    p->subject = required_line(required_utf8(service_text(m, "subject", c->subject), a), a);
     return check_text(m, "subject", err);
 }
 
@@ -307,7 +288,6 @@ static void add_attributes(struct form_fields *f, const struct publication *p, s
 static struct str deduplication_id(const struct integration_call *call)
 {
     const struct notice *n = call->whole;
-    char hex[2 * SHA256_BYTES + 1];
     struct str kind;
     uint64_t sum = 0;
 
@@ -320,8 +300,7 @@ static struct str deduplication_id(const struct integration_call *call)
     kind = n->page != NULL ? n->page->dedup_key
                            : arena_fmt(call->arena, STR_FMT "/%llx", STR_ARG(n->group_key),
                                        (unsigned long long)sum);
-    sha256_hex(kind.p, kind.n, hex);
-    return arena_str(call->arena, str_from(hex));
+    return message_hash(call, kind);
 }
 
 static struct str build_form(const struct integration_call *call, const struct sns_config *c,
@@ -346,7 +325,7 @@ static struct str build_form(const struct integration_call *call, const struct s
         add_field(&f, STR("TargetArn"), p->target);
     if (c->topic_arn.n > 0)
         add_field(&f, STR("TopicArn"), p->topic);
-    qsort(f.v, f.n, sizeof(*f.v), cmp_name);
+    qsort(f.v, f.n, sizeof(*f.v), order_by_str);
     for (size_t i = 0; i < f.n; i++)
         query_add(&b, f.v[i].name.p, f.v[i].value);
     VEC_CLEAR(&f);
@@ -441,17 +420,10 @@ int sns_build(struct integration_call *call, struct engine_send *ret, struct err
 
 static bool is_throttled(struct str code)
 {
-    static const char *const codes[] = {
-        "Throttling",       "ThrottlingException",       "ThrottledException",
-        "Throttled",        "TooManyRequestsException",  "RequestLimitExceeded",
-        "RequestThrottled", "RequestThrottledException", "KMSThrottling",
-        "SlowDown",         "PriorRequestNotComplete",   "RequestTimeout"};
-
-    for (size_t i = 0; i < ARRAY_SIZE(codes); i++) {
-        if (str_eq_c(code, codes[i]))
-            return true;
-    }
-    return false;
+    return STR_IS_ONE_OF(code, "Throttling", "ThrottlingException", "ThrottledException",
+                         "Throttled", "TooManyRequestsException", "RequestLimitExceeded",
+                         "RequestThrottled", "RequestThrottledException", "KMSThrottling",
+                         "SlowDown", "PriorRequestNotComplete", "RequestTimeout");
 }
 
 static struct integration_result classify_response(struct integration_call *call,

@@ -1,8 +1,8 @@
 /* The Telegram integration. It sends a message as a bot. See
  * https://core.telegram.org/bots/api#sendmessage */
+#include "common/base/text/search.h"
 #include "common/core/integrations/buttons.h"
 #include "common/core/integrations/field_sanitizers.h"
-#include "common/core/integrations/services/chat_common.h"
 #include "common/core/integrations/services/registry.h"
 
 #include <errno.h>
@@ -54,9 +54,7 @@ static const struct config_field fields[] = {
         "Whether pages have buttons to acknowledge, snooze and escalate. Requires "
         "`buttons.telegram` in `global.yml`. Not allowed in `alertmanager.yml`.",
         .omit_default = true, .tocsin_only = true),
-    KEY_AT(timeout, timeout_ms, GO_DURATION,
-           "Timeout for one delivery attempt. If unset or `0`, the timeout is 30 seconds for "
-           "pages. For other notifications, it starts at 1 minute and doubles with each retry."),
+    ATTEMPT_TIMEOUT(),
 };
 
 static int check(void *config, struct arena *a UNUSED, struct err *err)
@@ -65,8 +63,7 @@ static int check(void *config, struct arena *a UNUSED, struct err *err)
 
     if (c->chat_id == 0 && c->chat_id_file.n == 0)
         return err_set(err, -EINVAL, "missing chat_id or chat_id_file on telegram_config");
-    if (c->parse_mode.n > 0 && !str_eq_c(c->parse_mode, "Markdown") &&
-        !str_eq_c(c->parse_mode, "MarkdownV2") && !str_eq_c(c->parse_mode, "HTML"))
+    if (!STR_IS_ONE_OF(c->parse_mode, "", "Markdown", "MarkdownV2", "HTML"))
         return err_set(err, -EINVAL,
                        "unknown parse_mode on telegram_config, must be Markdown, MarkdownV2, HTML "
                        "or empty string");
@@ -93,7 +90,7 @@ static int build_text(struct integration_call *call, const struct telegram_confi
     message_init(&m, call);
     if (str_eq_c(c->parse_mode, "HTML")) {
         *ret = service_fit(&m, "message as HTML", message_html(&m, c->message));
-        if (message_trim(*ret).n == 0)
+        if (unicode_trim(*ret).n == 0)
             *ret = message_html(&m, STR(TEMPLATE_CALL("__subject")));
     } else {
         *ret = required_text(&m, "message", c->message);
@@ -242,10 +239,8 @@ struct response {
  * unchanged unless it contains exactly one ": ". */
 static struct str without_error_prefix(struct str s)
 {
-    size_t at = 0;
+    size_t at = str_find(s, STR(": "));
 
-    while (at < s.n && !str_starts(str_sub(s, at, s.n), STR(": ")))
-        at++;
     if (at == s.n || str_contains(str_sub(s, at + 2, s.n), STR(": ")))
         return s;
     return str_sub(s, at + 2, s.n);

@@ -5,7 +5,6 @@
 #include "common/core/integrations/services/twilio.h"
 #include "common/base/ascii_and_encodings.h"
 #include "common/core/integrations/field_sanitizers.h"
-#include "common/core/integrations/form_encoding.h"
 #include "common/core/integrations/message_url.h"
 #include "common/core/integrations/phone_number.h"
 #include "common/core/integrations/services/registry.h"
@@ -156,7 +155,7 @@ static bool accepts_replies(struct message *m, const struct twilio_config *c)
 
 static void add_message(struct buf *form, struct message *m, const struct twilio_config *c)
 {
-    struct str text = message_trim(message_text_all_alerts(m, c->text)), hint = STR_EMPTY;
+    struct str text = unicode_trim(message_text_all_alerts(m, c->text)), hint = STR_EMPTY;
 
     if (text.n == 0)
         text = message_text_all_alerts(m, STR(TEMPLATE_CALL("__subject")));
@@ -213,17 +212,6 @@ static int add_numbers(struct buf *form, struct message *m, const struct twilio_
     return r;
 }
 
-static struct str basic_auth(const struct twilio_config *c, struct str secret, struct arena *a)
-{
-    struct str name = c->api_key.n > 0 ? c->api_key : c->account_sid;
-    struct str pair = arena_fmt(a, STR_FMT ":" STR_FMT, STR_ARG(name), STR_ARG(secret));
-    struct buf b = BUF_EMPTY;
-
-    buf_add_str(&b, STR("Basic "));
-    base64_add(&b, pair, false);
-    return buf_take(&b, a);
-}
-
 /* State for a page that requests a delivery status callback (see twilio_report_url). If Twilio
  * rejects the callback URL, the page is sent again without it. */
 struct flow {
@@ -269,7 +257,9 @@ static int twilio_build(struct integration_call *call, struct engine_send *ret, 
                                 .content_type = "application/x-www-form-urlencoded",
                                 .body = arena_str(call->arena, buf_str(&form)),
                                 .http = c->http_config};
-    message_add_header(ret, "Authorization", basic_auth(c, secret, call->arena));
+    message_add_header(
+        ret, "Authorization",
+        basic_auth_value(c->api_key.n > 0 ? c->api_key : c->account_sid, secret, call->arena));
     if (can_acknowledge(&m, c))
         add_status_callback(call, &form, ret);
     return message_check(&m, err);

@@ -3,24 +3,12 @@
 
 #include "common/base/ascii_and_encodings.h"
 #include "common/base/hash.h"
-#include "common/core/integrations/form_encoding.h"
 #include "common/core/integrations/message_helpers.h"
+#include "common/core/integrations/message_url.h"
 
 #include <stdlib.h>
 
 #define FIELDS_MAX 256 /* Twilio posts about 20 fields. */
-
-struct field {
-    struct str name, value;
-};
-
-static int compare(const void *x, const void *y)
-{
-    const struct field *a = x, *b = y;
-    int order = str_cmp(a->name, b->name);
-
-    return order != 0 ? order : str_cmp(a->value, b->value);
-}
 
 static struct str decoded(struct str s, struct arena *a)
 {
@@ -35,19 +23,19 @@ static struct str decoded(struct str s, struct arena *a)
  * every field must be verified. */
 static bool add_fields(struct buf *b, struct str form, struct arena *a)
 {
-    struct field *v = ARENA_ARRAY(a, struct field, FIELDS_MAX);
+    struct label *v = ARENA_ARRAY(a, struct label, FIELDS_MAX);
     struct str pair;
     size_t n = 0;
 
     while (n < FIELDS_MAX && str_split(&form, '&', &pair)) {
         size_t equals = str_find_char(pair, '=');
 
-        v[n++] = (struct field){decoded(str_sub(pair, 0, equals), a),
+        v[n++] = (struct label){decoded(str_sub(pair, 0, equals), a),
                                 decoded(str_sub(pair, equals + 1, pair.n), a)};
     }
-    qsort(v, n, sizeof(*v), compare);
+    qsort(v, n, sizeof(*v), query_order);
     for (size_t i = 0; i < n; i++) {
-        if (i > 0 && compare(&v[i - 1], &v[i]) == 0)
+        if (i > 0 && query_order(&v[i - 1], &v[i]) == 0)
             continue;
         buf_add_str(b, v[i].name);
         buf_add_str(b, v[i].value);

@@ -1,4 +1,5 @@
 /* The VictorOps (Splunk On-Call) integration. It posts alerts to the REST endpoint. */
+#include "common/base/arrays.h"
 #include "common/core/integrations/message_url.h"
 #include "common/core/integrations/pinned_destination.h"
 #include "common/core/integrations/service_limits.h"
@@ -114,13 +115,6 @@ static struct str message_type(struct message *m, const struct victorops_config 
 
 #define BUILTIN_FIELDS 5
 
-static int compare(const void *x, const void *y)
-{
-    const struct label *a = x, *b = y;
-
-    return str_cmp(a->name, b->name);
-}
-
 /* Returns the built-in and custom fields, sorted by name. check() ensures that their names do not
  * collide. */
 static struct labels render_fields(struct message *m, const struct victorops_config *c)
@@ -138,7 +132,7 @@ static struct labels render_fields(struct message *m, const struct victorops_con
     v[n++] = (struct label){STR("entity_id"), message_key(m->call)};
     LABELS_EACH (&c->custom_fields, it)
         v[n++] = (struct label){it->name, message_text_all_alerts(m, it->value)};
-    qsort(v, n, sizeof(*v), compare);
+    qsort(v, n, sizeof(*v), order_by_str);
     return (struct labels){.v = v, .n = n};
 }
 
@@ -164,18 +158,11 @@ static int victorops_build(struct integration_call *call, struct engine_send *re
     return r;
 }
 
-static struct integration_result victorops_handle_response(struct integration_call *call,
-                                                           const struct engine_delivery *d,
-                                                           struct engine_send *next UNUSED)
-{
-    return message_classify_response(call, d, NULL, d->body);
-}
-
 const struct integration integration_victorops = {
     .name = "victorops",
     .section = {"victorops_configs", KEYS(fields), .check = check},
     .keeps_pages = true,
     .complete = complete,
     .build = victorops_build,
-    .handle_response = victorops_handle_response,
+    .handle_response = message_handle_response,
 };

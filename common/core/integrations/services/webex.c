@@ -1,7 +1,6 @@
 /* The Webex integration. It posts a Markdown message to a room, and authenticates with the
  * credentials in http_config. */
 #include "common/core/integrations/field_sanitizers.h"
-#include "common/core/integrations/services/chat_common.h"
 #include "common/core/integrations/services/registry.h"
 
 struct webex_config {
@@ -72,5 +71,5 @@ const struct integration integration_webex = {
     .section = {"webex_configs", KEYS(fields), .check = check},
     .complete = complete,
     .build = webex_build,
-    .handle_response = chat_handle_response,
+    .handle_response = message_handle_response,
 };

@@ -26,10 +26,7 @@ static const struct config_field webhook_fields[] = {
              .omit_default = true),
     KEY(max_alerts, INT, "Maximum number of alerts in one message. Use 0 for no limit.",
         .always = true),
-    KEY_AT(timeout, timeout_ms, GO_DURATION,
-           "Timeout for one delivery attempt. If unset or `0`, the timeout is 30 seconds for "
-           "pages. For other notifications, it starts at 1 minute and doubles with each retry.",
-           .always = true, .omit_default = true),
+    ATTEMPT_TIMEOUT(.always = true, .omit_default = true),
     KEY(send_acknowledged, BOOL,
         "Whether to send a notification when a page is acknowledged. Not allowed in "
         "`alertmanager.yml`.",
@@ -138,18 +135,11 @@ static int webhook_build(struct integration_call *call, struct engine_send *ret,
     return looks_like_a_page(call) ? 1 : build_request(call, ret, err);
 }
 
-static struct integration_result webhook_handle_response(struct integration_call *c,
-                                                         const struct engine_delivery *d,
-                                                         struct engine_send *next UNUSED)
-{
-    return message_classify_response(c, d, NULL, d->body);
-}
-
 const struct integration integration_webhook = {
     .name = "webhook",
     .has_free_form_body = true,
     .section = {"webhook_configs", KEYS(webhook_fields), .check = check},
     .is_itemized = true,
     .build = webhook_build,
-    .handle_response = webhook_handle_response,
+    .handle_response = message_handle_response,
 };

@@ -1,7 +1,7 @@
 /* The WeCom (WeChat Work) integration. An attempt first requests an access token, unless one is
  * cached, and then sends the message. All templates are rendered before the first request, unlike
  * in Alertmanager, which requests a token even if a template then fails. */
-#include "common/core/integrations/form_encoding.h"
+#include "common/core/integrations/message_url.h"
 #include "common/core/integrations/service_limits.h"
 #include "common/core/integrations/services/registry.h"
 #include "common/core/schema/am_global_section.h"
@@ -96,14 +96,6 @@ static struct str build_url(struct arena *a, struct str api, const char *path, s
                      existing.n > 0 ? "&" : "", STR_ARG(query));
 }
 
-static struct str move_to_arena(struct arena *a, struct buf *b)
-{
-    struct str ret = arena_str(a, buf_str(b));
-
-    buf_clear(b);
-    return ret;
-}
-
 static int request_token(struct message *m, struct engine_send *ret, struct err *err)
 {
     const struct wechat_config *c = m->call->config;
@@ -120,7 +112,7 @@ static int request_token(struct message *m, struct engine_send *ret, struct err 
     query_add(&b, "corpsecret", secret);
     *ret = (struct engine_send){
         .method = "GET",
-        .url = build_url(m->call->arena, c->api_url, "gettoken", move_to_arena(m->call->arena, &b)),
+        .url = build_url(m->call->arena, c->api_url, "gettoken", buf_take(&b, m->call->arena)),
         .http = c->http_config};
     f->requesting_token = true;
     return 0;
@@ -134,15 +126,8 @@ static struct engine_send send_message(const struct integration_call *call, stru
 
     query_add(&b, "access_token", token);
     return message_post_json(
-        build_url(call->arena, c->api_url, "message/send", move_to_arena(call->arena, &b)), f->body,
+        build_url(call->arena, c->api_url, "message/send", buf_take(&b, call->arena)), f->body,
         c->http_config);
-}
-
-static void put_content(struct json_writer *w, const char *key, struct str content)
-{
-    json_key_object(w, key);
-    json_put_str(w, "content", content);
-    json_close_object(w);
 }
 
 /* Renders the message text. The default text starts with the group's title, which includes an alert
@@ -173,13 +158,15 @@ static int write_body(struct message *m, struct str *ret, struct err *err)
     struct json_writer w = {.out = &b};
 
     json_open_object(&w);
-    put_content(&w, "text", markdown ? STR_EMPTY : content);
+    json_key(&w, "text");
+    JSON_OBJECT(&w, KV("content", markdown ? STR_EMPTY : content));
     message_put_nonempty(&w, "touser", user);
     message_put_nonempty(&w, "toparty", party);
     message_put_nonempty(&w, "totag", tag);
     message_put_nonempty(&w, "agentid", agent);
     JSON_PUT(&w, KV("safe", STR("0")), KV("msgtype", c->message_type));
-    put_content(&w, "markdown", markdown ? content : STR_EMPTY);
+    json_key(&w, "markdown");
+    JSON_OBJECT(&w, KV("content", markdown ? content : STR_EMPTY));
     json_close_object(&w);
     return message_body(&b, m->call->arena, ret, err);
 }

@@ -1,5 +1,5 @@
 /* Tests that forms and query strings are escaped in the same way as in Go. */
-#include "common/core/integrations/form_encoding.h"
+#include "common/core/integrations/message_url.h"
 
 #include "tests/lib/test.h"
 
