@@ -4,11 +4,11 @@
 #include "common/io/client/http_config_key_copy.h"
 #include "common/io/sys/files.h"
 #include "common/io/sys/ip_networks.h"
+#include "common/io/tls/tls_pem.h"
 #include "common/io/tls/tls_roots.h"
 
 #include <assert.h>
 #include <openssl/err.h>
-#include <openssl/pem.h>
 #include <openssl/ssl.h>
 #include <openssl/x509v3.h>
 
@@ -59,21 +59,12 @@ static void credentials_free(struct credentials *m)
     free(m);
 }
 
-static int no_passphrase(char *text UNUSED, int n UNUSED, int writing UNUSED, void *arg UNUSED)
-{
-    return -1; /* A daemon cannot prompt for a passphrase. */
-}
-
 /* Sets err from OpenSSL's last error and clears OpenSSL's error queue. */
 static int openssl_error(struct err *err, const char *what, const char *file)
 {
-    unsigned long code = ERR_peek_last_error();
-    const char *why = code != 0 ? ERR_reason_error_string(code) : NULL;
-
-    ERR_clear_error();
     return err_set(err, -EINVAL, "tls_config: cannot load %s %s: %s", what,
                    file != NULL ? file : "(inline)",
-                   why != NULL ? why : "no usable certificate or key found");
+                   pem_last_error("no usable certificate or key found"));
 }
 
 /* Opens PEM data that is given either inline or as a file. Sets *ret to NULL if neither is
@@ -99,16 +90,6 @@ static int open_pem(struct str inline_text, const char *file, const char *what, 
     return *ret != NULL ? 0 : err_set(err, -ENOMEM, "failed to allocate an OpenSSL buffer");
 }
 
-static bool pem_at_eof(void)
-{
-    unsigned long code = ERR_peek_last_error();
-    bool ended = ERR_GET_LIB(code) == ERR_LIB_PEM && ERR_GET_REASON(code) == PEM_R_NO_START_LINE;
-
-    if (ended)
-        ERR_clear_error();
-    return ended;
-}
-
 static int load_ca(struct credentials *m, BIO *bio, const char *file, struct err *err)
 {
     char *pem;
@@ -125,28 +106,16 @@ static int load_ca(struct credentials *m, BIO *bio, const char *file, struct err
 
 static int load_cert(struct credentials *m, BIO *bio, const char *file, struct err *err)
 {
-    X509 *more;
-
-    if (bio == NULL)
+    if (bio == NULL || pem_read_chain(bio, pem_no_passphrase, &m->cert, &m->chain))
         return 0;
-    m->cert = PEM_read_bio_X509(bio, NULL, no_passphrase, NULL);
-    m->chain = sk_X509_new_null();
-    if (m->cert == NULL || m->chain == NULL)
-        return openssl_error(err, "client certificate", file);
-    while ((more = PEM_read_bio_X509(bio, NULL, no_passphrase, NULL)) != NULL) {
-        if (sk_X509_push(m->chain, more) <= 0) {
-            X509_free(more);
-            break;
-        }
-    }
-    return pem_at_eof() ? 0 : openssl_error(err, "client certificate", file);
+    return openssl_error(err, "client certificate", file);
 }
 
 static int load_key(struct credentials *m, BIO *bio, const char *file, struct err *err)
 {
     if (bio == NULL)
         return 0;
-    m->key = PEM_read_bio_PrivateKey(bio, NULL, no_passphrase, NULL);
+    m->key = PEM_read_bio_PrivateKey(bio, NULL, pem_no_passphrase, NULL);
     if (m->key == NULL || m->cert == NULL || X509_check_private_key(m->cert, m->key) != 1)
         return openssl_error(err, "client key", file);
     return 0;
@@ -241,10 +210,9 @@ struct client_transport *client_transport_get(struct client_transports *set,
     struct tls_config tls_copy = tls != NULL ? *tls : (struct tls_config){0};
     struct proxy_config proxy_copy = proxy != NULL ? *proxy : (struct proxy_config){0};
     struct client_transport *t;
-    struct buf key;
+    struct buf key = BUF_EMPTY;
     struct config_visit v = {.key = &key};
 
-    buf_init(&key, 0);
     buf_add(&key, &http2, sizeof(http2));
     visit_tls(&v, &tls_copy);
     visit_proxy(&v, &proxy_copy);
@@ -280,23 +248,6 @@ void client_transport_unref(struct client_transport *t)
 
 /* ---- Checks before a request ---- */
 
-static bool update_stamps(struct client_transport *t)
-{
-    bool changed = false;
-
-    for (size_t i = 0; i < FILES; i++) {
-        struct file_stamp mark;
-
-        if (t->files[i] == NULL)
-            continue;
-        file_stamp_read(t->files[i], &mark);
-        if (!file_stamp_eq(&mark, &t->stamps[i]))
-            changed = true;
-        t->stamps[i] = mark;
-    }
-    return changed;
-}
-
 int client_transport_check(struct client_transport *t, struct err *err)
 {
     struct credentials *m;
@@ -308,7 +259,7 @@ int client_transport_check(struct client_transport *t, struct err *err)
                        "cert_file and key_file instead");
     if (t->min != 0 && t->max != 0 && t->max < t->min)
         return err_set(err, -EINVAL, "tls_config: max_version must not be less than min_version");
-    if (!update_stamps(t) && t->credentials != NULL)
+    if (!file_stamps_update(t->stamps, t->files, FILES) && t->credentials != NULL)
         return 0;
     r = load(t, &m, err);
     credentials_free(t->credentials);

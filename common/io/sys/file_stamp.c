@@ -23,6 +23,19 @@ bool file_stamp_eq(const struct file_stamp *a, const struct file_stamp *b)
            a->modified.tv_sec == b->modified.tv_sec && a->modified.tv_nsec == b->modified.tv_nsec;
 }
 
+bool file_stamps_update(struct file_stamp *stamps, const char *const *paths, size_t n)
+{
+    bool changed = false;
+
+    for (size_t i = 0; i < n; i++) {
+        struct file_stamp before = stamps[i];
+
+        file_stamp_read(paths[i], &stamps[i]);
+        changed |= !file_stamp_eq(&before, &stamps[i]);
+    }
+    return changed;
+}
+
 void stamped_files_add(struct stamped_files *files, const char *path)
 {
     struct stamped_file *f = VEC_PUSH(files);

@@ -18,6 +18,8 @@ struct file_stamp { /* All zero if the file does not exist. */
 /* Reads the file's stamp, following symbolic links. A NULL path is treated as a missing file. */
 void file_stamp_read(const char *path, struct file_stamp *ret);
 bool file_stamp_eq(const struct file_stamp *a, const struct file_stamp *b);
+/* Reads the stamps of `n` files again, and returns whether any of them has changed. */
+bool file_stamps_update(struct file_stamp *stamps, const char *const *paths, size_t n);
 
 struct stamped_files {
     struct stamped_file {

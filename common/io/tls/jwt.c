@@ -4,15 +4,10 @@
 #include "common/base/json/json.h"
 #include "common/base/rand.h"
 #include "common/io/sys/clock_and_entropy.h"
+#include "common/io/tls/tls_pem.h"
 
 #include <openssl/err.h>
 #include <openssl/evp.h>
-#include <openssl/pem.h>
-
-static int no_passphrase(char *text UNUSED, int n UNUSED, int writing UNUSED, void *arg UNUSED)
-{
-    return -1; /* A daemon cannot prompt for a passphrase. */
-}
 
 /* Returns the base64url encoding without padding. */
 static struct str base64url(const void *p, size_t n, struct arena *a)
@@ -84,7 +79,8 @@ static int encode_payload(const struct jwt *j, struct arena *a, struct str *ret,
 static int read_key(struct str pem, EVP_PKEY **ret, struct err *err)
 {
     BIO *bio = BIO_new_mem_buf(pem.n > 0 ? pem.p : "", (int)pem.n);
-    EVP_PKEY *key = bio != NULL ? PEM_read_bio_PrivateKey(bio, NULL, no_passphrase, NULL) : NULL;
+    EVP_PKEY *key =
+        bio != NULL ? PEM_read_bio_PrivateKey(bio, NULL, pem_no_passphrase, NULL) : NULL;
 
     BIO_free(bio);
     ERR_clear_error();

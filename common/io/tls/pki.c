@@ -217,22 +217,33 @@ static int crl_write(const char *dir, const struct pki_index *x, int64_t now_wal
     return rc;
 }
 
-int pki_crl(const char *dir, int64_t now_wall_ms, int64_t crl_until_wall_ms, struct err *err)
+/* Locks the CA directory and reads its index. The index is also read before locking, so that a
+ * directory without a CA gets no lock file. On success, the caller closes *ret_fd. */
+static int index_open(const char *dir, struct pki_index *ret, int *ret_fd, struct err *err)
 {
-    struct pki_index x;
-    int fd, rc = pki_index_read(dir, &x, err);
+    int rc = pki_index_read(dir, ret, err);
 
     if (rc < 0)
         return rc;
-    pki_index_clear(&x);
-    rc = lock_dir(dir, &fd, err);
+    pki_index_clear(ret);
+    rc = lock_dir(dir, ret_fd, err);
     if (rc < 0)
         return rc;
-    rc = pki_index_read(dir, &x, err);
-    if (rc == 0) {
-        rc = crl_write(dir, &x, now_wall_ms, crl_until_wall_ms, err);
-        pki_index_clear(&x);
-    }
+    rc = pki_index_read(dir, ret, err);
+    if (rc < 0)
+        close(*ret_fd);
+    return rc;
+}
+
+int pki_crl(const char *dir, int64_t now_wall_ms, int64_t crl_until_wall_ms, struct err *err)
+{
+    struct pki_index x;
+    int fd, rc = index_open(dir, &x, &fd, err);
+
+    if (rc < 0)
+        return rc;
+    rc = crl_write(dir, &x, now_wall_ms, crl_until_wall_ms, err);
+    pki_index_clear(&x);
     close(fd);
     return rc;
 }
@@ -351,27 +362,18 @@ static int issue(const char *dir, const struct pki_request *r, struct pki_index 
 int pki_issue(const char *dir, const struct pki_request *r, struct pki_entry *ret, struct err *err)
 {
     struct pki_index x;
-    struct buf uri;
-    int fd, rc = pki_index_read(dir, &x, err);
+    struct buf uri CLEARED = BUF_EMPTY;
+    int fd, rc = index_open(dir, &x, &fd, err);
 
     if (rc < 0)
         return rc;
-    pki_index_clear(&x);
-    rc = lock_dir(dir, &fd, err);
-    if (rc < 0)
-        return rc;
-    rc = pki_index_read(dir, &x, err);
+    identity_format(&r->identity, str_from(x.trust_domain), &uri);
+    rc = issue(dir, r, &x, uri.p, err);
     if (rc == 0) {
-        buf_init(&uri, 0);
-        identity_format(&r->identity, str_from(x.trust_domain), &uri);
-        rc = issue(dir, r, &x, uri.p, err);
-        buf_clear(&uri);
-        if (rc == 0) {
-            *ret = x.v[x.n - 1];
-            ret->file = xstrdup(ret->file);
-        }
-        pki_index_clear(&x);
+        *ret = x.v[x.n - 1];
+        ret->file = xstrdup(ret->file);
     }
+    pki_index_clear(&x);
     close(fd);
     return rc;
 }
@@ -381,19 +383,15 @@ int pki_renew(const char *dir, const struct pki_entry *old, const struct pki_val
 {
     struct str file = str_from(old->file);
     struct pki_request r = {.identity = old->identity, .term = *term};
-    struct arena *arena;
+    struct arena *arena CLEARED_ARENA = arena_new(0);
     int rc;
 
     if (!str_ends(file, STR(".pem")))
         return err_set(err, -EINVAL, "cannot renew %s because the file name does not end in .pem",
                        old->file);
-    arena = arena_new(0);
     r.out_prefix = arena_str(arena, str_sub(file, 0, file.n - strlen(".pem"))).p;
     rc = pki_leaf_names(old->file, arena, &r, err);
-    if (rc == 0)
-        rc = pki_issue(dir, &r, ret, err);
-    arena_free(arena);
-    return rc;
+    return rc == 0 ? pki_issue(dir, &r, ret, err) : rc;
 }
 
 /* ---- Revoking certificates ---- */
@@ -453,27 +451,20 @@ int pki_revoke(const char *dir, struct str what, int64_t now_wall_ms, int64_t cr
 {
     struct pki_index x;
     size_t n = 0;
-    int fd, rc = pki_index_read(dir, &x, err);
+    int fd, rc = index_open(dir, &x, &fd, err);
 
     if (rc < 0)
         return rc;
+    rc = mark_revoked(&x, what, now_wall_ms, &n, err);
+    if (rc == 0 && n > 0)
+        rc = index_write(dir, &x, err);
+    /* Write the CRL even if nothing changed, because an earlier run may have crashed after
+     * writing only the index. */
+    if (rc == 0)
+        rc = crl_write(dir, &x, now_wall_ms, crl_until_wall_ms, err);
+    if (rc == 0 && n == 0)
+        rc = err_set(err, -EEXIST, "\"" STR_FMT "\" is already revoked", STR_ARG(what));
     pki_index_clear(&x);
-    rc = lock_dir(dir, &fd, err);
-    if (rc < 0)
-        return rc;
-    rc = pki_index_read(dir, &x, err);
-    if (rc == 0) {
-        rc = mark_revoked(&x, what, now_wall_ms, &n, err);
-        if (rc == 0 && n > 0)
-            rc = index_write(dir, &x, err);
-        /* Write the CRL even if nothing changed, because an earlier run may have crashed after
-         * writing only the index. */
-        if (rc == 0)
-            rc = crl_write(dir, &x, now_wall_ms, crl_until_wall_ms, err);
-        if (rc == 0 && n == 0)
-            rc = err_set(err, -EEXIST, "\"" STR_FMT "\" is already revoked", STR_ARG(what));
-        pki_index_clear(&x);
-    }
     close(fd);
     if (rc == 0)
         *ret_n = n;

@@ -1,6 +1,7 @@
 #include "common/io/tls/pki_x509.h"
 
 #include "common/base/ascii_and_encodings.h"
+#include "common/io/tls/tls_pem.h"
 #include "common/io/tls/tls_server_credentials.h"
 
 #include <arpa/inet.h>
@@ -8,17 +9,12 @@
 #include <openssl/bn.h>
 #include <openssl/ec.h>
 #include <openssl/err.h>
-#include <openssl/pem.h>
 #include <openssl/rand.h>
 #include <openssl/x509v3.h>
 
 static int openssl_failed(struct err *err, const char *what)
 {
-    unsigned long code = ERR_peek_last_error();
-    const char *why = code != 0 ? ERR_reason_error_string(code) : NULL;
-
-    ERR_clear_error();
-    return err_set(err, -EIO, "%s: %s", what, why != NULL ? why : "unknown OpenSSL error");
+    return err_set(err, -EIO, "%s: %s", what, pem_last_error("unknown OpenSSL error"));
 }
 
 static int read_pem(const char *file, void *(*read)(BIO *), void **ret, struct err *err)

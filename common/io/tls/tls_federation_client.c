@@ -6,11 +6,11 @@
 #include "common/io/sys/log_writer.h"
 #include "common/io/sys/loop.h"
 #include "common/io/tls/peer_identity.h"
+#include "common/io/tls/tls_pem.h"
 #include "common/io/tls/tls_server_credentials.h"
 
 #include <errno.h>
 #include <openssl/err.h>
-#include <openssl/pem.h>
 #include <openssl/ssl.h>
 #include <openssl/x509_vfy.h>
 #include <openssl/x509v3.h>
@@ -36,7 +36,7 @@ struct tls_client {
     struct loop *loop;
     struct loop_timer poll;
     char *trust_domain;
-    char *files[FILES]; /* files[FILE_CRL] may be NULL. */
+    const char *files[FILES]; /* files[FILE_CRL] may be NULL. */
     /* State of the files at the last load attempt, successful or not. */
     struct file_stamp stamps[FILES];
     struct credentials *active;
@@ -65,12 +65,12 @@ static void credentials_free(struct credentials *m)
 /* Sets err to the file name and OpenSSL's last error, and clears OpenSSL's error queue. */
 static int openssl_failed(struct err *err, const char *what, const char *file)
 {
-    unsigned long code = ERR_peek_last_error();
-    const char *why = code != 0 ? ERR_reason_error_string(code) : NULL;
+    return err_set(err, -EINVAL, "%s %s: %s", what, file, pem_last_error("unknown OpenSSL error"));
+}
 
-    ERR_clear_error();
-    return err_set(err, -EINVAL, "%s %s: %s", what, file,
-                   why != NULL ? why : "unknown OpenSSL error");
+static void close_file(BIO **bio)
+{
+    BIO_free(*bio);
 }
 
 static int open_file(const char *what, const char *file, BIO **ret, struct err *err)
@@ -87,53 +87,22 @@ static int open_file(const char *what, const char *file, BIO **ret, struct err *
     return 0;
 }
 
-/* Returns true if reading stopped at the end of the PEM file, which OpenSSL reports as "no start
- * line". Any other error means that the file is corrupt. */
-static bool pem_at_eof(void)
-{
-    unsigned long code = ERR_peek_last_error();
-    bool ended = ERR_GET_LIB(code) == ERR_LIB_PEM && ERR_GET_REASON(code) == PEM_R_NO_START_LINE;
-
-    if (ended)
-        ERR_clear_error();
-    return ended;
-}
-
 static int load_cert(struct credentials *m, const char *file, struct err *err)
 {
-    BIO *bio;
-    X509 *more;
+    BIO *bio __attribute__((cleanup(close_file))) = NULL;
     int rc = open_file("certificate", file, &bio, err);
 
     if (rc < 0)
         return rc;
-    m->cert = PEM_read_bio_X509(bio, NULL, NULL, NULL);
-    m->chain = sk_X509_new_null();
-    if (m->cert == NULL || m->chain == NULL) {
-        BIO_free(bio);
-        return openssl_failed(err, "certificate", file);
-    }
-    while ((more = PEM_read_bio_X509(bio, NULL, NULL, NULL)) != NULL) {
-        if (sk_X509_push(m->chain, more) <= 0) {
-            X509_free(more);
-            break;
-        }
-    }
-    BIO_free(bio);
-    if (!pem_at_eof())
+    if (!pem_read_chain(bio, NULL, &m->cert, &m->chain))
         return openssl_failed(err, "certificate", file);
     m->cert_ends_wall_ms = asn1_wall_ms(X509_get0_notAfter(m->cert));
     return 0;
 }
 
-static int no_passphrase(char *text UNUSED, int n UNUSED, int writing UNUSED, void *arg UNUSED)
-{
-    return -1; /* A daemon cannot prompt for a passphrase. */
-}
-
 static int load_key(struct credentials *m, const char *file, struct err *err)
 {
-    BIO *bio;
+    BIO *bio __attribute__((cleanup(close_file))) = NULL;
     int rc = open_file("key", file, &bio, err);
 
     if (rc < 0)
@@ -142,11 +111,8 @@ static int load_key(struct credentials *m, const char *file, struct err *err)
         log_warn("the private key file is accessible to all users on this machine; restrict its "
                  "permissions",
                  KV("file", file));
-    m->key = PEM_read_bio_PrivateKey(bio, NULL, no_passphrase, NULL);
-    BIO_free(bio);
-    if (m->key == NULL)
-        return openssl_failed(err, "key", file);
-    if (X509_check_private_key(m->cert, m->key) != 1)
+    m->key = PEM_read_bio_PrivateKey(bio, NULL, pem_no_passphrase, NULL);
+    if (m->key == NULL || X509_check_private_key(m->cert, m->key) != 1)
         return openssl_failed(err, "key", file);
     return 0;
 }
@@ -154,7 +120,7 @@ static int load_key(struct credentials *m, const char *file, struct err *err)
 static int load_ca(struct credentials *m, const char *file, struct err *err)
 {
     size_t n = 0;
-    BIO *bio;
+    BIO *bio __attribute__((cleanup(close_file))) = NULL;
     X509 *ca;
     int rc = open_file("CA", file, &bio, err);
 
@@ -167,16 +133,13 @@ static int load_ca(struct credentials *m, const char *file, struct err *err)
         m->ca_ends_wall_ms = min_i64(m->ca_ends_wall_ms, asn1_wall_ms(X509_get0_notAfter(ca)));
         rc = X509_STORE_add_cert(m->store, ca) == 1 ? 0 : -EINVAL;
         X509_free(ca);
-        if (!is_ca) {
-            BIO_free(bio);
+        if (!is_ca)
             return err_set(err, -EINVAL,
                            "the CA file %s contains a certificate that is not a CA certificate",
                            file);
-        }
         if (rc < 0)
             break;
     }
-    BIO_free(bio);
     if (rc < 0 || !pem_at_eof())
         return openssl_failed(err, "CA", file);
     return n > 0 ? 0 : err_set(err, -EINVAL, "the CA file %s contains no certificates", file);
@@ -185,7 +148,7 @@ static int load_ca(struct credentials *m, const char *file, struct err *err)
 static int load_crl(struct credentials *m, const char *file, struct err *err)
 {
     size_t n = 0;
-    BIO *bio;
+    BIO *bio __attribute__((cleanup(close_file))) = NULL;
     X509_CRL *crl;
     int rc = open_file("CRL", file, &bio, err);
 
@@ -199,7 +162,6 @@ static int load_crl(struct credentials *m, const char *file, struct err *err)
         if (rc < 0)
             break;
     }
-    BIO_free(bio);
     if (rc < 0 || !pem_at_eof())
         return openssl_failed(err, "CRL", file);
     if (n == 0)
@@ -247,21 +209,6 @@ static int credentials_load(const struct tls_client *t, bool allow_expired,
 
 /* ---- Reloading ---- */
 
-/* Updates the file stamps. Returns true if any file has changed since the previous call. */
-static bool update_stamps(struct tls_client *t)
-{
-    bool changed = false;
-
-    for (size_t i = 0; i < FILES; i++) {
-        struct file_stamp stamp;
-
-        file_stamp_read(t->files[i], &stamp);
-        changed |= !file_stamp_eq(&stamp, &t->stamps[i]);
-        t->stamps[i] = stamp;
-    }
-    return changed;
-}
-
 static int reload(struct tls_client *t, int64_t mono_ms, struct err *err)
 {
     struct credentials *m;
@@ -289,7 +236,7 @@ static int reload(struct tls_client *t, int64_t mono_ms, struct err *err)
 int tls_client_reload(struct tls_client *t, struct err *err)
 {
     /* Update the stamps before reading, so that the next poll detects any later change. */
-    update_stamps(t);
+    file_stamps_update(t->stamps, t->files, FILES);
     return reload(t, clock_mono_ms(), err);
 }
 
@@ -297,7 +244,7 @@ int tls_client_poll(struct tls_client *t, int64_t mono_ms, struct err *err)
 {
     int rc;
 
-    if (!update_stamps(t) && mono_ms < t->retry_mono_ms)
+    if (!file_stamps_update(t->stamps, t->files, FILES) && mono_ms < t->retry_mono_ms)
         return 0;
     rc = reload(t, mono_ms, err);
     return rc < 0 ? rc : 1;
@@ -332,7 +279,7 @@ int tls_client_new(struct loop *loop, const struct tls_client_files *files, stru
     t->on_reload = on_reload;
     t->arg = arg;
     t->retry_mono_ms = TIME_NEVER;
-    update_stamps(t);
+    file_stamps_update(t->stamps, t->files, FILES);
     rc = credentials_load(t, true, &t->active, err);
     if (rc < 0) {
         tls_client_free(t);
@@ -362,7 +309,7 @@ void tls_client_free(struct tls_client *t)
         loop_timer_cancel(&t->poll);
     credentials_free(t->active);
     for (size_t i = 0; i < FILES; i++)
-        free(t->files[i]);
+        free(unconst(t->files[i]));
     free(t->trust_domain);
     free(t);
 }

@@ -138,17 +138,13 @@ static const char *getenv_nonempty(const char *name)
 static void each_directory(void (*fn)(const char *path, void *arg), void *arg)
 {
     const char *list = getenv_nonempty("SSL_CERT_DIR");
-    struct str rest = str_from(list != NULL ? list : directories);
+    struct str rest = str_from(list != NULL ? list : directories), name;
 
-    for (;;) {
-        size_t end = str_find_char(rest, ':');
-        char *path = xstrndup(rest.p, end);
+    while (str_split(&rest, ':', &name)) {
+        char *path = xstrndup(name.p, name.n);
 
         fn(path, arg);
         free(path);
-        if (end == rest.n)
-            return;
-        rest = str_sub(rest, end + 1, rest.n);
     }
 }
 

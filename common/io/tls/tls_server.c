@@ -20,20 +20,11 @@ struct tls_watch {
     int64_t failed_mono_ms;        /* Time of the last failed reload. */
 };
 
-static void stamps_read(const struct tls_server *t, struct file_stamp ret[FILES])
+static bool stamps_update(struct tls_server *t)
 {
     const char *const names[FILES] = {t->o.cert_file, t->o.key_file, t->o.ca_file, t->o.crl_file};
 
-    for (size_t i = 0; i < FILES; i++)
-        file_stamp_read(names[i], &ret[i]);
-}
-
-static bool stamps_eq(const struct file_stamp a[FILES], const struct file_stamp b[FILES])
-{
-    for (size_t i = 0; i < FILES; i++)
-        if (!file_stamp_eq(&a[i], &b[i]))
-            return false;
-    return true;
+    return file_stamps_update(t->watch->seen, names, FILES);
 }
 
 static void credentials_activate(struct tls_server *t, struct tls_credentials *set)
@@ -75,7 +66,7 @@ int tls_server_reload(struct tls_server *t, struct err *err)
     struct err e;
     int r;
 
-    stamps_read(t, t->watch->seen);
+    stamps_update(t);
     t->info.reloads++;
     r = credentials_load(t, &t->o, &set, &e);
     if (r < 0) {
@@ -93,13 +84,10 @@ int tls_server_reload(struct tls_server *t, struct err *err)
 
 int tls_server_poll(struct tls_server *t, struct err *err)
 {
-    struct file_stamp stamps[FILES];
     int r;
 
-    stamps_read(t, stamps);
-    if (stamps_eq(stamps, t->watch->seen) &&
-        (!reload_status_is_failing(&t->info.load) ||
-         clock_mono_ms() < t->watch->failed_mono_ms + RETRY_MS))
+    if (!stamps_update(t) && (!reload_status_is_failing(&t->info.load) ||
+                              clock_mono_ms() < t->watch->failed_mono_ms + RETRY_MS))
         return 0;
     r = tls_server_reload(t, err);
     return r < 0 ? r : 1;
@@ -119,16 +107,6 @@ static void on_poll(void *arg)
 static const char *strdup_or_null(const char *s)
 {
     return s != NULL ? xstrdup(s) : NULL;
-}
-
-static void free_const(const char *s)
-{
-    union {
-        const char *from;
-        void *to;
-    } p = {s};
-
-    free(p.to);
 }
 
 static void options_copy(struct tls_server_options *to, const struct tls_server_options *o)
@@ -155,24 +133,15 @@ static void options_copy(struct tls_server_options *to, const struct tls_server_
 
 static void options_clear(struct tls_server_options *o)
 {
-    union {
-        const char *const *from;
-        void *to;
-    } sans = {o->allowed_sans};
+    const char *const strings[] = {o->trust_domain, o->cert_file, o->key_file, o->ca_file,
+                                   o->cert_pem,     o->key_pem,   o->ca_pem,   o->crl_file,
+                                   o->ciphers,      o->groups};
 
     for (size_t i = 0; i < o->allowed_sans_n; i++)
-        free_const(o->allowed_sans[i]);
-    free(sans.to);
-    free_const(o->trust_domain);
-    free_const(o->cert_file);
-    free_const(o->key_file);
-    free_const(o->ca_file);
-    free_const(o->cert_pem);
-    free_const(o->key_pem);
-    free_const(o->ca_pem);
-    free_const(o->crl_file);
-    free_const(o->ciphers);
-    free_const(o->groups);
+        free(unconst(o->allowed_sans[i]));
+    free(unconst(o->allowed_sans));
+    for (size_t i = 0; i < ARRAY_SIZE(strings); i++)
+        free(unconst(strings[i]));
     *o = (struct tls_server_options){0};
 }
 
@@ -194,7 +163,7 @@ int tls_server_change(struct tls_server *t, const struct tls_server_options *opt
     }
     t->o = o;
     options_clear(&old);
-    stamps_read(t, t->watch->seen);
+    stamps_update(t);
     reload_status_record_success(&t->info.load);
     credentials_activate(t, &set);
     return 0;
@@ -218,7 +187,7 @@ int tls_server_new(struct loop *loop, const struct tls_server_options *options,
     t->watch = xcalloc(1, sizeof(*t->watch));
     loop_timer_init(&t->watch->timer, loop, on_poll, t);
     options_copy(&t->o, options);
-    stamps_read(t, t->watch->seen);
+    stamps_update(t);
     r = credentials_load(t, &t->o, &set, err);
     if (r < 0) {
         tls_server_free(t);

@@ -13,7 +13,8 @@
 
 #define PEM_BYTES_MAX MIB(16) /* CRLs can be large. */
 
-const char *tls_error_text(void)
+/* Returns the oldest error in OpenSSL's queue and clears the queue. */
+static const char *tls_error_text(void)
 {
     unsigned long code = ERR_get_error();
     const char *text = code != 0 ? ERR_reason_error_string(code) : NULL;
@@ -318,15 +319,6 @@ static void disable_resumption(SSL_CTX *ctx)
     SSL_CTX_set_recv_max_early_data(ctx, 0);
 }
 
-static bool groups_set(SSL_CTX *ctx, const char *groups)
-{
-    char *text = xstrdup(groups); /* Use a copy, because the OpenSSL macro casts away const. */
-    bool ok = SSL_CTX_set1_groups_list(ctx, text) == 1;
-
-    free(text);
-    return ok;
-}
-
 static int ctx_setup(SSL_CTX *ctx, const struct tls_server_options *o, struct err *err)
 {
     bool federation = o->trust_domain != NULL;
@@ -342,7 +334,7 @@ static int ctx_setup(SSL_CTX *ctx, const struct tls_server_options *o, struct er
         return err_set(err, -EINVAL, "invalid TLS version range: %s", tls_error_text());
     if (SSL_CTX_set_cipher_list(ctx, ciphers) != 1)
         return err_set(err, -EINVAL, "invalid cipher suites: %s", tls_error_text());
-    if (o->groups != NULL && !groups_set(ctx, o->groups))
+    if (o->groups != NULL && SSL_CTX_set1_groups_list(ctx, unconst(o->groups)) != 1)
         return err_set(err, -EINVAL, "invalid curve preferences: %s", tls_error_text());
     client_auth_set(ctx, o->client_auth);
     return 0;

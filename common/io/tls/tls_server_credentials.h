@@ -26,8 +26,6 @@ MUST_CHECK int tls_crls_read(const char *file, STACK_OF(X509_CRL) * *ret, struct
 void tls_save_rejected_cert(X509_STORE_CTX *ctx);
 
 int64_t asn1_wall_ms(const ASN1_TIME *t); /* Returns TIME_NEVER if t is NULL or invalid. */
-/* Returns the oldest error in OpenSSL's queue and clears the queue. */
-const char *tls_error_text(void);
 
 struct tls_server {
     struct loop *loop;
