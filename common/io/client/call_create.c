@@ -3,6 +3,7 @@
 #include "common/io/client/client_internal.h"
 
 #include "common/base/ascii_and_encodings.h"
+#include "common/base/text/search.h"
 
 #include <curl/curl.h>
 #include <stdlib.h>
@@ -67,7 +68,7 @@ int client_check_request(const struct client_request *r, struct err *err)
     }
     if ((r->tls != NULL) != (r->peer.n > 0) || client_has_control(r->peer, 0x21))
         return err_set(err, -EINVAL, "mutual TLS requires both TLS settings and a valid peer name");
-    if (r->tls != NULL && !str_eq_nocase(str_sub(r->url, 0, 8), STR("https://")))
+    if (r->tls != NULL && !str_starts_nocase(r->url, STR("https://")))
         return err_set(err, -EINVAL, "mutual TLS requires an https:// URL");
     return 0;
 }

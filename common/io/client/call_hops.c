@@ -1,5 +1,6 @@
 /* Runs a call as a sequence of hops (individual requests). Prepares the headers and proxy for each
  * hop, and decides whether to retry, follow a redirect or end the call. */
+#include "common/base/text/search.h"
 #include "common/io/client/client_internal.h"
 
 #include <curl/curl.h>
@@ -162,15 +163,14 @@ static bool is_same_host(struct str first, struct str other)
     if (str_eq_nocase(first, other))
         return true;
     return !ip_from_text(&ip, other) && other.n > first.n &&
-           other.p[other.n - first.n - 1] == '.' &&
-           str_eq_nocase(str_sub(other, other.n - first.n, other.n), first);
+           other.p[other.n - first.n - 1] == '.' && str_ends_nocase(other, first);
 }
 
 /* Returns true if a call that started with HTTPS is redirected to HTTP, which would expose its
  * credentials to eavesdroppers. */
 static bool is_downgrade(const struct call *call, const struct client_origin *to)
 {
-    return str_eq_nocase(str_sub(str_from(call->spec.url), 0, 8), STR("https://")) && !to->https;
+    return str_starts_nocase(str_from(call->spec.url), STR("https://")) && !to->https;
 }
 
 /* The path and query of a URL. A trailing slash is removed from the path, because servers often add
@@ -275,12 +275,18 @@ static bool update_dns_fallback(struct client *c, const struct call *call,
 
 /* ---- Finishing a hop ---- */
 
-static void on_smtp_end(struct client_result *r, void *arg);
-
 struct mail_end {
     struct client *client;
     struct call *call;
 };
+
+static void on_smtp_end(struct client_result *r, void *arg)
+{
+    struct mail_end end = *(struct mail_end *)arg;
+
+    end.call->smtp = NULL;
+    client_end_call(end.client, end.call, r);
+}
 
 static bool begin_mail(struct client *c, struct call *call, struct client_transfer *t)
 {
@@ -302,14 +308,6 @@ static bool begin_mail(struct client *c, struct call *call, struct client_transf
     call->transfer = NULL;
     call->smtp = smtp_new(&o);
     return true;
-}
-
-static void on_smtp_end(struct client_result *r, void *arg)
-{
-    struct mail_end end = *(struct mail_end *)arg;
-
-    end.call->smtp = NULL;
-    client_end_call(end.client, end.call, r);
 }
 
 static void on_mail_connected(struct client *c, struct call *call, struct client_transfer *t,

@@ -64,24 +64,20 @@ struct request_queue *client_queue_for(struct client *c, const struct client_req
     const uintptr_t identity[] = {(uintptr_t)r->tls, (uintptr_t)profile, (uintptr_t)transport};
     size_t peer_n = r->tls != NULL ? r->peer.n : 0;
     size_t n = r->queue.n + 1 + origin.n + 1 + sizeof(identity) + peer_n;
-    struct request_queue *l = xcalloc(1, sizeof(*l) + n + 1), *found;
-    struct buf key;
+    struct request_queue *l;
+    struct buf key CLEARED = BUF_UP_TO(n);
 
-    buf_init(&key, n);
     buf_add_str(&key, r->queue);
     buf_add_char(&key, '\0');
     buf_add_str(&key, origin);
     buf_add_char(&key, '\0');
     buf_add(&key, identity, sizeof(identity));
     buf_add(&key, r->peer.p, peer_n);
-    HASH_FIND(hh, c->queues, key.p, key.n, found);
-    if (found != NULL) {
-        free(l);
-        buf_clear(&key);
-        return found;
-    }
+    HASH_FIND(hh, c->queues, key.p, key.n, l);
+    if (l != NULL)
+        return l;
+    l = xcalloc(1, sizeof(*l) + n + 1);
     memcpy(l->key, key.p, key.n);
-    buf_clear(&key);
     l->key_n = n;
     l->peer = (struct str){.p = l->key + n - peer_n, .n = peer_n};
     l->tls = r->tls != NULL ? tls_client_ref(r->tls) : NULL;
@@ -428,14 +424,14 @@ int client_send(struct client *c, const struct client_request *r, struct err *er
     }
     rc = check_new(c, &escaped, &origin, err);
     if (rc < 0)
-        goto out;
+        return rc;
     l = queue_for_request(c, &escaped, &origin);
     if (is_full(c, l, client_call_bytes(&escaped))) {
         c->stats.rejected_full++;
         rc = err_set(err, -ENOSPC, "the outgoing request queue is full (%zu requests, %zu bytes)",
                      c->stats.queued, c->stats.queued_bytes);
         client_queue_update(c, l); /* Free the queue if it was created only for this request. */
-        goto out;
+        return rc;
     }
     call = client_call_new(&escaped, loop_now(c->loop).mono_ms);
     if (origin.host.n > 0) {
@@ -446,8 +442,7 @@ int client_send(struct client *c, const struct client_request *r, struct err *er
     c->stats.accepted++;
     client_enqueue(c, call, l);
     client_pump(c);
-out:
-    return rc;
+    return 0;
 }
 
 /* Aborts a call and removes it from everything except the ID table. The caller must then call

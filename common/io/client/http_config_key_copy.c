@@ -1,5 +1,6 @@
 #include "common/io/client/http_config_key_copy.h"
 
+#include "common/base/arrays.h"
 #include "common/base/json/json.h"
 #include "common/base/text/float_text.h"
 
@@ -25,107 +26,78 @@ static void visit_bool(struct config_visit *v, bool b)
     visit_bytes(v, &b, sizeof(b));
 }
 
-static void visit_list(struct config_visit *v, struct str_list *l)
+/* Returns the memory to visit, which is a copy of `p` when copying. Otherwise it is `p` itself,
+ * which the traversal does not change. */
+static void *visited(struct config_visit *v, const void *p, size_t size)
 {
-    struct str *copy = v->arena != NULL ? ARENA_ARRAY(v->arena, struct str, l->n) : NULL;
-
-    visit_bytes(v, &l->n, sizeof(l->n));
-    for (size_t i = 0; i < l->n; i++) {
-        struct str s = l->v[i];
-
-        visit_str(v, &s);
-        if (copy != NULL)
-            copy[i] = s;
-    }
-    if (copy != NULL)
-        l->v = copy;
+    return v->arena != NULL ? arena_copy(v->arena, p, size) : unconst(p);
 }
 
-/* Returns an arena copy of the visited struct when copying, and otherwise the original pointer. */
-static const void *copy_or_original(struct config_visit *v, const void *from, const void *visited,
-                                    size_t size)
+#define VISIT_STRS(v, ...) visit_strs((v), (struct str *const[]){__VA_ARGS__, NULL})
+
+static void visit_strs(struct config_visit *v, struct str *const *strings)
 {
-    if (v->arena == NULL)
-        return from;
-    return memcpy(arena_alloc(v->arena, size), visited, size);
+    for (; *strings != NULL; strings++)
+        visit_str(v, *strings);
+}
+
+static void visit_list(struct config_visit *v, struct str_list *l)
+{
+    if (v->arena != NULL)
+        l->v = arena_copy(v->arena, l->v, l->n * sizeof(*l->v));
+    visit_bytes(v, &l->n, sizeof(l->n));
+    for (size_t i = 0; i < l->n; i++)
+        visit_str(v, &l->v[i]);
 }
 
 void visit_tls(struct config_visit *v, struct tls_config *c)
 {
-    struct str *const strings[] = {
-        &c->ca,     &c->cert,     &c->key,     &c->ca_file,     &c->cert_file,   &c->key_file,
-        &c->ca_ref, &c->cert_ref, &c->key_ref, &c->server_name, &c->min_version, &c->max_version};
-
-    for (size_t i = 0; i < ARRAY_SIZE(strings); i++)
-        visit_str(v, strings[i]);
+    VISIT_STRS(v, &c->ca, &c->cert, &c->key, &c->ca_file, &c->cert_file, &c->key_file, &c->ca_ref,
+               &c->cert_ref, &c->key_ref, &c->server_name, &c->min_version, &c->max_version);
     visit_bool(v, c->insecure_skip_verify);
 }
 
 void visit_proxy(struct config_visit *v, struct proxy_config *c)
 {
     struct config_map *m = &c->connect_header;
-    const struct str_list *lists = m->v;
-    struct str *keys = v->arena != NULL ? ARENA_ARRAY(v->arena, struct str, m->n) : NULL;
-    struct str_list *values =
-        v->arena != NULL ? ARENA_ARRAY(v->arena, struct str_list, m->n) : NULL;
+    struct str_list *lists = m->v = visited(v, m->v, m->n * sizeof(*lists));
 
-    visit_str(v, &c->url);
-    visit_str(v, &c->no_proxy);
+    m->keys = visited(v, m->keys, m->n * sizeof(*m->keys));
+    VISIT_STRS(v, &c->url, &c->no_proxy);
     visit_bool(v, c->from_environment);
     visit_bytes(v, &m->n, sizeof(m->n));
     for (size_t i = 0; i < m->n; i++) {
-        struct str key = m->keys[i];
-        struct str_list list = lists[i];
-
-        visit_str(v, &key);
-        visit_list(v, &list);
-        if (keys != NULL && values != NULL) {
-            keys[i] = key;
-            values[i] = list;
-        }
+        visit_str(v, &m->keys[i]);
+        visit_list(v, &lists[i]);
     }
-    if (keys != NULL && values != NULL)
-        *m = (struct config_map){.keys = keys, .v = values, .n = m->n};
 }
 
 static const struct basic_auth *visit_basic(struct config_visit *v, const struct basic_auth *from)
 {
-    struct basic_auth c = *from;
-    struct str *const strings[] = {&c.username, &c.username_file, &c.username_ref,
-                                   &c.password, &c.password_file, &c.password_ref};
+    struct basic_auth *c = visited(v, from, sizeof(*c));
 
-    for (size_t i = 0; i < ARRAY_SIZE(strings); i++)
-        visit_str(v, strings[i]);
-    return copy_or_original(v, from, &c, sizeof(c));
+    VISIT_STRS(v, &c->username, &c->username_file, &c->username_ref, &c->password,
+               &c->password_file, &c->password_ref);
+    return c;
 }
 
 static const struct authorization *visit_authorization(struct config_visit *v,
                                                        const struct authorization *from)
 {
-    struct authorization c = *from;
+    struct authorization *c = visited(v, from, sizeof(*c));
 
-    visit_str(v, &c.type);
-    visit_str(v, &c.credentials);
-    visit_str(v, &c.credentials_file);
-    visit_str(v, &c.credentials_ref);
-    return copy_or_original(v, from, &c, sizeof(c));
+    VISIT_STRS(v, &c->type, &c->credentials, &c->credentials_file, &c->credentials_ref);
+    return c;
 }
 
 static void visit_labels(struct config_visit *v, struct labels *l)
 {
-    struct label *copy = v->arena != NULL ? ARENA_ARRAY(v->arena, struct label, l->n) : NULL;
+    struct label *pairs = visited(v, l->v, l->n * sizeof(*pairs));
 
+    l->v = pairs;
     visit_bytes(v, &l->n, sizeof(l->n));
-    for (size_t i = 0; i < l->n; i++) {
-        struct label one = l->v[i];
-
-        visit_str(v, &one.name);
-        visit_str(v, &one.value);
-        if (copy != NULL)
-            copy[i] = one;
-    }
-    if (copy != NULL)
-        l->v = copy;
+    for (size_t i = 0; i < l->n; i++)
+        VISIT_STRS(v, &pairs[i].name, &pairs[i].value);
 }
 
 static void visit_claims(struct config_visit *v, const struct yaml_node *claims)
@@ -141,54 +113,31 @@ static const struct oauth2_config *visit_oauth2(struct config_visit *v,
                                                 const struct oauth2_config *from)
 {
     struct oauth2_config c = *from;
-    struct str *const strings[] = {&c.client_id,
-                                   &c.client_secret,
-                                   &c.client_secret_file,
-                                   &c.client_secret_ref,
-                                   &c.key_id,
-                                   &c.key,
-                                   &c.key_file,
-                                   &c.key_ref,
-                                   &c.grant_type,
-                                   &c.signature_algorithm,
-                                   &c.iss,
-                                   &c.audience,
-                                   &c.token_url};
 
-    for (size_t i = 0; i < ARRAY_SIZE(strings); i++)
-        visit_str(v, strings[i]);
+    VISIT_STRS(v, &c.client_id, &c.client_secret, &c.client_secret_file, &c.client_secret_ref,
+               &c.key_id, &c.key, &c.key_file, &c.key_ref, &c.grant_type, &c.signature_algorithm,
+               &c.iss, &c.audience, &c.token_url);
     visit_claims(v, c.claims);
     visit_list(v, &c.scopes);
     visit_labels(v, &c.endpoint_params);
     visit_tls(v, &c.tls);
     visit_proxy(v, &c.proxy);
     c.claims = NULL;
-    return copy_or_original(v, from, &c, sizeof(c));
+    return v->arena != NULL ? arena_copy(v->arena, &c, sizeof(c)) : from;
 }
 
 static void visit_headers(struct config_visit *v, struct config_map *m)
 {
-    const struct http_header *from = m->v;
-    struct str *keys = v->arena != NULL ? ARENA_ARRAY(v->arena, struct str, m->n) : NULL;
-    struct http_header *to =
-        v->arena != NULL ? ARENA_ARRAY(v->arena, struct http_header, m->n) : NULL;
+    struct http_header *headers = m->v = visited(v, m->v, m->n * sizeof(*headers));
 
+    m->keys = visited(v, m->keys, m->n * sizeof(*m->keys));
     visit_bytes(v, &m->n, sizeof(m->n));
     for (size_t i = 0; i < m->n; i++) {
-        struct str key = m->keys[i];
-        struct http_header h = from[i];
-
-        visit_str(v, &key);
-        visit_list(v, &h.values);
-        visit_list(v, &h.secrets);
-        visit_list(v, &h.files);
-        if (keys != NULL && to != NULL) {
-            keys[i] = key;
-            to[i] = h;
-        }
+        visit_str(v, &m->keys[i]);
+        visit_list(v, &headers[i].values);
+        visit_list(v, &headers[i].secrets);
+        visit_list(v, &headers[i].files);
     }
-    if (keys != NULL && to != NULL)
-        *m = (struct config_map){.keys = keys, .v = to, .n = m->n};
 }
 
 void visit_http(struct config_visit *v, struct http_config *c)

@@ -3,7 +3,9 @@
 #include "common/base/ascii_and_encodings.h"
 #include "common/base/map.h"
 #include "common/base/queue.h"
+#include "common/base/text/search.h"
 #include "common/base/vec.h"
+#include "common/core/integrations/message_url.h"
 #include "common/io/client/http_config_key_copy.h"
 #include "common/io/client/oauth2.h"
 #include "common/io/client/request_check.h"
@@ -98,10 +100,9 @@ struct client_profile *client_profile_get(struct client_profiles *set, const str
     struct http_config copy =
         c != NULL ? *c : (struct http_config){.follow_redirects = true, .enable_http2 = true};
     struct client_profile *p;
-    struct buf key;
+    struct buf key = BUF_EMPTY;
     struct config_visit v = {.key = &key};
 
-    buf_init(&key, 0);
     visit_http(&v, &copy);
     HASH_FIND(hh, set->all, key.p, key.n, p);
     if (p == NULL) {
@@ -194,17 +195,8 @@ static bool has_header(const struct client_headers *h, struct str name)
  * host. */
 static bool is_credential(struct str name)
 {
-    static const struct str names[] = {
-        STR_INIT("Authorization"), STR_INIT("Www-Authenticate"),    STR_INIT("Cookie"),
-        STR_INIT("Cookie2"),       STR_INIT("Proxy-Authorization"), STR_INIT("Proxy-Authenticate"),
-        STR_INIT("X-Auth-Token"),
-    };
-
-    for (size_t i = 0; i < ARRAY_SIZE(names); i++) {
-        if (str_eq_nocase(name, names[i]))
-            return true;
-    }
-    return false;
+    return STR_IS_ONE_OF_NOCASE(name, "Authorization", "Www-Authenticate", "Cookie", "Cookie2",
+                                "Proxy-Authorization", "Proxy-Authenticate", "X-Auth-Token");
 }
 
 static int add_request_headers(const struct client_header *own, size_t n,
@@ -247,16 +239,6 @@ static int add_configured(const struct config_map *m, const struct client_hop *h
     return r;
 }
 
-struct str client_basic(struct str user, struct str password, struct arena *a)
-{
-    struct str plain = arena_fmt(a, STR_FMT ":" STR_FMT, STR_ARG(user), STR_ARG(password));
-    struct buf b = BUF_EMPTY;
-
-    buf_add_str(&b, STR("Basic "));
-    base64_add(&b, plain, false);
-    return buf_take(&b, a);
-}
-
 static int basic_auth(const struct basic_auth *c, struct arena *a, struct str *ret, struct err *err)
 {
     struct str user = STR_EMPTY, password = STR_EMPTY;
@@ -271,7 +253,7 @@ static int basic_auth(const struct basic_auth *c, struct arena *a, struct str *r
         r = client_secret(c->password, c->password_file, "basic_auth: password_file", a, &password,
                           err);
     if (r == 0)
-        *ret = client_basic(user, password, a);
+        *ret = basic_auth_value(user, password, a);
     return r;
 }
 

@@ -69,5 +69,3 @@ void client_profile_secrets(const struct client_profile *p, const struct client_
  * removed from a file's content. */
 MUST_CHECK int client_secret(struct str inline_text, struct str file, const char *what,
                              struct arena *a, struct str *ret, struct err *err);
-/* Returns the Authorization header value for basic authentication. */
-struct str client_basic(struct str user, struct str password, struct arena *a);

@@ -1,6 +1,7 @@
 #include "common/io/client/oauth2.h"
 
 #include "common/base/json/json_fields.h"
+#include "common/core/integrations/message_url.h"
 #include "common/io/client/http_config_key_copy.h"
 #include "common/io/client/http_config_profile.h"
 #include "common/io/client/request_check.h"
@@ -129,7 +130,7 @@ static int add_client_credentials(struct oauth2 *o, struct form *f, struct arena
         return r;
     if (o->auth_style == STYLE_UNKNOWN || o->auth_style == STYLE_HEADER) {
         ret->authorization =
-            client_basic(form_escape(o->c->client_id, a), form_escape(secret, a), a);
+            basic_auth_value(form_escape(o->c->client_id, a), form_escape(secret, a), a);
         return 0;
     }
     form_set(f, STR("client_id"), o->c->client_id);
@@ -332,10 +333,9 @@ void oauth2_cancel_fetch(struct oauth2 *o)
 enum oauth2_result oauth2_handle_response(struct oauth2 *o, const struct client_result *r,
                                           int64_t now_mono_ms, struct err *err)
 {
-    struct arena *a = arena_new(0);
+    struct arena *a CLEARED_ARENA = arena_new(0);
     int rc = store_token(o, r, now_mono_ms, a, err);
 
-    arena_free(a);
     o->fetching = false;
     if (rc == 0) {
         if (o->auth_style == STYLE_UNKNOWN)

@@ -6,7 +6,7 @@
 static int start_token_fetch(struct client *c, struct client_profile *p, struct err *err)
 {
     struct oauth2 *o = client_profile_oauth2(p);
-    struct arena *a = arena_new(0);
+    struct arena *a CLEARED_ARENA = arena_new(0);
     struct now now = loop_now(c->loop);
     struct oauth2_request token_request;
     struct client_header headers[2] = {
@@ -22,28 +22,21 @@ static int start_token_fetch(struct client *c, struct client_profile *p, struct 
     struct call *call;
     int rc = oauth2_build_request(o, now.wall_ms, a, &token_request, err);
 
-    if (rc == 0) {
-        r.url = token_request.url;
-        r.body = token_request.body;
-        if (token_request.authorization.n > 0)
-            headers[r.headers_n++] = (struct client_header){.name = STR("Authorization"),
-                                                            .value = token_request.authorization};
-        rc = client_check_request(&r, err);
-        if (rc == 0)
-            rc = client_check_url(r.url, &origin, err);
-        if (rc < 0) {
-            err_wrap(err, "oauth2: token_url");
-            oauth2_cancel_fetch(o);
-        }
+    if (rc < 0)
+        return rc;
+    r.url = token_request.url;
+    r.body = token_request.body;
+    if (token_request.authorization.n > 0)
+        headers[r.headers_n++] = (struct client_header){.name = STR("Authorization"),
+                                                        .value = token_request.authorization};
+    if (client_check_request(&r, err) < 0 || client_check_url(r.url, &origin, err) < 0) {
+        oauth2_cancel_fetch(o);
+        return err_wrap(err, "oauth2: token_url");
     }
-    if (rc == 0) {
-        call = client_call_new(&r, now.mono_ms);
-        call->token_profile = client_profile_ref(p);
-        client_enqueue(c, call,
-                       client_queue_for(c, &r, origin.authority, NULL, oauth2_transport(o)));
-    }
-    arena_free(a);
-    return rc;
+    call = client_call_new(&r, now.mono_ms);
+    call->token_profile = client_profile_ref(p);
+    client_enqueue(c, call, client_queue_for(c, &r, origin.authority, NULL, oauth2_transport(o)));
+    return 0;
 }
 
 bool client_token_ready(struct client *c, struct request_queue *l)

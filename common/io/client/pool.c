@@ -1,6 +1,7 @@
 #include "common/io/client/pool.h"
 
 #include "common/base/queue.h"
+#include "common/base/text/search.h"
 #include "common/io/client/pool_sockets.h"
 #include "common/io/tls/tls_federation_client.h"
 
@@ -459,12 +460,7 @@ static int make_connect_to(struct client_transfer *t, const struct client_call_s
 
 static bool is_idempotent(const char *method)
 {
-    static const char *const names[] = {"GET", "HEAD", "PUT", "DELETE", "OPTIONS"};
-
-    for (size_t i = 0; i < ARRAY_SIZE(names); i++)
-        if (strcmp(method, names[i]) == 0)
-            return true;
-    return false;
+    return STR_IS_ONE_OF(str_from(method), "GET", "HEAD", "PUT", "DELETE", "OPTIONS");
 }
 
 static CURLcode set_method(struct client_transfer *t, const struct client_call_spec *spec)

@@ -1,5 +1,6 @@
 #include "common/io/client/proxy_rules.h"
 
+#include "common/base/text/search.h"
 #include "common/io/sys/ip_networks.h"
 
 #include <curl/curl.h>
@@ -124,11 +125,6 @@ void proxy_rules_init(struct proxy_rules *ret, const struct proxy_config *c, str
 
 /* ---- no_proxy ---- */
 
-static bool ends_nocase(struct str s, struct str suffix)
-{
-    return s.n >= suffix.n && str_eq_nocase(str_sub(s, s.n - suffix.n, s.n), suffix);
-}
-
 /* Returns true if a no_proxy rule matches the host. "domain" matches the domain and its subdomains.
  * ".domain" and "*.domain" match only subdomains. */
 static bool domain_matches(struct str rule, struct str host)
@@ -136,10 +132,10 @@ static bool domain_matches(struct str rule, struct str host)
     if (str_starts(rule, STR("*.")))
         rule = str_sub(rule, 1, rule.n);
     if (rule.n > 0 && rule.p[0] == '.')
-        return ends_nocase(host, rule);
+        return str_ends_nocase(host, rule);
     if (str_eq_nocase(host, rule))
         return true;
-    return host.n > rule.n && host.p[host.n - rule.n - 1] == '.' && ends_nocase(host, rule);
+    return host.n > rule.n && host.p[host.n - rule.n - 1] == '.' && str_ends_nocase(host, rule);
 }
 
 /* Removes a ":port" suffix from *rule and stores the port, or 0 if there is none. Returns false if

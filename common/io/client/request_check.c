@@ -1,6 +1,7 @@
 #include "common/io/client/request_check.h"
 
 #include "common/base/ascii_and_encodings.h"
+#include "common/base/text/search.h"
 
 bool client_has_control(struct str s, unsigned char lowest)
 {
@@ -15,19 +16,12 @@ bool client_has_control(struct str s, unsigned char lowest)
 
 int client_check_header(const struct client_header *h, struct err *err)
 {
-    static const struct str reserved[] = {
-        STR_INIT("Content-Length"),
-        STR_INIT("Transfer-Encoding"),
-        STR_INIT("Expect"),
-        STR_INIT("Connection"),
-    };
-
     if (!ascii_is_token(h->name))
         return err_set(err, -EINVAL, "invalid HTTP header name");
-    for (size_t i = 0; i < ARRAY_SIZE(reserved); i++)
-        if (str_eq_nocase(h->name, reserved[i]))
-            return err_set(err, -EINVAL, "the " STR_FMT " header is reserved and cannot be set",
-                           STR_ARG(h->name));
+    if (STR_IS_ONE_OF_NOCASE(h->name, "Content-Length", "Transfer-Encoding", "Expect",
+                             "Connection"))
+        return err_set(err, -EINVAL, "the " STR_FMT " header is reserved and cannot be set",
+                       STR_ARG(h->name));
     if (client_has_control(h->value, 0x20))
         return err_set(err, -EINVAL,
                        "the value of the " STR_FMT " header contains control characters",
