@@ -1,6 +1,7 @@
 #include "common/core/gossip/gossip_state.h"
 
 #include "common/base/utf8.h"
+#include "common/base/vec.h"
 #include "common/core/gossip/timing.h"
 #include "common/core/gossip/wire/packet.h"
 
@@ -149,10 +150,7 @@ struct peer *peer_add(struct gossip *g, struct str name, const struct gossip_add
     m->suspicion.kind = TIMER_SUSPICION;
     peer_set_meta(m, STR_EMPTY);
     HASH_ADD_KEYPTR(hh, g->by_name, m->m.name.p, m->m.name.n, m);
-    if (g->n == g->cap) {
-        g->cap = g->cap == 0 ? 8 : 2 * g->cap;
-        g->list = xrealloc(g->list, g->cap, sizeof(struct peer *));
-    }
+    g->list = vec_grow(g->list, g->n, &g->cap, sizeof(struct peer *));
     list_put(g, g->n++, m);
     list_put(g, g->n - 1, g->list[position]);
     list_put(g, position, m);
@@ -424,9 +422,8 @@ void gossip_free(struct gossip *g)
 
 /* ---- periodic work ---- */
 
-static bool is_present_other(const struct peer *m, const void *arg)
+static bool is_present_other(const struct peer *m, const void *arg UNUSED)
 {
-    (void)arg;
     return !m->m.self && is_present(m);
 }
 

@@ -1,5 +1,6 @@
 /* Builds the gossip module's output. It appends events and connection operations, and fills
  * outgoing packets with queued broadcasts. */
+#include "common/base/arrays.h"
 #include "common/core/gossip/gossip_state.h"
 #include "common/core/gossip/timing.h"
 #include "common/core/gossip/wire/packet.h"
@@ -16,27 +17,12 @@ void gossip_output_init(struct gossip_output *out, struct arena *arena)
     *out = (struct gossip_output){.arena = arena};
 }
 
-/* Makes space for one more element. A full array is copied to a larger one, and the old one stays
- * in the arena. */
-static void *grow(struct arena *a, void *v, size_t n, size_t *cap, size_t size)
-{
-    void *larger;
-
-    if (n < *cap)
-        return v;
-    *cap = *cap == 0 ? 8 : 2 * *cap;
-    larger = arena_alloc_array(a, *cap, size);
-    if (n > 0)
-        memcpy(larger, v, n * size);
-    return larger;
-}
-
 struct gossip_event *out_event(struct gossip_output *out, enum gossip_event_kind kind,
                                const struct peer *m)
 {
     struct gossip_event *e;
 
-    out->events = grow(out->arena, out->events, out->events_n, &out->events_cap, sizeof(*e));
+    out->events = arena_grow(out->arena, out->events, out->events_n, &out->events_cap, sizeof(*e));
     e = &out->events[out->events_n++];
     *e = (struct gossip_event){.kind = kind, .bytes = STR_EMPTY, .text = STR_EMPTY};
     if (m != NULL) {
@@ -52,7 +38,7 @@ struct gossip_conn_op *out_op(struct gossip_output *out, enum gossip_conn_action
 {
     struct gossip_conn_op *op;
 
-    out->ops = grow(out->arena, out->ops, out->ops_n, &out->ops_cap, sizeof(*op));
+    out->ops = arena_grow(out->arena, out->ops, out->ops_n, &out->ops_cap, sizeof(*op));
     op = &out->ops[out->ops_n++];
     *op = (struct gossip_conn_op){.what = what, .id = id, .bytes = STR_EMPTY};
     return op;
@@ -65,7 +51,8 @@ static void out_packet(struct gossip *g, const struct gossip_address *to, bool c
     struct buf b = BUF_UP_TO(PACKET_BYTES_MAX);
 
     packet_add(&b, g->options.label, crc, messages, n);
-    out->packets = grow(out->arena, out->packets, out->packets_n, &out->packets_cap, sizeof(*p));
+    out->packets =
+        arena_grow(out->arena, out->packets, out->packets_n, &out->packets_cap, sizeof(*p));
     p = &out->packets[out->packets_n++];
     *p = (struct gossip_packet){.to = *to, .bytes = buf_take(&b, out->arena)};
     count(&g->stats.packets_out, p->bytes.n);

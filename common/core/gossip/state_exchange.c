@@ -145,7 +145,7 @@ static void write_state(struct gossip *g, struct now now, const struct conn *s, 
     struct wire_record *records = ARENA_ARRAY(out->arena, struct wire_record, g->n);
     struct wire_push_pull head = {.join = join, .nodes = (uint32_t)g->n};
     const struct peer *peer = s->peer != NULL ? peer_find(g, str_from(s->peer)) : NULL;
-    struct buf state CLEARED = BUF_UP_TO(CONN_USER_STATE_MAX), b;
+    struct buf state CLEARED = BUF_UP_TO(CONN_USER_STATE_MAX), b = BUF_EMPTY;
 
     for (size_t i = 0; i < g->n; i++)
         records[i] = record_of(g->list[i]);
@@ -157,7 +157,6 @@ static void write_state(struct gossip *g, struct now now, const struct conn *s, 
                      out);
     }
     head.user_state = (uint32_t)state.n;
-    buf_init(&b, 0);
     if (s->purpose != CONN_ACCEPTED)
         conn_add_label(&b, g->options.label);
     conn_add_push_pull(&b, &head, records);

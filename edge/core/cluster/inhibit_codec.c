@@ -1,6 +1,7 @@
 #include "edge/core/cluster/inhibit_codec.h"
 
 #include "common/base/hash.h"
+#include "common/base/little_endian.h"
 #include "common/core/gossip/wire/protobuf.h"
 
 enum {
@@ -155,11 +156,7 @@ void sources_message_add_begun(struct buf *b, struct labels l)
 
 uint64_t source_fp_at(struct str fps, size_t i)
 {
-    uint64_t v = 0;
-
-    for (size_t k = 0; k < SOURCE_FP_BYTES; k++)
-        v |= (uint64_t)(uint8_t)fps.p[i * SOURCE_FP_BYTES + k] << 8 * k;
-    return v;
+    return get_le(fps.p + i * SOURCE_FP_BYTES, SOURCE_FP_BYTES);
 }
 
 void source_fp_add(struct buf *b, uint64_t fp)

@@ -1,6 +1,7 @@
 #include "edge/core/cluster/peer_turns_gossip.h"
 
 #include "common/base/hash.h"
+#include "common/base/little_endian.h"
 #include "common/base/vec.h"
 #include "common/core/gossip/wire/state_parts.h"
 #include "common/core/metrics/metrics_writer.h"
@@ -52,8 +53,8 @@ static void add_groups(struct buf *b, const uint64_t *v, size_t n)
 {
     char bytes[GROUPS_MAX * GROUP_BYTES];
 
-    for (size_t i = 0; i < n * GROUP_BYTES; i++)
-        bytes[i] = (char)(v[i / GROUP_BYTES] >> 8 * (i % GROUP_BYTES)); /* little-endian */
+    for (size_t i = 0; i < n; i++)
+        put_le(bytes + i * GROUP_BYTES, v[i], GROUP_BYTES);
     pb_put_bytes(b, FIELD_GROUPS, (struct str){.p = bytes, .n = n * GROUP_BYTES});
 }
 
@@ -199,15 +200,6 @@ static int read_turns(struct str data, struct received_turns *ret, struct err *e
     return pb_result(&fault, "announcement", err);
 }
 
-static uint64_t group_at(struct str groups, size_t at)
-{
-    uint64_t v = 0;
-
-    for (size_t i = 0; i < GROUP_BYTES; i++)
-        v |= (uint64_t)(uint8_t)groups.p[at + i] << 8 * i;
-    return v;
-}
-
 int edge_cluster_receive_turns(struct edge *e, const struct received_part *in, struct out *out)
 {
     struct edge_cluster *m = edge_cluster_state(e);
@@ -219,7 +211,7 @@ int edge_cluster_receive_turns(struct edge *e, const struct received_part *in, s
     if (h.event == 0 || h.event > TURN_EVENTS) /* ignore event types from later versions */
         return 0;
     for (size_t at = 0; at < h.groups.n; at += GROUP_BYTES) {
-        uint64_t group = group_at(h.groups, at);
+        uint64_t group = get_le(h.groups.p + at, GROUP_BYTES);
 
         if (!turns_receive(m->turns, h.peer, h.seq, group, (enum turn_event)(h.event - 1),
                            m->base.now))

@@ -184,12 +184,6 @@ static void read_map(struct msgpack *m, const struct layout *layout, void *ret)
     }
 }
 
-/* Returns the address of the union, which all its members share. */
-static void *body_of(struct wire_message *m)
-{
-    return &m->ping;
-}
-
 int wire_read(struct str bytes, struct wire_message *ret, const char **why)
 {
     struct msgpack m = msgpack_reader(str_sub(bytes, 1, bytes.n));
@@ -210,7 +204,7 @@ int wire_read(struct str bytes, struct wire_message *ret, const char **why)
         *why = "unknown or unexpected message type";
         return -EINVAL;
     }
-    read_map(&m, &layouts[type], body_of(ret));
+    read_map(&m, &layouts[type], &ret->ping); /* All members of the union share this address. */
     *why = m.why;
     return m.why == NULL ? 0 : -EINVAL;
 }

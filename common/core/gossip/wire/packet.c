@@ -1,6 +1,7 @@
 #include "common/core/gossip/wire/packet.h"
 
 #include "common/base/hash.h"
+#include "common/core/gossip/wire/conn_message.h"
 #include "common/core/gossip/wire/lzw.h"
 
 #include <assert.h>
@@ -142,11 +143,7 @@ void packet_add(struct buf *b, struct str label, bool with_crc, const struct str
     size_t crc_at;
 
     assert(n > 0 && n <= PACKET_PARTS_MAX && label.n <= WIRE_LABEL_MAX);
-    if (label.n > 0) {
-        buf_add_char(b, (char)WIRE_LABEL);
-        buf_add_char(b, (char)label.n);
-        buf_add_str(b, label);
-    }
+    conn_add_label(b, label);
     crc_at = b->n;
     if (with_crc)
         buf_add(b, "\x0c\0\0\0\0", 5);

@@ -1,5 +1,8 @@
 #include "common/core/gossip/wire/protobuf.h"
 
+#include "common/base/arrays.h"
+#include "common/base/bytes.h"
+#include "common/base/little_endian.h"
 #include "common/base/utf8.h"
 
 #define VARINT_BYTES_MAX 10
@@ -56,16 +59,12 @@ static uint64_t read_varint(struct pb_reader *r)
 
 static uint64_t read_fixed(struct pb_reader *r, size_t n)
 {
-    uint64_t v = 0;
-
     if (r->bytes.n - r->at < n) {
         pb_fail(r, r->base + r->at, "truncated fixed-size integer");
         return 0;
     }
-    for (size_t i = 0; i < n; i++)
-        v |= (uint64_t)(uint8_t)r->bytes.p[r->at + i] << (8 * i);
     r->at += n;
-    return v;
+    return get_le(r->bytes.p + r->at - n, n);
 }
 
 static void read_bytes(struct pb_reader *r, size_t max_bytes, struct pb_field *f)
@@ -162,20 +161,6 @@ bool pb_get_u64(const struct pb_field *f, uint64_t *ret)
     return true;
 }
 
-static void u64s_add(struct pb_u64s *list, uint64_t v, struct arena *a)
-{
-    if (list->n == list->cap) {
-        size_t cap = list->cap > 0 ? 2 * list->cap : 8;
-        uint64_t *larger = ARENA_ARRAY(a, uint64_t, cap);
-
-        if (list->n > 0)
-            memcpy(larger, list->v, list->n * sizeof(*larger));
-        list->v = larger;
-        list->cap = cap;
-    }
-    list->v[list->n++] = v;
-}
-
 bool pb_get_u64s(struct pb_reader *r, const struct pb_field *f, size_t max, struct arena *a,
                  struct pb_u64s *list)
 {
@@ -184,7 +169,7 @@ bool pb_get_u64s(struct pb_reader *r, const struct pb_field *f, size_t max, stru
     if (f->type != PB_BYTES && f->type != PB_VARINT)
         return false;
     if (f->type == PB_VARINT && list->n < max) {
-        u64s_add(list, f->value, a);
+        *ARENA_PUSH(a, list) = f->value;
         return true;
     }
     while (f->type == PB_BYTES && packed.at < packed.bytes.n && list->n < max) {
@@ -192,7 +177,7 @@ bool pb_get_u64s(struct pb_reader *r, const struct pb_field *f, size_t max, stru
 
         if (r->fault->why != NULL)
             return true;
-        u64s_add(list, v, a);
+        *ARENA_PUSH(a, list) = v;
     }
     if (f->type == PB_VARINT || packed.at < packed.bytes.n)
         pb_fail(r, f->at, "list has too many elements");
@@ -203,12 +188,7 @@ bool pb_get_u64s(struct pb_reader *r, const struct pb_field *f, size_t max, stru
 
 static size_t varint_bytes(uint64_t v, char ret[VARINT_BYTES_MAX])
 {
-    size_t n = 0;
-
-    for (; v >= 0x80; v >>= 7)
-        ret[n++] = (char)(v | 0x80);
-    ret[n++] = (char)v;
-    return n;
+    return (size_t)(bytes_put_number(ret, v) - ret);
 }
 
 void pb_add_varint(struct buf *b, uint64_t v)

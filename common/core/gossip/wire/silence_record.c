@@ -1,5 +1,6 @@
 #include "common/core/gossip/wire/silence_record.h"
 
+#include "common/base/arrays.h"
 #include "common/core/gossip/wire/protobuf_time.h"
 
 enum { MESH_SILENCE = 1, MESH_EXPIRES_AT = 2 };
@@ -43,8 +44,10 @@ struct decoder {
     struct matchers legacy; /* Matchers from the legacy field. */
     size_t matchers_n;      /* Total number of matchers in all sets. */
     bool has_sets;
-    struct label *annotations;
-    size_t annotations_n, annotations_cap;
+    struct {
+        struct label *v;
+        size_t n, cap;
+    } annotations;
     struct buf silence_rest, mesh_rest;
 };
 
@@ -97,57 +100,44 @@ static void read_set(struct decoder *g, struct pb_reader *parent, const struct p
     }
 }
 
-/* Reads one entry of the legacy comments list. Only the first is kept, because Alertmanager never
- * displayed the others. */
-static void read_legacy_comment(struct decoder *g, struct pb_reader *parent,
-                                const struct pb_field *field)
-{
-    struct pb_reader r = pb_within(parent, field);
-    struct str author = STR_EMPTY, comment = STR_EMPTY;
-    struct pb_field f;
-
-    while (pb_next(&r, &f)) {
-        if (f.number == 1)
-            (void)pb_get_text(&r, &f, &author);
-        else if (f.number == 2)
-            (void)pb_get_text(&r, &f, &comment);
-    }
-    if (g->s.comment.n == 0 && g->s.created_by.n == 0) {
-        g->s.created_by = author;
-        g->s.comment = comment;
-    }
-}
-
-static void read_annotation(struct decoder *g, struct pb_reader *parent,
-                            const struct pb_field *field)
+/* Reads a message that has a string in field 1 and another in field 2. */
+static struct label read_pair(struct pb_reader *parent, const struct pb_field *field)
 {
     struct pb_reader r = pb_within(parent, field);
     struct label l = {.name = STR_EMPTY, .value = STR_EMPTY};
     struct pb_field f;
 
     while (pb_next(&r, &f)) {
-        if (f.number == 1)
-            (void)pb_get_text(&r, &f, &l.name);
-        else if (f.number == 2)
-            (void)pb_get_text(&r, &f, &l.value);
+        if (f.number == 1 || f.number == 2)
+            (void)pb_get_text(&r, &f, f.number == 1 ? &l.name : &l.value);
     }
+    return l;
+}
+
+/* Reads one entry of the legacy comments list. Only the first is kept, because Alertmanager never
+ * displayed the others. */
+static void read_legacy_comment(struct decoder *g, struct pb_reader *r,
+                                const struct pb_field *field)
+{
+    struct label l = read_pair(r, field);
+
+    if (g->s.comment.n == 0 && g->s.created_by.n == 0) {
+        g->s.created_by = l.name;
+        g->s.comment = l.value;
+    }
+}
+
+static void read_annotation(struct decoder *g, struct pb_reader *r, const struct pb_field *field)
+{
+    struct label l = read_pair(r, field);
+
     /* The name becomes a JSON key in the database row, where NUL is not supported. */
     if (str_find_char(l.name, '\0') < l.name.n)
-        pb_fail(&r, field->at, "annotation name contains a NUL byte");
-    if (g->annotations_n == SILENCE_RECORD_ANNOTATIONS_MAX)
-        pb_fail(&r, field->at, "too many annotations");
-    if (r.fault->why != NULL)
-        return;
-    if (g->annotations_n == g->annotations_cap) {
-        size_t cap = g->annotations_cap > 0 ? 2 * g->annotations_cap : 4;
-        struct label *v = ARENA_ARRAY(g->arena, struct label, cap);
-
-        if (g->annotations_n > 0)
-            memcpy(v, g->annotations, g->annotations_n * sizeof(*v));
-        g->annotations = v;
-        g->annotations_cap = cap;
-    }
-    g->annotations[g->annotations_n++] = l;
+        pb_fail(r, field->at, "annotation name contains a NUL byte");
+    if (g->annotations.n == SILENCE_RECORD_ANNOTATIONS_MAX)
+        pb_fail(r, field->at, "too many annotations");
+    if (r->fault->why == NULL)
+        *ARENA_PUSH(g->arena, &g->annotations) = l;
 }
 
 static bool read_message(struct decoder *g, struct pb_reader *r, const struct pb_field *f)
@@ -248,8 +238,8 @@ static void finish(struct decoder *g)
     s->ends_wall_ms = to_ms(g->times[AT_ENDS]);
     s->updated_wall_us = pb_time_us(g->times[AT_UPDATED]);
     s->expires_wall_ms = pb_time_ms(g->times[AT_EXPIRES]);
-    s->annotations = (struct labels){.v = g->annotations,
-                                     .n = labels_sort_all(g->annotations, g->annotations_n)};
+    s->annotations = (struct labels){.v = g->annotations.v,
+                                     .n = labels_sort_all(g->annotations.v, g->annotations.n)};
     pb_put_bytes(&unread, UNREAD_SILENCE, buf_str(&g->silence_rest));
     pb_put_bytes(&unread, UNREAD_MESH, buf_str(&g->mesh_rest));
     put_precise_time(&unread, UNREAD_STARTS, g->times[AT_STARTS], 1000000);

@@ -1,5 +1,6 @@
 #include "common/core/gossip/wire/tls_frame.h"
 
+#include "common/base/little_endian.h"
 #include "common/core/gossip/wire/protobuf.h"
 
 #include <errno.h>
@@ -13,11 +14,7 @@ enum { FRAME_VERSION = 1, FRAME_KIND = 2, FRAME_FROM = 3, FRAME_MESSAGE = 4 };
  * fields. */
 static uint32_t read_length(const char *p)
 {
-    uint32_t n = 0;
-
-    for (size_t i = 0; i < LENGTH_BYTES; i++)
-        n |= (uint32_t)(unsigned char)p[i] << 8 * i;
-    return n;
+    return (uint32_t)get_le(p, LENGTH_BYTES);
 }
 
 int64_t tls_frame_read(struct str bytes, struct tls_frame *ret, struct err *err)
@@ -66,8 +63,7 @@ void tls_frame_add(struct buf *b, const struct tls_frame *f)
     pb_put_u64(&message, FRAME_KIND, (uint64_t)f->kind);
     pb_put_bytes(&message, FRAME_FROM, f->from);
     pb_put_bytes(&message, FRAME_MESSAGE, f->packet);
-    for (size_t i = 0; i < LENGTH_BYTES; i++)
-        length[i] = (char)(message.n >> 8 * i);
+    put_le(length, message.n, sizeof(length));
     buf_add(b, length, sizeof(length));
     buf_add_str(b, buf_str(&message));
 }
