@@ -2,8 +2,8 @@
  * naming and rotation of backups in a directory. */
 #include "common/cli/admin/backup.h"
 
+#include "common/base/arrays.h"
 #include "common/base/buf.h"
-#include "common/base/vec.h"
 #include "common/io/store/store.h"
 #include "common/io/sys/clock_and_entropy.h"
 
@@ -83,14 +83,9 @@ static void add_name(struct buf *b, const char *series)
 }
 
 struct names {
-    char **v;
+    struct str *v;
     size_t n, cap;
 };
-
-static int compare_names(const void *a, const void *b)
-{
-    return strcmp(*(char *const *)a, *(char *const *)b);
-}
 
 static bool is_in_series(const char *name, const char *series)
 {
@@ -101,8 +96,8 @@ static bool is_in_series(const char *name, const char *series)
 }
 
 /* Lists the backups whose names start with `series`, sorted from oldest to newest. */
-static int list_backups(const char *directory, const char *series, struct names *ret,
-                        struct err *err)
+static int list_backups(const char *directory, const char *series, struct arena *a,
+                        struct names *ret, struct err *err)
 {
     const struct dirent *e;
     DIR *dir = opendir(directory);
@@ -111,36 +106,29 @@ static int list_backups(const char *directory, const char *series, struct names 
         return err_set(err, -errno, "%s: %s", directory, strerror(errno));
     while ((e = readdir(dir)) != NULL) {
         if (is_in_series(e->d_name, series))
-            *VEC_PUSH(ret) = xstrdup(e->d_name);
+            *ARENA_PUSH(a, ret) = arena_str(a, str_from(e->d_name));
     }
     (void)closedir(dir);
     if (ret->n > 0)
-        qsort(ret->v, ret->n, sizeof(*ret->v), compare_names);
+        qsort(ret->v, ret->n, sizeof(*ret->v), order_by_str);
     return 0;
-}
-
-static void free_names(struct names *names)
-{
-    VEC_EACH (names, char *, name)
-        free(*name);
-    VEC_CLEAR(names);
 }
 
 static void remove_old(const char *directory, const char *series, size_t keep)
 {
+    struct arena *a CLEARED_ARENA = arena_new(0);
     struct names names = {0};
     struct err err;
 
-    if (list_backups(directory, series, &names, &err) < 0)
+    if (list_backups(directory, series, a, &names, &err) < 0)
         cli_warn("cannot delete old backups: %s", err.text);
     for (size_t i = 0; i + keep < names.n; i++) {
         struct buf path CLEARED = BUF_EMPTY;
 
-        buf_add_fmt(&path, "%s/%s", directory, names.v[i]);
+        buf_add_fmt(&path, "%s/%s", directory, names.v[i].p);
         if (unlink(path.p) < 0)
             cli_warn("cannot delete the old backup %s: %s", path.p, strerror(errno));
     }
-    free_names(&names);
 }
 
 static bool is_directory(const char *path)
@@ -153,6 +141,7 @@ static bool is_directory(const char *path)
 int backup_find(const char *path, const char *data, struct buf *ret, struct err *err)
 {
     struct buf series CLEARED = BUF_EMPTY;
+    struct arena *a CLEARED_ARENA = arena_new(0);
     struct names names = {0};
     int rc = 0;
 
@@ -160,15 +149,14 @@ int backup_find(const char *path, const char *data, struct buf *ret, struct err 
     if (!is_directory(path))
         return access(path, R_OK) < 0 ? err_set(err, -errno, "%s: %s", path, strerror(errno)) : 0;
     add_series(&series, data);
-    rc = list_backups(path, series.p, &names, err);
+    rc = list_backups(path, series.p, a, &names, err);
     if (rc == 0 && names.n == 0)
         rc = err_set(err, -ENOENT,
                      "%s contains no backup named %s*" BACKUP_SUFFIX
                      "; specify the backup file instead of the directory",
                      path, series.p);
     if (rc == 0)
-        buf_add_fmt(ret, "/%s", names.v[names.n - 1]);
-    free_names(&names);
+        buf_add_fmt(ret, "/%s", names.v[names.n - 1].p);
     return rc;
 }
 

@@ -73,11 +73,10 @@ struct backup_writer {
 static int add_manifest(struct backup_writer *m, struct err *err)
 {
     struct buf b CLEARED = BUF_EMPTY;
-    struct json_writer w;
+    struct json_writer w = {.out = &b};
 
     (void)snprintf(m->manifest.version, sizeof(m->manifest.version), "%s", TOCSIN_VERSION);
     (void)gethostname(m->manifest.host, sizeof(m->manifest.host) - 1);
-    json_writer_init(&w, &b);
     json_open_object(&w);
     json_put_u64(&w, "v", 1);
     JSON_PUT_FIELDS(&w, fields, &m->manifest);

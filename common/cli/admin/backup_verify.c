@@ -27,12 +27,10 @@ struct contents {
 
 /* Counts a firing alert. Alerts about the edge itself are skipped because they resolve when the
  * edge starts. */
-static void count_alert(uint64_t fp, struct alert_row *row, bool logged, void *arg)
+static void count_alert(uint64_t fp UNUSED, struct alert_row *row, bool logged UNUSED, void *arg)
 {
     struct contents *c = arg;
 
-    (void)fp;
-    (void)logged;
     if (row->firing && !str_starts(labels_get(row->in.labels, STR("alertname")), STR("Tocsin")))
         c->alerts++;
 }

@@ -27,7 +27,7 @@ struct export
 
 static void add_silence(struct export *x, struct str value)
 {
-    struct arena *a = arena_new(0);
+    struct arena *a CLEARED_ARENA = arena_new(0);
     struct silence s;
     struct err err;
 
@@ -43,15 +43,13 @@ static void add_silence(struct export *x, struct str value)
         edge_record_add_silence(&x->silences, &s);
         x->silences_n++;
     }
-    arena_free(a);
 }
 
-static void on_row(uint32_t kind, struct str key, struct str value, void *arg)
+static void on_row(uint32_t kind, struct str key UNUSED, struct str value, void *arg)
 {
     struct export *x = arg;
     struct err err;
 
-    (void)key;
     if (kind == EDGE_ROW_SILENCE)
         add_silence(x, value);
     else if (kind == EDGE_ROW_NFLOG && nflog_restore(x->nflog, value, x->now, &err) < 0)

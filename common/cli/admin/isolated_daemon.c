@@ -1,5 +1,6 @@
 #include "common/cli/admin/isolated_daemon.h"
 
+#include "common/base/text/search.h"
 #include "common/io/sys/clock_and_entropy.h"
 #include "common/io/sys/files.h"
 #include "common/io/tls/pki.h"
@@ -180,13 +181,9 @@ static const char *sibling_binary_path(const struct files *f, const char *progra
 /* Returns the listen address from the daemon's log, or "" if it has not been logged yet. */
 static struct str find_address(struct str log)
 {
-    static const char mark[] = "msg=\"Listening on\" address=";
-    const char *at = log.n > 0 ? memmem(log.p, log.n, mark, sizeof(mark) - 1) : NULL;
-    struct str rest;
+    static const struct str mark = STR_INIT("msg=\"Listening on\" address=");
+    struct str rest = str_sub(log, str_find(log, mark) + mark.n, log.n);
 
-    if (at == NULL)
-        return STR_EMPTY;
-    rest = str_sub(log, (size_t)(at - log.p) + sizeof(mark) - 1, log.n);
     if (str_find_char(rest, '\n') == rest.n)
         return STR_EMPTY;
     return str_sub(rest, 0, str_find_char(str_sub(rest, 0, str_find_char(rest, '\n')), ' '));
@@ -299,9 +296,7 @@ int sandbox_metric(const struct sandbox *a, const char *name, uint64_t *ret, str
                      cli_response_error(&response), response.status);
     *ret = 0;
     rest = buf_str(&response.body);
-    while (rc == 0 && rest.n > 0) {
-        line = str_sub(rest, 0, str_find_char(rest, '\n'));
-        rest = str_sub(rest, line.n + 1, rest.n);
+    while (rc == 0 && str_split(&rest, '\n', &line)) {
         if (str_starts(line, str_from(name)) && line.n > n &&
             (line.p[n] == ' ' || line.p[n] == '{')) {
             /* The value follows the last space, as labels may contain spaces. */

@@ -6,22 +6,14 @@
 #include "common/cli/lib/command_framework.h"
 #include "common/cli/lib/table.h"
 #include "common/cli/lib/time_args.h"
+#include "common/io/sys/clock_and_entropy.h"
 
 #include <errno.h>
 #include <stdio.h>
-#include <time.h>
 
 #define USER_DAYS 365
 #define DAYS_MAX 36500
 #define SANS_MAX 64
-
-static int64_t wall_ms(void)
-{
-    struct timespec ts;
-
-    clock_gettime(CLOCK_REALTIME, &ts);
-    return (int64_t)ts.tv_sec * MS_PER_S + ts.tv_nsec / 1000000;
-}
 
 static int get_days(const struct cli_args *a, const char *option, int64_t fallback, int64_t *ret_ms,
                     struct err *err)
@@ -50,11 +42,11 @@ static int get_time(const struct cli_args *a, const char *option, int64_t *ret, 
 static int get_validity(const struct cli_args *a, int64_t days, struct pki_validity *ret,
                         struct err *err)
 {
-    struct pki_validity term = {.from_wall_ms = wall_ms() - PKI_BACKDATE_MS};
+    struct pki_validity term = {.from_wall_ms = clock_wall_ms() - PKI_BACKDATE_MS};
     int64_t length_ms = 0;
     int rc = get_days(a, "days", days, &length_ms, err);
 
-    term.until_wall_ms = wall_ms() + length_ms;
+    term.until_wall_ms = clock_wall_ms() + length_ms;
     if (rc == 0)
         rc = get_time(a, "not-before", &term.from_wall_ms, err);
     if (rc == 0)
@@ -77,7 +69,7 @@ static int get_crl_until(const struct cli_args *a, int64_t *ret, struct err *err
     int rc = get_days(a, "crl-days", PKI_CRL_DAYS, &length_ms, err);
 
     if (rc == 0)
-        *ret = wall_ms() + length_ms;
+        *ret = clock_wall_ms() + length_ms;
     return rc;
 }
 
@@ -91,8 +83,8 @@ static int run_init(const struct cli_args *a)
     if (domain == NULL)
         domain = "example.org";
     if (get_validity(a, PKI_CA_DAYS, &term, &err) < 0 || get_crl_until(a, &crl_until, &err) < 0 ||
-        pki_init(get_dir(a), str_from(domain), &term, crl_until, wall_ms(), cli_on(a, "force"),
-                 &err) < 0)
+        pki_init(get_dir(a), str_from(domain), &term, crl_until, clock_wall_ms(),
+                 cli_on(a, "force"), &err) < 0)
         return cli_fail("%s", err.text);
     printf(
         "%s/ca.pem  CA certificate for %s; copy it to every edge and global node\n"
@@ -194,7 +186,7 @@ static int run_revoke(const struct cli_args *a)
     size_t n;
 
     if (get_crl_until(a, &crl_until, &err) < 0 ||
-        pki_revoke(get_dir(a), str_from(a->args[0]), wall_ms(), crl_until, &n, &err) < 0)
+        pki_revoke(get_dir(a), str_from(a->args[0]), clock_wall_ms(), crl_until, &n, &err) < 0)
         return cli_fail("%s", err.text);
     printf("revoked %zu certificate%s; copy %s/ca.crl to every edge and global node\n", n,
            n == 1 ? "" : "s", get_dir(a));
@@ -207,7 +199,7 @@ static int run_crl(const struct cli_args *a)
     struct err err;
 
     if (get_crl_until(a, &crl_until, &err) < 0 ||
-        pki_crl(get_dir(a), wall_ms(), crl_until, &err) < 0)
+        pki_crl(get_dir(a), clock_wall_ms(), crl_until, &err) < 0)
         return cli_fail("%s", err.text);
     printf("%s/ca.crl  revocation list renewed; copy it to every edge and global node\n",
            get_dir(a));
@@ -226,7 +218,7 @@ static const char *state_of(const struct pki_entry *e, int64_t now)
 static int run_list(const struct cli_args *a)
 {
     static const char *const columns[] = {"SERIAL", "STATE", "NAME", "EXPIRES", "FILE"};
-    int64_t now = wall_ms();
+    int64_t now = clock_wall_ms();
     struct pki_index x;
     struct table t;
     struct err err;

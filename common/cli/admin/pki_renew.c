@@ -7,6 +7,7 @@
 
 #include "common/base/buf.h"
 #include "common/base/text/time_text.h"
+#include "common/io/sys/clock_and_entropy.h"
 #include "common/io/sys/files.h"
 #include "common/io/tls/pki.h"
 
@@ -14,7 +15,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/wait.h>
-#include <time.h>
 #include <unistd.h>
 
 #define TERM_DAYS 90
@@ -267,7 +267,6 @@ static int renew_all(struct renewal *r)
 int cli_pki_renew(const struct cli_args *a)
 {
     struct renewal r = {.args = a, .dir = cli_get(a, "dir"), .push = cli_get(a, "push-command")};
-    struct timespec now;
     struct err err;
     int rc;
 
@@ -278,8 +277,7 @@ int cli_pki_renew(const struct cli_args *a)
     if (r.term_ms <= r.within_ms && cli_on(a, "all"))
         return cli_fail("--days must be greater than --within; otherwise every run would renew all "
                         "certificates");
-    (void)clock_gettime(CLOCK_REALTIME, &now);
-    r.now_ms = (int64_t)now.tv_sec * MS_PER_S;
+    r.now_ms = clock_wall_ms() / MS_PER_S * MS_PER_S;
     if (pki_index_read(r.dir, &r.index, &err) < 0)
         return cli_fail("%s", err.text);
     rc = renew_all(&r);

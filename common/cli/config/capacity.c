@@ -212,18 +212,12 @@ static void warn_about_limits(const struct capacity_load *l, const struct capaci
     warn_about_history(&n->global, "each global node", l->retention_h);
 }
 
-static void put_bytes(struct json_writer *w, const char *key, double bytes)
-{
-    json_put_u64(w, key, (uint64_t)bytes);
-}
-
 static void put_node(struct json_writer *w, const char *key, const struct capacity_node *n)
 {
     json_key_object(w, key);
-    put_bytes(w, "memory_bytes", n->memory);
-    put_bytes(w, "store_bytes", n->store);
-    put_bytes(w, "history_bytes", n->history);
-    put_bytes(w, "history_bytes_hour", n->history_hour);
+    JSON_PUT(w, KV("memory_bytes", (uint64_t)n->memory), KV("store_bytes", (uint64_t)n->store),
+             KV("history_bytes", (uint64_t)n->history),
+             KV("history_bytes_hour", (uint64_t)n->history_hour));
     json_key(w, "cpu_cores");
     json_add_double(w, n->cpu);
     json_close_object(w);
@@ -232,7 +226,6 @@ static void put_node(struct json_writer *w, const char *key, const struct capaci
 static void print_json(const struct capacity_load *l, const struct capacity_needs *n)
 {
     struct json_writer w;
-    struct str text;
     struct buf b;
 
     json_begin(&w, &b);
@@ -246,16 +239,14 @@ static void print_json(const struct capacity_load *l, const struct capacity_need
     json_close_object(&w);
     put_node(&w, "edge", &n->edge);
     put_node(&w, "global", &n->global);
-    json_key_object(&w, "link"); /* Traffic between one edge and one global node. */
-    put_bytes(&w, "bytes_hour", n->link_bytes_hour);
-    put_bytes(&w, "bytes_after_cut", n->link_bytes_after_cut);
-    json_close_object(&w);
-    put_bytes(&w, "spool_bytes", n->spool);
-    json_put_u64(&w, "global_alerts_max", (uint64_t)n->members_max);
-    json_put_u64(&w, "incident_retention_seconds", (uint64_t)llround(n->retention_h * 3600));
-    json_put_u64(&w, "messages_hour", (uint64_t)n->messages_hour);
-    text = json_end(&w);
-    printf(STR_FMT "\n", STR_ARG(text));
+    json_key(&w, "link"); /* Traffic between one edge and one global node. */
+    JSON_OBJECT(&w, KV("bytes_hour", (uint64_t)n->link_bytes_hour),
+                KV("bytes_after_cut", (uint64_t)n->link_bytes_after_cut));
+    JSON_PUT(&w, KV("spool_bytes", (uint64_t)n->spool),
+             KV("global_alerts_max", (uint64_t)n->members_max),
+             KV("incident_retention_seconds", (uint64_t)llround(n->retention_h * 3600)),
+             KV("messages_hour", (uint64_t)n->messages_hour));
+    printf("%s\n", json_end(&w).p);
     buf_clear(&b);
 }
 

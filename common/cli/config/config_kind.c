@@ -1,5 +1,6 @@
 #include "common/cli/config/config_kind.h"
 
+#include "common/base/text/search.h"
 #include "common/base/yaml/yaml.h"
 #include "common/cli/lib/am_client.h"
 #include "common/cli/preview/scenario.h"
@@ -41,18 +42,15 @@ static const struct {
  * fragment of another file, such as "receiver: team", would pass as a valid settings file. */
 static size_t count_settings(const struct yaml_node *root)
 {
-    static const char *const others[] = {"author", "require-comment", "comment_required"};
     size_t known = 0;
 
     for (size_t k = 0; root->kind == YAML_MAP && k < root->n; k++) {
-        bool found = false;
+        bool found = STR_IS_ONE_OF(root->keys[k], "author", "require-comment", "comment_required");
 
         for (size_t i = 0; i < AM_OPTIONS_N; i++)
             found = found || str_eq_c(root->keys[k], am_options[i].name);
         for (size_t i = 0; i < CLI_HTTP_OPTIONS_N; i++)
             found = found || str_eq_c(root->keys[k], cli_http_options[i].name);
-        for (size_t i = 0; i < ARRAY_SIZE(others); i++)
-            found = found || str_eq_c(root->keys[k], others[i]);
         known += found;
     }
     return known;

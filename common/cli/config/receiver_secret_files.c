@@ -1,6 +1,6 @@
 #include "common/cli/config/receiver_secret_files.h"
 
-#include "common/base/vec.h"
+#include "common/base/arrays.h"
 #include "common/core/integrations/integration.h"
 #include "common/core/schema/schema_string_visitor.h"
 #include "common/io/sys/files.h"
@@ -24,18 +24,15 @@ static void on_text(const struct config_field *f, struct str text, void *arg)
         file.error = arena_str(found->arena, str_from(err.text));
     else
         file.content = arena_str(found->arena, buf_str(&b));
-    *VEC_PUSH(found) = file;
+    *ARENA_PUSH(found->arena, found) = file;
 }
 
 struct secret_files *receiver_files_read(const struct receiver *r, struct arena *a)
 {
     struct found found = {.arena = a};
-    struct secret_files *ret;
 
     for (size_t i = 0; i < r->n; i++)
         config_each_text(&r->v[i].integration->section, r->v[i].config, "http_config", on_text,
                          &found);
-    ret = secret_files_new(found.v, found.n);
-    VEC_CLEAR(&found);
-    return ret;
+    return secret_files_new(found.v, found.n);
 }

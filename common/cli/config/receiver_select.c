@@ -20,29 +20,26 @@ static int report_error(struct config_report *report, int rc, struct err *err)
 static int load_edge(struct receiver_selection *s, const char *path, const char *federation_path,
                      struct err *err)
 {
-    struct buf text;
+    struct buf text CLEARED = BUF_UP_TO(YAML_BYTES_MAX + 1);
     struct config_report am, federation;
     struct str federation_text = buf_str(&s->text);
     struct template_set *set;
-    int rc;
+    int rc = file_read(path, YAML_BYTES_MAX, &text, err);
 
-    buf_init(&text, YAML_BYTES_MAX + 1);
-    rc = file_read(path, YAML_BYTES_MAX, &text, err);
-    if (rc == 0) {
-        config_report_init(&am, str_from(path));
-        config_report_init(&federation, str_from(federation_path));
-        rc = edge_config_parse(buf_str(&text), federation_path != NULL ? &federation_text : NULL,
-                               MATCHER_FALLBACK, &s->edge, &am,
-                               federation_path != NULL ? &federation : NULL);
-        if (rc == 0)
-            rc = template_files_load(s->edge->am->templates, &set, &am.errors);
-        if (rc == 0)
-            edge_config_set_templates(s->edge, set);
-        rc = report_error(&federation, report_error(&am, rc, err), err);
-    }
+    if (rc < 0)
+        return rc;
+    config_report_init(&am, str_from(path));
+    config_report_init(&federation, str_from(federation_path));
+    rc = edge_config_parse(buf_str(&text), federation_path != NULL ? &federation_text : NULL,
+                           MATCHER_FALLBACK, &s->edge, &am,
+                           federation_path != NULL ? &federation : NULL);
+    if (rc == 0)
+        rc = template_files_load(s->edge->am->templates, &set, &am.errors);
+    if (rc == 0)
+        edge_config_set_templates(s->edge, set);
+    rc = report_error(&federation, report_error(&am, rc, err), err);
     if (rc == 0)
         s->templates = s->edge->templates;
-    buf_clear(&text);
     return rc;
 }
 

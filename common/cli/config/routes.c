@@ -45,9 +45,8 @@ static int load_file(const char *path, enum matcher_mode mode, struct am_config 
 static int load_status(struct json_object *status, enum matcher_mode mode, struct am_config **ret,
                        struct err *err)
 {
-    struct json_object *config = NULL;
+    struct json_object *config = json_object_object_get(status, "config");
 
-    (void)json_object_object_get_ex(status, "config", &config);
     return parse(am_text_of(config, "original"), "the server's configuration", mode, ret, err);
 }
 
@@ -149,7 +148,9 @@ static void add_branch(struct buf *b, const struct route *r, const struct labels
         indent->p[before] = '\0';
 }
 
-void routes_add_tree(struct buf *b, const struct route *root, const struct labels *labels)
+/* Draws the routing tree in the same way as amtool. If `labels` is not NULL, draws only the routes
+ * that they match. */
+static void routes_add_tree(struct buf *b, const struct route *root, const struct labels *labels)
 {
     struct buf indent CLEARED = BUF_EMPTY;
 
@@ -231,15 +232,12 @@ static int run_cases(const char *path, const struct am_config *c, struct err *er
         .zones = {.offset_s = zoneinfo_offset_s, .arg = zones},
         .known = zoneinfo_known,
     };
-    struct buf text CLEARED = BUF_UP_TO(YAML_BYTES_MAX + 1), out;
-    int rc;
+    struct buf text CLEARED = BUF_UP_TO(YAML_BYTES_MAX + 1), out CLEARED = BUF_EMPTY;
+    int rc = file_read(path, YAML_BYTES_MAX, &text, err);
 
-    buf_init(&out, 0);
-    rc = file_read(path, YAML_BYTES_MAX, &text, err);
     if (rc == 0)
         rc = route_tests_run(&t, buf_str(&text), c, &out, err);
     (void)fwrite(out.p, 1, out.n, stdout);
-    buf_clear(&out);
     zoneinfo_free(zones);
     return rc;
 }

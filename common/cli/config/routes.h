@@ -13,9 +13,5 @@ MUST_CHECK int routes_load(const struct cli_args *a, struct am *am, struct am_co
  * parsed. */
 struct am_config *routes_of_status(struct json_object *status, enum matcher_mode mode);
 
-/* Draws the routing tree in the same way as amtool. If `labels` is not NULL, draws only the routes
- * that they match. */
-void routes_add_tree(struct buf *b, const struct route *root, const struct labels *labels);
-
 int routes_run_show(const struct cli_args *a);
 int routes_run_test(const struct cli_args *a);

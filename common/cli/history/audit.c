@@ -1,6 +1,7 @@
 /* Implements "tocsinctl audit", which merges the audit logs of several nodes. */
 #include "common/base/ascii_and_encodings.h"
 #include "common/base/json/json_fields.h"
+#include "common/base/text/search.h"
 #include "common/base/text/time_text.h"
 #include "common/base/utf8.h"
 #include "common/base/vec.h"
@@ -27,29 +28,19 @@ struct audit_result {
 
 /* ---- Querying ---- */
 
-static bool is_one_of(const char *value, const char *choices)
-{
-    struct str rest = str_from(choices), word;
-
-    while (value != NULL && str_split(&rest, ' ', &word)) {
-        if (str_eq_c(word, value))
-            return true;
-    }
-    return value == NULL;
-}
-
 static int parse_options(const struct cli_args *a, struct arena *arena, struct buf *query,
                          size_t *ret_limit, struct err *err)
 {
     static const char *const times[] = {"since", "until"};
     static const char *const filters[] = {"user", "action", "object", "outcome"};
+    const char *outcome = cli_get(a, "outcome"), *tier = cli_get(a, "tier");
     uint64_t limit = 0;
 
     if (!str_to_u64(str_from(cli_get(a, "limit")), &limit) || limit == 0 || limit > LIMIT_MAX)
         return err_set(err, -EINVAL, "--limit must be a number from 1 to %d", LIMIT_MAX);
-    if (!is_one_of(cli_get(a, "outcome"), "ok denied failed unknown"))
+    if (outcome != NULL && !STR_IS_ONE_OF(str_from(outcome), "ok", "denied", "failed", "unknown"))
         return err_set(err, -EINVAL, "--outcome must be ok, denied, failed or unknown");
-    if (!is_one_of(cli_get(a, "tier"), "edge global"))
+    if (tier != NULL && !STR_IS_ONE_OF(str_from(tier), "edge", "global"))
         return err_set(err, -EINVAL, "--tier must be edge or global");
     *ret_limit = limit;
     buf_add_fmt(query, "/api/tocsin/v1/audit?limit=%ld",

@@ -2,6 +2,7 @@
  * same firing of an alert, and explains why. */
 #include "common/base/json/json.h"
 #include "common/base/map.h"
+#include "common/base/text/search.h"
 #include "common/base/vec.h"
 #include "common/cli/history/history.h"
 #include "common/cli/history/history_incident_text.h"
@@ -57,10 +58,7 @@ static bool same_alerts(const struct history_event *a, const struct history_even
  * {}/{severity="page"}. */
 static struct str route_of(struct str group)
 {
-    static const char mark[] = "}:{";
-    const char *at = memmem(group.p, group.n, mark, sizeof(mark) - 1);
-
-    return str_sub(group, 0, at != NULL ? (size_t)(at - group.p) : group.n);
+    return str_sub(group, 0, str_find(group, STR("}:{")));
 }
 
 static const char *page_reason(const struct history_event *now)
@@ -185,7 +183,6 @@ static void print_totals(const struct duplicate_search *c)
         const struct duplicate *d = &c->v[i];
         size_t n = 0;
         bool printed = false;
-        char text[24];
 
         for (size_t k = 0; k < c->n; k++) {
             if (strcmp(c->v[k].why, d->why) != 0 || !str_eq(c->v[k].event->to, d->event->to))
@@ -197,8 +194,7 @@ static void print_totals(const struct duplicate_search *c)
         }
         if (printed)
             continue;
-        (void)snprintf(text, sizeof(text), "%zu", n);
-        table_add(&t, str_from(text));
+        table_add(&t, arena_fmt(c->events->arena, "%zu", n));
         table_add(&t, d->event->to);
         table_add(&t, str_from(d->why));
     }
@@ -235,9 +231,8 @@ static void print_json(const struct duplicate_search *c, size_t limit)
     struct buf b;
 
     json_begin(&w, &b);
-    json_put_u64(&w, "notifications", c->notifications);
-    json_put_u64(&w, "duplicates_n", c->n);
-    json_put_u64(&w, "fired_again_n", c->again);
+    JSON_PUT(&w, KV("notifications", c->notifications), KV("duplicates_n", c->n),
+             KV("fired_again_n", c->again));
     json_key_array(&w, "duplicates");
     for (size_t i = c->n; i > 0 && c->n - i < limit; i--) {
         const struct duplicate *d = &c->v[i - 1];

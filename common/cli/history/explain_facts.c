@@ -229,14 +229,19 @@ bool firing_has_edge_line(const struct firing *f)
 bool explain_edge_has_receiver(const struct explain_context *s, const char *receiver)
 {
     const struct am_config *c = s->history_sources->config;
-    bool found = false;
 
-    for (size_t i = 0; c != NULL && i < c->receivers.n; i++)
-        found |= str_eq_c(c->receivers.v[i].name, receiver);
-    return found;
+    return c != NULL && receivers_find(&c->receivers, str_from(receiver)) != NULL;
 }
 
 /* ---- Formatting ---- */
+
+const char *filter_of(const struct matcher *m, struct arena *a)
+{
+    struct buf b = BUF_EMPTY;
+
+    matcher_add_text(&b, m);
+    return buf_take(&b, a).p;
+}
 
 const char *const *filters_of(struct labels l, struct arena *a)
 {
@@ -245,10 +250,8 @@ const char *const *filters_of(struct labels l, struct arena *a)
 
     LABELS_EACH (&l, it) {
         struct matcher m = {.op = MATCH_EQ, .name = it->name, .value = it->value};
-        struct buf b CLEARED = BUF_EMPTY;
 
-        matcher_add_text(&b, &m);
-        v[n++] = arena_str(a, buf_str(&b)).p;
+        v[n++] = filter_of(&m, a);
     }
     return v;
 }

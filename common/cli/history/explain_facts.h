@@ -83,6 +83,7 @@ bool explain_edge_has_receiver(const struct explain_context *s, const char *rece
 
 /* Returns one equality matcher per label, such as instance="db1". */
 const char *const *filters_of(struct labels l, struct arena *a);
+const char *filter_of(const struct matcher *m, struct arena *a);
 /* Appends a phrase such as: silence 3e5d… (created by bob: "new disks"). */
 void add_silence_name(struct buf *b, struct str id, struct str author, struct str comment);
 

@@ -113,18 +113,13 @@ bool explain_add_current_alerts(const struct explain_context *s, const struct hi
 
 bool explain_is_muted(const struct explain_context *s, const struct firing *f)
 {
-    struct label *v = ARENA_ARRAY(s->arena, struct label, f->labels.n + 1);
-    struct labels own = {.v = v};
+    /* Skip the site label, because the global tier may have added it. */
+    struct labels own = labels_with(s->arena, f->labels, STR("site"), STR_EMPTY);
     struct cli_response response = {0};
     bool known = false, muted = false;
 
     if (!s->now || f->resolved_ms != 0 || s->history_sources->am->http.url == NULL)
         return true;
-    LABELS_EACH (&f->labels, it) {
-        /* Skip the site label, because the global tier may have added it. */
-        if (!str_eq_c(it->name, "site"))
-            v[own.n++] = *it;
-    }
     if (get_groups(s, filters_of(own, s->arena), own.n, &response) == 0) {
         JSON_EACH (response.json, group) {
             JSON_EACH (alerts_of(group.o), it) {

@@ -1,7 +1,6 @@
 /* Finds the labels of inhibiting alerts for "tocsinctl explain". A global node records only the
  * fingerprint that the inhibiting alert has at its edge, and the history cannot be queried by
  * fingerprint. The edge's inhibition rules therefore provide the matchers for the search. */
-#include "common/base/ascii_and_encodings.h"
 #include "common/base/vec.h"
 #include "common/cli/history/explain_facts.h"
 #include "common/core/config/am_config.h"
@@ -9,14 +8,6 @@
 
 #define READ_MAX 1000
 #define LINES_MAX 10 /* Maximum number of inhibitions to look up for one alert, newest first. */
-
-static const char *filter_of(const struct matcher *m, struct arena *a)
-{
-    struct buf b CLEARED = BUF_EMPTY;
-
-    matcher_add_text(&b, m);
-    return arena_str(a, buf_str(&b)).p;
-}
 
 /* Returns a query for the alerts that can inhibit `target` through the rule. It ignores the site
  * label in `equal`, because the global tier may have added that label to `target`. */
@@ -38,18 +29,6 @@ static struct history_request sources_query(const struct inhibit_rule *r, struct
     return (struct history_request){.filters = filters, .filters_n = n, .limit = READ_MAX};
 }
 
-static uint64_t fingerprint_without_site(struct labels l, struct arena *a)
-{
-    struct label *v = ARENA_ARRAY(a, struct label, l.n + 1);
-    struct labels own = {.v = v};
-
-    LABELS_EACH (&l, it) {
-        if (!str_eq_c(it->name, "site"))
-            v[own.n++] = *it;
-    }
-    return labels_fingerprint(own);
-}
-
 /* Returns the labels of the alert that has the fingerprint `fp` at its edge, or NULL. An alert from
  * another site is only in the history of the global nodes, which add the site label. */
 static struct json_object *find_labels(struct json_object *alerts, struct str fp, struct arena *a)
@@ -62,8 +41,9 @@ static struct json_object *find_labels(struct json_object *alerts, struct str fp
     {
         struct labels l = {0};
 
-        if (str_eq_c(fp, key) || (labels_read_json(labels, a, &l, NULL) == 0 &&
-                                  fingerprint_without_site(l, a) == wanted))
+        if (str_eq_c(fp, key) ||
+            (labels_read_json(labels, a, &l, NULL) == 0 &&
+             labels_fingerprint(labels_with(a, l, STR("site"), STR_EMPTY)) == wanted))
             return labels;
     }
     return NULL;

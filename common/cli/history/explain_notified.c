@@ -225,11 +225,8 @@ static void add_others(const struct explain_context *s, const struct firing *f,
         return;
     JSON_EACH (list, it) {
         struct str fp = json_str(it.o);
-        bool own = false;
 
-        VEC_EACH (&f->fps, const struct str, v)
-            own |= str_eq(*v, fp);
-        if (own)
+        if (firing_has(f, fp))
             continue;
         buf_add_str(b, STR(" The same notification included "));
         history_add_alert(b, fp, s->history->alerts, s->arena);

@@ -329,12 +329,9 @@ static bool explain_partition(const struct explain_context *s, const struct firi
                               struct buf *b)
 {
     if (s->history_sources->partition_reason.n == 0 || f->resolved_ms != 0 ||
-        !str_eq_c(labels_get(f->labels, STR("severity")), "critical"))
+        !str_eq_c(labels_get(f->labels, STR("severity")), "critical") ||
+        firing_last(f, "forwarded") != NULL)
         return false;
-    VEC_EACH (&f->lines, struct json_object *const, line) {
-        if (str_eq_c(am_text_of(*line, "what"), "forwarded"))
-            return false;
-    }
     buf_add_fmt(b,
                 "The global tier has not paged anyone because it has not received the alert. The "
                 "edge cannot reach any global node (" STR_FMT ").",

@@ -4,7 +4,6 @@
 #include "common/base/text/time_text.h"
 #include "common/cli/history/history_text.h"
 #include "common/cli/lib/am_client.h"
-#include "common/cli/lib/amtool_list_helpers.h"
 #include "common/cli/lib/matcher_args.h"
 #include "common/cli/lib/table.h"
 #include "common/cli/lib/time_args.h"

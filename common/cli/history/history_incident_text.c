@@ -1,6 +1,7 @@
 #include "common/cli/history/history_incident_text.h"
 
 #include "common/base/json/json_fields.h"
+#include "common/base/text/search.h"
 #include "common/cli/lib/am_client.h"
 #include "common/core/escalation/snooze.h"
 
@@ -197,11 +198,7 @@ static const struct event_kind *find_kind(struct str what)
 
     for (size_t i = 0; i < what.n; i++)
         buf_add_char(&name, (char)(what.p[i] == ' ' ? '_' : what.p[i]));
-    for (size_t i = 0; i < ARRAY_SIZE(kinds); i++) {
-        if (str_eq_c(buf_str(&name), kinds[i].what))
-            return &kinds[i];
-    }
-    return NULL;
+    return TABLE_FIND(kinds, what, buf_str(&name));
 }
 
 static void add_event_text(struct buf *b, const struct event_kind *kind, struct str text)

@@ -1,5 +1,6 @@
 /* Implements "tocsinctl latency", which breaks down the time from an alert's startsAt to its
  * notification into stages. */
+#include "common/base/arrays.h"
 #include "common/base/json/json.h"
 #include "common/base/map.h"
 #include "common/base/text/time_text.h"
@@ -174,13 +175,6 @@ static void add_delay_reason(const struct sample *w, struct buf *b)
 
 /* ---- Output ---- */
 
-static int by_number(const void *a, const void *b)
-{
-    const int64_t *x = a, *y = b;
-
-    return (*x > *y) - (*x < *y);
-}
-
 static int slowest_first(const void *a, const void *b)
 {
     const struct sample *x = a, *y = b;
@@ -197,7 +191,7 @@ static void percentiles(const struct measurement *m, enum stage s, int64_t *ret)
 
     for (size_t i = 0; i < m->n; i++)
         v[i] = m->v[i].ms[s];
-    qsort(v, m->n, sizeof(*v), by_number);
+    qsort(v, m->n, sizeof(*v), order_by_i64);
     for (size_t i = 0; i < ARRAY_SIZE(percents); i++)
         ret[i] = v[(m->n * percents[i] + 99) / 100 - 1];
 }
@@ -262,10 +256,8 @@ static void print_json(const struct measurement *m, size_t limit)
         json_open_object(&w);
         JSON_PUT(&w, KV_HEX("alert", sample->fp), KV("to", sample->notified->to),
                  KV("at_ms", sample->notified->at_ms), KV("why", buf_str(&why)));
-        for (enum stage s = 0; s < STAGES; s++) {
-            json_key(&w, arena_fmt(m->events->arena, "%s_ms", stage_keys[s]).p);
-            json_add_i64(&w, sample->ms[s]);
-        }
+        for (enum stage s = 0; s < STAGES; s++)
+            json_put_i64(&w, arena_fmt(m->events->arena, "%s_ms", stage_keys[s]).p, sample->ms[s]);
         json_close_object(&w);
     }
     json_close_array(&w);

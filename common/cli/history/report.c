@@ -1,5 +1,6 @@
 /* Implements "tocsinctl report". */
 #include "common/base/ascii_and_encodings.h"
+#include "common/base/text/search.h"
 #include "common/base/text/time_text.h"
 #include "common/cli/lib/human_output.h"
 #include "common/cli/lib/time_args.h"
@@ -181,15 +182,13 @@ static int make_path(const struct cli_args *a, struct buf *path, struct err *err
 
 static int check_options(const struct cli_args *a, struct err *err)
 {
-    static const char *const formats[] = {"simple", "table", "extended", "json", "csv"};
     const char *table = cli_get_given(a, "table"), *zone = cli_get_given(a, "time-zone");
     struct zoneinfo *zones = zoneinfo_new(NULL);
-    bool is_zone = zone == NULL || zoneinfo_known(str_from(zone), zones), is_format = false;
+    bool is_zone = zone == NULL || zoneinfo_known(str_from(zone), zones);
 
     zoneinfo_free(zones);
-    for (size_t n = 0; n < ARRAY_SIZE(formats); n++)
-        is_format |= strcmp(cli_get(a, "output"), formats[n]) == 0;
-    if (!is_format)
+    if (!STR_IS_ONE_OF(str_from(cli_get(a, "output")), "simple", "table", "extended", "json",
+                       "csv"))
         return err_set(err, -EINVAL, "--output must be simple, extended, json or csv");
     if (table != NULL && !report_csv_has_table(str_from(table)))
         return err_set(err, -EINVAL, "--table must be " REPORT_CSV_TABLES);

@@ -1,5 +1,6 @@
 #include "common/cli/import/comparison.h"
 
+#include "common/base/arrays.h"
 #include "common/cli/import/files.h"
 #include "common/cli/import/model/rotations.h"
 #include "common/cli/preview/load.h"
@@ -46,11 +47,6 @@ struct names {
     size_t n, cap;
 };
 
-static int cmp_name(const void *x, const void *y)
-{
-    return str_cmp(*(const struct str *)x, *(const struct str *)y);
-}
-
 /* Returns the same text for equal sets, and clears the set. */
 static struct str names_take(struct names *names, struct arena *a)
 {
@@ -58,7 +54,7 @@ static struct str names_take(struct names *names, struct arena *a)
 
     if (names->v == NULL)
         return STR("no one");
-    qsort(names->v, names->n, sizeof(*names->v), cmp_name);
+    qsort(names->v, names->n, sizeof(*names->v), order_by_str);
     for (size_t i = 0; i < names->n; i++) {
         if (i == 0 || !str_eq(names->v[i - 1], names->v[i]))
             buf_add_fmt(&b, "%s" STR_FMT, i > 0 ? ", " : "", STR_ARG(names->v[i]));

@@ -1,6 +1,7 @@
 #include "common/cli/import/yaml_text.h"
 
 #include "common/base/ascii_and_encodings.h"
+#include "common/base/text/search.h"
 #include "common/base/text/time_text.h"
 #include "global/core/config/local_time.h"
 
@@ -8,12 +9,9 @@
 
 const char *yaml_text_name(const struct account *a, const char *name)
 {
-    static const char *const keywords[] = {"null", "true", "false", "yes", "no",
-                                           "on",   "off",  "y",     "n"};
-    bool plain = ascii_is_letter(name[0]);
+    bool plain = ascii_is_letter(name[0]) && !STR_IS_ONE_OF(str_from(name), "null", "true", "false",
+                                                            "yes", "no", "on", "off", "y", "n");
 
-    for (size_t i = 0; i < ARRAY_SIZE(keywords); i++)
-        plain &= strcmp(name, keywords[i]) != 0;
     return plain ? name : account_quote(a, str_from(name));
 }
 

@@ -1,5 +1,4 @@
 /* The command "sender test", which shows the alerts that a sample request would produce. */
-#include "common/base/json/json.h"
 #include "common/base/utf8.h"
 #include "common/cli/config/config_kind.h"
 #include "common/cli/lib/text_input.h"

@@ -1,5 +1,6 @@
 #include "common/cli/plan/facts.h"
 
+#include "common/base/arrays.h"
 #include "common/base/ascii_and_encodings.h"
 #include "common/base/hash.h"
 #include "common/base/id_map.h"
@@ -59,18 +60,13 @@ static void add_item(struct builder *b, struct str item)
     buf_add_str(&b->value, item);
 }
 
-static int cmp_str(const void *a, const void *b)
-{
-    return str_cmp(*(const struct str *)a, *(const struct str *)b);
-}
-
 static void add_set(struct builder *b, const struct str *v, size_t n)
 {
     struct str *sorted = ARENA_ARRAY(b->arena, struct str, n);
 
     for (size_t i = 0; i < n; i++)
         sorted[i] = v[i];
-    qsort(sorted, n, sizeof(*sorted), cmp_str);
+    qsort(sorted, n, sizeof(*sorted), order_by_str);
     for (size_t i = 0; i < n; i++)
         add_item(b, sorted[i]);
 }
