@@ -122,6 +122,3 @@ bool named_interval_has_ended(const struct named_interval *i, int64_t wall_ms);
 
 /* Appends the entry as a YAML list item with the dash at `indent`. */
 void interval_add_yaml(struct buf *b, const struct interval *i, unsigned indent);
-void interval_add_json(struct json_writer *w, const struct interval *i);
-/* Appends one range, such as "monday:friday" or "-1". Does not support INTERVAL_TIMES. */
-void interval_range_add(struct buf *b, enum interval_field_id id, struct interval_range r);

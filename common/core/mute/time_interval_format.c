@@ -18,7 +18,8 @@ static void add_endpoint(struct buf *b, enum interval_field_id id, int64_t v)
         buf_add_i64(b, v);
 }
 
-void interval_range_add(struct buf *b, enum interval_field_id id, struct interval_range r)
+/* Appends one range, such as "monday:friday" or "-1". Does not support INTERVAL_TIMES. */
+static void add_range(struct buf *b, enum interval_field_id id, struct interval_range r)
 {
     add_endpoint(b, id, r.begin);
     if (r.begin != r.end) {
@@ -32,8 +33,6 @@ static struct str minute_text(char ret[8], int64_t minute)
     (void)snprintf(ret, 8, "%02u:%02u", (unsigned)(minute / 60) % 100, (unsigned)(minute % 60));
     return str_from(ret);
 }
-
-/* ---- YAML ---- */
 
 static void add_times_yaml(struct buf *b, const struct interval_field *f, unsigned indent)
 {
@@ -64,7 +63,7 @@ static void add_ranges_yaml(struct buf *b, const struct interval_field *f,
             continue;
         }
         buf_add_char(b, '\'');
-        interval_range_add(b, id, f->v[i]);
+        add_range(b, id, f->v[i]);
         buf_add_char(b, '\'');
     }
     buf_add_char(b, ']');
@@ -100,42 +99,4 @@ void interval_add_yaml(struct buf *b, const struct interval *i, unsigned indent)
     }
     if (first)
         buf_add_fmt(b, "%*s- {}\n", (int)indent, "");
-}
-
-/* ---- JSON ---- */
-
-static void add_range_json(struct json_writer *w, enum interval_field_id id,
-                           struct interval_range r)
-{
-    char minute[8];
-    struct buf b CLEARED = BUF_EMPTY;
-
-    if (id == INTERVAL_TIMES) {
-        json_open_object(w);
-        json_put_str(w, "start_time", minute_text(minute, r.begin));
-        json_put_str(w, "end_time", minute_text(minute, r.end));
-        json_close_object(w);
-        return;
-    }
-    interval_range_add(&b, id, r);
-    json_add_str(w, buf_str(&b));
-}
-
-void interval_add_json(struct json_writer *w, const struct interval *i)
-{
-    json_open_object(w);
-    for (unsigned id = 0; id < INTERVAL_FIELDS; id++) {
-        const struct interval_field *f = &i->fields[id];
-
-        if (!f->present)
-            continue;
-        json_key(w, interval_field_names[id]);
-        json_open_array(w);
-        for (size_t k = 0; k < f->n; k++)
-            add_range_json(w, (enum interval_field_id)id, f->v[k]);
-        json_close_array(w);
-    }
-    if (i->location.n > 0)
-        json_put_str(w, "location", i->location);
-    json_close_object(w);
 }

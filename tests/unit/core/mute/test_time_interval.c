@@ -281,23 +281,18 @@ static void impossible_intervals_are_detected(void **state)
     }
 }
 
-static void json_and_yaml_output_round_trips(void **state)
+static void yaml_output_round_trips(void **state)
 {
     static const char json[] =
         "{\"times\":[{\"start_time\":\"09:00\",\"end_time\":\"24:00\"}],"
         "\"weekdays\":[\"monday:friday\",\"sunday\"],\"days_of_month\":[\"1:5\",\"-1\"],"
         "\"months\":[\"1:3\"],\"years\":[\"2026\"],\"location\":\"Europe/Berlin\"}";
     struct fixture *f = *state;
-    struct json_writer w;
     struct buf b, again;
     struct interval i = load(f, json);
 
     buf_init(&b, 0);
     buf_init(&again, 0);
-    json_writer_init(&w, &b);
-    interval_add_json(&w, &i);
-    assert_str_eq(buf_str(&b), json);
-    buf_reset(&b);
     interval_add_yaml(&b, &i, 4);
     assert_str_eq(buf_str(&b), "    - times:\n"
                                "      - start_time: \"09:00\"\n"
@@ -330,7 +325,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(names_and_locations_are_checked, setup, teardown),
         cmocka_unit_test_setup_teardown(mute_and_active_intervals_mute_routes, setup, teardown),
         cmocka_unit_test_setup_teardown(impossible_intervals_are_detected, setup, teardown),
-        cmocka_unit_test_setup_teardown(json_and_yaml_output_round_trips, setup, teardown),
+        cmocka_unit_test_setup_teardown(yaml_output_round_trips, setup, teardown),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
