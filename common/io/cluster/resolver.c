@@ -189,11 +189,6 @@ struct resolver *resolver_new(struct loop *loop, const struct resolver_options *
 
 void resolver_free(struct resolver *r)
 {
-    union {
-        const char *const *borrowed;
-        char **owned;
-    } names;
-
     if (r == NULL)
         return;
     loop_timer_cancel(&r->retry);
@@ -203,8 +198,7 @@ void resolver_free(struct resolver *r)
         r->running->r = NULL;
         (void)pthread_mutex_unlock(&r->running->lock);
     }
-    names.borrowed = r->o.names;
-    free_names(names.owned, r->o.names_n);
+    free_names(unconst(r->o.names), r->o.names_n);
     free(r);
 }
 

@@ -517,11 +517,10 @@ static void on_resume_accept(void *arg)
     (void)event_add(t->on_accept, NULL);
 }
 
-static void on_accept(evutil_socket_t listener, short what, void *arg)
+static void on_accept(evutil_socket_t listener, short what UNUSED, void *arg)
 {
     struct transport *t = arg;
 
-    (void)what;
     for (int i = 0; i < ACCEPTS_PER_WAKE; i++) {
         struct sockaddr_storage from = {0};
         socklen_t n = sizeof(from);
@@ -647,11 +646,10 @@ static struct conn *packets_to(struct transport *t, const struct gossip_address 
 
 /* ---- Datagrams ---- */
 
-static void on_packet(evutil_socket_t fd, short what, void *arg)
+static void on_packet(evutil_socket_t fd, short what UNUSED, void *arg)
 {
     struct transport *t = arg;
 
-    (void)what;
     for (int i = 0; i < PACKETS_PER_WAKE; i++) {
         struct sockaddr_storage from = {0};
         socklen_t n = sizeof(from);

@@ -304,12 +304,11 @@ int history_file_each(const char *directory, struct history_range range,
     return r;
 }
 
-static void sql_unpack(sqlite3_context *c, int n, sqlite3_value **v)
+static void sql_unpack(sqlite3_context *c, int n UNUSED, sqlite3_value **v)
 {
     struct buf text CLEARED = BUF_EMPTY;
     const void *body = sqlite3_value_blob(v[0]);
 
-    (void)n;
     history_body_unpack((struct str){body, (size_t)sqlite3_value_bytes(v[0])}, &text);
     sqlite3_result_blob64(c, text.p, text.n, SQLITE_TRANSIENT);
 }

@@ -81,10 +81,7 @@ static bool next_line(struct str *rest, struct str *ret)
 
 static bool is_silence(struct str line)
 {
-    static const char what[] = ",\"what\":\"silence\"";
-    struct str head = str_sub(line, 0, ALERT_HEAD_WITHIN);
-
-    return memmem(head.p, head.n, what, sizeof(what) - 1) != NULL;
+    return str_contains(str_sub(line, 0, ALERT_HEAD_WITHIN), STR(",\"what\":\"silence\""));
 }
 
 static bool is_alert(struct str line, uint64_t *ret_fp)

@@ -198,11 +198,6 @@ void recorder_file_add(struct recorder_file *f, const struct engine_event *v, si
         submit_write(f);
 }
 
-bool recorder_file_idle(const struct recorder_file *f)
-{
-    return !f->busy;
-}
-
 void recorder_file_end(struct recorder_file *f)
 {
     f->ending = true;

@@ -25,7 +25,6 @@ struct recorder_files { /* State shared by all file outputs. */
 struct recorder_file *recorder_file_new(struct recorder_files *all, const char *path,
                                         struct recorder_count *count);
 void recorder_file_add(struct recorder_file *f, const struct engine_event *v, size_t n);
-bool recorder_file_idle(const struct recorder_file *f);
 /* Writes the buffered events in the background, then closes and frees the output and calls
  * on_idle. */
 void recorder_file_end(struct recorder_file *f);

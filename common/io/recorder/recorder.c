@@ -117,16 +117,19 @@ static void add_webhook_name(struct buf *b, struct str url)
 
 /* ---- Creating and removing outputs ---- */
 
-static void webhook_free(struct recorder *o, struct webhook_output *w)
+static void owner_unref(struct recorder *o, struct owner *owner)
 {
-    struct owner *owner = w->owner;
-
-    TAILQ_REMOVE(&o->webhooks, w, link);
-    recorder_webhook_free(w->webhook);
     if (--owner->refs == 0) {
         o->options.unref(owner->p);
         free(owner);
     }
+}
+
+static void webhook_free(struct recorder *o, struct webhook_output *w)
+{
+    TAILQ_REMOVE(&o->webhooks, w, link);
+    recorder_webhook_free(w->webhook);
+    owner_unref(o, w->owner);
     free(w);
 }
 
@@ -244,10 +247,7 @@ static void keep_or_open_webhook(struct recorder *o, const struct recorder_webho
             continue;
         w->current = true;
         w->owner = owner;
-        if (--old->refs == 0) {
-            o->options.unref(old->p);
-            free(old);
-        }
+        owner_unref(o, old);
         return;
     }
     if (c->name.n > 0)
@@ -311,10 +311,7 @@ void recorder_set(struct recorder *o, const struct event_recorder_config *c, voi
     }
     end_removed_outputs(o);
     prune_counts(o);
-    if (--owner->refs == 0) {
-        o->options.unref(config_owner);
-        free(owner);
-    }
+    owner_unref(o, owner);
 }
 
 static void log_dropped_events(struct recorder *o)

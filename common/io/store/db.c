@@ -1,5 +1,6 @@
 #include "common/io/store/db_internal.h"
 
+#include "common/base/little_endian.h"
 #include "common/io/store/store.h"
 #include "common/io/sys/clock_and_entropy.h"
 #include "common/io/sys/files.h"
@@ -336,9 +337,7 @@ static int read_state(struct store_db *d, struct err *err)
         rc = get_meta(d, "seq", seq, sizeof(seq), err);
     if (rc < 0)
         return rc;
-    d->seq = 0;
-    for (unsigned i = 0; i < 8; i++)
-        d->seq |= (uint64_t)seq[i] << (8 * i);
+    d->seq = get_le(seq, sizeof(seq));
     return 0;
 }
 
@@ -484,8 +483,7 @@ int store_db_commit(struct store_db *d, uint64_t seq, struct err *err)
     uint8_t bytes[8];
     int rc;
 
-    for (unsigned i = 0; i < 8; i++)
-        bytes[i] = (uint8_t)(seq >> (8 * i));
+    put_le(bytes, seq, sizeof(bytes));
     rc = set_meta(d, "seq", bytes, sizeof(bytes), err);
     if (rc == 0)
         rc = store_db_step(d, d->commit, "commit failed", err);

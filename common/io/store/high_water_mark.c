@@ -1,6 +1,7 @@
 #include "common/io/store/high_water_mark.h"
 
 #include "common/base/hash.h"
+#include "common/base/little_endian.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -14,21 +15,6 @@
 #define FLAG_MISSING 2U
 
 static const char magic[8] = {'t', 'o', 'c', 's', 'i', 'n', 'H', '1'};
-
-static void put_le(uint8_t *p, uint64_t v, size_t bytes)
-{
-    for (size_t i = 0; i < bytes; i++)
-        p[i] = (uint8_t)(v >> (8 * i));
-}
-
-static uint64_t get_le(const uint8_t *p, size_t bytes)
-{
-    uint64_t v = 0;
-
-    for (size_t i = 0; i < bytes; i++)
-        v |= (uint64_t)p[i] << (8 * i);
-    return v;
-}
 
 static void encode(uint8_t slot[SLOT_BYTES], uint64_t generation, const struct hwm_mark *mark)
 {

@@ -1,5 +1,6 @@
 /* Store startup. Opens the database, checks it for damage and lost commits, and loads the rows. */
 #include "common/base/arena.h"
+#include "common/base/arrays.h"
 #include "common/base/buf.h"
 #include "common/base/vec.h"
 #include "common/io/store/store_internal.h"
@@ -153,13 +154,6 @@ struct load {
     } bad;
 };
 
-static int compare_hashes(const void *a, const void *b)
-{
-    const uint64_t *x = a, *y = b;
-
-    return (*x > *y) - (*x < *y);
-}
-
 /* Prepares to restart the scan at the first row of a replacement database. Sorts the hashes of the
  * delivered rows so that load_row can skip those rows. */
 static void load_restart(struct load *l)
@@ -167,7 +161,7 @@ static void load_restart(struct load *l)
     l->bad.n = 0;
     l->delivered.before = l->delivered.n;
     if (l->delivered.n > 0)
-        qsort(l->delivered.v, l->delivered.n, sizeof(*l->delivered.v), compare_hashes);
+        qsort(l->delivered.v, l->delivered.n, sizeof(*l->delivered.v), order_by_u64);
 }
 
 static void load_row(const struct store_db_row *row, void *arg)
@@ -192,7 +186,7 @@ static void load_row(const struct store_db_row *row, void *arg)
     }
     if (row->kind < l->kind ||
         (l->delivered.before > 0 &&
-         bsearch(&hash, l->delivered.v, l->delivered.before, sizeof(hash), compare_hashes) != NULL))
+         bsearch(&hash, l->delivered.v, l->delivered.before, sizeof(hash), order_by_u64) != NULL))
         return;
     *VEC_PUSH(&l->delivered) = hash;
     l->opening->rows++;

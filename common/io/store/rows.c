@@ -2,6 +2,7 @@
  * insertion order, and the in-memory map store_db.rowids finds the rowid for a key. */
 #include "common/base/arena.h"
 #include "common/base/hash.h"
+#include "common/base/little_endian.h"
 #include "common/base/vec.h"
 #include "common/io/store/db_internal.h"
 
@@ -17,12 +18,9 @@ uint32_t store_row_crc(uint32_t kind, struct str key, uint64_t seq, struct str v
     uint8_t head[16];
     uint32_t crc;
 
-    for (unsigned i = 0; i < 4; i++)
-        head[i] = (uint8_t)(kind >> (8 * i));
-    for (unsigned i = 0; i < 8; i++)
-        head[4 + i] = (uint8_t)(seq >> (8 * i));
-    for (unsigned i = 0; i < 4; i++)
-        head[12 + i] = (uint8_t)(key.n >> (8 * i));
+    put_le(head, kind, 4);
+    put_le(head + 4, seq, 8);
+    put_le(head + 12, key.n, 4);
     crc = crc32c(0, head, sizeof(head));
     crc = crc32c(crc, key.p, key.n);
     return crc32c(crc, value.p, value.n);

@@ -1,6 +1,5 @@
 /* The writer's side of the store. Handles group commit, the high-water mark, checkpoints and
  * recovery from errors. */
-#include "common/base/buf.h"
 #include "common/base/vec.h"
 #include "common/io/store/online_copy.h"
 #include "common/io/store/store_internal.h"

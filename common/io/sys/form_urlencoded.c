@@ -2,8 +2,6 @@
 
 #include "common/base/ascii_and_encodings.h"
 
-#include <stdlib.h>
-
 void form_init(struct form *f, struct arena *a)
 {
     f->arena = a;
@@ -40,20 +38,12 @@ void form_set(struct form *f, struct str name, struct str value)
     f->n++;
 }
 
-static struct str move_to_arena(struct buf *b, struct arena *a)
-{
-    struct str s = arena_str(a, buf_str(b));
-
-    buf_clear(b);
-    return s;
-}
-
 struct str form_escape(struct str s, struct arena *a)
 {
     struct buf b = BUF_EMPTY;
 
     url_escape(&b, s, " ");
-    return move_to_arena(&b, a);
+    return buf_take(&b, a);
 }
 
 struct str form_text(struct form *f)
@@ -67,7 +57,7 @@ struct str form_text(struct form *f)
         buf_add_char(&b, '=');
         url_escape(&b, f->v[i].value, " ");
     }
-    return move_to_arena(&b, f->arena);
+    return buf_take(&b, f->arena);
 }
 
 struct str form_find(struct str text, struct str name, struct arena *a)

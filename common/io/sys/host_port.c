@@ -3,7 +3,6 @@
 #include "common/base/str.h"
 
 #include <errno.h>
-#include <stdio.h>
 #include <string.h>
 
 int address_split(const char *address, struct address_text *ret, struct err *err)

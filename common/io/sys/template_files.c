@@ -1,5 +1,6 @@
 #include "common/io/sys/template_files.h"
 
+#include "common/base/arrays.h"
 #include "common/base/text/text_encoding.h"
 #include "common/base/vec.h"
 #include "common/io/sys/files.h"
@@ -18,9 +19,9 @@ struct template_files {
     size_t pattern; /* Index of the pattern being expanded. */
 };
 
-static void add_warning(struct template_files *f, int kind, struct str text)
+static void add_warning(struct template_files *f, struct arena *a, int kind, struct str text)
 {
-    *VEC_PUSH(&f->warnings) =
+    *ARENA_PUSH(a, &f->warnings) =
         (struct template_warning){.kind = kind, .pattern = f->pattern, .text = text};
 }
 
@@ -34,10 +35,10 @@ static struct str decode(struct template_files *f, struct arena *a, const char *
     int line;
 
     if (text_file_decode(bytes, a, &text, &line, &err) < 0)
-        add_warning(f, TEMPLATE_FILE_SUSPICIOUS,
+        add_warning(f, a, TEMPLATE_FILE_SUSPICIOUS,
                     arena_fmt(a, "template %s:%d: %s", path, line, err.text));
     else if (str_trim(text).n == 0)
-        add_warning(f, TEMPLATE_FILE_SUSPICIOUS,
+        add_warning(f, a, TEMPLATE_FILE_SUSPICIOUS,
                     arena_fmt(a, "template %s: the file is empty", path));
     return arena_str(a, text);
 }
@@ -51,8 +52,8 @@ static void add_file(struct template_files *f, struct arena *a, const char *path
     if (file_read(path, TEMPLATE_TEXT_BYTES_MAX, &text, &err) < 0)
         error_list_add(m, 0, "template %s: %s", path, err.text);
     else
-        *VEC_PUSH(f) = (struct template_file){.name = arena_str(a, str_from(path)),
-                                              .text = decode(f, a, path, buf_str(&text))};
+        *ARENA_PUSH(a, f) = (struct template_file){.name = arena_str(a, str_from(path)),
+                                                   .text = decode(f, a, path, buf_str(&text))};
 }
 
 /* Returns true if the last path component is "." or "..". As in Go, the pattern `*` matches hidden
@@ -91,14 +92,15 @@ static void add_pattern(struct template_files *f, struct arena *a, const char *p
     }
     globfree(&names);
     if (f->n + m->n + m->left_out == before)
-        add_warning(
-            f, may_have_files(pattern, a) ? TEMPLATE_PATTERN_UNMATCHED : TEMPLATE_PATTERN_INVALID,
-            arena_fmt(a, "templates: no files match %s", pattern));
+        add_warning(f, a,
+                    may_have_files(pattern, a) ? TEMPLATE_PATTERN_UNMATCHED
+                                               : TEMPLATE_PATTERN_INVALID,
+                    arena_fmt(a, "templates: no files match %s", pattern));
 }
 
 int template_files_load(struct str_list patterns, struct template_set **ret, struct error_list *m)
 {
-    struct arena *a = arena_new(0);
+    struct arena *a CLEARED_ARENA = arena_new(0);
     size_t before = m->n + m->left_out;
     struct template_files f = {0};
     struct template_set *set;
@@ -108,18 +110,12 @@ int template_files_load(struct str_list patterns, struct template_set **ret, str
         add_pattern(&f, a, arena_str(a, patterns.v[i]).p, m);
     }
     set = template_set_load(f.v, f.n, m);
-    if (m->n + m->left_out > before) {
+    if (set == NULL || m->n + m->left_out > before) {
         template_set_free(set);
-        set = NULL;
-    } else {
-        VEC_EACH (&f.warnings, const struct template_warning, it)
-            template_set_add_warning(set, it);
-    }
-    VEC_CLEAR(&f.warnings);
-    VEC_CLEAR(&f);
-    arena_free(a);
-    if (set == NULL)
         return -EINVAL;
+    }
+    VEC_EACH (&f.warnings, const struct template_warning, it)
+        template_set_add_warning(set, it);
     *ret = set;
     return 0;
 }
