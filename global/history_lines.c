@@ -3,6 +3,7 @@
 #include "common/base/hash.h"
 #include "common/base/json/json_fields.h"
 #include "common/base/map.h"
+#include "common/base/text/search.h"
 #include "common/base/text/time_text.h"
 #include "global/core/node/rows.h"
 
@@ -40,9 +41,7 @@ struct recorder_state {
 /* Returns the part of the row after the marker, or "" if the marker is not found. */
 static struct str after_marker(struct str row, const char *marker)
 {
-    const char *at = memmem(row.p, row.n, marker, strlen(marker));
-
-    return at != NULL ? str_sub(row, (size_t)(at - row.p) + strlen(marker), row.n) : STR_EMPTY;
+    return str_sub(row, str_find(row, str_from(marker)) + strlen(marker), row.n);
 }
 
 static struct str between_markers(struct str row, const char *before, const char *after)
@@ -271,13 +270,7 @@ static void add_page(const struct ledger_row *r, struct json_writer *w)
 
 static bool is_message(struct str what)
 {
-    static const char *const kinds[] = {"paged", "page refused", "told", "not told",
-                                        "not delivered"};
-    bool found = false;
-
-    for (size_t i = 0; i < ARRAY_SIZE(kinds); i++)
-        found |= str_eq_c(what, kinds[i]);
-    return found;
+    return STR_IS_ONE_OF(what, "paged", "page refused", "told", "not told", "not delivered");
 }
 
 /* Adds the `who` field of a timeline entry under the appropriate key. Depending on the kind of

@@ -2,7 +2,6 @@
 
 #include "common/base/hash.h"
 #include "common/base/map.h"
-#include "common/base/text/time_text.h"
 
 #include <stdlib.h>
 

@@ -1,5 +1,7 @@
 #include "common/core/alerts/alert_index.h"
 
+#include "common/base/arrays.h"
+
 #include <assert.h>
 #include <stdlib.h>
 
@@ -132,18 +134,11 @@ static struct list *list_resize(struct alert_index *ix, struct list *l, size_t c
     return l;
 }
 
-static int compare(const void *x, const void *y)
-{
-    const uint64_t *a = x, *b = y;
-
-    return *a < *b ? -1 : *a > *b;
-}
-
 static void list_compact(struct alert_index *ix, struct list *l)
 {
     size_t n = 0;
 
-    qsort(l->v, l->n, sizeof(l->v[0]), compare);
+    qsort(l->v, l->n, sizeof(l->v[0]), order_by_u64);
     for (size_t i = 0; i < l->n; i++) {
         if ((n == 0 || l->v[n - 1] != l->v[i]) && ix->known(ix->arg, l->v[i]))
             l->v[n++] = l->v[i];

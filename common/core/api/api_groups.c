@@ -2,6 +2,7 @@
  * and receiver, and their alerts by job, instance and label set. Each slice resumes inside or after
  * the group where the previous slice stopped. A group's alerts are selected and sorted when the
  * listing reaches the group. */
+#include "common/base/arrays.h"
 #include "common/core/api/api_list_common.h"
 
 #include <stdlib.h>
@@ -31,11 +32,6 @@ static int compare(const void *x, const void *y)
     if (c == 0)
         c = labels_cmp(labels_of(a), labels_of(b));
     return c != 0 ? c : a->alert->fp < b->alert->fp ? -1 : 1;
-}
-
-static int compare_names(const void *x, const void *y)
-{
-    return str_cmp(*(const struct str *)x, *(const struct str *)y);
 }
 
 static bool route_passes(const struct api_filter *f, const struct group *group)
@@ -133,7 +129,7 @@ static size_t receivers_of(const struct api_filter *f, const struct alert *a, st
             (*ret)[k++] = group_route(m->group)->receiver->name;
     }
     if (k > 1)
-        qsort(*ret, k, sizeof(**ret), compare_names);
+        qsort(*ret, k, sizeof(**ret), order_by_str);
     return k;
 }
 
@@ -221,19 +217,12 @@ static void prepare(struct api_v2 *api, struct api_listing *l)
     free(fps);
 }
 
-static int compare_serials(const void *x, const void *y)
-{
-    const uint64_t *a = x, *b = y;
-
-    return *a < *b ? -1 : *a > *b;
-}
-
 static bool is_wanted(const struct api_listing *l, const struct group *group)
 {
     uint64_t serial = group_serial(group);
 
     return l->serials == NULL ||
-           bsearch(&serial, l->serials, l->serials_n, sizeof(*l->serials), compare_serials) != NULL;
+           bsearch(&serial, l->serials, l->serials_n, sizeof(*l->serials), order_by_u64) != NULL;
 }
 
 /* Starts writing the group, if any of its alerts pass the filters. */

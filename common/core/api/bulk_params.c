@@ -1,6 +1,7 @@
 #include "common/core/api/bulk_params.h"
 
 #include "common/base/json/json_fields.h"
+#include "common/base/text/search.h"
 #include "common/core/api/misnamed_fields.h"
 #include "common/core/model/incident_actions.h"
 
@@ -43,16 +44,10 @@ static int read_matchers(struct json_object *list, struct arena *a, struct match
  * selection. */
 static int reject_unknown_fields(struct json_object *o, struct err *err)
 {
-    static const char *const known[] = {"v",    "act",  "team", "site",   "matchers",
-                                        "with", "only", "most", "dry_run"};
-
     json_object_object_foreach(o, key, value)
     {
-        bool is_known = value == NULL;
-
-        for (size_t n = 0; n < ARRAY_SIZE(known); n++)
-            is_known |= strcmp(key, known[n]) == 0;
-        if (!is_known)
+        if (value != NULL && !STR_IS_ONE_OF(str_from(key), "v", "act", "team", "site", "matchers",
+                                            "with", "only", "most", "dry_run"))
             return err_set(err, -EINVAL,
                            "unknown field \"%.40s\"; select incidents with \"matchers\", \"team\", "
                            "\"site\" or \"only\"",

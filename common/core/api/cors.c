@@ -1,5 +1,7 @@
 #include "common/core/api/cors.h"
 
+#include "common/base/text/search.h"
+
 int cors_origins_new(const char *const *patterns, size_t n, struct regex **ret, struct err *err)
 {
     struct buf all CLEARED = BUF_EMPTY;
@@ -80,15 +82,10 @@ static bool method_allowed(const struct engine_request *r, struct str external_u
 
 static bool headers_allowed(struct str list)
 {
-    static const char *const allowed[] = {"accept", "content-type", "x-requested-with"};
     struct str one;
 
     while (list.n > 0 && str_split(&list, ',', &one)) {
-        bool found = str_trim(one).n == 0;
-
-        for (size_t i = 0; i < ARRAY_SIZE(allowed) && !found; i++)
-            found = str_eq_nocase(str_trim(one), str_from(allowed[i]));
-        if (!found)
+        if (!STR_IS_ONE_OF_NOCASE(str_trim(one), "", "accept", "content-type", "x-requested-with"))
             return false;
     }
     return true;

@@ -1,6 +1,7 @@
 /* Uses the label index of the alert table to find the candidate alerts for a filter. */
 #include "common/core/api/api_list_common.h"
 
+#include "common/base/arrays.h"
 #include "common/core/model/regex_prefixes.h"
 
 #include <stdlib.h>
@@ -49,19 +50,12 @@ static bool candidates_of(const struct alerts *alerts, const struct matcher *m,
     return n > 0 && known;
 }
 
-static int compare(const void *x, const void *y)
-{
-    const uint64_t *a = x, *b = y;
-
-    return *a < *b ? -1 : *a > *b;
-}
-
 size_t api_sort_unique(uint64_t *v, size_t n)
 {
     size_t kept = 0;
 
     if (n > 1)
-        qsort(v, n, sizeof(*v), compare);
+        qsort(v, n, sizeof(*v), order_by_u64);
     for (size_t i = 0; i < n; i++) {
         if (kept == 0 || v[i] != v[kept - 1])
             v[kept++] = v[i];

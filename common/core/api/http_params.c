@@ -1,6 +1,7 @@
 #include "common/core/api/http_params.h"
 
 #include "common/base/ascii_and_encodings.h"
+#include "common/base/text/search.h"
 
 static bool decode(struct str s, struct arena *a, struct str *ret)
 {
@@ -40,17 +41,12 @@ struct str http_param_get(const struct http_params *q, const char *name)
 
 bool http_param_bool(const struct http_params *q, const char *name, bool fallback)
 {
-    static const char *const true_values[] = {"true", "1",        "yes",     "ok", "y",
-                                              "on",   "selected", "checked", "t",  "enabled"};
     struct str v = http_param_get(q, name);
 
     if (v.n == 0)
         return fallback;
-    for (size_t i = 0; i < ARRAY_SIZE(true_values); i++) {
-        if (str_eq_nocase(v, str_from(true_values[i])))
-            return true;
-    }
-    return false;
+    return STR_IS_ONE_OF_NOCASE(v, "true", "1", "yes", "ok", "y", "on", "selected", "checked", "t",
+                                "enabled");
 }
 
 struct str http_media_type(struct str content_type)

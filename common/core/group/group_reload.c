@@ -2,6 +2,7 @@
  * tree. */
 #include "common/core/group/groups_internal.h"
 
+#include "common/base/arrays.h"
 #include "common/base/hash.h"
 
 /* ---- stable route IDs (places) ---- */
@@ -48,13 +49,6 @@ static void assign_places(const struct route *r, uint64_t place, struct places *
     free(v);
 }
 
-static int compare_place(const void *x, const void *y)
-{
-    const struct place *a = x, *b = y;
-
-    return a->place < b->place ? -1 : a->place > b->place;
-}
-
 void groups_set_tree(struct groups *g, const struct route *root)
 {
     struct places all = {0};
@@ -68,13 +62,13 @@ void groups_set_tree(struct groups *g, const struct route *root)
     g->place_of = xcalloc(all.n, sizeof(*g->place_of));
     for (size_t i = 0; i < all.n; i++)
         g->place_of[all.v[i].route->index] = all.v[i].place;
-    qsort(g->places, g->places_n, sizeof(*g->places), compare_place);
+    qsort(g->places, g->places_n, sizeof(*g->places), order_by_u64);
 }
 
 static const struct route *route_at(const struct groups *g, uint64_t place)
 {
     struct place want = {.place = place};
-    const struct place *found = bsearch(&want, g->places, g->places_n, sizeof(want), compare_place);
+    const struct place *found = bsearch(&want, g->places, g->places_n, sizeof(want), order_by_u64);
 
     return found != NULL ? found->route : NULL;
 }

@@ -1,6 +1,7 @@
 #include "common/core/monitoring/heartbeat_monitors_load.h"
 
 #include "common/base/ascii_and_encodings.h"
+#include "common/base/text/search.h"
 #include "common/core/schema/matchers_load.h"
 
 #define TITLE_MAX 200
@@ -66,19 +67,15 @@ static bool name_valid(struct str name)
 
 static void check_labels(struct config_loader *l, int line, struct labels labels)
 {
-    static const char *const reserved[] = {"alertname", "name", "severity", "site"};
-
     LABELS_EACH (&labels, it) {
         if (!config_label_name_valid(l, it->name))
             config_error(l, line, "invalid label name \"" STR_FMT "\"",
                          STR_ARG(str_sub(it->name, 0, 100)));
-        for (size_t i = 0; i < ARRAY_SIZE(reserved); i++) {
-            if (str_eq_c(it->name, reserved[i]))
-                config_error(l, line,
-                             "a heartbeat monitor cannot set the label \"%s\", because it is "
-                             "reserved for the " MONITOR_ALERTNAME " alert",
-                             reserved[i]);
-        }
+        if (STR_IS_ONE_OF(it->name, "alertname", "name", "severity", "site"))
+            config_error(l, line,
+                         "a heartbeat monitor cannot set the label \"" STR_FMT
+                         "\", because it is reserved for the " MONITOR_ALERTNAME " alert",
+                         STR_ARG(it->name));
     }
 }
 

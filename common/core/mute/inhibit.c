@@ -294,9 +294,8 @@ void inhibit_free(struct inhibit *ih)
 
 /* ---- lookups ---- */
 
-static bool has_sources(const struct match_entry *e, void *arg)
+static bool has_sources(const struct match_entry *e, void *arg UNUSED)
 {
-    (void)arg;
     return ((const struct rule *)e->owner)->sources > 0;
 }
 

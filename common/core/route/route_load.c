@@ -1,6 +1,7 @@
 /* Builds the routing tree from the `route` section of the configuration. */
 #include "common/core/route/route.h"
 
+#include "common/base/arrays.h"
 #include "common/base/text/typo.h"
 #include "common/core/route/route_index.h"
 
@@ -81,11 +82,6 @@ static const struct yaml_node *find_non_null(const struct yaml_node *map, const 
     return n != NULL && n->kind != YAML_NULL ? n : NULL;
 }
 
-static int cmp_str(const void *a, const void *b)
-{
-    return str_cmp(*(const struct str *)a, *(const struct str *)b);
-}
-
 /* Validates group_by and stores a sorted copy without the "..." wildcard in the route. `list` is
  * not modified. */
 static void set_group_by(struct config_loader *l, int line, struct str_list list, struct route *r)
@@ -107,7 +103,7 @@ static void set_group_by(struct config_loader *l, int line, struct str_list list
         config_error(l, line,
                      "cannot have wildcard group_by (`...`) and other labels at the same time");
     if (n > 1)
-        qsort(v, n, sizeof(*v), cmp_str);
+        qsort(v, n, sizeof(*v), order_by_str);
     for (size_t i = 1; i < n; i++) {
         if (str_eq(v[i - 1], v[i]))
             config_error(l, line, "duplicated label \"" STR_FMT "\" in group_by",

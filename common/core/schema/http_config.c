@@ -1,5 +1,6 @@
 #include "common/core/schema/http_config.h"
 
+#include "common/base/text/search.h"
 #include "common/core/schema/scalar.h"
 
 static bool is_set(struct str s)
@@ -21,8 +22,7 @@ static int reject(struct err *err, const char *text)
 
 static bool is_tls_version(struct str s)
 {
-    return s.n == 0 || str_eq_c(s, "TLS10") || str_eq_c(s, "TLS11") || str_eq_c(s, "TLS12") ||
-           str_eq_c(s, "TLS13");
+    return STR_IS_ONE_OF(s, "", "TLS10", "TLS11", "TLS12", "TLS13");
 }
 
 static int check_tls(void *config, struct arena *a UNUSED, struct err *err)
@@ -234,32 +234,17 @@ const struct config_section http_header_section = {"header", KEYS(header_fields)
 
 static int check_headers(const struct config_map *headers, struct arena *a, struct err *err)
 {
-    static const char *const reserved[] = {"Authorization",
-                                           "Host",
-                                           "Content-Encoding",
-                                           "Content-Length",
-                                           "Content-Type",
-                                           "User-Agent",
-                                           "Connection",
-                                           "Keep-Alive",
-                                           "Proxy-Authenticate",
-                                           "Proxy-Authorization",
-                                           "Www-Authenticate",
-                                           "Accept-Encoding",
-                                           "X-Prometheus-Remote-Write-Version",
-                                           "X-Prometheus-Remote-Read-Version",
-                                           "X-Prometheus-Scrape-Timeout-Seconds",
-                                           "X-Amz-Date",
-                                           "X-Amz-Security-Token",
-                                           "X-Amz-Content-Sha256"};
-
     for (size_t i = 0; i < headers->n; i++) {
         struct str name = header_canonical(a, headers->keys[i]);
 
-        for (size_t k = 0; k < ARRAY_SIZE(reserved); k++) {
-            if (str_eq_c(name, reserved[k]))
-                return err_set(err, -EINVAL, "setting header \"%s\" is not allowed", reserved[k]);
-        }
+        if (STR_IS_ONE_OF(name, "Authorization", "Host", "Content-Encoding", "Content-Length",
+                          "Content-Type", "User-Agent", "Connection", "Keep-Alive",
+                          "Proxy-Authenticate", "Proxy-Authorization", "Www-Authenticate",
+                          "Accept-Encoding", "X-Prometheus-Remote-Write-Version",
+                          "X-Prometheus-Remote-Read-Version", "X-Prometheus-Scrape-Timeout-Seconds",
+                          "X-Amz-Date", "X-Amz-Security-Token", "X-Amz-Content-Sha256"))
+            return err_set(err, -EINVAL, "setting header \"" STR_FMT "\" is not allowed",
+                           STR_ARG(name));
     }
     return 0;
 }

@@ -1,5 +1,6 @@
 #include "common/core/schema/schema_scalar_load.h"
 
+#include "common/base/arrays.h"
 #include "common/base/text/confusables.h"
 #include "common/base/text/typo.h"
 #include "common/core/schema/matchers_load.h"
@@ -131,13 +132,6 @@ struct map_item { /* One key and value of a YAML map, used for sorting. */
     const struct yaml_node *value;
 };
 
-static int cmp_map_item(const void *a, const void *b)
-{
-    const struct map_item *x = a, *y = b;
-
-    return str_cmp(x->key, y->key);
-}
-
 static void set_map(struct config_loader *l, const struct config_field *f,
                     const struct yaml_node *n, struct config_map *to)
 {
@@ -154,7 +148,7 @@ static void set_map(struct config_loader *l, const struct config_field *f,
     for (size_t i = 0; i < n->n; i++)
         sorted[i] = (struct map_item){.key = n->keys[i], .value = n->items[i]};
     if (n->n > 1)
-        qsort(sorted, n->n, sizeof(*sorted), cmp_map_item);
+        qsort(sorted, n->n, sizeof(*sorted), order_by_str);
     for (; m.n < n->n; m.n++) {
         void *value = (char *)m.v + m.n * size;
 

@@ -2,6 +2,7 @@
  * for custom parsers. */
 #include "common/core/schema/schema_scalar_load.h"
 
+#include "common/base/arrays.h"
 #include "common/base/text/confusables.h"
 #include "common/base/text/time_text.h"
 #include "common/base/utf8.h"
@@ -137,13 +138,6 @@ struct str_list config_str_list(struct config_loader *l, const struct yaml_node 
     return list;
 }
 
-static int cmp_label(const void *a, const void *b)
-{
-    const struct label *x = a, *y = b;
-
-    return str_cmp(x->name, y->name);
-}
-
 struct labels config_pairs(struct config_loader *l, const struct yaml_node *n, const char *what)
 {
     struct label *v;
@@ -155,7 +149,7 @@ struct labels config_pairs(struct config_loader *l, const struct yaml_node *n, c
         v[i] = (struct label){.name = arena_str(l->arena, n->keys[i]),
                               .value = config_str(l, n->items[i], what)};
     if (n->n > 1) /* Map keys are unique, so the sort need not be stable. */
-        qsort(v, n->n, sizeof(*v), cmp_label);
+        qsort(v, n->n, sizeof(*v), order_by_str);
     return (struct labels){.v = v, .n = n->n};
 }
 

@@ -2,6 +2,7 @@
 
 #include "common/base/ascii_and_encodings.h"
 #include "common/base/text/float_text.h"
+#include "common/base/text/search.h"
 #include "common/base/text/time_text.h"
 
 #include <stdio.h>
@@ -20,9 +21,6 @@ void config_write_indent(struct buf *b, unsigned indent)
  * not read as a boolean or null. */
 static bool is_plain(struct str s)
 {
-    static const char *const reserved[] = {"y",   "n",    "yes",   "no",  "on",
-                                           "off", "true", "false", "null"};
-
     for (size_t i = 0; i < s.n; i++) {
         char c = s.p[i];
 
@@ -30,11 +28,8 @@ static bool is_plain(struct str s)
             (i == 0 || !(ascii_is_digit(c) || c == '-' || c == '.' || c == '/')))
             return false;
     }
-    for (size_t i = 0; i < ARRAY_SIZE(reserved); i++) {
-        if (str_eq_nocase(s, str_from(reserved[i])))
-            return false;
-    }
-    return s.n > 0;
+    return !STR_IS_ONE_OF_NOCASE(s, "", "y", "n", "yes", "no", "on", "off", "true", "false",
+                                 "null");
 }
 
 /* Returns whether `s` needs double quotes. Single quotes cannot hold control characters, and some

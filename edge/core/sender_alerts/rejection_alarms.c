@@ -2,7 +2,6 @@
 
 #include "common/base/utf8.h"
 #include "edge/core/health/alarms.h"
-#include "edge/core/node/node.h"
 
 struct str sender_rejection_reason(const struct sender_request *q, enum sender_outcome outcome)
 {

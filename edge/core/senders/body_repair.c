@@ -3,6 +3,7 @@
 #include "common/base/ascii_and_encodings.h"
 #include "common/base/buf.h"
 #include "common/base/json/json_reader.h"
+#include "common/base/text/search.h"
 
 #define STRING_BYTES_MAX KIB(16)
 #define DETAILS_BYTES_MAX KIB(48)
@@ -60,15 +61,9 @@ static void add_string(struct buf *b, struct str token, size_t bytes_max)
 
 static bool is_details_name(struct str token)
 {
-    static const char *const names[] = {"\"custom_details\"", "\"details\"", "\"contexts\"",
-                                        "\"links\"",          "\"images\"",  "\"tags\"",
-                                        "\"annotations\"",    "\"values\""};
-
-    for (size_t i = 0; i < ARRAY_SIZE(names); i++) {
-        if (str_eq_nocase(token, str_from(names[i])))
-            return true;
-    }
-    return false;
+    return STR_IS_ONE_OF_NOCASE(token, "\"custom_details\"", "\"details\"", "\"contexts\"",
+                                "\"links\"", "\"images\"", "\"tags\"", "\"annotations\"",
+                                "\"values\"");
 }
 
 struct str sender_body_repair(struct str text, bool shorten, struct arena *a)

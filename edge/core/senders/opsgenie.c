@@ -2,6 +2,7 @@
 
 #include "common/base/ascii_and_encodings.h"
 #include "common/base/json/json.h"
+#include "common/base/text/search.h"
 #include "common/core/api/http_params.h"
 
 #include <errno.h>
@@ -26,15 +27,6 @@ static const struct operation {
     {"notes", SENDER_IGNORE, "AddNote", NO_EFFECT},
     {"tags", SENDER_IGNORE, "AddTags", NO_EFFECT},
 };
-
-static const struct operation *find_operation(struct str name)
-{
-    for (size_t i = 0; i < ARRAY_SIZE(operations); i++) {
-        if (str_eq_c(name, operations[i].name))
-            return &operations[i];
-    }
-    return NULL;
-}
 
 struct str opsgenie_path_after(const struct engine_request *r, const char *prefix)
 {
@@ -137,7 +129,7 @@ static int parse_alert(struct sender_request *q, struct json_object *body)
 
     if (identifier.n > 0)
         name = str_eq_c(q->http->method, "DELETE") ? STR("delete") : take_last_segment(&identifier);
-    op = find_operation(name);
+    op = TABLE_FIND(operations, name, name);
     if (op == NULL)
         return err_set(&q->err, -EINVAL,
                        "this operation is not supported; change the incident in tocsin instead");
@@ -165,7 +157,8 @@ static int parse_ping(struct sender_request *q, struct json_object *body UNUSED)
 
 bool opsgenie_request_id_read(struct str id, struct opsgenie_request_status *ret)
 {
-    const struct operation *op = find_operation(str_sub(id, SENDER_ALERT_ID_CHARS + 1, id.n));
+    const struct operation *op =
+        TABLE_FIND(operations, name, str_sub(id, SENDER_ALERT_ID_CHARS + 1, id.n));
     struct str alert_id = str_sub(id, 0, SENDER_ALERT_ID_CHARS);
 
     if (op == NULL || !sender_alert_id_valid(alert_id))

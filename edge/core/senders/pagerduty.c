@@ -1,5 +1,6 @@
 /* PagerDuty's Events API v2 and v1. */
 #include "common/base/json/json.h"
+#include "common/base/text/search.h"
 #include "common/core/template/truncate.h"
 #include "edge/core/senders/protocol.h"
 
@@ -59,12 +60,8 @@ static void add_client(struct sender_event *ev, struct json_object *body, struct
 
 static int check_severity(struct sender_request *q, struct str severity)
 {
-    static const char *const names[] = {"critical", "error", "warning", "info"};
-
-    for (size_t i = 0; i < ARRAY_SIZE(names); i++) {
-        if (str_eq_nocase(severity, str_from(names[i])))
-            return 0;
-    }
+    if (STR_IS_ONE_OF_NOCASE(severity, "critical", "error", "warning", "info"))
+        return 0;
     return err_set(&q->err, -EINVAL, "'payload.severity' must be critical, error, warning or info");
 }
 

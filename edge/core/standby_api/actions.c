@@ -1,6 +1,7 @@
 #include "edge/core/standby_api/actions.h"
 
 #include "common/base/json/json_fields.h"
+#include "common/base/text/search.h"
 #include "common/core/api/cors.h"
 #include "common/core/engine/deferred_replies.h"
 #include "common/core/escalation/snooze.h"
@@ -123,11 +124,7 @@ static const struct standby_verb {
 
 const struct standby_verb *standby_verb_find(struct str name)
 {
-    for (size_t n = 0; n < ARRAY_SIZE(verbs); n++) {
-        if (str_eq_c(name, verbs[n].name))
-            return &verbs[n];
-    }
-    return NULL;
+    return TABLE_FIND(verbs, name, name);
 }
 
 /* Returns whether the edge can accept the action now, and responds with an error if not. */

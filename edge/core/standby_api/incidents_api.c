@@ -7,16 +7,11 @@
 #include "common/core/api/http_params.h"
 #include "common/core/api/incident_query.h"
 #include "common/core/escalation/snooze.h"
-#include "common/core/model/labels_json.h"
 #include "edge/core/alerts/suppression_changes.h"
 #include "edge/core/node/node.h"
 #include "edge/core/node/request_role.h"
 #include "edge/core/standby/ack_coverage.h"
-#include "edge/core/standby/global_incident_snapshot.h"
 #include "edge/core/standby/incident_notes.h"
-#include "edge/core/standby/page_log.h"
-#include "edge/core/standby/pages.h"
-#include "edge/core/standby/record_store_merge.h"
 #include "edge/core/standby/standby_internal.h"
 #include "edge/core/standby_api/actions.h"
 #include "edge/core/standby_api/bulk_actions.h"
@@ -441,9 +436,8 @@ static void write_escalation(const struct edge *e, const struct standby_incident
         wall_ms += step->delay_ms;
     }
     json_close_array(w);
-    json_key_object(w, "end");
-    json_put_str(w, "kind", STR("repeats"));
-    json_close_object(w);
+    json_key(w, "end");
+    JSON_OBJECT(w, KV("kind", "repeats"));
     json_close_object(w);
 }
 
@@ -461,9 +455,7 @@ static void show_incident(struct edge *e, const struct standby *s, const struct 
     write_timeline(&w, i, out_arena(out));
     if (s->on)
         write_escalation(e, i, now, &w);
-    json_put_str(&w, "you", r->who.user);
-    json_put_bool(&w, "by_link", s->by_link);
-    json_put_bool(&w, "standby", s->on);
+    JSON_PUT(&w, KV("you", r->who.user), kv_bool("by_link", s->by_link), kv_bool("standby", s->on));
     if (!s->by_link)
         write_denied(r, out_arena(out), &w);
     write_idle(e, s, now, out_arena(out), &w);

@@ -1,6 +1,7 @@
 #include "global/core/access/id_token.h"
 
 #include "common/base/json/json.h"
+#include "common/base/text/search.h"
 
 #include <cjose/cjose.h>
 #include <openssl/err.h>
@@ -29,14 +30,10 @@ bool claim_is_true(const struct json_view *o, const char *name)
  * public-key algorithms are, so that neither "none" nor a published key as an HMAC secret works. */
 static const char *key_type_for(const char *algorithm)
 {
-    static const char *const accepted[] = {"RS256", "RS384", "RS512", "PS256", "PS384",
-                                           "PS512", "ES256", "ES384", "ES512"};
-
-    for (size_t i = 0; algorithm != NULL && i < ARRAY_SIZE(accepted); i++) {
-        if (strcmp(algorithm, accepted[i]) == 0)
-            return algorithm[0] == 'E' ? "EC" : "RSA";
-    }
-    return NULL;
+    if (!STR_IS_ONE_OF(str_from(algorithm), "RS256", "RS384", "RS512", "PS256", "PS384", "PS512",
+                       "ES256", "ES384", "ES512"))
+        return NULL;
+    return algorithm[0] == 'E' ? "EC" : "RSA";
 }
 
 static bool is_absent_or(const struct json_view *key, const char *name, const char *value)

@@ -1,6 +1,5 @@
 #include "global/core/access/sessions.h"
 
-#include "common/base/ascii_and_encodings.h"
 #include "common/core/access/cookies.h"
 #include "global/core/config/logins.h"
 #include "global/core/node/node.h"

@@ -11,7 +11,6 @@
 #include "global/core/lifecycle/acknowledge.h"
 #include "global/core/lifecycle/requests.h"
 #include "global/core/node/node.h"
-#include "global/core/paging/ack_revoke.h"
 #include "global/core/paging/answers.h"
 #include "global/core/paging/responders.h"
 #include "global/core/webhooks/service_audit.h"

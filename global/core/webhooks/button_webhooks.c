@@ -5,7 +5,6 @@
 #include "common/base/json/json_fields.h"
 #include "global/core/incident/incident_table.h"
 #include "global/core/node/node.h"
-#include "global/core/paging/followups.h"
 #include "global/core/paging/open_service_pages.h"
 #include "global/core/webhooks/button_press.h"
 #include "global/core/webhooks/button_users.h"

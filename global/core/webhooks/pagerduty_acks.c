@@ -3,7 +3,6 @@
 #include "common/base/hash.h"
 #include "common/base/json/json_fields.h"
 #include "common/base/vec.h"
-#include "common/core/integrations/integration.h"
 #include "global/core/config/config.h"
 #include "global/core/incident/action_log.h"
 #include "global/core/incident/incident.h"

@@ -1,6 +1,7 @@
 #include "global/core/webhooks/sms_reply.h"
 
 #include "common/base/ascii_and_encodings.h"
+#include "common/base/text/search.h"
 #include "common/base/text/time_text.h"
 #include "common/core/notify/digest.h"
 
@@ -34,9 +35,7 @@ static struct str next_word(struct str *rest)
 
 static bool is_one_of(struct str word, const char *const *list)
 {
-    while (*list != NULL && !str_eq_nocase(word, str_from(*list)))
-        list++;
-    return *list != NULL;
+    return str_is_listed(word, list, str_eq_nocase);
 }
 
 static bool is_id(struct str word)

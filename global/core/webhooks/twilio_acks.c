@@ -2,6 +2,7 @@
 
 #include "common/base/ascii_and_encodings.h"
 #include "common/base/hash.h"
+#include "common/base/text/search.h"
 #include "common/base/vec.h"
 #include "common/core/api/http_params.h"
 #include "common/core/escalation/snooze.h"
@@ -472,14 +473,9 @@ static void handle_snooze(struct global *g, const struct twilio_request *a,
  * https://www.twilio.com/docs/messaging/tutorials/advanced-opt-out */
 static bool opts_out(const struct twilio_request *a)
 {
-    static const char *const words[] = {"stop", "stopall", "unsubscribe", "cancel",
-                                        "end",  "quit",    "revoke",      "optout"};
-    struct str text = str_trim(http_param_get(&a->form, "Body"));
-    bool ret = str_eq_c(http_param_get(&a->form, "OptOutType"), "STOP");
-
-    for (size_t i = 0; i < ARRAY_SIZE(words); i++)
-        ret = ret || str_eq_nocase(text, str_from(words[i]));
-    return ret;
+    return str_eq_c(http_param_get(&a->form, "OptOutType"), "STOP") ||
+           STR_IS_ONE_OF_NOCASE(str_trim(http_param_get(&a->form, "Body")), "stop", "stopall",
+                                "unsubscribe", "cancel", "end", "quit", "revoke", "optout");
 }
 
 static bool is_yes(const struct twilio_request *a)
@@ -509,13 +505,9 @@ static bool has_opted_out(const struct global *g, const struct recipients *c)
 /* Returns whether the message is a keyword that Twilio answers itself, such as START or HELP. */
 static bool is_keyword(const struct twilio_request *a)
 {
-    static const char *const words[] = {"start", "unstop", "help", "info"};
-    struct str text = str_trim(http_param_get(&a->form, "Body"));
-    bool ret = http_param_get(&a->form, "OptOutType").n > 0;
-
-    for (size_t i = 0; i < ARRAY_SIZE(words); i++)
-        ret = ret || str_eq_nocase(text, str_from(words[i]));
-    return ret;
+    return http_param_get(&a->form, "OptOutType").n > 0 ||
+           STR_IS_ONE_OF_NOCASE(str_trim(http_param_get(&a->form, "Body")), "start", "unstop",
+                                "help", "info");
 }
 
 static void set_opt_out(struct global *g, const struct recipients *c, bool stopped, struct out *out)

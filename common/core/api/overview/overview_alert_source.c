@@ -2,7 +2,6 @@
  * the filter selects few alerts. */
 #include "common/core/api/overview/overview_alert_source.h"
 
-#include "common/base/hash.h"
 #include "common/base/json/json.h"
 #include "common/core/api/label_filter.h"
 
