@@ -3,6 +3,16 @@
 #include "common/base/text/search.h"
 #include "common/core/schema/scalar.h"
 
+/* These macros define the keys `member`_file and `member`_ref, which are alternatives to `member`.
+ */
+#define KEY_PATH(member) \
+    KEY(member##_file, PATH, \
+        "File that contains the value of `" #member "`. Set only one of the two keys.")
+#define KEY_REF(member) \
+    KEY(member##_ref, STR, \
+        "Not supported, because tocsin has no secret manager. Use `" #member "` or `" #member \
+        "_file`.")
+
 static bool is_set(struct str s)
 {
     return s.n > 0;
@@ -59,14 +69,12 @@ static const struct config_field tls_fields[] = {
     KEY(cert, STR, "Client certificate in PEM format, followed by any intermediate certificates."),
     KEY(key, SECRET,
         "Private key of the client certificate, in PEM format and without a passphrase."),
-    KEY(ca_file, PATH, "File that contains the value of `ca`. Set only one of the two keys."),
-    KEY(cert_file, PATH, "File that contains the value of `cert`. Set only one of the two keys."),
-    KEY(key_file, PATH, "File that contains the value of `key`. Set only one of the two keys."),
-    KEY(ca_ref, STR, "Not supported, because tocsin has no secret manager. Use `ca` or `ca_file`."),
-    KEY(cert_ref, STR,
-        "Not supported, because tocsin has no secret manager. Use `cert` or `cert_file`."),
-    KEY(key_ref, STR,
-        "Not supported, because tocsin has no secret manager. Use `key` or `key_file`."),
+    KEY_PATH(ca),
+    KEY_PATH(cert),
+    KEY_PATH(key),
+    KEY_REF(ca),
+    KEY_REF(cert),
+    KEY_REF(key),
     KEY(server_name, STR,
         "Server name to send in the TLS handshake and to verify in the server's certificate. "
         "Defaults to the host being contacted."),
@@ -117,15 +125,11 @@ static int check_proxy(const struct proxy_config *p, struct err *err)
 #define KEYS_OF struct basic_auth
 static const struct config_field basic_fields[] = {
     KEY(username, STR, "Username for basic authentication."),
-    KEY(username_file, PATH,
-        "File that contains the value of `username`. Set only one of the two keys."),
-    KEY(username_ref, STR,
-        "Not supported, because tocsin has no secret manager. Use `username` or `username_file`."),
+    KEY_PATH(username),
+    KEY_REF(username),
     KEY(password, SECRET, "Password for basic authentication."),
-    KEY(password_file, PATH,
-        "File that contains the value of `password`. Set only one of the two keys."),
-    KEY(password_ref, STR,
-        "Not supported, because tocsin has no secret manager. Use `password` or `password_file`."),
+    KEY_PATH(password),
+    KEY_REF(password),
 };
 
 static const struct config_section basic_section = {"basic_auth", KEYS(basic_fields)};
@@ -138,11 +142,8 @@ static const struct config_field authorization_fields[] = {
         "instead."),
     KEY(credentials, SECRET,
         "Credentials to send in the `Authorization` header, such as a bearer token."),
-    KEY(credentials_file, PATH,
-        "File that contains the value of `credentials`. Set only one of the two keys."),
-    KEY(credentials_ref, STR,
-        "Not supported, because tocsin has no secret manager. Use `credentials` or "
-        "`credentials_file`."),
+    KEY_PATH(credentials),
+    KEY_REF(credentials),
 };
 
 static const struct config_section authorization_section = {"authorization",
@@ -155,11 +156,8 @@ static const struct config_section authorization_section = {"authorization",
 static const struct config_field oauth2_fields[] = {
     KEY(client_id, STR, "OAuth 2.0 client ID.", .required_by_check = true),
     KEY(client_secret, SECRET, "OAuth 2.0 client secret."),
-    KEY(client_secret_file, PATH,
-        "File that contains the value of `client_secret`. Set only one of the two keys."),
-    KEY(client_secret_ref, STR,
-        "Not supported, because tocsin has no secret manager. Use `client_secret` or "
-        "`client_secret_file`."),
+    KEY_PATH(client_secret),
+    KEY_REF(client_secret),
     KEY_AT(client_certificate_key_id, key_id, STR,
            "Key ID (`kid`) to put in the header of the JWT assertion."),
     KEY_AT(client_certificate_key, key, SECRET,
@@ -208,8 +206,7 @@ static int check_oauth2(const struct oauth2_config *c, struct err *err)
             return reject(err, "at most one of oauth2 client_certificate_key, "
                                "client_certificate_key_file & client_certificate_key_ref must be "
                                "configured using grant-type=" OAUTH2_JWT_BEARER);
-        if (is_set(alg) && !str_eq_c(alg, "RS256") && !str_eq_c(alg, "RS384") &&
-            !str_eq_c(alg, "RS512"))
+        if (!STR_IS_ONE_OF(alg, "", "RS256", "RS384", "RS512"))
             return reject(err, "valid signature algorithms are RS256, RS384 and RS512");
     } else if (count_set(c->client_secret, c->client_secret_file, c->client_secret_ref) > 1) {
         return reject(err, "at most one of oauth2 client_secret, client_secret_file & "

@@ -1,5 +1,6 @@
 #include "common/core/schema/node_list_load.h"
 
+#include "common/base/text/search.h"
 #include "common/core/model/cert_identity.h"
 
 #define KEYS_OF struct config_node
@@ -13,7 +14,7 @@ const struct config_section config_node_section = {"node", KEYS(fields)};
 static void check_url(struct config_loader *l, int line, bool any_http, struct str *url)
 {
     struct str https = STR("https://");
-    bool is_https = str_eq_nocase(str_sub(*url, 0, https.n), https);
+    bool is_https = str_starts_nocase(*url, https);
 
     while (url->n > 0 && url->p[url->n - 1] == '/')
         url->n--;

@@ -9,7 +9,7 @@
 
 #define SHOWN_BYTES_MAX 60 /* Maximum length of a value quoted in an error message. */
 
-static struct str truncate_for_error(struct str s)
+struct str config_truncate_for_error(struct str s)
 {
     return str_sub(s, 0, utf8_truncated_length(s, SHOWN_BYTES_MAX));
 }
@@ -152,7 +152,7 @@ int config_check_url(struct str url, struct err *err)
     if (error == NULL && !str_eq_nocase(scheme, STR("http")) &&
         !str_eq_nocase(scheme, STR("https")))
         return err_set(err, -EINVAL, "unsupported scheme \"" STR_FMT "\" for URL",
-                       STR_ARG(truncate_for_error(scheme)));
+                       STR_ARG(config_truncate_for_error(scheme)));
     if (error == NULL && str_starts(rest, STR("//"))) {
         size_t end = 2;
 
@@ -238,24 +238,24 @@ int config_check_hostport(struct str address, struct err *err)
         bracket = str_find_char(address, ']');
         if (bracket == address.n)
             return err_set(err, -EINVAL, "address " STR_FMT ": missing ']' in address",
-                           STR_ARG(truncate_for_error(address)));
+                           STR_ARG(config_truncate_for_error(address)));
         bracket++;
     }
     tail = str_sub(address, bracket, address.n);
     colon = str_find_char(tail, ':');
     if (colon == tail.n || (bracket > 0 && colon > 0))
         return err_set(err, -EINVAL, "address " STR_FMT ": missing port in address",
-                       STR_ARG(truncate_for_error(address)));
+                       STR_ARG(config_truncate_for_error(address)));
     if (str_find_char(str_sub(tail, colon + 1, tail.n), ':') < tail.n - colon - 1)
         return err_set(err, -EINVAL, "address " STR_FMT ": too many colons in address",
-                       STR_ARG(truncate_for_error(address)));
+                       STR_ARG(config_truncate_for_error(address)));
     if (str_find_char(str_sub(tail, 0, colon), '[') < colon ||
         str_find_char(str_sub(tail, 0, colon), ']') < colon)
         return err_set(err, -EINVAL, "address " STR_FMT ": unexpected bracket in address",
-                       STR_ARG(truncate_for_error(address)));
+                       STR_ARG(config_truncate_for_error(address)));
     if (colon + 1 == tail.n)
         return err_set(err, -EINVAL, "address \"" STR_FMT "\": port cannot be empty",
-                       STR_ARG(truncate_for_error(address)));
+                       STR_ARG(config_truncate_for_error(address)));
     return 0;
 }
 

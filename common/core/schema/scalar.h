@@ -29,3 +29,6 @@ MUST_CHECK int config_check_hostport(struct str address, struct err *err);
 struct str header_canonical(struct arena *a, struct str name);
 /* Returns `url` with a trailing slash added to its path if it has none. */
 struct str url_with_slash(struct arena *a, struct str url);
+
+/* Truncates a value for quoting in an error message. */
+struct str config_truncate_for_error(struct str s);

@@ -4,6 +4,7 @@
 #include "common/base/text/confusables.h"
 #include "common/base/text/typo.h"
 #include "common/core/schema/matchers_load.h"
+#include "common/core/schema/scalar.h"
 #include "common/core/schema/yaml_merge_keys.h"
 
 #include <assert.h>
@@ -70,9 +71,8 @@ static void set_list(struct config_loader *l, const struct config_field *f,
 static struct yaml_node *copy_tree(struct arena *a, const struct yaml_node *n)
 {
     /* The recursion is limited by YAML_DEPTH_MAX. */
-    struct yaml_node *c = ARENA_NEW(a, struct yaml_node);
+    struct yaml_node *c = arena_copy(a, n, sizeof(*n));
 
-    *c = *n;
     c->text = arena_str(a, n->text);
     c->items = ARENA_ARRAY(a, struct yaml_node *, n->n);
     if (n->kind == YAML_MAP)
@@ -80,10 +80,8 @@ static struct yaml_node *copy_tree(struct arena *a, const struct yaml_node *n)
     c->tag = n->tag != NULL ? arena_str(a, str_from(n->tag)).p : NULL;
     c->key_lines = NULL;
     c->replaced = NULL;
-    if (n->key_is_string != NULL) {
-        c->key_is_string = ARENA_ARRAY(a, bool, n->n);
-        memcpy(c->key_is_string, n->key_is_string, n->n * sizeof(bool));
-    }
+    if (n->key_is_string != NULL)
+        c->key_is_string = arena_copy(a, n->key_is_string, n->n * sizeof(bool));
     for (size_t i = 0; i < n->n; i++) {
         c->items[i] = copy_tree(a, n->items[i]);
         if (n->kind == YAML_MAP)

@@ -5,7 +5,6 @@
 #include "common/base/arrays.h"
 #include "common/base/text/confusables.h"
 #include "common/base/text/time_text.h"
-#include "common/base/utf8.h"
 #include "common/core/schema/scalar.h"
 
 #include <errno.h>
@@ -13,7 +12,6 @@
 #include <stdlib.h>
 
 #define NS_PER_MS INT64_C(1000000)
-#define SHOWN_BYTES_MAX 60 /* Maximum length of a value quoted in an error message. */
 
 void config_error(struct config_loader *l, int line, const char *fmt, ...)
 {
@@ -84,11 +82,6 @@ static const char *with_prefix(const char *odd)
 static bool is_null(const struct yaml_node *n)
 {
     return n == NULL || n->kind == YAML_NULL;
-}
-
-struct str config_truncate_for_error(struct str s)
-{
-    return str_sub(s, 0, utf8_truncated_length(s, SHOWN_BYTES_MAX));
 }
 
 bool config_is_list(struct config_loader *l, const struct yaml_node *n, const char *what)

@@ -7,5 +7,3 @@
  * error if `n` is a list or a map. */
 void config_set_value(struct config_loader *l, const struct config_field *f,
                       const struct yaml_node *n, void *to);
-struct str
-config_truncate_for_error(struct str s); /* Truncates a value for quoting in an error message. */
