@@ -677,7 +677,7 @@ void history_copy_free(struct history_copy *c)
 
 /* ---- metrics ---- */
 
-void history_copy_stats_get(struct history_copy *c, struct history_copy_stats *ret)
+static void history_copy_stats_get(struct history_copy *c, struct history_copy_stats *ret)
 {
     pthread_mutex_lock(&c->lock);
     *ret = c->stats;

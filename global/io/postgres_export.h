@@ -34,5 +34,4 @@ struct history_copy_stats {
     int64_t
         oldest_pending_wall_ms; /* Time of the oldest line not yet copied, or 0 if there is none. */
 };
-void history_copy_stats_get(struct history_copy *c, struct history_copy_stats *ret);
 void history_copy_metrics(struct history_copy *c, struct buf *b);

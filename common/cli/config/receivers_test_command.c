@@ -339,13 +339,12 @@ static int test_receiver(const struct cli_args *a, const struct receiver_selecti
                          const struct receiver *r, struct err *err)
 {
     struct zoneinfo *zones = zoneinfo_new(NULL);
-    struct arena *arena = arena_new(0);
+    struct arena *arena CLEARED_ARENA = arena_new(0);
     struct notice n;
     int rc = make_notice(a, s, r, zones, arena, &n, err);
 
     if (rc == 0)
         rc = test_integrations(a, s, r, &n, zones, arena) ? 0 : 1;
-    arena_free(arena);
     zoneinfo_free(zones);
     return rc;
 }

@@ -258,14 +258,13 @@ static int fail(const struct config_report *report, struct err *err)
 static int run_all(const struct route_tests *t, const struct am_config *c,
                    const struct route_case *v, size_t n, struct buf *out)
 {
-    struct arena *a = arena_new(0);
+    struct arena *a CLEARED_ARENA = arena_new(0);
     size_t failed = 0;
 
     for (size_t i = 0; i < n; i++) {
         failed += !run_case(t, c, &v[i], a, out);
         arena_reset(a);
     }
-    arena_free(a);
     if (failed > 0)
         buf_add_fmt(out, "%zu of %zu test cases failed\n", failed, n);
     else
@@ -289,18 +288,17 @@ static struct route_case *parse(struct str text, struct arena *a, struct config_
 
 size_t route_tests_check(struct str text, struct config_report *report)
 {
-    struct arena *a = arena_new(0);
+    struct arena *a CLEARED_ARENA = arena_new(0);
     size_t n;
 
     (void)parse(text, a, report, &n);
-    arena_free(a);
     return n;
 }
 
 int route_tests_run(const struct route_tests *t, struct str text, const struct am_config *c,
                     struct buf *out, struct err *err)
 {
-    struct arena *arena = arena_new(0);
+    struct arena *arena CLEARED_ARENA = arena_new(0);
     struct config_report report;
     struct route_case *cases;
     size_t n;
@@ -315,6 +313,5 @@ int route_tests_run(const struct route_tests *t, struct str text, const struct a
     }
     rc = rc < 0 ? fail(&report, err) : run_all(t, c, cases, n, out);
     config_report_clear(&report);
-    arena_free(arena);
     return rc;
 }

@@ -62,10 +62,8 @@ static void add_item(struct builder *b, struct str item)
 
 static void add_set(struct builder *b, const struct str *v, size_t n)
 {
-    struct str *sorted = ARENA_ARRAY(b->arena, struct str, n);
+    struct str *sorted = arena_copy(b->arena, v, n * sizeof(*v));
 
-    for (size_t i = 0; i < n; i++)
-        sorted[i] = v[i];
     qsort(sorted, n, sizeof(*sorted), order_by_str);
     for (size_t i = 0; i < n; i++)
         add_item(b, sorted[i]);
@@ -86,10 +84,8 @@ static void show_duration(struct builder *b, const char *attribute, int64_t ms)
 
 static void show_matchers(struct builder *b, const char *attribute, const struct matchers *m)
 {
-    struct matchers sorted = {ARENA_ARRAY(b->arena, struct matcher, m->n), m->n};
+    struct matchers sorted = {arena_copy(b->arena, m->v, m->n * sizeof(*m->v)), m->n};
 
-    for (size_t i = 0; i < m->n; i++)
-        sorted.v[i] = m->v[i];
     matchers_sort(&sorted);
     if (m->n > 0)
         matchers_add_text(&b->value, &sorted);
@@ -344,22 +340,18 @@ static void describe_role(struct builder *b, const struct grant *v, size_t n)
                   arena_fmt(b->arena, "%s of " STR_FMT, role_name(v->role), STR_ARG(v->team)));
     for (const struct grant *g = v; g < v + n; g++) {
         for (size_t i = 0; i < g->users.n; i++)
-            *VEC_PUSH(&users) = g->users.v[i];
+            *ARENA_PUSH(b->arena, &users) = g->users.v[i];
         for (size_t i = 0; i < g->groups.n; i++)
-            *VEC_PUSH(&groups) = g->groups.v[i];
+            *ARENA_PUSH(b->arena, &groups) = g->groups.v[i];
     }
     show_set(b, "users", users.v, users.n);
     show_set(b, "groups", groups.v, groups.n);
-    VEC_CLEAR(&users);
-    VEC_CLEAR(&groups);
 }
 
 static void describe_grants(struct builder *b, const struct grant *v, size_t n)
 {
-    struct grant *sorted = ARENA_ARRAY(b->arena, struct grant, n);
+    struct grant *sorted = arena_copy(b->arena, v, n * sizeof(*v));
 
-    for (size_t i = 0; i < n; i++)
-        sorted[i] = v[i];
     qsort(sorted, n, sizeof(*sorted), cmp_grant);
     for (size_t first = 0, end = 1; end <= n; end++) {
         if (end < n && cmp_grant(&sorted[first], &sorted[end]) == 0)

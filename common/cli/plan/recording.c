@@ -2,6 +2,7 @@
 
 #include "common/base/hash.h"
 #include "common/base/json/json_fields.h"
+#include "common/base/text/search.h"
 #include "common/base/vec.h"
 #include "common/core/model/cert_identity.h"
 #include "common/core/model/labels_json.h"
@@ -183,8 +184,7 @@ static void add_incident_entry(struct recording *r, const struct entry *e)
         (void)add_event(r, e, EVENT_UNACKNOWLEDGED, e->user);
     else if (str_eq_c(e->what, "resolved") && e->user.n > 0)
         (void)add_event(r, e, EVENT_RESOLVED, e->user);
-    else if (str_eq_c(e->what, "escalated") || str_eq_c(e->what, "responder") ||
-             str_eq_c(e->what, "reassigned"))
+    else if (STR_IS_ONE_OF(e->what, "escalated", "responder", "reassigned"))
         (void)add_event(r, e, EVENT_OTHER_ACTION, e->user);
 }
 
@@ -203,8 +203,7 @@ void recording_add(struct recording *r, const struct json_view *response, bool w
         } else if (str_eq_c(e.what, "dropped")) {
             e.at_ms = e.from_ms;
             add_event(r, &e, EVENT_ENTRIES_DROPPED, STR_EMPTY)->until_wall_ms = e.until_ms;
-        } else if (str_eq_c(e.what, "alert") || str_eq_c(e.what, "fires") ||
-                   str_eq_c(e.what, "ended") || str_eq_c(e.what, "timed_out")) {
+        } else if (STR_IS_ONE_OF(e.what, "alert", "fires", "ended", "timed_out")) {
             if (with_alerts)
                 add_state_change(r, &e, line, alerts, scratch);
         } else {

@@ -28,7 +28,7 @@ static bool find_affected(const struct alerts *alerts, struct labels l, const ui
 static bool invalidate_affected(const struct alerts *alerts, const struct inhibit *inhibit,
                                 uint64_t change)
 {
-    struct arena *scratch = arena_new(0);
+    struct arena *scratch CLEARED_ARENA = arena_new(0);
     const uint64_t *v = NULL;
     struct labels l;
     size_t n = 0;
@@ -40,7 +40,6 @@ static bool invalidate_affected(const struct alerts *alerts, const struct inhibi
         if (a != NULL)
             a->muting_generation = 0;
     }
-    arena_free(scratch);
     return known;
 }
 

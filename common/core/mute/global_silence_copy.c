@@ -5,13 +5,11 @@
 void silence_copy_id(struct str silence, const struct matchers *set, char ret[37])
 {
     char hex[2 * SHA256_BYTES + 1];
-    struct buf b;
+    struct buf b CLEARED = BUF_EMPTY;
 
-    buf_init(&b, 0);
     buf_add_str(&b, silence);
     matchers_add_text(&b, set);
     sha256_hex(b.p, b.n, hex);
-    buf_clear(&b);
     /* Format as a version 8 UUID, which RFC 9562 reserves for custom contents. */
     (void)snprintf(ret, 37, "%.8s-%.4s-8%.3s-8%.3s-%.12s", hex, hex + 8, hex + 12, hex + 15,
                    hex + 18);

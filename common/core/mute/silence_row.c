@@ -42,12 +42,10 @@ void silence_sets_write(struct json_writer *w, const char *key, const struct mat
 
 static void write_hex(struct json_writer *w, const char *key, struct str bytes)
 {
-    struct buf b;
+    struct buf b CLEARED = BUF_EMPTY;
 
-    buf_init(&b, 0);
     hex_add(&b, bytes);
     json_put_str(w, key, buf_str(&b));
-    buf_clear(&b);
 }
 
 void silence_row_write(struct json_writer *w, const struct silence *s)

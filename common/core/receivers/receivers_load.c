@@ -198,12 +198,12 @@ static void check_keys(struct config_loader *l, const struct yaml_node *node)
 {
     size_t kinds_n;
     const struct integration *const *kinds = integrations_as_written(&kinds_n);
-    struct buf b;
 
     for (size_t k = 0; k < node->n; k++) {
+        struct buf b CLEARED = BUF_EMPTY;
+
         if (is_known_key(l, node->keys[k]))
             continue;
-        buf_init(&b, 0);
         buf_add_str(&b, l->tocsin_format ? STR(", digest") : STR_EMPTY);
         for (size_t i = 0; i < kinds_n; i++) {
             if (l->tocsin_format || !kinds[i]->is_extension)
@@ -212,7 +212,6 @@ static void check_keys(struct config_loader *l, const struct yaml_node *node)
         config_error(l, node->key_lines[k],
                      "field " STR_FMT " not found in receiver; valid fields: name, labels" STR_FMT,
                      STR_ARG(str_sub(node->keys[k], 0, 60)), STR_ARG(buf_str(&b)));
-        buf_clear(&b);
     }
 }
 

@@ -137,7 +137,7 @@ static void propose_regex_keys(struct index_keys *f, uint32_t child, const struc
  * lookups only use the labels that an alert has. */
 static void propose_all_keys(struct index_keys *f, const struct route *const *children, size_t n)
 {
-    struct arena *scratch = arena_new(0);
+    struct arena *scratch CLEARED_ARENA = arena_new(0);
 
     for (size_t c = 0; c < n; c++) {
         for (size_t i = 0; i < children[c]->matchers.n; i++) {
@@ -151,7 +151,6 @@ static void propose_all_keys(struct index_keys *f, const struct route *const *ch
             }
         }
     }
-    arena_free(scratch);
 }
 
 static int cmp_u64(uint64_t a, uint64_t b)

@@ -471,7 +471,7 @@ void format_value(struct buf *b, struct tv v)
 
 void format_printed(struct buf *b, struct tv v)
 {
-    struct buf text;
+    struct buf text CLEARED = BUF_UP_TO(b->max);
 
     if (tv_kind(v) == TV_NONE || tv_kind(v) == TV_NIL) {
         buf_add_str(b, STR("<no value>"));
@@ -481,10 +481,9 @@ void format_printed(struct buf *b, struct tv v)
         format_value(b, v);
         return;
     }
-    buf_init(&text, b->max); /* An action dereferences the pointer, so drop the leading "&". */
+    /* An action dereferences the pointer, so drop the leading "&". */
     format_value(&text, v);
     buf_add_str(b, str_sub(buf_str(&text), 1, text.n));
-    buf_clear(&text);
 }
 
 void format_print(struct buf *b, const struct tv *v, size_t n)

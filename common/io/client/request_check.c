@@ -60,8 +60,8 @@ int client_check_url(struct str url, struct client_origin *ret, struct err *err)
     if (url.n > CLIENT_URL_BYTES_MAX)
         return err_set(err, -EINVAL, "the URL is too long (maximum %zu bytes)",
                        CLIENT_URL_BYTES_MAX);
-    ret->https = str_eq_nocase(str_sub(url, 0, https.n), https);
-    if (!ret->https && !str_eq_nocase(str_sub(url, 0, http.n), http))
+    ret->https = str_starts_nocase(url, https);
+    if (!ret->https && !str_starts_nocase(url, http))
         return err_set(err, -EINVAL, "the URL must start with http:// or https://");
     if (client_has_control(url, 0x21) || memchr(url.p, '\t', url.n) != NULL)
         return err_set(err, -EINVAL, "the URL contains whitespace or control characters");

@@ -371,14 +371,12 @@ static void on_output(struct evbuffer *out, const struct evbuffer_cb_info *info,
 static void send_body(struct smtp *s)
 {
     struct evbuffer *out = bufferevent_get_output(s->bev);
-    struct buf b;
+    struct buf b CLEARED = BUF_UP_TO(SIZE_MAX / 4);
 
-    buf_init(&b, SIZE_MAX / 4);
     smtp_put_data(s->o.body, &b);
     s->step = STEP_END;
     evbuffer_add_cb(out, on_output, s);
     evbuffer_add(out, b.p, b.n);
-    buf_clear(&b);
     set_timeout(s, s->step_ms);
 }
 

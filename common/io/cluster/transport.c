@@ -220,7 +220,7 @@ static void free_frame(const void *p UNUSED, size_t n UNUSED, void *arg)
  * record. */
 static bool write_frame(struct conn *c, enum tls_frame_kind kind, struct str packet)
 {
-    struct arena *a = arena_new(0);
+    struct arena *a CLEARED_ARENA = arena_new(0);
     struct tls_frame f = {.kind = kind, .from = STR_EMPTY, .packet = packet};
     struct buf b = BUF_EMPTY;
     bool ok;
@@ -228,7 +228,6 @@ static bool write_frame(struct conn *c, enum tls_frame_kind kind, struct str pac
     if (kind == TLS_FRAME_PACKET)
         f.from = gossip_address_text(&c->t->o.advertised, a);
     tls_frame_add(&b, &f);
-    arena_free(a);
     ok = evbuffer_add_reference(bufferevent_get_output(c->bev), b.p, b.n, free_frame, b.p) == 0;
     if (!ok)
         buf_clear(&b);

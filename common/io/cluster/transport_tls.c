@@ -92,7 +92,7 @@ int transport_tls_new(struct loop *loop, const char *file, struct transport_tls 
                       struct error_list *m, struct err *err)
 {
     struct transport_tls *t = xcalloc(1, sizeof(*t));
-    struct arena *a = arena_new(0);
+    struct arena *a CLEARED_ARENA = arena_new(0);
     struct tls_server_options server = {0};
     struct tls_config client = {0};
     struct buf text CLEARED = BUF_UP_TO(FILE_BYTES_MAX);
@@ -109,7 +109,6 @@ int transport_tls_new(struct loop *loop, const char *file, struct transport_tls 
         t->client = client_transport_get(t->clients, &client, NULL, false);
         r = client_transport_check(t->client, err);
     }
-    arena_free(a);
     if (r == 0)
         *ret = t;
     else

@@ -140,7 +140,7 @@ static struct str needle_of(const struct history_query *q)
 static void record_labels(struct query_state *r, struct str line, uint64_t fp)
 {
     struct json_object *o = NULL, *row = NULL, *l = NULL;
-    struct arena *a = arena_new(0);
+    struct arena *a CLEARED_ARENA = arena_new(0);
     struct labels labels;
     struct known_alert *k;
 
@@ -160,7 +160,6 @@ static void record_labels(struct query_state *r, struct str line, uint64_t fp)
         }
     }
     json_object_put(o);
-    arena_free(a);
 }
 
 static bool find_matching_alerts(const struct history_block *b, void *arg)
@@ -174,8 +173,7 @@ static bool find_matching_alerts(const struct history_block *b, void *arg)
         if (!is_alert(line, &fp))
             continue;
         k = find_alert(r, fp);
-        if (k == NULL &&
-            (r->needle.n == 0 || memmem(line.p, line.n, r->needle.p, r->needle.n) != NULL)) {
+        if (k == NULL && str_contains(line, r->needle)) {
             record_labels(r, line, fp);
             k = find_alert(r, fp);
         }
@@ -288,7 +286,7 @@ static bool is_in_matching_incident(const struct query_state *r, struct json_obj
 /* Returns whether the silence in the line applies to any alert that matches the query. */
 static bool silence_applies(struct query_state *r, struct json_object *o)
 {
-    struct arena *a = arena_new(0);
+    struct arena *a CLEARED_ARENA = arena_new(0);
     bool found = false;
     size_t n = 0;
 
@@ -305,7 +303,6 @@ static bool silence_applies(struct query_state *r, struct json_object *o)
         json_object_put(labels);
         arena_reset(a);
     }
-    arena_free(a);
     return found;
 }
 
@@ -408,7 +405,7 @@ static bool may_be_relevant(const struct query_state *r, struct str line)
 {
     char text[17];
 
-    if (r->q->id.n > 0 && memmem(line.p, line.n, r->q->id.p, r->q->id.n) == NULL)
+    if (!str_contains(line, r->q->id))
         return false;
     if (r->q->matchers.n == 0 || HASH_COUNT(r->alerts) > 8 || HASH_COUNT(r->incidents) > 8 ||
         is_silence(line))

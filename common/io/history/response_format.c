@@ -61,7 +61,7 @@ static bool read_silence(struct json_object *row, struct arena *a, struct silenc
 
 static void convert_silence(struct json_object *o, struct json_object *row)
 {
-    struct arena *a = arena_new(0);
+    struct arena *a CLEARED_ARENA = arena_new(0);
     struct buf b CLEARED = BUF_EMPTY;
     struct silence s;
 
@@ -76,7 +76,6 @@ static void convert_silence(struct json_object *o, struct json_object *row)
         put_i64(o, "starts_at_ms", s.starts_wall_ms);
         put_i64(o, "ends_at_ms", s.ends_wall_ms);
     }
-    arena_free(a);
 }
 
 static bool set_matches(const struct matchers *set, struct labels l, struct arena *a)

@@ -156,7 +156,7 @@ void networks_clear(struct networks *n)
     VEC_CLEAR(n);
 }
 
-bool networks_contain(const struct networks *n, const struct ip *ip)
+static bool networks_contain(const struct networks *n, const struct ip *ip)
 {
     VEC_EACH (n, struct network, it) {
         if (network_contains(it, ip))

@@ -43,7 +43,6 @@ bool network_contains(const struct network *n, const struct ip *ip);
 /* Parses comma-separated CIDR blocks and appends them to *ret. A zeroed *ret is an empty list. */
 MUST_CHECK int networks_parse(struct networks *ret, struct str list, struct err *err);
 void networks_clear(struct networks *n);
-bool networks_contain(const struct networks *n, const struct ip *ip);
 
 /* Allow and deny lists for outgoing connections. A zeroed struct allows all destinations. */
 struct destinations {

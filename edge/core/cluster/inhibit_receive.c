@@ -332,7 +332,7 @@ int edge_cluster_receive_sources(struct edge *e, const struct received_part *in,
     struct edge_sources *s = edge_cluster_state(e)->sources;
     struct source_origin *o;
     struct sources_message m;
-    struct arena *a;
+    struct arena *a CLEARED_ARENA = NULL;
     struct err err;
     int r;
 
@@ -347,7 +347,6 @@ int edge_cluster_receive_sources(struct edge *e, const struct received_part *in,
         else
             receive_message(e, o, &m, out);
     }
-    arena_free(a);
     return r;
 }
 

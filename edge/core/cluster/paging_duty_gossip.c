@@ -179,13 +179,12 @@ int edge_cluster_receive_duty(struct edge *e, const struct received_part *in,
  * works because any unique order will do. */
 static int64_t turn_ms(const struct edge_cluster *m)
 {
-    struct arena *a = arena_new(1024);
+    struct arena *a CLEARED_ARENA = arena_new(1024);
     const struct gossip_peer **v;
     size_t n = gossip_peers(m->base.gossip, false, a, &v), before = 0;
 
     for (size_t i = 0; i < n && !v[i]->self; i++)
         before += v[i]->is_tocsin;
-    arena_free(a);
     return DUTY_TURN_MS * (int64_t)(before < DUTY_TURNS_MAX ? before : DUTY_TURNS_MAX);
 }
 

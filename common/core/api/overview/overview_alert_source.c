@@ -169,7 +169,7 @@ static bool count_slice(void *arg, void *walk, const struct overview_query *q,
 {
     struct overview_alerts *s = arg;
     struct walk *w = walk;
-    struct arena *scratch = arena_new(0);
+    struct arena *scratch CLEARED_ARENA = arena_new(0);
     size_t until = *cost + API_SLICE_COST_MAX, n = BATCH;
     bool texts = q->filter.labels.n > 0 || q->by_n > 0 || q->is_completion;
     const struct inhibit *inhibit;
@@ -187,7 +187,6 @@ static bool count_slice(void *arg, void *walk, const struct overview_query *q,
         }
         arena_reset(scratch);
     }
-    arena_free(scratch);
     return n == 0;
 }
 
