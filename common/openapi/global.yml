@@ -62,6 +62,29 @@ x-anchors:
     next: *timeline_shift
   - &timeline {name: timeline, in: query, description: Adds the fields for drawing a timeline., schema: *boolean}
   - &override_fields {id: *text, user: *text, from: *time, until: *time, instead_of: *text, swap: *boolean}
+  - &test_results
+    description: The result of each contact method.
+    content:
+      application/json:
+        schema:
+          type: object
+          required: [v, user, node, results]
+          properties:
+            v: *v
+            user: *text
+            node: *text
+            sending: {type: boolean, description: True while a receiver has not responded.}
+            results:
+              type: array
+              items:
+                type: object
+                properties:
+                  receiver: *text
+                  integration: *text
+                  accepted: *boolean
+                  error: *text
+                  accepted_after_ms: *integer
+                  confirmed_after_ms: *integer
   - &calendar_url
     description: The secret URL of the calendar.
     content: {application/json: {schema: {type: object, required: [v, url], properties: {v: *v, url: *text}}}}
@@ -280,23 +303,23 @@ paths:
       tags: [Incidents]
       summary: Send yourself a test page through each contact method
       x-permission: view
-      responses:
-        <<: *rejections
-        200:
-          description: The success or failure of each contact method.
-          content:
-            application/json:
-              schema:
-                type: object
-                required: [v, user, node, results]
-                properties:
-                  v: *v
-                  user: *text
-                  node: *text
-                  results:
-                    type: array
-                    items: {type: object, properties: {receiver: *text, integration: *text, accepted: *boolean, error: *text}}
-        404: *error
+      responses: {<<: *rejections, 200: *test_results, 404: *error}
+    get:
+      operationId: getTestPage
+      tags: [Incidents]
+      summary: Get the results of your latest test
+      x-permission: view
+      responses: {<<: *rejections, 200: *test_results}
+  /api/v1/test-page/confirm:
+    post:
+      operationId: confirmTestPage
+      tags: [Incidents]
+      summary: Confirm a test page with its code
+      x-permission: view
+      requestBody:
+        required: true
+        content: {application/json: {schema: {type: object, required: [code], properties: {code: *text}}, example: {code: "4821"}}}
+      responses: {<<: *rejections, 200: *test_results, 400: *error, 404: *error}
   /api/v1/simulate:
     post:
       operationId: simulate
@@ -422,7 +445,12 @@ paths:
                     items:
                       type: object
                       required: [id, user]
-                      properties: {<<: *override_fields, by: *text, comment: *text, cancelled: *boolean, removed_users: *texts}
+                      properties:
+                        <<: *override_fields
+                        by: *text
+                        comment: *text
+                        cancelled: *boolean
+                        removed_users: *texts
         304: *not_modified
         400: *error
         404: *error
@@ -828,7 +856,7 @@ paths:
                         receiver: *text
                         after_ms: *integer
                         low_urgency: *boolean
-                        methods: {type: array, items: {type: object, properties: {method: *text, address: *text}}}
+                        methods: {type: array, items: {type: object, properties: {method: *text, address: *text, from: *text}}}
   /api/v1/team-files:
     get:
       operationId: listTeamFiles

@@ -76,17 +76,17 @@ function totals({ triggered, acknowledged }, sites) {
 export async function homeView(run) {
   /** @type {import("./home_contacts.js").Profile} */
   const me = await callApi("api/v1/me");
-  /** @type {[Shifts | undefined, HTMLElement, import("./open_counts.js").OpenCounts, import("./sites.js").SiteList]} */
-  const [shifts, incidents, counts, { sites }] = await Promise.all([me.is_user ? callApi("api/v1/shifts") : undefined,
+  /** @type {[Shifts | undefined, HTMLElement, import("./open_counts.js").OpenCounts, import("./sites.js").SiteList, HTMLElement | ""]} */
+  const [shifts, incidents, counts, { sites }, contacts] = await Promise.all([me.is_user ? callApi("api/v1/shifts") : undefined,
     me.is_user ? incidentPanel("My open incidents", { mine: "true" }, "No incident needs your attention.", run)
       : incidentPanel("Open incidents", {}, "Incidents appear here when critical alerts fire.", run),
-    loadOpenCounts(), callApi("api/v1/sites")]);
+    loadOpenCounts(), callApi("api/v1/sites"), me.is_user ? contactsPanel(me) : ""]);
   const teams = me.teams.flatMap((name, n) => [n ? ", " : me.teams.length > 1 ? "Your teams: " : "Your team: ", teamLink(name)]);
   document.title = `${counts.triggered ? `● ${counts.triggered} · ` : ""}Home`;
   return [
     heading("Home", { ...(teams.length ? { about: teams } : {}), news: `${counts.triggered} triggered, ${counts.acknowledged} acknowledged, ${healthSummary(sites)}` }),
     element("div", { class: "home-top" }, shifts ? onCallCard(shifts) : notAUserCard(me.name), totals(counts, sites)),
     incidents,
-    shifts ? element("div", { class: "two" }, element("div", {}, shiftsPanel(shifts), sitesPanel(sites)), contactsPanel(me)) : sitesPanel(sites),
+    shifts ? element("div", { class: "two" }, element("div", {}, shiftsPanel(shifts), sitesPanel(sites)), contacts) : sitesPanel(sites),
   ];
 }

@@ -1,25 +1,23 @@
-/* The user's own contact methods, with a button that sends a test page through each of them. */
-import { ApiError, element, send, timeoutSignal } from "./page.js";
+/* The user's own contact methods. The user can send a test page through each of them, and confirm it with its code. */
+import { openPhoneSetup } from "./home_phone.js";
+import { ApiError, callApi, element, send, timeoutSignal } from "./page.js";
 import { duration, methodName } from "./paging_text.js";
-import { badge, banner, button, padded, panel, refreshView, sentence } from "./ui.js";
+import { badge, banner, button, field, padded, panel, refreshView, sentence } from "./ui.js";
 
 /**
- * @typedef {{receiver: string, after_ms: number, low_urgency: boolean, methods: {method: string, address: string}[]}} NotificationRule
+ * @typedef {{receiver: string, after_ms: number, low_urgency: boolean, methods: {method: string, address: string, from: string}[]}} NotificationRule
  * @typedef {{name: string, is_user: boolean, warning: string, teams: string[], notification_rules: NotificationRule[]}} Profile
- * @typedef {{receiver: string, accepted: boolean, error: string}} TestResult
+ * @typedef {{receiver: string, integration: string, accepted: boolean, error: string, accepted_after_ms?: number, confirmed_after_ms?: number}} TestResult
  */
 
 const TEST_TIMEOUT_MS = 40000; // The node waits up to 20 seconds for the receivers.
 
-/** @type {{user: string, running?: boolean, results?: TestResult[], error?: string}} The latest test in this tab. */
-let test = { user: "" };
+/** @type {{user: string, running?: boolean, error?: string}} The latest request from this tab. The node has the results. */
+let request = { user: "" };
 
-/** @returns {Promise<TestResult[]>} */
 async function requestTestPage() {
   const response = await send("api/v1/test-page", { method: "POST" }, timeoutSignal(TEST_TIMEOUT_MS));
-  const body = await response.json().catch(() => ({}));
-  if (!response.ok) throw new ApiError(response.status, body.error || `HTTP ${response.status}`);
-  return body.results;
+  if (!response.ok) throw new ApiError(response.status, (await response.json().catch(() => ({}))).error || `HTTP ${response.status}`);
 }
 
 /**
@@ -27,11 +25,37 @@ async function requestTestPage() {
  * @param {string} user
  */
 async function runTest(user) {
-  if (test.running) return;
-  test = { user, running: true };
+  if (request.running) return;
+  request = { user, running: true };
   refreshView();
-  test = await requestTestPage().then(results => ({ user, results }), e => ({ user, error: e.message }));
+  request = await requestTestPage().then(() => ({ user }), e => ({ user, error: e.message }));
   refreshView();
+}
+
+/** @type {(r: TestResult) => boolean} */
+const isConfirmed = r => r.confirmed_after_ms !== undefined;
+/** @type {(r: TestResult) => boolean} */
+const hasFailed = r => !!r.error && !isConfirmed(r);
+/** @type {(ms: number) => string} */
+const seconds = ms => `${(ms / 1000).toFixed(ms < 10000 ? 1 : 0)} s`;
+
+/**
+ * @param {TestResult} r
+ * @param {boolean} named Whether the receiver has several integrations.
+ */
+function resultLine(r, named) {
+  const name = named ? `${methodName(r.integration)}: ` : "";
+  if (hasFailed(r)) return element("p", { class: "text contact-warning" }, name + sentence(r.error));
+  const delays = [r.accepted_after_ms === undefined ? "" : `Accepted after ${seconds(r.accepted_after_ms)}`,
+    r.confirmed_after_ms === undefined ? "" : `Confirmed after ${seconds(r.confirmed_after_ms)}`];
+  return element("div", { class: "soft" }, name + (delays.filter(text => text).join(" · ") || "Sending…"));
+}
+
+/** @param {TestResult[]} results */
+function resultBadge(results) {
+  if (results.some(hasFailed)) return badge("Failed", "critical", "cross");
+  if (results.length && results.every(isConfirmed)) return badge("Confirmed", "fine", "check");
+  return results.some(r => r.accepted) ? badge("Sent", "info", "send") : "";
 }
 
 /**
@@ -39,31 +63,54 @@ async function runTest(user) {
  * @param {TestResult[]} results
  */
 function ruleLine(rule, results) {
-  const own = results.filter(r => r.receiver === rule.receiver), failed = own.filter(r => !r.accepted);
+  const own = results.filter(r => r.receiver === rule.receiver);
   const timing = `${rule.after_ms ? `After ${duration(rule.after_ms)}` : "Immediately"}${rule.low_urgency ? ", for low urgency" : ""}`;
   const methods = rule.methods.map(m => `${methodName(m.method)}${m.address && ` to ${m.address}`}`).join(", ");
   return element("li", { class: "item" },
     element("div", { class: "spread" },
       element("div", {}, element("strong", {}, rule.receiver), " ", element("small", {}, methods), element("div", { class: "soft" }, timing)),
-      failed.length ? badge("Failed", "critical", "cross") : own.length ? badge("Sent", "fine", "check") : ""),
-    ...failed.map(r => element("p", { class: "text contact-warning" }, sentence(r.error))));
+      resultBadge(own)),
+    ...own.map(r => resultLine(r, own.length > 1)));
 }
 
-/** @param {typeof test} state */
-function testSummary({ running, results, error }) {
+/**
+ * @param {typeof request} state
+ * @param {TestResult[]} results
+ */
+function testSummary({ running, error }, results) {
+  if (error) return sentence(error);
   if (running) return "Sending a test page through each contact method…";
-  if (!results) return error ? sentence(error) : "";
-  const failed = results.filter(r => !r.accepted).length;
-  if (failed) return `${failed} of ${results.length} test pages failed.`;
-  return results.length ? "The test was sent. Check that each page arrived." : "No test page was sent, because your receivers have no integrations.";
+  const failed = results.filter(hasFailed).length, confirmed = results.filter(isConfirmed).length;
+  if (!results.length) return "";
+  return `${failed ? `${failed} of ${results.length} test pages failed. ` : ""}You have confirmed ${confirmed} of ${results.length} test pages.`;
+}
+
+/** @param {string} user */
+function confirmForm(user) {
+  const code = /** @type {HTMLInputElement} */ (element("input", { id: "test-code", required: "", inputmode: "numeric", autocomplete: "off" }));
+  const form = element("form", { id: "confirm-test", class: "panel-foot" }, field("Code in a test page", code),
+    element("button", { type: "submit", id: "confirm-code", class: "first" }, "Confirm"));
+  form.addEventListener("submit", async event => {
+    event.preventDefault();
+    request = await callApi("api/v1/test-page/confirm", { code: code.value }).then(() => ({ user }), e => ({ user, error: e.message }));
+    if (!request.error) code.value = "";
+    refreshView();
+  });
+  return form;
 }
 
 /** @param {Profile} me */
-export function contactsPanel(me) {
-  const state = test.user === me.name ? test : { user: me.name };
+export async function contactsPanel(me) {
+  const state = request.user === me.name ? request : { user: me.name };
+  /** @type {{results: TestResult[]}} */
+  const { results } = await callApi("api/v1/test-page");
+  const numbers = [...new Set(me.notification_rules.flatMap(rule => rule.methods).map(m => m.from).filter(number => number))];
   return panel("My contact methods", [
     me.warning && padded(banner("warning", `${me.warning}.`)),
-    element("ul", { class: "plain", id: "contact-methods" }, ...me.notification_rules.map(rule => ruleLine(rule, state.results || []))),
-    element("div", { id: "test-result", class: "panel-foot", role: "status" }, ...[testSummary(state)].filter(text => text)),
-  ], button("Send test", () => runTest(me.name), { shape: "send", attributes: { id: "test-page" } }));
+    element("ul", { class: "plain", id: "contact-methods" }, ...me.notification_rules.map(rule => ruleLine(rule, results))),
+    results.some(r => !isConfirmed(r)) ? confirmForm(me.name) : "",
+    element("div", { id: "test-result", class: "panel-foot", role: "status" }, ...[testSummary(state, results)].filter(text => text)),
+  ], element("div", { class: "contact-actions" },
+    button("Phone setup", () => openPhoneSetup(numbers), { attributes: { id: "phone-setup", "aria-haspopup": "dialog" } }),
+    button("Send test", () => runTest(me.name), { shape: "send", attributes: { id: "test-page" } })));
 }

@@ -63,6 +63,8 @@ def global_views(world: World) -> Iterator[View]:
         return f"incidents/{world.incident(title)}"
 
     yield View("home", "home")
+    yield View("home-phone-dialog", "home", ("#phone-setup",))
+    yield View("home-test-page", "home", ("#test-page",))
     yield View("shortcuts-dialog", "home", ("#keys",))
     yield View("incidents", "incidents")
     yield View("incidents-create-dialog", "incidents", ("#create",))

@@ -15,7 +15,8 @@ OLD_CALLERS = [caller for caller in CALLERS if "session" not in caller and calle
 NEW = re.compile(r"/digests/|/session|/auth/|/audit|/openapi|/team-files|/simulate|/fail|/snooze|/shifts|/test-page|/GetStatus"
                  r"|/teams/|/team-tree|/incident-counts|/me$|/targets$|/node$|/report$|/senders/|^edge \w+ /(v2|generic|webhooks)/"
                  r"|^global POST /api/v1/(incidents|ntfy|slack|telegram)$|^edge POST .*/acts$")
-UNRELEASED = {"DELETE /api/v1/edges/{site}/{edge}", "GET /v2/alerts", "POST /v2/alerts/{id}/details", "POST /integration/{key}/enqueue"}
+UNRELEASED = {"DELETE /api/v1/edges/{site}/{edge}", "GET /v2/alerts", "POST /v2/alerts/{id}/details", "POST /integration/{key}/enqueue",
+              "GET /api/v1/test-page", "POST /api/v1/test-page/confirm"}
 
 
 def statuses(directory: Path, programs: str, release: Release) -> dict[tuple[str, str, str, str], int]:

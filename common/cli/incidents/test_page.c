@@ -4,26 +4,48 @@
 
 #include <stdio.h>
 
+#define PATH "/api/v1/test-page"
+
+static void add_delay(struct table *t, struct json_object *result, const char *key)
+{
+    struct buf text CLEARED = BUF_EMPTY;
+    int64_t ms = -1;
+
+    if (JSON_GET(result, NULL, INTO(key, &ms)) == 0 && ms >= 0)
+        buf_add_fmt(&text, "%.1fs", (double)ms / 1000);
+    table_add(t, buf_str(&text));
+}
+
 /* Returns how many contact methods failed. Prints a table unless `quiet` is set. */
-static size_t report(struct json_object *results, bool quiet)
+static size_t report(struct json_object *results, bool quiet, bool with_delays)
 {
     static const char *const columns[] = {"CONTACT METHOD", "INTEGRATION", "RESULT", "ERROR"};
+    static const char *const delay_columns[] = {"CONTACT METHOD", "INTEGRATION",     "RESULT",
+                                                "ACCEPTED AFTER", "CONFIRMED AFTER", "ERROR"};
     size_t failed = 0;
     struct table t;
 
-    table_init(&t, columns, ARRAY_SIZE(columns));
+    table_init(&t, with_delays ? delay_columns : columns,
+               with_delays ? ARRAY_SIZE(delay_columns) : ARRAY_SIZE(columns));
     JSON_EACH (results, it) {
         struct str receiver = STR_EMPTY, integration = STR_EMPTY, error = STR_EMPTY;
-        bool accepted = false;
+        bool accepted = false,
+             confirmed = json_object_object_get_ex(it.o, "confirmed_after_ms", NULL);
 
         if (JSON_GET(it.o, NULL, INTO("receiver", &receiver), INTO("integration", &integration),
                      INTO("accepted", &accepted), INTO("error", &error)) < 0)
-            accepted = false;
-        failed += !accepted;
+            error = STR("the result is invalid");
+        failed += !confirmed && !accepted && error.n > 0;
         table_add(&t, receiver);
         table_add(&t, integration);
-        table_add_colored(&t, accepted ? STR("accepted") : STR("failed"),
-                          accepted ? CLI_GREEN : CLI_RED);
+        if (confirmed || accepted)
+            table_add_colored(&t, confirmed ? STR("confirmed") : STR("accepted"), CLI_GREEN);
+        else
+            table_add_colored(&t, error.n > 0 ? STR("failed") : STR("sending"), CLI_RED);
+        if (with_delays) {
+            add_delay(&t, it.o, "accepted_after_ms");
+            add_delay(&t, it.o, "confirmed_after_ms");
+        }
         table_add(&t, error);
     }
     if (!quiet)
@@ -32,9 +54,12 @@ static size_t report(struct json_object *results, bool quiet)
     return failed;
 }
 
-static int print_response(const struct cli_http *http, const struct cli_response *response)
+/* The table of a new test has no delays unless it is for a terminal, because scripts parse it. */
+static int print_response(const struct cli_http *http, const struct cli_response *response,
+                          bool is_new)
 {
     struct json_object *results = NULL;
+    size_t failed;
 
     if (response->status != 200)
         return cli_fail("%s", cli_response_error(response));
@@ -42,11 +67,24 @@ static int print_response(const struct cli_http *http, const struct cli_response
         return cli_fail("the response contains no results; check that the URL is a global node");
     if (http->json)
         objects_print_json(response);
-    return report(results, http->json) > 0;
+    if (!is_new && json_object_array_length(results) == 0)
+        return cli_fail(
+            "this node has no recent test of yours; run \"tocsinctl test-page\" to send one");
+    failed = report(results, http->json, !is_new || table_is_compact(stdout));
+    if (is_new && !http->json && table_is_compact(stdout) &&
+        failed < json_object_array_length(results) &&
+        json_object_object_get_ex(response->json, "sending", NULL))
+        (void)printf(
+            "\nWhen a page arrives, confirm it with: tocsinctl test-page --confirm CODE\n");
+    return failed > 0;
 }
 
 static int run_test_page(const struct cli_args *a)
 {
+    const char *code = cli_get(a, "confirm");
+    bool only_show = code == NULL && cli_on(a, "results");
+    struct buf body CLEARED = BUF_EMPTY;
+    struct json_writer w = {.out = &body};
     struct cli_response response = {0};
     struct cli_http http;
     struct err err;
@@ -54,14 +92,24 @@ static int run_test_page(const struct cli_args *a)
 
     if (cli_http_open(a, &http, &err) < 0)
         return cli_fail("%s", err.text);
-    if (cli_http_call(&http, "POST", "/api/v1/test-page", "{}", &response, &err) < 0)
+    json_open_object(&w);
+    if (code != NULL)
+        json_put_str(&w, "code", str_from(code));
+    json_close_object(&w);
+    if (cli_http_call(&http, only_show ? "GET" : "POST", code != NULL ? PATH "/confirm" : PATH,
+                      only_show ? NULL : body.p, &response, &err) < 0)
         status = cli_fail("%s", err.text);
     else
-        status = print_response(&http, &response);
+        status = print_response(&http, &response, code == NULL && !only_show);
     cli_response_clear(&response);
     cli_http_close(&http);
     return status;
 }
+
+static const struct cli_option options[] = {
+    {.name = "confirm", .value = "CODE", .help = "Confirm the test page that contains this code"},
+    {.name = "results", .help = "Show the results and delays of your latest test"},
+};
 
 static const struct cli_command commands[] = {
     {
@@ -72,9 +120,14 @@ static const struct cli_command commands[] = {
             "credentials that it uses for real pages. No incident is opened and no one else is\n"
             "notified. You can request one test per minute.\n"
             "\n"
-            "The command shows whether each service accepted its page, so also check that the\n"
-            "pages arrive. The exit status is 1 if any contact method failed.",
-        .sets = {CLI_SET(cli_http_options)},
+            "The command shows whether each service accepted its page, and does not wait for\n"
+            "you. Each page contains a code. To prove that a page arrived, pass its code to\n"
+            "--confirm within 15 minutes. The exit status is 1 if any contact method failed.\n"
+            "\n"
+            "Examples:\n"
+            "  tocsinctl test-page\n"
+            "  tocsinctl test-page --confirm 4821",
+        .sets = {CLI_SET(options), CLI_SET(cli_http_options)},
         .settings = CLI_SETTINGS_OWN,
         .run = run_test_page,
     },

@@ -135,6 +135,8 @@ static const struct route_row {
     ROUTE("GET", "/api/v1/shifts", VIEW, "schedule.list", 0, user_shifts_list),
     ROUTE("GET", "/api/v1/users/{name}/calendar", OWN_USER, "calendar.url", 0, calendar_user_url),
     ROUTE("POST", "/api/v1/test-page", VIEW, "page.test", 0, test_page_post),
+    ROUTE("GET", "/api/v1/test-page", VIEW, "user.show", 0, test_page_get),
+    ROUTE("POST", "/api/v1/test-page/confirm", VIEW, "page.test", 0, test_page_confirm),
 
     ROUTE("GET", "/api/v1/silences", VIEW, "silence.list", POLLED, global_silences_overview),
     ROUTE("POST", "/api/v1/silences/preview", OWN_TEAM, "silence.preview", UNAUDITED, global_silences_preview),

@@ -1,5 +1,7 @@
 #include "global/core/api/test_page.h"
 
+#include "common/base/hash.h"
+#include "common/base/json/json_fields.h"
 #include "common/base/text/time_text.h"
 #include "common/core/metrics/metrics_writer.h"
 #include "global/core/api/response.h"
@@ -7,17 +9,22 @@
 #include "global/core/config/people.h"
 #include "global/core/node/node.h"
 #include "global/core/node/outboxes.h"
+#include "global/core/paging/contact_validation.h"
 
 #define COMPONENT "test-pages"
 #define RESOLVE_GIVE_UP_MS MS_PER_H
+#define CODE_MIN 1000
+#define CODES 9000
+#define CODE_STEP 3571 /* Has no common factor with CODES, so the codes of a test differ. */
 
 struct result {
     struct str receiver, integration;
-    bool accepted;
-    struct str error;
+    bool accepted, confirmed;
+    int64_t accepted_after_ms, confirmed_after_ms;
+    struct str code, error;
 };
 
-/* One request. It is kept for TEST_PAGE_INTERVAL_MS, which outlasts its pages. */
+/* One request. It is kept for at least TEST_PAGE_INTERVAL_MS, which outlasts its pages. */
 struct test {
     struct arena *arena; /* Owns the test and its results. */
     struct str user;
@@ -29,9 +36,8 @@ struct test {
 };
 
 struct test_pages {
-    TAILQ_HEAD(, test) tests; /* Oldest first. */
-    size_t n;
-    uint64_t accepted, failed;
+    TAILQ_HEAD(, test) tests; /* Oldest first, and at most one for each user. */
+    uint64_t accepted, failed, confirmed;
 };
 
 struct message {
@@ -59,7 +65,6 @@ struct test_pages *test_pages_new(void)
 static void remove_test(struct test_pages *all, struct test *t)
 {
     TAILQ_REMOVE(&all->tests, t, link);
-    all->n--;
     arena_free(t->arena);
 }
 
@@ -105,10 +110,13 @@ static const struct notice *build(void *g, struct outbox_message *outgoing, stru
     struct notice_alert *alert = ARENA_NEW(a, struct notice_alert);
     struct notice *n = ARENA_NEW(a, struct notice);
 
-    *summary = (struct label){
-        STR("summary"),
-        arena_fmt(a, "You requested this test page from global node %s. No action is needed.",
-                  node_name(g))};
+    *summary = (struct label){STR("summary"),
+                              m->test == NULL
+                                  ? STR("The test has ended. No action is needed.")
+                                  : arena_fmt(a,
+                                              "Confirm with code " STR_FMT
+                                              ". You requested this test page from global node %s.",
+                                              STR_ARG(m->result->code), node_name(g))};
     *alert = (struct notice_alert){.labels = {names, ARRAY_SIZE(names)},
                                    .annotations = {summary, 1},
                                    .starts_wall_ms = m->began_wall_ms,
@@ -139,22 +147,69 @@ static void discard(void *g, struct outbox_message *m)
 
 /* ---- results ---- */
 
-static void respond(struct global *g, struct test *t, struct out *out)
+static void reply_results(const struct global *g, const struct test *t, uint64_t request_id,
+                          struct out *out)
 {
     struct body b;
 
     body_begin(&b);
-    JSON_PUT(&b.w, KV("user", t->user), KV("node", node_name(g)));
+    JSON_PUT(&b.w, KV("user", t->user), KV("node", node_name(g)),
+             kv_bool("sending", t->pending > 0));
     json_key_array(&b.w, "results");
-    for (size_t i = 0; i < t->results_n; i++) {
-        const struct result *r = &t->results[i];
-
-        JSON_OBJECT(&b.w, KV("receiver", r->receiver), KV("integration", r->integration),
-                    kv_bool("accepted", r->accepted), KV("error", r->error));
+    for (const struct result *r = t->results; r != NULL && r < t->results + t->results_n; r++) {
+        json_open_object(&b.w);
+        JSON_PUT(&b.w, KV("receiver", r->receiver), KV("integration", r->integration),
+                 kv_bool("accepted", r->accepted), KV("error", r->error));
+        if (r->accepted)
+            json_put_i64(&b.w, "accepted_after_ms", r->accepted_after_ms);
+        if (r->confirmed)
+            json_put_i64(&b.w, "confirmed_after_ms", r->confirmed_after_ms);
+        json_close_object(&b.w);
     }
     json_close_array(&b.w);
-    body_reply(&b, out, t->request_id, 200);
+    body_reply(&b, out, request_id, 200);
+}
+
+static void respond(struct global *g, struct test *t, struct out *out)
+{
+    reply_results(g, t, t->request_id, out);
     t->request_id = 0;
+}
+
+static struct str file_of_user(const struct global_config *c, struct str user)
+{
+    for (size_t i = 0; i < c->files_n; i++) {
+        const struct global_config *part = c->files[i]->part;
+
+        for (size_t k = 0; part != NULL && k < part->users_n; k++) {
+            if (str_eq(part->users[k].user.name, user))
+                return c->files[i]->name;
+        }
+    }
+    return STR("global.yml");
+}
+
+/* Explains a failed page. A problem with the user's contact details takes precedence over the
+ * integration's error, which would describe a template. */
+static struct str failure_of(const struct global *g, const struct message *m)
+{
+    const struct attempt *attempt = &m->outgoing.attempt;
+    struct receiver only_this_integration = {.name = m->receiver->name, .v = attempt->to, .n = 1};
+    struct person p = {.user = m->person->user,
+                       .rules = &(struct user_rule){.receiver = &only_this_integration},
+                       .rules_n = 1};
+    struct arena *a = m->test->arena;
+    struct str warning = person_contact_warning(g, &p, a);
+
+    if (warning.n > 0) /* Keep only the problem, because the other contact methods may work. */
+        return arena_fmt(a,
+                         STR_FMT "; check the contacts of user " STR_FMT " in " STR_FMT ", line %d",
+                         STR_ARG(str_sub(warning, str_find_char(warning, '(') + 1, warning.n - 1)),
+                         STR_ARG(p.user.name),
+                         STR_ARG(file_of_user(m->outgoing.config, p.user.name)), m->person->line);
+    if (attempt->error[0] == '\0')
+        return STR("the receiver did not respond in time");
+    return arena_str(a, str_trim(str_from(attempt->error)));
 }
 
 /* Records the result of a page, cancels it if it is still in progress, and frees it. */
@@ -165,9 +220,9 @@ static void end_page(struct global *g, struct message *m, bool accepted, struct 
     bool may_be_open = accepted || attempt_may_have_arrived(a);
 
     m->result->accepted = accepted;
+    m->result->accepted_after_ms = node_now(g).mono_ms - t->began.mono_ms;
     if (!accepted)
-        m->result->error = a->error[0] != '\0' ? arena_str(t->arena, str_trim(str_from(a->error)))
-                                               : STR("the receiver did not respond in time");
+        m->result->error = failure_of(g, m);
     ++*(accepted ? &node_test_pages(g)->accepted : &node_test_pages(g)->failed);
     OUT_LOG(out, accepted ? LOG_INFO : LOG_WARN, COMPONENT,
             accepted ? "test page sent" : "failed to send a test page", KV("target", a->entry),
@@ -219,7 +274,7 @@ static void end_remaining_pages(struct global *g, const struct test *t, struct o
     }
 }
 
-/* Responds to the requests that have waited too long, and forgets tests after their interval. */
+/* Responds to the requests that have waited too long, and forgets old tests. */
 static int64_t review(void *g, struct now now, struct out *out)
 {
     struct test_pages *all = node_test_pages(g);
@@ -231,11 +286,11 @@ static int64_t review(void *g, struct now now, struct out *out)
         next = TAILQ_NEXT(t, link);
         if (t->pending > 0 && age_ms >= TEST_PAGE_WAIT_MS)
             end_remaining_pages(g, t, out);
-        if (age_ms >= TEST_PAGE_INTERVAL_MS)
+        if (age_ms >= TEST_PAGE_KEPT_MS)
             remove_test(all, t);
         else
             next_ms = min_i64(next_ms, t->began.mono_ms + (t->pending > 0 ? TEST_PAGE_WAIT_MS
-                                                                          : TEST_PAGE_INTERVAL_MS));
+                                                                          : TEST_PAGE_KEPT_MS));
     }
     return next_ms;
 }
@@ -247,6 +302,9 @@ static void write_metrics(const void *g, struct metrics *m)
                     node_test_pages(g)->accepted);
     metrics_counter(m, "tocsin_global_test_pages_failed_total",
                     "Total number of test pages that failed.", node_test_pages(g)->failed);
+    metrics_counter(m, "tocsin_global_test_pages_confirmed_total",
+                    "Total number of test pages that a user confirmed.",
+                    node_test_pages(g)->confirmed);
 }
 
 const struct outbox_kind test_page_kind = {.component = COMPONENT,
@@ -276,9 +334,12 @@ static void add_pages(struct global *g, struct test *t, const struct person *p,
 {
     for (size_t i = 0; i < to->n; i++) {
         struct result *r = &t->results[t->results_n++];
+        uint64_t first = xxh64(t->user.p, t->user.n, (uint64_t)t->began.wall_ms) % CODES;
+        unsigned code = CODE_MIN + (unsigned)((first + t->results_n * CODE_STEP) % CODES);
 
         *r = (struct result){.receiver = arena_str(t->arena, to->name),
                              .integration = str_from(to->v[i].integration->name),
+                             .code = arena_fmt(t->arena, "%u", code),
                              .error = STR_EMPTY};
         add_message(g,
                     &(struct message){.test = t,
@@ -305,7 +366,6 @@ static void start_test(struct global *g, const struct person *p, uint64_t reques
                        .began = node_now(g),
                        .results = ARENA_ARRAY(a, struct result, integrations)};
     TAILQ_INSERT_TAIL(&node_test_pages(g)->tests, t, link);
-    node_test_pages(g)->n++;
     for (size_t i = 0; i < p->rules_n; i++) {
         if (is_first_use(p, i))
             add_pages(g, t, p, p->rules[i].receiver, out);
@@ -315,9 +375,24 @@ static void start_test(struct global *g, const struct person *p, uint64_t reques
         respond(g, t, out);
 }
 
-static const struct test *find_test(const struct global *g, struct str user)
+static bool is_recent(const struct global *g, const struct test *t)
+{
+    return node_now(g).mono_ms - t->began.mono_ms < TEST_PAGE_INTERVAL_MS;
+}
+
+static size_t recent_tests(const struct global *g)
 {
     const struct test *t;
+    size_t n = 0;
+
+    TAILQ_FOREACH (t, &node_test_pages(g)->tests, link)
+        n += is_recent(g, t);
+    return n;
+}
+
+static struct test *find_test(const struct global *g, struct str user)
+{
+    struct test *t;
 
     TAILQ_FOREACH (t, &node_test_pages(g)->tests, link) {
         if (str_eq(t->user, user))
@@ -329,20 +404,75 @@ static const struct test *find_test(const struct global *g, struct str user)
 void test_page_post(struct global *g, const struct engine_request *r, struct out *out)
 {
     const struct person *p = global_config_find_user(node_config(g), r->who.user);
+    struct test *previous = find_test(g, r->who.user);
 
+    if (previous != NULL && !is_recent(g, previous) && previous->pending == 0) {
+        remove_test(node_test_pages(g), previous);
+        previous = NULL;
+    }
     if (p == NULL)
         out_reply_error(out, r->id, 404,
                         "your login \"" STR_FMT "\" has no contact methods, because the active "
                         "configuration has no user with that name",
                         STR_ARG(r->who.user));
-    else if (find_test(g, p->user.name) != NULL)
+    else if (previous != NULL)
         out_reply_error(out, r->id, 429,
                         "you can request one test page per minute; try again later");
-    else if (node_test_pages(g)->n == TEST_PAGES_MAX)
+    else if (recent_tests(g) >= TEST_PAGES_MAX)
         out_reply_error(out, r->id, 429,
                         "too many users have requested a test page in the last minute (maximum "
                         "%d); try again later",
                         TEST_PAGES_MAX);
     else
         start_test(g, p, r->id, out);
+}
+
+void test_page_get(struct global *g, const struct engine_request *r, struct out *out)
+{
+    const struct test *t = find_test(g, r->who.user);
+
+    reply_results(g, t != NULL ? t : &(struct test){.user = r->who.user}, r->id, out);
+}
+
+static struct result *find_result(const struct test *t, struct str code)
+{
+    for (size_t i = 0; i < t->results_n; i++) {
+        if (str_eq(t->results[i].code, str_trim(code)))
+            return &t->results[i];
+    }
+    return NULL;
+}
+
+void test_page_confirm(struct global *g, const struct engine_request *r, struct out *out)
+{
+    const struct test *t = find_test(g, r->who.user);
+    struct json_object *json = NULL;
+    struct str code = STR_EMPTY;
+    struct result *result = NULL;
+    struct err err;
+    int rc = json_parse_object(r->body, &json, &err);
+
+    if (rc == 0)
+        rc = JSON_GET(json, &err, INTO("code", &code));
+    if (t != NULL)
+        result = find_result(t, code);
+    json_object_put(json);
+    if (result != NULL && !result->confirmed) {
+        result->confirmed = true;
+        result->confirmed_after_ms = node_now(g).mono_ms - t->began.mono_ms;
+        node_test_pages(g)->confirmed++;
+    }
+    if (t == NULL)
+        out_reply_error(out, r->id, 404,
+                        "global node %s has no test of yours from the last 15 minutes; confirm at "
+                        "the node that the page names, or send a new test",
+                        node_name(g));
+    else if (result == NULL)
+        out_reply_error(
+            out, r->id, 400, "%s",
+            rc < 0
+                ? err.text
+                : "the code does not match any page of your latest test; check it and try again");
+    else
+        reply_results(g, t, r->id, out);
 }

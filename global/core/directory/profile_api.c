@@ -1,8 +1,10 @@
 #include "global/core/directory/profile_api.h"
 
 #include "common/base/json/json.h"
+#include "common/core/integrations/phone_number.h"
 #include "common/core/integrations/services/email.h"
 #include "common/core/integrations/services/registry.h"
+#include "common/core/integrations/services/twilio.h"
 #include "global/core/config/config.h"
 #include "global/core/node/node.h"
 #include "global/core/paging/contact_validation.h"
@@ -23,6 +25,17 @@ static struct str own_address(const struct receiver_integration *to, const struc
     return STR_EMPTY;
 }
 
+/* Returns the number that calls or texts the user, or "" if the sender is not a fixed number. */
+static struct str calling_number(const struct receiver_integration *to, struct arena *a)
+{
+    struct str from;
+
+    if (to->integration != &integration_twilio)
+        return STR_EMPTY;
+    from = phone_number(((const struct twilio_config *)to->config)->from, a);
+    return str_starts(from, STR("+")) && !str_contains(from, STR("{{")) ? from : STR_EMPTY;
+}
+
 static const char *method_of(const struct receiver_integration *to)
 {
     if (to->is_call)
@@ -40,7 +53,8 @@ static void add_rule(struct json_writer *w, const struct person *p, const struct
     for (size_t i = 0; i < rule->receiver->n; i++) {
         const struct receiver_integration *to = &rule->receiver->v[i];
 
-        JSON_OBJECT(w, KV("method", method_of(to)), KV("address", own_address(to, p, a)));
+        JSON_OBJECT(w, KV("method", method_of(to)), KV("address", own_address(to, p, a)),
+                    KV("from", calling_number(to, a)));
     }
     json_close_array(w);
     json_close_object(w);

@@ -97,6 +97,61 @@ static void a_page_that_stays_open_is_resolved_even_after_a_reload(void **state)
     world_clear(&w);
 }
 
+static uint64_t confirm_page(struct world *w, size_t n)
+{
+    char body[32];
+
+    (void)snprintf(body, sizeof(body), "{\"code\":\"%.4s\"}",
+                   strstr(w->sent.v[n].body, "with code ") + strlen("with code "));
+    return web(w, "POST", "/api/v1/test-page/confirm", "", body);
+}
+
+static void a_code_confirms_only_its_own_contact_method(void **state)
+{
+    struct world w;
+    uint64_t id;
+
+    (void)state;
+    world_init_config(&w, "g1", PUSH_AND_SMS);
+    assert_answer(&w, web(&w, "GET", "/api/v1/test-page", "", ""), 200, "\"results\":[]");
+    (void)request_test(&w);
+    advance(&w, 2 * MS_PER_S);
+    deliver_all(&w);
+    advance(&w, 2 * MS_PER_MIN);
+    assert_answer(&w, web(&w, "POST", "/api/v1/test-page/confirm", "", "{}"), 400,
+                  "does not match");
+    (void)confirm_page(&w, 1);
+    advance(&w, MS_PER_MIN);
+    id = confirm_page(&w, 1);
+    assert_answer(&w, id, 200, "\"accepted_after_ms\":2000},{\"receiver\":\"sms\"");
+    assert_answer(&w, id, 200, "\"confirmed_after_ms\":122000}]");
+    assert_int_equal(world_metric(&w, "tocsin_global_test_pages_confirmed_total"), 1);
+    advance(&w, TEST_PAGE_KEPT_MS);
+    assert_answer(&w, confirm_page(&w, 0), 404, "send a new test");
+    world_clear(&w);
+}
+
+static void a_missing_phone_number_names_the_file_to_change(void **state)
+{
+    struct world w;
+    uint64_t id;
+
+    (void)state;
+    world_init_config(&w, "g1",
+                      "receivers: [{name: sms, twilio_configs: [{account_sid: AC1, secret: t, "
+                      "from: '+1 202 555 0100', to: '{{ .User.phone }}'}]}]\n"
+                      "users: [{name: alice, notify: [{receiver: sms}]}]\n"
+                      "escalation_policies: [{name: p, steps: [{notify: [{user: alice}]}]}]\n"
+                      "teams: [{name: root, escalation_policy: p}]\n");
+    id = request_test(&w);
+    advance(&w, MS_PER_S);
+    assert_answer(&w, id, 200,
+                  "\"the contact field \\\"phone\\\" is not set; check the contacts of user alice "
+                  "in global.yml, line 2\"");
+    assert_answer(&w, web(&w, "GET", "/api/v1/me", "", ""), 200, "\"from\":\"+12025550100\"");
+    world_clear(&w);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -104,6 +159,8 @@ int main(void)
         cmocka_unit_test(a_receiver_that_hangs_does_not_hold_the_response),
         cmocka_unit_test(a_user_gets_one_test_per_minute),
         cmocka_unit_test(a_page_that_stays_open_is_resolved_even_after_a_reload),
+        cmocka_unit_test(a_code_confirms_only_its_own_contact_method),
+        cmocka_unit_test(a_missing_phone_number_names_the_file_to_change),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
