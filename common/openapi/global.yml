@@ -59,9 +59,28 @@ x-anchors:
     time_zone: *text
     teams: {<<: *texts, description: Up to 10 of the teams that use the schedule.}
     teams_total: *integer
+    members: {<<: *texts, description: Up to 100 of the users in the schedule's layers.}
     next: *timeline_shift
   - &timeline {name: timeline, in: query, description: Adds the fields for drawing a timeline., schema: *boolean}
   - &override_fields {id: *text, user: *text, from: *time, until: *time, instead_of: *text, swap: *boolean}
+  - &absence {type: object, required: [user, from, until], properties: {user: *text, from: *time, until: *time}}
+  - &group_member {schedule: *text, user: *text, instead_of: *text, from: *time, until: *time}
+  - &override_group
+    required: true
+    content:
+      application/json:
+        schema:
+          type: object
+          properties:
+            absence: *absence
+            overrides:
+              type: array
+              maxItems: 50
+              items:
+                type: object
+                required: [schedule, user]
+                properties: {<<: *group_member, from: *local_time, until: *local_time, for: *text, swap: *boolean, comment: *text}
+        example: {overrides: [{schedule: storage, user: bob, for: 8h}]}
   - &test_results
     description: The result of each contact method.
     content:
@@ -451,6 +470,8 @@ paths:
                         comment: *text
                         cancelled: *boolean
                         removed_users: *texts
+                        group: *text
+                        away: *boolean
         304: *not_modified
         400: *error
         404: *error
@@ -489,11 +510,94 @@ paths:
         400: *error
         404: *error
         409: *conflict
+  /api/v1/overrides:
+    get:
+      operationId: listOverrideGroups
+      tags: [Schedules]
+      summary: List a user's absences, or get one group of overrides
+      x-permission: view
+      parameters:
+        - {name: user, in: query, description: The default is the current user., schema: *text}
+        - {name: group, in: query, description: Returns only this group., schema: *text}
+      responses:
+        <<: *rejections
+        200:
+          description: The groups, with their overrides that have not ended.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [v, groups]
+                properties:
+                  v: *v
+                  groups:
+                    type: array
+                    items:
+                      type: object
+                      properties:
+                        id: *text
+                        by: *text
+                        comment: *text
+                        denied: *text
+                        absence: *absence
+                        overrides: {type: array, items: {type: object, properties: *group_member}}
+    post:
+      operationId: createOverrideGroup
+      tags: [Schedules]
+      summary: Create several overrides together
+      x-permission: own_team
+      requestBody: *override_group
+      responses:
+        <<: *rejections
+        200:
+          description: All of the overrides are saved.
+          content: {application/json: {schema: {type: object, required: [v, id], properties: {v: *v, id: *text}}}}
+        400: *error
+        409: *conflict
+  /api/v1/overrides/preview:
+    post:
+      operationId: previewOverrides
+      tags: [Schedules]
+      summary: Get the warnings about overrides without saving them
+      x-permission: own_team
+      requestBody: *override_group
+      responses:
+        <<: *rejections
+        200:
+          description: The warnings.
+          content: {application/json: {schema: {type: object, required: [v, warnings], properties: {v: *v, warnings: *texts}}}}
+        400: *error
+  /api/v1/substitutes:
+    get:
+      operationId: suggestSubstitutes
+      tags: [Schedules]
+      summary: Suggest a substitute for each of a user's shifts in a period
+      x-permission: view
+      parameters:
+        - {name: user, in: query, description: The default is the current user., schema: *text}
+        - {name: from, in: query, description: The default is now., schema: *time}
+        - {name: until, in: query, description: The default is two weeks after the start., schema: *time}
+      responses:
+        <<: *rejections
+        200:
+          description: The absence, and one suggested override for each shift.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [v, absence, overrides]
+                properties:
+                  v: *v
+                  absence: *absence
+                  overrides: {type: array, items: {type: object, properties: {<<: *group_member, denied: *text, candidates: *texts}}}
+        400: *error
+        404: *error
+        422: *error
   /api/v1/overrides/{id}:
     delete:
       operationId: cancelOverride
       tags: [Schedules]
-      summary: Cancel an override
+      summary: Cancel an override and the rest of its group
       x-permission: own_team
       parameters: [{name: id, in: path, required: true, description: The ID of the override., schema: *text}]
       responses: {<<: *rejections, 200: *done, 404: *error}

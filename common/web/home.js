@@ -1,20 +1,23 @@
 /* The home view, which shows whether the user is on call, the user's incidents and shifts, and the overall state. */
+import { openAway } from "./home_away.js";
 import { contactsPanel } from "./home_contacts.js";
 import { icon } from "./icons.js";
 import { incidentPanel } from "./incident_panel.js";
 import { loadOpenCounts } from "./open_counts.js";
 import { callApi, element } from "./page.js";
 import { duration, scheduleLink, teamLink } from "./paging_text.js";
+import { absenceText, loadGroups, openGroup } from "./schedule_groups.js";
+import { myZone } from "./schedule_period.js";
 import { healthBadge, healthSummary, worstFirst } from "./sites.js";
 import { timeDistance, when } from "./times.js";
-import { emptyState, heading, padded, panel, stat, table } from "./ui.js";
+import { button, emptyState, heading, padded, panel, stat, table } from "./ui.js";
 
 /**
  * @typedef {{schedule: string, from: string, until?: string, current: boolean}} Shift
- * @typedef {{on_call: boolean, shifts: Shift[], complete_until: string, roles: {team: string, role: string}[]}} Shifts
+ * @typedef {{user: string, on_call: boolean, shifts: Shift[], complete_until: string, roles: {team: string, role: string}[]}} Shifts
  */
 
-const MAX_SHIFTS = 5, MAX_SITES = 8, MAX_ROLES = 5;
+const MAX_SHIFTS = 6, MAX_SITES = 8, MAX_ROLES = 5;
 
 /** @param {Shifts} mine */
 function onCallCard({ on_call: onCall, shifts, roles }) {
@@ -37,16 +40,27 @@ function notAUserCard(name) {
       `No user in the configuration is named ${name}, so this login has no shifts or contact methods. `, element("a", { href: "#/teams" }, "See who is on call")));
 }
 
-/** @param {Shifts} mine */
-function shiftsPanel({ shifts, complete_until: completeUntil }) {
-  const upcoming = shifts.filter(s => !s.current).slice(0, MAX_SHIFTS);
-  return panel("My next shifts", [upcoming.length ? table("My next shifts", [
-    { name: "Schedule", kind: "primary", cell: s => scheduleLink(s.schedule) },
-    { name: "From", kind: "wide", cell: s => when(s.from) },
-    { name: "Until", kind: "wide", cell: s => s.until ? when(s.until) : "No end scheduled" },
-    { name: "Length", kind: "optional", cell: s => s.until ? duration(Date.parse(s.until) - Date.parse(s.from)) : "" },
-  ], upcoming) : emptyState("calendar", "No upcoming shifts", "You have no new shift before ", when(completeUntil), ".")],
-  element("a", { href: "#/schedules" }, "All schedules"));
+/** @param {import("./schedule_groups.js").Group} group */
+function absenceLine(group) {
+  const substitutes = [...new Set(group.overrides.map(o => o.user))].join(", ");
+  return element("li", { class: "item spread", "data-key": group.id },
+    element("div", {}, element("strong", {}, `Away ${absenceText(group, myZone())}`), element("div", { class: "soft" }, `Covered by ${substitutes}`)),
+    button("Details", () => openGroup(group, myZone()), { attributes: { id: `absence-${group.id}`, "aria-haspopup": "dialog" } }));
+}
+
+/**
+ * @param {Shifts} mine
+ * @param {import("./schedule_groups.js").Group[]} absences
+ */
+function shiftsPanel({ user, shifts, complete_until: completeUntil }, absences) {
+  return panel("My shifts", [absences.length ? element("ul", { class: "plain", id: "absences" }, ...absences.map(absenceLine)) : "",
+    shifts.length ? table("My shifts", [
+      { name: "Schedule", kind: "primary", cell: s => scheduleLink(s.schedule) },
+      { name: "From", kind: "wide", cell: s => s.current ? "Now" : when(s.from) },
+      { name: "Until", kind: "wide", cell: s => s.until ? when(s.until) : "No end scheduled" },
+      { name: "Length", kind: "optional", cell: s => s.until && !s.current ? duration(Date.parse(s.until) - Date.parse(s.from)) : "" },
+    ], shifts.slice(0, MAX_SHIFTS)) : emptyState("calendar", "No upcoming shifts", "You have no shift before ", when(completeUntil), ".")],
+  button("I'm away", () => openAway(user), { shape: "calendar", attributes: { id: "away", "aria-haspopup": "dialog" } }));
 }
 
 /** @param {import("./sites.js").Site[]} all */
@@ -76,17 +90,18 @@ function totals({ triggered, acknowledged }, sites) {
 export async function homeView(run) {
   /** @type {import("./home_contacts.js").Profile} */
   const me = await callApi("api/v1/me");
-  /** @type {[Shifts | undefined, HTMLElement, import("./open_counts.js").OpenCounts, import("./sites.js").SiteList, HTMLElement | ""]} */
-  const [shifts, incidents, counts, { sites }, contacts] = await Promise.all([me.is_user ? callApi("api/v1/shifts") : undefined,
+  /** @type {[Shifts | undefined, HTMLElement, import("./open_counts.js").OpenCounts, import("./sites.js").SiteList,
+   *   import("./schedule_groups.js").Group[], HTMLElement | ""]} */
+  const [shifts, incidents, counts, { sites }, absences, contacts] = await Promise.all([me.is_user ? callApi("api/v1/shifts") : undefined,
     me.is_user ? incidentPanel("My open incidents", { mine: "true" }, "No incident needs your attention.", run)
       : incidentPanel("Open incidents", {}, "Incidents appear here when critical alerts fire.", run),
-    loadOpenCounts(), callApi("api/v1/sites"), me.is_user ? contactsPanel(me) : ""]);
+    loadOpenCounts(), callApi("api/v1/sites"), me.is_user ? loadGroups({}) : [], me.is_user ? contactsPanel(me) : ""]);
   const teams = me.teams.flatMap((name, n) => [n ? ", " : me.teams.length > 1 ? "Your teams: " : "Your team: ", teamLink(name)]);
   document.title = `${counts.triggered ? `● ${counts.triggered} · ` : ""}Home`;
   return [
     heading("Home", { ...(teams.length ? { about: teams } : {}), news: `${counts.triggered} triggered, ${counts.acknowledged} acknowledged, ${healthSummary(sites)}` }),
     element("div", { class: "home-top" }, shifts ? onCallCard(shifts) : notAUserCard(me.name), totals(counts, sites)),
     incidents,
-    shifts ? element("div", { class: "two" }, element("div", {}, shiftsPanel(shifts), sitesPanel(sites)), contacts) : sitesPanel(sites),
+    shifts ? element("div", { class: "two" }, element("div", {}, shiftsPanel(shifts, absences), sitesPanel(sites)), contacts) : sitesPanel(sites),
   ];
 }

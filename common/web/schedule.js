@@ -6,7 +6,7 @@ import { callApi, element } from "./page.js";
 import { agenda } from "./schedule_agenda.js";
 import { openCalendar, openOverride, openShift } from "./schedule_dialogs.js";
 import { knownZone, myZone, periodOf, periodText, spanText, timelineQuery } from "./schedule_period.js";
-import { coverageText, namesText, onCallNext, onCallNow, overlaps, schedulePath, teamLinks, withInstants } from "./schedule_shifts.js";
+import { coverageText, inColorsOf, namesText, onCallNext, onCallNow, overlaps, schedulePath, teamLinks, withInstants } from "./schedule_shifts.js";
 import { timeline } from "./schedule_timeline.js";
 import { badge, banner, button, emptyState, heading, panel, person, table } from "./ui.js";
 
@@ -14,6 +14,7 @@ import { badge, banner, button, emptyState, heading, panel, person, table } from
  * @typedef {import("./schedule_shifts.js").Schedule} Schedule
  * @typedef {import("./schedule_shifts.js").Override} Override
  * @typedef {import("./schedule_period.js").Period} Period
+ * @typedef {Override & {parts: Override[]}} Entry A single override, or the overrides of a swap or an absence.
  */
 
 const OVERRIDES_LISTED_MAX = 100;
@@ -77,18 +78,24 @@ function status(o) {
  */
 function overridesPanel(s, all, zone) {
   if (!all.length) return panel("Overrides", [emptyState("calendar", "No overrides", "Select a shift to cover it or to swap it with another shift.")]);
-  /** @type {(o: Override) => HTMLElement | string} */
-  const cancel = o => o.until <= now() ? "" : button("Cancel", () => openOverride(s, o, zone, `cancel-${o.id}`),
-    { denied: s.denied.override, attributes: { id: `cancel-${o.id}`, class: "cancel", "aria-label": `Cancel the override by ${o.user}` } });
+  /** @type {Map<string, Entry>} */
+  const groups = new Map();
+  for (const o of all) groups.set(o.group || o.id, { ...o, parts: [...groups.get(o.group || o.id)?.parts ?? [], o] });
+  const entries = [...groups.values()].map(e => ({ ...e, from: Math.min(...e.parts.map(o => o.from)), until: Math.max(...e.parts.map(o => o.until)) }));
+  /** @type {(e: Entry) => HTMLElement | string} */
+  const cancel = e => e.until <= now() ? "" : button("Cancel", () => openOverride(s, e, zone, `cancel-${e.id}`),
+    { denied: s.denied.override, attributes: { id: `cancel-${e.id}`, class: "cancel", "aria-label": `Cancel the override by ${e.user}` } });
+  /** @type {(o: Override) => HTMLElement} */
+  const coverage = o => element("div", {}, person(o.user), element("span", { class: "soft" }, ` ${coverageText(o)}`));
   return panel("Overrides", [table("Overrides", [
-    { name: "User", kind: "primary", cell: o => [person(o.user), element("span", { class: "soft" }, ` ${coverageText(o)}`)] },
-    { name: "Time", kind: "wide bare", cell: o => spanText(o, zone) },
-    { name: "Comment", kind: "wide bare", cell: o => o.comment && element("bdi", {}, o.comment) },
-    { name: "Created by", kind: "wide", cell: o => o.by },
-    { name: "Status", kind: "bare", cell: status },
+    { name: "User", kind: "primary", cell: e => e.parts.map(coverage) },
+    { name: "Time", kind: "wide bare", cell: e => e.parts.map(o => element("div", {}, spanText(o, zone))) },
+    { name: "Comment", kind: "wide bare", cell: e => e.comment && element("bdi", {}, e.comment) },
+    { name: "Created by", kind: "wide", cell: e => e.by },
+    { name: "Status", kind: "bare", cell: e => status(e.parts.find(o => o.removed_users) ?? e.parts.find(o => o.until > now()) ?? e) },
     { name: element("span", { class: "unseen" }, "Actions"), kind: "number", cell: cancel },
-  ], all.slice(0, OVERRIDES_LISTED_MAX), o => ({ "data-key": o.id }))],
-  all.length > OVERRIDES_LISTED_MAX ? element("small", {}, `Showing the first ${OVERRIDES_LISTED_MAX} of ${all.length}`) : "");
+  ], entries.slice(0, OVERRIDES_LISTED_MAX), e => ({ "data-key": e.id }))],
+  entries.length > OVERRIDES_LISTED_MAX ? element("small", {}, `Showing the first ${OVERRIDES_LISTED_MAX} of ${entries.length}`) : "");
 }
 
 /**
@@ -104,7 +111,7 @@ export async function schedule(name, asked) {
   /** @type {(id: string, label: string, content: Node[]) => HTMLElement} */
   const tile = (id, label, content) => element("div", { id, class: "stat on-call" }, element("span", {}, label), element("div", {}, ...content));
   document.title = name;
-  return [
+  return inColorsOf(s, () => [
     heading(name, { parent: ["Schedules", "#/schedules"], news: `On call now: ${namesText(s)}`,
       about: [...teamLinks(s), ` · Time zone: ${s.time_zone || "UTC"}`],
       actions: [button("Calendar URL", () => openCalendar(name), { shape: "calendar", attributes: { id: "calendar", "aria-haspopup": "dialog" } }),
@@ -116,5 +123,5 @@ export async function schedule(name, asked) {
     element("section", { id: "shifts", class: `panel${asked.get("layout") === "timeline" ? "" : " as-agenda"}` },
       toolbar(s, period, asked), timeline(s, overrides, period, on), agenda(withInstants(s.shifts), period, on)),
     overridesPanel(s, overrides, zone),
-  ];
+  ]);
 }

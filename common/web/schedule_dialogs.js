@@ -1,16 +1,16 @@
 /* The dialogs of a schedule: override or swap a shift, cancel an override, and copy the calendar URL. */
 import { now } from "./clock.js";
 import { currentUser } from "./login.js";
-import { ApiError, callApi, element } from "./page.js";
+import { callApi, element } from "./page.js";
+import { cancelOverride, loadGroups, openGroup, previewWarnings, warningBanners } from "./schedule_groups.js";
 import { DAY_MS, isoText, spanText, timelineQuery, toInstant, toLocal } from "./schedule_period.js";
-import { coverageText, people, replacedText, schedulePath, shiftTimes, withInstants } from "./schedule_shifts.js";
-import { banner, button, dialog, facts, field, person, select, sentence } from "./ui.js";
+import { coverageText, inColorsOf, people, replacedText, schedulePath, shiftTimes, withInstants } from "./schedule_shifts.js";
+import { KEEP_OPEN, banner, button, dialog, facts, field, person, select, sentence } from "./ui.js";
 
 /**
  * @typedef {import("./schedule_period.js").Span} Span
  * @typedef {import("./schedule_shifts.js").Shift} Shift
  * @typedef {import("./schedule_shifts.js").Schedule} Schedule
- * @typedef {Span & {user: string, instead_of: string, comment: string}} NewOverride
  */
 
 const SWAP_DAYS = 90, SWAP_CHOICES_MAX = 200;
@@ -38,40 +38,6 @@ function returnFocus(box, opener) {
 }
 
 /**
- * @param {string} name
- * @param {NewOverride} o
- * @returns {Promise<{id: string, warning?: string}>}
- */
-function create(name, o) {
-  return callApi(`${schedulePath(name)}/overrides`, { ...o, from: new Date(o.from).toISOString(), until: new Date(o.until).toISOString() });
-}
-
-/** @param {string} id */
-function cancel(id) {
-  return callApi(`api/v1/overrides/${encodeURIComponent(id)}`, undefined, "DELETE");
-}
-
-/**
- * Exchanges two shifts by creating an override for each. The API's own swap does not fit, because it would also exchange
- * every shift that the two users have in between.
- * @param {string} name
- * @param {NewOverride} first
- * @param {NewOverride} second
- */
-async function swap(name, first, second) {
-  const created = await create(name, first);
-  try {
-    return [created, await create(name, second)];
-  } catch (e) {
-    // After any error other than a rejection, the second override may exist.
-    const rejected = e instanceof ApiError && e.status >= 400 && e.status < 500;
-    if (rejected && await cancel(created.id).catch(() => false)) throw new Error(`The shifts were not swapped. ${reason(e)}`, { cause: e });
-    throw new Error(`The swap may be incomplete. ${first.user} covers for ${first.instead_of}, but the second override was not confirmed. ${
-      reason(e)} Close this dialog and check the list of overrides.`, { cause: e });
-  }
-}
-
-/**
  * Creates a field for a time. An unchanged field returns the exact original instant, which matters in the hour that a
  * daylight saving change repeats.
  * @param {string} id
@@ -91,11 +57,11 @@ function timeInput(id, instant, zone) {
 function overrideFields(schedule, shift) {
   // By default, an override of a shift replaces one person, so that the people who share or interrupt that shift stay on call.
   const { users } = shift ?? schedule, replaced = shift && (users.find(name => name === currentUser()) ?? users[0]);
-  const known = new Set([...schedule.layers, schedule].flatMap(row => row.shifts).flatMap(s => s.users));
+  const known = [...new Set([...users, ...schedule.members, ...schedule.shifts.flatMap(s => s.users)])];
   const user = input("user", { list: "known-users", required: "", autocapitalize: "off", placeholder: "Username",
     value: users.includes(currentUser()) ? "" : currentUser() });
-  const instead = select("instead", [["", "Everyone on call"], ...users.map(name => /** @type {[string, string]} */ ([name, `Only ${name}`]))], replaced);
-  const box = element("fieldset", {}, element("div", { class: "fields" }, field("Who takes over", user), ...(users.length ? [field("Replaces", instead)] : [])),
+  const instead = select("instead", [["", "Everyone on call"], ...known.map(name => /** @type {[string, string]} */ ([name, `Only ${name}`]))], replaced);
+  const box = element("fieldset", {}, element("div", { class: "fields" }, field("Who takes over", user), field("Replaces", instead)),
     element("datalist", { id: "known-users" }, ...[...known].sort().map(value => element("option", { value }))));
   return { box, user, instead };
 }
@@ -109,7 +75,7 @@ function overrideFields(schedule, shift) {
 function swapFields(name, shift, zone) {
   const giver = select("giver", shift.users.map(user => [user, user]), currentUser()), other = select("other", [["", "Loading…"]]);
   const box = element("fieldset", { hidden: "", disabled: "" }, ...(shift.users.length > 1 ? [field("Who gives up this shift", giver)] : []),
-    field("Swap with", other, "Each person takes the other's shift. This creates two overrides."));
+    field("Swap with", other, "Each person takes the other's shift."));
   /** @type {Shift[]} */
   let upcoming = [];
   /** @type {(Span & {user: string})[]} */
@@ -167,7 +133,7 @@ function summary(shift, zone) {
  * @param {string} opener
  */
 export function openShift(schedule, shift, zone, opener) {
-  const about = shift ? [summary(shift, zone)] : [];
+  const about = shift ? [inColorsOf(schedule, () => summary(shift, zone))] : [];
   const obstacle = schedule.denied.override || (shift && shift.until <= now() && "This shift has ended, so it cannot be changed");
   if (obstacle) return returnFocus(dialog("Shift", [...about, banner("info", sentence(obstacle))]), opener);
   const start = Math.max(shift?.from ?? 0, now()), from = timeInput("from", start, zone), until = timeInput("until", shift?.until ?? start + DAY_MS, zone);
@@ -176,36 +142,54 @@ export function openShift(schedule, shift, zone, opener) {
   const modes = trade && element("div", { class: "modes", role: "radiogroup", "aria-label": "Type of change" },
     mode("Override", cover.box, trade.box), mode("Swap", trade.box, cover.box));
   modes?.addEventListener("change", () => trade?.load(), { once: true });
+  const warnings = element("div", { id: "warnings" });
+  let shown = ""; // The request and the warnings that the user has already seen.
   const save = async () => {
-    const own = { from: from.read(), until: until.read(), comment: comment.value.trim() }, other = trade && !trade.box.hidden && trade.chosen();
-    const results = other ? await swap(schedule.name, { ...own, user: other.user, instead_of: trade.giver.value },
-      { ...own, ...other, user: trade.giver.value, instead_of: other.user })
-      : [await create(schedule.name, { ...own, user: cover.user.value.trim(), instead_of: cover.instead.value })];
-    const warnings = results.flatMap(r => r.warning ? [banner("warning", sentence(r.warning))] : []);
-    if (warnings.length) box.addEventListener("close", () => dialog("Saved with a warning", warnings));
+    const own = { from: from.read(), until: until.read() }, other = trade && !trade.box.hidden && trade.chosen();
+    // The API's own swap does not fit, because it would also exchange every shift that the two users have in between.
+    const parts = other ? [{ ...own, user: other.user, instead_of: trade.giver.value }, { ...other, user: trade.giver.value, instead_of: other.user }]
+      : [{ ...own, user: cover.user.value.trim(), instead_of: cover.instead.value }];
+    const request = { overrides: parts.map(o => ({ ...o, schedule: schedule.name, comment: comment.value.trim(),
+      from: new Date(o.from).toISOString(), until: new Date(o.until).toISOString() })) };
+    const found = await previewWarnings(request), state = JSON.stringify([parts, found.length]);
+    if (!found.length || state === shown) return callApi("api/v1/overrides", request);
+    shown = state;
+    warnings.replaceChildren(...warningBanners(found));
+    box.querySelector("#dialog-submit")?.replaceChildren("Save anyway");
+    return KEEP_OPEN;
   };
   const box = dialog(shift ? "Change shift" : "Add override", [...about, ...(modes ? [modes] : []), cover.box, ...(trade ? [trade.box] : []),
     element("div", { class: "fields shift-times" }, field("From", from.e), field("Until", until.e)),
     element("small", {}, `Times are in ${zone}.${shift ? " Edit them to change only part of the shift." : ""}`),
-    field("Comment (optional)", comment)], { text: "Save", run: save });
+    field("Comment (optional)", comment), warnings], { text: "Save", run: save });
+  box.addEventListener("input", () => {
+    shown = "";
+    warnings.replaceChildren();
+    box.querySelector("#dialog-submit")?.replaceChildren("Save");
+  });
   box.classList.add("shift-dialog");
   returnFocus(box, opener);
 }
 
 /**
- * Shows an override and offers to cancel it.
+ * Shows an override, or the whole swap or absence that it belongs to, and offers to cancel it.
  * @param {Schedule} schedule
  * @param {import("./schedule_shifts.js").Override} o
  * @param {string} zone
  * @param {string} opener
  */
-export function openOverride(schedule, o, zone, opener) {
+export async function openOverride(schedule, o, zone, opener) {
+  if (o.group && o.until > now()) {
+    const shown = await loadGroups({ group: o.group }).then(([group]) => group ? inColorsOf(schedule, () => openGroup(group, zone))
+      : dialog("Override", [banner("info", "This override has been canceled.")]), e => dialog("Override", [banner("critical", reason(e))]));
+    return returnFocus(shown, opener);
+  }
   const obstacle = o.until <= now() ? "This override has ended" : schedule.denied.override;
   const box = dialog("Override", [
-    facts([["User", person(o.user), ` ${coverageText(o)}`], ["Time", spanText(o, zone)], ["Created by", o.by], ["Comment", o.comment || "None"]]),
+    facts([["User", inColorsOf(schedule, () => person(o.user)), ` ${coverageText(o)}`], ["Time", spanText(o, zone)], ["Created by", o.by], ["Comment", o.comment || "None"]]),
     ...(o.removed_users ? [banner("warning", `This override has no effect because the configuration does not define ${o.removed_users.join(" or ")}.`)] : []),
     ...(obstacle ? [banner("info", sentence(obstacle))] : []),
-  ], obstacle ? undefined : { text: "Cancel override", run: () => cancel(o.id) });
+  ], obstacle ? undefined : { text: "Cancel override", run: () => cancelOverride(o.id) });
   box.querySelector("#dialog-close")?.replaceChildren("Close");
   returnFocus(box, opener);
 }

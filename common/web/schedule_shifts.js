@@ -1,7 +1,7 @@
 /* The shifts and overrides that the schedules API returns, and how all schedule views describe them. */
 import { element } from "./page.js";
 import { spanText, timeText } from "./schedule_period.js";
-import { badge, person } from "./ui.js";
+import { badge, person, withDistinctHues } from "./ui.js";
 
 /**
  * @typedef {{users: string[], replaced?: string[], intended_gap?: boolean}} OnCall
@@ -9,16 +9,27 @@ import { badge, person } from "./ui.js";
  * @typedef {Omit<ApiShift, "from" | "until"> & import("./schedule_period.js").Span} Shift
  * @typedef {{shifts: ApiShift[], truncated: boolean}} Row
  * @typedef {{id: string, user: string, instead_of?: string, swap?: boolean, from: string, until: string, by: string, comment: string,
- *   cancelled: boolean, removed_users?: string[]}} ApiOverride
+ *   cancelled: boolean, group?: string, away?: boolean, removed_users?: string[]}} ApiOverride
  * @typedef {Omit<ApiOverride, "from" | "until"> & import("./schedule_period.js").Span} Override
  * @typedef {OnCall & Row & {name: string, time_zone: string, until?: string, next?: OnCall & {from: string}, teams: string[],
- *   teams_total: number}} Overview
+ *   teams_total: number, members: string[]}} Overview
  * @typedef {Overview & {layers: Row[], overrides: ApiOverride[], denied: {override?: string}}} Schedule
  */
 
 /** @param {string} name */
 export function schedulePath(name) {
   return `api/v1/schedules/${encodeURIComponent(name)}`;
+}
+
+/**
+ * Calls `render` while the people in the schedule have distinct colors. Members come first, so that they keep their
+ * colors in every period.
+ * @template T
+ * @param {Overview} s
+ * @param {() => T} render
+ */
+export function inColorsOf(s, render) {
+  return withDistinctHues([...s.members, ...s.shifts.flatMap(shift => shift.users), ...s.users, ...s.next?.users ?? []], render);
 }
 
 /**
@@ -54,7 +65,7 @@ export function replacedText(s) {
 
 /** @param {Override} o */
 export function coverageText(o) {
-  return o.instead_of ? `${o.swap ? "swaps with" : "covers for"} ${o.instead_of}` : "covers all shifts";
+  return o.instead_of ? `${o.swap ? "swaps with" : "covers for"} ${o.instead_of}${o.away ? ", who is away" : ""}` : "covers all shifts";
 }
 
 /**

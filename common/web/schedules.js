@@ -2,7 +2,7 @@
 import { now } from "./clock.js";
 import { callApi, element } from "./page.js";
 import { myZone, periodOf, timelineQuery } from "./schedule_period.js";
-import { onCallNext, onCallNow, teamLinks, withInstants } from "./schedule_shifts.js";
+import { inColorsOf, onCallNext, onCallNow, teamLinks, withInstants } from "./schedule_shifts.js";
 import { axis, miniTimeline } from "./schedule_timeline.js";
 import { emptyState, heading, searchBox, table } from "./ui.js";
 
@@ -45,10 +45,11 @@ function scheduleTable(all, week) {
   return element("div", { class: "schedule-list" }, table("Schedules", [
     { name: "Schedule", kind: "primary", cell: s => [element("a", { class: "name", href: `#/schedules/${encodeURIComponent(s.name)}` }, s.name),
       element("small", {}, ...teamLinks(s))] },
-    { name: "On call now", kind: "half", cell: s => stacked(onCallNow(s, week.zone)) },
-    { name: "Next", kind: "half", cell: s => stacked(onCallNext(s, week.zone)) },
+    { name: "On call now", kind: "half", cell: s => stacked(inColorsOf(s, () => onCallNow(s, week.zone))) },
+    { name: "Next", kind: "half", cell: s => stacked(inColorsOf(s, () => onCallNext(s, week.zone))) },
     { name: element("div", {}, element("span", { class: "unseen" }, "Next 7 days"), axis(week)), kind: "wide week",
-      cell: s => [axis(week), miniTimeline(withInstants(s.shifts), week), s.truncated ? element("small", {}, "Open the schedule to see all shifts.") : ""] },
+      cell: s => [axis(week), inColorsOf(s, () => miniTimeline(withInstants(s.shifts), week)),
+        s.truncated ? element("small", {}, "Open the schedule to see all shifts.") : ""] },
   ], all, s => ({ "data-key": s.name })));
 }
 

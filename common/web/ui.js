@@ -7,6 +7,8 @@ import { element } from "./page.js";
 /** @typedef {"critical" | "warning" | "info" | "fine" | "neutral"} Tone */
 
 const HUES = 8;
+/** @type {Map<string, number>} */
+let assignedHues = new Map();
 /** @type {Map<string, [string, Tone, IconName]>} */
 const STATES = new Map([
   ["triggered", ["Triggered", "critical", "warning"]],
@@ -82,12 +84,41 @@ export function severityBadge(severity) {
   return badge(severity, SEVERITY_TONES.get(severity) || "neutral");
 }
 
+/** @param {string} name */
+function usualHue(name) {
+  return Array.from(name.slice(0, 128)).reduce((hash, c) => (hash * 31 + (c.codePointAt(0) || 0)) % 65521, 7) % HUES;
+}
+
 /**
  * Returns the class that sets the CSS variable --person to the color of this name.
  * @param {string} name
  */
 export function hueOf(name) {
-  return `hue-${Array.from(name.slice(0, 128)).reduce((hash, c) => (hash * 31 + (c.codePointAt(0) || 0)) % 65521, 7) % HUES}`;
+  return `hue-${assignedHues.get(name) ?? usualHue(name)}`;
+}
+
+/**
+ * Calls `render` while each of the names has its own color. A name keeps its usual color unless an earlier name has taken
+ * it. If there are more names than colors, neighbors in the list still differ.
+ * @template T
+ * @param {string[]} names
+ * @param {() => T} render
+ */
+export function withDistinctHues(names, render) {
+  const outer = assignedHues, taken = new Set();
+  assignedHues = new Map();
+  for (const name of new Set(names)) {
+    let hue = usualHue(name);
+    while (taken.has(hue)) hue = (hue + 1) % HUES;
+    if (taken.size === HUES - 1) taken.clear();
+    taken.add(hue);
+    assignedHues.set(name, hue);
+  }
+  try {
+    return render();
+  } finally {
+    assignedHues = outer;
+  }
 }
 
 /**
@@ -231,6 +262,9 @@ export function select(id, options, selected) {
     ...options.map(([value, text]) => element("option", { value, ...(value === selected ? { selected: "" } : {}) }, text))));
 }
 
+/** The `run` function of a dialog returns this value if the user must confirm something first. */
+export const KEEP_OPEN = Symbol("keep open");
+
 /**
  * Opens a modal dialog. It is outside the view, so refreshes do not disturb it, and it closes when the URL changes.
  * @param {string} title
@@ -250,7 +284,8 @@ export function dialog(title, content, submit) {
     if (form.hasAttribute("aria-busy")) return;
     form.setAttribute("aria-busy", "true");
     try {
-      await submit?.run();
+      errors.replaceChildren();
+      if (await submit?.run() === KEEP_OPEN) return;
       close();
       refreshView();
     } catch (e) {

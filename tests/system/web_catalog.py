@@ -63,6 +63,8 @@ def global_views(world: World) -> Iterator[View]:
         return f"incidents/{world.incident(title)}"
 
     yield View("home", "home")
+    yield View("home-away-dialog", "home", ("#away", "#days-14"))
+    yield View("home-absence-dialog", "home", ("[id^=absence-]",))
     yield View("home-phone-dialog", "home", ("#phone-setup",))
     yield View("home-test-page", "home", ("#test-page",))
     yield View("shortcuts-dialog", "home", ("#keys",))
@@ -116,6 +118,7 @@ def global_views(world: World) -> Iterator[View]:
     yield View("sites", "sites")
     yield View("sites-retire-dialog", "sites", ("[id^=retire-]",))
     yield View("incident-unreachable", incident("TocsinSiteSilent"))
+    yield View("home-away-warning-dialog", "home", ("#away",), user="emma")
     yield View("viewer-home", "home", user=VIEWER, variant=True)
     yield View("viewer-incident", incident("DiskFull"), user=VIEWER)
     yield View("viewer-denied-dialog", incident("DiskFull"), ("main button[aria-disabled]",), user=VIEWER)

@@ -114,6 +114,8 @@ class World:
                                                        ("shop", "giulia", 48, "1d", "Swapped with Felix")):
             body = {"user": user, "from": moment(3600 * hours)[:14] + "00:00Z", "for": length, "comment": comment}
             self.ask(f"/api/v1/schedules/{schedule}/overrides", body, user)
+        absence = self.ask(f"/api/v1/substitutes?user={company.ADMIN}&from={moment(30 * 86400)[:10]}&until={moment(42 * 86400)[:10]}")
+        self.ask("/api/v1/overrides", absence, company.ADMIN)
         self.silence("fra1/e1", {"alertname": "HighLatency", "team": "shop"}, "Load test until noon")
         self.silence("", {"site": "ams1"}, "Installing new racks in row 4", begins=5 * 3600, hours=3)
         self.write_team_file("search", company.team_yml("search").replace('"standard"', '"standrad"'))

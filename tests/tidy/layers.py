@@ -28,7 +28,8 @@ COMPONENTS = {
                     "api/overview access web")),
     "edge/core": (SHARED, "config node spool uplink alerts cluster standby standby_api health senders sender_alerts api ."),
     "global/core": (SHARED, ("config/settings config delegation node sites replication oncall silences incident paging inhibition handover "
-                             "lifecycle standby health status federation webhooks preview report listing directory access api .")),
+                             "lifecycle standby health status federation webhooks preview report listing directory access schedules "
+                             "api .")),
     "common/io": (SHARED, "sys tls store history server client cluster recorder"),
     "common/daemon": (RUNTIME, "."),
     "global/io": (f"{RUNTIME} global/core", "."),

@@ -2,6 +2,7 @@
  * print calendar feed URLs and manage overrides. */
 #include "common/base/ascii_and_encodings.h"
 #include "common/base/json/json_fields.h"
+#include "common/cli/incidents/away.h"
 #include "common/cli/incidents/my_shifts.h"
 #include "common/cli/lib/am_client.h"
 #include "common/cli/lib/human_output.h"
@@ -174,22 +175,24 @@ static void warn_about_removed_users(struct json_object *overrides)
     }
 }
 
-/* Prepares an override for display. Marks a swap as "USER (swap)", and removes the
- * "cancelled" field if it is false. */
+/* Prepares an override for display. Marks a swap or an absence, gives the members of a group
+ * the same ID, and removes the "cancelled" field if it is false. */
 static void format_override(struct json_object *o)
 {
     struct str with = STR_EMPTY;
-    bool swap = false, cancelled = false;
+    bool swap = false, away = false, cancelled = false;
 
     mark_removed_user(o, "user");
     mark_removed_user(o, "instead_of");
-    if (JSON_GET(o, NULL, INTO("instead_of", &with), INTO("swap", &swap),
+    if (JSON_GET(o, NULL, INTO("instead_of", &with), INTO("swap", &swap), INTO("away", &away),
                  INTO("cancelled", &cancelled)) < 0)
         return;
-    if (swap) {
+    if (am_text_of(o, "group").n > 0)
+        objects_set_text(o, "id", am_text_of(o, "group"));
+    if (swap || away) {
         struct buf text CLEARED = BUF_EMPTY;
 
-        buf_add_fmt(&text, STR_FMT " (swap)", STR_ARG(with));
+        buf_add_fmt(&text, STR_FMT " (%s)", STR_ARG(with), swap ? "swap" : "away");
         json_object_object_add(o, "instead_of", json_object_new_string(text.p));
     }
     if (!cancelled)
@@ -393,7 +396,10 @@ static int call(const struct cli_args *a, const char *path, const char *body,
 
     if (rc < 0)
         return cli_fail("%s", err.text);
-    rc = cli_http_call(&http, o != NULL ? "POST" : "DELETE", path, body, &response, &err);
+    if (o != NULL)
+        rc = override_confirm(a, &http, body, &err);
+    if (rc == 0)
+        rc = cli_http_call(&http, o != NULL ? "POST" : "DELETE", path, body, &response, &err);
     if (rc == 0 && response.status != 200)
         rc = err_set(&err, -EIO, "%s", cli_response_error(&response));
     if (rc == 0 && http.json) {
@@ -462,6 +468,9 @@ static int run_cancel(const struct cli_args *a)
 
 /* ---- Command table ---- */
 
+#define WARNING_HELP \
+    "The command warns before saving if a person would fill two steps of a policy\n" \
+    "or be on call while away. In a terminal, it then asks for confirmation.\n\n"
 #define TIME_HELP \
     "TIME is a date and time (2026-12-24 09:00) or a time of day (09:00) in the\n" \
     "schedule's time zone, or a time with an offset (2026-12-24T09:00:00+01:00)."
@@ -493,9 +502,12 @@ static const struct cli_option calendar_options[] = {
         {.name = "for", \
          .value = "DURATION", \
          .help = "Duration, such as 8h; an alternative to --until"}, \
+        {.name = "comment", \
+         .letter = 'c', \
+         .value = "TEXT", \
+         .help = "Reason for the change, shown in the schedule and its calendar"}, \
     { \
-        .name = "comment", .letter = 'c', .value = "TEXT", \
-        .help = "Reason for the change, shown in the schedule and its calendar" \
+        .name = "yes", .letter = 'y', .help = "Save without asking for confirmation" \
     }
 
 static const struct cli_option override_options[] = {
@@ -503,6 +515,13 @@ static const struct cli_option override_options[] = {
     WHEN,
 };
 static const struct cli_option swap_options[] = {WHEN};
+static const struct cli_option away_options[] = {
+    {.name = "substitute",
+     .value = "[SHIFT=]USER",
+     .repeat = true,
+     .help = "Choose the substitute for a shift number, a schedule or all shifts"},
+    WHEN,
+};
 
 static const struct cli_command commands[] = {
     {
@@ -558,7 +577,8 @@ static const struct cli_command commands[] = {
         .summary = "Put a user on call temporarily",
         .text = "Puts USER on call in place of everyone who is scheduled. To replace only one\n"
                 "person, use --instead-of. Set the end of the override with --until or --for.\n"
-                "If overrides overlap, the newest one takes precedence.\n\n" TIME_HELP "\n\n"
+                "If overrides overlap, the newest one takes precedence.\n\n" WARNING_HELP TIME_HELP
+                "\n\n"
                 "Examples:\n"
                 "  tocsinctl schedule override storage bob --until 18:00\n"
                 "  tocsinctl schedule override storage bob --instead-of ann --for 3d",
@@ -573,7 +593,7 @@ static const struct cli_command commands[] = {
         .args_max = 3,
         .summary = "Swap two users' shifts temporarily",
         .text = "Each user takes the other's shifts during the period. Set the end of the\n"
-                "period with --until or --for.\n\n" TIME_HELP "\n\n"
+                "period with --until or --for.\n\n" WARNING_HELP TIME_HELP "\n\n"
                 "Example:\n"
                 "  tocsinctl schedule swap storage ann bob --from 2026-12-21 --for 14d",
         .sets = {CLI_SET(swap_options), CLI_SET(cli_http_options)},
@@ -581,13 +601,31 @@ static const struct cli_command commands[] = {
         .run = run_swap,
     },
     {
+        .name = "schedule away",
+        .args = "[USER]",
+        .args_max = 1,
+        .summary = "Hand over all of a user's shifts during an absence",
+        .text = "Lists the shifts of USER (default: you) in all schedules during the period,\n"
+                "suggests a substitute for each, shows any warnings and asks for confirmation.\n"
+                "To leave a shift without a substitute, use --substitute SHIFT= with no user.\n"
+                "Without options for a period, lists the absences that are already "
+                "booked.\n\n" CLI_HELP_TIMES "\n\n"
+                "Examples:\n"
+                "  tocsinctl schedule away --from 2027-01-18 --for 14d\n"
+                "  tocsinctl schedule away ann --for 3d --substitute storage=bob",
+        .sets = {CLI_SET(away_options), CLI_SET(cli_http_options)},
+        .settings = CLI_SETTINGS_OWN,
+        .run = away_run,
+    },
+    {
         .name = "schedule cancel",
         .args = "ID",
         .args_min = 1,
         .args_max = 1,
-        .summary = "Cancel an override or a swap",
+        .summary = "Cancel an override, a swap or an absence",
         .text = "Cancels an upcoming override or swap, or ends an active one early. To find\n"
-                "its ID, run \"tocsinctl schedule show SCHEDULE\".\n\n"
+                "its ID, run \"tocsinctl schedule show SCHEDULE\". The ID of an absence\n"
+                "cancels its remaining overrides in all schedules.\n\n"
                 "Example:\n"
                 "  tocsinctl schedule cancel 4f1c0a9be2d87731",
         .sets = {CLI_SET(cli_http_options)},

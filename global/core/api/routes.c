@@ -19,7 +19,6 @@
 #include "global/core/api/incidents_api.h"
 #include "global/core/api/manual_incidents_api.h"
 #include "global/core/api/metrics.h"
-#include "global/core/api/schedules_api.h"
 #include "global/core/api/silence_impact_api.h"
 #include "global/core/api/silences_api.h"
 #include "global/core/api/site_delete.h"
@@ -36,6 +35,8 @@
 #include "global/core/node/rejected_requests.h"
 #include "global/core/paging/ack_links.h"
 #include "global/core/preview/simulate_api.h"
+#include "global/core/schedules/overrides_api.h"
+#include "global/core/schedules/schedules_api.h"
 #include "global/core/status/requests.h"
 #include "global/core/webhooks/button_webhooks.h"
 #include "global/core/webhooks/pagerduty_acks.h"
@@ -131,8 +132,12 @@ static const struct route_row {
     ROUTE("GET", "/api/v1/schedules/{name}", VIEW, "schedule.show", POLLED, schedule_show),
     ROUTE("GET", "/api/v1/schedules/{name}/calendar", VIEW, "calendar.url", 0, calendar_schedule_url),
     ROUTE("POST", "/api/v1/schedules/{name}/overrides", OWN_TEAM, "override.create", 0, override_post),
+    ROUTE("GET", "/api/v1/overrides", VIEW, "schedule.list", 0, override_groups_list),
+    ROUTE("POST", "/api/v1/overrides", OWN_TEAM, "override.create", 0, override_group_post),
+    ROUTE("POST", "/api/v1/overrides/preview", OWN_TEAM, "override.preview", UNAUDITED, override_group_preview),
     ROUTE("DELETE", "/api/v1/overrides/{id}", OWN_TEAM, "override.cancel", 0, override_delete),
     ROUTE("GET", "/api/v1/shifts", VIEW, "schedule.list", 0, user_shifts_list),
+    ROUTE("GET", "/api/v1/substitutes", VIEW, "schedule.list", 0, substitutes_list),
     ROUTE("GET", "/api/v1/users/{name}/calendar", OWN_USER, "calendar.url", 0, calendar_user_url),
     ROUTE("POST", "/api/v1/test-page", VIEW, "page.test", 0, test_page_post),
     ROUTE("GET", "/api/v1/test-page", VIEW, "user.show", 0, test_page_get),

@@ -8,6 +8,7 @@
 #include "global/core/node/node.h"
 #include "global/core/oncall/overrides.h"
 #include "global/core/oncall/user_shifts.h"
+#include "global/core/schedules/substitutes.h"
 
 #define UPCOMING_MAX 20
 /* Limits the schedule lookups of one request, so that it does not delay pages. */
@@ -27,40 +28,6 @@ struct user_shifts {
 };
 
 /* ---- finding the shifts ---- */
-
-static bool is_in_layers(const struct schedule *s, const struct person *p)
-{
-    for (size_t i = 0; i < s->layers_n; i++) {
-        for (size_t k = 0; k < s->layers[i].people_n; k++) {
-            if (s->layers[i].people[k] == p)
-                return true;
-        }
-    }
-    return false;
-}
-
-/* Returns, for each schedule index, whether a layer or an override names the user. */
-static const bool *select_schedules(const struct global *g, const struct person *p, struct arena *a)
-{
-    const struct global_config *c = node_config(g);
-    bool *selected = ARENA_ARRAY(a, bool, c->schedules_n);
-    struct override_list overrides = overrides_all(g);
-
-    for (size_t i = 0; i < c->schedules_n; i++)
-        selected[i] = is_in_layers(&c->schedules[i], p);
-    for (size_t i = 0; i < overrides.n; i++) {
-        const struct override *o = &overrides.v[i];
-        const struct schedule *s;
-
-        if (o->cancelled || o->ended ||
-            !(str_eq_c(p->user.name, o->user) || str_eq_c(p->user.name, o->instead_of)))
-            continue;
-        s = global_config_find_schedule(c, str_from(o->schedule));
-        if (s != NULL)
-            selected[s - c->schedules] = true;
-    }
-    return selected;
-}
 
 static void add_schedule(const struct global *g, const struct schedule *s, const struct person *p,
                          size_t lookups, struct user_shifts *shifts)
@@ -112,7 +79,7 @@ static struct user_shifts find_shifts(const struct global *g, const struct perso
 {
     const struct global_config *c = node_config(g);
     struct user_shifts shifts = {.complete_wall_ms = node_now(g).wall_ms + SHIFT_LOOKAHEAD_MS};
-    const bool *selected = select_schedules(g, p, a);
+    const bool *selected = schedules_of_user(g, p, a);
     int64_t n = 0, lookups;
 
     for (size_t i = 0; i < c->schedules_n; i++)

@@ -28,6 +28,7 @@ struct overrides {
     size_t n, cap;
     int64_t next_wall_ms; /* When the next override ends or is due for removal. */
     uint64_t rejected;
+    bool groups_changed; /* A member of a group has been received since the last step. */
 };
 
 static struct overrides *state_of(const struct global *g)
@@ -48,7 +49,11 @@ static const struct json_field fields[] = {
     JSON_FIELD(struct override, "made_at_ms", made_wall_ms),
     JSON_FIELD(struct override, "n", n),
     JSON_FIELD(struct override, "node", node),
+    JSON_FIELD(struct override, "group", group, .optional = true),
+    JSON_FIELD(struct override, "away_from_ms", away_from_wall_ms, .optional = true),
+    JSON_FIELD(struct override, "away_until_ms", away_until_wall_ms, .optional = true),
     JSON_FIELD(struct override, "cancelled", cancelled, .optional = true),
+    JSON_FIELD(struct override, "group_cancelled", group_cancelled, .optional = true),
 };
 
 static struct override *find(const struct global *g, struct str id)
@@ -68,6 +73,12 @@ const struct override *override_find(const struct global *g, struct str id)
 struct override_list overrides_all(const struct global *g)
 {
     return (struct override_list){.v = state_of(g)->v, .n = state_of(g)->n};
+}
+
+bool override_is_live_member(const struct override *o, const struct override *other)
+{
+    return !o->cancelled && !o->ended &&
+           (o == other || (o->group[0] != '\0' && strcmp(o->group, other->group) == 0));
 }
 
 /* ---- replication ---- */
@@ -116,17 +127,24 @@ static struct override *insert(struct global *g, const struct override *o)
     return &t->v[at];
 }
 
-/* Returns whether another override can be added. Overrides that ended more than OVERRIDES_KEPT_MS
- * ago do not count, because overrides_step evicts them when the table is full. */
-static bool has_room(const struct global *g)
+/* Overrides that ended more than OVERRIDES_KEPT_MS ago do not count, because overrides_step evicts
+ * them when the table is full. */
+bool overrides_have_room(const struct global *g, size_t n)
 {
-    size_t n = 0;
-
-    if (state_of(g)->n < OVERRIDES_MAX)
+    if (state_of(g)->n + n <= OVERRIDES_MAX)
         return true;
     VEC_EACH (state_of(g), const struct override, o)
         n += o->ends_wall_ms + OVERRIDES_KEPT_MS > node_now(g).wall_ms;
-    return n < OVERRIDES_MAX;
+    return n <= OVERRIDES_MAX;
+}
+
+/* A node that does not know about groups republishes an override without these fields. */
+static void merge_group(struct override *o, const struct override *received)
+{
+    memcpy(o->group, received->group, sizeof(o->group));
+    o->away_from_wall_ms = received->away_from_wall_ms;
+    o->away_until_wall_ms = received->away_until_wall_ms;
+    o->group_cancelled |= received->group_cancelled;
 }
 
 static enum merge_result merge(struct global *g, const struct mirror_update *u, struct out *out)
@@ -142,13 +160,16 @@ static enum merge_result merge(struct global *g, const struct mirror_update *u, 
     if (received.ends_wall_ms + RETENTION_MS <= node_now(g).wall_ms)
         return MERGE_IGNORED;
     o = find(g, u->id);
-    if (o == NULL && !has_room(g)) {
+    if (o == NULL && !overrides_have_room(g, 1)) {
         state_of(g)->rejected++;
         return MERGE_IGNORED;
     }
     /* Clear the end time, so that the mirror is removed with the override instead of expiring like
      * a resolved incident. */
     mirror_note_end(u, 0);
+    state_of(g)->groups_changed |= received.group[0] != '\0';
+    if (o != NULL && received.group[0] != '\0')
+        merge_group(o, &received);
     if (o == NULL) {
         (void)insert(g, &received);
     } else if (received.cancelled && !o->cancelled) {
@@ -202,6 +223,22 @@ int64_t overrides_retention_ms(void)
     return RETENTION_MS;
 }
 
+/* The node that canceled a group may not have received all of its members yet. */
+static void cancel_remaining_members(struct global *g, struct out *out)
+{
+    const char *previous = "";
+
+    VEC_EACH (state_of(g), const struct override, canceled) {
+        if (!canceled->group_cancelled || strcmp(canceled->group, previous) == 0)
+            continue;
+        previous = canceled->group;
+        VEC_EACH (state_of(g), const struct override, o) {
+            if (override_is_live_member(o, canceled))
+                override_cancel(g, str_from(o->id), out);
+        }
+    }
+}
+
 int64_t overrides_step(struct global *g, struct out *out)
 {
     struct overrides *t = state_of(g);
@@ -220,6 +257,9 @@ int64_t overrides_step(struct global *g, struct out *out)
                 publish(g, o, out);
         }
     }
+    if (t->groups_changed)
+        cancel_remaining_members(g, out);
+    t->groups_changed = false;
     if (t->next_wall_ms <= now) {
         t->next_wall_ms = TIME_NEVER;
         VEC_EACH (t, const struct override, o)
@@ -291,24 +331,32 @@ const struct override *override_find_equivalent(const struct global *g, const st
     return NULL;
 }
 
-bool override_create(struct global *g, struct override *o, struct out *out)
+void override_add(struct global *g, struct override *o, const struct override *first,
+                  struct out *out)
 {
     uint64_t n = 0, hash;
 
     VEC_EACH (state_of(g), const struct override, v)
         n = v->n > n ? v->n : n;
-    if (!has_room(g))
-        return false;
     o->n = n + 1;
     memcpy(o->node, node_name(g), sizeof(o->node));
     o->made_wall_ms = node_now(g).wall_ms;
     hash = xxh64(o->node, strlen(o->node), hash_mix(o->n, (uint64_t)o->made_wall_ms));
     (void)snprintf(o->id, sizeof(o->id), "%016llx", (unsigned long long)hash);
+    if (first != NULL)
+        memcpy(o->group, first->id, sizeof(o->group));
     publish(g, insert(g, o), out);
     OUT_LOG(out, LOG_INFO, COMPONENT, "override created", KV("schedule", o->schedule),
             KV("user", o->user), KV("instead_of", o->instead_of),
             KV_TIME("from", o->starts_wall_ms), KV_TIME("until", o->ends_wall_ms), KV("by", o->by),
             KV("id", o->id));
+}
+
+bool override_create(struct global *g, struct override *o, struct out *out)
+{
+    if (!overrides_have_room(g, 1))
+        return false;
+    override_add(g, o, NULL, out);
     return true;
 }
 
@@ -317,6 +365,7 @@ void override_cancel(struct global *g, struct str id, struct out *out)
     struct override *o = find(g, id);
 
     o->cancelled = true;
+    o->group_cancelled = o->group[0] != '\0';
     node_events(g)->on_overrides_changed(g);
     publish(g, o, out);
     OUT_LOG(out, LOG_INFO, COMPONENT, "override canceled", KV("schedule", o->schedule),

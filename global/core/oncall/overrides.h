@@ -5,7 +5,10 @@
  * mirror named "override/ID", which is replicated and stored like an incident's mirror (mirrors.h).
  * The only possible change is cancellation, which is permanent, so nodes can receive updates in any
  * order. Overrides apply in the order of (n, node), and a node gives a new override the highest `n`
- * that it knows plus one. */
+ * that it knows plus one.
+ *
+ * A group is a set of overrides that are created and canceled together, such as an absence. Each
+ * member is an ordinary override, so a node that does not know about groups applies it too. */
 #pragma once
 
 #include "common/core/engine/engine.h"
@@ -19,6 +22,7 @@
  * call. */
 #define OVERRIDES_KEPT_MS (5 * MS_PER_DAY)
 #define OVERRIDE_ID_N 16
+#define OVERRIDE_GROUP_MAX 50
 
 struct global;
 struct global_config;
@@ -37,7 +41,12 @@ struct override {
     int64_t made_wall_ms;
     uint64_t n;
     char node[IDENTITY_NAME_MAX + 1];
+    char group[OVERRIDE_ID_N + 1]; /* The ID of the group's first override, or "". */
+    /* If the group is an absence, the whole period in which `instead_of` is away. Otherwise 0. */
+    int64_t away_from_wall_ms, away_until_wall_ms;
     bool cancelled;
+    /* False if a node that does not know about groups canceled only this override. */
+    bool group_cancelled;
     bool ended; /* True once overrides_step has processed the end of the override. */
 };
 
@@ -79,9 +88,17 @@ int64_t overrides_retention_ms(void);
 /* Returns an existing override that is equivalent to `o` and has not been canceled or superseded,
  * or NULL if there is none. This prevents a retried request from creating a duplicate. */
 const struct override *override_find_equivalent(const struct global *g, const struct override *o);
+/* Returns whether the table has room for `n` more overrides. */
+bool overrides_have_room(const struct global *g, size_t n);
 /* Assigns an ID and a sequence number to `o`, adds it and replicates it. Returns false if the table
  * is full. */
 bool override_create(struct global *g, struct override *o, struct out *out);
+/* Works like override_create, for a table that has room. `first` is the first override of the
+ * group, which may be `o`, or NULL if there is no group. */
+void override_add(struct global *g, struct override *o, const struct override *first,
+                  struct out *out);
+/* Returns whether `o` is `other` or is in its group, and has neither ended nor been canceled. */
+bool override_is_live_member(const struct override *o, const struct override *other);
 /* Returns the override with this ID, or NULL if there is none. */
 const struct override *override_find(const struct global *g, struct str id);
 /* Returns all overrides in the order in which they apply. The list is valid until the overrides

@@ -49,7 +49,8 @@ BODIES = {"/v1/incidents": {"title": "Manual", "team": "network", "idempotency_k
           "/resolve": {"force": True}, "/reassign": {"team": "office"}, "/responders": {"user": "bob"},
           "/silences": SILENCE, "/preview": SILENCE, "/simulate": {"labels": {"team": "storage"}},
           "/v2/alerts": [{"labels": {"alertname": "Probe"}}]}
-QUERIES = {"/logout": "?check", "GET /api/status.v3.StatusService/GetStatus": "?encoding=json&message=%7B%7D", "/shifts": "?user=alice"}
+QUERIES = {"/logout": "?check", "GET /api/status.v3.StatusService/GetStatus": "?encoding=json&message=%7B%7D", "/shifts": "?user=alice",
+           "/substitutes": "?user=alice"}
 # The object that a successful change uses up.
 USES_UP = {"}/resolve": "incident", "/reassign": "incident", "/silence/{id}": "silence", "/overrides/{id}": "override",
            "/session": "session"}
@@ -281,6 +282,8 @@ class ApiWorld(World):
     def body(self, path):
         if path.endswith("/acts"):
             return {"act": "note", "team": "storage", "only": [self.get("incident")[0]], "with": {"comment": "test"}}
+        if path.startswith("/api/v1/overrides"):
+            return {"overrides": [{"schedule": "storage", **self.override_request()}]}
         return self.override_request() if path.endswith("/overrides") else by_suffix(BODIES, path, {})
 
     def attempt(self, caller, method, path):

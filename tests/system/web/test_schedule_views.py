@@ -65,8 +65,9 @@ class View:
             self.screen.run("document.getElementById(arguments[0]).value = arguments[1]", name, value)
 
     def save(self, overrides):
+        """The overrides must appear as one row, because they are a single override or a swap."""
         self.screen.click("#dialog-submit")
-        wait_for("the overrides", 60, lambda: not self.all("dialog") and len(self.all("tbody tr")) == overrides)
+        wait_for("the overrides", 60, lambda: not self.all("dialog") and len(self.all("tbody tr")) == min(overrides, 1))
         assert len(self.overrides()) == overrides
 
     def api(self, path, method="GET", body=None):
@@ -85,8 +86,8 @@ class View:
 def view(world, screen):
     made = View(world, screen)
     yield made
-    for override in made.overrides():
-        made.api(f"overrides/{override['id']}", "DELETE")
+    while overrides := made.overrides():
+        made.api(f"overrides/{overrides[0]['id']}", "DELETE")
 
 
 @pytest.fixture(scope="module", autouse=True)
@@ -156,6 +157,9 @@ def test_a_swap_on_a_phone_exchanges_only_the_two_shifts(view):
     view.save(overrides=2)
     assert [user for _, user in view.shifts(5)] == ["bob", "bob", "carol", "alice", "alice"]
     assert view.screen.run("return [...document.querySelectorAll('main td, .agenda button')].every(e => e.scrollWidth <= innerWidth)")
+    view.screen.click("button.cancel")
+    view.screen.until("Cancel swap")
+    view.save(overrides=0)
 
 
 @pytest.mark.skipif(os.environ.get("TOCSIN_LONG") != "1", reason="runs with TOCSIN_LONG=1")
@@ -167,7 +171,7 @@ def test_a_failed_swap_changes_nothing(view):
     view.screen.click("#other option:last-child")
     view.api("schedules/daily/overrides", "POST", {"user": "dave", "from": f"{at(1)}:00Z", "for": "200d"})
     view.screen.click("#dialog-submit")
-    view.screen.until("The shifts were not swapped")
+    view.screen.until("would have no effect")
     assert [o["user"] for o in view.overrides()] == ["dave"]
 
 

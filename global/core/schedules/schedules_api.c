@@ -1,23 +1,20 @@
-#include "global/core/api/schedules_api.h"
+#include "global/core/schedules/schedules_api.h"
 
 #include "common/base/json/json_fields.h"
 #include "common/base/text/time_text.h"
 #include "common/core/api/http_params.h"
-#include "common/core/api/misnamed_fields.h"
 #include "global/core/access/schedule_owners.h"
 #include "global/core/config/config.h"
 #include "global/core/config/local_time.h"
 #include "global/core/config/people.h"
 #include "global/core/config/schedule.h"
 #include "global/core/node/node.h"
-#include "global/core/node/pending_writes.h"
-#include "global/core/oncall/override_notices.h"
 #include "global/core/oncall/overrides.h"
 #include "global/core/oncall/timeline.h"
 #include "global/core/paging/contact_validation.h"
+#include "global/core/schedules/substitutes.h"
 
 #include <errno.h>
-#include <stdio.h>
 
 #define SHIFTS_MAX 1000                    /* Maximum number of shifts in one response. */
 #define RANGE_DEFAULT_MS (14 * MS_PER_DAY) /* Default time range if the request has no "until". */
@@ -107,9 +104,8 @@ static struct people_set put_on_call(const struct view *v, int64_t wall_ms)
     return shift.people;
 }
 
-/* Returns the warnings about contact methods of these people that cannot work, or "". */
-static struct str contact_warnings(const struct global *g, const struct people_set *people,
-                                   struct arena *a)
+struct str contact_warnings(const struct global *g, const struct people_set *people,
+                            struct arena *a)
 {
     struct buf text = BUF_EMPTY;
 
@@ -159,11 +155,8 @@ static bool parse_time_of_day(const struct global *g, struct str zone, struct st
     return true;
 }
 
-/* Parses a time into *ret, or leaves *ret unchanged if the text is empty. A time without a UTC
- * offset is interpreted in the schedule's time zone, or in UTC if `s` is NULL. A time without a
- * date means its next occurrence after `after_ms`. */
-static int read_time(const struct global *g, const struct schedule *s, const char *name,
-                     struct str text, int64_t after_ms, int64_t *ret, struct err *err)
+int schedule_time_parse(const struct global *g, const struct schedule *s, const char *name,
+                        struct str text, int64_t after_ms, int64_t *ret, struct err *err)
 {
     struct str zone = s != NULL ? s->time_zone : STR_EMPTY;
     int64_t ms = 0;
@@ -194,7 +187,8 @@ static bool read_query_time(const struct global *g, const struct engine_request 
     struct http_params q = http_query_parse(r->query, out_arena(out));
     struct err err;
 
-    if (read_time(g, s, name, http_param_get(&q, name), node_now(g).wall_ms, ret, &err) == 0)
+    if (schedule_time_parse(g, s, name, http_param_get(&q, name), node_now(g).wall_ms, ret, &err) ==
+        0)
         return true;
     out_reply_error(out, r->id, 400, "%s", err.text);
     return false;
@@ -323,14 +317,8 @@ void on_call_list(struct global *g, const struct engine_request *r, struct out *
 
 /* ---- Timelines ---- */
 
-struct period {
-    int64_t from, until;
-    bool bounded; /* The request has an "until". */
-};
-
-/* Reads "from" and "until". Responds with 400 and returns false if they are invalid. */
-static bool read_period(const struct global *g, const struct engine_request *r,
-                        const struct schedule *s, struct period *ret, struct out *out)
+bool schedule_period_read(const struct global *g, const struct engine_request *r,
+                          const struct schedule *s, struct period *ret, struct out *out)
 {
     *ret = (struct period){.from = node_now(g).wall_ms};
     if (!read_query_time(g, r, s, "from", &ret->from, out) ||
@@ -400,14 +388,19 @@ static void put_teams(const struct view *v)
     json_put_i64(v->w, "teams_total", n);
 }
 
-/* Writes the teams, the next person on call and the final shifts. */
+/* Writes the teams, the members, the next person on call and the final shifts. */
 static void put_overview(const struct view *v, struct period p, int64_t budget)
 {
     int64_t now = node_now(v->g).wall_ms;
     int64_t handoff = timeline_next_handoff(
         query_of(v, (struct period){.from = now, .until = now + LOOKAHEAD_MS}, budget));
+    struct candidates members = schedule_members(v->s);
 
     put_teams(v);
+    json_key_array(v->w, "members");
+    for (size_t i = 0; i < members.n; i++)
+        json_add_str(v->w, members.v[i]->user.name);
+    json_close_array(v->w);
     if (handoff != TIME_NEVER) {
         json_key_object(v->w, "next");
         put_time(v, "from", handoff);
@@ -441,7 +434,7 @@ void schedules_list(struct global *g, const struct engine_request *r, struct out
     struct period p;
     struct buf b;
 
-    if (timeline && !read_period(g, r, NULL, &p, out))
+    if (timeline && !schedule_period_read(g, r, NULL, &p, out))
         return;
     if (offset_text.n > 0 && (!str_to_i64(offset_text, &offset) || offset < 0)) {
         out_reply_error(out, r->id, 400, "\"offset\" must be a non-negative integer");
@@ -468,18 +461,11 @@ void schedules_list(struct global *g, const struct engine_request *r, struct out
 
 /* ---- Showing one schedule ---- */
 
-/* Returns the path segment that follows the prefix `before`. */
-static struct str path_segment(const struct engine_request *r, const char *before)
+const struct schedule *schedule_of_request(const struct global *g, const struct engine_request *r,
+                                           struct out *out)
 {
-    struct str rest = str_sub(r->path, strlen(before), r->path.n);
-
-    return str_sub(rest, 0, str_find_char(rest, '/'));
-}
-
-static const struct schedule *find_schedule(const struct global *g, const struct engine_request *r,
-                                            struct out *out)
-{
-    struct str name = path_segment(r, "/api/v1/schedules/");
+    struct str rest = str_sub(r->path, strlen("/api/v1/schedules/"), r->path.n);
+    struct str name = str_sub(rest, 0, str_find_char(rest, '/'));
     const struct schedule *s = global_config_find_schedule(node_config(g), name);
 
     if (s == NULL)
@@ -543,6 +529,8 @@ static void put_overrides(const struct view *v, int64_t from, int64_t until)
         put_time(v, "from", o->starts_wall_ms);
         put_time(v, "until", o->ends_wall_ms);
         JSON_PUT(v->w, KV("by", o->by), KV("comment", o->comment), KV("cancelled", o->cancelled));
+        if (o->group[0] != '\0')
+            JSON_PUT(v->w, KV("group", o->group), kv_bool("away", o->away_until_wall_ms != 0));
         put_removed_users(v, o);
         json_close_object(v->w);
     }
@@ -567,13 +555,13 @@ static void put_details(const struct view *v, const struct engine_request *r, st
 void schedule_show(struct global *g, const struct engine_request *r, struct out *out)
 {
     struct http_params q = http_query_parse(r->query, out_arena(out));
-    const struct schedule *s = find_schedule(g, r, out);
+    const struct schedule *s = schedule_of_request(g, r, out);
     struct json_writer w;
     struct period p;
     struct view v;
     struct buf b;
 
-    if (s == NULL || !read_period(g, r, s, &p, out))
+    if (s == NULL || !schedule_period_read(g, r, s, &p, out))
         return;
     json_begin(&w, &b);
     v = view(g, s, &w, out_arena(out));
@@ -587,259 +575,4 @@ void schedule_show(struct global *g, const struct engine_request *r, struct out 
         put_overrides(&v, p.from, p.bounded ? p.until : TIME_NEVER);
     }
     reply(&w, &b, r, out);
-}
-
-/* ---- Creating and canceling overrides ---- */
-
-static bool check_permission(const struct global *g, const struct engine_request *r,
-                             const struct schedule *s, struct out *out)
-{
-    struct str error = override_denial(g, r, s, out_arena(out));
-
-    if (error.n > 0)
-        out_reply_error(out, r->id, 403, STR_FMT, STR_ARG(error));
-    return error.n == 0;
-}
-
-struct override_params { /* The fields of the request body. Strings are borrowed from the parsed
-                            JSON. */
-    struct str user, instead_of, from, until, duration, comment;
-    bool swap;
-};
-
-static const struct json_field override_param_fields[] = {
-    JSON_FIELD(struct override_params, "user", user),
-    JSON_FIELD(struct override_params, "instead_of", instead_of),
-    JSON_FIELD(struct override_params, "swap", swap),
-    JSON_FIELD(struct override_params, "from", from),
-    JSON_FIELD(struct override_params, "until", until),
-    JSON_FIELD(struct override_params, "for", duration),
-    JSON_FIELD(struct override_params, "comment", comment),
-};
-
-static const struct restricting_field restricting[] = {
-    {"from", json_type_string,
-     "start starts start_at starts_at start_time start_date begin begins since at date from_time "
-     "from_date"},
-    {"instead_of", json_type_string, "instead replace replaces replacing for_user original_user"},
-};
-
-static void copy_str(char *to, size_t size, struct str from)
-{
-    (void)snprintf(to, size, STR_FMT, STR_ARG(from));
-}
-
-/* Returns whether the override would change who is on call at any time in its range. An override
- * without `instead_of` always counts as a change. */
-static bool has_effect(const struct global *g, const struct schedule *s, const struct override *o,
-                       struct arena *a)
-{
-    struct schedule_overrides before = overrides_of(g, s, a);
-    struct schedule_override *v = ARENA_ARRAY(a, struct schedule_override, before.n + 1);
-    int64_t at = o->starts_wall_ms;
-
-    if (before.n > 0)
-        memcpy(v, before.v, before.n * sizeof(*v));
-    v[before.n] = (struct schedule_override){
-        .person = global_config_find_user(node_config(g), str_from(o->user)),
-        .instead_of = global_config_find_user(node_config(g), str_from(o->instead_of)),
-        .swap = o->swap,
-        .starts_wall_ms = o->starts_wall_ms,
-        .ends_wall_ms = o->ends_wall_ms};
-    while (at < o->ends_wall_ms && o->instead_of[0] != '\0') {
-        struct interval_zones zones = zones_of_templates(&node_context(g)->zones);
-        struct shift old_shift = schedule_at(s, before, at, zones);
-        struct shift new_shift =
-            schedule_at(s, (struct schedule_overrides){v, before.n + 1}, at, zones);
-
-        if (!people_set_equal(&old_shift.people, &new_shift.people))
-            return true;
-        at = min_i64(old_shift.until_wall_ms, new_shift.until_wall_ms);
-    }
-    return o->instead_of[0] == '\0';
-}
-
-/* Sets an error that explains why the override would have no effect. */
-static int set_no_effect_error(const struct override *o, struct err *err)
-{
-    if (o->swap)
-        return err_set(err, -EINVAL,
-                       "the override would have no effect because %s and %s have already swapped "
-                       "shifts, or neither is on call without the other during that period",
-                       o->instead_of, o->user);
-    return err_set(err, -EINVAL,
-                   "the override would have no effect because %s is not on call during that period",
-                   o->instead_of);
-}
-
-static int check_users(const struct global *g, const struct override_params *w, struct err *err)
-{
-    const struct str *names[] = {&w->user, &w->instead_of};
-
-    if (w->user.n == 0)
-        return err_set(err, -EINVAL,
-                       "\"user\" is required; set it to the user who will be on call");
-    for (size_t i = 0; i < ARRAY_SIZE(names); i++) {
-        if (names[i]->n > 0 && global_config_find_user(node_config(g), *names[i]) == NULL)
-            return err_set(err, -EINVAL, "user \"" STR_FMT "\" is not defined in global.yml",
-                           STR_ARG(str_sub(*names[i], 0, 100)));
-    }
-    if (str_eq(w->user, w->instead_of))
-        return err_set(err, -EINVAL, "\"user\" and \"instead_of\" must be different users");
-    if (w->swap && w->instead_of.n == 0)
-        return err_set(err, -EINVAL,
-                       "a swap requires \"instead_of\"; set it to the user to swap shifts with");
-    return 0;
-}
-
-static int read_times(const struct global *g, const struct schedule *s,
-                      const struct override_params *w, struct override *o, struct err *err)
-{
-    int64_t now = node_now(g).wall_ms, duration_ms = 0;
-
-    o->starts_wall_ms = now;
-    if (read_time(g, s, "from", w->from, now, &o->starts_wall_ms, err) < 0 ||
-        read_time(g, s, "until", w->until, o->starts_wall_ms, &o->ends_wall_ms, err) < 0 ||
-        (w->duration.n > 0 && duration_parse(w->duration, &duration_ms, err) < 0))
-        return err->code;
-    if ((w->until.n > 0) == (w->duration.n > 0))
-        return err_set(err, -EINVAL,
-                       "specify the end of the override with exactly one of \"until\" or \"for\"");
-    if (w->duration.n > 0)
-        o->ends_wall_ms = o->starts_wall_ms + min_i64(duration_ms, 2 * OVERRIDE_MS_MAX);
-    if (o->ends_wall_ms <= o->starts_wall_ms)
-        return err_set(err, -EINVAL, "the override must end after it starts");
-    if (o->ends_wall_ms <= now)
-        return err_set(err, -EINVAL, "the override must end in the future");
-    o->starts_wall_ms = max_i64(o->starts_wall_ms, now);
-    if (o->ends_wall_ms - now > OVERRIDE_MS_MAX)
-        return err_set(err, -EINVAL,
-                       "the override must end within a year; for a longer change, edit the "
-                       "schedule in global.yml");
-    return 0;
-}
-
-static int read_override(const struct global *g, const struct engine_request *r,
-                         const struct schedule *s, struct override *o, struct arena *a,
-                         struct err *err)
-{
-    struct json_object *json = NULL;
-    struct override_params w = {.swap = false};
-    int rc = json_parse_object(r->body, &json, err);
-
-    if (rc == 0)
-        rc = JSON_GET_FIELDS(json, override_param_fields, &w, err);
-    if (rc == 0)
-        rc = misnamed_check(json, restricting, ARRAY_SIZE(restricting), err);
-    if (rc == 0)
-        rc = check_users(g, &w, err);
-    if (rc == 0)
-        rc = read_times(g, s, &w, o, err);
-    if (rc == 0 && w.comment.n >= sizeof(o->comment))
-        rc = err_set(err, -EINVAL, "the comment is too long (maximum %zu bytes)",
-                     sizeof(o->comment) - 1);
-    if (rc == 0) {
-        copy_str(o->schedule, sizeof(o->schedule), s->name);
-        copy_str(o->user, sizeof(o->user), w.user);
-        copy_str(o->instead_of, sizeof(o->instead_of), w.instead_of);
-        copy_str(o->comment, sizeof(o->comment), w.comment);
-        copy_str(o->by, sizeof(o->by), r->who.user);
-        o->swap = w.swap;
-        if (override_find_equivalent(g, o) != NULL)
-            *o = *override_find_equivalent(g, o);
-        else if (!has_effect(g, s, o, a))
-            rc = set_no_effect_error(o, err);
-    }
-    json_object_put(json);
-    return rc;
-}
-
-/* Returns a warning if a contact method of the substitute cannot work, or an empty string. In a
- * swap, both people are substitutes. */
-static struct str substitute_warning(const struct global *g, const struct override *o,
-                                     struct arena *a)
-{
-    const char *names[] = {o->user, o->swap ? o->instead_of : ""};
-    struct people_set people = {.n = 0};
-
-    for (size_t i = 0; i < ARRAY_SIZE(names); i++) {
-        const struct person *p = global_config_find_user(node_config(g), str_from(names[i]));
-
-        if (p != NULL)
-            people_set_add(&people, p);
-    }
-    return contact_warnings(g, &people, a);
-}
-
-static void reply_stored(struct global *g, const struct engine_request *r, const struct schedule *s,
-                         const struct override *o, struct out *out)
-{
-    struct json_writer w;
-    struct buf b;
-
-    json_begin(&w, &b);
-    JSON_PUT(&w, KV("v", 1), KV("id", o->id), KV("schedule", o->schedule), KV("user", o->user));
-    if (s != NULL) {
-        struct view v = view(g, s, &w, out_arena(out));
-
-        put_time(&v, "from", o->starts_wall_ms);
-        put_time(&v, "until", o->ends_wall_ms);
-    }
-    if (!o->cancelled)
-        put_warning(&w, substitute_warning(g, o, out_arena(out)));
-    global_reply_stored(g, out,
-                        &(struct engine_reply){.request_id = r->id,
-                                               .status = 200,
-                                               .content_type = "application/json",
-                                               .body = arena_str(out_arena(out), json_end(&w))});
-    buf_clear(&b);
-}
-
-void override_post(struct global *g, const struct engine_request *r, struct out *out)
-{
-    const struct schedule *s = find_schedule(g, r, out);
-    struct schedule_overrides before;
-    struct override o = {.n = 0};
-    struct err err;
-    bool exists;
-
-    if (s == NULL || !check_permission(g, r, s, out))
-        return;
-    if (read_override(g, r, s, &o, out_arena(out), &err) < 0) {
-        out_reply_error(out, r->id, 400, "%s", err.text);
-        return;
-    }
-    if (!pending_write_may_begin(g, r, out))
-        return;
-    before = overrides_of(g, s, out_arena(out));
-    exists = o.n > 0;
-    if (!exists && !override_create(g, &o, out)) {
-        out_reply_error(out, r->id, 409, "too many schedule overrides (maximum %d)", OVERRIDES_MAX);
-        return;
-    }
-    if (!exists)
-        shift_notices_send(g, &o, before, r->who.user, false, out);
-    reply_stored(g, r, s, &o, out);
-}
-
-void override_delete(struct global *g, const struct engine_request *r, struct out *out)
-{
-    struct str id = path_segment(r, "/api/v1/overrides/");
-    const struct override *o = override_find(g, id);
-    struct schedule_overrides before = {0};
-    const struct schedule *s;
-
-    if (o == NULL || o->cancelled || o->ended) {
-        out_reply_error(out, r->id, 404, "no active or upcoming override has the ID " STR_FMT,
-                        STR_ARG(str_sub(id, 0, 100)));
-        return;
-    }
-    s = global_config_find_schedule(node_config(g), str_from(o->schedule));
-    if ((s != NULL && !check_permission(g, r, s, out)) || !pending_write_may_begin(g, r, out))
-        return;
-    if (s != NULL)
-        before = overrides_of(g, s, out_arena(out));
-    override_cancel(g, id, out);
-    shift_notices_send(g, o, before, r->who.user, true, out);
-    reply_stored(g, r, s, o, out);
 }

@@ -1,0 +1,466 @@
+#include "global/core/schedules/substitutes.h"
+
+#include "common/base/vec.h"
+#include "global/core/access/schedule_owners.h"
+#include "global/core/config/config.h"
+#include "global/core/config/local_time.h"
+#include "global/core/node/node.h"
+#include "global/core/oncall/user_shifts.h"
+
+#include <stdio.h>
+
+/* Limits the schedule lookups of one request, so that it does not delay pages. */
+#define LOOKUPS_MAX 20000
+#define WARNINGS_MAX 20
+
+/* A user or a schedule that a step of a team's policy pages. */
+struct step_target {
+    const struct team *team;
+    size_t step;
+    const struct person *person;
+    const struct schedule *schedule;
+};
+
+struct step_targets {
+    struct step_target *v;
+    size_t n, cap;
+};
+
+struct draft_schedule {
+    struct schedule_view before, after;
+    struct schedule_override *overrides; /* The storage of after.overrides. */
+    /* The targets of the other steps in the policies that page this schedule. */
+    struct step_targets other_steps;
+};
+
+struct draft {
+    const struct global *g;
+    struct arena *arena;
+    struct draft_schedule **schedules; /* By schedule index. NULL until it is first needed. */
+    const struct override *added[OVERRIDE_GROUP_MAX];
+    const struct override **absences; /* The stored overrides of current and future absences. */
+    size_t added_n, absences_n, lookups;
+    struct str warnings[WARNINGS_MAX];
+    size_t warnings_n;
+    bool incomplete; /* A warning has been dropped. */
+};
+
+/* ---- The people in schedules ---- */
+
+static bool is_in_layers(const struct schedule *s, const struct person *p)
+{
+    for (size_t i = 0; i < s->layers_n; i++) {
+        for (size_t k = 0; k < s->layers[i].people_n; k++) {
+            if (s->layers[i].people[k] == p)
+                return true;
+        }
+    }
+    return false;
+}
+
+const bool *schedules_of_user(const struct global *g, const struct person *p, struct arena *a)
+{
+    const struct global_config *c = node_config(g);
+    bool *selected = ARENA_ARRAY(a, bool, c->schedules_n);
+    struct override_list overrides = overrides_all(g);
+
+    for (size_t i = 0; i < c->schedules_n; i++)
+        selected[i] = is_in_layers(&c->schedules[i], p);
+    for (size_t i = 0; i < overrides.n; i++) {
+        const struct override *o = &overrides.v[i];
+        const struct schedule *s;
+
+        if (o->cancelled || o->ended ||
+            !(str_eq_c(p->user.name, o->user) || str_eq_c(p->user.name, o->instead_of)))
+            continue;
+        s = global_config_find_schedule(c, str_from(o->schedule));
+        if (s != NULL)
+            selected[s - c->schedules] = true;
+    }
+    return selected;
+}
+
+static void add_candidate(struct candidates *c, const struct person *p)
+{
+    if (p == NULL || p->is_missing || c->n == CANDIDATES_MAX)
+        return;
+    for (size_t i = 0; i < c->n; i++) {
+        if (c->v[i] == p)
+            return;
+    }
+    c->v[c->n++] = p;
+}
+
+struct candidates schedule_members(const struct schedule *s)
+{
+    struct candidates ret = {.n = 0};
+
+    for (const struct schedule_layer *l = s->layers; l < s->layers + s->layers_n; l++) {
+        for (size_t i = 0; i < l->people_n; i++)
+            add_candidate(&ret, l->people[i]);
+    }
+    return ret;
+}
+
+/* ---- Escalation steps ---- */
+
+/* Appends the users and schedules of `s`, which is a step in the policy of `owner`. */
+static void add_targets(struct step_targets *ret, struct step_target at, const struct team *owner,
+                        const struct policy_step *s)
+{
+    while (s != NULL) {
+        bool pages_parent = false;
+
+        for (const struct policy_target *t = s->targets; t < s->targets + s->targets_n; t++) {
+            const struct team_role *role =
+                t->kind == TARGET_ROLE ? team_role(owner, t->role) : NULL;
+
+            at.person = role != NULL ? role->person : t->person;
+            at.schedule = role != NULL ? role->schedule : t->schedule;
+            if (at.person != NULL || at.schedule != NULL)
+                *VEC_PUSH(ret) = at;
+            pages_parent |= t->kind == TARGET_PARENT;
+        }
+        owner = owner->parent;
+        s = pages_parent && owner != NULL ? policy_first_recipients(owner->policy) : NULL;
+    }
+}
+
+static void list_targets(struct step_targets *ret, const struct team *t)
+{
+    ret->n = 0;
+    for (size_t i = 0; i < t->policy->steps_n; i++)
+        add_targets(ret, (struct step_target){.team = t, .step = i}, t, &t->policy->steps[i]);
+}
+
+static struct step_targets find_other_steps(const struct draft *d, const struct schedule *s)
+{
+    const struct global_config *c = node_config(d->g);
+    struct step_targets all = {0}, others = {0}, ret;
+
+    for (const struct team *t = c->teams; t < c->teams + c->teams_n; t++) {
+        size_t first = SIZE_MAX, last = 0;
+
+        list_targets(&all, t);
+        VEC_EACH (&all, const struct step_target, own) {
+            first = own->schedule == s && first == SIZE_MAX ? own->step : first;
+            last = own->schedule == s ? own->step : last;
+        }
+        VEC_EACH (&all, const struct step_target, other) {
+            if (first != SIZE_MAX && other->schedule != s &&
+                (other->step != first || other->step != last))
+                *VEC_PUSH(&others) = *other;
+        }
+    }
+    ret = (struct step_targets){ARENA_ARRAY(d->arena, struct step_target, others.n), others.n, 0};
+    if (others.n > 0)
+        memcpy(ret.v, others.v, others.n * sizeof(*ret.v));
+    VEC_CLEAR(&all);
+    VEC_CLEAR(&others);
+    return ret;
+}
+
+/* ---- Drafts ---- */
+
+struct draft *draft_new(const struct global *g, struct arena *a)
+{
+    struct draft *d = ARENA_NEW(a, struct draft);
+    struct override_list all = overrides_all(g);
+
+    *d = (struct draft){.g = g, .arena = a, .lookups = LOOKUPS_MAX};
+    d->schedules = ARENA_ARRAY(a, struct draft_schedule *, node_config(g)->schedules_n);
+    d->absences = ARENA_ARRAY(a, const struct override *, all.n);
+    VEC_EACH (&all, const struct override, o) {
+        if (!o->cancelled && o->away_until_wall_ms > node_now(g).wall_ms)
+            d->absences[d->absences_n++] = o;
+    }
+    return d;
+}
+
+static struct draft_schedule *load(struct draft *d, const struct schedule *s)
+{
+    struct draft_schedule **slot = &d->schedules[s - node_config(d->g)->schedules];
+
+    if (*slot == NULL) {
+        struct arena *scratch CLEARED_ARENA = arena_new(0);
+        struct schedule_overrides stored = overrides_of(d->g, s, scratch);
+        struct schedule_override *v =
+            ARENA_ARRAY(d->arena, struct schedule_override, stored.n + OVERRIDE_GROUP_MAX);
+        struct schedule_view view = {
+            s, {v, stored.n}, zones_of_templates(&node_context(d->g)->zones)};
+
+        if (stored.n > 0)
+            memcpy(v, stored.v, stored.n * sizeof(*v));
+        *slot = ARENA_NEW(d->arena, struct draft_schedule);
+        **slot = (struct draft_schedule){.before = view, .after = view, .overrides = v};
+    }
+    return *slot;
+}
+
+static struct draft_schedule *schedule_of(struct draft *d, const struct override *o)
+{
+    return load(d, global_config_find_schedule(node_config(d->g), str_from(o->schedule)));
+}
+
+static const struct person *user_named(const struct draft *d, const char *name)
+{
+    return global_config_find_user(node_config(d->g), str_from(name));
+}
+
+void draft_add(struct draft *d, const struct override *o)
+{
+    struct draft_schedule *s = schedule_of(d, o);
+
+    if (s->other_steps.v == NULL)
+        s->other_steps = find_other_steps(d, s->before.schedule);
+    s->overrides[s->after.overrides.n++] =
+        (struct schedule_override){user_named(d, o->user), user_named(d, o->instead_of), o->swap,
+                                   o->starts_wall_ms, o->ends_wall_ms};
+    d->added[d->added_n++] = o;
+}
+
+static void remove_last(struct draft *d)
+{
+    schedule_of(d, d->added[--d->added_n])->after.overrides.n--;
+}
+
+/* Returns who is on call, and lowers *until_wall_ms to the time at which that may change. */
+static struct people_set look_up(struct draft *d, const struct schedule_view *v, int64_t wall_ms,
+                                 int64_t *until_wall_ms)
+{
+    struct shift shift = schedule_view_at(v, wall_ms);
+
+    d->lookups -= d->lookups > 0;
+    *until_wall_ms = min_i64(*until_wall_ms, shift.until_wall_ms);
+    return shift.people;
+}
+
+/* ---- Warnings ---- */
+
+void draft_warn(struct draft *d, struct str warning)
+{
+    for (size_t i = 0; i < d->warnings_n; i++) {
+        if (str_eq(d->warnings[i], warning))
+            return;
+    }
+    if (warning.n > 0 && d->warnings_n == WARNINGS_MAX)
+        d->incomplete = true;
+    else if (warning.n > 0)
+        d->warnings[d->warnings_n++] = warning;
+}
+
+void draft_put_warnings(const struct draft *d, struct json_writer *w)
+{
+    json_key_array(w, "warnings");
+    for (size_t i = 0; i < d->warnings_n; i++)
+        json_add_str(w, d->warnings[i]);
+    if (d->incomplete || d->lookups == 0)
+        json_add_str(w, STR("there may be more problems, because this change is too large to check "
+                            "completely"));
+    json_close_array(w);
+}
+
+static struct str problem_at(const struct draft *d, const struct override *o, int64_t wall_ms,
+                             struct str problem)
+{
+    const struct schedule *s =
+        global_config_find_schedule(node_config(d->g), str_from(o->schedule));
+
+    return arena_fmt(
+        d->arena, STR_FMT " (schedule %s, from " STR_FMT ")", STR_ARG(problem), o->schedule,
+        STR_ARG(zone_format_readable(d->arena, s->time_zone, wall_ms, &node_context(d->g)->zones)));
+}
+
+/* Returns whether a stored absence of the user includes `wall_ms`. Otherwise lowers *until_wall_ms
+ * to the start of the user's next absence. */
+static bool is_away(const struct draft *d, const struct person *p, int64_t wall_ms,
+                    int64_t *until_wall_ms)
+{
+    for (size_t i = 0; i < d->absences_n; i++) {
+        const struct override *o = d->absences[i];
+
+        if (o->away_until_wall_ms <= wall_ms || !str_eq_c(p->user.name, o->instead_of))
+            continue;
+        if (o->away_from_wall_ms <= wall_ms)
+            return true;
+        *until_wall_ms = min_i64(*until_wall_ms, o->away_from_wall_ms);
+    }
+    return false;
+}
+
+/* Returns the problem with putting `p` on call in the schedule at `wall_ms`, or "". */
+static struct str problem_of(struct draft *d, const struct draft_schedule *s,
+                             const struct person *p, int64_t wall_ms, int64_t *until_wall_ms)
+{
+    if (is_away(d, p, wall_ms, until_wall_ms))
+        return arena_fmt(d->arena, STR_FMT " would be on call while away", STR_ARG(p->user.name));
+    VEC_EACH (&s->other_steps, const struct step_target, other) {
+        struct people_set people = {.v = {other->person}, .n = other->person != NULL};
+
+        if (other->schedule != NULL && d->lookups > 0)
+            people = look_up(d, &load(d, other->schedule)->after, wall_ms, until_wall_ms);
+        if (people_set_has(&people, p))
+            return arena_fmt(
+                d->arena, STR_FMT " would fill two steps of the escalation policy of team " STR_FMT,
+                STR_ARG(p->user.name), STR_ARG(other->team->name));
+    }
+    return STR_EMPTY;
+}
+
+/* Returns the first problem that the draft causes during the override, or "". */
+static struct str first_problem(struct draft *d, const struct override *o)
+{
+    const struct draft_schedule *s = schedule_of(d, o);
+
+    for (int64_t at = o->starts_wall_ms, until; at < o->ends_wall_ms && d->lookups > 0;
+         at = until) {
+        struct people_set before, after, gained;
+
+        until = o->ends_wall_ms;
+        before = look_up(d, &s->before, at, &until);
+        after = look_up(d, &s->after, at, &until);
+        gained = people_set_minus(&after, &before);
+        if (after.n < before.n && o->instead_of[0] != '\0')
+            return problem_at(
+                d, o, at,
+                arena_fmt(d->arena,
+                          "%s already shares this shift, so fewer people would be on call",
+                          o->user));
+        for (size_t i = 0; i < gained.n; i++) {
+            struct str problem = problem_of(d, s, gained.v[i], at, &until);
+
+            if (problem.n > 0)
+                return problem_at(d, o, at, problem);
+        }
+    }
+    return STR_EMPTY;
+}
+
+void draft_check_override(struct draft *d, const struct override *o)
+{
+    draft_warn(d, first_problem(d, o));
+}
+
+/* ---- Absences ---- */
+
+static int compare_shifts(const void *a, const void *b)
+{
+    const struct override *x = a, *y = b;
+
+    if (x->starts_wall_ms != y->starts_wall_ms)
+        return x->starts_wall_ms < y->starts_wall_ms ? -1 : 1;
+    return strcmp(x->schedule, y->schedule);
+}
+
+bool draft_find_shifts(struct draft *d, const struct override *absence, struct override **ret,
+                       size_t *ret_n)
+{
+    const struct global_config *c = node_config(d->g);
+    const struct person *p = user_named(d, absence->instead_of);
+    const bool *selected = schedules_of_user(d->g, p, d->arena);
+    struct override *v = ARENA_ARRAY(d->arena, struct override, OVERRIDE_GROUP_MAX + 1);
+    size_t n = 0;
+
+    for (size_t i = 0; i < c->schedules_n; i++) {
+        const struct schedule_view *view = selected[i] ? &load(d, &c->schedules[i])->after : NULL;
+        struct shift_search search = {max_i64(absence->away_from_wall_ms, node_now(d->g).wall_ms),
+                                      absence->away_until_wall_ms, d->lookups};
+        size_t first = n;
+
+        while (view != NULL && n <= OVERRIDE_GROUP_MAX && user_shift_seek(view, p, true, &search)) {
+            if (n == first || search.at_wall_ms - v[n - 1].ends_wall_ms >= SHIFT_BREAK_MS) {
+                v[n] = *absence;
+                v[n].starts_wall_ms = search.at_wall_ms;
+                (void)snprintf(v[n++].schedule, sizeof(v->schedule), STR_FMT,
+                               STR_ARG(view->schedule->name));
+            }
+            (void)user_shift_seek(view, p, false, &search);
+            v[n - 1].ends_wall_ms = search.at_wall_ms;
+        }
+        d->lookups = search.lookups;
+    }
+    qsort(v, n, sizeof(*v), compare_shifts);
+    *ret = v;
+    *ret_n = n;
+    return n <= OVERRIDE_GROUP_MAX && d->lookups > 0;
+}
+
+void draft_check_absence(struct draft *d, const struct override *absence)
+{
+    const struct global_config *c = node_config(d->g);
+    const struct person *p = user_named(d, absence->instead_of);
+    struct step_targets all = {0};
+    struct override *shifts;
+    size_t n;
+
+    d->incomplete |= !draft_find_shifts(d, absence, &shifts, &n);
+    for (size_t i = 0; i < n; i++)
+        draft_warn(d,
+                   problem_at(d, &shifts[i], shifts[i].starts_wall_ms,
+                              arena_fmt(d->arena, "a shift has no substitute, so %s stays on call",
+                                        absence->instead_of)));
+    for (const struct team *t = c->teams; t < c->teams + c->teams_n; t++) {
+        list_targets(&all, t);
+        VEC_EACH (&all, const struct step_target, target) {
+            if (target->person == p)
+                draft_warn(
+                    d,
+                    arena_fmt(d->arena,
+                              "step %zu of team " STR_FMT
+                              " still pages %s, because it does not use a schedule; edit " STR_FMT
+                              " to change that",
+                              target->step + 1, STR_ARG(t->name), absence->instead_of,
+                              STR_ARG(t->file != NULL ? t->file->name : STR("global.yml"))));
+        }
+    }
+    VEC_CLEAR(&all);
+}
+
+struct candidates draft_candidates(struct draft *d, const struct override *shift)
+{
+    const struct global_config *c = node_config(d->g);
+    const struct schedule_view *view = &schedule_of(d, shift)->before;
+    struct candidates members = schedule_members(view->schedule), ret = {.n = 0};
+    const struct person *absent = user_named(d, shift->instead_of);
+
+    for (size_t i = 0; i < members.n; i++) {
+        if (members.v[i] != absent && schedule_has_member(view->schedule, members.v[i]->user.name,
+                                                          shift->starts_wall_ms, view->zones))
+            add_candidate(&ret, members.v[i]);
+    }
+    ret.in_rotation = ret.n;
+    for (const struct team *t = c->teams; t < c->teams + c->teams_n; t++) {
+        size_t n = schedule_is_used_by(view->schedule, t) ? t->members.n : 0;
+
+        for (size_t i = 0; i < n && ret.n < CANDIDATES_MAX; i++) {
+            if (!str_eq(t->members.v[i], absent->user.name))
+                add_candidate(&ret, global_config_find_user(c, t->members.v[i]));
+        }
+    }
+    return ret;
+}
+
+void draft_suggest(struct draft *d, struct override *shift, const struct candidates *c)
+{
+    struct str best = STR_EMPTY;
+    size_t lowest = SIZE_MAX;
+
+    for (size_t i = 0; i < c->in_rotation && lowest > 0; i++) {
+        int64_t until = shift->ends_wall_ms;
+        size_t rank = 0;
+
+        if (is_away(d, c->v[i], shift->starts_wall_ms, &until) || until < shift->ends_wall_ms)
+            continue;
+        (void)snprintf(shift->user, sizeof(shift->user), STR_FMT, STR_ARG(c->v[i]->user.name));
+        for (size_t k = 0; k < d->added_n; k++)
+            rank += strcmp(d->added[k]->user, shift->user) == 0;
+        draft_add(d, shift);
+        rank += first_problem(d, shift).n > 0 ? OVERRIDE_GROUP_MAX : 0;
+        remove_last(d);
+        best = rank < lowest ? c->v[i]->user.name : best;
+        lowest = rank < lowest ? rank : lowest;
+    }
+    (void)snprintf(shift->user, sizeof(shift->user), STR_FMT, STR_ARG(best));
+    if (best.n > 0)
+        draft_add(d, shift);
+}

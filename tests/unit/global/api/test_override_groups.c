@@ -1,0 +1,227 @@
+/* Tests absences, swaps and the warnings before they are saved. Tests start on Tuesday 2023-11-14
+ * at 22:13:20 UTC, and requests come from alice. */
+#include "global/core/oncall/overrides.h"
+#include "tests/unit/global/incident_world.h"
+
+#define USER(name) "- {name: " name ", notify: [{receiver: r}]}\n"
+#define SCHEDULE(name, users) \
+    "- {name: " name ", time_zone: UTC, layers: [{users: [" users \
+    "], start: 2023-11-13, every: 1w}]}\n"
+/* Only dan may change the schedule "net". */
+#define CONFIG(more_steps) \
+    "receivers: [{name: r, webhook_configs: [{url: 'http://r/'}]}]\n" \
+    "users:\n" USER("alice") USER("bob") USER("cleo") \
+        USER("dan") "escalation_policies:\n" \
+                    "- {name: top, steps: [{notify: [{receiver: r}]}]}\n" \
+                    "- {name: p, steps: [{notify: [{role: primary}]}, {notify: [{schedule: " \
+                    "second}]}" more_steps "]}\n" \
+                    "teams:\n" \
+                    "- {name: root, escalation_policy: top}\n" \
+                    "- {name: db, owns: [team=db], members: [alice], escalation_policy: p, " \
+                    "roles: {primary: first}}\n" \
+                    "- {name: net, owns: [team=net], members: [dan], roles: {primary: net}}\n" \
+                    "schedules:\n" SCHEDULE("first", "alice, bob, cleo") \
+                        SCHEDULE("second", "bob, cleo, alice") SCHEDULE("net", "dan")
+
+#define DAY(day) "2023-" day "T00:00:00Z"
+#define PERIOD(from, until) "\"from\":\"" DAY(from) "\",\"until\":\"" DAY(until) "\""
+#define COVER(schedule, user, other, from, until) \
+    "{\"schedule\":\"" schedule "\",\"user\":\"" user \
+    "\"," PERIOD(from, until) ",\"instead_of\":\"" other "\"}"
+#define AWAY(user, from, until, overrides) \
+    "{\"absence\":{\"user\":\"" user "\"," PERIOD(from, until) "},\"overrides\":[" overrides "]}"
+#define FIRST_SHIFT COVER("second", "bob", "alice", "11-27", "12-04")
+#define SECOND_SHIFT COVER("first", "cleo", "alice", "12-04", "12-11")
+#define ABSENCE AWAY("alice", "11-27", "12-11", FIRST_SHIFT "," SECOND_SHIFT)
+#define SUGGEST "from=" DAY("11-27") "&until=" DAY("12-11")
+
+static uint64_t save(struct world *w, const char *body)
+{
+    return web(w, "POST", "/api/v1/overrides", "", body);
+}
+
+static uint64_t preview(struct world *w, const char *body)
+{
+    return web(w, "POST", "/api/v1/overrides/preview", "", body);
+}
+
+static uint64_t cancel_first(struct world *w)
+{
+    char path[64];
+
+    (void)snprintf(path, sizeof(path), "/api/v1/overrides/%s",
+                   overrides_all(global_of_world(w)).v->id);
+    return web(w, "DELETE", path, "", "");
+}
+
+static size_t uncanceled(struct world *w)
+{
+    struct override_list all = overrides_all(global_of_world(w));
+    size_t n = 0;
+
+    for (size_t i = 0; i < all.n; i++)
+        n += !all.v[i].cancelled;
+    return n;
+}
+
+static void suggestions_avoid_the_other_step_and_people_who_are_away(void **state)
+{
+    struct world w;
+    uint64_t r;
+
+    (void)state;
+    world_init_config(&w, "g1", CONFIG(""));
+    r = web(&w, "GET", "/api/v1/substitutes", SUGGEST, "");
+    assert_answer(&w, r, 200, "\"schedule\":\"second\",\"user\":\"bob\"," PERIOD("11-27", "12-04"));
+    assert_answer(&w, r, 200, "\"schedule\":\"first\",\"user\":\"cleo\"," PERIOD("12-04", "12-11"));
+    assert_answer(&w, preview(&w, ABSENCE), 200, "\"warnings\":[]");
+    assert_int_equal(uncanceled(&w), 0);
+
+    assert_answer(
+        &w,
+        save(&w, AWAY("bob", "11-20", "11-29", COVER("first", "alice", "bob", "11-20", "11-27"))),
+        200, "id");
+    assert_answer(&w, web(&w, "GET", "/api/v1/substitutes", SUGGEST, ""), 200,
+                  "\"schedule\":\"second\",\"user\":\"cleo\"");
+    assert_answer(&w, preview(&w, ABSENCE), 200, "bob would be on call while away");
+    world_clear(&w);
+}
+
+static void a_shift_or_a_step_that_still_pages_the_absent_user_is_a_warning(void **state)
+{
+    struct world w;
+    uint64_t r;
+
+    (void)state;
+    world_init_config(&w, "g1", CONFIG(", {notify: [{user: alice}]}"));
+    r = preview(&w, AWAY("alice", "11-27", "12-11", FIRST_SHIFT));
+    assert_answer(&w, r, 200, "alice stays on call (schedule first, from Mon 4 Dec");
+    assert_answer(&w, r, 200, "step 3 of team db still pages alice");
+    world_clear(&w);
+}
+
+static void a_swap_that_puts_one_person_in_two_steps_is_a_warning(void **state)
+{
+    struct world w;
+
+    (void)state;
+    world_init_config(&w, "g1", CONFIG(""));
+    assert_answer(&w,
+                  preview(&w, "{\"overrides\":[{\"schedule\":\"first\",\"user\":\"bob\",\"instead_"
+                              "of\":\"cleo\",\"swap\":true," PERIOD("11-20", "12-04") "}]}"),
+                  200,
+                  "[\"cleo would fill two steps of the escalation policy of team db (schedule "
+                  "first, from Mon 20 Nov");
+    world_clear(&w);
+}
+
+static void a_group_is_saved_completely_or_not_at_all(void **state)
+{
+    struct world w;
+
+    (void)state;
+    world_init_config(&w, "g1", CONFIG(""));
+    assert_answer(&w,
+                  save(&w, "{\"overrides\":[" FIRST_SHIFT
+                           "," COVER("net", "bob", "dan", "11-27", "12-04") "]}"),
+                  403, "schedule net");
+    assert_answer(&w,
+                  save(&w, "{\"overrides\":[" FIRST_SHIFT
+                           "," COVER("first", "bob", "dan", "11-27", "12-04") "]}"),
+                  400, "no effect");
+    assert_answer(&w, save(&w, "{\"overrides\":[" FIRST_SHIFT ",null,7]}"), 400, "error");
+    assert_answer(&w, save(&w, "{\"dry_run\":true,\"overrides\":[" FIRST_SHIFT "]}"), 400,
+                  "preview");
+    assert_answer(&w, save(&w, AWAY("bob", "11-27", "12-11", FIRST_SHIFT)), 400, "absent user");
+    assert_answer(&w, save(&w, "{}"), 400, "nothing to save");
+    assert_int_equal(uncanceled(&w), 0);
+    assert_answer(&w, web(&w, "GET", "/api/v1/substitutes", "user=dan", ""), 200,
+                  "\"denied\":\"permission denied");
+
+    for (int attempt = 0; attempt < 2; attempt++)
+        assert_answer(&w, save(&w, ABSENCE), 200, "\"id\"");
+    assert_int_equal(uncanceled(&w), 2);
+    assert_answer(&w, web(&w, "GET", "/api/v1/overrides", "", ""), 200,
+                  "[" FIRST_SHIFT "," SECOND_SHIFT "]}]");
+    assert_answer(&w, cancel_first(&w), 200, "\"overrides_canceled\":2");
+    assert_answer(&w, web(&w, "GET", "/api/v1/overrides", "", ""), 200, "\"groups\":[]");
+    world_clear(&w);
+}
+
+static void canceling_keeps_the_shifts_that_have_ended(void **state)
+{
+    struct world w;
+
+    (void)state;
+    world_init_config(&w, "g1", CONFIG(""));
+    (void)save(&w, ABSENCE);
+    w.now.wall_ms += 21 * MS_PER_DAY;
+    tick(&w);
+    assert_answer(&w, cancel_first(&w), 200, "\"overrides_canceled\":1");
+    assert_false(overrides_all(global_of_world(&w)).v[0].cancelled);
+    assert_answer(&w, cancel_first(&w), 404, "no active or upcoming override");
+    world_clear(&w);
+}
+
+static void receive(struct world *w, const char *origin, int n, const char *schedule,
+                    const char *more)
+{
+    char name[32], body[512];
+
+    (void)snprintf(name, sizeof(name), "override/%016d", n);
+    (void)snprintf(
+        body, sizeof(body),
+        "{\"id\":\"%016d\",\"schedule\":\"%s\",\"user\":\"bob\",\"starts_at_ms\":1701043200000,"
+        "\"ends_at_ms\":1701648000000,\"by\":\"dan\",\"n\":%d,\"node\":\"g2\"%s}",
+        n, schedule, n, more);
+    relay_mirror_body(w, origin, 1, name, body);
+    tick(w);
+}
+
+#define IN_GROUP ",\"group\":\"0000000000000001\""
+
+static void a_member_that_arrives_after_the_cancellation_is_canceled(void **state)
+{
+    struct world w;
+
+    (void)state;
+    world_init_config(&w, "g1", CONFIG(""));
+    receive(&w, "g2", 1, "first", IN_GROUP);
+    assert_answer(&w, cancel_first(&w), 200, "\"overrides_canceled\":1");
+    receive(&w, "g2", 2, "second", IN_GROUP);
+    assert_int_equal(overrides_all(global_of_world(&w)).n, 2);
+    assert_int_equal(uncanceled(&w), 0);
+    world_clear(&w);
+}
+
+/* An older node drops the fields that it does not know, and cancels only one override. */
+static void an_older_node_does_not_break_up_or_cancel_a_group(void **state)
+{
+    struct world w;
+
+    (void)state;
+    world_init_config(&w, "g1", CONFIG(""));
+    receive(&w, "g3", 1, "first", ",\"cancelled\":true");
+    receive(&w, "g2", 1, "first", IN_GROUP);
+    receive(&w, "g2", 2, "second", IN_GROUP);
+    receive(&w, "g2", 3, "net", IN_GROUP);
+    assert_int_equal(uncanceled(&w), 2);
+    assert_answer(&w, cancel_first(&w), 403, "schedule net");
+    assert_int_equal(uncanceled(&w), 2);
+    world_clear(&w);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(suggestions_avoid_the_other_step_and_people_who_are_away),
+        cmocka_unit_test(a_shift_or_a_step_that_still_pages_the_absent_user_is_a_warning),
+        cmocka_unit_test(a_swap_that_puts_one_person_in_two_steps_is_a_warning),
+        cmocka_unit_test(a_group_is_saved_completely_or_not_at_all),
+        cmocka_unit_test(canceling_keeps_the_shifts_that_have_ended),
+        cmocka_unit_test(a_member_that_arrives_after_the_cancellation_is_canceled),
+        cmocka_unit_test(an_older_node_does_not_break_up_or_cancel_a_group),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
