@@ -111,9 +111,9 @@ tocsin_library(global_core global/core)
 target_link_libraries(global_core PUBLIC core ${CJOSE})
 tocsin_library(io common/io)
 target_link_libraries(io PUBLIC core PkgConfig::LIBEVENT CURL::libcurl OpenSSL::SSL PkgConfig::SQLITE PkgConfig::CRYPT
-                                PkgConfig::LZ4 Threads::Threads)
+                                PkgConfig::LZ4 ZLIB::ZLIB Threads::Threads)
 tocsin_library(daemon common/daemon)
-target_link_libraries(daemon PUBLIC core io ZLIB::ZLIB)
+target_link_libraries(daemon PUBLIC core io)
 tocsin_library(global_io global/io)
 target_link_libraries(global_io PUBLIC global_core io PkgConfig::PQ)
 set_source_files_properties(global/io/postgres_schema.c PROPERTIES OBJECT_DEPENDS

@@ -4,9 +4,9 @@
 #include "common/core/template/gotime.h"
 #include "common/core/web/link_page.h"
 #include "common/daemon/daemon_internal.h"
-#include "common/daemon/gzip.h"
 #include "common/daemon/reload_report.h"
 #include "common/daemon/request_identity.h"
+#include "common/io/server/gzip.h"
 #include "common/io/sys/log_writer.h"
 
 #define LOG_COMPONENT "web"

@@ -86,7 +86,7 @@ const contained = e => !e.matches("main, dialog, body") && (clips(e) || containe
 document.querySelectorAll("details").forEach(details => details.open = true);
 if (window.hit) found.add("a script has run");
 for (const e of document.body.querySelectorAll("*")) {
-  if (!PLAIN.has(e.localName) && !e.matches("img[src='web/logo.svg']")) found.add(`unexpected element ${e.localName}`);
+  if (!PLAIN.has(e.localName) && !e.matches("img[src^='web/logo.svg']")) found.add(`unexpected element ${e.localName}`);
   for (const { name } of e.attributes) if (/^(on|srcdoc|data-evil)/.test(name)) found.add(`unexpected attribute ${name}`);
   if (/url|evil|hit|NaN/.test(e.getAttribute("style"))) found.add(`unexpected style on ${describe(e)}`);
   if (e.localName === "a" && e.hasAttribute("href") && !/^(https?|webcal):$/.test(e.protocol)) found.add(`unsafe link ${describe(e)}`);

@@ -1,6 +1,7 @@
 """One site and one global node, whose pages and standby pages carry the link as a person receives it."""
 import os
 from pathlib import Path
+from typing import Self
 
 from cluster import Cluster, Receiver, free_port_base, wait_for
 
@@ -32,7 +33,7 @@ class LinkWorld(Cluster):
     def start(self, name: str, argv: list[str]) -> None:
         super().start(name, argv if name in self.globals else [*argv, f"--web.external-url={self.url(name)}"])
 
-    def __enter__(self) -> "LinkWorld":
+    def __enter__(self) -> Self:
         self.make_pki()
         self.write_configs(GLOBAL_YML, "route: {receiver: team}\nreceivers: [{name: team}]\n")
         self.start_all()

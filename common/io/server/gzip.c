@@ -1,4 +1,4 @@
-#include "common/daemon/gzip.h"
+#include "common/io/server/gzip.h"
 
 #define ZLIB_CONST
 #include <zlib.h>
