@@ -1,13 +1,15 @@
 /* The view of a digest: the incidents that one message has paged for, and a button that acknowledges all of them. */
 import { home, outcome } from "./incident.js";
 import { incidentTable } from "./incident_table.js";
+import { outageNotice } from "./outage_notice.js";
 import { callApi, count, element } from "./page.js";
 import { when } from "./times.js";
 import { banner, button, heading, padded, panel } from "./ui.js";
 
 /**
  * @typedef {import("./incident_table.js").Row} Row
- * @typedef {{id: string, sent_at: string, missing: number, you: string, by_link: boolean, incidents: Row[], denied?: {ack?: string}}} Digest
+ * @typedef {{id: string, sent_at: string, missing: number, you: string, by_link: boolean, incidents: Row[], denied?: {ack?: string},
+ *   unreachable?: import("./outage_notice.js").Unreachable}} Digest
  */
 
 const STATES = { triggered: "Triggered", acknowledged: "Acknowledged", resolved: "Resolved" };
@@ -49,6 +51,7 @@ export async function digest(id, run) {
     heading(title, { news: `${title}, ${triggered} unacknowledged`,
       about: ["Sent at ", when(d.sent_at), `. ${triggered || "None"} of them ${triggered === 1 ? "is" : "are"} unacknowledged.`],
       actions: d.incidents.some(i => i.state === "triggered" || i.called) ? [ack] : [] }),
+    ...outageNotice(d),
     ...(d.missing ? [banner("warning", `This node cannot show ${count(d.missing, "incident")} of this digest.`)] : []),
     ...(d.by_link ? [element("p", { class: "soft" }, `You are responding as ${d.you}, using the link from your page. `,
       element("a", { href: `${home}#/incidents` }, "Log in"), " for full access.")] : []),

@@ -1,10 +1,12 @@
 /* The view of one incident: its header, status and actions, followed by its escalation path, alerts and timeline. */
 import { icon } from "./icons.js";
-import { actionForm, expireOutcome, outcomeMessage } from "./incident_actions.js";
+import { actionForm, expireOutcome, isOutcomePending, outcomeMessage } from "./incident_actions.js";
 import { escalationPath, failedPages } from "./incident_path.js";
 import { timeline } from "./incident_timeline.js";
 import { members, runbooks } from "./members.js";
+import { outageNotice } from "./outage_notice.js";
 import { callApi, count, element } from "./page.js";
+import { limitedPager } from "./paging_text.js";
 import { edge } from "./tier.js";
 import { timeDistance, when } from "./times.js";
 import { badge, heading, panel, person, severityBadge, stateBadge } from "./ui.js";
@@ -14,7 +16,7 @@ export { forgetOutcome, outcome } from "./incident_actions.js";
 /**
  * @typedef {{site: string, node: string, state: string, suppressed: string, starts_at: string, duplicate?: boolean, holds_open?: boolean,
  *   labels: Record<string, string>, annotations: Record<string, string>}} Member
- * @typedef {{at: string, what: string, who?: string, text?: string}} Entry
+ * @typedef {{at: string, what: string, who?: string, user?: string, text?: string}} Entry
  * @typedef {{id: string, title: string, team: string, rule: string}} Related
  * @typedef {{id: string, state: string, title: string, detail?: string, severity: string, urgency?: string, deferred?: boolean,
  *   team: string, affected_sites: string[],
@@ -26,6 +28,7 @@ export { forgetOutcome, outcome } from "./incident_actions.js";
  *   pages?: {target: string, reason: string, accepted: boolean, refused: boolean, due_at?: string}[],
  *   standby?: boolean, escalation?: import("./incident_path.js").Escalation, denied?: Record<string, string>, alarm_labels?: Record<string, string>,
  *   timeline_left_out?: number, given_to?: string, paged_by?: string,
+ *   unreachable?: import("./outage_notice.js").Unreachable, cut_off?: string[], unreachable_node?: string,
  *   responders?: {whom: string, name: string, by: string, waits: boolean}[]}} Incident
  */
 
@@ -99,6 +102,18 @@ function inhibitionPanel(title, related, leftOut = 0) {
 }
 
 /**
+ * Says whether an acknowledgement without a timeout has stopped the pages.
+ * @param {Incident} i
+ * @returns {string}
+ */
+function afterAckText(i) {
+  if (limitedPager(i)) return `${limitedPager(i)} will page no one else.`;
+  if (i.cut_off) return `Waiting for confirmation from ${i.cut_off.join(", ")}.`;
+  if (i.unreachable_node) return `Global node ${i.unreachable_node} is unreachable, and may keep paging if it is still running.`;
+  return isOutcomePending() ? "" : "No one else will be paged.";
+}
+
+/**
  * Describes the incident's status and what happens next.
  * @param {Incident} i
  * @returns {string}
@@ -106,18 +121,19 @@ function inhibitionPanel(title, related, leftOut = 0) {
 function statusText(i) {
   if (i.state === "resolved") return i.resolved_at ? `Resolved ${timeDistance(i.resolved_at)} ago.` : "Resolved.";
   if (i.standby === false) return "This site has left standby, so this view is out of date. Open the incident at a global node.";
-  if (i.suppressed) return `No one is being paged because this incident is ${i.suppressed}.`;
+  if (i.suppressed) return `${limitedPager(i) ? `${limitedPager(i)} is paging no one` : "No one is being paged"} because this incident is ${i.suppressed}.`;
   const step = i.escalation?.steps[0], ackEnds = i.ack_ends_at || step?.at;
   const next = (step ? [...new Set(step.pages.map(p => p.user || p.receiver))] : i.next || []).join(", ") || "the next step";
   if (i.called) return "You have been asked to respond. You will be paged until you acknowledge.";
   const called = (i.responders || []).filter(r => r.waits).map(r => r.name).join(", ");
   const timeout = i.snoozed_until ? `Paging resumes in ${timeDistance(i.snoozed_until)}.`
-    : ackEnds ? `The acknowledgement times out in ${timeDistance(ackEnds)}.` : "No one else will be paged.";
+    : ackEnds ? `The acknowledgement times out in ${timeDistance(ackEnds)}.` : afterAckText(i);
   if (i.state === "acknowledged" && !i.new_alerts) return `Acknowledged by ${i.acked_by}. ${called ? `Waiting for a response from ${called}.` : timeout}`;
   const again = i.new_alerts ? `${count(i.new_alerts, "new alert")} since the acknowledgement. ` : "";
   if (i.deferred && i.next_step_at) return `${again}Waiting for support hours. Pages ${next} in ${timeDistance(i.next_step_at)} unless acknowledged.`;
   if (!i.next_step_at) return again + (i.terminal ? `Not escalating: ${i.terminal}.` : "");
-  return `${again}Escalates to ${next} in ${timeDistance(i.next_step_at)} unless acknowledged.`;
+  // The global tier postpones a step until an unreachable site has been silent for silent_after.
+  return `${again}Escalates to ${next} in ${timeDistance(i.next_step_at)}${i.unreachable ? " or later," : ""} unless acknowledged.`;
 }
 
 /**
@@ -152,8 +168,21 @@ function header(i) {
 function response(i, runAction) {
   const you = i.by_link ? [`You are responding as ${i.you}, using the link from your page. `, element("a", { href: `${home}#/incidents` }, "Log in"), " for full access."]
     : [i.you ? `You are responding as ${i.you}.` : "", edge ? " During standby, an edge cannot resolve, escalate or reassign an incident." : ""];
+  // The notice must not push the Acknowledge button off the first screen of a phone.
+  const actions = i.state === "triggered" ? [actionForm(i, runAction), ...outageNotice(i)] : [...outageNotice(i), actionForm(i, runAction)];
   return element("div", { class: "card incident-response", id: "response", "data-state": i.suppressed ? "suppressed" : i.state },
-    element("p", { id: "status" }, statusText(i)), ...outcomeMessage(), actionForm(i, runAction), element("small", { id: "responding" }, ...you));
+    element("p", { id: "status" }, statusText(i)), ...outcomeMessage(), ...actions, element("small", { id: "responding" }, ...you));
+}
+
+/**
+ * Changes the recipient of a standby page to the form of other pages, such as "ann/sms". An edge reports the user in a
+ * field, and a global node at the end of the text.
+ * @param {Entry} e
+ */
+function nameStandbyUser(e) {
+  const [, text, user = e.user] = (e.what === "paged" && /^(standby, .*), for user (.+)$/.exec(e.text || "")) || [];
+  if (text) e.text = text;
+  if (user) e.who = `${user}/${e.who}`;
 }
 
 /**
@@ -166,7 +195,8 @@ export async function incident(id, runAction) {
   const body = await callApi(`api/v1/incidents/${encodeURIComponent(id)}`);
   /** @type {Incident} */
   const i = { ...body.incident, ...body, id }; // An edge nests most fields under `incident`.
-  expireOutcome(i.state);
+  i.timeline?.forEach(nameStandbyUser);
+  expireOutcome(i);
   const failed = i.state === "resolved" ? [] : failedPages(i);
   const history = edge || i.by_link ? [] : [element("a", { href: `#/history?incident=${encodeURIComponent(body.id)}` }, "View history")];
   document.title = `${i.state === "triggered" ? "● " : ""}${fullTitle(i)}`;

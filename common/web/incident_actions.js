@@ -8,7 +8,8 @@ import { button, dialog } from "./ui.js";
 
 /**
  * @typedef {import("./incident.js").Incident} Incident
- * @typedef {{text: string, bad: boolean, state?: string}} Outcome `state` is the incident's state when the message first appeared.
+ * @typedef {{text: string, bad: boolean, state?: string, pending?: boolean, delivered?: string}} Outcome `state` is the incident's state
+ *   when the message first appeared. `delivered` replaces the text once all sites have received the action.
  * @typedef {(work: () => Promise<unknown>) => Promise<void>} RunAction
  */
 
@@ -50,11 +51,18 @@ export function outcome(name, response) {
   if (response instanceof ApiError && response.status === 0)
     return { text: "The node did not respond, so your action may not have been saved. It is safe to try again.", bad: true };
   if (response instanceof Error) return { text: `${failed}: ${response.message}`, bad: true };
-  const { effective, node, paging, skipped, skipped_because } =
-    /** @type {{effective?: boolean, node?: string, paging?: string, skipped?: number, skipped_because?: string}} */ (response);
+  const { effective, node, paging, skipped, skipped_because, cut_off: sites } =
+    /** @type {{effective?: boolean, node?: string, paging?: string, skipped?: number, skipped_because?: string, cut_off?: string[]}} */ (response);
   if (skipped) return { text: `Skipped ${skipped}: ${skipped_because}. The other incidents are acknowledged.`, bad: true };
   if (effective !== false) return { text: paging ? `${done} Paging ${paging}.` : done, bad: false };
-  return { text: `${pending}${node ? ` Waiting for confirmation from ${node}, the node that pages for this incident.` : ""}`, bad: true };
+  if (sites && ["ack", "snooze", "resolve"].includes(name))
+    return { text: `Your action was saved but has not reached ${sites.join(", ")} yet, so another page may still be sent.`, bad: true, delivered: done };
+  return { pending: true, text: `${pending}${node ? ` Waiting for confirmation from ${node}, the node that pages for this incident.` : ""}`, bad: true };
+}
+
+/** Returns whether the user's last action was not confirmed by the node that pages. */
+export function isOutcomePending() {
+  return !!lastOutcome?.pending;
 }
 
 export function forgetOutcome() {
@@ -63,9 +71,10 @@ export function forgetOutcome() {
 
 /**
  * Forgets a success message once the state has changed, so that "Incident acknowledged." does not outlast the acknowledgement.
- * @param {string} state
+ * @param {Incident} i
  */
-export function expireOutcome(state) {
+export function expireOutcome({ state, cut_off: sites, unreachable }) {
+  if (lastOutcome?.delivered && !sites && !unreachable) lastOutcome = { text: lastOutcome.delivered, bad: false };
   if (!lastOutcome || lastOutcome.bad) return;
   lastOutcome.state ??= state;
   if (lastOutcome.state !== state) lastOutcome = undefined;
@@ -147,7 +156,9 @@ async function confirmResolve(shown, e) {
   const i = await callApi(`api/v1/incidents/${encodeURIComponent(shown.id)}`);
   if (i.state === "resolved") return false;
   lastOutcome = undefined;
-  dialog("Resolve incident", [element("p", {}, resolveQuestion(i)), element("p", { class: "soft" }, "Resolving stops all pages for this incident.")],
+  const effect = i.unreachable?.may_page ? `Resolving stops the global tier's pages, but the edges of ${i.unreachable.sites.join(", ")} may still page.`
+    : "Resolving stops all pages for this incident.";
+  dialog("Resolve incident", [element("p", {}, resolveQuestion(i)), element("p", { class: "soft" }, effect)],
     { text: "Resolve", run: () => fromDialog(i, "resolve")({ force: true }) });
   return true;
 }

@@ -2,6 +2,7 @@
  * computed by the node, so that the view promises only pages that the node will send. */
 import { icon } from "./icons.js";
 import { count, element } from "./page.js";
+import { limitedPager } from "./paging_text.js";
 import { edge } from "./tier.js";
 import { timeDistance, when } from "./times.js";
 import { badge, person, sentence } from "./ui.js";
@@ -164,7 +165,7 @@ function pauseNodes(i) {
   if (i.state === "resolved") return [node("past", "done", [strong("Resolved"), ...(i.resolved_at ? [when(i.resolved_at)] : [])])];
   if (i.suppressed) {
     return [node("current", "muted", [strong(sentence(i.suppressed).slice(0, -1))],
-      detail(`No one is paged while the incident is ${i.suppressed}.${next && !i.acked_by ? " These steps follow if that ends." : ""}`))];
+      detail(`${limitedPager(i) ? `${limitedPager(i)} pages no one` : "No one is paged"} while the incident is ${i.suppressed}.${next && !i.acked_by ? " These steps follow if that ends." : ""}`))];
   }
   if (i.snoozed_until) {
     return [node("current", "clock", [strong("Snoozed")],
@@ -176,6 +177,12 @@ function pauseNodes(i) {
         : `Escalation is paused.${next && !edge ? " These steps follow only if someone escalates." : ""}`))];
   }
   return i.deferred ? [node("current", "calendar", [strong("Waiting for support hours")], detail("The policy pages no one until they begin."))] : [];
+}
+
+/** @param {Incident} i */
+function unreachableNodes({ unreachable }) {
+  return unreachable?.may_page ? [node("past", "warning", [strong(`No contact with ${unreachable.sites.join(", ")}`)],
+    detail("Pages from the edges appear here only after they reconnect."))] : [];
 }
 
 /** @param {PlannedPage[]} pages */
@@ -243,6 +250,6 @@ export function escalationPath(i) {
   const { steps, responders } = pastSteps(i.timeline || []);
   // Omit the steps that follow only on request if no one can request them.
   const onRequestOnly = !!i.acked_by && !i.escalation?.steps[0]?.at, future = onRequestOnly && (edge || i.suppressed) ? undefined : i.escalation;
-  return element("ol", { class: "path", id: "path" }, ...pastNodes(i, steps), ...responderNodes(i, responders), ...pauseNodes(i),
+  return element("ol", { class: "path", id: "path" }, ...pastNodes(i, steps), ...responderNodes(i, responders), ...unreachableNodes(i), ...pauseNodes(i),
     ...(future ? [...nextNodes(future.steps), endNode(future.end)] : []));
 }

@@ -41,7 +41,7 @@ function stateBanner({ standby, unreachable = 0, unreachable_sites: names = [] }
   if (!unreachable) return undefined;
   const list = names.join(", ") + (unreachable > names.length ? ` and ${unreachable - names.length} more` : "");
   return banner("warning", element("strong", {}, unreachable === 1 ? `Site ${list} is unreachable.` : `Sites ${list} are unreachable.`),
-    ` ${unreachable === 1 ? "Its" : "Their"} alerts may be out of date. `, element("a", { href: "#/sites" }, "View sites"));
+    ` ${unreachable === 1 ? "Its" : "Their"} alerts may be out of date, and ${unreachable === 1 ? "its" : "their"} edges may page on standby. `, element("a", { href: "#/sites" }, "View sites"));
 }
 
 /** Updates the header and the banner about the node. After an error they stay unchanged, because the view reports it. */

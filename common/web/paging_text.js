@@ -1,5 +1,6 @@
-/* Text that the home, team and simulation views share: delays, contact methods and the targets of escalation steps. */
+/* Text that several views share: delays, contact methods and the targets of escalation steps. */
 import { element, labelOf } from "./page.js";
+import { edge } from "./tier.js";
 import { when } from "./times.js";
 import { badge, person, sentence } from "./ui.js";
 
@@ -28,6 +29,14 @@ export function duration(ms) {
   /** @type {[number, string][]} */
   const parts = [[Math.floor(s / 86400), "d"], [Math.floor(s / 3600) % 24, "h"], [Math.floor(s / 60) % 60, "min"], [s % 60, "s"]];
   return parts.filter(([n]) => n).map(part => part.join(" ")).join(" ") || "0 s";
+}
+
+/**
+ * Names the side that the view can speak for while a site and the global tier page independently. Otherwise returns "".
+ * @param {import("./incident.js").Incident} i
+ */
+export function limitedPager(i) {
+  return edge ? "This edge" : i.unreachable?.may_page ? "The global tier" : "";
 }
 
 /** @param {string} name */

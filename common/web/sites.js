@@ -7,8 +7,9 @@ import { timeDistance, when } from "./times.js";
 import { badge, button, dialog, emptyState, facts, field, heading, padded, panel } from "./ui.js";
 
 /**
- * @typedef {{node: string, group: string, live: boolean, last_seen_ms_ago: number, cursor: number, high: number, firing: number}} Edge
- * @typedef {{site: string, state: string, duty_holder: string, unreachable_since?: string, last_standby_page_at?: string, streams: Edge[]}} Site
+ * @typedef {{node: string, group: string, live: boolean, reachable?: boolean, last_seen_ms_ago: number, cursor: number, high: number, firing: number}} Edge
+ * @typedef {{site: string, state: string, reachable?: boolean, duty_holder: string, unreachable_since?: string,
+ *   last_standby_page_at?: string, streams: Edge[]}} Site
  * @typedef {{node: string, globals: {name: string, url: string}[], denied: {retire?: string}, sites: Site[]}} SiteList
  * @typedef {{state: string, matchers: string, comment: string, starts_at: string, ends_at: string, teams?: string[]}} Maintenance
  */
@@ -24,11 +25,39 @@ function edgesOf(s) {
 }
 
 /**
+ * Returns whether any global node is in contact with the site. Older nodes report only their own view.
+ * @param {Site} s
+ */
+function isReachable(s) {
+  return s.reachable ?? s.state === "live";
+}
+
+/** @param {Edge} e */
+function isLost(e) {
+  return !(e.reachable ?? e.live);
+}
+
+/** @param {number} ms */
+function elapsed(ms) {
+  return timeDistance(new Date(now() - ms).toISOString());
+}
+
+/**
+ * Returns the badge for a site or an edge that is out of contact.
+ * @param {Edge[]} edges
+ */
+function lostBadge(edges) {
+  if (!edges.some(e => e.live)) return badge("Unreachable", "critical", "warning");
+  const ages = edges.map(e => e.last_seen_ms_ago).filter(ms => ms >= 0);
+  return badge(ages.length ? `No contact for ${elapsed(Math.min(...ages))}` : "No contact yet", "warning", "warning");
+}
+
+/**
  * Returns 0 for an unreachable site, 1 for a site with an unreachable edge, and 2 for a healthy site.
  * @param {Site} s
  */
 function health(s) {
-  return s.state !== "live" ? 0 : edgesOf(s).some(e => !e.live) ? 1 : 2;
+  return !isReachable(s) ? 0 : edgesOf(s).some(isLost) ? 1 : 2;
 }
 
 /**
@@ -41,22 +70,23 @@ export function worstFirst(all) {
 
 /** @param {Site} s */
 export function healthBadge(s) {
-  if (health(s) === 0) return badge("Unreachable", "critical", "warning");
-  return health(s) === 1 ? badge(`${count(edgesOf(s).filter(e => !e.live).length, "edge")} unreachable`, "warning", "warning") : badge("Reachable", "fine", "check");
+  if (health(s) === 0) return lostBadge(s.streams);
+  if (s.state !== "live") return badge("Reachable from another node", "warning", "warning");
+  return health(s) === 1 ? badge(`${count(edgesOf(s).filter(isLost).length, "edge")} unreachable`, "warning", "warning") : badge("Reachable", "fine", "check");
 }
 
 /** @param {Site[]} all */
 export function healthSummary(all) {
-  const unreachable = all.filter(s => s.state !== "live").length;
+  const unreachable = all.filter(s => !isReachable(s)).length;
   return unreachable ? `${unreachable} of ${count(all.length, "site")} unreachable` : count(all.length, "site");
 }
 
 /** @param {Edge} e */
 function edgeLine(e) {
-  const seen = e.last_seen_ms_ago < 0 ? "not seen yet" : `last seen ${timeDistance(new Date(now() - e.last_seen_ms_ago).toISOString())} ago`;
+  const seen = e.last_seen_ms_ago < 0 ? "not seen yet" : `last seen ${elapsed(e.last_seen_ms_ago)} ago`;
   const details = [seen, (e.live || e.firing) && count(e.firing, "firing alert"), e.high > e.cursor && `${count(e.high - e.cursor, "alert update")} pending`];
   return element("li", { class: "item spread" },
-    element("span", {}, element("span", { class: "soft" }, "Edge "), element("strong", {}, e.group === "main" ? e.node : `${e.group}/${e.node}`), " ", e.live ? "" : badge("Unreachable", "critical", "warning")),
+    element("span", {}, element("span", { class: "soft" }, "Edge "), element("strong", {}, e.group === "main" ? e.node : `${e.group}/${e.node}`), " ", isLost(e) ? lostBadge([e]) : ""),
     element("small", {}, details.filter(text => text).join(" · ")));
 }
 
@@ -65,7 +95,7 @@ function edgeLine(e) {
  * @param {Site} s
  */
 function standby(s) {
-  if (s.state !== "live") return ["Unknown. If standby is configured, the site's edges page on their own."];
+  if (!isReachable(s)) return ["Unknown. If standby is configured, the site's edges page on their own."];
   const state = s.duty_holder ? "Not on standby" : "Possible until a global node has paging duty";
   return s.last_standby_page_at ? [state, element("div", { class: "soft" }, "Last page on standby: ", when(s.last_standby_page_at))] : [state];
 }
@@ -107,7 +137,7 @@ function confirmRetire(site, { node, globals }) {
 function sitePanel(s, list, windows, counts) {
   const matcher = `{site="${s.site}"}`;
   /** @type {[string, ...(Node | string)[]][]} */
-  const since = s.unreachable_since ? [["Since", when(s.unreachable_since)]] : [];
+  const since = s.unreachable_since && !isReachable(s) ? [["Since", when(s.unreachable_since)]] : [];
   return panel(s.site, [
     padded(facts([...since, ["Incidents", openCountLinks(counts, "site", s.site) || "None open"],
       ["Paging duty", s.duty_holder || "No global node"], ["Standby", ...standby(s)],
@@ -115,7 +145,7 @@ function sitePanel(s, list, windows, counts) {
     element("ul", { class: "plain edges", "aria-label": `Edges of ${s.site}` }, ...edgesOf(s).map(edgeLine)),
     element("div", { class: "panel-foot spread" },
       element("a", { href: `#/alerts?filter=${encodeURIComponent(matcher)}`, "aria-label": `View alerts of ${s.site}` }, "View alerts"),
-      s.state === "live" ? "" : button("Retire", () => confirmRetire(s.site, list),
+      s.state === "live" || isReachable(s) ? "" : button("Retire", () => confirmRetire(s.site, list),
         { denied: list.denied.retire, attributes: { id: `retire-${s.site}`, class: "danger", "aria-haspopup": "dialog", "aria-label": `Retire ${s.site}` } })),
   ], healthBadge(s));
 }
@@ -124,7 +154,7 @@ function sitePanel(s, list, windows, counts) {
 export async function sites() {
   /** @type {[SiteList, {silences: Maintenance[]}, import("./open_counts.js").OpenCounts]} */
   const [list, { silences }, counts] = await Promise.all([callApi("api/v1/sites"), callApi("api/v1/silences"), loadOpenCounts()]);
-  const summary = healthSummary(list.sites), unreachable = list.sites.filter(s => s.state !== "live").length;
+  const summary = healthSummary(list.sites), unreachable = list.sites.filter(s => !isReachable(s)).length;
   document.title = `${unreachable ? `● ${unreachable} unreachable · ` : ""}Sites`;
   return [heading("Sites", { about: [`${summary}, as seen from ${list.node}`], news: summary }),
     list.sites.length ? element("div", { class: "sites" }, ...worstFirst(list.sites).map(s => sitePanel(s, list, silences, counts)))

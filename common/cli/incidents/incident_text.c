@@ -164,6 +164,7 @@ static const char *const field_names[][2] = {
     {"affected_sites", "Affected sites"},
     {"known_as", "IDs used on standby"},
     {"cut_off", "Not received by"},
+    {"unreachable_node", "Unreachable global node"},
     {"stale_members", "Stale alerts"},
     {"opened_at", "Opened at"},
     {"created_by", "Created by"},

@@ -11,6 +11,7 @@
 #include "edge/core/node/node.h"
 #include "edge/core/node/request_role.h"
 #include "edge/core/standby/ack_coverage.h"
+#include "edge/core/standby/ack_links.h"
 #include "edge/core/standby/incident_notes.h"
 #include "edge/core/standby/standby_internal.h"
 #include "edge/core/standby_api/actions.h"
@@ -339,6 +340,7 @@ static void write_members(struct edge *e, const struct standby_incident *i, stru
 struct timeline_entry {
     int64_t at_wall_ms;
     const char *what, *who;
+    struct str user; /* The user whom the receiver in `who` pages, or "". */
     struct str text;
 };
 
@@ -360,17 +362,20 @@ static void timeline_add(struct timeline *t, const struct timeline_entry *e)
 }
 
 /* Writes `"timeline":[…]`, oldest entry first, in the same form as a global node does. */
-static void write_timeline(struct json_writer *w, const struct standby_incident *i, struct arena *a)
+static void write_timeline(struct json_writer *w, const struct standby_config *c,
+                           const struct standby_incident *i, struct arena *a)
 {
     const struct standby_ack *ack = &i->r.ack;
     struct timeline t = {0};
 
     VEC_EACH (&i->page_log, const struct standby_sent_page, p)
-        timeline_add(&t,
-                     &(struct timeline_entry){.at_wall_ms = p->at_wall_ms,
-                                              .what = p->rejected ? "page refused" : "paged",
-                                              .who = p->receiver,
-                                              .text = arena_fmt(a, "standby, step %lu", p->step)});
+        timeline_add(&t, &(struct timeline_entry){
+                             .at_wall_ms = p->at_wall_ms,
+                             .what = p->rejected ? "page refused" : "paged",
+                             .who = p->receiver,
+                             .user = p->rejected ? standby_receiver_user(c, str_from(p->receiver))
+                                                 : str_from(p->user),
+                             .text = arena_fmt(a, "standby, step %lu", p->step)});
     VEC_EACH (&i->notes, const struct standby_note, n)
         timeline_add(&t, &(struct timeline_entry){.at_wall_ms = n->at_wall_ms,
                                                   .what = "note",
@@ -396,6 +401,8 @@ static void write_timeline(struct json_writer *w, const struct standby_incident 
     VEC_EACH (&t, const struct timeline_entry, e) {
         json_open_object(w);
         JSON_PUT(w, KV_TIME("at", e->at_wall_ms), KV("what", e->what), KV("who", e->who));
+        if (e->user.n > 0)
+            json_put_str(w, "user", e->user);
         if (e->text.n > 0)
             json_put_str(w, "text", e->text);
         json_close_object(w);
@@ -429,8 +436,13 @@ static void write_escalation(const struct edge *e, const struct standby_incident
         if (is_timed)
             json_put_time(w, "at", wall_ms);
         json_key_array(w, "pages");
-        for (size_t k = 0; k < step->notify_n; k++)
-            JSON_OBJECT(w, KV("receiver", step->notify[k]->name), KV("after_ms", 0));
+        for (size_t k = 0; k < step->notify_n; k++) {
+            json_open_object(w);
+            if (step->users[k].n > 0)
+                json_put_str(w, "user", step->users[k]);
+            JSON_PUT(w, KV("receiver", step->notify[k]->name), KV("after_ms", 0));
+            json_close_object(w);
+        }
         json_close_array(w);
         json_close_object(w);
         wall_ms += step->delay_ms;
@@ -452,7 +464,7 @@ static void show_incident(struct edge *e, const struct standby *s, const struct 
     json_key(&w, "incident");
     standby_incident_view(e, i, now, &w);
     write_members(e, i, now, &w);
-    write_timeline(&w, i, out_arena(out));
+    write_timeline(&w, &edge_config(e)->federation->standby, i, out_arena(out));
     if (s->on)
         write_escalation(e, i, now, &w);
     JSON_PUT(&w, KV("you", r->who.user), kv_bool("by_link", s->by_link), kv_bool("standby", s->on));

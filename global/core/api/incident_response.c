@@ -310,6 +310,8 @@ void incident_view_details(struct json_writer *w, const struct global *g, const 
     site_contact_put_unreachable(w, g, &i, 1);
     if (!i->resolved && incident_has_ack(i))
         (void)ack_propagation_write_sites(g, i, false, w);
+    if (!i->resolved && system_alert_is_manual(i->system) && pager_unreachable_node(g).n > 0)
+        json_put_str(w, "unreachable_node", pager_unreachable_node(g));
     add_owner(w, g, i);
     add_members(w, g, i);
     if (!link_authenticated_request(g))

@@ -9,6 +9,7 @@
 #include "global/core/node/node.h"
 #include "global/core/replication/cluster.h"
 #include "global/core/replication/file_hashes.h"
+#include "global/core/replication/node_status.h"
 #include "global/core/sites/paging_duty_lease.h"
 #include "global/core/sites/site_liveness.h"
 #include "global/core/sites/stream_site_tables.h"
@@ -63,6 +64,17 @@ static void put_denied(struct json_writer *w, struct global *g, const struct eng
     json_close_object(w);
 }
 
+/* If only other nodes are in contact with the site, their status shows which one has its duty. */
+static struct str holder_of(const struct global *g, const struct site *s)
+{
+    const struct node_status *peer = node_status_next_on_duty(g, str_from(s->name), NULL);
+    struct str holder = duty_holder(g, s);
+
+    return holder.n == 0 && peer != NULL && !site_connected(g, s) && site_contact_has_any_edge(g, s)
+               ? node_status_name(peer)
+               : holder;
+}
+
 void sites_list(struct global *g, const struct engine_request *r, struct out *out)
 {
     struct body b;
@@ -82,7 +94,7 @@ void sites_list(struct global *g, const struct engine_request *r, struct out *ou
         json_put_bool(&b.w, "reachable", site_contact_has_any_edge(g, s));
         json_put_bool(&b.w, "duty_here", until > node_now(g).mono_ms);
         json_put_str(&b.w, "duty_holder",
-                     until > node_now(g).mono_ms ? str_from(node_name(g)) : duty_holder(g, s));
+                     until > node_now(g).mono_ms ? str_from(node_name(g)) : holder_of(g, s));
         json_put_str(&b.w, "granted_by", duty_granter(s));
         if (s->silent && s->since_wall_ms > 0)
             json_put_time(&b.w, "unreachable_since", s->since_wall_ms);
