@@ -279,14 +279,14 @@ static void add_owner(struct json_writer *w, const struct global *g, const struc
     arena_free(a);
 }
 
-/* Writes the targets of the next escalation step, even while an acknowledgement pauses escalation.
+/* Writes the targets of the next escalation step, even while the escalation is paused.
  * If the acknowledgement has a timeout, also writes the targets that are paged after it expires. */
 static void add_next(struct json_writer *w, const struct global *g, const struct incident *i)
 {
     struct next_step next = escalate_next(g, i);
     struct position restart = escalate_restart_position(g, i, STR_EMPTY);
 
-    if (!i->resolved && next.exists && next.paused == NULL)
+    if (!i->resolved && next.exists)
         targets_put(w, "next", g, i, &next.at);
     if (escalate_ack_ends_mono(g, i) != TIME_NEVER)
         targets_put(w, "after_ack", g, i, &restart);

@@ -167,7 +167,7 @@ static void take_step(struct json_writer *w, struct forecast *f)
     if (f->next.at.lap > i->at.lap)
         notified_clear(&i->notified);
     marks_clear(i);
-    i->step_mono_ms = node_now(f->g).mono_ms;
+    i->step_mono_ms = i->step_received_mono_ms = node_now(f->g).mono_ms;
     i->resumed_mono_ms = 0;
     escalate_enter_step(f->g, i, f->next.at, owner_changed);
     targets_bind(f->g, i, "step", owner_changed);

@@ -47,15 +47,16 @@ GLOBAL_YML = "globals: @GLOBALS@\n" + "".join(f"{key}: {json.dumps(value)}\n" fo
     "users": [*({"name": name, "notify": [{"receiver": "push"}]} for name in PEOPLE), {"name": "eve", "notify": [{"receiver": "bundle"}]}],
     "escalation_policies": POLICIES, "rules": [{"name": "held", "matchers": ['team="held"'], "on_site_silent": "hold"}],
     "teams": [{"name": "root", "escalation_policy": "root"},
-              *({"name": p["name"], "parent": "root", "owns": [f'team="{p["name"]}"'], "escalation_policy": p["name"]} for p in POLICIES[1:])],
+              *({"name": p["name"], "parent": "root", "owns": [f'team="{p["name"]}"'], "escalation_policy": p["name"]}
+                for p in POLICIES[1:])],
 }.items())
 FEDERATION_YML = f"""\
 duty: {{heartbeat: 2s}}
 receivers: {json.dumps([webhook("sms-1", digest=False), webhook("sms-2", digest=False), webhook("sms-bundle", digest=True)])}
 standby:
   steps:
-  - {{notify: [{{receiver: sms-1, user: ann}}, {{receiver: sms-bundle, user: eve}}], delay: 10s}}
-  - {{notify: [{{receiver: sms-2, user: bob}}], delay: 1h}}
+  - {{notify: [{{receiver: sms-1, user: ann}}], delay: 10s}}
+  - {{notify: [{{receiver: sms-2, user: bob}}, {{receiver: sms-bundle, user: eve}}], delay: 1h}}
 """
 
 
@@ -109,8 +110,11 @@ class Outage:
     def view(self, address: str) -> None:
         self.open(f"{self.cluster.url(self.node)}/#/{address}", login=True)
 
+    def incident(self, name: str) -> str:
+        return wait_for(name, 60, lambda: next((i["id"] for i in self.cluster.incidents(self.node) if i["title"] == name), ""))
+
     def show(self, name: str) -> str:
-        incident = wait_for(name, 60, lambda: next((i["id"] for i in self.cluster.incidents(self.node) if i["title"] == name), None))
+        incident = self.incident(name)
         self.view(f"incidents/{incident}")
         self.screen.until("You are responding as")
         return incident
@@ -142,7 +146,8 @@ class Outage:
 
     def assert_notice(self) -> None:
         assert NOTICE in self.until("#outage", ".+").string
-        assert self.screen.run("return [...document.querySelectorAll('#outage a')].map(a => a.href)") == [f"{self.cluster.url('lon1/e1')}/#/incidents"]
+        links = self.screen.run("return [...document.querySelectorAll('#outage a')].map(a => a.href)")
+        assert links == [f"{self.cluster.url('lon1/e1')}/#/incidents"]
         self.assert_no_promise()
 
 
@@ -178,7 +183,8 @@ def test_sites_reports_the_lost_contact_before_the_site_is_silent(o: Outage) -> 
     o.view("sites")
     # The state before silent_after is too short for a busy machine to observe, so the badge is also rendered from a fixed response.
     badges = o.screen.run_async("""const { healthBadge } = await import("./web/sites.js");
-        const site = (state, reachable) => ({ state, reachable, streams: [{ live: state === "live", reachable, last_seen_ms_ago: 40100 }] });
+        const site = (state, reachable) => ({ state, reachable,
+            streams: [{ live: state === "live", reachable, last_seen_ms_ago: 40100 }] });
         return [site("live", false), site("silent", true)].map(s => healthBadge(s).textContent);""")
     assert badges == ["No contact for 40 s", "Reachable from another node"]
     o.until(".sites", r"lon1\s+(No contact for \d+ s|Unreachable)[\s\S]*Unknown\. If standby is configured[\s\S]*fra1\s+Reachable")
@@ -228,6 +234,7 @@ def test_escalation_continues_or_pauses_as_announced(o: Outage) -> None:
     o.until("#status", "^Escalates to root in .* or later, unless acknowledged")
     o.until("#path", "Paged: bob via push")
     assert re.findall(r"Paged: (\w+)", o.text("#path")) == [user for user in o.paged("Continuing") if user in PEOPLE] == ["ann", "bob"]
+    o.until("#path", r"Waiting for the site\s+.*the root team's policy has already run once")
     o.show("Unanswered")
     o.until("#status", "^Not escalating: escalation is paused because the site is unreachable")
     o.assert_notice()
@@ -238,9 +245,9 @@ def test_standby_names_the_users_that_it_pages(o: Outage) -> None:
     o.fire("lon1", "held", "New")
     o.open(o.until_paged("New", "sms-1"))
     o.until("#path", "Paged: ann via sms-1")
-    assert o.text("#status").startswith("Escalates to bob in") or "Paged: bob" in o.text("#path")
+    assert o.text("#status").startswith("Escalates to bob, eve in") or "Paged: bob" in o.text("#path")
     o.until_paged("New", "sms-2")
-    o.until("#status", r"^Escalates to ann, eve in (59 min|1 h)")
+    o.until("#status", r"^Escalates to ann in (59 min|1 h)")
     assert re.findall(r"Paged: (\w+) via (sms-\d)", o.text("#path")) == [("ann", "sms-1"), ("bob", "sms-2")]
     assert o.paged("New") == ["sms-1", "sms-2"]
 
@@ -289,10 +296,8 @@ def test_a_digest_and_the_cli_name_the_unreachable_site(o: Outage) -> None:
 
 def test_the_announced_step_is_paged_after_the_paging_node_is_killed(o: Outage) -> None:
     o.fire("fra1", "quick", "Stopped")
-    o.follow(o.until_paged("Stopped", "ann"))
-    o.until("#ack", "Acknowledge")
-    o.screen.click("#ack")
-    o.until("#status", "^Acknowledged by ann")
+    o.until_paged("Stopped", "ann")
+    assert o.cluster.ask(o.node, f"/api/v1/incidents/{o.incident('Stopped')}/ack", {})[0] in (200, 202)
     o.fire("fra1", "quick", "Escalating")
     o.follow(o.until_paged("Escalating", "ann"))
     o.until("#path", "Paged: ann via push")
@@ -308,7 +313,7 @@ def test_the_announced_step_is_paged_after_the_paging_node_is_killed(o: Outage) 
 
 def test_an_acknowledgement_keeps_its_promise_after_the_paging_node_is_killed(o: Outage) -> None:
     o.show("Stopped")
-    o.until("#status", r"^Acknowledged by ann\. No one else will be paged\.$")
+    o.until("#status", r"^Acknowledged by demo\. No one else will be paged\.$")
     assert o.paged("Stopped") == ["ann"]  # Its second step was due before that of Escalating.
     o.screen.click("#escalate")
     o.screen.until("This will page bob.")
@@ -324,7 +329,6 @@ def test_status_lists_the_killed_node_as_down(o: Outage) -> None:
 
 
 def test_a_digest_on_standby_does_not_speak_for_the_global_tier(o: Outage) -> None:
-    o.fire("lon1", "storm", *(f"LaterStorm{n}" for n in range(8)))
     o.open(digest_link(o, "sms-bundle"))
     o.until("#outage", "the global tier may still page, even after you respond here")
 

@@ -109,6 +109,19 @@ static void the_last_holder_escalates_through_one_round_of_root(void **state)
     }
 }
 
+static void the_forecast_ends_after_one_round_of_root(void **state)
+{
+    struct cluster_pair *p = setup("A", 0);
+    struct world *w = &p->v[0];
+
+    (void)state;
+    send_heartbeats(p, 0); /* The last contact is later than the current step. */
+    run(p, 45 * MS_PER_S);
+    assert_answer(w, incident_request(w, incident_at(w), "", ""), 200,
+                  "\"end\":{\"kind\":\"paused\"");
+    pair_free(p);
+}
+
 static void user_requests_are_paged_before_the_site_is_silent(void **state)
 {
     struct cluster_pair *p = setup("Held", 0);
@@ -429,6 +442,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_last_holder_escalates_through_one_round_of_root),
+        cmocka_unit_test(the_forecast_ends_after_one_round_of_root),
         cmocka_unit_test(user_requests_are_paged_before_the_site_is_silent),
         cmocka_unit_test(a_rule_can_hold_the_steps),
         cmocka_unit_test(escalate_pages_a_held_incident_whose_ack_has_timed_out),
