@@ -1294,6 +1294,9 @@ components:
               annotations: *labels
         members_left_out: *integer
         alerts_left_out: *integer
+        unreachable: {$ref: "#/components/schemas/Unreachable"}
+        cut_off: {<<: *texts, description: The sites that have not confirmed the acknowledgement.}
+        unreachable_node: {type: string, description: An unreachable global node that may still be paging for a manual incident.}
         next: {<<: *texts, description: The users and receivers that the next step will page.}
         after_ack: {<<: *texts, description: The users and receivers that are paged when the acknowledgement times out.}
         escalation: {$ref: "#/components/schemas/Escalation"}
@@ -1393,6 +1396,7 @@ components:
       properties:
         site: *text
         state: {type: string, enum: [live, silent], description: The value is `silent` if the site is unreachable.}
+        reachable: {type: boolean, description: Whether any global node is in contact with the site.}
         duty_here: {type: boolean, description: Whether this node has paging duty.}
         duty_holder: {type: string, description: The global node that has paging duty.}
         granted_by: {type: string, description: The edge that assigns paging duty.}
@@ -1408,6 +1412,7 @@ components:
               group: *text
               stream: *text
               live: *boolean
+              reachable: *boolean
               last_seen_ms_ago: *integer
               duty_holder: *text
               granted_by: *text

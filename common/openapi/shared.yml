@@ -571,6 +571,7 @@ components:
               id: *text
               code: {type: integer, description: The reply code for text messages.}
               sent_at: *time
+              unreachable: {$ref: "#/components/schemas/Unreachable"}
               incidents: {type: array, items: {$ref: "#/components/schemas/Incident"}}
               missing: {type: integer, description: The number of the digest's incidents that this node cannot find.}
               you: *text
@@ -607,6 +608,14 @@ components:
               more: *boolean
               next: {type: string, description: The position at which to continue if `more` is true.}
   schemas:
+    Unreachable:
+      type: object
+      description: At a global node. Present if an alert is firing at a site with which no global node is in contact.
+      properties:
+        sites: {<<: *texts, description: The names of up to 5 such sites.}
+        may_page: {type: boolean, description: Whether their edges may page on standby.}
+        message: {type: string, description: A warning for the user.}
+        urls: {<<: *texts, description: The web addresses of up to 10 of their edges.}
     Version: {type: integer, enum: [1], description: The version of the response format.}
     Labels: {type: object, additionalProperties: *text}
     Error:

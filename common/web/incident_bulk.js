@@ -110,7 +110,7 @@ async function applyToAll(action, incidents, body) {
 function resolveDialog(incidents) {
   const force = checkbox({ id: "force" }, false, () => {});
   dialog(`Resolve ${count(incidents.length, "incident")}`, [
-    element("p", { class: "soft" }, "Resolving stops all pages and cannot be undone. An incident normally resolves by itself when its alerts stop firing."),
+    element("p", { class: "soft" }, "Resolving cannot be undone. It stops all pages, except those from an unreachable site on standby. An incident normally resolves by itself when its alerts stop firing."),
     element("p", {}, element("label", {}, force, " Resolve even if alerts are still firing")),
   ], { text: "Resolve", run: () => applyToAll("resolve", incidents, { force: force.checked }) });
 }

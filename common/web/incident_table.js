@@ -62,7 +62,7 @@ function displayState(i) {
 function statusText(i) {
   if (i.state === "resolved") return i.resolved_at ? `Resolved ${timeDistance(i.resolved_at)} ago` : "";
   if (i.inhibited_by) return `Inhibited by ${i.inhibited_by.map(source => source.title).join(", ")}`;
-  if (i.suppressed) return "Not paging";
+  if (i.suppressed) return "Escalation paused";
   if (i.deferred && i.next_step_at) return `Waiting for support hours · Next page in ${timeDistance(i.next_step_at)}`;
   const next = i.next_step_at ? `Next page in ${timeDistance(i.next_step_at)}` : i.terminal ? `Not escalating: ${i.terminal}` : "";
   if (i.new_alerts) return `${count(i.new_alerts, "new alert")}${next && ` · ${next}`}`;

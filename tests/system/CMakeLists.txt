@@ -20,7 +20,7 @@ target_link_libraries(copy_history PRIVATE global_io)
 # the same code under sanitizers.
 set(unsanitized
     audit_and_reports digest_web edge_web frame incident list login_view many_alerts schedule_views sso_browser web_files web_links
-    web_login web_presence web_proxy web_teams web_views
+    web_login web_presence web_proxy web_teams web_views outage_views
     check_config config_schema init manuals plan terminal_tables tocsinctl_am tutorial
     import_failures import_schedules import_schemas)
 

@@ -119,6 +119,7 @@ def global_views(world: World) -> Iterator[View]:
     yield View("sites-retire-dialog", "sites", ("[id^=retire-]",))
     yield View("incident-unreachable", incident("TocsinSiteSilent"))
     yield View("home-away-warning-dialog", "home", ("#away",), user="emma")
+    yield View("incident-cut-off", incident("UpsOnBattery"))
     yield View("viewer-home", "home", user=VIEWER, variant=True)
     yield View("viewer-incident", incident("DiskFull"), user=VIEWER)
     yield View("viewer-denied-dialog", incident("DiskFull"), ("main button[aria-disabled]",), user=VIEWER)

@@ -14,6 +14,7 @@ import json
 import os
 import re
 import sys
+import time
 from collections.abc import Iterator
 from typing import Any
 
@@ -40,13 +41,16 @@ def webhook(name: str, **more: object) -> dict[str, Any]:
 
 
 POLICIES = [policy("root", ("root", "1h")), policy("held", ("ann", "30s"), ("bob", "1h")), policy("quick", ("ann", "20s"), ("bob", "1h")),
-            policy("storm", ("eve", "1h"))]
+            policy("storm", ("eve", "1h")), policy("office", ("cem", "1h"))]
+HOURS_IN_THREE_DAYS = {"time_zone": "UTC", "time_intervals": [{"weekdays": [time.strftime("%A", time.gmtime(time.time() + 3 * 86400)).lower()]}]}
 GLOBAL_YML = "globals: @GLOBALS@\n" + "".join(f"{key}: {json.dumps(value)}\n" for key, value in {
     "cluster": {"secret_file": "cluster.key"}, "silent_after": "20s",
     "receivers": [webhook("push", digest=False), webhook("bundle", digest=True)],
     "users": [*({"name": name, "notify": [{"receiver": "push"}]} for name in PEOPLE), {"name": "eve", "notify": [{"receiver": "bundle"}]}],
-    "escalation_policies": POLICIES, "rules": [{"name": "held", "matchers": ['team="held"'], "on_site_silent": "hold"}],
-    "teams": [{"name": "root", "escalation_policy": "root"},
+    "escalation_policies": POLICIES,
+    "rules": [{"name": "held", "matchers": ['team="held"'], "on_site_silent": "hold"},
+              {"name": "office", "matchers": ['team="office"'], "outside_support_hours": "wait"}],
+    "teams": [{"name": "root", "escalation_policy": "root", "support_hours": HOURS_IN_THREE_DAYS},
               *({"name": p["name"], "parent": "root", "owns": [f'team="{p["name"]}"'], "escalation_policy": p["name"]}
                 for p in POLICIES[1:])],
 }.items())
@@ -174,11 +178,13 @@ def digest_link(o: Outage, receiver: str) -> str:
 
 
 def test_sites_reports_the_lost_contact_before_the_site_is_silent(o: Outage) -> None:
-    o.fire("lon1", "held", "Acked", "Silenced", "Resolved", "Shared", "Unanswered", "AckedAtEdge")
+    o.fire("lon1", "held", "Acked", "Silenced", "Resolved", "Shared", "Unanswered", "AckedAtEdge", "Snoozed")
+    o.fire("lon1", "office", "Waiting")
     o.fire("lon1", "storm", *(f"Storm{n}" for n in range(8)))
     o.fire("lon1", "quick", "Continuing")
-    for name in ("Acked", "Silenced", "Resolved", "Shared", "Unanswered", "AckedAtEdge", "Continuing"):
+    for name in ("Acked", "Silenced", "Resolved", "Shared", "Unanswered", "AckedAtEdge", "Snoozed", "Continuing"):
         o.until_paged(name, "ann")
+    o.incident("Waiting")
     o.cluster.cut("lon1")
     o.view("sites")
     # The state before silent_after is too short for a busy machine to observe, so the badge is also rendered from a fixed response.
@@ -227,6 +233,20 @@ def test_a_silence_and_a_resolve_do_not_promise_that_paging_stops(o: Outage) -> 
 def test_the_edge_pages_for_the_incidents_that_were_answered_at_the_global_tier(o: Outage) -> None:
     for name in ("Acked", "Silenced", "Resolved", "Shared"):
         wait_for(f"a standby page for {name}", 120, lambda name=name: any(user.startswith("sms") for user in o.paged(name)))
+
+
+def test_a_snooze_and_support_hours_do_not_promise_that_no_one_is_paged(o: Outage) -> None:
+    o.show("Snoozed")
+    o.screen.click("#snooze")
+    o.screen.click("#dialog-submit")
+    o.until("#status", r"^Acknowledged by demo\. Paging resumes in (59 min|1 h)")
+    o.assert_notice()
+    o.show("Waiting")
+    o.until("#status", r"^Waiting for support hours\. Pages cem in")
+    o.assert_notice()
+    o.until_paged("Snoozed", "sms-2")
+    assert o.paged("Snoozed") == ["ann", "sms-1", "sms-2"]
+    assert o.paged("Waiting") == []  # The edge learned about the support hours before the partition.
 
 
 def test_escalation_continues_or_pauses_as_announced(o: Outage) -> None:
