@@ -8,8 +8,8 @@
 #define EXPIRY_CRITICAL_MS (7 * MS_PER_DAY)
 
 static const char *const check_names[CHECKS] = {
-    "nodes",        "edges",   "versions", "duty",  "standby",   "configuration",
-    "certificates", "storage", "oncall",   "users", "receivers", "probe"};
+    "nodes",   "edges",  "versions", "duty",   "standby", "configuration", "certificates",
+    "storage", "clocks", "silences", "oncall", "users",   "receivers",     "probe"};
 static const char *const state_names[CHECK_STATES] = {"ok", "unknown", "warning", "critical"};
 
 const char *check_name(enum check c)
@@ -145,13 +145,14 @@ void findings_add_health(struct findings *f, const char *node, const struct engi
                      "A sender cannot post to %s. %s", node, h->alerts_rejected);
 }
 
-void findings_add_outage(struct findings *f, const char *node, const struct outage *o,
+void findings_add_outage(struct findings *f, const char *node, const struct outage *o, bool pages,
                          int64_t mono_ms)
 {
     if (mono_ms - o->last_mono_ms < MS_PER_DAY)
         findings_add(
-            f, CHECK_RECEIVERS, CHECK_WARNING,
-            "Fix the receiver, and check it with \"tocsinctl receivers test\". This warning "
+            f, CHECK_RECEIVERS,
+            pages && mono_ms - o->last_mono_ms < MS_PER_H ? CHECK_CRITICAL : CHECK_WARNING,
+            "Fix the receiver, and check it with \"tocsinctl receivers test\". This problem "
             "ends with the node's next successful delivery, or after a day.",
             "The last delivery from %s to " STR_FMT " failed %s ago: %s", node, STR_ARG(o->entry),
             findings_duration(f->arena, mono_ms - o->last_mono_ms), o->error);

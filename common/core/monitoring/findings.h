@@ -26,6 +26,8 @@ enum check {
     CHECK_CONFIGURATION,
     CHECK_CERTIFICATES,
     CHECK_STORAGE,
+    CHECK_CLOCKS,
+    CHECK_SILENCES,
     CHECK_ONCALL,
     CHECK_USERS,
     CHECK_RECEIVERS,
@@ -65,8 +67,9 @@ void findings_read(struct findings *f, const struct json_view *o);
  * earliest certificate expiry, "expires_ms". */
 void findings_add_health(struct findings *f, const char *node, const struct engine_health *h,
                          int64_t wall_ms, struct json_writer *w);
-/* Adds a receiver whose last delivery failed, unless that was more than a day ago. */
-void findings_add_outage(struct findings *f, const char *node, const struct outage *o,
+/* Adds a receiver whose last delivery failed, unless that was more than a day ago. If the receiver
+ * `pages`, the finding is critical for the first hour. */
+void findings_add_outage(struct findings *f, const char *node, const struct outage *o, bool pages,
                          int64_t mono_ms);
 /* Builds a page for the receiver with the outbox's templates and secrets, and adds any error. The
  * page is not sent. `user` is NULL for a shared receiver. */

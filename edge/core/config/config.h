@@ -78,6 +78,7 @@ struct federation_config {
     /* Selects the alerts that are forwarded to the global tier. The default is
      * severity="critical". */
     struct matchers forward;
+    struct labels probe_labels;
     uint64_t spool_bytes_max;
     int64_t lease_ms;     /* length of a paging duty term; the uplink uses at least 30 s */
     int64_t heartbeat_ms; /* heartbeat interval, from 1 s to 10 s */

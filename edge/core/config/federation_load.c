@@ -380,6 +380,10 @@ static const struct config_field forward_fields[] = {
            "Matchers that select the alerts to forward. An alert must satisfy all of them, so use "
            "`=~` to allow several values for one label. Defaults to `severity=\"critical\"`.",
            .type = "list of matchers", .parse = parse_matchers),
+    KEY(probe_labels, MAP,
+        "Labels of a typical alert that must page. `tocsinctl status` checks that such an alert is "
+        "forwarded and not silenced. They are added to `alertname=\"TocsinProbe\"` and "
+        "`severity=\"critical\"`, or replace them."),
 };
 static const struct config_section forward_section = {"forward", KEYS(forward_fields)};
 

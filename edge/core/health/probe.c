@@ -2,6 +2,7 @@
 
 #include "common/base/vec.h"
 #include "common/core/monitoring/findings.h"
+#include "edge/core/alerts/suppression_changes.h"
 #include "edge/core/cluster/cluster.h"
 #include "edge/core/node/node.h"
 #include "edge/core/spool/spool.h"
@@ -14,11 +15,11 @@
 #define LOGINS_BYTES_MAX KIB(64)
 
 static void check_outages(const struct edge *e, const char *node, const struct outages *all,
-                          struct now now, struct findings *f)
+                          bool pages, struct now now, struct findings *f)
 {
     for (const struct outage *o = all->all; o != NULL; o = o->hh.next) {
         if (edge_config_find_receiver(edge_config(e), outage_recipient(o)) != NULL)
-            findings_add_outage(f, node, o, now.mono_ms);
+            findings_add_outage(f, node, o, pages, now.mono_ms);
     }
 }
 
@@ -50,7 +51,34 @@ static void check_standby(const struct edge *e, const char *node, struct now now
         }
     }
     json_close_array(w);
-    check_outages(e, node, s->pages.attempts.outages, now, f);
+    check_outages(e, node, s->pages.attempts.outages, true, now, f);
+}
+
+/* Checks that an alert with the probe's labels would be forwarded and not silenced. */
+static void check_labels(struct edge *e, const char *node, struct now now, struct findings *f)
+{
+    const struct federation_config *c = edge_config(e)->federation;
+    const struct label defaults[] = {{STR_INIT("alertname"), STR_INIT("TocsinProbe")},
+                                     {STR_INIT("severity"), STR_INIT("critical")}};
+    struct labels labels = {defaults, ARRAY_SIZE(defaults)};
+    int64_t silenced_ms;
+
+    LABELS_EACH (&c->probe_labels, it)
+        labels = labels_with(f->arena, labels, it->name, it->value);
+    if (!matchers_match(&c->forward, labels))
+        findings_add(f, CHECK_CONFIGURATION, CHECK_CRITICAL,
+                     "Correct forward.matchers. If your alerts page with other labels than "
+                     "severity=\"critical\", set forward.probe_labels to them.",
+                     "The setting forward.matchers on %s does not match the probe, so such an "
+                     "alert would page no one.",
+                     node);
+    silenced_ms = edge_silenced_until(e, labels, now, f->arena) - now.wall_ms;
+    if (silenced_ms > 0)
+        findings_add(f, CHECK_SILENCES, CHECK_WARNING,
+                     "Check \"tocsinctl silence query\" at the edge, and expire the silence unless "
+                     "it is intended.",
+                     "A silence on %s mutes the probe, and probably all critical alerts, for %s.",
+                     node, findings_duration(f->arena, silenced_ms));
 }
 
 static struct str report(struct edge *e, struct now now, struct arena *a)
@@ -78,7 +106,8 @@ static struct str report(struct edge *e, struct now now, struct arena *a)
                      "The spool of %s is full, so it rejects new critical alerts.", node);
     findings_add_health(&f, node, edge_health(e), now.wall_ms, &w);
     check_standby(e, node, now, &f, &w);
-    check_outages(e, node, notifier_outages(edge_notifier(e)), now, &f);
+    check_outages(e, node, notifier_outages(edge_notifier(e)), false, now, &f);
+    check_labels(e, node, now, &f);
     findings_write(&w, &f);
     VEC_CLEAR(&f);
     json_close_object(&w);

@@ -108,8 +108,9 @@ static bool needs_all(enum check c)
 static enum check_state write_checks(struct answer *t)
 {
     static const char *const titles[CHECKS] = {
-        "Global nodes", "Edges",   "Versions", "Paging duty", "Standby",   "Configuration",
-        "Certificates", "Storage", "On call",  "Edge users",  "Receivers", "Probe"};
+        "Global nodes",  "Edges",        "Versions",  "Paging duty", "Standby",
+        "Configuration", "Certificates", "Storage",   "Clocks",      "Silences",
+        "On call",       "Edge users",   "Receivers", "Probe"};
     enum check_state worst = CHECK_OK;
 
     json_key_array(&t->w, "checks");
@@ -149,6 +150,8 @@ struct str status_answer(const struct global *g, const struct status_reports *re
                        .summaries = {[CHECK_STANDBY] = STR("ready on all edges"),
                                      [CHECK_CONFIGURATION] = STR("the same on all nodes"),
                                      [CHECK_STORAGE] = STR("writable on all nodes"),
+                                     [CHECK_CLOCKS] = STR("all agree"),
+                                     [CHECK_SILENCES] = STR("none mutes a whole site"),
                                      [CHECK_USERS] = STR("all known to the global tier"),
                                      [CHECK_RECEIVERS] = STR("no failed deliveries")}};
     enum check_state state;

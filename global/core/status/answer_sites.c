@@ -1,5 +1,6 @@
 #include "common/base/vec.h"
 #include "common/core/model/cert_identity.h"
+#include "global/core/sites/clock_skew.h"
 #include "global/core/status/answer_internal.h"
 
 /* What one global node has reported about one edge. The strings are NUL-terminated. */
@@ -8,7 +9,7 @@ struct sighting {
     size_t node; /* An index into answer.reports, or SIZE_MAX for an edge that is only expected. */
     unsigned contact;
     bool duty, built;
-    int64_t quiet_ms, latency_ms;
+    int64_t quiet_ms, latency_ms, ahead_ms;
     const struct json_view *probe;
 };
 
@@ -78,7 +79,7 @@ void answer_read_edges(struct answer *t, struct str expected)
                          INTO("name", &s.name), INTO("holder", &s.holder),
                          INTO("contact", &s.contact), INTO("duty", &s.duty),
                          INTO("quiet_ms", &s.quiet_ms), INTO("latency_ms", &s.latency_ms),
-                         INTO_OBJECT("probe", &s.probe)) == 0 &&
+                         INTO("ahead_ms", &s.ahead_ms), INTO_OBJECT("probe", &s.probe)) == 0 &&
                 JSON_GET(s.probe, NULL, INTO("built", &s.built)) == 0 && s.contact <= EDGE_PROBED)
                 *VEC_PUSH(&t->edges) = s;
         }
@@ -167,6 +168,12 @@ static void check_edge(struct answer *t, const struct sighting *s, const struct 
                      "Check that all edges of the site are running, that their cluster port is "
                      "open, and that peers.expected is correct.",
                      "The cluster of %s lacks %lu of the expected edges.", name, missing);
+    if (s->ahead_ms >= CLOCKS_AGREE_MS || s->ahead_ms <= -CLOCKS_AGREE_MS)
+        findings_add(&t->f, CHECK_CLOCKS, CHECK_WARNING,
+                     "Repair the time synchronization on the machine whose clock is wrong.",
+                     "The clock of %s is %s %s that of global node %s.", name,
+                     findings_duration(t->a, llabs(s->ahead_ms)),
+                     s->ahead_ms > 0 ? "ahead of" : "behind", t->reports->v[s->node].name.p);
     findings_read(&t->f, s->probe);
     json_open_object(&t->w);
     JSON_PUT(&t->w, KV("name", s->name), KV("state", s->contact == EDGE_DOWN ? "down" : "up"));
@@ -189,7 +196,8 @@ static void check_paging(struct answer *t, const struct group *p, const struct s
 {
     if (p->down == p->edges) {
         findings_add(&t->f, CHECK_EDGES, CHECK_CRITICAL,
-                     "Check the site's network and its edges. If they are running, they page on "
+                     "Check the site's network, and its edges' logs for errors such as an expired "
+                     "certificate. If the edges are running, they page on "
                      "standby. If the site was shut down, run \"tocsinctl sites retire\".",
                      "Site %s is unreachable. %s", p->name, last_contact(t, first));
         t->f.counts[CHECK_DUTY][CHECK_UNKNOWN]++;

@@ -11,6 +11,7 @@
 #include "global/core/paging/pages.h"
 #include "global/core/paging/targets.h"
 #include "global/core/replication/cluster.h"
+#include "global/core/silences/silences.h"
 #include "global/core/sites/federation_codec.h"
 #include "global/core/sites/paging_duty_lease.h"
 #include "global/core/sites/site_liveness.h"
@@ -142,6 +143,13 @@ static void build_pages(const struct global *g, const struct stream *s, struct f
     const struct team *owner = team_owner(c, (struct labels){labels, ARRAY_SIZE(labels)});
     struct planned_pages pages = targets_plan_first(g, owner, f->arena);
 
+    if (global_silences_mute(g, (struct labels){labels, ARRAY_SIZE(labels)}, NULL))
+        findings_add(
+            f, CHECK_SILENCES, CHECK_WARNING,
+            "Check \"tocsinctl maintenance list\", and end the silence unless it is intended.",
+            "A silence at the global tier mutes the probe from site %s, and probably all its "
+            "critical alerts.",
+            s->site->name);
     if (pages.n == 0)
         pages = targets_plan_first(g, c->root, f->arena);
     if (pages.n == 0)
@@ -246,6 +254,8 @@ static void write_edge(const struct global *g, const struct stream *s, struct js
              KV("holder", duty_reported_lately(g, s) ? s->holder : ""));
     if (is_heard)
         json_put_i64(w, "quiet_ms", node_now(g).mono_ms - s->last_heard_mono_ms);
+    if (s->clock_known)
+        json_put_i64(w, "ahead_ms", s->clock_ahead_ms);
     if (p != NULL) {
         json_put_i64(w, "latency_ms", p->latency_ms);
         json_put_raw(w, "probe", p->details);
@@ -277,7 +287,7 @@ static void check_node(const struct global *g, size_t firing, struct findings *f
     }
     for (const struct outage *o = outboxes_outages(g)->all; o != NULL; o = o->hh.next) {
         if (target_receiver(c, outage_recipient(o), NULL) != NULL)
-            findings_add_outage(f, node, o, node_now(g).mono_ms);
+            findings_add_outage(f, node, o, true, node_now(g).mono_ms);
     }
     findings_write(w, f);
 }

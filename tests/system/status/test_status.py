@@ -9,6 +9,7 @@ from pathlib import Path
 
 import pytest
 from cluster import USER, Cluster, Receiver, free_port_base, request, wait_for
+from web_company import moment
 
 SITES, GLOBALS = {"ams1": ["e1", "e2"], "fra1": ["e1", "e2"]}, ["g1", "g2", "g3"]
 EDGES = [f"{site}/{edge}" for site, edges in SITES.items() for edge in edges]
@@ -157,6 +158,28 @@ def test_a_reload_has_failed(d):
         d.expect(WARNING, "failed to load on edge ams1/e2: .*typo")
 
 
+def test_a_site_does_not_forward_critical_alerts(d):
+    files, edges = ["fra1-e1.yml", "fra1-e2.yml"], ["fra1/e1", "fra1/e2"]
+    with d.edited(files, STANDBY, STANDBY + "forward: {matchers: ['severity=\"page\"']}\n", edges):
+        d.expect(CRITICAL, r"forward\.matchers on edge fra1/e1 does not match the probe")
+        with d.edited(files, "forward: {", "forward: {probe_labels: {severity: page}, ", edges):
+            d.expect(OK)
+
+
+@pytest.mark.parametrize(("node", "place"), [("fra1/e1", "on edge fra1/e2"), ("g2", "at the global tier")])
+def test_a_silence_mutes_all_critical_alerts(d, node, place):
+    def silence(name, value):
+        body = {"matchers": [{"name": name, "value": value, "isRegex": False}], "startsAt": moment(0), "endsAt": moment(3600),
+                "createdBy": USER, "comment": "Maintenance"}
+        return request(f"{url}/api/v2/silences", body, user=d.edge_user)[1]["silenceID"]
+    url = d.url(node)
+    ids = [silence("alertname", "DiskFull")]
+    d.expect(OK)
+    ids.append(silence("severity", "critical"))
+    assert states(d.expect(WARNING, f"A silence {place} mutes"))["Silences"] == "warning"
+    d.tocsinctl("silence", "expire", *ids, "--alertmanager.url", url.replace("//", f"//{d.edge_user}@"))
+
+
 def test_a_site_has_no_standby_steps(d):
     with d.edited(["fra1-e1.yml", "fra1-e2.yml"], STANDBY, "", ["fra1/e1", "fra1/e2"]):
         d.expect(WARNING, "no standby steps on edge fra1/e1")
@@ -202,7 +225,7 @@ def test_a_certificate_expires_soon(d):
 def test_the_last_page_to_a_receiver_has_failed(d):
     d.receiver.answer = lambda row: 500
     assert d.post_alerts("fra1", "e1", [{"labels": {"alertname": "Down", "severity": "critical", "team": "db"}}]) == 200
-    d.expect(WARNING, r"to ann/push/webhook\[0\] failed .* 500", node="g2")
+    d.expect(CRITICAL, r"to ann/push/webhook\[0\] failed .* 500", node="g2")
     d.receiver.answer = None
 
 

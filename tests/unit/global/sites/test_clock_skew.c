@@ -48,6 +48,22 @@ static void an_edge_with_a_wrong_clock_opens_an_incident(void **state)
     }
 }
 
+static void the_status_check_names_an_edge_with_a_wrong_clock(void **state)
+{
+    struct world w;
+    uint64_t request;
+
+    (void)state;
+    setup(&w);
+    run_with_skew(&w, MS_PER_MIN, -30 * MS_PER_MIN, 0);
+    request = web(&w, "GET", "/api/v1/status", "", "");
+    advance(&w, 3 * MS_PER_S);
+    assert_answer(&w, request, 200,
+                  "The clock of edge fra1/e1 is 30m behind that of global node g1.");
+    assert_null(strstr(world_answer(&w, request)->body, "The clock of edge fra1/e2"));
+    world_clear(&w);
+}
+
 /* The node adopts the time of the majority, so the times that it reports are correct. */
 static void a_node_with_a_wrong_clock_adopts_the_time_of_the_edges(void **state)
 {
@@ -111,6 +127,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(an_edge_with_a_wrong_clock_opens_an_incident),
+        cmocka_unit_test(the_status_check_names_an_edge_with_a_wrong_clock),
         cmocka_unit_test(a_node_with_a_wrong_clock_adopts_the_time_of_the_edges),
         cmocka_unit_test(a_single_edge_cannot_correct_the_nodes_clock),
         cmocka_unit_test(the_clocks_of_alert_senders_are_ignored),
