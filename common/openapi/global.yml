@@ -540,7 +540,13 @@ paths:
                         comment: *text
                         denied: *text
                         absence: *absence
-                        overrides: {type: array, items: {type: object, properties: *group_member}}
+                        overrides:
+                          type: array
+                          items:
+                            type: object
+                            properties:
+                              <<: *group_member
+                              user_removed: {type: boolean, description: The override has no effect because its user was removed.}
     post:
       operationId: createOverrideGroup
       tags: [Schedules]

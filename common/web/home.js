@@ -6,7 +6,7 @@ import { incidentPanel } from "./incident_panel.js";
 import { loadOpenCounts } from "./open_counts.js";
 import { callApi, element } from "./page.js";
 import { duration, scheduleLink, teamLink } from "./paging_text.js";
-import { absenceText, loadGroups, openGroup } from "./schedule_groups.js";
+import { absenceText, loadGroups, openGroup, removedBanners } from "./schedule_groups.js";
 import { myZone } from "./schedule_period.js";
 import { healthBadge, healthSummary, worstFirst } from "./sites.js";
 import { timeDistance, when } from "./times.js";
@@ -42,9 +42,10 @@ function notAUserCard(name) {
 
 /** @param {import("./schedule_groups.js").Group} group */
 function absenceLine(group) {
-  const substitutes = [...new Set(group.overrides.map(o => o.user))].join(", ");
+  const substitutes = [...new Set(group.overrides.filter(o => !o.user_removed).map(o => o.user))].join(", ") || "no one";
   return element("li", { class: "item spread", "data-key": group.id },
-    element("div", {}, element("strong", {}, `Away ${absenceText(group, myZone())}`), element("div", { class: "soft" }, `Covered by ${substitutes}`)),
+    element("div", {}, element("strong", {}, `Away ${absenceText(group, myZone())}`), element("div", { class: "soft" }, `Covered by ${substitutes}`),
+      ...removedBanners(group)),
     button("Details", () => openGroup(group, myZone()), { attributes: { id: `absence-${group.id}`, "aria-haspopup": "dialog" } }));
 }
 

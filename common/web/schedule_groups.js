@@ -5,7 +5,7 @@ import { withInstants } from "./schedule_shifts.js";
 import { banner, dialog, facts, person, sentence } from "./ui.js";
 
 /**
- * @typedef {{schedule: string, user: string, instead_of: string, from: string, until: string}} Part
+ * @typedef {{schedule: string, user: string, instead_of: string, from: string, until: string, user_removed?: boolean}} Part
  * @typedef {{user: string, from: string, until: string}} Absence
  * @typedef {{id: string, by: string, comment: string, denied: string, absence?: Absence, overrides: Part[]}} Group
  */
@@ -33,6 +33,12 @@ export async function previewWarnings(request) {
  */
 export function warningBanners(warnings) {
   return warnings.map(text => banner("warning", `Warning: ${text}.`));
+}
+
+/** @param {Group} group */
+export function removedBanners({ overrides }) {
+  const removed = new Set(overrides.filter(o => o.user_removed).map(o => o.user));
+  return warningBanners([...removed].map(user => `${user} was removed from the configuration, so some shifts are not covered`));
 }
 
 /** @param {string} id */
@@ -66,6 +72,7 @@ export function openGroup(group, zone) {
     element("ul", { class: "plain" }, ...withInstants(overrides).map(o => element("li", { class: "group-part" },
       person(o.user), ` covers ${o.instead_of ? `for ${o.instead_of}` : "all shifts"} in ${o.schedule}`,
       element("small", {}, o.from < o.until ? spanText(o, zone) : "invalid time")))),
+    ...removedBanners(group),
     ...(group.denied ? [banner("info", sentence(group.denied))] : []),
   ], group.denied ? undefined : { text: `Cancel ${kind}`, run: () => cancelOverride(group.id) });
   box.querySelector("#dialog-close")?.replaceChildren("Close");

@@ -86,8 +86,12 @@ static void print_absences(struct json_object *groups)
         struct buf names CLEARED = BUF_EMPTY;
 
         JSON_EACH (list_of(it.o, "overrides"), o)
-            buf_add_fmt(&names, "%s" STR_FMT " (" STR_FMT ")", names.n > 0 ? ", " : "",
-                        STR_ARG(am_text_of(o.o, "user")), STR_ARG(am_text_of(o.o, "schedule")));
+            buf_add_fmt(&names, "%s" STR_FMT "%s (" STR_FMT ")", names.n > 0 ? ", " : "",
+                        STR_ARG(am_text_of(o.o, "user")),
+                        json_object_object_get_ex(o.o, "user_removed", NULL)
+                            ? " was removed, so the shift is not covered"
+                            : "",
+                        STR_ARG(am_text_of(o.o, "schedule")));
         objects_set_text(it.o, "from", am_text_of(absence, "from"));
         objects_set_text(it.o, "until", am_text_of(absence, "until"));
         objects_set_text(it.o, "substitutes", buf_str(&names));

@@ -33,7 +33,9 @@ struct engine_request link_page_request(const struct ack_link *link, const struc
                           STR_ARG(link->id), is_post ? "/ack" : ""),
         .query = arena_fmt(a, ACK_LINK_QUERY STR_FMT, STR_ARG(link->key)),
         .content_type = STR("application/json"),
-        .body = is_post ? STR("{}") : STR_EMPTY};
+        .body = !is_post                             ? STR_EMPTY
+                : str_starts(r->body, STR("force=")) ? STR("{\"force\":true}")
+                                                     : STR("{}")};
 }
 
 /* ---- HTML ---- */
@@ -75,12 +77,25 @@ static void add_title(struct buf *b, const struct json_view *incident)
     add(b, detail.n > 0 ? "$ ($)" : "$", title.n > 0 ? title : STR("(no title)"), detail);
 }
 
+static uint64_t new_alerts_of(const struct json_view *incident)
+{
+    uint64_t n = 0;
+
+    (void)!JSON_GET(incident, NULL, INTO("new_alerts", &n));
+    return n;
+}
+
 static void add_facts(struct buf *b, const struct json_view *incident)
 {
+    struct str suppressed = text_of(incident, "suppressed");
+    uint64_t new_alerts = new_alerts_of(incident);
     const struct json_view *sites = json_view_find(incident, STR("affected_sites"));
     struct str severity = text_of(incident, "severity"), team = text_of(incident, "team");
 
     add(b, "$", text_of(incident, "state"));
+    add(b, suppressed.n > 0 ? " · $" : "", suppressed);
+    if (new_alerts > 0)
+        buf_add_fmt(b, " · %lu new alert%s", new_alerts, new_alerts == 1 ? "" : "s");
     add(b, severity.n > 0 ? " · $" : "", severity);
     add(b, team.n > 0 ? " · team $" : "", team);
     JSON_VIEW_EACH (sites, it) {
@@ -115,18 +130,19 @@ static void add_warnings(struct buf *b, const struct ack_link *link, const struc
     add(b, "</p>");
 }
 
-static void add_button(struct buf *b, const char *text)
+/* With `force`, the acknowledgement also covers what has changed since the user's last page. */
+static void add_button(struct buf *b, const char *text, bool force)
 {
-    add(b, "<form method=post><button id=ack>$</button></form>", str_from(text));
+    add(b, "<form method=post><button id=ack$>$</button></form>",
+        force ? STR(" name=force") : STR_EMPTY, str_from(text));
 }
 
 static bool needs_answer(const struct json_view *incident)
 {
     bool called = false;
-    uint64_t new_alerts = 0;
 
-    (void)!JSON_GET(incident, NULL, INTO("called", &called), INTO("new_alerts", &new_alerts));
-    return str_eq_c(text_of(incident, "state"), "triggered") || called || new_alerts > 0;
+    (void)!JSON_GET(incident, NULL, INTO("called", &called));
+    return str_eq_c(text_of(incident, "state"), "triggered") || called;
 }
 
 /* An edge nests the incident's own fields in its response. */
@@ -150,12 +166,22 @@ static void add_incident(struct buf *b, const struct ack_link *link, const struc
     add_facts(b, i);
     add(b, "</p>");
     add(b, summary.n > 0 ? "<p>$</p>" : "", summary);
-    if (i != o && !standby)
+    if (i != o && !standby) {
         add(b, "<p class=note>This site has left standby. Open the incident at a global node.</p>");
-    else if (needs_answer(i))
-        add_button(b, "Acknowledge");
-    else if (text_of(i, "acked_by").n > 0)
+        return;
+    }
+    if (new_alerts_of(i) > 0) {
+        add(b, "<p class=note>The acknowledgement does not cover the new alerts, so they will "
+               "page.</p>");
+        add_button(b, "Acknowledge all", true);
+    } else if (needs_answer(i)) {
+        add_button(b, "Acknowledge", false);
+    } else if (text_of(i, "snoozed_until").n > 0) {
+        add(b, "<p><strong>Snoozed by $ until $.</strong></p>", text_of(i, "acked_by"),
+            text_of(i, "snoozed_until"));
+    } else if (text_of(i, "acked_by").n > 0) {
         add(b, "<p><strong>Acknowledged by $.</strong></p>", text_of(i, "acked_by"));
+    }
     add_warnings(b, link, o);
 }
 
@@ -163,18 +189,23 @@ static void add_digest(struct buf *b, const struct ack_link *link, const struct 
 {
     const struct json_view *incidents = json_view_find(o, STR("incidents"));
     size_t n = json_view_count(incidents), open = 0, listed = 0;
-    uint64_t missing = 0;
+    uint64_t missing = 0, new_alerts = 0;
 
     (void)!JSON_GET(o, NULL, INTO("missing", &missing));
-    JSON_VIEW_EACH (incidents, it)
+    JSON_VIEW_EACH (incidents, it) {
         open += needs_answer(it);
+        new_alerts += new_alerts_of(it);
+    }
     buf_add_fmt(b, "<h1>Digest of %zu incident%s</h1>", n + missing, n + missing == 1 ? "" : "s");
     if (open > 0) {
         buf_add_fmt(b, "<p>%zu unacknowledged</p>", open);
-        add_button(b, "Acknowledge all");
+        add_button(b, "Acknowledge all", false);
     } else {
         add(b, "<p><strong>All listed incidents are acknowledged or resolved.</strong></p>");
     }
+    if (new_alerts > 0)
+        add(b, "<p class=note>Some incidents have new alerts, which will page unless you "
+               "acknowledge them in the details.</p>");
     add_warnings(b, link, o);
     add(b, "<ul>");
     for (int pass = 0; pass < 2; pass++) {
@@ -216,11 +247,18 @@ struct engine_reply link_page_reply(const struct ack_link *link, bool acknowledg
                 "<title>tocsin</title><link rel=icon href=data:,><style>%s</style><main>",
                 style);
     if (api->status >= 300) {
+        struct str error = o != NULL ? text_of(o, "error") : api->body;
+        size_t hint_at = str_find_char(error, ';');
+        bool may_force =
+            str_starts(str_sub(error, hint_at, error.n), STR("; use the force option"));
+
         add(&b, "<h1>$</h1><p class=note>Reason: $.</p>",
             acknowledged ? STR("Not acknowledged") : STR("This link cannot be opened"),
-            o != NULL ? text_of(o, "error") : api->body);
-        if (acknowledged && api->status >= 500)
-            add_button(&b, "Try again");
+            may_force ? str_sub(error, 0, hint_at) : error);
+        if (may_force)
+            add_button(&b, "Acknowledge anyway", true);
+        else if (acknowledged && api->status >= 500)
+            add_button(&b, "Try again", false);
     } else if (acknowledged) {
         add(&b, "<h1>Partly acknowledged</h1><p class=note>Skipped: $.</p>",
             text_of(o, "skipped_because"));

@@ -509,6 +509,8 @@ static void put_group(const struct global *g, const struct engine_request *r, st
         json_open_object(w);
         put_override(g, w, o, a);
         json_put_str(w, "instead_of", str_from(o->instead_of));
+        if (global_config_find_user(node_config(g), str_from(o->user)) == NULL)
+            json_put_bool(w, "user_removed", true);
         json_close_object(w);
     }
     json_close_array(w);
@@ -583,7 +585,7 @@ void substitutes_list(struct global *g, const struct engine_request *r, struct o
     }
     copy_str(absence.instead_of, sizeof(absence.instead_of), user);
     absence.away_from_wall_ms = p.from;
-    absence.away_until_wall_ms = p.until;
+    absence.away_until_wall_ms = p.until - p.until % MS_PER_S; /* Shifts are shown in seconds. */
     if (!draft_find_shifts(d, &absence, &shifts, &n)) {
         out_reply_error(out, r->id, 422,
                         "the period has too many shifts; split it into shorter periods");

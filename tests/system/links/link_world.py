@@ -43,8 +43,8 @@ class LinkWorld(Cluster):
         self.stop()
         self.receiver.close()
 
-    def fire(self, *names: str, summary: str = "The disk is 97% full.") -> None:
-        alerts = [{"labels": {"alertname": name, "severity": "critical"}, "annotations": {"summary": summary}} for name in names]
+    def fire(self, *names: str, summary: str = "The disk is 97% full.", **labels: str) -> None:
+        alerts = [{"labels": {"alertname": name, "severity": "critical", **labels}, "annotations": {"summary": summary}} for name in names]
         assert self.post_alerts(SITE, "e1", alerts) == 200
 
     def link(self, path: str, part: str) -> str:

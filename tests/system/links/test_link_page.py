@@ -31,9 +31,9 @@ def phone(tmp_path_factory):
     screen.close()
 
 
-def fetch(url, post=False, **headers):
+def fetch(url, post=False, form=b"", **headers):
     """Returns the status, the headers and the body as it was sent."""
-    r = urllib.request.Request(url, data=b"" if post else None, headers={k.replace("_", "-"): v for k, v in headers.items()})
+    r = urllib.request.Request(url, data=form if post else None, headers={k.replace("_", "-"): v for k, v in headers.items()})
     try:
         with urllib.request.urlopen(r, timeout=30) as response:
             return response.status, response.headers, response.read()
@@ -122,6 +122,22 @@ def test_the_link_of_a_digest_acknowledges_its_incidents(world, phone):
     check_page(phone)
     phone.click("#ack")
     wait_for("the acknowledgements", 60, lambda: set(world.states().values()) == {"acknowledged"})
+
+
+def test_the_link_shows_new_alerts_and_can_acknowledge_them(world):
+    link = world.link("/page", "?i=")
+    assert b"Acknowledged by ann" in fetch(link, post=True)[2]
+    world.fire("DiskFull", instance="db2")
+    wait_for("the new alert", 60, lambda: b"1 new alert" in fetch(link)[2])
+    assert b"<button id=ack name=force>" in fetch(link)[2]
+    body = fetch(link, post=True, form=b"force=")[2]
+    assert b"Acknowledged by ann" in body and b"new alert" not in body
+
+
+def test_the_link_shows_a_snooze(world):
+    link = world.link("/page", "?i=")
+    assert world.ask("g1", f"/api/v1/incidents/{re.search(r'i=([0-9a-f]+)', link)[1]}/snooze", {"duration": "1h"})[0] == 200
+    assert b"Snoozed by " in fetch(link)[2]
 
 
 def test_the_link_in_a_standby_page_works_at_the_edge(world):

@@ -168,6 +168,22 @@ def test_an_absence_on_the_command_line(world):
     assert on_call(world, "g1") == regular
 
 
+def test_an_absence_that_starts_now_is_covered_to_its_end(world):
+    assert "no substitute" not in ctl(world, "schedule", "away", "--for=30d", "--substitute=kim", status=1).stderr
+
+
+def test_an_absence_says_that_its_substitute_was_removed(world, screen):
+    world.config["users"].append({"name": "leaver", "notify": [{"receiver": "hook"}]})
+    world.reload()
+    saved = ctl(world, "schedule", "away", f"--from={day(0)}", "--for=2d", "--substitute=leaver", "--yes").stdout.split()[-1]
+    world.config["users"].pop()
+    world.reload()
+    assert "leaver was removed, so the shift is not covered" in ctl(world, "schedule", "away").stdout
+    show(world, screen, "home")
+    assert "Covered by no one" in screen.until("leaver was removed from the configuration")
+    ctl(world, "schedule", "cancel", saved)
+
+
 def test_a_swap_asks_in_a_terminal_but_only_warns_in_a_script(world):
     swap = ["schedule", "swap", "primary", "alice", "bob", f"--from={day(0)}", "--for=14d"]
     keyboard, terminal = pty.openpty()

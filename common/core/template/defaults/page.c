@@ -149,7 +149,7 @@ static const char summaries[] =
     "{{ if and (gt (len .Alerts) 1) .CommonAnnotations.summary }}"
         "@l{{ .CommonAnnotations.summary@e }}@l{{ .AlertsBeyond 0 }} alerts: "
         "{{ range $i, $alert := .Alerts }}{{ if lt $i $most }}"
-            ALERT_IDENTITY("$alert") "{{ if $i }}, {{ end }}{{ $at@e }}"
+            ALERT_IDENTITY("$alert") "{{ if $i }}, {{ end }}{{ or $at $alert.Labels.alertname@e }}"
         "{{ end }}{{ end }}"
         "{{ with .AlertsBeyond $most }} and {{ . }} more{{ end }}"
     "{{ else }}"
