@@ -17,7 +17,7 @@ NEW = re.compile(r"/digests/|/session|/auth/|/audit|/openapi|/team-files|/simula
                  r"|^global POST /api/v1/(incidents|ntfy|slack|telegram)$|^edge POST .*/acts$")
 UNRELEASED = {"DELETE /api/v1/edges/{site}/{edge}", "GET /v2/alerts", "POST /v2/alerts/{id}/details", "POST /integration/{key}/enqueue",
               "GET /api/v1/overrides", "POST /api/v1/overrides", "POST /api/v1/overrides/preview", "GET /api/v1/substitutes",
-              "GET /api/v1/test-page", "POST /api/v1/test-page/confirm"}
+              "GET /api/v1/test-page", "POST /api/v1/test-page/confirm", "GET /api/v1/status"}
 
 
 def statuses(directory: Path, programs: str, release: Release) -> dict[tuple[str, str, str, str], int]:
