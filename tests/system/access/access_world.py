@@ -96,6 +96,9 @@ class World(Cluster):
     def save(self):
         config = {"globals": [{"name": n, "url": self.global_url(n)} for n in self.globals], **self.config}
         self.write("global.yml", yaml.safe_dump(config).replace("@RECEIVER@", f"http://{self.address('receiver')}"))
+        self.save_logins()
+
+    def save_logins(self):
         self.write("web.yml", yaml.safe_dump({"basic_auth_users": self.accounts}))
         access = {"access": self.edge_access} if self.edge_access is not None else {}
         self.write("edge-web.yml", yaml.safe_dump({"basic_auth_users": self.accounts, **access}))

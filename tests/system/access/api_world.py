@@ -100,8 +100,7 @@ class ApiWorld(World):
             self.config["receivers"].append({"name": "batch", "digest": True, "webhook_configs": [{"url": "@RECEIVER@/batch"}]})
             self.config["users"][2]["notify"] = [{"receiver": "hook"}, {"receiver": "batch"}]
 
-    def save(self):
-        super().save()
+    def save_logins(self):
         logins = {"auth_proxy": {"networks": [PROXY], "user_header": "X-Forwarded-User"}}
         logins |= {"basic_auth_users": self.accounts} if self.accounts else {}
         self.write("web.yml", json.dumps({"tls_server_config": TLS} | logins))
