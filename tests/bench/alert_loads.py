@@ -1,4 +1,4 @@
-"""The stages that measure CPU time and memory per alert on the realistic and varied loads. The stage `ingest` in headline.py
+"""The stages that measure CPU time and memory per alert on the realistic, varied and log loads. The stage `ingest` in headline.py
 measures the uniform load."""
 import functools
 import os
@@ -11,7 +11,7 @@ from measure import CONFIG, WORK, Server, note, rss_of
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "loads"))
 import generators
 
-GENERATORS = {"realistic": generators.realistic, "varied": generators.varied}
+GENERATORS = {"realistic": generators.realistic, "varied": generators.varied, "logs": generators.logs}
 STARTED_MS = int(time.time() * 1000)
 ROWS = [(load, figure, f"{load}: {text}", unit) for load in GENERATORS for figure, text, unit in [
     ("new", "CPU, new", "us/alert"),

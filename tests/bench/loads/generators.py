@@ -1,4 +1,4 @@
-"""Generates the request bodies of the realistic and varied loads. The uniform load is built into loadgen.c.
+"""Generates the request bodies of the realistic, varied and log loads. The uniform load is built into loadgen.c.
 
 The same seed always gives the same alerts. `send` is 0 for the first post of each alert, 1 for its first resend, and so on."""
 import functools
@@ -6,10 +6,12 @@ import itertools
 import random
 import time
 import urllib.parse
+import uuid
 from collections.abc import Iterator
 
 import inventory
 import load_profile
+import log_lines
 from load_profile import Json
 
 BATCH = 64
@@ -92,6 +94,48 @@ def varied_alerts(count: int, send: int, now_ms: int, seed: int) -> Iterator[Jso
 
 
 def varied(count: int, send: int, now_ms: int, seed: int = 1) -> Iterator[str]:
-    """Generates the worst case. Each alert independently has one of 200 names, 20 clusters, 500 namespaces and 1,000 teams. It has a
-    unique generatorURL, and two measured values that change with every resend."""
+    """Generates metric alerts that share little text. Each alert independently has one of 200 names, 20 clusters, 500 namespaces
+    and 1,000 teams. It has a unique generatorURL, and two measured values that change with every resend."""
     return batches(varied_alerts(count, send, now_ms, seed), itertools.repeat(BATCH))
+
+
+def log_fields(rng: random.Random) -> inventory.Labels:
+    """Returns the labels that LogQL's parser extracts from a line. Each of the six optional fields is in half of the lines."""
+    optional = {"method": rng.choice(["GET", "POST", "PUT", "DELETE"]), "status": rng.choice(["500", "502", "503", "504"]),
+                "path": f"/api/v1/{rng.choice(inventory.PRODUCTS)}/{rng.randrange(10 ** 6)}", "span_id": f"{rng.getrandbits(64):016x}",
+                "tenant": f"tenant-{rng.randrange(300)}", "user": rng.choice(log_lines.NAMES)}
+    return {"level": "error", "request_id": str(uuid.UUID(int=rng.getrandbits(128), version=4)),
+            "trace_id": f"{rng.getrandbits(128):032x}", **{name: value for name, value in optional.items() if rng.random() < 0.5}}
+
+
+def log_alerts(count: int, send: int, now_ms: int, seed: int) -> Iterator[Json]:
+    rng = random.Random(seed)
+    pods = inventory.objects(rng)["pod"]
+    for evaluation in itertools.count():
+        number = evaluation % len(inventory.PRODUCTS)
+        product, cluster = inventory.PRODUCTS[number], inventory.cluster_name(rng.randrange(4))
+        own = [pod for pod in pods if pod["namespace"].startswith(product)]
+        name, evaluated_ms = f"{product.title()}ErrorLogged".replace("-", ""), now_ms - rng.randrange(30000)
+        query = urllib.parse.quote_plus(f'count_over_time({{namespace=~"{product}-.+"}} |= "error" | json | logfmt [5m]) > 0')
+        for _ in range(rng.randint(1, 200)):
+            if (count := count - 1) < 0:
+                return
+            pod = rng.choice(own)
+            labels = {"alertname": name, "app": f"{product}-{pod['container']}", "cluster": cluster, "container": pod["container"],
+                      "namespace": pod["namespace"], "pod": pod["pod"], "severity": "warning", "team": product, **log_fields(rng)}
+            line = log_lines.line(labels, timestamp(evaluated_ms - rng.randrange(300000)), rng)
+            if number % 2:
+                labels["line"] = line
+            yield {
+                "annotations": {
+                    "description": f"Pod {pod['namespace']}/{pod['pod']} logged this error:\n```\n{line}\n```",
+                    "summary": f"Request {labels['request_id']} failed in {labels['app']}",
+                    "trace_url": f"https://tempo.example.org/trace/{labels['trace_id']}"},
+                **times(evaluated_ms, 0, send), "generatorURL": f"https://loki.{cluster}.example.org/graph?g0.expr={query}&g0.tab=1",
+                "labels": dict(sorted(labels.items()))}
+
+
+def logs(count: int, send: int, now_ms: int, seed: int = 1) -> Iterator[str]:
+    """Generates one alert for each error line, as Loki's ruler does. Each evaluation of one of the 20 rules finds up to 200 lines. All
+    alerts quote their line in an annotation, and half of the rules also keep it as a label. A resend changes only endsAt."""
+    return batches(log_alerts(count, send, now_ms, seed), itertools.repeat(BATCH))

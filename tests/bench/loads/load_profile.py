@@ -18,8 +18,9 @@ MEASUREMENT = re.compile(r"\d+(?:\.\d+)?(?:[dhm] \d+)*")  # A number, or a durat
 
 
 def to_json(value: Any) -> str:
-    """Encodes a value as Prometheus does."""
-    return json.dumps(value, separators=(",", ":")).replace("&", "\\u0026")
+    """Encodes a value as Prometheus and Loki do."""
+    text = json.dumps(value, ensure_ascii=False, separators=(",", ":"))
+    return text.replace("&", "\\u0026").replace("<", "\\u003c").replace(">", "\\u003e")
 
 
 def histories(bodies: list[str]) -> list[list[Json]]:

@@ -9,7 +9,7 @@ NOW_MS = 1_800_000_000_000
 
 class Generators(unittest.TestCase):
     def test_the_seed_determines_the_load(self) -> None:
-        for load in generators.realistic, generators.varied:
+        for load in generators.realistic, generators.varied, generators.logs:
             first, second, other = (list(load(200, 1, NOW_MS, seed)) for seed in (1, 1, 2))
             self.assertEqual(first, second)
             self.assertNotEqual(first, other)
@@ -31,6 +31,17 @@ class Generators(unittest.TestCase):
         self.assertEqual(load_profile.changed_share(alerts), 1)
         for label, count in ("alertname", 200), ("cluster", 20), ("namespace", 500), ("team", 1000):
             self.assertAlmostEqual(len({posts[0]["labels"][label] for posts in alerts}), count, delta=0.1 * count)
+
+    def test_log_alerts_have_unique_ids_varying_labels_and_escaped_text(self) -> None:
+        alerts = load_profile.histories([body for send in (0, 1) for body in generators.logs(3000, send, NOW_MS)])
+        self.assertEqual([len(posts) for posts in alerts], [2] * 3000)
+        for label in "request_id", "trace_id":
+            self.assertEqual(len({posts[0]["labels"][label] for posts in alerts}), 3000)
+        self.assertEqual(len({tuple(posts[0]["labels"]) for posts in alerts}), 128)
+        descriptions = [posts[0]["annotations"]["description"] for posts in alerts]
+        self.assertGreater(sum(not text.isascii() for text in descriptions), 1500)
+        for text in '\\"', "\n\tat org.example.", ".go:", ".py":
+            self.assertGreater(sum(text in description for description in descriptions), 300, text)
 
 
 if __name__ == "__main__":
