@@ -6,14 +6,22 @@
 #include <string.h>
 
 #define BUFFER_MAX (KIB(128) - 1) /* Largest single write that SQLite's Unix VFS accepts. */
+#define FRAME_HEAD_BYTES 24       /* A checkpoint skips this header between two pages. */
+#define READ_AHEAD_MIN KIB(4)
 
 struct file {
     sqlite3_file base;
     sqlite3_file *below; /* The wrapped file, stored directly after this struct. */
-    char *buffer;        /* Write buffer, allocated on the first write. */
+    char *buffer; /* Holds either unwritten data or read-ahead data. Allocated on first use. */
     size_t n;
     sqlite3_int64 at;
     int failed, failed_errno;
+    bool is_wal;
+    /* The range of the file that has been read into `buffer`, and the range that the latest
+     * consecutive reads have covered. */
+    struct {
+        sqlite3_int64 from, to;
+    } ahead, run;
 };
 
 /* Writes the buffered data. Returns SQLITE_OK, or the error of this or an earlier failed write. */
@@ -36,6 +44,7 @@ static int on_write(sqlite3_file *file, const void *p, int n, sqlite3_int64 at)
     struct file *f = (struct file *)file;
     bool follows = f->n > 0 && at == f->at + (sqlite3_int64)f->n && f->n + n <= BUFFER_MAX;
 
+    f->ahead.to = 0;
     if (!follows && flush(file) != SQLITE_OK)
         return f->failed;
     if ((size_t)n > BUFFER_MAX)
@@ -65,13 +74,51 @@ static int on_close(sqlite3_file *file)
     return PASS(file, xClose);
 }
 
+/* Reads ahead by as many bytes as have just been read consecutively, which limits the waste if the
+ * sequence ends. If that fails, for example at the end of the file, the caller reads only the
+ * requested bytes. */
+static void read_ahead(struct file *f, sqlite3_int64 at)
+{
+    int64_t n = min_i64(at - f->run.from, BUFFER_MAX);
+
+    if (n < (int64_t)READ_AHEAD_MIN)
+        return;
+    if (f->buffer == NULL)
+        f->buffer = xmalloc(BUFFER_MAX);
+    f->ahead.from = at;
+    f->ahead.to = at + n;
+    if (PASS(&f->base, xRead, f->buffer, (int)n, at) != SQLITE_OK) {
+        f->ahead.to = 0;
+        f->run.from = at;
+    }
+}
+
+static bool is_buffered(const struct file *f, int n, sqlite3_int64 at)
+{
+    return at >= f->ahead.from && at + n <= f->ahead.to;
+}
+
 static int on_read(sqlite3_file *file, void *p, int n, sqlite3_int64 at)
 {
-    return FLUSH_AND_PASS(file, xRead, p, n, at);
+    struct file *f = (struct file *)file;
+
+    if (flush(file) != SQLITE_OK)
+        return f->failed;
+    if (f->is_wal && !is_buffered(f, n, at)) {
+        if (at < f->run.to || at > f->run.to + FRAME_HEAD_BYTES)
+            f->run.from = at;
+        read_ahead(f, at);
+    }
+    f->run.to = at + n;
+    if (!is_buffered(f, n, at))
+        return PASS(file, xRead, p, n, at);
+    memcpy(p, f->buffer + (at - f->ahead.from), (size_t)n);
+    return SQLITE_OK;
 }
 
 static int on_truncate(sqlite3_file *file, sqlite3_int64 size)
 {
+    ((struct file *)file)->ahead.to = 0;
     return FLUSH_AND_PASS(file, xTruncate, size);
 }
 
@@ -139,7 +186,7 @@ static int on_open(sqlite3_vfs *vfs, const char *name, sqlite3_file *file, int f
     struct file *f = (struct file *)file;
     int rc;
 
-    *f = (struct file){.below = (sqlite3_file *)(f + 1)};
+    *f = (struct file){.below = (sqlite3_file *)(f + 1), .is_wal = (flags & SQLITE_OPEN_WAL) != 0};
     f->below->pMethods = NULL;
     rc = other->xOpen(other, name, f->below, flags, ret_flags);
     f->base.pMethods = f->below->pMethods != NULL ? &methods : NULL;

@@ -1,6 +1,7 @@
 /* A SQLite VFS that wraps another VFS and coalesces consecutive writes to a file. SQLite writes
  * each page and each WAL frame header with a separate system call, and the overhead of a call is as
- * large as the cost of writing the page.
+ * large as the cost of writing the page. For the same reason, it reads ahead when a checkpoint
+ * reads consecutive pages from the WAL, so no other connection may write to the WAL.
  *
  * Buffered data is flushed before the next read, sync or truncation of the file, so a write error
  * is returned by a later call. At the latest, that is the sync at the end of a commit or

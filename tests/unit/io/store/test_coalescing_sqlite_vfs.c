@@ -1,4 +1,4 @@
-/* Tests write coalescing on top of an in-memory file that counts calls and fails on demand. */
+/* Tests coalescing on top of an in-memory file that counts calls and fails on demand. */
 #include "tests/lib/test.h"
 
 #include "common/base/rand.h"
@@ -8,7 +8,7 @@
 
 static struct {
     char bytes[FILE_BYTES];
-    size_t writes, syncs;
+    size_t reads, writes, syncs;
     int fails;
 } disk;
 
@@ -19,6 +19,11 @@ static int disk_close(sqlite3_file *file UNUSED)
 
 static int disk_read(sqlite3_file *file UNUSED, void *p, int n, sqlite3_int64 at)
 {
+    disk.reads++;
+    if (at + n > (sqlite3_int64)FILE_BYTES) {
+        memset(p, 0, (size_t)n);
+        return SQLITE_IOERR_SHORT_READ;
+    }
     memcpy(p, disk.bytes + at, (size_t)n);
     return SQLITE_OK;
 }
@@ -29,6 +34,12 @@ static int disk_write(sqlite3_file *file UNUSED, const void *p, int n, sqlite3_i
     if (disk.fails == SQLITE_OK)
         memcpy(disk.bytes + at, p, (size_t)n);
     return disk.fails;
+}
+
+static int disk_truncate(sqlite3_file *file UNUSED, sqlite3_int64 size)
+{
+    memset(disk.bytes + size, 0, FILE_BYTES - (size_t)size);
+    return SQLITE_OK;
 }
 
 static int disk_sync(sqlite3_file *file UNUSED, int flags UNUSED)
@@ -44,6 +55,7 @@ static int disk_open(sqlite3_vfs *vfs UNUSED, const char *name UNUSED, sqlite3_f
                                                .xClose = disk_close,
                                                .xRead = disk_read,
                                                .xWrite = disk_write,
+                                               .xTruncate = disk_truncate,
                                                .xSync = disk_sync};
 
     file->pMethods = &methods;
@@ -60,7 +72,7 @@ static int setup(void **state)
     assert_int_equal(sqlite3_vfs_register(&disk_vfs, 0), SQLITE_OK);
     assert_true(store_coalescer_register(&gather, "disk"));
     *state = xmalloc((size_t)gather.vfs.szOsFile);
-    return gather.vfs.xOpen(&gather.vfs, "file", *state, 0, NULL);
+    return gather.vfs.xOpen(&gather.vfs, "file", *state, SQLITE_OPEN_WAL, NULL);
 }
 
 static int teardown(void **state)
@@ -110,6 +122,42 @@ static void reads_and_syncs_see_all_earlier_writes(void **state)
     }
 }
 
+/* Reads pages as a checkpoint does, and compares them with the file. */
+static void read_frames(sqlite3_file *f, size_t from, size_t to)
+{
+    char page[1024];
+
+    for (size_t at = from; at + sizeof(page) <= to; at += sizeof(page) + 24) {
+        assert_int_equal(f->pMethods->xRead(f, page, sizeof(page), (sqlite3_int64)at), SQLITE_OK);
+        assert_memory_equal(page, disk.bytes + at, sizeof(page));
+    }
+}
+
+static void consecutive_reads_are_merged_up_to_the_end_of_the_file(void **state)
+{
+    sqlite3_file *f = *state;
+    char page[1024];
+
+    for (size_t i = 0; i < FILE_BYTES; i++)
+        disk.bytes[i] = (char)(i % 251);
+    read_frames(f, 0, FILE_BYTES);
+    assert_in_range(disk.reads, 1, 60); /* for 500 pages */
+    assert_int_equal(f->pMethods->xRead(f, page, sizeof(page), FILE_BYTES - 1),
+                     SQLITE_IOERR_SHORT_READ);
+}
+
+static void reads_after_a_write_or_truncation_are_not_stale(void **state)
+{
+    sqlite3_file *f = *state;
+
+    memset(disk.bytes, 'a', FILE_BYTES);
+    read_frames(f, 0, KIB(100));
+    assert_int_equal(f->pMethods->xWrite(f, "new", 3, KIB(100)), SQLITE_OK);
+    read_frames(f, KIB(100), KIB(200));
+    assert_int_equal(f->pMethods->xTruncate(f, 0), SQLITE_OK);
+    read_frames(f, KIB(199), KIB(210));
+}
+
 static void sync_always_fails_after_a_lost_write(void **state)
 {
     sqlite3_file *f = *state;
@@ -130,6 +178,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(consecutive_writes_are_merged_into_one),
         TEST(reads_and_syncs_see_all_earlier_writes),
+        TEST(consecutive_reads_are_merged_up_to_the_end_of_the_file),
+        TEST(reads_after_a_write_or_truncation_are_not_stale),
         TEST(sync_always_fails_after_a_lost_write),
     };
 
