@@ -24,6 +24,7 @@ struct alert_form {
         uint64_t block; /* the last block of the alert log that has an alert with this form */
         size_t alerts;  /* the number of such alerts in that block */
         size_t number;  /* the form's number in that block + 1, or 0 if the block lacks the form */
+        bool rare;      /* the form had few alerts in the block before that */
     } written;          /* used by the edge */
     struct label_mentions mentions;
     struct label v[]; /* the pattern's labels and annotations, followed by their strings */

@@ -64,44 +64,53 @@ static char *begin_record(struct alert_log_block *b, enum record_kind kind, size
     return to;
 }
 
-static char *put_pairs(char *to, struct labels l)
+static char *put_pairs(char *to, struct labels l, bool values)
 {
     to = bytes_put_number(to, l.n);
     LABELS_EACH (&l, it)
-        to = bytes_put_text(bytes_put_text(to, it->name), it->value);
+        to = bytes_put_text(bytes_put_text(to, it->name), values ? it->value : STR_EMPTY);
     return to;
 }
 
-static void add_form(struct alert_log_block *b, struct alert_form *f)
+/* Without `values`, the form has only the names, and its alerts must be written in full. */
+static void add_form(struct alert_log_block *b, const struct alert_form *f, bool values)
 {
     char *to;
 
     /* f->bytes is enough room, because a label takes more space in memory than in this encoding. */
     to = begin_record(b, RECORD_FORM, f->bytes);
-    to = put_pairs(put_pairs(to, f->pattern.labels), f->pattern.annotations);
-    buf_filled(&b->bytes, bytes_put_text(to, f->pattern.generator_url));
-    f->written.number = ++b->forms_n;
+    to = put_pairs(put_pairs(to, f->pattern.labels, values), f->pattern.annotations, values);
+    buf_filled(&b->bytes, bytes_put_text(to, values ? f->pattern.generator_url : STR_EMPTY));
+    b->forms_n++;
     b->names_id = f->names_id;
 }
 
 /* Packs the text for one of the block's forms, and adds a form if necessary. A block with alerts of
  * many rules would consist mostly of forms, so the first alerts of a rule use the block's last form
- * if it has the same names. */
+ * if it has the same names. Otherwise they get a form without values, if their own form had too few
+ * alerts in its previous block. */
 static struct str pack_for_block(struct alert_log_block *b, const struct alert_text *text,
                                  size_t *ret_form)
 {
     struct alert_form *f = text->form;
 
     if (f->written.block != b->serial + 1) {
+        f->written.rare = f->written.block != 0 && f->written.alerts < FORM_ALERTS_MIN;
         f->written.block = b->serial + 1;
         f->written.alerts = f->written.number = 0;
     }
+    f->written.alerts++;
     if (f->written.number == 0) {
-        if (++f->written.alerts < FORM_ALERTS_MIN && b->forms_n > 0 && b->names_id == f->names_id) {
+        bool same_names = b->forms_n > 0 && b->names_id == f->names_id;
+
+        if (f->written.alerts < FORM_ALERTS_MIN && (same_names || f->written.rare)) {
+            if (!same_names)
+                add_form(b, f, false);
             *ret_form = b->forms_n - 1;
             return alert_repack(&b->packer, &f->pattern, alert_text_packed(text), REPACK_IN_FULL);
         }
-        add_form(b, f);
+        add_form(b, f, true);
+        f->written.number = b->forms_n;
     }
     *ret_form = f->written.number - 1;
     if (text->referenced_bytes == 0)

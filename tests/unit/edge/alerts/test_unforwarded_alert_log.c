@@ -123,6 +123,45 @@ static void rules_with_few_alerts_share_a_form(void **state)
     }
 }
 
+/* Each block has `per_block` alerts of one rule. The rule's first alert has a long annotation. */
+static size_t second_block_bytes(size_t per_block)
+{
+    struct alert_log_block block = {.bytes = BUF_EMPTY};
+    struct alert_log_reader reader = {0};
+    struct alerts *table = alerts_new(40);
+    struct arena *arena = arena_new(0);
+    size_t bytes;
+
+    for (size_t i = 0; i < 2 * per_block; i++) {
+        struct label label = {STR("id"), arena_fmt(arena, "%zu", i)};
+        struct label note = {STR("line"), arena_fmt(arena, "%0*zu", i == 0 ? 1000 : 1, i)};
+        struct alert_input in = {
+            .labels = {&label, 1}, .annotations = {&note, 1}, .generator_url = STR("url")};
+        struct alert *a;
+
+        if (i == per_block)
+            alert_log_next_block(&block);
+        assert_int_equal(alerts_restore(table, &in, true, 1000, (struct now){0}, &a), 0);
+        alert_log_add_alert(&block, a, (struct now){0});
+    }
+    bytes = block.bytes.n;
+    assert_int_equal(
+        alert_log_read(&reader, buf_str(&block.bytes), remove_equal_alert, table, NULL), 0);
+    assert_int_equal(alerts_stats(table).count, per_block);
+    alert_log_reader_clear(&reader);
+    alert_log_block_clear(&block);
+    alerts_free(table);
+    arena_free(arena);
+    return bytes;
+}
+
+static void values_of_a_rarely_used_form_are_omitted(void **state)
+{
+    (void)state;
+    assert_in_range(second_block_bytes(2), 1, 100);
+    assert_in_range(second_block_bytes(3), 1000, 1200);
+}
+
 /* ---- Crash recovery of an edge ---- */
 
 struct world {
@@ -289,6 +328,7 @@ int main(void)
         cmocka_unit_test(newest_record_of_an_alert_wins),
         cmocka_unit_test(malformed_block_yields_the_records_before_the_error),
         cmocka_unit_test(rules_with_few_alerts_share_a_form),
+        cmocka_unit_test(values_of_a_rarely_used_form_are_omitted),
         cmocka_unit_test(restart_recovers_the_latest_stored_state),
         cmocka_unit_test(compaction_waits_for_the_commit_of_each_slice),
     };
