@@ -4,7 +4,7 @@
 
 #define BUFFER_KEPT_MAX KIB(64)
 #define PIECE_NUMBERS ((size_t)3 * BYTES_NUMBER_MAX)
-#define REFERENCED_BYTES_MAX ((size_t)MENTIONS_MAX * MENTION_BYTES_MAX)
+#define REFERENCED_BYTES_MAX KIB(8) /* per alert; further mentions are stored as literals */
 #define WASTE_MAX 8 /* bytes by which the piecewise encoding may exceed the plain string */
 
 static bool same_names(struct labels a, struct labels b)
@@ -117,6 +117,8 @@ static bool put_pieces(struct packing *p, struct mention_cursor *c, struct str p
 
         if ((size_t)(p->numbers - from.numbers + p->texts - from.texts) > i + WASTE_MAX)
             return false;
+        if (m != NULL && p->referenced_bytes + c->labels[m->label].value.n > REFERENCED_BYTES_MAX)
+            m = NULL;
         if (m != NULL)
             kept = m->at - k;
         p->numbers = bytes_put_number(p->numbers, kept);

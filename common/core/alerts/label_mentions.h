@@ -8,7 +8,6 @@
 #define MENTIONS_MAX 32
 #define MENTION_LABELS_MAX 32 /* only the first labels of an alert are considered */
 #define MENTION_BYTES_MIN 3
-#define MENTION_BYTES_MAX 255
 
 struct label_mention {
     uint8_t text;  /* index of the annotation, or the number of annotations for generatorURL */
@@ -24,7 +23,7 @@ struct label_mentions {
 
 static inline bool label_is_mentionable(struct str value)
 {
-    return value.n >= MENTION_BYTES_MIN && value.n <= MENTION_BYTES_MAX;
+    return value.n >= MENTION_BYTES_MIN;
 }
 
 struct label_mentions label_mentions_find(struct labels labels, struct labels annotations,

@@ -258,11 +258,39 @@ static void mentioned_label_value_is_stored_once(void **state)
     alert_texts_clear(&texts);
 }
 
+static void long_label_values_are_referenced_up_to_a_limit(void **state)
+{
+    struct arena *a = arena_new(0);
+    struct alert_texts texts = {0};
+    struct label label = {.name = STR("line")}, note = {.name = STR("description")};
+    struct alert_strings w = {{&label, 1}, {&note, 1}, STR("url")};
+    static const struct {
+        int length;
+        size_t referenced;
+    } cases[] = {{500, 0}, {1000, 2000}, {5000, 5000}, {9000, 0}};
+    struct alert_text *stored[ARRAY_SIZE(cases)];
+
+    (void)state;
+    for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+        label.value = arena_fmt(a, "%zu%0*d", i, cases[i].length - 1, 0);
+        note.value = arena_fmt(a, "Logged " STR_FMT " and " STR_FMT, STR_ARG(label.value),
+                               STR_ARG(label.value));
+        stored[i] = alert_text_new(&texts, &w);
+        assert_round_trip(stored[i], &w, a);
+        assert_int_equal(stored[i]->referenced_bytes, cases[i].referenced);
+    }
+    for (size_t i = 0; i < ARRAY_SIZE(cases); i++)
+        alert_text_free(&texts, stored[i]);
+    alert_texts_clear(&texts);
+    arena_free(a);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(stored_text_round_trips),
         cmocka_unit_test(texts_that_mention_labels_round_trip),
+        cmocka_unit_test(long_label_values_are_referenced_up_to_a_limit),
         cmocka_unit_test(mentioned_label_value_is_stored_once),
         cmocka_unit_test(only_differences_from_the_pattern_are_stored),
     };
