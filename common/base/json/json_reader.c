@@ -132,16 +132,19 @@ static void read_unicode_escape(struct json_reader *r)
     utf8_encode(&r->text, rune);
 }
 
+/* Maps the second byte of a two-byte escape to the character that it stands for, or to 0. */
+static const char unescaped[UINT8_MAX + 1] = {
+    ['"'] = '"',  ['\\'] = '\\', ['/'] = '/',  ['b'] = '\b',
+    ['f'] = '\f', ['n'] = '\n',  ['r'] = '\r', ['t'] = '\t'};
+
 static void read_escape(struct json_reader *r)
 {
-    static const char plain[] = {['"'] = '"',  ['\\'] = '\\', ['/'] = '/',  ['b'] = '\b',
-                                 ['f'] = '\f', ['n'] = '\n',  ['r'] = '\r', ['t'] = '\t'};
     uint8_t c = r->end - r->at >= 2 ? (uint8_t)r->at[1] : 0;
 
     if (c == 'u') {
         read_unicode_escape(r);
-    } else if (c < sizeof(plain) && plain[c] != 0) {
-        buf_add_char(&r->text, plain[c]);
+    } else if (unescaped[c] != 0) {
+        buf_add_char(&r->text, unescaped[c]);
         r->at += 2;
     } else {
         json_reader_fail(r, "invalid escape sequence");
@@ -170,9 +173,9 @@ static inline const char *plain_end(const char *p, const char *end)
     return p;
 }
 
-/* Copies string contents to b and decodes \" escapes. This is a fast path for JSON embedded in a
- * string, which has an escaped quote every few bytes. Stops at any other special character or at
- * the end of the chunk, and returns the position reached. */
+/* Copies string contents to b and decodes two-byte escapes. This is a fast path for embedded JSON
+ * and stack traces, which have an escape every few bytes. Stops at any other special character or
+ * at the end of the chunk, and returns the position reached. */
 static const char *copy_quoted(struct buf *b, const char *p, const char *end)
 {
     const char *last = end - p > QUOTED_CHUNK_BYTES + 32 ? p + QUOTED_CHUNK_BYTES : end - 32;
@@ -186,9 +189,9 @@ static const char *copy_quoted(struct buf *b, const char *p, const char *end)
         p += plain;
         if (plain == 16)
             continue;
-        if (p[0] != '\\' || p[1] != '"')
+        if (p[0] != '\\' || unescaped[(uint8_t)p[1]] == 0)
             break;
-        *to++ = '"';
+        *to++ = unescaped[(uint8_t)p[1]];
         p += 2;
     }
     buf_filled(b, to);
@@ -207,7 +210,7 @@ static struct str read_escaped(struct json_reader *r, const char *from)
         } else if (*r->at == '"') {
             r->at++;
             break;
-        } else if (*r->at == '\\' && r->end - r->at > 32 && r->at[1] == '"') {
+        } else if (*r->at == '\\' && r->end - r->at > 32 && unescaped[(uint8_t)r->at[1]] != 0) {
             r->at = copy_quoted(&r->text, r->at, r->end);
         } else if (*r->at == '\\') {
             read_escape(r);
