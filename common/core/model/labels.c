@@ -172,7 +172,7 @@ static void flatten(char *to, struct labels l)
 
 void labels_fingerprints(const struct labels l[LABELS_BATCH_SIZE], uint64_t ret[LABELS_BATCH_SIZE])
 {
-    char flat[LABELS_BATCH_SIZE][1024];
+    char flat[LABELS_BATCH_SIZE][KIB(4)];
     struct str texts[LABELS_BATCH_SIZE];
 
     for (size_t i = 0; i < LABELS_BATCH_SIZE; i++) {
