@@ -14,7 +14,8 @@ ERRORS = [
     'не удалось найти заказ №{number} клиента «{name}»',
     '注文 {number} の処理に失敗しました（顧客「{name}」）',
 ]
-NAMES = ["Zoë Müller", "José Núñez", "Łukasz Wójcik", "Søren Ødegård", "Иван Петров", "山田太郎", "김민준", "Nguyễn Thị Hà", "Ann O'Neil 🚀"]
+NAMES = ["Zoë Müller", "José Núñez", "Łukasz Wójcik", "Søren Ødegård", "Иван Петров", "山田太郎",
+         "김민준", "Nguyễn Thị Hà", "Ann O'Neil 🚀"]
 VERBS = ["handle", "load", "save", "validate", "decode", "invoke", "retry", "commit"]
 FRAMES = [
     "\n\tat org.example.{package}.{type}.{verb}({type}.java:{line})",
