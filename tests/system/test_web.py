@@ -206,7 +206,7 @@ def test_pages_and_redirects_without_a_prefix(edge):
     assert r.status == 200 and r.headers["Content-Type"] == "text/html; charset=utf-8"
     assert r.headers["Cache-Control"] == "no-cache"
     assert "script-src 'self'" in r.headers["Content-Security-Policy"]
-    assert re.findall(r'src="([^"]+)"', r.body) == ["web/app.js", "web/logo.svg"]
+    assert re.findall(r'src="([^"]+)\?v=\w+"', r.body) == ["web/app.js", "web/logo.svg"]
     r = e.send("GET", "/web/tier.js")
     assert r.status == 200 and "edge = true" in r.body
     assert e.send("GET", "/web/app.js", headers={"If-None-Match": e.send("GET", "/web/app.js").headers["ETag"]}).status == 304

@@ -102,7 +102,7 @@ def test_a_page_link_on_a_phone(world: World, screen: Browser) -> None:
     screen.until("link is incomplete")
     screen.click("#login")
     screen.until("Log in to tocsin")
-    assert screen.run("return location.href") == link.split("?")[0]
+    assert screen.run("return location.href") == link.split("?")[0].replace("/#/", "/?full#/")
 
 
 def test_the_view_matches_the_api(world: World, screen: Browser) -> None:
