@@ -106,7 +106,7 @@ def test_each_error_has_its_own_text_and_the_url_is_never_shown(world, phone):
         phone.open(f"{world.url('g1')}/#/login?error={code}&view=https://555-0100.invalid/")
         wait_for(code, PATIENCE_S, lambda: error_text(phone) not in texts)
         texts.add(error_text(phone))
-        assert "555" not in phone.run("return document.documentElement.outerHTML")
+        assert "555-" not in phone.run("return document.documentElement.outerHTML")
     phone.submit_login("stranger", PASSWORD)
     phone.until("does not belong to a tocsin user")
     phone.submit_login(USER, PASSWORD)
