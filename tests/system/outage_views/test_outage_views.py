@@ -42,7 +42,8 @@ def webhook(name: str, **more: object) -> dict[str, Any]:
 
 POLICIES = [policy("root", ("root", "1h")), policy("held", ("ann", "30s"), ("bob", "1h")), policy("quick", ("ann", "20s"), ("bob", "1h")),
             policy("storm", ("eve", "1h")), policy("office", ("cem", "1h"))]
-HOURS_IN_THREE_DAYS = {"time_zone": "UTC", "time_intervals": [{"weekdays": [time.strftime("%A", time.gmtime(time.time() + 3 * 86400)).lower()]}]}
+DAY = time.strftime("%A", time.gmtime(time.time() + 3 * 86400)).lower()
+HOURS_IN_THREE_DAYS = {"time_zone": "UTC", "time_intervals": [{"weekdays": [DAY]}]}
 GLOBAL_YML = "globals: @GLOBALS@\n" + "".join(f"{key}: {json.dumps(value)}\n" for key, value in {
     "cluster": {"secret_file": "cluster.key"}, "silent_after": "20s",
     "receivers": [webhook("push", digest=False), webhook("bundle", digest=True)],
