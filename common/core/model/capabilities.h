@@ -9,6 +9,7 @@ enum capability {
     CAN_OUTRANK = 8, /* A request outranks suppressions, and can raise the urgency. */
     CAN_PROBE = 16,  /* The node takes part in status checks. */
     CAN_LINK_PAGE = 32,
+    CAN_ABRIDGED_MIRRORS = 64,
 };
 
 struct json_object;

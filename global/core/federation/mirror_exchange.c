@@ -3,9 +3,11 @@
 #include "common/base/vec.h"
 #include "common/core/engine/deferred_replies.h"
 #include "global/core/federation/federation_internal.h"
+#include "global/core/incident/timeline_mirror.h"
 #include "global/core/node/node.h"
 #include "global/core/node/pending_writes.h"
 #include "global/core/node/rejected_requests.h"
+#include "global/core/replication/abridged_mirrors.h"
 #include "global/core/replication/mirror_codec.h"
 #include "global/core/replication/mirrors.h"
 #include "global/core/sites/federation_codec.h"
@@ -68,7 +70,7 @@ struct mirror_iter {
     const struct mirror_link *site, *everywhere;
 };
 
-static const struct mirror *next_mirror(struct mirror_iter *n)
+static struct mirror *next_mirror(struct mirror_iter *n)
 {
     const struct mirror_link **from = &n->site, *l;
 
@@ -86,9 +88,9 @@ static const struct mirror *next_mirror(struct mirror_iter *n)
  * many as fit in one response. */
 static void answer_poll(struct global *g, struct stream *s, struct out *out)
 {
-    bool held = is_poll_held(g, s);
+    bool held = is_poll_held(g, s), may_abridge = mirrors_may_be_abridged(g);
     struct mirror_iter iter = {.site = NULL};
-    const struct mirror *m;
+    struct mirror *m;
     uint64_t upto = held ? 0 : mirrors_sent_ver(g);
     size_t bytes = 0;
     struct json_writer w;
@@ -102,13 +104,18 @@ static void answer_poll(struct global *g, struct stream *s, struct out *out)
         iter = (struct mirror_iter){first_after(&s->site->mirrors, s->poll_since),
                                     first_after(mirrors_for_all_sites(g), s->poll_since)};
     while ((m = next_mirror(&iter)) != NULL && !m->pending) {
+        struct mirror_wire sent;
+
         if (bytes > 0 && bytes + m->body.n > POLL_ANSWER_MAX) {
             upto = TAILQ_PREV(m, mirror_list, link)->ver;
             break;
         }
-        bytes += m->body.n;
+        sent = mirror_for_next_edge(g, m, may_abridge);
+        if (timeline_mirror_is_empty(m, sent.body))
+            continue;
+        bytes += sent.body.n;
         json_open_object(&w);
-        mirror_write(&w, m);
+        mirror_write_wire(&w, sent);
         incident_write_hint(g, s, m->incident, &w);
         json_close_object(&w);
     }

@@ -30,6 +30,13 @@ bool throttle_applies(const struct incident *i)
     return i->sites.n >= THROTTLE_SITES_MIN;
 }
 
+bool incident_has_many_sites(const struct global *g, struct str id)
+{
+    const struct incident *i = incident_get(g, id);
+
+    return i != NULL && throttle_applies(i);
+}
+
 struct throttle_decision throttle_decide(struct global *g, struct incident *i)
 {
     int64_t now = node_now(g).mono_ms,

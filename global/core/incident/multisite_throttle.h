@@ -8,6 +8,7 @@
 #pragma once
 
 #include "common/base/heap.h"
+#include "common/base/str.h"
 
 #define THROTTLE_SITES_MIN 16
 #define THROTTLE_REVIEW_MAX_MS MS_PER_S
@@ -35,6 +36,7 @@ struct throttle *throttle_new(void);
 void throttle_free(struct global *g);
 
 bool throttle_applies(const struct incident *i);
+bool incident_has_many_sites(const struct global *g, struct str id);
 /* Returns which work to do now for a changed incident. If any work is delayed, throttle_tick marks
  * the incident as changed again when that work is due. */
 struct throttle_decision throttle_decide(struct global *g, struct incident *i);

@@ -3,6 +3,7 @@
 #include "global/core/incident/incident.h"
 #include "global/core/incident/timeline_mirror.h"
 #include "global/core/node/node.h"
+#include "global/core/replication/abridged_mirrors.h"
 #include "global/core/replication/mirror_kind.h"
 
 #define BUFFER_LIFETIME_MS MS_PER_DAY
@@ -55,7 +56,7 @@ void recovery_buffer_add(struct global *g, struct str name, struct str body, int
     struct buffered_mirror *f = find(g, name);
 
     if (f != NULL
-            ? version <= f->version
+            ? version <= f->version && !mirror_abridges(str_from(f->body), body)
             : HASH_COUNT(node_recovery_buffer(g)->by_name) >= node_context(g)->limits.mirrors_max)
         return;
     if (f == NULL) {

@@ -11,6 +11,7 @@
 #include "global/core/incident/recovered_mirror_buffer.h"
 #include "global/core/incident/timeline.h"
 #include "global/core/node/node.h"
+#include "global/core/replication/abridged_mirrors.h"
 #include "global/core/replication/mirror_kind.h"
 #include "global/core/replication/mirrors.h"
 
@@ -140,6 +141,12 @@ void timeline_publish(struct global *g, struct incident *i, struct out *out)
     t->published_resolved = i->resolved;
 }
 
+bool timeline_mirror_is_empty(const struct mirror *m, struct str body)
+{
+    return m->kind == &timeline_mirror_kind && mirror_is_abridged(body) &&
+           !str_contains(body, STR("\"resolved_at_ms\""));
+}
+
 /* ---- receiving ---- */
 
 void timeline_read_mirrored(const struct json_view *o, struct incident *remote)
@@ -238,6 +245,7 @@ const struct mirror_kind timeline_mirror_kind = {
     .has_rows = true,
     .merge = merge,
     .has_subject = incident_exists,
+    .has_many_sites = incident_has_many_sites,
 };
 
 /* ---- combining the entries of all nodes ---- */

@@ -50,3 +50,7 @@ void timeline_preserve_lost(struct global *g, const struct mirror *before, struc
  * incident. */
 void timeline_gather(const struct global *g, const struct incident *i, struct arena *a,
                      struct gathered_entries *ret);
+
+/* Returns whether `body` is the abridged form of the timeline mirror `m` of an open incident, which
+ * an edge does not need. It does need the resolved form, to expire any full copy that it has. */
+bool timeline_mirror_is_empty(const struct mirror *m, struct str body);

@@ -551,6 +551,7 @@ const struct mirror_kind incident_mirror_kind = {
     .merge = merge_mirror,
     .on_reset = timeline_preserve_lost,
     .has_subject = incident_exists,
+    .has_many_sites = incident_has_many_sites,
     .recover = recovery_restore_history,
 };
 

@@ -67,11 +67,25 @@ int mirror_read(const struct json_view *o, struct mirror_wire *ret, struct err *
     return 0;
 }
 
+struct mirror_wire mirror_wire_of(const struct mirror *m)
+{
+    return (struct mirror_wire){.incident = m->incident,
+                                .origin = m->origin,
+                                .body = m->body,
+                                .mac = {.p = m->mac, .n = MIRROR_MAC_HEX},
+                                .epoch = m->epoch,
+                                .ver = m->ver};
+}
+
+void mirror_write_wire(struct json_writer *w, struct mirror_wire m)
+{
+    JSON_PUT(w, KV("incident", m.incident), KV("origin", m.origin), KV("epoch", m.epoch),
+             KV("ver", m.ver), KV("body", m.body), KV("mac", m.mac));
+}
+
 void mirror_write(struct json_writer *w, const struct mirror *m)
 {
-    JSON_PUT(w, KV("incident", m->incident), KV("origin", m->origin), KV("epoch", m->epoch),
-             KV("ver", m->ver), KV("body", m->body),
-             kv_str("mac", (struct str){.p = m->mac, .n = MIRROR_MAC_HEX}));
+    mirror_write_wire(w, mirror_wire_of(m));
 }
 
 static struct str secret(const struct global *g)
@@ -114,17 +128,20 @@ static void add_signed_text(struct buf *b, const struct mirror_wire *w)
     buf_add_str(b, w->body);
 }
 
-void mirror_sign(const struct global *g, struct mirror *m)
+void mirror_compute_mac(const struct global *g, const struct mirror_wire *w,
+                        char ret[MIRROR_MAC_HEX + 1])
 {
-    struct mirror_wire w = {.incident = m->incident,
-                            .origin = m->origin,
-                            .body = m->body,
-                            .epoch = m->epoch,
-                            .ver = m->ver};
     struct buf b CLEARED = BUF_EMPTY;
 
-    add_signed_text(&b, &w);
-    global_mac_compute(g, buf_str(&b), m->mac);
+    add_signed_text(&b, w);
+    global_mac_compute(g, buf_str(&b), ret);
+}
+
+void mirror_sign(const struct global *g, struct mirror *m)
+{
+    struct mirror_wire w = mirror_wire_of(m);
+
+    mirror_compute_mac(g, &w, m->mac);
 }
 
 bool mirror_authentic(const struct global *g, const struct mirror_wire *w)

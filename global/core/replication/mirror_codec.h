@@ -19,8 +19,12 @@ MUST_CHECK int mirror_read(const struct json_view *o, struct mirror_wire *ret, s
 /* Checks that the mirror's fields are within their limits and that its body is a JSON object. Does
  * not verify the MAC. */
 MUST_CHECK int mirror_check(const struct mirror_wire *w, struct err *err);
+struct mirror_wire mirror_wire_of(const struct mirror *m);
 /* Writes the mirror's fields into a JSON object that the caller has opened. */
+void mirror_write_wire(struct json_writer *w, struct mirror_wire m);
 void mirror_write(struct json_writer *w, const struct mirror *m);
+void mirror_compute_mac(const struct global *g, const struct mirror_wire *w,
+                        char ret[MIRROR_MAC_HEX + 1]);
 void mirror_sign(const struct global *g, struct mirror *m); /* Computes and sets m->mac. */
 /* Returns whether the mirror's MAC is valid. Always returns false if this node has no shared key,
  * because it then cannot authenticate any mirror. */

@@ -77,6 +77,8 @@ struct mirror_kind {
      * as an incident. The mirrors do not expire while it does. If this callback is set, this node's
      * own mirror also expires, `retention` after the object has been deleted. */
     bool (*has_subject)(const struct global *g, struct str id);
+    /* Returns whether most edges get the mirror in abridged form (see abridged_mirrors.h). */
+    bool (*has_many_sites)(const struct global *g, struct str id);
     /* Lets the kind recreate an object that this node does not have, such as a resolved incident,
      * from another node's mirror. It is called for mirrors that have ended but not expired, until
      * it sets m->recovery_done, and while m->may_have_ended is set. Returns the delay in

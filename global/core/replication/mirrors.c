@@ -7,6 +7,7 @@
 #include "global/core/config/config.h"
 #include "global/core/node/node.h"
 #include "global/core/node/rows.h"
+#include "global/core/replication/abridged_mirrors.h"
 #include "global/core/replication/mirror_codec.h"
 #include "global/core/replication/mirror_kind.h"
 #include "global/core/sites/paging_duty_lease.h"
@@ -47,6 +48,7 @@ struct mirrors {
 static void mirror_free(struct mirror *m)
 {
     free(m->text);
+    free(m->abridged);
     free(m->sites);
     free(m->links);
     free(m->key);
@@ -379,6 +381,9 @@ static void issue_version(struct global *g, struct mirror *m, struct out *out)
     m->epoch = t->epoch;
     m->ver = ++t->ver;
     mirror_sign(g, m);
+    free(m->abridged);
+    m->abridged = NULL;
+    m->full_copies = 0;
     m->pending = true;
     m->txn = out_txn(out);
     unlink_own(t, m);
@@ -568,12 +573,7 @@ static void sort_own(struct mirrors *t)
 
 static bool has_valid_mac(const struct global *g, const struct mirror *m)
 {
-    struct mirror_wire w = {.incident = m->incident,
-                            .origin = m->origin,
-                            .body = m->body,
-                            .mac = {.p = m->mac, .n = MIRROR_MAC_HEX},
-                            .epoch = m->epoch,
-                            .ver = m->ver};
+    struct mirror_wire w = mirror_wire_of(m);
 
     return mirror_authentic(g, &w);
 }
@@ -663,7 +663,12 @@ static bool make_room(struct global *g, struct out *out)
  * node to recreate `m` in the new epoch without that state. */
 static bool is_old(const struct mirror *m, const struct mirror_wire *w)
 {
-    return m != NULL && (w->epoch != m->epoch ? w->epoch < m->epoch && !m->own : w->ver <= m->ver);
+    if (m == NULL || w->epoch != m->epoch)
+        return m != NULL && w->epoch < m->epoch && !m->own;
+    /* The full form of a version replaces its abridged form. */
+    if (w->ver == m->ver)
+        return !mirror_is_abridged(m->body) || mirror_is_abridged(w->body);
+    return w->ver < m->ver;
 }
 
 bool mirror_is_old(const struct global *g, const struct mirror_wire *w)

@@ -50,6 +50,12 @@ struct mirror_link {
     TAILQ_ENTRY(mirror_link) link;
 };
 
+struct abridged_mirror { /* See abridged_mirrors.h. */
+    char mac[MIRROR_MAC_HEX + 1];
+    size_t body_n;
+    char body[];
+};
+
 struct mirror {
     char *key; /* The origin and the incident, separated by a newline. */
     size_t key_n;
@@ -77,6 +83,9 @@ struct mirror {
     /* True if this node's own mirror must not be sent yet, because its latest version is not
      * committed. */
     bool pending;
+    /* The number of edges that were sent this version in full, and its cached abridged form. */
+    uint8_t full_copies;
+    struct abridged_mirror *abridged;
     uint64_t txn; /* The transaction that stores the latest version of this node's own mirror. */
     /* Entry in the list of this node's mirrors (ordered by version) or of other nodes' mirrors
      * (ordered by last update). */
