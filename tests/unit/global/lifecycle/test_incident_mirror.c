@@ -1,6 +1,7 @@
 /* Tests how two global nodes share an incident's state through mirrors, including failovers and the
  * loss of a database. */
 #include "global/core/paging/paging_node_selection.h"
+#include "global/core/replication/mirror_kind.h"
 #include "global/core/replication/node_status.h"
 #include "tests/unit/global/incident_world.h"
 
@@ -779,7 +780,7 @@ static size_t count_incident_mirrors(struct world *w)
 
     for (struct mirror *m = mirror_other_first(global_of_world(w)); m != NULL;
          m = mirror_other_next(m))
-        n += !str_eq_c(m->incident, NODE_STATUS_KEY);
+        n += !m->kind->singleton;
     return n;
 }
 
