@@ -3,6 +3,7 @@
 #include "tests/sim/digests/digests.h"
 
 #include "common/base/json/json_fields.h"
+#include "common/core/model/ack_link_key.h"
 #include "tests/sim/twilio.h"
 
 #include <stdio.h>
@@ -148,15 +149,18 @@ static struct sim_call *press_key(struct sim *s, int node, const struct dig_mess
     return twilio_post(s, node, m->key_press_url, form);
 }
 
-/* Sends the request of the view that a link such as http://g1:9193/#/digests/ID?key=KEY opens. */
+/* Sends the request of the button behind a link such as http://g1:9193/?d=ID.KEY. */
 static struct sim_call *use_link(struct sim *s, int node, const struct dig_message *m)
 {
-    struct str view = text_between(str_from(m->link), STR("#/"), STR("?"));
-    char path[96];
+    struct ack_link link;
+    char path[96], query[256];
 
-    (void)snprintf(path, sizeof(path), "%s/api/v1/" STR_FMT "/ack",
-                   s->nodes[node].edge ? "/act" : "", STR_ARG(view));
-    return net_web(s, node, "POST", path, strchr(m->link, '?') + 1, "{}", NULL);
+    if (!ack_link_parse(STR("/"), str_from(strchr(m->link, '?') + 1), &link))
+        abort();
+    (void)snprintf(path, sizeof(path), "%s/api/v1/%s/" STR_FMT "/ack",
+                   s->nodes[node].edge ? "/act" : "", link.view, STR_ARG(link.id));
+    (void)snprintf(query, sizeof(query), ACK_LINK_QUERY STR_FMT, STR_ARG(link.key));
+    return net_web(s, node, "POST", path, query, "{}", NULL);
 }
 
 /* Returns a random node of the tier that sent the message, as a load balancer would. */
