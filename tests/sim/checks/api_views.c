@@ -139,6 +139,19 @@ static bool site_resolved(struct sim *s, struct tables *w, const struct alert_st
     return false;
 }
 
+/* Returns whether a user has resolved this firing at a node where its incident has another ID. That
+ * happens if one node received the alert within the reopen window and another one after it. */
+static bool resolved_under_other_id(const struct sim *s, struct tables *w,
+                                    const struct alert_state *m, int64_t t)
+{
+    VEC_EACH (&s->h.user_actions, const struct h_action, a) {
+        if (strcmp(a->verb, "resolve") == 0 && a->status == 200 && a->t >= m->fired_at &&
+            a->t <= t && alert_state_of(&w->globals, m->key.fp, a->node)->incident == a->incident)
+            return true;
+    }
+    return false;
+}
+
 static void check_resolve(struct sim *s, struct tables *w, const struct h_ledger *l)
 {
     for (const struct alert_state *m = w->globals; m != NULL; m = m->hh.next) {
@@ -148,7 +161,7 @@ static void check_resolve(struct sim *s, struct tables *w, const struct h_ledger
             continue; /* The node lost its database and has not received the alert again yet. */
         if (m->lost_by_life != 0 && m->lost_by_life != l->life)
             continue; /* The node never confirmed the row, so the edge is still sending it. */
-        if (!site_resolved(s, w, m))
+        if (!site_resolved(s, w, m) && !resolved_under_other_id(s, w, m, l->t))
             history_violation(s, l->t, "I7",
                               "%s resolved incident %.8s, and no edge of %s has resolved fp %016lx",
                               s->nodes[l->node].id, l->incident, m->site, m->key.fp);
