@@ -209,8 +209,9 @@ def test_what_was_forgotten_before_it_could_go_there_is_counted(tmp_path: Path, 
     wait_for("what is left", PATIENCE_S, lambda: there()[-1] == 30)
     assert copier.metric("missed_blocks_total") == 5
     copier.end()
+    successes = copier.log().count("copying the history to PostgreSQL")
     copier.start()
-    wait_for("a look", PATIENCE_S, lambda: copier.log().count("copying the history to PostgreSQL") > 3)
+    wait_for("a look", PATIENCE_S, lambda: copier.log().count("copying the history to PostgreSQL") > successes)
     assert copier.metric("missed_blocks_total") == 0
     copier.end()
     file.close()
