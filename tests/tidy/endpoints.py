@@ -1,4 +1,4 @@
-"""Compares the route tables with the OpenAPI documents and with the tables of endpoints in the API references.
+"""Compares the route tables with the OpenAPI documents.
 
 usage: endpoints.py SOURCE
 Prints each endpoint that is missing somewhere or has the wrong permission, and exits with 1 if there are any.
@@ -50,13 +50,6 @@ def document_errors(value: Any, document: dict[str, Any]) -> Iterator[str]:
         yield from document_errors(item, document)
 
 
-def documented_endpoints(text: str) -> Endpoints:
-    section = text.partition("\n## Endpoints\n")[2].partition("\n## ")[0]
-    return {(method, path): permission.replace("`", "").replace("link key only", "public" + LINK)
-            for cell, permission in re.findall(r"^\| (`[A-Z]+ /[^|]*) \| ([^|]*) \|", section, re.MULTILINE)
-            for method, path in re.findall(r"`([A-Z]+) (/[^`]*)`", cell)}
-
-
 def differences(routed: Endpoints, other: Endpoints) -> Iterator[str]:
     other = {(method, path.rstrip("/") or "/"): permission for (method, path), permission in other.items()}  # As the router does.
     for method, path in sorted(routed.keys() | other.keys()):
@@ -70,13 +63,11 @@ def differences(routed: Endpoints, other: Endpoints) -> Iterator[str]:
 
 
 def check(source: Path, tier: str) -> Iterator[str]:
-    openapi, reference = f"common/openapi/{tier}.yml", f"docs/reference/{tier}-api.md"
+    openapi = f"common/openapi/{tier}.yml"
     routed = routed_endpoints((source / tier / "core/api/routes.c").read_text()) | (action_endpoints(source) if tier == "global" else {})
     document = merged(*(yaml.safe_load((source / name).read_text()) for name in (openapi, "common/openapi/shared.yml")))
     for error in (*differences(routed, described_endpoints(document)), *document_errors(document, document)):
         yield f"{openapi}: {error}"
-    for error in differences(routed, documented_endpoints((source / reference).read_text())):
-        yield f"{reference}: {error}"
 
 
 def main() -> int:

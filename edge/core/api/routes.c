@@ -597,7 +597,7 @@ static void reply_unknown_path(struct edge *e, const struct engine_request *r, s
 
 /* The route table. A request reaches a handler only through a row. The handler also answers the
  * methods that its path does not support, because Alertmanager's responses differ by path.
- * tests/tidy/endpoints.py compares the rows with common/openapi and docs/reference/edge-api.md. */
+ * tests/tidy/endpoints.py compares the rows with common/openapi. */
 static const struct route_row {
     struct endpoint endpoint;
     void (*handle)(struct edge *e, const struct engine_request *r, struct now now, struct out *out);

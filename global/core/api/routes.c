@@ -101,8 +101,8 @@ static void reject_machine_cert(struct global *g, const struct engine_request *r
 #define UNAUDITED ENDPOINT_UNAUDITED
 #define ANY_METHOD (ENDPOINT_ANY_METHOD | ENDPOINT_UNAUDITED)
 
-/* The route table. To add an endpoint, write its handler and add it here, in common/openapi and in
- * docs/reference/global-api.md. tests/tidy/endpoints.py checks that the three match.
+/* The route table. To add an endpoint, write its handler and add it here and in common/openapi.
+ * tests/tidy/endpoints.py checks that the two match.
  *
  * Each row sets one of the two handlers. For `on_incident`, the router first looks up the incident
  * named by {id}. */
