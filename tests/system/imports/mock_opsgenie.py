@@ -1,4 +1,4 @@
-"""A mock of Opsgenie's API. docs/operate/migrate-opsgenie.md lists the rules that are assumed instead of documented."""
+"""A mock of Opsgenie's API. docs/internals/migration.md lists the rules that are assumed instead of documented."""
 
 import itertools
 from collections import defaultdict

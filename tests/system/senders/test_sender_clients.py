@@ -61,7 +61,7 @@ def test_alertmanager_as_a_sender_and_as_a_peer(tmp_path):
 
 
 def test_the_script_in_the_icinga_recipe(tmp_path):
-    [script] = re.findall(r"```python\n(.*?)```", (ROOT / "docs/operate/sender-recipes.md").read_text(), re.DOTALL)
+    [script] = re.findall(r"```python\n(.*?)```", (ROOT / "docs/operate/senders.md").read_text(), re.DOTALL)
     output = '"full" €'.encode()[:-1]  # The recipe's length limit can split a character.
     with SenderEdge(tmp_path, {"senders": [sender("tool")]}) as edge:
         for kind, count in (("PROBLEM", 1), ("RECOVERY", 0), ("CUSTOM", 0)):
