@@ -43,11 +43,23 @@ def run_scenarios(directory):
     return ctl(directory, "simulate", "--global.config", "global.yml", "--tests", "scenarios.yml")
 
 
+def check_example(directory, block, status):
+    command, _, output = block.partition("\n")
+    done = ctl(directory, *shlex.split(command)[2:])
+    assert (done.returncode, done.stdout) == (status, output), done.stderr
+
+
+def test_the_guide_shows_the_real_plan(tmp_path):
+    before = blocks("yaml")[0]
+    for name, config in {"before": before, "after": before.replace("every: 1w", "every: 1w, leaves: {bob: 2027-01-11}")}.items():
+        (tmp_path / name).mkdir()
+        (tmp_path / name / "global.yml").write_text(config)
+    check_example(tmp_path / "after", blocks("console")[-1], 2)
+
+
 def test_the_guide_shows_the_real_output(guide):
-    for block in blocks("console"):
-        command, _, output = block.partition("\n")
-        done = ctl(guide, *shlex.split(command)[2:])
-        assert (done.returncode, done.stdout) == (0, output), done.stderr
+    for block in blocks("console")[:-1]:
+        check_example(guide, block, 0)
     (guide / "global.yml").write_text(blocks("yaml")[0].replace("[bob, carol]", "[carol]"))
     done = run_scenarios(guide)
     assert (done.returncode, done.stdout) == (1, blocks("text")[0])
