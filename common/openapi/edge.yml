@@ -81,13 +81,17 @@ x-anchors:
 info:
   title: tocsin edge API
   description: >-
-    Receives alerts, and manages silences and the incidents of a site on standby. The paths under `/api/v2` are compatible with
-    Alertmanager. Clients can also authenticate with a user certificate or through a reverse proxy. The `x-permission` of an operation
-    applies if the web configuration file has an `access` section, and `x-permissions` explains the values. Roles on an edge have no team.
-    Without that section, an edge requires either a password for all operations or no login.
+    Every edge serves this API on port 9093. It receives alerts, and manages silences and the incidents of a site on standby. The paths
+    under `/api/v2` are compatible with Alertmanager 0.35. If you set `--web.route-prefix`, or if `--web.external-url` has a path, add that
+    prefix to every path. To generate a client, download `/api/tocsin/v1/openapi.json`.
+
+    Clients can also authenticate with a user certificate or through a reverse proxy. The permission of an endpoint applies if the web
+    configuration file has an `access` section. Roles on an edge have no team. Without that section, an edge requires either a password for
+    all operations or no login. Actions on incidents always require a login or a link key.
 paths:
   /api/v2/alerts:
     get:
+      description: An alert that starts or resolves during the request may or may not appear in the list.
       parameters:
         - *filter
         - *receiver
@@ -100,7 +104,13 @@ paths:
       operationId: sendAlerts
       tags: [Alerts]
       summary: Create, update or resolve alerts
-      description: If some alerts are invalid, the edge accepts the valid alerts and responds with status 400.
+      description: >-
+        Send each alert to every edge of the site, because edges do not forward alerts to each other. An alert without `endsAt` resolves
+        after `resolve_timeout` unless you send it again.
+
+        After status 200, critical alerts are on disk. If some alerts are invalid, the edge accepts the valid alerts and responds with
+        status 400. Retry after status 503, which means that the edge has reached `--alerts.max`, its spool is full, or its database is
+        overloaded or failing.
       x-permission: send_alerts
       requestBody:
         required: true
@@ -178,6 +188,7 @@ paths:
       operationId: listIncidents
       tags: [Incidents on standby]
       summary: List the incidents that the site manages on standby
+      description: An edge does not keep resolved incidents. It applies `offset` and `limit` only if you set `order`.
       x-permission: view
       parameters:
         - $ref: "#/components/parameters/state"
@@ -238,12 +249,19 @@ paths:
         404: *error
         409: *conflict
   /api/v1/incidents/{id}/ack:
-    post: &ack {<<: *action, operationId: acknowledgeIncident, summary: Acknowledge an incident}
+    post: &ack
+      <<: *action
+      operationId: acknowledgeIncident
+      summary: Acknowledge an incident
+      description: >-
+        The status is 202 if the other edges will ignore the action because this edge has no signing key. In that case, repeat the request
+        on each edge.
   /api/v1/incidents/{id}/snooze:
     post: &snooze
       <<: *action
       operationId: snoozeIncident
       summary: Acknowledge an incident for a limited time
+      description: The status is 409 unless the global tier has confirmed that all global nodes and all edges of the site support snoozing.
       requestBody: {$ref: "#/components/requestBodies/Snooze"}
   /api/v1/incidents/{id}/note:
     post: &note {<<: *action, operationId: addNote, summary: Add a note to the timeline, requestBody: {$ref: "#/components/requestBodies/Note"}}
@@ -260,6 +278,7 @@ paths:
       operationId: getDigest
       tags: [Incidents on standby]
       summary: List the incidents of a digest
+      description: An edge knows only the digests that its site sent on standby.
       x-permission: view
       parameters: *digest_id
       responses: {<<: *rejections, 200: {$ref: "#/components/responses/Digest"}, 404: *error, 409: *conflict}
@@ -268,6 +287,7 @@ paths:
       <<: *action
       operationId: acknowledgeDigest
       summary: Acknowledge the incidents of a digest
+      description: If some incidents are missing, the status can be 200 even though `effective` is false.
       parameters: *digest_id
       responses: {<<: *rejections, 200: *digest_result, 202: *digest_result, 400: *error, 404: *error, 409: *conflict}
   /act/:
@@ -342,7 +362,11 @@ paths:
       requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/OpsgenieAlert"}}}}
   /v2/alerts/requests/{id}:
     parameters: [{name: id, in: path, required: true, description: The ID of the request., schema: *text}]
-    get: {<<: *opsgenie_query, operationId: opsgenieRequest, summary: Get the status of a request}
+    get:
+      <<: *opsgenie_query
+      operationId: opsgenieRequest
+      summary: Get the status of a request
+      description: The result is always a success, because the edge reports errors in its first response.
   /v2/alerts/{id}:
     parameters: *opsgenie_id
     get: {<<: *opsgenie_query, operationId: opsgenieGet, summary: Get an alert}
@@ -392,6 +416,7 @@ paths:
       <<: *opsgenie
       operationId: opsgeniePriority
       summary: Change the priority of an open alert
+      description: Unlike a repeated trigger, this request can lower the severity.
       requestBody: {required: true, content: {application/json: {schema: {type: object, properties: {priority: *priority}}}}}
   /v2/heartbeats:
     get: {<<: *opsgenie_query, operationId: opsgenieHeartbeats, summary: List the sender's heartbeats}
@@ -406,12 +431,16 @@ paths:
       <<: *webhook
       operationId: sendGrafanaWebhook
       summary: Send alerts from Grafana
+      description: >-
+        If an event is invalid, the edge applies no events. If a limit is reached, it applies the events that fit and returns the error.
       requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/GrafanaWebhook"}}}}
   /webhooks/json:
     post:
       <<: *webhook
       operationId: sendJsonWebhook
       summary: Send JSON for the sender's mapping
+      description: >-
+        If an event is invalid, the edge applies no events. If a limit is reached, it applies the events that fit and returns the error.
       requestBody: {required: true, content: {application/json: {schema: {anyOf: [{type: object}, {type: array, items: {}}]}}}}
   /api/tocsin/v1/senders/alerts:
     get:
@@ -450,7 +479,9 @@ paths:
 components:
   responses:
     EventRejected:
-      description: The request was rejected. The body gives the reason in the format of the protocol.
+      description: >-
+        The reason is in `errors` (PagerDuty), `message` (Opsgenie) or `error` (webhooks). An unknown key gets status 400 (PagerDuty) or
+        401. Retry after 429 and 503, and after 403 from PagerDuty v1, which means that a limit is reached.
       content: {application/json: {schema: {type: object}}, text/plain: {schema: *text}}
     PagerDutyResult:
       description: The event is accepted.
@@ -466,14 +497,23 @@ components:
       description: All events are accepted.
       content: {application/json: {schema: {type: object, required: [dedup_keys], properties: {dedup_keys: *texts}}}}
   securitySchemes:
-    senderKey: {type: apiKey, in: header, name: Authorization, description: "`GenieKey KEY` or `Bearer KEY`, with the key of a sender."}
-    session: {name: tocsin-edge-session}
+    senderKey:
+      type: apiKey
+      in: header
+      name: Authorization
+      description: >-
+        `GenieKey KEY` or `Bearer KEY`, with the key of a sender. The key also works as the password of basic authentication.
+    session: {name: tocsin-edge-session, description: The session cookie of a browser. Edges do not support single sign-on.}
   schemas:
     PagerDutyEvent:
       type: object
+      description: >-
+        The `summary` becomes the label `alertname` and the annotation `summary`. The fields `dedup_key`, `source`, `component`, `group` and
+        `class` become labels. The `severity` becomes the annotation `sender_severity`, `custom_details` become annotations, and
+        `client_url` becomes `generatorURL`.
       required: [routing_key, event_action]
       properties:
-        routing_key: *text
+        routing_key: {<<: *text, description: The sender's key.}
         event_action: *event_action
         dedup_key: {type: string, maxLength: 255}
         client_url: *text
@@ -489,15 +529,26 @@ components:
       properties: {routing_key: *text, payload: {type: object, required: [summary], properties: {summary: *text}}}
     PagerDutyEventV1:
       type: object
+      description: >-
+        The `description` becomes the label `alertname` and the annotation `summary`. The `incident_key` becomes the label `dedup_key`,
+        `details` become annotations, and `client_url` becomes `generatorURL`.
       required: [service_key, event_type]
-      properties: {service_key: *text, event_type: *event_action, incident_key: *text, description: *text, details: {}, client_url: *text}
+      properties: {service_key: {<<: *text, description: The sender's key.}, event_type: *event_action,
+        incident_key: *text, description: *text, details: {}, client_url: *text}
     OpsgenieAlert:
       type: object
+      description: >-
+        The `message` becomes the label `alertname` and the annotation `summary`. The `alias` becomes the label `dedup_key`, and `source`
+        and `entity` become labels. The `priority` (default `P3`) becomes the annotation `sender_severity`. The `description`, `details` and
+        `tags` become annotations.
       required: [message]
       properties:
         {message: *text, alias: *text, description: *text, priority: *priority, source: *text, entity: *text, tags: *texts, details: *labels}
     GrafanaWebhook:
       type: object
+      description: >-
+        An alert keeps its labels and annotations. Its `fingerprint` becomes the label `dedup_key`, and its `severity` label becomes the
+        annotation `sender_severity`.
       required: [alerts]
       properties:
         alerts:

@@ -38,21 +38,26 @@ x-anchors:
   - &name {name: name, in: path, required: true, schema: *text}
   - &schedule_name [{<<: *name, description: The name of the schedule.}]
   - &monitor_name [{<<: *name, description: The name of the heartbeat monitor.}]
-  - &local_time {type: string, description: An RFC 3339 time. A time without an offset is in the schedule's time zone.}
+  - &local_time
+    type: string
+    description: An RFC 3339 time. A time without an offset is in the schedule's time zone, and `09:00` means the next 09:00.
   - &globals {type: array, description: All configured global nodes., items: {type: object, properties: {name: *text, url: *text}}}
   - &on_call_fields
     users: {<<: *texts, description: Everyone who is on call.}
     user: {type: string, description: The first entry of `users` or an empty string.}
     planned: {type: string, description: The user who would be on call without the override.}
     replaced: {<<: *texts, description: The users who are replaced by an override.}
-    intended_gap: *boolean
-    until: *time
+    intended_gap: {<<: *boolean, description: True if no one is on call and the schedule declares the gap as intended.}
+    until: {<<: *time, description: The next handoff. Absent if there is none within 60 days.}
     warning: {type: string, description: A problem with one of the user's contact methods.}
   - &timeline_shift
     type: object
     required: [from, users]
-    properties: {<<: *on_call_fields, from: *time, open_start: *boolean, open_end: *boolean}
-  - &timeline_row {shifts: {type: array, items: *timeline_shift}, truncated: *boolean}
+    properties: {<<: *on_call_fields, from: *time,
+      open_start: {<<: *boolean, description: True if the shift may start earlier than shown.},
+      open_end: {<<: *boolean, description: True if the shift may end later than shown.}}
+  - &timeline_row {shifts: {type: array, items: *timeline_shift},
+      truncated: {<<: *boolean, description: True if there are too many shifts for one response. Request a shorter period.}}
   - &schedule_fields
     <<: [*on_call_fields, *timeline_row]
     name: *text
@@ -72,7 +77,7 @@ x-anchors:
         schema:
           type: object
           properties:
-            absence: *absence
+            absence: {<<: *absence, description: "If set, every override must replace the absent user."}
             overrides:
               type: array
               maxItems: 50
@@ -120,9 +125,17 @@ x-anchors:
 info:
   title: tocsin global API
   description: >-
-    Manages incidents, schedules and global silences. Clients can also authenticate with a user certificate or through a reverse proxy.
-    The `x-permission` of an operation applies if global.yml has an `access` section, and `x-permissions` explains the values.
-    Ignore unknown fields in responses, because future releases may add new ones.
+    Every global node serves this API on port 9193. Use it to manage incidents, schedules and global silences. To send alerts, use the [edge
+    API](edge-api.md). For example, `curl -u alice 'https://g1.example.org:9193/api/v1/incidents?state=open'` lists the open incidents. To
+    generate a client, download `/api/tocsin/v1/openapi.json`.
+
+    Besides the methods below, clients can authenticate with a user certificate or through a reverse proxy. The permission of an endpoint
+    applies if `global.yml` has an `access` section. A role for a team also applies to the teams below it.
+
+    Bodies are JSON, and successful responses under `/api/v1` contain `"v":1`. Times are in RFC 3339 format and in UTC, except that shifts
+    and overrides use the time zone of their schedule. Ignore unknown fields in responses, because future releases may add new ones. The
+    node rejects a misspelled field if the request would otherwise do more than you intended, such as `dryRun` for `dry_run`. Each node
+    responds with its own copy of the data, so two nodes can differ briefly.
 paths:
   /api/v1/incidents:
     get:
@@ -139,7 +152,10 @@ paths:
         - $ref: "#/components/parameters/incidentOrder"
         - $ref: "#/components/parameters/incidentOffset"
         - {name: subteams, in: query, description: Extends `team` to its subteams., schema: *boolean}
-        - {name: mine, in: query, description: Selects the incidents that involve the requesting user., schema: *boolean}
+        - name: mine
+          in: query
+          description: Selects the incidents that paged you, that you acknowledged, or that have you as assignee or responder.
+          schema: *boolean
         - {name: fold, in: query, description: Omits inhibited incidents whose source is in the list., schema: *boolean}
         - {name: folded_under, in: query, description: Selects the incidents that `fold` omits for this source., schema: *text}
         - {name: permissions, in: query, description: Adds `denied`. The default and maximum limit is then 100., schema: *boolean}
@@ -168,6 +184,9 @@ paths:
       operationId: createIncident
       tags: [Incidents]
       summary: Create a manual incident
+      description: >-
+        The status is 409 if no one is on call for the schedule, and 429 if too many manual incidents are open. After status 503, pages may
+        still be sent, so repeat the request with the same `idempotency_key` at another node.
       x-permission: respond
       requestBody:
         required: true
@@ -186,7 +205,11 @@ paths:
                 description: *text
                 severity: {type: string, enum: [critical, error, warning, info], default: critical}
                 labels: *labels
-                idempotency_key: {type: string, description: Makes the request safe to repeat.}
+                idempotency_key:
+                  type: string
+                  description: >-
+                    If the same user repeats the request with the same key and fields, every node returns the existing incident with
+                    `created` set to false, even if the incident is resolved.
             example: {title: Checkout is down, team: storage, idempotency_key: ticket-4711}
       responses:
         <<: *rejections
@@ -215,6 +238,9 @@ paths:
       <<: *action
       operationId: acknowledgeIncident
       summary: Acknowledge an incident
+      description: >-
+        Send the request to any global node. The status is 202 if the acknowledgement is not confirmed within 3 seconds. You can safely
+        retry the request.
       security: *login_or_link
       requestBody:
         content:
@@ -225,15 +251,22 @@ paths:
       <<: *action
       operationId: snoozeIncident
       summary: Acknowledge an incident for a limited time
+      description: >-
+        The status is 409 if a global node, or an edge at one of the incident's sites, has not reported that it supports snoozing.
       security: *login_or_link
       requestBody: {$ref: "#/components/requestBodies/Snooze"}
   /api/v1/incidents/{id}/unack:
-    post: {<<: *action, operationId: unacknowledgeIncident, summary: Remove all acknowledgements}
+    post:
+      <<: *action
+      operationId: unacknowledgeIncident
+      summary: Remove all acknowledgements
+      description: The status is 409 if the incident is not acknowledged, and 503 if the node cannot reach the paging node.
   /api/v1/incidents/{id}/note:
     post:
       <<: *action
       operationId: addNote
       summary: Add a note to the timeline
+      description: You can also add a note to a resolved incident. The node ignores a duplicate within 30 seconds.
       security: *login_or_link
       requestBody: {$ref: "#/components/requestBodies/Note"}
   /api/v1/incidents/{id}/escalate:
@@ -241,6 +274,7 @@ paths:
       <<: *action
       operationId: escalateIncident
       summary: Run the next escalation step immediately
+      description: Removes the acknowledgements. The status is 409 if no one would be paged. The node ignores a duplicate within 10 seconds.
       security: *login_or_link
       requestBody: {content: {application/json: {schema: {type: object, properties: {comment: *text, urgency: *raise_urgency}}}}}
   /api/v1/incidents/{id}/responders:
@@ -248,6 +282,9 @@ paths:
       <<: *action
       operationId: addResponder
       summary: Page an additional user, schedule or team
+      description: >-
+        Set one of `user`, `schedule` and `team`. The status is 409 if no one would be paged. The node ignores a duplicate within 30
+        seconds.
       requestBody:
         required: true
         content:
@@ -259,6 +296,7 @@ paths:
       <<: *action
       operationId: reassignIncident
       summary: Reassign an incident to a team or a user
+      description: Set either `user` or `team`. The action removes the acknowledgements. The node ignores a duplicate within 10 seconds.
       x-permission: own_team
       requestBody:
         required: true
@@ -268,7 +306,7 @@ paths:
       <<: *action
       operationId: resolveIncident
       summary: Resolve an incident manually
-      description: A manual incident needs only the permission `respond`.
+      description: A manual incident needs only the permission `respond`. The status is 503 if the node cannot reach the paging node.
       x-permission: own_team
       requestBody:
         content:
@@ -313,6 +351,7 @@ paths:
       <<: *action
       operationId: acknowledgeDigest
       summary: Acknowledge the incidents of a digest
+      description: The status is also 202 if `missing` is not 0. You can safely retry the request.
       security: *login_or_link
       parameters: *digest_id
       responses: {<<: *rejections, 200: *digest_result, 202: *digest_result, 400: *error, 404: *error}
@@ -321,6 +360,9 @@ paths:
       operationId: sendTestPage
       tags: [Incidents]
       summary: Send yourself a test page through each contact method
+      description: >-
+        The node responds within 20 seconds. The status is 200 even if a contact method failed, so check `accepted`. The status is 404 if
+        your login is not a user, and 429 if you requested a test from this node in the last minute.
       x-permission: view
       responses: {<<: *rejections, 200: *test_results, 404: *error}
     get:
@@ -334,6 +376,7 @@ paths:
       operationId: confirmTestPage
       tags: [Incidents]
       summary: Confirm a test page with its code
+      description: Send the code to the node that sent the page, within 15 minutes.
       x-permission: view
       requestBody:
         required: true
@@ -344,12 +387,15 @@ paths:
       operationId: simulate
       tags: [Incidents]
       summary: Show who would be paged for an alert
+      description: The node sends no page. The status is 422 if too many overrides or silences apply to the alert.
       x-permission: view
       requestBody:
         required: true
         content:
           application/json:
-            schema: {type: object, required: [labels], properties: {labels: *labels, site: *text, at: *time}}
+            schema: {type: object, required: [labels], properties: {labels: *labels,
+              site: {<<: *text, description: "The default is the `site` label, or else `unknown`."},
+              at: {<<: *time, description: The default is the current time.}}}
             example: {labels: {alertname: DiskFull, team: storage}, site: fra1}
       responses:
         <<: *rejections
@@ -368,6 +414,7 @@ paths:
       operationId: recordHeartbeat
       tags: [Heartbeat monitors]
       summary: Record a successful run of a job
+      description: Send the request to any global node. Status 200 means that the report is saved on disk.
       x-permission: heartbeat
       parameters: *monitor_name
       responses: {<<: *rejections, 200: *done, 404: *error}
@@ -382,6 +429,7 @@ paths:
       operationId: listOnCall
       tags: [Schedules]
       summary: List the on-call engineers
+      description: Inherited roles are listed only if you set `team`.
       x-permission: view
       parameters:
         - $ref: "#/components/parameters/team"
@@ -403,7 +451,10 @@ paths:
                     items:
                       type: object
                       required: [team, role]
-                      properties: {<<: *on_call_fields, team: *text, role: *text, schedule: *text, receiver: *text}
+                      properties: {<<: *on_call_fields, team: *text,
+                        role: {<<: *text,
+                        description: "The role, or a value such as `step 2` if a step names a user or a schedule directly."},
+                        schedule: *text, receiver: *text}
         400: *error
         404: *error
   /api/v1/schedules:
@@ -469,7 +520,7 @@ paths:
                         by: *text
                         comment: *text
                         cancelled: *boolean
-                        removed_users: *texts
+                        removed_users: {<<: *texts, description: Users who are no longer configured. The override then has no effect.}
                         group: *text
                         away: *boolean
         304: *not_modified
@@ -480,7 +531,9 @@ paths:
       operationId: createOverride
       tags: [Schedules]
       summary: Create an override
-      description: The users on the schedule can also create overrides.
+      description: >-
+        The users on the schedule can also create overrides. Repeating a request does not create a second override. The status is 400 if the
+        override would have no effect or ends more than a year from now, and 409 if there are too many overrides.
       x-permission: own_team
       parameters: *schedule_name
       requestBody:
@@ -551,6 +604,7 @@ paths:
       operationId: createOverrideGroup
       tags: [Schedules]
       summary: Create several overrides together
+      description: If any override is rejected, nothing is saved.
       x-permission: own_team
       requestBody: *override_group
       responses:
@@ -578,6 +632,8 @@ paths:
       operationId: suggestSubstitutes
       tags: [Schedules]
       summary: Suggest a substitute for each of a user's shifts in a period
+      description: >-
+        The response is a request body for `POST /api/v1/overrides`. Before you send it, remove the overrides whose `user` is empty.
       x-permission: view
       parameters:
         - {name: user, in: query, description: The default is the current user., schema: *text}
@@ -604,6 +660,7 @@ paths:
       operationId: cancelOverride
       tags: [Schedules]
       summary: Cancel an override and the rest of its group
+      description: The status is 404 if the override is unknown, has ended or is already canceled.
       x-permission: own_team
       parameters: [{name: id, in: path, required: true, description: The ID of the override., schema: *text}]
       responses: {<<: *rejections, 200: *done, 404: *error}
@@ -626,10 +683,14 @@ paths:
                 properties:
                   v: *v
                   user: *text
-                  shifts: {type: array, items: {type: object, properties: {schedule: *text, from: *time, until: *time, current: *boolean}}}
+                  shifts: {type: array, items: {type: object, properties: {schedule: *text,
+                    from: {<<: *time, description: "For a current shift, the time of the request."}, until: *time, current: *boolean}}}
                   complete_until: {<<: *time, description: The list contains every shift that starts before this time.}
-                  roles: {type: array, items: {type: object, properties: {team: *text, role: *text}}}
-                  on_call: *boolean
+                  roles:
+                    type: array
+                    items: {type: object, properties: {team: *text, role: *text}}
+                    description: The roles and policy steps that name the user directly.
+                  on_call: {<<: *boolean, description: Whether the user has a current shift or an entry in `roles`.}
         404: *error
   /api/v1/schedules/{name}/calendar:
     get:
@@ -653,6 +714,7 @@ paths:
       operationId: getCalendar
       tags: [Schedules]
       summary: Get the calendar of a schedule or a user
+      description: The calendar covers the next two to three months, with overrides applied. The status is 404 if the key is wrong.
       parameters:
         - {name: schedule, in: query, schema: *text}
         - {name: user, in: query, schema: *text}
@@ -664,7 +726,9 @@ paths:
         404: *error
   /api/v2/alerts:
     get:
-      description: An alert appears once for each site that reports it. Its receiver is the team that owns it.
+      description: >-
+        An alert appears once for each site that reports it, with a `site` label. Its receiver is the team that owns it. The field
+        `silencedBy` lists only global silences, and `inhibitedBy` and `mutedBy` are always empty.
       parameters: [*filter]
   /api/v1/silences:
     get:
@@ -690,14 +754,20 @@ paths:
                       required: [id, state, matchers]
                       properties:
                         id: *text
-                        state: {type: string, enum: [pending, active, ending, expired]}
+                        state:
+                          type: string
+                          enum: [pending, active, ending, expired]
+                          description: A silence that lasts longer than a day is `ending` during its last 24 hours.
                         matchers: *text
                         created_by: *text
                         comment: *text
                         starts_at: *time
                         ends_at: *time
                         every: {type: string, description: The interval of a recurring silence.}
-                        alerts: {type: integer, description: The number of firing alerts that the silence matches.}
+                        alerts:
+                          type: integer
+                          description: >-
+                            The number of firing alerts that the silence matches. It can be absent if there are thousands of silences.
                         at_edges: &at_edges {type: boolean, description: Whether the edges also apply the silence.}
                         teams: &covered_teams {<<: *texts, description: The teams that the silence covers. Absent if it covers all teams.}
                         denied:
@@ -739,6 +809,9 @@ paths:
       operationId: checkPaging
       tags: [Sites and teams]
       summary: Check that paging works in the whole deployment
+      description: >-
+        Runs the checks of `tocsinctl status` and responds within 3 seconds. From best to worst, the states are `ok`, `unknown`, `warning`
+        and `critical`.
       x-permission: view
       parameters:
         - {name: max_age, in: query, description: Reuse a check that began less than this duration ago., schema: {type: string, example: 15s}}
@@ -800,6 +873,7 @@ paths:
       operationId: retireSite
       tags: [Sites and teams]
       summary: Remove a site that has been shut down from this node
+      description: Resolves the site's alerts. Send the request to every global node. The status is 409 if the site is still connected.
       x-permission: admin
       parameters: [{name: site, in: path, required: true, description: The name of the site., schema: *text}]
       responses: {<<: *rejections, 200: *done, 404: *error, 409: *conflict}
@@ -808,6 +882,9 @@ paths:
       operationId: retireEdge
       tags: [Sites and teams]
       summary: Remove an edge that has been shut down from this node
+      description: >-
+        Send the request to every global node. The status is 409 if the edge was in contact within `silent_after` or is the site's only
+        edge.
       x-permission: admin
       parameters:
       - {name: site, in: path, required: true, description: The name of the site., schema: *text}
@@ -921,6 +998,7 @@ paths:
       operationId: countIncidents
       tags: [Sites and teams]
       summary: Count the open incidents by team and by site
+      description: A team's counts exclude its subteams. An incident counts for each of its affected sites.
       x-permission: view
       responses:
         <<: *rejections
@@ -966,7 +1044,9 @@ paths:
                         receiver: *text
                         after_ms: *integer
                         low_urgency: *boolean
-                        methods: {type: array, items: {type: object, properties: {method: *text, address: *text, from: *text}}}
+                        methods: {type: array, items: {type: object, properties: {method: *text,
+                          address: {<<: *text,
+                          description: "Set only for Twilio and email, because other contact details can be secrets."}, from: *text}}}
   /api/v1/team-files:
     get:
       operationId: listTeamFiles
@@ -997,6 +1077,7 @@ paths:
                       properties: {file: *text, team: *text, site: *text, group: *text, description: *text, since: *time}
                   not_compared:
                     type: array
+                    description: The live nodes that run another release or have not reported their configuration yet.
                     items:
                       type: object
                       required: [node]
@@ -1010,9 +1091,12 @@ paths:
                         name: *text
                         kind: {type: string, enum: [team, users]}
                         team: *text
-                        state: {type: string, enum: [current, last_good, not_loaded]}
+                        state:
+                          type: string
+                          enum: [current, last_good, not_loaded]
+                          description: A rejected file is `last_good` if its last good version is active, and otherwise `not_loaded`.
                         differs: *boolean
-                        hash: *text
+                        hash: {<<: *text, description: Equal on nodes that have the same active version.}
                         error: *text
   /api/v1/history:
     get:
@@ -1073,6 +1157,9 @@ paths:
       operationId: pollDeviceLogin
       tags: [Sessions]
       summary: Get the session token after the user has confirmed the login
+      description: >-
+        Repeat the request every `interval` seconds, and wait longer after `slow_down`. The status is 403 if the login was rejected or the
+        code has expired, and 404 if single sign-on is not configured.
       requestBody:
         required: true
         content: {application/json: {schema: {type: object, required: [device_code], properties: {device_code: *text}}}}
@@ -1109,6 +1196,7 @@ paths:
       operationId: receivePagerDutyWebhook
       tags: [Webhooks]
       summary: Receive a signed webhook from PagerDuty
+      description: The status is 401 if the signature is invalid, and 404 if `pagerduty.webhook_secrets` is not set.
       parameters: [{name: X-PagerDuty-Signature, in: header, required: true, schema: *text}]
       requestBody: {required: true, content: {application/json: {schema: {type: object}}}}
       responses:
@@ -1123,6 +1211,7 @@ paths:
       operationId: receiveNtfyPress
       tags: [Webhooks]
       summary: Acknowledge with the signed token from an ntfy notification
+      description: The status is 409 if the button is outdated or some incidents of the digest were skipped.
       requestBody:
         required: true
         content: {application/json: {schema: {type: object, required: [user, token], properties: {user: *text, token: *text}}}}
@@ -1142,6 +1231,7 @@ paths:
       operationId: receiveSlackPress
       tags: [Webhooks]
       summary: Receive a signed button press from Slack
+      description: The status is 401 if the signature is invalid, and 404 unless Slack is configured under `buttons`.
       parameters:
         - {name: X-Slack-Signature, in: header, required: true, schema: *text}
         - {name: X-Slack-Request-Timestamp, in: header, required: true, schema: *text}
@@ -1153,6 +1243,7 @@ paths:
       operationId: receiveTelegramPress
       tags: [Webhooks]
       summary: Receive a button press from Telegram
+      description: The status is 401 if the token is wrong, and 404 unless Telegram is configured under `buttons`.
       parameters: [{name: X-Telegram-Bot-Api-Secret-Token, in: header, required: true, schema: *text}]
       requestBody: {required: true, content: {application/json: {schema: {type: object}}}}
       responses:
@@ -1169,6 +1260,7 @@ paths:
       operationId: receiveTwilioWebhook
       tags: [Webhooks]
       summary: Receive a signed key press, text reply or delivery report from Twilio
+      description: The status is 403 if the signature is invalid, and 404 if no receiver has an `answer_url`.
       parameters:
         - {name: X-Twilio-Signature, in: header, required: true, schema: *text}
         - {name: page, in: query, description: The page that a delivery report is about., schema: *text}
@@ -1252,24 +1344,27 @@ components:
       properties:
         responder_names: {<<: *texts, description: In lists only. The assignee and the recipients of the current step.}
         folded: {type: integer, description: In the list only. The number of inhibited incidents that are folded under this one.}
-        urgency: {type: string, enum: [high, low]}
+        urgency: {type: string, enum: [high, low], description: The value is `low` while the incident waits for support hours.}
         dedup_key: {type: string, description: A key that all occurrences of the incident share.}
         stale_members: {type: integer, description: The number of firing alerts from unreachable edges.}
         phase: {type: integer, description: 0 for the owning team's policy and 1 for the root team's policy.}
-        round: *integer
+        round: {<<: *integer, description: "The most recent round of the policy, counted from 0."}
         step: {type: integer, description: The most recent step counted from 0. The value is -1 before the first step.}
         deferred: {type: boolean, description: True if the incident is waiting for support hours.}
         created_by: {type: string, description: The user who created a manual incident.}
         resolved_at: *time
         snoozed_by: *text
-        ack_ends_at: *time
+        ack_ends_at: {<<: *time, description: When the acknowledgement times out or the snooze ends.}
         new_alerts: {type: integer, description: The number of firing alerts that the acknowledgement does not cover.}
-        next_step_at: *time
+        next_step_at: {<<: *time, description: When the next escalation step is due.}
         terminal: {type: string, description: Why the escalation has ended or is paused.}
-        suppressed: {type: string, enum: [silenced, inhibited, muted]}
-        inhibited_by: *inhibitions
+        suppressed:
+          type: string
+          enum: [silenced, inhibited, muted]
+          description: Present if all firing alerts are suppressed, so that no one is paged.
+        inhibited_by: {<<: *inhibitions, description: Up to 10 incidents that inhibit this incident. Absent if the request uses a link key.}
         silenced_by: {type: array, items: {$ref: "#/components/schemas/SilenceReference"}}
-        known_as: {<<: *texts, description: The IDs that edges used for this incident on standby.}
+        known_as: {<<: *texts, description: The IDs that edges used for this incident on standby. They also work in paths.}
     IncidentDetails:
       type: object
       required: [v, members, timeline, you, by_link]
@@ -1280,7 +1375,7 @@ components:
         alarm_labels: *labels
         members:
           type: array
-          description: The alerts with one entry for each edge that reports an alert.
+          description: Up to 1,000 entries, with one entry for each edge that reports an alert.
           items:
             type: object
             required: [site, fingerprint, state, labels]
@@ -1288,18 +1383,18 @@ components:
               site: *text
               node: *text
               fingerprint: *text
-              state: {type: string, enum: [firing, resolved, stale]}
-              holds_open: *boolean
+              state: {type: string, enum: [firing, resolved, stale], description: An alert is `stale` while its edge is unreachable.}
+              holds_open: {<<: *boolean, description: Whether the alert keeps the incident open.}
               suppressed: *text
               covered: {type: boolean, description: Whether an acknowledgement covers the alert.}
-              duplicate: *boolean
+              duplicate: {<<: *boolean, description: True if another entry has the same alert from another edge of the site.}
               reason: *text
               starts_at: *time
               transitions: *integer
               labels: *labels
               annotations: *labels
-        members_left_out: *integer
-        alerts_left_out: *integer
+        members_left_out: {<<: *integer, description: The number of entries that are omitted from `members`.}
+        alerts_left_out: {<<: *integer, description: The number of distinct alerts that are omitted from `members`.}
         unreachable: {$ref: "#/components/schemas/Unreachable"}
         cut_off: {<<: *texts, description: The sites that have not confirmed the acknowledgement.}
         unreachable_node: {type: string, description: An unreachable global node that may still be paging for a manual incident.}
@@ -1307,29 +1402,38 @@ components:
         after_ack: {<<: *texts, description: The users and receivers that are paged when the acknowledgement times out.}
         escalation: {$ref: "#/components/schemas/Escalation"}
         denied: {type: object, description: The error message for each action that your roles do not allow., additionalProperties: *text}
-        team_because: *text
+        team_because: {<<: *text, description: Why the team owns the incident.}
         team_changes: *integer
         reassigned: *boolean
         given_to: {type: string, description: The user that the incident was reassigned to or created for.}
-        inhibits: *inhibitions
+        inhibits:
+          <<: *inhibitions
+          description: Up to 1,000 incidents that this incident inhibits. Absent if the request uses a link key.
         inhibits_left_out: *integer
         acks:
           type: array
-          items: {type: object, properties: {user: *text, at: *time, holds: *boolean, covers: {type: string, enum: [alerts, incident]}}}
+          items: {type: object, properties: {user: *text, at: *time,
+            holds: {<<: *boolean, description: Whether the acknowledgement is still active.}, covers: {type: string,
+            enum: [alerts, incident], description: Only `incident` also covers alerts that fire later.}}}
         pages:
           type: array
-          description: The pages of the current step.
-          items: {type: object, properties: {target: *text, reason: *text, accepted: *boolean, refused: *boolean, due_at: *time}}
+          description: The pages of the current step. A page is pending if both `accepted` and `refused` are false.
+          items: {type: object, properties: {target: *text, reason: *text, accepted: *boolean, refused: *boolean,
+            due_at: {<<: *time, description: When a delayed notification rule is due.}}}
         notified: {type: object, description: Whether each recipient's page was accepted., additionalProperties: *boolean}
         responders:
           type: array
           items:
             type: object
-            properties: {whom: {type: string, enum: [user, schedule, team]}, name: *text, by: *text, at: *time, paged: *boolean, waits: *boolean}
-        timeline: {type: array, items: {$ref: "#/components/schemas/TimelineEntry"}}
+            properties: {whom: {type: string, enum: [user, schedule, team]}, name: *text, by: *text, at: *time, paged: *boolean,
+              waits: {<<: *boolean, description: True until the responder acknowledges the incident.}}
+        timeline:
+          type: array
+          items: {$ref: "#/components/schemas/TimelineEntry"}
+          description: Up to 400 entries, from oldest to newest.
         timeline_left_out: *integer
         you: {type: string, description: The user who made the request.}
-        by_link: *boolean
+        by_link: {<<: *boolean, description: Whether the request used a link key.}
         called: {type: boolean, description: Whether you are an added responder who has not acknowledged yet.}
     Simulation:
       type: object
@@ -1354,18 +1458,20 @@ components:
               after_ms: *integer
               team: *text
               policy: *text
-              round: *integer
-              step: *integer
-              user: *text
+              round: {<<: *integer, description: Counted from 1.}
+              step: {<<: *integer, description: Counted from 1.}
+              user: {<<: *text, description: Absent if the page goes to a shared receiver.}
               receiver: *text
               method: *text
-              reason: *text
+              reason: {<<: *text, description: "The [reason](webhook.md#reasons) for the page."}
               urgency: *text
-              continues_open_page: *boolean
+              continues_open_page: {<<: *boolean, description: True if the page only updates an open page in a service such as PagerDuty.}
         end: {type: object, properties: {kind: {type: string, enum: [ended, repeats, limit]}, why: *text, at: *time, after_ms: *integer}}
         overrides: {type: integer, description: The number of overrides that were applied.}
         silences: {type: array, items: {$ref: "#/components/schemas/SilenceReference"}}
-        not_simulated: *texts
+        not_simulated:
+          <<: *texts
+          description: Descriptions of what the simulation omits. Their wording can change, as can that of the `why` fields.
     StepTargets:
       type: array
       items:
@@ -1394,7 +1500,9 @@ components:
               node: *text
               url: *text
               state: {type: string, enum: [current, last_good, not_loaded, missing, unreachable, unknown]}
-              differs: *boolean
+              differs:
+                <<: *boolean
+                description: Whether the version differs from the version on the responding node, which is listed first.
               error: *text
     Site:
       type: object
@@ -1410,20 +1518,20 @@ components:
         last_standby_page_at: *time
         streams:
           type: array
-          description: The edges of the site.
+          description: The edges of the site. An edge gets another entry if it starts with a new database.
           items:
             type: object
             properties:
               node: *text
               group: *text
               stream: *text
-              live: *boolean
+              live: {<<: *boolean, description: Whether the edge has contacted this node within `silent_after`.}
               reachable: *boolean
-              last_seen_ms_ago: *integer
+              last_seen_ms_ago: {<<: *integer, description: The value is -1 if the edge has not connected since the node started.}
               duty_holder: *text
               granted_by: *text
               settled: *boolean
               epoch: *integer
               cursor: {type: integer, description: The newest alert update that this node has received.}
               high: {type: integer, description: The newest alert update on the edge.}
-              firing: *integer
+              firing: {<<: *integer, description: The number of firing alerts.}

@@ -153,6 +153,9 @@ paths:
       operationId: saveSilence
       tags: [Silences]
       summary: Create or update a silence
+      description: >-
+        A silence at a global node applies at all sites. To make it recur, set the annotation `repeat_every` to a duration from `1h` to
+        `366d`, and optionally `repeat_zone` to a time zone such as `Europe/Berlin`.
       x-permission: own_team
       requestBody: {$ref: "#/components/requestBodies/Silence"}
       responses:
@@ -223,8 +226,12 @@ paths:
                       type: object
                       required: [name, in_force]
                       properties:
-                        name: *text
-                        in_force: {type: boolean, description: Whether the last attempt to load the files succeeded.}
+                        name:
+                          <<: *text
+                          description: The set of files, which is `configuration`, `certificates`, `web`, `cluster` or `receivers`.
+                        in_force:
+                          type: boolean
+                          description: Whether the last attempt to load the files succeeded. If not, the previous version stays active.
                         failing_since: *time
                         reason: {type: string, description: The error message.}
   /api/tocsin/v1/openapi.json:
@@ -266,6 +273,9 @@ paths:
       operationId: checkReadiness
       tags: [Node]
       summary: Check that the node is ready for requests
+      description: >-
+        The status is 503 while the node is starting or shutting down, while an edge waits for its cluster to settle, and while a global
+        node cannot write to its database. An edge stays ready after a disk failure, because it can still send notifications.
       x-permission: public
       security: []
       responses: {<<: *rejections, 200: {description: The node is ready., content: *plain}}
@@ -274,6 +284,7 @@ paths:
       operationId: queryHistory
       tags: [History]
       summary: Query the node's history
+      description: The [history format](../formats/history.md) describes the entries.
       x-permission: view
       parameters:
         - *filter
@@ -367,6 +378,9 @@ paths:
       operationId: logIn
       tags: [Sessions]
       summary: Create a session with the password of a local account
+      description: >-
+        The session works on every global node, or on the edges with the same `session_secret`. An edge responds with status 404 unless its
+        web configuration file has an `access` section.
       x-permission: login
       security: [{password: []}]
       parameters: [{name: token, in: query, description: Returns a bearer token instead of setting a cookie., schema: *boolean}]
@@ -407,9 +421,18 @@ paths:
 components:
   securitySchemes:
     password: {type: http, scheme: basic, description: A local account from the web configuration file.}
-    bearer: {type: http, scheme: bearer, description: An API token (`tocsin_t_...`) or a session token (`tocsin_s_...`).}
+    bearer:
+      type: http
+      scheme: bearer
+      description: An API token (`tocsin_t_...`) from `tocsinctl token create`, or a session token (`tocsin_s_...`).
     session: {type: apiKey, in: cookie, description: The session cookie of a browser.}
-    linkKey: {type: apiKey, in: header, name: Tocsin-Key, description: The key from the link in a page.}
+    linkKey:
+      type: apiKey
+      in: header
+      name: Tocsin-Key
+      description: >-
+        The key from the link in a page, which is `KEY` in `?key=KEY` or `?i=ID.KEY`. It acts as the paged user and needs the full ID of the
+        incident or digest. A digest's key also works for its incidents. An invalid or expired key gets status 403.
   parameters:
     filter:
       name: filter
@@ -435,7 +458,9 @@ components:
     incidentOrder:
       name: order
       in: query
-      description: With `priority`, unacknowledged and severe incidents come first.
+      description: >-
+        The order `priority` lists unacknowledged, acknowledged, suppressed and then resolved incidents. The first two groups are sorted by
+        urgency, severity and age.
       schema: {type: string, enum: [newest, priority]}
     incidentOffset: {name: offset, in: query, description: The number of incidents to skip., schema: {type: integer, minimum: 0, default: 0}}
     team: {name: team, in: query, description: Selects one team., schema: *text}
@@ -444,13 +469,14 @@ components:
       name: id
       in: path
       required: true
-      description: The ID of the incident. Unless you use a link key, you can shorten it to a unique prefix.
+      description: The ID of the incident. Unless you use a link key, you can shorten it to a unique prefix of at least 6 digits.
       schema: {type: string, pattern: "^[0-9a-f]{6,24}$"}
     digest: {name: id, in: path, required: true, description: The ID of the digest., schema: {type: string, pattern: "^[0-9a-f]{16}$"}}
     file: {name: file, in: path, required: true, description: The name of the file., schema: *text, example: app.js}
   requestBodies:
     Comment:
-      content: {application/json: {schema: {type: object, properties: {comment: *text}}}}
+      content: {application/json: {schema: {type: object,
+        properties: {comment: {<<: *text, description: "A comment of up to 1,000 bytes, or 200 bytes at an edge."}}}}}
     Note:
       required: true
       content:
@@ -462,7 +488,7 @@ components:
           schema:
             type: object
             description: Set either `duration` or `until`. A snooze can last up to 7 days.
-            properties: {duration: *text, until: *time, comment: *text}
+            properties: {duration: {<<: *text, description: "A duration such as `30m`, `2h` or `1d`."}, until: *time, comment: *text}
           example: {duration: 2h, comment: Waiting for the rebuild}
     BulkAction:
       required: true
@@ -470,7 +496,9 @@ components:
         application/json:
           schema:
             type: object
-            description: Set at least one of `matchers`, `team` and `site`.
+            description: >-
+              Set at least one of `matchers`, `team` and `site`. Only open incidents are selected. The action `ack` selects only triggered
+              incidents, and `unack` selects only acknowledged incidents.
             required: [act]
             properties:
               act: {type: string, enum: [ack, snooze, unack, resolve, note, escalate, responders, reassign]}
@@ -478,7 +506,12 @@ components:
               team: *text
               site: *text
               only: {<<: *texts, description: Full incident IDs that further restrict the selection.}
-              most: {type: integer, minimum: 1, maximum: 500, default: 100, description: The maximum number of incidents to change.}
+              most:
+                type: integer
+                minimum: 1
+                maximum: 500
+                default: 100
+                description: If more incidents match, the node changes nothing and responds with status 409.
               with: {type: object, description: The request body of the action.}
               dry_run: {type: boolean, description: Lists the selected incidents and changes nothing.}
           example: {act: note, team: storage, with: {comment: The replacement disk has arrived}}
@@ -494,25 +527,37 @@ components:
             createdBy: alice
             comment: New racks
   responses:
-    Error: {description: The request is invalid or the object does not exist. The body gives the reason., content: *any_error}
+    Error:
+      description: The request is invalid or too large, or the object does not exist. The body gives the reason.
+      content: *any_error
     V2Error:
-      description: The request is invalid or the object does not exist. The body gives the reason in Alertmanager's format.
+      description: >-
+        Under `/api/v2`, the body gives the reason in Alertmanager's format. Status 415 means a wrong `Content-Type`, and 422 means a
+        missing field or a malformed ID.
       content:
         application/json:
           schema: {anyOf: [*text, {type: object, required: [code, message], properties: {code: *integer, message: *text}}]}
         text/plain: {schema: *text}
-    Conflict: {description: The action is not possible in the current state., content: *any_error}
+    Conflict:
+      description: >-
+        The action is not possible in the current state, for example because the incident is resolved or the edge is not on standby.
+      content: *any_error
     Unauthenticated:
       description: The credentials are missing, wrong or expired.
       headers: {WWW-Authenticate: {description: "Omitted for `X-Requested-With: tocsin` if the node has sessions.", schema: *text}}
       content: *any_error
-    Forbidden: {description: The client lacks a permission or a browser sent the request from another origin., content: *any_error}
+    Forbidden:
+      description: The client lacks a permission, or a browser sent a write request from an origin that `--web.cors.origin` does not allow.
+      content: *any_error
     TooManyRequests:
-      description: The client has sent too many wrong credentials or has reached a limit of this endpoint.
+      description: >-
+        The client has sent too many wrong credentials or has reached a limit of this endpoint. Wait for the time in `Retry-After`.
       headers: {Retry-After: {description: The number of seconds to wait., schema: *integer}}
       content: *any_error
     Unavailable:
-      description: The node is starting, overloaded or unable to save the change. Retry the request.
+      description: >-
+        The node is starting, overloaded or unable to save the change. Retry the request, at the `url` or after the time `begins_at` if the
+        response has one. If the node crashes after the error `not_stored`, the change may have been saved anyway.
       headers: {Retry-After: {description: The number of seconds to wait., schema: *integer}}
       content: *any_error
     NotModified: {description: The response has not changed since the `ETag` in `If-None-Match`.}
@@ -558,7 +603,9 @@ components:
                   type: object
                   description: A dry run returns the fields of the incident instead of `status` and `answer`.
                   required: [id]
-                  properties: {id: *text, status: *integer, answer: {type: object, description: The response body of the action.}}
+                  properties: {id: *text, status: *integer,
+                    answer: {type: object,
+                    description: "The response body of the action. If it has an error and a `url`, retry the action at that node."}}
     Digest:
       description: The digest and its incidents.
       content:
@@ -574,8 +621,8 @@ components:
               unreachable: {$ref: "#/components/schemas/Unreachable"}
               incidents: {type: array, items: {$ref: "#/components/schemas/Incident"}}
               missing: {type: integer, description: The number of the digest's incidents that this node cannot find.}
-              you: *text
-              by_link: *boolean
+              you: {<<: *text, description: The user who made the request.}
+              by_link: {<<: *boolean, description: Whether the request used a link key.}
               denied: {type: object, description: At a global node. Has the key `ack` if the user may not acknowledge., additionalProperties: *text}
     DigestResult:
       description: The number of incidents with each outcome. The status is 202 if an acknowledgement is unconfirmed.
@@ -585,7 +632,9 @@ components:
             type: object
             required: [v, effective, acknowledged]
             properties: {v: *v, effective: *boolean, acknowledged: *integer, already_acknowledged: *integer, resolved: *integer, missing: *integer,
-                         skipped: *integer, skipped_because: *text}
+                         skipped: {<<: *integer,
+                         description: The number of incidents that were reassigned or have reopened since the digest.},
+                         skipped_because: {<<: *text, description: Names the first five skipped incidents.}}
     Heartbeats:
       description: The heartbeat monitors.
       content:
@@ -629,19 +678,23 @@ components:
       required: [v]
       properties:
         v: *v
-        effective: *boolean
+        effective: {<<: *boolean, description: False if the status is 202.}
         node: {type: string, description: The paging node that has not confirmed the action.}
-        url: *text
-        unreachable_node: *text
+        url: {<<: *text, description: The URL of `node`.}
+        unreachable_node: {<<: *text, description: An unreachable global node that may still be paging for a manual incident.}
         paging: {type: string, description: The users and receivers that the request pages first.}
-        cut_off: {<<: *texts, description: The sites that have not received the action.}
+        cut_off:
+          <<: *texts
+          description: The sites that have not received the action. If they are on standby, also acknowledge the incident on their edges.
     CurrentUser:
       type: object
       required: [v, user, by, logout_url]
       properties:
         v: *v
         user: {type: string, description: Empty for an anonymous request. An API token acts as `token:NAME`.}
-        by: {type: string, description: How the user was authenticated.}
+        by:
+          type: string
+          description: One of `password`, `certificate`, `proxy`, `session`, `sso` and `token`. Empty for an anonymous request.
         logout_url: {type: string, description: The logout URL of the reverse proxy.}
         expires_at: *time
         purpose: {type: string, description: The only purpose of the API token.}
@@ -654,9 +707,9 @@ components:
       required: [name, state]
       properties:
         name: *text
-        state: {type: string, enum: [ok, missing, waiting, failed]}
+        state: {type: string, enum: [ok, missing, waiting, failed], description: A monitor is `waiting` until its first heartbeat.}
         every: *text
-        last: *time
+        last: {<<: *time, description: The time of the most recent heartbeat.}
     AuditEntry:
       type: object
       required: [at, position, action, user, by, outcome]
@@ -710,17 +763,20 @@ components:
       type: object
       required: [id, state, title, severity, team, affected_sites, opened_at]
       properties:
-        id: *text
+        id: {<<: *text, description: "An ID of 24 hexadecimal digits, which is the same on all global nodes."}
         state: {type: string, enum: [triggered, acknowledged, resolved]}
         title: *text
         detail: {type: string, description: The label values that distinguish the incident from others with the same title.}
         summary: {type: string, description: The first 300 bytes of an alert's summary or description. A global node returns it only in lists.}
-        severity: {type: string, enum: [none, info, warning, error, critical]}
+        severity:
+          type: string
+          enum: [none, info, warning, error, critical]
+          description: The highest severity of the firing alerts. For a resolved incident, the highest severity that anyone was paged for.
         team: {type: string, description: The team that owns the incident.}
         generation: {type: integer, description: The number of this occurrence.}
-        affected_sites: *texts
+        affected_sites: {<<: *texts, description: Every site that has reported an alert during this occurrence.}
         opened_at: *time
-        acked_by: *text
+        acked_by: {<<: *text, description: The user of the most recent acknowledgement that is still active.}
         snoozed_until: *time
         paged_by: {type: string, description: The node that sends the incident's pages.}
     Escalation:
@@ -738,9 +794,9 @@ components:
               policy: *text
               round: *integer
               step: *integer
-              at: *time
-              fallback: *boolean
-              last_responder: *boolean
+              at: {<<: *time, description: "Absent if no step is due, for example while the incident is silenced."}
+              fallback: {<<: *boolean, description: True for the root team's steps after the owning team's policy.}
+              last_responder: {<<: *boolean, description: True for a page about new alerts to the user who acknowledged.}
               pages: {type: array, items: {type: object, properties: {user: *text, receiver: *text, after_ms: *integer}}}
         end:
           type: object
@@ -752,7 +808,8 @@ components:
     TimelineEntry:
       type: object
       required: [at, what]
-      properties: {at: *time, what: {type: string, description: The type of the entry.}, node: *text, who: *text, text: *text, id: *text}
+      properties: {at: *time, what: {type: string, description: "The [type of the entry](global-api.md#timelineentrytype)."},
+        node: {<<: *text, description: The node that first recorded the entry.}, who: *text, text: *text, id: *text}
     Alert:
       type: object
       required: [labels, annotations, fingerprint, receivers, startsAt, endsAt, updatedAt, status]
@@ -848,9 +905,198 @@ components:
             name: *text
             status: {type: string, enum: [ready, settling, disabled]}
             peers: {type: array, items: {type: object, properties: {name: *text, address: *text, url: *text}}}
-            peersExpected: *integer
+            peersExpected: {<<: *integer, description: The number of edges that the site should have.}
             peersMissing: *integer
-            globalNodes: {type: array, items: {type: object, properties: {name: *text, url: *text, answers: *boolean, error: *text}}}
+            globalNodes: {type: array, items: {type: object, properties: {name: *text, url: *text,
+              answers: {<<: *boolean, description: Whether the edge can reach the global node.}, error: *text}}}
         config: {type: object, properties: {original: {type: string, description: The active configuration without its secrets.}}}
         uptime: {<<: *time, description: The time when the node started.}
         versionInfo: {type: object, description: The compatible version of Alertmanager., additionalProperties: *text}
+    # No endpoint refers to the following schemas. They describe values and outgoing requests for the generated reference.
+    TimelineEntryType:
+      type: string
+      description: The values of `what` in a timeline entry.
+      anyOf:
+        - {enum: [opened, resolved, reopened], description: The state of the incident changed.}
+        - {enum: [superseded], description: A later occurrence of the incident replaced this occurrence.}
+        - {enum: [site affected], description: A site reported its first alert for the incident.}
+        - {enum: [severity, threshold], description: "The severity increased, or the number of affected sites reached `on_sites`."}
+        - {enum: [new alerts], description: New alerts joined the incident after an acknowledgement.}
+        - {enum: [owner], description: The owning team changed.}
+        - {enum: [step, exhausted], description: "An escalation step ran, or the escalation policy ended."}
+        - {enum: [deferred], description: The escalation is waiting for support hours.}
+        - {enum: [inhibited, uninhibited], description: An inhibition by a rule in `global.yml` started or ended.}
+        - {enum: [nobody], description: An escalation step found no one to page.}
+        - {enum: [paged, page refused], description: A receiver accepted or rejected a page.}
+        - {enum: [not delivered], description: The provider reported that a page did not reach its recipient.}
+        - {enum: [told, not told], description: "A follow-up notification was sent, or could not be sent."}
+        - {enum: [acknowledged, unacknowledged], description: An acknowledgement or a snooze began or ended.}
+        - {enum: [standby acknowledgement], description: An acknowledgement from standby did not stop the escalation.}
+        - {enum: [note, escalated, responder, reassigned], description: A user performed this action.}
+    WebhookPayload:
+      type: object
+      description: >-
+        tocsin sends a `POST` request with a JSON body in version 4 of the Alertmanager webhook format, so existing endpoints work without
+        changes. To inspect the requests, run `tocsinctl receivers listen` on the node's machine and set `url` to `http://127.0.0.1:9199/`.
+
+        To send your own JSON instead, set `payload` in the webhook's configuration. Include `{{ .Status }}` in the payload or the URL,
+        because tocsin otherwise does not notify your endpoint when an incident resolves or reopens.
+      properties:
+        receiver: {<<: *text, description: The name of the receiver.}
+        status:
+          <<: *text
+          description: >-
+            The value is `resolved` if all alerts are resolved, and otherwise `firing`. The `acknowledged` and `reassigned`
+            [events](#events) have their own name as the status.
+        alerts:
+          type: array
+          description: The alerts in the group.
+          items:
+            type: object
+            properties:
+              status: {type: string, enum: [firing, resolved]}
+              labels: *labels
+              annotations: *labels
+              startsAt: *time
+              endsAt: {<<: *time, description: "For a firing alert, the value is `0001-01-01T00:00:00Z`."}
+              generatorURL: *text
+              fingerprint: *text
+        notification_reason:
+          <<: *text
+          description: >-
+            One of `first notification`, `new alerts added`, `some alerts resolved`, `all alerts resolved` and `repeat interval elapsed`. A
+            page has its [reason](#reasons) instead.
+        groupLabels: {type: object, description: The labels by which the alerts are grouped., additionalProperties: *text}
+        commonLabels: {type: object, description: The labels that all listed alerts share., additionalProperties: *text}
+        commonAnnotations: {type: object, description: The annotations that all listed alerts share., additionalProperties: *text}
+        routeLabels: {type: object, description: The `labels` of the route., additionalProperties: *text}
+        externalURL: {<<: *text, description: The external URL of the node that sent the request.}
+        version: {type: string, enum: ["4"]}
+        groupKey: {<<: *text, description: "An identifier for the group, which stays the same across restarts."}
+        truncatedAlerts: {<<: *integer, description: The number of alerts that were omitted because of `max_alerts` or a size limit.}
+        tocsin: {$ref: "#/components/schemas/WebhookIncident"}
+      example:
+        receiver: tickets
+        status: firing
+        alerts:
+          - status: firing
+            labels: {alertname: DiskFull}
+            annotations: {}
+            startsAt: "2026-12-26T12:57:45.693Z"
+            endsAt: "0001-01-01T00:00:00Z"
+            generatorURL: ""
+            fingerprint: "3af1602dae201e00"
+        notification_reason: first notification
+        groupLabels: {alertname: DiskFull}
+        commonLabels: {alertname: DiskFull}
+        commonAnnotations: {}
+        routeLabels: {}
+        externalURL: "http://e1.fra1.example.org:9093"
+        version: "4"
+        groupKey: '{}:{alertname="DiskFull"}'
+        truncatedAlerts: 0
+    WebhookIncident:
+      type: object
+      description: >-
+        Pages and their follow-up notifications have the top-level field `tocsin`, whether they come from a global node or from an edge on
+        standby.
+
+        To avoid paging anyone twice, store each `dedup_key` for a day and ignore requests with a key that you have already seen. A
+        follow-up notification has its own key, so use `incident` to find its page.
+      properties:
+        incident: {<<: *text, description: The ID of the incident or digest.}
+        generation: {<<: *integer, description: The number of this occurrence of the incident.}
+        affected_sites: {<<: *texts, description: The sites that the incident affects.}
+        team:
+          <<: *text
+          description: The owning team, or the user in a `reassigned` event for a user. Empty in a digest that covers several teams.
+        phase: {<<: *integer, description: The value is 0 for the owning team's policy and 1 for the root team's policy.}
+        round: {<<: *integer, description: "The round of the escalation policy, counted from 0."}
+        step: {<<: *integer, description: "The step of the escalation policy, counted from 0."}
+        target: {<<: *text, description: "The receiver, or `USER/RECEIVER` if the page follows a user's notification rule."}
+        reason: {$ref: "#/components/schemas/WebhookReason"}
+        dedup_key: {<<: *text, description: The same on every attempt and from every node. It is also in the `Idempotency-Key` header.}
+        possible_duplicate: {<<: *text, description: "Why the page may be a duplicate, or an empty string."}
+        severity: {<<: *text, description: The severity of the incident.}
+        ack_url:
+          <<: *text
+          description: The endpoint that acknowledges the incident or digest. Empty from an edge and in a digest of follow-up notifications.
+        event: {$ref: "#/components/schemas/WebhookEvent"}
+        title: {<<: *text, description: The title of the incident or digest.}
+        url:
+          <<: *text
+          description: >-
+            A link to the web interface, which contains a secret key if the recipient is a user. Empty in an edge's follow-up notifications.
+        opened_at: {<<: *time, description: When the incident opened.}
+        ended_at: {<<: *time, description: When the incident resolved. Absent while it is open.}
+        by: {<<: *text, description: "The user whose action caused the notification, if any."}
+        comment: {<<: *text, description: "The comment of that user, if any."}
+        detail: {<<: *text, description: "The label values that distinguish the incident from others with the same title, if any."}
+        urgency: {type: string, enum: [low], description: Absent for high urgency.}
+        digest:
+          type: object
+          description: >-
+            Present in a digest, which a webhook receives only if its receiver has `digest: true`. A retry can change the digest's
+            incidents, ID and `dedup_key`, so use the `dedup_key` of each incident to detect duplicates.
+          properties:
+            count: {type: integer, description: The number of incidents.}
+            earlier: {type: object, properties: {incident: *text, title: *text, detail: *text}}
+            incidents:
+              type: array
+              description: Up to 100 incidents, which can have different events. The top-level `alerts` has one alert for each incident.
+              items:
+                type: object
+                properties:
+                  {incident: *text, event: *text, title: *text, severity: *text, team: *text, dedup_key: *text, detail: *text,
+                   affected_sites: *texts}
+    WebhookEvent:
+      type: string
+      description: >-
+        Only `page` requires action from the recipient. The other events are follow-up notifications. A webhook receives `acknowledged` and
+        `reassigned` only if you set `send_acknowledged: true`.
+      anyOf:
+        - {enum: [page], description: The recipient is asked to acknowledge the incident.}
+        - {enum: [acknowledged], description: A user acknowledged the incident.}
+        - {enum: [reassigned], description: The incident has a new owner.}
+        - {enum: [resolved], description: The incident is resolved.}
+        - enum: [reopened]
+          description: The incident is firing again after a `resolved` event. If it is still acknowledged, `by` names the user.
+    WebhookReason:
+      type: string
+      description: >-
+        A page has one of the following reasons. The number `N` distinguishes events of the same kind. The suffix `:reminder:N` marks a
+        reminder, and `:redial` marks a second call after a busy line. If `severity` or `threshold` repeats during a step, it includes the
+        new value, as in `severity:critical`.
+
+        In a follow-up notification, the reason equals the event, with two exceptions. A `reopened` event has `firing_again`, and a
+        `resolved` event has `fires_again` if a new occurrence has already opened.
+      anyOf:
+        - {title: "`step`", description: An escalation step started.}
+        - {title: "`suppression_ended`", description: "A silence or an inhibition ended, so the current step is paged again."}
+        - {title: "`ack_ended`", description: The acknowledgement timed out or was removed.}
+        - {title: "`shift_change`", description: The recipient came on call while the incident was unacknowledged.}
+        - {title: "`urgency`", description: The escalation restarted because the urgency changed from low to high.}
+        - {title: "`support_hours`", description: The escalation restarted because the team's support hours began.}
+        - {title: "`owner`", description: The incident moved to another team.}
+        - {title: "`given:N`", description: The incident was reassigned to the recipient.}
+        - {title: "`responder:N`", description: The recipient was added as a responder.}
+        - {title: "`new_alerts:N`", description: New alerts fired after the incident was acknowledged.}
+        - {title: "`firing_again`", description: The unacknowledged incident reopened after its resolved notification.}
+        - {title: "`reopened`", description: The incident reopened and must be acknowledged again.}
+        - {title: "`severity`", description: The severity of the incident increased.}
+        - {title: "`threshold`", description: The incident spread to the number of sites in the rule's `on_sites`.}
+        - {title: "`standby`", description: An edge on standby sent the page.}
+        - {title: "`digest`", description: The request is a digest of several pages or several follow-up notifications.}
+    WebhookStatus:
+      type: integer
+      description: >-
+        The HTTP status of your response determines whether tocsin retries. The delay between retries grows from about 500 milliseconds to
+        90 seconds. An edge retries a notification from its own routes for one `group_interval`, or for at least 10 seconds.
+      anyOf:
+        - {title: "2xx", description: The notification is delivered. tocsin ignores the response body.}
+        - {title: "3xx", description: "tocsin follows the redirect, unless `follow_redirects` is false."}
+        - {title: "408, 429, 5xx", description: tocsin retries the request. It honors a `Retry-After` header of up to 90 seconds.}
+        - {title: "413", description: "tocsin immediately resends the request with half as many alerts, until the payload fits."}
+        - title: "Any other status"
+          description: tocsin does not retry. An edge sends the notification again at the next `group_interval`.
+        - {title: "No response", description: "tocsin retries the request, so your endpoint may receive a notification more than once."}
