@@ -1,9 +1,8 @@
-"""Runs Debian's nginx in front of the daemons, with the examples from docs/operate/reverse-proxy.md. The package is unpacked into $FETCHED
+"""Runs Debian's nginx in front of the daemons, with the examples from deploy/examples/nginx. The package is unpacked into $FETCHED
 instead of being installed."""
 from __future__ import annotations
 
 import os
-import re
 import socket
 import subprocess
 from pathlib import Path
@@ -20,16 +19,13 @@ def fetch() -> str:
     return os.path.join(folder, "nginx/usr/sbin/nginx")
 
 
-def snippet(title: str, **words: str) -> str:
-    """Returns the guide's first nginx example below that heading, with the given replacements."""
-    text = (ROOT / "docs/operate/reverse-proxy.md").read_text().split(f"\n{title}\n", 1)[1]
-    found = re.search(r"```nginx\n(.*?)```", text, re.DOTALL)
-    assert found, title
-    made = found[1]
+def example(name: str, **words: str) -> str:
+    """Returns the example file with the given replacements."""
+    text = (ROOT / "deploy/examples/nginx" / name).read_text()
     for old, new in words.items():
-        assert old in made, old
-        made = made.replace(old, new)
-    return made
+        assert old in text, old
+        text = text.replace(old, new)
+    return text
 
 
 class Nginx:

@@ -1,4 +1,4 @@
-"""Single sign-on with Debian's nginx, as described in docs/operate/reverse-proxy.md. Both tiers take the user name from the proxy."""
+"""Single sign-on with Debian's nginx, configured from deploy/examples/nginx. Both tiers take the user name from the proxy."""
 from __future__ import annotations
 
 import http.client
@@ -141,8 +141,8 @@ class Behind(Cluster):
     def server(self, name: str, port: int, stripped: bool) -> str:
         words = {"443 ssl": f"{HOST}:{port} ssl", "/etc/nginx/tocsin.example.org.pem": self.path("pki/global.g1.pem"),
                  "/etc/nginx/tocsin.example.org.key": self.path("pki/global.g1.key"), "127.0.0.1:4180": self.sign_on.address}
-        text = nginx.snippet("## Set up single sign-on with nginx", **words)
-        public = nginx.snippet(f"### Public paths of {'an edge' if '/' in name else 'a global node'}")
+        text = nginx.example("tocsin.conf", **words)
+        public = nginx.example("public-edge.conf" if "/" in name else "public-global.conf")
         text = text.replace("include /etc/nginx/tocsin-public.conf;", public)
         if stripped:  # and the node sees another Host, as nginx has it by itself
             text = text.replace("proxy_set_header Host $http_host;", "").replace("//tocsin/alerting/", "//tocsin/")

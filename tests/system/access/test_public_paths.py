@@ -1,4 +1,4 @@
-"""The nginx example in docs/operate/reverse-proxy.md, with the real nginx: what a client without a login can and cannot do."""
+"""The nginx example in deploy/examples/nginx, with the real nginx: what a client without a login can and cannot do."""
 from __future__ import annotations
 
 import base64
