@@ -2,10 +2,16 @@
 
 import os
 import re
-import shutil
 import subprocess
+import sys
+from pathlib import Path
 
 import pytest
+
+sys.path.insert(0, os.path.join(os.path.dirname(__file__), "../../docs/site"))
+
+import limits_reference
+import metrics_reference
 
 PROGRAMS = os.environ["PROGRAMS"]
 DOCS = os.path.join(os.path.dirname(__file__), "../../docs")
@@ -20,8 +26,8 @@ def flags_of_help(program):
 
 def flags_of_manual(program):
     page = open(os.path.join(PAGES, program + ".1")).read()
-    section = page[page.index(".SH FLAGS"):page.index(".SH SIGNALS")].replace("\\-", "-")
-    return set(re.findall(r"^\.(?:B|BI|BR) .*?(--[a-z][a-z.-]*)", section, re.M))
+    section = page[page.index(".SH FLAGS"):page.index(".SH SIGNALS")].replace("\\-", "-").replace("[no-]", "")
+    return set(re.findall(r"^\\fB.*?(--[a-z][a-z.-]*)", section, re.M))
 
 
 @pytest.mark.parametrize("program", ["tocsin-edge", "tocsin-global"])
@@ -51,20 +57,19 @@ def test_the_documents_that_a_man_page_names_exist(page):
     assert paths and [path for path in paths if not os.path.exists(os.path.join(DOCS, path))] == []
 
 
-def generate(docs, *args):
-    return subprocess.run([os.path.join(docs, "generate"), PROGRAMS, *args], capture_output=True, text=True, timeout=120)
+def generate(*args):
+    return subprocess.run([os.path.join(DOCS, "generate"), PROGRAMS, *args], capture_output=True, text=True, timeout=120)
 
 
 def test_the_generated_files_are_up_to_date():
-    run = generate(DOCS, "--check")
+    run = generate("--check")
     assert run.returncode == 0, run.stderr
 
 
 def test_check_reports_an_outdated_file_without_changing_it(tmp_path):
-    shutil.copy(os.path.join(DOCS, "generate"), tmp_path)
-    assert generate(tmp_path).returncode == 0
+    assert generate("--output", tmp_path).returncode == 0
     (tmp_path / "man/tocsinctl.1").write_text("edited")
-    run = generate(tmp_path, "--check")
+    run = generate("--output", tmp_path, "--check")
     assert (run.returncode, run.stderr) == (1, f"docs/man/tocsinctl.1 is out of date; run: docs/generate {os.path.normpath(PROGRAMS)}\n")
     assert (tmp_path / "man/tocsinctl.1").read_text() == "edited"
 
@@ -89,3 +94,36 @@ def test_the_tocsinctl_reference_has_the_whole_help_and_valid_links():
         assert words(own) <= words(section), name
     anchors = [heading.lower().replace(" ", "-") for heading in re.findall(r"^##+ (.*)", reference, re.M)]
     assert len(anchors) == len(set(anchors)) and set(re.findall(r"\]\(#(.*?)\)", reference)) <= set(anchors)
+
+
+def test_the_type_labels_and_help_of_a_metric_come_from_its_calls():
+    metrics = metrics_reference.collect({"global/x.c": """#define NAME(rest) "tocsin_global_" rest
+void write(struct metrics *m)
+{
+    metrics_family(m, NAME("pages_total"), "counter", "Number of pages, "
+                   "by result.");
+    metrics_u64(m, NAME("pages_total"), &(struct metric_label){"result", STR("sent")}, 1, 0);
+    metrics_gauge(m, "tocsin_open", "Number of open incidents.", 0);
+}
+"""})
+    assert metrics == {
+        "tocsin_global_pages_total": metrics_reference.Metric("counter", {"result"}, "Number of pages, by result.", {"global"}),
+        "tocsin_open": metrics_reference.Metric("gauge", set(), "Number of open incidents.", {"global"})}
+
+
+def test_a_metric_without_help_is_an_error():
+    with pytest.raises(SystemExit, match="edge/x.c: cannot find the help text of the metric tocsin_pages"):
+        metrics_reference.collect({"edge/x.c": 'metrics_u64(m, "tocsin_pages", NULL, 0, 1);'})
+
+
+def test_limits_come_from_the_code(tmp_path):
+    def fill(template):
+        return limits_reference.fill(template, Path(tmp_path), {"tocsin-edge": "  --retention=120h\n"}, {})
+
+    (tmp_path / "edge").mkdir()
+    (tmp_path / "edge/a.c").write_text("#define ROWS_MAX 2000 /* rows */\n#define BYTES_MAX (KIB(2) * 512)\n")
+    (tmp_path / "edge/b.c").write_text("#define ROWS_MAX 3\n")
+    assert fill("{count a.c:ROWS_MAX}; {size BYTES_MAX}; {time tocsin-edge:--retention}") == "2,000; 1 MiB; 5 days"
+    for source, error in (("GONE_MAX", "unknown macro GONE_MAX"), ("ROWS_MAX", "several files"), ("tocsin-edge:--gone", "found 0")):
+        with pytest.raises(SystemExit, match=error):
+            fill(f"{{count {source}}}")

@@ -229,7 +229,7 @@ def check_metrics(source, build):
                 if metric not in known and metric not in ansible_names:
                     yield f"{name}:{number}: there is no metric {metric}"
     for metric in sorted(m for m in set(known) - rows if m.startswith("tocsin_")):
-        yield f"{known[metric]}: {metric} is not in {METRICS_PAGE}"
+        yield f"{known[metric]}: {metric} is not in {METRICS_PAGE}; run docs/generate"
     for name in tracked(source, (".yml", ".json")):
         if name.startswith(MONITORING):
             for number, line in lines(source, name):
