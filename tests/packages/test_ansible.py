@@ -1,4 +1,4 @@
-"""Follows docs/operate/setup.md with the real packages, systemd and SSH. The tests share one deployment and run in order.
+"""Follows the Ansible guides in docs/operate with the real packages, systemd and SSH. The tests share one deployment and run in order.
 
 They have the same requirements as test_packages.py. With KEEP_HOSTS=1, the hosts keep running afterward."""
 import os
@@ -16,11 +16,11 @@ DIRECTORY = "/srv/paging"
 PATIENCE_S = 180
 
 
-def guide(heading, language="sh"):
-    return blocks("setup.md", heading, language)
+def guide(name, heading, language="sh"):
+    return blocks(name, heading, language)
 
 
-PREVIEW, ROLLOUT = guide("Roll out a change")[0].splitlines()
+PREVIEW, ROLLOUT = guide("rollout.md", "Preview and apply a change")[0].splitlines()
 
 
 @pytest.fixture(scope="module")
@@ -79,13 +79,13 @@ def assert_pages(hosts, name, site="fra1"):
 
 def test_five_commands_lead_to_a_page(hosts):
     headings = ("Prepare the admin machine", "List the hosts", "Install and start the nodes", "Send a test page")
-    commands = [line for heading in headings for line in guide(heading)[0].splitlines()]
+    commands = [line for heading in headings for line in guide("setup.md", heading)[0].splitlines()]
     assert len(commands) == 5
     editor = f"editor() {{ sed -i -e '/^ *\\(team_\\)\\?email:/d' -e 's|^\\( *\\)smtp:.*|\\1webhook: {WEBHOOK}|' \"$1\"; }}\n"
     for command in commands:
         run(hosts, editor + command)
     wait_for_page(hosts, "TestPage")
-    run(hosts, guide("Send a test page")[1])
+    run(hosts, guide("setup.md", "Send a test page")[1])
     assert set(on_nodes(hosts, "find /etc /var /root /tmp -name ca.key").values()) == {""}
 
 
@@ -134,7 +134,7 @@ def test_a_directory_with_another_ca_changes_no_node(hosts):
 
 def test_an_unreachable_host_stops_a_rollout_but_not_a_renewal(hosts):
     hosts.machines["g2"].run("systemctl stop ssh")
-    rollout, renewal = run(hosts, ROLLOUT, fails=True), run(hosts, guide("Renew certificates")[0], fails=True)
+    rollout, renewal = run(hosts, ROLLOUT, fails=True), run(hosts, guide("tls.md", "Renew certificates")[0], fails=True)
     run(hosts, f"{ROLLOUT} --limit '!g2.example.org'")
     hosts.machines["g2"].run("systemctl start ssh")
     assert "g3.example.org" not in rollout and "ok: [e2.ams1.example.org]" in renewal
@@ -149,7 +149,7 @@ def test_a_person_is_removed_with_one_edit(hosts):
         return run(hosts, f"for url in {urls}; do curl -s --cacert secrets/pki/ca.pem -u bob:sesame -o /dev/null "
                           "-w '%{http_code} ' $url; done").split()
 
-    entry = guide("Add or remove a person", "text")[0].replace("receiver: email", "receiver: webhook")
+    entry = guide("people.md", "Onboard someone who joins", "text")[0].replace("receiver: email", "receiver: webhook")
     entry = re.sub(r"(?m)^(?=.)", "  ", entry).replace("$2y$10$…", run(hosts, "echo sesame | tocsinctl hash-password").strip())
     people = hosts.control.read(f"{DIRECTORY}/config/people.yml")
     edit(hosts, "config/people.yml", people, people + entry)
@@ -177,7 +177,7 @@ def test_removed_files_are_removed_from_the_nodes(hosts):
 def test_a_site_is_added_in_the_inventory(hosts):
     before = processes(hosts), files(hosts)
     last = "    e2.ams1.example.org: {tocsin_site: ams1}\n"
-    edit(hosts, "inventory.yml", last, last + re.sub(r"(?m)^(?=.)", "    ", guide("Add a site", "text")[0]))
+    edit(hosts, "inventory.yml", last, last + re.sub(r"(?m)^(?=.)", "    ", guide("lifecycle.md", "Add a site", "text")[0]))
     run(hosts, ROLLOUT)
     assert (processes(hosts), files(hosts)) == before
     assert_pages(hosts, "NewSite", "nyc1")
@@ -185,7 +185,7 @@ def test_a_site_is_added_in_the_inventory(hosts):
 
 def test_certificates_are_renewed_without_a_restart_or_other_changes(hosts):
     before, certificates = processes(hosts), on_nodes(hosts, "cat /etc/tocsin/node.pem")
-    renew = guide("Renew certificates")[0].strip()
+    renew = guide("tls.md", "Renew certificates")[0].strip()
     edit(hosts, "config/edge/alertmanager.yml", "route:", "unfinished:")
     assert changed_hosts(run(hosts, renew)) == set()
     run(hosts, f"{renew} -e tocsin_renew_days=90")
@@ -196,7 +196,8 @@ def test_certificates_are_renewed_without_a_restart_or_other_changes(hosts):
 
 
 def test_a_global_node_is_added_in_the_inventory(hosts):
-    edit(hosts, "inventory.yml", "    g3.example.org:\n", "    g3.example.org:\n    " + guide("Add a global node", "text")[0])
+    (host,) = guide("lifecycle.md", "Add a global node", "text")
+    edit(hosts, "inventory.yml", "    g3.example.org:\n", f"    g3.example.org:\n    {host}")
     run(hosts, ROLLOUT)
     assert len(yaml.safe_load(hosts.machines["e2.nyc1"].read("/etc/tocsin/federation.yml"))["uplink"]["globals"]) == 4
     assert_pages(hosts, "NewGlobalNode")
@@ -217,7 +218,7 @@ def test_a_removed_edge_is_revoked(hosts):
     edit(hosts, "inventory.yml", "    e2.nyc1.example.org: {tocsin_site: nyc1}\n", "")
     assert "pki revoke nyc1/e2" in " ".join(run(hosts, PREVIEW).split())
     old = hosts.machines["g1"].read("/etc/tocsin/ca.crl")
-    run(hosts, guide("Remove a node")[0])
+    run(hosts, guide("lifecycle.md", "Remove a node")[0])
     new = hosts.control.read(f"{DIRECTORY}/secrets/pki/ca.crl")
     assert new != old and set(on_nodes(hosts, "cat /etc/tocsin/ca.crl").values()) == {new.strip()}
     wait_for("the retirement", PATIENCE_S, lambda: hosts.control.run("tocsinctl sites retire nyc1/e2", check=False)[0] == 0, every=5)

@@ -227,7 +227,7 @@ def back_up_and_restore(host, kind):
 
 def renew_by_timer(admin, directory):
     """Follows the TLS guide for the CA in that directory, with a push script that copies nothing and needs no SSH key."""
-    _, create_user, _, _, enable = blocks("tls.md", "Renew certificates", "sh")
+    _, create_user, _, _, enable = blocks("tls.md", "Renew certificates without Ansible", "sh")
     admin.write(f"{directory}/push", '#!/bin/sh -e\ntest -s "$TOCSIN_CERT"\necho "pushed to $TOCSIN_SITE/$TOCSIN_NODE"\n')
     admin.run(f"cd {directory}\ntocsinctl pki issue site fra1/e1 --days 9\n{create_user}{enable}")
     admin.run("systemctl start tocsin-pki-renew")

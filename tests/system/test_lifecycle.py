@@ -110,7 +110,7 @@ def test_documented_commands(tmp_path: Any) -> None:
         assert w.post_alerts("nyc1", "e1", alert) == w.post_alerts("fra1", "e1", alert) == 200
         wait_for("the page", 60, w.receiver.pages)
 
-        (upgrade,), (rollback,) = upgrading["Upgrade the nodes"], upgrading["Restore the copy"]
+        (upgrade,), (rollback,) = upgrading["Upgrade without Ansible"], upgrading["Restore the copy"]
         for node in [*GLOBALS, "fra1/e1"]:
             assert "fra1" in w.run(node, upgrade)
             wait_for(f"recovery after the upgrade of {node}", 90, w.settled)

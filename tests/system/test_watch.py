@@ -1,7 +1,7 @@
 """Runs a real Prometheus with the rules in deploy/monitoring against a deployment into which one fault per rule is injected.
 
 Checks that each rule fires only for its own fault, that the dashboard queries return data, and that the commands of each runbook work on
-the affected node. Prints the table in docs/operate/monitoring.md. Set MIXIN=FILE to load additional rules, such as the Alertmanager mixin.
+the affected node. Prints the table in docs/internals/operations.md. Set MIXIN=FILE to load more rules, such as the Alertmanager mixin.
 Requires root to mount a small disk, and TOCSIN_LONG=1 because it waits for the rules in real time."""
 
 import collections
@@ -402,7 +402,7 @@ def test_each_rule_fires_for_its_fault_and_no_other(world: World) -> None:
     finally:
         for rule, _, text, _ in sorted(FAULTS, key=lambda f: took.get(f[0], SLOWEST_S)):
             time_taken = f"{took[rule] / 60:.1f} min" if rule in took else "NEVER"
-            print(f"| [`{rule}`](runbooks.md#{rule.lower()}) | {text} | {time_taken} |")
+            print(f"| `{rule}` | {text} | {time_taken} |")
         print("other firing alerts:", sorted({a["alertname"] for a in w.fires() if not a["alertname"].startswith("Tocsin")}), flush=True)
     assert not wrong, wrong
     unhealthy = [r["name"] for g in w.ask_prometheus("rules")["groups"] for r in g["rules"] if r["health"] != "ok"]
