@@ -24,7 +24,7 @@ NAME = r"(?:tocsin|alertmanager|process)_[a-z0-9_]*[a-z0-9]"
 # These files have strings that look like metric names, but are not.
 NOT_METRICS = ("common/cli/", "edge/core/alerts/recorder_events.c")
 # Only edges call this shared code.
-EDGE_ONLY = ("common/core/alerts/", "common/core/notify/notifier_metrics.c")
+EDGE_ONLY = ("common/core/alerts/", "common/core/notify/notifier_metrics.c", "common/io/recorder/")
 # These labels are stored in a structure before the metrics are written.
 STORED_LABELS = dict.fromkeys(("rows.v[i].labels", "r->labels"), ("integration", "receiver_name"))
 # The function that writes this metric also has a label that only other metrics use.
