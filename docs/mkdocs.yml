@@ -25,8 +25,9 @@ markdown_extensions:
       # Produces the same anchors as GitHub.
       slugify: !!python/object/apply:pymdownx.slugs.slugify {kwds: {case: lower}}
 
+# Documents that are not listed here are for contributors. site/hooks.py keeps them out of the search.
 nav:
-  - Home:
+  - Start:
       - index.md
       - get-started.md
       - comparison.md
@@ -36,97 +37,68 @@ nav:
       - concepts/teams.md
       - concepts/escalation.md
       - concepts/failover.md
-  - On-call engineers:
+  - On call:
       - on-call/respond.md
       - on-call/digests.md
-      - on-call/web-interface.md
       - on-call/silences.md
       - on-call/shifts.md
       - on-call/explain.md
-  - Team leads:
+      - on-call/test-page.md
+  - Teams:
       - team-leads/teams.md
-      - team-leads/team-files.md
-      - team-leads/users.md
       - team-leads/schedules.md
       - team-leads/escalation-policies.md
-      - team-leads/urgency.md
       - team-leads/inhibition.md
       - team-leads/simulate.md
-      - team-leads/plan.md
       - team-leads/reports.md
       - team-leads/phone.md
+      - team-leads/buttons.md
+      - team-leads/services.md
       - team-leads/heartbeats.md
       - team-leads/own-edges.md
-  - Operators:
-      - Installation:
-          - operate/install.md
-          - operate/setup.md
-          - operate/setup-manual.md
-          - operate/kubernetes.md
-          - operate/migration.md
-          - operate/compatibility.md
-      - Switch from a paging service:
-          - operate/import.md
-          - operate/migrate-pagerduty.md
-          - operate/migrate-opsgenie.md
-          - operate/migrate-oncall.md
-      - Configuration:
-          - operate/configuration.md
-          - operate/route-tests.md
-          - operate/templates.md
-          - operate/senders.md
-          - operate/sender-recipes.md
-          - operate/buttons.md
-      - Availability:
-          - operate/high-availability.md
-          - operate/cluster.md
-          - operate/standby.md
-      - Security:
-          - operate/security.md
-          - operate/authentication.md
-          - operate/sso.md
-          - operate/permissions.md
-          - operate/tokens.md
-          - operate/audit.md
-          - operate/reverse-proxy.md
-          - operate/tls.md
-          - SECURITY.md
-      - Administration:
-          - operate/backup.md
-          - operate/recovery.md
-          - operate/storage.md
-          - operate/upgrading.md
-          - operate/lifecycle.md
-          - operate/capacity.md
-      - Observability:
-          - operate/status.md
-          - operate/monitoring.md
-          - operate/alarms.md
-          - operate/runbooks.md
-          - operate/history-postgres.md
-          - operate/events.md
+  - Deploy:
+      - operate/install.md
+      - operate/setup.md
+      - operate/setup-manual.md
+      - operate/kubernetes.md
+      - operate/configuration.md
+      - operate/route-tests.md
+      - operate/templates.md
+      - operate/standby.md
+      - operate/authentication.md
+      - operate/monitoring.md
+      - operate/history.md
+  - Day 2:
+      - operate/status.md
+      - operate/rollout.md
+      - operate/people.md
+      - operate/lifecycle.md
+      - operate/tls.md
+      - operate/backup.md
+      - operate/upgrading.md
+  - Migrate:
+      - operate/migration.md
+      - operate/compatibility.md
+      - operate/import.md
+      - operate/senders.md
+  - Troubleshoot:
+      - operate/troubleshooting.md
+      - operate/alarms.md
+      - operate/runbooks.md
+  - Guarantees:
+      - guarantees/rules.md
+      - operate/high-availability.md
+      - guarantees/exceptions.md
+      - operate/security.md
+      - SECURITY.md
   - Reference:
       - reference/configuration.md
-      - Command line:
-          - reference/tocsinctl.md
-          - reference/tocsin-edge.md
-          - reference/tocsin-global.md
-          - reference/amtool.md
-      - API:
-          - reference/edge-api.md
-          - reference/global-api.md
-          - reference/webhook.md
-      - reference/incidents.md
-      - reference/silences.md
-      - reference/history.md
       - reference/receivers.md
-      - reference/receivers-http.md
+      - reference/tocsinctl.md
+      - reference/tocsin-edge.md
+      - reference/tocsin-global.md
+      - reference/edge-api.md
+      - reference/global-api.md
+      - reference/webhook.md
       - reference/metrics.md
       - reference/limits.md
-      - reference/performance.md
-  - Contributors:
-      - ARCHITECTURE.md
-      - HACKING.md
-      - glossary.md
-      - Formats: formats/
-      - Design decisions: decisions/

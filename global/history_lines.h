@@ -1,6 +1,6 @@
 /* Converts the output of the global engine into lines of the node's history. The lines record
  * alerts as the edges report them, and the events of incidents. Only the node where an event
- * originates writes a line for it. docs/reference/history.md describes the fields. */
+ * originates writes a line for it. docs/formats/history-events.md describes the fields. */
 #pragma once
 
 #include "common/core/engine/engine.h"

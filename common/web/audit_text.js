@@ -1,4 +1,4 @@
-/* Display text for the codes in the audit log. docs/operate/audit.md describes the codes. */
+/* Display text for the codes in the audit log. docs/internals/access.md describes the codes. */
 
 /** @type {[group: string, name: string, actions: Record<string, string>][]} A group's code selects all of its actions. */
 export const ACTION_GROUPS = [

@@ -1,6 +1,6 @@
 ---
 # Renews the certificates and distributes the revocation list. It ignores the config directory and continues if a node is down, so it
-# is safe to run from cron. See docs/operate/setup.md.
+# is safe to run from cron. See docs/operate/tls.md.
 - name: Renew the certificates
   hosts: tocsin_global:tocsin_edge
   gather_facts: false

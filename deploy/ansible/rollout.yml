@@ -1,5 +1,5 @@
 ---
-# Checks the configuration, applies it to one node at a time, and verifies that paging works. See docs/operate/setup.md.
+# Checks the configuration, applies it to one node at a time, and verifies that paging works. See docs/operate/rollout.md.
 - name: Check the configuration
   hosts: tocsin_global:tocsin_edge
   gather_facts: false

@@ -8,20 +8,15 @@ DOCS = Path(__file__).resolve().parents[1]
 NOT_PUBLISHED = ("site/", "man/", "mkdocs.yml", "generate")
 
 
-def expand(entry: Any) -> Any:
-    """Replaces each directory in the navigation with its documents, starting with its index."""
-    if isinstance(entry, list):
-        return [expand(item) for item in entry]
-    if isinstance(entry, dict):
-        return {title: expand(item) for title, item in entry.items()}
-    if entry.endswith("/"):
-        return [entry + name for name in sorted((path.name for path in (DOCS / entry).glob("*.md")), key=lambda n: (n != "index.md", n))]
-    return entry
+def listed(entry: Any) -> list[str]:
+    """Returns the documents in a part of the navigation."""
+    if isinstance(entry, str):
+        return [entry]
+    return [name for item in (entry.values() if isinstance(entry, dict) else entry) for name in listed(item)]
 
 
 def on_config(config: Any) -> None:
     config["docs_dir"] = str(DOCS)
-    config["nav"] = expand(config["nav"])
 
 
 def on_files(files: Any, config: Any) -> None:
@@ -30,7 +25,7 @@ def on_files(files: Any, config: Any) -> None:
 
 
 def on_page_markdown(markdown: str, page: Any, config: Any, files: Any) -> str:
-    """Source files are not part of the site, so a link to one becomes its path."""
+    """Source files are not part of the site, so a link to one becomes its path. Only documents in the navigation are searched."""
 
     def replace(link: re.Match[str]) -> str:
         target = (Path(page.file.abs_src_path).parent / link[2]).resolve()
@@ -38,4 +33,6 @@ def on_page_markdown(markdown: str, page: Any, config: Any, files: Any) -> str:
             return link[0]
         return f"{link[1]} (`{target.relative_to(DOCS.parent)}`)"
 
+    if page.file.src_uri not in listed(config["nav"]):
+        page.meta["search"] = {"exclude": True}
     return re.sub(r"\[([^\]]+)\]\((\.\./[^)#]+)(?:#[^)]*)?\)", replace, markdown)

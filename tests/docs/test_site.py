@@ -2,6 +2,7 @@
 
 import functools
 import http.server
+import json
 import re
 import subprocess
 import threading
@@ -15,13 +16,19 @@ from cluster import wait_for
 ROOT = Path(__file__).resolve().parents[2]
 DOCS = ROOT / "docs"
 # Released binaries, dashboards and alerting rules print these paths. tidy_runbooks checks the anchors of the runbooks.
-RELEASED_LINKS = ["operate/configuration.md", "operate/route-tests.md", "operate/runbooks.md", "operate/templates.md"]
+RELEASED_LINKS = ["operate/configuration.md", "operate/route-tests.md", "operate/runbooks.md", "operate/templates.md",
+                  "operate/alarms.md", "operate/backup.md", "operate/install.md", "operate/kubernetes.md", "operate/migration.md",
+                  "operate/recovery.md", "operate/setup.md", "operate/tls.md", "team-leads/team-files.md"]
 SEARCHES = {
     "failover": "concepts/failover/",
     "high availability": "operate/high-availability/",
     "authentication": "operate/authentication/",
-    "permissions": "operate/permissions/",
+    "permissions": "operate/authentication/",
     "maintenance window": "on-call/silences/",
+    "rotate": "operate/tls/",
+    "vacation": "on-call/shifts/",
+    "offboard": "operate/people/",
+    "health check": "operate/status/",
 }
 
 
@@ -31,7 +38,6 @@ def site(tmp_path_factory):
     done = subprocess.run(["mkdocs", "build", "--strict", "-f", DOCS / "mkdocs.yml", "-d", directory],
                           capture_output=True, text=True, check=False)
     assert done.returncode == 0, done.stderr
-    assert "not included in the \"nav\"" not in done.stderr, done.stderr
     return directory
 
 
@@ -59,6 +65,12 @@ def test_every_link_and_anchor_of_the_site_exists(site):
 def test_the_site_loads_nothing_from_other_hosts(site):
     for page in site.rglob("*.html"):
         assert not re.findall(r'<(?:img|link|script)\b[^>]*? (?:href|src)="((?:https?:)?//[^"]+)"', page.read_text()), page
+
+
+def test_the_search_leaves_out_the_documents_for_contributors(site):
+    searched = {entry["location"].split("/")[0] for entry in json.loads((site / "search/search_index.json").read_text())["docs"]}
+    assert "operate" in searched and not searched & {"formats", "decisions", "internals", "ARCHITECTURE", "HACKING"}
+    assert (site / "formats/federation/index.html").exists()
 
 
 def headings(document):

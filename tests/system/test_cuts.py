@@ -19,7 +19,7 @@ LONG = os.environ.get("TOCSIN_LONG") == "1"
 SITES = {"fra1": ["e1", "e2"], "ams1": ["e1", "e2"], "par1": ["e1", "e2"]}
 GLOBALS = ["g1", "g2"]
 STEP_S = 20 if LONG else 5
-LATE_S = 41      # docs/operate/standby.md: a term of paging duty, a heartbeat, a round trip
+LATE_S = 41      # docs/operate/high-availability.md: a term of paging duty, a heartbeat, a round trip
 SILENT_S = 90    # a site that is not heard for so long is an incident of its own
 ON_TIME_S = 1.5  # what arrival may take
 PATIENCE_S = 120

@@ -1,5 +1,5 @@
 /* Parses and runs scenario files. Each scenario is an alert with expectations about its team, its
- * rule, its urgency and who is paged. docs/team-leads/simulate.md describes the format. */
+ * rule, its urgency and who is paged. docs/internals/teams.md describes the format. */
 #pragma once
 
 #include "common/core/schema/diagnostics.h"

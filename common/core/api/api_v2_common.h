@@ -1,6 +1,6 @@
 /* The parts of Alertmanager's API v2 that do not depend on a tier. This module parses POST
  * /api/v2/alerts, lists alerts, groups and receivers, and writes status responses and errors. Error
- * bodies follow Alertmanager's. docs/reference/edge-api.md lists the responses that differ. */
+ * bodies follow Alertmanager's. docs/internals/api.md lists the responses that differ. */
 #pragma once
 
 #include "common/core/alerts/alert_table.h"

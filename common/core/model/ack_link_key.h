@@ -4,7 +4,7 @@
  *
  * The key contains the name of the paged user, to whom actions are attributed, and an expiry time.
  * A signature binds both to the incident. All nodes that share the secret create and accept the
- * same keys. See docs/reference/global-api.md. */
+ * same keys. See docs/formats/link-keys.md. */
 #pragma once
 
 #include "common/base/arena.h"

@@ -1,5 +1,5 @@
 /* Obtains and caches an OAuth 2.0 access token, using the client credentials grant (RFC 6749 §4.4)
- * or the JWT bearer grant (RFC 7523). The user guide is docs/reference/receivers-http.md.
+ * or the JWT bearer grant (RFC 7523). See docs/internals/receivers.md.
  *
  * This module builds the token requests and parses the responses. oauth2_fetch.c sends them, one at
  * a time, and holds back the requests that need the token. */

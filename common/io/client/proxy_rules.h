@@ -1,5 +1,5 @@
 /* Selects the proxy for a request from proxy_url, no_proxy and the environment variables.
- * docs/reference/receivers-http.md describes the rules. */
+ * docs/internals/receivers.md describes the rules. */
 #pragma once
 
 #include "common/base/arena.h"

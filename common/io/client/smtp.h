@@ -1,6 +1,6 @@
 /* An asynchronous SMTP client (RFC 5321). A session takes ownership of an established connection
  * and runs the SMTP dialog and TLS on the event loop. As in Alertmanager, each connection sends one
- * email. The user guide is docs/reference/receivers.md.
+ * email. See docs/internals/receivers.md.
  *
  * libcurl's SMTP support is not used because it blocks the loop while waiting for the replies to
  * the end of DATA and to QUIT, uses one password for all mechanisms, and chooses the mechanism

@@ -3,7 +3,8 @@
  * but never delays a page. Lines that cannot be written are dropped and counted. Queries run on a
  * second thread.
  *
- * Each line is a JSON object such as {"at_ms":…,"what":"…",…}. See docs/reference/history.md. */
+ * Each line is a JSON object such as {"at_ms":…,"what":"…",…}. See docs/formats/history-events.md.
+ */
 #pragma once
 
 #include "common/base/buf.h"

@@ -12,7 +12,7 @@
  * Changed files are loaded into a new SSL_CTX. The key must match the certificate, the certificate
  * must be within its validity period, and the CA and CRL must parse. Otherwise the old credentials
  * stay active, and the failure is logged and counted. The operator's guide is
- * docs/operate/tls.md. */
+ * docs/internals/operations.md. */
 #pragma once
 
 #include "common/base/err.h"

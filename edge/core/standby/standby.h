@@ -2,7 +2,7 @@
  * paging duty has expired and no global node responds, or a responding node does not get the duty
  * in time, one edge pages the receivers in `standby.steps`. It repeats the steps until the alerts
  * are acknowledged or resolved, or a global node responds again or gets the duty. See
- * docs/operate/standby.md.
+ * docs/concepts/failover.md.
  *
  * A standby incident consists of the firing forwarded alerts with the same alertname and service.
  * This module owns these incidents and their database rows. An incident's record holds its last

@@ -1,4 +1,4 @@
-/* Computes the figures of a report from incident summaries. docs/team-leads/reports.md defines each
+/* Computes the figures of a report from incident summaries. docs/internals/teams.md defines each
  * figure. The result does not depend on the order of the summaries. */
 #pragma once
 

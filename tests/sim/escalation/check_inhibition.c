@@ -5,7 +5,7 @@
  * incident qualifies as a source follows from the pages, delivery reports and acknowledgements. */
 #include "tests/sim/escalation/checks.h"
 
-/* Limits from docs/team-leads/inhibition.md. */
+/* Limits from docs/internals/teams.md. */
 #define WAIT_MS (10 * MS_PER_S)    /* An incident waits this long for a source's first page. */
 #define OVERDUE_MS (35 * MS_PER_S) /* A source's next step can be this late. */
 #define SAMPLE_EVERY_MS (4 * MS_PER_S)

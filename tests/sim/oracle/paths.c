@@ -1,6 +1,6 @@
 #include "tests/sim/oracle/paths.h"
 
-/* These times are in docs/operate/high-availability.md and docs/operate/standby.md. */
+/* These times are in docs/operate/high-availability.md. */
 enum {
     FAST_FAILOVER_S = 7,
     FAST_FAILOVER_READY_S = 150, /* The time without faults after which fast failover applies. */

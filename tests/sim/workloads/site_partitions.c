@@ -1,5 +1,5 @@
 /* Implements --cuts, in which sites are partitioned from the whole global tier for seconds to
- * hours, so that their edges go on standby (docs/operate/standby.md).
+ * hours, so that their edges go on standby (docs/concepts/failover.md).
  *
  * The simulations are small, so that a thousand seeds are cheap. Each alert is a separate incident,
  * and it stays resolved long enough for its next episode to open a new incident. Around the

@@ -1,6 +1,7 @@
 """Sends a valid request for every route of both tiers as every kind of caller. Run with -s to print the statuses.
 
-The expected results are written from the rules in docs/internals/access.md. Do not derive them from the route tables.
+The expected results are written from the rules in docs/operate/authentication.md and docs/internals/access.md. Do not derive them from
+the route tables.
 """
 
 import contextlib
