@@ -199,16 +199,16 @@ class Api:
                    for name, s in self.components["securitySchemes"].items() if not self.file_of("securitySchemes", name)]
         authentication = table(["Method", "Credentials"], methods)
         if self.base:
-            return ["## Authentication", *paragraphs(
-                f"An edge has the same {link('authentication methods', 'Authentication', GLOBAL)}, "
-                f"{link('permissions', 'Permissions', GLOBAL)}, {link('status codes', 'Status codes', GLOBAL)} and "
+            return ["## Credentials", *paragraphs(
+                f"An edge has the same {link('authentication methods', 'Credentials', GLOBAL)}, "
+                f"{link('permissions', 'Required roles', GLOBAL)}, {link('status codes', 'Status codes', GLOBAL)} and "
                 f"{link('IDs', 'IDs in paths', GLOBAL)} as a global node, except for the following methods. "
                 "Endpoints and schemas that both tiers share link to the global API."), *authentication]
         permissions = [[f"`{name}`", text] for name, text in self.document["info"]["x-permissions"].items()]
         statuses = [[status, self.components["responses"][name]["description"]] for status, name in COMMON_RESPONSES.items()]
         ids = [[f"`{path}`", self.components["parameters"][name]["description"]] for name, path in COMMON_IDS.items()]
-        return ["## Authentication", "To create logins and tokens, see [Authentication](../operate/authentication.md).", *authentication,
-                "### Permissions", *table(["Permission", "Requirement"], permissions), "## Status codes",
+        return ["## Credentials", "To create logins and tokens, see [Authentication](../operate/authentication.md).", *authentication,
+                "### Required roles", *table(["Permission", "Requirement"], permissions), "## Status codes",
                 f"Every endpoint can return 401, 403, 429 and 503. Under `/api/v1`, the body of an error is an {link('Error', 'Error')}.",
                 *table(["Status", "Meaning"], statuses), "## IDs in paths", *table(["Path", "Description"], ids)]
 

@@ -1,5 +1,6 @@
 """Adapts MkDocs to a manual that is also read in the repository."""
 
+import json
 import re
 from pathlib import Path
 from typing import Any
@@ -25,7 +26,7 @@ def on_files(files: Any, config: Any) -> None:
 
 
 def on_page_markdown(markdown: str, page: Any, config: Any, files: Any) -> str:
-    """Source files are not part of the site, so a link to one becomes its path. Only documents in the navigation are searched."""
+    """Source files are not part of the site, so a link to one becomes its path."""
 
     def replace(link: re.Match[str]) -> str:
         target = (Path(page.file.abs_src_path).parent / link[2]).resolve()
@@ -33,6 +34,13 @@ def on_page_markdown(markdown: str, page: Any, config: Any, files: Any) -> str:
             return link[0]
         return f"{link[1]} (`{target.relative_to(DOCS.parent)}`)"
 
-    if page.file.src_uri not in listed(config["nav"]):
-        page.meta["search"] = {"exclude": True}
     return re.sub(r"\[([^\]]+)\]\((\.\./[^)#]+)(?:#[^)]*)?\)", replace, markdown)
+
+
+def on_post_build(config: Any) -> None:
+    """Removes the documents that are not in the navigation from the search index."""
+    urls = {re.sub(r"(index)?\.md$", "", name).rstrip("/") for name in listed(config["nav"])}
+    path = Path(config["site_dir"]) / "search/search_index.json"
+    index = json.loads(path.read_text(encoding="utf-8"))
+    index["docs"] = [entry for entry in index["docs"] if entry["location"].partition("#")[0].rstrip("/") in urls]
+    path.write_text(json.dumps(index), encoding="utf-8")
