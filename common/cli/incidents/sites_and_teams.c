@@ -145,7 +145,7 @@ static const struct cli_command commands[] = {
         .summary = "Remove a site or edge that is permanently shut down",
         .text = "Removes the site from every global node and resolves the alerts that were\n"
                 "still firing there. Stop the site's edges first, and wait until \"tocsinctl\n"
-                "sites\" shows its state as \"silent\". You must be a member of the root team.\n\n"
+                "sites\" shows its state as \"silent\". You must be an admin of the root team.\n\n"
                 "With SITE/EDGE, removes only that edge and resolves its TocsinEdgeMissing\n"
                 "incident.\n\n"
                 "If a global node cannot be reached, the exit status is 1. Run the command\n"
