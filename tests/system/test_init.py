@@ -248,7 +248,7 @@ def test_prometheus_scrapes_a_generated_setup_with_the_jobs_of_the_guide(tmp_pat
     fetched.mkdir(parents=True, exist_ok=True)
     run("bash", "-ec", '. deploy/lib/packages.sh; fetch_prometheus "$1"', "fetch", fetched, cwd=ROOT)
     init(setup, "--global", hosts["g1"], "--site", f"fra1={hosts['fra1-e1']}", "--webhook", f"http://127.0.0.1:{port}/unused")
-    printed = run(TOCSINCTL, "token", "create", "prometheus", "--purpose=metrics", f"--output-file={tmp_path}/tocsin.token")
+    printed = run(TOCSINCTL, "token", "create", "scraper", "--purpose=metrics", f"--output-file={tmp_path}/tocsin-global.token")
     config = load(setup / "g1/global.yml")
     config["access"] |= yaml.safe_load(re.search(r"^ *access:\n( .*\n)+", printed, re.MULTILINE)[0])["access"]
     (setup / "g1/global.yml").write_text(yaml.safe_dump(config))
