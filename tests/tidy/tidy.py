@@ -16,7 +16,7 @@ import sys
 import tempfile
 
 # A commit up to which every changed C file has passed clang-tidy. After a large change, run `clang_changed` and move this forward.
-LINT_BASE = "85aeff1aa03f7b6f9810b87c8c82cad6e0948356"
+LINT_BASE = "d4bcab3987fe82df49d1a24c892676f806a7c00c"
 
 PURE_ARCHIVES = ["libbase.a", "libcore.a", "libedge_core.a", "libglobal_core.a"]
 
