@@ -300,6 +300,18 @@ def test_dialogs_page_whom_they_name_while_the_site_is_cut_off(o: Outage) -> Non
     assert_dialogs_page(o, "Unanswered")
 
 
+def test_a_new_incident_pages_the_chosen_team_while_the_site_is_cut_off(o: Outage) -> None:
+    o.view("incidents")
+    o.screen.until("New incident")
+    o.screen.run_async('(await import("./web/incident_create.js")).createIncidentDialog("held")')
+    o.until("dialog[open]", r"held[\s\S]*A team is paged according to its escalation policy")
+    o.screen.type("#new-title", "ByHand")
+    o.screen.click("#dialog-submit")
+    o.until("#path", "Paged: ann via push")
+    manual = [p["body"]["tocsin"]["target"] for p in o.receiver.pages() if "ByHand" in json.dumps(p["body"])]
+    assert manual[0] == "ann/push"
+
+
 def test_a_digest_and_the_cli_name_the_unreachable_site(o: Outage) -> None:
     link = digest_link(o, "bundle")
     o.follow(link)
