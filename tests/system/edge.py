@@ -1,5 +1,6 @@
 """A tocsin-edge on loopback, for tests: start it, wait for its log, ask it, end it."""
 
+import codecs
 import http.client
 import os
 import re
@@ -23,6 +24,8 @@ class Answer:
 class Edge:
     def __init__(self, folder, *args, env=None, pass_fds=(), preexec_fn=None, listen=True):
         self.log = ""
+        # A read can end inside a character. So can the whole log, because the edge does not wait for a full pipe when it exits.
+        self.decode = codecs.getincrementaldecoder("utf-8")().decode
         where = ["--web.listen-address=127.0.0.1:0"] if listen else []
         self.process = subprocess.Popen(
             [EDGE, f"--config.file={folder}/am.yml", f"--storage.path={folder}/data",
@@ -37,9 +40,9 @@ class Edge:
             left = deadline - time.monotonic()
             assert left > 0, f"no {text!r} in:\n{self.log}"
             if select.select([self.process.stderr], [], [], left)[0]:
-                chunk = os.read(self.process.stderr.fileno(), 65536).decode()
+                chunk = os.read(self.process.stderr.fileno(), 65536)
                 assert chunk, f"ended without {text!r}:\n{self.log}"
-                self.log += chunk
+                self.log += self.decode(chunk)
         return self.log
 
     def ready(self):
@@ -67,7 +70,7 @@ class Edge:
     def end(self, signo=signal.SIGTERM):
         if self.process.poll() is None:
             self.process.send_signal(signo)
-        self.log += self.process.communicate(timeout=60)[1].decode()
+        self.log += self.decode(self.process.communicate(timeout=60)[1])
         return self.process.returncode
 
 
