@@ -406,6 +406,8 @@ static int64_t reopen_ms(const struct edge *e, const struct standby *s,
 static void update_incident(struct edge *e, struct standby *s, struct standby_incident *i,
                             struct now now, struct out *out)
 {
+    i->ready_mono_ms =
+        i->due_mono_ms > now.mono_ms ? i->due_mono_ms : min_i64(i->ready_mono_ms, now.mono_ms);
     if (i->unsuppressed == 0)
         standby_drop_pages(e, s, i, PAGES_ALL, out);
     /* Keep the due time if no alert is firing, because the incident may reopen and continue from

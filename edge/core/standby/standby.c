@@ -161,7 +161,7 @@ int64_t standby_next_mono(const struct edge *e, const struct standby_incident *i
         delay_ms += DIGEST_INTERVAL_MS;
     /* A global node may have paged since the last standby step, so also wait until that node's next
      * step would be due. */
-    return max_i64(i->step_mono_ms + delay_ms, i->unsuppressed > 0 ? i->due_mono_ms : 0);
+    return max_i64(i->step_mono_ms + delay_ms, i->unsuppressed > 0 ? i->ready_mono_ms : 0);
 }
 
 /* Returns the reason why the pages of a new step may be duplicates, or "" if there is none. */

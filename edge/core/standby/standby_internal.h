@@ -93,6 +93,7 @@ struct standby_incident {
     /* Earliest time at which an alert needs a page, taking the global tier's next step into
      * account. A time in the past means immediately. */
     int64_t due_mono_ms;
+    int64_t ready_mono_ms; /* Like due_mono_ms, but a review does not move it once it has passed. */
     /* Earliest value of due_mono_ms since the incident began to need a page, or 0 if it needs
      * none. */
     int64_t due_since_mono_ms;

@@ -402,6 +402,29 @@ static void one_edge_pages_and_the_next_takes_over(void **state)
     teardown(&w);
 }
 
+/* The first edge has just restarted and is not on standby yet, so the second edge takes the step.
+ */
+static void alerts_that_keep_arriving_do_not_postpone_a_takeover(void **state UNUSED)
+{
+    struct world w;
+    char name[64];
+
+    setup(&w, 2, FEDERATION STANDBY);
+    set_partitioned(&w, true);
+    run(&w, MS_PER_MIN);
+    fire(&w, "DiskFull", true);
+    assert_paged(&w, 4 * MS_PER_MIN + 55 * MS_PER_S, "sms@0 ");
+    cluster_net_kill(w.net, 0);
+    cluster_net_start(w.net, 0);
+    for (int n = 0; n < 9; n++) {
+        (void)snprintf(name, sizeof(name), "DiskFull\",\"instance\":\"%d", n);
+        fire(&w, name, true);
+        run(&w, MS_PER_S);
+    }
+    assert_string_equal(w.pages, "boss@1 ");
+    teardown(&w);
+}
+
 /* Posts alerts of one incident until the spool is full and rejects one. */
 static void fill_spool(struct world *w)
 {
@@ -521,6 +544,7 @@ int main(void)
         cmocka_unit_test(no_pages_are_sent_without_standby_steps),
         cmocka_unit_test(permanent_page_failure_does_not_delay_the_next_step),
         cmocka_unit_test(one_edge_pages_and_the_next_takes_over),
+        cmocka_unit_test(alerts_that_keep_arriving_do_not_postpone_a_takeover),
         cmocka_unit_test(alerts_rejected_by_a_full_spool_are_escalated),
         cmocka_unit_test(only_one_edge_pages_a_step_that_is_overdue_after_a_refire),
         cmocka_unit_test(incidents_are_deleted_an_hour_after_the_reconnect),
