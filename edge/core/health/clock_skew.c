@@ -5,6 +5,10 @@
 #include "edge/core/health/clock_skew.h"
 
 #include "common/core/metrics/metrics_writer.h"
+#include "edge/core/alerts/forward.h"
+#include "edge/core/alerts/recorder_events.h"
+#include "edge/core/alerts/transitions.h"
+#include "edge/core/cluster/alert_sharing.h"
 #include "edge/core/config/config.h"
 #include "edge/core/health/alarms.h"
 #include "edge/core/node/node.h"
@@ -122,6 +126,30 @@ static struct str summary(struct arena *a, struct str whose, int64_t ahead_ms)
         STR_ARG(whose), s / 3600, s / 60 % 60, s % 60, ahead_ms > 0 ? "ahead" : "behind");
 }
 
+/* Applies the posts again that looked expired on arrival only because the clock was ahead. */
+static void fire_unexpired_alerts(struct edge *e, struct now now, struct out *out)
+{
+    for (struct alert *a = alerts_from(edge_alerts(e), 0); a != NULL;
+         a = a->fp == UINT64_MAX ? NULL : alerts_from(edge_alerts(e), a->fp + 1)) {
+        enum alert_change change;
+
+        if (!a->posted || !a->posted_resolved || a->from_peer || !a->is_later ||
+            a->starts_wall_ms > now.wall_ms || a->ends_wall_ms <= now.wall_ms)
+            continue;
+        const struct alert_input in = {.labels = alert_labels(a, out_arena(out)),
+                                       .annotations = alert_annotations(a, out_arena(out)),
+                                       .generator_url = alert_generator_url(a, out_arena(out)),
+                                       .starts_wall_ms = a->starts_wall_ms,
+                                       .ends_wall_ms = a->ends_wall_ms};
+
+        if (alerts_put(edge_alerts(e), &in, now, &a, &change) < 0)
+            continue;
+        alert_sharing_on_post(e, a, change, now, out);
+        edge_alert_changed(e, a, change, forward_admits(e, 1, out), now, out);
+        edge_events_alert(e, a, change);
+    }
+}
+
 static void compare(struct edge *e, struct now now, struct out *out)
 {
     struct edge_clocks *clocks = edge_clocks_state(e);
@@ -130,11 +158,13 @@ static void compare(struct edge *e, struct now now, struct out *out)
     struct str wrong[UPLINK_GLOBALS_MAX + 1];
     size_t n = global_clocks(e, now, v), wrong_n = 0;
     int64_t ahead = time_ahead_ms(v, n);
+    struct now corrected = {.mono_ms = now.mono_ms, .wall_ms = now.wall_ms + ahead};
 
     correct(e, ahead); /* the correction applies from the next step on */
     if (ahead > 0)
-        alerts_clock_forward(edge_alerts(e),
-                             (struct now){.mono_ms = now.mono_ms, .wall_ms = now.wall_ms + ahead});
+        alerts_clock_forward(edge_alerts(e), corrected);
+    else if (ahead < 0)
+        fire_unexpired_alerts(e, corrected, out);
     if (clocks->corrected_ms != 0) {
         struct str us = arena_fmt(a, "this edge (" STR_FMT ")", STR_ARG(edge_options(e)->node));
 
