@@ -58,9 +58,11 @@ static void list_alerts(const struct incident *i, struct ack *a, bool only_known
     VEC_EACH (&i->acks, const struct ack, other)
         listed += other->revoked ? 0 : other->alerts.n;
     TAILQ_FOREACH (m, &i->members, incident_link) {
-        /* A resolved alert may have fired again at an edge that this node cannot reach. */
+        /* A resolved alert may have fired again at an edge that this node lags behind. */
         if (only_known &&
-            (m->refired_elsewhere || (!m->s.firing && !stream_connected(m->stream)) ||
+            (m->refired_elsewhere ||
+             (!m->s.firing &&
+              !(stream_connected(m->stream) && stream_is_fully_received(m->stream))) ||
              !stream_cursors_has(&a->known, m->stream->uuid, m->joined.epoch, m->joined.episode)))
             continue;
         if (listed < ACK_ALERTS_MAX && !is_listed_by_ack(i, alert_hash(m))) {
