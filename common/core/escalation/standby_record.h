@@ -21,6 +21,9 @@
 /* Time within which all edges of a site are expected to learn of an alert or of each other's steps.
  * Events that are closer together than this count as simultaneous. */
 #define STANDBY_PROPAGATION_MS (3 * MS_PER_S)
+/* A first page leaves before the rest of a burst of alerts has arrived, but it is about all of
+ * them. */
+#define SAME_BURST_MS 900
 
 struct standby_ack {
     char id[33]; /* "" if there is no acknowledgement. */

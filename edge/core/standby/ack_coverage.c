@@ -45,9 +45,9 @@ bool standby_ack_cover(const struct edge *e, struct standby_incident *i, bool on
             ? 0
             : now.mono_ms - (now.wall_ms - i->page_log.v[i->page_log.n - 1].at_wall_ms);
     int64_t page_age_ms =
-        now.mono_ms - max_i64(max_i64(i->step_mono_ms, min_i64(i->reopened_mono_ms, sent_ms)) +
-                                  STANDBY_PROPAGATION_MS,
-                              i->covered_mono_ms);
+        now.mono_ms -
+        max_i64(max_i64(i->step_mono_ms, min_i64(i->reopened_mono_ms, sent_ms)) + SAME_BURST_MS,
+                i->covered_mono_ms);
     bool all = true;
 
     i->due_since_mono_ms = i->reopened_mono_ms = 0;

@@ -2,6 +2,7 @@
 
 #include "common/base/vec.h"
 #include "common/core/escalation/standby_id.h"
+#include "common/core/escalation/standby_record.h"
 #include "common/core/escalation/stream_cursor_snapshot.h"
 #include "global/core/config/config.h"
 #include "global/core/config/local_time.h"
@@ -22,9 +23,6 @@
 
 /* Alerts from a backlog wait at least this long, because their ack may be in the same backlog. */
 #define CATCH_UP_MS (10 * MS_PER_S)
-/* A first page leaves before the rest of a burst of alerts has arrived, but it is about all of
- * them. */
-#define SAME_BURST_MS 900
 #define IN_TRANSIT_MS (3 * MS_PER_S) /* The limit for an alert that had begun before the page. */
 
 /* ---- coverage ---- */
