@@ -12,6 +12,7 @@
 #include "global/core/incident/incident_table.h"
 #include "global/core/node/node.h"
 #include "global/core/oncall/overrides.h"
+#include "global/core/paging/deliveries.h"
 #include "global/core/paging/escalate.h"
 #include "global/core/paging/pages.h"
 #include "global/core/paging/paging_node_selection.h"
@@ -354,7 +355,7 @@ static void page_incoming(struct global *g, struct incident *i, const struct shi
         return;
     VEC_EACH (&i->marks, const struct mark, m) {
         if (m->failed || !str_eq_c(target_user(m->target), incoming->name) ||
-            !belongs_to(i, m, request))
+            !belongs_to(i, m, request) || mark_is_outdated(g, i, m))
             continue;
         /* The person was already paged in this step, so only their canceled notification rules are
          * restarted. This happens only once, at the moment of the change. */
