@@ -447,7 +447,7 @@ struct next_step escalate_next(const struct global *g, const struct incident *i)
         next.due_mono_ms =
             acked ? ack_coverage_lap_due_mono(g, i) : i->step_mono_ms + next.delay_ms;
     apply_urgency(g, i, acked, &next);
-    if (i->inhibition.wait_until_mono_ms != 0 && !incident_has_open_request(i))
+    if (i->inhibition.wait_until_mono_ms != 0 && !incident_outranks(i))
         next.due_mono_ms = max_i64(next.due_mono_ms, i->inhibition.wait_until_mono_ms);
     if (next.due_mono_ms != TIME_NEVER && (acked || !escalate_is_requested(i)) &&
         incident_is_unreachable(g, i))
