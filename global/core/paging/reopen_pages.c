@@ -103,19 +103,23 @@ static void page_step_again(struct global *g, struct incident *i, uint64_t seria
     }
 }
 
+bool reopen_page_is_owed(const struct global *g, const struct incident *i)
+{
+    if (i->resolved || i->at.step < 0 || incident_acked(i))
+        return false;
+    VEC_EACH (&i->paged, struct sent_page *, p) {
+        if (!is_handled(*p) && believes_resolved(g, i, *p))
+            return true;
+    }
+    return false;
+}
+
 void reopen_pages_review(struct global *g, struct incident *i, struct out *out)
 {
     /* Total number of pages so far, which gives each reopening a distinct page reason. */
     uint64_t serial = 0;
-    bool needed = false;
 
-    if (i->resolved || i->at.step < 0)
-        return;
-    VEC_EACH (&i->paged, struct sent_page *, p) {
-        needed |= !is_handled(*p) && believes_resolved(g, i, *p);
-        serial += (*p)->page_count;
-    }
-    if (!needed || incident_acked(i) || escalate_is_restarting(i) || i->resumed_mono_ms != 0 ||
+    if (!reopen_page_is_owed(g, i) || escalate_is_restarting(i) || i->resumed_mono_ms != 0 ||
         !is_known_to_fire(g, i) || pager_role(g, i) != PAGER_SELF)
         return;
     if (pager_first_step_mono(g, i) > node_now(g).mono_ms) {
@@ -123,6 +127,7 @@ void reopen_pages_review(struct global *g, struct incident *i, struct out *out)
         return;
     }
     VEC_EACH (&i->paged, struct sent_page *, p) {
+        serial += (*p)->page_count;
         if (believes_resolved(g, i, *p))
             (*p)->reopened_n = (*p)->page_count;
     }

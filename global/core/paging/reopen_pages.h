@@ -13,8 +13,10 @@ struct incident;
 struct out;
 struct sent_page;
 
-/* Pages the current step again if the incident is unacknowledged and has reopened after its
- * resolved notification. Does nothing unless this node is the paging node. */
+/* Returns whether the incident is unacknowledged, has reopened after its resolved notification,
+ * and has not paged for that yet. */
+bool reopen_page_is_owed(const struct global *g, const struct incident *i);
+/* Pages the current step again if that page is owed and this node is the paging node. */
 void reopen_pages_review(struct global *g, struct incident *i, struct out *out);
 /* Returns when the recipient of `p` should be sent NOTICE_REOPENED, or TIME_NEVER if that is not
  * needed. */

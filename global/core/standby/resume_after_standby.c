@@ -21,6 +21,7 @@
 #include "global/core/paging/ack_revoke.h"
 #include "global/core/paging/escalate.h"
 #include "global/core/paging/pages.h"
+#include "global/core/paging/reopen_pages.h"
 #include "global/core/paging/targets.h"
 #include "global/core/sites/reported_alerts.h"
 #include "global/core/standby/ack_scope.h"
@@ -132,6 +133,8 @@ static int64_t standby_wait_ms(const struct global *g, const struct incident *i)
     struct next_step next = escalate_after(g, i);
     int64_t digest_ms = DIGEST_INTERVAL_MS + TAKEOVER_MS;
 
+    if (reopen_page_is_owed(g, i))
+        return 0;
     if (!has_sent_page(i) && !incident_acked(i) && marks_may_await_digest(g, i))
         return next.exists ? min_i64(next.delay_ms, digest_ms) : digest_ms;
     return next.exists ? next.delay_ms : -1;
