@@ -397,7 +397,7 @@ static int handle_request(struct fake_global *g, const struct driver_send *s, in
         free(g->journal);
         g->journal = xstrndup(s->body.p, s->body.n);
         g->journals++;
-        buf_add_str(b, STR("{\"v\":1,\"receipt\":true}"));
+        buf_add_str(b, str_from(g->receipt != NULL ? g->receipt : "{\"v\":1,\"receipt\":true}"));
         status = 200;
     }
     json_object_put(o);

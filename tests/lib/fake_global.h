@@ -65,6 +65,7 @@ struct fake_global {
     const char *rejected_mirror; /* If set, journals that contain this string get 400. */
     uint64_t confirmed;          /* `since` in the newest poll. */
     char *journal;               /* Owned copy of the body of the newest accepted journal. */
+    const char *receipt;         /* If set, the body of the response to an accepted journal. */
     size_t journals;             /* Number of accepted journals. */
 };
 

@@ -39,6 +39,7 @@ struct cached_mirror {
     struct now taken;   /* when this edge received this version */
     unsigned receipts;  /* bit mask of the nodes that have confirmed this version */
     unsigned in_flight; /* bit mask of the nodes to which this version is in flight */
+    unsigned wanted;    /* bit mask of the nodes that have answered an offer by asking for it */
     TAILQ_ENTRY(cached_mirror) link;
     UT_hash_handle hh;
 };
@@ -230,7 +231,7 @@ void edge_mirrors_set_nodes(struct edge_mirrors *m, const struct str *names, siz
                 receipts |= BIT(i);
         }
         r->receipts = receipts;
-        r->in_flight = 0;
+        r->in_flight = r->wanted = 0;
         count_lacking(m, r, 1);
     }
 }
@@ -339,6 +340,7 @@ static void mirror_set(struct edge_mirrors *m, struct cached_mirror *r,
         memcpy(r->body, t->body.p, t->body.n);
     r->body_n = t->body.n;
     memcpy(r->mac, t->mac.p, MAC_CHARS);
+    r->wanted = 0;
     cancel_in_flight(m, r, ~0U);
     count_lacking(m, r, -1);
     unlink_from_class(m, r);
@@ -504,29 +506,65 @@ static struct cached_mirror *first_lacking(struct edge_mirrors *m, size_t node, 
     return r;
 }
 
-size_t edge_mirrors_write_journal(struct edge_mirrors *m, size_t node, size_t n_max,
-                                  size_t bytes_max, struct buf *b)
+static void write_offer(struct json_writer *w, const struct cached_mirror *r)
 {
-    struct json_writer w = {.out = b};
-    size_t n = 0, begin = b->n;
+    json_open_array(w);
+    json_add_str(w, mirror_origin(r));
+    json_add_str(w, mirror_incident(r));
+    json_add_u64(w, r->epoch);
+    json_add_u64(w, r->ver);
+    json_close_array(w);
+}
 
-    json_open_array(&w);
+size_t edge_mirrors_write_journal(struct edge_mirrors *m, size_t node, size_t n_max,
+                                  size_t bytes_max, bool may_offer, struct json_writer *w)
+{
+    struct buf offered CLEARED = BUF_EMPTY;
+    struct json_writer offers = {.out = &offered};
+    size_t n = 0, begin = w->out->n;
+
+    may_offer &= m->lacking[node].all >= EDGE_MIRRORS_OFFER_MIN;
+    json_key_array(w, "mirrors");
+    json_open_array(&offers);
     for (int class = MIRROR_CLASSES - 1; class >= 0; class --) {
         struct cached_mirror *r = first_lacking(m, node, class);
 
-        for (; r != NULL && n < n_max && b->n - begin <= bytes_max; r = TAILQ_NEXT(r, link)) {
+        for (; r != NULL && n < n_max && w->out->n - begin + offered.n <= bytes_max;
+             r = TAILQ_NEXT(r, link)) {
             if ((r->receipts & BIT(node)) != 0)
                 continue;
-            write_mirror(&w, r);
-            json_close_object(&w);
+            if (may_offer && class != MIRROR_ACKED && (r->wanted & BIT(node)) == 0) {
+                write_offer(&offers, r);
+            } else {
+                write_mirror(w, r);
+                json_close_object(w);
+            }
             if ((r->in_flight & BIT(node)) == 0)
                 *VEC_PUSH(&m->sent[node]) = r;
             r->in_flight |= BIT(node);
             n++;
         }
     }
-    json_close_array(&w);
+    json_close_array(w);
+    json_close_array(&offers);
+    if (may_offer)
+        json_put_raw(w, "offers", buf_str(&offered));
     return n;
+}
+
+void edge_mirrors_note_wanted(struct edge_mirrors *m, size_t node, const struct json_view *wanted)
+{
+    JSON_VIEW_EACH (wanted, it) {
+        struct cached_mirror *r = NULL;
+
+        if (json_view_is(it, JSON_STRING))
+            HASH_FIND(hh, m->by_key, it->text.p, it->text.n, r);
+        /* A mirror that was already sent in full is confirmed, so that this cannot repeat. */
+        if (r == NULL || (r->wanted & BIT(node)) != 0)
+            continue;
+        r->wanted |= BIT(node);
+        cancel_in_flight(m, r, BIT(node));
+    }
 }
 
 void edge_mirrors_journal_done(struct edge_mirrors *m, size_t node, bool ok)

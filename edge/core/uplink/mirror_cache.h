@@ -19,9 +19,11 @@
 #define EDGE_MIRROR_KEPT_MS (30 * MS_PER_DAY)
 #define EDGE_MIRRORS_NODES_MAX 16
 #define EDGE_MIRRORS_JOURNAL_MAX 500 /* maximum number of mirrors per journal request */
+#define EDGE_MIRRORS_OFFER_MIN 16    /* fewer mirrors are not worth a possible second request */
 
 struct edge_mirrors;
 struct json_view;
+struct json_writer;
 
 struct edge_mirrors *edge_mirrors_new(void);
 void edge_mirrors_free(struct edge_mirrors *m);
@@ -44,10 +46,15 @@ bool edge_mirrors_lacking(const struct edge_mirrors *m, size_t node);
  * its database is new or was restored from a backup, or if this edge has just started. Until it has
  * those mirrors back, its new mirrors may describe an outdated state. */
 bool edge_mirrors_lacking_own(const struct edge_mirrors *m, size_t node);
-/* Appends to `b` a JSON array of the mirrors that the node lacks, limited to `n_max` mirrors and
- * about `bytes_max` bytes, and marks them as in flight. Returns the number of mirrors written. */
+/* Adds the mirrors that the node has not confirmed to a journal request, limited to `n_max` mirrors
+ * and about `bytes_max` bytes, and marks them as in flight. Returns their number. If `may_offer` is
+ * set, the node probably has them already, so a backlog is offered by name and version first.
+ * Acknowledgements are always sent in full. */
 size_t edge_mirrors_write_journal(struct edge_mirrors *m, size_t node, size_t n_max,
-                                  size_t bytes_max, struct buf *b);
+                                  size_t bytes_max, bool may_offer, struct json_writer *w);
+/* Records which offered mirrors the node needs in full. Call it before edge_mirrors_journal_done.
+ */
+void edge_mirrors_note_wanted(struct edge_mirrors *m, size_t node, const struct json_view *wanted);
 /* Finishes the journal request to the node. If `ok` is true, the mirrors in flight count as
  * confirmed. */
 void edge_mirrors_journal_done(struct edge_mirrors *m, size_t node, bool ok);

@@ -22,19 +22,14 @@ static void send_poll(struct uplink *u, struct uplink_node *n, struct now now, s
 static void send_journal(struct uplink *u, struct uplink_node *n, struct now now, struct out *out)
 {
     struct json_writer w;
-    struct buf b, list;
+    struct buf b;
 
-    buf_init(&b, 0);
-    buf_init(&list, 0);
-    n->channels[CHANNEL_JOURNAL].rows = edge_mirrors_write_journal(
-        u->mirrors, uplink_index(u, n), n->journal_max, n->bytes_max, &list);
-    json_writer_init(&w, &b);
-    json_open_object(&w);
+    json_begin(&w, &b);
     JSON_PUT(&w, KV("v", 1), KV("stream", spool_stream(u->spool)));
-    json_put_raw(&w, "mirrors", buf_str(&list));
+    n->channels[CHANNEL_JOURNAL].rows = edge_mirrors_write_journal(
+        u->mirrors, uplink_index(u, n), n->journal_max, n->bytes_max, n->invites_offers, &w);
     u->standby.write_journal(uplink_index(u, n), now, &w, u->standby.arg);
     json_close_object(&w);
-    buf_clear(&list);
     uplink_send(u, n, CHANNEL_JOURNAL, "POST", STR("/federation/v1/journal"), &b, now, out);
 }
 
@@ -188,18 +183,24 @@ static void handle_rejected_journal(struct uplink *u, struct uplink_node *n,
                 KV("status", d->status), KV("error", d->body), KV("times", left_out));
 }
 
-static bool is_receipt(struct uplink *u, const struct uplink_node *n,
-                       const struct engine_delivery *d, struct out *out)
+/* Returns whether the response confirms the request, except for the offered mirrors that the node
+ * wants. A node that was downgraded since its invitation has ignored the offers. */
+static bool read_receipt(struct uplink *u, struct uplink_node *n, const struct engine_delivery *d,
+                         struct out *out)
 {
-    struct json_object *o = NULL;
-    bool receipt = false;
+    const struct json_view *o = NULL, *wanted = NULL;
+    bool receipt = false, invited = n->invites_offers;
 
     if (d->outcome == SEND_ANSWERED && d->status == 200)
-        o = uplink_answer(u, n, d->body, out);
-    if (o != NULL && json_get_bool(o, "receipt", &receipt, NULL) < 0)
-        receipt = false;
-    json_object_put(o);
-    return receipt;
+        o = uplink_answer_view(u, n, d->body, out);
+    if (o == NULL)
+        return false;
+    n->invites_offers = false;
+    if (JSON_GET(o, NULL, INTO("receipt", &receipt), INTO_ARRAY("wanted", &wanted),
+                 INTO("offer", &n->invites_offers)) < 0)
+        return false;
+    edge_mirrors_note_wanted(u->mirrors, uplink_index(u, n), wanted);
+    return receipt && (wanted != NULL || !invited);
 }
 
 void relay_journal_delivered(struct uplink *u, struct uplink_node *n,
@@ -212,7 +213,7 @@ void relay_journal_delivered(struct uplink *u, struct uplink_node *n,
         channel_ok(c, now);
         return;
     }
-    if (is_receipt(u, n, d, out)) {
+    if (read_receipt(u, n, d, out)) {
         edge_mirrors_journal_done(u->mirrors, uplink_index(u, n), true);
         u->standby.on_journal_done(uplink_index(u, n), true, u->standby.arg);
         n->journal_max = min_i64(2 * (int64_t)n->journal_max, EDGE_MIRRORS_JOURNAL_MAX);

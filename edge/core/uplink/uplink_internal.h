@@ -163,6 +163,7 @@ struct uplink_node {
     int64_t lacks_own_since_ms;
     /* Maximum number of mirrors per journal request. Halved after each rejection. */
     size_t journal_max;
+    bool invites_offers;            /* The `offer` field of the node's last journal receipt. */
     char boot[DUTY_BOOT_CHARS + 1]; /* boot ID of the node's process, for detecting restarts */
     struct {
         uint64_t *v;

@@ -8,6 +8,7 @@
 #include "global/core/node/pending_writes.h"
 #include "global/core/node/rejected_requests.h"
 #include "global/core/replication/abridged_mirrors.h"
+#include "global/core/replication/cluster.h"
 #include "global/core/replication/mirror_codec.h"
 #include "global/core/replication/mirrors.h"
 #include "global/core/sites/federation_codec.h"
@@ -363,6 +364,46 @@ static int merge_standby_records(struct global *g, const struct stream *s, struc
     return r;
 }
 
+/* Returns whether this node receives the mirrors of all live nodes directly. */
+static bool has_direct_links(const struct global *g)
+{
+    return global_cluster_enabled(g) && !global_cluster_is_partitioned(g);
+}
+
+/* Lists the offered mirrors that this node needs in full. An offer is [origin, name, epoch, ver].
+ */
+static void write_wanted(const struct global *g, const struct json_view *offers,
+                         struct json_writer *w, struct arena *a)
+{
+    json_key_array(w, "wanted");
+    JSON_VIEW_EACH (offers, it) {
+        struct mirror_wire m = {.body = STR_EMPTY};
+
+        if (json_view_count(it) < 4 || !json_view_is(&it->v[0], JSON_STRING) ||
+            !json_view_is(&it->v[1], JSON_STRING))
+            continue;
+        m.origin = it->v[0].text;
+        m.incident = it->v[1].text;
+        if (!json_view_u64(&it->v[2], &m.epoch) || !json_view_u64(&it->v[3], &m.ver) ||
+            !mirror_is_old(g, &m))
+            json_add_str(
+                w, arena_fmt(a, STR_FMT "\n" STR_FMT, STR_ARG(m.origin), STR_ARG(m.incident)));
+    }
+    json_close_array(w);
+}
+
+static struct str receipt(const struct global *g, const struct json_view *offers, struct out *out)
+{
+    struct json_writer w;
+    struct buf b;
+
+    wire_open(&w, &b);
+    JSON_PUT(&w, kv_bool("receipt", true));
+    write_wanted(g, offers, &w, out_arena(out));
+    JSON_PUT(&w, kv_bool("offer", has_direct_links(g)));
+    return wire_close(&w, &b, out);
+}
+
 void journal_request(struct global *g, const struct engine_request *r, struct out *out)
 {
     const struct json_view *body = NULL;
@@ -381,10 +422,11 @@ void journal_request(struct global *g, const struct engine_request *r, struct ou
     } else {
         node_federation_counts(g)->journals++;
         standby_apply_acks(g, s->site, out);
-        global_reply_stored(g, out,
-                            &(struct engine_reply){.request_id = r->id,
-                                                   .status = 200,
-                                                   .content_type = "application/json",
-                                                   .body = STR("{\"v\":1,\"receipt\":true}")});
+        global_reply_stored(
+            g, out,
+            &(struct engine_reply){.request_id = r->id,
+                                   .status = 200,
+                                   .content_type = "application/json",
+                                   .body = receipt(g, json_view_find(body, STR("offers")), out)});
     }
 }

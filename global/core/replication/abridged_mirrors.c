@@ -1,6 +1,5 @@
 #include "global/core/replication/abridged_mirrors.h"
 
-#include "global/core/config/config.h"
 #include "global/core/node/node.h"
 #include "global/core/replication/cluster.h"
 #include "global/core/replication/mirror_codec.h"
@@ -52,18 +51,9 @@ bool mirror_abridges(struct str abridged, struct str body)
     return str_eq(buf_str(&b), abridged);
 }
 
-/* A suspected node does not count as partitioned, because the usual cause is overload, which full
- * mirrors would make worse. */
 bool mirrors_may_be_abridged(const struct global *g)
 {
-    for (size_t n = 0; n < node_config(g)->nodes_n; n++) {
-        struct str name = node_config(g)->nodes[n].name;
-
-        if (!str_eq_c(name, node_name(g)) &&
-            global_cluster_liveness(g, name) == CLUSTER_NODE_DEAD && global_peer_alive(g, name))
-            return false;
-    }
-    return node_lacking(g, CAN_ABRIDGED_MIRRORS).n == 0;
+    return !global_cluster_is_partitioned(g) && node_lacking(g, CAN_ABRIDGED_MIRRORS).n == 0;
 }
 
 struct mirror_wire mirror_for_next_edge(const struct global *g, struct mirror *m, bool may_abridge)

@@ -4,6 +4,7 @@
 #include "common/core/api/cluster_status.h"
 #include "common/core/gossip/wire/state_parts.h"
 #include "common/core/metrics/metrics_writer.h"
+#include "global/core/config/config.h"
 #include "global/core/node/events.h"
 #include "global/core/node/node.h"
 #include "global/core/replication/cluster_internal.h"
@@ -67,6 +68,18 @@ enum cluster_liveness global_cluster_liveness(const struct global *g, struct str
 bool global_peer_alive(const struct global *g, struct str name)
 {
     return global_cluster_liveness(g, name) == CLUSTER_NODE_ALIVE || peer_heard_lately(g, name);
+}
+
+bool global_cluster_is_partitioned(const struct global *g)
+{
+    for (size_t n = 0; n < node_config(g)->nodes_n; n++) {
+        struct str name = node_config(g)->nodes[n].name;
+
+        if (!str_eq_c(name, node_name(g)) &&
+            global_cluster_liveness(g, name) == CLUSTER_NODE_DEAD && global_peer_alive(g, name))
+            return true;
+    }
+    return false;
 }
 
 bool global_node_gone(const struct global *g, struct str node)

@@ -60,6 +60,9 @@ bool global_peer_alive(const struct global *g, struct str name);
 bool global_node_gone(const struct global *g, struct str node);
 /* Returns whether this node runs the cluster protocol. */
 bool global_cluster_enabled(const struct global *g);
+/* Returns whether a live node can be reached only through the edges. A suspected node does not
+ * count, because the usual cause is overload, which more traffic would make worse. */
+bool global_cluster_is_partitioned(const struct global *g);
 /* Returns the number of other global nodes that have sent a message over the cluster. */
 size_t global_cluster_node_count(const struct global *g);
 /* Fills in the cluster section of the GET /api/v2/status response. */

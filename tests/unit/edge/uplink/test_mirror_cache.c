@@ -52,6 +52,63 @@ static void mirror_is_stored_then_confirmed_and_relayed(void **state)
     teardown(&w);
 }
 
+#define INVITING(wanted) "{\"v\":1,\"receipt\":true,\"offer\":true,\"wanted\":[" wanted "]}"
+
+/* Lets g2 invite offers and then answer with `receipt`, while g1 publishes a backlog of mirrors.
+ * The mirror i0 is acknowledged. */
+static void relay_backlog(struct world *w, const char *receipt)
+{
+    struct buf b CLEARED = BUF_EMPTY;
+
+    setup(w, FED2);
+    w->g[1].receipt = INVITING("");
+    set_mirrors(&w->g[0], "[" MIRROR_OF("first", "1", "triggered") "]", 1);
+    run(w, 1000);
+    assert_int_equal(w->g[1].journals, 1);
+    w->g[1].receipt = receipt;
+    buf_add_str(&b, STR("[" MIRROR_OF("i0", "2", "acknowledged")));
+    for (int i = 1; i < EDGE_MIRRORS_OFFER_MIN; i++)
+        buf_add_fmt(&b, "," MIRROR_OF("i%d", "%d", "triggered"), i, i + 2);
+    buf_add_char(&b, ']');
+    set_mirrors(&w->g[0], b.p, EDGE_MIRRORS_OFFER_MIN + 1);
+    run(w, 60000);
+}
+
+static void backlog_is_offered_except_for_acknowledgements(void **state)
+{
+    struct world w;
+
+    (void)state;
+    relay_backlog(&w, INVITING(""));
+    assert_int_equal(w.g[1].journals, 2);
+    assert_non_null(strstr(w.g[1].journal, "[" MIRROR_OF("i0", "2", "acknowledged") "]"));
+    assert_non_null(strstr(w.g[1].journal, "\"offers\":[[\"g1\",\"i1\",5,3],"));
+    teardown(&w);
+}
+
+static void wanted_mirror_is_sent_in_full(void **state)
+{
+    struct world w;
+
+    (void)state;
+    relay_backlog(&w, INVITING("\"g1\\ni7\",\"g1\\nunknown\",3"));
+    assert_int_equal(w.g[1].journals, 3);
+    assert_non_null(strstr(w.g[1].journal, "[" MIRROR_OF("i7", "9", "triggered") "]"));
+    teardown(&w);
+}
+
+static void downgraded_node_gets_the_offered_mirrors_in_full(void **state)
+{
+    struct world w;
+
+    (void)state;
+    relay_backlog(&w, NULL);
+    assert_int_equal(w.g[1].journals, 3);
+    assert_null(strstr(w.g[1].journal, "offers"));
+    assert_non_null(strstr(w.g[1].journal, MIRROR_OF("i7", "9", "triggered")));
+    teardown(&w);
+}
+
 static void newer_mirror_replaces_the_old_and_older_is_ignored(void **state)
 {
     struct world w;
@@ -231,8 +288,11 @@ static void restore_mirror(struct edge_mirrors *m, const char *text)
 static void assert_journal(struct edge_mirrors *m, size_t n_max, const char *want)
 {
     struct buf b CLEARED = BUF_EMPTY, names CLEARED = BUF_EMPTY;
-    size_t n = edge_mirrors_write_journal(m, 0, n_max, KIB(64), &b);
+    struct json_writer w;
+    size_t n;
 
+    json_begin(&w, &b);
+    n = edge_mirrors_write_journal(m, 0, n_max, KIB(64), false, &w);
     for (const char *at = b.p; (at = strstr(at, "\"incident\":\"")) != NULL; at += 12)
         buf_add(&names, at + 12, 2);
     assert_string_equal(names.p, want);
@@ -430,6 +490,9 @@ int main(void)
         cmocka_unit_test(restored_node_gets_its_acks_back),
         cmocka_unit_test(restored_node_learns_of_resolves_before_it_gets_duty),
         cmocka_unit_test(rejected_mirror_does_not_block_the_others),
+        cmocka_unit_test(backlog_is_offered_except_for_acknowledgements),
+        cmocka_unit_test(wanted_mirror_is_sent_in_full),
+        cmocka_unit_test(downgraded_node_gets_the_offered_mirrors_in_full),
         cmocka_unit_test(node_gets_missing_mirrors_in_priority_order),
         cmocka_unit_test(only_resolved_mirrors_are_evicted_at_the_limit),
         cmocka_unit_test(mirror_evicted_at_startup_is_deleted_from_the_database),

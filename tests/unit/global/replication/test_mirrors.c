@@ -409,7 +409,7 @@ static void test_journal_stores_the_newest_mirror_of_another_node(void **state)
     assert_int_equal(heard.mirrors, 1);
     assert_string_equal(heard.last_mirror, "i1");
     world_commit(&w);
-    assert_answer(&w, id, 200, "{\"v\":1,\"receipt\":true}");
+    assert_answer(&w, id, 200, "{\"v\":1,\"receipt\":true,\"wanted\":[],\"offer\":false}");
     w.manual_commit = false;
     /* A late or replayed mirror has no effect, but still gets a receipt. */
     assert_answer(&w, post_journal(&w, old), 200, "receipt");
@@ -427,6 +427,27 @@ static void test_journal_stores_the_newest_mirror_of_another_node(void **state)
     assert_int_equal(mirror_count(world_global(&w)), 0);
     free(old);
     free(new);
+    world_clear(&w);
+}
+
+static void test_node_wants_the_offered_mirrors_that_it_lacks(void **state)
+{
+    char *known = mirrors_from("g2", "i1", "{\"state\":\"triggered\"}", 2);
+    const struct mirror *m;
+    struct world w;
+    struct buf b CLEARED = BUF_EMPTY;
+
+    (void)state;
+    world_init(&w);
+    assert_answer(&w, post_journal(&w, known), 200, "receipt");
+    m = mirror_other_first(world_global(&w));
+    buf_add_fmt(&b,
+                "[],\"offers\":[[\"g2\",\"i1\",%lu,%lu],[\"g2\",\"i1\",%lu,%lu],7,[\"g2\"],"
+                "[\"g3\",\"i1\",1,1],[\"g2\",\"i2\",1,1],[\"g2\",\"i1\",%lu,%lu]]",
+                m->epoch, m->ver, m->epoch, m->ver - 1, m->epoch, m->ver + 1);
+    assert_answer(&w, post_journal(&w, b.p), 200,
+                  "\"wanted\":[\"g3\\ni1\",\"g2\\ni2\",\"g2\\ni1\"]");
+    free(known);
     world_clear(&w);
 }
 
@@ -624,6 +645,7 @@ int main(void)
         cmocka_unit_test(test_unpublished_mirror_is_sent_after_a_crash),
         cmocka_unit_test(test_response_size_is_limited),
         cmocka_unit_test(test_journal_stores_the_newest_mirror_of_another_node),
+        cmocka_unit_test(test_node_wants_the_offered_mirrors_that_it_lacks),
         cmocka_unit_test(test_forged_mirrors_are_ignored),
         cmocka_unit_test(test_returned_own_mirror_raises_the_epoch),
         cmocka_unit_test(test_own_mirror_is_merged_even_if_it_returns_late),
