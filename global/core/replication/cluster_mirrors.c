@@ -27,14 +27,13 @@ static struct cluster_message new_message(const struct global *g, enum cluster_m
 /* ---- sending ---- */
 
 /* Appends this node's committed mirrors that are newer than w->since, as many as fit in one
- * message. Sets w->upto and w->mirrors_n. */
+ * message. Lowers w->upto if some do not fit, and sets w->mirrors_n. */
 static void add_mirrors(const struct global *g, struct cluster_message *w, struct buf *b)
 {
     size_t n = 0;
 
-    w->upto = mirrors_sent_ver(g) > w->since ? mirrors_sent_ver(g) : w->since;
-    for (const struct mirror *m = mirror_own_after(g, w->since); m != NULL && !m->pending;
-         m = TAILQ_NEXT(m, link)) {
+    for (const struct mirror *m = mirror_own_after(g, w->since);
+         m != NULL && !m->pending && m->ver <= w->upto; m = TAILQ_NEXT(m, link)) {
         if (n > 0 && (b->n + m->body.n > MESSAGE_BYTES_MAX || n == CLUSTER_MESSAGE_MIRRORS_MAX)) {
             w->upto = TAILQ_PREV(m, mirror_list, link)->ver;
             break;
@@ -46,14 +45,16 @@ static void add_mirrors(const struct global *g, struct cluster_message *w, struc
 }
 
 /* Appends a HAVE message with this node's mirrors that are newer than `since`. If there are none,
- * the message only announces the latest version. Returns the message's header fields. */
+ * the message only announces the latest version. Versions above `upto` are left out, unless it is
+ * 0. Returns the message's header fields. */
 static struct cluster_message build_have_message(const struct global *g, uint64_t since,
-                                                 struct buf *b)
+                                                 uint64_t upto, struct buf *b)
 {
     struct cluster_message w = new_message(g, CLUSTER_MESSAGE_HAVE);
     struct buf mirrors CLEARED = BUF_EMPTY;
 
     w.since = since;
+    w.upto = upto > since && upto < w.last ? upto : w.last > since ? w.last : since;
     add_mirrors(g, &w, &mirrors);
     cluster_message_add(g, b, &w);
     buf_add_str(b, buf_str(&mirrors));
@@ -80,7 +81,7 @@ static void send_changes(struct global *g, bool changed)
     /* After an epoch change, announce only the new epoch. The other nodes then request all of its
      * mirrors. */
     w = build_have_message(g, mirrors_epoch(g) == m->sent_epoch ? m->sent_ver : mirrors_sent_ver(g),
-                           &data);
+                           0, &data);
     if (broadcast(m, buf_str(&data))) {
         m->sent_epoch = mirrors_epoch(g);
         /* If some mirrors did not fit in the message, the other nodes will request them. */
@@ -111,24 +112,39 @@ void cluster_mirrors_answer(struct global *g, struct cluster_node *n,
         return; /* The same request was answered a moment ago. */
     n->answered_since = since;
     n->answer_mono_ms = node_now(g).mono_ms + CLUSTER_REQUEST_MS / 2;
-    m->count.mirrors_sent += build_have_message(g, since, &data).mirrors_n;
+    m->count.mirrors_sent +=
+        build_have_message(g, since, w->epoch == mirrors_epoch(g) ? w->upto : 0, &data).mirrors_n;
     m->count.messages_out +=
         cluster_send(&m->base, str_from(n->peer), STR(PART_MIRRORS), buf_str(&data));
 }
 
 /* ---- receiving ---- */
 
-static void request_mirrors(struct global *g, struct str peer, uint64_t epoch, uint64_t since)
+static void request_mirrors(struct global *g, struct str peer, uint64_t epoch,
+                            struct version_range gap)
 {
     struct cluster_message w = new_message(g, CLUSTER_MESSAGE_ASK);
     struct buf data CLEARED = BUF_EMPTY;
 
     w.epoch = epoch;
-    w.since = since;
+    w.since = gap.since;
+    w.upto = gap.upto;
     w.last = 0;
     cluster_message_add(g, &data, &w);
     node_cluster(g)->count.requests_out +=
         cluster_send(&node_cluster(g)->base, peer, STR(PART_MIRRORS), buf_str(&data));
+}
+
+/* Returns the first range of missing versions. Its `upto` is 0 if no later version has arrived. */
+static struct version_range first_gap(const struct cluster_node *n)
+{
+    struct version_range gap = {.since = n->upto};
+
+    for (size_t i = 0; i < n->early_n; i++) {
+        if (gap.upto == 0 || n->early[i].since < gap.upto)
+            gap.upto = n->early[i].since;
+    }
+    return gap;
 }
 
 /* Repeats the request to each node whose mirrors are still missing, unless the cluster reports that
@@ -144,7 +160,7 @@ static int64_t repeat_requests(struct global *g)
             continue;
         if (now >= n->request_mono_ms) {
             n->request_mono_ms = now + CLUSTER_REQUEST_MS;
-            request_mirrors(g, str_from(n->peer), n->epoch, n->upto);
+            request_mirrors(g, str_from(n->peer), n->epoch, first_gap(n));
         }
         wake = min_i64(wake, n->request_mono_ms);
     }
@@ -159,7 +175,7 @@ void cluster_mirrors_joined(struct global *g, struct str peer)
             return;
         }
     }
-    request_mirrors(g, peer, 0, 0);
+    request_mirrors(g, peer, 0, (struct version_range){0});
 }
 
 /* Passes the message's mirrors to mirror_receive. Returns false if any of them was rejected because

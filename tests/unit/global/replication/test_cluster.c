@@ -435,6 +435,26 @@ static void reordered_messages_cause_at_most_one_request(void **state)
     pair_free(p);
 }
 
+static void a_request_covers_only_the_gap(void **state)
+{
+    struct cluster_pair *p = pair_new(TWO_NODE_CONFIG, NULL);
+    uint64_t sent;
+
+    (void)state;
+    pair_grant_duty(p);
+    pair_run(p, 2 * CLUSTER_REQUEST_MS);
+    sent = cluster_of(p, 0)->count.mirrors_sent;
+    p->partitioned = true;
+    SEND_ALERT(&p->v[0], fra_e1, UUID_A, .seq = 1, .fp = 1, .name = "Lost");
+    pair_run(p, SOON_MS);
+    p->partitioned = false;
+    SEND_ALERT(&p->v[0], fra_e1, UUID_A, .seq = 2, .fp = 2, .name = "Early");
+    pair_run(p, SOON_MS);
+    assert_int_equal(mirrors_of_incidents(p, 1), 2);
+    assert_int_equal(cluster_of(p, 0)->count.mirrors_sent, sent + 3);
+    pair_free(p);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -455,6 +475,7 @@ int main(void)
         cmocka_unit_test(an_unreachable_node_is_taken_over_immediately),
         cmocka_unit_test(a_partition_between_nodes_causes_no_takeover),
         cmocka_unit_test(reordered_messages_cause_at_most_one_request),
+        cmocka_unit_test(a_request_covers_only_the_gap),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
