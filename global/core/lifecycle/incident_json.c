@@ -17,6 +17,8 @@
 #include "global/core/paging/pages.h"
 #include "global/core/paging/targets.h"
 
+#define SITES_PREFETCHED 16
+
 /* These tables list groups of fields that the row and the mirror share, in output order. */
 #define FIELD(name, member, ...) JSON_FIELD(struct incident, name, member, __VA_ARGS__)
 
@@ -60,8 +62,12 @@ static const struct json_field mirror_mark_fields[] = {
 static void put_sites(struct json_writer *w, const struct incident *i, bool all)
 {
     json_key_array(w, "sites");
-    for (size_t n = 0; all && n < i->sites.n; n++)
+    for (size_t n = 0; all && n < i->sites.n; n++) {
+        /* The row is written for each new site, and the names are scattered across the heap. */
+        if (n + SITES_PREFETCHED < i->sites.n)
+            __builtin_prefetch(i->sites.v[n + SITES_PREFETCHED]);
         json_add_str(w, str_from(i->sites.v[n]));
+    }
     json_close_array(w);
 }
 

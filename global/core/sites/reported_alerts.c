@@ -14,7 +14,7 @@
 #include <stdio.h>
 
 struct members {
-    struct member *by_key; /* Hash table (uthash). */
+    TAILQ_HEAD(, member) all; /* In order of creation. */
     size_t n;
     uint64_t next_order;
     TAILQ_HEAD(, member) orphans; /* Resolved members without an incident, oldest first. */
@@ -38,6 +38,7 @@ struct members *members_new(void)
 {
     struct members *t = xcalloc(1, sizeof(*t));
 
+    TAILQ_INIT(&t->all);
     TAILQ_INIT(&t->orphans);
     TAILQ_INIT(&t->ended);
     TAILQ_INIT(&t->cursors);
@@ -48,30 +49,27 @@ void members_free(struct global *g)
 {
     struct member *m, *next;
 
-    HASH_ITER (hh, node_members(g)->by_key, m, next) {
-        HASH_DEL(node_members(g)->by_key, m);
+    TAILQ_FOREACH_SAFE (m, &node_members(g)->all, link, next)
         member_free(m);
-    }
     free(node_members(g));
 }
 
 struct member *member_find(const struct global *g, const struct stream *s, uint64_t fp)
 {
-    struct member_key key = {.stream = s, .fp = fp};
-    struct member *m = NULL;
+    const struct id_slot *slot = id_map_next(&s->members_by_fp, fp, NULL);
 
-    HASH_FIND(hh, node_members(g)->by_key, &key, sizeof(key), m);
-    return m;
+    (void)g;
+    return slot != NULL ? id_slot_pointer(slot) : NULL;
 }
 
 struct member *member_first(const struct global *g)
 {
-    return node_members(g)->by_key;
+    return TAILQ_FIRST(&node_members(g)->all);
 }
 
 struct member *member_next(const struct member *m)
 {
-    return m->hh.next;
+    return TAILQ_NEXT(m, link);
 }
 
 void member_cursor_init(struct global *g, struct member_cursor *c)
@@ -113,11 +111,10 @@ void member_requeue_resolved(struct global *g, struct member *m)
 
 static void add_to_stream(struct global *g, struct member *m, struct stream *s)
 {
-    m->key = (struct member_key){.stream = s, .fp = m->fp};
     m->stream = s;
-    HASH_ADD(hh, node_members(g)->by_key, key, sizeof(m->key), m);
+    id_map_add(&s->members_by_fp, m->fp, (uintptr_t)m);
+    TAILQ_INSERT_TAIL(&node_members(g)->all, m, link);
     TAILQ_INSERT_TAIL(&s->members, m, stream_link);
-    s->members_n++;
     s->firing_n += m->s.firing;
     node_members(g)->n++;
 }
@@ -518,13 +515,13 @@ static void remove_from_stream(struct global *g, struct member *m, struct out *o
     out_delete(out, GLOBAL_ROW_MEMBER, row_key(m, key, sizeof(key)));
     set_doubt(m, false);
     m->stream->firing_n -= m->s.firing;
-    m->stream->members_n--;
+    id_map_drop(&m->stream->members_by_fp, m->fp, (uintptr_t)m);
     TAILQ_REMOVE(&m->stream->members, m, stream_link);
     TAILQ_FOREACH (c, &node_members(g)->cursors, link) {
         if (c->next == m)
             c->next = member_next(m);
     }
-    HASH_DEL(node_members(g)->by_key, m);
+    TAILQ_REMOVE(&node_members(g)->all, m, link);
     node_members(g)->n--;
 }
 

@@ -28,11 +28,6 @@ struct global;
 struct incident;
 struct members;
 
-struct member_key {
-    const struct stream *stream;
-    uint64_t fp;
-};
-
 /* The contents of a row. When the state is part of a member, the member owns the strings. */
 struct member_state {
     uint64_t epoch, seq, episode;
@@ -52,8 +47,7 @@ struct member_state {
 };
 
 struct member {
-    struct member_key key;
-    struct stream *stream; /* Same as key.stream. Determines the member's site. */
+    struct stream *stream; /* Determines the member's site. */
     uint64_t fp;
     struct member_state s;
     char *texts;
@@ -106,7 +100,7 @@ struct member {
     int64_t orphan_mono_ms; /* When the member entered the orphan list, or -1 if it is not in it. */
     TAILQ_ENTRY(member) ended_link;
     bool ended; /* The member is in the list of resolved members, through `ended_link`. */
-    UT_hash_handle hh;
+    TAILQ_ENTRY(member) link; /* Entry in the list of all members. */
     /* Links the member into its incident's `holding` list while `held` is set. Managed by the
      * incident code. */
     TAILQ_ENTRY(member) holding_link;

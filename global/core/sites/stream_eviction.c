@@ -162,8 +162,8 @@ void streams_evict_superseded(struct global *g, struct out *out)
     struct stream *oldest = NULL;
 
     for (struct stream *s = stream_first(g); s != NULL; s = stream_next(s)) {
-        if (s->silent && s->members_n > 0 && (oldest == NULL || evicts_before(s, oldest)) &&
-            has_settled_replacement(s))
+        if (s->silent && !TAILQ_EMPTY(&s->members) &&
+            (oldest == NULL || evicts_before(s, oldest)) && has_settled_replacement(s))
             oldest = s;
     }
     if (oldest != NULL)

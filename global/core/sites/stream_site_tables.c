@@ -37,6 +37,7 @@ void streams_free(struct global *g)
     heap_clear(&t->poll);
     HASH_ITER (hh, t->by_uuid, s, s_next) {
         HASH_DEL(t->by_uuid, s);
+        id_map_clear(&s->members_by_fp);
         free(s);
     }
     HASH_ITER (hh, t->sites, site, site_next_one) {
@@ -173,6 +174,7 @@ void stream_delete(struct global *g, struct stream *s, struct out *out)
     heap_remove(&t->duty, &s->duty);
     heap_remove(&t->poll, &s->poll);
     HASH_DEL(t->by_uuid, s);
+    id_map_clear(&s->members_by_fp);
     free(s);
 }
 

@@ -10,6 +10,7 @@
 #pragma once
 
 #include "common/base/heap.h"
+#include "common/base/id_map.h"
 #include "common/base/map.h"
 #include "common/base/queue.h"
 #include "common/core/config/config_hashes.h"
@@ -175,7 +176,8 @@ struct stream {
 
     /* All members of this stream, firing or resolved, oldest first. */
     TAILQ_HEAD(, member) members;
-    size_t members_n, firing_n, doubted_n;
+    struct id_map members_by_fp;
+    size_t firing_n, doubted_n;
     UT_hash_handle hh;
     uint64_t number; /* Increases in the order in which the streams were first used. */
 };

@@ -527,7 +527,7 @@ static void test_large_batch_is_applied_in_slices(void **state)
     while (world_status(&w, storm) == 0) {
         const struct stream *s = stream_find(world_global(&w), STR(UUID_A));
 
-        assert_int_equal(s->at.cursor < 1900 ? s->at.cursor : 1900, s->members_n);
+        assert_int_equal(s->at.cursor < 1900 ? s->at.cursor : 1900, s->members_by_fp.n);
         world_commit(&w);
         slices++;
         assert_int_equal(world_status(&w, live), 200);
