@@ -106,7 +106,7 @@ file(GLOB openapi CONFIGURE_DEPENDS common/openapi/*)
 set_source_files_properties(common/core/web/openapi.c PROPERTIES OBJECT_DEPENDS "${openapi}"
     COMPILE_DEFINITIONS "OPENAPI_DIRECTORY=\"${CMAKE_SOURCE_DIR}/common/openapi\"")
 tocsin_library(edge_core edge/core)
-target_link_libraries(edge_core PUBLIC core)
+target_link_libraries(edge_core PUBLIC core PkgConfig::LZ4)
 tocsin_library(global_core global/core)
 target_link_libraries(global_core PUBLIC core ${CJOSE})
 tocsin_library(io common/io)

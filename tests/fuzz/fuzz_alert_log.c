@@ -21,6 +21,7 @@ static void check_round_trip(uint64_t fp, struct alert_row *row, void *arg)
     struct alert_log_block block = {.bytes = BUF_EMPTY};
     struct alert_log_reader reader = {0};
     struct alerts *t = alerts_new(1);
+    struct arena *arena CLEARED_ARENA = arena_new(0);
     struct alert *a;
 
     (void)fp;
@@ -29,7 +30,7 @@ static void check_round_trip(uint64_t fp, struct alert_row *row, void *arg)
     row->in.starts_wall_ms = min_i64(row->in.starts_wall_ms, row->in.ends_wall_ms);
     assert(alerts_restore(t, &row->in, row->firing, 1000, (struct now){0}, &a) == 0);
     alert_log_add_alert(&block, a, (struct now){0});
-    assert(alert_log_read(&reader, buf_str(&block.bytes), assert_same, row, NULL) == 0);
+    assert(alert_log_read(&reader, alert_log_value(&block, arena), assert_same, row, NULL) == 0);
     assert(row->forwarded);
     alert_log_reader_clear(&reader);
     alert_log_block_clear(&block);

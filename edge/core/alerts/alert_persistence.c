@@ -83,7 +83,7 @@ void edge_alert_rows_end_step(struct edge *e, struct out *out)
     if (r->block.bytes.n == 0)
         return;
     out_put_delayed(out, EDGE_ROW_ALERT_LOG, alert_log_key(r->next++, key),
-                    buf_str(&r->block.bytes));
+                    alert_log_value(&r->block, out_arena(out)));
     r->bytes += ROW_BYTES + r->block.bytes.n;
     alert_log_next_block(&r->block);
 }
@@ -442,7 +442,7 @@ int edge_restore_alert_log(struct edge *e, struct str key, struct str value, str
     if (rows->next == 0)
         rows->next = number + 1;
     rows->first = number;
-    rows->bytes += ROW_BYTES + value.n;
+    rows->bytes += ROW_BYTES;
     r.scratch = arena_new(0);
     rc = alert_log_read(&rows->reader, value, restore_logged, &r, err);
     arena_free(r.scratch);
@@ -451,7 +451,10 @@ int edge_restore_alert_log(struct edge *e, struct str key, struct str value, str
 
 void edge_alert_rows_start(struct edge *e)
 {
-    alert_log_reader_clear(&edge_alert_rows_state(e)->reader);
+    struct edge_alert_rows *rows = edge_alert_rows_state(e);
+
+    rows->bytes += rows->reader.bytes;
+    alert_log_reader_clear(&rows->reader);
 }
 
 void edge_alert_rows_metrics(const struct edge *e, struct metrics *m)

@@ -1,12 +1,18 @@
 #include "edge/core/alerts/unforwarded_alert_log.h"
 
+#include "common/base/store_row.h"
 #include "common/base/utf8.h"
 #include "common/base/vec.h"
 #include "common/core/alerts/alert_text.h"
 
 #include <errno.h>
+#include <lz4.h>
 
 #define VERSION 1
+#define VERSION_COMPRESSED 2
+/* Alerts of this average size have little in common with their forms, for example because they
+ * quote log lines. Compressing them takes less time than storing them. */
+#define COMPRESS_ALERT_BYTES_MIN KIB(1)
 #define BLOCK_KEPT_BYTES KIB(512)
 #define FP_BYTES 8
 #define HEAD_BYTES (1 + FP_BYTES)
@@ -61,6 +67,7 @@ static char *begin_record(struct alert_log_block *b, enum record_kind kind, size
     if (b->bytes.n == 0)
         *to++ = VERSION;
     *to++ = (char)kind;
+    b->records_n += kind != RECORD_FORM;
     return to;
 }
 
@@ -149,13 +156,27 @@ void alert_log_add_gone(struct alert_log_block *b, uint64_t fp)
     buf_filled(&b->bytes, put_u64(begin_record(b, RECORD_GONE, 0), fp));
 }
 
+struct str alert_log_value(const struct alert_log_block *b, struct arena *a)
+{
+    char *value, *to;
+    int n;
+
+    if (b->bytes.n < b->records_n * COMPRESS_ALERT_BYTES_MIN || b->bytes.n > ROW_VALUE_MAX)
+        return buf_str(&b->bytes);
+    to = value = arena_alloc_raw(a, b->bytes.n);
+    *to++ = VERSION_COMPRESSED;
+    to = bytes_put_number(to, b->bytes.n);
+    n = LZ4_compress_default(b->bytes.p, to, (int)b->bytes.n, (int)(value + b->bytes.n - to));
+    return n > 0 ? (struct str){value, (size_t)(to + n - value)} : buf_str(&b->bytes);
+}
+
 void alert_log_next_block(struct alert_log_block *b)
 {
     if (b->bytes.cap > BLOCK_KEPT_BYTES)
         buf_clear(&b->bytes);
     buf_reset(&b->bytes);
     b->serial++;
-    b->forms_n = 0;
+    b->forms_n = b->records_n = 0;
 }
 
 void alert_log_block_clear(struct alert_log_block *b)
@@ -296,16 +317,35 @@ static bool is_current_record(struct alert_log_reader *r, const struct record *r
     return record->kind == RECORD_ALERT;
 }
 
+/* Returns the uncompressed block, or "" if its compressed data is malformed. */
+static struct str decompress(struct str value, struct arena *a)
+{
+    struct bytes_reader in = bytes_reader(value);
+    uint64_t n;
+    char *block;
+
+    if (bytes_number(&in) != VERSION_COMPRESSED)
+        return value;
+    n = bytes_number(&in);
+    if (in.broken || n == 0 || n > ROW_VALUE_MAX)
+        return STR_EMPTY;
+    value = bytes_take(&in, bytes_left(&in));
+    block = arena_alloc_raw(a, n);
+    if (LZ4_decompress_safe(value.p, block, (int)value.n, (int)n) != (int)n)
+        return STR_EMPTY;
+    return (struct str){block, n};
+}
+
 int alert_log_read(struct alert_log_reader *r, struct str block, alert_log_on_alert on_alert,
                    void *arg, struct err *err)
 {
-    struct block b = {.in = bytes_reader(block)};
-    struct arena *scratch;
+    struct arena *a CLEARED_ARENA = arena_new(0);
+    struct arena *scratch CLEARED_ARENA = arena_new(0);
+    struct block b = {.in = bytes_reader(decompress(block, a)), .arena = a};
 
-    if (bytes_number(&b.in) != VERSION)
+    r->bytes += bytes_left(&b.in);
+    if (bytes_number(&b.in) != VERSION && !b.in.broken)
         return err_set(err, -EINVAL, "the alert log block has an unsupported format version");
-    b.arena = arena_new(0);
-    scratch = arena_new(0);
     while (bytes_left(&b.in) > 0 && !b.in.broken)
         read_record(&b);
     for (size_t i = b.records.n; i-- > 0; arena_reset(scratch)) {
@@ -318,8 +358,6 @@ int alert_log_read(struct alert_log_reader *r, struct str block, alert_log_on_al
     }
     VEC_CLEAR(&b.forms);
     VEC_CLEAR(&b.records);
-    arena_free(b.arena);
-    arena_free(scratch);
     return b.in.broken ? err_set(err, -EINVAL, "the alert log block is malformed") : 0;
 }
 

@@ -21,7 +21,7 @@ MUST_CHECK bool alert_log_number(struct str key, uint64_t *ret);
 struct alert_log_block {
     struct buf bytes; /* empty if the block has no records */
     uint64_t serial;  /* must differ between all blocks written for the same alert table */
-    size_t forms_n;
+    size_t forms_n, records_n;
     int64_t names_id; /* alert_form.names_id of the block's last form, if it has one */
     struct alert_packer packer;
 };
@@ -32,6 +32,8 @@ void alert_log_add_alert(struct alert_log_block *b, const struct alert *a, struc
  * annotations. */
 void alert_log_add_state(struct alert_log_block *b, const struct alert *a, struct now now);
 void alert_log_add_gone(struct alert_log_block *b, uint64_t fp);
+/* Returns the block's value for the database, which is compressed if its alerts are large. */
+struct str alert_log_value(const struct alert_log_block *b, struct arena *a);
 /* Empties the block, so that it can be reused for the next one. */
 void alert_log_next_block(struct alert_log_block *b);
 
@@ -45,6 +47,7 @@ struct alert_log_reader { /* Must be zeroed before the first use. */
         struct alert_log_state *v;
         size_t n, cap;
     } states;
+    uint64_t bytes; /* uncompressed size of the blocks that have been read */
 };
 
 /* Callback for alert_log_read. The strings in `row` are valid only during the call. */

@@ -58,7 +58,10 @@ static void malformed_block_yields_the_records_before_the_error(void **state)
         bool yields_records;
     } cases[] = {
         {STR_INIT(""), false},
+        {STR_INIT("\3" FORM ALERT("\1")), false},
         {STR_INIT("\2" FORM ALERT("\1")), false},
+        {STR_INIT("\2\xff\xff\xff\xff\x7f\x10\1"), false},
+        {STR_INIT("\2\2\x10\1"), false},
         {STR_INIT("\1" ALERT("\1")), false},
         {STR_INIT("\1F\2\1b\1x\1a\1x\0\0" ALERT("\1")), false},
         {STR_INIT("\1" FORM ALERT("\1") "X" FP("\2")), true},
@@ -120,6 +123,36 @@ static void rules_with_few_alerts_share_a_form(void **state)
         alert_log_block_clear(&block);
         alerts_free(table);
         arena_free(arena);
+    }
+}
+
+static void only_blocks_of_large_alerts_are_compressed(void **state)
+{
+    (void)state;
+    for (int width = 10; width <= 2010; width += 2000) {
+        struct alert_log_block block = {.bytes = BUF_EMPTY};
+        struct alert_log_reader reader = {0};
+        struct alerts *table = alerts_new(40);
+        struct arena *arena CLEARED_ARENA = arena_new(0);
+        struct str value;
+
+        for (size_t i = 0; i < 40; i++) {
+            struct label line = {STR("line"), arena_fmt(arena, "%0*zu", width, i)};
+            struct alert_input in = {.labels = {&line, 1}, .generator_url = STR_EMPTY};
+            struct alert *a;
+
+            assert_int_equal(alerts_restore(table, &in, true, 1000, (struct now){0}, &a), 0);
+            alert_log_add_alert(&block, a, (struct now){0});
+        }
+        value = alert_log_value(&block, arena);
+        assert_int_equal(value.p[0], width > 10 ? 2 : 1);
+        assert_int_equal(value.n<block.bytes.n, width> 10);
+        assert_int_equal(alert_log_read(&reader, value, remove_equal_alert, table, NULL), 0);
+        assert_int_equal(alerts_stats(table).count, 0);
+        assert_int_equal(reader.bytes, block.bytes.n);
+        alert_log_reader_clear(&reader);
+        alert_log_block_clear(&block);
+        alerts_free(table);
     }
 }
 
@@ -328,6 +361,7 @@ int main(void)
         cmocka_unit_test(newest_record_of_an_alert_wins),
         cmocka_unit_test(malformed_block_yields_the_records_before_the_error),
         cmocka_unit_test(rules_with_few_alerts_share_a_form),
+        cmocka_unit_test(only_blocks_of_large_alerts_are_compressed),
         cmocka_unit_test(values_of_a_rarely_used_form_are_omitted),
         cmocka_unit_test(restart_recovers_the_latest_stored_state),
         cmocka_unit_test(compaction_waits_for_the_commit_of_each_slice),
