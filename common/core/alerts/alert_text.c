@@ -49,13 +49,22 @@ static void add_quoted(struct buf *b, struct str s)
     json_add_str(&w, s);
 }
 
+static bool are_plain(struct labels l)
+{
+    LABELS_EACH (&l, it) {
+        if (!json_plain(it->name) || !json_plain(it->value))
+            return false;
+    }
+    return true;
+}
+
 static struct alert_form *form_new(const struct alert_strings *words)
 {
     size_t n = words->labels.n + words->annotations.n, room = PATTERN_BYTES_MAX;
     size_t head = sizeof(struct alert_form) + n * sizeof(struct label);
     struct alert_form *f = xcalloc(1, head);
     struct buf url_json CLEARED = BUF_EMPTY;
-    char *texts, *to;
+    char *to;
 
     f->pattern.generator_url = truncate_value(words->generator_url, &room);
     f->label_bytes = truncate_pairs(f->v, words->labels, &room);
@@ -66,17 +75,20 @@ static struct alert_form *form_new(const struct alert_strings *words)
     f->bytes =
         head + f->label_bytes + f->annotation_bytes + f->pattern.generator_url.n + url_json.n;
     f = xrealloc(f, 1, f->bytes);
-    to = texts = (char *)f + head;
+    to = (char *)f + head;
+    /* The names come first, so that comparing them touches few cache lines. */
     for (size_t i = 0; i < n; i++)
-        to = copy_string(copy_string(to, &f->v[i].name), &f->v[i].value);
+        to = copy_string(to, &f->v[i].name);
+    for (size_t i = 0; i < n; i++)
+        to = copy_string(to, &f->v[i].value);
     (void)copy_string(copy_string(to, &f->pattern.generator_url), &f->url_json);
     f->pattern.labels = (struct labels){.v = f->v, .n = words->labels.n};
     f->pattern.annotations =
         (struct labels){.v = f->v + words->labels.n, .n = words->annotations.n};
     f->mentions =
         label_mentions_find(f->pattern.labels, f->pattern.annotations, f->pattern.generator_url);
-    f->plain_labels = json_plain((struct str){texts, f->label_bytes});
-    f->plain_annotations = json_plain((struct str){texts + f->label_bytes, f->annotation_bytes});
+    f->plain_labels = are_plain(f->pattern.labels);
+    f->plain_annotations = are_plain(f->pattern.annotations);
     return f;
 }
 
@@ -106,6 +118,9 @@ static struct alert_form *form_find(const struct alert_texts *t, uint64_t id,
 
         if (similar != NULL && f->names_id == similar->names_id)
             return f;
+        /* With varying label sets, there are too many forms to stay in the CPU's cache. */
+        for (size_t at = 0; at < f->bytes && at < KIB(2); at += 64)
+            __builtin_prefetch((const char *)f + at);
         if (!alert_strings_same_names(&f->pattern, words))
             continue;
         if (similar != NULL) /* The lower ID wins, so that all such forms end up with one ID. */

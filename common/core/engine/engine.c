@@ -23,7 +23,7 @@ static void *grow_array(struct arena *a, void *v, size_t n, size_t *cap, size_t 
     if (n < *cap)
         return v;
     *cap = *cap == 0 ? 8 : *cap * 2;
-    grown = arena_alloc_array(a, *cap, size);
+    grown = arena_alloc_raw(a, *cap * size);
     if (n > 0)
         memcpy(grown, v, n * size);
     return grown;
@@ -41,7 +41,7 @@ static void *writable(const void *p)
     return u.as_mutable;
 }
 
-/* Appends a zeroed element to one of the output's arrays and returns a pointer to it. */
+/* Appends an uninitialized element to one of the output's arrays and returns a pointer to it. */
 #define APPEND(out, type, field) \
     (((out)->o.field = grow_array((out)->arena, writable((out)->o.field), (out)->o.field##_n, \
                                   &(out)->field##_cap, sizeof(type))), \

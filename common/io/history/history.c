@@ -31,6 +31,7 @@ struct history {
     atomic_llong give_up_mono_ms;
 
     struct buf block; /* The block that is being filled. */
+    struct buf spare; /* The memory of a written block, because new memory costs page faults. */
     struct json_writer line;
     struct {
         struct now now;
@@ -167,7 +168,8 @@ static void done(void *arg)
                       KV("err", (const char *)j->err.text));
         count_dropped(h, &j->block);
     }
-    buf_clear(&j->text);
+    buf_clear(&h->spare);
+    h->spare = j->text;
     free(j);
 }
 
@@ -189,7 +191,9 @@ static void submit_block(struct history *h)
         buf_clear(&j->text);
         free(j);
     }
-    buf_init(&h->block, 0);
+    h->block = h->spare;
+    buf_reset(&h->block);
+    buf_init(&h->spare, 0);
     h->lines = 0;
 }
 
@@ -249,6 +253,7 @@ struct history *history_new(struct loop *loop, const struct history_options *o)
     h->retention_ms = o->retention_ms;
     h->bytes_max = o->bytes_max;
     buf_init(&h->block, 0);
+    buf_init(&h->spare, 0);
     buf_init(&h->head.text, 0);
     loop_timer_init(&h->due, loop, on_due, h);
     if (worker_pool_new(loop, 1, HISTORY_WAITING_MAX, &h->writer) < 0 ||
@@ -273,6 +278,7 @@ void history_free(struct history *h)
     worker_pool_free(h->reader);
     history_file_close(h->file);
     buf_clear(&h->block);
+    buf_clear(&h->spare);
     buf_clear(&h->head.text);
     free(h->directory);
     free(h);
