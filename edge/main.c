@@ -15,7 +15,6 @@
 #include "common/io/sys/zoneinfo.h"
 #include "edge/core/api/routes.h"
 #include "edge/core/edge.h"
-#include "edge/core/node/rows.h"
 #include "edge/io/am_snapshot_import.h"
 
 #include <errno.h>
@@ -60,16 +59,8 @@ struct settings {
     char *restart_only[ARRAY_SIZE(restart_only)];
 };
 
-/* The values that --enable-feature accepts. They are the same as in Alertmanager. */
-static const char *const features[] = {
-    "classic-mode",    "utf8-strict-mode",         "alert-names-in-metrics",
-    "auto-gomemlimit", "receiver-name-in-metrics", "group-key-in-metrics",
-    "event-recorder",
-};
-
-static void on_tls_reload(const struct err *err, void *arg)
+static void on_tls_reload(const struct err *err, void *arg UNUSED)
 {
-    (void)arg;
     if (err == NULL)
         log_info("reloaded the uplink certificates");
     else
@@ -82,7 +73,7 @@ static void on_tls_reload(const struct err *err, void *arg)
 static int open_uplink(struct daemon *d, struct settings *s, const struct federation_config *f,
                        struct err *err)
 {
-    struct arena *a = arena_new(0);
+    struct arena *a CLEARED_ARENA = arena_new(0);
     const char *trust_domain = arena_fmt(a, STR_FMT, STR_ARG(f->uplink.trust_domain)).p;
     struct tls_client_files files = {
         .trust_domain = trust_domain,
@@ -109,7 +100,6 @@ static int open_uplink(struct daemon *d, struct settings *s, const struct federa
         log_info("federation enabled", KV("site", (const char *)id.site),
                  KV("node", (const char *)id.node));
     }
-    arena_free(a);
     return r;
 }
 
@@ -132,15 +122,6 @@ static int check_restart_only(struct settings *s, const struct federation_config
                            STR_ARG(value));
     }
     return 0;
-}
-
-/* Determines the cluster name and address of this edge and opens the cluster listener. Runs once,
- * with the first configuration, when logging is available. */
-static int open_cluster(struct daemon *d, struct settings *s, struct err *err)
-{
-    if (cluster_self_init(&s->cluster, &s->self, err) < 0)
-        return err->code;
-    return daemon_open_cluster(d, &s->cluster, &s->self, err);
 }
 
 static int load_templates(struct edge_config *config, struct config_report *report)
@@ -238,7 +219,7 @@ static int configure(struct daemon *d, bool first, struct engine_input *ret, str
                      void *arg)
 {
     struct settings *s = arg;
-    struct arena *a = arena_new(0);
+    struct arena *a CLEARED_ARENA = arena_new(0);
     struct config_report am, federation;
     struct str text, federation_text;
     bool federated = s->federation_file[0] != '\0';
@@ -281,7 +262,7 @@ static int configure(struct daemon *d, bool first, struct engine_input *ret, str
     if (r == 0)
         r = load_heartbeats_file(d, config, s, a, err);
     if (r == 0 && first)
-        r = open_cluster(d, s, err);
+        r = daemon_open_cluster(d, &s->cluster, &s->self, err);
     if (r == 0 && first && config->federation != NULL)
         r = open_uplink(d, s, config->federation, err);
     if (r == 0 && config->federation != NULL)
@@ -296,7 +277,6 @@ static int configure(struct daemon *d, bool first, struct engine_input *ret, str
         edge_config_unref(config);
         zoneinfo_free(zones);
     }
-    arena_free(a);
     return r;
 }
 
@@ -371,28 +351,29 @@ static int usage_error(const char *fmt, ...)
     return -EINVAL;
 }
 
+/* The features are the same as in Alertmanager. */
 static int read_feature(struct settings *s, struct str word)
 {
-    enum matcher_mode mode;
-    size_t i = 0;
+    const struct {
+        const char *name;
+        bool *enabled;
+    } features[] = {
+        {"auto-gomemlimit", &s->auto_memory},
+        {"alert-names-in-metrics", &s->alert_names},
+        {"receiver-name-in-metrics", &s->receiver_names},
+        {"group-key-in-metrics", &s->group_keys},
+        {"event-recorder", &s->record_events},
+    };
+    enum matcher_mode mode = str_eq_c(word, "classic-mode") ? MATCHER_CLASSIC : MATCHER_UTF8;
 
-    while (i < ARRAY_SIZE(features) && !str_eq_c(word, features[i]))
-        i++;
-    if (i == ARRAY_SIZE(features))
+    for (size_t i = 0; i < ARRAY_SIZE(features); i++) {
+        if (str_eq_c(word, features[i].name)) {
+            *features[i].enabled = true;
+            return 0;
+        }
+    }
+    if (mode != MATCHER_CLASSIC && !str_eq_c(word, "utf8-strict-mode"))
         return usage_error("unknown option '" STR_FMT "' for --enable-feature", STR_ARG(word));
-    if (str_eq_c(word, "auto-gomemlimit"))
-        s->auto_memory = true;
-    if (str_eq_c(word, "alert-names-in-metrics"))
-        s->alert_names = true;
-    if (str_eq_c(word, "receiver-name-in-metrics"))
-        s->receiver_names = true;
-    if (str_eq_c(word, "group-key-in-metrics"))
-        s->group_keys = true;
-    if (str_eq_c(word, "event-recorder"))
-        s->record_events = true;
-    if (!str_eq_c(word, "classic-mode") && !str_eq_c(word, "utf8-strict-mode"))
-        return 0;
-    mode = str_eq_c(word, "classic-mode") ? MATCHER_CLASSIC : MATCHER_UTF8;
     if (s->matchers != MATCHER_FALLBACK && s->matchers != mode)
         return usage_error(
             "--enable-feature: classic-mode and utf8-strict-mode are mutually exclusive");

@@ -47,8 +47,6 @@ static int open_cluster(struct daemon *d, struct settings *s, struct err *err)
 {
     if (s->cluster.peer_name[0] == '\0')
         s->cluster.peer_name = s->node;
-    if (cluster_self_init(&s->cluster, &s->self, err) < 0)
-        return err->code;
     return daemon_open_cluster(d, &s->cluster, &s->self, err);
 }
 

@@ -124,11 +124,6 @@ struct active_request *active_request_find(const struct active_requests *x, uint
     return e;
 }
 
-void active_request_set_status(struct active_request *e, int status)
-{
-    e->status = status;
-}
-
 static struct request_series *find_or_add_series(struct request_series_vec *v,
                                                  const struct active_request *e, int status)
 {

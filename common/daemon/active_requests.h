@@ -60,7 +60,6 @@ struct active_request *active_request_begin(struct active_requests *x, uint64_t 
 struct active_request *active_request_track(struct active_requests *x, uint64_t id);
 /* Returns the request with this ID, or NULL if there is none. */
 struct active_request *active_request_find(const struct active_requests *x, uint64_t id);
-void active_request_set_status(struct active_request *e, int status);
 /* Records the metrics for a completed response and frees e. */
 void active_request_end(struct active_requests *x, struct active_request *e);
 /* Frees e without recording metrics, because the client disconnected or the response was aborted. e

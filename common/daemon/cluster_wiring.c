@@ -27,12 +27,11 @@ static void on_resolved(const struct gossip_address *v, size_t n, void *arg)
 
 static int load_tls(struct daemon *d, const char *file, struct transport_tls **ret, struct err *err)
 {
-    struct error_list m;
+    struct error_list m = {0};
     int r;
 
     if (file[0] == '\0')
         return 0;
-    error_list_init(&m);
     r = transport_tls_new(d->loop, file, ret, &m, err);
     daemon_log_errors(file, &m);
     error_list_clear(&m);
@@ -45,15 +44,18 @@ static int load_tls(struct daemon *d, const char *file, struct transport_tls **r
 int daemon_open_cluster(struct daemon *d, const struct cluster_settings *c,
                         struct cluster_self *self, struct err *err)
 {
-    struct transport_options transport = cluster_transport_options(c, self);
+    struct transport_options transport;
     struct resolver_options resolver = {.names = c->peers.v,
                                         .names_n = c->peers.n,
                                         .retry_period_ms = c->peers_resolve_timeout_ms,
                                         .on_resolved = on_resolved,
                                         .arg = d};
 
+    if (cluster_self_init(c, self, err) < 0)
+        return err->code;
     if (self->name[0] == '\0')
         return 0;
+    transport = cluster_transport_options(c, self);
     transport.on_event = on_event;
     transport.arg = d;
     self->sockets = (struct transport_sockets){.tcp = -1, .udp = -1};

@@ -93,9 +93,8 @@ int daemon_read_identity(const char *cert_file, const char *trust_domain, struct
     X509 *cert;
     int r = file_read(cert_file, CERT_FILE_BYTES_MAX, &b, err);
 
-    if (r < 0) {
+    if (r < 0)
         return r;
-    }
     bio = BIO_new_mem_buf(b.p, (int)b.n);
     cert = bio != NULL ? PEM_read_bio_X509(bio, NULL, NULL, NULL) : NULL;
     if (cert == NULL)

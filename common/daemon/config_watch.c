@@ -1,28 +1,11 @@
 #include "common/daemon/config_watch.h"
 
-/* Updates the recorded state of each file, and returns true if any file has changed. */
-static bool poll_files(struct config_watch *f)
-{
-    bool changed = false;
-
-    for (size_t i = 0; i < CONFIG_FILES_MAX; i++) {
-        struct file_stamp mark;
-
-        if (f->paths[i] == NULL || f->paths[i][0] == '\0')
-            continue;
-        file_stamp_read(f->paths[i], &mark);
-        changed |= !file_stamp_eq(&mark, &f->marks[i]);
-        f->marks[i] = mark;
-    }
-    return changed;
-}
-
 static void on_timer(void *arg)
 {
     struct config_watch *f = arg;
 
     loop_timer_set(&f->timer, loop_now(f->loop).mono_ms + CONFIG_WATCH_MS);
-    if (poll_files(f) || stamped_files_poll(&f->others))
+    if (file_stamps_update(f->marks, f->paths, CONFIG_FILES_MAX) || stamped_files_poll(&f->others))
         f->on_change(f->arg);
 }
 
@@ -37,7 +20,7 @@ void config_watch_start(struct config_watch *f, struct loop *loop, loop_fn on_ch
 
 void config_watch_snapshot(struct config_watch *f)
 {
-    (void)poll_files(f);
+    (void)file_stamps_update(f->marks, f->paths, CONFIG_FILES_MAX);
 }
 
 void config_watch_stop(struct config_watch *f)

@@ -8,7 +8,6 @@
 #include "common/io/tls/revocations.h"
 
 #include "common/base/rand.h"
-#include "common/base/vec.h"
 #include "common/core/api/cors.h"
 
 #include <assert.h>
@@ -140,6 +139,23 @@ static void on_wake(void *arg)
     daemon_step(arg, &in);
 }
 
+bool daemon_certificates_get(const struct daemon *d, struct tls_server_info *ret)
+{
+    struct tls_client_info uplink;
+
+    if (d->uplink_tls != NULL) {
+        tls_client_info_get(d->uplink_tls, &uplink);
+        *ret = (struct tls_server_info){.cert_ends_wall_ms = uplink.cert_ends_wall_ms,
+                                        .ca_ends_wall_ms = uplink.ca_ends_wall_ms,
+                                        .crl_ends_wall_ms = uplink.crl_ends_wall_ms,
+                                        .reloads_failed = uplink.reloads_failed,
+                                        .load = uplink.load};
+    } else if (d->federation_tls != NULL) {
+        tls_server_info_get(d->federation_tls, ret);
+    }
+    return d->uplink_tls != NULL || d->federation_tls != NULL;
+}
+
 static void on_health(void *arg)
 {
     struct daemon *d = arg;
@@ -149,19 +165,10 @@ static void on_health(void *arg)
                                          .crl_ends_wall_ms = TIME_NEVER}};
     const char *commit = d->program->commit != NULL ? d->program->commit : "";
     struct buf names CLEARED = BUF_EMPTY;
+    struct tls_server_info info;
     struct store_stats store;
 
-    if (d->uplink_tls != NULL) {
-        struct tls_client_info info;
-
-        tls_client_info_get(d->uplink_tls, &info);
-        in.health.cert_ends_wall_ms = info.cert_ends_wall_ms;
-        in.health.ca_ends_wall_ms = info.ca_ends_wall_ms;
-        in.health.crl_ends_wall_ms = info.crl_ends_wall_ms;
-    } else if (d->federation_tls != NULL) {
-        struct tls_server_info info;
-
-        tls_server_info_get(d->federation_tls, &info);
+    if (daemon_certificates_get(d, &info)) {
         in.health.cert_ends_wall_ms = info.cert_ends_wall_ms;
         in.health.ca_ends_wall_ms = info.ca_ends_wall_ms;
         in.health.crl_ends_wall_ms = info.crl_ends_wall_ms;
@@ -287,20 +294,6 @@ static int load_rows(struct daemon *d, struct err *err)
     return 0;
 }
 
-static int listen_one(struct daemon *d, struct http_listener_options *o, uint16_t *ret_port,
-                      struct err *err)
-{
-    int listener = http_server_listen(d->http, o, ret_port, err);
-
-    if (listener < 0 && o->fd > 0)
-        return err_wrap(err, "--web.systemd-socket");
-    if (listener < 0)
-        return err_wrap(err, "--web.listen-address=%s", o->address);
-    log_info("Listening on", KV("address", http_listener_address(d->http, listener)),
-             KV("tls", (bool)(o->tls != NULL)));
-    return 0;
-}
-
 static int listen_all(struct daemon *d, uint16_t *ret_port, struct err *err)
 {
     const struct option_list *addresses = &d->settings->web_addresses;
@@ -316,11 +309,17 @@ static int listen_all(struct daemon *d, uint16_t *ret_port, struct err *err)
         return err->code;
     for (int i = 0; i < n; i++) {
         uint16_t port = 0;
+        int listener;
 
         o.address = d->settings->systemd_socket ? NULL : addresses->v[i];
         o.fd = d->settings->systemd_socket ? 3 + i : 0;
-        if (listen_one(d, &o, &port, err) < 0)
-            return err->code;
+        listener = http_server_listen(d->http, &o, &port, err);
+        if (listener < 0 && o.fd > 0)
+            return err_wrap(err, "--web.systemd-socket");
+        if (listener < 0)
+            return err_wrap(err, "--web.listen-address=%s", o.address);
+        log_info("Listening on", KV("address", http_listener_address(d->http, listener)),
+                 KV("tls", (bool)(o.tls != NULL)));
         if (i == 0)
             *ret_port = port;
     }
@@ -405,11 +404,9 @@ static int listen_federation(struct daemon *d, struct err *err)
 
 static int load_web_config(struct daemon *d, struct err *err)
 {
-    struct error_list errors;
-    int r;
+    struct error_list errors = {0};
+    int r = web_config_new(d->loop, d->settings->web_config_file, &d->web, &errors, err);
 
-    error_list_init(&errors);
-    r = web_config_new(d->loop, d->settings->web_config_file, &d->web, &errors, err);
     daemon_log_errors(d->settings->web_config_file, &errors);
     error_list_clear(&errors);
     if (r < 0)
@@ -454,7 +451,6 @@ static void start_engine(struct daemon *d)
 /* Opens the database, the HTTP client and the listeners. */
 static int open_io(struct daemon *d, struct err *err)
 {
-    struct http_server_options http_options = {0};
     struct client_options client_options = {.user_agent = d->program->user_agent,
                                             .unacknowledged_ms = d->program->unacknowledged_ms,
                                             .destinations = &d->settings->destinations};
@@ -462,7 +458,7 @@ static int open_io(struct daemon *d, struct err *err)
     if (open_store(d, err) < 0 || load_revocations(d, err) < 0 || load_web_config(d, err) < 0 ||
         client_new(d->loop, &client_options, &d->client, err, daemon_on_delivered, d) < 0)
         return err->code;
-    d->http = http_server_new(d->loop, &http_options);
+    d->http = http_server_new(d->loop, NULL);
     daemon_guard_init(d);
     web_health_init(d);
     return listen_web(d, err) < 0 || listen_federation(d, err) < 0 ? err->code : 0;

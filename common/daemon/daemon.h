@@ -186,8 +186,8 @@ const char *daemon_external_url(struct daemon *d);
 /* Returns true if the database is known to have lost rows, in which case the engine must recover
  * from the loss first. */
 bool daemon_store_regressed(const struct daemon *d);
-/* Opens the cluster transport if clustering is enabled. Cluster events go to the engine once it has
- * started. Takes ownership of the sockets, even on failure. */
+/* Determines the name and address of this node in *self, and opens the cluster transport if
+ * clustering is enabled. Cluster events go to the engine once it has started. */
 MUST_CHECK int daemon_open_cluster(struct daemon *d, const struct cluster_settings *c,
                                    struct cluster_self *self, struct err *err);
 /* Passes an input to the engine, and waits up to DAEMON_STOP_MS for the resulting rows to reach the

@@ -159,3 +159,6 @@ void web_health_get(struct daemon *d, struct engine_health *ret);
 
 /* ---- io_metrics.c ---- */
 void io_metrics_add(struct daemon *d, struct buf *b);
+/* Describes the certificates of the uplink or of the federation listener. Returns false if the node
+ * has neither. */
+bool daemon_certificates_get(const struct daemon *d, struct tls_server_info *ret);

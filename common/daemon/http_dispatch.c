@@ -1,5 +1,6 @@
 /* Converts HTTP requests to engine inputs and engine replies to HTTP responses. Also serves the
  * endpoints that the daemon handles itself, and decides which paths require authentication. */
+#include "common/base/text/search.h"
 #include "common/core/api/cors.h"
 #include "common/core/template/gotime.h"
 #include "common/core/web/link_page.h"
@@ -7,7 +8,6 @@
 #include "common/daemon/reload_report.h"
 #include "common/daemon/request_identity.h"
 #include "common/io/server/gzip.h"
-#include "common/io/sys/log_writer.h"
 
 #define LOG_COMPONENT "web"
 
@@ -36,14 +36,17 @@ const struct endpoint *daemon_endpoint_of(const struct daemon *d, const struct h
     return endpoint_find(d->program->endpoints, method_for(req, path), path).exact;
 }
 
+static bool endpoint_has_flag(const struct daemon *d, const struct http_request *req, unsigned flag)
+{
+    const struct endpoint *e = daemon_endpoint_of(d, req);
+
+    return e != NULL && (e->flags & flag) != 0;
+}
+
 static bool has_link_key(const struct daemon *d, const struct http_request *req)
 {
-    const struct endpoint *e;
-
-    if (http_request_header(req, ACK_LINK_HEADER).n == 0)
-        return false;
-    e = daemon_endpoint_of(d, req);
-    return e != NULL && (e->flags & ENDPOINT_LINK) != 0;
+    return http_request_header(req, ACK_LINK_HEADER).n > 0 &&
+           endpoint_has_flag(d, req, ENDPOINT_LINK);
 }
 
 /* Returns whether the request is for the page of a quick link. Only edges have the path /act/. */
@@ -63,13 +66,6 @@ static struct str query_for(const struct daemon *d, const struct http_request *r
         return req->query;
     buf_add_fmt(b, ACK_LINK_QUERY STR_FMT, STR_ARG(http_request_header(req, ACK_LINK_HEADER)));
     return buf_str(b);
-}
-
-static bool endpoint_has_flag(const struct daemon *d, const struct http_request *req, unsigned flag)
-{
-    const struct endpoint *e = daemon_endpoint_of(d, req);
-
-    return e != NULL && (e->flags & flag) != 0;
 }
 
 static struct str bearer_for(const struct daemon *d, const struct http_request *req, struct buf *b)
@@ -136,7 +132,7 @@ void daemon_reply_direct(struct daemon *d, struct active_request *e, const struc
 {
     uint64_t id = e->id;
 
-    active_request_set_status(e, reply->status);
+    e->status = reply->status;
     e->bytes = reply->body.n;
     audit_log_finish(d, e, reply->status, reply->body);
     /* End the request first, because replying may start the connection's next request. */
@@ -152,13 +148,13 @@ static void reply_text(struct daemon *d, struct active_request *e, int status, s
                                              .body = text});
 }
 
-static void redirect(struct daemon *d, struct active_request *e, int status, struct str to,
-                     struct str query)
+static void redirect(struct daemon *d, struct active_request *e, int status, const char *base,
+                     struct str to, struct str query)
 {
     struct buf location CLEARED = BUF_EMPTY;
     struct http_header header = {.name = STR("Location")};
 
-    buf_add_fmt(&location, "%s" STR_FMT, d->prefix, STR_ARG(to));
+    buf_add_fmt(&location, "%s" STR_FMT, base, STR_ARG(to));
     if (query.n > 0)
         buf_add_fmt(&location, "?" STR_FMT, STR_ARG(query));
     header.value = buf_str(&location);
@@ -215,35 +211,14 @@ static void reply_logout(struct daemon *d, const struct http_request *req, struc
  * may have stripped a path prefix. */
 static bool is_view_path(struct str path)
 {
-    static const char *const views[] = {"/alerts", "/silences", "/status", "/config"};
-    bool found = false;
-
-    for (size_t i = 0; i < ARRAY_SIZE(views); i++)
-        found |= str_eq_c(path, views[i]);
-    return found;
-}
-
-static void redirect_to_view(struct daemon *d, const struct http_request *req,
-                             struct active_request *e, struct str path)
-{
-    struct buf location CLEARED = BUF_EMPTY;
-    struct http_header header = {.name = STR("Location")};
-
-    buf_add_fmt(&location, "./#" STR_FMT "%s" STR_FMT, STR_ARG(path), req->query.n > 0 ? "?" : "",
-                STR_ARG(req->query));
-    header.value = buf_str(&location);
-    daemon_reply_direct(d, e,
-                        &(struct http_reply){.status = 302, .headers = &header, .headers_n = 1});
+    return STR_IS_ONE_OF(path, "/alerts", "/silences", "/status", "/config");
 }
 
 /* A proxy that serves the web interface without a login still protects /login. The interface sends
  * the browser there to start the proxy's login, and this redirect brings it back. */
 static void redirect_after_login(struct daemon *d, struct active_request *e)
 {
-    static const struct http_header back = {STR_INIT("Location"), STR_INIT("./")};
-
-    daemon_reply_direct(d, e,
-                        &(struct http_reply){.status = 302, .headers = &back, .headers_n = 1});
+    redirect(d, e, 302, "./", STR_EMPTY, STR_EMPTY);
 }
 
 /* Serves a request that the engine has authorized and passed back. */
@@ -333,15 +308,15 @@ void daemon_on_web_request(const struct http_request *req, void *arg)
         !endpoint_has_flag(d, req, ENDPOINT_ANY_ORIGIN) && !is_link_page(d, req, &link))
         reject_cross_origin(d, req, e);
     else if (path.p == NULL && str_eq_c(req->path, "/") && get)
-        redirect(d, e, 302, STR(""), STR_EMPTY);
+        redirect(d, e, 302, d->prefix, STR(""), STR_EMPTY);
     else if (path.p == NULL)
         reply_text(d, e, 404, STR("404 page not found\n"));
     else if (path.n == 0)
-        redirect(d, e, get ? 301 : 308, STR("/"), req->query);
+        redirect(d, e, get ? 301 : 308, d->prefix, STR("/"), req->query);
     else if (canonical != NULL)
-        redirect(d, e, get ? 301 : 308, str_from(canonical), req->query);
+        redirect(d, e, get ? 301 : 308, d->prefix, str_from(canonical), req->query);
     else if (str_eq_c(req->method, "GET") && is_view_path(path))
-        redirect_to_view(d, req, e, path);
+        redirect(d, e, 302, "./#", path, req->query);
     else if (str_eq_c(req->method, "GET") && str_eq_c(path, "/login"))
         redirect_after_login(d, e);
     else
@@ -394,21 +369,19 @@ void daemon_on_federation_request(const struct http_request *req, void *arg)
     pass_to_engine(d, req, LISTENER_FEDERATION, who, req->path);
 }
 
-void daemon_on_drain(struct http_server *server, uint64_t id, void *arg)
+void daemon_on_drain(struct http_server *server UNUSED, uint64_t id, void *arg)
 {
     struct engine_input in = {.kind = ENGINE_MORE, .request_id = id};
 
-    (void)server;
     daemon_step(arg, &in);
 }
 
-void daemon_on_gone(struct http_server *server, uint64_t id, void *arg)
+void daemon_on_gone(struct http_server *server UNUSED, uint64_t id, void *arg)
 {
     struct daemon *d = arg;
     struct engine_input in = {.kind = ENGINE_CLIENT_GONE, .request_id = id};
     struct active_request *e = active_request_find(&d->exchanges, id);
 
-    (void)server;
     if (e != NULL) {
         e->req = NULL;
         audit_log_finish(d, e, 0, STR_EMPTY);
@@ -476,7 +449,7 @@ void daemon_reply(struct daemon *d, const struct engine_reply *reply)
             r.body = buf_str(&changed);
         }
     }
-    active_request_set_status(e, reply->status);
+    e->status = reply->status;
     e->bytes = r.body.n;
     e->streaming = reply->more;
     if (!reply->more)

@@ -79,12 +79,6 @@ static void print_help(const struct option_program *p)
     }
 }
 
-static enum options_result usage_error(const struct option_program *p, const char *text)
-{
-    fprintf(stderr, "%s: error: %s, try --help\n", p->name, text);
-    return OPTIONS_BAD;
-}
-
 static int parse_one(const struct option_program *p, int argc, char **argv, int *i, bool *seen,
                      struct err *err)
 {
@@ -140,7 +134,8 @@ enum options_result options_parse(const struct option_program *p, int argc, char
             version_print(p->name, TOCSIN_VERSION, p->commit);
             result = OPTIONS_DONE;
         } else if (parse_one(p, argc, argv, &i, seen, &err) < 0) {
-            result = usage_error(p, err.text);
+            fprintf(stderr, "%s: error: %s, try --help\n", p->name, err.text);
+            result = OPTIONS_BAD;
         }
     }
     free(seen);

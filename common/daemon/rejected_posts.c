@@ -1,6 +1,7 @@
 #include "common/daemon/rejected_posts.h"
 
 #include "common/base/hash.h"
+#include "common/base/vec.h"
 
 #include <stdio.h>
 
@@ -14,12 +15,6 @@ static size_t find(const struct rejected_posts *r, struct str address, struct st
     return i;
 }
 
-static void remove_at(struct rejected_posts *r, size_t i)
-{
-    r->n--;
-    memmove(r->v + i, r->v + i + 1, (r->n - i) * sizeof(r->v[0]));
-}
-
 static void expire(struct rejected_posts *r, int64_t mono_ms)
 {
     for (size_t i = r->n; i > 0; i--) {
@@ -27,7 +22,7 @@ static void expire(struct rejected_posts *r, int64_t mono_ms)
 
         if (mono_ms - s->last_mono_ms >=
             (s->accepted ? REJECTED_POSTS_QUIET_MS : REJECTED_POSTS_EXPIRY_MS))
-            remove_at(r, i - 1);
+            VEC_REMOVE(r, i - 1);
     }
 }
 
@@ -70,7 +65,7 @@ bool rejected_posts_accept(struct rejected_posts *r, struct str address, struct 
         return false;
     r->v[i].accepted = true;
     if (is_retry_after_challenge(&r->v[i], agent, mono_ms))
-        remove_at(r, i);
+        VEC_REMOVE(r, i);
     return true;
 }
 

@@ -16,18 +16,12 @@ static size_t collect(const struct daemon *d, struct row rows[ROWS_MAX])
 {
     struct secret_watch_stats secrets;
     struct web_config_stats web;
-    struct tls_client_info uplink;
     struct tls_server_info federation;
     size_t n = 0;
 
     rows[n++] = (struct row){.name = "configuration", .load = d->config_load};
-    if (d->uplink_tls != NULL) {
-        tls_client_info_get(d->uplink_tls, &uplink);
-        rows[n++] = (struct row){.name = "certificates", .load = uplink.load};
-    } else if (d->federation_tls != NULL) {
-        tls_server_info_get(d->federation_tls, &federation);
+    if (daemon_certificates_get(d, &federation))
         rows[n++] = (struct row){.name = "certificates", .load = federation.load};
-    }
     if (web_config_has_file(d->web)) {
         web_config_stats_get(d->web, &web);
         rows[n++] = (struct row){.name = "web", .load = web.load};
@@ -90,9 +84,8 @@ void reload_status_json(const struct daemon *d, struct buf *b)
 
         json_open_object(&w);
         JSON_PUT(&w, KV("name", rows[i].name), kv_bool("in_force", !reload_status_is_failing(s)));
-        if (reload_status_is_failing(s)) {
+        if (reload_status_is_failing(s))
             JSON_PUT(&w, KV_TIME("failing_since", s->failing_wall_ms), KV("reason", s->reason));
-        }
         json_close_object(&w);
     }
     json_close_array(&w);

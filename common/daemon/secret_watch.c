@@ -28,37 +28,10 @@ struct secret_watch {
     void *arg;
     struct watched *by_path;
     struct watched *next; /* Next file to check, or NULL to start a new polling round. */
-    size_t failed;
+    size_t failed, left_out;
     struct reload_status load;
     bool changed; /* True if a file has changed in the current polling round. */
 };
-
-/* ---- Collecting file names ---- */
-
-struct paths {
-    struct str *v;
-    size_t n, cap;
-};
-
-static void on_config_string(const struct config_field *f, struct str text, void *arg)
-{
-    struct paths *paths = arg;
-
-    if (f->kind == CONFIG_FILE && text.n > 0)
-        *VEC_PUSH(paths) = text;
-}
-
-static void collect(const struct receivers *r, struct paths *ret)
-{
-    for (size_t i = 0; i < r->n; i++) {
-        for (size_t j = 0; j < r->v[i].n; j++) {
-            const struct receiver_integration *in = &r->v[i].v[j];
-
-            config_each_text(&in->integration->section, in->config, "http_config", on_config_string,
-                             ret);
-        }
-    }
-}
 
 /* ---- Reading files ---- */
 
@@ -129,15 +102,18 @@ static bool check_file(struct secret_watch *w, struct watched *f)
     return changed;
 }
 
-static void add(struct secret_watch *w, struct str path, size_t *left_out)
+static void on_config_string(const struct config_field *field, struct str path, void *arg)
 {
+    struct secret_watch *w = arg;
     struct watched *f;
 
+    if (field->kind != CONFIG_FILE || path.n == 0)
+        return;
     HASH_FIND(hh, w->by_path, path.p, path.n, f);
     if (f != NULL)
         return;
     if (HASH_COUNT(w->by_path) == SECRET_FILES_MAX) {
-        (*left_out)++;
+        w->left_out++;
         return;
     }
     f = xcalloc(1, sizeof(*f));
@@ -207,19 +183,18 @@ void secret_watch_free(struct secret_watch *w)
 
 struct secret_files *secret_watch_set(struct secret_watch *w, const struct receivers *r)
 {
-    struct paths paths = {0};
-    size_t left_out = 0;
-
     free_all(w);
+    w->left_out = 0;
     w->changed = false;
-    collect(r, &paths);
-    VEC_EACH (&paths, struct str, it)
-        add(w, *it, &left_out);
-    VEC_CLEAR(&paths);
+    for (size_t i = 0; i < r->n; i++) {
+        VEC_EACH (&r->v[i], const struct receiver_integration, in)
+            config_each_text(&in->integration->section, in->config, "http_config", on_config_string,
+                             w);
+    }
     update_load_status(w);
-    if (left_out > 0)
+    if (w->left_out > 0)
         log_error("receivers refer to too many files; the files over the limit are not loaded",
-                  KV("max", SECRET_FILES_MAX), KV("left_out", left_out));
+                  KV("max", SECRET_FILES_MAX), KV("left_out", w->left_out));
     loop_timer_set(&w->timer,
                    w->by_path != NULL ? loop_now(w->loop).mono_ms + SECRET_WATCH_MS : TIME_NEVER);
     return build_table(w);

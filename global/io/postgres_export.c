@@ -2,6 +2,7 @@
 
 #include "common/base/hash.h"
 #include "common/base/json/json.h"
+#include "common/core/metrics/metrics_writer.h"
 #include "common/io/history/db.h"
 #include "common/io/history/export_reader.h"
 #include "common/io/history/query.h"
@@ -104,13 +105,10 @@ static bool is_object(struct str line)
 static void add_line(struct json_writer *w, struct str line, int64_t wall_ms, bool as_text)
 {
     struct buf wrapped CLEARED = BUF_EMPTY;
-    struct json_writer text;
+    struct json_writer text = {.out = &wrapped};
 
     if (as_text || !is_object(line)) {
-        json_writer_init(&text, &wrapped);
-        json_open_object(&text);
-        JSON_PUT(&text, KV("at_ms", wall_ms), KV("what", "unreadable"), KV("text", line));
-        json_close_object(&text);
+        JSON_OBJECT(&text, KV("at_ms", wall_ms), KV("what", "unreadable"), KV("text", line));
         line = buf_str(&wrapped);
     }
     json_add_raw(w, STR_EMPTY); /* Writes the separating comma. */
@@ -300,11 +298,10 @@ static int build_batch(struct history_copy *c, struct history_tail *t, int64_t *
     int64_t oldest_ms =
         c->config.retention_ms > 0 ? clock_wall_ms() - c->config.retention_ms : INT64_MIN;
     struct history_tail_block block;
-    struct json_writer w;
+    struct json_writer w = {.out = &c->batch};
     int r, n = 0;
 
     buf_reset(&c->batch);
-    json_writer_init(&w, &c->batch);
     json_open_array(&w);
     *ret_next = c->next;
     while ((n == 0 || (c->batch.n < BATCH_BYTES && c->batch_mode == MANY_BLOCKS)) &&
@@ -677,42 +674,35 @@ void history_copy_free(struct history_copy *c)
 
 /* ---- metrics ---- */
 
-static void history_copy_stats_get(struct history_copy *c, struct history_copy_stats *ret)
-{
-    pthread_mutex_lock(&c->lock);
-    *ret = c->stats;
-    pthread_mutex_unlock(&c->lock);
-}
-
-static void add_metric(struct buf *b, const char *name, const char *type, const char *help,
-                       double v)
-{
-    buf_add_fmt(b, "# HELP %s %s\n# TYPE %s %s\n%s %.15g\n", name, help, name, type, name, v);
-}
-
 void history_copy_metrics(struct history_copy *c, struct buf *b)
 {
+    struct metrics *m = &(struct metrics){b};
     struct history_copy_stats s;
+    int64_t lag_ms;
 
-    history_copy_stats_get(c, &s);
+    pthread_mutex_lock(&c->lock);
+    s = c->stats;
+    pthread_mutex_unlock(&c->lock);
     if (!s.enabled)
         return;
-    add_metric(b, "tocsin_history_postgres_rows_total", "counter",
-               "Total number of history entries copied to PostgreSQL.", (double)s.rows);
-    add_metric(b, "tocsin_history_postgres_errors_total", "counter",
-               "Total number of failed attempts to copy the history to PostgreSQL.",
-               (double)s.errors);
-    add_metric(b, "tocsin_history_postgres_retention_errors_total", "counter",
-               "Total number of failed attempts to drop expired monthly partitions in PostgreSQL.",
-               (double)s.retention_errors);
-    add_metric(b, "tocsin_history_postgres_missed_blocks_total", "counter",
-               "Total number of blocks of history entries that were deleted locally before they "
-               "could be copied to PostgreSQL.",
-               (double)s.missed_blocks);
-    add_metric(b, "tocsin_history_postgres_lag_seconds", "gauge",
-               "Age in seconds of the oldest history entry that has not been copied to PostgreSQL, "
-               "or 0 if all entries have been copied.",
-               s.oldest_pending_wall_ms == 0
-                   ? 0.0
-                   : 1e-3 * (double)max_i64(clock_wall_ms() - s.oldest_pending_wall_ms, 0));
+    metrics_counter(m, "tocsin_history_postgres_rows_total",
+                    "Total number of history entries copied to PostgreSQL.", s.rows);
+    metrics_counter(m, "tocsin_history_postgres_errors_total",
+                    "Total number of failed attempts to copy the history to PostgreSQL.", s.errors);
+    metrics_counter(
+        m, "tocsin_history_postgres_retention_errors_total",
+        "Total number of failed attempts to drop expired monthly partitions in PostgreSQL.",
+        s.retention_errors);
+    metrics_counter(
+        m, "tocsin_history_postgres_missed_blocks_total",
+        "Total number of blocks of history entries that were deleted locally before they "
+        "could be copied to PostgreSQL.",
+        s.missed_blocks);
+    metrics_family(
+        m, "tocsin_history_postgres_lag_seconds", "gauge",
+        "Age in seconds of the oldest history entry that has not been copied to PostgreSQL, "
+        "or 0 if all entries have been copied.");
+    lag_ms =
+        s.oldest_pending_wall_ms == 0 ? 0 : max_i64(clock_wall_ms() - s.oldest_pending_wall_ms, 0);
+    buf_add_fmt(b, "tocsin_history_postgres_lag_seconds %.15g\n", 1e-3 * (double)lag_ms);
 }

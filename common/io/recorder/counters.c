@@ -22,3 +22,9 @@ uint64_t recorder_tally_sum(const struct recorder_tally *t)
         sum += t->v[i].n;
     return sum;
 }
+
+void recorder_tally_merge(struct recorder_tally *to, const struct recorder_tally *t)
+{
+    for (size_t i = 0; i < t->n; i++)
+        recorder_tally_add(to, t->v[i].type, t->v[i].n, t->v[i].bytes);
+}

@@ -17,6 +17,7 @@ struct recorder_tally {
 };
 
 void recorder_tally_add(struct recorder_tally *t, const char *type, uint64_t n, uint64_t bytes);
+void recorder_tally_merge(struct recorder_tally *to, const struct recorder_tally *t);
 uint64_t recorder_tally_sum(const struct recorder_tally *t);
 
 struct recorder_count {

@@ -1,5 +1,6 @@
 #include "common/io/recorder/file_output.h"
 
+#include "common/io/sys/files.h"
 #include "common/io/sys/log_writer.h"
 #include "common/io/sys/reload_result.h"
 
@@ -37,14 +38,6 @@ struct recorder_file {
 
 /* ---- Worker thread ---- */
 
-static bool path_is_open_file(const struct recorder_file *f)
-{
-    struct stat named, open;
-
-    return stat(f->path, &named) == 0 && fstat(f->fd, &open) == 0 && named.st_dev == open.st_dev &&
-           named.st_ino == open.st_ino;
-}
-
 static void close_file(struct recorder_file *f)
 {
     if (f->path != NULL && f->fd >= 0)
@@ -56,7 +49,7 @@ static void close_file(struct recorder_file *f)
  * that has no reader. */
 static int open_file(struct recorder_file *f)
 {
-    if (f->path == NULL || (f->fd >= 0 && path_is_open_file(f)))
+    if (f->path == NULL || (f->fd >= 0 && file_id_eq(file_id(f->path), file_id_open(f->fd))))
         return 0;
     close_file(f);
     f->torn = false;
@@ -101,12 +94,6 @@ static void work(void *arg)
 
 /* ---- Event loop thread ---- */
 
-static void add_tally(struct recorder_tally *to, const struct recorder_tally *t)
-{
-    for (size_t i = 0; i < t->n; i++)
-        recorder_tally_add(to, t->v[i].type, t->v[i].n, t->v[i].bytes);
-}
-
 static void note_result(struct recorder_file *f)
 {
     if (f->writing.tally.n == 0)
@@ -116,13 +103,13 @@ static void note_result(struct recorder_file *f)
             log_error("failed to write events; notifications are not affected",
                       KV("output", (const char *)f->count->name),
                       KV("err", (const char *)f->err.text));
-        add_tally(&f->count->failed, &f->writing.tally);
+        recorder_tally_merge(&f->count->failed, &f->writing.tally);
         return;
     }
     if (reload_status_is_failing(&f->state))
         log_info("event output is working again", KV("output", (const char *)f->count->name));
     reload_status_record_success(&f->state);
-    add_tally(&f->count->written, &f->writing.tally);
+    recorder_tally_merge(&f->count->written, &f->writing.tally);
 }
 
 static void submit_write(struct recorder_file *f);

@@ -445,8 +445,7 @@ void recorder_metrics(const struct recorder *o, struct buf *b)
 
         metrics_u64(&m, "alertmanager_event_output_drops_total", labels, 1,
                     recorder_tally_sum(&(*c)->dropped));
-        for (size_t i = 0; i < (*c)->dropped.n; i++)
-            recorder_tally_add(&dropped, (*c)->dropped.v[i].type, (*c)->dropped.v[i].n, 0);
+        recorder_tally_merge(&dropped, &(*c)->dropped);
     }
     metrics_family(
         &m, "alertmanager_events_dropped_total", "counter",

@@ -116,8 +116,7 @@ static void finish(struct sender *s, struct recorder_tally *to)
 {
     struct recorder_webhook *h = s->webhook;
 
-    for (size_t i = 0; i < s->tally.n; i++)
-        recorder_tally_add(to, s->tally.v[i].type, s->tally.v[i].n, s->tally.v[i].bytes);
+    recorder_tally_merge(to, &s->tally);
     h->count->waiting -= recorder_tally_sum(&s->tally);
     memset(&s->tally, 0, sizeof(s->tally));
     buf_clear(&s->body);

@@ -12,7 +12,7 @@
 #include <sys/uio.h>
 #include <time.h>
 
-const char *http_status_text(int status)
+static const char *status_text(int status)
 {
     static const struct {
         int status;
@@ -74,14 +74,8 @@ static size_t send_now(struct conn *c, const struct str parts[PARTS_MAX])
     struct msghdr msg = {.msg_iov = iov, .msg_iovlen = PARTS_MAX};
     ssize_t n;
 
-    for (size_t i = 0; i < PARTS_MAX; i++) {
-        union {
-            const char *from;
-            void *to;
-        } p = {parts[i].p}; /* Cast away const for iov_base. sendmsg does not modify the data. */
-
-        iov[i] = (struct iovec){.iov_base = p.to, .iov_len = parts[i].n};
-    }
+    for (size_t i = 0; i < PARTS_MAX; i++)
+        iov[i] = (struct iovec){.iov_base = unconst(parts[i].p), .iov_len = parts[i].n};
     n = sendmsg(c->fd, &msg, MSG_NOSIGNAL | MSG_DONTWAIT);
     /* Ignore errors, because libevent will hit them when it retries the write. */
     return n > 0 ? (size_t)n : 0;
@@ -190,9 +184,9 @@ static bool is_header_safe(struct str s)
     return true;
 }
 
-static void head_add(struct buf *b, const char *name, struct str value)
+static void head_add(struct buf *b, struct str name, struct str value)
 {
-    buf_add_str(b, str_from(name));
+    buf_add_str(b, name);
     buf_add_str(b, STR(": "));
     buf_add_str(b, value);
     buf_add_str(b, STR("\r\n"));
@@ -210,20 +204,17 @@ static void head_build(struct conn *c, const struct http_reply *reply, struct bu
     buf_add_str(b, STR("HTTP/1.1 "));
     buf_add_u64(b, (uint64_t)reply->status);
     buf_add_char(b, ' ');
-    buf_add_str(b, str_from(http_status_text(reply->status)));
+    buf_add_str(b, str_from(status_text(reply->status)));
     buf_add_str(b, STR("\r\n"));
-    head_add(b, "Date", str_from(date_text(c->server)));
+    head_add(b, STR("Date"), str_from(date_text(c->server)));
     if (reply->content_type.n > 0 && is_header_safe(reply->content_type))
-        head_add(b, "Content-Type", reply->content_type);
+        head_add(b, STR("Content-Type"), reply->content_type);
     for (size_t i = 0; i < reply->headers_n; i++) {
         const struct http_header *h = &reply->headers[i];
 
-        if (!is_header_safe(h->name) || !is_header_safe(h->value))
-            continue; /* Skip the header to prevent header injection from untrusted input. */
-        buf_add_str(b, h->name);
-        buf_add_str(b, STR(": "));
-        buf_add_str(b, h->value);
-        buf_add_str(b, STR("\r\n"));
+        /* Skipping unsafe headers prevents header injection from untrusted input. */
+        if (is_header_safe(h->name) && is_header_safe(h->value))
+            head_add(b, h->name, h->value);
     }
     if (guard != NULL && guard->headers != NULL)
         buf_add_str(b, guard->headers(guard->arg));
@@ -327,14 +318,11 @@ struct http_reply http_error(const struct http_request *req, int status, struct 
     /* Matched anywhere in the path, because of route prefixes. */
     static const char api_prefix[] = "/api/v1/";
     struct http_reply reply = {.status = status, .content_type = STR("text/plain; charset=utf-8")};
-    struct json_writer w;
+    struct json_writer w = {.out = b};
 
     if (req->path.n > 0 &&
         memmem(req->path.p, req->path.n, api_prefix, sizeof(api_prefix) - 1) != NULL) {
-        json_writer_init(&w, b);
-        json_open_object(&w);
-        json_put_str(&w, "error", str_trim(text));
-        json_close_object(&w);
+        JSON_OBJECT(&w, KV("error", str_trim(text)));
         reply.content_type = STR("application/json");
     } else {
         buf_add_str(b, text);

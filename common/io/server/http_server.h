@@ -170,4 +170,3 @@ void http_admit(struct http_server *server, uint64_t id, struct str user);
 void http_abort(struct http_server *server, uint64_t id);
 
 const struct http_server_stats *http_server_stats(const struct http_server *server);
-const char *http_status_text(int status);

@@ -12,19 +12,12 @@
  * may have become valid in the meantime. */
 #define RETRY_MS MS_PER_MIN
 
-#define FILES 4
-
-struct tls_watch {
-    struct loop_timer timer;
-    struct file_stamp seen[FILES]; /* State of the files just before the last load attempt. */
-    int64_t failed_mono_ms;        /* Time of the last failed reload. */
-};
-
 static bool stamps_update(struct tls_server *t)
 {
-    const char *const names[FILES] = {t->o.cert_file, t->o.key_file, t->o.ca_file, t->o.crl_file};
+    const char *const names[TLS_SERVER_FILES] = {t->o.cert_file, t->o.key_file, t->o.ca_file,
+                                                 t->o.crl_file};
 
-    return file_stamps_update(t->watch->seen, names, FILES);
+    return file_stamps_update(t->seen, names, TLS_SERVER_FILES);
 }
 
 static void credentials_activate(struct tls_server *t, struct tls_credentials *set)
@@ -54,7 +47,7 @@ static int credentials_load(struct tls_server *t, const struct tls_server_option
 static void reload_failed(struct tls_server *t, const struct err *err)
 {
     t->info.reloads_failed++;
-    t->watch->failed_mono_ms = clock_mono_ms();
+    t->failed_mono_ms = clock_mono_ms();
     if (reload_status_record_failure(&t->info.load, err->text))
         log_error("failed to reload the certificates; the previous certificates stay active",
                   KV("reason", (const char *)err->text));
@@ -87,7 +80,7 @@ int tls_server_poll(struct tls_server *t, struct err *err)
     int r;
 
     if (!stamps_update(t) && (!reload_status_is_failing(&t->info.load) ||
-                              clock_mono_ms() < t->watch->failed_mono_ms + RETRY_MS))
+                              clock_mono_ms() < t->failed_mono_ms + RETRY_MS))
         return 0;
     r = tls_server_reload(t, err);
     return r < 0 ? r : 1;
@@ -99,7 +92,7 @@ static void on_poll(void *arg)
     struct err err;
 
     (void)!tls_server_poll(t, &err); /* Any error has already been logged. */
-    loop_timer_set(&t->watch->timer, loop_now(t->loop).mono_ms + TLS_SERVER_POLL_MS);
+    loop_timer_set(&t->timer, loop_now(t->loop).mono_ms + TLS_SERVER_POLL_MS);
 }
 
 /* ---- Options ---- */
@@ -184,8 +177,7 @@ int tls_server_new(struct loop *loop, const struct tls_server_options *options,
                        options->trust_domain);
     t = xcalloc(1, sizeof(*t));
     t->loop = loop;
-    t->watch = xcalloc(1, sizeof(*t->watch));
-    loop_timer_init(&t->watch->timer, loop, on_poll, t);
+    loop_timer_init(&t->timer, loop, on_poll, t);
     options_copy(&t->o, options);
     stamps_update(t);
     r = credentials_load(t, &t->o, &set, err);
@@ -200,7 +192,7 @@ int tls_server_new(struct loop *loop, const struct tls_server_options *options,
                   KV("ends_ms", set.cert_ends_wall_ms));
     credentials_activate(t, &set);
     if (loop != NULL)
-        loop_timer_set(&t->watch->timer, loop_enter(loop).mono_ms + TLS_SERVER_POLL_MS);
+        loop_timer_set(&t->timer, loop_enter(loop).mono_ms + TLS_SERVER_POLL_MS);
     *ret = t;
     return 0;
 }
@@ -209,10 +201,9 @@ void tls_server_free(struct tls_server *t)
 {
     if (t == NULL)
         return;
-    loop_timer_cancel(&t->watch->timer);
+    loop_timer_cancel(&t->timer);
     tls_credentials_clear(&t->set);
     options_clear(&t->o);
-    free(t->watch);
     free(t);
 }
 

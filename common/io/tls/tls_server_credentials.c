@@ -287,24 +287,14 @@ static int load_client_ca(struct tls_credentials *set, const struct tls_server_o
 
 static void client_auth_set(SSL_CTX *ctx, enum tls_client_auth auth)
 {
-    switch (auth) {
-    case TLS_NO_CLIENT_CERT:
+    bool required =
+        auth == TLS_REQUIRE_ANY_CLIENT_CERT || auth == TLS_REQUIRE_AND_VERIFY_CLIENT_CERT;
+
+    if (auth == TLS_NO_CLIENT_CERT)
         SSL_CTX_set_verify(ctx, SSL_VERIFY_NONE, NULL);
-        break;
-    case TLS_REQUEST_CLIENT_CERT:
-        SSL_CTX_set_verify(ctx, SSL_VERIFY_PEER, on_verify_accept_any);
-        break;
-    case TLS_REQUIRE_ANY_CLIENT_CERT:
-        SSL_CTX_set_verify(ctx, SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT,
-                           on_verify_accept_any);
-        break;
-    case TLS_VERIFY_CLIENT_CERT_IF_GIVEN:
-        SSL_CTX_set_verify(ctx, SSL_VERIFY_PEER, on_verify);
-        break;
-    case TLS_REQUIRE_AND_VERIFY_CLIENT_CERT:
-        SSL_CTX_set_verify(ctx, SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT, on_verify);
-        break;
-    }
+    else
+        SSL_CTX_set_verify(ctx, SSL_VERIFY_PEER | (required ? SSL_VERIFY_FAIL_IF_NO_PEER_CERT : 0),
+                           verifies_clients(auth) ? on_verify : on_verify_accept_any);
 }
 
 /* Disables all forms of session resumption, because a resumed session skips the certificate and CRL

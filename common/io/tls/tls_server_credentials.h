@@ -2,6 +2,8 @@
  * tls_server replaces as a whole on reload. This header is internal to common/io/tls. */
 #pragma once
 
+#include "common/io/sys/file_stamp.h"
+#include "common/io/sys/loop.h"
 #include "common/io/tls/tls_server.h"
 
 struct tls_credentials {
@@ -27,11 +29,15 @@ void tls_save_rejected_cert(X509_STORE_CTX *ctx);
 
 int64_t asn1_wall_ms(const ASN1_TIME *t); /* Returns TIME_NEVER if t is NULL or invalid. */
 
+#define TLS_SERVER_FILES 4
+
 struct tls_server {
     struct loop *loop;
     struct tls_server_options o; /* The server owns copies of the strings. */
     struct tls_credentials set;
     struct tls_server_info info;
-    struct tls_watch *watch;
-    const struct revocations *revocations; /* Borrowed, and may be NULL. */
+    struct loop_timer timer;
+    struct file_stamp seen[TLS_SERVER_FILES]; /* The files just before the last load attempt. */
+    int64_t failed_mono_ms;                   /* Time of the last failed reload. */
+    const struct revocations *revocations;    /* Borrowed, and may be NULL. */
 };

@@ -20,7 +20,7 @@ static void concurrent_get_requests_are_limited(void **state)
     assert_non_null(active_request_begin(&x, 5, STR("HEAD"), STR("/-/ready")));
     assert_non_null(
         active_request_track(&x, 6)); /* Requests from other listeners are not limited. */
-    active_request_set_status(a, 200);
+    a->status = 200;
     active_request_end(&x, a);
     a = active_request_begin(&x, 7, STR("GET"), STR("/-/ready"));
     assert_non_null(a);
@@ -48,7 +48,7 @@ static void clients_cannot_create_arbitrary_metric_series(void **state)
 
         (void)snprintf(path, sizeof(path), i % 2 == 0 ? "/%u" : "/api/v2/%u", i);
         e = active_request_begin(&x, i + 1, i % 4 == 0 ? STR("BREW") : STR("POST"), str_from(path));
-        active_request_set_status(e, 404);
+        e->status = 404;
         e->bytes = UINT64_C(1000) * i;
         active_request_end(&x, e);
     }

@@ -191,7 +191,7 @@ static size_t varint_bytes(uint64_t v, char ret[VARINT_BYTES_MAX])
     return (size_t)(bytes_put_number(ret, v) - ret);
 }
 
-void pb_add_varint(struct buf *b, uint64_t v)
+static void add_varint(struct buf *b, uint64_t v)
 {
     char bytes[VARINT_BYTES_MAX];
 
@@ -200,13 +200,13 @@ void pb_add_varint(struct buf *b, uint64_t v)
 
 static void add_tag(struct buf *b, uint32_t number, enum pb_type type)
 {
-    pb_add_varint(b, (uint64_t)number << 3 | type);
+    add_varint(b, (uint64_t)number << 3 | type);
 }
 
 void pb_add_u64(struct buf *b, uint32_t number, uint64_t v)
 {
     add_tag(b, number, PB_VARINT);
-    pb_add_varint(b, v);
+    add_varint(b, v);
 }
 
 void pb_put_u64(struct buf *b, uint32_t number, uint64_t v)
@@ -218,7 +218,7 @@ void pb_put_u64(struct buf *b, uint32_t number, uint64_t v)
 void pb_add_bytes(struct buf *b, uint32_t number, struct str bytes)
 {
     add_tag(b, number, PB_BYTES);
-    pb_add_varint(b, bytes.n);
+    add_varint(b, bytes.n);
     buf_add_str(b, bytes);
 }
 
@@ -236,7 +236,7 @@ void pb_put_u64s(struct buf *b, uint32_t number, const uint64_t *v, size_t n)
         return;
     opened = pb_open(b, number);
     for (size_t i = 0; i < n; i++)
-        pb_add_varint(b, v[i]);
+        add_varint(b, v[i]);
     pb_close(b, opened);
 }
 

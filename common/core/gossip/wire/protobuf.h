@@ -71,7 +71,6 @@ bool pb_get_u64s(struct pb_reader *r, const struct pb_field *f, size_t max, stru
 
 /* The pb_put functions omit a field that has its default value, as proto3 does. The pb_add
  * functions always write the field. */
-void pb_add_varint(struct buf *b, uint64_t v); /* Writes a varint without a tag. */
 void pb_add_u64(struct buf *b, uint32_t number, uint64_t v);
 void pb_put_u64(struct buf *b, uint32_t number, uint64_t v);
 void pb_add_bytes(struct buf *b, uint32_t number, struct str bytes);
