@@ -1,5 +1,6 @@
 #include "global/core/config/changed_names.h"
 
+#include "common/base/arrays.h"
 #include "common/base/vec.h"
 #include "global/core/config/config.h"
 
@@ -34,11 +35,6 @@ static void add_users(struct changed_names *ret, const struct global_config *a,
     }
 }
 
-static int by_name(const void *a, const void *b)
-{
-    return str_cmp(*(const struct str *)a, *(const struct str *)b);
-}
-
 struct changed_names changed_names_between(const struct global_config *a,
                                            const struct global_config *b)
 {
@@ -47,13 +43,13 @@ struct changed_names changed_names_between(const struct global_config *a,
     add_receivers(&ret, &a->receivers, &b->receivers);
     add_users(&ret, a, b);
     if (ret.n > 1)
-        qsort(ret.v, ret.n, sizeof(*ret.v), by_name);
+        qsort(ret.v, ret.n, sizeof(*ret.v), order_by_str);
     return ret;
 }
 
 static bool has(const struct changed_names *names, struct str name)
 {
-    return names->n > 0 && bsearch(&name, names->v, names->n, sizeof(name), by_name) != NULL;
+    return names->n > 0 && bsearch(&name, names->v, names->n, sizeof(name), order_by_str) != NULL;
 }
 
 bool changed_names_affect(const struct changed_names *names, struct str target)

@@ -1,5 +1,6 @@
 /* Parses and validates the `rules` section of global.yml, which defines how alerts are grouped into
  * incidents. */
+#include "common/base/arrays.h"
 #include "common/core/schema/matchers_load.h"
 #include "global/core/config/sections.h"
 
@@ -7,11 +8,6 @@
 
 #define ON_SITES_MAX 32
 #define BY_MAX 32
-
-static int cmp_str(const void *a, const void *b)
-{
-    return str_cmp(*(const struct str *)a, *(const struct str *)b);
-}
 
 static void parse_by(struct config_loader *l, const struct yaml_node *n, void *ret)
 {
@@ -46,7 +42,7 @@ static void parse_by(struct config_loader *l, const struct yaml_node *n, void *r
         }
     }
     if (by.n > 1)
-        qsort(by.v, by.n, sizeof(*by.v), cmp_str);
+        qsort(by.v, by.n, sizeof(*by.v), order_by_str);
     for (size_t i = 1; i < by.n; i++) {
         if (str_eq(by.v[i - 1], by.v[i]))
             config_error(l, n->line, "duplicate label \"" STR_FMT "\" in \"by\"",

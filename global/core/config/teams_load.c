@@ -1,6 +1,5 @@
 /* Parses and validates the `teams` section of global.yml. Builds the team tree and checks that
  * every step of each team's policy has a valid target. */
-#include "common/core/schema/matchers_load.h"
 #include "global/core/config/permissions.h"
 #include "global/core/config/sections.h"
 
@@ -269,19 +268,6 @@ static void inherit_policies(struct global_loader *l)
             "the root team must have an escalation_policy, because other teams fall back to it");
 }
 
-/* Returns whether the team or an ancestor defines the role. It does not matter whether the role's
- * holder exists, because an undefined holder is reported separately. */
-static bool role_is_defined(const struct team *t, struct str role)
-{
-    for (; t != NULL; t = t->parent) {
-        for (size_t i = 0; i < t->roles_n; i++) {
-            if (str_eq(t->roles[i].role, role))
-                return true;
-        }
-    }
-    return false;
-}
-
 static void check_step(struct global_loader *l, const struct team *t, size_t step, int line)
 {
     const struct policy_step *s = &t->policy->steps[step];
@@ -303,7 +289,7 @@ static void check_step(struct global_loader *l, const struct team *t, size_t ste
                 "the root team cannot use escalation policy \"" STR_FMT
                 "\", because step %zu pages the parent team and the root team has no parent",
                 STR_ARG(t->policy->name), step + 1);
-        if (target->kind == TARGET_ROLE && l->assume == NULL && !role_is_defined(t, target->role))
+        if (target->kind == TARGET_ROLE && l->assume == NULL && team_role(t, target->role) == NULL)
             config_error(&l->base, line,
                          "team \"" STR_FMT "\" does not define or inherit the role \"" STR_FMT
                          "\", which is required by step %zu of its escalation policy \"" STR_FMT

@@ -1,4 +1,5 @@
 /* Keeps a team file from sending the organization's credentials to an address that it chooses. */
+#include "common/base/text/search.h"
 #include "common/core/integrations/services/registry.h"
 #include "common/core/schema/schema_string_visitor.h"
 #include "global/core/delegation/tree_internal.h"
@@ -18,16 +19,13 @@ static bool is_credential(const struct config_field *f)
 /* Returns whether the key determines where a request goes or who can read it on the way. */
 static bool is_address(const struct config_field *f)
 {
-    static const char *const names[] = {"api_url",    "sigv4",       "http_config",
-                                        "tls_config", "require_tls", "force_implicit_tls"};
+    struct str name = str_from(f->name);
 
-    for (size_t i = 0; i < ARRAY_SIZE(names); i++) {
-        if (strcmp(f->name, names[i]) == 0)
-            return true;
-    }
-    return f->kind == CONFIG_URL || f->kind == CONFIG_SECRET_URL ||
+    return STR_IS_ONE_OF(name, "api_url", "sigv4", "http_config", "tls_config", "require_tls",
+                         "force_implicit_tls") ||
+           f->kind == CONFIG_URL || f->kind == CONFIG_SECRET_URL ||
            f->kind == CONFIG_TEMPLATE_URL || f->kind == CONFIG_HOSTPORT ||
-           str_ends(str_from(f->name), STR("url_file"));
+           str_ends(name, STR("url_file"));
 }
 
 /* ---- receivers ---- */
