@@ -1,6 +1,6 @@
 #include "common/core/access/authenticate.h"
 
-#include "common/base/json/json_fields.h"
+#include "common/base/json/json_output.h"
 #include "common/core/access/cookies.h"
 #include "common/core/api/http_params.h"
 
@@ -131,15 +131,11 @@ struct str session_begin(const struct authenticator *auth, struct session *s, st
 
 struct str session_json(const struct session *s, struct str token, struct arena *a)
 {
-    struct buf b = BUF_EMPTY;
-    struct json_writer w = {.out = &b};
+    struct json_writer *w = json_start(a);
 
-    json_open_object(&w);
-    JSON_PUT(&w, KV("v", 1), KV("user", s->user), KV_TIME("expires_at", s->expires_wall_ms));
-    if (token.n > 0)
-        json_put_str(&w, "token", token);
-    json_close_object(&w);
-    return buf_take(&b, a);
+    JSON_PUT(w, KV("v", 1), KV("user", s->user), KV_TIME("expires_at", s->expires_wall_ms));
+    json_put_nonempty(w, "token", token);
+    return json_finish(w);
 }
 
 static bool query_flag(const struct engine_request *r, const char *name, struct arena *a)

@@ -4,8 +4,6 @@
 
 #include "common/base/json/json.h"
 
-#include <errno.h>
-
 /* ---- filters ---- */
 
 static bool filter_one(const struct matcher *m, struct labels l)
@@ -188,10 +186,9 @@ void api_add_alert(struct buf *b, const struct alert *a, const struct alert_stat
 
 /* ---- listings ---- */
 
-static void always_active(void *arg, const struct alert *a, struct now now, struct arena *arena,
-                          struct alert_status *ret)
+static void always_active(void *arg UNUSED, const struct alert *a UNUSED, struct now now UNUSED,
+                          struct arena *arena UNUSED, struct alert_status *ret)
 {
-    (void)arg, (void)a, (void)now, (void)arena;
     *ret = (struct alert_status){0};
 }
 
@@ -238,11 +235,8 @@ void api_v2_free(struct api_v2 *api)
 
     if (api == NULL)
         return;
-    HASH_ITER (hh, api->by_request, l, next) {
-        /* NOLINTNEXTLINE(clang-analyzer-unix.Malloc): uthash unlinks l before it is freed */
-        HASH_DELETE(hh, api->by_request, l);
-        listing_free(l);
-    }
+    HASH_ITER (hh, api->by_request, l, next)
+        api_v2_gone(api, l->request_id);
     arena_free(api->scratch);
     buf_clear(&api->slice);
     free(api);
@@ -305,8 +299,7 @@ void api_listing_begin(struct api_v2 *api, const struct engine_request *r, enum 
         listing_free(l);
         return;
     }
-    if (prepare != NULL)
-        prepare(api, l);
+    prepare(api, l);
     reply = api_make_reply(a, r, 200, STR_EMPTY);
     reply.content_type = "application/json";
     reply.body = next_slice(api, l, true, now, a, &done);

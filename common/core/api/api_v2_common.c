@@ -1,8 +1,8 @@
 #include "common/core/api/api_list_common.h"
 
 #include "common/base/json/json.h"
+#include "common/core/api/response.h"
 
-#include <assert.h>
 #include <errno.h>
 
 /* ---- requests ---- */
@@ -40,20 +40,16 @@ bool api_require_json(const struct engine_request *r, struct out *out)
 
 /* ---- responses ---- */
 
-/* Appends a newline to the JSON, as Go's encoder does. */
-static struct str with_newline(struct arena *a, struct str json)
-{
-    return arena_fmt(a, STR_FMT "\n", STR_ARG(json));
-}
-
 struct engine_reply api_make_reply(struct arena *a, const struct engine_request *r, int status,
                                    struct str json)
 {
     struct engine_reply reply = {.request_id = r->id,
                                  .status = status,
                                  .content_type = json.n > 0 ? "application/json" : NULL,
-                                 .body = json.n > 0 ? with_newline(a, json) : STR_EMPTY};
+                                 .body = STR_EMPTY};
 
+    if (json.n > 0) /* Go's encoder ends with a newline. */
+        reply.body = arena_fmt(a, STR_FMT "\n", STR_ARG(json));
     reply.headers[0] = (struct engine_header){.name = "Cache-Control", .value = STR("no-store")};
     reply.headers[1] = (struct engine_header){.name = "Vary", .value = STR("Origin")};
     /* DELETE is not among Alertmanager's allowed methods. */
@@ -92,15 +88,10 @@ void api_reply_string(struct out *out, const struct engine_request *r, int statu
 struct engine_reply api_make_error(struct arena *a, const struct engine_request *r,
                                    const struct api_error *e)
 {
-    struct engine_reply reply;
-    struct buf b;
-    struct json_writer w;
+    struct json_writer *w = json_start(a);
 
-    json_begin(&w, &b);
-    JSON_PUT(&w, KV("code", e->code), KV("message", e->message));
-    reply = api_make_reply(a, r, e->status, json_end(&w));
-    buf_clear(&b);
-    return reply;
+    JSON_PUT(w, KV("code", e->code), KV("message", e->message));
+    return api_make_reply(a, r, e->status, json_finish(w));
 }
 
 void api_reply_error(struct out *out, const struct engine_request *r, const struct api_error *e)
@@ -129,12 +120,7 @@ void api_reply_not_allowed(struct out *out, const struct engine_request *r, cons
                                                STR_ARG(r->method), allow)};
     struct engine_reply reply = api_make_error(a, r, &e);
 
-    for (size_t i = 0; i < ENGINE_REPLY_HEADERS_MAX; i++) {
-        if (reply.headers[i].name == NULL) {
-            reply.headers[i] = (struct engine_header){.name = "Allow", .value = str_from(allow)};
-            break;
-        }
-    }
+    response_add_header(&reply, "Allow", str_from(allow));
     out_reply(out, &reply);
 }
 
@@ -148,14 +134,12 @@ static void write_cluster(struct json_writer *w, const struct api_status *s)
     for (size_t i = 0; i < s->peers_n; i++) {
         json_open_object(w);
         JSON_PUT(w, KV("address", s->peers[i].address), KV("name", s->peers[i].name));
-        if (s->peers[i].url.n > 0)
-            json_put_str(w, "url", s->peers[i].url);
+        json_put_nonempty(w, "url", s->peers[i].url);
         json_close_object(w);
     }
     json_close_array(w);
-    if (s->peers_expected > 0) {
+    if (s->peers_expected > 0)
         JSON_PUT(w, KV("peersExpected", s->peers_expected), KV("peersMissing", s->peers_missing));
-    }
     json_put_str(w, "status",
                  !enabled     ? STR("disabled")
                  : s->settled ? STR("ready")
@@ -167,10 +151,9 @@ static void write_uplinks(struct json_writer *w, const struct api_status *s)
     if (s->uplinks_n == 0)
         return;
     json_key_array(w, "globalNodes");
-    for (size_t i = 0; i < s->uplinks_n; i++) {
+    for (size_t i = 0; i < s->uplinks_n; i++)
         JSON_OBJECT(w, KV("name", s->uplinks[i].name), KV("url", s->uplinks[i].url),
                     KV("answers", s->uplinks[i].reachable), KV("error", s->uplinks[i].error));
-    }
     json_close_array(w);
 }
 
@@ -178,25 +161,21 @@ void api_v2_get_status(const struct engine_request *r, const struct api_status *
 {
     static const char *const unknown[] = {"branch", "buildDate", "buildUser", "goVersion",
                                           "revision"};
-    struct buf b;
-    struct json_writer w;
+    struct json_writer *w = json_start(out_arena(out));
 
-    json_begin(&w, &b);
-    json_key_object(&w, "cluster");
-    write_cluster(&w, s);
-    write_uplinks(&w, s);
-    json_close_object(&w);
-    json_key_object(&w, "config");
-    json_put_str(&w, "original", s->config);
-    json_close_object(&w);
-    json_put_time(&w, "uptime", s->started_wall_ms);
-    json_key_object(&w, "versionInfo");
+    json_key_object(w, "cluster");
+    write_cluster(w, s);
+    write_uplinks(w, s);
+    json_close_object(w);
+    json_key(w, "config");
+    JSON_OBJECT(w, KV("original", s->config));
+    json_put_time(w, "uptime", s->started_wall_ms);
+    json_key_object(w, "versionInfo");
     for (size_t i = 0; i < ARRAY_SIZE(unknown); i++)
-        json_put_str(&w, unknown[i], STR_EMPTY);
-    json_put_str(&w, "version", s->version);
-    json_close_object(&w);
-    api_reply(out, r, 200, arena_str(out_arena(out), json_end(&w)));
-    buf_clear(&b);
+        json_put_str(w, unknown[i], STR_EMPTY);
+    json_put_str(w, "version", s->version);
+    json_close_object(w);
+    api_reply(out, r, 200, json_finish(w));
 }
 
 struct labels api_receiver_labels(const struct receiver *r, struct label *room)

@@ -1,6 +1,7 @@
 #include "common/core/api/etag.h"
 
 #include "common/base/hash.h"
+#include "common/core/api/response.h"
 
 struct str etag_make(const struct engine_request *r, struct str boot, uint64_t version,
                      struct now now, struct arena *a)
@@ -30,12 +31,9 @@ void etag_add_header(const struct engine_request *r, struct str tag, struct out 
 
     for (size_t i = 0; i < n; i++) {
         struct engine_reply reply = v[i];
-        size_t k = 0;
 
-        while (k < ENGINE_REPLY_HEADERS_MAX && reply.headers[k].name != NULL)
-            k++;
-        if (reply.request_id == r->id && reply.status == 200 && k < ENGINE_REPLY_HEADERS_MAX)
-            reply.headers[k] = (struct engine_header){"ETag", tag};
+        if (reply.request_id == r->id && reply.status == 200)
+            response_add_header(&reply, "ETag", tag);
         out_reply(out, &reply);
     }
 }

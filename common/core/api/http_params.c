@@ -99,3 +99,10 @@ bool http_body_blank(struct str body)
     }
     return true;
 }
+
+struct str http_path_segment(struct str path, const char *prefix)
+{
+    struct str rest = str_sub(path, strlen(prefix), path.n);
+
+    return str_sub(rest, 0, str_find_char(rest, '/'));
+}

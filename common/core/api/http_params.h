@@ -34,3 +34,5 @@ bool http_body_blank(struct str body);
 /* Returns the media type without parameters, for example "application/json". It is not converted to
  * lower case. */
 struct str http_media_type(struct str content_type);
+/* Returns the segment of `path` that follows `prefix`, with which the path must start. */
+struct str http_path_segment(struct str path, const char *prefix);

@@ -1,32 +1,20 @@
 #include "common/core/api/incident_query.h"
 
 #include "common/base/ascii_and_encodings.h"
-#include "common/base/json/json_fields.h"
+#include "common/base/text/search.h"
 #include "common/base/utf8.h"
 #include "common/core/api/http_params.h"
 
 #include <errno.h>
 
-/* `values` ends with NULL. */
-static bool is_empty_or_one_of(struct str s, const char *const *values)
-{
-    while (*values != NULL && !str_eq_c(s, *values))
-        values++;
-    return s.n == 0 || *values != NULL;
-}
-
 static int check_choices(const struct incident_query *q, struct str order, struct err *err)
 {
-    static const char *const states[] = {"triggered", "acknowledged", "resolved", "open", NULL};
-    static const char *const urgencies[] = {"high", "low", NULL};
-    static const char *const orders[] = {"newest", "priority", NULL};
-
-    if (!is_empty_or_one_of(q->state, states))
+    if (!STR_IS_ONE_OF(q->state, "", "triggered", "acknowledged", "resolved", "open"))
         return err_set(err, -EINVAL,
                        "\"state\" must be one of triggered, acknowledged, resolved or open");
-    if (!is_empty_or_one_of(q->urgency, urgencies))
+    if (!STR_IS_ONE_OF(q->urgency, "", "high", "low"))
         return err_set(err, -EINVAL, "\"urgency\" must be high or low");
-    if (!is_empty_or_one_of(order, orders))
+    if (!STR_IS_ONE_OF(order, "", "newest", "priority"))
         return err_set(err, -EINVAL, "\"order\" must be newest or priority");
     return 0;
 }

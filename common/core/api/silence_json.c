@@ -1,6 +1,7 @@
 #include "common/core/api/silence_json.h"
 
 #include "common/base/ascii_and_encodings.h"
+#include "common/base/json/json_output.h"
 #include "common/core/api/misnamed_fields.h"
 
 #include <stdarg.h>
@@ -225,15 +226,6 @@ static struct silence to_silence(const struct posted *p, struct arena *a)
                             .preserved_fields = STR_EMPTY};
 }
 
-static int check_request(struct reader *r, const struct engine_request *q)
-{
-    if (api_check_media(q, r->a, r->error) < 0)
-        return -EINVAL;
-    if (http_body_blank(q->body))
-        return reject(r, 422, 602, "silence in body is required");
-    return 0;
-}
-
 int api_silence_parse(const struct engine_request *r, struct arena *a, struct silence *ret,
                       struct api_error *ret_error)
 {
@@ -242,10 +234,12 @@ int api_silence_parse(const struct engine_request *r, struct arena *a, struct si
     struct posted p = {.starts_wall_ms = WALL_ABSENT, .ends_wall_ms = WALL_ABSENT};
     struct json_object *o = NULL;
     struct err err;
-    int rc = check_request(&reader, r);
+    int rc;
 
-    if (rc < 0)
-        return rc;
+    if (api_check_media(r, a, ret_error) < 0)
+        return -EINVAL;
+    if (http_body_blank(r->body))
+        return reject(&reader, 422, 602, "silence in body is required");
     if (json_parse(r->body, opt, &o, &err) < 0)
         return reject(&reader, 400, 400, NOT_DECODED "%s", err.text);
     rc = decode(&reader, o, &p);
@@ -292,17 +286,11 @@ int api_silence_error_status(int rc)
 
 struct str api_silence_created_json(struct str id, struct str warning, struct arena *a)
 {
-    struct json_writer w;
-    struct buf b;
-    struct str json;
+    struct json_writer *w = json_start(a);
 
-    json_begin(&w, &b);
-    json_put_str(&w, "silenceID", id);
-    if (warning.n > 0)
-        json_put_str(&w, "warning", warning);
-    json = arena_str(a, json_end(&w));
-    buf_clear(&b);
-    return json;
+    json_put_str(w, "silenceID", id);
+    json_put_nonempty(w, "warning", warning);
+    return json_finish(w);
 }
 
 static void write_set(struct json_writer *w, const struct matchers *set)
@@ -327,9 +315,8 @@ void api_silence_write(struct json_writer *w, const struct silence *s, struct no
 {
     json_open_object(w);
     json_put_str(w, "id", s->id);
-    json_key_object(w, "status");
-    json_put_str(w, "state", str_from(silence_state_text(silence_state(s, now))));
-    json_close_object(w);
+    json_key(w, "status");
+    JSON_OBJECT(w, KV("state", str_from(silence_state_text(silence_state(s, now)))));
     JSON_PUT(w, KV_TIME("updatedAt", us_to_ms(s->updated_wall_us)), KV("comment", s->comment),
              KV("createdBy", s->created_by), KV_TIME("endsAt", s->ends_wall_ms));
     json_key(w, "matchers");
@@ -344,6 +331,16 @@ void api_silence_write(struct json_writer *w, const struct silence *s, struct no
         json_close_array(w);
     }
     json_close_object(w);
+}
+
+void api_silence_reply(const struct silence *s, const struct engine_request *r, struct now now,
+                       struct out *out)
+{
+    struct buf b CLEARED = BUF_EMPTY;
+
+    if (s != NULL)
+        api_silence_write(&(struct json_writer){.out = &b}, s, now);
+    api_reply(out, r, s != NULL ? 200 : 404, buf_str(&b));
 }
 
 /* ---- parameters ---- */

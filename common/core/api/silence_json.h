@@ -24,6 +24,9 @@ struct str api_silence_created_json(struct str id, struct str warning, struct ar
 /* Writes a silence as a JSON object. Alertmanager's API cannot show several matcher sets, so
  * `matchers` has the first set and the tocsin extension `matcherSets` has all of them. */
 void api_silence_write(struct json_writer *w, const struct silence *s, struct now now);
+/* Responds with the silence, or with 404 if `s` is NULL. */
+void api_silence_reply(const struct silence *s, const struct engine_request *r, struct now now,
+                       struct out *out);
 
 /* Returns the bit mask of the states that the parameters active, pending and expired select. Each
  * of them defaults to true. */

@@ -1,5 +1,6 @@
 #include "common/core/mute/silence_row.h"
 
+#include "common/base/arrays.h"
 #include "common/base/ascii_and_encodings.h"
 #include "common/base/json/json_fields.h"
 #include "common/base/utf8.h"
@@ -60,9 +61,8 @@ void silence_row_write(struct json_writer *w, const struct silence *s)
 
 void silence_row_add(struct buf *b, const struct silence *s)
 {
-    struct json_writer w;
+    struct json_writer w = {.out = b};
 
-    json_writer_init(&w, b);
     json_open_object(&w);
     silence_row_write(&w, s);
     json_close_object(&w);
@@ -146,9 +146,7 @@ static void read_annotations(struct json_reader *r, struct arena *a, struct labe
         json_reader_fail(r, "annotations must be an object with string values");
         return;
     }
-    v = ARENA_ARRAY(a, struct label, ret->n);
-    if (ret->n > 0)
-        memcpy(v, ret->v, ret->n * sizeof(*v));
+    v = arena_copy(a, ret->v, ret->n * sizeof(*v));
     *ret = (struct labels){.v = v, .n = labels_sort_all(v, ret->n)};
 }
 

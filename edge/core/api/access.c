@@ -1,5 +1,6 @@
 #include "edge/core/api/access.h"
 
+#include "common/base/json/json_output.h"
 #include "common/core/access/cookies.h"
 #include "edge/core/node/request_role.h"
 
@@ -67,19 +68,16 @@ bool edge_authorize(const struct edge_sessions *s, const struct endpoint_match *
 
 static void reply_status(const struct engine_request *r, struct out *out)
 {
-    struct buf b = BUF_EMPTY;
-    struct json_writer w = {.out = &b};
+    struct json_writer *w = json_start(out_arena(out));
 
-    json_open_object(&w);
-    login_status_write(&w, r);
+    login_status_write(w, r);
     if (access_of(r) != NULL) {
-        json_key_array(&w, "roles");
+        json_key_array(w, "roles");
         if (request_role(r) != ROLE_NONE)
-            JSON_OBJECT(&w, KV("role", role_name(request_role(r))));
-        json_close_array(&w);
+            JSON_OBJECT(w, KV("role", role_name(request_role(r))));
+        json_close_array(w);
     }
-    json_close_object(&w);
-    out_reply_json(out, r->id, 200, buf_take(&b, out_arena(out)));
+    out_reply_json(out, r->id, 200, json_finish(w));
 }
 
 static void change_session(struct edge_sessions *s, const char *boot,

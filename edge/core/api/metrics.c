@@ -285,9 +285,8 @@ void edge_get_metrics(const struct edge *e, const struct engine_request *r, stru
                       struct out *out)
 {
     struct metrics m;
-    struct buf b;
+    struct buf b = BUF_EMPTY;
 
-    buf_init(&b, 0);
     metrics_init(&m, &b);
     write_metrics(e, &m, now, out_arena(out));
     api_tokens_metrics(r->local != NULL && r->local->access != NULL ? &r->local->access->tokens
@@ -296,7 +295,6 @@ void edge_get_metrics(const struct edge *e, const struct engine_request *r, stru
     out_reply(out, &(struct engine_reply){.request_id = r->id,
                                           .status = 200,
                                           .content_type = METRICS_CONTENT_TYPE,
-                                          .body = arena_str(out_arena(out), buf_str(&b)),
+                                          .body = buf_take(&b, out_arena(out)),
                                           .io_metrics = true});
-    buf_clear(&b);
 }

@@ -1,5 +1,6 @@
 #include "edge/core/api/node_info.h"
 
+#include "common/core/api/response.h"
 #include "edge/core/api/routes.h"
 #include "edge/core/node/node.h"
 #include "edge/core/node/request_role.h"
@@ -19,24 +20,21 @@ void edge_node_info_request(struct edge *e, const struct engine_request *r, stru
                             struct out *out)
 {
     struct arena *a = out_arena(out);
-    struct buf b = BUF_EMPTY;
-    struct json_writer w = {.out = &b};
+    struct json_writer *w;
 
     if (!str_eq_c(r->method, "GET")) {
         out_reply_error(out, r->id, 405, "method_not_allowed");
         return;
     }
-    json_open_object(&w);
-    JSON_PUT(&w, KV("v", 1), KV("tier", STR("edge")), KV("node", edge_options(e)->node));
+    w = response_begin(out);
+    JSON_PUT(w, KV("tier", STR("edge")), KV("node", edge_options(e)->node));
     if (edge_is_federated(e))
-        JSON_PUT(&w, KV("site", edge_config(e)->federation->site),
+        JSON_PUT(w, KV("site", edge_config(e)->federation->site),
                  kv_bool("standby", standby_is_on(edge_standby(e))));
-    json_key(&w, "denied");
-    json_open_object(&w);
-    put_denial(&w, r, STR("POST"), STR("/api/v2/silences"), a);
-    put_denial(&w, r, STR("DELETE"), STR("/api/v2/silence/id"), a);
-    put_denial(&w, r, STR("POST"), STR("/-/reload"), a);
-    json_close_object(&w);
-    json_close_object(&w);
-    out_reply_json(out, r->id, 200, buf_take(&b, a));
+    json_key_object(w, "denied");
+    put_denial(w, r, STR("POST"), STR("/api/v2/silences"), a);
+    put_denial(w, r, STR("DELETE"), STR("/api/v2/silence/id"), a);
+    put_denial(w, r, STR("POST"), STR("/-/reload"), a);
+    json_close_object(w);
+    out_reply_json(out, r->id, 200, json_finish(w));
 }

@@ -1,9 +1,11 @@
 #include "edge/core/api/routes.h"
 
+#include "common/base/text/search.h"
 #include "common/base/text/time_text.h"
 #include "common/core/alerts/alert_firing_period.h"
 #include "common/core/alerts/alertname_limit.h"
 #include "common/core/api/cors.h"
+#include "common/core/api/response.h"
 #include "common/core/config/config_to_yaml.h"
 #include "common/core/engine/deferred_replies.h"
 #include "common/core/model/ack_link_key.h"
@@ -87,24 +89,11 @@ static void reply_options(struct out *out, const struct engine_request *r, const
                                      .headers = {{.name = "Allow", .value = str_from(allow)}}});
 }
 
-static struct engine_reply busy_reply(struct arena *a, const struct engine_request *r,
-                                      const char *json)
-{
-    struct engine_reply reply = api_make_reply(a, r, 503, str_from(json));
-
-    for (size_t i = 0; i < ENGINE_REPLY_HEADERS_MAX; i++) {
-        if (reply.headers[i].name == NULL) {
-            reply.headers[i] = (struct engine_header){.name = "Retry-After", .value = STR("5")};
-            break;
-        }
-    }
-    return reply;
-}
-
 void edge_reply_busy(struct out *out, const struct engine_request *r, const char *json)
 {
-    struct engine_reply reply = busy_reply(out_arena(out), r, json);
+    struct engine_reply reply = api_make_reply(out_arena(out), r, 503, str_from(json));
 
+    response_add_header(&reply, "Retry-After", STR("5"));
     out_reply(out, &reply);
 }
 
@@ -367,7 +356,7 @@ static void get_groups(struct edge *e, const struct engine_request *r, struct no
     api_v2_get_groups(edge_api_v2(e), r, edge_options(e)->matchers, now, out);
 }
 
-static void get_status(struct edge *e, const struct engine_request *r, struct now now,
+static void get_status(struct edge *e, const struct engine_request *r, struct now now UNUSED,
                        struct out *out)
 {
     struct api_status s = {.version = edge_options(e)->version,
@@ -376,7 +365,6 @@ static void get_status(struct edge *e, const struct engine_request *r, struct no
                            .config = config_text(edge_config(e)->am, out_arena(out)),
                            .started_wall_ms = edge_started_at(e).wall_ms};
 
-    (void)now;
     edge_cluster_status(e, out_arena(out), &s);
     uplink_status(edge_uplink(e), out_arena(out), &s);
     if (str_eq_c(r->path, CONNECT_STATUS_PATH))
@@ -385,10 +373,9 @@ static void get_status(struct edge *e, const struct engine_request *r, struct no
         api_v2_get_status(r, &s, out);
 }
 
-static void get_receivers(struct edge *e, const struct engine_request *r, struct now now,
+static void get_receivers(struct edge *e, const struct engine_request *r, struct now now UNUSED,
                           struct out *out)
 {
-    (void)now;
     api_v2_get_receivers(r, &edge_config(e)->am->receivers, edge_options(e)->matchers, out);
 }
 
@@ -441,14 +428,9 @@ static void deprecated_v1(struct out *out, const struct engine_request *r)
 
 static bool is_v1(struct str path)
 {
-    static const char *const paths[] = {"/api/v1/status", "/api/v1/receivers", "/api/v1/alerts",
-                                        "/api/v1/silences"};
-
-    for (size_t i = 0; i < ARRAY_SIZE(paths); i++) {
-        if (str_eq_c(path, paths[i]))
-            return true;
-    }
-    return str_starts(path, STR("/api/v1/silence/"));
+    return STR_IS_ONE_OF(path, "/api/v1/status", "/api/v1/receivers", "/api/v1/alerts",
+                         "/api/v1/silences") ||
+           str_starts(path, STR("/api/v1/silence/"));
 }
 
 /* Serves /-/ready. Missing peers do not make a settled edge unready, because one failure must not

@@ -15,8 +15,6 @@
 #include "edge/core/cluster/silence_nflog_sync.h"
 #include "edge/core/node/node.h"
 
-#include <errno.h>
-
 /* Estimates the write queue space for one change, which writes the silence and possibly the silence
  * that it replaces. */
 #define SILENCE_ROW_BYTES(body_bytes) (2 * (size_t)(body_bytes) + KIB(16))
@@ -69,13 +67,8 @@ struct silence_listing {
     /* In response order. Silences that have been deleted in the meantime are skipped. */
     struct str *ids;
     size_t n, next;
+    bool needs_comma;
 };
-
-static void listing_free(struct silence_listing *l)
-{
-    arena_free(l->arena);
-    free(l);
-}
 
 static struct silence_listing *listing_find(const struct edge *e, uint64_t request_id)
 {
@@ -89,79 +82,60 @@ static void listing_drop(struct edge_silences *silences, struct silence_listing 
 {
     /* NOLINTNEXTLINE(clang-analyzer-unix.Malloc): uthash unlinks l before it is freed */
     HASH_DELETE(hh, silences->listings, l);
-    listing_free(l);
+    arena_free(l->arena);
+    free(l);
 }
 
-/* Appends the next slice of the list to `b`. Returns true if the list is complete. */
-static bool write_slice(struct edge *e, struct silence_listing *l, bool *comma, struct now now,
-                        struct buf *b)
+/* Sends the next slice of the list in `reply`, and drops the listing after its last slice. */
+static void reply_slice(struct edge *e, struct silence_listing *l, struct engine_reply reply,
+                        struct now now, struct out *out)
 {
-    while (l->next < l->n && b->n < API_SLICE_BYTES) {
+    struct buf b = BUF_EMPTY;
+
+    if (reply.status != 0)
+        buf_add_char(&b, '[');
+    while (l->next < l->n && b.n < API_SLICE_BYTES) {
         const struct silence *s = silence_set_find(edge_silence_set(e), l->ids[l->next++]);
-        struct json_writer w = {.out = b};
 
         if (s == NULL)
             continue;
-        if (*comma)
-            buf_add_char(b, ',');
-        *comma = true;
-        api_silence_write(&w, s, now);
+        if (l->needs_comma)
+            buf_add_char(&b, ',');
+        l->needs_comma = true;
+        api_silence_write(&(struct json_writer){.out = &b}, s, now);
     }
-    return l->next == l->n;
-}
-
-static struct silence_listing *listing_new(uint64_t request_id, const struct silence *const *v,
-                                           size_t n)
-{
-    struct silence_listing *l = xcalloc(1, sizeof(*l));
-
-    l->request_id = request_id;
-    l->arena = arena_new(0);
-    l->n = n;
-    l->ids = ARENA_ARRAY(l->arena, struct str, n);
-    for (size_t i = 0; i < n; i++)
-        l->ids[i] = arena_str(l->arena, v[i]->id);
-    return l;
-}
-
-static void begin_list(struct edge *e, const struct engine_request *r,
-                       const struct silence *const *v, size_t n, struct now now, struct out *out)
-{
-    struct silence_listing *l = listing_new(r->id, v, n);
-    struct engine_reply reply = api_make_reply(out_arena(out), r, 200, STR_EMPTY);
-    bool comma = false, done;
-    struct buf b CLEARED = BUF_EMPTY;
-
-    buf_add_char(&b, '[');
-    done = write_slice(e, l, &comma, now, &b);
-    if (done)
-        buf_add_str(&b, STR("]\n"));
-    reply.content_type = "application/json";
-    reply.body = arena_str(out_arena(out), buf_str(&b));
-    reply.more = !done;
-    out_reply(out, &reply);
-    if (done)
-        listing_free(l);
-    else
-        HASH_ADD(hh, edge_silences_state(e)->listings, request_id, sizeof(l->request_id), l);
-}
-
-void edge_silences_more(struct edge *e, uint64_t request_id, struct now now, struct out *out)
-{
-    struct silence_listing *l = listing_find(e, request_id);
-    struct engine_reply reply = {.request_id = request_id};
-    bool comma = true; /* the first slice already contained an element */
-    struct buf b = BUF_EMPTY;
-
-    if (l == NULL)
-        return;
-    reply.more = !write_slice(e, l, &comma, now, &b);
+    reply.more = l->next < l->n;
     if (!reply.more)
         buf_add_str(&b, STR("]\n"));
     reply.body = buf_take(&b, out_arena(out));
     out_reply(out, &reply);
     if (!reply.more)
         listing_drop(edge_silences_state(e), l);
+}
+
+static void begin_list(struct edge *e, const struct engine_request *r,
+                       const struct silence *const *v, size_t n, struct now now, struct out *out)
+{
+    struct engine_reply reply = api_make_reply(out_arena(out), r, 200, STR_EMPTY);
+    struct silence_listing *l = xcalloc(1, sizeof(*l));
+
+    l->request_id = r->id;
+    l->arena = arena_new(0);
+    l->n = n;
+    l->ids = ARENA_ARRAY(l->arena, struct str, n);
+    for (size_t i = 0; i < n; i++)
+        l->ids[i] = arena_str(l->arena, v[i]->id);
+    HASH_ADD(hh, edge_silences_state(e)->listings, request_id, sizeof(l->request_id), l);
+    reply.content_type = "application/json";
+    reply_slice(e, l, reply, now, out);
+}
+
+void edge_silences_more(struct edge *e, uint64_t request_id, struct now now, struct out *out)
+{
+    struct silence_listing *l = listing_find(e, request_id);
+
+    if (l != NULL)
+        reply_slice(e, l, (struct engine_reply){.request_id = request_id}, now, out);
 }
 
 void edge_silences_gone(struct edge *e, uint64_t request_id)
@@ -196,22 +170,6 @@ static void get_silences(struct edge *e, const struct engine_request *r, enum ma
         &(struct silence_query){.states = api_silence_states(&q), .filter = &filter}, now, a, &v);
     begin_list(e, r, v, n, now, out);
     matchers_clear(&filter);
-}
-
-static void get_silence(struct edge *e, const struct engine_request *r, struct str id,
-                        struct now now, struct out *out)
-{
-    const struct silence *s = silence_set_find(edge_silence_set(e), id);
-    struct buf b = BUF_EMPTY;
-    struct json_writer w = {.out = &b};
-
-    edge_mute_count_query(e);
-    if (s == NULL) {
-        api_reply_empty(out, r, 404);
-        return;
-    }
-    api_silence_write(&w, s, now);
-    api_reply(out, r, 200, buf_take(&b, out_arena(out)));
 }
 
 /* ---- changes ---- */
@@ -373,7 +331,8 @@ static void request_silence_by_id(struct edge *e, const struct engine_request *r
         error.message = buf_take(&b, a);
         api_reply_error(out, r, &error);
     } else if (get) {
-        get_silence(e, r, id, now, out);
+        edge_mute_count_query(e);
+        api_silence_reply(silence_set_find(edge_silence_set(e), id), r, now, out);
     } else {
         delete_silence(e, r, id, now, out);
     }

@@ -108,7 +108,7 @@ static void set_alarm(struct edge *e, struct labels labels, struct str summary, 
     edge_alarm_raise(e, labels, summary, firing, false, now, out);
 }
 
-static bool is_firing(const struct edge *e, struct labels labels)
+bool edge_alarm_is_firing(const struct edge *e, struct labels labels)
 {
     const struct alert *a = alerts_find(edge_alerts(e), labels_fingerprint(labels));
 
@@ -156,7 +156,7 @@ static void set_uplink(struct edge *e, unsigned which, bool wanted, struct now n
     struct labels labels = alarm_labels(e, which, STR_EMPTY, NULL, a);
     struct str summary = alarm_kinds[which].summary, why = STR_EMPTY;
 
-    if (wanted == is_firing(e, labels))
+    if (wanted == edge_alarm_is_firing(e, labels))
         return;
     if (!wanted && spool_pending(uplink_spool(edge_uplink(e))) > 0 &&
         now.mono_ms - edge_started_at(e).mono_ms <= ALARM_SETTLE_MS)
@@ -184,7 +184,7 @@ void edge_alarm_peers(struct edge *e, size_t missing, bool due, bool renew, stru
                       struct out *out)
 {
     struct labels labels = alarm_labels(e, ALARM_PEERS_MISSING, STR_EMPTY, NULL, out_arena(out));
-    bool firing = is_firing(e, labels), wanted = missing > 0 && (due || firing);
+    bool firing = edge_alarm_is_firing(e, labels), wanted = missing > 0 && (due || firing);
     struct str summary = STR("All expected edges at this site are in the cluster.");
 
     if (wanted == firing && !(wanted && renew))
@@ -268,7 +268,7 @@ void edge_alarm_receiver(struct edge *e, struct str entry, struct str summary, s
 {
     struct labels labels = alarm_labels(e, ALARM_RECEIVER, entry, NULL, out_arena(out));
 
-    if (!is_firing(e, labels))
+    if (!edge_alarm_is_firing(e, labels))
         set_alarm(e, labels, summary, true, now, out);
 }
 
@@ -341,7 +341,7 @@ static void set_certificate(struct edge *e, struct str what, int64_t ends_wall_m
         bool wanted = i + 1 == reached;
         struct labels labels = alarm_labels(e, ALARM_CERTIFICATE, what, &bands[i], a);
 
-        if (wanted != is_firing(e, labels))
+        if (wanted != edge_alarm_is_firing(e, labels))
             set_alarm(e, labels, summary, wanted, now, out);
     }
 }
@@ -352,7 +352,7 @@ static void set_health(struct edge *e, unsigned which, bool firing, struct str s
 {
     struct labels labels = alarm_labels(e, which, STR_EMPTY, NULL, out_arena(out));
 
-    if (firing != is_firing(e, labels))
+    if (firing != edge_alarm_is_firing(e, labels))
         set_alarm(e, labels, summary.n > 0 ? summary : alarm_kinds[which].summary, firing, now,
                   out);
 }

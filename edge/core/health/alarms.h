@@ -36,6 +36,7 @@ void edge_alarm_raise_expiring(struct edge *e, struct labels labels, struct str 
                                struct now now, struct out *out);
 /* Returns whether the alert is firing and was raised by the edge itself, not by a sender. */
 bool edge_alarm_is_own(const struct alert *a);
+bool edge_alarm_is_firing(const struct edge *e, struct labels labels);
 
 /* Resolves the alarms whose `site` or `node` label does not match this edge under the federation
  * file `f`, which may be NULL. Called at startup, and before a new configuration is applied. */

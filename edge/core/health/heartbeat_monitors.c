@@ -1,5 +1,6 @@
 #include "edge/core/health/heartbeat_monitors.h"
 
+#include "common/base/json/json_output.h"
 #include "common/base/text/time_text.h"
 #include "common/core/gossip/wire/state_parts.h"
 #include "common/core/monitoring/heartbeat_monitors.h"
@@ -54,25 +55,14 @@ static struct labels labels_of(const struct edge *e, const struct monitor_rule *
 
 static struct str summary(const struct monitor_rule *r, struct arena *a)
 {
-    struct str text;
-    struct buf b;
+    struct buf b = BUF_EMPTY;
 
-    buf_init(&b, 0);
     buf_add_fmt(&b, "Heartbeat " STR_FMT " is missing: no alert matching ", STR_ARG(r->name));
     matchers_add_text(&b, &r->matchers);
     buf_add_str(&b, STR(" has been received for "));
     duration_add(&b, r->every_ms);
     buf_add_str(&b, STR(". Check that the sender is running and can reach this site's edges."));
-    text = arena_str(a, buf_str(&b));
-    buf_clear(&b);
-    return text;
-}
-
-static bool is_firing(const struct edge *e, struct labels labels)
-{
-    const struct alert *a = alerts_find(edge_alerts(e), labels_fingerprint(labels));
-
-    return a != NULL && a->firing;
+    return buf_take(&b, a);
 }
 
 /* Returns whether a configured monitor would raise an alert with exactly these labels. */
@@ -111,7 +101,8 @@ static void sync_with_alerts(struct edge *e, struct now now, struct out *out)
     for (size_t i = 0; i < monitors->all.n; i++) {
         struct monitor *m = &monitors->all.v[i];
 
-        m->raised = m->rule != NULL && is_firing(e, labels_of(e, m->rule, out_arena(out)));
+        m->raised =
+            m->rule != NULL && edge_alarm_is_firing(e, labels_of(e, m->rule, out_arena(out)));
     }
 }
 
@@ -208,15 +199,13 @@ int64_t edge_monitors_run(struct edge *e, struct now now, struct out *out)
 int64_t edge_monitors_send(struct edge *e, struct now now, struct out *out UNUSED)
 {
     struct edge_monitors *monitors = edge_monitors_state(e);
-    struct buf data;
+    struct buf data CLEARED = BUF_EMPTY;
 
     if (!gossip_parts_can_send(e))
         return TIME_NEVER;
-    buf_init(&data, 0);
     /* A lost message is harmless, because it is repeated periodically. */
     if (monitors_encode_report(&monitors->all, site_of(e), now, &data))
         gossip_parts_send_to_all(e, STR(PART_HEARTBEATS), buf_str(&data));
-    buf_clear(&data);
     return monitors->all.report_mono_ms;
 }
 
@@ -232,8 +221,7 @@ int edge_monitors_receive(struct edge *e, const struct received_part *in, struct
 
 bool edge_monitors_request(struct edge *e, const struct engine_request *r, struct out *out)
 {
-    struct json_writer w;
-    struct buf b;
+    struct json_writer *w;
 
     if (!str_eq_c(r->path, "/api/tocsin/v1/heartbeats"))
         return false;
@@ -241,11 +229,10 @@ bool edge_monitors_request(struct edge *e, const struct engine_request *r, struc
         out_reply_error(out, r->id, 405, "method_not_allowed");
         return true;
     }
-    json_begin(&w, &b);
-    json_key(&w, "heartbeats");
-    monitors_add_json(&edge_monitors_state(e)->all, &w);
-    out_reply_json(out, r->id, 200, arena_str(out_arena(out), json_end(&w)));
-    buf_clear(&b);
+    w = json_start(out_arena(out));
+    json_key(w, "heartbeats");
+    monitors_add_json(&edge_monitors_state(e)->all, w);
+    out_reply_json(out, r->id, 200, json_finish(w));
     return true;
 }
 

@@ -1,5 +1,6 @@
 #include "edge/core/health/probe.h"
 
+#include "common/base/json/json_output.h"
 #include "common/base/vec.h"
 #include "common/core/monitoring/findings.h"
 #include "edge/core/alerts/suppression_changes.h"
@@ -89,14 +90,12 @@ static struct str report(struct edge *e, struct now now, struct arena *a)
             .p;
     struct str logins = edge_health(e)->logins.names;
     struct findings f = {.arena = a};
-    struct json_writer w;
-    struct buf b;
+    struct json_writer *w = json_start(a);
 
-    json_begin(&w, &b);
-    uplink_write_probes(edge_uplink(e), &w);
-    JSON_PUT(&w, KV("peers_missing", edge_peers_missing(e)));
+    uplink_write_probes(edge_uplink(e), w);
+    JSON_PUT(w, KV("peers_missing", edge_peers_missing(e)));
     if (logins.n <= LOGINS_BYTES_MAX)
-        json_put_str(&w, "logins", logins);
+        json_put_str(w, "logins", logins);
     else
         findings_add(&f, CHECK_USERS, CHECK_UNKNOWN, "Use \"tocsinctl check-config\" instead.",
                      "There are too many logins on %s to compare them.", node);
@@ -104,14 +103,13 @@ static struct str report(struct edge *e, struct now now, struct arena *a)
         findings_add(&f, CHECK_STORAGE, CHECK_CRITICAL,
                      "Reconnect the edge to all global nodes, or increase the size of its spool.",
                      "The spool of %s is full, so it rejects new critical alerts.", node);
-    findings_add_health(&f, node, edge_health(e), now.wall_ms, &w);
-    check_standby(e, node, now, &f, &w);
+    findings_add_health(&f, node, edge_health(e), now.wall_ms, w);
+    check_standby(e, node, now, &f, w);
     check_outages(e, node, notifier_outages(edge_notifier(e)), false, now, &f);
     check_labels(e, node, now, &f);
-    findings_write(&w, &f);
+    findings_write(w, &f);
     VEC_CLEAR(&f);
-    json_close_object(&w);
-    return buf_take(&b, a);
+    return json_finish(w);
 }
 
 int64_t edge_probe_run(struct edge *e, int64_t ends_mono_ms, struct now now, struct out *out)

@@ -1,5 +1,6 @@
 #include "edge/core/sender_alerts/record_codec.h"
 
+#include "common/base/json/json_output.h"
 #include "common/base/vec.h"
 #include "common/core/api/alert_truncate.h"
 #include "common/core/gossip/wire/protobuf.h"
@@ -33,15 +34,12 @@ enum {
 
 struct str record_content_encode(const struct alert_strings *alert, struct arena *a)
 {
-    struct json_writer w;
-    struct buf b;
+    struct json_writer *w = json_start(a);
 
-    json_begin(&w, &b);
-    labels_put_json(&w, "labels", alert->labels);
-    labels_put_json(&w, "annotations", alert->annotations);
-    json_put_str(&w, "url", alert->generator_url);
-    (void)json_end(&w);
-    return buf_take(&b, a);
+    labels_put_json(w, "labels", alert->labels);
+    labels_put_json(w, "annotations", alert->annotations);
+    json_put_str(w, "url", alert->generator_url);
+    return json_finish(w);
 }
 
 static bool read_labels(const struct json_view *o, struct arena *a, struct labels *ret)

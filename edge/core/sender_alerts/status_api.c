@@ -2,6 +2,7 @@
 
 #include "common/base/json/json_fields.h"
 #include "common/core/api/http_params.h"
+#include "common/core/api/response.h"
 #include "common/core/metrics/metrics_writer.h"
 #include "edge/core/sender_alerts/replies.h"
 #include "edge/core/sender_alerts/sender_alerts_internal.h"
@@ -19,14 +20,11 @@ static void write_alert(const struct edge *e, const struct sender_entry *entry,
     struct labels labels = record_content(t, a).labels;
     struct str sender = str_from(entry->account->name);
 
-    json_open_object(w);
-    JSON_PUT(w, KV("sender", sender), KV("dedup_key", labels_get(labels, STR("dedup_key"))),
-             KV("alertname", labels_get(labels, STR("alertname"))),
-             KV("severity", labels_get(labels, STR("severity"))),
-             kv_bool("configured", sender_find(&edge_config(e)->watch.senders, sender) != NULL));
-    json_put_time(w, "starts_at", t->starts_wall_ms);
-    json_put_time(w, "triggered_at", t->wall_ms);
-    json_close_object(w);
+    JSON_OBJECT(w, KV("sender", sender), KV("dedup_key", labels_get(labels, STR("dedup_key"))),
+                KV("alertname", labels_get(labels, STR("alertname"))),
+                KV("severity", labels_get(labels, STR("severity"))),
+                kv_bool("configured", sender_find(&edge_config(e)->watch.senders, sender) != NULL),
+                KV_TIME("starts_at", t->starts_wall_ms), KV_TIME("triggered_at", t->wall_ms));
 }
 
 void sender_serve_list(struct edge *e, const struct engine_request *r, struct now now UNUSED,
@@ -35,24 +33,22 @@ void sender_serve_list(struct edge *e, const struct engine_request *r, struct no
     struct http_params query = http_query_parse(r->query, out_arena(out));
     struct str sender = http_param_get(&query, "sender");
     const struct sender_entry *entry;
-    struct json_writer w;
+    struct json_writer *w;
     size_t total = 0;
-    struct buf b;
 
     if (!str_eq_c(r->method, "GET")) {
         out_reply_error(out, r->id, 405, "method_not_allowed");
         return;
     }
-    json_begin(&w, &b);
-    json_key_array(&w, "alerts");
+    w = json_start(out_arena(out));
+    json_key_array(w, "alerts");
     TAILQ_FOREACH (entry, &edge_sender_alerts_state(e)->table.open, open_link) {
         if ((sender.n == 0 || str_eq_c(sender, entry->account->name)) && total++ < ALERTS_MAX)
-            write_alert(e, entry, &w);
+            write_alert(e, entry, w);
     }
-    json_close_array(&w);
-    json_put_u64(&w, "total", total);
-    (void)json_end(&w);
-    out_reply_json(out, r->id, 200, buf_take(&b, out_arena(out)));
+    json_close_array(w);
+    json_put_u64(w, "total", total);
+    out_reply_json(out, r->id, 200, json_finish(w));
 }
 
 /* Resolves the account's open alert with this ID, or a slice of all its alerts if `id` is empty. */
@@ -75,8 +71,7 @@ static size_t resolve_matching(struct edge *e, const struct sender_account *acco
 void sender_serve_resolve(struct edge *e, const struct engine_request *r, struct now now,
                           struct out *out)
 {
-    struct engine_reply reply = {
-        .request_id = r->id, .status = 200, .content_type = "application/json"};
+    struct engine_reply reply = response_json(r->id, 200, STR_EMPTY);
     struct str sender = STR_EMPTY, key = STR_EMPTY;
     const struct sender_account *account;
     struct arena *a = out_arena(out);

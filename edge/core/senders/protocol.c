@@ -2,6 +2,7 @@
 
 #include "common/base/json/json.h"
 #include "common/core/api/http_params.h"
+#include "common/core/api/response.h"
 #include "edge/core/senders/body_repair.h"
 
 #include <errno.h>
@@ -150,24 +151,12 @@ enum sender_outcome sender_request_parse(struct sender_request *q, const struct 
     return outcome;
 }
 
-static struct engine_reply json_reply(uint64_t request_id, int status, struct json_writer *w,
-                                      struct arena *a)
-{
-    (void)json_end(w);
-    return (struct engine_reply){.request_id = request_id,
-                                 .status = status,
-                                 .content_type = "application/json",
-                                 .body = buf_take(w->out, a)};
-}
-
 struct engine_reply sender_success_reply(const struct sender_request *q)
 {
-    struct json_writer w;
-    struct buf b;
+    struct json_writer *w = json_start(q->arena);
 
-    json_begin(&w, &b);
-    q->protocol->write_success(&w, q);
-    return json_reply(q->http->id, q->protocol->statuses[SENDER_ACCEPTED], &w, q->arena);
+    q->protocol->write_success(w, q);
+    return response_json(q->http->id, q->protocol->statuses[SENDER_ACCEPTED], json_finish(w));
 }
 
 struct engine_reply sender_error_reply(const struct sender_protocol *p, uint64_t request_id,
@@ -175,12 +164,10 @@ struct engine_reply sender_error_reply(const struct sender_protocol *p, uint64_t
                                        struct arena *a)
 {
     struct engine_reply reply;
-    struct json_writer w;
-    struct buf b;
+    struct json_writer *w = json_start(a);
 
-    json_begin(&w, &b);
-    p->write_error(&w, outcome, why);
-    reply = json_reply(request_id, p->statuses[outcome], &w, a);
+    p->write_error(w, outcome, why);
+    reply = response_json(request_id, p->statuses[outcome], json_finish(w));
     if (outcome == SENDER_RATE_LIMITED || outcome == SENDER_FULL || outcome == SENDER_UNAVAILABLE)
         reply.headers[0] = (struct engine_header){"Retry-After", STR("5")};
     return reply;

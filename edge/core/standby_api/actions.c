@@ -1,8 +1,8 @@
 #include "edge/core/standby_api/actions.h"
 
-#include "common/base/json/json_fields.h"
 #include "common/base/text/search.h"
 #include "common/core/api/cors.h"
+#include "common/core/api/response.h"
 #include "common/core/engine/deferred_replies.h"
 #include "common/core/escalation/snooze.h"
 #include "common/core/model/ack_link_key.h"
@@ -16,26 +16,6 @@
 #include "edge/core/standby/pages.h"
 #include "edge/core/standby/standby_internal.h"
 #include "edge/core/uplink/uplink.h"
-
-static bool read_comment(const struct engine_request *r, struct str body, size_t min, size_t max,
-                         struct str *ret, struct out *out)
-{
-    struct json_object *o = NULL;
-    struct str comment = STR_EMPTY;
-    bool ok = body.n == 0 || (json_parse_object(body, &o, NULL) == 0 &&
-                              json_get_str(o, "comment", &comment, NULL) == 0);
-
-    ok = ok && comment.n >= min && comment.n <= max;
-    if (ok)
-        *ret = arena_str(out_arena(out), comment);
-    else
-        out_reply_error(
-            out, r->id, 400,
-            "the request body must be a JSON object with a \"comment\" of %zu to %zu bytes", min,
-            max);
-    json_object_put(o);
-    return ok;
-}
 
 static void apply_note(struct edge *e, struct standby *s, struct standby_incident *i,
                        const struct standby_action *a, struct now now, struct out *out)
@@ -156,7 +136,7 @@ bool standby_action_read(const struct edge *e, const struct standby_verb *verb,
 
     *ret = (struct standby_action){.verb = verb, .user = r->who.user};
     if (!authorize_action(e, r, out) ||
-        !read_comment(r, body, verb->min, verb->max, &ret->comment, out))
+        !request_read_comment(r->id, body, verb->min, verb->max, &ret->comment, out))
         return false;
     if (verb->snoozes && snooze_parse_request(body, now.wall_ms, &ret->snooze_ms, &err) < 0) {
         out_reply_error(out, r->id, 400, "%s", err.text);
@@ -188,9 +168,8 @@ struct str standby_action_result(const struct edge *e)
 void standby_action_reply(const struct edge *e, const struct engine_request *r, uint64_t txn,
                           struct str body, struct out *out)
 {
-    deferred_reply(edge_deferred_replies(e), out, txn,
-                   &(struct engine_reply){.request_id = r->id,
-                                          .status = standby_actions_are_effective(e) ? 200 : 202,
-                                          .content_type = "application/json",
-                                          .body = body});
+    struct engine_reply reply =
+        response_json(r->id, standby_actions_are_effective(e) ? 200 : 202, body);
+
+    deferred_reply(edge_deferred_replies(e), out, txn, &reply);
 }

@@ -1,9 +1,9 @@
 #include "edge/core/standby_api/bulk_actions.h"
 
-#include "common/base/json/json_fields.h"
 #include "common/base/vec.h"
 #include "common/core/alerts/alert_table.h"
 #include "common/core/api/bulk_params.h"
+#include "common/core/api/response.h"
 #include "common/core/notify/digest.h"
 #include "edge/core/node/node.h"
 #include "edge/core/standby/standby_internal.h"
@@ -19,18 +19,6 @@ static struct selection empty_selection(const struct standby *s, struct out *out
 {
     return (struct selection){
         .v = ARENA_ARRAY(out_arena(out), struct standby_incident *, HASH_COUNT(s->by_id) + 1)};
-}
-
-static void begin_body(struct json_writer *w, struct buf *b)
-{
-    json_begin(w, b);
-    json_put_i64(w, "v", 1);
-}
-
-static struct str end_body(struct json_writer *w, struct buf *b, struct out *out)
-{
-    (void)json_end(w);
-    return buf_take(b, out_arena(out));
 }
 
 static void write_incidents(struct edge *e, const struct selection *found, struct now now,
@@ -80,22 +68,19 @@ static void apply_to_all(struct edge *e, const struct engine_request *r,
                          const struct selection *found, const struct standby_action *action,
                          struct now now, struct out *out)
 {
-    struct json_writer w;
-    struct buf b;
+    struct json_writer *w = response_begin(out);
 
-    begin_body(&w, &b);
-    json_key_array(&w, "incidents");
+    json_key_array(w, "incidents");
     for (size_t n = 0; n < found->n; n++) {
         standby_action_apply(e, edge_standby(e), found->v[n], action, now, out);
-        json_open_object(&w);
-        JSON_PUT(&w, KV("id", standby_display_id(found->v[n])),
+        json_open_object(w);
+        JSON_PUT(w, KV("id", standby_display_id(found->v[n])),
                  KV("status", standby_actions_are_effective(e) ? 200 : 202));
-        json_key(&w, "answer");
-        json_add_raw(&w, standby_action_result(e));
-        json_close_object(&w);
+        json_put_raw(w, "answer", standby_action_result(e));
+        json_close_object(w);
     }
-    json_close_array(&w);
-    standby_action_reply(e, r, out_txn(out), end_body(&w, &b, out), out);
+    json_close_array(w);
+    standby_action_reply(e, r, out_txn(out), json_finish(w), out);
 }
 
 static void run_bulk_action(struct edge *e, const struct engine_request *r,
@@ -104,8 +89,7 @@ static void run_bulk_action(struct edge *e, const struct engine_request *r,
     const struct standby_verb *verb = standby_verb_find(p->act);
     struct standby_action action;
     struct selection found;
-    struct json_writer w;
-    struct buf b;
+    struct json_writer *w;
 
     if (verb == NULL) {
         out_reply_error(out, r->id, 405,
@@ -119,10 +103,10 @@ static void run_bulk_action(struct edge *e, const struct engine_request *r,
     if (found.n > p->most) {
         out_reply_error(out, r->id, 409, BULK_ERROR_TOO_MANY, found.n, p->most);
     } else if (p->dry_run || found.n == 0) {
-        begin_body(&w, &b);
-        json_put_u64(&w, "matching", found.n);
-        write_incidents(e, &found, now, &w);
-        out_reply_json(out, r->id, 200, end_body(&w, &b, out));
+        w = response_begin(out);
+        json_put_u64(w, "matching", found.n);
+        write_incidents(e, &found, now, w);
+        out_reply_json(out, r->id, 200, json_finish(w));
     } else {
         apply_to_all(e, r, &found, &action, now, out);
     }
@@ -172,15 +156,13 @@ static struct found_digest find_digest(const struct standby *s, struct str id_te
 static void show_digest(struct edge *e, const struct engine_request *r,
                         const struct found_digest *d, struct now now, struct out *out)
 {
-    struct json_writer w;
-    struct buf b;
+    struct json_writer *w = response_begin(out);
 
-    begin_body(&w, &b);
-    JSON_PUT(&w, KV_HEX("id", d->record.id), KV("code", digest_code(d->record.id)),
+    JSON_PUT(w, KV_HEX("id", d->record.id), KV("code", digest_code(d->record.id)),
              KV_TIME("sent_at", d->record.at_wall_ms), KV("missing", d->missing),
              KV("you", r->who.user), kv_bool("by_link", edge_standby(e)->by_link));
-    write_incidents(e, &d->members, now, &w);
-    out_reply_json(out, r->id, 200, end_body(&w, &b, out));
+    write_incidents(e, &d->members, now, w);
+    out_reply_json(out, r->id, 200, json_finish(w));
 }
 
 static void acknowledge_digest(struct edge *e, const struct engine_request *r,
@@ -188,8 +170,7 @@ static void acknowledge_digest(struct edge *e, const struct engine_request *r,
 {
     uint64_t acknowledged = 0, resolved = 0, txn = 0;
     struct standby_action action;
-    struct json_writer w;
-    struct buf b;
+    struct json_writer *w;
 
     if (!standby_action_read(e, standby_verb_find(STR("ack")), r, r->body, now, &action, out))
         return;
@@ -203,12 +184,12 @@ static void acknowledge_digest(struct edge *e, const struct engine_request *r,
         }
         txn = i->txn > txn ? i->txn : txn;
     }
-    begin_body(&w, &b);
-    JSON_PUT(&w, kv_bool("effective", standby_actions_are_effective(e) && d->missing == 0),
+    w = response_begin(out);
+    JSON_PUT(w, kv_bool("effective", standby_actions_are_effective(e) && d->missing == 0),
              KV("acknowledged", acknowledged),
              KV("already_acknowledged", d->members.n - acknowledged - resolved),
              KV("resolved", resolved), KV("missing", d->missing));
-    standby_action_reply(e, r, txn, end_body(&w, &b, out), out);
+    standby_action_reply(e, r, txn, json_finish(w), out);
 }
 
 static void handle_digest(struct edge *e, const struct engine_request *r, struct now now,

@@ -1,11 +1,11 @@
 #include "edge/core/standby_api/incidents_api.h"
 
-#include "common/base/json/json_fields.h"
 #include "common/base/text/time_text.h"
 #include "common/base/vec.h"
 #include "common/core/alerts/alert_table.h"
 #include "common/core/api/http_params.h"
 #include "common/core/api/incident_query.h"
+#include "common/core/api/response.h"
 #include "common/core/escalation/snooze.h"
 #include "edge/core/alerts/suppression_changes.h"
 #include "edge/core/node/node.h"
@@ -91,24 +91,20 @@ static void reply_not_found(const struct edge *e, const struct standby *s,
 {
     int64_t begins_ms = s->on ? TIME_NEVER : expected_start_mono(e, s, now);
     struct arena *a = out_arena(out);
-    struct engine_reply reply = {
-        .request_id = r->id, .status = 503, .content_type = "application/json"};
-    struct json_writer w;
-    struct buf b;
+    struct engine_reply reply;
+    struct json_writer *w;
 
     if (begins_ms == TIME_NEVER) {
         out_reply_error(out, r->id, 404, "incident not found on this edge%s" STR_FMT,
                         s->on ? "" : ": ", STR_ARG(s->on ? STR_EMPTY : idle_reason(e, s, now, a)));
         return;
     }
-    json_begin(&w, &b);
-    json_put_str(&w, "error", idle_reason(e, s, now, a));
-    json_put_time(&w, "begins_at", now.wall_ms + begins_ms - now.mono_ms);
-    reply.body = arena_str(a, json_end(&w));
-    buf_clear(&b);
-    reply.headers[0] = (struct engine_header){
-        .name = "Retry-After",
-        .value = arena_fmt(a, "%ld", (begins_ms - now.mono_ms + MS_PER_S - 1) / MS_PER_S)};
+    w = json_start(out_arena(out));
+    json_put_str(w, "error", idle_reason(e, s, now, a));
+    json_put_time(w, "begins_at", now.wall_ms + begins_ms - now.mono_ms);
+    reply = response_json(r->id, 503, json_finish(w));
+    response_add_header(&reply, "Retry-After",
+                        arena_fmt(a, "%ld", (begins_ms - now.mono_ms + MS_PER_S - 1) / MS_PER_S));
     out_reply(out, &reply);
 }
 
@@ -188,10 +184,8 @@ void standby_incident_view(struct edge *e, const struct standby_incident *i, str
     JSON_PUT(w, KV("id", standby_display_id(i)), KV("state", standby_incident_state(i)),
              KV("title", i->title), KV("severity", STR("critical")),
              KV("team", standby_incident_team(e, i)), KV("generation", i->r.generation));
-    if (detail.n > 0)
-        json_put_str(w, "detail", detail);
-    if (summary.n > 0)
-        json_put_str(w, "summary", summary);
+    json_put_nonempty(w, "detail", detail);
+    json_put_nonempty(w, "summary", summary);
     json_key_array(w, "affected_sites");
     json_add_str(w, edge_config(e)->federation->site);
     json_close_array(w);
@@ -206,15 +200,6 @@ void standby_incident_view(struct edge *e, const struct standby_incident *i, str
     json_put_str(w, "paged_by", str_from(i->r.by));
     write_suppressed(e, i, now, w);
     json_close_object(w);
-}
-
-static void reply(const struct engine_request *r, struct json_writer *w, struct buf *b,
-                  struct out *out)
-{
-    struct str body = arena_str(out_arena(out), json_end(w));
-
-    buf_clear(b);
-    out_reply_json(out, r->id, 200, body);
 }
 
 static bool matches_search(const struct edge *e, const struct standby_incident *i,
@@ -294,9 +279,8 @@ static void list_incidents(struct edge *e, const struct standby *s, const struct
     /* Clients of earlier releases send no `order`, and rely on the edge to ignore `limit`. */
     bool has_order = http_param_get(&params, "order").n > 0;
     struct incident_query q;
-    struct json_writer w;
+    struct json_writer *w;
     struct err err;
-    struct buf b;
 
     if (incident_query_parse(r->query, out_arena(out), &q, &err) < 0 && has_order) {
         out_reply_error(out, r->id, 400, "%s", err.text);
@@ -304,13 +288,13 @@ static void list_incidents(struct edge *e, const struct standby *s, const struct
     }
     if (!has_order)
         q.limit = q.offset = 0;
-    json_begin(&w, &b);
-    JSON_PUT(&w, KV("v", 1), kv_bool("standby", s->on));
-    write_list(e, s, &q, now, &w);
+    w = response_begin(out);
+    JSON_PUT(w, kv_bool("standby", s->on));
+    write_list(e, s, &q, now, w);
     if (q.permissions)
-        write_denied(r, out_arena(out), &w);
-    write_idle(e, s, now, out_arena(out), &w);
-    reply(r, &w, &b, out);
+        write_denied(r, out_arena(out), w);
+    write_idle(e, s, now, out_arena(out), w);
+    out_reply_json(out, r->id, 200, json_finish(w));
 }
 
 static void write_members(struct edge *e, const struct standby_incident *i, struct now now,
@@ -401,10 +385,8 @@ static void write_timeline(struct json_writer *w, const struct standby_config *c
     VEC_EACH (&t, const struct timeline_entry, e) {
         json_open_object(w);
         JSON_PUT(w, KV_TIME("at", e->at_wall_ms), KV("what", e->what), KV("who", e->who));
-        if (e->user.n > 0)
-            json_put_str(w, "user", e->user);
-        if (e->text.n > 0)
-            json_put_str(w, "text", e->text);
+        json_put_nonempty(w, "user", e->user);
+        json_put_nonempty(w, "text", e->text);
         json_close_object(w);
     }
     json_close_array(w);
@@ -438,8 +420,7 @@ static void write_escalation(const struct edge *e, const struct standby_incident
         json_key_array(w, "pages");
         for (size_t k = 0; k < step->notify_n; k++) {
             json_open_object(w);
-            if (step->users[k].n > 0)
-                json_put_str(w, "user", step->users[k]);
+            json_put_nonempty(w, "user", step->users[k]);
             JSON_PUT(w, KV("receiver", step->notify[k]->name), KV("after_ms", 0));
             json_close_object(w);
         }
@@ -456,22 +437,19 @@ static void write_escalation(const struct edge *e, const struct standby_incident
 static void show_incident(struct edge *e, const struct standby *s, const struct standby_incident *i,
                           const struct engine_request *r, struct now now, struct out *out)
 {
-    struct json_writer w;
-    struct buf b;
+    struct json_writer *w = response_begin(out);
 
-    json_begin(&w, &b);
-    json_put_i64(&w, "v", 1);
-    json_key(&w, "incident");
-    standby_incident_view(e, i, now, &w);
-    write_members(e, i, now, &w);
-    write_timeline(&w, &edge_config(e)->federation->standby, i, out_arena(out));
+    json_key(w, "incident");
+    standby_incident_view(e, i, now, w);
+    write_members(e, i, now, w);
+    write_timeline(w, &edge_config(e)->federation->standby, i, out_arena(out));
     if (s->on)
-        write_escalation(e, i, now, &w);
-    JSON_PUT(&w, KV("you", r->who.user), kv_bool("by_link", s->by_link), kv_bool("standby", s->on));
+        write_escalation(e, i, now, w);
+    JSON_PUT(w, KV("you", r->who.user), kv_bool("by_link", s->by_link), kv_bool("standby", s->on));
     if (!s->by_link)
-        write_denied(r, out_arena(out), &w);
-    write_idle(e, s, now, out_arena(out), &w);
-    reply(r, &w, &b, out);
+        write_denied(r, out_arena(out), w);
+    write_idle(e, s, now, out_arena(out), w);
+    out_reply_json(out, r->id, 200, json_finish(w));
 }
 
 /* ---- dispatching requests ---- */

@@ -158,7 +158,6 @@ void overview_count_texts(struct overview_tally *t, const struct overview_query 
                           struct labels l);
 
 /* These functions write values to a response and truncate long strings. */
-void overview_add_text(struct json_writer *w, struct str text, size_t max);
 void overview_put_annotations(struct json_writer *w, struct labels annotations);
 void overview_add_silence(struct json_writer *w, const struct silence *s);
 

@@ -19,7 +19,7 @@ void overview_open_by(struct json_writer *w, const struct overview_query *q, str
     json_close_object(w);
 }
 
-void overview_add_text(struct json_writer *w, struct str text, size_t max)
+static void add_text(struct json_writer *w, struct str text, size_t max)
 {
     struct buf truncated CLEARED = BUF_EMPTY;
 
@@ -43,7 +43,7 @@ void overview_put_annotations(struct json_writer *w, struct labels annotations)
             continue;
         left -= n;
         json_key_str(w, it->name);
-        overview_add_text(w, it->value, OVERVIEW_TEXT_MAX);
+        add_text(w, it->value, OVERVIEW_TEXT_MAX);
     }
     json_close_object(w);
 }
@@ -53,9 +53,9 @@ void overview_add_silence(struct json_writer *w, const struct silence *s)
     json_open_object(w);
     json_put_str(w, "id", s->id);
     json_key(w, "created_by");
-    overview_add_text(w, s->created_by, OVERVIEW_COMPLETION_BYTES);
+    add_text(w, s->created_by, OVERVIEW_COMPLETION_BYTES);
     json_key(w, "comment");
-    overview_add_text(w, s->comment, OVERVIEW_COMPLETION_BYTES);
+    add_text(w, s->comment, OVERVIEW_COMPLETION_BYTES);
     json_put_time(w, "ends_at", s->ends_wall_ms);
     json_close_object(w);
 }
@@ -116,10 +116,7 @@ static void add_completions(struct overview *o, struct json_writer *w)
         /* this and all later entries lack the typed substring */
         if (g->best.ref.v[0] == OVERVIEW_NO_MATCH)
             break;
-        json_open_object(w);
-        json_put_str(w, "text", g->text);
-        json_put_u64(w, "alerts", g->alerts);
-        json_close_object(w);
+        JSON_OBJECT(w, KV("text", g->text), KV("alerts", g->alerts));
     }
     json_close_array(w);
 }
@@ -127,9 +124,8 @@ static void add_completions(struct overview *o, struct json_writer *w)
 void overview_write_response(struct overview *o, const struct overview_source *s, struct now now,
                              struct buf *b)
 {
-    struct json_writer w;
+    struct json_writer w = {.out = b};
 
-    json_writer_init(&w, b);
     json_open_object(&w);
     json_put_u64(&w, "v", 1);
     if (o->query.is_completion)
