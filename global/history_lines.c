@@ -2,6 +2,7 @@
 
 #include "common/base/hash.h"
 #include "common/base/json/json_fields.h"
+#include "common/base/json/json_output.h"
 #include "common/base/map.h"
 #include "common/base/text/search.h"
 #include "common/base/text/time_text.h"
@@ -105,10 +106,8 @@ static struct json_writer *begin_alert(struct recorder_state *t, const char *wha
 {
     struct json_writer *w = history_begin(t->history, what, t->now);
 
-    json_key(w, "fp");
-    json_add_hex(w, r->ver);
-    if (r->incident.n > 0)
-        json_put_str(w, "incident", r->incident);
+    JSON_PUT(w, KV_HEX("fp", r->ver));
+    json_put_nonempty(w, "incident", r->incident);
     JSON_PUT(w, KV("site", r->site), KV("edge", r->node));
     return w;
 }
@@ -221,8 +220,7 @@ static void record_system_alert(struct recorder_state *t, struct str id, struct 
         return;
     labels = (struct str){labels.p - 1, labels.n + 2}; /* Include the braces. */
     w = history_begin(t->history, "alert", t->now);
-    json_key(w, "fp");
-    json_add_hex(w, xxh64(labels.p, labels.n, 0));
+    JSON_PUT(w, KV_HEX("fp", xxh64(labels.p, labels.n, 0)));
     json_put_str(w, "incident", id);
     json_key_object(w, "row");
     json_put_raw(w, "labels", labels);
@@ -333,10 +331,8 @@ static void record_timeline_entry(struct recorder_state *t, const struct row_op 
     add_who(w, what, who, page);
     if (page != NULL && page->verdict == LEDGER_PAGED)
         text = page->reason;
-    if (text.n > 0)
-        json_put_str(w, "cause", text);
-    if (as.n > 0)
-        json_put_str(w, "as", as);
+    json_put_nonempty(w, "cause", text);
+    json_put_nonempty(w, "as", as);
     /* Every node records the pages from standby, so readers need to recognize the copies. */
     if (entry.n > 0 && is_message(what))
         json_put_str(w, "page_id", entry);
@@ -349,19 +345,10 @@ static void record_timeline_entry(struct recorder_state *t, const struct row_op 
 
 /* ---- sites and configuration ---- */
 
-static void record_site(struct recorder_state *t, const struct ledger_row *r)
+static void record_change(struct recorder_state *t, const char *what, struct kv subject,
+                          struct str cause)
 {
-    struct json_writer *w = history_begin(t->history, "site", t->now);
-
-    JSON_PUT(w, KV("site", r->site), KV("cause", r->cause));
-    history_end(t->history);
-}
-
-static void record_config(struct recorder_state *t, const struct ledger_row *r)
-{
-    struct json_writer *w = history_begin(t->history, "configuration", t->now);
-
-    JSON_PUT(w, KV("hash", r->what), KV("cause", r->cause));
+    JSON_PUT(history_begin(t->history, what, t->now), subject, KV("cause", cause));
     history_end(t->history);
 }
 
@@ -373,12 +360,14 @@ void history_facts_record(struct history *h, struct history_repeats *repeats, co
     struct recorder_state t = {.history = h, .repeats = repeats, .node = node, .o = o, .now = now};
 
     for (size_t i = 0; i < o->ledger_n; i++) {
-        if (o->ledger[i].verdict == LEDGER_APPLIED)
-            record_alert(&t, &o->ledger[i]);
-        else if (o->ledger[i].verdict == LEDGER_SITE)
-            record_site(&t, &o->ledger[i]);
-        else if (o->ledger[i].verdict == LEDGER_CONFIG)
-            record_config(&t, &o->ledger[i]);
+        const struct ledger_row *r = &o->ledger[i];
+
+        if (r->verdict == LEDGER_APPLIED)
+            record_alert(&t, r);
+        else if (r->verdict == LEDGER_SITE)
+            record_change(&t, "site", KV("site", r->site), r->cause);
+        else if (r->verdict == LEDGER_CONFIG)
+            record_change(&t, "configuration", KV("hash", r->what), r->cause);
     }
     for (size_t i = 0; i < o->rows_n; i++) {
         if (o->rows[i].kind == GLOBAL_ROW_TIMELINE && !o->rows[i].remove)

@@ -1,6 +1,7 @@
 #include "global/reports.h"
 
 #include "common/base/vec.h"
+#include "common/core/api/response.h"
 #include "common/io/history/db.h"
 #include "common/io/sys/zoneinfo.h"
 #include "global/core/report/records.h"
@@ -110,27 +111,20 @@ static int status_of(const struct err *err)
 
 static void respond_with_error(struct job *j, const struct err *err)
 {
-    struct json_writer w;
-    struct buf b;
+    struct json_writer *w = json_start(j->request.arena);
+    struct engine_reply reply;
 
-    json_begin(&w, &b);
-    json_put_str(&w, "error", str_from(err->text));
-    daemon_reply(j->reports->daemon, &(struct engine_reply){.request_id = j->request_id,
-                                                            .status = status_of(err),
-                                                            .content_type = "application/json",
-                                                            .body = json_end(&w)});
-    buf_clear(&b);
+    json_put_str(w, "error", str_from(err->text));
+    reply = response_json(j->request_id, status_of(err), json_finish(w));
+    daemon_reply(j->reports->daemon, &reply);
 }
 
 static void respond(struct job *j)
 {
     struct str table = j->request.csv_table;
-    struct engine_reply reply = {.request_id = j->request_id,
-                                 .status = 200,
-                                 .content_type = "application/json",
-                                 .headers = {{"Cache-Control", STR("no-store")}},
-                                 .body = buf_str(&j->body)};
+    struct engine_reply reply = response_json(j->request_id, 200, buf_str(&j->body));
 
+    response_add_header(&reply, "Cache-Control", STR("no-store"));
     if (table.n > 0) {
         reply.content_type = "text/csv; charset=utf-8";
         reply.headers[1] = (struct engine_header){

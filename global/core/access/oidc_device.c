@@ -1,5 +1,6 @@
 #include "global/core/access/oidc_device.h"
 
+#include "common/base/json/json_output.h"
 #include "common/core/access/cookies.h"
 #include "common/core/integrations/message_url.h"
 #include "global/core/access/id_token.h"
@@ -72,8 +73,7 @@ static bool on_code(struct global *g, struct oidc_exchange *x, int status,
     struct str complete = claim_text(response, "verification_uri_complete");
     struct str code = value_seal(node_config(g)->secret, purpose(g, x),
                                  claim_text(response, "device_code"), x->arena);
-    struct buf b = BUF_EMPTY;
-    struct json_writer w = {.out = &b};
+    struct json_writer *w;
 
     if (url.n == 0) /* Google uses this name. */
         url = claim_text(response, "verification_url");
@@ -81,15 +81,14 @@ static bool on_code(struct global *g, struct oidc_exchange *x, int status,
         oidc_exchange_fail_with(g, x, status, response, out);
         return true;
     }
-    json_open_object(&w);
-    write_nodes(&w, node_config(g));
-    JSON_PUT(&w, KV("v", 1), KV("device_code", code),
+    w = json_start(out_arena(out));
+    write_nodes(w, node_config(g));
+    JSON_PUT(w, KV("v", 1), KV("device_code", code),
              KV("user_code", claim_text(response, "user_code")), KV("verification_uri", url),
              KV("verification_uri_complete", oidc_url_is_secure(complete) ? complete : STR_EMPTY),
              KV("interval", seconds_in(response, "interval", INTERVAL_S_DEFAULT)),
              KV("expires_in", seconds_in(response, "expires_in", LIFETIME_S_DEFAULT)));
-    json_close_object(&w);
-    out_reply_json(out, x->request_id, 200, buf_take(&b, out_arena(out)));
+    out_reply_json(out, x->request_id, 200, json_finish(w));
     oidc_exchange_end(g, x);
     return true;
 }

@@ -1,6 +1,7 @@
 #include "global/core/access/sessions.h"
 
 #include "common/core/access/cookies.h"
+#include "common/core/api/response.h"
 #include "global/core/config/logins.h"
 #include "global/core/node/node.h"
 
@@ -158,30 +159,24 @@ static void write_roles(struct json_writer *w, const struct global_config *c,
 
 void login_status_get(struct global *g, const struct engine_request *r, struct out *out)
 {
-    struct buf b = BUF_EMPTY;
-    struct json_writer w = {.out = &b};
+    struct json_writer *w = json_start(out_arena(out));
 
-    json_open_object(&w);
-    login_status_write(&w, r);
+    login_status_write(w, r);
     if (node_config(g)->access != NULL)
-        write_roles(&w, node_config(g), r, out_arena(out));
-    json_close_object(&w);
-    out_reply_json(out, r->id, 200, buf_take(&b, out_arena(out)));
+        write_roles(w, node_config(g), r, out_arena(out));
+    out_reply_json(out, r->id, 200, json_finish(w));
 }
 
 void login_methods_get(struct global *g, const struct engine_request *r, struct out *out)
 {
     const struct oidc_config *oidc = oidc_of(node_config(g));
-    struct buf b = BUF_EMPTY;
-    struct json_writer w = {.out = &b};
+    struct json_writer *w = response_begin(out);
 
-    json_open_object(&w);
-    JSON_PUT(&w, KV("v", 1), kv_bool("password", r->local != NULL && r->local->users_n > 0),
+    JSON_PUT(w, kv_bool("password", r->local != NULL && r->local->users_n > 0),
              kv_bool("sso", oidc != NULL));
     if (oidc != NULL)
-        json_put_str(&w, "sso_name", oidc->name);
-    json_close_object(&w);
-    out_reply_json(out, r->id, 200, buf_take(&b, out_arena(out)));
+        json_put_str(w, "sso_name", oidc->name);
+    out_reply_json(out, r->id, 200, json_finish(w));
 }
 
 /* ---- logouts ---- */

@@ -4,11 +4,9 @@
 #include "global/core/access/sessions.h"
 
 #include "common/base/json/json_fields.h"
-#include "common/base/vec.h"
 #include "common/core/model/incident_actions.h"
 #include "global/core/access/authorize.h"
 #include "global/core/api/response.h"
-#include "global/core/api/routes.h"
 #include "global/core/config/config.h"
 #include "global/core/config/permissions.h"
 #include "global/core/incident/action_log.h"
@@ -26,27 +24,16 @@ static void copy_str(char *to, size_t size, struct str from)
     (void)snprintf(to, size, STR_FMT, STR_ARG(from));
 }
 
-/* Parses the comment in the request body into ret->text. Responds with 400 and returns false if the
- * body is invalid, or if the comment is shorter than `min` bytes or too long. The error message
- * matches the one that an edge on standby returns. */
+/* Parses the comment in the request body into ret->text. See request_read_comment. */
 static bool read_comment(const struct global *g, const struct engine_request *r, size_t min,
                          struct incident_action *ret, struct out *out)
 {
-    struct json_object *o = NULL;
-    struct str comment = STR_EMPTY;
-    bool ok = r->body.n == 0 || (json_parse_object(r->body, &o, NULL) == 0 &&
-                                 json_get_str(o, "comment", &comment, NULL) == 0);
+    struct str comment;
 
-    ok = ok && comment.n >= min && comment.n <= ACTION_TEXT_MAX;
-    if (ok)
-        copy_str(ret->text, sizeof(ret->text), link_comment(g, comment, out));
-    else
-        out_reply_error(
-            out, r->id, 400,
-            "the request body must be a JSON object with a \"comment\" of %zu to %d bytes", min,
-            ACTION_TEXT_MAX);
-    json_object_put(o);
-    return ok;
+    if (!request_read_comment(r->id, r->body, min, ACTION_TEXT_MAX, &comment, out))
+        return false;
+    copy_str(ret->text, sizeof(ret->text), link_comment(g, comment, out));
+    return true;
 }
 
 static struct incident_action init_action(const struct engine_request *r,
@@ -109,11 +96,11 @@ void incident_post_escalate(struct global *g, const struct engine_request *r, st
 static bool read_target(const struct global *g, const struct engine_request *r,
                         struct incident_action *ret, struct out *out)
 {
-    struct json_object *o = NULL;
+    const struct json_view *o = NULL;
     struct str names[3] = {STR_EMPTY, STR_EMPTY, STR_EMPTY};
     static const char *const kinds[] = {"user", "schedule", "team"};
     size_t given = 0;
-    bool ok = json_parse_object(r->body, &o, NULL) == 0 &&
+    bool ok = json_view_parse_object(r->body, out_arena(out), &o, NULL) == 0 &&
               JSON_GET(o, NULL, INTO("user", &names[0]), INTO("schedule", &names[1]),
                        INTO("team", &names[2])) == 0;
 
@@ -125,7 +112,6 @@ static bool read_target(const struct global *g, const struct engine_request *r,
         copy_str(ret->name, sizeof(ret->name), names[n]);
         ok = names[n].n < sizeof(ret->name);
     }
-    json_object_put(o);
     if (!ok || given != 1) {
         out_reply_error(
             out, r->id, 400,
@@ -144,9 +130,8 @@ void incident_post_responders(struct global *g, const struct engine_request *r, 
 {
     struct incident_action d = init_action(r, ACTION_RESPONDER);
 
-    if (!read_comment(g, r, 0, &d, out) || !read_target(g, r, &d, out))
-        return;
-    submit(g, r, i, &d, out);
+    if (read_comment(g, r, 0, &d, out) && read_target(g, r, &d, out))
+        submit(g, r, i, &d, out);
 }
 
 /* Returns whether the requesting user may reassign the incident, and responds with 403 if not. The
@@ -189,22 +174,21 @@ void incident_post_reassign(struct global *g, const struct engine_request *r, st
 void action_targets_list(struct global *g, const struct engine_request *r, struct out *out)
 {
     const struct global_config *c = node_config(g);
-    struct body b;
+    struct json_writer *w = response_begin(out);
 
-    body_begin(&b);
-    json_key_array(&b.w, "users");
+    json_key_array(w, "users");
     for (size_t n = 0; n < c->users_n; n++)
-        json_add_str(&b.w, c->users[n].user.name);
-    json_close_array(&b.w);
-    json_key_array(&b.w, "schedules");
+        json_add_str(w, c->users[n].user.name);
+    json_close_array(w);
+    json_key_array(w, "schedules");
     for (size_t n = 0; n < c->schedules_n; n++)
-        json_add_str(&b.w, c->schedules[n].name);
-    json_close_array(&b.w);
-    json_key_array(&b.w, "teams");
+        json_add_str(w, c->schedules[n].name);
+    json_close_array(w);
+    json_key_array(w, "teams");
     for (size_t n = 0; n < c->teams_n; n++)
-        json_add_str(&b.w, c->teams[n].name);
-    json_close_array(&b.w);
-    body_reply(&b, out, r->id, 200);
+        json_add_str(w, c->teams[n].name);
+    json_close_array(w);
+    out_reply_json(out, r->id, 200, json_finish(w));
 }
 
 void actions_put_denied(struct json_writer *w, struct global *g, const struct engine_request *r,
@@ -213,14 +197,10 @@ void actions_put_denied(struct json_writer *w, struct global *g, const struct en
 
     json_key_object(w, "denied");
     for (const struct incident_verb *v = incident_verbs; v->name != NULL; v++) {
-        struct endpoint_match m =
-            endpoint_find(&global_endpoints, STR("POST"),
-                          arena_fmt(a, "/api/v1/incidents/%s/%s", i->id, v->name));
-        struct str why = request_denial(g, &m, r, a);
-
         /* The key of a page link takes the place of a missing role. */
-        if (why.n > 0 && (!v->by_link || link_key(r).n == 0))
-            json_put_str(w, v->name, why);
+        if (!v->by_link || link_key(r).n == 0)
+            response_put_denial(w, g, r, v->name, "POST",
+                                arena_fmt(a, "/api/v1/incidents/%s/%s", i->id, v->name), a);
     }
     /* A silence applies only to the alerts of its author's teams. */
     if (!login_is_authorized(node_config(g), request_subject(r), i->team))

@@ -1,7 +1,7 @@
 #include "global/core/api/alerts_overview_api.h"
 
 #include "common/base/hash.h"
-#include "common/base/json/json.h"
+#include "common/base/json/json_output.h"
 #include "common/core/api/etag.h"
 #include "common/core/api/overview/overview.h"
 #include "global/core/config/config.h"
@@ -137,7 +137,7 @@ static bool open_group(void *arg, const struct overview_query *q, const struct o
 
 static void put_silences(struct json_writer *w, const struct global *g, const struct member *m)
 {
-    struct arena *a = arena_new(0);
+    struct arena *a CLEARED_ARENA = arena_new(0);
     const struct silence *const *v;
     size_t n = m->silenced ? global_silences_match(g, m->s.labels,
                                                    incident_assigned_team(g, m->incident), a, &v)
@@ -147,7 +147,6 @@ static void put_silences(struct json_writer *w, const struct global *g, const st
     for (size_t i = 0; i < n; i++)
         overview_add_silence(w, v[i]);
     json_close_array(w);
-    arena_free(a);
 }
 
 static bool write_alert(void *arg, struct overview_ref ref, struct now now UNUSED,
@@ -159,13 +158,11 @@ static bool write_alert(void *arg, struct overview_ref ref, struct now now UNUSE
     if (m == NULL || !member_holds_open(g, m))
         return false;
     json_open_object(w);
-    json_key(w, "fingerprint");
-    json_add_hex(w, m->fp);
+    JSON_PUT(w, KV_HEX("fingerprint", m->fp));
     json_put_time(w, "starts_at", m->s.starts_wall_ms);
     labels_put_json(w, "labels", m->s.labels);
     overview_put_annotations(w, m->s.annotations);
-    if (m->s.generator_url.n > 0)
-        json_put_str(w, "generator_url", m->s.generator_url);
+    json_put_nonempty(w, "generator_url", m->s.generator_url);
     json_put_str(w, "team", team_of(g, m)->name);
     put_silences(w, g, m);
     json_put_str(w, "suppressed", member_edge_cause(m));

@@ -1,5 +1,7 @@
 #include "global/core/api/alerts_v2_api.h"
 
+#include "common/base/json/json_output.h"
+#include "common/core/api/api_v2_common.h"
 #include "common/core/api/http_params.h"
 #include "global/core/config/config.h"
 #include "global/core/incident/holder.h"
@@ -7,8 +9,6 @@
 #include "global/core/node/node.h"
 #include "global/core/silences/silences.h"
 #include "global/core/sites/reported_alerts.h"
-
-#include <stdio.h>
 
 #define SLICE_BYTES KIB(192)
 #define SLICE_MEMBERS_MAX 2000 /* Maximum number of members examined for one slice. */
@@ -42,8 +42,7 @@ static struct listing *listing_find(const struct global *g, uint64_t request_id)
 
 static void listing_free(struct global *g, struct listing *l)
 {
-    for (size_t n = 0; n < l->filters.n; n++)
-        regex_free(l->filters.v[n].regex);
+    matchers_clear(&l->filters);
     member_cursor_clear(g, &l->at);
     TAILQ_REMOVE(&node_alerts_api(g)->listings, l, link);
     node_alerts_api(g)->listings_n--;
@@ -77,33 +76,9 @@ void alerts_api_free(struct global *g)
     free(node_alerts_api(g));
 }
 
-static bool filters_parse(const struct engine_request *r, struct listing *l, struct out *out)
-{
-    struct http_params q = http_query_parse(r->query, l->arena);
-    struct matchers *f = &l->filters;
-    struct err err;
-
-    for (size_t n = 0; n < q.n; n++) {
-        if (!str_eq_c(q.v[n].name, "filter"))
-            continue;
-        if (matchers_parse_filter(q.v[n].value, MATCHER_FALLBACK, l->arena, f, &err) < 0) {
-            struct buf b;
-            struct json_writer w;
-
-            buf_init(&b, 0);
-            json_writer_init(&w, &b);
-            json_add_str(&w, str_from(err.text));
-            out_reply_json(out, r->id, 400, arena_str(out_arena(out), buf_str(&b)));
-            buf_clear(&b);
-            return false;
-        }
-    }
-    return true;
-}
-
 static void add_silenced_by(struct json_writer *w, const struct global *g, const struct member *m)
 {
-    struct arena *a = arena_new(0);
+    struct arena *a CLEARED_ARENA = arena_new(0);
     const struct silence *const *v;
     size_t n = m->silenced ? global_silences_match(g, m->s.labels,
                                                    incident_assigned_team(g, m->incident), a, &v)
@@ -113,37 +88,29 @@ static void add_silenced_by(struct json_writer *w, const struct global *g, const
     for (size_t i = 0; i < n; i++)
         json_add_str(w, v[i]->id);
     json_close_array(w);
-    arena_free(a);
 }
 
 static void add_alert(struct json_writer *w, const struct global *g, const struct member *m)
 {
     const struct team *team =
         m->incident != NULL ? m->incident->team : team_owner(node_config(g), m->s.labels);
-    char fp[17];
 
-    (void)snprintf(fp, sizeof(fp), "%016lx", labels_fingerprint(m->s.labels));
     json_open_object(w);
     labels_put_json(w, "annotations", m->s.annotations);
     json_put_time(w, "endsAt", m->changed_wall_ms + MS_PER_H);
-    json_put_str(w, "fingerprint", str_from(fp));
-    json_key(w, "receivers");
-    json_open_array(w);
-    json_open_object(w);
-    json_put_str(w, "name", team->name);
-    json_close_object(w);
+    JSON_PUT(w, KV_HEX("fingerprint", labels_fingerprint(m->s.labels)));
+    json_key_array(w, "receivers");
+    JSON_OBJECT(w, KV("name", team->name));
     json_close_array(w);
     json_put_time(w, "startsAt", m->s.starts_wall_ms);
-    json_key(w, "status");
-    json_open_object(w);
+    json_key_object(w, "status");
     json_put_raw(w, "inhibitedBy", STR("[]"));
     json_put_raw(w, "mutedBy", STR("[]"));
     add_silenced_by(w, g, m);
     json_put_str(w, "state", member_suppressed(m) ? STR("suppressed") : STR("active"));
     json_close_object(w);
     json_put_time(w, "updatedAt", m->changed_wall_ms);
-    if (m->s.generator_url.n > 0)
-        json_put_str(w, "generatorURL", m->s.generator_url);
+    json_put_nonempty(w, "generatorURL", m->s.generator_url);
     labels_put_json(w, "labels", m->s.labels);
     json_close_object(w);
 }
@@ -153,7 +120,6 @@ static bool fill_slice(struct global *g, struct listing *l, struct buf *b)
 {
     for (size_t n = 0; l->at.next != NULL; n++) {
         const struct member *m = l->at.next;
-        struct json_writer w;
 
         if (b->n >= SLICE_BYTES || n >= SLICE_MEMBERS_MAX)
             return false;
@@ -163,8 +129,7 @@ static bool fill_slice(struct global *g, struct listing *l, struct buf *b)
             continue;
         buf_add_char(b, l->needs_comma ? ',' : '\n');
         l->needs_comma = true;
-        json_writer_init(&w, b);
-        add_alert(&w, g, m);
+        add_alert(&(struct json_writer){.out = b}, g, m);
     }
     return true;
 }
@@ -172,10 +137,9 @@ static bool fill_slice(struct global *g, struct listing *l, struct buf *b)
 static void reply_slice(struct global *g, struct listing *l, struct engine_reply *reply,
                         struct out *out)
 {
+    struct buf b = BUF_EMPTY;
     bool done;
-    struct buf b;
 
-    buf_init(&b, 0);
     if (reply->status != 0)
         buf_add_char(&b, '[');
     done = fill_slice(g, l, &b);
@@ -186,10 +150,9 @@ static void reply_slice(struct global *g, struct listing *l, struct engine_reply
     else if (b.n == 0)
         buf_add_char(&b, '\n');
     reply->request_id = l->request_id;
-    reply->body = arena_str(out_arena(out), buf_str(&b));
+    reply->body = buf_take(&b, out_arena(out));
     reply->more = !done;
     out_reply(out, reply);
-    buf_clear(&b);
     if (done)
         listing_free(g, l);
 }
@@ -206,7 +169,9 @@ void alerts_list_more(struct global *g, uint64_t request_id, struct out *out)
 void alerts_list(struct global *g, const struct engine_request *r, struct out *out)
 {
     struct engine_reply reply = {.status = 200, .content_type = "application/json"};
+    struct http_params q;
     struct listing *l;
+    struct err err;
 
     if (node_alerts_api(g)->listings_n >= LISTINGS_MAX) {
         out_reply_error(out, r->id, 503,
@@ -220,8 +185,11 @@ void alerts_list(struct global *g, const struct engine_request *r, struct out *o
     member_cursor_init(g, &l->at);
     TAILQ_INSERT_TAIL(&node_alerts_api(g)->listings, l, link);
     node_alerts_api(g)->listings_n++;
-    if (filters_parse(r, l, out))
+    q = http_query_parse(r->query, l->arena);
+    if (api_params_matchers(&q, "filter", MATCHER_FALLBACK, l->arena, &l->filters, &err) == 0) {
         reply_slice(g, l, &reply, out);
-    else
-        listing_free(g, l);
+        return;
+    }
+    out_reply_json(out, r->id, 400, api_json_string(out, str_from(err.text)));
+    listing_free(g, l);
 }

@@ -1,7 +1,7 @@
 #include "global/core/api/bulk_actions.h"
 
-#include "common/base/json/json_fields.h"
 #include "common/core/api/bulk_params.h"
+#include "common/core/api/response.h"
 #include "global/core/api/incident_response.h"
 #include "global/core/api/routes.h"
 #include "global/core/config/config.h"
@@ -9,7 +9,6 @@
 #include "global/core/incident/incident_table.h"
 #include "global/core/incident/system_alert.h"
 #include "global/core/node/node.h"
-#include "global/core/sites/federation_codec.h"
 #include "global/core/sites/reported_alerts.h"
 
 struct bulk_actions {
@@ -92,15 +91,6 @@ static bool has_matching_alert(const struct global *g, const struct incident *i,
     return false;
 }
 
-static bool affects_site(const struct incident *i, struct str site)
-{
-    for (size_t n = 0; n < i->sites.n; n++) {
-        if (str_eq_c(site, i->sites.v[n]))
-            return true;
-    }
-    return site.n == 0;
-}
-
 /* Stores up to BULK_INCIDENTS_MAX matching incidents in `ret`, newest first. Returns the total
  * number of matches, which may be larger. */
 static size_t find_incidents(const struct global *g, const struct bulk_params *w,
@@ -110,7 +100,8 @@ static size_t find_incidents(const struct global *g, const struct bulk_params *w
 
     for (struct incident *i = incident_last(g); i != NULL; i = incident_prev(i)) {
         if (i->resolved || (w->team.n > 0 && !str_eq_c(w->team, i->team_name)) ||
-            !affects_site(i, w->site) || !bulk_params_allow(w, incident_id(i), incident_state(i)) ||
+            (w->site.n > 0 && !incident_has_site(i, w->site)) ||
+            !bulk_params_allow(w, incident_id(i), incident_state(i)) ||
             !has_matching_alert(g, i, &w->matchers))
             continue;
         if (n < BULK_INCIDENTS_MAX)
@@ -125,19 +116,17 @@ static size_t find_incidents(const struct global *g, const struct bulk_params *w
 static void reply_incident_list(struct global *g, struct incident *const *v, size_t n,
                                 uint64_t request, struct out *out)
 {
-    struct json_writer w;
-    struct buf b;
+    struct json_writer *w = response_begin(out);
 
-    wire_open(&w, &b);
-    json_put_u64(&w, "matching", n);
-    json_key_array(&w, "incidents");
+    json_put_u64(w, "matching", n);
+    json_key_array(w, "incidents");
     for (size_t k = 0; k < n; k++) {
-        json_open_object(&w);
-        incident_view_fields(&w, g, v[k]);
-        json_close_object(&w);
+        json_open_object(w);
+        incident_view_fields(w, g, v[k]);
+        json_close_object(w);
     }
-    json_close_array(&w);
-    out_reply_json(out, request, 200, wire_close(&w, &b, out));
+    json_close_array(w);
+    out_reply_json(out, request, 200, json_finish(w));
 }
 
 static void send_internal_requests(struct global *g, const struct engine_request *r,
@@ -220,25 +209,22 @@ static void record_reply(struct global *g, const struct engine_reply *reply)
  * still in transit to the paging node, and 200 otherwise. */
 static void reply_combined(const struct bulk_request *m, struct out *out)
 {
-    struct json_writer w;
-    struct buf b;
+    struct json_writer *w = response_begin(out);
     int status = 200;
 
-    wire_open(&w, &b);
-    json_key_array(&w, "incidents");
+    json_key_array(w, "incidents");
     for (size_t n = 0; n < m->n; n++) {
         const struct bulk_item *it = &m->v[n];
 
         if (it->status != 200 && status != 409)
             status = it->status == 202 ? 202 : 409;
-        json_open_object(&w);
-        JSON_PUT(&w, KV("id", it->incident), KV("status", it->status));
-        json_key(&w, "answer");
-        json_add_raw(&w, str_from(it->response));
-        json_close_object(&w);
+        json_open_object(w);
+        JSON_PUT(w, KV("id", it->incident), KV("status", it->status));
+        json_put_raw(w, "answer", str_from(it->response));
+        json_close_object(w);
     }
-    json_close_array(&w);
-    out_reply_json(out, m->request_id, status, wire_close(&w, &b, out));
+    json_close_array(w);
+    out_reply_json(out, m->request_id, status, json_finish(w));
 }
 
 void bulk_actions_collect(struct global *g, struct out *out)

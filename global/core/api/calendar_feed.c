@@ -1,8 +1,9 @@
 #include "global/core/api/calendar_feed.h"
 
+#include "common/base/ascii_and_encodings.h"
 #include "common/base/hash.h"
-#include "common/base/json/json.h"
 #include "common/core/api/http_params.h"
+#include "common/core/api/response.h"
 #include "common/core/template/gotime.h"
 #include "global/core/config/config.h"
 #include "global/core/config/local_time.h"
@@ -12,8 +13,8 @@
 #include "global/core/oncall/ics.h"
 #include "global/core/oncall/overrides.h"
 #include "global/core/paging/ack_links.h"
-
-#include <stdio.h>
+#include "global/core/schedules/schedules_api.h"
+#include "global/core/schedules/substitutes.h"
 
 #define KEY_N 32 /* Length of a key in hex digits (128 bits). */
 #define MONTHS_BACK 1
@@ -45,15 +46,7 @@ static void make_key(const struct global *g, struct subject subject, char ret[KE
                           subject.schedule != NULL ? "schedule" : "user", STR_ARG(name),
                           STR_ARG(text)),
                 mac);
-    for (size_t i = 0; i < KEY_N / 2; i++)
-        (void)snprintf(&ret[2 * i], 3, "%02x", mac[i]);
-}
-
-static struct str name_in_path(const struct engine_request *r, const char *prefix)
-{
-    struct str rest = str_sub(r->path, strlen(prefix), r->path.n);
-
-    return str_sub(rest, 0, str_find_char(rest, '/'));
+    hex_text(mac, KEY_N / 2, ret);
 }
 
 static void reply_feed_url(const struct global *g, const struct engine_request *r,
@@ -63,33 +56,26 @@ static void reply_feed_url(const struct global *g, const struct engine_request *
     struct str name = subject.schedule != NULL ? subject.schedule->name : subject.person->user.name;
     const char *kind = subject.schedule != NULL ? "schedule" : "user";
     char key[KEY_N + 1];
-    struct json_writer w;
-    struct buf b;
+    struct json_writer *w = response_begin(out);
 
     make_key(g, subject, key, a);
-    json_begin(&w, &b);
-    JSON_PUT(&w, KV("v", 1), KV(kind, name),
+    JSON_PUT(w, KV(kind, name),
              KV("url", arena_fmt(a, STR_FMT CALENDAR_PATH "?%s=" STR_FMT "&key=%s",
                                  STR_ARG(link_base(g)), kind, STR_ARG(name), key)));
-    out_reply_json(out, r->id, 200, arena_str(a, json_end(&w)));
-    buf_clear(&b);
+    out_reply_json(out, r->id, 200, json_finish(w));
 }
 
 void calendar_schedule_url(struct global *g, const struct engine_request *r, struct out *out)
 {
-    struct str name = name_in_path(r, "/api/v1/schedules/");
-    struct subject subject = {.schedule = global_config_find_schedule(node_config(g), name)};
+    struct subject subject = {.schedule = schedule_of_request(g, r, out)};
 
     if (subject.schedule != NULL)
         reply_feed_url(g, r, subject, out);
-    else
-        out_reply_error(out, r->id, 404, "schedule \"" STR_FMT "\" is not defined in global.yml",
-                        STR_ARG(str_sub(name, 0, 100)));
 }
 
 void calendar_user_url(struct global *g, const struct engine_request *r, struct out *out)
 {
-    struct str name = name_in_path(r, "/api/v1/users/");
+    struct str name = http_path_segment(r->path, "/api/v1/users/");
     struct subject subject = {.person = global_config_user_with_access(node_config(g), name)};
 
     if (subject.person != NULL)
@@ -225,18 +211,12 @@ static void add_schedule(struct writer *w, const struct schedule *s)
 /* Returns whether the person appears in any layer or override of the schedule. */
 static bool is_on_schedule(const struct global *g, const struct schedule *s, const struct person *p)
 {
-    for (size_t i = 0; i < s->layers_n; i++) {
-        for (size_t k = 0; k < s->layers[i].people_n; k++) {
-            if (s->layers[i].people[k] == p)
-                return true;
-        }
-    }
     for (size_t i = 0; i < overrides_all(g).n; i++) {
         if (str_eq_c(s->name, overrides_all(g).v[i].schedule) &&
             str_eq_c(p->user.name, overrides_all(g).v[i].user))
             return true;
     }
-    return false;
+    return schedule_lists_user(s, p);
 }
 
 /* Adds a placeholder time zone, because iCalendar requires a calendar to have at least one
@@ -266,12 +246,11 @@ static struct str write_calendar(const struct global *g, struct subject subject,
                        .only = subject.person,
                        .from_ms = month_start_ms(node_now(g).wall_ms, -MONTHS_BACK),
                        .until_ms = month_start_ms(node_now(g).wall_ms, MONTHS_AHEAD),
-                       .arena = a};
-    struct str name = subject.schedule != NULL ? subject.schedule->name : subject.person->user.name,
-               ret;
+                       .arena = a,
+                       .b = BUF_EMPTY};
+    struct str name = subject.schedule != NULL ? subject.schedule->name : subject.person->user.name;
     int64_t schedules_n = 0;
 
-    buf_init(&w.b, 0);
     ics_add(&w.b, "BEGIN", STR("VCALENDAR"));
     ics_add(&w.b, "VERSION", STR("2.0"));
     ics_add(&w.b, "PRODID", STR("-//tocsin//on call//EN"));
@@ -290,9 +269,7 @@ static struct str write_calendar(const struct global *g, struct subject subject,
     if (w.events == 0)
         add_placeholder(&w.b);
     ics_add(&w.b, "END", STR("VCALENDAR"));
-    ret = arena_str(a, buf_str(&w.b));
-    buf_clear(&w.b);
-    return ret;
+    return buf_take(&w.b, a);
 }
 
 /* ---- Serving a feed ---- */

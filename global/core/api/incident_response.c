@@ -1,6 +1,6 @@
 #include "global/core/api/incident_response.h"
 
-#include "common/base/json/json.h"
+#include "common/base/json/json_output.h"
 #include "common/base/vec.h"
 #include "common/core/model/notice.h"
 #include "global/core/api/silences_api.h"
@@ -31,14 +31,6 @@
 #include "global/core/status/site_contact.h"
 
 #define MEMBERS_SHOWN_MAX 1000
-
-static void add_names(struct json_writer *w, const char *key, char *const *v, size_t n)
-{
-    json_key_array(w, key);
-    for (size_t i = 0; i < n; i++)
-        json_add_str(w, str_from(v[i]));
-    json_close_array(w);
-}
 
 static struct str acked_by(const struct incident *i)
 {
@@ -110,15 +102,6 @@ static unsigned severity_shown(const struct global *g, const struct incident *i)
     return severity != SEVERITY_NONE ? severity : severity_with_suppressed(g, i);
 }
 
-static void add_detail(struct json_writer *w, const struct incident *i)
-{
-    struct arena *a CLEARED_ARENA = arena_new(256);
-    struct str detail = incident_detail(i, a);
-
-    if (detail.n > 0)
-        json_put_str(w, "detail", detail);
-}
-
 void incident_view_fields(struct json_writer *w, const struct global *g, const struct incident *i)
 {
     struct next_step next = escalate_next(g, i);
@@ -126,6 +109,7 @@ void incident_view_fields(struct json_writer *w, const struct global *g, const s
         next.due_mono_ms != TIME_NEVER ? escalation_forecast_next_wall_ms(g, i) : TIME_NEVER;
     int64_t ack_ends = escalate_ack_ends_mono(g, i);
     const struct ack *snooze = ack_ends != TIME_NEVER ? ack_current_snooze(i) : NULL;
+    struct arena *a CLEARED_ARENA = arena_new(256);
     struct str paging_node = STR_EMPTY;
     struct member *m;
     uint64_t stale = 0;
@@ -137,27 +121,27 @@ void incident_view_fields(struct json_writer *w, const struct global *g, const s
     JSON_PUT(w, KV("title", i->title), KV("severity", severity_name(severity_shown(g, i))),
              KV("team", i->team_name), KV("generation", i->generation),
              KV("dedup_key", i->dedup_key));
-    add_detail(w, i);
+    json_put_nonempty(w, "detail", incident_detail(i, a));
     json_put_str(w, "urgency", str_from(notice_urgency_name(incident_is_low_urgency(g, i))));
-    if (due != TIME_NEVER && incident_is_deferred(g, i))
-        json_put_bool(w, "deferred", true);
-    add_names(w, "affected_sites", i->sites.v, i->sites.n);
+    json_put_flag(w, "deferred", due != TIME_NEVER && incident_is_deferred(g, i));
+    json_key_array(w, "affected_sites");
+    for (size_t n = 0; n < i->sites.n; n++)
+        json_add_str(w, str_from(i->sites.v[n]));
+    json_close_array(w);
     incident_write_aliases(w, i);
     JSON_PUT(w, KV("stale_members", stale), KV_TIME("opened_at", i->opened_wall_ms));
     if (system_alert_is_manual(i->system))
         json_put_str(w, "created_by", labels_get(i->system->labels, STR(MANUAL_CREATOR_LABEL)));
     if (i->resolved)
         json_put_time(w, "resolved_at", i->resolved_wall_ms);
-    if (acked_by(i).n > 0)
-        json_put_str(w, "acked_by", acked_by(i));
+    json_put_nonempty(w, "acked_by", acked_by(i));
     if (snooze != NULL)
         JSON_PUT(w, KV("snoozed_by", snooze->user),
                  KV_TIME("snoozed_until", ack_snooze_end_wall_ms(g, snooze)));
     JSON_PUT(w, KV("phase", i->at.phase), KV("round", i->at.round), KV("step", i->at.step));
     if (i->new_alerts.n > 0)
         json_put_u64(w, "new_alerts", ack_coverage_uncovered_count(g, i));
-    if (due != TIME_NEVER)
-        json_put_time(w, "next_step_at", due);
+    json_put_finite_time(w, "next_step_at", due);
     if (ack_ends != TIME_NEVER)
         json_put_time(w, "ack_ends_at",
                       node_now(g).wall_ms + max_i64(0, ack_ends - node_now(g).mono_ms));
@@ -204,8 +188,7 @@ static void add_member(struct json_writer *w, const struct global *g, const stru
                     : m->s.firing   ? STR("firing")
                                     : STR("resolved")),
         kv_bool("holds_open", member_holds_open(g, m)), KV("suppressed", member_edge_cause(m)));
-    if (duplicate)
-        json_put_bool(w, "duplicate", true);
+    json_put_flag(w, "duplicate", duplicate);
     if (m->incident != NULL && incident_has_ack(m->incident))
         json_put_bool(w, "covered", m->covered);
     JSON_PUT(w, KV("reason", m->s.reason), KV_TIME("starts_at", m->s.starts_wall_ms),
@@ -242,11 +225,10 @@ static void add_members(struct json_writer *w, const struct global *g, const str
 static void add_acks(struct json_writer *w, const struct incident *i)
 {
     json_key_array(w, "acks");
-    VEC_EACH (&i->acks, const struct ack, a) {
+    VEC_EACH (&i->acks, const struct ack, a)
         JSON_OBJECT(w, KV("user", a->user), KV_TIME("at", a->at_wall_ms),
                     kv_bool("holds", !a->revoked),
                     KV("covers", ack_coverage_is_total(i, a) ? STR("incident") : STR("alerts")));
-    }
     json_close_array(w);
 }
 
@@ -266,17 +248,15 @@ static void add_pages(struct json_writer *w, const struct global *g, const struc
 
 static void add_owner(struct json_writer *w, const struct global *g, const struct incident *i)
 {
-    struct arena *a = arena_new(0);
+    struct arena *a CLEARED_ARENA = arena_new(0);
 
     if (!i->resolved)
         json_put_str(w, "team_because", owner_reason(g, i, a));
     if (i->owner.n > 0)
         json_put_u64(w, "team_changes", i->owner.n);
-    if (i->owner.lap > 0)
-        json_put_bool(w, "reassigned", true);
+    json_put_flag(w, "reassigned", i->owner.lap > 0);
     if (i->resolved ? i->owner.user[0] != '\0' : incident_holder(g, i).user != NULL)
         json_put_str(w, "given_to", str_from(i->owner.user));
-    arena_free(a);
 }
 
 /* Writes the targets of the next escalation step, even while the escalation is paused.
@@ -294,8 +274,7 @@ static void add_next(struct json_writer *w, const struct global *g, const struct
 
 static void add_manual(struct json_writer *w, const struct system_alert *s)
 {
-    if (manual_description(s).n > 0)
-        json_put_str(w, "description", manual_description(s));
+    json_put_nonempty(w, "description", manual_description(s));
     labels_put_json(w, "labels", s->labels);
 }
 

@@ -1,16 +1,14 @@
 #include "global/core/api/incidents_api.h"
 
+#include "common/base/json/json_fields.h"
 #include "common/base/vec.h"
 #include "common/core/escalation/snooze.h"
-#include "global/core/access/authorize.h"
 #include "global/core/api/actions_api.h"
 #include "global/core/api/incident_response.h"
 #include "global/core/api/response.h"
-#include "global/core/api/routes.h"
 #include "global/core/config/config.h"
 #include "global/core/incident/force_resolved_alerts.h"
 #include "global/core/incident/incident.h"
-#include "global/core/incident/incident_table.h"
 #include "global/core/lifecycle/acknowledge.h"
 #include "global/core/lifecycle/force_resolve.h"
 #include "global/core/lifecycle/write_confirmation.h"
@@ -34,27 +32,16 @@
 
 /* ---- Listing and showing incidents ---- */
 
-/* Writes the reason why the user may not send a POST request to the path, if there is one. */
-static void put_denial(struct json_writer *w, struct global *g, const struct engine_request *r,
-                       const char *action, struct str path, struct arena *a)
-{
-    struct endpoint_match m = endpoint_find(&global_endpoints, STR("POST"), path);
-    struct str reason = request_denial(g, &m, r, a);
-
-    if (reason.n > 0)
-        json_put_str(w, action, reason);
-}
-
 static void put_denied_actions(struct json_writer *w, struct global *g,
                                const struct engine_request *r, const struct incident *i,
                                struct arena *a)
 {
     static const char *const actions[] = {"ack", "snooze", "note", "resolve", "reassign"};
 
-    json_key(w, "denied");
-    json_open_object(w);
+    json_key_object(w, "denied");
     for (size_t n = 0; n < ARRAY_SIZE(actions); n++)
-        put_denial(w, g, r, actions[n], arena_fmt(a, LIST_PATH "/%s/%s", i->id, actions[n]), a);
+        response_put_denial(w, g, r, actions[n], "POST",
+                            arena_fmt(a, LIST_PATH "/%s/%s", i->id, actions[n]), a);
     json_close_object(w);
 }
 
@@ -82,7 +69,7 @@ void incidents_list(struct global *g, const struct engine_request *r, struct out
     struct incident_query q;
     struct incident_listing list;
     struct err err;
-    struct body b;
+    struct json_writer *w;
 
     if (incident_query_parse(r->query, a, &q, &err) < 0) {
         out_reply_error(out, r->id, 400, "%s", err.text);
@@ -96,35 +83,33 @@ void incidents_list(struct global *g, const struct engine_request *r, struct out
     if (q.limit == 0)
         q.limit = q.permissions ? LIST_PERMISSIONS_MAX : LIST_DEFAULT;
     list = incident_list_build(g, &q, r->who.user, a);
-    body_begin(&b);
-    put_incidents(&b.w, g, r, &q, &list, a);
-    json_put_u64(&b.w, "matching", list.matching);
-    json_put_u64(&b.w, "folded", list.matching - list.n);
-    incident_counts_put(&b.w, &list.counts);
+    w = response_begin(out);
+    put_incidents(w, g, r, &q, &list, a);
+    json_put_u64(w, "matching", list.matching);
+    json_put_u64(w, "folded", list.matching - list.n);
+    incident_counts_put(w, &list.counts);
     if (q.permissions) {
-        json_key(&b.w, "denied");
-        json_open_object(&b.w);
-        put_denial(&b.w, g, r, "create", STR(LIST_PATH), a);
-        json_close_object(&b.w);
+        json_key_object(w, "denied");
+        response_put_denial(w, g, r, "create", "POST", STR(LIST_PATH), a);
+        json_close_object(w);
     }
-    body_add_globals(&b.w, g);
-    body_reply(&b, out, r->id, 200);
+    response_put_globals(w, g);
+    out_reply_json(out, r->id, 200, json_finish(w));
 }
 
 void incident_show(struct global *g, const struct engine_request *r, struct incident *i,
                    struct out *out)
 {
-    struct body b;
+    struct json_writer *w = response_begin(out);
 
-    body_begin(&b);
-    incident_view_fields(&b.w, g, i);
-    incident_view_details(&b.w, g, i);
-    json_put_str(&b.w, "you", r->who.user);
-    json_put_bool(&b.w, "by_link", link_authenticated_request(g));
-    json_put_bool(&b.w, "called", responders_await_user(i, r->who.user));
+    incident_view_fields(w, g, i);
+    incident_view_details(w, g, i);
+    json_put_str(w, "you", r->who.user);
+    json_put_bool(w, "by_link", link_authenticated_request(g));
+    json_put_bool(w, "called", responders_await_user(i, r->who.user));
     if (!link_authenticated_request(g))
-        actions_put_denied(&b.w, g, r, i, out_arena(out));
-    body_reply(&b, out, r->id, 200);
+        actions_put_denied(w, g, r, i, out_arena(out));
+    out_reply_json(out, r->id, 200, json_finish(w));
 }
 
 /* ---- Acknowledging and resolving incidents ---- */
@@ -141,43 +126,35 @@ static struct str node_url(const struct global *g, struct str name)
 static void reply_misdirected(struct global *g, const struct engine_request *r, int status,
                               struct str paging_node, struct out *out)
 {
-    struct body b;
+    struct json_writer *w = response_begin(out);
 
-    body_begin(&b);
-    json_put_str(&b.w, "error",
+    json_put_str(w, "error",
                  STR("another global node has paging duty for this incident; send the request to "
                      "that node"));
-    json_put_str(&b.w, "node", paging_node);
-    json_put_str(&b.w, "url", node_url(g, paging_node));
-    body_reply(&b, out, r->id, status);
+    json_put_str(w, "node", paging_node);
+    json_put_str(w, "url", node_url(g, paging_node));
+    out_reply_json(out, r->id, status, json_finish(w));
 }
 
 bool incident_request_parse(const struct engine_request *r, struct incident_request *ret,
                             struct out *out)
 {
-    struct json_object *o = NULL;
+    const struct json_view *o = NULL;
     struct err err = {0};
-    struct str comment = STR_EMPTY;
-    bool ok = true;
 
     *ret = (struct incident_request){.comment = STR_EMPTY};
     if (r->body.n == 0)
         return true;
-    if (json_parse(r->body, (struct json_opt){0}, &o, &err) < 0 ||
-        (o != NULL && !json_object_is_type(o, json_type_object)) ||
-        (o != NULL && (json_get_str(o, "comment", &comment, &err) < 0 ||
-                       json_get_bool(o, "force", &ret->force, &err) < 0))) {
+    if (json_view_parse(r->body, out_arena(out), &o, &err) < 0 ||
+        (o != NULL && o->kind != JSON_NULL && o->kind != JSON_OBJECT) ||
+        JSON_GET(o, &err, INTO("comment", &ret->comment), INTO("force", &ret->force)) < 0)
         out_reply_error(out, r->id, 400, "invalid request body: %s",
                         err.text[0] != '\0' ? err.text : "it must be a JSON object");
-        ok = false;
-    }
-    if (ok && comment.n > COMMENT_MAX) {
+    else if (ret->comment.n > COMMENT_MAX)
         out_reply_error(out, r->id, 400, "the comment is too long (maximum %d bytes)", COMMENT_MAX);
-        ok = false;
-    }
-    ret->comment = arena_str(out_arena(out), comment);
-    json_object_put(o);
-    return ok;
+    else
+        return true;
+    return false;
 }
 
 /* Returns whether the request only retries the user's recent acknowledgement, for example after a

@@ -1,7 +1,7 @@
 #include "global/core/api/manual_incidents_api.h"
 
+#include "common/core/api/response.h"
 #include "global/core/api/incident_response.h"
-#include "global/core/api/response.h"
 #include "global/core/config/config.h"
 #include "global/core/config/manual_labels.h"
 #include "global/core/incident/manual_request.h"
@@ -19,18 +19,18 @@ static void answer(struct global *g, uint64_t request_id, const struct incident 
 {
     struct incident_action d;
     struct err err;
-    struct body b;
+    struct json_writer *w;
 
     if (outcome == WRITE_NOT_STORED || i == NULL) {
         pending_write_reject(request_id, out);
         return;
     }
-    body_begin(&b);
-    JSON_PUT(&b.w, KV("created", created), kv_bool("replicated", outcome == WRITE_CONFIRMED));
-    incident_view_fields(&b.w, g, i);
+    w = response_begin(out);
+    JSON_PUT(w, KV("created", created), kv_bool("replicated", outcome == WRITE_CONFIRMED));
+    incident_view_fields(w, g, i);
     if (created && request_check_creation(g, i->system, &d, &err) == 0)
-        JSON_PUT(&b.w, KV("paging", d.recipients));
-    body_reply(&b, out, request_id, outcome == WRITE_CONFIRMED ? 200 : 202);
+        JSON_PUT(w, KV("paging", d.recipients));
+    out_reply_json(out, request_id, outcome == WRITE_CONFIRMED ? 200 : 202, json_finish(w));
 }
 
 static void answer_created(struct global *g, uint64_t request_id, const struct incident *i,

@@ -130,14 +130,12 @@ void global_metrics(const struct global *g, struct buf *b)
 
 void metrics_show(struct global *g, const struct engine_request *r, struct out *out)
 {
-    struct buf b;
+    struct buf b = BUF_EMPTY;
 
-    buf_init(&b, 0);
     global_metrics(g, &b);
     out_reply(out, &(struct engine_reply){.request_id = r->id,
                                           .status = 200,
                                           .content_type = METRICS_CONTENT_TYPE,
-                                          .body = arena_str(out_arena(out), buf_str(&b)),
+                                          .body = buf_take(&b, out_arena(out)),
                                           .io_metrics = true});
-    buf_clear(&b);
 }

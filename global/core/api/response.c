@@ -1,34 +1,25 @@
 #include "global/core/api/response.h"
 
 #include "common/core/engine/engine.h"
+#include "global/core/access/authorize.h"
+#include "global/core/api/routes.h"
 #include "global/core/config/config.h"
 #include "global/core/node/node.h"
 
-void body_begin(struct body *b)
-{
-    buf_init(&b->b, 0);
-    json_writer_init(&b->w, &b->b);
-    json_open_object(&b->w);
-    json_put_i64(&b->w, "v", 1);
-}
-
-void body_reply(struct body *b, struct out *out, uint64_t request_id, int status)
-{
-    json_close_object(&b->w);
-    out_reply_json(out, request_id, status, arena_str(out_arena(out), buf_str(&b->b)));
-    buf_clear(&b->b);
-}
-
-void body_add_globals(struct json_writer *w, const struct global *g)
+void response_put_globals(struct json_writer *w, const struct global *g)
 {
     json_put_str(w, "node", str_from(node_name(g)));
-    json_key(w, "globals");
-    json_open_array(w);
-    for (size_t n = 0; n < node_config(g)->nodes_n; n++) {
-        json_open_object(w);
-        json_put_str(w, "name", node_config(g)->nodes[n].name);
-        json_put_str(w, "url", node_config(g)->nodes[n].url);
-        json_close_object(w);
-    }
+    json_key_array(w, "globals");
+    for (size_t n = 0; n < node_config(g)->nodes_n; n++)
+        JSON_OBJECT(w, KV("name", node_config(g)->nodes[n].name),
+                    KV("url", node_config(g)->nodes[n].url));
     json_close_array(w);
+}
+
+void response_put_denial(struct json_writer *w, struct global *g, const struct engine_request *r,
+                         const char *key, const char *method, struct str path, struct arena *a)
+{
+    struct endpoint_match m = endpoint_find(&global_endpoints, str_from(method), path);
+
+    json_put_nonempty(w, key, request_denial(g, &m, r, a));
 }

@@ -1,20 +1,13 @@
-/* Builds the JSON object of an API response. */
+/* Writes the members that several API responses of a global node have. */
 #pragma once
 
-#include "common/base/json/json.h"
+#include "common/core/api/response.h"
 
 struct global;
-struct out;
 
-struct body {
-    struct buf b;
-    struct json_writer w;
-};
-
-/* Opens the object and writes the API version. */
-void body_begin(struct body *b);
-/* Closes the object, sends it and releases the buffer. */
-void body_reply(struct body *b, struct out *out, uint64_t request_id, int status);
 /* Writes this node's name, and the names and URLs of all global nodes, so that a client can query
  * the other nodes too. */
-void body_add_globals(struct json_writer *w, const struct global *g);
+void response_put_globals(struct json_writer *w, const struct global *g);
+/* Writes the reason why the user may not send a request to the endpoint, if there is one. */
+void response_put_denial(struct json_writer *w, struct global *g, const struct engine_request *r,
+                         const char *key, const char *method, struct str path, struct arena *a);

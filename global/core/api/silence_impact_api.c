@@ -2,14 +2,13 @@
  * creating it. */
 #include "global/core/api/silence_impact_api.h"
 
+#include "common/core/api/response.h"
 #include "common/core/api/silence_json.h"
 #include "common/core/mute/silence_check.h"
 #include "global/core/access/sessions.h"
 #include "global/core/api/silence_warnings.h"
 #include "global/core/api/silences_api.h"
-#include "global/core/config/config.h"
 #include "global/core/config/local_time.h"
-#include "global/core/config/manual_labels.h"
 #include "global/core/incident/holder.h"
 #include "global/core/incident/incident.h"
 #include "global/core/incident/incident_table.h"
@@ -41,7 +40,7 @@ static const char *state_of(const struct silence *s, struct now now)
 static void add_silence(struct json_writer *w, const struct global *g, const struct silence *s,
                         bool count, struct str edit_error)
 {
-    struct buf b = BUF_EMPTY;
+    struct buf b CLEARED = BUF_EMPTY;
 
     matchers_add_text(&b, &s->sets[0]);
     json_open_object(w);
@@ -59,7 +58,6 @@ static void add_silence(struct json_writer *w, const struct global *g, const str
         JSON_OBJECT(w, KV("silence.save", edit_error));
     }
     json_close_object(w);
-    buf_clear(&b);
 }
 
 void global_silences_overview(struct global *g, const struct engine_request *r, struct out *out)
@@ -71,22 +69,18 @@ void global_silences_overview(struct global *g, const struct engine_request *r, 
     const bool *authorized =
         login_authorized_teams(node_config(g), request_subject(r), out_arena(out));
     size_t compared = 0;
-    struct json_writer w;
-    struct buf b;
+    struct json_writer *w = response_begin(out);
 
-    json_begin(&w, &b);
-    json_put_i64(&w, "v", 1);
-    json_key_array(&w, "silences");
+    json_key_array(w, "silences");
     for (size_t i = 0; i < n; i++) {
         if (v[i]->ends_wall_ms < node_now(g).wall_ms - EXPIRED_SHOWN_MS)
             continue;
         compared += member_count(g);
-        add_silence(&w, g, v[i], compared <= COMPARISONS_MAX,
+        add_silence(w, g, v[i], compared <= COMPARISONS_MAX,
                     global_silence_edit_error(g, v[i], authorized, out_arena(out)));
     }
-    json_close_array(&w);
-    out_reply_json(out, r->id, 200, arena_str(out_arena(out), json_end(&w)));
-    buf_clear(&b);
+    json_close_array(w);
+    out_reply_json(out, r->id, 200, json_finish(w));
 }
 
 /* ---- Previewing a new silence ---- */
@@ -144,25 +138,22 @@ void global_silences_preview(struct global *g, const struct engine_request *r, s
     struct arena *a = out_arena(out);
     size_t others, alerts, n;
     struct matchers *sets;
-    struct json_writer w;
+    struct json_writer *w;
     struct silence s;
     struct str warning;
-    struct buf b;
 
     if (!global_silence_read(g, r, &s, out))
         return;
     alerts = global_silences_count(g, &s, &others);
-    json_begin(&w, &b);
-    JSON_PUT(&w, KV("v", 1), KV("alerts", alerts), KV("of_other_teams", others),
+    w = response_begin(out);
+    JSON_PUT(w, KV("alerts", alerts), KV("of_other_teams", others),
              kv_bool("at_edges", silence_scope(node_config(g), silence_teams(node_config(g), &s, a),
                                                &s.sets[0], a, &sets, &n)));
-    add_incidents(&w, g, &s);
-    add_next_occurrences(&w, g, &s, a);
-    silence_teams_write(&w, node_config(g), &s);
+    add_incidents(w, g, &s);
+    add_next_occurrences(w, g, &s, a);
+    silence_teams_write(w, node_config(g), &s);
     warning = silence_match_warning(g, &s, a);
-    if (warning.n > 0)
-        json_put_str(&w, "warning", warning);
-    out_reply_json(out, r->id, 200, arena_str(a, json_end(&w)));
-    buf_clear(&b);
+    json_put_nonempty(w, "warning", warning);
+    out_reply_json(out, r->id, 200, json_finish(w));
     silence_clear(&s);
 }

@@ -38,27 +38,13 @@ static struct str id_from_path(const struct engine_request *r)
     return path;
 }
 
-static void reply_list(const struct silence *const *v, size_t n, const struct engine_request *r,
-                       struct now now, struct out *out)
-{
-    struct json_writer w;
-    struct buf b;
-
-    buf_init(&b, 0);
-    json_writer_init(&w, &b);
-    json_open_array(&w);
-    for (size_t i = 0; i < n; i++)
-        api_silence_write(&w, v[i], now);
-    json_close_array(&w);
-    api_reply(out, r, 200, arena_str(out_arena(out), buf_str(&b)));
-    buf_clear(&b);
-}
-
 void global_silences_list(struct global *g, const struct engine_request *r, struct out *out)
 {
     struct arena *a = out_arena(out);
     struct http_params q = http_query_parse(r->query, a);
     const struct silence *const *v;
+    struct buf b CLEARED = BUF_EMPTY;
+    struct json_writer w = {.out = &b};
     struct matchers filter;
     struct err err;
     size_t n;
@@ -71,38 +57,29 @@ void global_silences_list(struct global *g, const struct engine_request *r, stru
         global_silences_set(g),
         &(struct silence_query){.states = api_silence_states(&q), .filter = &filter}, node_now(g),
         a, &v);
-    reply_list(v, n, r, node_now(g), out);
+    json_open_array(&w);
+    for (size_t i = 0; i < n; i++)
+        api_silence_write(&w, v[i], node_now(g));
+    json_close_array(&w);
+    api_reply(out, r, 200, buf_str(&b));
     matchers_clear(&filter);
 }
 
 void global_silence_show(struct global *g, const struct engine_request *r, struct out *out)
 {
-    const struct silence *s = silence_set_find(global_silences_set(g), id_from_path(r));
-    struct json_writer w;
-    struct buf b;
-
-    if (s == NULL) {
-        api_reply_empty(out, r, 404);
-        return;
-    }
-    buf_init(&b, 0);
-    json_writer_init(&w, &b);
-    api_silence_write(&w, s, node_now(g));
-    api_reply(out, r, 200, arena_str(out_arena(out), buf_str(&b)));
-    buf_clear(&b);
+    api_silence_reply(silence_set_find(global_silences_set(g), id_from_path(r)), r, node_now(g),
+                      out);
 }
 
 static void log_change(const struct silence_change *c, struct out *out)
 {
-    struct buf b;
+    struct buf b CLEARED = BUF_UP_TO(KIB(1));
 
-    buf_init(&b, KIB(1));
     matchers_add_text(&b, &c->silence->sets[0]);
     OUT_LOG(out, LOG_INFO, COMPONENT, c->created ? "silence created" : "silence updated",
             KV("id", c->silence->id), KV("created_by", c->silence->created_by),
             KV("matchers", buf_str(&b)),
             KV("replaces", c->expired != NULL ? c->expired->id : STR_EMPTY));
-    buf_clear(&b);
 }
 
 static void reply_stored(struct global *g, const struct engine_request *r, struct str json,
@@ -417,7 +394,7 @@ void global_silence_delete(struct global *g, const struct engine_request *r, str
 void global_silences_put_matching(struct json_writer *w, const struct global *g, struct labels l,
                                   const struct team *assigned)
 {
-    struct arena *a = arena_new(0);
+    struct arena *a CLEARED_ARENA = arena_new(0);
     const struct silence *const *v;
     size_t n = global_silences_match(g, l, assigned, a, &v);
 
@@ -426,5 +403,4 @@ void global_silences_put_matching(struct json_writer *w, const struct global *g,
         JSON_OBJECT(w, KV("id", v[i]->id), KV("created_by", v[i]->created_by),
                     KV("comment", v[i]->comment), KV_TIME("ends_at", v[i]->ends_wall_ms));
     json_close_array(w);
-    arena_free(a);
 }

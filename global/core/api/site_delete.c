@@ -1,5 +1,7 @@
 #include "global/core/api/site_delete.h"
 
+#include "common/core/api/http_params.h"
+#include "common/core/api/response.h"
 #include "global/core/config/config.h"
 #include "global/core/health/system_incidents.h"
 #include "global/core/incident/incident_table.h"
@@ -11,8 +13,6 @@
 #include "global/core/sites/stream_eviction.h"
 #include "global/core/sites/stream_site_tables.h"
 #include "global/core/standby/journal.h"
-
-static const char path_prefix[] = "/api/v1/sites/";
 
 static void forget_site(struct global *g, struct site *site, struct out *out)
 {
@@ -36,20 +36,17 @@ static void forget_site(struct global *g, struct site *site, struct out *out)
 static void reply_retired(struct global *g, const struct engine_request *r, const struct site *site,
                           struct out *out)
 {
-    global_reply_stored(
-        g, out,
-        &(struct engine_reply){.request_id = r->id,
-                               .status = 200,
-                               .content_type = "application/json",
-                               .body = arena_fmt(out_arena(out),
-                                                 "{\"v\":1,\"node\":\"%s\",\"site\":\"%s\"}",
-                                                 node_name(g), site->name)});
+    struct engine_reply reply =
+        response_json(r->id, 200,
+                      arena_fmt(out_arena(out), "{\"v\":1,\"node\":\"%s\",\"site\":\"%s\"}",
+                                node_name(g), site->name));
+
+    global_reply_stored(g, out, &reply);
 }
 
 void site_delete(struct global *g, const struct engine_request *r, struct out *out)
 {
-    struct str rest = str_sub(r->path, strlen(path_prefix), r->path.n);
-    struct str name = str_sub(rest, 0, str_find_char(rest, '/'));
+    struct str name = http_path_segment(r->path, "/api/v1/sites/");
     struct site *site = site_find(g, name);
 
     if (site == NULL) {

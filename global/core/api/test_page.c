@@ -3,8 +3,8 @@
 #include "common/base/hash.h"
 #include "common/base/json/json_fields.h"
 #include "common/base/text/time_text.h"
+#include "common/core/api/response.h"
 #include "common/core/metrics/metrics_writer.h"
-#include "global/core/api/response.h"
 #include "global/core/config/config.h"
 #include "global/core/config/people.h"
 #include "global/core/node/node.h"
@@ -150,24 +150,22 @@ static void discard(void *g, struct outbox_message *m)
 static void reply_results(const struct global *g, const struct test *t, uint64_t request_id,
                           struct out *out)
 {
-    struct body b;
+    struct json_writer *w = response_begin(out);
 
-    body_begin(&b);
-    JSON_PUT(&b.w, KV("user", t->user), KV("node", node_name(g)),
-             kv_bool("sending", t->pending > 0));
-    json_key_array(&b.w, "results");
+    JSON_PUT(w, KV("user", t->user), KV("node", node_name(g)), kv_bool("sending", t->pending > 0));
+    json_key_array(w, "results");
     for (const struct result *r = t->results; r != NULL && r < t->results + t->results_n; r++) {
-        json_open_object(&b.w);
-        JSON_PUT(&b.w, KV("receiver", r->receiver), KV("integration", r->integration),
+        json_open_object(w);
+        JSON_PUT(w, KV("receiver", r->receiver), KV("integration", r->integration),
                  kv_bool("accepted", r->accepted), KV("error", r->error));
         if (r->accepted)
-            json_put_i64(&b.w, "accepted_after_ms", r->accepted_after_ms);
+            json_put_i64(w, "accepted_after_ms", r->accepted_after_ms);
         if (r->confirmed)
-            json_put_i64(&b.w, "confirmed_after_ms", r->confirmed_after_ms);
-        json_close_object(&b.w);
+            json_put_i64(w, "confirmed_after_ms", r->confirmed_after_ms);
+        json_close_object(w);
     }
-    json_close_array(&b.w);
-    body_reply(&b, out, request_id, 200);
+    json_close_array(w);
+    out_reply_json(out, request_id, 200, json_finish(w));
 }
 
 static void respond(struct global *g, struct test *t, struct out *out)
@@ -446,17 +444,16 @@ static struct result *find_result(const struct test *t, struct str code)
 void test_page_confirm(struct global *g, const struct engine_request *r, struct out *out)
 {
     const struct test *t = find_test(g, r->who.user);
-    struct json_object *json = NULL;
+    const struct json_view *json = NULL;
     struct str code = STR_EMPTY;
     struct result *result = NULL;
     struct err err;
-    int rc = json_parse_object(r->body, &json, &err);
+    int rc = json_view_parse_object(r->body, out_arena(out), &json, &err);
 
     if (rc == 0)
         rc = JSON_GET(json, &err, INTO("code", &code));
     if (t != NULL)
         result = find_result(t, code);
-    json_object_put(json);
     if (result != NULL && !result->confirmed) {
         result->confirmed = true;
         result->confirmed_after_ms = node_now(g).mono_ms - t->began.mono_ms;

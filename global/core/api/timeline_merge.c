@@ -2,6 +2,8 @@
  * replicated data, so every node returns the same timeline. */
 #include "global/core/api/timeline_merge.h"
 
+#include "common/base/arrays.h"
+#include "common/base/json/json_output.h"
 #include "common/base/vec.h"
 #include "global/core/incident/action_log.h"
 #include "global/core/incident/incident.h"
@@ -9,15 +11,10 @@
 #include "global/core/incident/timeline_mirror.h"
 #include "global/core/standby/ack_scope.h"
 
-static int cmp(int64_t a, int64_t b)
-{
-    return a < b ? -1 : a > b;
-}
-
 static int by_order(const void *a, const void *b)
 {
     const struct gathered_entry *x = a, *y = b;
-    int c = cmp(x->order_ms, y->order_ms);
+    int c = COMPARE(x->order_ms, y->order_ms);
 
     if (c == 0)
         c = str_cmp(x->node, y->node);
@@ -205,28 +202,22 @@ static void move_opened_first(const struct incident *i, const struct gathered_en
     }
 }
 
-static void put_if_set(struct json_writer *w, const char *name, struct str text)
-{
-    if (text.n > 0)
-        json_put_str(w, name, text);
-}
-
 static void add_entry(struct json_writer *w, const struct gathered_entry *e)
 {
     json_open_object(w);
     JSON_PUT(w, KV_TIME("at", e->event.at_wall_ms), KV("what", e->event.what));
-    put_if_set(w, "who", e->event.who);
-    put_if_set(w, "text", e->event.text);
-    put_if_set(w, "id", e->event.id);
-    put_if_set(w, "incident", e->event.shown_id);
-    put_if_set(w, "node", e->node);
+    json_put_nonempty(w, "who", e->event.who);
+    json_put_nonempty(w, "text", e->event.text);
+    json_put_nonempty(w, "id", e->event.id);
+    json_put_nonempty(w, "incident", e->event.shown_id);
+    json_put_nonempty(w, "node", e->node);
     json_close_object(w);
 }
 
 void timeline_view(struct json_writer *w, const struct global *g, const struct incident *i)
 {
     struct gathered_entries all = {0};
-    struct arena *a = arena_new(0);
+    struct arena *a CLEARED_ARENA = arena_new(0);
 
     timeline_gather(g, i, a, &all);
     add_missing_actions(i, a, &all);
@@ -245,5 +236,4 @@ void timeline_view(struct json_writer *w, const struct global *g, const struct i
     json_close_array(w);
     json_put_u64(w, "timeline_left_out", all.left_out);
     VEC_CLEAR(&all);
-    arena_free(a);
 }

@@ -1,8 +1,8 @@
 #include "global/core/api/user_shifts_api.h"
 
-#include "common/base/json/json_fields.h"
 #include "common/base/vec.h"
 #include "common/core/api/http_params.h"
+#include "common/core/api/response.h"
 #include "global/core/config/config.h"
 #include "global/core/config/local_time.h"
 #include "global/core/node/node.h"
@@ -112,13 +112,6 @@ static void put_shift(const struct global *g, struct json_writer *w, const struc
     json_close_object(w);
 }
 
-static void put_role(struct json_writer *w, const struct team *t, struct str role)
-{
-    json_open_object(w);
-    JSON_PUT(w, KV("team", t->name), KV("role", role));
-    json_close_object(w);
-}
-
 /* Writes the team's roles and policy steps that name the user directly, as GET /api/v1/oncall lists
  * them. Returns whether there are any. */
 static bool put_roles(struct json_writer *w, const struct team *t, const struct person *p,
@@ -129,14 +122,14 @@ static bool put_roles(struct json_writer *w, const struct team *t, const struct 
     for (size_t i = 0; i < t->roles_n; i++) {
         if (t->roles[i].person != p)
             continue;
-        put_role(w, t, t->roles[i].role);
+        JSON_OBJECT(w, KV("team", t->name), KV("role", t->roles[i].role));
         found = true;
     }
     for (size_t i = 0; i < t->policy->steps_n && !inherits_policy; i++) {
         for (size_t k = 0; k < t->policy->steps[i].targets_n; k++) {
             if (t->policy->steps[i].targets[k].person != p)
                 continue;
-            put_role(w, t, arena_fmt(a, "step %zu", i + 1));
+            JSON_OBJECT(w, KV("team", t->name), KV("role", arena_fmt(a, "step %zu", i + 1)));
             found = true;
         }
     }
@@ -149,23 +142,20 @@ static void reply(const struct global *g, const struct engine_request *r, const 
     struct arena *a = out_arena(out);
     struct user_shifts shifts = find_shifts(g, p, a);
     bool is_on_call = shifts.n > 0 && shifts.v[0].from_wall_ms == node_now(g).wall_ms;
-    struct json_writer w;
-    struct buf b;
+    struct json_writer *w = response_begin(out);
 
-    json_begin(&w, &b);
-    JSON_PUT(&w, KV("v", 1), KV("user", p->user.name));
-    json_key_array(&w, "shifts");
+    JSON_PUT(w, KV("user", p->user.name));
+    json_key_array(w, "shifts");
     VEC_EACH (&shifts, const struct user_shift, s)
-        put_shift(g, &w, s, a);
-    json_close_array(&w);
-    json_put_time(&w, "complete_until", shifts.complete_wall_ms);
-    json_key_array(&w, "roles");
+        put_shift(g, w, s, a);
+    json_close_array(w);
+    json_put_time(w, "complete_until", shifts.complete_wall_ms);
+    json_key_array(w, "roles");
     for (size_t i = 0; i < node_config(g)->teams_n; i++)
-        is_on_call |= put_roles(&w, &node_config(g)->teams[i], p, a);
-    json_close_array(&w);
-    json_put_bool(&w, "on_call", is_on_call);
-    out_reply_json(out, r->id, 200, arena_str(a, json_end(&w)));
-    buf_clear(&b);
+        is_on_call |= put_roles(w, &node_config(g)->teams[i], p, a);
+    json_close_array(w);
+    json_put_bool(w, "on_call", is_on_call);
+    out_reply_json(out, r->id, 200, json_finish(w));
     VEC_CLEAR(&shifts);
 }
 

@@ -1,6 +1,6 @@
 #include "global/core/directory/profile_api.h"
 
-#include "common/base/json/json.h"
+#include "common/core/api/response.h"
 #include "common/core/integrations/phone_number.h"
 #include "common/core/integrations/services/email.h"
 #include "common/core/integrations/services/registry.h"
@@ -78,17 +78,14 @@ void profile_get(struct global *g, const struct engine_request *r, struct out *o
 {
     const struct person *p = global_config_find_user(node_config(g), r->who.user);
     struct arena *a = out_arena(out);
-    struct json_writer w;
-    struct buf b;
+    struct json_writer *w = response_begin(out);
 
-    json_begin(&w, &b);
-    JSON_PUT(&w, KV("v", 1), KV("name", r->who.user), kv_bool("is_user", p != NULL),
+    JSON_PUT(w, KV("name", r->who.user), kv_bool("is_user", p != NULL),
              KV("warning", p != NULL ? person_contact_warning(g, p, a) : STR_EMPTY));
-    put_teams(&w, node_config(g), r->who.user);
-    json_key_array(&w, "notification_rules");
+    put_teams(w, node_config(g), r->who.user);
+    json_key_array(w, "notification_rules");
     for (size_t i = 0; p != NULL && i < p->rules_n; i++)
-        add_rule(&w, p, &p->rules[i], a);
-    json_close_array(&w);
-    out_reply_json(out, r->id, 200, arena_str(a, json_end(&w)));
-    buf_clear(&b);
+        add_rule(w, p, &p->rules[i], a);
+    json_close_array(w);
+    out_reply_json(out, r->id, 200, json_finish(w));
 }

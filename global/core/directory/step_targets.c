@@ -1,5 +1,6 @@
 #include "global/core/directory/step_targets.h"
 
+#include "common/base/json/json_output.h"
 #include "global/core/config/local_time.h"
 #include "global/core/node/node.h"
 #include "global/core/oncall/overrides.h"
@@ -56,7 +57,7 @@ static const struct shift *shift_of(struct target_writer *t, const struct schedu
     return *known;
 }
 
-static void put_names(struct json_writer *w, const char *key, const struct people_set *people)
+void people_put_names(struct json_writer *w, const char *key, const struct people_set *people)
 {
     json_key_array(w, key);
     for (size_t i = 0; i < people->n; i++)
@@ -66,7 +67,7 @@ static void put_names(struct json_writer *w, const char *key, const struct peopl
 
 static void put_users(struct target_writer *t, const struct people_set *people)
 {
-    put_names(t->w, "users", people);
+    people_put_names(t->w, "users", people);
     json_key_array(t->w, "warnings");
     for (size_t i = 0; i < people->n; i++) {
         struct str warning = person_contact_warning(t->g, people->v[i], t->arena);
@@ -85,11 +86,9 @@ static void put_schedule(struct target_writer *t, const struct schedule *s)
     json_put_str(t->w, "schedule", s->name);
     put_users(t, &shift->people);
     if (replaced.n > 0)
-        put_names(t->w, "replaced", &replaced);
-    if (shift->until_wall_ms != TIME_NEVER)
-        json_put_time(t->w, "until", shift->until_wall_ms);
-    if (shift->intended_gap)
-        json_put_bool(t->w, "intended_gap", true);
+        people_put_names(t->w, "replaced", &replaced);
+    json_put_finite_time(t->w, "until", shift->until_wall_ms);
+    json_put_flag(t->w, "intended_gap", shift->intended_gap);
 }
 
 static void put_receiver(struct target_writer *t, const struct receiver *r)
@@ -108,8 +107,7 @@ static void add_target(struct target_writer *t, const struct team *team, const s
 {
     json_open_object(t->w);
     json_put_str(t->w, "team", team->name);
-    if (to->role.n > 0)
-        json_put_str(t->w, "role", to->role);
+    json_put_nonempty(t->w, "role", to->role);
     if (to->schedule != NULL)
         put_schedule(t, to->schedule);
     else if (to->person != NULL)

@@ -5,6 +5,7 @@
 #include "global/core/config/config.h"
 
 struct global;
+struct people_set;
 
 /* The state of one response. Each schedule is evaluated once, and the total work is limited so that
  * the response does not delay pages. At the limit, the ends of shifts are left out. */
@@ -23,3 +24,5 @@ void step_targets_put(struct target_writer *t, const char *key, const struct tea
                       const struct policy_step *step);
 /* Writes an array with the team's own and inherited on-call roles. */
 void team_roles_put(struct target_writer *t, const char *key, const struct team *team);
+/* Writes the names of the people as an array. */
+void people_put_names(struct json_writer *w, const char *key, const struct people_set *people);

@@ -1,6 +1,7 @@
 #include "global/core/directory/teams_api.h"
 
 #include "common/core/api/http_params.h"
+#include "common/core/api/response.h"
 #include "global/core/directory/step_targets.h"
 #include "global/core/directory/support_hours_json.h"
 #include "global/core/node/node.h"
@@ -18,13 +19,6 @@ static const struct team *find_team(const struct global *g, const struct engine_
                         "team \"" STR_FMT "\" is not defined in the active configuration",
                         STR_ARG(str_sub(name, 0, 100)));
     return t;
-}
-
-static void reply(struct json_writer *w, struct buf *b, const struct engine_request *r,
-                  struct out *out)
-{
-    out_reply_json(out, r->id, 200, arena_str(out_arena(out), json_end(w)));
-    buf_clear(b);
 }
 
 /* ---- team files ---- */
@@ -120,9 +114,8 @@ void team_tree_get(struct global *g, const struct engine_request *r, struct out 
     const struct team *top = below.n > 0 ? find_team(g, r, below, out) : node_config(g)->root;
     const struct tree_links *links = link_teams(node_config(g), out_arena(out));
     uint64_t offset = 0, matching = 0;
-    struct json_writer w;
-    struct target_writer targets = target_writer_new(g, &w, out_arena(out));
-    struct buf b;
+    struct json_writer *w;
+    struct target_writer targets;
 
     if (top == NULL)
         return;
@@ -130,9 +123,9 @@ void team_tree_get(struct global *g, const struct engine_request *r, struct out 
         out_reply_error(out, r->id, 400, "\"offset\" must be a number that is not negative");
         return;
     }
-    json_begin(&w, &b);
-    json_put_i64(&w, "v", 1);
-    json_key_array(&w, "teams");
+    w = response_begin(out);
+    targets = target_writer_new(g, w, out_arena(out));
+    json_key_array(w, "teams");
     for (const struct team *t = below.n > 0 ? next_team(links, top, top) : top; t != NULL;
          t = next_team(links, top, t)) {
         if (!contains_ignoring_case(t->name, search))
@@ -141,9 +134,9 @@ void team_tree_get(struct global *g, const struct engine_request *r, struct out 
             add_tree_entry(&targets, t);
         matching++;
     }
-    json_close_array(&w);
-    JSON_PUT(&w, KV("matching", matching), KV("limit", TREE_PAGE_MAX));
-    reply(&w, &b, r, out);
+    json_close_array(w);
+    JSON_PUT(w, KV("matching", matching), KV("limit", TREE_PAGE_MAX));
+    out_reply_json(out, r->id, 200, json_finish(w));
 }
 
 /* ---- one team ---- */
@@ -183,20 +176,18 @@ static void put_definition(struct json_writer *w, const struct team *t)
 
 void team_show(struct global *g, const struct engine_request *r, struct out *out)
 {
-    struct str rest = str_sub(r->path, strlen("/api/v1/teams/"), r->path.n);
-    const struct team *t = find_team(g, r, str_sub(rest, 0, str_find_char(rest, '/')), out);
-    struct json_writer w;
-    struct target_writer targets = target_writer_new(g, &w, out_arena(out));
-    struct buf b;
+    const struct team *t = find_team(g, r, http_path_segment(r->path, "/api/v1/teams/"), out);
+    struct json_writer *w;
+    struct target_writer targets;
 
     if (t == NULL)
         return;
-    json_begin(&w, &b);
-    json_put_i64(&w, "v", 1);
-    put_definition(&w, t);
+    w = response_begin(out);
+    targets = target_writer_new(g, w, out_arena(out));
+    put_definition(w, t);
     put_policy(&targets, t);
     team_roles_put(&targets, "roles", t);
-    support_hours_put(&w, g, t, out_arena(out));
-    put_file(&w, g, t->file);
-    reply(&w, &b, r, out);
+    support_hours_put(w, g, t, out_arena(out));
+    put_file(w, g, t->file);
+    out_reply_json(out, r->id, 200, json_finish(w));
 }

@@ -2,6 +2,7 @@
 
 #include "common/base/heap.h"
 #include "common/base/json/json_fields.h"
+#include "common/base/json/json_output.h"
 #include "global/core/config/config.h"
 #include "global/core/config/local_time.h"
 #include "global/core/handover/open_incidents.h"
@@ -104,13 +105,10 @@ bool shift_notices_restore(struct global *g, struct json_object *row)
 
 static void store(const struct shift_notices *t, struct out *out)
 {
-    struct json_writer w;
-    struct buf b;
+    struct json_writer *w = json_start(out_arena(out));
 
-    json_begin(&w, &b);
-    JSON_PUT_FIELDS(&w, progress_fields, &t->latest);
-    out_put(out, GLOBAL_ROW_META, STR(SHIFT_NOTICES_ROW), json_end(&w));
-    buf_clear(&b);
+    JSON_PUT_FIELDS(w, progress_fields, &t->latest);
+    out_put(out, GLOBAL_ROW_META, STR(SHIFT_NOTICES_ROW), json_finish(w));
 }
 
 /* ---- sending ---- */

@@ -1,5 +1,6 @@
 #include "global/core/health/config_comparison.h"
 
+#include "common/base/arrays.h"
 #include "common/base/vec.h"
 #include "global/core/config/config.h"
 #include "global/core/node/node.h"
@@ -40,8 +41,7 @@ static int by_rarity(const void *a, const void *b)
 {
     const struct copy *x = a, *y = b;
 
-    return x->equal_n != y->equal_n ? (x->equal_n > y->equal_n) - (x->equal_n < y->equal_n)
-                                    : str_cmp(x->node, y->node);
+    return x->equal_n != y->equal_n ? COMPARE(x->equal_n, y->equal_n) : str_cmp(x->node, y->node);
 }
 
 /* Appends the nodes with the same version as `first`, and marks their version as unknown. */
@@ -86,7 +86,7 @@ static void compare_versions(struct comparison *c, struct config_difference d)
         add_equal_nodes(&b, &c->copies, x);
     }
     d.text = arena_str(c->arena, buf_str(&b));
-    *VEC_PUSH(&c->differences) = d;
+    *ARENA_PUSH(c->arena, &c->differences) = d;
 }
 
 /* Adds the node unless its release is unknown or is not that of the first node. */
@@ -96,7 +96,7 @@ static void add_copy(struct comparison *c, struct uncompared_node n, struct conf
 
     if (release == 0 ||
         (c->copies.n > 0 && release != c->copies.v[0].hashes.of[CONFIG_PART_RELEASE]))
-        *VEC_PUSH(&c->uncompared) = n;
+        *ARENA_PUSH(c->arena, &c->uncompared) = n;
     else
         *VEC_PUSH(&c->copies) = (struct copy){.node = n.node, .hashes = hashes};
 }
@@ -206,20 +206,10 @@ static void compare_edges(struct comparison *c, const struct stream *first)
     compare_parts(c, site, group);
 }
 
-/* Copies a vector into the arena and frees it. */
-static void *move_to(struct arena *a, void *v, size_t n, size_t size)
-{
-    void *copy = arena_alloc_array(a, n + 1, size);
-
-    if (n > 0)
-        memcpy(copy, v, n * size);
-    free(v);
-    return copy;
-}
-
 struct config_differences config_compare(const struct global *g, struct arena *a)
 {
-    struct comparison c = {.arena = a};
+    /* Callers compute the end of the list, so it must not be NULL even if it is empty. */
+    struct comparison c = {.arena = a, .differences.v = ARENA_NEW(a, struct config_difference)};
 
     if (node_config(g)->nodes_n > 1) {
         compare_global_nodes(g, &c);
@@ -230,9 +220,8 @@ struct config_differences config_compare(const struct global *g, struct arena *a
             compare_edges(&c, s);
     }
     VEC_CLEAR(&c.copies);
-    return (struct config_differences){
-        move_to(a, c.differences.v, c.differences.n, sizeof(*c.differences.v)), c.differences.n,
-        move_to(a, c.uncompared.v, c.uncompared.n, sizeof(*c.uncompared.v)), c.uncompared.n};
+    return (struct config_differences){c.differences.v, c.differences.n, c.uncompared.v,
+                                       c.uncompared.n};
 }
 
 struct str config_place_text(const struct config_place *p, struct arena *a)

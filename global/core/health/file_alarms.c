@@ -1,5 +1,6 @@
 #include "global/core/health/file_alarms.h"
 
+#include "common/base/arrays.h"
 #include "common/base/hash.h"
 #include "common/base/vec.h"
 #include "common/core/metrics/metrics_writer.h"
@@ -159,13 +160,6 @@ void file_alarms_on_config(struct global *g, const struct global_config *old, st
 
 /* ---- files that differ between nodes ---- */
 
-static int by_key(const void *a, const void *b)
-{
-    uint64_t x = *(const uint64_t *)a, y = *(const uint64_t *)b;
-
-    return (x > y) - (x < y);
-}
-
 static const struct alarm *mismatch_of(const struct config_place *p)
 {
     return p->team.n > 0 ? &mismatch : &config_mismatch;
@@ -179,7 +173,7 @@ static struct known_difference recall(const struct global *g, const struct confi
     struct str text = key_of(mismatch_of(p), p, a);
     struct known_difference d = {.key = xxh64(text.p, text.n, 0), .since_mono_ms = TIME_NEVER};
     const struct known_difference *found =
-        all->n > 0 ? bsearch(&d, all->v, all->n, sizeof(d), by_key) : NULL;
+        all->n > 0 ? bsearch(&d, all->v, all->n, sizeof(d), order_by_u64) : NULL;
 
     return found != NULL ? *found : d;
 }
@@ -247,7 +241,7 @@ static void check_mismatches(struct global *g, struct file_alarms *t, struct out
         *VEC_PUSH(&known) = k;
     }
     if (known.n > 1)
-        qsort(known.v, known.n, sizeof(*known.v), by_key);
+        qsort(known.v, known.n, sizeof(*known.v), order_by_u64);
     t->has_reviewed &= kept == t->known.n;
     VEC_CLEAR(&t->known);
     t->known = known;

@@ -1,6 +1,8 @@
 #include "global/core/health/job_heartbeats.h"
 
 #include "common/base/json/json_fields.h"
+#include "common/core/api/http_params.h"
+#include "common/core/api/response.h"
 #include "common/core/metrics/metrics_writer.h"
 #include "common/core/monitoring/heartbeat_monitors.h"
 #include "global/core/config/config.h"
@@ -239,40 +241,33 @@ static void add_monitor(struct json_writer *w, const struct monitor *m, struct n
 
     json_open_object(w);
     monitor_put_json(m, w);
-    if (deadline_ms != TIME_NEVER)
-        json_put_time(w, "deadline", deadline_ms);
+    json_put_finite_time(w, "deadline", deadline_ms);
     if (job_failure_is_active(&m->failure)) {
-        json_key_object(w, "failure");
-        json_put_time(w, "at", min_i64(m->failure.failed_ms, now.wall_ms));
-        json_put_str(w, "message", str_from(m->failure.message));
-        json_close_object(w);
+        json_key(w, "failure");
+        JSON_OBJECT(w, KV_TIME("at", min_i64(m->failure.failed_ms, now.wall_ms)),
+                    KV("message", m->failure.message));
     }
     json_close_object(w);
 }
 
 void job_heartbeats_list(struct global *g, const struct engine_request *r, struct out *out)
 {
-    struct json_writer w;
-    struct buf b;
+    struct json_writer *w = response_begin(out);
 
-    json_begin(&w, &b);
-    json_put_i64(&w, "v", 1);
-    json_key_array(&w, "heartbeats");
+    json_key_array(w, "heartbeats");
     for (size_t i = 0; i < node_job_heartbeats(g)->n; i++) {
         if (node_job_heartbeats(g)->v[i].rule != NULL)
-            add_monitor(&w, &node_job_heartbeats(g)->v[i], node_now(g));
+            add_monitor(w, &node_job_heartbeats(g)->v[i], node_now(g));
     }
-    json_close_array(&w);
-    out_reply_json(out, r->id, 200, arena_str(out_arena(out), json_end(&w)));
-    buf_clear(&b);
+    json_close_array(w);
+    out_reply_json(out, r->id, 200, json_finish(w));
 }
 
 /* Returns the monitor that the path names. If there is none, responds with 404 and returns NULL. */
 static struct monitor *find_requested(struct global *g, const struct engine_request *r,
                                       struct out *out)
 {
-    struct str rest = str_sub(r->path, strlen("/api/v1/heartbeats/"), r->path.n);
-    struct str name = str_sub(rest, 0, str_find_char(rest, '/'));
+    struct str name = http_path_segment(r->path, "/api/v1/heartbeats/");
     struct monitor *m = monitors_find(node_job_heartbeats(g), name);
 
     if (m != NULL && m->rule != NULL)
@@ -287,11 +282,9 @@ static struct monitor *find_requested(struct global *g, const struct engine_requ
  * stored. */
 static void reply_stored(struct global *g, const struct engine_request *r, struct out *out)
 {
-    global_reply_stored(g, out,
-                        &(struct engine_reply){.request_id = r->id,
-                                               .status = 200,
-                                               .content_type = "application/json",
-                                               .body = STR("{\"v\":1}")});
+    struct engine_reply reply = response_json(r->id, 200, STR("{\"v\":1}"));
+
+    global_reply_stored(g, out, &reply);
 }
 
 void job_heartbeats_post(struct global *g, const struct engine_request *r, struct out *out)

@@ -147,11 +147,11 @@ static void merge_group(struct override *o, const struct override *received)
     o->group_cancelled |= received->group_cancelled;
 }
 
-static enum merge_result merge(struct global *g, const struct mirror_update *u, struct out *out)
+static enum merge_result merge(struct global *g, const struct mirror_update *u,
+                               struct out *out UNUSED)
 {
     struct override received = {.n = 0}, *o;
 
-    (void)out;
     if (!read_override(u->body, &received) || !str_eq_c(u->id, received.id)) {
         state_of(g)->rejected++;
         return MERGE_IGNORED;
@@ -398,27 +398,18 @@ struct schedule_overrides overrides_select(struct override_list all, const struc
     return (struct schedule_overrides){.v = v, .n = n};
 }
 
-struct schedule_overrides overrides_for_config(const struct global *g,
-                                               const struct global_config *c,
-                                               const struct schedule *s, struct arena *a)
-{
-    return overrides_select(overrides_all(g), c, s, a);
-}
-
 struct schedule_overrides overrides_of(const struct global *g, const struct schedule *s,
                                        struct arena *a)
 {
-    return overrides_for_config(g, node_config(g), s, a);
+    return overrides_select(overrides_all(g), node_config(g), s, a);
 }
 
 struct shift on_call(const struct global *g, const struct schedule *s)
 {
-    struct arena *a = arena_new(0);
-    struct shift ret = schedule_at(s, overrides_of(g, s, a), node_now(g).wall_ms,
-                                   zones_of_templates(&node_context(g)->zones));
+    struct arena *a CLEARED_ARENA = arena_new(0);
 
-    arena_free(a);
-    return ret;
+    return schedule_at(s, overrides_of(g, s, a), node_now(g).wall_ms,
+                       zones_of_templates(&node_context(g)->zones));
 }
 
 /* Returns whether the override names a user or schedule that has been removed or renamed. */

@@ -66,11 +66,8 @@ void overrides_metrics(const struct global *g, struct metrics *m);
  * allocated in the arena. */
 struct schedule_overrides overrides_of(const struct global *g, const struct schedule *s,
                                        struct arena *a);
-/* Works like overrides_of for the configuration `c`, which `s` must belong to. */
-struct schedule_overrides overrides_for_config(const struct global *g,
-                                               const struct global_config *c,
-                                               const struct schedule *s, struct arena *a);
-/* Works like overrides_for_config for any list of overrides. */
+/* Works like overrides_of for any list of overrides, and for the configuration `c`, which `s` must
+ * belong to. */
 struct schedule_overrides overrides_select(struct override_list all, const struct global_config *c,
                                            const struct schedule *s, struct arena *a);
 /* Returns the schedule's current shift, with overrides applied. */

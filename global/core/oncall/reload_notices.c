@@ -34,7 +34,7 @@ static struct rota rota_of(const struct global *g, const struct global_config *c
     struct rota ret = {.schedule = s, .person = person};
 
     if (s != NULL)
-        ret.overrides = overrides_for_config(g, c, s, a);
+        ret.overrides = overrides_select(overrides_all(g), c, s, a);
     return ret;
 }
 

@@ -1,6 +1,6 @@
 #include "global/core/oncall/timeline.h"
 
-#include "common/base/vec.h"
+#include "common/base/arrays.h"
 
 #define SHIFTS_MAX 1000
 /* How far outside the period to search for the start or the end of a shift. */
@@ -56,25 +56,21 @@ struct timeline timeline_of_schedule(struct timeline_query q, struct arena *a)
     struct timeline_shift one = {.from_wall_ms = q.from_wall_ms,
                                  .shift = look_up(&q, q.from_wall_ms)};
     struct timeline ret = {.n = 0};
-    struct timeline_shift *v;
     struct shift next;
 
     for (;;) {
         ret.open_end = !find_end(&q, &one.shift, q.until_wall_ms + REACH_MS, &next);
         if (ret.open_end)
             one.shift.until_wall_ms = min_i64(one.shift.until_wall_ms, q.until_wall_ms);
-        *VEC_PUSH(&all) = one;
+        *ARENA_PUSH(a, &all) = one;
         if (ret.open_end || one.shift.until_wall_ms >= q.until_wall_ms || all.n == SHIFTS_MAX)
             break;
         one = (struct timeline_shift){.from_wall_ms = one.shift.until_wall_ms, .shift = next};
     }
     ret.truncated = one.shift.until_wall_ms < q.until_wall_ms;
     ret.open_start = !find_start(&q, &all.v[0].from_wall_ms);
-    v = ARENA_ARRAY(a, struct timeline_shift, all.n);
-    memcpy(v, all.v, all.n * sizeof(*v));
-    ret.v = v;
+    ret.v = all.v;
     ret.n = all.n;
-    VEC_CLEAR(&all);
     return ret;
 }
 

@@ -1,5 +1,6 @@
 #include "global/core/preview/escalation_forecast.h"
 
+#include "common/base/json/json_output.h"
 #include "common/base/vec.h"
 #include "global/core/config/config.h"
 #include "global/core/incident/urgency.h"
@@ -134,12 +135,9 @@ static void add_step(struct json_writer *w, const struct forecast *f)
     json_open_object(w);
     JSON_PUT(w, KV("team", team->name), KV("policy", team->policy->name),
              KV("round", at->round - at->first_round + 1), KV("step", at->step + 1));
-    if (next_wall_ms(f) != TIME_NEVER)
-        json_put_time(w, "at", next_wall_ms(f));
-    if (at->phase > 0)
-        json_put_bool(w, "fallback", true);
-    if (at->to_acker)
-        json_put_bool(w, "last_responder", true);
+    json_put_finite_time(w, "at", next_wall_ms(f));
+    json_put_flag(w, "fallback", at->phase > 0);
+    json_put_flag(w, "last_responder", at->to_acker);
     json_key_array(w, "pages");
     VEC_EACH (&f->copy.marks, const struct mark, m) {
         const struct person *p;
@@ -233,8 +231,7 @@ void escalation_forecast_put(struct json_writer *w, const struct global *g,
     json_put_str(w, "kind", str_from(end.kind));
     if (end.why != NULL)
         json_put_str(w, "why", str_from(end.why));
-    if (end.wall_ms != TIME_NEVER)
-        json_put_time(w, "at", end.wall_ms);
+    json_put_finite_time(w, "at", end.wall_ms);
     json_close_object(w);
     json_close_object(w);
     forecast_clear(&f);

@@ -1,7 +1,7 @@
 #include "global/core/preview/simulate_api.h"
 
-#include "common/base/json/json.h"
 #include "common/base/vec.h"
+#include "common/core/api/response.h"
 #include "global/core/config/policy_reach.h"
 #include "global/core/node/events.h"
 #include "global/core/node/node.h"
@@ -165,14 +165,10 @@ static void remove_job(struct simulations *t, size_t n)
 
 static void respond(const struct global *g, const struct job *j, struct out *out)
 {
-    struct json_writer w;
-    struct buf b;
+    struct json_writer *w = response_begin(out);
 
-    json_begin(&w, &b);
-    json_put_i64(&w, "v", 1);
-    simulation_write(&w, simulation_result(j->simulation), str_from(node_name(g)));
-    out_reply_json(out, j->request_id, 200, arena_str(out_arena(out), json_end(&w)));
-    buf_clear(&b);
+    simulation_write(w, simulation_result(j->simulation), str_from(node_name(g)));
+    out_reply_json(out, j->request_id, 200, json_finish(w));
 }
 
 int64_t simulations_run(struct global *g, bool busy, struct out *out)

@@ -1,5 +1,5 @@
 /* Writes the result of a simulation as JSON. The format is in docs/reference/global-api.md. */
-#include "common/base/json/json.h"
+#include "common/base/json/json_output.h"
 #include "common/base/vec.h"
 #include "global/core/config/config.h"
 #include "global/core/preview/simulation.h"
@@ -87,8 +87,7 @@ static void add_entry(struct json_writer *w, const struct simulation_entry *e, i
     if (e->receiver != NULL)
         JSON_PUT(w, KV("receiver", e->receiver->name), KV("method", e->method),
                  KV("reason", e->reason), KV("urgency", e->low_urgency ? STR("low") : STR("high")));
-    if (e->continues_open_page)
-        json_put_bool(w, "continues_open_page", true);
+    json_put_flag(w, "continues_open_page", e->continues_open_page);
     json_close_object(w);
 }
 
@@ -99,11 +98,9 @@ static void put_end(struct json_writer *w, const struct simulation_result *r)
                                         [SIMULATION_REPEATS] = "repeats",
                                         [SIMULATION_LIMIT] = "limit"};
 
-    json_key_object(w, "end");
-    JSON_PUT(w, KV("kind", kinds[r->end]), KV("why", r->end_reason),
-             KV("after_ms", r->end_wall_ms - r->request.wall_ms));
-    json_put_time(w, "at", r->end_wall_ms);
-    json_close_object(w);
+    json_key(w, "end");
+    JSON_OBJECT(w, KV("kind", kinds[r->end]), KV("why", r->end_reason),
+                KV("after_ms", r->end_wall_ms - r->request.wall_ms), KV_TIME("at", r->end_wall_ms));
 }
 
 static void put_node_state(struct json_writer *w, const struct simulation_result *r,
@@ -114,11 +111,8 @@ static void put_node_state(struct json_writer *w, const struct simulation_result
     for (size_t n = 0; n < r->silences_n; n++) {
         const struct simulation_silence *s = &r->silences[n];
 
-        json_open_object(w);
-        JSON_PUT(w, KV("id", s->id), KV("created_by", s->created_by), KV("comment", s->comment));
-        json_put_time(w, "starts_at", s->starts_wall_ms);
-        json_put_time(w, "ends_at", s->ends_wall_ms);
-        json_close_object(w);
+        JSON_OBJECT(w, KV("id", s->id), KV("created_by", s->created_by), KV("comment", s->comment),
+                    KV_TIME("starts_at", s->starts_wall_ms), KV_TIME("ends_at", s->ends_wall_ms));
     }
     json_close_array(w);
 }
@@ -141,9 +135,8 @@ void simulation_write(struct json_writer *w, const struct simulation_result *r, 
     json_put_time(w, "at", r->request.wall_ms);
     put_team(w, r->team);
     put_rule(w, r->rule);
-    json_key_object(w, "urgency");
-    JSON_PUT(w, KV("name", simulation_urgency(r)), KV("why", why_urgency(r)));
-    json_close_object(w);
+    json_key(w, "urgency");
+    JSON_OBJECT(w, KV("name", simulation_urgency(r)), KV("why", why_urgency(r)));
     json_key_array(w, "timeline");
     VEC_EACH (&r->timeline, const struct simulation_entry, e)
         add_entry(w, e, r->request.wall_ms);

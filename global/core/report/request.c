@@ -1,5 +1,6 @@
 #include "global/core/report/request.h"
 
+#include "common/base/arrays.h"
 #include "common/base/text/time_text.h"
 #include "common/base/vec.h"
 #include "common/core/api/http_params.h"
@@ -94,16 +95,6 @@ static int read_format(const struct http_params *params, struct report_request *
 
 /* ---- the state of the node ---- */
 
-static void copy_overrides(const struct global *g, struct report_request *r)
-{
-    struct override_list all = overrides_all(g);
-    struct override *v = ARENA_ARRAY(r->arena, struct override, all.n);
-
-    if (all.n > 0)
-        memcpy(v, all.v, all.n * sizeof(*v));
-    r->overrides = (struct override_list){v, all.n};
-}
-
 static void add_unreachable(const struct global *g, struct report_request *r)
 {
     for (size_t n = 0; n < r->config->nodes_n; n++) {
@@ -150,7 +141,9 @@ int report_request_read(const struct global *g, struct str query, struct report_
     ret->team = team.n > 0 ? global_config_find_team(ret->config, team) : ret->config->root;
     if (ret->team == NULL)
         return err_set(err, -ENOENT, "team \"" STR_FMT "\" not found", STR_ARG(team));
-    copy_overrides(g, ret);
+    ret->overrides = overrides_all(g);
+    ret->overrides.v =
+        arena_copy(ret->arena, ret->overrides.v, ret->overrides.n * sizeof(struct override));
     add_unreachable(g, ret);
     return 0;
 }

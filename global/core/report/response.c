@@ -134,9 +134,8 @@ void report_write(struct buf *b, struct report_request *r, const struct report_f
 {
     struct buf json CLEARED = BUF_EMPTY;
     const struct json_view *report = NULL;
-    struct json_writer w;
+    struct json_writer w = {.out = r->csv_table.n > 0 ? &json : b};
 
-    json_writer_init(&w, r->csv_table.n > 0 ? &json : b);
     json_open_object(&w);
     put_report(&w, r, f, zones);
     json_close_object(&w);

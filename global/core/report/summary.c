@@ -1,6 +1,7 @@
 #include "global/core/report/summary.h"
 
 #include "common/base/json/json_fields.h"
+#include "common/base/text/search.h"
 
 #define WALL_MS_MAX INT64_C(253402300799999) /* The end of the year 9999. */
 
@@ -21,9 +22,8 @@ static const struct json_field fields[] = {
 
 void incident_summary_write(struct buf *b, const struct incident_summary *s)
 {
-    struct json_writer w;
+    struct json_writer w = {.out = b};
 
-    json_writer_init(&w, b);
     json_open_object(&w);
     JSON_PUT_FIELDS(&w, fields, s);
     json_key_array(&w, "pages");
@@ -81,9 +81,7 @@ bool incident_summary_read(struct str json, struct arena *a, struct incident_sum
 
 static struct str after(struct str line, struct str marker)
 {
-    const char *at = line.n > 0 ? memmem(line.p, line.n, marker.p, marker.n) : NULL;
-
-    return at != NULL ? str_sub(line, (size_t)(at - line.p) + marker.n, line.n) : STR_EMPTY;
+    return str_sub(line, str_find(line, marker) + marker.n, line.n);
 }
 
 struct str entry_field(struct str line, struct str marker)

@@ -5,6 +5,7 @@
 #include "common/base/vec.h"
 #include "common/core/api/http_params.h"
 #include "common/core/api/misnamed_fields.h"
+#include "common/core/api/response.h"
 #include "global/core/access/schedule_owners.h"
 #include "global/core/config/config.h"
 #include "global/core/config/local_time.h"
@@ -220,21 +221,16 @@ static void put_override(const struct global *g, struct json_writer *w, const st
 
 static void put_absence(struct json_writer *w, const struct override *o)
 {
-    json_key_object(w, "absence");
-    json_put_str(w, "user", str_from(o->instead_of));
-    json_put_time(w, "from", o->away_from_wall_ms);
-    json_put_time(w, "until", o->away_until_wall_ms);
-    json_close_object(w);
+    json_key(w, "absence");
+    JSON_OBJECT(w, KV("user", o->instead_of), KV_TIME("from", o->away_from_wall_ms),
+                KV_TIME("until", o->away_until_wall_ms));
 }
 
 /* Finishes the response. If `stored` is set, it is sent only after the commit. */
 static void reply(struct global *g, const struct engine_request *r, struct json_writer *w,
                   bool stored, struct out *out)
 {
-    struct engine_reply response = {.request_id = r->id,
-                                    .status = 200,
-                                    .content_type = "application/json",
-                                    .body = arena_str(out_arena(out), json_end(w))};
+    struct engine_reply response = response_json(r->id, 200, json_finish(w));
 
     if (stored)
         global_reply_stored(g, out, &response);
@@ -247,17 +243,14 @@ static void reply_override(struct global *g, const struct engine_request *r,
                            const struct override *o, int64_t canceled, struct out *out)
 {
     struct str warning = canceled == 0 ? substitute_warning(g, o, out_arena(out)) : STR_EMPTY;
-    struct buf b CLEARED = BUF_EMPTY;
-    struct json_writer w;
+    struct json_writer *w = response_begin(out);
 
-    json_begin(&w, &b);
-    JSON_PUT(&w, KV("v", 1), KV("id", o->id));
-    put_override(g, &w, o, out_arena(out));
-    if (warning.n > 0)
-        json_put_str(&w, "warning", warning);
+    JSON_PUT(w, KV("id", o->id));
+    put_override(g, w, o, out_arena(out));
+    json_put_nonempty(w, "warning", warning);
     if (canceled > 0 && o->group[0] != '\0')
-        json_put_i64(&w, "overrides_canceled", canceled);
-    reply(g, r, &w, true, out);
+        json_put_i64(w, "overrides_canceled", canceled);
+    reply(g, r, w, true, out);
 }
 
 /* ---- Creating and canceling overrides ---- */
@@ -330,8 +323,7 @@ static const struct override *first_live_member(const struct global *g,
 
 void override_delete(struct global *g, const struct engine_request *r, struct out *out)
 {
-    struct str rest = str_sub(r->path, strlen("/api/v1/overrides/"), r->path.n), denial;
-    struct str id = str_sub(rest, 0, str_find_char(rest, '/'));
+    struct str id = http_path_segment(r->path, "/api/v1/overrides/"), denial;
     const struct override *named = override_find(g, id), *o;
     int64_t n = 0;
 
@@ -448,8 +440,7 @@ static bool read_group(const struct global *g, const struct engine_request *r, s
 void override_group_preview(struct global *g, const struct engine_request *r, struct out *out)
 {
     struct draft *d = draft_new(g, out_arena(out));
-    struct buf b CLEARED = BUF_EMPTY;
-    struct json_writer w;
+    struct json_writer *w;
     struct group group;
 
     if (!read_group(g, r, &group, out))
@@ -462,16 +453,14 @@ void override_group_preview(struct global *g, const struct engine_request *r, st
     }
     if (group.absence.away_until_wall_ms != 0)
         draft_check_absence(d, &group.absence);
-    json_begin(&w, &b);
-    json_put_i64(&w, "v", 1);
-    draft_put_warnings(d, &w);
-    reply(g, r, &w, false, out);
+    w = response_begin(out);
+    draft_put_warnings(d, w);
+    reply(g, r, w, false, out);
 }
 
 void override_group_post(struct global *g, const struct engine_request *r, struct out *out)
 {
-    struct buf b CLEARED = BUF_EMPTY;
-    struct json_writer w;
+    struct json_writer *w;
     struct group group;
     size_t existing = 0;
 
@@ -486,9 +475,9 @@ void override_group_post(struct global *g, const struct engine_request *r, struc
         out_reply_error(out, r->id, 409,
                         "some of these overrides already exist; cancel them or leave them out");
     else if (create(g, r, group.v, group.n - existing, out)) {
-        json_begin(&w, &b);
-        JSON_PUT(&w, KV("v", 1), KV("id", group.v[0].id));
-        reply(g, r, &w, true, out);
+        w = response_begin(out);
+        JSON_PUT(w, KV("id", group.v[0].id));
+        reply(g, r, w, true, out);
     }
 }
 
@@ -509,8 +498,8 @@ static void put_group(const struct global *g, const struct engine_request *r, st
         json_open_object(w);
         put_override(g, w, o, a);
         json_put_str(w, "instead_of", str_from(o->instead_of));
-        if (global_config_find_user(node_config(g), str_from(o->user)) == NULL)
-            json_put_bool(w, "user_removed", true);
+        json_put_flag(w, "user_removed",
+                      global_config_find_user(node_config(g), str_from(o->user)) == NULL);
         json_close_object(w);
     }
     json_close_array(w);
@@ -522,26 +511,23 @@ void override_groups_list(struct global *g, const struct engine_request *r, stru
     struct http_params q = http_query_parse(r->query, out_arena(out));
     struct str id = http_param_get(&q, "group"), user = http_param_get(&q, "user");
     struct override_list all = overrides_all(g);
-    struct buf b CLEARED = BUF_EMPTY;
-    struct json_writer w;
+    struct json_writer *w = response_begin(out);
     size_t n = 0;
 
     user = user.n > 0 ? user : r->who.user;
-    json_begin(&w, &b);
-    json_put_i64(&w, "v", 1);
-    json_key_array(&w, "groups");
+    json_key_array(w, "groups");
     VEC_EACH (&all, const struct override, o) {
         bool matches = id.n > 0 ? str_eq_c(id, o->group)
                                 : o->away_until_wall_ms != 0 && str_eq_c(user, o->instead_of);
 
         if (matches && !o->cancelled && !o->ended && n < GROUPS_LISTED_MAX &&
             first_live_member(g, o) == o) {
-            put_group(g, r, &w, o, out_arena(out));
+            put_group(g, r, w, o, out_arena(out));
             n++;
         }
     }
-    json_close_array(&w);
-    reply(g, r, &w, false, out);
+    json_close_array(w);
+    reply(g, r, w, false, out);
 }
 
 /* ---- Suggesting substitutes ---- */
@@ -569,9 +555,8 @@ void substitutes_list(struct global *g, const struct engine_request *r, struct o
     struct http_params q = http_query_parse(r->query, out_arena(out));
     struct str user = http_param_get(&q, "user");
     struct draft *d = draft_new(g, out_arena(out));
-    struct buf b CLEARED = BUF_EMPTY;
     struct override absence = {.n = 0}, *shifts;
-    struct json_writer w;
+    struct json_writer *w;
     struct period p;
     size_t n;
 
@@ -591,12 +576,11 @@ void substitutes_list(struct global *g, const struct engine_request *r, struct o
                         "the period has too many shifts; split it into shorter periods");
         return;
     }
-    json_begin(&w, &b);
-    json_put_i64(&w, "v", 1);
-    put_absence(&w, &absence);
-    json_key_array(&w, "overrides");
+    w = response_begin(out);
+    put_absence(w, &absence);
+    json_key_array(w, "overrides");
     for (size_t i = 0; i < n; i++)
-        put_suggestion(d, g, r, &w, &shifts[i], out_arena(out));
-    json_close_array(&w);
-    reply(g, r, &w, false, out);
+        put_suggestion(d, g, r, w, &shifts[i], out_arena(out));
+    json_close_array(w);
+    reply(g, r, w, false, out);
 }

@@ -1,13 +1,14 @@
 #include "global/core/schedules/schedules_api.h"
 
-#include "common/base/json/json_fields.h"
 #include "common/base/text/time_text.h"
 #include "common/core/api/http_params.h"
+#include "common/core/api/response.h"
 #include "global/core/access/schedule_owners.h"
 #include "global/core/config/config.h"
 #include "global/core/config/local_time.h"
 #include "global/core/config/people.h"
 #include "global/core/config/schedule.h"
+#include "global/core/directory/step_targets.h"
 #include "global/core/node/node.h"
 #include "global/core/oncall/overrides.h"
 #include "global/core/oncall/timeline.h"
@@ -61,14 +62,6 @@ static struct str first_name(const struct people_set *people)
     return people->n > 0 ? people->v[0]->user.name : STR_EMPTY;
 }
 
-static void put_names(struct json_writer *w, const char *key, const struct people_set *people)
-{
-    json_key_array(w, key);
-    for (size_t i = 0; i < people->n; i++)
-        json_add_str(w, people->v[i]->user.name);
-    json_close_array(w);
-}
-
 /* "user" and "planned" describe only the first person on call, for clients that expect one. */
 static void put_shift(const struct view *v, const struct shift *shift, int64_t end_wall_ms)
 {
@@ -79,11 +72,10 @@ static void put_shift(const struct view *v, const struct shift *shift, int64_t e
         json_put_str(v->w, "planned", first_name(&replaced));
     if (shift->until_wall_ms < end_wall_ms)
         put_time(v, "until", shift->until_wall_ms);
-    put_names(v->w, "users", &shift->people);
+    people_put_names(v->w, "users", &shift->people);
     if (replaced.n > 0)
-        put_names(v->w, "replaced", &replaced);
-    if (shift->intended_gap)
-        json_put_bool(v->w, "intended_gap", true);
+        people_put_names(v->w, "replaced", &replaced);
+    json_put_flag(v->w, "intended_gap", shift->intended_gap);
 }
 
 /* Writes who is on call at `wall_ms` and until when, treating consecutive shifts of the same people
@@ -116,19 +108,6 @@ struct str contact_warnings(const struct global *g, const struct people_set *peo
             buf_add_fmt(&text, "%s" STR_FMT, text.n > 0 ? "; " : "", STR_ARG(warning));
     }
     return buf_take(&text, a);
-}
-
-static void put_warning(struct json_writer *w, struct str warning)
-{
-    if (warning.n > 0)
-        json_put_str(w, "warning", warning);
-}
-
-static void reply(struct json_writer *w, struct buf *b, const struct engine_request *r,
-                  struct out *out)
-{
-    out_reply_json(out, r->id, 200, arena_str(out_arena(out), json_end(w)));
-    buf_clear(b);
 }
 
 /* ---- Current on-call assignments ---- */
@@ -194,23 +173,14 @@ static bool read_query_time(const struct global *g, const struct engine_request 
     return false;
 }
 
-/* An entry of the on-call list. It describes either the holder of a team's role, or a target that a
- * policy step names directly. */
-struct on_call_entry {
-    struct str team, role;
-    /* Exactly one of `schedule`, `person` and `receiver` is set. */
-    const struct schedule *schedule;
-    const struct person *person;
-    const struct receiver *receiver;
-};
-
-static void put_on_call_entry(const struct global *g, const struct on_call_entry *d,
-                              int64_t wall_ms, struct json_writer *w, struct out *out)
+/* Writes either the holder of a team's role, or a target that a policy step names directly. */
+static void put_role(const struct global *g, const struct team *t, const struct team_role *d,
+                     int64_t wall_ms, struct json_writer *w, struct out *out)
 {
     struct people_set people = {.n = 0};
 
     json_open_object(w);
-    json_put_str(w, "team", d->team);
+    json_put_str(w, "team", t->name);
     json_put_str(w, "role", d->role);
     if (d->schedule != NULL) {
         struct view v = view(g, d->schedule, w, out_arena(out));
@@ -220,25 +190,13 @@ static void put_on_call_entry(const struct global *g, const struct on_call_entry
     } else if (d->person != NULL) {
         json_put_str(w, "user", d->person->user.name);
         people_set_add(&people, d->person);
-        put_names(w, "users", &people);
+        people_put_names(w, "users", &people);
     } else {
         json_put_str(w, "receiver", d->receiver->name);
-        put_warning(w, receiver_contact_warning(g, d->receiver, out_arena(out)));
+        json_put_nonempty(w, "warning", receiver_contact_warning(g, d->receiver, out_arena(out)));
     }
-    put_warning(w, contact_warnings(g, &people, out_arena(out)));
+    json_put_nonempty(w, "warning", contact_warnings(g, &people, out_arena(out)));
     json_close_object(w);
-}
-
-static void put_role(const struct global *g, const struct team *t, const struct team_role *role,
-                     int64_t wall_ms, struct json_writer *w, struct out *out)
-{
-    put_on_call_entry(g,
-                      &(struct on_call_entry){.team = t->name,
-                                              .role = role->role,
-                                              .schedule = role->schedule,
-                                              .person = role->person,
-                                              .receiver = role->receiver},
-                      wall_ms, w, out);
 }
 
 /* Writes the schedules and users that the team's policy names directly instead of through a role.
@@ -250,13 +208,12 @@ static void put_steps(const struct global *g, const struct team *t, int64_t wall
         const struct policy_step *s = &t->policy->steps[step];
 
         for (size_t i = 0; i < s->targets_n; i++) {
-            struct on_call_entry d = {.team = t->name,
-                                      .role = arena_fmt(out_arena(out), "step %zu", step + 1),
-                                      .schedule = s->targets[i].schedule,
-                                      .person = s->targets[i].person};
+            struct team_role d = {.role = arena_fmt(out_arena(out), "step %zu", step + 1),
+                                  .schedule = s->targets[i].schedule,
+                                  .person = s->targets[i].person};
 
             if (d.schedule != NULL || d.person != NULL)
-                put_on_call_entry(g, &d, wall_ms, w, out);
+                put_role(g, t, &d, wall_ms, w, out);
         }
     }
 }
@@ -285,8 +242,7 @@ void on_call_list(struct global *g, const struct engine_request *r, struct out *
     struct str name = http_param_get(&q, "team");
     const struct team *team = global_config_find_team(node_config(g), name);
     int64_t at = node_now(g).wall_ms;
-    struct json_writer w;
-    struct buf b;
+    struct json_writer *w;
 
     if (!read_query_time(g, r, NULL, "at", &at, out))
         return;
@@ -295,24 +251,23 @@ void on_call_list(struct global *g, const struct engine_request *r, struct out *
                         STR_ARG(str_sub(name, 0, 100)));
         return;
     }
-    json_begin(&w, &b);
-    json_put_i64(&w, "v", 1);
-    json_put_time(&w, "at", at);
-    json_key_array(&w, "oncall");
+    w = response_begin(out);
+    json_put_time(w, "at", at);
+    json_key_array(w, "oncall");
     for (size_t i = 0; team == NULL && i < node_config(g)->teams_n; i++) {
         const struct team *t = &node_config(g)->teams[i];
 
         for (size_t k = 0; k < t->roles_n; k++)
-            put_role(g, t, &t->roles[k], at, &w, out);
+            put_role(g, t, &t->roles[k], at, w, out);
         if (has_own_policy(t))
-            put_steps(g, t, at, &w, out);
+            put_steps(g, t, at, w, out);
     }
     if (team != NULL) {
-        put_all_roles(g, team, at, &w, out);
-        put_steps(g, team, at, &w, out);
+        put_all_roles(g, team, at, w, out);
+        put_steps(g, team, at, w, out);
     }
-    json_close_array(&w);
-    reply(&w, &b, r, out);
+    json_close_array(w);
+    out_reply_json(out, r->id, 200, json_finish(w));
 }
 
 /* ---- Timelines ---- */
@@ -351,10 +306,8 @@ static void put_timeline(const struct view *v, struct timeline t)
         json_open_object(v->w);
         put_time(v, "from", t.v[i].from_wall_ms);
         put_shift(v, &t.v[i].shift, INT64_MAX);
-        if (i == 0 && t.open_start)
-            json_put_bool(v->w, "open_start", true);
-        if (i + 1 == t.n && t.open_end)
-            json_put_bool(v->w, "open_end", true);
+        json_put_flag(v->w, "open_start", i == 0 && t.open_start);
+        json_put_flag(v->w, "open_end", i + 1 == t.n && t.open_end);
         json_close_object(v->w);
     }
     json_close_array(v->w);
@@ -430,9 +383,8 @@ void schedules_list(struct global *g, const struct engine_request *r, struct out
     struct str search = http_param_get(&q, "search"), offset_text = http_param_get(&q, "offset");
     bool timeline = http_param_bool(&q, "timeline", false);
     int64_t offset = 0, total = 0;
-    struct json_writer w;
+    struct json_writer *w;
     struct period p;
-    struct buf b;
 
     if (timeline && !schedule_period_read(g, r, NULL, &p, out))
         return;
@@ -440,9 +392,8 @@ void schedules_list(struct global *g, const struct engine_request *r, struct out
         out_reply_error(out, r->id, 400, "\"offset\" must be a non-negative integer");
         return;
     }
-    json_begin(&w, &b);
-    json_put_i64(&w, "v", 1);
-    json_key_array(&w, "schedules");
+    w = response_begin(out);
+    json_key_array(w, "schedules");
     for (size_t i = 0; i < node_config(g)->schedules_n; i++) {
         const struct schedule *s = &node_config(g)->schedules[i];
         struct view v;
@@ -451,12 +402,12 @@ void schedules_list(struct global *g, const struct engine_request *r, struct out
             continue;
         if (++total <= offset || (timeline && total - offset > TIMELINES_MAX))
             continue;
-        v = view(g, s, &w, out_arena(out));
+        v = view(g, s, w, out_arena(out));
         put_listed(&v, timeline ? &p : NULL);
     }
-    json_close_array(&w);
-    json_put_i64(&w, "total", total);
-    reply(&w, &b, r, out);
+    json_close_array(w);
+    json_put_i64(w, "total", total);
+    out_reply_json(out, r->id, 200, json_finish(w));
 }
 
 /* ---- Showing one schedule ---- */
@@ -464,8 +415,7 @@ void schedules_list(struct global *g, const struct engine_request *r, struct out
 const struct schedule *schedule_of_request(const struct global *g, const struct engine_request *r,
                                            struct out *out)
 {
-    struct str rest = str_sub(r->path, strlen("/api/v1/schedules/"), r->path.n);
-    struct str name = str_sub(rest, 0, str_find_char(rest, '/'));
+    struct str name = http_path_segment(r->path, "/api/v1/schedules/");
     const struct schedule *s = global_config_find_schedule(node_config(g), name);
 
     if (s == NULL)
@@ -547,8 +497,7 @@ static void put_details(const struct view *v, const struct engine_request *r, st
     put_layers(v, p);
     put_overrides(v, min_i64(p.from, now), TIME_NEVER);
     json_key_object(v->w, "denied");
-    if (denial.n > 0)
-        json_put_str(v->w, "override", denial);
+    json_put_nonempty(v->w, "override", denial);
     json_close_object(v->w);
 }
 
@@ -556,23 +505,22 @@ void schedule_show(struct global *g, const struct engine_request *r, struct out 
 {
     struct http_params q = http_query_parse(r->query, out_arena(out));
     const struct schedule *s = schedule_of_request(g, r, out);
-    struct json_writer w;
+    struct json_writer *w;
     struct period p;
     struct view v;
-    struct buf b;
 
     if (s == NULL || !schedule_period_read(g, r, s, &p, out))
         return;
-    json_begin(&w, &b);
-    v = view(g, s, &w, out_arena(out));
-    json_put_i64(&w, "v", 1);
-    json_put_str(&w, "name", s->name);
-    json_put_str(&w, "time_zone", s->time_zone);
+    w = json_start(out_arena(out));
+    v = view(g, s, w, out_arena(out));
+    json_put_i64(w, "v", 1);
+    json_put_str(w, "name", s->name);
+    json_put_str(w, "time_zone", s->time_zone);
     if (http_param_bool(&q, "timeline", false)) {
         put_details(&v, r, p);
     } else {
         put_shifts(&v, p.from, p.until);
         put_overrides(&v, p.from, p.bounded ? p.until : TIME_NEVER);
     }
-    reply(&w, &b, r, out);
+    out_reply_json(out, r->id, 200, json_finish(w));
 }

@@ -1,5 +1,6 @@
 #include "global/core/schedules/substitutes.h"
 
+#include "common/base/arrays.h"
 #include "common/base/vec.h"
 #include "global/core/access/schedule_owners.h"
 #include "global/core/config/config.h"
@@ -47,7 +48,7 @@ struct draft {
 
 /* ---- The people in schedules ---- */
 
-static bool is_in_layers(const struct schedule *s, const struct person *p)
+bool schedule_lists_user(const struct schedule *s, const struct person *p)
 {
     for (size_t i = 0; i < s->layers_n; i++) {
         for (size_t k = 0; k < s->layers[i].people_n; k++) {
@@ -65,7 +66,7 @@ const bool *schedules_of_user(const struct global *g, const struct person *p, st
     struct override_list overrides = overrides_all(g);
 
     for (size_t i = 0; i < c->schedules_n; i++)
-        selected[i] = is_in_layers(&c->schedules[i], p);
+        selected[i] = schedule_lists_user(&c->schedules[i], p);
     for (size_t i = 0; i < overrides.n; i++) {
         const struct override *o = &overrides.v[i];
         const struct schedule *s;
@@ -136,7 +137,8 @@ static void list_targets(struct step_targets *ret, const struct team *t)
 static struct step_targets find_other_steps(const struct draft *d, const struct schedule *s)
 {
     const struct global_config *c = node_config(d->g);
-    struct step_targets all = {0}, others = {0}, ret;
+    /* A list that is not NULL shows that the search is done. */
+    struct step_targets all = {0}, others = {.v = ARENA_NEW(d->arena, struct step_target)};
 
     for (const struct team *t = c->teams; t < c->teams + c->teams_n; t++) {
         size_t first = SIZE_MAX, last = 0;
@@ -149,15 +151,11 @@ static struct step_targets find_other_steps(const struct draft *d, const struct 
         VEC_EACH (&all, const struct step_target, other) {
             if (first != SIZE_MAX && other->schedule != s &&
                 (other->step != first || other->step != last))
-                *VEC_PUSH(&others) = *other;
+                *ARENA_PUSH(d->arena, &others) = *other;
         }
     }
-    ret = (struct step_targets){ARENA_ARRAY(d->arena, struct step_target, others.n), others.n, 0};
-    if (others.n > 0)
-        memcpy(ret.v, others.v, others.n * sizeof(*ret.v));
     VEC_CLEAR(&all);
-    VEC_CLEAR(&others);
-    return ret;
+    return others;
 }
 
 /* ---- Drafts ---- */

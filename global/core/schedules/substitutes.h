@@ -15,6 +15,8 @@ struct candidates { /* Has no duplicates. Users beyond the limit are omitted. */
 
 /* Returns the users in the schedule's layers, in the order of the configuration. */
 struct candidates schedule_members(const struct schedule *s);
+/* Returns whether the user is in any layer of the schedule. */
+bool schedule_lists_user(const struct schedule *s, const struct person *p);
 /* Returns, for each schedule index, whether a layer or an override names the user. */
 const bool *schedules_of_user(const struct global *g, const struct person *p, struct arena *a);
 

@@ -70,15 +70,12 @@ static struct str copy_id(struct str id, const struct matchers *set, struct aren
 
 static size_t sets_bytes(const struct matchers *sets, size_t n)
 {
-    struct json_writer w;
-    struct buf b;
-    size_t bytes;
+    struct buf b CLEARED = BUF_EMPTY;
+    struct json_writer w = {.out = &b};
 
-    json_begin(&w, &b);
+    json_open_object(&w);
     silence_sets_write(&w, "sets", sets, n);
-    bytes = json_end(&w).n;
-    buf_clear(&b);
-    return bytes;
+    return json_end(&w).n;
 }
 
 static bool contains_id(const struct str *v, size_t n, struct str id)

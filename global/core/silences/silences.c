@@ -56,9 +56,7 @@ struct global_silences {
      * remind(). */
     int64_t reminded_wall_ms;
     int64_t remind_wall_ms; /* When the next silence enters its last day. */
-    struct {
-        uint64_t rejected;
-    } count;
+    uint64_t rejected;
 };
 
 static struct global_silences *state_of(const struct global *g)
@@ -202,7 +200,7 @@ static enum merge_result merge(struct global *g, const struct mirror_update *u, 
 
     if (silence_row_parse(u->body, out_arena(out), &s, &err) < 0 || s.id.n != ID_N ||
         !str_eq(s.id, u->id)) {
-        t->count.rejected++;
+        t->rejected++;
         return MERGE_IGNORED;
     }
     mirror_note_end(u, silence_state(&s, node_now(g)) == SILENCE_EXPIRED ? s.ends_wall_ms : 0);
@@ -223,7 +221,7 @@ static enum merge_result merge(struct global *g, const struct mirror_update *u, 
         return MERGE_UNCHANGED;
     case SILENCE_INVALID:
     case SILENCE_FULL:
-        t->count.rejected++;
+        t->rejected++;
         break;
     case SILENCE_GONE:
         break;
@@ -262,15 +260,12 @@ size_t global_silences_match(const struct global *g, struct labels l, const stru
 bool global_silences_mute(const struct global *g, struct labels l, const struct team *assigned)
 {
     const struct silence *const *v;
-    struct arena *a;
-    bool silenced;
+    struct arena *a CLEARED_ARENA = NULL;
 
     if (!silence_set_mutes(state_of(g)->set, l, node_now(g)))
         return false;
     a = arena_new(0);
-    silenced = global_silences_match(g, l, assigned, a, &v) > 0;
-    arena_free(a);
-    return silenced;
+    return global_silences_match(g, l, assigned, a, &v) > 0;
 }
 
 bool global_silences_apply(const struct global *g, struct member *m)
@@ -362,13 +357,12 @@ size_t global_silences_count(const struct global *g, const struct silence *s, si
 static size_t log_end(const struct global *g, const struct silence *s, const char *what,
                       struct out *out)
 {
-    struct buf b = BUF_EMPTY;
+    struct buf b CLEARED = BUF_EMPTY;
     size_t firing = global_silences_count(g, s, NULL);
 
     matchers_add_text(&b, &s->sets[0]);
     OUT_LOG(out, firing > 0 ? LOG_WARN : LOG_INFO, COMPONENT, what, KV("id", s->id),
             KV("created_by", s->created_by), KV("matchers", buf_str(&b)), KV("alerts", firing));
-    buf_clear(&b);
     return firing;
 }
 
@@ -591,7 +585,6 @@ static void compile(struct global *g, struct str id, struct out *out)
 {
     const struct silence *s;
     struct silence next;
-    struct err err;
 
     add_team_record(g, id, out);
     s = silence_set_find(state_of(g)->set, id);
@@ -600,11 +593,10 @@ static void compile(struct global *g, struct str id, struct out *out)
         return;
     next = *s;
     next.updated_wall_us++;
-    if (silence_set_merge(state_of(g)->set, &next, node_now(g), &err) != SILENCE_MERGED)
-        return;
-    publish(g, silence_set_find(state_of(g)->set, id), out);
-    OUT_LOG(out, LOG_INFO, COMPONENT,
-            "silence updated for the edges because the team configuration changed", KV("id", id));
+    if (replace(g, &next, out) != NULL)
+        OUT_LOG(out, LOG_INFO, COMPONENT,
+                "silence updated for the edges because the team configuration changed",
+                KV("id", id));
 }
 
 /* Compiles a batch of queued silences. Returns false if more are ready to be compiled. */
@@ -674,5 +666,5 @@ void global_silences_metrics(const struct global *g, struct metrics *m)
     metrics_counter(m, "tocsin_global_silences_refused_total",
                     "Total number of silences from other global nodes that were rejected because "
                     "they were invalid or the limit was reached.",
-                    state_of(g)->count.rejected);
+                    state_of(g)->rejected);
 }

@@ -246,7 +246,7 @@ static bool join(struct set *to, const struct set *s, struct arena *a)
 {
     struct term *target = NULL;
     const struct term *other = NULL;
-    struct buf b;
+    struct buf b = BUF_EMPTY;
 
     if (to->n != s->n)
         return false;
@@ -264,14 +264,11 @@ static bool join(struct set *to, const struct set *s, struct arena *a)
     if (target == NULL || other == NULL || !str_eq(target->m.name, other->m.name) ||
         !may_join(target) || !may_join(other) || target->m.value.n + other->m.value.n > JOINED_MAX)
         return false;
-    buf_init(&b, 0);
     add_literal(&b, target);
     buf_add_char(&b, '|');
     add_literal(&b, other);
-    *target = (struct term){
-        .m = {.op = MATCH_RE, .name = target->m.name, .value = arena_str(a, buf_str(&b))},
-        .joined = true};
-    buf_clear(&b);
+    *target = (struct term){.m = {.op = MATCH_RE, .name = target->m.name, .value = buf_take(&b, a)},
+                            .joined = true};
     return true;
 }
 

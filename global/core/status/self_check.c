@@ -2,6 +2,7 @@
 
 #include "common/base/aead.h"
 #include "common/base/hash.h"
+#include "common/base/json/json_output.h"
 #include "common/base/vec.h"
 #include "common/core/monitoring/findings.h"
 #include "global/core/config/config.h"
@@ -172,8 +173,7 @@ static struct str describe_probe(const struct global *g, const struct stream *s,
     struct str version = STR_EMPTY;
     int64_t expires_ms = TIME_NEVER;
     uint64_t peers_missing = 0;
-    struct json_writer w;
-    struct buf b;
+    struct json_writer *w = json_start(node_self_check(g)->arena);
 
     (void)!JSON_GET(report, NULL, INTO("version", &version), INTO("expires_ms", &expires_ms),
                     INTO("peers_missing", &peers_missing), INTO_OBJECT("errors", &errors));
@@ -186,19 +186,17 @@ static struct str describe_probe(const struct global *g, const struct stream *s,
     }
     if (duty_allows_send(g, s))
         build_pages(g, s, &f);
-    json_begin(&w, &b);
-    JSON_PUT(&w, KV("version", wire_str_or_empty(version, 64)), KV("expires_ms", expires_ms),
+    JSON_PUT(w, KV("version", wire_str_or_empty(version, 64)), KV("expires_ms", expires_ms),
              KV("peers_missing", peers_missing), kv_bool("built", duty_allows_send(g, s)));
-    json_key_object(&w, "errors");
+    json_key_object(w, "errors");
     JSON_VIEW_EACH (errors, it) {
         if (json_view_is(it, JSON_STRING) && it->text.n > 0 && it < errors->v + CONFIG_NODES_MAX)
-            JSON_PUT(&w, KV(it->key.p, wire_str_or_empty(it->text, 256)));
+            JSON_PUT(w, KV(it->key.p, wire_str_or_empty(it->text, 256)));
     }
-    json_close_object(&w);
-    findings_write(&w, &f);
+    json_close_object(w);
+    findings_write(w, &f);
     VEC_CLEAR(&f);
-    json_close_object(&w);
-    return buf_take(&b, node_self_check(g)->arena);
+    return json_finish(w);
 }
 
 static struct probe *find_probe(const struct self_check *t, const struct stream *s)
@@ -295,23 +293,20 @@ static void check_node(const struct global *g, size_t firing, struct findings *f
 static struct str write_report(const struct global *g, struct arena *a)
 {
     struct findings f = {.arena = a};
-    struct json_writer w;
+    struct json_writer *w = json_start(a);
     size_t firing = 0;
-    struct buf b;
 
-    json_begin(&w, &b);
-    json_key_array(&w, "edges");
+    json_key_array(w, "edges");
     for (struct stream *s = stream_first(g); s != NULL; s = stream_next(s)) {
         firing += s->firing_n;
         s->probe_request = 0;
         if (!stream_is_replaced(s))
-            write_edge(g, s, &w);
+            write_edge(g, s, w);
     }
-    json_close_array(&w);
-    check_node(g, firing, &f, &w);
+    json_close_array(w);
+    check_node(g, firing, &f, w);
     VEC_CLEAR(&f);
-    json_close_object(&w);
-    return buf_take(&b, a);
+    return json_finish(w);
 }
 
 int64_t self_check_run(struct global *g, struct out *out)

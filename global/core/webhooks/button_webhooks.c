@@ -3,6 +3,7 @@
 #include "common/base/ascii_and_encodings.h"
 #include "common/base/hash.h"
 #include "common/base/json/json_fields.h"
+#include "common/core/api/response.h"
 #include "global/core/incident/incident_table.h"
 #include "global/core/node/node.h"
 #include "global/core/paging/open_service_pages.h"
@@ -97,18 +98,14 @@ static bool identify_press(struct global *g, const struct chat_buttons_config *c
 static uint64_t answer_ntfy(struct global *g UNUSED, const struct press_origin *o,
                             const struct press_answer *a, struct out *out)
 {
-    struct json_writer w;
-    struct buf b;
+    struct json_writer *w = json_start(out_arena(out));
+    struct engine_reply reply;
 
-    json_begin(&w, &b);
-    json_put_str(&w, a->status < 400 ? "message" : "error", a->text);
-    (void)json_end(&w);
-    out_reply(out, &(struct engine_reply){.request_id = o->request_id,
-                                          .status = a->status,
-                                          .content_type = "application/json",
-                                          .headers = {{"Cache-Control", STR("no-store")},
-                                                      {"Access-Control-Allow-Origin", STR("*")}},
-                                          .body = buf_take(&b, out_arena(out))});
+    json_put_str(w, a->status < 400 ? "message" : "error", a->text);
+    reply = response_json(o->request_id, a->status, json_finish(w));
+    response_add_header(&reply, "Cache-Control", STR("no-store"));
+    response_add_header(&reply, "Access-Control-Allow-Origin", STR("*"));
+    out_reply(out, &reply);
     return 0;
 }
 

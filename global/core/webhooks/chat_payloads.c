@@ -1,6 +1,6 @@
 #include "global/core/webhooks/chat_payloads.h"
 
-#include "common/base/json/json.h"
+#include "common/base/json/json_output.h"
 #include "common/base/utf8.h"
 #include "common/core/api/http_params.h"
 #include "common/core/integrations/buttons.h"
@@ -110,27 +110,24 @@ static void put_updated_message(struct json_writer *w, struct json_object *messa
 struct str slack_answer_body(struct str message, struct str text, struct arena *a)
 {
     struct json_object *o = NULL;
-    struct json_writer w;
-    struct buf b;
+    struct json_writer *w = json_start(a);
     bool replaces = false;
 
     if (json_parse_object(message, &o, NULL) == 0) {
         JSON_EACH (list_of(o, "attachments"), it)
             replaces |= buttons_in(it.o) != NULL;
     }
-    json_begin(&w, &b);
-    json_put_bool(&w, "replace_original", replaces);
+    json_put_bool(w, "replace_original", replaces);
     if (replaces) {
-        put_updated_message(&w, o, text);
+        put_updated_message(w, o, text);
     } else {
-        JSON_PUT(&w, KV("response_type", STR("ephemeral")), KV("text", STR("Reply from tocsin")));
-        json_key_array(&w, "blocks");
-        put_text_block(&w, text);
-        json_close_array(&w);
+        JSON_PUT(w, KV("response_type", STR("ephemeral")), KV("text", STR("Reply from tocsin")));
+        json_key_array(w, "blocks");
+        put_text_block(w, text);
+        json_close_array(w);
     }
     json_object_put(o);
-    (void)json_end(&w);
-    return buf_take(&b, a);
+    return json_finish(w);
 }
 
 /* ---- Telegram ---- */
@@ -155,13 +152,10 @@ bool telegram_press_parse(struct str body, struct arena *a, struct chat_press *r
 struct str telegram_answer_body(struct str query_id, struct str text, bool is_alert,
                                 struct arena *a)
 {
-    struct json_writer w;
-    struct buf b;
+    struct json_writer *w = json_start(a);
 
-    json_begin(&w, &b);
-    JSON_PUT(&w, KV("method", STR("answerCallbackQuery")), KV("callback_query_id", query_id),
+    JSON_PUT(w, KV("method", STR("answerCallbackQuery")), KV("callback_query_id", query_id),
              KV("text", str_sub(text, 0, utf8_truncated_length(text, TELEGRAM_ANSWER_MAX))),
              KV("show_alert", is_alert));
-    (void)json_end(&w);
-    return buf_take(&b, a);
+    return json_finish(w);
 }

@@ -1,8 +1,9 @@
 #include "global/core/webhooks/pagerduty_acks.h"
 
+#include "common/base/ascii_and_encodings.h"
 #include "common/base/hash.h"
-#include "common/base/json/json_fields.h"
 #include "common/base/vec.h"
+#include "common/core/api/response.h"
 #include "global/core/config/config.h"
 #include "global/core/incident/action_log.h"
 #include "global/core/incident/incident.h"
@@ -20,7 +21,6 @@
 #include "global/core/webhooks/pagerduty_lookups.h"
 #include "global/core/webhooks/service_audit.h"
 
-#include <stdio.h>
 #include <stdlib.h>
 
 #define COMPONENT "pagerduty"
@@ -265,11 +265,8 @@ static const char *const result_names[] = {
 static void reply_result(struct global *g, uint64_t request_id, enum pagerduty_result result,
                          struct out *out)
 {
-    struct engine_reply reply = {.request_id = request_id,
-                                 .status = result == PAGERDUTY_FAILED   ? 503
-                                           : result == PAGERDUTY_FORGED ? 401
-                                                                        : 200,
-                                 .content_type = "application/json"};
+    int status = result == PAGERDUTY_FAILED ? 503 : result == PAGERDUTY_FORGED ? 401 : 200;
+    struct engine_reply reply = response_json(request_id, status, STR_EMPTY);
 
     pagerduty_count(g, result);
     reply.body = arena_fmt(out_arena(out), "{\"v\":1,\"result\":\"%s\"}", result_names[result]);
@@ -284,15 +281,13 @@ static void reply_result(struct global *g, uint64_t request_id, enum pagerduty_r
 static void queue_lookup(struct global *g, uint64_t request_id, const struct pagerduty_event *event,
                          struct out *out)
 {
-    if (!pagerduty_lookup_add(g, event, out)) {
+    struct engine_reply reply =
+        response_json(request_id, 202, STR("{\"v\":1,\"result\":\"searching\"}"));
+
+    if (pagerduty_lookup_add(g, event, out))
+        global_reply_stored(g, out, &reply);
+    else
         reply_result(g, request_id, PAGERDUTY_FAILED, out);
-        return;
-    }
-    global_reply_stored(g, out,
-                        &(struct engine_reply){.request_id = request_id,
-                                               .status = 202,
-                                               .content_type = "application/json",
-                                               .body = STR("{\"v\":1,\"result\":\"searching\"}")});
 }
 
 /* ---- Webhook handling ---- */
@@ -309,8 +304,7 @@ static bool is_signed(const struct pagerduty_acks_config *c, const struct engine
         struct str rest = r->pagerduty_signature;
 
         hmac_sha256(c->secrets.v[i], r->body, mac);
-        for (size_t k = 0; k < SHA256_BYTES; k++)
-            (void)snprintf(&hex[2 * k], 3, "%02x", mac[k]);
+        hex_text(mac, sizeof(mac), hex);
         while (rest.n > 0) {
             size_t comma = str_find_char(rest, ',');
             struct str signature = str_trim(str_sub(rest, 0, comma));

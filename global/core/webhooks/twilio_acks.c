@@ -117,11 +117,18 @@ static void reply_text(struct global *g, uint64_t request_id, bool call, struct 
     reply_twiml(request_id, buf_take(&b, out_arena(out)), out);
 }
 
-static void finish_request(struct global *g, const struct twilio_request *a,
-                           enum phone_result result, struct str text, struct out *out)
+static PRINTF_LIKE(5, 6) void finish_request(struct global *g, const struct twilio_request *a,
+                                             enum phone_result result, struct out *out,
+                                             const char *fmt, ...)
 {
+    struct buf text CLEARED = BUF_EMPTY;
+    va_list ap;
+
+    va_start(ap, fmt);
+    buf_add_vfmt(&text, fmt, ap);
+    va_end(ap);
     node_twilio_acks(g)->counts[result]++;
-    reply_text(g, a->request_id, a->call, text, out);
+    reply_text(g, a->request_id, a->call, buf_str(&text), out);
 }
 
 #define NOT_SAVED " Your acknowledgement could not be saved. Try again or use the web interface."
@@ -246,7 +253,7 @@ static bool reject_if_replayed(struct global *g, const struct twilio_request *a,
 {
     if (phone_record_reply(g, a->sid, out))
         return false;
-    finish_request(g, a, PHONE_REPEATED, STR("This reply has already been processed."), out);
+    finish_request(g, a, PHONE_REPEATED, out, "This reply has already been processed.");
     return true;
 }
 
@@ -254,10 +261,8 @@ static void reply_to_duplicate(struct global *g, const struct twilio_request *a,
                                const struct incident *i, const struct ack *ack, struct out *out)
 {
     if (ack->revoked || i->resolved) {
-        finish_request(g, a, PHONE_REPEATED,
-                       arena_fmt(out_arena(out), "%s: this reply has already been processed.",
-                                 title_of(i, out)),
-                       out);
+        finish_request(g, a, PHONE_REPEATED, out, "%s: this reply has already been processed.",
+                       title_of(i, out));
         return;
     }
     node_twilio_acks(g)->counts[PHONE_REPEATED]++;
@@ -281,22 +286,16 @@ static void acknowledge(struct global *g, const struct twilio_request *a, struct
     VEC_EACH (&i->acks, struct ack, k)
         who = k->revoked ? who : k->user;
     if (i->resolved) {
-        finish_request(g, a, PHONE_NOTHING_TO_ACK,
-                       arena_fmt(out_arena(out), "%s is already resolved. No action is needed.",
-                                 title_of(i, out)),
-                       out);
+        finish_request(g, a, PHONE_NOTHING_TO_ACK, out,
+                       "%s is already resolved. No action is needed.", title_of(i, out));
     } else if (a->snooze_ms == 0 && !incident_awaits_ack(i, user)) {
-        finish_request(
-            g, a, PHONE_NOTHING_TO_ACK,
-            arena_fmt(out_arena(out), "%s was already acknowledged by %s.", title_of(i, out), who),
-            out);
+        finish_request(g, a, PHONE_NOTHING_TO_ACK, out, "%s was already acknowledged by %s.",
+                       title_of(i, out), who);
     } else if (scope.outdated != NULL && !a->names_incident) {
-        finish_request(g, a, PHONE_NOTHING_TO_ACK,
-                       arena_fmt(out_arena(out),
-                                 "Not acknowledged: %s %s after your page. Use the link or the web "
-                                 "interface to acknowledge it anyway.",
-                                 title_of(i, out), scope.outdated),
-                       out);
+        finish_request(g, a, PHONE_NOTHING_TO_ACK, out,
+                       "Not acknowledged: %s %s after your page. Use the link or the web "
+                       "interface to acknowledge it anyway.",
+                       title_of(i, out), scope.outdated);
     } else if (node_context(g)->failing) {
         /* Start a transaction to test the database, so that a retry succeeds if it has
          * recovered. */
@@ -321,9 +320,8 @@ static void acknowledge_digest(struct global *g, const struct twilio_request *a,
     acks_answer_fn answer = a->call ? reply_digest_call : reply_digest_message;
 
     if (members.n == 0) {
-        finish_request(g, a, PHONE_NOTHING_TO_ACK,
-                       STR("Nothing was acknowledged because these incidents could not be found."),
-                       out);
+        finish_request(g, a, PHONE_NOTHING_TO_ACK, out,
+                       "Nothing was acknowledged because these incidents could not be found.");
     } else if (node_context(g)->failing) {
         (void)global_txn(g, out);
         answer(g, a->request_id, &(struct ack_counts){0}, WRITE_NOT_STORED, out);
@@ -363,11 +361,11 @@ static void handle_key_press(struct global *g, const struct twilio_request *a,
     bool is_digest = digest_id_parse(http_param_get(query, "incident"), &digest);
 
     if ((i == NULL && !is_digest) || user.n == 0)
-        finish_request(g, a, PHONE_NOTHING_TO_ACK, STR("This incident could not be found."), out);
+        finish_request(g, a, PHONE_NOTHING_TO_ACK, out, "This incident could not be found.");
     else if (global_config_user_with_access(node_config(g), user) == NULL &&
              receivers_find(&node_config(g)->receivers, user) == NULL)
-        finish_request(g, a, PHONE_UNKNOWN,
-                       STR("Nothing was acknowledged because you are no longer a user."), out);
+        finish_request(g, a, PHONE_UNKNOWN, out,
+                       "Nothing was acknowledged because you are no longer a user.");
     else if (!str_eq_c(http_param_get(&a->form, "Digits"), "1"))
         ask_again(g, a, out);
     else if (reject_if_replayed(g, a, out))
@@ -389,13 +387,9 @@ static void offer_others(struct global *g, const struct twilio_request *a,
         last = arena_fmt(out_arena(out), "%s is already %s. ", title_of(choice->handled, out),
                          incident_state(choice->handled));
     finish_request(
-        g, a, PHONE_NOTHING_TO_ACK,
-        arena_fmt(
-            out_arena(out),
-            STR_FMT
-            "Nothing was acknowledged. To acknowledge an incident, reply with its ID:" STR_FMT,
-            STR_ARG(last), STR_ARG(buf_str(&choice->others.list))),
-        out);
+        g, a, PHONE_NOTHING_TO_ACK, out,
+        STR_FMT "Nothing was acknowledged. To acknowledge an incident, reply with its ID:" STR_FMT,
+        STR_ARG(last), STR_ARG(buf_str(&choice->others.list)));
 }
 
 /* Returns the duration of the snooze that `user` asks for. A time of day means its next occurrence
@@ -430,8 +424,7 @@ static void snooze_incident(struct global *g, const struct twilio_request *a,
     request.snooze_ms = snooze_duration_ms(g, s, user);
     if (snooze_check_duration(request.snooze_ms, &err) < 0 ||
         incident_check_snooze_support(g, i, &err) < 0)
-        finish_request(g, a, PHONE_NOTHING_TO_ACK,
-                       arena_fmt(out_arena(out), "Nothing was snoozed: %s.", err.text), out);
+        finish_request(g, a, PHONE_NOTHING_TO_ACK, out, "Nothing was snoozed: %s.", err.text);
     else
         acknowledge(g, &request, i, user, out);
 }
@@ -449,21 +442,18 @@ static void handle_snooze(struct global *g, const struct twilio_request *a,
             add_candidate(&open, i, arena);
     }
     if (open.n == 0)
-        finish_request(
-            g, a, PHONE_NOTHING_TO_ACK,
-            s->id.n > 0 ? STR("Nothing was snoozed because you have no open incident with this ID.")
-                        : STR("You have no open incidents to snooze."),
-            out);
+        finish_request(g, a, PHONE_NOTHING_TO_ACK, out, "%s",
+                       s->id.n > 0
+                           ? "Nothing was snoozed because you have no open incident with this ID."
+                           : "You have no open incidents to snooze.");
     else if (open.n == 1 && (s->id.n > 0 || (was_texted(g, open.last, c, arena) &&
                                              !is_reply_ambiguous(g, open.last, 0, c, arena))))
         snooze_incident(g, a, s, open.last, arena_str(arena, paged_as(open.last, c)), out);
     else
-        finish_request(g, a, PHONE_UNCLEAR,
-                       arena_fmt(arena,
-                                 "Nothing was snoozed. Include the incident's ID in your reply, "
-                                 "for example: snooze %.*s 2h" STR_FMT,
-                                 ID_DIGITS_SHOWN, open.last->id, STR_ARG(buf_str(&open.list))),
-                       out);
+        finish_request(g, a, PHONE_UNCLEAR, out,
+                       "Nothing was snoozed. Include the incident's ID in your reply, "
+                       "for example: snooze %.*s 2h" STR_FMT,
+                       ID_DIGITS_SHOWN, open.last->id, STR_ARG(buf_str(&open.list)));
     buf_clear(&open.list);
 }
 
@@ -555,7 +545,7 @@ static void reply_hint(struct global *g, const struct twilio_request *a, struct 
     }
     p->hints[p->hints_n % PHONE_HINTS_MAX].number = hash;
     p->hints[p->hints_n++ % PHONE_HINTS_MAX].mono_ms = node_now(g).mono_ms;
-    finish_request(g, a, result, text, out);
+    finish_request(g, a, result, out, STR_FMT, STR_ARG(text));
 }
 
 static void handle_code(struct global *g, const struct twilio_request *a,
@@ -568,13 +558,10 @@ static void handle_code(struct global *g, const struct twilio_request *a,
     if (found == 1)
         acknowledge_digest(g, a, id, user, out);
     else
-        finish_request(
-            g, a, PHONE_UNCLEAR,
-            arena_fmt(out_arena(out),
-                      "Nothing was acknowledged because %s of your messages has the code "
-                      "%u. Use the link in the message instead.",
-                      found == 0 ? "none" : "more than one", code),
-            out);
+        finish_request(g, a, PHONE_UNCLEAR, out,
+                       "Nothing was acknowledged because %s of your messages has the code "
+                       "%u. Use the link in the message instead.",
+                       found == 0 ? "none" : "more than one", code);
 }
 
 /* Handles a reply without a code or an ID while a digest is outstanding. */
@@ -588,13 +575,10 @@ static void handle_reply_to_digests(struct global *g, const struct twilio_reques
     if (id != 0 && !is_reply_ambiguous(g, choice->meant.last, id, c, arena))
         acknowledge_digest(g, a, id, arena_str(arena, paged_as(choice->meant.last, c)), out);
     else
-        finish_request(g, a, PHONE_UNCLEAR,
-                       arena_fmt(arena,
-                                 "Nothing was acknowledged because your reply could refer to "
-                                 "several messages. Reply with one of these codes:" STR_FMT STR_FMT,
-                                 STR_ARG(buf_str(&choice->messages)),
-                                 STR_ARG(buf_str(&choice->alone.list))),
-                       out);
+        finish_request(g, a, PHONE_UNCLEAR, out,
+                       "Nothing was acknowledged because your reply could refer to "
+                       "several messages. Reply with one of these codes:" STR_FMT STR_FMT,
+                       STR_ARG(buf_str(&choice->messages)), STR_ARG(buf_str(&choice->alone.list)));
 }
 
 /* Handles an acknowledgement that has the ID prefix `id`, or no ID. */
@@ -610,21 +594,17 @@ static void handle_ack(struct global *g, const struct twilio_request *a, const s
     if (choice.meant.n > 1 && choice.digests_n > 0)
         handle_reply_to_digests(g, a, c, &choice, out);
     else if (choice.meant.n > 1)
-        finish_request(g, a, PHONE_UNCLEAR,
-                       arena_fmt(arena,
-                                 "You have %zu unacknowledged incidents. To acknowledge one, reply "
-                                 "with its ID:" STR_FMT,
-                                 choice.meant.n, STR_ARG(buf_str(&choice.meant.list))),
-                       out);
+        finish_request(g, a, PHONE_UNCLEAR, out,
+                       "You have %zu unacknowledged incidents. To acknowledge one, reply "
+                       "with its ID:" STR_FMT,
+                       choice.meant.n, STR_ARG(buf_str(&choice.meant.list)));
     else if (choice.meant.n == 1 && id.n == 0 &&
              is_reply_ambiguous(g, choice.meant.last, 0, c, arena))
         finish_request(
-            g, a, PHONE_UNCLEAR,
-            arena_fmt(arena,
-                      "Nothing was acknowledged because your reply could refer to another message. "
-                      "To acknowledge this incident, reply with its ID:" STR_FMT,
-                      STR_ARG(buf_str(&choice.meant.list))),
-            out);
+            g, a, PHONE_UNCLEAR, out,
+            "Nothing was acknowledged because your reply could refer to another message. "
+            "To acknowledge this incident, reply with its ID:" STR_FMT,
+            STR_ARG(buf_str(&choice.meant.list)));
     else if (choice.meant.n == 1)
         acknowledge(g, &named, choice.meant.last, arena_str(arena, paged_as(choice.meant.last, c)),
                     out);
@@ -635,8 +615,7 @@ static void handle_ack(struct global *g, const struct twilio_request *a, const s
     else if (choice.other_handled != NULL)
         acknowledge(g, a, choice.other_handled, STR_EMPTY, out);
     else
-        finish_request(g, a, PHONE_NOTHING_TO_ACK, STR("You have no incidents to acknowledge."),
-                       out);
+        finish_request(g, a, PHONE_NOTHING_TO_ACK, out, "You have no incidents to acknowledge.");
     choice_clear(&choice);
 }
 
@@ -669,10 +648,9 @@ static void handle_text_message(struct global *g, const struct twilio_request *a
     }
     if (sms_reply_is_snooze(http_param_get(&a->form, "Body"), arena, &snooze)) {
         if (!snooze.valid)
-            finish_request(g, a, PHONE_UNCLEAR,
-                           STR("Nothing was snoozed. Reply with a duration or a time, for example: "
-                               "snooze 2h, or snooze until 09:00. A digest cannot be snoozed."),
-                           out);
+            finish_request(g, a, PHONE_UNCLEAR, out,
+                           "Nothing was snoozed. Reply with a duration or a time, for example: "
+                           "snooze 2h, or snooze until 09:00. A digest cannot be snoozed.");
         else if (!reject_if_replayed(g, a, out))
             handle_snooze(g, a, &c, &snooze, out);
         return;
