@@ -206,8 +206,10 @@ static int data_as_html(struct tv_call *c)
     return 0;
 }
 
-static int alerts_with(struct tv_call *c, const char *wanted)
+/* Implements .Firing (variant 0) and .Resolved (variant 1). */
+static int alerts_with_status(struct tv_call *c)
 {
+    const char *wanted = c->variant == 0 ? "firing" : "resolved";
     struct tv *v = ARENA_ARRAY(c->arena, struct tv, c->self.list.n);
     size_t n = 0;
 
@@ -217,16 +219,6 @@ static int alerts_with(struct tv_call *c, const char *wanted)
     }
     c->ret = tv_list(TVT_ALERT_LIST, v, n);
     return 0;
-}
-
-static int alerts_firing(struct tv_call *c)
-{
-    return alerts_with(c, "firing");
-}
-
-static int alerts_resolved(struct tv_call *c)
-{
-    return alerts_with(c, "resolved");
 }
 
 /* Returns the index of the entry that SortedPairs lists first. That is alertname if it exists, and
@@ -267,34 +259,16 @@ static int kv_sorted_pairs(struct tv_call *c)
     return 0;
 }
 
-static int pairs_field(struct tv_call *c, struct tv pairs, size_t field)
+/* Implements .Names (variant 0) and .Values (variant 1) for KV and Pairs. */
+static int pairs_field(struct tv_call *c)
 {
+    struct tv pairs = c->self.type == TVT_KV ? sorted_pairs(c->arena, c->self) : c->self;
     struct tv *v = ARENA_ARRAY(c->arena, struct tv, pairs.list.n);
 
     for (size_t i = 0; i < pairs.list.n; i++)
-        v[i] = pairs.list.v[i].fields[field];
+        v[i] = pairs.list.v[i].fields[c->variant];
     c->ret = tv_list(TVT_STRINGS, v, pairs.list.n);
     return 0;
-}
-
-static int kv_names(struct tv_call *c)
-{
-    return pairs_field(c, sorted_pairs(c->arena, c->self), 0);
-}
-
-static int kv_values(struct tv_call *c)
-{
-    return pairs_field(c, sorted_pairs(c->arena, c->self), 1);
-}
-
-static int pairs_names(struct tv_call *c)
-{
-    return pairs_field(c, c->self, 0);
-}
-
-static int pairs_values(struct tv_call *c)
-{
-    return pairs_field(c, c->self, 1);
 }
 
 static bool listed(struct tv list, struct str name)
@@ -335,14 +309,6 @@ void data_string(struct buf *b, struct tv v)
     }
 }
 
-static int method_string(struct tv_call *c)
-{
-    struct buf b = EXEC_BUF(c);
-
-    data_string(&b, c->self);
-    return exec_take_buf(c, &b, TVT_STRING);
-}
-
 const struct tv_func methods_data[] = {
     {"Incident", {0}, 0, false, data_incident},
     {"PossibleDuplicate", {0}, 0, false, data_possible_duplicate},
@@ -352,17 +318,18 @@ const struct tv_func methods_data[] = {
     {"AsHTML", {0}, 0, false, data_as_html},
     {0}};
 
-const struct tv_func methods_alerts[] = {
-    {"Firing", {0}, 0, false, alerts_firing}, {"Resolved", {0}, 0, false, alerts_resolved}, {0}};
+const struct tv_func methods_alerts[] = {{"Firing", {0}, 0, false, alerts_with_status, 0},
+                                         {"Resolved", {0}, 0, false, alerts_with_status, 1},
+                                         {0}};
 
 const struct tv_func methods_kv[] = {{"SortedPairs", {0}, 0, false, kv_sorted_pairs},
                                      {"Remove", {PARAM_STRINGS}, 1, false, kv_remove},
-                                     {"Names", {0}, 0, false, kv_names},
-                                     {"Values", {0}, 0, false, kv_values},
+                                     {"Names", {0}, 0, false, pairs_field, 0},
+                                     {"Values", {0}, 0, false, pairs_field, 1},
                                      {"String", {0}, 0, false, method_string},
                                      {0}};
 
-const struct tv_func methods_pairs[] = {{"Names", {0}, 0, false, pairs_names},
-                                        {"Values", {0}, 0, false, pairs_values},
+const struct tv_func methods_pairs[] = {{"Names", {0}, 0, false, pairs_field, 0},
+                                        {"Values", {0}, 0, false, pairs_field, 1},
                                         {"String", {0}, 0, false, method_string},
                                         {0}};

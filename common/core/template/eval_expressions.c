@@ -14,13 +14,16 @@ struct arguments {
     const struct tv *piped; /* Result of the previous command in the pipeline, or NULL. */
 };
 
+static const struct arguments no_arguments;
+
 static const char *const param_names[] = {
     [PARAM_ANY] = "interface {}",       [PARAM_STRING] = "string",  [PARAM_INT] = "int",
     [PARAM_DURATION] = "time.Duration", [PARAM_TIME] = "time.Time", [PARAM_STRINGS] = "[]string",
     [PARAM_LIST] = "[]interface {}",
 };
 
-static int eval_arg(struct exec *x, struct tv dot, const struct node *n, struct tv *ret);
+static int eval_operand(struct exec *x, struct tv dot, const struct node *n,
+                        const struct arguments *w, struct tv *ret);
 
 static struct str node_text(const struct exec *x, const struct node *n)
 {
@@ -99,12 +102,12 @@ static int eval_param(struct exec *x, struct tv dot, enum tv_param param, const 
         return 0;
     }
     if (n->kind != NODE_BOOL && n->kind != NODE_NUMBER && n->kind != NODE_STRING) {
-        rc = eval_arg(x, dot, n, ret);
+        rc = eval_operand(x, dot, n, &no_arguments, ret);
         return rc < 0 ? rc : check_value(x, n, param, ret);
     }
     switch (param) {
     case PARAM_ANY:
-        return eval_arg(x, dot, n, ret);
+        return eval_operand(x, dot, n, &no_arguments, ret);
     case PARAM_STRING:
         if (n->kind != NODE_STRING)
             return exec_fail(x, n, "expected string; found " STR_FMT, STR_ARG(text));
@@ -163,7 +166,12 @@ static int call(struct exec *x, struct tv dot, const struct node *at, struct str
                 const struct tv_func *f, struct tv self, const struct arguments *w, struct tv *ret)
 {
     size_t written = w->n > 0 ? w->n - 1 : 0, n = written + (w->piped != NULL);
-    struct tv_call c = {.x = x, .arena = x->arena, .self = self, .n = n};
+    struct tv_call c = {.x = x,
+                        .arena = x->arena,
+                        .self = self,
+                        .n = n,
+                        .variant = f->variant,
+                        .text = BUF_UP_TO(x->limits.output_bytes)};
     struct tv *args;
     int rc = check_count(x, at, name, f, w);
 
@@ -188,6 +196,7 @@ static int call(struct exec *x, struct tv dot, const struct node *at, struct str
     c.args = args;
     x->failure[0] = '\0';
     rc = f->fn(&c);
+    buf_clear(&c.text);
     if (rc < 0) {
         (void)exec_fail(x, at, "error calling " STR_FMT ": %s", STR_ARG(name), x->failure);
         return x->err->code = -EDOM;
@@ -261,11 +270,9 @@ static int eval_field(struct exec *x, struct tv dot, const struct node *at, stru
 static int eval_chain(struct exec *x, struct tv dot, const struct node *n, struct tv on,
                       const struct arguments *w, struct tv *ret)
 {
-    static const struct arguments none;
-
     for (size_t i = 0; i < n->names_n; i++) {
         bool last = i + 1 == n->names_n;
-        int rc = eval_field(x, dot, n, n->names[i], on, last ? w : &none, &on);
+        int rc = eval_field(x, dot, n, n->names[i], on, last ? w : &no_arguments, &on);
 
         if (rc < 0)
             return rc;
@@ -313,7 +320,7 @@ static int eval_operand(struct exec *x, struct tv dot, const struct node *n,
         *ret = *var;
         return not_a_function(x, n, w);
     case NODE_CHAIN:
-        rc = eval_arg(x, dot, n->inner, &inner);
+        rc = eval_operand(x, dot, n->inner, &no_arguments, &inner);
         return rc < 0 ? rc : eval_chain(x, dot, n, inner, w, ret);
     case NODE_IDENT:
         return call(x, dot, n, n->text, n->func, (struct tv){0}, w, ret);
@@ -340,13 +347,6 @@ static int eval_operand(struct exec *x, struct tv dot, const struct node *n,
     default:
         return exec_fail(x, n, "nil is not a command");
     }
-}
-
-static int eval_arg(struct exec *x, struct tv dot, const struct node *n, struct tv *ret)
-{
-    static const struct arguments none;
-
-    return eval_operand(x, dot, n, &none, ret);
 }
 
 int exec_pipe(struct exec *x, struct tv dot, const struct node *pipe, struct tv *ret)

@@ -108,15 +108,14 @@ static struct str store_string(struct exec *x, struct str s)
     return (struct str){.p = p, .n = s.n};
 }
 
-int exec_take_buf(struct tv_call *c, struct buf *b, enum tv_type type)
+int exec_return_text(struct tv_call *c)
 {
-    bool overflow = b->overflow;
-
-    if (!overflow)
-        c->ret = tv_str_as(type, store_string(c->x, buf_str(b)));
-    c->x->exhausted = c->x->exhausted || overflow;
-    buf_clear(b);
-    return overflow ? tv_fail(c, "result is too long") : 0;
+    if (c->text.overflow) {
+        c->x->exhausted = true;
+        return tv_fail(c, "result is too long");
+    }
+    c->ret = tv_str(store_string(c->x, buf_str(&c->text)));
+    return 0;
 }
 
 static int walk_if(struct exec *x, struct tv dot, const struct node *n)
@@ -199,7 +198,6 @@ static int walk_range(struct exec *x, struct tv dot, const struct node *n)
                        (long long)v.i);
     } else if (rc == 0 && count == 0 && n->other != NULL) {
         rc = walk_list(x, dot, n->other);
-        count = 0;
     }
     for (int64_t i = 0; rc == 0 && i < count; i++) {
         struct tv key = tv_int(i), element = key;
@@ -223,20 +221,16 @@ static int walk_range(struct exec *x, struct tv dot, const struct node *n)
 static int run_tree(struct exec *x, const struct tree *tree, struct tv data)
 {
     const struct tree *outer = x->tree;
-    struct exec_var *vars = x->vars.v;
-    size_t n = x->vars.n, cap = x->vars.cap;
+    struct exec_vars vars = x->vars;
     int rc;
 
-    x->vars.v = NULL;
-    x->vars.n = x->vars.cap = 0;
+    x->vars = (struct exec_vars){0};
     *VEC_PUSH(&x->vars) = (struct exec_var){.name = STR("$"), .value = data};
     x->tree = tree;
     rc = walk_list(x, data, tree->root);
     x->tree = outer;
     VEC_CLEAR(&x->vars);
-    x->vars.v = vars;
-    x->vars.n = n;
-    x->vars.cap = cap;
+    x->vars = vars;
     assert(rc <= 0);
     return rc;
 }
@@ -392,7 +386,7 @@ int exec_include(struct tv_call *c)
 {
     struct exec *x = c->x;
     const struct tree *tree = template_find_tree(x->t, c->args[0].s);
-    struct buf out = BUF_UP_TO(x->limits.output_bytes), *outer_out = x->out;
+    struct buf *outer_out = x->out;
     struct err err = {0}, *outer_err = x->err;
     int rc;
 
@@ -401,17 +395,14 @@ int exec_include(struct tv_call *c)
     /* An include needs much more stack than {{template}}, so the limit is lower. */
     if (x->depth >= 100)
         return tv_fail(c, "templates are nested too deeply");
-    x->out = &out;
+    x->out = &c->text;
     x->err = &err;
     x->depth++;
     rc = run_tree(x, tree, c->args[1]);
     x->depth--;
     x->err = outer_err;
     x->out = outer_out;
-    if (rc == 0)
-        return exec_take_buf(c, &out, TVT_STRING);
-    buf_clear(&out);
-    return tv_fail(c, "%s", err.text);
+    return rc == 0 ? exec_return_text(c) : tv_fail(c, "%s", err.text);
 }
 
 /* --- route labels --- */

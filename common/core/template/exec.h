@@ -67,7 +67,7 @@ struct exec {
     bool exhausted; /* True if a limit was exceeded, so rendering fails with -E2BIG. */
     unsigned depth, frames;
     const struct tree *tree; /* The tree being executed. */
-    struct {
+    struct exec_vars {
         struct exec_var {
             struct str name;
             struct tv value;
@@ -83,11 +83,8 @@ struct exec {
     struct err *err;
 };
 
-/* Copies the content of `b` into the arena as the call's result, a string of the given type, and
- * clears `b`. Fails if the buffer overflowed. */
-MUST_CHECK int exec_take_buf(struct tv_call *c, struct buf *b, enum tv_type type);
-/* Initializes a buffer for the result of a function. */
-#define EXEC_BUF(c) BUF_UP_TO((c)->x->limits.output_bytes)
+/* Copies c->text into the arena as the call's result. Fails if the buffer overflowed. */
+MUST_CHECK int exec_return_text(struct tv_call *c);
 
 /* Returns an array in the arena with the `n` elements of `v` followed by the `more_n` elements of
  * `more`. It extends `v` in place if `g` has room for that. */

@@ -23,12 +23,17 @@ static void add_verb(struct buf *b, const struct verb *f, struct tv v, unsigned 
 
 static const struct verb plain = {.width = -1, .precision = -1, .rune = 'v'};
 
+static bool verb_in(const struct verb *f, const char *verbs)
+{
+    return f->rune > 0 && f->rune < 0x80 && strchr(verbs, (int)f->rune) != NULL;
+}
+
 /* --- numbers --- */
 
-static bool add_special(struct buf *b, double v, bool plus)
+static bool add_special(struct buf *b, double v)
 {
     if (isnan(v))
-        buf_add_str(b, plus ? STR("+NaN") : STR("NaN"));
+        buf_add_str(b, STR("NaN"));
     else if (isinf(v))
         buf_add_str(b, v < 0 ? STR("-Inf") : STR("+Inf"));
     else
@@ -44,7 +49,7 @@ static void add_shortest(struct buf *b, double v, char letter)
     int point;
     size_t n;
 
-    if (add_special(b, v, false))
+    if (add_special(b, v))
         return;
     n = float_digits(v, digits, &point);
     if (signbit(v))
@@ -111,7 +116,7 @@ static void add_bad_verb(struct buf *b, const struct verb *f, struct tv v, unsig
     buf_add_str(b, STR("%!"));
     utf8_encode(b, f->rune);
     buf_add_char(b, '(');
-    if (tv_kind(v) == TV_NONE || tv_kind(v) == TV_NIL) {
+    if (tv_is_nil(v)) {
         buf_add_str(b, STR("<nil>"));
     } else {
         buf_add_fmt(b, "%s=", tv_type_name(v));
@@ -182,7 +187,7 @@ static void add_int(struct buf *b, const struct verb *f, struct tv v, unsigned d
     uint32_t rune = v.i < 0 || v.i > 0x10ffff ? 0xfffd : (uint32_t)v.i;
     struct buf text CLEARED = BUF_EMPTY;
 
-    if (strchr("vdboOxX", (int)f->rune) != NULL && f->rune != 0) {
+    if (verb_in(f, "vdboOxX")) {
         add_int_text(&text, f, v.i);
         add_number(b, f, buf_str(&text), f->precision < 0);
     } else if (f->rune == 'c') {
@@ -210,7 +215,7 @@ static void add_float_text(struct buf *b, const struct verb *f, double v)
     bool shortest = f->precision < 0;
     int n;
 
-    if (add_special(b, v, false))
+    if (add_special(b, v))
         return;
     if ((f->rune == 'v' || f->rune == 'g' || f->rune == 'G') && shortest) {
         add_shortest(b, v, f->rune == 'G' ? 'E' : 'e');
@@ -232,7 +237,7 @@ static void add_float(struct buf *b, const struct verb *f, struct tv v, unsigned
 {
     struct buf text CLEARED = BUF_EMPTY;
 
-    if (f->rune == 0 || f->rune > 0x7f || strchr("vgGeEfF", (int)f->rune) == NULL) {
+    if (!verb_in(f, "vgGeEfF")) {
         add_bad_verb(b, f, v, depth);
         return;
     }
@@ -333,9 +338,7 @@ static void add_string(struct buf *b, const struct verb *f, struct tv v, struct 
 
 /* --- composites --- */
 
-/* Appends the result of the value's Go String method. Returns false if its type has no such
- * method. */
-static bool stringer(struct buf *b, struct tv v)
+bool format_stringer(struct buf *b, struct tv v)
 {
     switch (v.type) {
     case TVT_TIME:
@@ -418,11 +421,10 @@ static void add_verb(struct buf *b, const struct verb *f, struct tv v, unsigned 
         add_padded(b, f, str_from(tv_kind(v) == TV_NIL ? "<nil>" : tv_type_name(v)));
         return;
     }
-    if (f->rune < 0x80 && f->rune != 0 && strchr("vsqxX", (int)f->rune) != NULL &&
-        !(f->rune == 'v' && f->sharp)) {
+    if (verb_in(f, "vsqxX") && !(f->rune == 'v' && f->sharp)) {
         struct buf text CLEARED = BUF_UP_TO(b->max);
 
-        if (stringer(&text, v)) {
+        if (format_stringer(&text, v)) {
             add_string(b, f, v, buf_str(&text), depth);
             return;
         }
@@ -442,10 +444,7 @@ static void add_verb(struct buf *b, const struct verb *f, struct tv v, unsigned 
             add_bad_verb(b, f, v, depth);
         break;
     case TV_INT:
-        if (f->rune < 0x80)
-            add_int(b, f, v, depth);
-        else
-            add_bad_verb(b, f, v, depth);
+        add_int(b, f, v, depth);
         break;
     case TV_FLOAT:
         add_float(b, f, v, depth);
@@ -473,7 +472,7 @@ void format_printed(struct buf *b, struct tv v)
 {
     struct buf text CLEARED = BUF_UP_TO(b->max);
 
-    if (tv_kind(v) == TV_NONE || tv_kind(v) == TV_NIL) {
+    if (tv_is_nil(v)) {
         buf_add_str(b, STR("<no value>"));
         return;
     }
@@ -666,23 +665,6 @@ void format_printf(struct buf *b, struct str format, const struct tv *v, size_t 
 
 static bool json_value(struct json_writer *w, struct tv v, unsigned depth);
 
-static bool json_scalar(struct json_writer *w, struct tv v)
-{
-    struct buf text CLEARED = BUF_EMPTY;
-    bool good = true;
-
-    if (tv_kind(v) == TV_TIME) {
-        go_time_rfc3339(&text, *v.time);
-        json_add_str(w, buf_str(&text));
-    } else if (!isfinite(v.f)) {
-        good = false;
-    } else {
-        float_add_json(&text, v.f);
-        json_add_raw(w, buf_str(&text));
-    }
-    return good;
-}
-
 static bool json_composite(struct json_writer *w, struct tv v, unsigned depth)
 {
     const char *const *names = tv_row(v.type)->json;
@@ -714,6 +696,8 @@ static bool json_composite(struct json_writer *w, struct tv v, unsigned depth)
 
 static bool json_value(struct json_writer *w, struct tv v, unsigned depth)
 {
+    struct buf text CLEARED = BUF_EMPTY;
+
     switch (tv_kind(v)) {
     case TV_NONE:
     case TV_NIL:
@@ -729,8 +713,15 @@ static bool json_value(struct json_writer *w, struct tv v, unsigned depth)
         json_add_str(w, v.s);
         return true;
     case TV_FLOAT:
+        if (!isfinite(v.f))
+            return false;
+        float_add_json(&text, v.f);
+        json_add_raw(w, buf_str(&text));
+        return true;
     case TV_TIME:
-        return json_scalar(w, v);
+        go_time_rfc3339(&text, *v.time);
+        json_add_str(w, buf_str(&text));
+        return true;
     default:
         return json_composite(w, v, depth);
     }

@@ -16,6 +16,10 @@ void format_print(struct buf *b, const struct tv *v, size_t n);
 void format_println(struct buf *b, const struct tv *v, size_t n);
 void format_printf(struct buf *b, struct str format, const struct tv *v, size_t n);
 
+/* Appends the result of the value's Go String method. Returns false if its type has no such method.
+ */
+bool format_stringer(struct buf *b, struct tv v);
+
 void format_float(struct buf *b, double v); /* Appends `v` in the %v format. */
 
 /* Appends `v` as JSON, like Go's encoding/json. Returns false if it contains NaN or an infinity, or

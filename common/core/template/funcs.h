@@ -10,6 +10,13 @@ const struct tv_func *funcs_find(struct str name);
 /* Returns true if `f` is one of Go's built-in functions rather than Alertmanager's. */
 bool funcs_is_builtin(const struct tv_func *f);
 
+/* The results of a comparison. The variant of a comparison function is the set of results for which
+ * it returns true. */
+enum { ORDER_LESS = 1, ORDER_EQUAL = 2, ORDER_GREATER = 4 };
+
+int fn_print(struct tv_call *c);      /* Implements the built-in function print. */
+int method_string(struct tv_call *c); /* Implements the String method of every type that has one. */
+
 /* The function tables, each defined in the file of the same name and terminated by an entry without
  * a name. */
 extern const struct tv_func funcs_builtin[], funcs_alertmanager[];

@@ -14,36 +14,25 @@
 #include <unicase.h>
 #include <unictype.h>
 
-static int map_runes(struct tv_call *c, uint32_t (*map)(uint32_t rune))
+/* Implements toLower (variant 0) and toUpper (variant 1). */
+static int fn_change_case(struct tv_call *c)
 {
     struct str s = c->args[0].s;
-    struct buf b = EXEC_BUF(c);
 
     while (s.n > 0) {
         uint32_t rune;
         size_t n = utf8_decode(s, &rune);
 
-        utf8_encode(&b, map(rune));
+        utf8_encode(&c->text, c->variant == 0 ? uc_tolower(rune) : uc_toupper(rune));
         s = str_sub(s, n, s.n);
     }
-    return exec_take_buf(c, &b, TVT_STRING);
-}
-
-static int fn_to_upper(struct tv_call *c)
-{
-    return map_runes(c, uc_toupper);
-}
-
-static int fn_to_lower(struct tv_call *c)
-{
-    return map_runes(c, uc_tolower);
+    return exec_return_text(c);
 }
 
 static int fn_title(struct tv_call *c)
 {
     struct str s = c->args[0].s;
     bool in_word = false; /* True once the current word's first letter has been capitalized. */
-    struct buf b = EXEC_BUF(c);
 
     while (s.n > 0) {
         uint32_t rune;
@@ -51,14 +40,14 @@ static int fn_title(struct tv_call *c)
 
         s = str_sub(s, n, s.n);
         if (uc_is_property_cased(rune)) {
-            utf8_encode(&b, in_word ? uc_tolower(rune) : uc_totitle(rune));
+            utf8_encode(&c->text, in_word ? uc_tolower(rune) : uc_totitle(rune));
             in_word = true;
         } else {
-            utf8_encode(&b, rune);
+            utf8_encode(&c->text, rune);
             in_word = in_word && unicode_in_word(rune);
         }
     }
-    return exec_take_buf(c, &b, TVT_STRING);
+    return exec_return_text(c);
 }
 
 static int fn_trim_space(struct tv_call *c)
@@ -69,21 +58,19 @@ static int fn_trim_space(struct tv_call *c)
 
 static int join(struct tv_call *c, struct str separator, struct tv list)
 {
-    struct buf b = EXEC_BUF(c);
-
-    for (size_t i = 0; i < list.list.n && !b.overflow; i++) {
+    for (size_t i = 0; i < list.list.n && !c->text.overflow; i++) {
         if (i > 0)
-            buf_add_str(&b, separator);
-        format_value(&b, list.list.v[i]);
+            buf_add_str(&c->text, separator);
+        format_value(&c->text, list.list.v[i]);
     }
-    return exec_take_buf(c, &b, TVT_STRING);
+    return exec_return_text(c);
 }
 
 static int fn_join(struct tv_call *c)
 {
     struct tv list = c->args[1];
 
-    if (tv_kind(list) == TV_NONE || tv_kind(list) == TV_NIL)
+    if (tv_is_nil(list))
         list = tv_list(TVT_LIST, NULL, 0);
     if (tv_kind(list) != TV_LIST)
         return tv_fail(c, "join expects a slice or array, got %s", tv_type_name(list));
@@ -136,44 +123,29 @@ static int fn_re_replace_all(struct tv_call *c)
 {
     struct regex *r;
     struct err err = {0};
-    struct buf b = EXEC_BUF(c);
 
     if (compile_regex(c, c->args[2].s, &r, &err) < 0)
         return tv_fail(c, "regexp: Compile(`" STR_FMT "`): error parsing regexp: %s",
                        STR_ARG(str_sub(c->args[0].s, 0, 200)), err.text);
-    regex_replace_all(r, c->args[2].s, c->args[1].s, &b);
-    return exec_take_buf(c, &b, TVT_STRING);
+    regex_replace_all(r, c->args[2].s, c->args[1].s, &c->text);
+    return exec_return_text(c);
 }
 
-static int fn_safe_html(struct tv_call *c)
+static int fn_mark_safe(struct tv_call *c)
 {
-    c->ret = tv_str_as(TVT_HTML, c->args[0].s);
-    return 0;
-}
-
-static int fn_safe_url(struct tv_call *c)
-{
-    c->ret = tv_str_as(TVT_URL, c->args[0].s);
+    c->ret = tv_str_as((enum tv_type)c->variant, c->args[0].s);
     return 0;
 }
 
 static int fn_url_unescape(struct tv_call *c)
 {
     struct str s = c->args[0].s;
-    struct buf b = EXEC_BUF(c);
     size_t error_offset;
 
-    if (url_unescape(&b, s, true, &error_offset))
-        return exec_take_buf(c, &b, TVT_STRING);
-    buf_clear(&b);
+    if (url_unescape(&c->text, s, true, &error_offset))
+        return exec_return_text(c);
     return tv_fail(c, "invalid URL escape \"" STR_FMT "\"",
                    STR_ARG(str_sub(s, error_offset, error_offset + 3)));
-}
-
-static int fn_string_slice(struct tv_call *c)
-{
-    c->ret = tv_list(TVT_STRING_LIST, c->args, c->n);
-    return 0;
 }
 
 static int fn_route_labels(struct tv_call *c)
@@ -187,10 +159,8 @@ static int fn_route_labels(struct tv_call *c)
 
 static int fn_date(struct tv_call *c)
 {
-    struct buf b = EXEC_BUF(c);
-
-    go_time_format(&b, c->args[0].s, *c->args[1].time);
-    return exec_take_buf(c, &b, TVT_STRING);
+    go_time_format(&c->text, c->args[0].s, *c->args[1].time);
+    return exec_return_text(c);
 }
 
 static int fn_tz(struct tv_call *c)
@@ -237,22 +207,14 @@ static int fn_add_duration(struct tv_call *c)
     return 0;
 }
 
+/* Implements toDate (variant 0), which returns the zero time on an error, and mustToDate (variant
+ * 1). */
 static int fn_to_date(struct tv_call *c)
 {
-    struct go_time t;
-
-    if (go_time_parse(&t, c->args[0].s, c->args[1].s, NULL) < 0)
-        t = go_time_zero();
-    c->ret = tv_time(c->arena, t);
-    return 0;
-}
-
-static int fn_must_to_date(struct tv_call *c)
-{
     struct err err = {0};
-    struct go_time t;
+    struct go_time t = go_time_zero();
 
-    if (go_time_parse(&t, c->args[0].s, c->args[1].s, &err) < 0)
+    if (go_time_parse(&t, c->args[0].s, c->args[1].s, &err) < 0 && c->variant == 1)
         return tv_fail(c, "%s", err.text);
     c->ret = tv_time(c->arena, t);
     return 0;
@@ -280,12 +242,6 @@ static int to_float(struct tv_call *c, struct tv v, double *ret)
     return tv_fail(c, "can't convert %s to float", tv_type_name(v));
 }
 
-/* Appends `v` with four significant digits and a unit. %.4g gives the same output in C as in Go. */
-static void add_short(struct buf *b, double v, const char *unit)
-{
-    buf_add_fmt(b, "%.4g%s", v, unit);
-}
-
 static void humanize(struct buf *b, double v)
 {
     static const char *const small[] = {"m", "u", "n", "p", "f", "a", "z", "y"};
@@ -301,17 +257,13 @@ static void humanize(struct buf *b, double v)
         buf_add_str(b, STR("0s"));
         return;
     }
-    if (size < 1) {
+    if (size < 60) {
         for (size_t i = 0; i < ARRAY_SIZE(small) && size < 1; i++) {
             prefix = small[i];
             size *= 1000;
         }
-        add_short(b, v < 0 ? -size : size, prefix);
-        buf_add_char(b, 's');
-        return;
-    }
-    if (size < 60) {
-        add_short(b, v, "s");
+        /* %.4g gives the same output in C as in Go. */
+        buf_add_fmt(b, "%.4g%ss", v < 0 ? -size : size, prefix);
         return;
     }
     s = size < 9e18 ? (uint64_t)size : UINT64_C(9000000000000000000);
@@ -326,49 +278,39 @@ static void humanize(struct buf *b, double v)
 
 static int fn_humanize_duration(struct tv_call *c)
 {
-    struct buf b = EXEC_BUF(c);
     double v = 0;
     int rc = to_float(c, c->args[0], &v);
 
     if (rc < 0)
         return rc;
-    humanize(&b, v);
-    return exec_take_buf(c, &b, TVT_STRING);
+    humanize(&c->text, v);
+    return exec_return_text(c);
 }
 
 static int fn_to_json(struct tv_call *c)
 {
-    struct buf b = EXEC_BUF(c);
-
-    if (!format_json(&b, c->args[0])) {
-        buf_clear(&b);
-        return tv_fail(c, "json: unsupported value");
-    }
-    return exec_take_buf(c, &b, TVT_STRING);
+    return format_json(&c->text, c->args[0]) ? exec_return_text(c)
+                                             : tv_fail(c, "json: unsupported value");
 }
 
 static int fn_base64_encode(struct tv_call *c)
 {
-    struct buf b = EXEC_BUF(c);
-
-    base64_add(&b, c->args[0].s, true);
-    return exec_take_buf(c, &b, TVT_STRING);
+    base64_add(&c->text, c->args[0].s, true);
+    return exec_return_text(c);
 }
 
 static int fn_base64_decode(struct tv_call *c)
 {
-    struct buf b = EXEC_BUF(c);
     size_t error_offset;
 
-    if (base64_read(&b, c->args[0].s, true, &error_offset))
-        return exec_take_buf(c, &b, TVT_STRING);
-    buf_clear(&b);
+    if (base64_read(&c->text, c->args[0].s, true, &error_offset))
+        return exec_return_text(c);
     return tv_fail(c, "illegal base64 data at input byte %zu", error_offset);
 }
 
 static int fn_list(struct tv_call *c)
 {
-    c->ret = tv_list(TVT_LIST, c->args, c->n);
+    c->ret = tv_list((enum tv_type)c->variant, c->args, c->n);
     return 0;
 }
 
@@ -428,17 +370,17 @@ static int fn_lines(struct tv_call *c)
 #define S PARAM_STRING
 
 const struct tv_func funcs_alertmanager[] = {
-    {"toUpper", {S}, 1, false, fn_to_upper},
-    {"toLower", {S}, 1, false, fn_to_lower},
+    {"toUpper", {S}, 1, false, fn_change_case, 1},
+    {"toLower", {S}, 1, false, fn_change_case, 0},
     {"title", {S}, 1, false, fn_title},
     {"trimSpace", {S}, 1, false, fn_trim_space},
     {"join", {S, PARAM_ANY}, 2, false, fn_join},
     {"match", {S, S}, 2, false, fn_match},
     {"reReplaceAll", {S, S, S}, 3, false, fn_re_replace_all},
-    {"safeHtml", {S}, 1, false, fn_safe_html},
-    {"safeUrl", {S}, 1, false, fn_safe_url},
+    {"safeHtml", {S}, 1, false, fn_mark_safe, TVT_HTML},
+    {"safeUrl", {S}, 1, false, fn_mark_safe, TVT_URL},
     {"urlUnescape", {S}, 1, false, fn_url_unescape},
-    {"stringSlice", {S}, 1, true, fn_string_slice},
+    {"stringSlice", {S}, 1, true, fn_list, TVT_STRING_LIST},
     {"routeLabels", {S}, 1, false, fn_route_labels},
     {"date", {S, PARAM_TIME}, 2, false, fn_date},
     {"tz", {S, PARAM_TIME}, 2, false, fn_tz},
@@ -446,12 +388,12 @@ const struct tv_func funcs_alertmanager[] = {
     {"since", {PARAM_TIME}, 1, false, fn_since},
     {"addDuration", {PARAM_ANY, PARAM_ANY}, 2, false, fn_add_duration},
     {"humanizeDuration", {PARAM_ANY}, 1, false, fn_humanize_duration},
-    {"toDate", {S, S}, 2, false, fn_to_date},
-    {"mustToDate", {S, S}, 2, false, fn_must_to_date},
+    {"toDate", {S, S}, 2, false, fn_to_date, 0},
+    {"mustToDate", {S, S}, 2, false, fn_to_date, 1},
     {"toJson", {PARAM_ANY}, 1, false, fn_to_json},
     {"base64encode", {S}, 1, false, fn_base64_encode},
     {"base64decode", {S}, 1, false, fn_base64_decode},
-    {"list", {PARAM_ANY}, 1, true, fn_list},
+    {"list", {PARAM_ANY}, 1, true, fn_list, TVT_LIST},
     {"append", {PARAM_LIST, PARAM_ANY}, 2, true, fn_append},
     {"dict", {PARAM_ANY}, 1, true, fn_dict},
     {"__tocsin_page", {PARAM_ANY}, 1, false, fn_page},

@@ -1,14 +1,10 @@
 /* Implements the built-in functions of Go's templates. */
+#include "common/base/arrays.h"
 #include "common/base/ascii_and_encodings.h"
 #include "common/base/utf8.h"
 #include "common/core/template/exec.h"
 #include "common/core/template/format.h"
 #include "common/core/template/funcs.h"
-
-static bool absent(struct tv v)
-{
-    return tv_kind(v) == TV_NONE || tv_kind(v) == TV_NIL;
-}
 
 static int fn_not(struct tv_call *c)
 {
@@ -56,41 +52,42 @@ static void unify_numbers(const struct tv_call *c, struct tv *a, struct tv *b)
         *b = tv_float((double)b->i);
 }
 
+static int incompatible(const struct tv_call *c, struct tv a, struct tv b)
+{
+    return tv_fail(c, "incompatible types for comparison: %s and %s", tv_type_name(a),
+                   tv_type_name(b));
+}
+
+/* Compares two basic values of the same kind. As in Go's templates, a comparison with NaN gives
+ * "greater". */
+static int order_of(struct tv a, struct tv b)
+{
+    switch (tv_kind(a)) {
+    case TV_BOOL:
+        return COMPARE(a.b, b.b);
+    case TV_INT:
+        return COMPARE(a.i, b.i);
+    case TV_FLOAT:
+        return a.f < b.f ? -1 : a.f != b.f;
+    default:
+        return str_cmp(a.s, b.s);
+    }
+}
+
 static int equal(struct tv_call *c, struct tv a, struct tv b, bool *ret)
 {
     unify_numbers(c, &a, &b);
-    if (absent(a) || absent(b)) {
-        *ret = absent(a) && absent(b);
+    if (tv_is_nil(a) || tv_is_nil(b)) {
+        *ret = tv_is_nil(a) && tv_is_nil(b);
         return 0;
     }
-    if (!basic(a) || !basic(b)) {
-        if (!basic(a) && !comparable_struct(a))
-            return not_comparable(c, a);
-        if (!basic(b) && !comparable_struct(b))
-            return not_comparable(c, b);
-        if (a.type != b.type)
-            return tv_fail(c, "incompatible types for comparison: %s and %s", tv_type_name(a),
-                           tv_type_name(b));
-        *ret = same_struct(a, b);
-        return 0;
-    }
-    if (tv_kind(a) != tv_kind(b))
-        return tv_fail(c, "incompatible types for comparison: %s and %s", tv_type_name(a),
-                       tv_type_name(b));
-    switch (tv_kind(a)) {
-    case TV_BOOL:
-        *ret = a.b == b.b;
-        break;
-    case TV_INT:
-        *ret = a.i == b.i;
-        break;
-    case TV_FLOAT:
-        *ret = a.f == b.f;
-        break;
-    default:
-        *ret = str_eq(a.s, b.s);
-        break;
-    }
+    if (!basic(a) && !comparable_struct(a))
+        return not_comparable(c, a);
+    if (!basic(b) && !comparable_struct(b))
+        return not_comparable(c, b);
+    if (basic(a) ? tv_kind(a) != tv_kind(b) : a.type != b.type)
+        return incompatible(c, a, b);
+    *ret = basic(a) ? order_of(a, b) == 0 : same_struct(a, b);
     return 0;
 }
 
@@ -98,8 +95,8 @@ static int fn_eq(struct tv_call *c)
 {
     bool same = false;
 
-    if (!absent(c->args[0]) && !basic(c->args[0]) && !comparable_struct(c->args[0]) &&
-        !(c->n > 1 && absent(c->args[1])))
+    if (!tv_is_nil(c->args[0]) && !basic(c->args[0]) && !comparable_struct(c->args[0]) &&
+        !(c->n > 1 && tv_is_nil(c->args[1])))
         return not_comparable(c, c->args[0]);
     if (c->n < 2)
         return tv_fail(c, "missing argument for comparison");
@@ -122,58 +119,31 @@ static int fn_ne(struct tv_call *c)
     return rc;
 }
 
-/* Compares the call's two arguments. Sets *less if the first is smaller, and *same if they are
- * equal. */
-static int order(struct tv_call *c, bool *less, bool *same)
+/* Implements lt, le, gt and ge. */
+static int fn_order(struct tv_call *c)
 {
     struct tv a = c->args[0], b = c->args[1];
-    int by;
+    int order;
 
     unify_numbers(c, &a, &b);
     if (!basic(a) || !basic(b))
         return tv_fail(c, "invalid type for comparison");
     if (tv_kind(a) != tv_kind(b))
-        return tv_fail(c, "incompatible types for comparison: %s and %s", tv_type_name(a),
-                       tv_type_name(b));
-    switch (tv_kind(a)) {
-    case TV_INT:
-        *less = a.i < b.i;
-        *same = a.i == b.i;
-        return 0;
-    case TV_FLOAT:
-        *less = a.f < b.f;
-        *same = a.f == b.f;
-        return 0;
-    case TV_STRING:
-        by = str_cmp(a.s, b.s);
-        *less = by < 0;
-        *same = by == 0;
-        return 0;
-    default:
+        return incompatible(c, a, b);
+    if (tv_kind(a) == TV_BOOL)
         return tv_fail(c, "invalid type for comparison");
-    }
+    order = order_of(a, b);
+    c->ret = tv_bool((c->variant & (order < 0    ? ORDER_LESS
+                                    : order == 0 ? ORDER_EQUAL
+                                                 : ORDER_GREATER)) != 0);
+    return 0;
 }
-
-#define ORDERING(name, expression) \
-    static int name(struct tv_call *c) \
-    { \
-        bool less = false, same = false; \
-        int rc = order(c, &less, &same); \
-\
-        c->ret = tv_bool(expression); \
-        return rc; \
-    }
-
-ORDERING(fn_lt, less)
-ORDERING(fn_le, less || same)
-ORDERING(fn_gt, !less && !same)
-ORDERING(fn_ge, !less)
 
 static int fn_len(struct tv_call *c)
 {
     enum tv_kind kind = tv_kind(c->args[0]);
 
-    if (absent(c->args[0]))
+    if (tv_is_nil(c->args[0]))
         return tv_fail(c, "len of nil pointer");
     if (kind != TV_STRING && kind != TV_LIST && kind != TV_MAP)
         return tv_fail(c, "len of type %s", tv_type_name(c->args[0]));
@@ -183,7 +153,7 @@ static int fn_len(struct tv_call *c)
 
 static int check_index(struct tv_call *c, struct tv index, size_t max, size_t *ret)
 {
-    if (absent(index))
+    if (tv_is_nil(index))
         return tv_fail(c, "cannot index slice/array with nil");
     if (tv_kind(index) != TV_INT)
         return tv_fail(c, "cannot index slice/array with type %s", tv_type_name(index));
@@ -199,7 +169,7 @@ static int index_one(struct tv_call *c, struct tv on, struct tv key, struct tv *
     size_t i = 0;
     int rc;
 
-    if (absent(on))
+    if (tv_is_nil(on))
         return tv_fail(c, "index of untyped nil");
     switch (tv_kind(on)) {
     case TV_LIST:
@@ -213,7 +183,7 @@ static int index_one(struct tv_call *c, struct tv on, struct tv key, struct tv *
             tv_kind(on) == TV_LIST ? on.list.v[i] : tv_int_as(TVT_UINT8, (unsigned char)on.s.p[i]);
         return 0;
     case TV_MAP:
-        if (absent(key))
+        if (tv_is_nil(key))
             return tv_fail(c, "value is nil; should be of type string");
         if (key.type != TVT_STRING)
             return tv_fail(c, "value has type %s; should be string", tv_type_name(key));
@@ -232,7 +202,7 @@ static int fn_index(struct tv_call *c)
 {
     struct tv v = c->args[0];
 
-    if (absent(v))
+    if (tv_is_nil(v))
         return tv_fail(c, "index of untyped nil");
     for (size_t i = 1; i < c->n; i++) {
         int rc = index_one(c, v, c->args[i], &v);
@@ -249,7 +219,7 @@ static int fn_slice(struct tv_call *c)
     struct tv v = c->args[0];
     size_t bounds[3] = {0, tv_len(v), tv_len(v)};
 
-    if (absent(v))
+    if (tv_is_nil(v))
         return tv_fail(c, "slice of untyped nil");
     if (c->n > 4)
         return tv_fail(c, "too many slice indexes: %zu", c->n - 1);
@@ -275,28 +245,22 @@ static int fn_slice(struct tv_call *c)
     return 0;
 }
 
-static int fn_print(struct tv_call *c)
+int fn_print(struct tv_call *c)
 {
-    struct buf b = EXEC_BUF(c);
-
-    format_print(&b, c->args, c->n);
-    return exec_take_buf(c, &b, TVT_STRING);
+    format_print(&c->text, c->args, c->n);
+    return exec_return_text(c);
 }
 
 static int fn_println(struct tv_call *c)
 {
-    struct buf b = EXEC_BUF(c);
-
-    format_println(&b, c->args, c->n);
-    return exec_take_buf(c, &b, TVT_STRING);
+    format_println(&c->text, c->args, c->n);
+    return exec_return_text(c);
 }
 
 static int fn_printf(struct tv_call *c)
 {
-    struct buf b = EXEC_BUF(c);
-
-    format_printf(&b, c->args[0].s, c->args + 1, c->n - 1);
-    return exec_take_buf(c, &b, TVT_STRING);
+    format_printf(&c->text, c->args[0].s, c->args + 1, c->n - 1);
+    return exec_return_text(c);
 }
 
 /* Formats the arguments of html, js or urlquery into `b`. The format is that of `print`, except
@@ -304,10 +268,10 @@ static int fn_printf(struct tv_call *c)
 static void escaper_text(struct tv_call *c, struct buf *b)
 {
     for (size_t i = 0; i < c->n; i++) {
-        struct tv v = absent(c->args[i]) ? tv_str(STR("<no value>")) : c->args[i];
+        struct tv v = tv_is_nil(c->args[i]) ? tv_str(STR("<no value>")) : c->args[i];
 
         if (i > 0 && tv_kind(v) != TV_STRING && tv_kind(c->args[i - 1]) != TV_STRING &&
-            !absent(c->args[i - 1]))
+            !tv_is_nil(c->args[i - 1]))
             buf_add_char(b, ' ');
         format_value(b, v);
     }
@@ -318,23 +282,23 @@ static int fn_html(struct tv_call *c)
     static const char *const escapes[] = {
         ['<'] = "&lt;",  ['>'] = "&gt;",   ['&'] = "&amp;",
         ['"'] = "&#34;", ['\''] = "&#39;", ['\0'] = "\xef\xbf\xbd"};
-    struct buf text CLEARED = EXEC_BUF(c), b = EXEC_BUF(c);
+    struct buf text CLEARED = BUF_UP_TO(c->text.max);
 
     escaper_text(c, &text);
     for (size_t i = 0; i < text.n; i++) {
         unsigned char ch = (unsigned char)text.p[i];
 
         if (ch < ARRAY_SIZE(escapes) && escapes[ch] != NULL)
-            buf_add_str(&b, str_from(escapes[ch]));
+            buf_add_str(&c->text, str_from(escapes[ch]));
         else
-            buf_add_char(&b, text.p[i]);
+            buf_add_char(&c->text, text.p[i]);
     }
-    return exec_take_buf(c, &b, TVT_STRING);
+    return exec_return_text(c);
 }
 
 static int fn_js(struct tv_call *c)
 {
-    struct buf text CLEARED = EXEC_BUF(c), b = EXEC_BUF(c);
+    struct buf text CLEARED = BUF_UP_TO(c->text.max);
     struct str s;
 
     escaper_text(c, &text);
@@ -343,29 +307,29 @@ static int fn_js(struct tv_call *c)
         size_t n = utf8_decode(s, &rune);
 
         if (rune == '\\' || rune == '\'' || rune == '"')
-            buf_add_fmt(&b, "\\%c", (char)rune);
+            buf_add_fmt(&c->text, "\\%c", (char)rune);
         else if (rune < ' ' || rune == '<' || rune == '>' || rune == '&' || rune == '=' ||
                  (rune >= 0x80 && !utf8_printable(rune)))
-            buf_add_fmt(&b, "\\u%04X", rune);
+            buf_add_fmt(&c->text, "\\u%04X", rune);
         else
-            buf_add(&b, s.p, n);
+            buf_add(&c->text, s.p, n);
         s = str_sub(s, n, s.n);
     }
-    return exec_take_buf(c, &b, TVT_STRING);
+    return exec_return_text(c);
 }
 
 static int fn_urlquery(struct tv_call *c)
 {
-    struct buf text CLEARED = EXEC_BUF(c), b = EXEC_BUF(c);
+    struct buf text CLEARED = BUF_UP_TO(c->text.max);
 
     escaper_text(c, &text);
-    url_escape(&b, buf_str(&text), " ");
-    return exec_take_buf(c, &b, TVT_STRING);
+    url_escape(&c->text, buf_str(&text), " ");
+    return exec_return_text(c);
 }
 
 static int fn_call(struct tv_call *c)
 {
-    if (absent(c->args[0]))
+    if (tv_is_nil(c->args[0]))
         return tv_fail(c, "call of nil");
     return tv_fail(c, "non-function of type %s", tv_type_name(c->args[0]));
 }
@@ -379,10 +343,10 @@ const struct tv_func funcs_builtin[] = {
     {"not", {ANY}, 1, false, fn_not},
     {"eq", {ANY, ANY}, 2, true, fn_eq},
     {"ne", {ANY, ANY}, 2, false, fn_ne},
-    {"lt", {ANY, ANY}, 2, false, fn_lt},
-    {"le", {ANY, ANY}, 2, false, fn_le},
-    {"gt", {ANY, ANY}, 2, false, fn_gt},
-    {"ge", {ANY, ANY}, 2, false, fn_ge},
+    {"lt", {ANY, ANY}, 2, false, fn_order, ORDER_LESS},
+    {"le", {ANY, ANY}, 2, false, fn_order, ORDER_LESS | ORDER_EQUAL},
+    {"gt", {ANY, ANY}, 2, false, fn_order, ORDER_GREATER},
+    {"ge", {ANY, ANY}, 2, false, fn_order, ORDER_GREATER | ORDER_EQUAL},
     {"len", {ANY}, 1, false, fn_len},
     {"index", {ANY, ANY}, 2, true, fn_index},
     {"slice", {ANY, ANY}, 2, true, fn_slice},

@@ -1,10 +1,9 @@
 #include "common/core/template/gotime.h"
 
+#include "common/base/arrays.h"
 #include "common/base/ascii_and_encodings.h"
 #include "common/base/text/search.h"
 #include "common/base/text/time_text.h"
-
-#define NS_PER_S INT64_C(1000000000)
 
 static const char *const months[] = {"January",   "February", "March",    "April",
                                      "May",       "June",     "July",     "August",
@@ -66,19 +65,18 @@ int64_t go_civil_seconds(int64_t year, int64_t month, int64_t day, int64_t hour,
 struct go_civil go_time_civil(struct go_time t)
 {
     int64_t local = t.sec + t.offset_s, days = floor_div(local, 86400), rest = local - days * 86400;
-    int64_t z = days + 719468, era = floor_div(z, 146097), doe = z - era * 146097;
-    int64_t yoe = (doe - doe / 1460 + doe / 36524 - doe / 146096) / 365;
-    int64_t doy = doe - (365 * yoe + yoe / 4 - yoe / 100), mp = (5 * doy + 2) / 153;
     struct go_civil c = {
-        .month = (int)(mp < 10 ? mp + 3 : mp - 9),
-        .day = (int)(doy - (153 * mp + 2) / 5 + 1),
         .hour = (int)(rest / 3600),
         .minute = (int)(rest / 60 % 60),
         .second = (int)(rest % 60),
         .weekday = (int)((days % 7 + 11) % 7),
     };
 
-    c.year = yoe + era * 400 + (c.month <= 2);
+    unsigned month, day;
+
+    civil_from_days(days, &c.year, &month, &day);
+    c.month = (int)month;
+    c.day = (int)day;
     c.yearday = (int)(days - days_from_civil(c.year, 1, 1)) + 1;
     return c;
 }
@@ -416,9 +414,7 @@ struct go_time go_time_add(struct go_time t, int64_t ns)
 
 int go_time_cmp(struct go_time a, struct go_time b)
 {
-    if (a.sec != b.sec)
-        return a.sec < b.sec ? -1 : 1;
-    return (a.nsec > b.nsec) - (a.nsec < b.nsec);
+    return a.sec != b.sec ? COMPARE(a.sec, b.sec) : COMPARE(a.nsec, b.nsec);
 }
 
 int64_t go_duration_truncate(int64_t ns, int64_t unit)
@@ -503,6 +499,15 @@ struct time_parser {
     const char *range; /* Name of the field that is out of range, or NULL. */
 };
 
+/* Removes `prefix` from the start of *s. Returns false if *s does not start with it. */
+static bool skip(struct str *s, struct str prefix)
+{
+    if (!str_starts(*s, prefix))
+        return false;
+    *s = str_sub(*s, prefix.n, s->n);
+    return true;
+}
+
 static bool parse_digits(struct str *s, size_t min, size_t max, int64_t *ret)
 {
     size_t n = 0;
@@ -537,24 +542,19 @@ static bool parse_offset(struct time_parser *p, const struct item *item)
     int64_t h, m = 0, sec = 0;
     bool minus;
 
-    if (item->z && str_starts(s, STR("Z"))) {
-        p->rest = str_sub(s, 1, s.n);
+    if (item->z && skip(&p->rest, STR("Z"))) {
         p->zone_set = true;
         p->zone = STR("UTC");
         return true;
     }
-    if (s.n == 0 || (s.p[0] != '+' && s.p[0] != '-'))
+    minus = skip(&s, STR("-"));
+    if (!minus && !skip(&s, STR("+")))
         return false;
-    minus = s.p[0] == '-';
-    s = str_sub(s, 1, s.n);
     if (!parse_digits(&s, 2, 2, &h))
         return false;
     for (int i = 0; i < (item->short_offset ? 0 : item->secs ? 2 : 1); i++) {
-        if (item->colon) {
-            if (!str_starts(s, STR(":")))
-                return false;
-            s = str_sub(s, 1, s.n);
-        }
+        if (item->colon && !skip(&s, STR(":")))
+            return false;
         if (!parse_digits(&s, 2, 2, i == 0 ? &m : &sec))
             return false;
     }
@@ -633,22 +633,15 @@ static bool parse_year(struct time_parser *p, bool whole)
 
 static bool parse_pm(struct time_parser *p, bool upper)
 {
-    bool pm = str_starts(p->rest, upper ? STR("PM") : STR("pm"));
-
-    if (!pm && !str_starts(p->rest, upper ? STR("AM") : STR("am")))
-        return false;
     p->pm_set = true;
-    p->pm = pm;
-    p->rest = str_sub(p->rest, 2, p->rest.n);
-    return true;
+    p->pm = skip(&p->rest, upper ? STR("PM") : STR("pm"));
+    return p->pm || skip(&p->rest, upper ? STR("AM") : STR("am"));
 }
 
 static bool parse_space_padded(struct time_parser *p, size_t max, int64_t *ret)
 {
-    while (max > 1 && str_starts(p->rest, STR(" "))) {
-        p->rest = str_sub(p->rest, 1, p->rest.n);
+    while (max > 1 && skip(&p->rest, STR(" ")))
         max--;
-    }
     return parse_digits(&p->rest, 1, max, ret);
 }
 
@@ -695,10 +688,7 @@ static bool parse_item(struct time_parser *p, const struct item *item, struct st
                 p->rest = str_sub(p->rest, 1, p->rest.n);
             return true;
         }
-        if (!str_starts(p->rest, text))
-            return false;
-        p->rest = str_sub(p->rest, text.n, p->rest.n);
-        return true;
+        return skip(&p->rest, text);
     case E_HOUR:
         return parse_digits(&p->rest, 1, 2, &p->hour) && check_range(p, p->hour, 0, 23, "hour");
     case E_HOUR12:

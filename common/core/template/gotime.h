@@ -17,6 +17,7 @@ struct go_time {
     struct str location; /* A tz database name or "Local". Empty if the offset is fixed. */
 };
 
+#define NS_PER_S INT64_C(1000000000)
 #define GO_TIME_ZERO_SEC INT64_C(-62135596800) /* Go's zero time, 0001-01-01 00:00:00 UTC. */
 
 /* Returns a time in UTC. WALL_ABSENT becomes Go's zero time. */

@@ -1,6 +1,7 @@
 /* Implements the escapers for HTML text, attributes and URLs (see html.h). */
 #include "common/core/template/exec.h"
 #include "common/core/template/format.h"
+#include "common/core/template/funcs.h"
 #include "common/core/template/html.h"
 
 #include "common/base/ascii_and_encodings.h"
@@ -66,9 +67,7 @@ static struct str call_text(struct tv_call *c, struct buf *scratch, enum tv_type
 
     *ret_mark = TVT_STRING;
     for (size_t i = 0; i < c->n; i++) {
-        enum tv_kind kind = tv_kind(c->args[i]);
-
-        if (kind != TV_NONE && kind != TV_NIL)
+        if (!tv_is_nil(c->args[i]))
             some[n++] = c->args[i];
     }
     if (n == 1 && tv_kind(some[0]) == TV_STRING) {
@@ -78,21 +77,6 @@ static struct str call_text(struct tv_call *c, struct buf *scratch, enum tv_type
     }
     format_print(scratch, some, n);
     return buf_str(scratch);
-}
-
-/* Appends `s` in escaped form. `mark` indicates whether `s` is marked as safe HTML or a safe
- * URL. */
-typedef void (*append_fn)(struct buf *b, struct str s, enum tv_type mark);
-
-static int escape(struct tv_call *c, append_fn append)
-{
-    struct buf scratch CLEARED = EXEC_BUF(c), b = EXEC_BUF(c);
-    enum tv_type mark;
-    struct str text = call_text(c, &scratch, &mark);
-
-    append(&b, text, mark);
-    b.overflow = b.overflow || scratch.overflow;
-    return exec_take_buf(c, &b, TVT_STRING);
 }
 
 static void add_html(struct buf *b, struct str s, enum tv_type mark)
@@ -245,64 +229,54 @@ static void add_srcset(struct buf *b, struct str s, enum tv_type mark)
 
 /* --- escapers as template functions --- */
 
-#define ESCAPER(name, append) \
-    static int name(struct tv_call *c) \
-    { \
-        return escape(c, append); \
-    }
-
-ESCAPER(escape_html, add_html)
-ESCAPER(escape_rcdata, add_rcdata)
-ESCAPER(escape_attr, add_attr)
-ESCAPER(escape_nospace, add_nospace)
-ESCAPER(escape_name, add_name)
-ESCAPER(escape_url_filter, add_filtered_url)
-ESCAPER(escape_url_normalize, add_normal_url)
-ESCAPER(escape_url, add_url)
-ESCAPER(escape_srcset, add_srcset)
-ESCAPER(escape_css_string, html_add_css_string)
-ESCAPER(escape_css_value, html_add_css_value)
-ESCAPER(escape_js_string, html_add_js_string)
-ESCAPER(escape_js_tmpl, html_add_js_tmpl)
-ESCAPER(escape_js_regexp, html_add_js_regexp)
-
 static int escape_drop(struct tv_call *c)
 {
     c->ret = tv_str(STR_EMPTY);
     return 0;
 }
 
-static int escape_print(struct tv_call *c)
+static int escape(struct tv_call *c);
+
+#define ROW(escaper, name, function) \
+    [escaper] = {{name, {PARAM_ANY}, 1, true, escape, escaper}, function}
+
+static const struct {
+    struct tv_func func;
+    /* Appends `s` in escaped form for escape(). `mark` indicates whether `s` is marked as safe HTML
+     * or a safe URL. */
+    void (*append)(struct buf *b, struct str s, enum tv_type mark);
+} escapers[ESCAPERS] = {
+    ROW(ESCAPE_HTML, "escapeHTML", add_html),
+    ROW(ESCAPE_RCDATA, "escapeRCDATA", add_rcdata),
+    ROW(ESCAPE_ATTR, "escapeAttr", add_attr),
+    ROW(ESCAPE_NOSPACE, "escapeUnquotedAttr", add_nospace),
+    ROW(ESCAPE_NAME, "filterAttrName", add_name),
+    ROW(ESCAPE_URL_FILTER, "filterURL", add_filtered_url),
+    ROW(ESCAPE_URL_NORMALIZE, "normalizeURL", add_normal_url),
+    ROW(ESCAPE_URL, "escapeURL", add_url),
+    ROW(ESCAPE_SRCSET, "filterSrcset", add_srcset),
+    ROW(ESCAPE_CSS_STRING, "escapeCSS", html_add_css_string),
+    ROW(ESCAPE_CSS_VALUE, "filterCSS", html_add_css_value),
+    ROW(ESCAPE_JS_STRING, "escapeJSString", html_add_js_string),
+    ROW(ESCAPE_JS_TMPL, "escapeJSTemplate", html_add_js_tmpl),
+    ROW(ESCAPE_JS_REGEXP, "escapeJSRegexp", html_add_js_regexp),
+    [ESCAPE_JS_VALUE] = {{"jsValue", {PARAM_ANY}, 1, true, html_escape_js_value}},
+    [ESCAPE_DROP] = {{"dropInComment", {PARAM_ANY}, 1, true, escape_drop}},
+    [ESCAPE_PRINT] = {{"printArguments", {PARAM_ANY}, 1, true, fn_print}},
+};
+
+static int escape(struct tv_call *c)
 {
-    struct buf b = EXEC_BUF(c);
+    struct buf scratch CLEARED = BUF_UP_TO(c->text.max);
+    enum tv_type mark;
+    struct str text = call_text(c, &scratch, &mark);
 
-    format_print(&b, c->args, c->n);
-    return exec_take_buf(c, &b, TVT_STRING);
+    escapers[c->variant].append(&c->text, text, mark);
+    c->text.overflow = c->text.overflow || scratch.overflow;
+    return exec_return_text(c);
 }
-
-#define ROW(escaper, name, function) [escaper] = {name, {PARAM_ANY}, 1, true, function}
 
 const struct tv_func *html_escaper(enum html_escaper e)
 {
-    static const struct tv_func rows[ESCAPERS] = {
-        ROW(ESCAPE_HTML, "escapeHTML", escape_html),
-        ROW(ESCAPE_RCDATA, "escapeRCDATA", escape_rcdata),
-        ROW(ESCAPE_ATTR, "escapeAttr", escape_attr),
-        ROW(ESCAPE_NOSPACE, "escapeUnquotedAttr", escape_nospace),
-        ROW(ESCAPE_NAME, "filterAttrName", escape_name),
-        ROW(ESCAPE_URL_FILTER, "filterURL", escape_url_filter),
-        ROW(ESCAPE_URL_NORMALIZE, "normalizeURL", escape_url_normalize),
-        ROW(ESCAPE_URL, "escapeURL", escape_url),
-        ROW(ESCAPE_SRCSET, "filterSrcset", escape_srcset),
-        ROW(ESCAPE_CSS_STRING, "escapeCSS", escape_css_string),
-        ROW(ESCAPE_CSS_VALUE, "filterCSS", escape_css_value),
-        ROW(ESCAPE_JS_VALUE, "jsValue", html_escape_js_value),
-        ROW(ESCAPE_JS_STRING, "escapeJSString", escape_js_string),
-        ROW(ESCAPE_JS_TMPL, "escapeJSTemplate", escape_js_tmpl),
-        ROW(ESCAPE_JS_REGEXP, "escapeJSRegexp", escape_js_regexp),
-        ROW(ESCAPE_DROP, "dropInComment", escape_drop),
-        ROW(ESCAPE_PRINT, "printArguments", escape_print),
-    };
-
-    return &rows[e];
+    return &escapers[e].func;
 }

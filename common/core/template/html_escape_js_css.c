@@ -22,7 +22,7 @@ static bool is_stringer(enum tv_type type)
 int html_escape_js_value(struct tv_call *c)
 {
     struct tv v = c->n == 1 ? c->args[0] : tv_str(STR_EMPTY);
-    struct buf text CLEARED = EXEC_BUF(c), json CLEARED = EXEC_BUF(c), b = EXEC_BUF(c);
+    struct buf text CLEARED = BUF_UP_TO(c->text.max), json CLEARED = BUF_UP_TO(c->text.max);
     bool good, pad;
 
     if (c->n > 1)
@@ -34,11 +34,12 @@ int html_escape_js_value(struct tv_call *c)
     good = format_json(&json, v) && json.n > 0;
     pad = good && (scan_is_ident(json.p[0]) || scan_is_ident(json.p[json.n - 1]));
     if (!good) /* The leading space stops a preceding "/" from forming a line comment. */
-        buf_add_str(&b, STR(" /* error */null "));
+        buf_add_str(&c->text, STR(" /* error */null "));
     else
-        buf_add_fmt(&b, "%s" STR_FMT "%s", pad ? " " : "", STR_ARG(buf_str(&json)), pad ? " " : "");
-    b.overflow = b.overflow || text.overflow || json.overflow;
-    return exec_take_buf(c, &b, TVT_STRING);
+        buf_add_fmt(&c->text, "%s" STR_FMT "%s", pad ? " " : "", STR_ARG(buf_str(&json)),
+                    pad ? " " : "");
+    c->text.overflow = c->text.overflow || text.overflow || json.overflow;
+    return exec_return_text(c);
 }
 
 /* Escapes a value for a JavaScript literal. Control characters and the characters in `as_code`,

@@ -3,6 +3,7 @@
 #include "common/core/template/exec.h"
 #include "common/core/template/html.h"
 
+#include "common/base/arrays.h"
 #include "common/base/vec.h"
 
 #include <assert.h>
@@ -240,16 +241,13 @@ static void add_command(struct planner *p, struct node *pipe, const struct node 
 static void split_call(struct planner *p, struct node *pipe)
 {
     struct node_command *c = &pipe->commands[0];
-    struct node **args = ARENA_ARRAY(p->arena, struct node *, c->n);
-    struct node *word = ARENA_NEW(p->arena, struct node), *explicit_escaper = c->args[0];
-    const struct tv_func *print = html_escaper(ESCAPE_PRINT);
+    const struct node *explicit_escaper = c->args[0];
+    struct node *word = arena_copy(p->arena, explicit_escaper, sizeof(*word));
 
-    memcpy(args, c->args, c->n * sizeof(struct node *));
-    *word = *explicit_escaper;
-    word->func = print;
-    word->text = str_from(print->name);
-    args[0] = word;
-    c->args = args;
+    word->func = html_escaper(ESCAPE_PRINT);
+    word->text = str_from(word->func->name);
+    c->args = arena_copy(p->arena, c->args, c->n * sizeof(struct node *));
+    c->args[0] = word;
     add_command(p, pipe, explicit_escaper, explicit_escaper->func);
 }
 
@@ -258,12 +256,11 @@ static void split_call(struct planner *p, struct node *pipe)
 static struct node *escaped_pipe(struct planner *p, const struct node *pipe,
                                  const struct escapers *e)
 {
-    struct node *copy = ARENA_NEW(p->arena, struct node);
+    struct node *copy = arena_copy(p->arena, pipe, sizeof(*pipe));
     const struct tv_func *explicit_escaper = NULL;
     bool is_html, used = false;
     size_t n = pipe->commands_n;
 
-    *copy = *pipe;
     copy->commands_cap = n + e->n + 2;
     copy->commands = ARENA_ARRAY(p->arena, struct node_command, copy->commands_cap);
     memcpy(copy->commands, pipe->commands, n * sizeof(*copy->commands));
@@ -448,9 +445,8 @@ static int plan_tree(struct planner *p, const struct node *at, const struct tree
     if (i >= PLANS_MAX)
         return fail(p, at != NULL ? at->pos : 0,
                     "templates are called in too many different HTML contexts");
-    *VEC_PUSH(&p->plans) =
-        (struct plan){.source = source, .start = *c, .escaped = ARENA_NEW(p->arena, struct tree)};
-    *p->plans.v[i].escaped = *source;
+    *VEC_PUSH(&p->plans) = (struct plan){
+        .source = source, .start = *c, .escaped = arena_copy(p->arena, source, sizeof(*source))};
     *ret = p->plans.v[i].escaped;
     rc = analyze_tree(p, i, *c, &found);
     if (rc == 0 && p->plans.v[i].assumed && !html_ctx_eq(&found, c)) {
@@ -515,9 +511,7 @@ static int plan_list(struct planner *p, const struct node_list *l, struct html_c
         return fail(p, l->n > 0 ? l->v[0]->pos : 0, "exceeded maximum template depth");
     p->frames++;
     for (size_t i = 0; rc == 0 && i < l->n && c->state != HTML_DEAD; i++) {
-        struct node *n = ARENA_NEW(p->arena, struct node);
-
-        *n = *l->v[i];
+        struct node *n = arena_copy(p->arena, l->v[i], sizeof(*n));
         copy->v[copy->n++] = n;
         rc = step(p, n->pos, 1);
         if (rc == 0)

@@ -6,7 +6,7 @@
 
 #include <stdio.h>
 
-int scan_fail(struct scanner *s, const char *fmt, ...)
+size_t scan_fail(struct scanner *s, const char *fmt, ...)
 {
     va_list ap;
 
@@ -14,7 +14,7 @@ int scan_fail(struct scanner *s, const char *fmt, ...)
     (void)vsnprintf(s->fault->what, sizeof(s->fault->what), fmt, ap);
     va_end(ap);
     s->failed = true;
-    return -EINVAL;
+    return 0;
 }
 
 static void put_text(struct scanner *s, struct str text)
@@ -175,10 +175,8 @@ static size_t attr_name_end(struct scanner *s, struct str text, size_t i)
  * name, because a browser would read anything else as part of it. */
 static size_t step_tag_name(struct scanner *s, struct str text)
 {
-    if (!ascii_is_space(text.p[0]) && text.p[0] != '/' && text.p[0] != '>') {
-        (void)scan_fail(s, HTML_CUT_NAME);
-        return text.n;
-    }
+    if (!ascii_is_space(text.p[0]) && text.p[0] != '/' && text.p[0] != '>')
+        return scan_fail(s, HTML_CUT_NAME);
     s->c->state = HTML_TAG;
     if (s->c->element == ELEMENT_UNSURE)
         s->c->element = ELEMENT_OTHER;
@@ -354,7 +352,7 @@ static void run_steps(struct scanner *s, struct str text)
         enum html_state before = s->c->state;
         size_t n = steps[before](s, text);
 
-        if (n == 0 && s->c->state == before)
+        if (n == 0 && !s->failed && s->c->state == before)
             (void)scan_fail(s, "unexpected \"%c\"", text.p[0]);
         text = str_sub(text, n, text.n);
     }
@@ -405,11 +403,9 @@ static size_t scan_value(struct scanner *s, struct str text)
     if (s->c->delim == DELIM_SPACE) {
         size_t bad = scan_find_any(value, 0, "\"'<=`");
 
-        if (bad < value.n) {
-            (void)scan_fail(s, "\"%c\" in unquoted attr: \"" STR_FMT "\"", value.p[bad],
-                            STR_ARG(str_sub(value, 0, 60)));
-            return text.n;
-        }
+        if (bad < value.n)
+            return scan_fail(s, "\"%c\" in unquoted attr: \"" STR_FMT "\"", value.p[bad],
+                             STR_ARG(str_sub(value, 0, 60)));
     }
     if (end == text.n) {
         scan_put(s, text);
@@ -476,10 +472,8 @@ static size_t scan_markup(struct scanner *s, struct str text)
             *s->c = (struct html_ctx){.state = HTML_TEXT};
             return 0;
         }
-        if (end == text.n && state >= HTML_JS && ends_in_partial_end_tag(text, s->c->element)) {
-            (void)scan_fail(s, "an end tag cannot be split by a template action");
-            return text.n;
-        }
+        if (end == text.n && state >= HTML_JS && ends_in_partial_end_tag(text, s->c->element))
+            return scan_fail(s, "an end tag cannot be split by a template action");
         text = str_sub(text, 0, end);
     }
     return steps[state](s, text);
@@ -495,7 +489,7 @@ static void scan(struct scanner *s, struct str text)
 
         ANALYZER_ASSUME(rest.p != NULL); /* The string is not empty. */
         s->fault->at = text.n - rest.n;
-        if (n == 0 && html_ctx_eq(&before, s->c))
+        if (n == 0 && !s->failed && html_ctx_eq(&before, s->c))
             (void)scan_fail(s, "unexpected \"%c\"", rest.p[0]);
         rest = str_sub(rest, n, rest.n);
     }

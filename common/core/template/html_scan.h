@@ -19,7 +19,8 @@ struct scanner {
 
 /* Appends markup to the output, unless text_only is set. */
 void scan_put(struct scanner *s, struct str text);
-int scan_fail(struct scanner *s, const char *fmt, ...) PRINTF_LIKE(2, 3);
+/* Records an error, which ends the scan. Returns 0, which a state function can return in turn. */
+size_t scan_fail(struct scanner *s, const char *fmt, ...) PRINTF_LIKE(2, 3);
 
 /* A state function. It scans from the start of `text`, updates the context and returns the number
  * of bytes consumed. */

@@ -80,11 +80,9 @@ static size_t js_slash(struct scanner *s, struct str text)
         s->c->state = next == '/' ? HTML_JS_LINE : HTML_JS_BLOCK;
         return 2; /* Comments are removed from the output. */
     }
-    if (s->c->slash == SLASH_UNKNOWN) {
-        (void)scan_fail(s, "'/' could start a division or regexp: \"" STR_FMT "\"",
-                        STR_ARG(str_sub(text, 0, 32)));
-        return text.n;
-    }
+    if (s->c->slash == SLASH_UNKNOWN)
+        return scan_fail(s, "'/' could start a division or regexp: \"" STR_FMT "\"",
+                         STR_ARG(str_sub(text, 0, 32)));
     if (s->c->slash == SLASH_REGEXP)
         s->c->state = HTML_JS_REGEXP;
     else
@@ -197,11 +195,10 @@ static size_t js_interpolation(struct scanner *s, struct str text, size_t n)
 {
     struct html_ctx *c = s->c;
 
-    if (c->tmpls == HTML_TMPL_NESTING_MAX) {
-        (void)scan_fail(s, "JavaScript template literals are nested too deeply (maximum %d levels)",
-                        HTML_TMPL_NESTING_MAX);
-        return text.n;
-    }
+    if (c->tmpls == HTML_TMPL_NESTING_MAX)
+        return scan_fail(s,
+                         "JavaScript template literals are nested too deeply (maximum %d levels)",
+                         HTML_TMPL_NESTING_MAX);
     c->braces[c->tmpls++] = 0;
     c->state = HTML_JS;
     c->slash = SLASH_REGEXP;
@@ -221,11 +218,9 @@ size_t scan_js_literal(struct scanner *s, struct str text)
     for (size_t i = 0; i < text.n; i++) {
         char ch = text.p[i];
 
-        if (ch == '\\' && i + 1 == text.n) {
-            (void)scan_fail(s, "unfinished escape sequence in JS string: \"" STR_FMT "\"",
-                            STR_ARG(str_sub(text, 0, 60)));
-            return text.n;
-        }
+        if (ch == '\\' && i + 1 == text.n)
+            return scan_fail(s, "unfinished escape sequence in JS string: \"" STR_FMT "\"",
+                             STR_ARG(str_sub(text, 0, 60)));
         if (ch == '\\')
             i++;
         else if (regexp && (ch == '[' || ch == ']'))
@@ -346,11 +341,9 @@ size_t scan_css_string(struct scanner *s, struct str text)
 
     while (i < text.n && text.p[i] == '\\' && i + 1 < text.n)
         i = scan_find_any(text, i + 2, ends);
-    if (i < text.n && text.p[i] == '\\') {
-        (void)scan_fail(s, "unfinished escape sequence in CSS string: \"" STR_FMT "\"",
-                        STR_ARG(str_sub(text, 0, 60)));
-        return text.n;
-    }
+    if (i < text.n && text.p[i] == '\\')
+        return scan_fail(s, "unfinished escape sequence in CSS string: \"" STR_FMT "\"",
+                         STR_ARG(str_sub(text, 0, 60)));
     if (i >= text.n) {
         css_url_part(s, text);
         scan_put(s, text);

@@ -1,6 +1,7 @@
 #include "common/core/template/lex.h"
 
 #include "common/base/ascii_and_encodings.h"
+#include "common/base/text/search.h"
 #include "common/base/utf8.h"
 #include "common/base/vec.h"
 #include "common/core/template/unicode.h"
@@ -15,7 +16,7 @@ struct lexer {
     struct arena *arena;
 };
 
-static const struct {
+static const struct keyword {
     const char *text;
     enum tok_kind kind;
 } keywords[] = {
@@ -42,9 +43,11 @@ static bool looking_at(const struct lexer *l, size_t i, const char *text)
     return str_starts(str_sub(l->in, i, l->in.n), str_from(text));
 }
 
-static void emit(struct lexer *l, enum tok_kind kind, size_t from, size_t to)
+/* Adds a token. Like the functions that scan a token, emit and fail return whether to continue. */
+static bool emit(struct lexer *l, enum tok_kind kind, size_t from, size_t to)
 {
     *VEC_PUSH(l->out) = (struct tok){.kind = kind, .pos = from, .text = str_sub(l->in, from, to)};
+    return true;
 }
 
 static bool fail(struct lexer *l, size_t pos, struct str text)
@@ -113,19 +116,12 @@ static bool bad_character(struct lexer *l)
 static bool lex_word(struct lexer *l)
 {
     size_t from = l->pos, to = word_end(l, from);
-    struct str word = str_sub(l->in, from, to);
+    const struct keyword *k = TABLE_FIND(keywords, text, str_sub(l->in, from, to));
 
     l->pos = to;
     if (!at_terminator(l))
         return bad_character(l);
-    for (size_t i = 0; i < ARRAY_SIZE(keywords); i++) {
-        if (str_eq_c(word, keywords[i].text)) {
-            emit(l, keywords[i].kind, from, to);
-            return true;
-        }
-    }
-    emit(l, TOK_IDENT, from, to);
-    return true;
+    return emit(l, k != NULL ? k->kind : TOK_IDENT, from, to);
 }
 
 /* Scans a field or variable, starting at its "." or "$". */
@@ -133,15 +129,12 @@ static bool lex_dotted(struct lexer *l, enum tok_kind kind)
 {
     size_t from = l->pos++;
 
-    if (at_terminator(l)) {
-        emit(l, kind == TOK_FIELD ? TOK_DOT : TOK_VARIABLE, from, l->pos);
-        return true;
-    }
+    if (at_terminator(l))
+        return emit(l, kind == TOK_FIELD ? TOK_DOT : TOK_VARIABLE, from, l->pos);
     l->pos = word_end(l, l->pos);
     if (!at_terminator(l))
         return bad_character(l);
-    emit(l, kind, from, l->pos);
-    return true;
+    return emit(l, kind, from, l->pos);
 }
 
 static bool accept(struct lexer *l, const char *set)
@@ -207,8 +200,7 @@ static bool lex_number(struct lexer *l)
         return fail(l, from,
                     arena_fmt(l->arena, "bad number syntax: \"" STR_FMT "\"",
                               STR_ARG(str_sub(l->in, from, l->pos))));
-    emit(l, TOK_NUMBER, from, l->pos);
-    return true;
+    return emit(l, TOK_NUMBER, from, l->pos);
 }
 
 static bool lex_quoted(struct lexer *l, char quote, enum tok_kind kind, struct str unterminated)
@@ -225,8 +217,7 @@ static bool lex_quoted(struct lexer *l, char quote, enum tok_kind kind, struct s
         else if (c == quote)
             break;
     }
-    emit(l, kind, from, ++l->pos);
-    return true;
+    return emit(l, kind, from, ++l->pos);
 }
 
 static bool lex_raw(struct lexer *l)
@@ -238,8 +229,7 @@ static bool lex_raw(struct lexer *l)
             return fail(l, from, STR("unterminated raw quoted string"));
         l->pos++;
     }
-    emit(l, TOK_RAW, from, ++l->pos);
-    return true;
+    return emit(l, TOK_RAW, from, ++l->pos);
 }
 
 static bool lex_punctuation(struct lexer *l, int c)
@@ -248,31 +238,24 @@ static bool lex_punctuation(struct lexer *l, int c)
 
     switch (c) {
     case '=':
-        emit(l, TOK_ASSIGN, from, l->pos);
-        return true;
+        return emit(l, TOK_ASSIGN, from, l->pos);
     case ':':
         if (at(l, l->pos) != '=')
             return fail(l, from, STR("expected :="));
-        emit(l, TOK_DECLARE, from, ++l->pos);
-        return true;
+        return emit(l, TOK_DECLARE, from, ++l->pos);
     case '|':
-        emit(l, TOK_PIPE, from, l->pos);
-        return true;
+        return emit(l, TOK_PIPE, from, l->pos);
     case '(':
         l->parens++;
-        emit(l, TOK_LPAREN, from, l->pos);
-        return true;
+        return emit(l, TOK_LPAREN, from, l->pos);
     case ')':
         if (l->parens == 0)
             return fail(l, from, STR("unexpected right paren"));
         l->parens--;
-        emit(l, TOK_RPAREN, from, l->pos);
-        return true;
+        return emit(l, TOK_RPAREN, from, l->pos);
     default:
-        if (c > 0x20 && c < 0x7f) {
-            emit(l, TOK_PUNCT, from, l->pos);
-            return true;
-        }
+        if (c > 0x20 && c < 0x7f)
+            return emit(l, TOK_PUNCT, from, l->pos);
         return fail(l, from,
                     arena_fmt(l->arena, "unrecognized character in action: " STR_FMT,
                               STR_ARG(rune_text(l, from))));
@@ -363,19 +346,7 @@ static bool lex_comment(struct lexer *l)
 
 static size_t find_left(const struct lexer *l)
 {
-    size_t i = l->pos;
-
-    while (i < l->in.n) {
-        const char *p = memchr(l->in.p + i, '{', l->in.n - i);
-
-        if (p == NULL)
-            return l->in.n;
-        i = (size_t)(p - l->in.p);
-        if (at(l, i + 1) == '{')
-            return i;
-        i++;
-    }
-    return l->in.n;
+    return l->pos + str_find(str_sub(l->in, l->pos, l->in.n), STR("{{"));
 }
 
 void lex(struct str source, struct toks *ret, struct arena *a)

@@ -1,21 +1,18 @@
 /* Implements the methods of Go's Time, Duration, Month and Weekday that templates can use. */
 #include "common/core/template/exec.h"
 #include "common/core/template/format.h"
+#include "common/core/template/funcs.h"
 
 static int time_format(struct tv_call *c)
 {
-    struct buf b = EXEC_BUF(c);
-
-    go_time_format(&b, c->args[0].s, *c->self.time);
-    return exec_take_buf(c, &b, TVT_STRING);
+    go_time_format(&c->text, c->args[0].s, *c->self.time);
+    return exec_return_text(c);
 }
 
-static int method_string(struct tv_call *c)
+int method_string(struct tv_call *c)
 {
-    struct buf b = EXEC_BUF(c);
-
-    format_value(&b, c->self);
-    return exec_take_buf(c, &b, TVT_STRING);
+    (void)format_stringer(&c->text, c->self);
+    return exec_return_text(c);
 }
 
 int exec_locate(struct tv_call *c, struct str location, struct go_time *t)
@@ -39,57 +36,42 @@ int exec_locate(struct tv_call *c, struct str location, struct go_time *t)
     return 0;
 }
 
-static int locate(struct tv_call *c, const char *location)
+/* Implements .UTC (variant 0) and .Local (variant 1). */
+static int time_in(struct tv_call *c)
 {
     struct go_time t = *c->self.time;
-    int rc = exec_locate(c, str_from(location), &t);
+    int rc = exec_locate(c, c->variant == 0 ? STR("UTC") : STR("Local"), &t);
 
     if (rc == 0)
         c->ret = tv_time(c->arena, t);
     return rc;
 }
 
-static int time_utc(struct tv_call *c)
+/* Returns the Unix time in units of `variant` nanoseconds. It wraps on overflow, as Go's UnixNano
+ * does outside the years 1678 to 2262. */
+static int time_unix(struct tv_call *c)
 {
-    return locate(c, "UTC");
+    uint64_t whole = (uint64_t)c->self.time->sec * (uint64_t)(NS_PER_S / c->variant);
+
+    c->ret = tv_int_as(TVT_INT64, (int64_t)(whole + (uint64_t)(c->self.time->nsec / c->variant)));
+    return 0;
 }
 
-static int time_local(struct tv_call *c)
+enum { YEAR, MONTH, DAY, HOUR, MINUTE, SECOND, NANOSECOND, YEARDAY, WEEKDAY };
+
+static int time_part(struct tv_call *c)
 {
-    return locate(c, "Local");
+    struct go_civil v = go_time_civil(*c->self.time);
+    const int64_t parts[] = {
+        v.year,    v.month,  v.day, v.hour, v.minute, v.second, c->self.time->nsec,
+        v.yearday, v.weekday};
+    enum tv_type type = c->variant == MONTH     ? TVT_MONTH
+                        : c->variant == WEEKDAY ? TVT_WEEKDAY
+                                                : TVT_INT;
+
+    c->ret = tv_int_as(type, parts[c->variant]);
+    return 0;
 }
-
-#define TIME_NUMBER(name, type, expression) \
-    static int name(struct tv_call *c) \
-    { \
-        struct go_time t = *c->self.time; \
-        struct go_civil civil = go_time_civil(t); \
-\
-        (void)civil; \
-        c->ret = tv_int_as(type, (expression)); \
-        return 0; \
-    }
-
-/* Returns sec * unit + rest. It wraps on overflow, as Go's UnixNano does outside the years 1678 to
- * 2262. */
-static int64_t scaled(int64_t sec, int64_t unit, int64_t rest)
-{
-    return (int64_t)((uint64_t)sec * (uint64_t)unit + (uint64_t)rest);
-}
-
-TIME_NUMBER(time_unix, TVT_INT64, t.sec)
-TIME_NUMBER(time_unix_milli, TVT_INT64, scaled(t.sec, 1000, t.nsec / 1000000))
-TIME_NUMBER(time_unix_micro, TVT_INT64, scaled(t.sec, 1000000, t.nsec / 1000))
-TIME_NUMBER(time_unix_nano, TVT_INT64, scaled(t.sec, 1000000000, t.nsec))
-TIME_NUMBER(time_year, TVT_INT, civil.year)
-TIME_NUMBER(time_month, TVT_MONTH, civil.month)
-TIME_NUMBER(time_day, TVT_INT, civil.day)
-TIME_NUMBER(time_hour, TVT_INT, civil.hour)
-TIME_NUMBER(time_minute, TVT_INT, civil.minute)
-TIME_NUMBER(time_second, TVT_INT, civil.second)
-TIME_NUMBER(time_nanosecond, TVT_INT, t.nsec)
-TIME_NUMBER(time_yearday, TVT_INT, civil.yearday)
-TIME_NUMBER(time_weekday, TVT_WEEKDAY, civil.weekday)
 
 static int time_is_zero(struct tv_call *c)
 {
@@ -150,21 +132,13 @@ static int time_sub(struct tv_call *c)
     return 0;
 }
 
-static int time_after(struct tv_call *c)
+static int time_is(struct tv_call *c)
 {
-    c->ret = tv_bool(go_time_cmp(*c->self.time, *c->args[0].time) > 0);
-    return 0;
-}
+    int order = go_time_cmp(*c->self.time, *c->args[0].time);
 
-static int time_before(struct tv_call *c)
-{
-    c->ret = tv_bool(go_time_cmp(*c->self.time, *c->args[0].time) < 0);
-    return 0;
-}
-
-static int time_equal(struct tv_call *c)
-{
-    c->ret = tv_bool(go_time_cmp(*c->self.time, *c->args[0].time) == 0);
+    c->ret = tv_bool(c->variant == (order < 0    ? ORDER_LESS
+                                    : order == 0 ? ORDER_EQUAL
+                                                 : ORDER_GREATER));
     return 0;
 }
 
@@ -209,28 +183,28 @@ static int time_multiple_results(struct tv_call *c)
 
 const struct tv_func methods_time[] = {
     {"Format", {PARAM_STRING}, 1, false, time_format},
-    {"UTC", {0}, 0, false, time_utc},
-    {"Local", {0}, 0, false, time_local},
-    {"Unix", {0}, 0, false, time_unix},
-    {"UnixMilli", {0}, 0, false, time_unix_milli},
-    {"UnixMicro", {0}, 0, false, time_unix_micro},
-    {"UnixNano", {0}, 0, false, time_unix_nano},
-    {"Year", {0}, 0, false, time_year},
-    {"Month", {0}, 0, false, time_month},
-    {"Day", {0}, 0, false, time_day},
-    {"Hour", {0}, 0, false, time_hour},
-    {"Minute", {0}, 0, false, time_minute},
-    {"Second", {0}, 0, false, time_second},
-    {"Nanosecond", {0}, 0, false, time_nanosecond},
-    {"YearDay", {0}, 0, false, time_yearday},
-    {"Weekday", {0}, 0, false, time_weekday},
+    {"UTC", {0}, 0, false, time_in, 0},
+    {"Local", {0}, 0, false, time_in, 1},
+    {"Unix", {0}, 0, false, time_unix, NS_PER_S},
+    {"UnixMilli", {0}, 0, false, time_unix, 1000000},
+    {"UnixMicro", {0}, 0, false, time_unix, 1000},
+    {"UnixNano", {0}, 0, false, time_unix, 1},
+    {"Year", {0}, 0, false, time_part, YEAR},
+    {"Month", {0}, 0, false, time_part, MONTH},
+    {"Day", {0}, 0, false, time_part, DAY},
+    {"Hour", {0}, 0, false, time_part, HOUR},
+    {"Minute", {0}, 0, false, time_part, MINUTE},
+    {"Second", {0}, 0, false, time_part, SECOND},
+    {"Nanosecond", {0}, 0, false, time_part, NANOSECOND},
+    {"YearDay", {0}, 0, false, time_part, YEARDAY},
+    {"Weekday", {0}, 0, false, time_part, WEEKDAY},
     {"IsZero", {0}, 0, false, time_is_zero},
     {"Add", {PARAM_DURATION}, 1, false, time_add},
     {"AddDate", {PARAM_INT, PARAM_INT, PARAM_INT}, 3, false, time_add_date},
     {"Sub", {PARAM_TIME}, 1, false, time_sub},
-    {"After", {PARAM_TIME}, 1, false, time_after},
-    {"Before", {PARAM_TIME}, 1, false, time_before},
-    {"Equal", {PARAM_TIME}, 1, false, time_equal},
+    {"After", {PARAM_TIME}, 1, false, time_is, ORDER_GREATER},
+    {"Before", {PARAM_TIME}, 1, false, time_is, ORDER_LESS},
+    {"Equal", {PARAM_TIME}, 1, false, time_is, ORDER_EQUAL},
     {"Compare", {PARAM_TIME}, 1, false, time_compare},
     {"Truncate", {PARAM_DURATION}, 1, false, time_truncate},
     {"Round", {PARAM_DURATION}, 1, false, time_round},
@@ -242,34 +216,18 @@ const struct tv_func methods_time[] = {
     {0},
 };
 
-#define DURATION_FLOAT(name, unit) \
-    static int name(struct tv_call *c) \
-    { \
-        int64_t d = c->self.i, whole = d / (unit); \
-\
-        c->ret = tv_float((double)whole + (double)(d % (unit)) / (double)(unit)); \
-        return 0; \
-    }
-
-DURATION_FLOAT(duration_hours, INT64_C(3600000000000))
-DURATION_FLOAT(duration_minutes, INT64_C(60000000000))
-DURATION_FLOAT(duration_seconds, INT64_C(1000000000))
-
-static int duration_milliseconds(struct tv_call *c)
+/* Returns the duration as a float, in units of `variant` nanoseconds. */
+static int duration_float(struct tv_call *c)
 {
-    c->ret = tv_int_as(TVT_INT64, c->self.i / 1000000);
+    int64_t d = c->self.i, whole = d / c->variant;
+
+    c->ret = tv_float((double)whole + (double)(d % c->variant) / (double)c->variant);
     return 0;
 }
 
-static int duration_microseconds(struct tv_call *c)
+static int duration_whole(struct tv_call *c)
 {
-    c->ret = tv_int_as(TVT_INT64, c->self.i / 1000);
-    return 0;
-}
-
-static int duration_nanoseconds(struct tv_call *c)
-{
-    c->ret = tv_int_as(TVT_INT64, c->self.i);
+    c->ret = tv_int_as(TVT_INT64, c->self.i / c->variant);
     return 0;
 }
 
@@ -294,12 +252,12 @@ static int duration_abs(struct tv_call *c)
 }
 
 const struct tv_func methods_duration[] = {
-    {"Hours", {0}, 0, false, duration_hours},
-    {"Minutes", {0}, 0, false, duration_minutes},
-    {"Seconds", {0}, 0, false, duration_seconds},
-    {"Milliseconds", {0}, 0, false, duration_milliseconds},
-    {"Microseconds", {0}, 0, false, duration_microseconds},
-    {"Nanoseconds", {0}, 0, false, duration_nanoseconds},
+    {"Hours", {0}, 0, false, duration_float, 3600 * NS_PER_S},
+    {"Minutes", {0}, 0, false, duration_float, 60 * NS_PER_S},
+    {"Seconds", {0}, 0, false, duration_float, NS_PER_S},
+    {"Milliseconds", {0}, 0, false, duration_whole, 1000000},
+    {"Microseconds", {0}, 0, false, duration_whole, 1000},
+    {"Nanoseconds", {0}, 0, false, duration_whole, 1},
     {"Round", {PARAM_DURATION}, 1, false, duration_round},
     {"Truncate", {PARAM_DURATION}, 1, false, duration_truncate},
     {"Abs", {0}, 0, false, duration_abs},

@@ -19,7 +19,7 @@ struct parser {
     struct toks toks;
     size_t at;
     struct err *err;
-    struct {
+    struct variables {
         struct str *v;
         size_t n, cap;
     } vars;
@@ -211,7 +211,6 @@ static bool unquote_one(struct str *s, char quote, bool *ret_byte, uint32_t *ret
 static int unquote(struct parser *p, const struct tok *t, struct str *ret)
 {
     struct str s = str_sub(t->text, 1, t->text.n - 1);
-    int rc = 0;
     struct buf b CLEARED = BUF_EMPTY;
 
     while (s.n > 0) {
@@ -224,18 +223,15 @@ static int unquote(struct parser *p, const struct tok *t, struct str *ret)
             s = str_sub(s, 1, s.n);
             continue;
         }
-        if (!unquote_one(&s, '"', &byte, &rune)) {
-            rc = fail(p, t->pos, "invalid syntax");
-            break;
-        }
+        if (!unquote_one(&s, '"', &byte, &rune))
+            return fail(p, t->pos, "invalid syntax");
         if (byte)
             buf_add_char(&b, (char)rune);
         else
             utf8_encode(&b, rune);
     }
-    if (rc == 0)
-        *ret = arena_str(p->arena, buf_str(&b));
-    return rc;
+    *ret = arena_str(p->arena, buf_str(&b));
+    return 0;
 }
 
 /* Checks the underscores in a number. As in Go, an underscore must be between two digits, or
@@ -606,20 +602,16 @@ static int parse_body(struct parser *p, struct str name, const char *context, si
     unsigned range_depth = p->range_depth;
     struct node_list *root;
     struct node *end;
-    struct str *vars = p->vars.v;
-    size_t hidden = p->vars.n, cap = p->vars.cap;
+    struct variables outer = p->vars;
     int rc = enter_nesting(p, pos);
 
-    p->vars.v = NULL;
-    p->vars.n = p->vars.cap = 0;
+    p->vars = (struct variables){0};
     *VEC_PUSH(&p->vars) = STR("$");
     p->range_depth = 0;
     if (rc == 0)
         rc = parse_list(p, &root, &end);
     VEC_CLEAR(&p->vars);
-    p->vars.v = vars;
-    p->vars.n = hidden;
-    p->vars.cap = cap;
+    p->vars = outer;
     p->range_depth = range_depth;
     p->nesting--;
     if (rc < 0)

@@ -1,5 +1,6 @@
 #include "common/core/template/value.h"
 
+#include "common/base/arrays.h"
 #include "common/core/template/exec.h"
 #include "common/core/template/funcs.h"
 
@@ -82,10 +83,7 @@ const struct tv_type_row *tv_row(enum tv_type type)
 
 struct tv tv_time(struct arena *a, struct go_time t)
 {
-    struct go_time *copy = ARENA_NEW(a, struct go_time);
-
-    *copy = t;
-    return (struct tv){.type = TVT_TIME, .time = copy};
+    return (struct tv){.type = TVT_TIME, .time = arena_copy(a, &t, sizeof(t))};
 }
 
 struct tv tv_list(enum tv_type type, const struct tv *v, size_t n)
@@ -133,20 +131,10 @@ bool tv_truth(struct tv v)
 
 const struct tv *tv_map_find(struct tv map, struct str key)
 {
-    size_t low = 0, high = map.map.n;
+    const struct tv_entry *e =
+        map.map.n > 0 ? bsearch(&key, map.map.v, map.map.n, sizeof(*e), order_by_str) : NULL;
 
-    while (low < high) {
-        size_t mid = low + (high - low) / 2;
-        int order = str_cmp(key, map.map.v[mid].key);
-
-        if (order == 0)
-            return &map.map.v[mid].value;
-        if (order < 0)
-            high = mid;
-        else
-            low = mid + 1;
-    }
-    return NULL;
+    return e != NULL ? &e->value : NULL;
 }
 
 /* An insertion sort lets later duplicates win, and is fast enough because template maps are

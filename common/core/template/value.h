@@ -100,6 +100,8 @@ struct tv_call {
     struct tv self; /* The receiver of a method call. */
     const struct tv *args;
     size_t n;
+    int64_t variant; /* Copied from the function's tv_func. */
+    struct buf text; /* Where a function builds a string for exec_return_text. */
     struct tv ret;
 };
 
@@ -109,6 +111,7 @@ struct tv_func {
     size_t params_n;
     bool variadic; /* If true, the last parameter accepts zero or more arguments. */
     int (*fn)(struct tv_call *c);
+    int64_t variant; /* Selects the behavior if several functions share one implementation. */
 };
 
 struct tv_type_row {
@@ -125,6 +128,11 @@ const struct tv_type_row *tv_row(enum tv_type type);
 static inline enum tv_kind tv_kind(struct tv v)
 {
     return tv_row(v.type)->kind;
+}
+
+static inline bool tv_is_nil(struct tv v)
+{
+    return v.type == TVT_NONE || v.type == TVT_NIL;
 }
 
 static inline const char *tv_type_name(struct tv v)
