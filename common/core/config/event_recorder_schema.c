@@ -1,20 +1,12 @@
 #include "common/core/config/event_recorder_schema.h"
 
 #include "common/base/ascii_and_encodings.h"
+#include "common/base/text/search.h"
 
 #define OUTPUT_NAME \
     KEY(name, STR, \
         "Name that identifies the output in metrics and logs. Setting a name also switches the " \
         "output to the `events/v2` schema.")
-
-static bool is_one_of(struct str s, const char *const *words, size_t n)
-{
-    for (size_t i = 0; i < n; i++) {
-        if (str_eq_c(s, words[i]))
-            return true;
-    }
-    return false;
-}
 
 static int reject(struct err *err, const char *text)
 {
@@ -111,20 +103,17 @@ static const struct config_field kafka_fields[] = {
 
 static int check_kafka(void *config, struct arena *a UNUSED, struct err *err)
 {
-    static const char *const formats[] = {"", "json", "protobuf"};
-    static const char *const acks[] = {"", "none", "leader", "all"};
-    static const char *const compressions[] = {"", "none", "gzip", "snappy", "lz4", "zstd"};
     const struct kafka_output *c = config;
 
     if (c->brokers.n == 0)
         return reject(err, "event_recorder kafka: at least one broker must be configured");
     if (c->topic.n == 0)
         return reject(err, "event_recorder kafka output requires a topic");
-    if (!is_one_of(c->acks, acks, ARRAY_SIZE(acks)))
+    if (!STR_IS_ONE_OF(c->acks, "", "none", "leader", "all"))
         return reject(err, "event_recorder kafka: acks must be none, leader or all");
-    if (!is_one_of(c->compression, compressions, ARRAY_SIZE(compressions)))
+    if (!STR_IS_ONE_OF(c->compression, "", "none", "gzip", "snappy", "lz4", "zstd"))
         return reject(err, "event_recorder kafka: unknown compression");
-    if (!is_one_of(c->format, formats, ARRAY_SIZE(formats)))
+    if (!STR_IS_ONE_OF(c->format, "", "json", "protobuf"))
         return reject(err, "event_recorder kafka: format must be json or protobuf");
     return 0;
 }

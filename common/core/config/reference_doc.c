@@ -302,9 +302,10 @@ static void add_nested_keys(struct buf *b, const struct config_field *parent, co
     }
 }
 
-/* Adds a table of the file's top-level keys, and a section for each key that has nested keys. The
- * headings include the file's name, because some keys exist in both files. */
-static void add_tocsin_file(struct buf *b, const struct config_section *file)
+/* Lists the top-level keys of a file. Its blocks link to their sections under `linked`, or to
+ * "teams" if `linked` has no such key. */
+static void add_top_level_keys(struct buf *b, const struct config_section *file,
+                               const struct config_section *linked)
 {
     char heading[128];
 
@@ -314,13 +315,22 @@ static void add_tocsin_file(struct buf *b, const struct config_section *file)
 
         buf_add_fmt(b, "| `%s` | ", f->name);
         if (f->section != NULL) {
-            (void)snprintf(heading, sizeof(heading), "%s in %s", f->name, file->name);
+            (void)snprintf(heading, sizeof(heading), "%s in %s",
+                           config_find_field(linked, f->name) != NULL ? f->name : "teams",
+                           linked->name);
             add_link(b, container_name(f), heading);
         } else {
             add_type(b, f);
         }
         end_row(b, file, i);
     }
+}
+
+/* Adds a table of the file's top-level keys, and a section for each key that has nested keys. The
+ * headings include the file's name, because some keys exist in both files. */
+static void add_tocsin_file(struct buf *b, const struct config_section *file)
+{
+    add_top_level_keys(b, file, file);
     for (size_t i = 0; i < file->fields_n; i++) {
         const struct config_field *f = &file->fields[i];
 
@@ -404,7 +414,7 @@ const struct config_section *config_receiver_section(struct arena *a)
 
 static void add_receivers(struct page *p)
 {
-    struct arena *a = arena_new(0);
+    struct arena *a CLEARED_ARENA = arena_new(0);
     const struct config_section *s = config_receiver_section(a);
 
     buf_add_str(p->b, STR("## Receivers\n\nEach item in `receivers` has a name and any number of "
@@ -418,33 +428,17 @@ static void add_receivers(struct page *p)
         if (s->fields[i].section != NULL)
             add_section(p, s->fields[i].name, s->fields[i].doc, s->fields[i].section);
     }
-    arena_free(a);
 }
 
 /* The nested keys of a team file are those of global.yml, so the table links to them. */
 static void add_team_file(struct buf *b, const struct config_section *file,
                           const struct config_section *global)
 {
-    char heading[128];
-
     buf_add_str(b, STR("## Team files\n\n"
                        "A team's `delegate` key names a [team file](../team-leads/team-files.md) "
                        "with the following keys. Paths are relative to the team file and must stay "
-                       "inside its directory.\n\n" TABLE_HEAD));
-    for (size_t i = 0; i < file->fields_n; i++) {
-        const struct config_field *f = &file->fields[i];
-
-        buf_add_fmt(b, "| `%s` | ", f->name);
-        if (f->section != NULL) {
-            (void)snprintf(heading, sizeof(heading), "%s in %s",
-                           config_find_field(global, f->name) != NULL ? f->name : "teams",
-                           global->name);
-            add_link(b, container_name(f), heading);
-        } else {
-            add_type(b, f);
-        }
-        end_row(b, file, i);
-    }
+                       "inside its directory.\n\n"));
+    add_top_level_keys(b, file, global);
     buf_add_char(b, '\n');
 }
 

@@ -231,32 +231,25 @@ struct str url_with_slash(struct arena *a, struct str url)
 
 int config_check_hostport(struct str address, struct err *err)
 {
-    struct str tail;
-    size_t bracket = 0, colon;
+    struct str shown = config_truncate_for_error(address);
+    size_t host_end = str_starts(address, STR("[")) ? str_find_char(address, ']') + 1 : 0;
+    struct str tail = str_sub(address, host_end, address.n);
+    size_t colon = str_find_char(tail, ':');
+    const char *error = NULL;
 
-    if (address.n > 0 && address.p[0] == '[') {
-        bracket = str_find_char(address, ']');
-        if (bracket == address.n)
-            return err_set(err, -EINVAL, "address " STR_FMT ": missing ']' in address",
-                           STR_ARG(config_truncate_for_error(address)));
-        bracket++;
-    }
-    tail = str_sub(address, bracket, address.n);
-    colon = str_find_char(tail, ':');
-    if (colon == tail.n || (bracket > 0 && colon > 0))
-        return err_set(err, -EINVAL, "address " STR_FMT ": missing port in address",
-                       STR_ARG(config_truncate_for_error(address)));
-    if (str_find_char(str_sub(tail, colon + 1, tail.n), ':') < tail.n - colon - 1)
-        return err_set(err, -EINVAL, "address " STR_FMT ": too many colons in address",
-                       STR_ARG(config_truncate_for_error(address)));
-    if (str_find_char(str_sub(tail, 0, colon), '[') < colon ||
-        str_find_char(str_sub(tail, 0, colon), ']') < colon)
-        return err_set(err, -EINVAL, "address " STR_FMT ": unexpected bracket in address",
-                       STR_ARG(config_truncate_for_error(address)));
-    if (colon + 1 == tail.n)
+    if (host_end > address.n)
+        error = "missing ']' in address";
+    else if (colon == tail.n || (host_end > 0 && colon > 0))
+        error = "missing port in address";
+    else if (str_contains(str_sub(tail, colon + 1, tail.n), STR(":")))
+        error = "too many colons in address";
+    else if (str_find_char(tail, '[') < colon || str_find_char(tail, ']') < colon)
+        error = "unexpected bracket in address";
+    else if (colon + 1 == tail.n)
         return err_set(err, -EINVAL, "address \"" STR_FMT "\": port cannot be empty",
-                       STR_ARG(config_truncate_for_error(address)));
-    return 0;
+                       STR_ARG(shown));
+    return error != NULL ? err_set(err, -EINVAL, "address " STR_FMT ": %s", STR_ARG(shown), error)
+                         : 0;
 }
 
 /* ---- headers ---- */

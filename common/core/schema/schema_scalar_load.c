@@ -50,33 +50,14 @@ void config_note(struct config_loader *l, int line, const char *fmt, ...)
     error_list_add_note(l->warnings, line, "%s", text);
 }
 
-static const char *kind_text(const struct yaml_node *n)
+static const char *kind_text(enum yaml_kind kind)
 {
-    switch (n->kind) {
-    case YAML_NULL:
-        return "null";
-    case YAML_SCALAR:
-        return "a single value";
-    case YAML_LIST:
-        return "a list";
-    case YAML_MAP:
-        return "a map";
-    }
-    return "an unknown type";
-}
+    static const char *const texts[] = {[YAML_NULL] = "null",
+                                        [YAML_SCALAR] = "a single value",
+                                        [YAML_LIST] = "a list",
+                                        [YAML_MAP] = "a map"};
 
-/* Returns the name of a look-alike character in the scalar, or "". For example, a no-break space
- * after a key's colon makes YAML read the whole line as a scalar. */
-static const char *lookalike_name(const struct yaml_node *n)
-{
-    const char *odd = n->kind == YAML_SCALAR ? confusable_name(n->text) : NULL;
-
-    return odd != NULL ? odd : "";
-}
-
-static const char *with_prefix(const char *odd)
-{
-    return odd[0] != '\0' ? " containing " : "";
+    return texts[kind];
 }
 
 static bool is_null(const struct yaml_node *n)
@@ -84,36 +65,35 @@ static bool is_null(const struct yaml_node *n)
     return n == NULL || n->kind == YAML_NULL;
 }
 
+/* Returns whether `n` is of this kind. Any other kind except null is an error. */
+static bool has_kind(struct config_loader *l, const struct yaml_node *n, enum yaml_kind kind,
+                     const char *what)
+{
+    const char *odd;
+
+    if (is_null(n) || n->kind == kind)
+        return !is_null(n);
+    /* Name any look-alike character. For example, a no-break space after a key's colon makes YAML
+     * read the whole line as a scalar. */
+    odd = n->kind == YAML_SCALAR ? confusable_name(n->text) : NULL;
+    config_error(l, n->line, "%s must be %s, not %s%s%s", what, kind_text(kind), kind_text(n->kind),
+                 odd != NULL ? " containing " : "", odd != NULL ? odd : "");
+    return false;
+}
+
 bool config_is_list(struct config_loader *l, const struct yaml_node *n, const char *what)
 {
-    if (is_null(n))
-        return false;
-    if (n->kind != YAML_LIST)
-        config_error(l, n->line, "%s must be a list, not %s%s%s", what, kind_text(n),
-                     with_prefix(lookalike_name(n)), lookalike_name(n));
-    return n->kind == YAML_LIST;
+    return has_kind(l, n, YAML_LIST, what);
 }
 
 bool config_is_map(struct config_loader *l, const struct yaml_node *n, const char *what)
 {
-    if (is_null(n))
-        return false;
-    if (n->kind != YAML_MAP)
-        config_error(l, n->line, "%s must be a map, not %s%s%s", what, kind_text(n),
-                     with_prefix(lookalike_name(n)), lookalike_name(n));
-    return n->kind == YAML_MAP;
-}
-
-static bool is_scalar(struct config_loader *l, const struct yaml_node *n, const char *what)
-{
-    if (n->kind != YAML_SCALAR)
-        config_error(l, n->line, "%s must be a single value, not %s", what, kind_text(n));
-    return n->kind == YAML_SCALAR;
+    return has_kind(l, n, YAML_MAP, what);
 }
 
 struct str config_str(struct config_loader *l, const struct yaml_node *n, const char *what)
 {
-    if (is_null(n) || !is_scalar(l, n, what))
+    if (!has_kind(l, n, YAML_SCALAR, what))
         return STR_EMPTY;
     return arena_str(l->arena, n->text);
 }
@@ -155,7 +135,7 @@ struct str config_path(struct config_loader *l, struct str written)
 
 bool config_bool(struct config_loader *l, const struct yaml_node *n, const char *what)
 {
-    if (is_null(n) || !is_scalar(l, n, what))
+    if (!has_kind(l, n, YAML_SCALAR, what))
         return false;
     if (!yaml_is_bool(n))
         config_error(l, n->line, "%s must be true or false, not \"" STR_FMT "\"", what,
@@ -167,7 +147,7 @@ bool config_u64(struct config_loader *l, const struct yaml_node *n, const char *
 {
     int64_t v = -1;
 
-    if (is_null(n) || !is_scalar(l, n, what))
+    if (!has_kind(l, n, YAML_SCALAR, what))
         return false;
     if (n->quoted || !scalar_to_integer(n->text, &v) || v < 0) {
         config_error(l, n->line, "%s must be a whole number, not \"" STR_FMT "\"", what,
@@ -351,7 +331,7 @@ static void set_checked(struct config_loader *l, const struct config_field *f,
 void config_set_value(struct config_loader *l, const struct config_field *f,
                       const struct yaml_node *n, void *to)
 {
-    if (!is_scalar(l, n, f->name))
+    if (!has_kind(l, n, YAML_SCALAR, f->name))
         return;
     if (l->resolve_path != NULL && (f->kind == CONFIG_PATH || f->kind == CONFIG_FILE)) {
         *(struct str *)to = l->resolve_path(l, n->line, n->text);

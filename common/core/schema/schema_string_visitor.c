@@ -36,23 +36,11 @@ static void visit_sections(const struct walk *w, const struct config_field *f, c
         visit_section(w, f, (const char *)v + i * f->section->size);
 }
 
-static void visit_pairs(const struct walk *w, const struct config_field *f, const struct labels *l)
-{
-    LABELS_EACH (l, it)
-        visit_string(w, f, it->value);
-}
-
-static void visit_list_map(const struct walk *w, const struct config_field *f,
-                           const struct config_map *m)
-{
-    const struct str_list *v = m->v;
-
-    for (size_t i = 0; i < m->n; i++)
-        visit_string_list(w, f, &v[i]);
-}
-
 static void visit_value(const struct walk *w, const struct config_field *f, const void *at)
 {
+    const struct config_list *list = at;
+    const struct config_map *map = at;
+
     switch (f->kind) {
     case CONFIG_STR ... CONFIG_PATH:
         visit_string(w, f, *(const struct str *)at);
@@ -61,10 +49,12 @@ static void visit_value(const struct walk *w, const struct config_field *f, cons
         visit_string_list(w, f, at);
         break;
     case CONFIG_MAP:
-        visit_pairs(w, f, at);
+        LABELS_EACH ((const struct labels *)at, it)
+            visit_string(w, f, it->value);
         break;
     case CONFIG_SECRETS_MAP:
-        visit_list_map(w, f, at);
+        for (size_t i = 0; i < map->n; i++)
+            visit_string_list(w, f, (const struct str_list *)map->v + i);
         break;
     case CONFIG_SECTION:
         visit_section(w, f, at);
@@ -73,12 +63,10 @@ static void visit_value(const struct walk *w, const struct config_field *f, cons
         visit_section(w, f, *(const void *const *)at);
         break;
     case CONFIG_SECTIONS:
-        visit_sections(w, f, ((const struct config_list *)at)->v,
-                       ((const struct config_list *)at)->n);
+        visit_sections(w, f, list->v, list->n);
         break;
     case CONFIG_SECTION_MAP:
-        visit_sections(w, f, ((const struct config_map *)at)->v,
-                       ((const struct config_map *)at)->n);
+        visit_sections(w, f, map->v, map->n);
         break;
     default: /* The remaining kinds contain no strings or have an unknown layout. */
         break;
