@@ -26,23 +26,16 @@ static const struct service_limit *find_limit(const struct service *s, const cha
     return &none;
 }
 
-static size_t utf16_size(struct str s)
+/* Returns the length of `s` in runes or in UTF-16 code units. */
+static size_t count_units(struct str s, enum service_unit unit)
 {
     size_t ret = 0;
     uint32_t rune;
 
-    for (size_t at = 0; at<s.n; ret += rune> 0xFFFF ? 2 : 1)
+    for (size_t at = 0; at < s.n;) {
         at += utf8_decode(str_sub(s, at, s.n), &rune);
-    return ret;
-}
-
-static size_t count_runes(struct str s)
-{
-    size_t ret = 0;
-    uint32_t rune;
-
-    for (size_t at = 0; at < s.n; ret++)
-        at += utf8_decode(str_sub(s, at, s.n), &rune);
+        ret += unit == SERVICE_UTF16 && rune > 0xFFFF ? 2 : 1;
+    }
     return ret;
 }
 
@@ -63,9 +56,8 @@ static size_t length_in(struct str s, enum service_unit unit)
 {
     switch (unit) {
     case SERVICE_RUNES:
-        return count_runes(s);
     case SERVICE_UTF16:
-        return utf16_size(s);
+        return count_units(s, unit);
     case SERVICE_HTML:
         return html_text_size(s);
     case SERVICE_BYTES:

@@ -1,10 +1,10 @@
 /* The Discord integration. It posts a message with one embed to an incoming webhook. */
 #include "common/base/text/search.h"
-#include "common/base/utf8.h"
 #include "common/core/integrations/field_sanitizers.h"
 #include "common/core/integrations/message_url.h"
 #include "common/core/integrations/services/chat_common.h"
 #include "common/core/integrations/services/registry.h"
+#include "common/core/template/truncate.h"
 
 #define USERNAME_RUNES_MAX 80
 
@@ -28,26 +28,17 @@ static const struct config_field fields[] = {
     KEY(avatar_url, STR, "URL of the author's avatar image."),
 };
 
-static bool contains_nocase(struct str s, struct str part)
-{
-    for (size_t i = 0; i + part.n <= s.n; i++) {
-        if (str_eq_nocase(str_sub(s, i, i + part.n), part))
-            return true;
-    }
-    return false;
-}
-
 /* Returns true if Discord allows this username. A forbidden name would make Discord reject the
  * whole message, so it is omitted and the webhook's own name is shown. */
 static bool is_valid_username(struct str name)
 {
-    size_t runes = 0;
-    uint32_t rune;
+    for (size_t i = 0; i < name.n; i++) {
+        struct str rest = str_sub(name, i, name.n);
 
-    for (size_t at = 0; at < name.n; runes++)
-        at += utf8_decode(str_sub(name, at, name.n), &rune);
-    return runes <= USERNAME_RUNES_MAX && unicode_trim(name).n > 0 &&
-           !contains_nocase(name, STR("discord")) && !contains_nocase(name, STR("clyde"));
+        if (str_starts_nocase(rest, STR("discord")) || str_starts_nocase(rest, STR("clyde")))
+            return false;
+    }
+    return runes_end(name, USERNAME_RUNES_MAX) == name.n && unicode_trim(name).n > 0;
 }
 
 static void put_message(struct json_writer *w, const void *config, enum chat_state state)

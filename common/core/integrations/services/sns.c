@@ -12,6 +12,7 @@
 #include "common/core/integrations/message_url.h"
 #include "common/core/integrations/services/aws_credentials.h"
 #include "common/core/schema/scalar.h"
+#include "common/core/template/truncate.h"
 
 #include <errno.h>
 #include <stdlib.h>
@@ -192,14 +193,11 @@ static size_t attribute_bytes(const struct publication *p)
  * together with the current attributes. */
 static size_t message_room(const struct sns_config *c, const struct publication *p)
 {
-    size_t used = attribute_bytes(p), ret = 0;
-    uint32_t rune;
+    size_t used = attribute_bytes(p);
 
-    if (c->phone_number.n == 0)
-        return utf8_truncated_length(p->message, used < MESSAGE_BYTES ? MESSAGE_BYTES - used : 1);
-    for (size_t i = 0; i < SMS_RUNES && ret < p->message.n; i++)
-        ret += utf8_decode(str_sub(p->message, ret, p->message.n), &rune);
-    return ret;
+    if (c->phone_number.n > 0)
+        return runes_end(p->message, SMS_RUNES);
+    return utf8_truncated_length(p->message, used < MESSAGE_BYTES ? MESSAGE_BYTES - used : 1);
 }
 
 /* Renders the message text. If it is too long, it is rebuilt with fewer alerts and finally
