@@ -1,6 +1,8 @@
 /* Fuzzes the parsers of scenario files and of simulation requests, and runs what they accept. */
 #include "tests/fuzz/fuzz.h"
 
+#include "common/base/yaml/yaml.h"
+#include "common/cli/lib/text_input.h"
 #include "common/cli/preview/scenario.h"
 #include "global/core/config/config.h"
 
@@ -41,6 +43,7 @@ static void check_request(struct str text)
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     struct scenario_env env = {.config = config(), .now_wall_ms = NOW_MS};
+    struct arena *a CLEARED_ARENA = arena_new(0);
     struct buf out CLEARED = BUF_EMPTY;
     struct str text = fuzz_text(data, size);
     struct config_report report;
@@ -50,7 +53,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     config_report_init(&report, STR("scenarios.yml"));
     rc = scenarios_run(text, &env, &report, &out);
     assert((rc < 0) == (report.errors.n > 0) && (rc < 0) == (out.n == 0));
-    assert(rc < 0 || scenarios_detect(text));
+    assert(rc < 0 || yaml_find(text_input_peek(text, a), "scenarios") != NULL);
     config_report_clear(&report);
     return 0;
 }

@@ -3,7 +3,6 @@
 #include "common/cli/admin/backup.h"
 
 #include "common/base/arrays.h"
-#include "common/base/buf.h"
 #include "common/io/store/store.h"
 #include "common/io/sys/clock_and_entropy.h"
 
@@ -20,12 +19,9 @@
 /* Default data directories of the packaged daemons. */
 static const char *const default_data_dirs[] = {"/var/lib/tocsin-edge", "/var/lib/tocsin-global"};
 
-static bool has_store(const char *directory)
+bool backup_file_exists(const char *directory, const char *name)
 {
-    char path[256];
-
-    (void)snprintf(path, sizeof(path), "%s/" BACKUP_STORE, directory);
-    return access(path, F_OK) == 0;
+    return access(cli_text("%s/%s", directory, name), F_OK) == 0;
 }
 
 /* Returns --data, or else the only default data directory that contains a database. Prints an error
@@ -37,7 +33,7 @@ static const char *find_data(const struct cli_args *a)
     if (given != NULL)
         return given;
     for (size_t i = 0; i < ARRAY_SIZE(default_data_dirs); i++) {
-        if (!has_store(default_data_dirs[i]))
+        if (!backup_file_exists(default_data_dirs[i], BACKUP_STORE))
             continue;
         if (found != NULL) {
             (void)cli_fail("found two data directories on this machine; choose one with --data %s "
@@ -57,7 +53,7 @@ static const char *find_data(const struct cli_args *a)
 
 /* Appends the file name prefix of this daemon's backups, such as "HOST_tocsin-edge_". The prefix
  * lets several daemons share one backup directory. */
-static void add_series(struct buf *b, const char *data)
+static const char *series_of(const char *data)
 {
     struct str directory = str_from(data), last;
     char host[256] = "";
@@ -67,11 +63,11 @@ static void add_series(struct buf *b, const char *data)
     for (last = directory; str_find_char(last, '/') < last.n;)
         last = str_sub(last, str_find_char(last, '/') + 1, last.n);
     (void)gethostname(host, sizeof(host) - 1);
-    buf_add_fmt(b, "%s_" STR_FMT "_", host, STR_ARG(last));
+    return cli_text("%s_" STR_FMT "_", host, STR_ARG(last));
 }
 
 /* Appends a file name with the current UTC time, so that names sort chronologically. */
-static void add_name(struct buf *b, const char *series)
+static const char *new_name(const char *series)
 {
     time_t now = (time_t)(clock_wall_ms() / MS_PER_S);
     char text[32];
@@ -79,7 +75,7 @@ static void add_name(struct buf *b, const char *series)
 
     (void)gmtime_r(&now, &tm);
     (void)strftime(text, sizeof(text), "%Y%m%dT%H%M%SZ", &tm);
-    buf_add_fmt(b, "%s%s" BACKUP_SUFFIX, series, text);
+    return cli_text("%s%s" BACKUP_SUFFIX, series, text);
 }
 
 struct names {
@@ -96,8 +92,8 @@ static bool is_in_series(const char *name, const char *series)
 }
 
 /* Lists the backups whose names start with `series`, sorted from oldest to newest. */
-static int list_backups(const char *directory, const char *series, struct arena *a,
-                        struct names *ret, struct err *err)
+static int list_backups(const char *directory, const char *series, struct names *ret,
+                        struct err *err)
 {
     const struct dirent *e;
     DIR *dir = opendir(directory);
@@ -106,7 +102,7 @@ static int list_backups(const char *directory, const char *series, struct arena 
         return err_set(err, -errno, "%s: %s", directory, strerror(errno));
     while ((e = readdir(dir)) != NULL) {
         if (is_in_series(e->d_name, series))
-            *ARENA_PUSH(a, ret) = arena_str(a, str_from(e->d_name));
+            *ARENA_PUSH(cli_arena(), ret) = arena_str(cli_arena(), str_from(e->d_name));
     }
     (void)closedir(dir);
     if (ret->n > 0)
@@ -116,18 +112,16 @@ static int list_backups(const char *directory, const char *series, struct arena 
 
 static void remove_old(const char *directory, const char *series, size_t keep)
 {
-    struct arena *a CLEARED_ARENA = arena_new(0);
     struct names names = {0};
     struct err err;
 
-    if (list_backups(directory, series, a, &names, &err) < 0)
+    if (list_backups(directory, series, &names, &err) < 0)
         cli_warn("cannot delete old backups: %s", err.text);
     for (size_t i = 0; i + keep < names.n; i++) {
-        struct buf path CLEARED = BUF_EMPTY;
+        const char *path = cli_text("%s/%s", directory, names.v[i].p);
 
-        buf_add_fmt(&path, "%s/%s", directory, names.v[i].p);
-        if (unlink(path.p) < 0)
-            cli_warn("cannot delete the old backup %s: %s", path.p, strerror(errno));
+        if (unlink(path) < 0)
+            cli_warn("cannot delete the old backup %s: %s", path, strerror(errno));
     }
 }
 
@@ -138,42 +132,38 @@ static bool is_directory(const char *path)
     return stat(path, &st) == 0 && S_ISDIR(st.st_mode);
 }
 
-int backup_find(const char *path, const char *data, struct buf *ret, struct err *err)
+int backup_find(const char *path, const char *data, const char **ret, struct err *err)
 {
-    struct buf series CLEARED = BUF_EMPTY;
-    struct arena *a CLEARED_ARENA = arena_new(0);
+    const char *series = series_of(data);
     struct names names = {0};
-    int rc = 0;
 
-    buf_add_fmt(ret, "%s", path);
+    *ret = path;
     if (!is_directory(path))
         return access(path, R_OK) < 0 ? err_set(err, -errno, "%s: %s", path, strerror(errno)) : 0;
-    add_series(&series, data);
-    rc = list_backups(path, series.p, a, &names, err);
-    if (rc == 0 && names.n == 0)
-        rc = err_set(err, -ENOENT,
-                     "%s contains no backup named %s*" BACKUP_SUFFIX
-                     "; specify the backup file instead of the directory",
-                     path, series.p);
-    if (rc == 0)
-        buf_add_fmt(ret, "/%s", names.v[names.n - 1].p);
-    return rc;
+    if (list_backups(path, series, &names, err) < 0)
+        return err->code;
+    if (names.n == 0)
+        return err_set(err, -ENOENT,
+                       "%s contains no backup named %s*" BACKUP_SUFFIX
+                       "; specify the backup file instead of the directory",
+                       path, series);
+    *ret = cli_text("%s/%s", path, names.v[names.n - 1].p);
+    return 0;
 }
 
 /* Touches the marker file from which the daemon reports the time of its last backup. */
 static void note_backup(const char *data)
 {
-    struct buf path CLEARED = BUF_EMPTY;
+    const char *path = cli_text("%s/" STORE_BACKUP_FILE, data);
     struct stat st;
     int fd;
 
-    buf_add_fmt(&path, "%s/" STORE_BACKUP_FILE, data);
-    fd = open(path.p, O_WRONLY | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600);
+    fd = open(path, O_WRONLY | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600);
     if (fd < 0 || futimens(fd, NULL) < 0)
-        cli_warn("cannot update %s: %s; the daemon will not report this backup as its latest",
-                 path.p, strerror(errno));
+        cli_warn("cannot update %s: %s; the daemon will not report this backup as its latest", path,
+                 strerror(errno));
     else if (geteuid() == 0 && stat(data, &st) == 0 && fchown(fd, st.st_uid, st.st_gid) < 0)
-        cli_warn("%s: %s", path.p, strerror(errno));
+        cli_warn("%s: %s", path, strerror(errno));
     if (fd >= 0)
         close(fd);
 }
@@ -182,8 +172,7 @@ static void note_backup(const char *data)
 
 static int run_make(const struct cli_args *a)
 {
-    struct buf series CLEARED = BUF_EMPTY, path CLEARED = BUF_EMPTY;
-    const char *to = a->args[0], *keep_text = cli_get(a, "keep"), *data;
+    const char *to = a->args[0], *keep_text = cli_get(a, "keep"), *data, *path;
     struct backup_manifest manifest;
     uint64_t keep = 0;
     struct err err;
@@ -198,21 +187,16 @@ static int run_make(const struct cli_args *a)
     data = find_data(a);
     if (data == NULL)
         return 1;
-    add_series(&series, data);
-    buf_add_fmt(&path, "%s", to);
-    if (is_directory(to)) {
-        buf_add_char(&path, '/');
-        add_name(&path, series.p);
-    }
-    if (backup_make(data, path.p, cli_on(a, "history"), &manifest, &err) < 0)
+    path = is_directory(to) ? cli_text("%s/%s", to, new_name(series_of(data))) : to;
+    if (backup_make(data, path, cli_on(a, "history"), &manifest, &err) < 0)
         return cli_fail("%s", err.text);
-    printf("%s: created a backup of %s (%llu database records)\n", path.p, manifest.program,
+    printf("%s: created a backup of %s (%llu database records)\n", path, manifest.program,
            (unsigned long long)manifest.rows);
-    if (cli_on(a, "verify") && backup_verify(path.p, true) != 0)
+    if (cli_on(a, "verify") && backup_verify(path, true) != 0)
         return 1; /* Keep the older backups if verification fails. */
     note_backup(data);
     if (keep > 0)
-        remove_old(to, series.p, (size_t)keep);
+        remove_old(to, series_of(data), (size_t)keep);
     return 0;
 }
 
@@ -248,8 +232,6 @@ static const struct cli_command commands[] = {
     {
         .name = "backup make",
         .args = "FILE",
-        .args_min = 1,
-        .args_max = 1,
         .summary = "Back up a daemon's data directory",
         .text = "Backs up the data directory of an edge or a global node. The daemon can be\n"
                 "running or stopped. Run the command on the daemon's machine, as the daemon's\n"
@@ -273,8 +255,6 @@ static const struct cli_command commands[] = {
     {
         .name = "backup verify",
         .args = "FILE",
-        .args_min = 1,
-        .args_max = 1,
         .summary = "Verify that a backup is intact and usable",
         .text = "Checks the integrity of the backup file and of every database record in it.\n"
                 "The command then starts a test daemon on a copy of the data and checks that\n"
@@ -291,8 +271,6 @@ static const struct cli_command commands[] = {
     {
         .name = "restore",
         .args = "FILE",
-        .args_min = 1,
-        .args_max = 1,
         .summary = "Restore a daemon's data directory from a backup",
         .text = "Restores a backup into a data directory. Stop the daemon first, and run the\n"
                 "command as the daemon's user or as root. If FILE is a directory, the command\n"

@@ -43,10 +43,11 @@ MUST_CHECK int backup_examine(const char *file, struct backup_manifest *ret, str
 /* Returns whether the name is that of a cluster key file. These are the only files besides the
  * databases that are backed up. */
 bool backup_is_key(const char *name);
+bool backup_file_exists(const char *directory, const char *name);
 
 /* Appends the path of the backup to use. If `path` is a directory, this is the newest backup in it
  * of this host's data directory `data`. Otherwise it is `path` itself. */
-MUST_CHECK int backup_find(const char *path, const char *data, struct buf *ret, struct err *err);
+MUST_CHECK int backup_find(const char *path, const char *data, const char **ret, struct err *err);
 
 /* Checks the backup and, if `start` is set, starts its daemon on it in a sandbox. Prints the result
  * and returns an exit status. */

@@ -94,12 +94,8 @@ static int add_keys(struct backup_writer *m, struct err *err)
     if (dir == NULL)
         return err_set(err, -errno, "%s: %s", m->data, strerror(errno));
     while (rc == 0 && (e = readdir(dir)) != NULL) {
-        struct buf path CLEARED = BUF_EMPTY;
-
-        if (!backup_is_key(e->d_name))
-            continue;
-        buf_add_fmt(&path, "%s/%s", m->data, e->d_name);
-        rc = bundle_add_file(m->bundle, e->d_name, path.p, err);
+        if (backup_is_key(e->d_name))
+            rc = bundle_add_file(m->bundle, e->d_name, cli_text("%s/%s", m->data, e->d_name), err);
     }
     (void)closedir(dir);
     return rc;
@@ -109,12 +105,11 @@ static int add_keys(struct backup_writer *m, struct err *err)
  * history and a backup without it is still useful. */
 static int add_history(struct backup_writer *m, struct err *err)
 {
-    struct buf path CLEARED = BUF_EMPTY;
+    const char *path = cli_text("%s/" BACKUP_HISTORY, m->work);
     struct err why;
     int rc;
 
-    buf_add_fmt(&path, "%s/" BACKUP_HISTORY, m->work);
-    rc = history_file_copy(m->data, path.p, &why);
+    rc = history_file_copy(m->data, path, &why);
     if (rc == -ENOENT)
         return 0;
     if (rc < 0) {
@@ -122,24 +117,23 @@ static int add_history(struct backup_writer *m, struct err *err)
                  why.text);
         return 0;
     }
-    return bundle_add_file(m->bundle, BACKUP_HISTORY, path.p, err);
+    return bundle_add_file(m->bundle, BACKUP_HISTORY, path, err);
 }
 
 static int write_bundle(struct backup_writer *m, struct err *err)
 {
-    struct buf store CLEARED = BUF_EMPTY;
+    const char *store = cli_text("%s/" BACKUP_STORE, m->work);
     int rc;
 
-    buf_add_fmt(&store, "%s/" BACKUP_STORE, m->work);
     /* The backup contains everything committed before this time. */
     m->manifest.made_wall_ms = clock_wall_ms();
-    rc = store_copy(m->data, store.p, err);
+    rc = store_copy(m->data, store, err);
     if (rc == 0)
-        rc = backup_examine(store.p, &m->manifest, err);
+        rc = backup_examine(store, &m->manifest, err);
     if (rc == 0)
         rc = add_manifest(m, err);
     if (rc == 0)
-        rc = bundle_add_file(m->bundle, BACKUP_STORE, store.p, err);
+        rc = bundle_add_file(m->bundle, BACKUP_STORE, store, err);
     if (rc == 0)
         rc = add_keys(m, err);
     if (rc == 0 && m->with_history)
@@ -149,36 +143,26 @@ static int write_bundle(struct backup_writer *m, struct err *err)
 
 static int put_in_place(const char *from, const char *path, struct err *err)
 {
-    char *copy;
-    int rc;
-
     if (rename(from, path) < 0)
         return err_set(err, -errno, "%s: %s", path, strerror(errno));
-    copy = xstrdup(path);
-    rc = dir_sync(dirname(copy), err);
-    free(copy);
-    return rc;
+    return dir_sync(dirname(unconst(cli_text("%s", path))), err);
 }
 
 int backup_make(const char *data, const char *path, bool with_history, struct backup_manifest *ret,
                 struct err *err)
 {
-    struct backup_writer m = {.data = data, .with_history = with_history};
-    struct buf work CLEARED = BUF_EMPTY, part CLEARED = BUF_EMPTY;
+    const char *work = cli_text("%s.part", path), *part = cli_text("%s/backup", work);
+    struct backup_writer m = {.data = data, .work = work, .with_history = with_history};
     struct temp_directory directory;
-    int rc;
+    int rc = temp_directory_open(&directory, work, err);
 
-    buf_add_fmt(&work, "%s.part", path);
-    rc = temp_directory_open(&directory, work.p, err);
     if (rc < 0)
         return rc;
-    m.work = directory.path;
-    buf_add_fmt(&part, "%s/backup", m.work);
-    rc = bundle_new(part.p, &m.bundle, err);
+    rc = bundle_new(part, &m.bundle, err);
     if (rc == 0)
         rc = write_bundle(&m, err);
     if (rc == 0)
-        rc = put_in_place(part.p, path, err);
+        rc = put_in_place(part, path, err);
     bundle_free(m.bundle);
     temp_directory_close(&directory);
     if (rc == 0)
@@ -190,13 +174,12 @@ int backup_make(const char *data, const char *path, bool with_history, struct ba
 
 static int read_manifest(const char *directory, struct backup_manifest *ret, struct err *err)
 {
-    struct buf path CLEARED = BUF_EMPTY, text CLEARED = BUF_UP_TO(MANIFEST_BYTES_MAX + 1);
+    struct buf text CLEARED = BUF_UP_TO(MANIFEST_BYTES_MAX + 1);
     struct json_object *o = NULL;
     uint64_t v = 0;
     int rc;
 
-    buf_add_fmt(&path, "%s/" BACKUP_MANIFEST, directory);
-    rc = file_read(path.p, MANIFEST_BYTES_MAX, &text, err);
+    rc = file_read(cli_text("%s/" BACKUP_MANIFEST, directory), MANIFEST_BYTES_MAX, &text, err);
     if (rc < 0)
         return err_set(err, -EBADMSG, "not a valid backup: %s is missing or unreadable",
                        BACKUP_MANIFEST);
@@ -217,16 +200,14 @@ static int read_manifest(const char *directory, struct backup_manifest *ret, str
 int backup_open(const char *path, const char *directory, struct backup_manifest *ret,
                 struct err *err)
 {
-    struct buf store CLEARED = BUF_EMPTY;
     struct backup_manifest declared = {0}, found = {0};
     int rc = bundle_unpack(path, directory, err);
 
     if (rc < 0)
         return rc; /* The error already names the file. */
-    buf_add_fmt(&store, "%s/" BACKUP_STORE, directory);
     rc = read_manifest(directory, &declared, err);
     if (rc == 0)
-        rc = backup_examine(store.p, &found, err);
+        rc = backup_examine(cli_text("%s/" BACKUP_STORE, directory), &found, err);
     if (rc == 0 && (strcmp(declared.program, found.program) != 0 || declared.rows != found.rows ||
                     declared.seq != found.seq))
         rc = err_set(err, -EBADMSG, "the database in the backup does not match the backup's %s",

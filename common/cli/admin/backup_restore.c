@@ -4,8 +4,8 @@
  * the other nodes (see docs/formats/store.md). */
 #include "common/cli/admin/backup.h"
 
-#include "common/base/text/time_text.h"
 #include "common/cli/lib/temp_directory.h"
+#include "common/cli/lib/time_args.h"
 #include "common/io/store/high_water_mark.h"
 #include "common/io/sys/clock_and_entropy.h"
 #include "common/io/sys/files.h"
@@ -16,34 +16,24 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#define NAME_MAX_BYTES 1024
 #define KEY_BYTES_MAX KIB(64)
 
 struct restore_state {
     const char *file, *data;
     bool force;
     int lock;
-    char replaced[NAME_MAX_BYTES]; /* Directory to which the previous files were moved, or "". */
+    const char *replaced; /* Directory to which the previous files were moved, or NULL. */
     struct hwm_mark mark; /* Latest high-water mark of the previous database, or all zeros. */
     struct backup_manifest manifest;
 };
 
-static bool exists(const char *directory, const char *name)
-{
-    struct buf path CLEARED = BUF_EMPTY;
-
-    buf_add_fmt(&path, "%s/%s", directory, name);
-    return access(path.p, F_OK) == 0;
-}
-
 static int move(const char *name, const char *from, const char *to, struct err *err)
 {
-    struct buf a CLEARED = BUF_EMPTY, b CLEARED = BUF_EMPTY;
+    const char *a = cli_text("%s/%s", from, name);
+    const char *b = cli_text("%s/%s", to, name);
 
-    buf_add_fmt(&a, "%s/%s", from, name);
-    buf_add_fmt(&b, "%s/%s", to, name);
-    if (rename(a.p, b.p) < 0 && errno != ENOENT)
-        return err_set(err, -errno, "cannot move %s to %s: %s", a.p, b.p, strerror(errno));
+    if (rename(a, b) < 0 && errno != ENOENT)
+        return err_set(err, -errno, "cannot move %s to %s: %s", a, b, strerror(errno));
     return 0;
 }
 
@@ -53,12 +43,10 @@ static int move(const char *name, const char *from, const char *to, struct err *
  * database passes the check, because it is usually the reason for the restore. */
 static int check_program(const struct restore_state *r, struct err *err)
 {
-    struct buf path CLEARED = BUF_EMPTY;
     struct backup_manifest existing = {0};
 
-    buf_add_fmt(&path, "%s/" BACKUP_STORE, r->data);
-    if (backup_examine(path.p, &existing, NULL) < 0 || existing.rows == 0 ||
-        strcmp(existing.program, r->manifest.program) == 0)
+    if (backup_examine(cli_text("%s/" BACKUP_STORE, r->data), &existing, NULL) < 0 ||
+        existing.rows == 0 || strcmp(existing.program, r->manifest.program) == 0)
         return 0;
     return err_set(err, -EINVAL, "%s is a backup of %s, but %s is the data directory of %s",
                    r->file, r->manifest.program, r->data, existing.program);
@@ -68,15 +56,12 @@ static int check_program(const struct restore_state *r, struct err *err)
  * first call. */
 static int move_to_replaced(struct restore_state *r, const char *name, struct err *err)
 {
-    if (r->replaced[0] == '\0') {
-        struct buf path CLEARED = BUF_EMPTY;
+    if (r->replaced == NULL) {
+        const char *path = cli_text("%s/replaced-%lld", r->data, (long long)clock_wall_ms());
 
-        buf_add_fmt(&path, "%s/replaced-%lld", r->data, (long long)clock_wall_ms());
-        if (path.n >= sizeof(r->replaced))
-            return err_set(err, -ENAMETOOLONG, "%s: %s", path.p, strerror(ENAMETOOLONG));
-        if (mkdir(path.p, 0700) < 0)
-            return err_set(err, -errno, "%s: %s", path.p, strerror(errno));
-        (void)snprintf(r->replaced, sizeof(r->replaced), "%s", path.p);
+        if (mkdir(path, 0700) < 0)
+            return err_set(err, -errno, "%s: %s", path, strerror(errno));
+        r->replaced = path;
     }
     return move(name, r->data, r->replaced, err);
 }
@@ -87,14 +72,12 @@ static int move_existing_files(struct restore_state *r, struct err *err)
 {
     static const char *const names[] = {"tocsin.db",  "tocsin.db-wal",  "hwm",
                                         "history.db", "history.db-wal", "history.db-shm"};
-    struct buf path CLEARED = BUF_EMPTY;
     bool found = false;
     struct hwm old;
     int rc = 0;
 
-    buf_add_fmt(&path, "%s/hwm", r->data);
-    if (exists(r->data, "hwm")) {
-        hwm_open(&old, path.p, &r->mark, &found);
+    if (backup_file_exists(r->data, "hwm")) {
+        hwm_open(&old, cli_text("%s/hwm", r->data), &r->mark, &found);
         hwm_close(&old);
     }
     for (size_t i = 0; i < ARRAY_SIZE(names) && rc == 0; i++)
@@ -104,14 +87,15 @@ static int move_existing_files(struct restore_state *r, struct err *err)
 
 static bool has_store(const char *data)
 {
-    return exists(data, "tocsin.db") || exists(data, "tocsin.db-wal") || exists(data, "hwm");
+    return backup_file_exists(data, "tocsin.db") || backup_file_exists(data, "tocsin.db-wal") ||
+           backup_file_exists(data, "hwm");
 }
 
 /* ---- Installing the backup ---- */
 
 static int write_mark(const struct restore_state *r, const char *directory, struct err *err)
 {
-    struct buf path CLEARED = BUF_EMPTY;
+    const char *path = cli_text("%s/hwm", directory);
     struct hwm_mark mark = r->mark, ignored;
     struct hwm hwm;
     bool found;
@@ -122,19 +106,15 @@ static int write_mark(const struct restore_state *r, const char *directory, stru
     memcpy(mark.store_id, r->manifest.id, sizeof(mark.store_id));
     mark.clean = false;
     mark.missing = true;
-    buf_add_fmt(&path, "%s/hwm", directory);
-    hwm_open(&hwm, path.p, &ignored, &found);
+    hwm_open(&hwm, path, &ignored, &found);
     rc = hwm_write(&hwm, &mark);
     hwm_close(&hwm);
-    return rc < 0 ? err_set(err, rc, "%s: %s", path.p, strerror(-rc)) : 0;
+    return rc < 0 ? err_set(err, rc, "%s: %s", path, strerror(-rc)) : 0;
 }
 
 static bool read_key(const char *directory, const char *name, struct buf *ret)
 {
-    struct buf path CLEARED = BUF_EMPTY;
-
-    buf_add_fmt(&path, "%s/%s", directory, name);
-    return file_read_regular(path.p, KEY_BYTES_MAX, ret, NULL) == 0;
+    return file_read_regular(cli_text("%s/%s", directory, name), KEY_BYTES_MAX, ret, NULL) == 0;
 }
 
 /* Moves a key from the backup into the data directory. A different key with the same name is saved
@@ -144,7 +124,7 @@ static int install_key(struct restore_state *r, const char *work, const char *na
     struct buf existing CLEARED = BUF_EMPTY, restored CLEARED = BUF_EMPTY;
     bool same = read_key(r->data, name, &existing) && read_key(work, name, &restored) &&
                 str_eq(buf_str(&existing), buf_str(&restored));
-    int rc = !same && exists(r->data, name) ? move_to_replaced(r, name, err) : 0;
+    int rc = !same && backup_file_exists(r->data, name) ? move_to_replaced(r, name, err) : 0;
 
     return rc == 0 ? move(name, work, r->data, err) : rc;
 }
@@ -198,7 +178,7 @@ static int restore(struct restore_state *r, const char *work, struct err *err)
 {
     int rc = backup_open(r->file, work, &r->manifest, err);
 
-    if (rc == 0 && exists(r->data, "tocsin.db"))
+    if (rc == 0 && backup_file_exists(r->data, "tocsin.db"))
         rc = check_program(r, err);
     if (rc == 0 && has_store(r->data))
         rc = move_existing_files(r, err);
@@ -211,12 +191,10 @@ static int restore(struct restore_state *r, const char *work, struct err *err)
  * restore. Fails if a database exists and --force is not given. */
 static int lock_data_directory(struct restore_state *r, struct err *err)
 {
-    struct buf path CLEARED = BUF_EMPTY;
     int rc = dir_make(r->data, 0700, err);
 
-    buf_add_fmt(&path, "%s/lock", r->data);
     if (rc == 0)
-        rc = file_lock(path.p, &r->lock, err);
+        rc = file_lock(cli_text("%s/lock", r->data), &r->lock, err);
     if (rc == -EBUSY)
         return err_wrap(err, "stop the daemon first");
     if (rc == 0 && has_store(r->data) && !r->force) {
@@ -229,41 +207,31 @@ static int lock_data_directory(struct restore_state *r, struct err *err)
     return rc;
 }
 
-static void print_restored(const struct restore_state *r)
-{
-    struct buf at CLEARED = BUF_EMPTY;
-
-    time_add_rfc3339_ms(&at, r->manifest.made_wall_ms);
-    printf("restored %s from %s (backup of %s on %s, created %s)\n"
-           "Start the daemon. It will catch up on later changes from the other nodes.\n",
-           r->data, r->file, r->manifest.program, r->manifest.host, at.p);
-}
-
 int cli_backup_restore(const struct cli_args *a)
 {
     struct restore_state r = {.data = cli_get(a, "data"), .force = cli_on(a, "force")};
-    struct buf file CLEARED = BUF_EMPTY, work CLEARED = BUF_EMPTY;
     struct temp_directory directory;
     struct err err;
     int rc;
 
-    if (backup_find(a->args[0], r.data, &file, &err) < 0 || lock_data_directory(&r, &err) < 0)
+    if (backup_find(a->args[0], r.data, &r.file, &err) < 0 || lock_data_directory(&r, &err) < 0)
         return cli_fail("%s", err.text);
-    r.file = file.p;
-    buf_add_fmt(&work, "%s/restore.part", r.data);
-    rc = temp_directory_open(&directory, work.p, &err);
+    rc = temp_directory_open(&directory, cli_text("%s/restore.part", r.data), &err);
     if (rc == 0) {
         rc = restore(&r, directory.path, &err);
         temp_directory_close(&directory);
     }
     backup_chown_files(r.data);
     close(r.lock);
-    if (r.replaced[0] != '\0')
+    if (r.replaced != NULL)
         printf("the previous files were moved to %s; delete that directory when you no longer need "
                "them\n",
                r.replaced);
     if (rc < 0)
         return cli_fail("%s", err.text);
-    print_restored(&r);
+    printf("restored %s from %s (backup of %s on %s, created %s)\n"
+           "Start the daemon. It will catch up on later changes from the other nodes.\n",
+           r.data, r.file, r.manifest.program, r.manifest.host,
+           cli_timestamp(r.manifest.made_wall_ms));
     return 0;
 }

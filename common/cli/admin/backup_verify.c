@@ -3,9 +3,9 @@
 #include "common/cli/admin/backup.h"
 
 #include "common/base/json/json_fields.h"
-#include "common/base/text/time_text.h"
 #include "common/cli/admin/isolated_daemon.h"
 #include "common/cli/lib/temp_directory.h"
+#include "common/cli/lib/time_args.h"
 #include "common/io/store/online_copy.h"
 #include "common/io/sys/clock_and_entropy.h"
 #include "edge/core/alerts/offline_alert_reader.h"
@@ -86,16 +86,13 @@ static int compare_metric(const struct sandbox *a, const char *name, uint64_t ex
 static int compare_incidents(const struct sandbox *a, const char *query, uint64_t expected,
                              const char *what, struct err *err)
 {
-    struct cli_response response = {0};
-    struct buf path CLEARED = BUF_EMPTY;
+    struct cli_response response CLEARED_RESPONSE = {0};
     uint64_t reported = 0;
     int rc;
 
-    buf_add_fmt(&path, "/api/v1/incidents?limit=1%s", query);
-    rc = cli_http_get(&a->http, path.p, &response, err);
+    rc = cli_http_get(&a->http, cli_text("/api/v1/incidents?limit=1%s", query), &response, err);
     if (rc == 0)
         rc = JSON_GET(response.json, err, INTO("matching", &reported));
-    cli_response_clear(&response);
     return rc == 0 ? compare(expected, reported, what, err) : rc;
 }
 
@@ -140,13 +137,11 @@ static int try_start(const struct backup_manifest *m, const char *directory, str
     struct contents c = {.global = strcmp(m->program, "tocsin-global") == 0,
                          .now_ms = clock_wall_ms(),
                          .stored = {.on_alert = count_alert, .arg = &c}};
-    struct buf store CLEARED = BUF_EMPTY;
     struct store_contents ignored;
     struct sandbox sandbox;
     int rc;
 
-    buf_add_fmt(&store, "%s/data/" BACKUP_STORE, directory);
-    rc = store_examine(store.p, &ignored, count_row, &c, err);
+    rc = store_examine(cli_text("%s/data/" BACKUP_STORE, directory), &ignored, count_row, &c, err);
     stored_alerts_clear(&c.stored);
     if (rc == 0)
         rc = sandbox_start(&sandbox, m->program, directory, err);
@@ -163,26 +158,24 @@ static int try_start(const struct backup_manifest *m, const char *directory, str
 
 /* Appends the path of the temporary directory, which is in TMPDIR if that is set and otherwise next
  * to the backup. The unpacked database needs as much space as the backup itself. */
-static void add_work_path(struct buf *b, const char *file)
+static const char *work_path(const char *file)
 {
     const char *tmp = getenv("TMPDIR");
 
     if (tmp != NULL && tmp[0] != '\0')
-        buf_add_fmt(b, "%s/tocsin-verify-%ld", tmp, (long)getpid());
-    else
-        buf_add_fmt(b, "%s.verify-%ld", file, (long)getpid());
+        return cli_text("%s/tocsin-verify-%ld", tmp, (long)getpid());
+    return cli_text("%s.verify-%ld", file, (long)getpid());
 }
 
 static int verify(const char *file, bool start, const char *directory, struct backup_manifest *ret,
                   struct err *err)
 {
-    struct buf data CLEARED = BUF_EMPTY;
+    const char *data = cli_text("%s/data", directory);
     int rc;
 
-    buf_add_fmt(&data, "%s/data", directory);
-    if (mkdir(data.p, 0700) < 0)
-        return err_set(err, -errno, "%s: %s", data.p, strerror(errno));
-    rc = backup_open(file, data.p, ret, err);
+    if (mkdir(data, 0700) < 0)
+        return err_set(err, -errno, "%s: %s", data, strerror(errno));
+    rc = backup_open(file, data, ret, err);
     if (rc == 0 && start) {
         rc = try_start(ret, directory, err);
         if (rc == -ENOENT)
@@ -193,7 +186,6 @@ static int verify(const char *file, bool start, const char *directory, struct ba
 
 int backup_verify(const char *path, bool start)
 {
-    struct buf work CLEARED = BUF_EMPTY, at CLEARED = BUF_EMPTY;
     struct backup_manifest m;
     struct temp_directory directory;
     struct err err;
@@ -201,16 +193,14 @@ int backup_verify(const char *path, bool start)
 
     if (access(path, R_OK) < 0)
         return cli_fail("%s: %s", path, strerror(errno));
-    add_work_path(&work, path);
-    if (temp_directory_open(&directory, work.p, &err) < 0)
+    if (temp_directory_open(&directory, work_path(path), &err) < 0)
         return cli_fail("%s", err.text);
     rc = verify(path, start, directory.path, &m, &err);
     temp_directory_close(&directory);
     if (rc < 0)
         return cli_fail("%s", err.text);
-    time_add_rfc3339_ms(&at, m.made_wall_ms);
     printf("%s: verified successfully (backup of %s on %s, created %s, %llu database records)\n",
-           path, m.program, m.host, at.p, (unsigned long long)m.rows);
+           path, m.program, m.host, cli_timestamp(m.made_wall_ms), (unsigned long long)m.rows);
     return 0;
 }
 

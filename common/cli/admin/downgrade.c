@@ -16,7 +16,7 @@
 struct conversion {
     struct stored_alerts stored;
     struct alerts *table; /* Temporarily holds one alert so that it can be serialized as a row. */
-    struct arena *arena, *scratch;
+    struct arena *scratch;
     struct {
         struct row_op *v;
         size_t n, cap;
@@ -37,8 +37,8 @@ static void add_row(uint64_t fp, struct alert_row *row, bool logged, void *arg)
     a->extended = row->extended;
     alert_row_add(&b, a, (struct now){0}, u->scratch);
     *VEC_PUSH(&u->ops) = (struct row_op){.kind = EDGE_ROW_ALERT,
-                                         .key = arena_str(u->arena, alert_row_key(fp, key)),
-                                         .value = buf_take(&b, u->arena)};
+                                         .key = arena_str(cli_arena(), alert_row_key(fp, key)),
+                                         .value = buf_take(&b, cli_arena())};
     alerts_remove(u->table, a);
     arena_reset(u->scratch);
 }
@@ -54,7 +54,7 @@ static void convert_row(const struct store_db_row *row, void *arg)
         cli_warn("skipping alerts that cannot be read: %s", err.text);
     if (row->kind == EDGE_ROW_ALERT_LOG)
         *VEC_PUSH(&u->ops) = (struct row_op){
-            .kind = row->kind, .key = arena_str(u->arena, row->key), .remove = true};
+            .kind = row->kind, .key = arena_str(cli_arena(), row->key), .remove = true};
 }
 
 /* Applies the collected changes in one transaction. The sequence number does not advance, so the
@@ -84,7 +84,6 @@ static int downgrade_store(const char *file, struct err *err)
     if (rc < 0)
         return rc;
     u.table = alerts_new(1);
-    u.arena = arena_new(0);
     u.scratch = arena_new(0);
     if (strcmp(m.program, "tocsin-edge") == 0)
         rc = store_db_scan(&db, 0, convert_row, &u, err);
@@ -94,26 +93,22 @@ static int downgrade_store(const char *file, struct err *err)
     stored_alerts_clear(&u.stored);
     VEC_CLEAR(&u.ops);
     alerts_free(u.table);
-    arena_free(u.arena);
     arena_free(u.scratch);
     return rc;
 }
 
 int cli_downgrade(const struct cli_args *a)
 {
-    struct buf file CLEARED = BUF_EMPTY, lock_path CLEARED = BUF_EMPTY;
-    const char *data = cli_get(a, "data");
+    const char *data = cli_get(a, "data"), *file = cli_text("%s/" BACKUP_STORE, data);
     struct err err;
     int lock, rc;
 
-    buf_add_fmt(&file, "%s/" BACKUP_STORE, data);
-    buf_add_fmt(&lock_path, "%s/lock", data);
-    if (access(file.p, F_OK) < 0)
-        return cli_fail("%s: %s", file.p, strerror(errno));
-    rc = file_lock(lock_path.p, &lock, &err);
+    if (access(file, F_OK) < 0)
+        return cli_fail("%s: %s", file, strerror(errno));
+    rc = file_lock(cli_text("%s/lock", data), &lock, &err);
     if (rc < 0)
         return cli_fail("%s%s", rc == -EBUSY ? "stop the daemon first: " : "", err.text);
-    rc = downgrade_store(file.p, &err);
+    rc = downgrade_store(file, &err);
     if (rc == 0)
         rc = history_file_downgrade(data, &err);
     backup_chown_files(data);

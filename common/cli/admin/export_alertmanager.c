@@ -72,10 +72,10 @@ static int read_store(struct export *x, const char *directory, struct err *err)
     struct store_options options = {.path = directory};
     struct store_opening opening;
     struct store *store = NULL;
-    char path[STORE_PATH_MAX];
+    const char *path = cli_text("%s/tocsin.db", directory);
     int rc;
 
-    if ((size_t)snprintf(path, sizeof(path), "%s/tocsin.db", directory) >= sizeof(path))
+    if (strlen(path) >= STORE_PATH_MAX)
         return err_set(err, -ENAMETOOLONG, "the path of the edge's data directory is too long");
     if (access(path, F_OK) < 0)
         return err_set(err, -errno, "%s: %s", path, strerror(errno));
@@ -90,12 +90,12 @@ static int read_store(struct export *x, const char *directory, struct err *err)
 
 static int write_file(const char *directory, const char *name, const struct buf *b, struct err *err)
 {
-    char path[STORE_PATH_MAX];
+    const char *path = cli_text("%s/%s", directory, name);
 
     if (b->overflow)
         return err_set(err, -EFBIG,
                        "cannot write the %s file: it would exceed the maximum size of 1 GiB", name);
-    if ((size_t)snprintf(path, sizeof(path), "%s/%s", directory, name) >= sizeof(path))
+    if (strlen(path) >= STORE_PATH_MAX)
         return err_set(err, -ENAMETOOLONG,
                        "the path of the Alertmanager data directory is too long");
     return file_write_atomic(path, buf_str(b), 0644, err);
@@ -127,8 +127,6 @@ static const struct cli_command commands[] = {
     {
         .name = "export-alertmanager",
         .args = "EDGE_DIR ALERTMANAGER_DIR",
-        .args_min = 2,
-        .args_max = 2,
         .summary = "Export an edge's silences and notification log to Alertmanager",
         .text = "Writes an edge's silences and notification log in Alertmanager's file\n"
                 "formats, so that you can switch back to Alertmanager. Stop both the edge and\n"

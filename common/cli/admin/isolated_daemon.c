@@ -63,34 +63,19 @@ static int isolate_network(struct err *err)
 
 /* ---- Generated files and arguments ---- */
 
-struct files {
-    struct arena *arena;
-    const char *directory;
-};
-
-static const char *path_in(const struct files *f, const char *name)
-{
-    return arena_fmt(f->arena, "%s/%s", f->directory, name).p;
-}
-
-static const char *flag(const struct files *f, const char *name, const char *file)
-{
-    return arena_fmt(f->arena, "--%s=%s/%s", name, f->directory, file).p;
-}
-
-static int make_certificate(const struct files *f, struct err *err)
+static int make_certificate(const char *directory, struct err *err)
 {
     int64_t now_ms = clock_wall_ms();
     struct pki_validity term = {now_ms - PKI_BACKDATE_MS, now_ms + MS_PER_DAY};
     struct pki_request r = {.identity = {.kind = IDENTITY_GLOBAL, .node = NODE},
                             .term = {term.from_wall_ms, now_ms + MS_PER_H},
-                            .out_prefix = path_in(f, "node")};
+                            .out_prefix = cli_text("%s/node", directory)};
     struct pki_entry entry;
-    int rc =
-        pki_init(path_in(f, "pki"), STR(DOMAIN), &term, term.until_wall_ms, now_ms, false, err);
+    int rc = pki_init(cli_text("%s/pki", directory), STR(DOMAIN), &term, term.until_wall_ms, now_ms,
+                      false, err);
 
     if (rc == 0)
-        rc = pki_issue(path_in(f, "pki"), &r, &entry, err);
+        rc = pki_issue(cli_text("%s/pki", directory), &r, &entry, err);
     if (rc == 0)
         free(entry.file);
     return rc;
@@ -98,53 +83,51 @@ static int make_certificate(const struct files *f, struct err *err)
 
 /* Creates a user with a random password, because the API of a global node requires
  * authentication. */
-static int make_login(const struct files *f, struct cli_http *http, struct err *err)
+static int make_login(const char *directory, struct cli_http *http, struct err *err)
 {
     struct crypt_data data = {0};
     char salt[CRYPT_GENSALT_OUTPUT_SIZE];
     const char *hash = NULL;
-    uint64_t secret = 0;
 
-    entropy_fill(&secret, sizeof(secret));
     http->user = USER;
-    http->password = arena_fmt(f->arena, "%016llx", (unsigned long long)secret).p;
+    http->password = cli_text("%016lx", entropy_seed());
     if (crypt_gensalt_rn("$2b$", 4, NULL, 0, salt, sizeof(salt)) != NULL)
         hash = crypt_r(http->password, salt, &data);
     if (hash == NULL || hash[0] == '*')
         return err_set(err, -EINVAL, "cannot create a bcrypt password hash for the test daemon");
-    return file_write_atomic(path_in(f, "web.yml"),
-                             arena_fmt(f->arena, "basic_auth_users: {" USER ": \"%s\"}\n", hash),
+    return file_write_atomic(cli_text("%s/web.yml", directory),
+                             arena_fmt(cli_arena(), "basic_auth_users: {" USER ": \"%s\"}\n", hash),
                              0600, err);
 }
 
-static int make_files(const struct files *f, bool global, struct cli_http *http, struct err *err)
+static int make_files(const char *directory, bool global, struct cli_http *http, struct err *err)
 {
-    int rc = file_write_atomic(path_in(f, "config.yml"),
+    int rc = file_write_atomic(cli_text("%s/config.yml", directory),
                                str_from(global ? global_config : edge_config), 0600, err);
 
     if (rc == 0 && global)
-        rc = make_certificate(f, err);
-    return rc == 0 && global ? make_login(f, http, err) : rc;
+        rc = make_certificate(directory, err);
+    return rc == 0 && global ? make_login(directory, http, err) : rc;
 }
 
-static void make_args(const struct files *f, const char *program, bool global,
+static void make_args(const char *directory, const char *program, bool global,
                       const char *args[ARGS_MAX])
 {
     size_t n = 0;
 
     args[n++] = program;
-    args[n++] = flag(f, "config.file", "config.yml");
-    args[n++] = flag(f, "storage.path", "data");
+    args[n++] = cli_text("--config.file=%s/config.yml", directory);
+    args[n++] = cli_text("--storage.path=%s/data", directory);
     args[n++] = "--web.listen-address=127.0.0.1:0";
     args[n++] = "--cluster.listen-address=";
     args[n++] = "--receivers.deny-networks=0.0.0.0/0,::/0";
     if (global) {
         args[n++] = "--federation.listen-address=127.0.0.1:0";
         args[n++] = "--federation.trust-domain=" DOMAIN;
-        args[n++] = flag(f, "federation.cert-file", "node.pem");
-        args[n++] = flag(f, "federation.key-file", "node.key");
-        args[n++] = flag(f, "federation.ca-file", "pki/ca.pem");
-        args[n++] = flag(f, "web.config.file", "web.yml");
+        args[n++] = cli_text("--federation.cert-file=%s/node.pem", directory);
+        args[n++] = cli_text("--federation.key-file=%s/node.key", directory);
+        args[n++] = cli_text("--federation.ca-file=%s/pki/ca.pem", directory);
+        args[n++] = cli_text("--web.config.file=%s/web.yml", directory);
     }
     args[n] = NULL;
 }
@@ -164,7 +147,7 @@ static _Noreturn void run(const char *log, const char *sibling_path, const char 
 }
 
 /* Returns the path that `program` would have in the directory of the running executable. */
-static const char *sibling_binary_path(const struct files *f, const char *program)
+static const char *sibling_binary_path(const char *program)
 {
     char self[1024];
     ssize_t n = readlink("/proc/self/exe", self, sizeof(self) - 1);
@@ -175,7 +158,7 @@ static const char *sibling_binary_path(const struct files *f, const char *progra
     if (slash == NULL)
         return program;
     *slash = '\0';
-    return arena_fmt(f->arena, "%s/%s", self, program).p;
+    return cli_text("%s/%s", self, program);
 }
 
 /* Returns the listen address from the daemon's log, or "" if it has not been logged yet. */
@@ -246,18 +229,16 @@ static int wait_until_listening(struct sandbox *a, const char *program, const ch
 int sandbox_start(struct sandbox *ret, const char *program, const char *directory, struct err *err)
 {
     bool global = strcmp(program, "tocsin-global") == 0;
-    struct arena *arena = arena_new(0);
-    struct files f = {.arena = arena, .directory = directory};
     struct sandbox a = {
-        .http = {.arena = arena, .proxy = "", .no_proxy = "*", .timeout_ms = MS_PER_MIN}};
-    const char *args[ARGS_MAX], *log = path_in(&f, "log"),
-                                *sibling_path = sibling_binary_path(&f, program);
-    int rc = make_files(&f, global, &a.http, err);
+        .http = {.arena = cli_arena(), .proxy = "", .no_proxy = "*", .timeout_ms = MS_PER_MIN}};
+    const char *args[ARGS_MAX], *log = cli_text("%s/log", directory),
+                                *sibling_path = sibling_binary_path(program);
+    int rc = make_files(directory, global, &a.http, err);
 
     if (rc == 0)
         rc = isolate_network(err);
     if (rc == 0) {
-        make_args(&f, program, global, args);
+        make_args(directory, program, global, args);
         (void)fflush(NULL);
         a.pid = fork();
         if (a.pid == 0)
@@ -280,13 +261,11 @@ void sandbox_stop(struct sandbox *a)
             ;
     }
     a->pid = 0;
-    arena_free(a->http.arena);
-    a->http.arena = NULL;
 }
 
 int sandbox_metric(const struct sandbox *a, const char *name, uint64_t *ret, struct err *err)
 {
-    struct cli_response response = {0};
+    struct cli_response response CLEARED_RESPONSE = {0};
     struct str rest, line;
     size_t n = strlen(name);
     int rc = cli_http_call(&a->http, "GET", "/metrics", NULL, &response, err);
@@ -305,6 +284,5 @@ int sandbox_metric(const struct sandbox *a, const char *name, uint64_t *ret, str
             *ret += strtoull(line.p, NULL, 10); /* Parsing stops at the newline after the value. */
         }
     }
-    cli_response_clear(&response);
     return rc;
 }

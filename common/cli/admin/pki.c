@@ -1,7 +1,6 @@
 /* Implements "tocsinctl pki", a private CA for installations that do not have one. The certificate
  * handling itself is in common/io/pki. */
 #include "common/io/tls/pki.h"
-#include "common/base/text/time_text.h"
 #include "common/cli/admin/pki_renew.h"
 #include "common/cli/lib/command_framework.h"
 #include "common/cli/lib/table.h"
@@ -42,18 +41,14 @@ static int get_time(const struct cli_args *a, const char *option, int64_t *ret, 
 static int get_validity(const struct cli_args *a, int64_t days, struct pki_validity *ret,
                         struct err *err)
 {
-    struct pki_validity term = {.from_wall_ms = clock_wall_ms() - PKI_BACKDATE_MS};
     int64_t length_ms = 0;
-    int rc = get_days(a, "days", days, &length_ms, err);
 
-    term.until_wall_ms = clock_wall_ms() + length_ms;
-    if (rc == 0)
-        rc = get_time(a, "not-before", &term.from_wall_ms, err);
-    if (rc == 0)
-        rc = get_time(a, "not-after", &term.until_wall_ms, err);
-    if (rc == 0)
-        *ret = term;
-    return rc;
+    if (get_days(a, "days", days, &length_ms, err) < 0)
+        return err->code;
+    *ret = (struct pki_validity){clock_wall_ms() - PKI_BACKDATE_MS, clock_wall_ms() + length_ms};
+    if (get_time(a, "not-before", &ret->from_wall_ms, err) < 0)
+        return err->code;
+    return get_time(a, "not-after", &ret->until_wall_ms, err);
 }
 
 static const char *get_dir(const struct cli_args *a)
@@ -109,14 +104,13 @@ static int set_name(char *to, struct str name, const char *what, struct err *err
 static int issue(const struct cli_args *a, struct pki_request *r, int64_t days)
 {
     struct pki_entry entry;
-    struct buf uri CLEARED = BUF_EMPTY;
     struct err err;
 
     r->out_prefix = cli_get(a, "out");
     if (get_validity(a, days, &r->term, &err) < 0 || pki_issue(get_dir(a), r, &entry, &err) < 0)
         return cli_fail("%s", err.text);
-    time_add_rfc3339_ms(&uri, entry.term.until_wall_ms);
-    printf("%s  certificate %s, expires %s\n", entry.file, entry.serial, uri.p);
+    printf("%s  certificate %s, expires %s\n", entry.file, entry.serial,
+           cli_timestamp(entry.term.until_wall_ms));
     printf("%.*s.key  private key\n", (int)(strlen(entry.file) - strlen(".pem")), entry.file);
     free(entry.file);
     return 0;
@@ -140,32 +134,18 @@ static int run_issue_site(const struct cli_args *a)
     return issue(a, &r, PKI_NODE_DAYS);
 }
 
-static int collect(const struct cli_args *a, const char *option, const char **values, size_t *ret_n)
-{
-    const char *value;
-    size_t at = 0, n = 0;
-
-    while ((value = cli_next(a, option, &at)) != NULL) {
-        if (n == SANS_MAX)
-            return cli_fail("too many values (maximum %d) for --%s", SANS_MAX, option);
-        values[n++] = value;
-    }
-    *ret_n = n;
-    return 0;
-}
-
 static int run_issue_global(const struct cli_args *a)
 {
     struct pki_request r = {.identity = {.kind = IDENTITY_GLOBAL}};
-    const char *dns[SANS_MAX], *ip[SANS_MAX];
     struct err err;
 
     if (set_name(r.identity.node, str_from(a->args[0]), "node", &err) < 0)
         return cli_fail("%s", err.text);
-    if (collect(a, "dns", dns, &r.dns_n) != 0 || collect(a, "ip", ip, &r.ip_n) != 0)
-        return 1;
-    r.dns = dns;
-    r.ip = ip;
+    r.dns = cli_get_all(a, "dns", &r.dns_n);
+    r.ip = cli_get_all(a, "ip", &r.ip_n);
+    if (r.dns_n > SANS_MAX || r.ip_n > SANS_MAX)
+        return cli_fail("too many values (maximum %d) for --%s", SANS_MAX,
+                        r.dns_n > SANS_MAX ? "dns" : "ip");
     return issue(a, &r, PKI_NODE_DAYS);
 }
 
@@ -228,14 +208,13 @@ static int run_list(const struct cli_args *a)
     table_init(&t, columns, ARRAY_SIZE(columns));
     for (size_t i = 0; i < x.n; i++) {
         const struct pki_entry *e = &x.v[i];
-        struct buf name CLEARED = BUF_EMPTY, until CLEARED = BUF_EMPTY;
+        struct buf name CLEARED = BUF_EMPTY;
 
         identity_format(&e->identity, str_from(x.trust_domain), &name);
-        time_add_rfc3339_ms(&until, e->term.until_wall_ms);
         table_add(&t, str_from(e->serial));
         table_add(&t, str_from(state_of(e, now)));
         table_add(&t, buf_str(&name));
-        table_add(&t, buf_str(&until));
+        table_add(&t, str_from(cli_timestamp(e->term.until_wall_ms)));
         table_add(&t, str_from(e->file));
     }
     table_print(&t, stdout);
@@ -346,8 +325,6 @@ static const struct cli_command commands[] = {
     {
         .name = "pki issue site",
         .args = "SITE/NODE",
-        .args_min = 1,
-        .args_max = 1,
         .summary = "Issue a certificate for an edge",
         .text = "Issues a certificate and private key for the edge NODE in SITE. The\n"
                 "certificate is authorized only for that site.\n\n"
@@ -361,8 +338,6 @@ static const struct cli_command commands[] = {
     {
         .name = "pki issue global",
         .args = "NODE",
-        .args_min = 1,
-        .args_max = 1,
         .summary = "Issue a certificate for a global node",
         .text = "Issues a certificate and private key for a global node. NODE must match the\n"
                 "node's name under uplink.globals in the federation file of each edge.\n\n"
@@ -378,8 +353,6 @@ static const struct cli_command commands[] = {
     {
         .name = "pki issue user",
         .args = "NAME",
-        .args_min = 1,
-        .args_max = 1,
         .summary = "Issue a client certificate for a user of the global API",
         .text = "Issues a client certificate and private key for a person or a script. To\n"
                 "authenticate with them, pass the files to --cert and --key. Acknowledgements\n"
@@ -392,8 +365,6 @@ static const struct cli_command commands[] = {
     {
         .name = "pki revoke",
         .args = "NAME|SERIAL",
-        .args_min = 1,
-        .args_max = 1,
         .summary = "Revoke certificates and update the revocation list",
         .text = "Revokes the certificate with the given serial number, or all certificates\n"
                 "that were issued for NAME. NAME can be SITE/NODE, NODE, global/NODE,\n"
@@ -421,7 +392,6 @@ static const struct cli_command commands[] = {
     {
         .name = "pki renew",
         .args = "[NAME...]",
-        .args_max = CLI_ARGS_ANY,
         .summary = "Renew certificates",
         .text = "Issues new certificates for the same names and overwrites the existing\n"
                 "files. Specify certificates by name, as for \"pki revoke\", or use --all to\n"

@@ -5,8 +5,7 @@
  * failed. */
 #include "common/cli/admin/pki_renew.h"
 
-#include "common/base/buf.h"
-#include "common/base/text/time_text.h"
+#include "common/cli/lib/time_args.h"
 #include "common/io/sys/clock_and_entropy.h"
 #include "common/io/sys/files.h"
 #include "common/io/tls/pki.h"
@@ -42,11 +41,11 @@ static int read_days(const struct cli_args *a, const char *option, int64_t *ret_
 
 /* Appends the short name of the identity, such as "fra1/e1" (edge), "g1" (global node) or "ann"
  * (user). */
-static void add_name(struct buf *b, const struct identity *i)
+static const char *name_of(const struct pki_entry *e)
 {
-    if (i->kind == IDENTITY_EDGE)
-        buf_add_fmt(b, "%s/", i->site);
-    buf_add_fmt(b, "%s", i->node);
+    const struct identity *i = &e->identity;
+
+    return i->kind == IDENTITY_EDGE ? cli_text("%s/%s", i->site, i->node) : i->node;
 }
 
 /* Returns whether the certificate is neither revoked nor overwritten by a newer one in the same
@@ -80,53 +79,28 @@ static bool is_due(const struct renewal *r, int64_t until_wall_ms)
 
 /* ---- Marker files for pending pushes ---- */
 
-static void mark_path(struct buf *b, const struct pki_entry *e)
+static const char *path_of(const struct pki_entry *e, const char *suffix)
 {
-    buf_add_fmt(b, "%.*s.push", (int)(strlen(e->file) - strlen(".pem")), e->file);
-}
-
-static bool is_marked(const struct pki_entry *e)
-{
-    struct buf path CLEARED = BUF_EMPTY;
-
-    mark_path(&path, e);
-    return access(path.p, F_OK) == 0;
+    return cli_text("%.*s%s", (int)(strlen(e->file) - strlen(".pem")), e->file, suffix);
 }
 
 static int mark(const struct renewal *r, const struct pki_entry *e, struct err *err)
 {
-    struct buf path CLEARED = BUF_EMPTY;
-
-    if (r->push == NULL)
-        return 0;
-    mark_path(&path, e);
-    return file_write_atomic(path.p, STR_EMPTY, 0644, err);
+    return r->push != NULL ? file_write_atomic(path_of(e, ".push"), STR_EMPTY, 0644, err) : 0;
 }
 
 /* ---- The push command ---- */
 
-static void put_variable(const char *name, const char *dir, const char *file)
-{
-    struct buf path CLEARED = BUF_EMPTY;
-
-    buf_add_fmt(&path, "%s%s%s", dir, dir[0] != '\0' ? "/" : "", file);
-    (void)setenv(name, path.p, 1);
-}
-
 /* Sets the environment variables and executes the push command. Runs in the child process. */
 static _Noreturn void run_push(const struct renewal *r, const struct pki_entry *e)
 {
-    struct buf name CLEARED = BUF_EMPTY, key CLEARED = BUF_EMPTY;
-
-    add_name(&name, &e->identity);
-    buf_add_fmt(&key, "%.*s.key", (int)(strlen(e->file) - strlen(".pem")), e->file);
-    put_variable("TOCSIN_SITE", "", e->identity.kind == IDENTITY_EDGE ? e->identity.site : "");
-    put_variable("TOCSIN_NODE", "", e->identity.node);
-    put_variable("TOCSIN_CERT", "", e->file);
-    put_variable("TOCSIN_KEY", "", key.p);
-    put_variable("TOCSIN_CA", r->dir, "ca.pem");
-    put_variable("TOCSIN_CRL", r->dir, "ca.crl");
-    (void)execl("/bin/sh", "sh", "-c", r->push, "push", name.p, (char *)NULL);
+    (void)setenv("TOCSIN_SITE", e->identity.kind == IDENTITY_EDGE ? e->identity.site : "", 1);
+    (void)setenv("TOCSIN_NODE", e->identity.node, 1);
+    (void)setenv("TOCSIN_CERT", e->file, 1);
+    (void)setenv("TOCSIN_KEY", path_of(e, ".key"), 1);
+    (void)setenv("TOCSIN_CA", cli_text("%s/ca.pem", r->dir), 1);
+    (void)setenv("TOCSIN_CRL", cli_text("%s/ca.crl", r->dir), 1);
+    (void)execl("/bin/sh", "sh", "-c", r->push, "push", name_of(e), (char *)NULL);
     _exit(127);
 }
 
@@ -150,23 +124,19 @@ static void push_marked(struct renewal *r)
 {
     for (size_t i = 0; i < r->index.n; i++) {
         const struct pki_entry *e = &r->index.v[i];
-        struct buf name CLEARED = BUF_EMPTY, path CLEARED = BUF_EMPTY, until CLEARED = BUF_EMPTY;
         int rc;
 
-        if (!is_in_use(&r->index, e) || !is_marked(e))
+        if (!is_in_use(&r->index, e) || access(path_of(e, ".push"), F_OK) < 0)
             continue;
-        add_name(&name, &e->identity);
         rc = push(r, e);
         if (rc == 0) {
-            mark_path(&path, e);
-            (void)unlink(path.p);
-            printf("%s  pushed\n", name.p);
+            (void)unlink(path_of(e, ".push"));
+            printf("%s  pushed\n", name_of(e));
             continue;
         }
-        time_add_rfc3339_ms(&until, e->term.until_wall_ms);
         (void)cli_fail("%s: the push command failed with status %d, so the node may still have its "
                        "old files; the next run will try again to push %s (expires %s)",
-                       name.p, rc, e->file, until.p);
+                       name_of(e), rc, e->file, cli_timestamp(e->term.until_wall_ms));
         r->failed++;
     }
 }
@@ -176,20 +146,17 @@ static void push_marked(struct renewal *r)
 static void renew_one(struct renewal *r, const struct pki_entry *old)
 {
     struct pki_validity term = {r->now_ms - PKI_BACKDATE_MS, r->now_ms + r->term_ms};
-    struct buf name CLEARED = BUF_EMPTY, old_until CLEARED = BUF_EMPTY, until CLEARED = BUF_EMPTY;
     struct pki_entry new;
     struct err err;
 
-    add_name(&name, &old->identity);
-    time_add_rfc3339_ms(&old_until, old->term.until_wall_ms);
     if (mark(r, old, &err) < 0 || pki_renew(r->dir, old, &term, &new, &err) < 0) {
-        (void)cli_fail("%s: cannot renew %s, which expires %s: %s", name.p, old->file, old_until.p,
-                       err.text);
+        (void)cli_fail("%s: cannot renew %s, which expires %s: %s", name_of(old), old->file,
+                       cli_timestamp(old->term.until_wall_ms), err.text);
         r->failed++;
         return;
     }
-    time_add_rfc3339_ms(&until, new.term.until_wall_ms);
-    printf("%s  %s  renewed, expires %s\n", name.p, new.file, until.p);
+    printf("%s  %s  renewed, expires %s\n", name_of(old), new.file,
+           cli_timestamp(new.term.until_wall_ms));
     free(new.file);
     r->done++;
 }
@@ -198,12 +165,11 @@ static void renew_one(struct renewal *r, const struct pki_entry *old)
  * need the new list. */
 static void renew_crl(struct renewal *r)
 {
-    struct buf path CLEARED = BUF_EMPTY, until CLEARED = BUF_EMPTY;
+    const char *path = cli_text("%s/ca.crl", r->dir);
     struct err err;
     int rc = 0;
 
-    buf_add_fmt(&path, "%s/ca.crl", r->dir);
-    if (!cli_on(r->args, "all") || !is_due(r, pki_crl_until(path.p)))
+    if (!cli_on(r->args, "all") || !is_due(r, pki_crl_until(path)))
         return;
     for (size_t i = 0; rc == 0 && i < r->index.n; i++) {
         if (is_in_use(&r->index, &r->index.v[i]) && is_selected(r, &r->index.v[i]))
@@ -212,12 +178,11 @@ static void renew_crl(struct renewal *r)
     if (rc == 0)
         rc = pki_crl(r->dir, r->now_ms, r->now_ms + TERM_DAYS * MS_PER_DAY, &err);
     if (rc < 0) {
-        (void)cli_fail("cannot renew the revocation list %s: %s", path.p, err.text);
+        (void)cli_fail("cannot renew the revocation list %s: %s", path, err.text);
         r->failed++;
         return;
     }
-    time_add_rfc3339_ms(&until, pki_crl_until(path.p));
-    printf("revocation list  %s  renewed, expires %s\n", path.p, until.p);
+    printf("revocation list  %s  renewed, expires %s\n", path, cli_timestamp(pki_crl_until(path)));
     r->done++;
 }
 

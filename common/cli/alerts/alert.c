@@ -1,5 +1,6 @@
 /* Implements "tocsinctl alert query" and "tocsinctl alert add", which are compatible with
  * amtool. */
+#include "common/base/arrays.h"
 #include "common/base/json/json.h"
 #include "common/cli/config/label_typos.h"
 #include "common/cli/lib/am_client.h"
@@ -49,7 +50,7 @@ static void add_labels(const struct am *am, struct tabbed *t, struct json_object
             parts[at++] = arena_fmt(am->arena, "%s=\"" STR_FMT "\"", key, STR_ARG(text));
         }
     }
-    list_sort_strs(parts, n);
+    qsort(parts, n, sizeof(*parts), order_by_str);
     for (size_t i = 0; i < n; i++) {
         if (i > 0)
             buf_add_char(&b, ' ');
@@ -79,50 +80,32 @@ static void add_row(const struct am *am, struct tabbed *t, struct json_object *a
     tabbed_end(t, STR_EMPTY);
 }
 
-static void print_table(const struct am *am, struct json_object *alerts)
-{
-    list_print_table(am, alerts, "startsAt",
-                     am->output == AM_SIMPLE
-                         ? "Alertname,Starts At,Summary,State"
-                         : "Labels,Annotations,Starts At,Ends At,Generator URL,State",
-                     add_row);
-}
-
 static int run_query(const struct cli_args *a)
 {
-    struct cli_response response = {0};
+    struct cli_response response CLEARED_RESPONSE = {0};
     struct buf path CLEARED = BUF_EMPTY;
     struct err err;
     struct am am;
-    int rc = am_start(a, &am, &err);
 
-    if (rc < 0)
+    if (am_start(a, &am, &err) < 0)
         return cli_fail("%s", err.text);
     make_query(a, &am, &path);
-    rc = am_get(&am, path.p, json_type_array, &response, &err);
-    if (rc == 0 && json_object_array_length(response.json) == 0)
+    if (am_get(&am, path.p, json_type_array, &response, &err) < 0)
+        return cli_fail("%s", err.text);
+    if (am_length(response.json) == 0)
         label_hints_filters(&am, a->args, a->args_n);
-    if (rc == 0 && am.output == AM_JSON)
+    if (am.output == AM_JSON)
         list_print_json(response.json);
-    else if (rc == 0)
-        print_table(&am, response.json);
-    cli_response_clear(&response);
-    am_close(&am);
-    return rc < 0 ? cli_fail("%s", err.text) : 0;
+    else
+        list_print_table(&am, response.json, "startsAt",
+                         am.output == AM_SIMPLE
+                             ? "Alertname,Starts At,Summary,State"
+                             : "Labels,Annotations,Starts At,Ends At,Generator URL,State",
+                         add_row);
+    return 0;
 }
 
 /* --- alert add --- */
-
-static int option_labels(const struct cli_args *a, const char *name, const char *what,
-                         const struct am *am, struct labels *ret, struct err *err)
-{
-    const char **v = ARENA_ARRAY(am->arena, const char *, a->given_n + 1), *value;
-    size_t n = 0, at = 0;
-
-    while ((value = cli_next(a, name, &at)) != NULL)
-        v[n++] = value;
-    return args_labels(v, n, what, am->mode, am->arena, ret, err);
-}
 
 static int put_time(struct json_writer *w, struct arena *arena, const struct cli_args *a,
                     const char *option, const char *key, struct err *err)
@@ -159,13 +142,14 @@ static int put_start(struct json_writer *w, struct arena *arena, const struct cl
 static int make_alert(const struct cli_args *a, const struct am *am, struct buf *body,
                       struct labels *ret, struct err *err)
 {
-    size_t n = a->args_n;
+    size_t n = a->args_n, pairs_n;
+    const char *const *pairs = cli_get_all(a, "annotation", &pairs_n);
     const char *const *args = args_expand_matchers(a->args, &n, am->mode, am->arena);
     struct labels labels, annotations;
     struct json_writer w = {.out = body};
 
     if (args_labels(args, n, "labels", am->mode, am->arena, &labels, err) < 0 ||
-        option_labels(a, "annotation", "annotations", am, &annotations, err) < 0)
+        args_labels(pairs, pairs_n, "annotations", am->mode, am->arena, &annotations, err) < 0)
         return -EINVAL;
     json_open_array(&w);
     json_open_object(&w);
@@ -173,8 +157,7 @@ static int make_alert(const struct cli_args *a, const struct am *am, struct buf 
     if (put_start(&w, am->arena, a, err) < 0 ||
         put_time(&w, am->arena, a, "end", "endsAt", err) < 0)
         return -EINVAL;
-    if (cli_get(a, "generator-url") != NULL)
-        json_put_str(&w, "generatorURL", str_from(cli_get(a, "generator-url")));
+    cli_put_option(&w, "generatorURL", a, "generator-url");
     labels_put_json(&w, "labels", labels);
     json_close_object(&w);
     json_close_array(&w);
@@ -182,35 +165,22 @@ static int make_alert(const struct cli_args *a, const struct am *am, struct buf 
     return 0;
 }
 
-static void warn_about_suspicious_labels(struct labels l)
-{
-    struct buf b CLEARED = BUF_EMPTY;
-
-    label_hints_add_suspicious(&b, l);
-    label_hints_warn(&b);
-}
-
 static int run_add(const struct cli_args *a)
 {
-    struct cli_response response = {0};
+    struct cli_response response CLEARED_RESPONSE = {0};
+    struct buf body CLEARED = BUF_EMPTY, hints CLEARED = BUF_EMPTY;
     struct labels labels = {0};
-    struct buf body CLEARED = BUF_EMPTY;
     struct err err;
     struct am am;
-    int rc = am_open(a, &am, &err);
 
-    if (rc < 0)
+    if (am_open(a, &am, &err) < 0 || make_alert(a, &am, &body, &labels, &err) < 0)
         return cli_fail("%s", err.text);
-    rc = make_alert(a, &am, &body, &labels, &err);
-    if (rc == 0) {
-        warn_about_suspicious_labels(labels);
-        rc = label_hints_connect(a, &am, labels, &err);
-    }
-    if (rc == 0)
-        rc = am_call(&am, "POST", "/alerts", body.p, &response, &err);
-    cli_response_clear(&response);
-    am_close(&am);
-    return rc < 0 ? cli_fail("%s", err.text) : 0;
+    label_hints_add_suspicious(&hints, labels);
+    label_hints_warn(&hints);
+    if (label_hints_connect(a, &am, labels, &err) < 0 ||
+        am_call(&am, "POST", "/alerts", body.p, &response, &err) < 0)
+        return cli_fail("%s", err.text);
+    return 0;
 }
 
 /* --- Commands --- */
@@ -244,7 +214,6 @@ static const struct cli_command commands[] = {
     {
         .name = "alert query",
         .args = "[MATCHER...]",
-        .args_max = CLI_ARGS_ANY,
         .summary = "List alerts",
         .text = "Lists the alerts that match all of the given matchers, sorted by start time.\n"
                 "By default, only active alerts are listed. Use -a, -i, -s and -u to select\n"
@@ -253,13 +222,11 @@ static const struct cli_command commands[] = {
                 "  tocsinctl alert query severity=critical --alertmanager.url http://edge-1:9093",
         .is_group_default = true,
         .sets = {CLI_SET(query_options), CLI_SET(am_options)},
-        .settings = CLI_SETTINGS_AMTOOL,
         .run = run_query,
     },
     {
         .name = "alert add",
         .args = "NAME=VALUE...",
-        .args_max = CLI_ARGS_ANY,
         .summary = "Send an alert to an edge or Alertmanager",
         .text = "Sends one alert with the given labels. If the first argument is not in the\n"
                 "form NAME=VALUE, it is used as the alert name.\n\n" CLI_HELP_TIMES "\n\n"
@@ -268,7 +235,6 @@ static const struct cli_command commands[] = {
                 "Example:\n"
                 "  tocsinctl alert add DiskFull node=n1 --annotation summary=\"Disk is full\"",
         .sets = {CLI_SET(add_options), CLI_SET(am_options)},
-        .settings = CLI_SETTINGS_AMTOOL,
         .run = run_add,
     },
 };

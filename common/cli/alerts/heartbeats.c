@@ -1,6 +1,7 @@
 /* Implements "tocsinctl heartbeats", which lists the heartbeat monitors of an edge or a global
  * node. */
 #include "common/base/json/json.h"
+#include "common/base/text/search.h"
 #include "common/cli/lib/am_client.h"
 #include "common/cli/lib/amtool_list_helpers.h"
 #include "common/cli/lib/human_output.h"
@@ -26,7 +27,6 @@ static int get(const struct am *am, struct cli_response *ret, struct err *err)
     if (ret->status != 404)
         return rc;
     cli_response_clear(ret);
-    *ret = (struct cli_response){0};
     rc = cli_http_get(&am->http, "/api/v1/heartbeats", ret, err);
     return ret->status == 404 || ret->status == 410
                ? err_set(err, -ENOTSUP, "this server does not support heartbeat monitors")
@@ -36,8 +36,7 @@ static int get(const struct am *am, struct cli_response *ret, struct err *err)
 static bool any_unhealthy(struct json_object *list)
 {
     JSON_EACH (list, it) {
-        if (str_eq_c(am_text_of(it.o, "state"), "missing") ||
-            str_eq_c(am_text_of(it.o, "state"), "failed"))
+        if (STR_IS_ONE_OF(am_text_of(it.o, "state"), "missing", "failed"))
             return true;
     }
     return false;
@@ -46,20 +45,16 @@ static bool any_unhealthy(struct json_object *list)
 /* Adds the fields that only the table uses. */
 static void add_table_fields(struct json_object *monitor)
 {
-    struct json_object *failure = NULL;
-    struct buf b CLEARED = BUF_EMPTY;
+    struct json_object *failure = am_object_of(monitor, "failure");
+    struct str message = am_text_of(failure, "message");
 
-    if (am_text_of(monitor, "cron").n > 0) {
-        buf_add_fmt(&b, STR_FMT " (" STR_FMT ", grace " STR_FMT ")",
-                    STR_ARG(am_text_of(monitor, "cron")), STR_ARG(am_text_of(monitor, "time_zone")),
-                    STR_ARG(am_text_of(monitor, "grace")));
-        objects_set_text(monitor, "schedule", buf_str(&b));
-    }
-    if (json_get_object(monitor, "failure", &failure, NULL) == 0 && failure != NULL) {
-        struct str message = am_text_of(failure, "message");
-
+    if (am_text_of(monitor, "cron").n > 0)
+        objects_set_text(monitor, "schedule",
+                         arena_fmt(cli_arena(), "%s (%s, grace %s)", am_text_of(monitor, "cron").p,
+                                   am_text_of(monitor, "time_zone").p,
+                                   am_text_of(monitor, "grace").p));
+    if (failure != NULL)
         objects_set_text(monitor, "failure_text", message.n > 0 ? message : STR("(no message)"));
-    }
 }
 
 static void print_table(struct json_object *list)
@@ -79,28 +74,21 @@ static void print_table(struct json_object *list)
 
 static int run(const struct cli_args *a)
 {
-    struct cli_response response = {0};
+    struct cli_response response CLEARED_RESPONSE = {0};
     struct json_object *list = NULL;
     struct err err;
     struct am am;
-    int rc = am_start(a, &am, &err);
 
-    if (rc < 0)
+    if (am_start(a, &am, &err) < 0 || get(&am, &response, &err) < 0 ||
+        json_get_array(response.json, "heartbeats", &list, &err) < 0)
         return cli_fail("%s", err.text);
-    rc = get(&am, &response, &err);
-    if (rc == 0)
-        rc = json_get_array(response.json, "heartbeats", &list, &err);
-    if (rc == 0 && list == NULL)
-        rc = err_set(&err, -EIO, "the server's response has no \"heartbeats\" field");
-    if (rc == 0 && am.output == AM_JSON)
+    if (list == NULL)
+        return cli_fail("the server's response has no \"heartbeats\" field");
+    if (am.output == AM_JSON)
         list_print_json(list);
-    else if (rc == 0)
+    else
         print_table(list);
-    if (rc == 0 && any_unhealthy(list))
-        rc = 1;
-    cli_response_clear(&response);
-    am_close(&am);
-    return rc < 0 ? cli_fail("%s", err.text) : rc;
+    return any_unhealthy(list);
 }
 
 static const struct cli_option options[] = {
@@ -123,7 +111,6 @@ static const struct cli_command commands[] = {
                 "Example:\n"
                 "  tocsinctl heartbeats --alertmanager.url http://edge-1:9093",
         .sets = {CLI_SET(options), CLI_SET(am_options)},
-        .settings = CLI_SETTINGS_AMTOOL,
         .run = run,
     },
 };

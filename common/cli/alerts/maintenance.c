@@ -6,6 +6,7 @@
 #include "common/cli/lib/human_output.h"
 #include "common/cli/lib/matcher_args.h"
 #include "common/cli/lib/table.h"
+#include "common/cli/lib/time_args.h"
 #include "common/core/mute/global_silence_copy.h"
 #include "common/io/sys/clock_and_entropy.h"
 #include "common/io/sys/zoneinfo.h"
@@ -38,12 +39,9 @@ static int read_span(const struct cli_args *a, struct go_time *ret_start, struct
                              .duration = cli_get(a, "duration"),
                              .zone = cli_get(a, "time-zone")};
     struct go_time now = go_time_from_ms(clock_wall_ms());
-    struct zoneinfo *zones = zoneinfo_new(NULL);
-    bool known = zoneinfo_known(str_from(span.zone), zones);
     int rc;
 
-    zoneinfo_free(zones);
-    if (!known)
+    if (!zoneinfo_known(str_from(span.zone), cli_zones()))
         return err_set(err, -EINVAL,
                        "invalid --time-zone \"%s\": not found in this machine's time zone database",
                        span.zone);
@@ -59,14 +57,11 @@ static int read_span(const struct cli_args *a, struct go_time *ret_start, struct
 
 static void put_repeat(struct json_writer *w, const struct cli_args *a)
 {
-    const char *every = cli_get(a, "every"), *zone = cli_get(a, "time-zone");
-
-    if (every == NULL)
+    if (cli_get(a, "every") == NULL)
         return;
     json_key_object(w, "annotations");
-    json_put_str(w, "repeat_every", str_from(every));
-    if (zone != NULL)
-        json_put_str(w, "repeat_zone", str_from(zone));
+    cli_put_option(w, "repeat_every", a, "every");
+    cli_put_option(w, "repeat_zone", a, "time-zone");
     json_close_object(w);
 }
 
@@ -74,16 +69,13 @@ static int make_body(const struct cli_args *a, struct arena *arena, struct buf *
 {
     struct go_time start = go_time_from_ms(clock_wall_ms()), end = start;
     const char *comment = cli_get(a, "comment");
-    struct matchers m = {0};
-    struct json_writer w;
+    struct matchers m CLEARED_MATCHERS = {0};
+    struct json_writer w = {.out = b};
 
     if (read_span(a, &start, &end, err) < 0 ||
-        args_matchers(a->args, a->args_n, MATCHER_FALLBACK, arena, &m, err) < 0) {
-        matchers_clear(&m);
+        args_matchers(a->args, a->args_n, MATCHER_FALLBACK, arena, &m, err) < 0)
         return -EINVAL;
-    }
     silences_warn(&m);
-    json_writer_init(&w, b);
     json_open_object(&w);
     JSON_PUT(&w, KV("comment", comment != NULL ? comment : "planned maintenance"),
              KV("createdBy", ""), KV("startsAt", args_time_text(arena, start)),
@@ -91,59 +83,28 @@ static int make_body(const struct cli_args *a, struct arena *arena, struct buf *
     silences_put_matchers(&w, &m);
     put_repeat(&w, a);
     json_close_object(&w);
-    matchers_clear(&m);
     return 0;
-}
-
-static uint64_t get_count(struct json_object *o, const char *key)
-{
-    uint64_t n = 0;
-
-    (void)!json_get_u64(o, key, &n, NULL);
-    return n;
-}
-
-static void print_incidents(struct json_object *o, FILE *to)
-{
-    struct json_object *incidents = NULL;
-
-    (void)!json_get_array(o, "incidents", &incidents, NULL);
-    JSON_EACH (incidents, it) {
-        struct json_object *title = NULL, *team = NULL;
-        struct buf line CLEARED = BUF_EMPTY;
-
-        (void)json_object_object_get_ex(it.o, "title", &title);
-        (void)json_object_object_get_ex(it.o, "team", &team);
-        cli_add_json(&line, title);
-        buf_add_str(&line, STR(" ("));
-        cli_add_json(&line, team);
-        table_print_line(to, "  %s)", line.p);
-    }
 }
 
 static void print_preview(struct json_object *o, FILE *to)
 {
-    uint64_t alerts = get_count(o, "alerts"), others = get_count(o, "of_other_teams");
-    struct json_object *next = NULL;
-    struct str warning = STR_EMPTY;
-    bool at_edges = true;
+    uint64_t alerts = am_count_of(o, "alerts"), others = am_count_of(o, "of_other_teams");
 
     (void)fprintf(to, "the maintenance window covers %llu currently firing alert%s\n",
                   (unsigned long long)alerts, alerts == 1 ? "" : "s");
-    print_incidents(o, to);
+    JSON_EACH (am_list_of(o, "incidents"), it)
+        table_print_line(to, "  %s (%s)", am_text_of(it.o, "title").p, am_text_of(it.o, "team").p);
     if (others > 0)
         (void)fprintf(to, "not silenced: %llu matching alert%s that belong%s to other teams\n",
                       (unsigned long long)others, others == 1 ? "" : "s", others == 1 ? "s" : "");
-    if (json_get_bool(o, "at_edges", &at_edges, NULL) == 0 && !at_edges)
+    if (!am_flag_of(o, "at_edges", true))
         (void)fprintf(
             to,
             "the maintenance window suppresses pages from the global tier, but not notifications "
             "from the edges; to suppress both, add a matcher that selects a specific team\n");
-    (void)!json_get_array(o, "next", &next, NULL);
-    JSON_EACH (next, it)
+    JSON_EACH (am_list_of(o, "next"), it)
         (void)fprintf(to, "repeats at %s\n", json_object_get_string(it.o));
-    if (json_get_str(o, "warning", &warning, NULL) == 0 && warning.n > 0)
-        cli_warn(STR_FMT, STR_ARG(warning));
+    objects_warn(o, "warning");
 }
 
 /* Previews the silence, and also creates it if `create` is true. When creating it, prints only the
@@ -151,33 +112,25 @@ static void print_preview(struct json_object *o, FILE *to)
  * instead. */
 static int run(const struct cli_args *a, bool create)
 {
-    struct cli_response preview = {0}, created = {0};
-    struct buf body = BUF_EMPTY;
+    struct cli_response preview CLEARED_RESPONSE = {0}, created CLEARED_RESPONSE = {0};
+    struct buf body CLEARED = BUF_EMPTY;
     struct str id = STR_EMPTY;
     struct cli_http http;
     struct err err;
-    int rc = cli_http_open(a, &http, &err);
 
-    if (rc < 0)
+    if (cli_http_open(a, &http, &err) < 0 || make_body(a, http.arena, &body, &err) < 0 ||
+        call(&http, "POST", "/api/v1/silences/preview", body.p, &preview, &err) < 0)
         return cli_fail("%s", err.text);
-    rc = make_body(a, http.arena, &body, &err);
-    if (rc == 0)
-        rc = call(&http, "POST", "/api/v1/silences/preview", body.p, &preview, &err);
-    if (rc == 0 && create)
-        rc = call(&http, "POST", "/api/v2/silences", body.p, &created, &err);
-    if (rc == 0 && create)
-        rc = json_get_str(created.json, "silenceID", &id, &err);
-    if (rc == 0 && http.json)
+    if (create && (call(&http, "POST", "/api/v2/silences", body.p, &created, &err) < 0 ||
+                   json_get_str(created.json, "silenceID", &id, &err) < 0))
+        return cli_fail("%s", err.text);
+    if (http.json)
         objects_print_json(create ? &created : &preview);
-    else if (rc == 0)
+    else
         print_preview(preview.json, create ? stderr : stdout);
-    if (rc == 0 && create && !http.json)
+    if (create && !http.json)
         printf(STR_FMT "\n", STR_ARG(id));
-    cli_response_clear(&preview);
-    cli_response_clear(&created);
-    buf_clear(&body);
-    cli_http_close(&http);
-    return rc < 0 ? cli_fail("%s", err.text) : 0;
+    return 0;
 }
 
 static int run_preview(const struct cli_args *a)
@@ -234,18 +187,13 @@ static int run_end(const struct cli_args *a)
     if (cli_http_open(a, &http, &err) < 0)
         return cli_fail("%s", err.text);
     for (size_t i = 0; i < a->args_n; i++) { /* Continue with the other IDs if one fails. */
-        struct cli_response response = {0};
-        struct buf path = BUF_EMPTY;
+        struct cli_response response CLEARED_RESPONSE = {0};
+        const char *path = cli_text("/api/v2/silence/%s", cli_escape(str_from(a->args[i])));
 
-        buf_add_str(&path, STR("/api/v2/silence/"));
-        url_escape(&path, str_from(a->args[i]), "");
-        if (call(&http, "DELETE", path.p, NULL, &response, &err) < 0)
+        if (call(&http, "DELETE", path, NULL, &response, &err) < 0)
             status = cli_fail("%s: %s", a->args[i],
                               response.status == 404 ? unknown_id_message(a->args[i]) : err.text);
-        cli_response_clear(&response);
-        buf_clear(&path);
     }
-    cli_http_close(&http);
     return status;
 }
 
@@ -279,14 +227,12 @@ static const struct cli_command commands[] = {
                 "  tocsinctl maintenance list --global.url https://g1:9193",
         .is_group_default = true,
         .sets = {CLI_SET(cli_http_options)},
-        .settings = CLI_SETTINGS_OWN,
         .run = run_list,
     },
     {
         .name = "maintenance add",
         .args = "MATCHER...",
-        .args_min = 1,
-        .args_max = CLI_ARGS_ANY,
+        .needs_list = true,
         .summary = "Create a maintenance window",
         .text = "Creates a maintenance window. During the window, no one is paged for alerts\n"
                 "that match all of the given matchers. A matcher such as site=ams1 covers a\n"
@@ -303,14 +249,12 @@ static const struct cli_command commands[] = {
                 "  tocsinctl maintenance add team=storage --start \"2026-03-24 02:00\" -d 2h \\\n"
                 "      --every 1w --time-zone Europe/Berlin",
         .sets = {CLI_SET(add_options), CLI_SET(cli_http_options)},
-        .settings = CLI_SETTINGS_OWN,
         .run = run_add,
     },
     {
         .name = "maintenance preview",
         .args = "MATCHER...",
-        .args_min = 1,
-        .args_max = CLI_ARGS_ANY,
+        .needs_list = true,
         .summary = "Show which firing alerts a maintenance window would silence",
         .text = "Shows the currently firing alerts and incidents that a maintenance window\n"
                 "would cover, without creating the window. The arguments and options are the\n"
@@ -319,14 +263,12 @@ static const struct cli_command commands[] = {
                 "Example:\n"
                 "  tocsinctl maintenance preview site=ams1",
         .sets = {CLI_SET(add_options), CLI_SET(cli_http_options)},
-        .settings = CLI_SETTINGS_OWN,
         .run = run_preview,
     },
     {
         .name = "maintenance end",
         .args = "ID...",
-        .args_min = 1,
-        .args_max = CLI_ARGS_ANY,
+        .needs_list = true,
         .summary = "End or cancel maintenance windows",
         .text = "Ends the given maintenance windows immediately. A recurring window does not\n"
                 "repeat again. Paging resumes for any alerts that are still firing.\n\n"
@@ -334,7 +276,6 @@ static const struct cli_command commands[] = {
                 "Example:\n"
                 "  tocsinctl maintenance end 6f1c0a9b-2d4e-4c57-9a3b-8e5d7f012c64",
         .sets = {CLI_SET(cli_http_options)},
-        .settings = CLI_SETTINGS_OWN,
         .run = run_end,
     },
 };

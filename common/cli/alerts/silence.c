@@ -65,8 +65,8 @@ static void print_silences(const struct cli_args *a, const struct am *am, struct
         silences_print(am, list);
         return;
     }
-    for (size_t i = 0; i < json_object_array_length(list); i++)
-        printf(STR_FMT "\n", STR_ARG(am_text_of(json_object_array_get_idx(list, i), "id")));
+    JSON_EACH (list, it)
+        printf("%s\n", am_text_of(it.o, "id").p);
 }
 
 static void print_filtered(const struct cli_args *a, const struct am *am,
@@ -74,11 +74,9 @@ static void print_filtered(const struct cli_args *a, const struct am *am,
 {
     struct json_object *selected = json_object_new_array();
 
-    for (size_t i = 0; i < json_object_array_length(all); i++) {
-        struct json_object *s = json_object_array_get_idx(all, i);
-
-        if (passes_filter(w, s))
-            json_object_array_add(selected, json_object_get(s));
+    JSON_EACH (all, it) {
+        if (passes_filter(w, it.o))
+            json_object_array_add(selected, json_object_get(it.o));
     }
     print_silences(a, am, selected);
     json_object_put(selected);
@@ -86,11 +84,11 @@ static void print_filtered(const struct cli_args *a, const struct am *am,
 
 static int run_query(const struct cli_args *a)
 {
-    struct cli_response response = {0};
+    struct cli_response response CLEARED_RESPONSE = {0};
     struct query_filter query_filter;
     const char *const *filters;
     size_t n = a->args_n;
-    struct buf path = BUF_EMPTY;
+    struct buf path CLEARED = BUF_EMPTY;
     struct err err;
     struct am am;
 
@@ -102,16 +100,12 @@ static int run_query(const struct cli_args *a)
     for (size_t i = 0; i < n; i++)
         cli_path_add_param(&path, "filter", filters[i]);
 
-    int rc = am_get(&am, path.p, json_type_array, &response, &err);
-
-    if (rc == 0 && json_object_array_length(response.json) == 0)
+    if (am_get(&am, path.p, json_type_array, &response, &err) < 0)
+        return cli_fail("%s", err.text);
+    if (am_length(response.json) == 0)
         label_hints_filters(&am, a->args, a->args_n);
-    if (rc == 0)
-        print_filtered(a, &am, &query_filter, response.json);
-    cli_response_clear(&response);
-    buf_clear(&path);
-    am_close(&am);
-    return rc < 0 ? cli_fail("%s", err.text) : 0;
+    print_filtered(a, &am, &query_filter, response.json);
+    return 0;
 }
 
 /* --- silence add --- */
@@ -127,23 +121,6 @@ void silences_put_matchers(struct json_writer *w, const struct matchers *m)
                     KV("value", m->v[i].value));
     }
     json_close_array(w);
-}
-
-static int put_annotations(struct json_writer *w, const struct cli_args *a, const struct am *am,
-                           struct err *err)
-{
-    const char **v = ARENA_ARRAY(am->arena, const char *, a->given_n + 1), *value;
-    size_t n = 0, at = 0;
-    struct labels l;
-
-    while ((value = cli_next(a, "annotation", &at)) != NULL)
-        v[n++] = value;
-    if (args_labels(v, n, "annotations", am->mode, am->arena, &l, err) < 0)
-        return -EINVAL;
-    if (n == 0)
-        return 0;
-    labels_put_json(w, "annotations", l);
-    return 0;
 }
 
 static const char *user_name(void)
@@ -184,58 +161,50 @@ static int make_silence(const struct cli_args *a, const struct am *am, struct bu
     const char *author = cli_get(a, "author");
     struct str comment = str_from(cli_get(a, "comment"));
     struct args_span span = span_of(a);
-    struct matchers m = {0};
-    struct json_writer w;
-    int rc = args_matchers(a->args, a->args_n, am->mode, am->arena, &m, err);
+    struct matchers m CLEARED_MATCHERS = {0};
+    struct json_writer w = {.out = body};
+    struct labels annotations;
+    size_t pairs_n;
+    const char *const *pairs = cli_get_all(a, "annotation", &pairs_n);
 
-    if (rc == 0 && m.n == 0)
-        rc = err_set(err, -EINVAL, "no matchers specified");
-    if (rc == 0)
-        rc = args_span(&span, now, &start, &end, err);
-    if (rc == 0 && cli_on(a, "require-comment") && comment.n == 0)
-        rc = err_set(err, -EINVAL, "comment required by config");
-    if (rc == 0) {
-        json_writer_init(&w, body);
-        json_open_object(&w);
-        rc = put_annotations(&w, a, am, err);
-    }
-    if (rc == 0) {
-        silences_warn(&m);
-        JSON_PUT(&w, KV("comment", comment), KV("createdBy", author != NULL ? author : user_name()),
-                 KV("endsAt", args_time_text(am->arena, end)));
-        silences_put_matchers(&w, &m);
-        *ret = labels_of(&m, am->arena);
-        json_put_str(&w, "startsAt", args_time_text(am->arena, start));
-        json_close_object(&w);
-    }
-    matchers_clear(&m);
-    return rc;
+    if (args_matchers(a->args, a->args_n, am->mode, am->arena, &m, err) < 0)
+        return -EINVAL;
+    if (m.n == 0)
+        return err_set(err, -EINVAL, "no matchers specified");
+    if (args_span(&span, now, &start, &end, err) < 0)
+        return -EINVAL;
+    if (cli_on(a, "require-comment") && comment.n == 0)
+        return err_set(err, -EINVAL, "comment required by config");
+    if (args_labels(pairs, pairs_n, "annotations", am->mode, am->arena, &annotations, err) < 0)
+        return -EINVAL;
+    silences_warn(&m);
+    json_open_object(&w);
+    if (pairs_n > 0)
+        labels_put_json(&w, "annotations", annotations);
+    JSON_PUT(&w, KV("comment", comment), KV("createdBy", author != NULL ? author : user_name()),
+             KV("endsAt", args_time_text(am->arena, end)));
+    silences_put_matchers(&w, &m);
+    json_put_str(&w, "startsAt", args_time_text(am->arena, start));
+    json_close_object(&w);
+    *ret = labels_of(&m, am->arena);
+    return 0;
 }
 
 static int run_add(const struct cli_args *a)
 {
+    struct buf body CLEARED = BUF_EMPTY;
     struct str id = STR_EMPTY;
     struct labels labels = {0};
-    struct buf body = BUF_EMPTY;
     struct err err;
     struct am am;
-    long status;
-    int rc = am_open(a, &am, &err);
 
-    if (rc < 0)
+    if (am_open(a, &am, &err) < 0 || make_silence(a, &am, &body, &labels, &err) < 0 ||
+        label_hints_connect(a, &am, labels, &err) < 0 ||
+        silences_post(&am, body.p, am.arena, &id, &err) < 0)
         return cli_fail("%s", err.text);
-    rc = make_silence(a, &am, &body, &labels, &err);
-    if (rc == 0)
-        rc = label_hints_connect(a, &am, labels, &err);
-    if (rc == 0)
-        rc = silences_post(&am, body.p, NULL, &id, &status, &err);
-    if (rc == 0)
-        printf(STR_FMT "\n", STR_ARG(id));
-    if (rc == 0)
-        silences_print_scope(&am);
-    buf_clear(&body);
-    am_close(&am);
-    return rc < 0 ? cli_fail("%s", err.text) : 0;
+    printf(STR_FMT "\n", STR_ARG(id));
+    silences_print_scope(&am);
+    return 0;
 }
 
 /* --- silence update --- */
@@ -260,31 +229,19 @@ static int apply_changes(const struct cli_args *a, const struct am *am, struct j
 static int update_one(const struct cli_args *a, const struct am *am, const char *id,
                       struct json_object *updated, struct err *err)
 {
-    struct cli_response response;
-    struct json_writer w;
+    const char *path = cli_text("/silence/%s", cli_escape(str_from(id)));
+    struct cli_response response CLEARED_RESPONSE = {0};
     struct str new_id;
-    struct buf b = BUF_EMPTY;
-    long status;
-    int rc;
 
-    buf_add_str(&b, STR("/silence/"));
-    url_escape(&b, str_from(id), "");
-    rc = am_get(am, b.p, json_type_object, &response, err);
-    if (rc == 0)
-        rc = apply_changes(a, am, response.json, err);
-    if (rc == 0) {
-        buf_reset(&b);
-        json_writer_init(&w, &b);
-        silences_put_postable(&w, response.json, am_text_of(response.json, "id").p);
-        rc = silences_post(am, b.p, NULL, &new_id, &status, err);
-    }
-    if (rc == 0) { /* Some changes make the server create a new silence with a new ID. */
-        objects_set_text(response.json, "id", new_id);
-        json_object_array_add(updated, json_object_get(response.json));
-    }
-    cli_response_clear(&response);
-    buf_clear(&b);
-    return rc < 0 ? err_wrap(err, "silence %s", id) : 0;
+    if (am_get(am, path, json_type_object, &response, err) < 0 ||
+        apply_changes(a, am, response.json, err) < 0 ||
+        silences_post(am, silences_postable(response.json, am_text_of(response.json, "id").p),
+                      am->arena, &new_id, err) < 0)
+        return err_wrap(err, "silence %s", id);
+    /* Some changes make the server create a new silence with a new ID. */
+    objects_set_text(response.json, "id", new_id);
+    json_object_array_add(updated, json_object_get(response.json));
+    return 0;
 }
 
 static int run_update(const struct cli_args *a)
@@ -305,7 +262,6 @@ static int run_update(const struct cli_args *a)
     if (rc == 0 || json_object_array_length(updated) > 0)
         print_silences(a, &am, updated);
     json_object_put(updated);
-    am_close(&am);
     return rc < 0 ? cli_fail("%s", err.text) : 0;
 }
 
@@ -315,26 +271,19 @@ static int run_expire(const struct cli_args *a)
 {
     struct err err;
     struct am am;
-    int rc = 0;
 
     if (a->args_n == 0)
         return cli_fail("no silence IDs specified");
     if (am_start(a, &am, &err) < 0)
         return cli_fail("%s", err.text);
-    for (size_t i = 0; i < a->args_n && rc == 0; i++) {
-        struct cli_response response;
-        struct buf path = BUF_EMPTY;
+    for (size_t i = 0; i < a->args_n; i++) {
+        const char *path = cli_text("/silence/%s", cli_escape(str_from(a->args[i])));
+        struct cli_response response CLEARED_RESPONSE = {0};
 
-        buf_add_str(&path, STR("/silence/"));
-        url_escape(&path, str_from(a->args[i]), "");
-        rc = am_call(&am, "DELETE", path.p, NULL, &response, &err);
-        cli_response_clear(&response);
-        buf_clear(&path);
-        if (rc < 0)
-            rc = err_wrap(&err, "silence %s", a->args[i]);
+        if (am_call(&am, "DELETE", path, NULL, &response, &err) < 0)
+            return cli_fail("silence %s: %s", a->args[i], err.text);
     }
-    am_close(&am);
-    return rc < 0 ? cli_fail("%s", err.text) : 0;
+    return 0;
 }
 
 /* --- Commands --- */
@@ -400,7 +349,6 @@ static const struct cli_command commands[] = {
     {
         .name = "silence query",
         .args = "[MATCHER...]",
-        .args_max = CLI_ARGS_ANY,
         .summary = "List silences",
         .text =
             "Lists active and pending silences, sorted by end time. If you give matchers,\n"
@@ -413,13 +361,11 @@ static const struct cli_command commands[] = {
             "  tocsinctl silence query --expired --within 1d",
         .is_group_default = true,
         .sets = {CLI_SET(query_options), CLI_SET(scope_options), CLI_SET(am_options)},
-        .settings = CLI_SETTINGS_AMTOOL,
         .run = run_query,
     },
     {
         .name = "silence add",
         .args = "MATCHER...",
-        .args_max = CLI_ARGS_ANY,
         .summary = "Create a silence",
         .text = "Silences the alerts that match all of the given matchers, and prints the ID\n"
                 "of the new silence. A silence on an edge applies only at that edge's site. To\n"
@@ -428,13 +374,11 @@ static const struct cli_command commands[] = {
                 "Example:\n"
                 "  tocsinctl silence add DiskFull node=n1 -d 2h -c \"replacing the disk\"",
         .sets = {CLI_SET(add_options), CLI_SET(scope_options), CLI_SET(am_options)},
-        .settings = CLI_SETTINGS_AMTOOL,
         .run = run_add,
     },
     {
         .name = "silence update",
         .args = "ID...",
-        .args_max = CLI_ARGS_ANY,
         .summary = "Change the start, end or comment of silences",
         .text = "Updates the given silences and prints the result. Fields that you do not\n"
                 "specify keep their values. If you change the start time of an active\n"
@@ -443,26 +387,22 @@ static const struct cli_command commands[] = {
                 "Example:\n"
                 "  tocsinctl silence update 6f1c0a9b-2d4e-4c57-9a3b-8e5d7f012c64 --end 18:00",
         .sets = {CLI_SET(update_options), CLI_SET(scope_options), CLI_SET(am_options)},
-        .settings = CLI_SETTINGS_AMTOOL,
         .run = run_update,
     },
     {
         .name = "silence expire",
         .args = "ID...",
-        .args_max = CLI_ARGS_ANY,
         .summary = "Expire silences",
         .text = "Ends the given silences immediately. The command stops at the first silence\n"
                 "that cannot be expired.\n\n"
                 "Example:\n"
                 "  tocsinctl silence expire $(tocsinctl silence query -q DiskFull)",
         .sets = {CLI_SET(scope_options), CLI_SET(am_options)},
-        .settings = CLI_SETTINGS_AMTOOL,
         .run = run_expire,
     },
     {
         .name = "silence import",
         .args = "[FILE]",
-        .args_max = 1,
         .summary = "Import silences from a JSON file or standard input",
         .text = "Imports silences in the format that \"silence query -o json\" prints. Without\n"
                 "FILE, the command reads standard input.\n\n"
@@ -473,7 +413,6 @@ static const struct cli_command commands[] = {
                 "  tocsinctl silence query -o json --alertmanager.url http://old:9093 > all.json\n"
                 "  tocsinctl silence import all.json --alertmanager.url http://edge-1:9093",
         .sets = {CLI_SET(import_options), CLI_SET(scope_options), CLI_SET(am_options)},
-        .settings = CLI_SETTINGS_AMTOOL,
         .run = silences_run_import,
     },
 };

@@ -1,20 +1,12 @@
 #include "common/cli/alerts/silence_common.h"
 
 #include "common/cli/lib/amtool_list_helpers.h"
+#include "common/cli/lib/human_output.h"
 #include "common/cli/lib/table.h"
-
-static bool flag_of(struct json_object *o, const char *key, bool absent)
-{
-    struct json_object *v = NULL;
-
-    if (!json_object_object_get_ex(o, key, &v) || !json_object_is_type(v, json_type_boolean))
-        return absent;
-    return json_object_get_boolean(v);
-}
 
 static void add_matcher(struct buf *b, struct json_object *o)
 {
-    bool equal = flag_of(o, "isEqual", true), regex = flag_of(o, "isRegex", false);
+    bool equal = am_flag_of(o, "isEqual", true), regex = am_flag_of(o, "isRegex", false);
     struct matcher m = {.op =
                             regex ? (equal ? MATCH_RE : MATCH_NRE) : (equal ? MATCH_EQ : MATCH_NE),
                         .name = am_text_of(o, "name"),
@@ -27,13 +19,11 @@ static void add_matcher(struct buf *b, struct json_object *o)
  * output. */
 static void add_matchers(struct tabbed *t, struct json_object *matchers, bool extended)
 {
-    struct buf b = BUF_EMPTY;
+    struct buf b CLEARED = BUF_EMPTY;
 
     if (extended)
         buf_add_char(&b, '{');
-    for (size_t i = 0;
-         json_object_is_type(matchers, json_type_array) && i < json_object_array_length(matchers);
-         i++) {
+    for (size_t i = 0; i < am_length(matchers); i++) {
         if (i > 0)
             buf_add_char(&b, extended ? ',' : ' ');
         add_matcher(&b, json_object_array_get_idx(matchers, i));
@@ -41,7 +31,6 @@ static void add_matchers(struct tabbed *t, struct json_object *matchers, bool ex
     if (extended)
         buf_add_char(&b, '}');
     tabbed_add(t, buf_str(&b), CLI_PLAIN);
-    buf_clear(&b);
 }
 
 static void add_row(const struct am *am, struct tabbed *t, struct json_object *s)
@@ -74,7 +63,7 @@ void silences_print(const struct am *am, struct json_object *silences)
 
 void silences_print_scope(const struct am *am)
 {
-    struct cli_response node = {0};
+    struct cli_response node CLEARED_RESPONSE = {0};
 
     (void)fflush(stdout);
     /* amtool prints only the ID. */
@@ -88,43 +77,40 @@ void silences_print_scope(const struct am *am)
                              "To silence at every site, add --all-sites.",
                              STR_ARG(am_text_of(node.json, "site")));
     }
-    cli_response_clear(&node);
 }
 
-void silences_put_postable(struct json_writer *w, struct json_object *silence, const char *id)
+const char *silences_postable(struct json_object *silence, const char *id)
 {
     static const char *const keys[] = {"annotations", "comment",  "createdBy",
                                        "endsAt",      "matchers", "startsAt"};
+    struct buf b = BUF_EMPTY;
+    struct json_writer w = {.out = &b};
 
-    json_open_object(w);
+    json_open_object(&w);
     if (id != NULL)
-        json_put_str(w, "id", str_from(id));
+        json_put_str(&w, "id", str_from(id));
     for (size_t i = 0; i < ARRAY_SIZE(keys); i++) {
         struct json_object *v = json_find_nocase(silence, keys[i]);
 
         if (v == NULL)
             continue;
-        json_key(w, keys[i]);
-        am_put_json(w, v);
+        json_key(&w, keys[i]);
+        am_put_json(&w, v);
     }
-    json_close_object(w);
+    json_close_object(&w);
+    return buf_take(&b, cli_arena()).p;
 }
 
 int silences_post(const struct am *am, const char *body, struct arena *arena, struct str *ret_id,
-                  long *ret_status, struct err *err)
+                  struct err *err)
 {
-    struct cli_response response;
-    int rc = am_call(am, "POST", "/silences", body, &response, err);
+    struct cli_response response CLEARED_RESPONSE = {0};
 
-    *ret_status = response.status;
-    if (rc == 0) {
-        *ret_id =
-            arena_str(arena != NULL ? arena : am->arena, am_text_of(response.json, "silenceID"));
-        if (ret_id->n == 0)
-            rc = err_set(err, -EIO, "POST /silences: the response has no \"silenceID\" field");
-        if (am_text_of(response.json, "warning").n > 0)
-            cli_warn(STR_FMT, STR_ARG(am_text_of(response.json, "warning")));
-    }
-    cli_response_clear(&response);
-    return rc;
+    if (am_call(am, "POST", "/silences", body, &response, err) < 0)
+        return response.status == 404 ? -ENOENT : -EIO;
+    objects_warn(response.json, "warning");
+    *ret_id = arena_str(arena, am_text_of(response.json, "silenceID"));
+    if (ret_id->n == 0)
+        return err_set(err, -EIO, "POST /silences: the response has no \"silenceID\" field");
+    return 0;
 }

@@ -18,14 +18,13 @@ void silences_warn(const struct matchers *m);
  * not part of a federation. */
 void silences_print_scope(const struct am *am);
 
-/* Writes a silence that came from the API as a POST body, leaving out the read-only status and
+/* Returns a silence that came from the API as a POST body, leaving out the read-only status and
  * update time. If `id` is NULL, the body has no ID. */
-void silences_put_postable(struct json_writer *w, struct json_object *silence, const char *id);
+const char *silences_postable(struct json_object *silence, const char *id);
 
-/* Posts a silence and sets *ret_id to the ID that the server assigned. The ID is allocated in
- * `arena`, or in am->arena if `arena` is NULL. On failure, *ret_status is the HTTP status, or 0 if
- * there was no response. */
+/* Posts a silence and sets *ret_id to the ID that the server assigned, which is allocated in
+ * `arena`. Returns -ENOENT if the server does not know the ID in the body. */
 MUST_CHECK int silences_post(const struct am *am, const char *body, struct arena *arena,
-                             struct str *ret_id, long *ret_status, struct err *err);
+                             struct str *ret_id, struct err *err);
 
 int silences_run_import(const struct cli_args *a);

@@ -13,8 +13,8 @@
 #define WORKERS_MAX 64
 
 struct job {
-    char *body, *body_without_id;
-    char *id; /* ID from the input file. */
+    const char *body, *body_without_id;
+    const char *id; /* ID from the input file. */
     struct arena *arena;
     struct str new_id;
     struct err err;
@@ -33,11 +33,10 @@ struct import {
 
 static int post(const struct am *am, struct job *j)
 {
-    long status;
-    int rc = silences_post(am, j->body, j->arena, &j->new_id, &status, &j->err);
+    int rc = silences_post(am, j->body, j->arena, &j->new_id, &j->err);
 
-    if (rc < 0 && status == 404) /* The server does not know the ID, so create a new silence. */
-        rc = silences_post(am, j->body_without_id, j->arena, &j->new_id, &status, &j->err);
+    if (rc == -ENOENT) /* The server does not know the ID, so create a new silence. */
+        rc = silences_post(am, j->body_without_id, j->arena, &j->new_id, &j->err);
     return rc;
 }
 
@@ -103,65 +102,43 @@ static size_t run(const struct am *am, struct job *jobs, size_t n, size_t worker
     return failed;
 }
 
-static char *make_body(struct json_object *silence, const char *id)
-{
-    struct buf b CLEARED = BUF_EMPTY;
-    struct json_writer w = {.out = &b};
-
-    silences_put_postable(&w, silence, id);
-    return xstrndup(b.p, b.n);
-}
-
 static void fill_job(struct job *j, struct json_object *silence, bool force)
 {
-    struct str id = force ? STR_EMPTY : am_text_of(silence, "id");
-
-    j->id = xstrndup(id.p, id.n);
-    j->body = make_body(silence, id.n > 0 ? j->id : NULL);
-    j->body_without_id = make_body(silence, NULL);
+    j->id = force ? "" : am_text_of(silence, "id").p;
+    j->body = silences_postable(silence, j->id[0] != '\0' ? j->id : NULL);
+    j->body_without_id = silences_postable(silence, NULL);
     j->arena = arena_new(256);
 }
 
 static int read_silences(const char *path, struct json_object **ret, struct err *err)
 {
-    struct arena *a = arena_new(0);
     struct str text;
-    int rc;
+    int rc = text_input_read(path, IMPORT_BYTES_MAX, cli_arena(), &text, err);
 
-    *ret = NULL;
-    rc = text_input_read(path, IMPORT_BYTES_MAX, a, &text, err);
-    if (rc == 0) {
-        rc = json_parse(text, (struct json_opt){.repair_utf8 = true}, ret, err);
-        if (rc == 0 && !json_object_is_type(*ret, json_type_array))
-            rc = err_set(err, -EINVAL, "expected an array of silences");
-        for (size_t i = 0; rc == 0 && i < json_object_array_length(*ret); i++)
-            if (!json_object_is_type(json_object_array_get_idx(*ret, i), json_type_object))
-                rc = err_set(err, -EINVAL, "array element %zu is not an object", i);
-        if (rc < 0)
-            rc = err_wrap(err, "couldn't unmarshal input data, is it JSON?");
-    }
-    arena_free(a);
-    return rc;
+    if (rc < 0)
+        return rc;
+    rc = json_parse(text, (struct json_opt){.repair_utf8 = true}, ret, err);
+    if (rc == 0 && !json_object_is_type(*ret, json_type_array))
+        rc = err_set(err, -EINVAL, "expected an array of silences");
+    for (size_t i = 0; rc == 0 && i < json_object_array_length(*ret); i++)
+        if (!json_object_is_type(json_object_array_get_idx(*ret, i), json_type_object))
+            rc = err_set(err, -EINVAL, "array element %zu is not an object", i);
+    return rc < 0 ? err_wrap(err, "couldn't unmarshal input data, is it JSON?") : 0;
 }
 
 static int import(const struct cli_args *a, const struct am *am, struct json_object *silences,
                   size_t workers)
 {
     size_t n = json_object_array_length(silences), failed;
-    struct job *jobs = xcalloc(n + 1, sizeof(*jobs));
+    struct job *jobs = ARENA_ARRAY(am->arena, struct job, n);
 
     for (size_t i = 0; i < n; i++)
         fill_job(&jobs[i], json_object_array_get_idx(silences, i), cli_on(a, "force"));
     failed = run(am, jobs, n, workers);
     if (failed < n)
         silences_print_scope(am);
-    for (size_t i = 0; i < n; i++) {
+    for (size_t i = 0; i < n; i++)
         arena_free(jobs[i].arena);
-        free(jobs[i].id);
-        free(jobs[i].body);
-        free(jobs[i].body_without_id);
-    }
-    free(jobs);
     return failed > 0 ? cli_fail("couldn't import %zu out of %zu silences", failed, n) : 0;
 }
 
@@ -177,14 +154,12 @@ int silences_run_import(const struct cli_args *a)
     if (!str_to_u64(str_from(worker), &workers) || workers < 1 || workers > WORKERS_MAX)
         return cli_fail("invalid --worker \"%s\": expected a number from 1 to %d", worker,
                         WORKERS_MAX);
-    if (am_open(a, &am, &err) < 0)
-        return cli_fail("%s", err.text);
-    if (read_silences(a->args_n > 0 ? a->args[0] : NULL, &silences, &err) < 0 ||
+    if (am_open(a, &am, &err) < 0 ||
+        read_silences(a->args_n > 0 ? a->args[0] : NULL, &silences, &err) < 0 ||
         am_connect(a, &am, true, &err) < 0)
         status = cli_fail("%s", err.text);
     else
         status = import(a, &am, silences, (size_t)workers);
     json_object_put(silences);
-    am_close(&am);
     return status;
 }

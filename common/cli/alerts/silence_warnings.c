@@ -1,21 +1,20 @@
 /* Warns about suspicious matchers before a silence is created. */
 #include "common/cli/alerts/silence_common.h"
-#include "common/core/model/matcher_suggest.h"
+#include "common/cli/config/label_typos.h"
 #include "common/core/model/matcher_warnings.h"
 
 /* Warns about a matcher that the classic and UTF-8 parsers treat differently. The matcher is sent
  * as parsed, and the warning suggests the likely alternative. */
 static void warn_about_ambiguous_syntax(const struct matcher *m)
 {
-    struct buf parsed CLEARED = BUF_EMPTY, suggestion CLEARED = BUF_EMPTY;
+    struct buf b CLEARED = BUF_EMPTY;
 
-    matcher_add_text(&parsed, m);
-    if (matcher_add_suggestion(&suggestion, m) && !str_eq(buf_str(&parsed), buf_str(&suggestion)))
-        cli_warn("the matcher was parsed as %s; did you mean %s?", parsed.p, suggestion.p);
-    else
-        cli_warn("a matcher uses syntax that newer Alertmanager versions parse differently; it was "
-                 "parsed as %s",
-                 parsed.p);
+    if (!label_hints_add_syntax(&b, m)) {
+        buf_add_str(&b, STR("a matcher uses syntax that newer Alertmanager versions parse "
+                            "differently; it was parsed as "));
+        matcher_add_text(&b, m);
+    }
+    cli_warn("%s", b.p);
 }
 
 /* Warns if the silence matches alerts that have none of its labels. A missing label counts as

@@ -1,7 +1,7 @@
 #include "common/cli/check/check_access.h"
 
 #include "common/base/id_map.h"
-#include "common/base/text/time_text.h"
+#include "common/cli/lib/time_args.h"
 #include "common/core/integrations/secret_file_table.h"
 #include "common/io/server/web_config_parse.h"
 #include "common/io/sys/clock_and_entropy.h"
@@ -14,7 +14,6 @@
 
 static void check_expiry(const struct api_tokens *tokens, struct error_list *ret)
 {
-    struct arena *a CLEARED_ARENA = arena_new(0);
     int64_t now_ms = clock_wall_ms();
 
     for (size_t i = 0; i < tokens->n; i++) {
@@ -26,13 +25,13 @@ static void check_expiry(const struct api_tokens *tokens, struct error_list *ret
                                 "token create\", or remove it",
                                 STR_ARG(t->name),
                                 t->expires_wall_ms <= now_ms ? "expired" : "expires",
-                                time_rfc3339_ms(a, t->expires_wall_ms).p);
+                                cli_timestamp(t->expires_wall_ms));
     }
 }
 
 /* ---- global.yml ---- */
 
-static bool has_root_admin(const struct global_config *c, struct arena *a)
+static bool has_root_admin(const struct global_config *c)
 {
     for (size_t i = 0; i < c->access->grants_n; i++) {
         const struct grant *g = &c->access->grants[i];
@@ -42,7 +41,7 @@ static bool has_root_admin(const struct global_config *c, struct arena *a)
         if (g->groups.n > 0 && c->access->oidc != NULL)
             return true;
         for (size_t k = 0; k < g->users.n; k++) {
-            if (login_owner(c, g->users.v[k], a).n > 0)
+            if (login_owner(c, g->users.v[k], cli_arena()).n > 0)
                 return true;
         }
     }
@@ -63,7 +62,7 @@ static void check_monitor(const struct global_config *c, const struct api_token 
 }
 
 static void check_client_secret(const struct oidc_client *client, const char *path, int line,
-                                struct arena *a, struct error_list *ret)
+                                struct error_list *ret)
 {
     struct str directory = config_report_directory(&(struct config_report){.name = str_from(path)});
     struct buf text CLEARED = BUF_EMPTY;
@@ -74,7 +73,7 @@ static void check_client_secret(const struct oidc_client *client, const char *pa
     if (client->secret_file.p[0] == '/')
         directory = STR_EMPTY;
     if (file_read_regular(
-            arena_fmt(a, STR_FMT STR_FMT, STR_ARG(directory), STR_ARG(client->secret_file)).p,
+            cli_text(STR_FMT STR_FMT, STR_ARG(directory), STR_ARG(client->secret_file)),
             SECRET_FILE_BYTES_MAX, &text, &err) < 0)
         error_list_add_note(ret, line,
                             "cannot read the client secret on this machine, and a global node "
@@ -84,7 +83,6 @@ static void check_client_secret(const struct oidc_client *client, const char *pa
 
 void check_global_access(const struct global_config *c, const char *path, struct error_list *ret)
 {
-    struct arena *a CLEARED_ARENA = arena_new(0);
     const struct access_config *access = c->access;
 
     if (access == NULL) {
@@ -94,7 +92,7 @@ void check_global_access(const struct global_config *c, const char *path, struct
             "incidents; add the section to use roles, API tokens and single sign-on");
         return;
     }
-    if (!has_root_admin(c, a))
+    if (!has_root_admin(c))
         error_list_add_note(ret, access->line,
                             "no user is an admin of the root team, so no one can retire a site or "
                             "read the audit log; add a grant with role: admin and team: root");
@@ -105,8 +103,8 @@ void check_global_access(const struct global_config *c, const char *path, struct
     }
     if (access->oidc == NULL)
         return;
-    check_client_secret(&access->oidc->client, path, access->line, a, ret);
-    check_client_secret(&access->oidc->device_client, path, access->line, a, ret);
+    check_client_secret(&access->oidc->client, path, access->line, ret);
+    check_client_secret(&access->oidc->device_client, path, access->line, ret);
 }
 
 /* ---- on-call users without a role ---- */

@@ -9,7 +9,7 @@
 
 void check_http_file(struct str text, struct config_report *report)
 {
-    struct arena *a = arena_new(0);
+    struct arena *a CLEARED_ARENA = arena_new(0);
     struct config_loader l = {
         .arena = a, .errors = &report->errors, .directory = config_report_directory(report)};
     struct cli_http client = {.arena = a};
@@ -28,7 +28,6 @@ void check_http_file(struct str text, struct config_report *report)
     else if (rc < 0)
         error_list_add(&report->errors, 1, "%s", err.text);
     config_report_sort(report);
-    arena_free(a);
 }
 
 /* How the commands that read settings files use a key. */
@@ -39,7 +38,7 @@ struct key_use {
 
 static void find_in_command(const struct cli_command *c, struct str key, struct key_use *use)
 {
-    for (size_t s = 0; c->settings != CLI_SETTINGS_NONE && s < CLI_SETS_MAX; s++) {
+    for (size_t s = 0; cli_settings_of(c) != CLI_SETTINGS_NONE && s < CLI_SETS_MAX; s++) {
         for (size_t i = 0; i < c->sets[s].n; i++) {
             const struct cli_option *o = &c->sets[s].options[i];
 
@@ -51,8 +50,8 @@ static void find_in_command(const struct cli_command *c, struct str key, struct 
     }
 }
 
-static void check_setting(const struct cli_args *a, struct config_loader *l, struct str key,
-                          int line, const struct yaml_node *value)
+static void check_setting(struct config_loader *l, struct str key, int line,
+                          const struct yaml_node *value)
 {
     struct key_use use = {.as_switch = str_eq_c(key, "comment_required")};
     struct str shown = str_sub(key, 0, 60), text = config_str(l, value, shown.p);
@@ -61,10 +60,8 @@ static void check_setting(const struct cli_args *a, struct config_loader *l, str
     int64_t ms;
     bool on;
 
-    for (size_t t = 0; t < a->tables_n; t++) {
-        for (size_t i = 0; i < a->tables[t]->n; i++)
-            find_in_command(&a->tables[t]->commands[i], key, &use);
-    }
+    VEC_EACH (cli_commands(), const struct cli_command, c)
+        find_in_command(c, key, &use);
     if (!use.as_switch && !use.as_value && use.similar != NULL)
         config_note(l, line, "unknown option \"" STR_FMT "\" is ignored; did you mean \"%s\"?",
                     STR_ARG(shown), use.similar);
@@ -80,9 +77,9 @@ static void check_setting(const struct cli_args *a, struct config_loader *l, str
         config_error(l, line, "global.url: %s", err.text);
 }
 
-void check_settings_file(const struct cli_args *a, struct str text, struct config_report *report)
+void check_settings_file(struct str text, struct config_report *report)
 {
-    struct arena *arena = arena_new(0);
+    struct arena *arena CLEARED_ARENA = arena_new(0);
     struct config_loader l = {
         .arena = arena, .errors = &report->errors, .warnings = &report->warnings};
     struct yaml_node *root;
@@ -90,9 +87,7 @@ void check_settings_file(const struct cli_args *a, struct str text, struct confi
     if (config_report_parse(report, text, true, arena, &root) == 0 &&
         config_is_map(&l, root, "the settings file")) {
         for (size_t i = 0; i < root->n; i++)
-            check_setting(a, &l, arena_str(arena, root->keys[i]), root->key_lines[i],
-                          root->items[i]);
+            check_setting(&l, arena_str(arena, root->keys[i]), root->key_lines[i], root->items[i]);
     }
     config_report_sort(report);
-    arena_free(arena);
 }

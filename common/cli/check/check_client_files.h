@@ -10,4 +10,4 @@
 void check_http_file(struct str text, struct config_report *report);
 /* Checks tocsinctl.yml against the options of all commands. An unknown key only produces a note,
  * because tocsinctl ignores it. */
-void check_settings_file(const struct cli_args *a, struct str text, struct config_report *report);
+void check_settings_file(struct str text, struct config_report *report);

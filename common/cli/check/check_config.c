@@ -6,6 +6,8 @@
 #include "common/cli/check/check_web_and_tls.h"
 #include "common/cli/config/route_test_runner.h"
 #include "common/cli/lib/am_client.h"
+#include "common/cli/lib/text_input.h"
+#include "common/cli/lib/time_args.h"
 #include "common/core/config/json_schema.h"
 #include "common/core/config/lint.h"
 #include "common/core/config/lint_receivers.h"
@@ -24,21 +26,12 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-/* Returns whether the file was read, and prints a failed result if it was not. */
-static bool check_readable(const struct named_file *f)
-{
-    if (f->read_error.code != 0)
-        (void)printf("Checking '%s'  FAILED: %s\n\n", f->path, f->read_error.text);
-    return f->read_error.code == 0;
-}
-
 static bool print_lints(const char *path, const struct am_config *c, bool federated,
                         enum strictness strict)
 {
     struct lint_options options = {.wall_ms = clock_wall_ms(), .receivers_elsewhere = federated};
-    struct error_list found;
+    struct error_list found = {0};
 
-    error_list_init(&found);
     config_lint(c, options, &found);
     return print_warnings(path, &found, strict);
 }
@@ -51,15 +44,6 @@ static bool print_found(const char *path, const struct am_config *c, struct str 
     (void)printf("Found:\n - global config\n - route\n - %zu inhibit rules\n - %zu receivers\n",
                  c->inhibit_rules_n, c->receivers.n);
     return check_templates(path, c->templates, s, strict);
-}
-
-static bool check_locations(const struct am_config *c, struct config_report *report)
-{
-    struct zoneinfo *zones = zoneinfo_new(NULL);
-    bool good = am_config_check_locations(c, report, zoneinfo_known, zones) == 0;
-
-    zoneinfo_free(zones);
-    return good;
 }
 
 /* Prints a warning and returns false if the file expects peers but an empty
@@ -126,7 +110,7 @@ static void print_heartbeats(const struct watch_config *w)
 static bool check_heartbeats(const struct named_file *f, const struct check *check,
                              struct config_report *report)
 {
-    struct edge_config c = {.arena = arena_new(0)};
+    struct edge_config c = {.arena = cli_arena()};
     bool valid = edge_config_add_watch(&c, buf_str(&f->text), check->mode, report) == 0;
     bool good = print_result(f, report, check->strict);
 
@@ -135,7 +119,6 @@ static bool check_heartbeats(const struct named_file *f, const struct check *che
         print_heartbeats(&c.watch);
     }
     monitor_rules_clear(&c.watch.heartbeats);
-    arena_free(c.arena);
     return good;
 }
 
@@ -144,17 +127,15 @@ static enum logins find_logins(const struct file_list *files, const struct named
     enum logins logins = LOGINS_UNKNOWN;
 
     VEC_EACH (files, const struct named_file, f) {
-        struct config_report report;
+        struct config_report report CLEARED_REPORT = {.name = str_from(f->path)};
 
         if (f->kind != CONFIG_OF_WEB || !file_list_web_applies(files, f, federation))
             continue;
-        config_report_init(&report, str_from(f->path));
         if (f->read_error.code == 0 && check_web(f->path, buf_str(&f->text), &report))
             logins = LOGINS_SOME;
         else if (logins == LOGINS_UNKNOWN && report.errors.n == 0 &&
                  (f->read_error.code == 0 || f->path[0] == '\0'))
             logins = LOGINS_NONE;
-        config_report_clear(&report);
     }
     return logins;
 }
@@ -165,21 +146,14 @@ static bool check_inline_templates(const char *path, struct template_check_input
                                    enum strictness strict)
 {
     struct template_set *set = template_set_load(NULL, 0, NULL);
-    struct zoneinfo *zones = zoneinfo_new(NULL);
-    struct error_list found, kept;
+    struct error_list found CLEARED_ERRORS = {0}, kept = {0};
 
-    error_list_init(&found);
-    error_list_init(&kept);
     s.templates = set;
-    s.zones = (struct template_zones){.at = zoneinfo_at, .arg = zones};
-    s.now = clock_now();
-    (void)template_check_config(&s, &found);
+    check_rendering(s, &found);
     VEC_EACH (&found, struct error_entry, it) {
         if (strstr(it->text, ": template \"") == NULL)
             (it->note ? error_list_add_note : error_list_add)(&kept, it->line, "%s", it->text);
     }
-    error_list_clear(&found);
-    zoneinfo_free(zones);
     template_set_free(set);
     return print_warnings(path, &kept, strict);
 }
@@ -223,7 +197,7 @@ static bool load_without_alertmanager(struct config_loader *l, const struct yaml
 static bool check_federation(const struct named_file *f, const struct alertmanager *am,
                              const struct check *check, struct config_report *report)
 {
-    struct arena *a = arena_new(0);
+    struct arena *a CLEARED_ARENA = arena_new(0);
     struct config_loader l = {.arena = a,
                               .errors = &report->errors,
                               .warnings = &report->warnings,
@@ -248,7 +222,6 @@ static bool check_federation(const struct named_file *f, const struct alertmanag
         good = print_federation(f, &c, am->config, check) && good;
     matchers_clear(&c.forward);
     monitor_rules_clear(&c.watch.heartbeats);
-    arena_free(a);
     return good;
 }
 
@@ -256,10 +229,8 @@ static bool check_federation(const struct named_file *f, const struct alertmanag
 static bool check_route_tests(const struct named_file *f, const struct alertmanager *am,
                               const struct check *check, struct config_report *report)
 {
-    struct zoneinfo *zones = zoneinfo_new(NULL);
-    struct route_tests t = {.name = str_from(f->path),
-                            .zones = {.offset_s = zoneinfo_offset_s, .arg = zones},
-                            .known = zoneinfo_known};
+    struct route_tests t = {
+        .name = str_from(f->path), .zones = cli_interval_zones(), .known = zoneinfo_known};
     size_t n = route_tests_check(buf_str(&f->text), report);
     struct buf results CLEARED = BUF_EMPTY;
     struct err err = {0};
@@ -275,7 +246,6 @@ static bool check_route_tests(const struct named_file *f, const struct alertmana
     }
     good = print_result(f, report, check->strict);
     (void)fwrite(results.p, 1, results.n, stdout);
-    zoneinfo_free(zones);
     return good;
 }
 
@@ -285,7 +255,7 @@ static bool check_alertmanager(const struct named_file *f, struct alertmanager *
 {
     struct am_config *c = NULL;
     bool valid = am_config_parse(buf_str(&f->text), check->mode, &c, report) == 0 &&
-                 check_locations(c, report);
+                 am_config_check_locations(c, report, zoneinfo_known, cli_zones()) == 0;
     bool good = print_result(f, report, check->strict), federated = false;
 
     VEC_EACH (&check->files, const struct named_file, it) {
@@ -314,7 +284,7 @@ static bool check_simple(const struct named_file *f, const struct check *check,
     else if (f->kind == CONFIG_OF_HTTP)
         check_http_file(buf_str(&f->text), report);
     else
-        check_settings_file(check->args, buf_str(&f->text), report);
+        check_settings_file(buf_str(&f->text), report);
     return print_result(f, report, check->strict);
 }
 
@@ -322,14 +292,15 @@ static bool check_simple(const struct named_file *f, const struct check *check,
 static bool check_file(const struct named_file *f, struct alertmanager *am,
                        const struct check *check)
 {
-    struct config_report report;
+    struct config_report report CLEARED_REPORT = {.name = str_from(f->path)};
     bool good;
 
     if (f->kind == CONFIG_OF_WEB && f->path[0] == '\0')
         return true; /* As in the daemons, an empty path means no file. */
-    if (!check_readable(f))
+    if (f->read_error.code != 0) {
+        (void)printf("Checking '%s'  FAILED: %s\n\n", f->path, f->read_error.text);
         return false;
-    config_report_init(&report, str_from(f->path));
+    }
     check_user_references(f, check, &report.warnings);
     switch (f->kind) {
     case CONFIG_OF_EDGE:
@@ -358,7 +329,6 @@ static bool check_file(const struct named_file *f, struct alertmanager *am,
         good = check_simple(f, check, &report);
     }
     (void)printf("\n");
-    config_report_clear(&report);
     return good;
 }
 
@@ -438,8 +408,7 @@ static bool stdin_has_data(void)
 
 static int run(const struct cli_args *a)
 {
-    struct check check = {.args = a,
-                          .cluster_address = cli_get(a, "cluster.listen-address"),
+    struct check check = {.cluster_address = cli_get(a, "cluster.listen-address"),
                           .strict = cli_on(a, "pedantic") ? CHECK_PEDANTIC
                                     : cli_on(a, "strict") ? CHECK_STRICT
                                                           : CHECK_LENIENT};
@@ -464,11 +433,10 @@ static int run(const struct cli_args *a)
     return status;
 }
 
-static int print_reference(const struct cli_args *a)
+static int print_reference(const struct cli_args *a UNUSED)
 {
     struct buf b CLEARED = BUF_EMPTY;
 
-    (void)a;
     config_reference_add(&b, &federation_section, &global_section, &team_file_section);
     (void)fwrite(b.p, 1, b.n, stdout);
     return 0;
@@ -518,7 +486,6 @@ static const struct cli_command commands[] = {
     {
         .name = "check-config",
         .args = "[FILE...]",
-        .args_max = CLI_ARGS_ANY,
         .summary = "Validate configuration files",
         .text = "Validates configuration files and their templates in the same way as the\n"
                 "daemons, without starting a daemon. The kind of each FILE is detected from its\n"
@@ -549,7 +516,6 @@ static const struct cli_command commands[] = {
                 "  tocsinctl check-config teams/storage/team.yml\n"
                 "  tocsinctl check-config --strict */*.yml",
         .sets = {CLI_SET(options), CLI_SET(am_options)},
-        .settings = CLI_SETTINGS_AMTOOL,
         .run = run,
     },
     {
@@ -564,8 +530,6 @@ static const struct cli_command commands[] = {
     {
         .name = "config-schema",
         .args = "KIND",
-        .args_min = 1,
-        .args_max = 1,
         .summary = "Print a JSON Schema for editors",
         .text = "Prints a JSON Schema (draft-07) that editors can use to complete and validate\n"
                 "a configuration file. KIND is \"global\" for global.yml, \"team\" for a team\n"

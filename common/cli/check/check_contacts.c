@@ -54,7 +54,7 @@ static void check_address(const struct check *c, const struct email_config *conf
 
 void check_contacts(const struct person *p, struct error_list *ret)
 {
-    struct arena *a = arena_new(0);
+    struct arena *a CLEARED_ARENA = arena_new(0);
 
     for (size_t i = 0; i < p->rules_n; i++) {
         const struct receiver *r = p->rules[i].receiver;
@@ -67,5 +67,4 @@ void check_contacts(const struct person *p, struct error_list *ret)
                 check_address(&c, r->v[n].config);
         }
     }
-    arena_free(a);
 }

@@ -5,14 +5,15 @@
 #include "common/io/sys/files.h"
 
 #include <stdlib.h>
-#include <sys/stat.h>
 
 static struct named_file *read_file(struct file_list *files, const char *path,
                                     enum config_kind_of kind)
 {
     struct named_file *f = VEC_PUSH(files);
+    const char *slash = strrchr(path, '/');
 
     *f = (struct named_file){.path = path, .kind = kind, .text = BUF_UP_TO(YAML_BYTES_MAX + 1)};
+    f->directory = file_id(cli_text("%.*s.", slash != NULL ? (int)(slash - path) + 1 : 0, path));
     f->read_error.code = file_read(path, YAML_BYTES_MAX, &f->text, &f->read_error);
     return f;
 }
@@ -55,23 +56,9 @@ void file_list_clear(struct file_list *files)
     VEC_CLEAR(files);
 }
 
-static void identify_directory(struct named_file *f)
-{
-    const char *slash = strrchr(f->path, '/');
-    char *directory = xstrndup(f->path, slash != NULL ? (size_t)(slash - f->path) + 1 : 0);
-    struct stat st;
-
-    if (stat(slash != NULL ? directory : ".", &st) == 0) {
-        f->directory_device = st.st_dev;
-        f->directory_inode = st.st_ino;
-    }
-    free(directory);
-}
-
 static bool in_same_directory(const struct named_file *a, const struct named_file *b)
 {
-    return a->directory_inode != 0 && a->directory_inode == b->directory_inode &&
-           a->directory_device == b->directory_device;
+    return a->directory.inode != 0 && file_id_eq(a->directory, b->directory);
 }
 
 static const struct named_file *find_alertmanager(const struct file_list *files,
@@ -92,8 +79,6 @@ static const struct named_file *find_alertmanager(const struct file_list *files,
 
 void file_list_pair(struct file_list *files)
 {
-    VEC_EACH (files, struct named_file, f)
-        identify_directory(f);
     VEC_EACH (files, struct named_file, f)
         f->alertmanager = find_alertmanager(files, f);
 }

@@ -5,17 +5,15 @@
 #include "common/base/buf.h"
 #include "common/cli/config/config_kind.h"
 #include "common/cli/lib/command_framework.h"
-
-#include <sys/types.h>
+#include "common/io/sys/files.h"
 
 struct named_file {
     const char *path;
     enum config_kind_of kind;
     bool by_option; /* True if an option such as --global.config sets the kind. */
     struct buf text;
-    struct err read_error; /* The code is 0 if the file was read. */
-    dev_t directory_device;
-    ino_t directory_inode; /* 0 if the file's directory cannot be accessed. */
+    struct err read_error;    /* The code is 0 if the file was read. */
+    struct file_id directory; /* 0 if the file's directory cannot be accessed. */
     /* The only Alertmanager file in the list, or else the only one in this file's directory. NULL
      * if there is no such file. */
     const struct named_file *alertmanager;

@@ -5,11 +5,12 @@
 #include "common/cli/check/check_buttons.h"
 #include "common/cli/check/check_contacts.h"
 #include "common/cli/check/check_postgres.h"
+#include "common/cli/lib/text_input.h"
+#include "common/cli/lib/time_args.h"
 #include "common/cli/preview/scenario.h"
 #include "common/io/sys/clock_and_entropy.h"
 #include "common/io/sys/files.h"
 #include "common/io/sys/template_files.h"
-#include "common/io/sys/zoneinfo.h"
 #include "global/core/config/logins.h"
 #include "global/core/config/oncall_coverage_check.h"
 #include "global/io/config_loader.h"
@@ -45,29 +46,26 @@ static void find_missing_contacts(const struct person *p, struct template_check_
 {
     struct receiver own[USER_RULES_MAX];
     struct receivers receivers = {.v = own, .n = p->rules_n};
-    struct error_list found;
+    struct error_list found CLEARED_ERRORS = {0};
 
     for (size_t i = 0; i < p->rules_n; i++)
         own[i] = *p->rules[i].receiver;
     s.receivers = &receivers;
     s.user = &p->user;
-    error_list_init(&found);
-    (void)template_check_config(&s, &found);
+    check_rendering(s, &found);
     VEC_EACH (&found, struct error_entry, it) {
         const char *missing = strstr(it->text, TEMPLATE_NO_CONTACT);
 
         if (missing != NULL)
             add_missing_contact(p, it->text, missing, ret);
     }
-    error_list_clear(&found);
 }
 
 static bool print_contacts(const char *path, const struct global_config *part,
                            struct template_check_input s, enum strictness strict)
 {
-    struct error_list missing;
+    struct error_list missing = {0};
 
-    error_list_init(&missing);
     for (size_t i = 0; i < part->users_n; i++) {
         find_missing_contacts(&part->users[i], s, &missing);
         check_contacts(&part->users[i], &missing);
@@ -78,14 +76,13 @@ static bool print_contacts(const char *path, const struct global_config *part,
 static bool print_postgres(const char *path, const struct postgres_config *c,
                            enum strictness strict)
 {
-    struct error_list warnings;
+    struct error_list warnings = {0};
     struct err err = {0};
     bool good;
 
     if (!postgres_is_configured(c))
         return true;
     (void)printf(" - PostgreSQL history\n");
-    error_list_init(&warnings);
     good = check_postgres(c, path, &warnings, &err);
     if (!good)
         (void)printf("%s:%d: %s\n", path, c->line, err.text);
@@ -95,7 +92,6 @@ static bool print_postgres(const char *path, const struct postgres_config *c,
 /* A loaded configuration and what is needed to examine it. */
 struct loaded {
     struct global_config *c;
-    struct zoneinfo *zones;
     const struct check *check;
     struct error_list coverage; /* The warnings about coverage that concern global.yml. */
 };
@@ -104,30 +100,15 @@ static void loaded_clear(struct loaded *l)
 {
     error_list_clear(&l->coverage);
     global_config_unref(l->c);
-    zoneinfo_free(l->zones);
-}
-
-static struct template_check_input template_input(const struct loaded *l,
-                                                  const struct template_set *templates)
-{
-    return (struct template_check_input){
-        .templates = templates, .zones = {.at = zoneinfo_at, .arg = l->zones}, .now = clock_now()};
-}
-
-static void find_gaps(struct loaded *l)
-{
-    coverage_check(l->c, clock_wall_ms(),
-                   (struct interval_zones){.offset_s = zoneinfo_offset_s, .arg = l->zones},
-                   &l->coverage);
 }
 
 /* Prints the result for a team file or user file. */
 static bool print_file(const struct loaded *l, struct config_file *f)
 {
     const struct named_file named = {.path = f->report.name.p, .kind = CONFIG_OF_TEAM};
-    struct template_check_input s = template_input(l, l->c->templates);
+    struct template_check_input s = {.templates = l->c->templates};
     enum strictness strict = l->check->strict;
-    struct error_list found;
+    struct error_list found = {0};
     bool good;
 
     config_report_sort(&f->report);
@@ -138,8 +119,7 @@ static bool print_file(const struct loaded *l, struct config_file *f)
     good = print_contacts(named.path, f->part, s, strict) && good;
     s.receivers = &f->part->receivers;
     s.text = f->version->inputs[0].text;
-    error_list_init(&found);
-    (void)template_check_config(&s, &found);
+    check_rendering(s, &found);
     check_responders(l->c, f, &found);
     check_buttons(l->c, f->part, &found);
     return print_warnings(named.path, &found, strict) && good;
@@ -149,9 +129,8 @@ static bool print_file(const struct loaded *l, struct config_file *f)
 
 static bool print_access(const char *path, const struct global_config *c, enum strictness strict)
 {
-    struct error_list notes;
+    struct error_list notes = {0};
 
-    error_list_init(&notes);
     check_global_access(c, path, &notes);
     check_responders(c, NULL, &notes);
     check_buttons(c, c->root_part, &notes);
@@ -180,7 +159,9 @@ static bool print_root(const struct named_file *f, struct loaded *l)
     good = check_templates(f->path, c->template_files, s, strict);
     good = print_postgres(f->path, &c->history.postgres, strict) && good;
     good = print_receiver_lints(f->path, &root->receivers, strict) && good;
-    good = print_contacts(f->path, root, template_input(l, c->templates), strict) && good;
+    good = print_contacts(f->path, root, (struct template_check_input){.templates = c->templates},
+                          strict) &&
+           good;
     good = print_access(f->path, c, strict) && good;
     return print_warnings(f->path, &l->coverage, strict) && good;
 }
@@ -190,9 +171,8 @@ static bool print_root(const struct named_file *f, struct loaded *l)
 static int load_root(struct loaded *l, struct str text, struct config_load_options options,
                      struct config_report *report)
 {
-    l->zones = options.zones = zoneinfo_new(NULL);
+    options.zones = cli_zones();
     options.mode = l->check->mode;
-    error_list_init(&l->coverage);
     if (global_files_load(text, &options, &l->c, report) == 0)
         return 0;
     config_report_clear(report);
@@ -209,7 +189,7 @@ bool check_global(const struct named_file *f, const struct check *check,
     bool good = print_result(f, report, check->strict);
 
     if (valid) {
-        find_gaps(&l);
+        coverage_check(l.c, clock_wall_ms(), cli_interval_zones(), &l.coverage);
         good = print_root(f, &l) && good;
         for (size_t i = 0; i < l.c->files_n; i++)
             good = print_file(&l, l.c->files[i]) && good;
@@ -307,18 +287,16 @@ static void load_context(struct context *x, const struct named_file *global,
                          struct config_load_options options)
 {
     struct buf errors = BUF_EMPTY;
-    struct config_report report;
+    struct config_report report CLEARED_REPORT = {.name = x->path};
 
-    config_report_init(&report, x->path);
     if (global->read_error.code != 0)
         buf_add_fmt(&errors, "%s\n", global->read_error.text);
     else if (load_root(&x->l, buf_str(&global->text), options, &report) < 0)
         config_report_add_errors(&errors, &report);
-    config_report_clear(&report);
     x->errors = buf_take(&errors, x->arena);
     if (x->errors.n > 0)
         return;
-    find_gaps(&x->l);
+    coverage_check(x->l.c, clock_wall_ms(), cli_interval_zones(), &x->l.coverage);
     x->ids = ARENA_ARRAY(x->arena, struct file_id, x->l.c->files_n);
     for (size_t i = 0; i < x->l.c->files_n; i++)
         x->ids[i] = file_id(x->l.c->files[i]->report.name.p);
@@ -358,15 +336,8 @@ static const struct context *get_context(const struct named_file *f,
 
 static struct str team_named_in(const struct named_file *f, struct arena *a)
 {
-    const struct yaml_node *name = NULL;
-    struct yaml_node *root;
-    struct error_list ignored;
-
-    error_list_init(&ignored);
-    if (f->kind == CONFIG_OF_TEAM &&
-        yaml_parse_standard(buf_str(&f->text), a, &root, &ignored) == 0)
-        name = yaml_find(root, "team");
-    error_list_clear(&ignored);
+    const struct yaml_node *name =
+        f->kind == CONFIG_OF_TEAM ? yaml_find(text_input_peek(buf_str(&f->text), a), "team") : NULL;
     return name != NULL && name->kind == YAML_SCALAR ? name->text : STR_EMPTY;
 }
 
@@ -424,12 +395,12 @@ static bool print_affected(const struct loaded *l, struct config_file *checked, 
 
 static bool check_alone(const struct named_file *f, const struct check *check, struct arena *a)
 {
-    struct loaded l = {.check = check, .zones = zoneinfo_new(NULL)};
+    struct loaded l = {.check = check};
     bool good;
 
     l.c = global_files_load_alone(
         f->path, f->kind == CONFIG_OF_USERS,
-        &(struct config_load_options){.mode = check->mode, .zones = l.zones});
+        &(struct config_load_options){.mode = check->mode, .zones = cli_zones()});
     error_list_add_note(&l.c->files[0]->report.warnings, 0,
                         "the file was checked by itself; pass --global.config to also check it "
                         "against the files above it");
@@ -498,14 +469,12 @@ bool check_scenarios(const struct named_file *f, const struct check *check,
     struct buf out CLEARED = BUF_EMPTY;
     const struct context *x =
         global.path != NULL ? get_context(f, &global, scenario_options(check, a), check) : NULL;
-    const struct loaded l = x != NULL ? x->l : (struct loaded){.check = check};
     bool good = global.path == NULL || x != NULL;
 
     if (good) {
-        const struct scenario_env env = {
-            .config = l.c,
-            .zones = {.at = l.zones != NULL ? zoneinfo_at : NULL, .arg = l.zones},
-            .now_wall_ms = clock_wall_ms()};
+        const struct scenario_env env = {.config = x != NULL ? x->l.c : NULL,
+                                         .zones = cli_template_zones(),
+                                         .now_wall_ms = clock_wall_ms()};
 
         if (global.path == NULL)
             error_list_add_note(&report->warnings, 0,
@@ -598,10 +567,9 @@ void check_user_references(const struct named_file *f, const struct check *check
                            struct error_list *warnings)
 {
     struct arena *a CLEARED_ARENA = arena_new(0);
-    struct error_list ignored;
+    struct error_list ignored CLEARED_ERRORS = {0};
     struct yaml_node *root;
 
-    error_list_init(&ignored);
     if (f->kind == CONFIG_OF_FEDERATION &&
         yaml_parse_standard(buf_str(&f->text), a, &root, &ignored) == 0)
         check_step_users(yaml_find(yaml_find(root, "standby"), "steps"), check, a, warnings);
@@ -609,5 +577,4 @@ void check_user_references(const struct named_file *f, const struct check *check
         check_logins(yaml_find(root, "basic_auth_users"), "password", check, a, warnings);
         check_logins(yaml_find(yaml_find(root, "access"), "roles"), "role", check, a, warnings);
     }
-    error_list_clear(&ignored);
 }

@@ -1,10 +1,11 @@
 #include "common/cli/check/check_output.h"
 
 #include "common/base/vec.h"
+#include "common/cli/lib/text_input.h"
+#include "common/cli/lib/time_args.h"
 #include "common/core/config/lint_receivers.h"
 #include "common/io/sys/clock_and_entropy.h"
 #include "common/io/sys/template_files.h"
-#include "common/io/sys/zoneinfo.h"
 
 #include <stdio.h>
 
@@ -20,8 +21,6 @@ static void print_reports(const struct config_report *r)
     struct buf b CLEARED = BUF_EMPTY;
 
     config_report_add_errors(&b, r);
-    (void)fwrite(b.p, 1, b.n, stdout);
-    buf_reset(&b);
     config_report_add_warnings(&b, r);
     (void)fwrite(b.p, 1, b.n, stdout);
 }
@@ -44,17 +43,15 @@ bool print_result(const struct named_file *f, const struct config_report *r, enu
 static struct template_set *print_templates(struct str_list patterns)
 {
     struct template_set *set = NULL;
-    struct error_list m;
+    struct error_list m CLEARED_ERRORS = {0};
     int rc;
 
-    error_list_init(&m);
     rc = template_files_load(patterns, &set, &m);
     (void)printf(" - %zu templates\n", patterns.n);
     if (patterns.n > 0 && rc == 0)
         (void)printf("  SUCCESS\n");
     VEC_EACH (&m, struct error_entry, it)
         (void)printf("  FAILED: %s\n", it->text);
-    error_list_clear(&m);
     return set;
 }
 
@@ -73,31 +70,31 @@ bool print_warnings(const char *path, struct error_list *found, enum strictness 
     return good;
 }
 
+void check_rendering(struct template_check_input s, struct error_list *found)
+{
+    s.zones = cli_template_zones();
+    s.now = clock_now();
+    (void)template_check_config(&s, found);
+}
+
 bool check_templates(const char *path, struct str_list patterns, struct template_check_input s,
                      enum strictness strict)
 {
     struct template_set *set = print_templates(patterns);
-    struct zoneinfo *zones = zoneinfo_new(NULL);
-    struct error_list found;
-    bool good = set != NULL;
+    struct error_list found = {0};
 
-    error_list_init(&found);
+    if (set == NULL)
+        return false;
     s.templates = set;
-    s.zones = (struct template_zones){.at = zoneinfo_at, .arg = zones};
-    s.now = clock_now();
-    if (set != NULL)
-        (void)template_check_config(&s, &found);
-    good = print_warnings(path, &found, strict) && good;
-    zoneinfo_free(zones);
+    check_rendering(s, &found);
     template_set_free(set);
-    return good;
+    return print_warnings(path, &found, strict);
 }
 
 bool print_receiver_lints(const char *path, const struct receivers *all, enum strictness strict)
 {
-    struct error_list found;
+    struct error_list found = {0};
 
-    error_list_init(&found);
     for (size_t i = 0; i < all->n; i++)
         lint_receiver(&all->v[i], &found);
     return print_warnings(path, &found, strict);

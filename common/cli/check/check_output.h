@@ -10,7 +10,6 @@ enum strictness { CHECK_LENIENT, CHECK_STRICT, CHECK_PEDANTIC };
 
 /* The options and files of one check-config command. */
 struct check {
-    const struct cli_args *args;
     struct file_list files;
     /* Value of --cluster.listen-address, or NULL if it is not given. */
     const char *cluster_address;
@@ -26,6 +25,9 @@ bool print_result(const struct named_file *f, const struct config_report *r,
 /* Prints findings that are valid but probably unintended, and clears `found`. Returns false if they
  * fail the check at this strictness. */
 bool print_warnings(const char *path, struct error_list *found, enum strictness strict);
+/* Test-renders every templated field. The caller fills in `s` except for the time zones and the
+ * current time. */
+void check_rendering(struct template_check_input s, struct error_list *found);
 /* Parses the template files and test-renders every templated field. The caller fills in `s` except
  * for the templates, the time zones and the current time. */
 bool check_templates(const char *path, struct str_list patterns, struct template_check_input s,

@@ -1,6 +1,7 @@
 #include "common/cli/check/check_web_and_tls.h"
 
 #include "common/cli/check/check_access.h"
+#include "common/cli/lib/command_framework.h"
 #include "common/io/cluster/transport_tls.h"
 #include "common/io/server/web_config.h"
 #include "common/io/server/web_config_parse.h"
@@ -25,26 +26,22 @@ static void check_certificates(const struct tls_server_options *o, struct config
 
 bool check_web(const char *path, struct str text, struct config_report *report)
 {
-    struct arena *a = arena_new(0);
     struct web_file file;
     bool logins = false;
 
     if (web_config_check(text, &logins, &report->errors) == 0 &&
-        web_file_parse(text, directory_of(path), a, &file, &report->errors) == 0) {
+        web_file_parse(text, directory_of(path), cli_arena(), &file, &report->errors) == 0) {
         if (file.has_tls)
             check_certificates(&file.tls, report);
         check_edge_access(&file, &report->warnings);
     }
-    arena_free(a);
     return logins;
 }
 
 void check_cluster_tls(const char *path, struct str text, struct config_report *report)
 {
-    struct arena *a = arena_new(0);
     struct tls_server_options server = {0};
 
-    if (transport_tls_parse(text, directory_of(path), a, &server, &report->errors) == 0)
+    if (transport_tls_parse(text, directory_of(path), cli_arena(), &server, &report->errors) == 0)
         check_certificates(&server, report);
-    arena_free(a);
 }

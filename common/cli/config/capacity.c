@@ -5,6 +5,7 @@
 #include "common/base/json/json.h"
 #include "common/base/text/time_text.h"
 #include "common/cli/lib/table.h"
+#include "common/cli/lib/time_args.h"
 
 #include <errno.h>
 #include <math.h>
@@ -52,7 +53,6 @@ static double *field_of(struct capacity_load *l, const struct quantity *q)
 
 static int read_quantity(const struct quantity *q, const char *text, double *ret, struct err *err)
 {
-    struct buf max CLEARED = BUF_EMPTY;
     uint64_t number = 0;
     int64_t ms = 0;
 
@@ -64,12 +64,11 @@ static int read_quantity(const struct quantity *q, const char *text, double *ret
         *ret = (double)number;
         return 0;
     }
-    duration_add(&max, (int64_t)q->max * q->unit_ms);
     if (duration_parse(str_from(text), &ms, NULL) < 0 || (double)ms < q->min * (double)q->unit_ms ||
         (double)ms > q->max * (double)q->unit_ms)
         return err_set(err, -EINVAL,
                        "invalid --%s \"%s\": expected a duration such as 6h (maximum %s)", q->name,
-                       text, max.p);
+                       text, cli_duration((int64_t)q->max * q->unit_ms));
     *ret = (double)ms / (double)q->unit_ms;
     return 0;
 }
@@ -117,34 +116,26 @@ int capacity_read(const struct cli_args *a, struct capacity_load *ret, struct er
 
 /* ---- Output ---- */
 
-static void add_bytes(struct buf *b, double bytes)
+static struct str bytes_text(double bytes)
 {
     static const char *const units[] = {"KiB", "MiB", "GiB", "TiB"};
     size_t i = 0;
 
     for (bytes /= 1024; bytes >= 1000 && i + 1 < ARRAY_SIZE(units); i++)
         bytes /= 1024;
-    buf_add_fmt(b, "%.*f %s", bytes < 10 ? 1 : 0, bytes, units[i]);
+    return arena_fmt(cli_arena(), "%.*f %s", bytes < 10 ? 1 : 0, bytes, units[i]);
 }
 
 static void add_row(struct table *t, const char *title, double edge, double global)
 {
-    struct buf b CLEARED = BUF_EMPTY;
-
     table_add(t, str_from(title));
-    add_bytes(&b, edge);
-    table_add(t, buf_str(&b));
-    buf_reset(&b);
-    add_bytes(&b, global);
-    table_add(t, buf_str(&b));
+    table_add(t, bytes_text(edge));
+    table_add(t, bytes_text(global));
 }
 
 static void add_cpu(struct table *t, double share)
 {
-    struct buf b CLEARED = BUF_EMPTY;
-
-    buf_add_fmt(&b, "%.*f %%", share < 0.1 ? 1 : 0, 100 * share);
-    table_add(t, buf_str(&b));
+    table_add(t, arena_fmt(cli_arena(), "%.*f %%", share < 0.1 ? 1 : 0, 100 * share));
 }
 
 static void print_table(const struct capacity_load *l, const struct capacity_needs *n)
@@ -181,13 +172,10 @@ static void warn_about_history(const struct capacity_node *n, const char *who, d
 /* Warns about each limit that the load reaches and suggests a remedy. */
 static void warn_about_limits(const struct capacity_load *l, const struct capacity_needs *n)
 {
-    struct buf spool CLEARED = BUF_EMPTY;
-
-    add_bytes(&spool, n->spool);
     if (n->spool > CAPACITY_SPOOL_MAX)
         cli_warn("the spool would fill up during the network partition; set spool.max_bytes on the "
                  "edges to at least %s",
-                 spool.p);
+                 bytes_text(n->spool).p);
     if (n->edge.cpu > CPU_BUSY)
         cli_warn("this load is too high for an edge's single processing thread and would delay its "
                  "responses; %s",
@@ -333,7 +321,7 @@ static const struct cli_command commands[] = {
                 "Add headroom for peak load, such as an alert storm.\n\n"
                 "Example:\n"
                 "  tocsinctl capacity --alerts 10000 --groups 800 --sites 3 --cut 6h",
-        .settings = CLI_SETTINGS_OWN,
+        .reads_settings = true,
         .sets = {{.options = options, .n = ARRAY_SIZE(options)}},
         .run = run,
     },

@@ -3,7 +3,7 @@
 #include "common/base/text/search.h"
 #include "common/base/yaml/yaml.h"
 #include "common/cli/lib/am_client.h"
-#include "common/cli/preview/scenario.h"
+#include "common/cli/lib/text_input.h"
 #include "common/core/config/am_config.h"
 #include "common/core/schema/http_config.h"
 #include "common/io/cluster/transport_tls.h"
@@ -99,33 +99,28 @@ static enum config_kind_of kind_by_name(const char *path)
 enum config_kind_of config_kind_detect(const char *path, struct str text,
                                        enum config_kind_of expected)
 {
-    struct arena *a = arena_new(4096);
-    struct yaml_node *root = NULL;
+    struct arena *a CLEARED_ARENA = arena_new(4096);
+    const struct yaml_node *root = text_input_peek(text, a);
     enum config_kind_of best = expected;
-    struct error_list m;
 
-    error_list_init(&m);
-    if (yaml_parse_standard(text, a, &root, &m) == 0) {
-        for (enum config_kind_of kind = 0; kind < CONFIG_KINDS; kind++) {
-            if (count_known(kind, root) > count_known(best, root))
-                best = kind;
-        }
-        if (count_known(best, root) == 0 && expected == CONFIG_OF_EDGE)
-            best = kind_by_name(path);
-        /* All other keys of these files are also keys of global.yml. */
-        if (yaml_find(root, "team") != NULL && best != CONFIG_OF_SETTINGS)
-            best = CONFIG_OF_TEAM;
-        else if (root->n == 1 && yaml_find(root, "users") != NULL)
-            best = CONFIG_OF_USERS;
-        else if (root->n == 1 && yaml_find(root, "access") != NULL && expected != CONFIG_OF_GLOBAL)
-            best = CONFIG_OF_WEB; /* Both files have this key, but global.yml also needs teams. */
-        else if (scenarios_detect(text))
-            best = CONFIG_OF_SCENARIOS;
-    } else if (expected == CONFIG_OF_EDGE && kind_by_name(path) == CONFIG_OF_TEAM) {
-        best = CONFIG_OF_TEAM;
+    if (root == NULL)
+        return expected == CONFIG_OF_EDGE && kind_by_name(path) == CONFIG_OF_TEAM ? CONFIG_OF_TEAM
+                                                                                  : expected;
+    for (enum config_kind_of kind = 0; kind < CONFIG_KINDS; kind++) {
+        if (count_known(kind, root) > count_known(best, root))
+            best = kind;
     }
-    error_list_clear(&m);
-    arena_free(a);
+    if (count_known(best, root) == 0 && expected == CONFIG_OF_EDGE)
+        best = kind_by_name(path);
+    /* All other keys of these files are also keys of global.yml. */
+    if (yaml_find(root, "team") != NULL && best != CONFIG_OF_SETTINGS)
+        best = CONFIG_OF_TEAM;
+    else if (root->n == 1 && yaml_find(root, "users") != NULL)
+        best = CONFIG_OF_USERS;
+    else if (root->n == 1 && yaml_find(root, "access") != NULL && expected != CONFIG_OF_GLOBAL)
+        best = CONFIG_OF_WEB; /* Both files have this key, but global.yml also needs teams. */
+    else if (yaml_find(root, "scenarios") != NULL)
+        best = CONFIG_OF_SCENARIOS;
     return best;
 }
 

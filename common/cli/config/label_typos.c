@@ -153,7 +153,7 @@ void label_hints_warn(const struct buf *b)
 
 int label_hints_connect(const struct cli_args *a, struct am *am, struct labels l, struct err *err)
 {
-    struct cli_response status = {0};
+    struct cli_response status CLEARED_RESPONSE = {0};
     struct am_config *c = NULL;
     struct buf b CLEARED = BUF_EMPTY;
     int rc = am_connect(a, am, false, err);
@@ -169,13 +169,12 @@ int label_hints_connect(const struct cli_args *a, struct am *am, struct labels l
         label_hints_add_typos(&b, c, l);
     label_hints_warn(&b);
     am_config_free(c);
-    cli_response_clear(&status);
     return 0;
 }
 
 /* Appends a suggestion and returns true if the matcher was probably parsed differently than
  * intended. */
-static bool add_syntax_hint(struct buf *b, const struct matcher *m)
+bool label_hints_add_syntax(struct buf *b, const struct matcher *m)
 {
     struct buf parsed CLEARED = BUF_EMPTY, suggestion CLEARED = BUF_EMPTY;
     bool other;
@@ -198,7 +197,7 @@ void label_hints_filters(const struct am *am, const char *const *filters, size_t
         buf_reset(&b);
         if (matcher_parse(str_from(filters[i]), am->mode, am->arena, &m, NULL) < 0)
             continue;
-        if (m.note == MATCHER_FINE ? matcher_add_warning(&b, &m) : add_syntax_hint(&b, &m))
+        if (m.note == MATCHER_FINE ? matcher_add_warning(&b, &m) : label_hints_add_syntax(&b, &m))
             cli_warn("%s", b.p);
         matcher_clear(&m);
     }

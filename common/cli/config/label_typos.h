@@ -18,6 +18,9 @@ void label_hints_add_typos(struct buf *b, const struct am_config *c, struct labe
 MUST_CHECK int label_hints_connect(const struct cli_args *a, struct am *am, struct labels l,
                                    struct err *err);
 void label_hints_warn(const struct buf *b); /* Prints each line of `b` as a warning. */
+/* If the matcher was probably meant differently than it was parsed, appends a hint and returns
+ * true. */
+bool label_hints_add_syntax(struct buf *b, const struct matcher *m);
 /* Warns about filters that were probably parsed differently than intended. Call it when a query
  * returns no results. */
 void label_hints_filters(const struct am *am, const char *const *filters, size_t n);

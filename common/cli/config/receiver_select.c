@@ -1,8 +1,8 @@
 #include "common/cli/config/receiver_select.h"
 
+#include "common/cli/lib/time_args.h"
 #include "common/io/sys/files.h"
 #include "common/io/sys/template_files.h"
-#include "common/io/sys/zoneinfo.h"
 #include "edge/core/config/config.h"
 #include "global/io/config_loader.h"
 
@@ -21,15 +21,14 @@ static int load_edge(struct receiver_selection *s, const char *path, const char 
                      struct err *err)
 {
     struct buf text CLEARED = BUF_UP_TO(YAML_BYTES_MAX + 1);
-    struct config_report am, federation;
+    struct config_report am = {.name = str_from(path)},
+                         federation = {.name = str_from(federation_path)};
     struct str federation_text = buf_str(&s->text);
     struct template_set *set;
     int rc = file_read(path, YAML_BYTES_MAX, &text, err);
 
     if (rc < 0)
         return rc;
-    config_report_init(&am, str_from(path));
-    config_report_init(&federation, str_from(federation_path));
     rc = edge_config_parse(buf_str(&text), federation_path != NULL ? &federation_text : NULL,
                            MATCHER_FALLBACK, &s->edge, &am,
                            federation_path != NULL ? &federation : NULL);
@@ -45,14 +44,9 @@ static int load_edge(struct receiver_selection *s, const char *path, const char 
 
 static int load_global(struct receiver_selection *s, const char *path, struct err *err)
 {
-    const struct config_load_options options = {.mode = MATCHER_FALLBACK,
-                                                .zones = zoneinfo_new(NULL)};
-    struct config_report report;
-    int rc;
-
-    config_report_init(&report, str_from(path));
-    rc = global_files_load(buf_str(&s->text), &options, &s->global, &report);
-    zoneinfo_free(options.zones);
+    const struct config_load_options options = {.mode = MATCHER_FALLBACK, .zones = cli_zones()};
+    struct config_report report = {.name = str_from(path)};
+    int rc = global_files_load(buf_str(&s->text), &options, &s->global, &report);
     if (rc == 0)
         s->templates = s->global->templates;
     for (size_t i = 0; rc == 0 && i < s->global->files_n; i++) {

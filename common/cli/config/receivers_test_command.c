@@ -7,9 +7,11 @@
 #include "common/cli/config/receiver_send.h"
 #include "common/cli/lib/command_framework.h"
 #include "common/cli/lib/matcher_args.h"
-#include "common/cli/lib/redact.h"
 #include "common/cli/lib/table.h"
+#include "common/cli/lib/text_input.h"
+#include "common/cli/lib/time_args.h"
 #include "common/core/config/template_check.h"
+#include "common/core/integrations/secret_redaction.h"
 #include "common/core/schema/http_config.h"
 #include "common/daemon/version.h"
 #include "common/io/sys/aws_env.h"
@@ -35,15 +37,15 @@ static struct str link_base_url(const struct cli_args *a, const struct receiver_
 
 /* Sets the page's time zone to that of the paged user, or else to the global configuration's time
  * zone. */
-static void set_time_zone(const struct receiver_selection *s, struct zoneinfo *zones,
-                          struct notice_page *p, struct arena *a)
+static void set_time_zone(const struct receiver_selection *s, struct notice_page *p,
+                          struct arena *a)
 {
     struct str zone = s->person != NULL ? s->person->user.time_zone : STR_EMPTY, name = STR_EMPTY;
 
     if (zone.n == 0 && s->global != NULL)
         zone = s->global->time_zone;
     if (zone.n > 0 &&
-        zoneinfo_at(zone, p->opened_wall_ms / MS_PER_S, &p->clock_offset_s, &name, zones))
+        zoneinfo_at(zone, p->opened_wall_ms / MS_PER_S, &p->clock_offset_s, &name, cli_zones()))
         p->clock = arena_str(a, name);
 }
 
@@ -98,8 +100,8 @@ static int labels_of(const struct cli_args *a, struct arena *arena, struct label
 }
 
 static int make_notice(const struct cli_args *a, const struct receiver_selection *s,
-                       const struct receiver *r, struct zoneinfo *zones, struct arena *arena,
-                       struct notice *ret, struct err *err)
+                       const struct receiver *r, struct arena *arena, struct notice *ret,
+                       struct err *err)
 {
     struct notice_alert *alert = ARENA_NEW(arena, struct notice_alert);
     struct label *group = ARENA_NEW(arena, struct label);
@@ -129,7 +131,7 @@ static int make_notice(const struct cli_args *a, const struct receiver_selection
     if (s->pages) {
         struct notice_page *page = sample_page(arena, ret->receiver, ret->external_url);
 
-        set_time_zone(s, zones, page, arena);
+        set_time_zone(s, page, arena);
         if (resolved) {
             page->event = NOTICE_RESOLVED;
             page->reason = ret->reason = str_from(notice_event_name(NOTICE_RESOLVED));
@@ -147,18 +149,17 @@ static int make_notice(const struct cli_args *a, const struct receiver_selection
 
 static void print_http(const struct http_config *c)
 {
-    const struct tls_config *tls = c != NULL ? &c->tls : NULL;
     struct {
         bool set;
         const char *name;
     } parts[] = {
-        {c != NULL && c->basic_auth != NULL, "basic_auth"},
-        {c != NULL && c->authorization != NULL, "authorization"},
-        {c != NULL && c->oauth2 != NULL, "oauth2"},
-        {c != NULL && (c->proxy.url.n > 0 || c->proxy.from_environment), "proxy"},
-        {c != NULL && c->headers.n > 0, "http_headers"},
-        {tls != NULL && (tls->ca.n + tls->ca_file.n + tls->cert.n + tls->cert_file.n > 0 ||
-                         tls->insecure_skip_verify),
+        {c->basic_auth != NULL, "basic_auth"},
+        {c->authorization != NULL, "authorization"},
+        {c->oauth2 != NULL, "oauth2"},
+        {c->proxy.url.n > 0 || c->proxy.from_environment, "proxy"},
+        {c->headers.n > 0, "http_headers"},
+        {c->tls.ca.n + c->tls.ca_file.n + c->tls.cert.n + c->tls.cert_file.n > 0 ||
+             c->tls.insecure_skip_verify,
          "tls_config"},
     };
 
@@ -183,35 +184,49 @@ static void print_mail(const struct engine_mail *m)
         (void)printf("RCPT TO:<" STR_FMT ">\n", STR_ARG(m->to[i]));
 }
 
-static void print_request(const struct engine_send *s, const struct redact *r, struct arena *a)
+/* Returns only the scheme and host of a URL that is itself a secret. */
+static struct str hide_secret_url(struct str url, struct arena *a)
 {
-    struct str body = redact_text(r, s->body, a);
+    size_t slashes = str_contains(url, STR("://")) ? str_find_char(url, ':') + 3 : 0;
+    size_t host = slashes + str_find_char(str_sub(url, slashes, url.n), '/');
+    struct str origin = str_sub(url, 0, host);
+
+    if (str_contains(origin, STR("@")))
+        return STR("<secret>");
+    return arena_fmt(a, STR_FMT "/<secret>", STR_ARG(origin));
+}
+
+static void print_request(const struct engine_send *s, const struct redactor *r, bool secret_url,
+                          struct arena *a)
+{
+    struct str body = redactor_apply(r, s->body, a);
 
     if (s->mail != NULL) {
         print_mail(s->mail);
     } else {
-        struct str url = redact_url(r, s->url, a);
+        struct str url = secret_url ? hide_secret_url(s->url, a) : redactor_apply(r, s->url, a);
 
         (void)printf("%s " STR_FMT "\n", s->method, STR_ARG(url));
         if (s->content_type != NULL)
             (void)printf("Content-Type: %s\n", s->content_type);
     }
     for (size_t i = 0; i < ENGINE_SEND_HEADERS_MAX && s->headers[i].name != NULL; i++) {
-        struct str v = redact_text(r, s->headers[i].value, a);
+        struct str v = redactor_apply(r, s->headers[i].value, a);
 
         if (strcmp(s->headers[i].name, "Authorization") == 0)
             v = STR("<secret>");
         (void)printf("%s: " STR_FMT "\n", s->headers[i].name, STR_ARG(v));
     }
-    print_http(s->http);
+    if (s->http != NULL)
+        print_http(s->http);
     (void)printf("\n" STR_FMT "%s", STR_ARG(body),
                  body.n > 0 && body.p[body.n - 1] != '\n' ? "\n" : "");
 }
 
-static bool print_verdict(const struct integration_result *j, const struct redact *r,
+static bool print_verdict(const struct integration_result *j, const struct redactor *r,
                           struct arena *a)
 {
-    struct str error = redact_text(r, j->error, a);
+    struct str error = redactor_apply(r, j->error, a);
     struct buf clean CLEARED = BUF_EMPTY;
 
     /* Sanitize the error because it quotes the service's response. */
@@ -228,11 +243,11 @@ static bool print_verdict(const struct integration_result *j, const struct redac
 
 /* Prints the error of a failed template, if any, and returns whether there was one. The message is
  * still sent, without that template's output. */
-static bool print_template_error(struct str ignored, const struct redact *r, struct arena *a)
+static bool print_template_error(struct str ignored, const struct redactor *r, struct arena *a)
 {
     if (ignored.n > 0)
         (void)printf("=> %stemplate error%s: " STR_FMT "\n", cli_color(CLI_RED),
-                     cli_color(CLI_PLAIN), STR_ARG(redact_text(r, ignored, a)));
+                     cli_color(CLI_PLAIN), STR_ARG(redactor_apply(r, ignored, a)));
     return ignored.n > 0;
 }
 
@@ -241,7 +256,8 @@ static bool print_template_error(struct str ignored, const struct redact *r, str
 static bool test_integration(const struct receiver_integration *to, struct integration_call *call,
                              const struct cli_args *a)
 {
-    struct redact *r = redact_new(to, call->env->files, call->arena);
+    struct redactor r = {.arena = call->arena};
+    bool secret_url = secrets_collect(&r, to->integration, to->config, call->env->files, false);
     struct integration_result j = {.verdict = VERDICT_NEXT};
     struct engine_send s;
     struct err err = {0};
@@ -250,7 +266,7 @@ static bool test_integration(const struct receiver_integration *to, struct integ
 
     (void)printf("# %s[%zu]\n", to->integration->name, to->index);
     if (rc < 0) {
-        struct str error = redact_text(r, str_from(err.text), call->arena);
+        struct str error = redactor_apply(&r, str_from(err.text), call->arena);
 
         (void)printf("=> %scannot build the request%s: " STR_FMT "\n\n", cli_color(CLI_RED),
                      cli_color(CLI_PLAIN), STR_ARG(error));
@@ -260,11 +276,11 @@ static bool test_integration(const struct receiver_integration *to, struct integ
         (void)printf("=> nothing to send\n\n");
         return true;
     }
-    templates_ok = !print_template_error(call->ignored_error, r, call->arena);
+    templates_ok = !print_template_error(call->ignored_error, &r, call->arena);
     for (int i = 0; j.verdict == VERDICT_NEXT && i < REQUESTS_MAX; i++) {
         struct engine_delivery d;
 
-        print_request(&s, r, call->arena);
+        print_request(&s, &r, secret_url, call->arena);
         if (!cli_on(a, "send")) {
             (void)printf("\n");
             return templates_ok;
@@ -272,31 +288,28 @@ static bool test_integration(const struct receiver_integration *to, struct integ
         receiver_send(&s, call->arena, &d);
         j = integration_handle_response(to->integration, call, &d, &s);
     }
-    return print_verdict(&j, r, call->arena) && templates_ok;
+    return print_verdict(&j, &r, call->arena) && templates_ok;
 }
 
 /* Prints the template warnings that check-config would give for the receiver. They also cover
  * problems that the test alert does not trigger. */
 static void print_template_warnings(const struct receiver_selection *s,
-                                    const struct receivers *only, struct zoneinfo *zones)
+                                    const struct receivers *only)
 {
     struct template_check_input subject = {.receivers = only,
                                            .templates = s->templates,
-                                           .zones = {.at = zoneinfo_at, .arg = zones},
+                                           .zones = cli_template_zones(),
                                            .now = clock_now(),
                                            .text = buf_str(&s->text)};
-    struct error_list found;
+    struct error_list found CLEARED_ERRORS = {0};
 
-    error_list_init(&found);
     (void)template_check_config(&subject, &found);
     VEC_EACH (&found, struct error_entry, it)
         (void)printf("# %s:%d: %s (warning)\n", s->path, it->line, it->text);
-    error_list_clear(&found);
 }
 
 static bool test_integrations(const struct cli_args *a, const struct receiver_selection *s,
-                              const struct receiver *r, const struct notice *n,
-                              struct zoneinfo *zones, struct arena *arena)
+                              const struct receiver *r, const struct notice *n, struct arena *arena)
 {
     const struct receivers only = {.v = r, .n = 1};
     struct aws_env *aws = aws_env_new();
@@ -305,7 +318,7 @@ static bool test_integrations(const struct cli_args *a, const struct receiver_se
     struct integration_env env = {.templates = s->templates,
                                   .files = files,
                                   .now = clock_now(),
-                                  .zones = {.at = zoneinfo_at, .arg = zones},
+                                  .zones = cli_template_zones(),
                                   .version = STR(ALERTMANAGER_VERSION),
                                   .aws = aws_env_get(aws),
                                   .memory = &memory};
@@ -315,7 +328,7 @@ static bool test_integrations(const struct cli_args *a, const struct receiver_se
     (void)gethostname(host, sizeof(host) - 1);
     env.host = str_from(host);
     aws_env_read(aws, &only);
-    print_template_warnings(s, &only, zones);
+    print_template_warnings(s, &only);
     for (size_t i = 0; i < r->n; i++) {
         struct integration_call call = {
             .config = r->v[i].config, .notice = n, .env = &env, .arena = arena};
@@ -338,15 +351,10 @@ static bool test_integrations(const struct cli_args *a, const struct receiver_se
 static int test_receiver(const struct cli_args *a, const struct receiver_selection *s,
                          const struct receiver *r, struct err *err)
 {
-    struct zoneinfo *zones = zoneinfo_new(NULL);
-    struct arena *arena CLEARED_ARENA = arena_new(0);
     struct notice n;
-    int rc = make_notice(a, s, r, zones, arena, &n, err);
+    int rc = make_notice(a, s, r, cli_arena(), &n, err);
 
-    if (rc == 0)
-        rc = test_integrations(a, s, r, &n, zones, arena) ? 0 : 1;
-    zoneinfo_free(zones);
-    return rc;
+    return rc < 0 ? rc : !test_integrations(a, s, r, &n, cli_arena());
 }
 
 /* Tests the receiver of each of the user's notification rules, without waiting for the rules'
@@ -435,7 +443,6 @@ static const struct cli_command commands[] = {
     {
         .name = "receivers test",
         .args = "[RECEIVER] [LABEL=VALUE...]",
-        .args_max = CLI_ARGS_ANY,
         .summary = "Preview or send a test notification",
         .text = "Builds a notification for one test alert with the given labels, and prints\n"
                 "the request that each of the receiver's integrations would send. Secrets are\n"

@@ -2,6 +2,7 @@
 
 #include "common/base/text/time_text.h"
 #include "common/base/vec.h"
+#include "common/cli/lib/text_input.h"
 #include "common/cli/lib/time_args.h"
 
 struct route_case {
@@ -217,11 +218,10 @@ static void add_head(struct buf *b, const struct route_tests *t, const struct ro
 static bool run_case(const struct route_tests *t, const struct am_config *c,
                      const struct route_case *k, struct arena *a, struct buf *out)
 {
-    struct outcome o = {0};
+    struct outcome o = {.muted = BUF_EMPTY};
     struct buf diff CLEARED = BUF_EMPTY;
     bool good;
 
-    buf_init(&o.muted, 0);
     match_routes(t, c, k, a, &o);
     if (receivers_differ(k, &o)) {
         add_receivers_diff(&diff, c, k, &o);
@@ -243,16 +243,6 @@ static bool run_case(const struct route_tests *t, const struct am_config *c,
     }
     buf_clear(&o.muted);
     return good;
-}
-
-static int fail(const struct config_report *report, struct err *err)
-{
-    struct buf b CLEARED = BUF_EMPTY;
-
-    config_report_add_errors(&b, report);
-    while (b.n > 0 && b.p[b.n - 1] == '\n')
-        b.n--;
-    return err_set(err, -EINVAL, STR_FMT, STR_ARG(buf_str(&b)));
 }
 
 static int run_all(const struct route_tests *t, const struct am_config *c,
@@ -299,19 +289,14 @@ int route_tests_run(const struct route_tests *t, struct str text, const struct a
                     struct buf *out, struct err *err)
 {
     struct arena *arena CLEARED_ARENA = arena_new(0);
-    struct config_report report;
-    struct route_case *cases;
+    struct config_report report CLEARED_REPORT = {.name = t->name};
     size_t n;
-    int rc;
+    struct route_case *cases = parse(text, arena, &report, &n);
 
-    config_report_init(&report, t->name);
-    cases = parse(text, arena, &report, &n);
-    rc = report.errors.n > 0 ? -EINVAL : 0;
-    if (rc == 0) {
-        report.name = STR("the configuration");
-        rc = am_config_check_locations(c, &report, t->known, t->zones.arg);
-    }
-    rc = rc < 0 ? fail(&report, err) : run_all(t, c, cases, n, out);
-    config_report_clear(&report);
-    return rc;
+    if (report.errors.n > 0)
+        return text_input_check(&report, err);
+    report.name = STR("the configuration");
+    if (am_config_check_locations(c, &report, t->known, t->zones.arg) < 0)
+        return text_input_check(&report, err);
+    return run_all(t, c, cases, n, out);
 }

@@ -4,6 +4,8 @@
 #include "common/cli/config/route_test_runner.h"
 #include "common/cli/lib/matcher_args.h"
 #include "common/cli/lib/option_defaults.h"
+#include "common/cli/lib/text_input.h"
+#include "common/cli/lib/time_args.h"
 #include "common/io/sys/files.h"
 #include "common/io/sys/zoneinfo.h"
 
@@ -14,21 +16,9 @@
 static int parse(struct str text, const char *name, enum matcher_mode mode, struct am_config **ret,
                  struct err *err)
 {
-    struct config_report report;
-    int rc;
+    struct config_report report CLEARED_REPORT = {.name = str_from(name)};
 
-    config_report_init(&report, str_from(name));
-    rc = am_config_parse(text, mode, ret, &report);
-    if (rc < 0) {
-        struct buf b CLEARED = BUF_EMPTY;
-
-        config_report_add_errors(&b, &report);
-        while (b.n > 0 && b.p[b.n - 1] == '\n')
-            b.n--;
-        rc = err_set(err, rc, STR_FMT, STR_ARG(buf_str(&b)));
-    }
-    config_report_clear(&report);
-    return rc;
+    return am_config_parse(text, mode, ret, &report) < 0 ? text_input_check(&report, err) : 0;
 }
 
 static int load_file(const char *path, enum matcher_mode mode, struct am_config **ret,
@@ -37,9 +27,7 @@ static int load_file(const char *path, enum matcher_mode mode, struct am_config 
     struct buf text CLEARED = BUF_UP_TO(YAML_BYTES_MAX + 1);
     int rc = file_read(path, YAML_BYTES_MAX, &text, err);
 
-    if (rc == 0)
-        rc = parse(buf_str(&text), path, mode, ret, err);
-    return rc;
+    return rc < 0 ? rc : parse(buf_str(&text), path, mode, ret, err);
 }
 
 static int load_status(struct json_object *status, enum matcher_mode mode, struct am_config **ret,
@@ -60,21 +48,16 @@ struct am_config *routes_of_status(struct json_object *status, enum matcher_mode
 static int load_remote(const struct cli_args *a, struct am *am, struct am_config **ret,
                        struct err *err)
 {
-    struct cli_response response = {0};
-    int rc = am_connect(a, am, false, err);
+    struct cli_response response CLEARED_RESPONSE = {0};
+    int rc = am_get_status(a, am, &response, err);
 
-    if (rc < 0)
-        return rc;
-    rc = am_get(am, "/status", json_type_object, &response, err);
-    if (rc == 0) {
-        am_check_version(a, response.json);
-        rc = load_status(response.json, am->mode, ret, err);
-    }
-    cli_response_clear(&response);
-    return rc;
+    return rc < 0 ? rc : load_status(response.json, am->mode, ret, err);
 }
 
-int routes_load(const struct cli_args *a, struct am *am, struct am_config **ret, struct err *err)
+/* Loads the configuration from --config.file, or else from the server. The error message lists as
+ * many of the file's errors as fit. Free the result with am_config_free. */
+static int routes_load(const struct cli_args *a, struct am *am, struct am_config **ret,
+                       struct err *err)
 {
     const char *file = cli_get(a, "config.file"), *url = cli_get(a, "alertmanager.url");
 
@@ -150,19 +133,12 @@ static void add_branch(struct buf *b, const struct route *r, const struct labels
 
 /* Draws the routing tree in the same way as amtool. If `labels` is not NULL, draws only the routes
  * that they match. */
-static void routes_add_tree(struct buf *b, const struct route *root, const struct labels *labels)
-{
-    struct buf indent CLEARED = BUF_EMPTY;
-
-    buf_add_str(b, STR(".\n"));
-    add_branch(b, root, labels, &indent, true);
-}
-
 static void print_tree(const struct route *root, const struct labels *labels)
 {
-    struct buf b CLEARED = BUF_EMPTY;
+    struct buf b CLEARED = BUF_EMPTY, indent CLEARED = BUF_EMPTY;
 
-    routes_add_tree(&b, root, labels);
+    buf_add_str(&b, STR(".\n"));
+    add_branch(&b, root, labels, &indent, true);
     (void)fwrite(b.p, 1, b.n, stdout);
 }
 
@@ -171,19 +147,14 @@ int routes_run_show(const struct cli_args *a)
     struct am_config *c;
     struct err err;
     struct am am;
-    int rc = am_open(a, &am, &err);
 
-    if (rc < 0)
+    if (am_open(a, &am, &err) < 0 || routes_load(a, &am, &c, &err) < 0)
         return cli_fail("%s", err.text);
-    rc = routes_load(a, &am, &c, &err);
-    if (rc == 0) {
-        printf("Routing tree:\n");
-        print_tree(c->root, NULL);
-        printf("\n");
-        am_config_free(c);
-    }
-    am_close(&am);
-    return rc < 0 ? cli_fail("%s", err.text) : 0;
+    printf("Routing tree:\n");
+    print_tree(c->root, NULL);
+    printf("\n");
+    am_config_free(c);
+    return 0;
 }
 
 /* --- Testing the tree --- */
@@ -226,19 +197,14 @@ static int test_labels(const struct cli_args *a, const struct am *am, const stru
 
 static int run_cases(const char *path, const struct am_config *c, struct err *err)
 {
-    struct zoneinfo *zones = zoneinfo_new(NULL);
     struct route_tests t = {
-        .name = str_from(path),
-        .zones = {.offset_s = zoneinfo_offset_s, .arg = zones},
-        .known = zoneinfo_known,
-    };
+        .name = str_from(path), .zones = cli_interval_zones(), .known = zoneinfo_known};
     struct buf text CLEARED = BUF_UP_TO(YAML_BYTES_MAX + 1), out CLEARED = BUF_EMPTY;
     int rc = file_read(path, YAML_BYTES_MAX, &text, err);
 
     if (rc == 0)
         rc = route_tests_run(&t, buf_str(&text), c, &out, err);
     (void)fwrite(out.p, 1, out.n, stdout);
-    zoneinfo_free(zones);
     return rc;
 }
 
@@ -254,13 +220,9 @@ int routes_run_test(const struct cli_args *a)
         return cli_fail(
             "unexpected argument \"%s\": with --tests, labels are read from the test file",
             a->args[0]);
-    if (am_open(a, &am, &err) < 0)
+    if (am_open(a, &am, &err) < 0 || routes_load(a, &am, &c, &err) < 0)
         return cli_fail("%s", err.text);
-    rc = routes_load(a, &am, &c, &err);
-    if (rc == 0) {
-        rc = tests != NULL ? run_cases(tests, c, &err) : test_labels(a, &am, c, &err);
-        am_config_free(c);
-    }
-    am_close(&am);
+    rc = tests != NULL ? run_cases(tests, c, &err) : test_labels(a, &am, c, &err);
+    am_config_free(c);
     return rc < 0 ? cli_fail("%s", err.text) : rc;
 }

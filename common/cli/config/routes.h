@@ -4,11 +4,6 @@
 #include "common/cli/lib/am_client.h"
 #include "common/core/config/am_config.h"
 
-/* Loads the configuration from --config.file, or else from the server. The error message lists as
- * many of the file's errors as fit. Free the result with am_config_free. */
-MUST_CHECK int routes_load(const struct cli_args *a, struct am *am, struct am_config **ret,
-                           struct err *err);
-
 /* Parses the active configuration from a GET /status response. Returns NULL if it cannot be
  * parsed. */
 struct am_config *routes_of_status(struct json_object *status, enum matcher_mode mode);

@@ -19,23 +19,14 @@ static int run_status(const struct cli_args *a,
                       int (*print)(const struct am *am, struct json_object *status,
                                    struct err *err))
 {
-    struct cli_response response = {0};
+    struct cli_response response CLEARED_RESPONSE = {0};
     struct err err;
     struct am am;
-    int rc = am_open(a, &am, &err);
 
-    if (rc < 0)
+    if (am_open(a, &am, &err) < 0 || am_get_status(a, &am, &response, &err) < 0 ||
+        print(&am, response.json, &err) < 0)
         return cli_fail("%s", err.text);
-    rc = am_connect(a, &am, false, &err);
-    if (rc == 0)
-        rc = am_get(&am, "/status", json_type_object, &response, &err);
-    if (rc == 0) {
-        am_check_version(a, response.json);
-        rc = print(&am, response.json, &err);
-    }
-    cli_response_clear(&response);
-    am_close(&am);
-    return rc < 0 ? cli_fail("%s", err.text) : 0;
+    return 0;
 }
 
 /* --- config show --- */
@@ -44,19 +35,18 @@ static int print_config(const struct am *am, struct json_object *status, struct 
 {
     static const char *const fields[] = {"buildUser", "goVersion", "revision",
                                          "version",   "branch",    "buildDate"};
-    struct json_object *config = NULL, *version = NULL;
+    struct json_object *config = am_object_of(status, "config");
+    struct json_object *version = am_object_of(status, "versionInfo");
 
     if (am->output == AM_JSON) {
         list_print_json(status);
         return 0;
     }
-    if (!json_object_object_get_ex(status, "config", &config) ||
-        !json_object_is_type(config, json_type_object))
+    if (config == NULL)
         return err_set(err, -EIO, "GET /status: the response has no \"config\" field");
     printf(STR_FMT "\n", STR_ARG(am_text_of(config, "original")));
     if (am->output == AM_SIMPLE)
         return 0;
-    (void)json_object_object_get_ex(status, "versionInfo", &version);
     for (size_t i = 0; i < ARRAY_SIZE(fields); i++)
         printf("%s " STR_FMT "\n", fields[i], STR_ARG(am_text_of(version, fields[i])));
     printf("uptime " STR_FMT "\n", STR_ARG(am_text_of(status, "uptime")));
@@ -77,25 +67,14 @@ static const struct object_column file_columns[] = {
     {"REASON", {"reason"}, "-"},
 };
 
-static bool all_applied(struct json_object *files)
-{
-    bool all = true;
-
-    for (size_t i = 0; i < json_object_array_length(files); i++) {
-        bool in_force = true;
-
-        (void)!json_get_bool(json_object_array_get_idx(files, i), "in_force", &in_force, NULL);
-        all = all && in_force;
-    }
-    return all;
-}
-
 /* Returns the exit status. */
 static int print_files(const struct am *am, struct json_object *files)
 {
-    bool is_applied = all_applied(files);
+    bool is_applied = true;
     int status;
 
+    JSON_EACH (files, it)
+        is_applied &= am_flag_of(it.o, "in_force", true);
     if (am->output != AM_JSON)
         objects_print_table(files, file_columns, ARRAY_SIZE(file_columns),
                             "the server reported no configuration files");
@@ -126,27 +105,21 @@ static int connect_for_files(const struct cli_args *a, struct am *ret, struct er
 
 static int run_files(const struct cli_args *a)
 {
-    struct cli_response response = {0};
+    struct cli_response response CLEARED_RESPONSE = {0};
     struct json_object *files = NULL;
     struct err err;
     struct am am;
-    int rc = connect_for_files(a, &am, &err);
 
-    if (rc < 0)
-        return cli_fail("%s", err.text);
-    rc = cli_http_get(&am.http, "/api/tocsin/v1/files", &response, &err);
-    if (response.status == 404)
-        rc = err_set(&err, -ENOTSUP,
-                     "this server does not report the status of its configuration files");
-    if (rc == 0)
-        rc = json_get_array(response.json, "files", &files, &err);
-    if (rc == 0 && files == NULL)
-        rc = err_set(&err, -EIO, "the server's response has no \"files\" field");
-    if (rc == 0)
-        rc = print_files(&am, files);
-    cli_response_clear(&response);
-    am_close(&am);
-    return rc < 0 ? cli_fail("%s", err.text) : rc;
+    if (connect_for_files(a, &am, &err) < 0 ||
+        cli_http_get(&am.http, "/api/tocsin/v1/files", &response, &err) < 0 ||
+        json_get_array(response.json, "files", &files, &err) < 0)
+        return cli_fail("%s",
+                        response.status == 404
+                            ? "this server does not report the status of its configuration files"
+                            : err.text);
+    if (files == NULL)
+        return cli_fail("the server's response has no \"files\" field");
+    return print_files(&am, files);
 }
 
 /* --- cluster show --- */
@@ -198,8 +171,8 @@ static int by_address(const void *a, const void *b)
 
 static void add_peers(struct tabbed *t, struct json_object *peers)
 {
-    size_t n = json_object_is_type(peers, json_type_array) ? json_object_array_length(peers) : 0;
-    struct peer *v = xcalloc(n + 1, sizeof(*v));
+    size_t n = am_length(peers);
+    struct peer *v = ARENA_ARRAY(cli_arena(), struct peer, n);
 
     for (size_t i = 0; i < n; i++) {
         v[i].o = json_object_array_get_idx(peers, i);
@@ -215,7 +188,6 @@ static void add_peers(struct tabbed *t, struct json_object *peers)
         tabbed_add(t, am_text_of(v[i].o, "name"), CLI_PLAIN);
         tabbed_end(t, STR_EMPTY);
     }
-    free(v);
 }
 
 /* Adds the numbers of expected and missing edges. Only an edge that is configured with its site's
@@ -223,68 +195,48 @@ static void add_peers(struct tabbed *t, struct json_object *peers)
 static void add_expected(struct tabbed *t, struct json_object *cluster)
 {
     struct json_object *expected = NULL, *missing = NULL;
-    char text[64];
 
     if (!json_object_object_get_ex(cluster, "peersExpected", &expected) ||
         !json_object_object_get_ex(cluster, "peersMissing", &missing))
         return;
-    (void)snprintf(text, sizeof(text), "%lld, %lld missing",
-                   (long long)json_object_get_int64(expected),
-                   (long long)json_object_get_int64(missing));
     tabbed_add(t, STR("Expected Edges:"), CLI_PLAIN);
-    tabbed_end(t, str_from(text));
+    tabbed_end(t, arena_fmt(cli_arena(), "%ld, %ld missing", json_object_get_int64(expected),
+                            json_object_get_int64(missing)));
 }
 
 /* Adds the status of each global node that the edge reports to. */
 static void add_global_nodes(struct tabbed *t, struct json_object *cluster)
 {
-    struct json_object *nodes = NULL;
-    size_t n;
+    JSON_EACH (am_list_of(cluster, "globalNodes"), it) {
+        struct str error = am_text_of(it.o, "error");
+        const char *state = am_flag_of(it.o, "answers", false) ? " is reachable"
+                            : error.n > 0                      ? ": "
+                                                               : " is unreachable";
 
-    if (!json_object_object_get_ex(cluster, "globalNodes", &nodes) ||
-        !json_object_is_type(nodes, json_type_array))
-        return;
-    n = json_object_array_length(nodes);
-    for (size_t i = 0; i < n; i++) {
-        struct json_object *o = json_object_array_get_idx(nodes, i), *answers = NULL;
-        struct str error = am_text_of(o, "error");
-        struct buf text CLEARED = BUF_EMPTY;
-        bool responding =
-            json_object_object_get_ex(o, "answers", &answers) && json_object_get_boolean(answers);
-
-        buf_add_str(&text, am_text_of(o, "name"));
-        buf_add_str(&text, responding    ? STR(" is reachable")
-                           : error.n > 0 ? STR(": ")
-                                         : STR(" is unreachable"));
-        buf_add_str(&text, error);
-        tabbed_add(t, i == 0 ? STR("Global Nodes:") : STR_EMPTY, CLI_PLAIN);
-        tabbed_end(t, buf_str(&text));
+        tabbed_add(t, it.i == 1 ? STR("Global Nodes:") : STR_EMPTY, CLI_PLAIN);
+        tabbed_end(t, arena_fmt(cli_arena(), "%s%s%s", am_text_of(it.o, "name").p, state, error.p));
     }
 }
 
 static int print_cluster(const struct am *am, struct json_object *status, struct err *err)
 {
-    struct json_object *cluster = NULL, *peers = NULL;
-    struct tabbed t;
+    struct json_object *cluster = am_object_of(status, "cluster");
+    struct tabbed t = {0};
 
-    if (!json_object_object_get_ex(status, "cluster", &cluster) ||
-        !json_object_is_type(cluster, json_type_object))
+    if (cluster == NULL)
         return err_set(err, -EIO, "GET /status: the response has no \"cluster\" field");
     if (am->output == AM_JSON) {
         list_print_json(cluster);
         return 0;
     }
-    tabbed_init(&t);
     tabbed_add(&t, STR("Cluster Status:"), CLI_PLAIN);
     tabbed_end(&t, am_text_of(cluster, "status"));
     tabbed_add(&t, STR("Node Name:"), CLI_PLAIN);
     tabbed_end(&t, am_text_of(cluster, "name"));
     add_expected(&t, cluster);
     add_global_nodes(&t, cluster);
-    if (am->output == AM_EXTENDED) {
-        (void)json_object_object_get_ex(cluster, "peers", &peers);
-        add_peers(&t, peers);
-    }
+    if (am->output == AM_EXTENDED)
+        add_peers(&t, am_list_of(cluster, "peers"));
     tabbed_print(&t);
     tabbed_clear(&t);
     return 0;
@@ -329,7 +281,6 @@ static const struct cli_command config_commands[] = {
                 "  tocsinctl config show --alertmanager.url http://edge-1:9093",
         .is_group_default = true,
         .sets = {CLI_SET(am_options)},
-        .settings = CLI_SETTINGS_AMTOOL,
         .run = run_config,
     },
     {
@@ -353,7 +304,6 @@ static const struct cli_command config_commands[] = {
                 "  tocsinctl config files --global.url https://g1:9193\n"
                 "  tocsinctl config files --alertmanager.url http://edge-1:9093",
         .sets = {CLI_SET(files_options), CLI_SET(am_options)},
-        .settings = CLI_SETTINGS_AMTOOL,
         .run = run_files,
     },
     {
@@ -365,13 +315,11 @@ static const struct cli_command config_commands[] = {
                 "  tocsinctl config routes show --config.file alertmanager.yml",
         .is_group_default = true,
         .sets = {CLI_SET(show_options), CLI_SET(am_options)},
-        .settings = CLI_SETTINGS_AMTOOL,
         .run = routes_run_show,
     },
     {
         .name = "config routes test",
         .args = "[NAME=VALUE...]",
-        .args_max = CLI_ARGS_ANY,
         .summary = "Show which receivers an alert is routed to",
         .text = "Prints the receivers for an alert with the given labels, in the order of the\n"
                 "routing tree. The routes are read from a configuration file (--config.file)\n"
@@ -384,7 +332,6 @@ static const struct cli_command config_commands[] = {
                 "  tocsinctl config routes test --config.file alertmanager.yml team=db\n"
                 "  tocsinctl config routes test --config.file alertmanager.yml --tests routes.yml",
         .sets = {CLI_SET(test_options), CLI_SET(am_options)},
-        .settings = CLI_SETTINGS_AMTOOL,
         .run = routes_run_test,
     },
 };
@@ -402,7 +349,6 @@ static const struct cli_command cluster_commands[] = {
                 "  tocsinctl cluster show -o extended --alertmanager.url http://edge-1:9093",
         .is_group_default = true,
         .sets = {CLI_SET(am_options)},
-        .settings = CLI_SETTINGS_AMTOOL,
         .run = run_cluster,
     },
 };

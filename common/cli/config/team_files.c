@@ -1,8 +1,8 @@
 #include "common/cli/config/team_files.h"
 
-#include "common/base/json/json_fields.h"
 #include "common/base/vec.h"
 #include "common/cli/lib/discovered_node.h"
+#include "common/cli/lib/human_output.h"
 #include "common/cli/lib/table.h"
 #include "common/core/model/cert_identity.h"
 
@@ -67,21 +67,7 @@ static void query_node(struct survey *s, const struct cli_http *first, struct js
 
 static struct json_object *files_of(const struct node *node)
 {
-    struct json_object *files = NULL;
-
-    if (node->failure.n == 0)
-        (void)!json_get_array(node->response.json, "files", &files, NULL);
-    return files;
-}
-
-/* Returns whether any global node has team files, as far as the first node knows. */
-static bool has_team_files(const struct node *first)
-{
-    uint64_t differing = 0;
-
-    (void)!json_get_u64(first->response.json, "differing", &differing, NULL);
-    return differing > 0 ||
-           (files_of(first) != NULL && json_object_array_length(files_of(first)) > 0);
+    return node->failure.n == 0 ? am_list_of(node->response.json, "files") : NULL;
 }
 
 /* Returns an exit status. The survey has no files if there is nothing to report. */
@@ -103,8 +89,9 @@ static int query_nodes(struct survey *s, const struct cli_http *http)
         return status == 401 || status == 403 ? 0 : FILES_INCONSISTENT;
     }
     first->name = am_text_of(first->response.json, "node");
-    if (has_team_files(first))
-        (void)!json_get_array(first->response.json, "globals", &globals, NULL);
+    /* Query the other nodes only if any node has team files, as far as the first node knows. */
+    if (am_count_of(first->response.json, "differing") > 0 || am_length(files_of(first)) > 0)
+        globals = am_list_of(first->response.json, "globals");
     JSON_EACH (globals, it) {
         if (!str_eq(am_text_of(it.o, "name"), s->nodes.v[0].name))
             query_node(s, http, it.o);
@@ -195,7 +182,7 @@ static void compare(struct survey *s)
 static void put_text(struct json_object *o, const char *key, struct str text)
 {
     if (text.n > 0)
-        (void)json_object_object_add(o, key, json_object_new_string_len(text.p, (int)text.n));
+        objects_set_text(o, key, text);
 }
 
 /* Appends an entry with the same fields as the entries for the node's own files. */
@@ -347,12 +334,9 @@ static void add_finding(struct json_object *list, struct json_object *o, const c
 static size_t report_differences(const struct am *am, struct json_object *response,
                                  struct json_object *json_list)
 {
-    struct json_object *differences = NULL, *uncompared = NULL;
     size_t n = 0;
 
-    (void)!JSON_GET(response, NULL, INTO_ARRAY("differences", &differences),
-                    INTO_ARRAY("not_compared", &uncompared));
-    JSON_EACH (differences, it) {
+    JSON_EACH (am_list_of(response, "differences"), it) {
         if (am_text_of(it.o, "team").n > 0)
             continue;
         n++;
@@ -363,7 +347,7 @@ static size_t report_differences(const struct am *am, struct json_object *respon
                              STR_ARG(am_text_of(it.o, "file")), STR_ARG(place_of(it.o, am->arena)),
                              STR_ARG(am_text_of(it.o, "description")));
     }
-    JSON_EACH (uncompared, it) {
+    JSON_EACH (am_list_of(response, "not_compared"), it) {
         if (am->output == AM_JSON)
             add_finding(json_list, it.o, "node", STR("not_compared"));
         else

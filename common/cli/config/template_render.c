@@ -3,11 +3,11 @@
 #include "common/cli/config/template_data.h"
 #include "common/cli/lib/am_client.h"
 #include "common/cli/lib/text_input.h"
+#include "common/cli/lib/time_args.h"
 #include "common/core/template/data.h"
 #include "common/core/template/template.h"
 #include "common/io/sys/clock_and_entropy.h"
 #include "common/io/sys/template_files.h"
-#include "common/io/sys/zoneinfo.h"
 
 #include <stdio.h>
 
@@ -32,8 +32,7 @@ static int read_data(const struct cli_args *a, struct arena *arena, struct tv *r
 static int render(const struct cli_args *a, enum template_mode mode, const struct template_set *set,
                   struct arena *arena, struct err *err)
 {
-    struct zoneinfo *zones = zoneinfo_new(NULL);
-    struct template_env env = {.now = clock_now(), .zones = {.at = zoneinfo_at, .arg = zones}};
+    struct template_env env = {.now = clock_now(), .zones = cli_template_zones()};
     struct str out;
     struct tv data;
     int rc = read_data(a, arena, &data, err);
@@ -47,7 +46,6 @@ static int render(const struct cli_args *a, enum template_mode mode, const struc
     }
     if (rc == 0)
         (void)fwrite(out.p, 1, out.n, stdout);
-    zoneinfo_free(zones);
     return rc;
 }
 
@@ -68,17 +66,15 @@ static int load(const struct cli_args *a, struct template_set **ret, struct err 
 {
     struct str patterns[TEMPLATE_FILES_MAX];
     const char *pattern;
-    struct error_list m;
+    struct error_list m CLEARED_ERRORS = {0};
     size_t n = 0, at = 0;
     int rc;
 
     while (n < ARRAY_SIZE(patterns) && (pattern = cli_next(a, "template.glob", &at)) != NULL)
         patterns[n++] = str_from(pattern);
-    error_list_init(&m);
     rc = template_files_load((struct str_list){.v = patterns, .n = n}, ret, &m);
     if (rc < 0)
         err_set(err, rc, "%s", m.v[0].text);
-    error_list_clear(&m);
     if (rc == 0)
         warn_about_files(*ret);
     return rc;
@@ -89,17 +85,14 @@ static int run(const struct cli_args *a)
     const char *type = cli_get(a, "template.type");
     bool html = strcmp(type, "html") == 0;
     struct template_set *set = NULL;
-    struct arena *arena;
     struct err err;
     int rc;
 
     if (!html && strcmp(type, "text") != 0)
         return cli_fail("--template.type must be one of html,text, got '%s'", type);
-    arena = arena_new(0);
     rc = load(a, &set, &err);
     if (rc == 0)
-        rc = render(a, html ? TEMPLATE_HTML : TEMPLATE_TEXT, set, arena, &err);
-    arena_free(arena);
+        rc = render(a, html ? TEMPLATE_HTML : TEMPLATE_TEXT, set, cli_arena(), &err);
     template_set_free(set);
     return rc < 0 ? cli_fail("%s", err.text) : 0;
 }
@@ -133,7 +126,6 @@ static const struct cli_command commands[] = {
                 "  tocsinctl template render --template.glob 'templates/*.tmpl' \\\n"
                 "      --template.text '{{ template \"slack.default.title\" . }}'",
         .sets = {CLI_SET(options), CLI_SET(am_options)},
-        .settings = CLI_SETTINGS_AMTOOL,
         .run = run,
     },
 };

@@ -1,5 +1,5 @@
 /* Implements "tocsinctl audit", which merges the audit logs of several nodes. */
-#include "common/base/ascii_and_encodings.h"
+#include "common/base/arrays.h"
 #include "common/base/json/json_fields.h"
 #include "common/base/text/search.h"
 #include "common/base/text/time_text.h"
@@ -7,7 +7,9 @@
 #include "common/base/vec.h"
 #include "common/cli/history/history_nodes.h"
 #include "common/cli/history/history_text.h"
+#include "common/cli/lib/human_output.h"
 #include "common/cli/lib/table.h"
+#include "common/cli/lib/time_args.h"
 
 #include <errno.h>
 #include <string.h>
@@ -28,8 +30,8 @@ struct audit_result {
 
 /* ---- Querying ---- */
 
-static int parse_options(const struct cli_args *a, struct arena *arena, struct buf *query,
-                         size_t *ret_limit, struct err *err)
+static int parse_options(const struct cli_args *a, struct buf *query, size_t *ret_limit,
+                         struct err *err)
 {
     static const char *const times[] = {"since", "until"};
     static const char *const filters[] = {"user", "action", "object", "outcome"};
@@ -48,18 +50,14 @@ static int parse_options(const struct cli_args *a, struct arena *arena, struct b
     for (size_t i = 0; i < ARRAY_SIZE(times); i++) {
         int64_t wall_ms = 0;
 
-        if (history_time(times[i], cli_get(a, times[i]), &wall_ms, err) < 0)
+        if (history_time(a, times[i], &wall_ms, err) < 0)
             return err->code;
         if (wall_ms != 0)
-            buf_add_fmt(query, "&%s=" STR_FMT, times[i], STR_ARG(time_rfc3339_ms(arena, wall_ms)));
+            buf_add_fmt(query, "&%s=%s", times[i], cli_timestamp(wall_ms));
     }
-    for (size_t i = 0; i < ARRAY_SIZE(filters); i++) {
-        /* "user" in the settings file is the login, not a filter. */
-        if (cli_get_given(a, filters[i]) == NULL)
-            continue;
-        buf_add_fmt(query, "&%s=", filters[i]);
-        url_escape(query, str_from(cli_get_given(a, filters[i])), "");
-    }
+    /* "user" in the settings file is the login, not a filter. */
+    for (size_t i = 0; i < ARRAY_SIZE(filters); i++)
+        cli_path_add_param(query, filters[i], cli_get_given(a, filters[i]));
     return 0;
 }
 
@@ -71,8 +69,7 @@ static void add_entries(struct audit_result *r, struct str node, struct json_obj
         if (!json_object_is_type(it.o, json_type_object) ||
             time_parse(am_text_of(it.o, "at"), &row.at_wall_ms, NULL) < 0)
             continue;
-        (void)json_object_object_add(json_object_get(it.o), "node",
-                                     json_object_new_string_len(node.p, (int)node.n));
+        objects_set_text(json_object_get(it.o), "node", node);
         *VEC_PUSH(r) = row;
     }
 }
@@ -81,28 +78,24 @@ static void add_entries(struct audit_result *r, struct str node, struct json_obj
 static int query_node(const struct history_source *x, struct str query, struct audit_result *r,
                       struct err *err)
 {
-    struct buf path CLEARED = BUF_EMPTY;
+    const char *path = query.p;
     size_t first = r->n;
     bool more = true;
     int rc = 0;
 
-    buf_add_str(&path, query);
     while (rc == 0 && more && r->n - first < r->limit) {
-        struct cli_response response = {0};
+        struct cli_response response CLEARED_RESPONSE = {0};
         struct json_object *entries = NULL;
         struct str next = STR_EMPTY;
 
         more = false;
-        rc = cli_http_get(&x->http, path.p, &response, err);
+        rc = cli_http_get(&x->http, path, &response, err);
         if (rc == 0)
             rc = JSON_GET(response.json, err, INTO_ARRAY("entries", &entries), INTO("more", &more),
                           INTO("next", &next));
         if (rc == 0)
             add_entries(r, x->name, entries);
-        buf_reset(&path);
-        buf_add_fmt(&path, STR_FMT "&before=", STR_ARG(query));
-        url_escape(&path, next, "");
-        cli_response_clear(&response);
+        path = cli_text("%s&before=%s", query.p, cli_escape(next));
     }
     r->more |= more;
     return rc;
@@ -112,9 +105,8 @@ static int newest_first(const void *a, const void *b)
 {
     const struct audit_row *x = a, *y = b;
 
-    if (x->at_wall_ms != y->at_wall_ms)
-        return x->at_wall_ms > y->at_wall_ms ? -1 : 1;
-    return x->order < y->order ? -1 : x->order > y->order;
+    return x->at_wall_ms != y->at_wall_ms ? COMPARE(y->at_wall_ms, x->at_wall_ms)
+                                          : COMPARE(x->order, y->order);
 }
 
 /* Warns about each node that fails, and adds it to `failures`. Fails if no node responds. */
@@ -217,10 +209,9 @@ static void print_extended(const struct audit_result *r)
 
 static void add_details(struct buf *b, struct json_object *entry)
 {
-    struct json_object *incidents = NULL;
-    int64_t left_out = 0;
+    struct json_object *incidents = am_list_of(entry, "incidents");
+    int64_t left_out = am_int_of(entry, "left_out");
 
-    (void)!JSON_GET(entry, NULL, INTO_ARRAY("incidents", &incidents), INTO("left_out", &left_out));
     if (am_text_of(entry, "trigger").n > 0)
         buf_add_fmt(b, "trigger: " STR_FMT "; ", STR_ARG(am_text_of(entry, "trigger")));
     if (incidents != NULL)
@@ -242,9 +233,7 @@ static void print_table(const struct audit_result *r)
     table_init(&t, columns, ARRAY_SIZE(columns));
     t.kinds[0] = TABLE_EVENT_TIME;
     VEC_EACH (r, const struct audit_row, row) {
-        buf_reset(&b);
-        history_add_local_time(&b, row->at_wall_ms);
-        table_add(&t, buf_str(&b));
+        table_add(&t, str_from(history_local_time(row->at_wall_ms).p));
         for (size_t i = 0; i < ARRAY_SIZE(fields); i++) {
             struct str text = am_text_of(row->entry, fields[i]);
 
@@ -277,27 +266,22 @@ int audit_run(const struct cli_args *a)
     struct buf query CLEARED = BUF_EMPTY;
     struct audit_result result = {.n = 0};
     struct history_sources sources;
+    struct json_object *failures;
     struct err err = {0};
     struct am am;
-    int rc = am_open(a, &am, &err);
+    int rc;
 
-    if (rc < 0)
+    if (am_open(a, &am, &err) < 0 || parse_options(a, &query, &result.limit, &err) < 0 ||
+        history_sources_find(a, &am, &sources, &err) < 0)
         return cli_fail("%s", err.text);
-    rc = parse_options(a, am.arena, &query, &result.limit, &err);
+    failures = json_object_new_object();
+    rc = query_nodes(&sources, cli_get(a, "tier"), buf_str(&query), &result, failures, &err);
     if (rc == 0)
-        rc = history_sources_find(a, &am, &sources, &err);
-    if (rc == 0) {
-        struct json_object *failures = json_object_new_object();
-
-        rc = query_nodes(&sources, cli_get(a, "tier"), buf_str(&query), &result, failures, &err);
-        if (rc == 0)
-            print(&am, &result, failures);
-        json_object_put(failures);
-        history_sources_clear(&sources);
-    }
+        print(&am, &result, failures);
+    json_object_put(failures);
+    history_sources_clear(&sources);
     VEC_EACH (&result, struct audit_row, row)
         json_object_put(row->entry);
     VEC_CLEAR(&result);
-    am_close(&am);
     return rc < 0 ? cli_fail("%s", err.text) : 0;
 }

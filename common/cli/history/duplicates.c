@@ -10,8 +10,6 @@
 #include "common/cli/history/history_text.h"
 #include "common/cli/lib/table.h"
 
-#include <errno.h>
-
 struct alert_state {
     uint64_t fp;
     unsigned episode; /* Incremented each time the alert resolves. */
@@ -207,8 +205,8 @@ static void print_one(const struct duplicate_search *c, const struct duplicate *
     struct buf b CLEARED = BUF_EMPTY;
     struct str edge = edge_name(c, d->event);
 
-    history_add_local_time(&b, d->event->at_ms);
-    buf_add_fmt(&b, "  " STR_FMT " was notified again", STR_ARG(d->event->to));
+    buf_add_fmt(&b, "%s  " STR_FMT " was notified again", history_local_time(d->event->at_ms).p,
+                STR_ARG(d->event->to));
     if (c->events->edges_n > 1)
         buf_add_fmt(&b, " by " STR_FMT, STR_ARG(edge));
     buf_add_str(&b, STR(" about "));
@@ -217,8 +215,8 @@ static void print_one(const struct duplicate_search *c, const struct duplicate *
         buf_add_fmt(&b, " and %zu more", d->alerts_n - 1);
     buf_add_fmt(&b, " because %s", d->why);
     if (d->before != NULL) {
-        buf_add_str(&b, STR("; the previous notification was sent at "));
-        history_add_local_time(&b, d->before->at_ms);
+        buf_add_fmt(&b, "; the previous notification was sent at %s",
+                    history_local_time(d->before->at_ms).p);
         if (d->before->edge != d->event->edge)
             buf_add_fmt(&b, " by " STR_FMT, STR_ARG(edge_name(c, d->before)));
     }
@@ -250,32 +248,25 @@ static void print_json(const struct duplicate_search *c, size_t limit)
     history_events_end_json(c->events, &w, &b);
 }
 
-/* Prints the number of notifications for alerts that fired again. They look like duplicates to a
- * recipient who does not get resolved notifications. */
-static void print_refired(const struct duplicate_search *c)
-{
-    if (c->again > 0)
-        printf("Not counted as duplicates: %zu notification%s for alerts that resolved and then "
-               "fired again. To reduce flapping, set keep_firing_for in the alerting rules.\n",
-               c->again, c->again == 1 ? "" : "s");
-}
-
 static void print_all(const struct duplicate_search *c, size_t limit)
 {
     if (c->n == 0) {
         printf("No duplicates found in %zu notification%s.\n", c->notifications,
                c->notifications == 1 ? "" : "s");
-        print_refired(c);
-        return;
+    } else {
+        print_totals(c);
+        printf("\n");
+        for (size_t i = c->n; i > 0 && c->n - i < limit; i--)
+            print_one(c, &c->v[i - 1]);
+        if (c->n > limit)
+            printf("Showing the newest %zu of %zu duplicates. Use --limit to show more.\n", limit,
+                   c->n);
     }
-    print_totals(c);
-    printf("\n");
-    for (size_t i = c->n; i > 0 && c->n - i < limit; i--)
-        print_one(c, &c->v[i - 1]);
-    if (c->n > limit)
-        printf("Showing the newest %zu of %zu duplicates. Use --limit to show more.\n", limit,
-               c->n);
-    print_refired(c);
+    /* These look like duplicates to a recipient who does not get resolved notifications. */
+    if (c->again > 0)
+        printf("Not counted as duplicates: %zu notification%s for alerts that resolved and then "
+               "fired again. To reduce flapping, set keep_firing_for in the alerting rules.\n",
+               c->again, c->again == 1 ? "" : "s");
 }
 
 static void print_duplicates(const struct history_events *events, bool json, size_t limit)

@@ -36,44 +36,39 @@ static void print_state(const struct firing *f)
 
     history_add_labels(&b, f->labels);
     if (f->resolved_ms != 0) {
-        buf_add_str(&b, STR(" resolved at "));
-        history_add_local_time(&b, f->resolved_ms);
-        if (f->timed_out)
-            buf_add_str(&b, STR(" because its sender stopped sending it"));
+        buf_add_fmt(&b, " resolved at %s%s", history_local_time(f->resolved_ms).p,
+                    f->timed_out ? " because its sender stopped sending it" : "");
     } else if (f->begun_ms != 0) {
-        buf_add_str(&b, STR(" has been firing since "));
-        history_add_local_time(&b, f->begun_ms);
+        buf_add_fmt(&b, " has been firing since %s", history_local_time(f->begun_ms).p);
     } else if (firing_last(f, "refused") != NULL) {
         buf_add_str(&b, STR(" was rejected"));
     } else {
         buf_add_str(&b, STR(" is firing, but the history does not show when it started"));
     }
-    buf_add_char(&b, '.');
-    table_print_clean("", buf_str(&b));
+    table_print_line(stdout, "%s.", b.p);
 }
 
 /* Prints the fallback when there is no explanation, either because the relevant nodes did not
  * respond or because the alert never reached the global tier. */
 static void print_unknown(const struct explain_context *s)
 {
-    struct buf b CLEARED = BUF_EMPTY;
     bool global = false;
 
     VEC_EACH (&s->history_sources->all, const struct history_source, w)
         global |= w->global && w->unavailable_reason.n == 0;
     if (s->user == NULL)
-        buf_add_str(&b, STR("Cannot determine who was notified because no edge in the alert's site "
-                            "responded."));
+        printf(
+            "  Cannot determine who was notified because no edge in the alert's site responded.\n");
     else if (global)
-        buf_add_fmt(
-            &b,
-            "%s was not paged because the global tier has not received the alert. Edges only "
+        table_print_line(
+            stdout,
+            "  %s was not paged because the global tier has not received the alert. Edges only "
             "forward alerts that match forward.matchers (severity=\"critical\" by default).",
             s->user);
     else
-        buf_add_fmt(&b, "Cannot determine whether %s was paged because no global node responded.",
-                    s->user);
-    table_print_clean("  ", buf_str(&b));
+        table_print_line(
+            stdout, "  Cannot determine whether %s was paged because no global node responded.",
+            s->user);
 }
 
 /* Prints the explanation for pages, the explanation for edge notifications, and then their hints.
@@ -112,7 +107,7 @@ static bool is_repeated_line(const struct explain_context *s, const struct firin
         if (json_object_object_get_ex(line, "fp", NULL) &&
             str_eq(am_text_of(f->lines.v[i - 1], "what"), am_text_of(line, "what")))
             return true;
-        if (line_time(f->lines.v[i - 1], "at_ms") - line_time(f->lines.v[at], "at_ms") >
+        if (am_int_of(f->lines.v[i - 1], "at_ms") - am_int_of(f->lines.v[at], "at_ms") >
             DEDUP_WINDOW_MS)
             return false;
         history_add_text(&b, f->lines.v[i - 1], s->history->alerts, s->arena);
@@ -124,19 +119,16 @@ static bool is_repeated_line(const struct explain_context *s, const struct firin
 
 static void print_lines(const struct explain_context *s, const struct firing *f, int max)
 {
-    struct buf b CLEARED = BUF_EMPTY, text CLEARED = BUF_EMPTY;
+    struct buf text CLEARED = BUF_EMPTY;
     int n = 0;
 
     for (size_t i = 0; i < f->lines.n; i++) {
-        buf_reset(&b);
         buf_reset(&text);
         history_add_text(&text, f->lines.v[i], s->history->alerts, s->arena);
-        if (line_time(f->lines.v[i], "at_ms") == 0 || is_repeated_line(s, f, i, buf_str(&text)) ||
+        if (am_int_of(f->lines.v[i], "at_ms") == 0 || is_repeated_line(s, f, i, buf_str(&text)) ||
             n++ >= max)
             continue;
-        history_add_time(&b, f->lines.v[i]);
-        buf_add_str(&b, buf_str(&text));
-        table_print_clean("  ", buf_str(&b));
+        table_print_line(stdout, "  %s  %s", history_line_time(f->lines.v[i]).p, text.p);
     }
     if (n > max)
         printf("  To see %d earlier %s, run \"tocsinctl history\".\n", n - max,
@@ -233,7 +225,6 @@ static bool print_near_match(const struct explain_context *s, const struct histo
 
 static void print_closest(const struct explain_context *s, const struct history_request *q)
 {
-    struct buf b CLEARED = BUF_EMPTY;
     const char *edge_url = s->history_sources->am->http.url;
     bool any = false, all_answer = edge_url != NULL, federated = false;
 
@@ -241,12 +232,10 @@ static void print_closest(const struct explain_context *s, const struct history_
         all_answer &= w->global || w->unavailable_reason.n == 0;
         federated |= w->global;
     }
-    buf_add_str(
-        &b, all_answer ? STR("No matching alert has been received since ")
-                       : STR("The nodes that responded have not received a matching alert since "));
-    history_add_local_time(&b, q->since_wall_ms);
-    buf_add_char(&b, '.');
-    table_print_clean("", buf_str(&b));
+    printf("%s since %s.\n",
+           all_answer ? "No matching alert has been received"
+                      : "The nodes that responded have not received a matching alert",
+           history_local_time(q->since_wall_ms).p);
     for (size_t i = 0; q->filters_n > 1 && i < q->filters_n; i++)
         any |= print_near_match(s, q, i);
     if (!any && !all_answer)
@@ -350,6 +339,7 @@ static int run(const struct cli_args *a)
     struct history_sources history_sources;
     struct err err = {0};
     struct explain_context s = {.history_sources = &history_sources,
+                                .arena = cli_arena(),
                                 .receiver = cli_get(a, "receiver"),
                                 /* "user" in the settings file is the login, not a filter. */
                                 .user = cli_get_given(a, "user"),
@@ -359,18 +349,14 @@ static int run(const struct cli_args *a)
 
     if (rc < 0)
         return cli_fail("%s", err.text);
-    s.arena = am.arena;
     q.filters_n = a->args_n;
     q.filters = args_expand_matchers(a->args, &q.filters_n, am.mode, am.arena);
-    rc = history_time("at", cli_get(a, "at"), &q.until_wall_ms, &err);
+    if (history_time(a, "at", &q.until_wall_ms, &err) < 0 ||
+        history_sources_find(a, &am, &history_sources, &err) < 0)
+        return cli_fail("%s", err.text);
     q.since_wall_ms = q.until_wall_ms - SINCE_MS;
-    if (rc == 0)
-        rc = history_sources_find(a, &am, &history_sources, &err);
-    if (rc == 0) {
-        rc = explain(&s, &q, &err);
-        history_sources_clear(&history_sources);
-    }
-    am_close(&am);
+    rc = explain(&s, &q, &err);
+    history_sources_clear(&history_sources);
     return rc < 0 ? cli_fail("%s", err.text) : 0;
 }
 
@@ -378,8 +364,7 @@ static const struct cli_command commands[] = {
     {
         .name = "explain",
         .args = "MATCHER...",
-        .args_min = 1,
-        .args_max = CLI_ARGS_ANY,
+        .needs_list = true,
         .summary = "Explain why an alert did or did not notify or page anyone",
         .text = "Shows the state of each matching alert (up to three), who was notified or\n"
                 "paged and why, and the alert's most recent history entries. If no one was\n"
@@ -399,7 +384,6 @@ static const struct cli_command commands[] = {
                 "  tocsinctl explain DiskFull instance=db1\n"
                 "  tocsinctl explain DiskFull --user ann --at 03:10",
         .sets = {CLI_SET(options), CLI_SET(am_options)},
-        .settings = CLI_SETTINGS_AMTOOL,
         .run = run,
     },
 };

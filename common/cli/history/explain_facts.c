@@ -14,14 +14,6 @@ bool line_is(struct json_object *line, const char *what)
     return str_eq_c(am_text_of(line, "what"), what);
 }
 
-int64_t line_time(struct json_object *line, const char *key)
-{
-    int64_t at_ms = 0;
-
-    (void)!json_get_i64(line, key, &at_ms, NULL);
-    return at_ms;
-}
-
 /* ---- Identifying the alerts ---- */
 
 static bool is_state(struct json_object *line)
@@ -29,13 +21,24 @@ static bool is_state(struct json_object *line)
     return line_is(line, "fires") || line_is(line, "ended") || line_is(line, "timed_out");
 }
 
-static bool labels_of(const struct explain_context *s, struct str fp, struct labels *ret)
+bool explain_labels_of(const struct explain_context *s, struct str fp, struct labels *ret)
 {
     struct json_object *o = NULL;
 
     return fp.n > 0 &&
            json_object_object_get_ex(s->history->alerts, arena_str(s->arena, fp).p, &o) &&
            labels_read_json(o, s->arena, ret, NULL) == 0;
+}
+
+struct json_object *explain_get_silence(const struct explain_context *s, struct str id,
+                                        struct cli_response *response)
+{
+    const struct am *am = s->history_sources->am;
+
+    if (am->http.url == NULL || am_get(am, cli_text("/silence/" STR_FMT, STR_ARG(id)),
+                                       json_type_object, response, NULL) < 0)
+        return NULL;
+    return response->json;
 }
 
 /* Compares two label sets, ignoring the site label if only one of them has it. The global tier
@@ -89,7 +92,7 @@ static void register_alert(const struct explain_context *s, struct firings *all,
         if (firing_has(known, fp))
             return;
     }
-    if (!labels_of(s, fp, &l))
+    if (!explain_labels_of(s, fp, &l))
         return;
     f = firing_of(all, l);
     if (f == NULL) {
@@ -105,11 +108,7 @@ static void register_alert(const struct explain_context *s, struct firings *all,
 
 bool line_lists_alert(const struct firing *f, struct json_object *line, const char *key)
 {
-    struct json_object *list = NULL;
-
-    if (json_get_array(line, key, &list, NULL) < 0)
-        return false;
-    JSON_EACH (list, it) {
+    JSON_EACH (am_list_of(line, key), it) {
         if (json_object_is_type(it.o, json_type_string) && firing_has(f, json_str(it.o)))
             return true;
     }
@@ -126,7 +125,7 @@ static bool is_about(const struct firing *f, struct json_object *line)
  * Returns false if the line belongs to an earlier firing. */
 static bool apply_state_change(struct firing *f, struct json_object *line)
 {
-    int64_t at_ms = line_time(line, "at_ms"), starts_ms = line_time(line, "starts_at_ms");
+    int64_t at_ms = am_int_of(line, "at_ms"), starts_ms = am_int_of(line, "starts_at_ms");
 
     if (line_is(line, "fires")) {
         if (f->begun_ms != 0 && at_ms < f->begun_ms - SITE_SPREAD_MS && starts_ms != f->starts_ms)
@@ -141,7 +140,7 @@ static bool apply_state_change(struct firing *f, struct json_object *line)
     if (f->resolved_ms != 0 && at_ms < f->resolved_ms - SITE_SPREAD_MS)
         return false;
     f->resolved_ms = at_ms;
-    f->ends_ms = line_time(line, "ends_at_ms");
+    f->ends_ms = am_int_of(line, "ends_at_ms");
     f->starts_ms = starts_ms;
     f->timed_out = line_is(line, "timed_out");
     return true;
@@ -174,7 +173,7 @@ static void read_firing(const struct explain_context *s, struct firing *f)
         if (about && !earlier && is_state(it.o))
             earlier = !apply_state_change(f, it.o);
         else if (about && f->begun_ms != 0 &&
-                 line_time(it.o, "at_ms") < f->begun_ms - SITE_SPREAD_MS)
+                 am_int_of(it.o, "at_ms") < f->begun_ms - SITE_SPREAD_MS)
             continue; /* The line belongs to the previous firing. */
         /* Include all lines of the incident, even from before the alert joined it, because they are
          * part of the explanation. */
@@ -187,10 +186,9 @@ void explain_read_firings(const struct explain_context *s, struct firings *ret)
 {
     *ret = (struct firings){0};
     JSON_EACH (s->history->lines, it) {
-        struct json_object *rejected = NULL;
+        struct json_object *rejected = am_list_of(it.o, "alerts");
 
-        if (line_is(it.o, "refused") && json_get_array(it.o, "alerts", &rejected, NULL) == 0 &&
-            rejected != NULL && json_object_array_length(rejected) > 0)
+        if (line_is(it.o, "refused") && am_length(rejected) > 0)
             register_alert(s, ret, json_str(json_object_array_get_idx(rejected, 0)));
         else
             register_alert(s, ret, am_text_of(it.o, "fp"));

@@ -49,8 +49,11 @@ void explain_read_firings(const struct explain_context *s, struct firings *ret);
 void firings_clear(struct firings *f);
 
 bool line_is(struct json_object *line, const char *what);
-/* Returns the integer field `key` of the line, usually a time, or 0 if it is missing. */
-int64_t line_time(struct json_object *line, const char *key);
+/* Looks up the labels of an alert in the history. Returns false if they are not there. */
+bool explain_labels_of(const struct explain_context *s, struct str fp, struct labels *ret);
+/* Fetches a silence from the edge. Returns NULL on failure. */
+struct json_object *explain_get_silence(const struct explain_context *s, struct str id,
+                                        struct cli_response *response);
 /* Returns whether the notification line lists this alert under `key`, which is "alerts" for firing
  * alerts or "ended" for resolved ones. */
 bool line_lists_alert(const struct firing *f, struct json_object *line, const char *key);

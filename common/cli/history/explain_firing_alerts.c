@@ -4,23 +4,19 @@
 #include "common/base/json/json_fields.h"
 #include "common/base/text/time_text.h"
 #include "common/cli/history/explain_facts.h"
+#include "common/cli/lib/human_output.h"
 
 /* Maximum number of alerts to convert. This is more than explain prints. */
 #define CURRENT_ALERTS_MAX 100
-
-static void put(struct json_object *line, const char *key, struct str text)
-{
-    (void)json_object_object_add(line, key, json_object_new_string_len(text.p, (int)text.n));
-}
 
 static struct json_object *add_line(const struct explain_context *s, struct merged_history *history,
                                     const char *what, struct str fp, int64_t at_ms)
 {
     struct json_object *line = json_object_new_object();
 
-    put(line, "what", str_from(what));
-    put(line, "fp", fp);
-    put(line, "node", s->history_sources->all.v[0].name);
+    objects_set_text(line, "what", str_from(what));
+    objects_set_text(line, "fp", fp);
+    objects_set_text(line, "node", s->history_sources->all.v[0].name);
     (void)json_object_object_add(line, "at_ms", json_object_new_int64(at_ms));
     (void)json_object_array_add(history->lines, line);
     return line;
@@ -38,16 +34,15 @@ static void add_mutes(const struct explain_context *s, struct json_object *statu
                  {"mutedBy", "mute_time_interval", "muted"}};
 
     for (size_t i = 0; i < ARRAY_SIZE(mutes); i++) {
-        struct json_object *list = NULL, *line;
+        struct json_object *list = am_list_of(status, mutes[i].key), *line;
 
-        if (json_get_array(status, mutes[i].key, &list, NULL) < 0 || list == NULL ||
-            json_object_array_length(list) == 0)
+        if (am_length(list) == 0)
             continue;
         line = add_line(s, history, "muted", fp, 0);
-        put(line, "by", str_from(mutes[i].by));
-        put(line, "cause",
-            arena_fmt(s->arena, "%s:" STR_FMT, mutes[i].cause,
-                      STR_ARG(json_str(json_object_array_get_idx(list, 0)))));
+        objects_set_text(line, "by", str_from(mutes[i].by));
+        objects_set_text(line, "cause",
+                         arena_fmt(s->arena, "%s:" STR_FMT, mutes[i].cause,
+                                   STR_ARG(json_str(json_object_array_get_idx(list, 0)))));
         return;
     }
 }
@@ -55,17 +50,16 @@ static void add_mutes(const struct explain_context *s, struct json_object *statu
 static void add_alert(const struct explain_context *s, struct json_object *alert,
                       struct merged_history *history)
 {
-    struct json_object *labels = NULL, *status = NULL;
+    struct json_object *labels = am_object_of(alert, "labels");
     struct str fp = am_text_of(alert, "fingerprint");
     int64_t starts_ms = 0;
 
-    if (fp.n == 0 || json_get_object(alert, "labels", &labels, NULL) < 0 || labels == NULL ||
+    if (fp.n == 0 || labels == NULL ||
         time_parse(am_text_of(alert, "startsAt"), &starts_ms, NULL) < 0)
         return;
     (void)json_object_object_add(history->alerts, arena_str(s->arena, fp).p,
                                  json_object_get(labels));
-    if (json_get_object(alert, "status", &status, NULL) == 0 && status != NULL)
-        add_mutes(s, status, fp, history);
+    add_mutes(s, am_object_of(alert, "status"), fp, history);
     (void)add_line(s, history, "fires", fp, starts_ms);
 }
 
@@ -77,37 +71,27 @@ static int get_groups(const struct explain_context *s, const char *const *filter
     struct buf path CLEARED = BUF_EMPTY;
 
     buf_add_str(&path, STR("/alerts/groups?"));
-    for (size_t i = 0; i < n; i++) {
-        buf_add_str(&path, STR("&filter="));
-        url_escape(&path, str_from(filters[i]), "");
-    }
+    for (size_t i = 0; i < n; i++)
+        cli_path_add_param(&path, "filter", filters[i]);
     return am_get(s->history_sources->am, path.p, json_type_array, ret, NULL);
-}
-
-static struct json_object *alerts_of(struct json_object *group)
-{
-    struct json_object *alerts = NULL;
-
-    return json_get_array(group, "alerts", &alerts, NULL) == 0 ? alerts : NULL;
 }
 
 bool explain_add_current_alerts(const struct explain_context *s, const struct history_request *q,
                                 struct merged_history *history)
 {
-    struct cli_response response = {0};
+    struct cli_response response CLEARED_RESPONSE = {0};
     size_t n = 0;
 
     if (!s->now || s->history_sources->am->http.url == NULL)
         return false;
     if (get_groups(s, q->filters, q->filters_n, &response) == 0) {
         JSON_EACH (response.json, group) {
-            JSON_EACH (alerts_of(group.o), it) {
+            JSON_EACH (am_list_of(group.o, "alerts"), it) {
                 if (n++ < CURRENT_ALERTS_MAX)
                     add_alert(s, it.o, history);
             }
         }
     }
-    cli_response_clear(&response);
     return n > 0;
 }
 
@@ -115,24 +99,20 @@ bool explain_is_muted(const struct explain_context *s, const struct firing *f)
 {
     /* Skip the site label, because the global tier may have added it. */
     struct labels own = labels_with(s->arena, f->labels, STR("site"), STR_EMPTY);
-    struct cli_response response = {0};
+    struct cli_response response CLEARED_RESPONSE = {0};
     bool known = false, muted = false;
 
     if (!s->now || f->resolved_ms != 0 || s->history_sources->am->http.url == NULL)
         return true;
     if (get_groups(s, filters_of(own, s->arena), own.n, &response) == 0) {
         JSON_EACH (response.json, group) {
-            JSON_EACH (alerts_of(group.o), it) {
-                struct json_object *status = NULL;
-
-                if (!firing_has(f, am_text_of(it.o, "fingerprint")) ||
-                    json_get_object(it.o, "status", &status, NULL) < 0)
+            JSON_EACH (am_list_of(group.o, "alerts"), it) {
+                if (!firing_has(f, am_text_of(it.o, "fingerprint")))
                     continue;
                 known = true;
-                muted |= !str_eq_c(am_text_of(status, "state"), "active");
+                muted |= !str_eq_c(am_text_of(am_object_of(it.o, "status"), "state"), "active");
             }
         }
     }
-    cli_response_clear(&response);
     return muted || !known;
 }

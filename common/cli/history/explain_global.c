@@ -30,12 +30,9 @@ bool explain_get_from_global(const struct explain_context *s, const char *path,
 
 bool explain_global_silences(struct json_object *incident, struct buf *b, struct buf *hint)
 {
-    struct json_object *silences = NULL;
     size_t n = 0;
 
-    if (incident == NULL || json_get_array(incident, "silenced_by", &silences, NULL) < 0)
-        return false;
-    JSON_EACH (silences, it) {
+    JSON_EACH (am_list_of(incident, "silenced_by"), it) {
         struct str id = am_text_of(it.o, "id");
 
         buf_add_str(b, n > 0 ? STR(" and global ") : STR("the incident is suppressed by global "));
@@ -62,13 +59,11 @@ static bool is_copy_of(struct json_object *copy, struct json_object *original)
 
 static bool add_original(const struct explain_context *s, struct str copy_id, struct buf *hint)
 {
-    struct cli_response copy = {0}, all = {0};
+    struct cli_response copy CLEARED_RESPONSE = {0}, all CLEARED_RESPONSE = {0};
     struct str id = STR_EMPTY;
     size_t n = 0;
 
-    if (s->history_sources->am->http.url != NULL &&
-        am_get(s->history_sources->am, arena_fmt(s->arena, "/silence/" STR_FMT, STR_ARG(copy_id)).p,
-               json_type_object, &copy, NULL) == 0 &&
+    if (explain_get_silence(s, copy_id, &copy) != NULL &&
         explain_get_from_global(s, "/api/v2/silences", &all) &&
         json_object_is_type(all.json, json_type_array)) {
         JSON_EACH (all.json, it) {
@@ -78,26 +73,14 @@ static bool add_original(const struct explain_context *s, struct str copy_id, st
     }
     if (n == 1)
         buf_add_fmt(hint, END_COMMAND " " STR_FMT, STR_ARG(id));
-    cli_response_clear(&copy);
-    cli_response_clear(&all);
     return n == 1;
-}
-
-static bool edge_has_silence(const struct explain_context *s, struct str id)
-{
-    struct cli_response response = {0};
-    bool found =
-        s->history_sources->am->http.url != NULL &&
-        am_get(s->history_sources->am, arena_fmt(s->arena, "/silence/" STR_FMT, STR_ARG(id)).p,
-               json_type_object, &response, NULL) == 0;
-
-    cli_response_clear(&response);
-    return found;
 }
 
 void explain_silence_end(const struct explain_context *s, struct str id, struct buf *hint)
 {
-    if (!silence_is_copy_id(id) && !edge_has_silence(s, id))
+    struct cli_response response CLEARED_RESPONSE = {0};
+
+    if (!silence_is_copy_id(id) && explain_get_silence(s, id, &response) == NULL)
         buf_add_fmt(
             hint,
             "To expire the silence, run this command with the URL of an edge at the alert's site: "
@@ -120,21 +103,17 @@ bool explain_is_duty_vacant(const struct explain_context *s, struct str site)
     bool known = false, assigned = false;
 
     VEC_EACH (&s->history_sources->all, const struct history_source, w) {
-        struct cli_response response = {0};
-        struct json_object *sites = NULL;
+        struct cli_response response CLEARED_RESPONSE = {0};
 
-        if (!w->global || w->unavailable_reason.n > 0)
+        if (!w->global || w->unavailable_reason.n > 0 ||
+            cli_http_call(&w->http, "GET", "/api/v1/sites", NULL, &response, NULL) < 0)
             continue;
-        if (cli_http_call(&w->http, "GET", "/api/v1/sites", NULL, &response, NULL) == 0 &&
-            response.json != NULL)
-            (void)!json_get_array(response.json, "sites", &sites, NULL);
-        JSON_EACH (sites, it) {
+        JSON_EACH (am_list_of(response.json, "sites"), it) {
             if (!str_eq(am_text_of(it.o, "site"), site))
                 continue;
             known = true;
             assigned |= am_text_of(it.o, "duty_holder").n > 0;
         }
-        cli_response_clear(&response);
     }
     return known && !assigned;
 }
@@ -142,21 +121,17 @@ bool explain_is_duty_vacant(const struct explain_context *s, struct str site)
 /* The API has no list of users, so this requests the user's calendar URL and checks the status. */
 bool explain_is_unknown_user(const struct explain_context *s, const char *user)
 {
-    struct buf path CLEARED = BUF_EMPTY;
+    const char *path = cli_text("/api/v1/users/%s/calendar", cli_escape(str_from(user)));
     bool found = false, missing = false;
 
-    buf_add_str(&path, STR("/api/v1/users/"));
-    url_escape(&path, str_from(user), "");
-    buf_add_str(&path, STR("/calendar"));
     VEC_EACH (&s->history_sources->all, const struct history_source, w) {
-        struct cli_response response = {0};
+        struct cli_response response CLEARED_RESPONSE = {0};
 
         if (!found && w->global && w->unavailable_reason.n == 0 &&
-            cli_http_call(&w->http, "GET", path.p, NULL, &response, NULL) == 0) {
+            cli_http_call(&w->http, "GET", path, NULL, &response, NULL) == 0) {
             found = response.status == 200;
             missing |= response.status == 404 && response.json != NULL;
         }
-        cli_response_clear(&response);
     }
     return missing && !found;
 }
@@ -198,37 +173,29 @@ static void print_heartbeat(struct json_object *heartbeat)
     else
         buf_add_fmt(&b, "A heartbeat is expected every " STR_FMT ", and ",
                     STR_ARG(am_text_of(heartbeat, "every")));
-    if (time_parse(am_text_of(heartbeat, "last"), &last_ms, NULL) == 0 && last_ms != 0) {
-        buf_add_str(&b, STR("the last one was received at "));
-        history_add_local_time(&b, last_ms);
-    } else {
-        buf_add_str(&b, STR("none has been received yet"));
-    }
-    buf_add_char(&b, '.');
+    if (time_parse(am_text_of(heartbeat, "last"), &last_ms, NULL) == 0 && last_ms != 0)
+        buf_add_fmt(&b, "the last one was received at %s.", history_local_time(last_ms).p);
+    else
+        buf_add_str(&b, STR("none has been received yet."));
     table_print_clean("", buf_str(&b));
-    if (!failed && !str_eq_c(state, "missing"))
-        return;
-    buf_reset(&b);
-    buf_add_fmt(
-        &b, "To find its incident, look for \"%s " STR_FMT "\" in \"tocsinctl incidents list\".",
-        failed ? JOB_FAILED_ALERTNAME : MONITOR_ALERTNAME, STR_ARG(name));
-    table_print_clean("  ", buf_str(&b));
+    if (failed || str_eq_c(state, "missing"))
+        table_print_line(
+            stdout, "  To find its incident, look for \"%s %s\" in \"tocsinctl incidents list\".",
+            failed ? JOB_FAILED_ALERTNAME : MONITOR_ALERTNAME, name.p);
 }
 
 bool explain_heartbeats(const struct explain_context *s, const struct history_request *q)
 {
-    struct json_object *heartbeats = NULL;
-    struct cli_response response = {0};
+    struct cli_response response CLEARED_RESPONSE = {0};
     bool any = false;
 
-    if (s->now && explain_get_from_global(s, "/api/v1/heartbeats", &response))
-        (void)!json_get_array(response.json, "heartbeats", &heartbeats, NULL);
-    JSON_EACH (heartbeats, it) {
+    if (!s->now || !explain_get_from_global(s, "/api/v1/heartbeats", &response))
+        return false;
+    JSON_EACH (am_list_of(response.json, "heartbeats"), it) {
         if (!is_named(s, q, am_text_of(it.o, "name")))
             continue;
         print_heartbeat(it.o);
         any = true;
     }
-    cli_response_clear(&response);
     return any;
 }

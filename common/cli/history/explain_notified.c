@@ -3,12 +3,11 @@
 #include "common/cli/history/explain_facts.h"
 
 #include "common/base/json/json_fields.h"
-#include "common/base/text/time_text.h"
 #include "common/base/vec.h"
 #include "common/cli/config/label_typos.h"
 #include "common/cli/history/history_text.h"
+#include "common/cli/lib/time_args.h"
 #include "common/core/config/am_config.h"
-#include "common/core/model/labels_json.h"
 
 #define CLOCK_MS MS_PER_MIN /* A sender's clock skew below this value is considered harmless. */
 #define WAITED_MS (2 * MS_PER_S)
@@ -24,17 +23,10 @@ static const struct route *route_of(const struct explain_context *s, const struc
     return route_match(s->history_sources->config->root, f->labels, s->arena).v[0];
 }
 
-/* Appends a route setting, such as "group_wait is 30s". */
-static void add_setting(struct buf *b, const char *name, int64_t ms)
-{
-    buf_add_fmt(b, "%s is ", name);
-    duration_add(b, ms);
-}
-
 /* Appends a duration, rounded down to whole seconds unless it is shorter than a second. */
-static void add_rounded_duration(struct buf *b, int64_t ms)
+static const char *rounded_duration(int64_t ms)
 {
-    duration_add(b, ms < MS_PER_S ? ms : ms - ms % MS_PER_S);
+    return cli_duration(ms < MS_PER_S ? ms : ms - ms % MS_PER_S);
 }
 
 /* ---- Finding history lines ---- */
@@ -85,23 +77,18 @@ static struct json_object *find_silence(const struct explain_context *s, struct 
         if (line_is(it.o, "silence") && str_eq(am_text_of(it.o, "id"), id))
             return it.o;
     }
-    if (s->history_sources->am->http.url == NULL ||
-        am_get(s->history_sources->am, arena_fmt(s->arena, "/silence/" STR_FMT, STR_ARG(id)).p,
-               json_type_object, response, NULL) < 0)
-        return NULL;
-    return response->json;
+    return explain_get_silence(s, id, response);
 }
 
 static void add_silence(const struct explain_context *s, struct str id, struct buf *b)
 {
-    struct cli_response response = {0};
+    struct cli_response response CLEARED_RESPONSE = {0};
     struct json_object *silence = find_silence(s, id, &response);
     struct str by = am_text_of(silence, "created_by"), comment = am_text_of(silence, "comment");
 
     if (by.n == 0)
         by = am_text_of(silence, "createdBy");
     add_silence_name(b, id, by, comment);
-    cli_response_clear(&response);
 }
 
 /* Returns the time when the inhibiting alert resolved, or 0 if it is still firing or the time is
@@ -109,13 +96,11 @@ static void add_silence(const struct explain_context *s, struct str id, struct b
 static int64_t resolved_time_of(const struct explain_context *s, struct str fp, int64_t since_ms)
 {
     struct history_request q = {.limit = 50, .since_wall_ms = since_ms};
-    struct json_object *labels = NULL;
     struct merged_history history = {0};
     struct labels l = {0};
     int64_t resolved_ms = 0;
 
-    if (!json_object_object_get_ex(s->history->alerts, arena_str(s->arena, fp).p, &labels) ||
-        labels_read_json(labels, s->arena, &l, NULL) < 0)
+    if (!explain_labels_of(s, fp, &l))
         return 0;
     q.filters = filters_of(l, s->arena);
     q.filters_n = l.n;
@@ -124,7 +109,7 @@ static int64_t resolved_time_of(const struct explain_context *s, struct str fp, 
             if (line_is(it.o, "fires"))
                 break;
             if (line_is(it.o, "ended") || line_is(it.o, "timed_out"))
-                resolved_ms = line_time(it.o, "at_ms");
+                resolved_ms = am_int_of(it.o, "at_ms");
         }
     }
     merged_history_clear(&history);
@@ -141,12 +126,14 @@ static void add_next_notification(const struct explain_context *s, const struct 
 
     if (f->resolved_ms != 0 || r == NULL)
         return;
-    buf_add_str(
-        hint, again ? STR("The notification will be repeated as usual (")
-                    : STR("A notification will be sent the next time the alert's group is due ("));
-    add_setting(hint, again ? "repeat_interval" : "group_interval",
-                again ? r->repeat_interval_ms : r->group_interval_ms);
-    buf_add_str(hint, STR(")."));
+    if (again)
+        buf_add_fmt(hint, "The notification will be repeated as usual (repeat_interval is %s).",
+                    cli_duration(r->repeat_interval_ms));
+    else
+        buf_add_fmt(hint,
+                    "A notification will be sent the next time the alert's group is due "
+                    "(group_interval is %s).",
+                    cli_duration(r->group_interval_ms));
 }
 
 /* Appends the start of a sentence about a suppression, such as "The alert has been inhibited since
@@ -154,29 +141,24 @@ static void add_next_notification(const struct explain_context *s, const struct 
 static void add_suppressed_since(struct json_object *line, const char *verb, bool past,
                                  struct buf *b)
 {
-    int64_t at_ms = line_time(line, "at_ms");
-
-    if (at_ms == 0) {
+    if (am_int_of(line, "at_ms") == 0)
         buf_add_fmt(b, past ? "The alert was %s" : "The alert is %s", verb);
-        return;
-    }
-    buf_add_fmt(b, past ? "The alert was %s starting at " : "The alert has been %s since ", verb);
-    history_add_local_time(b, at_ms);
+    else
+        buf_add_fmt(b, past ? "The alert was %s starting at %s" : "The alert has been %s since %s",
+                    verb, history_line_time(line).p);
 }
 
 /* Returns whether the inhibiting alert has resolved. */
 static bool add_inhibition(const struct explain_context *s, struct json_object *line, struct str fp,
                            bool past, struct buf *b)
 {
-    int64_t resolved_ms = resolved_time_of(s, fp, line_time(line, "at_ms"));
+    int64_t resolved_ms = resolved_time_of(s, fp, am_int_of(line, "at_ms"));
 
     add_suppressed_since(line, "inhibited", past || resolved_ms != 0, b);
     buf_add_str(b, STR(" by "));
     history_add_alert(b, fp, s->history->alerts, s->arena);
-    if (resolved_ms != 0) {
-        buf_add_str(b, STR(", which resolved at "));
-        history_add_local_time(b, resolved_ms);
-    }
+    if (resolved_ms != 0)
+        buf_add_fmt(b, ", which resolved at %s", history_local_time(resolved_ms).p);
     return resolved_ms != 0;
 }
 
@@ -218,12 +200,11 @@ void explain_mute(const struct explain_context *s, const struct firing *f, struc
 static void add_others(const struct explain_context *s, const struct firing *f,
                        struct json_object *line, struct buf *b)
 {
-    int64_t n = line_time(line, "alerts_n");
-    struct json_object *list = NULL;
+    int64_t n = am_int_of(line, "alerts_n");
 
-    if (n < 2 || json_get_array(line, "alerts", &list, NULL) < 0)
+    if (n < 2)
         return;
-    JSON_EACH (list, it) {
+    JSON_EACH (am_list_of(line, "alerts"), it) {
         struct str fp = json_str(it.o);
 
         if (firing_has(f, fp))
@@ -246,16 +227,13 @@ static void add_reason(const struct explain_context *s, const struct firing *f,
     const struct route *r = route_of(s, f);
 
     buf_add_fmt(b, " (" STR_FMT, STR_ARG(cause));
-    if (r != NULL && str_eq_c(cause, "first notification")) {
-        buf_add_str(b, STR("; "));
-        add_setting(b, "group_wait", r->group_wait_ms);
-    } else if (r != NULL && str_eq_c(cause, "new alerts added")) {
-        buf_add_str(b, STR(" to an existing group; "));
-        add_setting(b, "group_interval", r->group_interval_ms);
-    } else if (r != NULL && str_eq_c(cause, "repeat interval elapsed")) {
-        buf_add_str(b, STR("; "));
-        add_setting(b, "repeat_interval", r->repeat_interval_ms);
-    }
+    if (r != NULL && str_eq_c(cause, "first notification"))
+        buf_add_fmt(b, "; group_wait is %s", cli_duration(r->group_wait_ms));
+    else if (r != NULL && str_eq_c(cause, "new alerts added"))
+        buf_add_fmt(b, " to an existing group; group_interval is %s",
+                    cli_duration(r->group_interval_ms));
+    else if (r != NULL && str_eq_c(cause, "repeat interval elapsed"))
+        buf_add_fmt(b, "; repeat_interval is %s", cli_duration(r->repeat_interval_ms));
     buf_add_char(b, ')');
 }
 
@@ -263,28 +241,16 @@ static void add_reason(const struct explain_context *s, const struct firing *f,
  * waited for its peers. */
 static void add_timing(const struct firing *f, struct json_object *line, struct buf *b)
 {
-    int64_t due_ms = line_time(line, "flushed_at_ms"), turn_ms = line_time(line, "begun_at_ms");
-    int64_t delay_ms = (due_ms != 0 ? due_ms : line_time(line, "at_ms")) - f->begun_ms;
+    int64_t due_ms = am_int_of(line, "flushed_at_ms"), turn_ms = am_int_of(line, "begun_at_ms");
+    int64_t delay_ms = (due_ms != 0 ? due_ms : am_int_of(line, "at_ms")) - f->begun_ms;
 
-    if (f->begun_ms != 0 && delay_ms >= 0) {
-        buf_add_str(b, STR(" The notification was due "));
-        add_rounded_duration(b, delay_ms);
-        buf_add_str(b, STR(" after the alert fired."));
-    }
-    if (turn_ms - due_ms >= WAITED_MS && due_ms != 0) {
-        buf_add_str(b, STR(" It was delayed by "));
-        duration_add(b, turn_ms - due_ms);
-        buf_add_str(b, STR(" because this edge first waited for another edge to send it."));
-    }
-}
-
-static void add_duplicate_note(struct json_object *line, struct buf *b)
-{
-    struct str duplicate_cause = am_text_of(line, "maybe_twice");
-
-    if (duplicate_cause.n > 0)
-        buf_add_fmt(b, " It may be a duplicate because %s.",
-                    history_duplicate_reason(duplicate_cause));
+    if (f->begun_ms != 0 && delay_ms >= 0)
+        buf_add_fmt(b, " The notification was due %s after the alert fired.",
+                    rounded_duration(delay_ms));
+    if (turn_ms - due_ms >= WAITED_MS && due_ms != 0)
+        buf_add_fmt(
+            b, " It was delayed by %s because this edge first waited for another edge to send it.",
+            cli_duration(turn_ms - due_ms));
 }
 
 /* Appends the integration that could not be notified, and the reason. */
@@ -302,14 +268,15 @@ static void add_notified(const struct explain_context *s, const struct firing *f
         add_failure(failed, b);
         buf_add_char(b, ' ');
     }
-    buf_add_fmt(b, STR_FMT " was notified at ", STR_ARG(am_text_of(line, "to")));
-    history_add_local_time(b, line_time(line, "at_ms"));
+    buf_add_fmt(b, "%s was notified at %s", am_text_of(line, "to").p, history_line_time(line).p);
     add_node(s, line, b);
     add_reason(s, f, line, b);
     buf_add_char(b, '.');
     add_timing(f, line, b);
     add_others(s, f, line, b);
-    add_duplicate_note(line, b);
+    if (am_text_of(line, "maybe_twice").n > 0)
+        buf_add_fmt(b, " It may be a duplicate because %s.",
+                    history_duplicate_reason(am_text_of(line, "maybe_twice")));
 }
 
 /* Suggests a likely typo if a label of the alert differs by one letter from a label in the
@@ -474,9 +441,9 @@ static void add_resolved_on_arrival(const struct firing *f, struct buf *b)
 {
     int64_t late_ms = f->resolved_ms - f->ends_ms;
 
-    buf_add_str(b, STR("The alert was already resolved when it arrived, because its endsAt was "));
-    duration_add(b, late_ms - late_ms % MS_PER_S);
-    buf_add_str(b, STR(" in the past."));
+    buf_add_fmt(
+        b, "The alert was already resolved when it arrived, because its endsAt was %s in the past.",
+        cli_duration(late_ms - late_ms % MS_PER_S));
     if (late_ms >= CLOCK_MS)
         buf_add_str(
             b, STR(" Either the sender's clock is behind, or the alert was delayed in transit."));
@@ -504,7 +471,7 @@ static int64_t find_earlier_group_notification(const struct explain_context *s,
             if (at_ms != 0 || !line_is(it.o, "notified") ||
                 !str_eq(am_text_of(it.o, "group"), buf_str(&key)))
                 continue;
-            at_ms = line_time(it.o, "at_ms");
+            at_ms = am_int_of(it.o, "at_ms");
             buf_add_str(to, am_text_of(it.o, "to"));
         }
     }
@@ -518,12 +485,12 @@ static void add_overdue(const struct explain_context *s, const struct route *r, 
                         struct buf *b)
 {
     buf_reset(b);
-    buf_add_str(b, STR("No notification is recorded, although the alert's group was due at "));
-    history_add_local_time(b, due_ms);
-    buf_add_fmt(b,
-                ". Either " STR_FMT
-                " has not accepted the notification yet, or the history is incomplete.",
-                STR_ARG(s->receiver != NULL ? str_from(s->receiver) : r->receiver->name));
+    buf_add_fmt(
+        b,
+        "No notification is recorded, although the alert's group was due at %s. Either " STR_FMT
+        " has not accepted the notification yet, or the history is incomplete.",
+        history_local_time(due_ms).p,
+        STR_ARG(s->receiver != NULL ? str_from(s->receiver) : r->receiver->name));
 }
 
 /* Explains a missing notification by its timing. The alert was already resolved when it arrived,
@@ -549,26 +516,22 @@ static void add_waiting(const struct explain_context *s, const struct firing *f,
         return;
     }
     if (f->resolved_ms != 0) {
-        buf_add_str(b, STR("The alert resolved after "));
-        add_rounded_duration(b, f->resolved_ms - f->begun_ms);
-        buf_add_str(b, STR(", before its group was due"));
+        buf_add_fmt(b, "The alert resolved after %s, before its group was due",
+                    rounded_duration(f->resolved_ms - f->begun_ms));
         if (r != NULL)
             buf_add_str(hint, STR("To control whether short-lived alerts are sent, adjust \"for\" "
                                   "in the alerting rule or group_wait in the route."));
     } else if (joined_ms != 0) {
-        buf_add_fmt(b, "The alert joined a group that was already sent to " STR_FMT " at ",
-                    STR_ARG(buf_str(&to)));
-        history_add_local_time(b, joined_ms);
-        buf_add_str(b, STR(", so it is waiting for the group's next notification"));
+        buf_add_fmt(b,
+                    "The alert joined a group that was already sent to %s at %s, so it is waiting "
+                    "for the group's next notification",
+                    to.p, history_local_time(joined_ms).p);
     } else {
         buf_add_str(b, STR("The alert's group is not due yet"));
     }
-    if (r != NULL) {
-        buf_add_str(b, STR(" ("));
-        add_setting(b, joined_ms != 0 ? "group_interval" : "group_wait",
-                    joined_ms != 0 ? r->group_interval_ms : r->group_wait_ms);
-        buf_add_char(b, ')');
-    }
+    if (r != NULL)
+        buf_add_fmt(b, " (%s is %s)", joined_ms != 0 ? "group_interval" : "group_wait",
+                    cli_duration(joined_ms != 0 ? r->group_interval_ms : r->group_wait_ms));
     buf_add_char(b, '.');
 }
 
@@ -608,10 +571,8 @@ static bool is_start_lost(const struct firing *f)
 static void add_notified_by_peer(const struct explain_context *s, struct json_object *line,
                                  struct buf *b)
 {
-    buf_add_fmt(b, STR_FMT " was notified by another edge in the cluster at ",
-                STR_ARG(am_text_of(line, "to")));
-    history_add_local_time(b, line_time(line, "at_ms"));
-    buf_add_char(b, '.');
+    buf_add_fmt(b, "%s was notified by another edge in the cluster at %s.",
+                am_text_of(line, "to").p, history_line_time(line).p);
     VEC_EACH (&s->history_sources->all, const struct history_source, w) {
         if (!w->global && w->unavailable_reason.n > 0) {
             buf_add_fmt(b, " Details are unavailable because " STR_FMT " could not be queried.",
@@ -638,8 +599,8 @@ bool explain_notified(const struct explain_context *s, const struct firing *f, s
     if (notified == NULL && is_not_routed(s, f, b))
         return true;
     if (muted != NULL &&
-        (notified == NULL || line_time(muted, "at_ms") > line_time(notified, "at_ms")) &&
-        (by_peer == NULL || line_time(muted, "at_ms") > line_time(by_peer, "at_ms"))) {
+        (notified == NULL || am_int_of(muted, "at_ms") > am_int_of(notified, "at_ms")) &&
+        (by_peer == NULL || am_int_of(muted, "at_ms") > am_int_of(by_peer, "at_ms"))) {
         if (notified != NULL || by_peer != NULL)
             buf_add_str(b, STR("No further notifications were sent. "));
         else

@@ -7,6 +7,7 @@
 #include "common/base/vec.h"
 #include "common/cli/history/history_incident_text.h"
 #include "common/cli/history/history_text.h"
+#include "common/cli/lib/time_args.h"
 
 #define SHORT_ID_N 8
 /* A longer delay from the site's edges to the global tier is reported as late. */
@@ -75,7 +76,7 @@ static void add_step(const struct firing *f, struct json_object *line, struct bu
     if (step == NULL)
         return;
     buf_add_fmt(b, " (" STR_FMT ")", STR_ARG(am_text_of(step, "cause")));
-    if (action != NULL && line_time(action, "at_ms") >= line_time(step, "at_ms") - MS_PER_S)
+    if (action != NULL && am_int_of(action, "at_ms") >= am_int_of(step, "at_ms") - MS_PER_S)
         buf_add_fmt(b, " because " STR_FMT " escalated the incident",
                     STR_ARG(am_text_of(action, "user")));
 }
@@ -158,22 +159,22 @@ static void add_late(const struct firing *f, struct buf *b)
 
     VEC_EACH (&f->lines, struct json_object *const, line) {
         if (line_is(*line, "fires") && am_text_of(*line, "site").n > 0)
-            first_ms = line_time(*line, "at_ms");
+            first_ms = am_int_of(*line, "at_ms");
     }
-    if (first_ms == 0 || f->begun_ms == 0 || first_ms - f->begun_ms < LATE_MS)
-        return;
-    buf_add_str(b, STR(" The global tier received the alert "));
-    duration_add(b, (first_ms - f->begun_ms) / MS_PER_S * MS_PER_S);
-    buf_add_str(b, STR(" late, probably because the site was unreachable."));
+    if (first_ms != 0 && f->begun_ms != 0 && first_ms - f->begun_ms >= LATE_MS)
+        buf_add_fmt(b,
+                    " The global tier received the alert %s late, probably because the site was "
+                    "unreachable.",
+                    cli_duration((first_ms - f->begun_ms) / MS_PER_S * MS_PER_S));
 }
 
 static void add_page(const struct firing *f, struct json_object *line, size_t n, struct buf *b)
 {
-    int64_t at_ms = line_time(line, "happened_at_ms");
+    int64_t at_ms = am_int_of(line, "happened_at_ms");
     struct str duplicate_cause = am_text_of(line, "maybe_twice");
 
-    buf_add_fmt(b, STR_FMT " was paged at ", STR_ARG(target_of(line)));
-    history_add_local_time(b, at_ms != 0 ? at_ms : line_time(line, "at_ms"));
+    buf_add_fmt(b, STR_FMT " was paged at %s", STR_ARG(target_of(line)),
+                history_local_time(at_ms != 0 ? at_ms : am_int_of(line, "at_ms")).p);
     add_cause(f, line, b);
     buf_add_char(b, '.');
     if (str_contains(am_text_of(line, "cause"), STR(":reminder:")))
@@ -207,8 +208,8 @@ static void add_ack(struct json_object *line, struct buf *b)
 {
     struct str comment = am_text_of(line, "cause");
 
-    buf_add_fmt(b, STR_FMT " acknowledged the incident at ", STR_ARG(am_text_of(line, "user")));
-    history_add_local_time(b, line_time(line, "at_ms"));
+    buf_add_fmt(b, "%s acknowledged the incident at %s", am_text_of(line, "user").p,
+                history_line_time(line).p);
     if (comment.n > 0 && !str_eq_c(comment, "told by another node"))
         buf_add_fmt(b, " (\"" STR_FMT "\")", STR_ARG(comment));
     buf_add_str(b, STR(", which stopped the escalation."));
@@ -265,14 +266,6 @@ static struct json_object *find_inhibition(const struct firing *f)
     return NULL;
 }
 
-static void add_inhibition(struct json_object *line, struct buf *b)
-{
-    buf_add_str(b, STR("At "));
-    history_add_local_time(b, line_time(line, "at_ms"));
-    buf_add_fmt(b, ", the incident was inhibited by " STR_FMT ".",
-                STR_ARG(am_text_of(line, "cause")));
-}
-
 /* Appends the reason why no page was sent. `vacant_site` is the result of site_without_duty. */
 static void add_reason(const struct explain_context *s, const struct firing *f,
                        struct json_object *ack, struct str vacant_site, struct buf *b,
@@ -294,7 +287,9 @@ static void add_reason(const struct explain_context *s, const struct firing *f,
     } else if (other != NULL) {
         add_page(f, other, n, b);
     } else if (find_inhibition(f) != NULL) {
-        add_inhibition(find_inhibition(f), b);
+        buf_add_fmt(b, "At %s, the incident was inhibited by %s.",
+                    history_line_time(find_inhibition(f)).p,
+                    am_text_of(find_inhibition(f), "cause").p);
     } else if (deferred != NULL && firing_last(f, "step") == NULL) {
         buf_add_fmt(
             b, "The incident was deferred until the team's support hours begin on " STR_FMT ".",
@@ -303,17 +298,16 @@ static void add_reason(const struct explain_context *s, const struct firing *f,
         buf_add_fmt(b, "The escalation found no recipient because " STR_FMT ".",
                     STR_ARG(am_text_of(nobody, "cause")));
     } else if (muted != NULL &&
-               (unmuted == NULL || line_time(unmuted, "at_ms") < line_time(muted, "at_ms"))) {
+               (unmuted == NULL || am_int_of(unmuted, "at_ms") < am_int_of(muted, "at_ms"))) {
         explain_mute(s, f, muted, b, hint);
     } else if (firing_last(f, "page_refused") != NULL) {
         add_failure(firing_last(f, "page_refused"), b);
     } else if (firing_last(f, "step") != NULL) {
-        buf_add_str(b, STR("An escalation step started at "));
-        history_add_local_time(b, line_time(firing_last(f, "step"), "at_ms"));
-        buf_add_str(b,
-                    STR(", but no receiver has accepted its pages. A page can wait up to a minute "
-                        "for a digest. After that, look for delivery errors in the log of the "
-                        "global node."));
+        buf_add_fmt(b,
+                    "An escalation step started at %s, but no receiver has accepted its pages. A "
+                    "page can wait up to a minute for a digest. After that, look for delivery "
+                    "errors in the log of the global node.",
+                    history_line_time(firing_last(f, "step")).p);
     } else if (f->resolved_ms != 0) {
         buf_add_str(b, STR("The alert resolved before the first escalation step was due."));
     } else if (vacant_site.n > 0) {
@@ -343,29 +337,24 @@ static bool explain_partition(const struct explain_context *s, const struct firi
  * incident, which has no next_step_at. */
 static void add_next(struct json_object *incident, struct buf *hint)
 {
-    struct json_object *next = NULL;
+    struct json_object *next = am_list_of(incident, "next");
     int64_t at_ms = 0;
 
-    if (json_get_array(incident, "next", &next, NULL) < 0 || next == NULL ||
-        json_object_array_length(next) == 0 ||
+    if (am_length(next) == 0 ||
         time_parse(am_text_of(incident, "next_step_at"), &at_ms, NULL) < 0 || at_ms == 0)
         return;
     buf_add_str(hint, STR("Unless someone acknowledges the incident, the next step will page "));
     cli_add_json(hint, next);
-    buf_add_str(hint, STR(" at "));
-    history_add_local_time(hint, at_ms);
-    buf_add_char(hint, '.');
+    buf_add_fmt(hint, " at %s.", history_local_time(at_ms).p);
 }
 
 /* Appends a clause that names the incidents that inhibit `incident` to `b`, and the command that
  * shows the first of them to `hint`. Returns false if there are none. */
 static bool add_sources(struct json_object *incident, struct buf *b, struct buf *hint)
 {
-    struct json_object *sources = NULL;
     size_t n = 0;
 
-    (void)!json_get_array(incident, "inhibited_by", &sources, NULL);
-    JSON_EACH (sources, it) {
+    JSON_EACH (am_list_of(incident, "inhibited_by"), it) {
         struct str id = str_sub(am_text_of(it.o, "id"), 0, SHORT_ID_N);
 
         buf_add_fmt(b, "%s incident " STR_FMT " (" STR_FMT ") under rule " STR_FMT,
@@ -382,7 +371,7 @@ static bool add_sources(struct json_object *incident, struct buf *b, struct buf 
  */
 static void add_suppression(struct json_object *incident, struct buf *b, struct buf *hint)
 {
-    struct str how = incident != NULL ? am_text_of(incident, "suppressed") : STR_EMPTY;
+    struct str how = am_text_of(incident, "suppressed");
 
     if (how.n > 0 && !add_sources(incident, b, hint) && !explain_global_silences(incident, b, hint))
         buf_add_fmt(b, "the incident's alerts are " STR_FMT " at their site", STR_ARG(how));
@@ -417,7 +406,7 @@ static bool explain_incident(const struct explain_context *s, const struct firin
         }
     } else {
         add_page(f, page, n, b);
-        if (ack != NULL && line_time(ack, "at_ms") >= line_time(page, "at_ms")) {
+        if (ack != NULL && am_int_of(ack, "at_ms") >= am_int_of(page, "at_ms")) {
             buf_add_char(b, ' ');
             add_ack(ack, b);
         }
@@ -442,8 +431,7 @@ static bool explain_incident(const struct explain_context *s, const struct firin
 bool explain_paged(const struct explain_context *s, const struct firing *f, struct buf *b,
                    struct buf *hint)
 {
-    struct cli_response response = {0};
-    bool explained;
+    struct cli_response response CLEARED_RESPONSE = {0};
 
     if (f->incident.n == 0)
         return explain_partition(s, f, b);
@@ -451,7 +439,5 @@ bool explain_paged(const struct explain_context *s, const struct firing *f, stru
         (void)explain_get_from_global(
             s, arena_fmt(s->arena, "/api/v1/incidents/" STR_FMT, STR_ARG(f->incident)).p,
             &response);
-    explained = explain_incident(s, f, response.json, b, hint);
-    cli_response_clear(&response);
-    return explained;
+    return explain_incident(s, f, response.json, b, hint);
 }

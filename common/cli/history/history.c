@@ -1,5 +1,4 @@
 #include "common/cli/history/history.h"
-#include "common/base/ascii_and_encodings.h"
 #include "common/base/json/json_fields.h"
 #include "common/base/text/time_text.h"
 #include "common/cli/history/history_text.h"
@@ -73,17 +72,13 @@ static const struct cli_option audit_options[] = {
      .help = "URL of a global node (or set TOCSIN_GLOBAL_URL)"},
 };
 
-int history_time(const char *name, const char *text, int64_t *ret_wall_ms, struct err *err)
+int history_time(const struct cli_args *a, const char *name, int64_t *ret_wall_ms, struct err *err)
 {
-    struct time_context c = {.flag = name, .past = true, .now_wall_ms = clock_wall_ms()};
-    struct go_time t;
+    struct go_time t = go_time_from_ms(*ret_wall_ms);
+    int rc = time_option(a, (struct time_context){.flag = name, .past = true}, &t, err);
 
-    if (text == NULL)
-        return 0;
-    if (time_arg(&c, str_from(text), &t, err) < 0)
-        return err_wrap(err, "--%s", name);
-    *ret_wall_ms = t.sec * MS_PER_S + t.nsec / 1000000;
-    return 0;
+    *ret_wall_ms = time_wall_ms(t);
+    return rc;
 }
 
 int history_get(const struct am *am, const struct history_request *q, struct cli_response *ret,
@@ -102,10 +97,8 @@ int history_get(const struct am *am, const struct history_request *q, struct cli
         buf_add_fmt(&path, "&before=%s", q->before);
     if (q->names != 0)
         buf_add_fmt(&path, "&names=%u", q->names);
-    for (size_t i = 0; i < q->filters_n; i++) {
-        buf_add_str(&path, STR("&filter="));
-        url_escape(&path, str_from(q->filters[i]), "");
-    }
+    for (size_t i = 0; i < q->filters_n; i++)
+        cli_path_add_param(&path, "filter", q->filters[i]);
     return cli_http_get(&am->http, path.p, ret, err);
 }
 
@@ -119,9 +112,9 @@ static int parse_request(const struct cli_args *a, const struct am *am, struct h
     if (!str_to_u64(str_from(cli_get(a, "limit")), &limit) || limit == 0 || limit > 1000)
         return err_set(err, -EINVAL, "--limit must be a number from 1 to 1000");
     q->limit = (unsigned)limit;
-    if (history_time("since", cli_get(a, "since"), &q->since_wall_ms, err) < 0)
+    if (history_time(a, "since", &q->since_wall_ms, err) < 0)
         return err->code;
-    return history_time("until", cli_get(a, "until"), &q->until_wall_ms, err);
+    return history_time(a, "until", &q->until_wall_ms, err);
 }
 
 struct history_response {
@@ -145,32 +138,21 @@ static int get(const struct am *am, const struct history_request *q, struct hist
                     INTO("next", &ret->next), INTO("more", &ret->more));
 }
 
-static size_t count(const struct history_response *t)
-{
-    return t->lines != NULL ? json_object_array_length(t->lines) : 0;
-}
-
-static void print_lines(const struct am *am, const struct history_response *t, bool newest_last)
-{
-    struct buf b CLEARED = BUF_EMPTY;
-    size_t n = count(t);
-
-    for (size_t i = 0; i < n; i++) {
-        struct json_object *line = json_object_array_get_idx(t->lines, newest_last ? n - 1 - i : i);
-
-        buf_reset(&b);
-        history_add_time(&b, line);
-        history_add_text(&b, line, t->alerts, am->arena);
-        table_print_clean("", buf_str(&b));
-    }
-}
-
 static void print(const struct am *am, const struct history_response *t, bool newest_last)
 {
-    if (am->output == AM_JSON)
+    size_t n = am_length(t->lines);
+
+    if (am->output == AM_JSON) {
         printf(STR_FMT "\n", STR_ARG(buf_str(&t->response.body)));
-    else
-        print_lines(am, t, newest_last);
+        return;
+    }
+    for (size_t i = 0; i < n; i++) {
+        struct json_object *line = json_object_array_get_idx(t->lines, newest_last ? n - 1 - i : i);
+        struct buf b CLEARED = BUF_EMPTY;
+
+        history_add_text(&b, line, t->alerts, am->arena);
+        table_print_line(stdout, "%s  %s", history_line_time(line).p, b.p);
+    }
 }
 
 /* ---- Polling for --follow ---- */
@@ -189,7 +171,7 @@ static int print_since(const struct am *am, const struct history_request *q, boo
         rc = print_since(am, &before, true, &t, err);
         cli_response_clear(&t.response);
     }
-    if (rc == 0 && count(ret) > 0)
+    if (rc == 0 && am_length(ret->lines) > 0)
         print(am, ret, true);
     return rc;
 }
@@ -253,7 +235,7 @@ static int print_once(const struct am *am, const struct history_request *q, stru
 
     if (rc == 0) {
         print(am, &t, false);
-        if (count(&t) == 0 && am->output != AM_JSON)
+        if (am_length(t.lines) == 0 && am->output != AM_JSON)
             printf("No matching history entries were found.\n");
         if (t.more && am->output != AM_JSON)
             cli_warn("older entries are not shown; increase --limit, or narrow the query with "
@@ -268,17 +250,14 @@ static int run(const struct cli_args *a)
     struct history_request request = {0};
     struct err err = {0};
     struct am am;
-    int rc = am_start(a, &am, &err);
 
-    if (rc < 0)
+    if (am_start(a, &am, &err) < 0 || parse_request(a, &am, &request, &err) < 0)
         return cli_fail("%s", err.text);
-    rc = parse_request(a, &am, &request, &err);
-    if (rc == 0 && cli_on(a, "follow") && request.until_wall_ms != 0)
-        rc = err_set(&err, -EINVAL, "--follow cannot be combined with --until");
-    if (rc == 0)
-        rc = cli_on(a, "follow") ? follow(&am, &request, &err) : print_once(&am, &request, &err);
-    am_close(&am);
-    return rc < 0 ? cli_fail("%s", err.text) : 0;
+    if (cli_on(a, "follow") && request.until_wall_ms != 0)
+        return cli_fail("--follow cannot be combined with --until");
+    if ((cli_on(a, "follow") ? follow(&am, &request, &err) : print_once(&am, &request, &err)) < 0)
+        return cli_fail("%s", err.text);
+    return 0;
 }
 
 #define TIME_HELP \
@@ -295,7 +274,6 @@ static const struct cli_command commands[] = {
     {
         .name = "history",
         .args = "[MATCHER...]",
-        .args_max = CLI_ARGS_ANY,
         .summary = "Show the history of alerts and notifications",
         .text = "Shows the history that one edge has recorded, newest first: when alerts\n"
                 "fired and resolved, which receivers were notified, and which silences,\n"
@@ -307,7 +285,6 @@ static const struct cli_command commands[] = {
                 "  tocsinctl history DiskFull instance=db1 --since 3h\n"
                 "  tocsinctl history severity=critical --follow",
         .sets = {CLI_SET(options), CLI_SET(am_options)},
-        .settings = CLI_SETTINGS_AMTOOL,
         .run = run,
     },
     {
@@ -322,13 +299,11 @@ static const struct cli_command commands[] = {
                 "  tocsinctl audit --user alice --action incident --since 7d\n"
                 "  tocsinctl audit --outcome denied --tier global",
         .sets = {CLI_SET(audit_options), CLI_SET(am_options)},
-        .settings = CLI_SETTINGS_AMTOOL,
         .run = audit_run,
     },
     {
         .name = "duplicates",
         .args = "[MATCHER...]",
-        .args_max = CLI_ARGS_ANY,
         .summary = "Find duplicate notifications and explain their causes",
         .text = "Lists the receivers that were notified more than once about the same alert,\n"
                 "with the reason for each duplicate. An alert that resolved and then fired\n"
@@ -337,13 +312,11 @@ static const struct cli_command commands[] = {
                 "Example:\n"
                 "  tocsinctl duplicates --since 7d team=storage",
         .sets = {CLI_SET(analysis_options), CLI_SET(am_options)},
-        .settings = CLI_SETTINGS_AMTOOL,
         .run = duplicates_run,
     },
     {
         .name = "latency",
         .args = "[MATCHER...]",
-        .args_max = CLI_ARGS_ANY,
         .summary = "Show how long notifications took and what delayed them",
         .text = "Measures the time from an alert's startsAt, which is set by its sender,\n"
                 "until the receiver accepted the first notification. Each time an alert\n"
@@ -353,7 +326,6 @@ static const struct cli_command commands[] = {
                 "Example:\n"
                 "  tocsinctl latency --since 7d severity=critical",
         .sets = {CLI_SET(analysis_options), CLI_SET(am_options)},
-        .settings = CLI_SETTINGS_AMTOOL,
         .run = latency_run,
     },
 };

@@ -18,9 +18,9 @@ struct history_request {
 /* Sends one history query. Call cli_response_clear afterwards, even on failure. */
 MUST_CHECK int history_get(const struct am *am, const struct history_request *q,
                            struct cli_response *ret, struct err *err);
-/* Parses the value of the time option `name`. A duration such as "3h" means that long ago. If
- * `text` is NULL, *ret_wall_ms is left unchanged. */
-MUST_CHECK int history_time(const char *name, const char *text, int64_t *ret_wall_ms,
+/* Parses the time option `name`. A duration such as "3h" means that long ago. If the option is not
+ * set, *ret_wall_ms is left unchanged. */
+MUST_CHECK int history_time(const struct cli_args *a, const char *name, int64_t *ret_wall_ms,
                             struct err *err);
 
 /* Entry points in audit.c, duplicates.c and latency.c. Their options are defined in history.c. */

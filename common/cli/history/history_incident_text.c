@@ -3,6 +3,7 @@
 #include "common/base/json/json_fields.h"
 #include "common/base/text/search.h"
 #include "common/cli/lib/am_client.h"
+#include "common/cli/lib/human_output.h"
 #include "common/core/escalation/snooze.h"
 
 #define SHORT_ID_N 8
@@ -235,9 +236,9 @@ void history_translate_timeline_entry(struct json_object *entry)
         return;
     if (text.n > 0) {
         add_event_text(&b, kind, text);
-        (void)json_object_object_add(entry, "text", json_object_new_string_len(b.p, (int)b.n));
+        objects_set_text(entry, "text", buf_str(&b));
     }
-    (void)json_object_object_add(entry, "what", json_object_new_string(kind->label));
+    objects_set_text(entry, "what", str_from(kind->label));
 }
 
 bool history_add_incident(struct buf *b, struct json_object *line)
@@ -261,8 +262,7 @@ bool history_add_incident(struct buf *b, struct json_object *line)
     who = to.n > 0 ? to : site.n > 0 ? site : str_eq_c(what, "owner") ? team : user;
     /* An acknowledgement that ends automatically has the name of the setting in place of a user. */
     if (str_eq_c(what, "unacknowledged") &&
-        (str_eq_c(who, "ack_timeout") || str_eq_c(who, "reopen_window") ||
-         str_eq_c(who, SNOOZE_ACTOR)))
+        STR_IS_ONE_OF(who, "ack_timeout", "reopen_window", SNOOZE_ACTOR))
         who = STR_EMPTY;
     kind = find_kind(what);
     if (kind != NULL) /* The text of an "opened" event only repeats the title. */

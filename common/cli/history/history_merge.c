@@ -1,5 +1,6 @@
 #include "common/cli/history/history_merge.h"
 
+#include "common/base/arrays.h"
 #include "common/base/hash.h"
 #include "common/base/json/json.h"
 #include "common/base/json/json_fields.h"
@@ -7,18 +8,12 @@
 #include "common/cli/history/history.h"
 #include "common/cli/history/history_nodes.h"
 #include "common/cli/history/history_text.h"
+#include "common/cli/lib/human_output.h"
 #include "common/cli/lib/matcher_args.h"
 
 #include <errno.h>
 
 #define BATCHES_MAX 200 /* Maximum number of responses read from one node. */
-
-struct event_filter {
-    const char *const *filters; /* Matchers that the alerts must satisfy. */
-    size_t filters_n;
-    int64_t since_wall_ms;
-    bool cluster; /* Whether to also query the edge's peers and the global nodes. */
-};
 
 /* ---- Converting history lines to events ---- */
 
@@ -33,23 +28,17 @@ static void add_incident(struct history_events *e, struct history_event *ev, str
     ev->alerts[0] = fnv1a_64(FNV1A_64_BASIS, id.p, id.n);
     ev->alerts_n = 1;
     (void)snprintf(text, sizeof(text), "%016lx", ev->alerts[0]);
-    (void)json_object_object_add(labels, "alertname",
-                                 json_object_new_string_len(title.p, (int)title.n));
+    objects_set_text(labels, "alertname", title);
     (void)json_object_object_add(e->labels, text, labels);
 }
 
 static void add_alerts(struct history_events *e, struct history_event *ev, struct json_object *line)
 {
-    struct json_object *list = NULL;
-    struct str fp = STR_EMPTY;
-    size_t n = 1;
+    struct json_object *list = am_list_of(line, "alerts");
 
-    (void)!JSON_GET(line, NULL, INTO("fp", &fp), INTO_ARRAY("alerts", &list));
-    if (ev->kind == HISTORY_NOTIFIED)
-        n = list != NULL ? json_object_array_length(list) : 0;
-    ev->alerts = ARENA_ARRAY(e->arena, uint64_t, n);
+    ev->alerts = ARENA_ARRAY(e->arena, uint64_t, am_length(list) + 1);
     if (ev->kind != HISTORY_NOTIFIED) {
-        ev->alerts_n = str_to_hex_u64(fp, &ev->alerts[0]) ? 1 : 0;
+        ev->alerts_n = str_to_hex_u64(am_text_of(line, "fp"), &ev->alerts[0]) ? 1 : 0;
         return;
     }
     JSON_EACH (list, it) {
@@ -128,14 +117,13 @@ static void merge_labels(struct history_events *e, struct json_object *alerts)
 /* ---- Querying the nodes ---- */
 
 static int fetch_batch(struct history_events *e, unsigned edge, const struct am *am,
-                       struct history_request *q, bool *ret_more, struct err *err)
+                       struct history_request *q, struct err *err)
 {
     struct json_object *lines = NULL, *alerts = NULL;
-    struct cli_response response = {0};
+    struct cli_response response CLEARED_RESPONSE = {0};
     struct str next = STR_EMPTY;
     int rc = history_get(am, q, &response, err);
 
-    *ret_more = false;
     if (rc == 0)
         rc = JSON_GET(response.json, err, INTO_ARRAY("lines", &lines),
                       INTO_OBJECT("alerts", &alerts), INTO("next", &next));
@@ -144,32 +132,22 @@ static int fetch_batch(struct history_events *e, unsigned edge, const struct am 
             add_event(e, edge, it.o);
         if (alerts != NULL)
             merge_labels(e, alerts);
-        q->before = arena_str(e->arena, next).p;
-        *ret_more = next.n > 0;
+        q->before = next.n > 0 ? arena_str(e->arena, next).p : NULL;
     }
-    cli_response_clear(&response);
     return rc;
 }
 
 static int query_node(struct history_events *e, unsigned edge, const struct am *am,
-                      const struct event_filter *filter, struct err *err)
+                      struct history_request q, struct err *err)
 {
-    struct history_request q = {.filters = filter->filters,
-                                .filters_n = filter->filters_n,
-                                .since_wall_ms = filter->since_wall_ms,
-                                .limit = 1000,
-                                .names = 10000};
-    bool more = true;
-    int rc = 0;
+    for (unsigned i = 0; i < BATCHES_MAX; i++) {
+        int rc = fetch_batch(e, edge, am, &q, err);
 
-    for (unsigned i = 0; more && rc == 0; i++) {
-        if (i == BATCHES_MAX) {
-            e->edges[edge].from_ms = e->n > 0 ? e->v[e->n - 1].at_ms : 0;
-            break;
-        }
-        rc = fetch_batch(e, edge, am, &q, &more, err);
+        if (rc < 0 || q.before == NULL)
+            return rc;
     }
-    return rc;
+    e->edges[edge].from_ms = e->n > 0 ? e->v[e->n - 1].at_ms : 0;
+    return 0;
 }
 
 /* Returns the node's display name. An edge with an auto-generated name (a ULID) is shown by its
@@ -189,17 +167,14 @@ static int by_time(const void *a, const void *b)
 {
     const struct history_event *x = a, *y = b;
 
-    if (x->at_ms != y->at_ms)
-        return x->at_ms < y->at_ms ? -1 : 1;
-    return (x->order > y->order) - (x->order < y->order);
+    return x->at_ms != y->at_ms ? COMPARE(x->at_ms, y->at_ms) : COMPARE(x->order, y->order);
 }
 
 static int query_all_nodes(struct history_events *e, const struct history_sources *w,
-                           const struct event_filter *filter, struct err *err)
+                           const struct history_request *q, struct err *err)
 {
     size_t failed = 0;
 
-    e->edges_n = filter->cluster ? w->all.n : 1;
     e->edges = ARENA_ARRAY(e->arena, struct history_edge, e->edges_n);
     for (unsigned i = 0; i < e->edges_n; i++) {
         const struct history_source *x = &w->all.v[i];
@@ -210,7 +185,7 @@ static int query_all_nodes(struct history_events *e, const struct history_source
         /* Apply --timeout to each request, because there may be many. */
         node_client.http.deadline_mono_ms = 0;
         e->edges[i] = (struct history_edge){.name = name_of(e, x), .error = x->unavailable_reason};
-        if (x->unavailable_reason.n == 0 && query_node(e, i, &node_client, filter, &why) < 0)
+        if (x->unavailable_reason.n == 0 && query_node(e, i, &node_client, *q, &why) < 0)
             e->edges[i].error = arena_str(e->arena, str_from(why.text));
         failed += e->edges[i].error.n > 0;
     }
@@ -225,20 +200,19 @@ static int query_all_nodes(struct history_events *e, const struct history_source
 static int collect_events(const struct cli_args *a, struct am *am, struct history_events *ret,
                           struct err *err)
 {
-    struct event_filter filter = {.cluster = cli_on(a, "cluster"), .filters_n = a->args_n};
+    struct history_request q = {.limit = 1000, .names = 10000, .filters_n = a->args_n};
     struct history_sources w;
     int rc;
 
     *ret = (struct history_events){.arena = am->arena,
                                    .labels = json_object_new_object(),
                                    .page_ids = json_object_new_object()};
-    filter.filters = args_expand_matchers(a->args, &filter.filters_n, am->mode, am->arena);
-    if (history_time("since", cli_get(a, "since"), &filter.since_wall_ms, err) < 0)
-        return err->code;
-    rc = history_sources_find(a, am, &w, err);
-    if (rc < 0)
-        return rc;
-    rc = query_all_nodes(ret, &w, &filter, err);
+    q.filters = args_expand_matchers(a->args, &q.filters_n, am->mode, am->arena);
+    if (history_time(a, "since", &q.since_wall_ms, err) < 0 ||
+        history_sources_find(a, am, &w, err) < 0)
+        return -EINVAL;
+    ret->edges_n = cli_on(a, "cluster") ? w.all.n : 1;
+    rc = query_all_nodes(ret, &w, &q, err);
     history_sources_clear(&w);
     return rc;
 }
@@ -246,21 +220,16 @@ static int collect_events(const struct cli_args *a, struct am *am, struct histor
 /* Warns about nodes that could not be queried or were only partly read. */
 static void warn(const struct history_events *e)
 {
-    struct buf b CLEARED = BUF_EMPTY;
-
     for (size_t i = 0; i < e->edges_n; i++) {
         const struct history_edge *edge = &e->edges[i];
 
         if (edge->error.n > 0)
             cli_warn("results may be incomplete because " STR_FMT " could not be queried: " STR_FMT,
                      STR_ARG(edge->name), STR_ARG(edge->error));
-        if (edge->from_ms == 0)
-            continue;
-        buf_reset(&b);
-        history_add_local_time(&b, edge->from_ms);
-        cli_warn(STR_FMT " has too much history to read, so its entries before %s are not "
-                         "included; use --since or matchers to narrow the query",
-                 STR_ARG(edge->name), b.p);
+        if (edge->from_ms != 0)
+            cli_warn(STR_FMT " has too much history to read, so its entries before %s are not "
+                             "included; use --since or matchers to narrow the query",
+                     STR_ARG(edge->name), history_local_time(edge->from_ms).p);
     }
 }
 
@@ -277,9 +246,8 @@ int history_events_run(const struct cli_args *a,
     if (rc < 0)
         return cli_fail("%s", err.text);
     if (!str_to_u64(str_from(cli_get(a, "limit")), &limit))
-        rc = err_set(&err, -EINVAL, "--limit must be a non-negative integer");
-    if (rc == 0)
-        rc = collect_events(a, &am, &events, &err);
+        return cli_fail("--limit must be a non-negative integer");
+    rc = collect_events(a, &am, &events, &err);
     if (rc == 0) {
         print_report(&events, am.output == AM_JSON, limit);
         warn(&events);
@@ -287,7 +255,6 @@ int history_events_run(const struct cli_args *a,
     json_object_put(events.labels);
     json_object_put(events.page_ids);
     VEC_CLEAR(&events);
-    am_close(&am);
     return rc < 0 ? cli_fail("%s", err.text) : 0;
 }
 

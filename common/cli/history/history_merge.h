@@ -4,8 +4,6 @@
 
 #include "common/cli/lib/am_client.h"
 
-struct json_writer; /* Defined in common/base/json/json.h. */
-
 struct history_event {
     /* Whether the event is about an incident, which is then treated like a single alert. */
     bool page;

@@ -1,9 +1,10 @@
 #include "common/cli/history/history_nodes.h"
 
-#include "common/base/json/json_fields.h"
 #include "common/base/vec.h"
 #include "common/cli/config/routes.h"
+#include "common/cli/lib/amtool_list_helpers.h"
 #include "common/cli/lib/discovered_node.h"
+#include "common/cli/lib/human_output.h"
 
 #include <errno.h>
 
@@ -20,53 +21,32 @@ static struct history_source *add(struct history_sources *w, bool global, struct
     return x;
 }
 
-/* Adds a node at the URL that another node of its tier reported. */
-static void add_discovered_node(struct history_sources *w, bool global, struct str name,
-                                struct str url, const struct cli_http *first)
+/* Adds the nodes in `list`, except the one that reported them. */
+static void add_discovered(struct history_sources *w, bool global, struct str self,
+                           struct json_object *list, const struct cli_http *first)
 {
-    struct history_source *x = add(w, global, name, first);
+    JSON_EACH (list, it) {
+        struct history_source *x;
 
-    x->unavailable_reason = discovered_node_open(first, url, &x->http);
-    if (url.n == 0)
-        x->unavailable_reason = STR("it is an Alertmanager or an older edge that keeps no history");
-}
-
-static void add_peers(struct history_sources *w, struct json_object *status)
-{
-    struct json_object *cluster = NULL, *peers = NULL;
-    struct str self = STR_EMPTY;
-
-    if (json_get_object(status, "cluster", &cluster, NULL) < 0 || cluster == NULL ||
-        JSON_GET(cluster, NULL, INTO("name", &self), INTO_ARRAY("peers", &peers)) < 0)
-        return;
-    if (self.n > 0)
-        w->all.v[0].name = arena_fmt(w->am->arena, "edge " STR_FMT, STR_ARG(self));
-    JSON_EACH (peers, it) {
-        struct str name = am_text_of(it.o, "name");
-
-        if (!str_eq(name, self))
-            add_discovered_node(w, false, arena_str(w->am->arena, name), am_text_of(it.o, "url"),
-                                &w->am->http);
+        if (str_eq(am_text_of(it.o, "name"), self))
+            continue;
+        x = add(w, global, am_text_of(it.o, "name"), first);
+        x->unavailable_reason = discovered_node_open(first, am_text_of(it.o, "url"), &x->http);
+        if (am_text_of(it.o, "url").n == 0)
+            x->unavailable_reason =
+                STR("it is an Alertmanager or an older edge that keeps no history");
     }
 }
 
 /* Returns whether the edge has global nodes configured, and sets w->partition_reason if it reaches
  * none of them. */
-static bool read_uplink(struct history_sources *w, struct json_object *status)
+static bool read_uplink(struct history_sources *w, struct json_object *nodes)
 {
-    struct json_object *cluster = NULL, *nodes = NULL;
     struct str why = STR_EMPTY;
-    bool any = false, reached = false;
+    bool any = am_length(nodes) > 0, reached = false;
 
-    if (json_get_object(status, "cluster", &cluster, NULL) < 0 || cluster == NULL ||
-        json_get_array(cluster, "globalNodes", &nodes, NULL) < 0)
-        return false;
     JSON_EACH (nodes, it) {
-        bool answers = false;
-
-        any = true;
-        if (json_get_bool(it.o, "answers", &answers, NULL) == 0)
-            reached |= answers;
+        reached |= am_flag_of(it.o, "answers", false);
         why = am_text_of(it.o, "error");
     }
     if (any && !reached)
@@ -76,40 +56,28 @@ static bool read_uplink(struct history_sources *w, struct json_object *status)
 
 static bool add_edges(struct history_sources *w)
 {
-    struct cli_response response = {0};
-    bool uplink = false;
+    const struct cli_http *first = &w->am->http;
+    struct cli_response response CLEARED_RESPONSE = {0};
+    bool responded = am_get(w->am, "/status", json_type_object, &response, NULL) == 0;
+    struct json_object *cluster = responded ? am_object_of(response.json, "cluster") : NULL;
+    struct str self = am_text_of(cluster, "name");
 
-    (void)add(w, false, str_from(w->am->http.url), &w->am->http);
-    if (am_get(w->am, "/status", json_type_object, &response, NULL) == 0) {
-        add_peers(w, response.json);
-        uplink = read_uplink(w, response.json);
+    (void)add(w, false, self.n > 0 ? self : str_from(first->url), first);
+    add_discovered(w, false, self, am_list_of(cluster, "peers"), first);
+    if (responded)
         w->config = routes_of_status(response.json, w->am->mode);
-    }
-    cli_response_clear(&response);
-    return uplink;
+    return read_uplink(w, am_list_of(cluster, "globalNodes"));
 }
 
 static void add_globals(struct history_sources *w, const struct cli_http *first)
 {
-    size_t at = w->all.n;
-    struct cli_response response = {0};
-    struct json_object *globals = NULL;
-    struct str self = STR_EMPTY;
+    struct cli_response response CLEARED_RESPONSE = {0};
+    bool responded = cli_http_get(first, "/api/v1/incidents?limit=1", &response, NULL) == 0;
+    struct str self = responded ? am_text_of(response.json, "node") : STR_EMPTY;
 
-    (void)add(w, true, str_from(first->url), first);
-    if (cli_http_get(first, "/api/v1/incidents?limit=1", &response, NULL) == 0 &&
-        JSON_GET(response.json, NULL, INTO("node", &self), INTO_ARRAY("globals", &globals)) == 0 &&
-        self.n > 0) {
-        w->all.v[at].name = arena_fmt(w->am->arena, "global node " STR_FMT, STR_ARG(self));
-        JSON_EACH (globals, it) {
-            struct str name = am_text_of(it.o, "name");
-
-            if (!str_eq(name, self))
-                add_discovered_node(w, true, arena_str(w->am->arena, name), am_text_of(it.o, "url"),
-                                    first);
-        }
-    }
-    cli_response_clear(&response);
+    (void)add(w, true, self.n > 0 ? self : str_from(first->url), first);
+    if (self.n > 0)
+        add_discovered(w, true, self, am_list_of(response.json, "globals"), first);
 }
 
 int history_sources_find(const struct cli_args *a, struct am *am, struct history_sources *ret,
@@ -155,57 +123,20 @@ void history_sources_clear(struct history_sources *w)
 
 /* ---- Querying and merging ---- */
 
-struct sort_entry {
-    struct json_object *line;
-    int64_t at_ms;
-    size_t n; /* Original index, so that each node's lines keep their order. */
-};
-
-static int newest_first(const void *a, const void *b)
+/* Negates the time of a line, so that the newest line sorts first. */
+static struct go_time newest_first(struct json_object *line, const char *key)
 {
-    const struct sort_entry *x = a, *y = b;
-
-    if (x->at_ms != y->at_ms)
-        return x->at_ms > y->at_ms ? -1 : 1;
-    return x->n < y->n ? -1 : x->n > y->n;
-}
-
-static void sort(struct merged_history *t)
-{
-    size_t n = json_object_array_length(t->lines);
-    struct sort_entry *v = xcalloc(n + 1, sizeof(*v));
-    struct json_object *sorted = json_object_new_array();
-
-    for (size_t i = 0; i < n; i++) {
-        v[i] = (struct sort_entry){.line = json_object_array_get_idx(t->lines, i), .n = i};
-        (void)!json_get_i64(v[i].line, "at_ms", &v[i].at_ms, NULL);
-    }
-    qsort(v, n, sizeof(*v), newest_first);
-    for (size_t i = 0; i < n; i++)
-        (void)json_object_array_add(sorted, json_object_get(v[i].line));
-    json_object_put(t->lines);
-    t->lines = sorted;
-    free(v);
+    return (struct go_time){.sec = -am_int_of(line, key)};
 }
 
 static void merge_response(struct merged_history *t, const struct history_source *x,
                            struct json_object *response)
 {
-    struct json_object *lines = NULL, *alerts = NULL;
-
-    if (JSON_GET(response, NULL, INTO_ARRAY("lines", &lines), INTO_OBJECT("alerts", &alerts)) < 0)
-        return;
-    JSON_EACH (lines, it) {
-        (void)json_object_object_add(it.o, "node",
-                                     json_object_new_string_len(x->name.p, (int)x->name.n));
+    JSON_EACH (am_list_of(response, "lines"), it) {
+        objects_set_text(it.o, "node", x->name);
         (void)json_object_array_add(t->lines, json_object_get(it.o));
     }
-    if (alerts == NULL)
-        return;
-    json_object_object_foreach(alerts, fp, labels)
-    {
-        (void)json_object_object_add(t->alerts, fp, json_object_get(labels));
-    }
+    objects_merge(t->alerts, am_object_of(response, "alerts"));
 }
 
 int history_sources_query(struct history_sources *w, const struct history_request *q,
@@ -215,7 +146,7 @@ int history_sources_query(struct history_sources *w, const struct history_reques
 
     *ret = (struct merged_history){json_object_new_array(), json_object_new_object()};
     VEC_EACH (&w->all, struct history_source, x) {
-        struct cli_response response = {0};
+        struct cli_response response CLEARED_RESPONSE = {0};
         struct am am = *w->am;
         struct err why = {0};
 
@@ -228,9 +159,8 @@ int history_sources_query(struct history_sources *w, const struct history_reques
         } else {
             x->unavailable_reason = arena_str(w->am->arena, str_from(why.text));
         }
-        cli_response_clear(&response);
     }
-    sort(ret);
+    list_sort(ret->lines, "at_ms", newest_first);
     if (!any)
         return err_set(err, -EIO, "cannot query " STR_FMT ": " STR_FMT, STR_ARG(w->all.v[0].name),
                        STR_ARG(w->all.v[0].unavailable_reason));

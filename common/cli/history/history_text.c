@@ -2,6 +2,7 @@
 
 #include "common/base/json/json_fields.h"
 #include "common/cli/history/history_incident_text.h"
+#include "common/cli/lib/am_client.h"
 #include "common/core/model/labels_json.h"
 #include "common/core/mute/global_silence_copy.h"
 
@@ -10,24 +11,20 @@
 #define NAMED_MAX 3         /* Maximum number of alerts listed for one notification. */
 #define VALUE_BYTES_MAX 200 /* Longer label values are truncated to keep the line readable. */
 
-void history_add_local_time(struct buf *b, int64_t wall_ms)
+struct local_time history_local_time(int64_t wall_ms)
 {
     time_t t = (time_t)(wall_ms / MS_PER_S);
+    struct local_time text;
     struct tm tm;
-    char text[32];
 
     (void)localtime_r(&t, &tm);
-    (void)strftime(text, sizeof(text), "%Y-%m-%d %H:%M:%S", &tm);
-    buf_add_str(b, str_from(text));
+    (void)strftime(text.p, sizeof(text.p), "%Y-%m-%d %H:%M:%S", &tm);
+    return text;
 }
 
-void history_add_time(struct buf *b, struct json_object *line)
+struct local_time history_line_time(struct json_object *line)
 {
-    int64_t at_ms = 0;
-
-    (void)!json_get_i64(line, "at_ms", &at_ms, NULL);
-    history_add_local_time(b, at_ms);
-    buf_add_str(b, STR("  "));
+    return history_local_time(am_int_of(line, "at_ms"));
 }
 
 void history_add_labels(struct buf *b, struct labels l)
@@ -49,16 +46,13 @@ void history_add_labels(struct buf *b, struct labels l)
 
 void history_add_alert(struct buf *b, struct str fp, struct json_object *alerts, struct arena *a)
 {
-    struct json_object *o = NULL;
+    struct json_object *o = am_object_of(alerts, arena_str(a, fp).p);
     struct labels l = {0};
 
-    if (alerts == NULL ||
-        !json_object_object_get_ex(alerts, arena_fmt(a, STR_FMT, STR_ARG(fp)).p, &o) ||
-        labels_read_json(o, a, &l, NULL) < 0) {
+    if (o != NULL && labels_read_json(o, a, &l, NULL) == 0)
+        history_add_labels(b, l);
+    else
         buf_add_fmt(b, "alert " STR_FMT, STR_ARG(fp));
-        return;
-    }
-    history_add_labels(b, l);
 }
 
 void history_add_silence(struct buf *b, struct str id)
@@ -192,10 +186,8 @@ static void add_silence(struct buf *b, const struct line *l)
     buf_add_fmt(b, " for " STR_FMT " was " STR_FMT, STR_ARG(l->matchers), STR_ARG(change));
     if (l->by.n > 0)
         buf_add_fmt(b, " by " STR_FMT, STR_ARG(l->by));
-    if (!str_eq_c(l->cause, "expired")) {
-        buf_add_str(b, STR(" and ends at "));
-        history_add_local_time(b, l->ends_at_ms);
-    }
+    if (!str_eq_c(l->cause, "expired"))
+        buf_add_fmt(b, " and ends at %s", history_local_time(l->ends_at_ms).p);
     buf_add_fmt(b, " (" STR_FMT ": \"" STR_FMT "\")", STR_ARG(l->created_by), STR_ARG(l->comment));
 }
 

@@ -9,10 +9,14 @@
 
 struct json_object;
 
-/* Appends the local time, such as "2026-01-02 03:04:05". */
-void history_add_local_time(struct buf *b, int64_t wall_ms);
-/* Appends the line's local time followed by two spaces. */
-void history_add_time(struct buf *b, struct json_object *line);
+struct local_time {
+    char p[32];
+};
+
+/* Returns the local time, such as "2026-01-02 03:04:05". */
+struct local_time history_local_time(int64_t wall_ms);
+/* Returns the local time at which the line was recorded. */
+struct local_time history_line_time(struct json_object *line);
 /* Appends the labels in the form DiskFull{instance="db1"}. Very long values are truncated. */
 void history_add_labels(struct buf *b, struct labels l);
 /* Appends the labels of the alert with fingerprint `fp`, or just the fingerprint if it is not in

@@ -10,8 +10,6 @@
 #include "common/cli/history/history_text.h"
 #include "common/cli/lib/table.h"
 
-#include <errno.h>
-
 #define STARTUP_MS MS_PER_MIN
 
 enum stage { STAGE_RECEIVED, STAGE_WAITED, STAGE_ANSWERED, STAGE_ALL, STAGES };
@@ -224,9 +222,8 @@ static void print_one(const struct measurement *m, const struct sample *w)
     add_duration(&b, w->ms[STAGE_ALL]);
     buf_add_str(&b, STR("  "));
     history_events_add_alert(m->events, w->fp, &b);
-    buf_add_fmt(&b, " reached " STR_FMT " at ", STR_ARG(w->notified->to));
-    history_add_local_time(&b, w->notified->at_ms);
-    buf_add_str(&b, STR(", after "));
+    buf_add_fmt(&b, " reached " STR_FMT " at %s, after ", STR_ARG(w->notified->to),
+                history_local_time(w->notified->at_ms).p);
     add_delay_reason(w, &b);
     table_print_clean("", buf_str(&b));
 }

@@ -1,7 +1,6 @@
 /* Implements "tocsinctl report". */
 #include "common/base/ascii_and_encodings.h"
 #include "common/base/text/search.h"
-#include "common/base/text/time_text.h"
 #include "common/cli/lib/human_output.h"
 #include "common/cli/lib/time_args.h"
 #include "common/io/sys/clock_and_entropy.h"
@@ -65,49 +64,44 @@ static const struct section {
 /* ---- Text ---- */
 
 /* Returns a field as NUL-terminated text, or "-" if it has no value. */
-static const char *cell(struct arena *a, const struct json_view *o, const char *path)
+static const char *cell(const struct json_view *o, const char *path)
 {
     const struct json_view *v = report_field(o, str_from(path));
-    struct buf b CLEARED = BUF_EMPTY;
     int64_t seconds = 0;
 
     if (!json_view_is(v, JSON_STRING) && !json_view_is(v, JSON_NUMBER))
         return "-";
     if (strstr(path, "time_to_") == NULL || !json_view_i64(v, &seconds))
-        return arena_str(a, v->text).p;
-    duration_add(&b, clamp_i64(seconds, 0, INT32_MAX) * MS_PER_S);
-    return buf_take(&b, a).p;
+        return arena_str(cli_arena(), v->text).p;
+    return cli_duration(clamp_i64(seconds, 0, INT32_MAX) * MS_PER_S);
 }
 
-static void print_summary(struct arena *a, const struct json_view *report)
+static void print_summary(const struct json_view *report)
 {
     const struct json_view *s = json_view_find(report, STR("summary"));
 
-    table_print_line(stdout, "Report for team %s from %s until %s", cell(a, report, "team"),
-                     cell(a, report, "since"), cell(a, report, "until"));
+    table_print_line(stdout, "Report for team %s from %s until %s", cell(report, "team"),
+                     cell(report, "since"), cell(report, "until"));
     printf("\n");
     table_print_line(stdout, "Incidents:            %s (%s high urgency, %s low urgency)",
-                     cell(a, s, "incidents"), cell(a, s, "high_urgency"),
-                     cell(a, s, "low_urgency"));
-    table_print_line(stdout, "Acknowledged:         %s", cell(a, s, "acknowledged"));
-    table_print_line(stdout, "Resolved:             %s", cell(a, s, "resolved"));
-    table_print_line(stdout, "Escalated:            %s", cell(a, s, "escalated"));
-    table_print_line(stdout, "Incidents that paged: %s (%s at night)",
-                     cell(a, s, "paged_incidents"), cell(a, s, "night_incidents"));
-    table_print_line(stdout, "Messages:             %s (%s at night)", cell(a, s, "messages"),
-                     cell(a, s, "night_messages"));
-    table_print_line(stdout, "Wake-ups:             %s", cell(a, s, "wakeups"));
+                     cell(s, "incidents"), cell(s, "high_urgency"), cell(s, "low_urgency"));
+    table_print_line(stdout, "Acknowledged:         %s", cell(s, "acknowledged"));
+    table_print_line(stdout, "Resolved:             %s", cell(s, "resolved"));
+    table_print_line(stdout, "Escalated:            %s", cell(s, "escalated"));
+    table_print_line(stdout, "Incidents that paged: %s (%s at night)", cell(s, "paged_incidents"),
+                     cell(s, "night_incidents"));
+    table_print_line(stdout, "Messages:             %s (%s at night)", cell(s, "messages"),
+                     cell(s, "night_messages"));
+    table_print_line(stdout, "Wake-ups:             %s", cell(s, "wakeups"));
     table_print_line(stdout, "Time to acknowledge:  median %s, p90 %s",
-                     cell(a, s, "time_to_acknowledge.median"),
-                     cell(a, s, "time_to_acknowledge.p90"));
+                     cell(s, "time_to_acknowledge.median"), cell(s, "time_to_acknowledge.p90"));
     table_print_line(stdout, "Time to resolve:      median %s, p90 %s",
-                     cell(a, s, "time_to_resolve.median"), cell(a, s, "time_to_resolve.p90"));
+                     cell(s, "time_to_resolve.median"), cell(s, "time_to_resolve.p90"));
 }
 
-static void print_section(struct arena *a, const struct section *s, const struct json_view *rows,
-                          size_t rows_max)
+static void print_section(const struct section *s, const struct json_view *rows, size_t rows_max)
 {
-    const char **titles = ARENA_ARRAY(a, const char *, s->columns_n);
+    const char **titles = ARENA_ARRAY(cli_arena(), const char *, s->columns_n);
     struct table t;
 
     for (size_t n = 0; n < s->columns_n; n++)
@@ -115,38 +109,38 @@ static void print_section(struct arena *a, const struct section *s, const struct
     table_init(&t, titles, s->columns_n);
     for (size_t row = 0; row < json_view_count(rows) && row < rows_max; row++) {
         for (size_t n = 0; n < s->columns_n; n++)
-            table_add(&t, str_from(cell(a, &rows->v[row], s->columns[n].path)));
+            table_add(&t, str_from(cell(&rows->v[row], s->columns[n].path)));
     }
     table_print(&t, stdout);
     table_clear(&t);
 }
 
 /* `only` is the table to print, or NULL for all tables. */
-static void print_text(struct arena *a, const struct json_view *report, const char *only)
+static void print_text(const struct json_view *report, const char *only)
 {
     if (only == NULL || strcmp(only, "summary") == 0)
-        print_summary(a, report);
+        print_summary(report);
     for (size_t n = 0; n < ARRAY_SIZE(sections); n++) {
         const struct section *s = &sections[n];
         const struct json_view *rows = json_view_find(report, str_from(s->table));
 
         if (only == NULL && json_view_count(rows) > 0) {
             printf("\n%s\n", s->title);
-            print_section(a, s, rows, s->columns == alerts ? ALERTS_SHOWN : SIZE_MAX);
+            print_section(s, rows, s->columns == alerts ? ALERTS_SHOWN : SIZE_MAX);
         } else if (only != NULL && strcmp(only, s->table) == 0) {
-            print_section(a, s, rows, SIZE_MAX);
+            print_section(s, rows, SIZE_MAX);
         }
     }
 }
 
-static void warn_of_gaps(struct arena *a, const struct json_view *report)
+static void warn_of_gaps(const struct json_view *report)
 {
     const struct json_view *gaps = json_view_find(report, STR("gaps"));
 
     (void)fflush(stdout);
     JSON_VIEW_EACH (gaps, gap)
-        cli_warn("the report may be incomplete from %s until %s. %s", cell(a, gap, "from"),
-                 cell(a, gap, "until"), cell(a, gap, "text"));
+        cli_warn("the report may be incomplete from %s until %s. %s", cell(gap, "from"),
+                 cell(gap, "until"), cell(gap, "text"));
 }
 
 /* ---- The command ---- */
@@ -154,7 +148,6 @@ static void warn_of_gaps(struct arena *a, const struct json_view *report)
 static int make_path(const struct cli_args *a, struct buf *path, struct err *err)
 {
     static const char *const times[] = {"since", "until"};
-    static const char *const texts[][2] = {{"team", "team"}, {"time-zone", "time_zone"}};
 
     buf_add_str(path, STR("/api/v1/report?format=json"));
     for (size_t n = 0; n < ARRAY_SIZE(times); n++) {
@@ -168,44 +161,35 @@ static int make_path(const struct cli_args *a, struct buf *path, struct err *err
             continue;
         if (time_arg(&context, str_from(cli_get_given(a, times[n])), &t, err) < 0)
             return err_wrap(err, "--%s", times[n]);
-        buf_add_fmt(path, "&%s=", times[n]);
-        time_add_rfc3339_ms(path, t.sec * MS_PER_S + t.nsec / 1000000);
+        buf_add_fmt(path, "&%s=%s", times[n], cli_timestamp(time_wall_ms(t)));
     }
-    for (size_t n = 0; n < ARRAY_SIZE(texts); n++) {
-        if (cli_get_given(a, texts[n][0]) == NULL)
-            continue;
-        buf_add_fmt(path, "&%s=", texts[n][1]);
-        url_escape(path, str_from(cli_get_given(a, texts[n][0])), "");
-    }
+    cli_path_add_param(path, "team", cli_get_given(a, "team"));
+    cli_path_add_param(path, "time_zone", cli_get_given(a, "time-zone"));
     return 0;
 }
 
 static int check_options(const struct cli_args *a, struct err *err)
 {
     const char *table = cli_get_given(a, "table"), *zone = cli_get_given(a, "time-zone");
-    struct zoneinfo *zones = zoneinfo_new(NULL);
-    bool is_zone = zone == NULL || zoneinfo_known(str_from(zone), zones);
 
-    zoneinfo_free(zones);
     if (!STR_IS_ONE_OF(str_from(cli_get(a, "output")), "simple", "table", "extended", "json",
                        "csv"))
         return err_set(err, -EINVAL, "--output must be simple, extended, json or csv");
     if (table != NULL && !report_csv_has_table(str_from(table)))
         return err_set(err, -EINVAL, "--table must be " REPORT_CSV_TABLES);
-    if (!is_zone)
+    if (zone != NULL && !zoneinfo_known(str_from(zone), cli_zones()))
         return err_set(err, -EINVAL, "unknown time zone \"%s\"; use a name such as Europe/Berlin",
                        zone);
     return 0;
 }
 
-static int print(const struct cli_args *a, struct arena *arena, const struct cli_response *response,
-                 struct err *err)
+static int print(const struct cli_args *a, const struct cli_response *response, struct err *err)
 {
     const char *format = cli_get(a, "output"), *table = cli_get_given(a, "table");
     const struct json_view *report = NULL;
     struct buf csv CLEARED = BUF_EMPTY;
 
-    if (json_view_parse_object(buf_str(&response->body), arena, &report, err) < 0)
+    if (json_view_parse_object(buf_str(&response->body), cli_arena(), &report, err) < 0)
         return err->code;
     if (strcmp(format, "json") == 0) {
         objects_print_json(response);
@@ -216,29 +200,24 @@ static int print(const struct cli_args *a, struct arena *arena, const struct cli
         (void)fputs(csv.p, stdout);
     } else {
         table_set_extended(strcmp(format, "extended") == 0);
-        print_text(arena, report, table);
+        print_text(report, table);
     }
-    warn_of_gaps(arena, report);
+    warn_of_gaps(report);
     return 0;
 }
 
 static int run_report(const struct cli_args *a)
 {
     struct buf path CLEARED = BUF_EMPTY;
-    struct cli_response response = {0};
+    struct cli_response response CLEARED_RESPONSE = {0};
     struct cli_http http;
     struct err err = {0};
-    int r;
 
     if (check_options(a, &err) < 0 || make_path(a, &path, &err) < 0 ||
-        cli_http_connect(a, &http, &err) < 0)
+        cli_http_connect(a, &http, &err) < 0 || cli_http_get(&http, path.p, &response, &err) < 0 ||
+        print(a, &response, &err) < 0)
         return cli_fail("%s", err.text);
-    r = cli_http_get(&http, path.p, &response, &err);
-    if (r == 0)
-        r = print(a, http.arena, &response, &err);
-    cli_response_clear(&response);
-    cli_http_close(&http);
-    return r < 0 ? cli_fail("%s", err.text) : 0;
+    return 0;
 }
 
 static const struct cli_option options[] = {
@@ -277,7 +256,6 @@ static const struct cli_command commands[] = {
                 "TIME can be a timestamp, a date, a date and time, or a duration before now (7d).",
         .sets = {CLI_SET(options),
                  {.options = cli_http_options, .n = CLI_HTTP_CONNECTION_OPTIONS_N}},
-        .settings = CLI_SETTINGS_OWN,
         .run = run_report,
     },
 };

@@ -7,7 +7,6 @@
 #include "common/cli/lib/time_args.h"
 #include "common/io/sys/clock_and_entropy.h"
 #include "common/io/sys/files.h"
-#include "common/io/sys/zoneinfo.h"
 
 #define KEY_VARIABLE "TOCSIN_IMPORT_KEY"
 #define KEY_BYTES_MIN 16
@@ -97,13 +96,16 @@ static int read_service(const struct cli_args *args, struct reader *r, const cha
     return save_path != NULL ? file_write_atomic(save_path, buf_str(&responses), 0600, err) : 0;
 }
 
-static int import(const struct cli_args *args, struct reader *r)
+static int run_import(const struct cli_args *args)
 {
+    struct account account __attribute__((cleanup(account_clear)));
+    struct reader *r = &(struct reader){.a = &account};
     const char *directory = args->args[0], *base_path = cli_get(args, "base");
     struct buf base CLEARED = BUF_EMPTY, report CLEARED = BUF_EMPTY;
     size_t differences = 0;
     struct err err;
 
+    account_init(&account, cli_zones());
     r->service = import_service_find(str_from(args->command->name + strlen("import ")));
     if (import_output_check(directory, &err) < 0 ||
         (base_path != NULL && file_read(base_path, YAML_BYTES_MAX, &base, &err) < 0) ||
@@ -121,13 +123,16 @@ static int import(const struct cli_args *args, struct reader *r)
     return differences > 0 ? EXIT_DIFFERENCES : r->a->notes.n > 0 ? EXIT_INCOMPLETE : 0;
 }
 
-static int verify(const struct cli_args *args, struct reader *r)
+static int run_verify(const struct cli_args *args)
 {
+    struct account account __attribute__((cleanup(account_clear)));
+    struct reader *r = &(struct reader){.a = &account};
     struct import_comparison c __attribute__((cleanup(import_comparison_close))) = {0};
     struct buf report CLEARED = BUF_EMPTY;
     struct import_comparison_result result;
     struct err err;
 
+    account_init(&account, cli_zones());
     if (import_comparison_open(&c, r->a, args->args[0], cli_get(args, "global.config"), &err) < 0)
         return cli_fail("%s", err.text);
     r->service = import_service_find(read_text(r, c.names, "service"));
@@ -144,30 +149,6 @@ static int verify(const struct cli_args *args, struct reader *r)
             "nothing was verified, because no schedule has shifts to compare; check the "
             "permissions of the API key and the ignored schedules in " IMPORT_NAMES_FILE);
     return result.differences > 0 ? EXIT_DIFFERENCES : 0;
-}
-
-static int with_reader(const struct cli_args *args,
-                       int (*run)(const struct cli_args *, struct reader *))
-{
-    struct zoneinfo *zones = zoneinfo_new(NULL);
-    struct account a;
-    int status;
-
-    account_init(&a, zones);
-    status = run(args, &(struct reader){.a = &a});
-    account_clear(&a);
-    zoneinfo_free(zones);
-    return status;
-}
-
-static int run_import(const struct cli_args *args)
-{
-    return with_reader(args, import);
-}
-
-static int run_verify(const struct cli_args *args)
-{
-    return with_reader(args, verify);
 }
 
 static const struct cli_option source_options[] = {
@@ -207,8 +188,8 @@ static const struct cli_option verify_options[] = {
     "DIRECTORY was not created, 2 if the schedules differ, and 3 if the schedules\n" \
     "match but some settings were not translated exactly.\n\n"
 #define IMPORT_COMMAND \
-    .args = "DIRECTORY", .args_min = 1, .args_max = 1, \
-    .sets = {CLI_SET(source_options), CLI_SET(import_options)}, .run = run_import
+    .args = "DIRECTORY", .sets = {CLI_SET(source_options), CLI_SET(import_options)}, \
+    .run = run_import
 
 static const struct cli_command commands[] = {
     {.name = "import pagerduty",
@@ -226,8 +207,6 @@ static const struct cli_command commands[] = {
      IMPORT_COMMAND},
     {.name = "import verify",
      .args = "DIRECTORY",
-     .args_min = 1,
-     .args_max = 1,
      .summary = "Compare imported schedules with the original service",
      .text = "Repeats the on-call comparison for the files in DIRECTORY, which you may have\n"
              "edited since the import. Overrides on the global nodes are not included.\n\n"

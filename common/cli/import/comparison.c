@@ -23,7 +23,7 @@ int import_comparison_open(struct import_comparison *c, const struct account *a,
         return err_wrap(err, "%s", path);
     if (config_path == NULL)
         config_path = arena_fmt(a->arena, "%s/global.yml", directory).p;
-    c->config = preview_load_config(config_path, a->zones.arg, &errors);
+    c->config = preview_load_config(config_path, a->zones.arg, false, &errors);
     for (size_t i = 0; c->config != NULL && i < c->config->files_n; i++) {
         if (c->config->files[i]->error.n > 0)
             buf_add_fmt(&errors, STR_FMT "\n", STR_ARG(c->config->files[i]->error));

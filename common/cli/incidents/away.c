@@ -12,13 +12,6 @@
 
 #define API "/api/v1/overrides"
 
-static struct json_object *list_of(struct json_object *o, const char *name)
-{
-    struct json_object *list = NULL;
-
-    return json_get_array(o, name, &list, NULL) == 0 ? list : NULL;
-}
-
 static int post(const struct cli_http *http, const char *path, const char *body,
                 struct cli_response *ret, struct err *err)
 {
@@ -30,26 +23,20 @@ static int post(const struct cli_http *http, const char *path, const char *body,
 /* Prints the warnings about the overrides. Returns their number, or an error. */
 static int preview(const struct cli_http *http, const char *body, struct err *err)
 {
-    struct cli_response response = {0};
+    struct cli_response response CLEARED_RESPONSE = {0};
     int rc = post(http, API "/preview", body, &response, err);
 
     (void)fflush(stdout);
-    JSON_EACH (rc == 0 ? list_of(response.json, "warnings") : NULL, it) {
+    JSON_EACH (rc == 0 ? am_list_of(response.json, "warnings") : NULL, it) {
         cli_warn("%s", it.o != NULL ? json_object_get_string(it.o) : "");
         rc++;
     }
-    cli_response_clear(&response);
     return rc;
 }
 
 static int confirm(const struct cli_args *a, struct err *err)
 {
-    char line[16] = "";
-
-    if (cli_on(a, "yes"))
-        return 0;
-    (void)fprintf(stderr, "Save? [y/N] ");
-    if (fgets(line, sizeof(line), stdin) != NULL && (line[0] == 'y' || line[0] == 'Y'))
+    if (cli_on(a, "yes") || cli_confirm("Save?"))
         return 0;
     return err_set(err, -ECANCELED, "nothing was saved; use --yes to skip the confirmation prompt");
 }
@@ -58,15 +45,14 @@ int override_confirm(const struct cli_args *a, const struct cli_http *http, cons
                      struct err *err)
 {
     struct json_object *o = json_tokener_parse(body);
-    struct buf group CLEARED = BUF_EMPTY;
     struct err ignored;
 
     if (o == NULL)
         return 0;
     objects_set_text(o, "schedule", str_from(a->args[0]));
-    buf_add_fmt(&group, "{\"overrides\":[%s]}", json_object_to_json_string(o));
+    body = cli_text("{\"overrides\":[%s]}", json_object_to_json_string(o));
     json_object_put(o);
-    if (preview(http, group.p, &ignored) <= 0 || !isatty(STDIN_FILENO) || !isatty(STDOUT_FILENO))
+    if (preview(http, body, &ignored) <= 0 || !isatty(STDIN_FILENO) || !isatty(STDOUT_FILENO))
         return 0;
     return confirm(a, err);
 }
@@ -85,7 +71,7 @@ static void print_absences(struct json_object *groups)
         struct json_object *absence = json_object_object_get(it.o, "absence");
         struct buf names CLEARED = BUF_EMPTY;
 
-        JSON_EACH (list_of(it.o, "overrides"), o)
+        JSON_EACH (am_list_of(it.o, "overrides"), o)
             buf_add_fmt(&names, "%s" STR_FMT "%s (" STR_FMT ")", names.n > 0 ? ", " : "",
                         STR_ARG(am_text_of(o.o, "user")),
                         json_object_object_get_ex(o.o, "user_removed", NULL)
@@ -99,23 +85,15 @@ static void print_absences(struct json_object *groups)
     objects_print_table(groups, columns, ARRAY_SIZE(columns), "no absences are booked");
 }
 
-static int64_t wall_ms_of(struct go_time t)
-{
-    return go_time_sub(t, go_time_from_ms(0)) / 1000000;
-}
-
 /* Parses the option if it is set, and adds *t to the query. */
 static int add_time(const struct cli_args *a, const char *flag, struct go_time *t, struct buf *path,
                     struct err *err)
 {
-    struct time_context c = {
-        .flag = flag, .now_wall_ms = clock_wall_ms(), .after_wall_ms = wall_ms_of(*t)};
-    struct buf text CLEARED = BUF_EMPTY;
+    struct time_context c = {.flag = flag, .after_wall_ms = time_wall_ms(*t)};
 
-    if (cli_get(a, flag) != NULL && time_arg(&c, str_from(cli_get(a, flag)), t, err) < 0)
-        return err_wrap(err, "--%s", flag);
-    go_time_rfc3339(&text, *t);
-    cli_path_add_param(path, flag, text.p);
+    if (time_option(a, c, t, err) < 0)
+        return err->code;
+    cli_path_add_param(path, flag, cli_rfc3339(*t));
     return 0;
 }
 
@@ -130,7 +108,7 @@ static int add_period(const struct cli_args *a, struct buf *path, struct err *er
         return err_wrap(err, "--for");
     if (add_time(a, "from", &t, path, err) < 0)
         return err->code;
-    t = go_time_from_ms(wall_ms_of(t) + ms);
+    t = go_time_from_ms(time_wall_ms(t) + ms);
     return add_time(a, "until", &t, path, err);
 }
 
@@ -163,7 +141,7 @@ static int complete_plan(const struct cli_args *a, const struct cli_http *http,
         {"SHIFT", {"shift"}}, {"SCHEDULE", {"schedule"}},         {"FROM", {"from"}},
         {"UNTIL", {"until"}}, {"SUBSTITUTE", {"user"}, "NO ONE"},
     };
-    struct json_object *shifts = list_of(plan, "overrides"), *covered;
+    struct json_object *shifts = am_list_of(plan, "overrides"), *covered;
     size_t n = 0, at = 0;
 
     JSON_EACH (shifts, it) {
@@ -190,8 +168,9 @@ static int complete_plan(const struct cli_args *a, const struct cli_http *http,
 }
 
 static int book(const struct cli_args *a, const struct cli_http *http, struct json_object *plan,
-                struct cli_response *saved, struct err *err)
+                struct err *err)
 {
+    struct cli_response saved CLEARED_RESPONSE = {0};
     int shifts = complete_plan(a, http, plan, err);
     const char *body = json_object_to_json_string(plan);
 
@@ -202,14 +181,14 @@ static int book(const struct cli_args *a, const struct cli_http *http, struct js
             (void)printf("{\"v\":1}\n");
         return 0;
     }
-    if (confirm(a, err) < 0 || post(http, API, body, saved, err) < 0)
+    if (confirm(a, err) < 0 || post(http, API, body, &saved, err) < 0)
         return err->code;
     if (http->json)
-        objects_print_json(saved);
+        objects_print_json(&saved);
     else
         table_print_line(stdout,
                          "Saved the absence. To cancel it, run: tocsinctl schedule cancel " STR_FMT,
-                         STR_ARG(am_text_of(saved->json, "id")));
+                         STR_ARG(am_text_of(saved.json, "id")));
     return 0;
 }
 
@@ -217,23 +196,17 @@ int away_run(const struct cli_args *a)
 {
     bool lists = cli_get(a, "from") == NULL && cli_get(a, "until") == NULL &&
                  cli_get(a, "for") == NULL && cli_get(a, "substitute") == NULL;
-    struct cli_response plan = {0}, saved = {0};
+    struct cli_response plan CLEARED_RESPONSE = {0};
     struct buf path CLEARED = BUF_EMPTY;
     struct cli_http http;
     struct err err;
-    int rc;
 
     buf_add_fmt(&path, "%s", lists ? API : "/api/v1/substitutes");
     cli_path_add_param(&path, "user", a->args_n > 0 ? a->args[0] : NULL);
     if (lists)
         return objects_show(a, path.p, "groups", print_absences);
-    if (add_period(a, &path, &err) < 0 || cli_http_open(a, &http, &err) < 0)
+    if (add_period(a, &path, &err) < 0 || cli_http_open(a, &http, &err) < 0 ||
+        cli_http_get(&http, path.p, &plan, &err) < 0 || book(a, &http, plan.json, &err) < 0)
         return cli_fail("%s", err.text);
-    rc = cli_http_get(&http, path.p, &plan, &err);
-    if (rc == 0)
-        rc = book(a, &http, plan.json, &saved, &err);
-    cli_response_clear(&plan);
-    cli_response_clear(&saved);
-    cli_http_close(&http);
-    return rc < 0 ? cli_fail("%s", err.text) : 0;
+    return 0;
 }

@@ -1,16 +1,15 @@
 /* Implements the "tocsinctl incidents" commands that change incidents, such as ack, resolve and
  * note. They act either on the given IDs or on all incidents that match a filter. */
 #include "common/core/model/incident_actions.h"
-#include "common/base/ascii_and_encodings.h"
 #include "common/base/json/json_fields.h"
 #include "common/base/text/time_text.h"
 #include "common/cli/incidents/incidents.h"
+#include "common/cli/lib/am_client.h"
 #include "common/cli/lib/human_output.h"
 #include "common/cli/lib/time_args.h"
 #include "common/core/escalation/snooze.h"
 #include "common/io/sys/clock_and_entropy.h"
 
-#include <errno.h>
 #include <stdio.h>
 #include <unistd.h>
 
@@ -33,22 +32,10 @@ static void put_options(struct json_writer *w, const struct cli_args *a)
 
         if (o->value == NULL && cli_on(a, o->name))
             json_put_bool(w, key, true);
-        else if (o->value != NULL && cli_get(a, o->name) != NULL)
-            json_put_str(w, key, str_from(cli_get(a, o->name)));
+        else if (o->value != NULL)
+            cli_put_option(w, key, a, o->name);
     }
     json_close_object(w);
-}
-
-/* Appends the unreachable sites that the action has not been delivered to, such as "ams1, fra1".
- * Appends nothing if there are none. */
-static void add_unreachable_sites(struct buf *b, struct json_object *response)
-{
-    struct json_object *sites = NULL;
-
-    if (response == NULL || json_get_array(response, "cut_off", &sites, NULL) < 0)
-        return;
-    JSON_EACH (sites, it)
-        buf_add_fmt(b, "%s%s", b->n > 0 ? ", " : "", json_object_get_string(it.o));
 }
 
 /* Prints the result of an action on one incident and returns the exit status. */
@@ -56,19 +43,18 @@ static int print_result(const char *id, const struct incident_verb *v,
                         const struct cli_response *response)
 {
     struct buf unreachable CLEARED = BUF_EMPTY;
-    struct str node = STR_EMPTY;
+    struct str node = am_text_of(response->json, "unreachable_node");
+    struct str paging = am_text_of(response->json, "paging");
     bool snoozes = strcmp(v->name, "snooze") == 0, acks = snoozes || strcmp(v->name, "ack") == 0;
 
     if (response->status == 200) {
-        struct str paging = STR_EMPTY;
-
-        if (response->json != NULL)
-            (void)!json_get_str(response->json, "paging", &paging, NULL);
         printf("incident %s: %s%s" STR_FMT "\n", id, v->done, paging.n > 0 ? "; paging " : "",
                STR_ARG(paging));
         return 0;
     }
-    add_unreachable_sites(&unreachable, response->json);
+    JSON_EACH (am_list_of(response->json, "cut_off"), it)
+        buf_add_fmt(&unreachable, "%s%s", unreachable.n > 0 ? ", " : "",
+                    json_object_get_string(it.o));
     if (response->status == 202 && unreachable.n > 0 && (acks || strcmp(v->name, "resolve") == 0)) {
         printf("incident %s: %s, but the change has not reached %s (unreachable). If the edges "
                "there are on standby, they will keep paging until you also %s the "
@@ -76,8 +62,7 @@ static int print_result(const char *id, const struct incident_verb *v,
                id, v->done, unreachable.p, snoozes ? "snooze" : "acknowledge");
         return 0;
     }
-    if (response->status == 202 && acks && response->json != NULL &&
-        json_get_str(response->json, "unreachable_node", &node, NULL) == 0 && node.n > 0) {
+    if (response->status == 202 && acks && node.n > 0) {
         printf("incident %s: %s, but global node " STR_FMT " is unreachable. If that node is still "
                "running, it may keep paging.\n",
                id, v->done, STR_ARG(node));
@@ -108,37 +93,24 @@ static int print_result(const char *id, const struct incident_verb *v,
 static int change_one(const struct cli_http *http, const char *id, const struct incident_verb *v,
                       const char *body)
 {
-    struct cli_response response;
-    struct buf path CLEARED = BUF_EMPTY;
+    const char *path = cli_text(API "/%s/%s", cli_escape(str_from(id)), v->name);
+    struct cli_response response CLEARED_RESPONSE = {0};
     struct err err;
-    int rc;
 
-    buf_add_fmt(&path, API "/");
-    url_escape(&path, str_from(id), "");
-    buf_add_fmt(&path, "/%s", v->name);
-    if (cli_http_call(http, "POST", path.p, body, &response, &err) < 0) {
-        rc = cli_fail("incident %s: %s", id, err.text);
-    } else if (http->json && response.json != NULL) {
-        objects_print_json(&response);
-        rc = response.status == 200 || response.status == 202 ? 0 : 1;
-    } else {
-        rc = print_result(id, v, &response);
-    }
-    cli_response_clear(&response);
-    return rc;
+    if (cli_http_call(http, "POST", path, body, &response, &err) < 0)
+        return cli_fail("incident %s: %s", id, err.text);
+    if (!http->json || response.json == NULL)
+        return print_result(id, v, &response);
+    objects_print_json(&response);
+    return response.status == 200 || response.status == 202 ? 0 : 1;
 }
 
 /* ---- Acting on all matching incidents ---- */
 
-static bool is_matcher(const char *text)
-{
-    return strpbrk(text, "=~{") != NULL;
-}
-
 static bool wants_matching(const struct cli_args *a, size_t args_n)
 {
     for (size_t i = 0; i < args_n; i++) {
-        if (is_matcher(a->args[i]))
+        if (strpbrk(a->args[i], "=~{") != NULL)
             return true;
     }
     return cli_get(a, "team") != NULL || cli_get(a, "site") != NULL;
@@ -150,7 +122,6 @@ static void make_request(struct buf *b, const struct cli_args *a, size_t args_n,
                          const struct incident_verb *v, const char *action_body,
                          struct json_object *only, bool dry_run)
 {
-    static const char *const filters[] = {"team", "site"};
     struct json_writer w = {.out = b};
     uint64_t max_matches;
 
@@ -160,22 +131,15 @@ static void make_request(struct buf *b, const struct cli_args *a, size_t args_n,
     for (size_t i = 0; i < args_n; i++)
         json_add_str(&w, str_from(a->args[i]));
     json_close_array(&w);
-    for (size_t i = 0; i < ARRAY_SIZE(filters); i++) {
-        if (cli_get(a, filters[i]) != NULL)
-            json_put_str(&w, filters[i], str_from(cli_get(a, filters[i])));
-    }
+    cli_put_option(&w, "team", a, "team");
+    cli_put_option(&w, "site", a, "site");
     if (str_to_u64(str_from(cli_get(a, "most")), &max_matches))
         json_put_u64(&w, "most", max_matches);
-    json_key(&w, "with");
-    json_add_raw(&w, str_from(action_body));
+    json_put_raw(&w, "with", str_from(action_body));
     if (only != NULL) {
         json_key_array(&w, "only");
-        JSON_EACH (only, it) {
-            struct str id = STR_EMPTY;
-
-            if (json_get_str(it.o, "id", &id, NULL) == 0)
-                json_add_str(&w, id);
-        }
+        JSON_EACH (only, it)
+            json_add_str(&w, am_text_of(it.o, "id"));
         json_close_array(&w);
     }
     json_put_bool(&w, "dry_run", dry_run);
@@ -195,16 +159,6 @@ static int post(const struct cli_http *http, const char *body, struct cli_respon
     return 0;
 }
 
-static bool confirm(const struct incident_verb *v, size_t n)
-{
-    char line[16] = "";
-
-    /* Print the incident list before the prompt, even if the output is redirected. */
-    (void)fflush(stdout);
-    (void)fprintf(stderr, "%s %zu incident%s? [y/N] ", v->question, n, n == 1 ? "" : "s");
-    return fgets(line, sizeof(line), stdin) != NULL && (line[0] == 'y' || line[0] == 'Y');
-}
-
 /* Prints the result for each incident of a bulk response. Some actions can only be decided by the
  * node that pages for the incident. Those are sent again individually, which follows the redirect
  * to that node. */
@@ -215,21 +169,24 @@ static int print_results(const struct cli_http *http, const struct incident_verb
 
     JSON_EACH (list, it) {
         struct cli_response response = {.status = 0};
-        struct str id = STR_EMPTY, url = STR_EMPTY;
-        int64_t status = 0;
+        struct str id = STR_EMPTY;
 
-        if (JSON_GET(it.o, NULL, INTO("id", &id), INTO("status", &status),
+        if (JSON_GET(it.o, NULL, INTO("id", &id), INTO("status", &response.status),
                      INTO_OBJECT("answer", &response.json)) < 0)
             continue;
-        response.status = (long)status;
-        if (status != 202 && response.json != NULL)
-            (void)!json_get_str(response.json, "url", &url, NULL);
-        if (url.n > 0)
+        if (response.status != 202 && am_text_of(response.json, "url").n > 0)
             rc |= change_one(http, id.p, v, action_body);
         else
             rc |= print_result(id.p, v, &response);
     }
     return rc;
+}
+
+static int warn_unchanged(void)
+{
+    cli_warn("no incidents were changed, because none match or the action does not apply to "
+             "them; check your selection with \"tocsinctl incidents list\"");
+    return 0;
 }
 
 /* Applies the action to all matching incidents. Unless --yes is given, first lists them and asks
@@ -238,11 +195,10 @@ static int change_matching(const struct cli_http *http, const struct cli_args *a
                            const struct incident_verb *v, const char *action_body)
 {
     struct buf body CLEARED = BUF_EMPTY;
-    struct cli_response shown = {.status = 0}, response = {.status = 0};
+    struct cli_response shown CLEARED_RESPONSE = {0}, response CLEARED_RESPONSE = {0};
     struct json_object *only = NULL, *list = NULL;
     struct err err;
     uint64_t max_matches;
-    int rc = 0;
 
     if (!str_to_u64(str_from(cli_get(a, "most")), &max_matches))
         return cli_fail("--most must be a positive integer");
@@ -250,33 +206,28 @@ static int change_matching(const struct cli_http *http, const struct cli_args *a
         return cli_fail("cannot ask for confirmation with -o json; add --yes");
     if (!cli_on(a, "yes")) {
         make_request(&body, a, args_n, v, action_body, NULL, true);
-        rc = post(http, body.p, &shown, &only, &err);
-        if (rc == 0)
-            incidents_print(only);
-        if (rc == 0 && json_object_array_length(only) > 0 &&
-            !confirm(v, json_object_array_length(only)))
-            rc = err_set(
-                &err, -ECANCELED,
+        if (post(http, body.p, &shown, &only, &err) < 0)
+            return cli_fail("%s", err.text);
+        incidents_print(only);
+        if (am_length(only) == 0)
+            return warn_unchanged();
+        if (!cli_confirm(cli_text("%s %zu incident%s?", v->question, am_length(only),
+                                  am_length(only) == 1 ? "" : "s")))
+            return cli_fail(
                 "canceled, no incidents were changed; use --yes to skip the confirmation prompt");
         buf_reset(&body);
     }
-    if (rc == 0 && (only == NULL || json_object_array_length(only) > 0)) {
-        make_request(&body, a, args_n, v, action_body, only, false);
-        rc = post(http, body.p, &response, &list, &err);
-        if (rc == 0 && http->json) {
-            objects_print_json(&response);
-            rc = response.status == 200 || response.status == 202 ? 0 : 1;
-        } else if (rc == 0 && json_object_array_length(list) == 0)
-            (void)printf("no matching incidents\n");
-        else if (rc == 0 && print_results(http, v, list, action_body) != 0)
-            rc = 1;
-    }
-    if (rc == 0 && json_object_array_length(list != NULL ? list : only) == 0)
-        cli_warn("no incidents were changed, because none match or the action does not apply to "
-                 "them; check your selection with \"tocsinctl incidents list\"");
-    cli_response_clear(&shown);
-    cli_response_clear(&response);
-    return rc < 0 ? cli_fail("%s", err.text) : rc;
+    make_request(&body, a, args_n, v, action_body, only, false);
+    if (post(http, body.p, &response, &list, &err) < 0)
+        return cli_fail("%s", err.text);
+    if (http->json)
+        objects_print_json(&response);
+    else if (am_length(list) == 0)
+        (void)printf("no matching incidents\n");
+    if (http->json ? response.status != 200 && response.status != 202
+                   : print_results(http, v, list, action_body) != 0)
+        return 1;
+    return am_length(list) == 0 ? warn_unchanged() : 0;
 }
 
 /* ---- Commands ---- */
@@ -326,13 +277,10 @@ static int change(const struct cli_args *a, size_t args_n, const struct incident
         return 1;
     if (cli_http_open(a, &http, &err) < 0)
         return cli_fail("%s", err.text);
-    if (wants_matching(a, args_n)) {
-        status = change_matching(&http, a, args_n, v, action_body);
-    } else {
-        for (size_t i = 0; i < args_n; i++)
-            status |= change_one(&http, a->args[i], v, action_body);
-    }
-    cli_http_close(&http);
+    if (wants_matching(a, args_n))
+        return change_matching(&http, a, args_n, v, action_body);
+    for (size_t i = 0; i < args_n; i++)
+        status |= change_one(&http, a->args[i], v, action_body);
     return status;
 }
 
@@ -345,53 +293,36 @@ static int change_by_options(const struct cli_args *a, const struct incident_ver
     return change(a, a->args_n, v, action_body.p);
 }
 
-static int run_ack(const struct cli_args *a)
+/* Runs a command whose last word is the name of its action. */
+static int run_action(const struct cli_args *a)
 {
-    return change_by_options(a, incident_verb_find(STR("ack")));
-}
-
-/* Writes the end of the snooze to the request, and describes it in `done`. */
-static int put_snooze_end(struct json_writer *w, const struct cli_args *a, struct buf *done,
-                          struct err *err)
-{
-    struct time_context c = {.flag = "until", .now_wall_ms = clock_wall_ms()};
-    struct buf until CLEARED = BUF_EMPTY;
-    struct go_time t;
-
-    if (cli_get(a, "for") != NULL) {
-        json_put_str(w, "duration", str_from(cli_get(a, "for")));
-        buf_add_fmt(done, "snoozed for %s", cli_get(a, "for"));
-        return 0;
-    }
-    if (time_arg(&c, str_from(cli_get(a, "until")), &t, err) < 0)
-        return -EINVAL;
-    go_time_rfc3339(&until, t);
-    json_put_str(w, "until", buf_str(&until));
-    buf_add_fmt(done, "snoozed until %s", until.p);
-    return 0;
+    return change_by_options(a, incident_verb_find(str_from(strchr(a->command->name, ' ') + 1)));
 }
 
 static int run_snooze(const struct cli_args *a)
 {
-    struct buf action_body CLEARED = BUF_EMPTY, done CLEARED = BUF_EMPTY;
+    struct buf action_body CLEARED = BUF_EMPTY;
     struct json_writer w = {.out = &action_body};
-    const char *flag = cli_get(a, "for") != NULL ? "for" : "until";
+    bool has_duration = cli_get(a, "for") != NULL;
+    const char *flag = has_duration ? "for" : "until", *end;
     struct incident_verb verb = *incident_verb_find(STR("snooze"));
+    struct go_time until = {0};
     int64_t duration_ms;
     struct err err;
 
-    if ((cli_get(a, "for") == NULL) == (cli_get(a, "until") == NULL))
+    if (has_duration == (cli_get(a, "until") != NULL))
         return cli_fail("specify either --for DURATION or --until TIME");
+    if (time_option(a, (struct time_context){.flag = "until"}, &until, &err) < 0)
+        return cli_fail("%s", err.text);
+    end = has_duration ? cli_get(a, "for") : cli_rfc3339(until);
     json_open_object(&w);
-    if (put_snooze_end(&w, a, &done, &err) < 0)
-        return cli_fail("--%s: %s", flag, err.text);
-    if (cli_get(a, "comment") != NULL)
-        json_put_str(&w, "comment", str_from(cli_get(a, "comment")));
+    json_put_str(&w, has_duration ? "duration" : "until", str_from(end));
+    cli_put_option(&w, "comment", a, "comment");
     json_close_object(&w);
     /* Check the request here too, so that an error is reported once and before any prompt. */
     if (snooze_parse_request(buf_str(&action_body), clock_wall_ms(), &duration_ms, &err) < 0)
         return cli_fail("--%s: %s", flag, err.text);
-    verb.done = done.p;
+    verb.done = cli_text("snoozed %s %s", flag, end);
     return change(a, a->args_n, &verb, action_body.p);
 }
 
@@ -407,16 +338,6 @@ static int run_note(const struct cli_args *a)
     return change(a, a->args_n - 1, incident_verb_find(STR("note")), action_body.p);
 }
 
-static int run_unack(const struct cli_args *a)
-{
-    return change_by_options(a, incident_verb_find(STR("unack")));
-}
-
-static int run_escalate(const struct cli_args *a)
-{
-    return change_by_options(a, incident_verb_find(STR("escalate")));
-}
-
 static int run_page(const struct cli_args *a)
 {
     if (cli_get(a, "to-user") == NULL && cli_get(a, "to-schedule") == NULL &&
@@ -429,12 +350,7 @@ static int run_reassign(const struct cli_args *a)
 {
     if (cli_get(a, "to-user") == NULL && cli_get(a, "to-team") == NULL)
         return cli_fail("no new owner specified; use --to-team or --to-user");
-    return change_by_options(a, incident_verb_find(STR("reassign")));
-}
-
-static int run_resolve(const struct cli_args *a)
-{
-    return change_by_options(a, incident_verb_find(STR("resolve")));
+    return run_action(a);
 }
 
 #define URGENCY \
@@ -505,7 +421,6 @@ static const struct cli_command commands[] = {
     {
         .name = "incidents ack",
         .args = "ID|MATCHER...",
-        .args_max = CLI_ARGS_ANY,
         .summary = "Acknowledge incidents and stop their escalation",
         .text = "Acknowledging an incident stops its escalation and shows others that you are\n"
                 "working on it. The acknowledgement is recorded under the user you are logged\n"
@@ -518,13 +433,11 @@ static const struct cli_command commands[] = {
                 "  tocsinctl incidents ack 4f1c0a9b -c \"looking into it\"\n"
                 "  tocsinctl incidents ack --team storage alertname=DiskFull",
         .sets = {CLI_SET(comment_options), CLI_SET(matching_options), CLI_SET(cli_http_options)},
-        .settings = CLI_SETTINGS_OWN,
-        .run = run_ack,
+        .run = run_action,
     },
     {
         .name = "incidents snooze",
         .args = "ID|MATCHER...",
-        .args_max = CLI_ARGS_ANY,
         .summary = "Acknowledge incidents for a limited time",
         .text =
             "Acknowledges the incident for a duration (--for) or until a time (--until),\n"
@@ -537,14 +450,11 @@ static const struct cli_command commands[] = {
             "  tocsinctl incidents snooze 4f1c0a9b --for 2h -c \"waiting for the rebuild\"\n"
             "  tocsinctl incidents snooze --team storage alertname=DiskFull --until 09:00",
         .sets = {CLI_SET(snooze_options), CLI_SET(matching_options), CLI_SET(cli_http_options)},
-        .settings = CLI_SETTINGS_OWN,
         .run = run_snooze,
     },
     {
         .name = "incidents note",
         .args = "ID|MATCHER... TEXT",
-        .args_min = 1,
-        .args_max = CLI_ARGS_ANY,
         .summary = "Add a note to incidents",
         .text =
             "Adds a note of up to 1,000 bytes to the incident's timeline on all global\n"
@@ -553,13 +463,11 @@ static const struct cli_command commands[] = {
             "Example:\n"
             "  tocsinctl incidents note 4f1c0a9b \"replaced the disk in rack 4\"",
         .sets = {{.n = 0}, CLI_SET(matching_options), CLI_SET(cli_http_options)},
-        .settings = CLI_SETTINGS_OWN,
         .run = run_note,
     },
     {
         .name = "incidents unack",
         .args = "ID|MATCHER...",
-        .args_max = CLI_ARGS_ANY,
         .summary = "Unacknowledge incidents and resume paging",
         .text = "Removes all acknowledgements from the incident and restarts its escalation\n"
                 "policy. If necessary, the request is forwarded to the global node that has\n"
@@ -567,13 +475,11 @@ static const struct cli_command commands[] = {
                 "Example:\n"
                 "  tocsinctl incidents unack 4f1c0a9b -c \"I cannot get to this in time\"",
         .sets = {CLI_SET(comment_options), CLI_SET(matching_options), CLI_SET(cli_http_options)},
-        .settings = CLI_SETTINGS_OWN,
-        .run = run_unack,
+        .run = run_action,
     },
     {
         .name = "incidents escalate",
         .args = "ID|MATCHER...",
-        .args_max = CLI_ARGS_ANY,
         .summary = "Escalate incidents to the next step immediately",
         .text = "Pages the next step of the escalation policy without waiting, and the policy\n"
                 "continues from that step. If the incident was acknowledged, the\n"
@@ -582,13 +488,11 @@ static const struct cli_command commands[] = {
                 "Example:\n"
                 "  tocsinctl incidents escalate 4f1c0a9b -c \"need help from the team lead\"",
         .sets = {CLI_SET(escalate_options), CLI_SET(matching_options), CLI_SET(cli_http_options)},
-        .settings = CLI_SETTINGS_OWN,
-        .run = run_escalate,
+        .run = run_action,
     },
     {
         .name = "incidents page",
         .args = "ID|MATCHER...",
-        .args_max = CLI_ARGS_ANY,
         .summary = "Add a responder to incidents",
         .text = "Pages an additional user, schedule or team. Specify exactly one of\n"
                 "--to-user, --to-schedule and --to-team. The incident's own escalation\n"
@@ -598,13 +502,11 @@ static const struct cli_command commands[] = {
                 "Example:\n"
                 "  tocsinctl incidents page 4f1c0a9b --to-team network -c \"packet loss\"",
         .sets = {CLI_SET(page_options), CLI_SET(matching_options), CLI_SET(cli_http_options)},
-        .settings = CLI_SETTINGS_OWN,
         .run = run_page,
     },
     {
         .name = "incidents reassign",
         .args = "ID|MATCHER...",
-        .args_max = CLI_ARGS_ANY,
         .summary = "Reassign incidents to another team or a user",
         .text = "Removes all acknowledgements and immediately pages the new owner. For a\n"
                 "team, the first step of its escalation policy is paged. A user is paged\n"
@@ -615,13 +517,11 @@ static const struct cli_command commands[] = {
                 "Example:\n"
                 "  tocsinctl incidents reassign 4f1c0a9b --to-team storage",
         .sets = {CLI_SET(reassign_options), CLI_SET(matching_options), CLI_SET(cli_http_options)},
-        .settings = CLI_SETTINGS_OWN,
         .run = run_reassign,
     },
     {
         .name = "incidents resolve",
         .args = "ID|MATCHER...",
-        .args_max = CLI_ARGS_ANY,
         .summary = "Resolve incidents manually",
         .text = "An incident normally resolves automatically when its last alert resolves. If\n"
                 "one of its alerts is still firing, this command fails unless you use\n"
@@ -630,8 +530,7 @@ static const struct cli_command commands[] = {
                 "Example:\n"
                 "  tocsinctl incidents resolve 4f1c0a9b --force -c \"host was decommissioned\"",
         .sets = {CLI_SET(resolve_options), CLI_SET(matching_options), CLI_SET(cli_http_options)},
-        .settings = CLI_SETTINGS_OWN,
-        .run = run_resolve,
+        .run = run_action,
     },
 };
 

@@ -33,11 +33,6 @@ static int put_labels(struct json_writer *w, const struct cli_args *a, struct er
 
 static int make_request(struct buf *b, const struct cli_args *a, struct str key, struct err *err)
 {
-    static const char *const fields[][2] = {{"to-team", "team"},
-                                            {"to-schedule", "schedule"},
-                                            {"to-user", "user"},
-                                            {"description", "description"},
-                                            {"severity", "severity"}};
     struct json_writer w = {.out = b};
     int recipients = (cli_get(a, "to-team") != NULL) + (cli_get(a, "to-schedule") != NULL) +
                      (cli_get(a, "to-user") != NULL);
@@ -47,10 +42,11 @@ static int make_request(struct buf *b, const struct cli_args *a, struct str key,
                        "specify exactly one of --to-team, --to-schedule and --to-user");
     json_open_object(&w);
     JSON_PUT(&w, KV("title", a->args[0]), KV("idempotency_key", key));
-    for (size_t i = 0; i < ARRAY_SIZE(fields); i++) {
-        if (cli_get(a, fields[i][0]) != NULL)
-            json_put_str(&w, fields[i][1], str_from(cli_get(a, fields[i][0])));
-    }
+    cli_put_option(&w, "team", a, "to-team");
+    cli_put_option(&w, "schedule", a, "to-schedule");
+    cli_put_option(&w, "user", a, "to-user");
+    cli_put_option(&w, "description", a, "description");
+    cli_put_option(&w, "severity", a, "severity");
     if (put_labels(&w, a, err) < 0)
         return -EINVAL;
     json_close_object(&w);
@@ -78,19 +74,12 @@ static bool post(const struct cli_http *http, const char *body, struct cli_respo
 static bool post_elsewhere(const struct cli_http *http, struct json_object *nodes, const char *body,
                            struct cli_response *ret, struct err *err)
 {
-    struct json_object *globals = NULL;
-
-    if (json_get_array(nodes, "globals", &globals, NULL) < 0)
-        return false;
-    JSON_EACH (globals, it) {
+    JSON_EACH (am_list_of(nodes, "globals"), it) {
         struct str name = am_text_of(it.o, "name"), url = am_text_of(it.o, "url");
         struct cli_http other = *http;
         struct err invalid;
 
-        /* Never switch from https to http, because the credentials are sent again. */
-        if (str_eq(name, am_text_of(nodes, "node")) ||
-            (str_starts(str_from(http->url), STR("https://")) &&
-             !str_starts(url, STR("https://"))) ||
+        if (str_eq(name, am_text_of(nodes, "node")) || !cli_http_is_safe_url(http, url) ||
             cli_http_set_url(&other, url, &invalid) < 0)
             continue;
         cli_warn("%s; retrying at global node " STR_FMT, err->text, STR_ARG(name));
@@ -104,16 +93,14 @@ static bool post_elsewhere(const struct cli_http *http, struct json_object *node
 static bool post_anywhere(const struct cli_http *http, const char *body, struct cli_response *ret,
                           struct err *err)
 {
-    struct cli_response nodes = {0};
+    struct cli_response nodes CLEARED_RESPONSE = {0};
     struct cli_http quick = *http;
-    bool has_nodes, decided;
+    bool has_nodes;
 
     quick.timeout_ms = min_i64(http->timeout_ms, NODES_TIMEOUT_MS);
     has_nodes = cli_http_get(&quick, API "?limit=1", &nodes, err) == 0;
-    decided = post(http, body, ret, err) ||
-              (has_nodes && post_elsewhere(http, nodes.json, body, ret, err));
-    cli_response_clear(&nodes);
-    return decided;
+    return post(http, body, ret, err) ||
+           (has_nodes && post_elsewhere(http, nodes.json, body, ret, err));
 }
 
 /* ---- The result ---- */
@@ -121,10 +108,8 @@ static bool post_anywhere(const struct cli_http *http, const char *body, struct 
 static void print_incident(const struct cli_response *response)
 {
     struct str id = am_text_of(response->json, "id"), paging = am_text_of(response->json, "paging");
-    bool created = true;
 
-    (void)!json_get_bool(response->json, "created", &created, NULL);
-    if (created)
+    if (am_flag_of(response->json, "created", true))
         table_print_line(stdout, "incident " STR_FMT ": created%s" STR_FMT, STR_ARG(id),
                          paging.n > 0 ? "; paging " : "", STR_ARG(paging));
     else
@@ -154,28 +139,21 @@ static int print_result(const struct cli_http *http, const struct cli_response *
 
 static int run_create(const struct cli_args *a)
 {
-    struct buf body CLEARED = BUF_EMPTY, key CLEARED = BUF_EMPTY;
-    const char *given = cli_get(a, "idempotency-key");
-    struct cli_response response = {0};
+    struct cli_response response CLEARED_RESPONSE = {0};
+    const char *key = cli_get(a, "idempotency-key");
+    struct buf body CLEARED = BUF_EMPTY;
     struct cli_http http;
     struct err err;
-    int status;
 
-    if (given != NULL && given[0] != '\0')
-        buf_add_str(&key, str_from(given));
-    else
-        buf_add_fmt(&key, "%016lx", entropy_seed());
-    if (make_request(&body, a, buf_str(&key), &err) < 0 || cli_http_open(a, &http, &err) < 0)
+    if (key == NULL || key[0] == '\0')
+        key = cli_text("%016lx", entropy_seed());
+    if (make_request(&body, a, str_from(key), &err) < 0 || cli_http_open(a, &http, &err) < 0)
         return cli_fail("%s", err.text);
     if (post_anywhere(&http, body.p, &response, &err))
-        status = print_result(&http, &response);
-    else
-        status = cli_fail("%s; to retry without creating a duplicate, repeat the command at any "
-                          "global node with --idempotency-key %s",
-                          err.text, key.p);
-    cli_response_clear(&response);
-    cli_http_close(&http);
-    return status;
+        return print_result(&http, &response);
+    return cli_fail("%s; to retry without creating a duplicate, repeat the command at any "
+                    "global node with --idempotency-key %s",
+                    err.text, key);
 }
 
 static const struct cli_option options[] = {
@@ -209,8 +187,6 @@ static const struct cli_command commands[] = {
     {
         .name = "incidents create",
         .args = "TITLE",
-        .args_min = 1,
-        .args_max = 1,
         .summary = "Page a team, a schedule or a user without an alert",
         .text = "Creates a manual incident, which stays open until someone resolves it.\n"
                 "Specify exactly one of --to-team, --to-schedule and --to-user. The page names\n"
@@ -224,7 +200,6 @@ static const struct cli_command commands[] = {
                 "  tocsinctl incidents create \"Checkout is down\" --to-team platform\n"
                 "  tocsinctl incidents create \"Water leak\" --to-user bob -d \"Rack 4 in fra1\"",
         .sets = {CLI_SET(options), CLI_SET(cli_http_options)},
-        .settings = CLI_SETTINGS_OWN,
         .run = run_create,
     },
 };

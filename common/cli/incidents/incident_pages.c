@@ -2,6 +2,7 @@
  * incidents. */
 #include "common/base/ascii_and_encodings.h"
 #include "common/base/json/json_fields.h"
+#include "common/base/text/search.h"
 #include "common/base/text/time_text.h"
 #include "common/cli/history/history_incident_text.h"
 #include "common/cli/lib/amtool_list_helpers.h"
@@ -14,9 +15,7 @@
  * so they can be compared as strings. */
 static bool is_since(struct json_object *o, const char *key, struct str since)
 {
-    struct str at = STR_EMPTY;
-
-    return json_get_str(o, key, &at, NULL) == 0 && str_cmp(at, since) >= 0;
+    return str_cmp(am_text_of(o, key), since) >= 0;
 }
 
 /* Returns whether the timeline entry is a page or, if `acks` is set, an acknowledgement change.
@@ -24,14 +23,10 @@ static bool is_since(struct json_object *o, const char *key, struct str since)
  * are collected from one node only. */
 static bool is_page_or_ack(struct json_object *entry, bool acks)
 {
-    static const char *const kinds[] = {"paged", "page refused", "acknowledged", "unacknowledged"};
-    struct str what = STR_EMPTY;
+    struct str what = am_text_of(entry, "what");
 
-    for (size_t i = 0; i < (acks ? ARRAY_SIZE(kinds) : 2); i++) {
-        if (json_get_str(entry, "what", &what, NULL) == 0 && str_eq_c(what, kinds[i]))
-            return true;
-    }
-    return false;
+    return STR_IS_ONE_OF(what, "paged", "page refused") ||
+           (acks && STR_IS_ONE_OF(what, "acknowledged", "unacknowledged"));
 }
 
 static void copy_field(struct json_object *to, const char *name, struct json_object *from,
@@ -47,10 +42,10 @@ static void copy_field(struct json_object *to, const char *name, struct json_obj
  * preceding step entry of the timeline. */
 static void describe_step(struct json_object *row, struct str step)
 {
-    struct str why = STR_EMPTY;
+    struct str why = am_text_of(row, "text");
     struct buf b CLEARED = BUF_EMPTY;
 
-    if (step.n == 0 || json_get_str(row, "text", &why, NULL) < 0 ||
+    if (step.n == 0 ||
         !(str_eq_c(why, "step") || str_starts(why, STR("step,")) || str_starts(why, STR("step:"))))
         return;
     buf_add_str(&b, step);
@@ -60,15 +55,12 @@ static void describe_step(struct json_object *row, struct str step)
         why = str_sub(why, strlen(":reminder:"), why.n);
     }
     buf_add_str(&b, why);
-    json_object_object_add(row, "text", json_object_new_string_len(b.p, (int)b.n));
+    objects_set_text(row, "text", buf_str(&b));
 }
 
 static bool is_same(struct json_object *a, struct json_object *b, const char *key)
 {
-    struct str x = STR_EMPTY, y = STR_EMPTY;
-
-    return json_get_str(a, key, &x, NULL) == 0 && json_get_str(b, key, &y, NULL) == 0 && x.n > 0 &&
-           str_eq(x, y);
+    return am_text_of(a, key).n > 0 && str_eq(am_text_of(a, key), am_text_of(b, key));
 }
 
 /* Returns whether `rows` already contains the timeline entry. Entries are replicated, so every
@@ -76,15 +68,15 @@ static bool is_same(struct json_object *a, struct json_object *b, const char *ke
 static bool is_already_listed(struct json_object *rows, struct json_object *entry,
                               struct json_object *incident)
 {
-    struct str id = STR_EMPTY, row_incident = STR_EMPTY;
+    struct str id = am_text_of(entry, "incident");
 
-    if (json_get_str(entry, "incident", &id, NULL) < 0 || id.n == 0)
-        (void)!json_get_str(incident, "id", &id, NULL);
+    if (id.n == 0)
+        id = am_text_of(incident, "id");
     JSON_EACH (rows, it) {
         if (is_same(it.o, entry, "id") ||
-            (json_get_str(it.o, "incident", &row_incident, NULL) == 0 && str_eq(row_incident, id) &&
-             is_same(it.o, entry, "node") && is_same(it.o, entry, "at") &&
-             is_same(it.o, entry, "what") && is_same(it.o, entry, "who")))
+            (str_eq(am_text_of(it.o, "incident"), id) && is_same(it.o, entry, "node") &&
+             is_same(it.o, entry, "at") && is_same(it.o, entry, "what") &&
+             is_same(it.o, entry, "who")))
             return true;
     }
     return false;
@@ -93,17 +85,14 @@ static bool is_already_listed(struct json_object *rows, struct json_object *entr
 static void add_rows(struct json_object *rows, struct json_object *response, struct str since,
                      bool acks)
 {
-    struct json_object *timeline = NULL, *incident = objects_unwrap(response, "incident");
+    struct json_object *incident = objects_unwrap(response, "incident");
     struct str step = STR_EMPTY;
 
-    if (json_get_array(response, "timeline", &timeline, NULL) < 0)
-        return;
-    JSON_EACH (timeline, it) {
+    JSON_EACH (am_list_of(response, "timeline"), it) {
         static const char *const keys[] = {"at", "what", "who", "text", "id", "node"};
         struct json_object *entry = it.o, *row;
-        struct str what = STR_EMPTY;
 
-        if (json_get_str(entry, "what", &what, NULL) == 0 && str_eq_c(what, "step") &&
+        if (str_eq_c(am_text_of(entry, "what"), "step") &&
             json_get_str(entry, "text", &step, NULL) < 0)
             step = STR_EMPTY;
         if (!is_since(entry, "at", since) || !is_page_or_ack(entry, acks) ||
@@ -124,9 +113,8 @@ static void add_rows(struct json_object *rows, struct json_object *response, str
 static int add_incident(const struct cli_http *http, struct json_object *listed, struct str since,
                         bool acks, struct json_object *rows, struct err *err)
 {
-    struct cli_response response = {0};
+    struct cli_response response CLEARED_RESPONSE = {0};
     struct str id = STR_EMPTY;
-    struct buf path CLEARED = BUF_EMPTY;
     int rc = json_get_str(listed, "id", &id, err);
 
     if (rc < 0)
@@ -135,12 +123,9 @@ static int add_incident(const struct cli_http *http, struct json_object *listed,
     if (json_object_object_get_ex(listed, "resolved_at", NULL) &&
         !is_since(listed, "resolved_at", since))
         return 0;
-    buf_add_fmt(&path, INCIDENTS "/");
-    url_escape(&path, id, "");
-    rc = cli_http_get(http, path.p, &response, err);
+    rc = cli_http_get(http, cli_text(INCIDENTS "/%s", cli_escape(id)), &response, err);
     if (rc == 0)
         add_rows(rows, response.json, since, acks);
-    cli_response_clear(&response);
     return rc;
 }
 
@@ -185,8 +170,7 @@ static bool collect_others(const struct cli_http *http, struct json_object *firs
         if (JSON_GET(it.o, NULL, INTO("name", &name), INTO("url", &url)) < 0 || str_eq(name, self))
             continue;
         other.url = arena_str(http->arena, url).p;
-        /* Never switch from https to http, because the request carries the credentials. */
-        if (str_starts(str_from(http->url), STR("https://")) && !str_starts(url, STR("https://")))
+        if (!cli_http_is_safe_url(http, url))
             rc = err_set(&err, -EINVAL,
                          "its URL under \"globals\" does not use HTTPS, so credentials cannot be "
                          "sent to it safely");
@@ -199,17 +183,6 @@ static bool collect_others(const struct cli_http *http, struct json_object *firs
         all &= rc == 0;
     }
     return all;
-}
-
-static struct json_object *sorted(struct json_object *rows)
-{
-    struct json_object *ret = json_object_new_array();
-    struct json_object **v = list_by_time(rows, "at");
-
-    for (size_t i = 0; i < json_object_array_length(rows); i++)
-        json_object_array_add(ret, json_object_get(v[i]));
-    free(v);
-    return ret;
 }
 
 static void print_rows(struct json_object *rows, bool all, bool json)
@@ -237,8 +210,8 @@ static void print_rows(struct json_object *rows, bool all, bool json)
 static int run_pages(const struct cli_args *a)
 {
     const char *within = cli_get(a, "within");
-    struct json_object *rows, *in_order;
-    struct cli_response first = {0};
+    struct json_object *rows;
+    struct cli_response first CLEARED_RESPONSE = {0};
     struct cli_http http;
     struct str since;
     bool all = true, edge;
@@ -256,7 +229,7 @@ static int run_pages(const struct cli_args *a)
     rc = collect(&http, since, rows, &first, &err);
     if (rc == 0)
         all = collect_others(&http, first.json, since, rows);
-    in_order = sorted(rows);
+    list_sort(rows, "at", am_time_of);
     /* An edge knows only its own pages, because the other edges of its site report theirs only to
      * the global nodes. */
     edge = rc == 0 && json_object_object_get_ex(first.json, "standby", NULL);
@@ -264,11 +237,8 @@ static int run_pages(const struct cli_args *a)
         cli_warn("an edge only lists the pages that it sent itself; query the other edges in this "
                  "site to see the rest");
     if (rc == 0)
-        print_rows(in_order, all && !edge, http.json);
-    json_object_put(in_order);
+        print_rows(rows, all && !edge, http.json);
     json_object_put(rows);
-    cli_response_clear(&first);
-    cli_http_close(&http);
     return rc < 0 ? cli_fail("%s", err.text) : !all;
 }
 
@@ -291,7 +261,6 @@ static const struct cli_command commands[] = {
                 "Example:\n"
                 "  tocsinctl incidents pages --within 7d",
         .sets = {CLI_SET(options), CLI_SET(cli_http_options)},
-        .settings = CLI_SETTINGS_OWN,
         .run = run_pages,
     },
 };

@@ -6,6 +6,7 @@
 #include "common/cli/lib/am_client.h"
 #include "common/cli/lib/human_output.h"
 #include "common/cli/lib/table.h"
+#include "common/cli/lib/time_args.h"
 #include "common/io/sys/clock_and_entropy.h"
 
 #include <stdio.h>
@@ -13,49 +14,33 @@
 /* ---- Status ---- */
 
 /* Appends the time until the field `key`, such as "in 4m30s". */
-static void add_time_until(struct buf *b, struct json_object *incident, const char *key)
+static const char *time_until(struct json_object *incident, const char *key)
 {
     int64_t at_ms = 0, left_ms = 0;
 
     if (time_parse(am_text_of(incident, key), &at_ms, NULL) == 0)
         left_ms = at_ms - clock_wall_ms();
-    if (left_ms < MS_PER_S) {
-        buf_add_str(b, STR("now"));
-        return;
-    }
-    buf_add_str(b, STR("in "));
-    duration_add(b, left_ms - left_ms % MS_PER_S);
+    return left_ms < MS_PER_S ? "now"
+                              : cli_text("in %s", cli_duration(left_ms - left_ms % MS_PER_S));
 }
 
 static void print_acknowledged(struct json_object *incident)
 {
-    struct buf b CLEARED = BUF_EMPTY;
-
     table_print_line(stdout, STR_FMT " acknowledged this incident, %s.",
                      STR_ARG(am_text_of(incident, "acked_by")),
                      json_object_object_get_ex(incident, "cut_off", NULL)
                          ? "but the acknowledgement may not have reached all of its sites"
                          : "which stopped the escalation");
-    if (am_text_of(incident, "ack_ends_at").n == 0)
-        return;
-    add_time_until(&b, incident, "ack_ends_at");
-    printf(
-        "Unless the incident is resolved, the acknowledgement times out %s and paging resumes.\n",
-        b.p);
-}
-
-static void print_snoozed(struct json_object *incident)
-{
-    struct buf b CLEARED = BUF_EMPTY;
-
-    add_time_until(&b, incident, "snoozed_until");
-    printf("This incident is snoozed. Unless it is resolved, paging resumes %s.\n", b.p);
+    if (am_text_of(incident, "ack_ends_at").n > 0)
+        printf("Unless the incident is resolved, the acknowledgement times out %s and paging "
+               "resumes.\n",
+               time_until(incident, "ack_ends_at"));
 }
 
 static void print_next_step(struct json_object *incident)
 {
     struct str terminal = am_text_of(incident, "terminal");
-    struct json_object *next = NULL;
+    struct json_object *next = am_list_of(incident, "next");
     struct buf b CLEARED = BUF_EMPTY;
 
     if (am_text_of(incident, "next_step_at").n == 0) {
@@ -64,16 +49,13 @@ static void print_next_step(struct json_object *incident)
                              STR_ARG(terminal));
         return;
     }
-    buf_add_str(&b, STR("The next escalation step is due "));
-    add_time_until(&b, incident, "next_step_at");
-    (void)!json_get_array(incident, "next", &next, NULL);
+    buf_add_fmt(&b, "The next escalation step is due %s", time_until(incident, "next_step_at"));
     JSON_EACH (next, it) {
         buf_add_str(&b, it.o == json_object_array_get_idx(next, 0) ? STR(" and will page ")
                                                                    : STR(", "));
         cli_add_json(&b, it.o);
     }
-    buf_add_char(&b, '.');
-    table_print_clean("", buf_str(&b));
+    table_print_line(stdout, "%s.", b.p);
 }
 
 static void print_triggered(struct json_object *incident)
@@ -93,32 +75,14 @@ static void print_triggered(struct json_object *incident)
                      STR_ARG(am_text_of(incident, "id")));
 }
 
-static struct json_object *first_source(struct json_object *incident)
-{
-    struct json_object *sources = NULL;
-
-    if (json_get_array(incident, "inhibited_by", &sources, NULL) < 0 || sources == NULL)
-        return NULL;
-    return json_object_array_get_idx(sources, 0);
-}
-
-static void print_inhibited(struct json_object *source)
-{
-    table_print_line(stdout,
-                     "The escalation is paused because incident " STR_FMT " (" STR_FMT
-                     ") inhibits this incident.",
-                     STR_ARG(am_text_of(source, "id")), STR_ARG(am_text_of(source, "title")));
-}
-
 void incident_warn_if_unreachable(struct json_object *response)
 {
-    struct json_object *unreachable = json_object_object_get(response, "unreachable"), *urls = NULL;
+    struct json_object *unreachable = am_object_of(response, "unreachable");
 
-    if (!json_object_is_type(unreachable, json_type_object))
+    if (unreachable == NULL)
         return;
     table_print_clean("Warning: ", am_text_of(unreachable, "message"));
-    (void)!json_get_array(unreachable, "urls", &urls, NULL);
-    JSON_EACH (urls, it)
+    JSON_EACH (am_list_of(unreachable, "urls"), it)
         table_print_clean("  ", str_from(json_object_get_string(it.o)));
     printf("\n");
 }
@@ -127,21 +91,24 @@ void incident_print_status(struct json_object *incident)
 {
     struct str state = am_text_of(incident, "state"),
                suppressed = am_text_of(incident, "suppressed");
-    uint64_t new_alerts = 0;
+    struct json_object *sources = am_list_of(incident, "inhibited_by");
+    struct json_object *source = sources != NULL ? json_object_array_get_idx(sources, 0) : NULL;
 
-    (void)!json_get_u64(incident, "new_alerts", &new_alerts, NULL);
     if (str_eq_c(state, "resolved"))
         printf("This incident is resolved.\n");
-    else if (first_source(incident) != NULL)
-        print_inhibited(first_source(incident));
+    else if (source != NULL)
+        table_print_line(
+            stdout, "The escalation is paused because incident %s (%s) inhibits this incident.",
+            am_text_of(source, "id").p, am_text_of(source, "title").p);
     else if (suppressed.n > 0)
         table_print_line(stdout,
                          "The escalation is paused because this incident's alerts are " STR_FMT ".",
                          STR_ARG(suppressed));
-    else if (str_eq_c(state, "triggered") || new_alerts > 0)
+    else if (str_eq_c(state, "triggered") || am_count_of(incident, "new_alerts") > 0)
         print_triggered(incident);
     else if (am_text_of(incident, "snoozed_until").n > 0)
-        print_snoozed(incident);
+        printf("This incident is snoozed. Unless it is resolved, paging resumes %s.\n",
+               time_until(incident, "snoozed_until"));
     else if (str_eq_c(state, "acknowledged"))
         print_acknowledged(incident);
     else
@@ -280,11 +247,10 @@ static struct json_object *make_row(const char *section, struct json_object *o)
 
         if (is_reason && strcmp(section, "pages") == 0) {
             history_add_page_reason(&reason, json_str(value));
-            (void)json_object_object_add(row, "REASON", json_object_new_string(reason.p));
+            objects_set_text(row, "REASON", buf_str(&reason));
         } else if (is_reason && strcmp(section, "members") == 0) {
-            (void)json_object_object_add(row, "LAST UPDATE",
-                                         json_object_new_string(DISPLAY_NAME(
-                                             update_reasons, json_object_get_string(value))));
+            objects_set_text(row, "LAST UPDATE",
+                             str_from(DISPLAY_NAME(update_reasons, json_str(value).p)));
         } else {
             (void)json_object_object_add(row, DISPLAY_NAME(column_names, key),
                                          json_object_get(value));

@@ -1,6 +1,5 @@
 /* The commands that change incidents are in incident_actions.c. */
 #include "common/cli/incidents/incidents.h"
-#include "common/base/ascii_and_encodings.h"
 #include "common/base/json/json.h"
 #include "common/cli/incidents/incident_text.h"
 #include "common/cli/lib/am_client.h"
@@ -10,16 +9,6 @@
 #include <unistd.h>
 
 #define API "/api/v1/incidents"
-
-/* Prints the "idle" field as a warning. An edge uses that field to explain why it is not on
- * standby. */
-static void warn_if_not_on_standby(struct json_object *response)
-{
-    struct str idle = STR_EMPTY;
-
-    if (json_get_str(response, "idle", &idle, NULL) == 0 && idle.n > 0)
-        cli_warn(STR_FMT, STR_ARG(idle));
-}
 
 /* Gives each inhibited incident the field "source", which is the ID of its first source. Returns
  * whether there is any such incident. */
@@ -41,13 +30,11 @@ static bool add_source_ids(struct json_object *list)
 /* Appends the incident's detail to its title, as in "DiskFull (db)". */
 static void complete_title(struct json_object *incident)
 {
-    struct buf title CLEARED = BUF_EMPTY;
+    struct str title = am_text_of(incident, "title"), detail = am_text_of(incident, "detail");
 
-    if (am_text_of(incident, "detail").n == 0)
+    if (detail.n == 0)
         return;
-    buf_add_fmt(&title, STR_FMT " (" STR_FMT ")", STR_ARG(am_text_of(incident, "title")),
-                STR_ARG(am_text_of(incident, "detail")));
-    (void)json_object_object_add(incident, "title", json_object_new_string(title.p));
+    objects_set_text(incident, "title", arena_fmt(cli_arena(), "%s (%s)", title.p, detail.p));
     json_object_object_del(incident, "detail");
 }
 
@@ -55,13 +42,13 @@ static void complete_title(struct json_object *incident)
  * read the table get the plain severity. */
 static void complete_severity(struct json_object *incident)
 {
-    struct buf text CLEARED = BUF_EMPTY;
+    const char *note =
+        json_object_object_get_ex(incident, "deferred", NULL) ? "waiting" : "low urgency";
 
-    if (!str_eq_c(am_text_of(incident, "urgency"), "low") || !isatty(STDOUT_FILENO))
-        return;
-    buf_add_fmt(&text, STR_FMT " (%s)", STR_ARG(am_text_of(incident, "severity")),
-                json_object_object_get_ex(incident, "deferred", NULL) ? "waiting" : "low urgency");
-    (void)json_object_object_add(incident, "severity", json_object_new_string(text.p));
+    if (str_eq_c(am_text_of(incident, "urgency"), "low") && isatty(STDOUT_FILENO))
+        objects_set_text(
+            incident, "severity",
+            arena_fmt(cli_arena(), "%s (%s)", am_text_of(incident, "severity").p, note));
 }
 
 void incidents_print(struct json_object *list)
@@ -88,16 +75,13 @@ void incidents_print(struct json_object *list)
 
 static void print_list(struct json_object *response, struct json_object *list)
 {
-    size_t shown = list != NULL ? json_object_array_length(list) : 0;
-    uint64_t matching = shown;
-    bool standby = false;
-
-    if (json_get_bool(response, "standby", &standby, NULL) == 0 && standby)
+    if (am_flag_of(response, "standby", false))
         cli_warn("this site is on standby, so only its own open incidents are listed");
     incidents_print(list);
-    if (json_get_u64(response, "matching", &matching, NULL) == 0 && matching > shown)
-        printf("Showing %zu of %llu incidents. Use --limit to show more.\n", shown,
-               (unsigned long long)matching);
+    if (am_count_of(response, "matching") > am_length(list))
+        printf("Showing %zu of %lu incidents. Use --limit to show more.\n", am_length(list),
+               am_count_of(response, "matching"));
+    objects_warn(response, "idle"); /* An edge explains why it is not on standby. */
 }
 
 /* The options of the list command. An option with a `value` is a switch. */
@@ -140,31 +124,23 @@ static void warn_of_ignored_options(const struct cli_args *a, struct json_object
 static int run_list(const struct cli_args *a)
 {
     struct json_object *list = NULL;
-    struct cli_response response = {0};
+    struct cli_response response CLEARED_RESPONSE = {0};
     struct cli_http http;
     struct buf path CLEARED = BUF_EMPTY;
     struct err err;
-    int rc = cli_http_open(a, &http, &err);
 
-    if (rc < 0)
-        return cli_fail("%s", err.text);
     buf_add_fmt(&path, API);
     for (size_t i = 0; i < ARRAY_SIZE(list_parameters); i++)
         cli_path_add_param(&path, list_parameters[i].parameter, list_parameter_value(a, i));
-    rc = cli_http_get(&http, path.p, &response, &err);
-    if (rc == 0)
-        rc = json_get_array(response.json, "incidents", &list, &err);
-    if (rc == 0)
-        warn_of_ignored_options(a, response.json);
-    if (rc == 0 && http.json)
+    if (cli_http_open(a, &http, &err) < 0 || cli_http_get(&http, path.p, &response, &err) < 0 ||
+        json_get_array(response.json, "incidents", &list, &err) < 0)
+        return cli_fail("%s", err.text);
+    warn_of_ignored_options(a, response.json);
+    if (http.json)
         objects_print_json(&response);
-    else if (rc == 0)
+    else
         print_list(response.json, list);
-    if (rc == 0 && !http.json)
-        warn_if_not_on_standby(response.json);
-    cli_response_clear(&response);
-    cli_http_close(&http);
-    return rc < 0 ? cli_fail("%s", err.text) : 0;
+    return 0;
 }
 
 /* Removes fields that are not useful to a reader. These are zero-based counters, values meant for
@@ -192,9 +168,9 @@ static void drop_details(struct json_object *o)
  * edge that reports the alert. */
 static void drop_duplicate_members(struct json_object *o)
 {
-    struct json_object *members = NULL;
+    struct json_object *members = am_list_of(o, "members");
 
-    if (json_get_array(o, "members", &members, NULL) < 0 || members == NULL)
+    if (members == NULL)
         return;
     for (size_t i = json_object_array_length(members); i-- > 0;) {
         if (json_object_object_get_ex(json_object_array_get_idx(members, i), "duplicate", NULL))
@@ -208,10 +184,8 @@ static void print_lists(struct json_object *o)
 {
     json_object_object_foreach(o, key, value)
     {
-        if (!json_object_is_type(value, json_type_array) || json_object_array_length(value) == 0 ||
-            !json_object_is_type(json_object_array_get_idx(value, 0), json_type_object))
-            continue;
-        incident_print_section(key, value);
+        if (objects_is_list(value))
+            incident_print_section(key, value);
     }
 }
 
@@ -229,29 +203,25 @@ static void print_incident(struct json_object *response)
     print_lists(o);
     if (o != response)
         print_lists(response);
-    warn_if_not_on_standby(response);
+    objects_warn(response, "idle"); /* An edge explains why it is not on standby. */
 }
 
 static int run_show(const struct cli_args *a)
 {
-    struct cli_response response = {0};
+    const char *path = cli_text(API "/%s", cli_escape(str_from(a->args[0])));
+    struct cli_response response CLEARED_RESPONSE = {0};
     struct cli_http http;
-    struct buf path CLEARED = BUF_EMPTY;
     struct err err;
-    int rc = cli_http_open(a, &http, &err);
 
-    if (rc < 0)
+    if (cli_http_open(a, &http, &err) < 0)
         return cli_fail("%s", err.text);
-    buf_add_fmt(&path, API "/");
-    url_escape(&path, str_from(a->args[0]), "");
-    rc = cli_http_get(&http, path.p, &response, &err);
-    if (rc == 0 && http.json)
+    if (cli_http_get(&http, path, &response, &err) < 0)
+        return cli_fail("incident %s: %s", a->args[0], err.text);
+    if (http.json)
         objects_print_json(&response);
-    else if (rc == 0)
+    else
         print_incident(response.json);
-    cli_response_clear(&response);
-    cli_http_close(&http);
-    return rc < 0 ? cli_fail("incident %s: %s", a->args[0], err.text) : 0;
+    return 0;
 }
 
 static const struct cli_option list_options[] = {
@@ -289,14 +259,11 @@ static const struct cli_command commands[] = {
                 "Example:\n"
                 "  tocsinctl incidents list --state open --team storage",
         .sets = {CLI_SET(list_options), CLI_SET(cli_http_options)},
-        .settings = CLI_SETTINGS_OWN,
         .run = run_list,
     },
     {
         .name = "incidents show",
         .args = "ID",
-        .args_min = 1,
-        .args_max = 1,
         .summary = "Show an incident with its alerts and timeline",
         .text = "Shows the incident's status and who will be paged next, followed by its\n"
                 "alerts, acknowledgements, pages and timeline. You can shorten the ID to its\n"
@@ -308,7 +275,6 @@ static const struct cli_command commands[] = {
                 "Example:\n"
                 "  tocsinctl incidents show 4f1c0a9b",
         .sets = {CLI_SET(cli_http_options)},
-        .settings = CLI_SETTINGS_OWN,
         .run = run_show,
     },
 };

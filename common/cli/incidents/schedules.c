@@ -1,7 +1,6 @@
 /* Implements "tocsinctl oncall" and the "tocsinctl schedule" commands, which show who is on call,
  * print calendar feed URLs and manage overrides. */
 #include "common/base/ascii_and_encodings.h"
-#include "common/base/json/json_fields.h"
 #include "common/cli/incidents/away.h"
 #include "common/cli/incidents/my_shifts.h"
 #include "common/cli/lib/am_client.h"
@@ -9,25 +8,16 @@
 #include "common/cli/lib/time_args.h"
 #include "common/io/sys/clock_and_entropy.h"
 
-#include <errno.h>
 #include <stdio.h>
 
 #define API "/api/v1/schedules"
 
-static void add_name(struct buf *path, const char *name)
+static const char *schedule_path(const char *name)
 {
-    buf_add_char(path, '/');
-    url_escape(path, str_from(name), "");
+    return cli_text(API "/%s", cli_escape(str_from(name)));
 }
 
 /* ---- Showing schedules ---- */
-
-static struct json_object *list_of(struct json_object *response, const char *name)
-{
-    struct json_object *list = NULL;
-
-    return json_get_array(response, name, &list, NULL) == 0 ? list : NULL;
-}
 
 static bool has_warning(struct json_object *list)
 {
@@ -63,7 +53,7 @@ static void print_on_call(struct json_object *response)
         {"SCHEDULE", {"schedule"}},
         {"WARNING", {"warning"}}, /* This column is shown only if a row has a warning. */
     };
-    struct json_object *list = format_users(list_of(response, "oncall"));
+    struct json_object *list = format_users(am_list_of(response, "oncall"));
 
     objects_print_table(list, columns, ARRAY_SIZE(columns) - !has_warning(list),
                         "no on-call roles are configured");
@@ -72,10 +62,8 @@ static void print_on_call(struct json_object *response)
 static int run_on_call(const struct cli_args *a)
 {
     struct buf path CLEARED = BUF_EMPTY;
-    struct buf at_text CLEARED = BUF_EMPTY;
     const char *at = cli_get(a, "at");
-    struct time_context c = {.flag = "at", .now_wall_ms = clock_wall_ms()};
-    struct go_time t;
+    struct go_time t = {0};
     struct err err;
 
     if (cli_on(a, "me") && (at != NULL || cli_get(a, "team") != NULL))
@@ -83,12 +71,9 @@ static int run_on_call(const struct cli_args *a)
     if (cli_on(a, "me"))
         return objects_show(a, MY_SHIFTS_PATH, NULL, my_shifts_print);
     buf_add_fmt(&path, "/api/v1/oncall");
-    if (at != NULL && time_arg(&c, str_from(at), &t, &err) < 0)
-        return cli_fail("--at: %s", err.text);
-    if (at != NULL) {
-        go_time_rfc3339(&at_text, t);
-        cli_path_add_param(&path, "at", at_text.p);
-    }
+    if (time_option(a, (struct time_context){.flag = "at"}, &t, &err) < 0)
+        return cli_fail("%s", err.text);
+    cli_path_add_param(&path, "at", at != NULL ? cli_rfc3339(t) : NULL);
     cli_path_add_param(&path, "team", cli_get(a, "team"));
     return objects_show(a, path.p, NULL, print_on_call);
 }
@@ -97,22 +82,16 @@ static int run_on_call(const struct cli_args *a)
  * ignored, because the command's main request reports them. */
 static void print_zone(const struct cli_args *a, const char *flag, const char *time)
 {
-    struct buf path CLEARED = BUF_EMPTY;
-    struct cli_response response = {0};
+    struct cli_response response CLEARED_RESPONSE = {0};
     struct str zone = STR_EMPTY;
     struct cli_http http;
     struct err err;
 
-    if (cli_http_open(a, &http, &err) < 0)
-        return;
-    buf_add_fmt(&path, API);
-    add_name(&path, a->args[0]);
-    if (cli_http_get(&http, path.p, &response, &err) == 0 &&
+    if (cli_http_open(a, &http, &err) == 0 &&
+        cli_http_get(&http, schedule_path(a->args[0]), &response, &err) == 0 &&
         json_get_str(response.json, "time_zone", &zone, NULL) == 0)
         (void)fprintf(stderr, "--%s: using %s (" STR_FMT ", the time zone of the schedule)\n", flag,
                       time, STR_ARG(zone));
-    cli_response_clear(&response);
-    cli_http_close(&http);
 }
 
 /* Parses --from or --until into `ret`, which stays empty if the option is absent. Prints an error
@@ -142,20 +121,18 @@ static void print_schedules(struct json_object *response)
         {"TIME ZONE", {"time_zone"}},
     };
 
-    objects_print_table(format_users(list_of(response, "schedules")), columns, ARRAY_SIZE(columns),
-                        "no schedules are configured in global.yml");
+    objects_print_table(format_users(am_list_of(response, "schedules")), columns,
+                        ARRAY_SIZE(columns), "no schedules are configured in global.yml");
 }
 
 /* Appends " (removed)" to the field if it names a user who is missing from the configuration. */
 static void mark_removed_user(struct json_object *o, const char *key)
 {
-    struct buf text CLEARED = BUF_EMPTY;
     struct str user = am_text_of(o, key);
 
-    JSON_EACH (list_of(o, "removed_users"), it) {
+    JSON_EACH (am_list_of(o, "removed_users"), it) {
         if (user.n > 0 && str_eq(user, str_from(json_object_get_string(it.o)))) {
-            buf_add_fmt(&text, STR_FMT " (removed)", STR_ARG(user));
-            json_object_object_add(o, key, json_object_new_string(text.p));
+            objects_set_text(o, key, arena_fmt(cli_arena(), "%s (removed)", user.p));
             return;
         }
     }
@@ -164,14 +141,11 @@ static void mark_removed_user(struct json_object *o, const char *key)
 static void warn_about_removed_users(struct json_object *overrides)
 {
     JSON_EACH (overrides, it) {
-        struct str id = STR_EMPTY;
-
-        if (list_of(it.o, "removed_users") != NULL &&
-            !json_object_object_get_ex(it.o, "cancelled", NULL) &&
-            json_get_str(it.o, "id", &id, NULL) == 0)
+        if (am_list_of(it.o, "removed_users") != NULL &&
+            !json_object_object_get_ex(it.o, "cancelled", NULL))
             cli_warn("override " STR_FMT " has no effect because it names a user who has been "
                      "removed from the configuration",
-                     STR_ARG(id));
+                     STR_ARG(am_text_of(it.o, "id")));
     }
 }
 
@@ -179,23 +153,17 @@ static void warn_about_removed_users(struct json_object *overrides)
  * the same ID, and removes the "cancelled" field if it is false. */
 static void format_override(struct json_object *o)
 {
-    struct str with = STR_EMPTY;
-    bool swap = false, away = false, cancelled = false;
+    bool swap = am_flag_of(o, "swap", false);
 
     mark_removed_user(o, "user");
     mark_removed_user(o, "instead_of");
-    if (JSON_GET(o, NULL, INTO("instead_of", &with), INTO("swap", &swap), INTO("away", &away),
-                 INTO("cancelled", &cancelled)) < 0)
-        return;
     if (am_text_of(o, "group").n > 0)
         objects_set_text(o, "id", am_text_of(o, "group"));
-    if (swap || away) {
-        struct buf text CLEARED = BUF_EMPTY;
-
-        buf_add_fmt(&text, STR_FMT " (%s)", STR_ARG(with), swap ? "swap" : "away");
-        json_object_object_add(o, "instead_of", json_object_new_string(text.p));
-    }
-    if (!cancelled)
+    if (swap || am_flag_of(o, "away", false))
+        objects_set_text(o, "instead_of",
+                         arena_fmt(cli_arena(), "%s (%s)", am_text_of(o, "instead_of").p,
+                                   swap ? "swap" : "away"));
+    if (!am_flag_of(o, "cancelled", false))
         json_object_object_del(o, "cancelled");
 }
 
@@ -213,11 +181,11 @@ static void print_shifts(struct json_object *response)
         {"INSTEAD OF", {"instead_of"}}, {"CREATED BY", {"by"}},
         {"CANCELED", {"cancelled"}},    {"COMMENT", {"comment"}},
     };
-    struct json_object *list = list_of(response, "overrides");
+    struct json_object *list = am_list_of(response, "overrides");
 
-    objects_print_table(format_users(list_of(response, "shifts")), shifts, ARRAY_SIZE(shifts),
+    objects_print_table(format_users(am_list_of(response, "shifts")), shifts, ARRAY_SIZE(shifts),
                         "no shifts in this period");
-    if (list == NULL || json_object_array_length(list) == 0)
+    if (am_length(list) == 0)
         return;
     JSON_EACH (list, it)
         format_override(it.o);
@@ -230,10 +198,9 @@ static int run_show(const struct cli_args *a)
 {
     struct buf path CLEARED = BUF_EMPTY, from CLEARED = BUF_EMPTY, until CLEARED = BUF_EMPTY;
 
-    buf_add_fmt(&path, API);
     if (a->args_n == 0)
-        return objects_show(a, path.p, NULL, print_schedules);
-    add_name(&path, a->args[0]);
+        return objects_show(a, API, NULL, print_schedules);
+    buf_add_fmt(&path, "%s", schedule_path(a->args[0]));
     if (!read_time(a, "from", &from) || !read_time(a, "until", &until))
         return 1;
     cli_path_add_param(&path, "from", from.n > 0 ? from.p : NULL);
@@ -243,23 +210,19 @@ static int run_show(const struct cli_args *a)
 
 static void print_address(struct json_object *response)
 {
-    struct str url = STR_EMPTY;
-
-    if (json_get_str(response, "url", &url, NULL) == 0)
-        (void)printf(STR_FMT "\n", STR_ARG(url));
+    (void)printf("%s\n", am_text_of(response, "url").p);
 }
 
 static int run_calendar(const struct cli_args *a)
 {
-    struct buf path CLEARED = BUF_EMPTY;
     const char *user = cli_get(a, "of");
 
     if ((a->args_n == 0) == (user == NULL))
         return cli_fail("specify either a schedule or --of USER");
-    buf_add_fmt(&path, "%s", user != NULL ? "/api/v1/users" : API);
-    add_name(&path, user != NULL ? user : a->args[0]);
-    buf_add_fmt(&path, "/calendar");
-    return objects_show(a, path.p, NULL, print_address);
+    return objects_show(a,
+                        cli_text("%s/%s/calendar", user != NULL ? "/api/v1/users" : API,
+                                 cli_escape(str_from(user != NULL ? user : a->args[0]))),
+                        NULL, print_address);
 }
 
 /* ---- Overrides ---- */
@@ -275,13 +238,13 @@ struct override_request {
 #define SECONDS_N 19 /* Length of "2026-12-24T09:00:00". */
 
 /* Appends an RFC 3339 time in the form "2026-12-24 09:00 +01:00". */
-static void add_time(struct buf *b, struct str time)
+static const char *time_text(struct str time)
 {
     struct str zone = str_sub(time, SECONDS_N, time.n);
 
-    buf_add_fmt(b, STR_FMT " " STR_FMT " " STR_FMT, STR_ARG(str_sub(time, 0, DATE_N)),
-                STR_ARG(str_sub(time, DATE_N + 1, MINUTES_N)),
-                STR_ARG(str_eq_c(zone, "Z") ? STR("UTC") : zone));
+    return cli_text(STR_FMT " " STR_FMT " " STR_FMT, STR_ARG(str_sub(time, 0, DATE_N)),
+                    STR_ARG(str_sub(time, DATE_N + 1, MINUTES_N)),
+                    STR_ARG(str_eq_c(zone, "Z") ? STR("UTC") : zone));
 }
 
 /* Returns whether the server replaced a start time in the past with the current time. A requested
@@ -313,25 +276,21 @@ static void add_covered_users(const struct cli_http *http, struct json_object *c
 {
     struct json_object *seen = json_object_new_object();
     struct buf path CLEARED = BUF_EMPTY;
-    struct cli_response response = {0};
+    struct cli_response response CLEARED_RESPONSE = {0};
     struct err err;
 
-    buf_add_fmt(&path, API);
-    add_name(&path, arena_str(http->arena, am_text_of(created, "schedule")).p);
-    cli_path_add_param(&path, "from", arena_str(http->arena, am_text_of(created, "from")).p);
-    cli_path_add_param(&path, "until", arena_str(http->arena, am_text_of(created, "until")).p);
+    buf_add_fmt(&path, "%s", schedule_path(am_text_of(created, "schedule").p));
+    cli_path_add_param(&path, "from", am_text_of(created, "from").p);
+    cli_path_add_param(&path, "until", am_text_of(created, "until").p);
     if (cli_http_get(http, path.p, &response, &err) == 0) {
-        JSON_EACH (list_of(response.json, "shifts"), it) {
-            struct json_object *replaced = list_of(it.o, "replaced");
-
+        JSON_EACH (am_list_of(response.json, "shifts"), it) {
             if (!str_eq(am_text_of(it.o, "user"), am_text_of(created, "user")))
                 continue;
-            add_once(b, seen, arena_str(http->arena, am_text_of(it.o, "planned")).p);
-            JSON_EACH (replaced, name)
+            add_once(b, seen, am_text_of(it.o, "planned").p);
+            JSON_EACH (am_list_of(it.o, "replaced"), name)
                 add_once(b, seen, json_object_get_string(name.o));
         }
     }
-    cli_response_clear(&response);
     json_object_put(seen);
 }
 
@@ -351,12 +310,8 @@ static void print_coverage(const struct cli_http *http, const struct override_re
         buf_add_fmt(&b, "%s is on call instead of %s", o->user, covered.p);
     else
         buf_add_fmt(&b, "%s is on call", o->user);
-    buf_add_str(&b, STR(" from "));
-    add_time(&b, am_text_of(created, "from"));
-    buf_add_str(&b, STR(" until "));
-    add_time(&b, am_text_of(created, "until"));
-    buf_add_char(&b, '.');
-    table_print_clean("", buf_str(&b));
+    table_print_line(stdout, "%s from %s until %s.", b.p, time_text(am_text_of(created, "from")),
+                     time_text(am_text_of(created, "until")));
 }
 
 /* Prints a summary of the new override. Except in the compact output for a terminal, the fields of
@@ -380,8 +335,8 @@ static void print_created(const struct cli_http *http, const struct override_req
     if (!table_is_compact(stdout)) {
         (void)printf("\n");
         objects_print_fields(created);
-    } else if (am_text_of(created, "warning").n > 0) {
-        cli_warn(STR_FMT, STR_ARG(am_text_of(created, "warning")));
+    } else {
+        objects_warn(created, "warning");
     }
 }
 
@@ -389,44 +344,34 @@ static void print_created(const struct cli_http *http, const struct override_req
 static int call(const struct cli_args *a, const char *path, const char *body,
                 const struct override_request *o)
 {
-    struct cli_response response = {0};
+    struct cli_response response CLEARED_RESPONSE = {0};
     struct cli_http http;
     struct err err;
-    int rc = cli_http_open(a, &http, &err);
 
-    if (rc < 0)
+    if (cli_http_open(a, &http, &err) < 0 ||
+        (o != NULL && override_confirm(a, &http, body, &err) < 0) ||
+        cli_http_call(&http, o != NULL ? "POST" : "DELETE", path, body, &response, &err) < 0)
         return cli_fail("%s", err.text);
-    if (o != NULL)
-        rc = override_confirm(a, &http, body, &err);
-    if (rc == 0)
-        rc = cli_http_call(&http, o != NULL ? "POST" : "DELETE", path, body, &response, &err);
-    if (rc == 0 && response.status != 200)
-        rc = err_set(&err, -EIO, "%s", cli_response_error(&response));
-    if (rc == 0 && http.json) {
+    if (response.status != 200)
+        return cli_fail("%s", cli_response_error(&response));
+    if (http.json) {
         objects_print_json(&response);
-    } else if (rc == 0 && o != NULL) {
+    } else if (o != NULL) {
         print_created(&http, o, response.json);
-    } else if (rc == 0) {
+    } else {
         (void)printf("override canceled\n");
         objects_print_fields(response.json);
     }
-    cli_response_clear(&response);
-    cli_http_close(&http);
-    return rc < 0 ? cli_fail("%s", err.text) : 0;
+    return 0;
 }
 
 static int post(const struct cli_args *a, const char *user, const char *instead_of, bool swap)
 {
-    static const char *const texts[] = {"for", "comment"};
-    struct buf path CLEARED = BUF_EMPTY, from CLEARED = BUF_EMPTY, until CLEARED = BUF_EMPTY;
-    struct buf body CLEARED = BUF_EMPTY;
+    struct buf from CLEARED = BUF_EMPTY, until CLEARED = BUF_EMPTY, body CLEARED = BUF_EMPTY;
     struct json_writer w = {.out = &body};
 
     if (!read_time(a, "from", &from) || !read_time(a, "until", &until))
         return 1;
-    buf_add_fmt(&path, API);
-    add_name(&path, a->args[0]);
-    buf_add_fmt(&path, "/overrides");
     json_open_object(&w);
     json_put_str(&w, "user", str_from(user));
     if (instead_of != NULL)
@@ -437,12 +382,10 @@ static int post(const struct cli_args *a, const char *user, const char *instead_
         json_put_str(&w, "from", buf_str(&from));
     if (until.n > 0)
         json_put_str(&w, "until", buf_str(&until));
-    for (size_t i = 0; i < ARRAY_SIZE(texts); i++) {
-        if (cli_get(a, texts[i]) != NULL)
-            json_put_str(&w, texts[i], str_from(cli_get(a, texts[i])));
-    }
+    cli_put_option(&w, "for", a, "for");
+    cli_put_option(&w, "comment", a, "comment");
     json_close_object(&w);
-    return call(a, path.p, body.p,
+    return call(a, cli_text("%s/overrides", schedule_path(a->args[0])), body.p,
                 &(struct override_request){
                     .user = user, .instead_of = instead_of, .swap = swap, .from = buf_str(&from)});
 }
@@ -459,11 +402,7 @@ static int run_swap(const struct cli_args *a)
 
 static int run_cancel(const struct cli_args *a)
 {
-    struct buf path CLEARED = BUF_EMPTY;
-
-    buf_add_fmt(&path, "/api/v1/overrides");
-    add_name(&path, a->args[0]);
-    return call(a, path.p, NULL, NULL);
+    return call(a, cli_text("/api/v1/overrides/%s", cli_escape(str_from(a->args[0]))), NULL, NULL);
 }
 
 /* ---- Command table ---- */
@@ -535,13 +474,11 @@ static const struct cli_command commands[] = {
                 "Example:\n"
                 "  tocsinctl oncall --team storage --at \"2026-12-24 20:00\"",
         .sets = {CLI_SET(on_call_options), CLI_SET(cli_http_options)},
-        .settings = CLI_SETTINGS_OWN,
         .run = run_on_call,
     },
     {
         .name = "schedule show",
         .args = "[SCHEDULE]",
-        .args_max = 1,
         .summary = "List schedules, or show one schedule's shifts",
         .text = "Without an argument, lists all schedules and who is currently on call. With\n"
                 "a SCHEDULE, shows its shifts and overrides for the next two weeks, or for\n"
@@ -549,13 +486,11 @@ static const struct cli_command commands[] = {
                 "Example:\n"
                 "  tocsinctl schedule show storage",
         .sets = {CLI_SET(show_options), CLI_SET(cli_http_options)},
-        .settings = CLI_SETTINGS_OWN,
         .run = run_show,
     },
     {
         .name = "schedule calendar",
         .args = "[SCHEDULE]",
-        .args_max = 1,
         .summary = "Print the URL of an on-call calendar",
         .text = "Prints a URL that you can subscribe to in a calendar app. Specify a SCHEDULE\n"
                 "for all of its shifts, or --of USER for one user's shifts.\n\n"
@@ -566,14 +501,11 @@ static const struct cli_command commands[] = {
                 "  tocsinctl schedule calendar storage\n"
                 "  tocsinctl schedule calendar --of ann",
         .sets = {CLI_SET(calendar_options), CLI_SET(cli_http_options)},
-        .settings = CLI_SETTINGS_OWN,
         .run = run_calendar,
     },
     {
         .name = "schedule override",
         .args = "SCHEDULE USER",
-        .args_min = 2,
-        .args_max = 2,
         .summary = "Put a user on call temporarily",
         .text = "Puts USER on call in place of everyone who is scheduled. To replace only one\n"
                 "person, use --instead-of. Set the end of the override with --until or --for.\n"
@@ -583,27 +515,22 @@ static const struct cli_command commands[] = {
                 "  tocsinctl schedule override storage bob --until 18:00\n"
                 "  tocsinctl schedule override storage bob --instead-of ann --for 3d",
         .sets = {CLI_SET(override_options), CLI_SET(cli_http_options)},
-        .settings = CLI_SETTINGS_OWN,
         .run = run_override,
     },
     {
         .name = "schedule swap",
         .args = "SCHEDULE USER USER",
-        .args_min = 3,
-        .args_max = 3,
         .summary = "Swap two users' shifts temporarily",
         .text = "Each user takes the other's shifts during the period. Set the end of the\n"
                 "period with --until or --for.\n\n" WARNING_HELP TIME_HELP "\n\n"
                 "Example:\n"
                 "  tocsinctl schedule swap storage ann bob --from 2026-12-21 --for 14d",
         .sets = {CLI_SET(swap_options), CLI_SET(cli_http_options)},
-        .settings = CLI_SETTINGS_OWN,
         .run = run_swap,
     },
     {
         .name = "schedule away",
         .args = "[USER]",
-        .args_max = 1,
         .summary = "Hand over all of a user's shifts during an absence",
         .text = "Lists the shifts of USER (default: you) in all schedules during the period,\n"
                 "suggests a substitute for each, shows any warnings and asks for confirmation.\n"
@@ -614,14 +541,11 @@ static const struct cli_command commands[] = {
                 "  tocsinctl schedule away --from 2027-01-18 --for 14d\n"
                 "  tocsinctl schedule away ann --for 3d --substitute storage=bob",
         .sets = {CLI_SET(away_options), CLI_SET(cli_http_options)},
-        .settings = CLI_SETTINGS_OWN,
         .run = away_run,
     },
     {
         .name = "schedule cancel",
         .args = "ID",
-        .args_min = 1,
-        .args_max = 1,
         .summary = "Cancel an override, a swap or an absence",
         .text = "Cancels an upcoming override or swap, or ends an active one early. To find\n"
                 "its ID, run \"tocsinctl schedule show SCHEDULE\". The ID of an absence\n"
@@ -629,7 +553,6 @@ static const struct cli_command commands[] = {
                 "Example:\n"
                 "  tocsinctl schedule cancel 4f1c0a9be2d87731",
         .sets = {CLI_SET(cli_http_options)},
-        .settings = CLI_SETTINGS_OWN,
         .run = run_cancel,
     },
 };

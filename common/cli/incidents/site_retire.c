@@ -17,7 +17,7 @@ struct retire_state {
 
 static void retire_on_node(const struct cli_http *http, struct str node, struct retire_state *r)
 {
-    struct cli_response response = {0};
+    struct cli_response response CLEARED_RESPONSE = {0};
     struct err err;
 
     if (cli_http_call(http, "DELETE", r->path, NULL, &response, &err) < 0) {
@@ -32,7 +32,6 @@ static void retire_on_node(const struct cli_http *http, struct str node, struct 
         (void)cli_fail(STR_FMT ": %s", STR_ARG(node), cli_response_error(&response));
         r->failed++;
     }
-    cli_response_clear(&response);
 }
 
 static void retire_on_other_nodes(const struct cli_http *http, struct json_object *globals,
@@ -44,8 +43,7 @@ static void retire_on_other_nodes(const struct cli_http *http, struct json_objec
 
         if (JSON_GET(it.o, NULL, INTO("name", &name), INTO("url", &url)) < 0 || str_eq(name, self))
             continue;
-        /* Never switch from https to http, because the request carries the credentials. */
-        if (str_starts(str_from(http->url), STR("https://")) && !str_starts(url, STR("https://"))) {
+        if (!cli_http_is_safe_url(http, url)) {
             (void)cli_fail("skipped " STR_FMT " because its URL under \"globals\" does not use "
                            "HTTPS, so credentials cannot be sent to it safely",
                            STR_ARG(name));
@@ -59,34 +57,24 @@ static void retire_on_other_nodes(const struct cli_http *http, struct json_objec
 
 int cli_site_retire(const struct cli_args *a)
 {
-    struct buf path CLEARED = BUF_EMPTY;
     struct json_object *globals = NULL;
     const char *slash = strchr(a->args[0], '/');
     struct retire_state r = {.kind = slash != NULL ? "edge" : "site", .site = a->args[0]};
     struct str self = STR_EMPTY;
-    struct cli_response first = {0};
+    struct cli_response first CLEARED_RESPONSE = {0};
     struct cli_http http;
     struct err err;
-    int rc;
 
     if (!identity_name_valid((struct str){r.site, strcspn(r.site, "/")}) ||
         (slash != NULL && !identity_name_valid(str_from(slash + 1))))
         return cli_fail("\"%s\" is not a valid %s name", r.site, r.kind);
-    if (cli_http_open(a, &http, &err) < 0)
+    if (cli_http_open(a, &http, &err) < 0 ||
+        cli_http_get(&http, "/api/v1/incidents?limit=1", &first, &err) < 0 ||
+        JSON_GET(first.json, &err, INTO("node", &self), INTO_ARRAY("globals", &globals)) < 0)
         return cli_fail("%s", err.text);
-    buf_add_fmt(&path, "/api/v1/%ss/%s", r.kind, r.site);
-    r.path = path.p;
-    rc = cli_http_get(&http, "/api/v1/incidents?limit=1", &first, &err);
-    if (rc == 0)
-        rc = JSON_GET(first.json, &err, INTO("node", &self), INTO_ARRAY("globals", &globals));
-    if (rc == 0) {
-        retire_on_node(&http, self, &r);
-        retire_on_other_nodes(&http, globals, self, &r);
-    }
-    cli_response_clear(&first);
-    cli_http_close(&http);
-    if (rc < 0)
-        return cli_fail("%s", err.text);
+    r.path = cli_text("/api/v1/%ss/%s", r.kind, r.site);
+    retire_on_node(&http, self, &r);
+    retire_on_other_nodes(&http, globals, self, &r);
     if (r.done == 0 && r.failed == 0)
         return cli_fail("%s %s was not found on any global node", r.kind, r.site);
     return r.failed > 0;

@@ -1,9 +1,10 @@
 /* Implements "tocsinctl sites" and "tocsinctl teams", which list the sites and teams known to the
  * global tier. Also defines "sites retire", which site_retire.c implements. */
 #include "common/base/json/json.h"
-#include "common/base/text/time_text.h"
 #include "common/cli/incidents/site_retire.h"
+#include "common/cli/lib/am_client.h"
 #include "common/cli/lib/human_output.h"
+#include "common/cli/lib/time_args.h"
 #include "common/core/model/cert_identity.h"
 
 #include <stdio.h>
@@ -14,30 +15,17 @@ static struct json_object *flatten(struct json_object *sites)
 {
     struct json_object *rows = json_object_new_array();
 
-    for (size_t i = 0; sites != NULL && i < json_object_array_length(sites); i++) {
-        struct json_object *site = json_object_array_get_idx(sites, i), *streams = NULL;
-        size_t n = 0;
+    JSON_EACH (sites, site) {
+        struct json_object *streams = am_list_of(site.o, "streams");
 
-        if (!json_object_is_type(site, json_type_object))
+        if (!json_object_is_type(site.o, json_type_object))
             continue;
-        if (json_object_object_get_ex(site, "streams", &streams) &&
-            json_object_is_type(streams, json_type_array))
-            n = json_object_array_length(streams);
-        for (size_t k = 0; k < (n > 0 ? n : 1); k++) {
+        for (size_t k = 0; k == 0 || k < am_length(streams); k++) {
             struct json_object *row = json_object_new_object();
-            struct json_object *stream = n > 0 ? json_object_array_get_idx(streams, k) : NULL;
 
-            json_object_object_foreach(site, key, value)
-            {
-                if (strcmp(key, "streams") != 0)
-                    json_object_object_add(row, key, json_object_get(value));
-            }
-            if (json_object_is_type(stream, json_type_object)) {
-                json_object_object_foreach(stream, stream_key, stream_value)
-                {
-                    json_object_object_add(row, stream_key, json_object_get(stream_value));
-                }
-            }
+            objects_merge(row, site.o);
+            if (k < am_length(streams))
+                objects_merge(row, json_object_array_get_idx(streams, k));
             json_object_array_add(rows, row);
         }
     }
@@ -47,17 +35,15 @@ static struct json_object *flatten(struct json_object *sites)
 /* Replaces the milliseconds since the edge was last seen with text such as "1m5s ago". */
 static void format_last_seen(struct json_object *row)
 {
-    struct buf text CLEARED = BUF_EMPTY;
     struct json_object *value = NULL;
     int64_t ms;
 
     if (!json_object_object_get_ex(row, "last_seen_ms_ago", &value))
         return;
     ms = json_object_get_int64(value);
-    if (ms >= 0)
-        duration_add(&text, ms - ms % MS_PER_S);
-    buf_add_str(&text, ms >= 0 ? STR(" ago") : STR("unknown"));
-    objects_set_text(row, "last_seen_ms_ago", buf_str(&text));
+    objects_set_text(row, "last_seen_ms_ago",
+                     ms >= 0 ? arena_fmt(cli_arena(), "%s ago", cli_duration(ms - ms % MS_PER_S))
+                             : STR("unknown"));
 }
 
 /* Returns whether any edge belongs to a group other than the default one. */
@@ -134,14 +120,11 @@ static const struct cli_command commands[] = {
                 "Example:\n"
                 "  tocsinctl sites --global.url https://g1:9193",
         .sets = {CLI_SET(cli_http_options)},
-        .settings = CLI_SETTINGS_OWN,
         .run = run_sites,
     },
     {
         .name = "sites retire",
         .args = "SITE[/EDGE]",
-        .args_min = 1,
-        .args_max = 1,
         .summary = "Remove a site or edge that is permanently shut down",
         .text = "Removes the site from every global node and resolves the alerts that were\n"
                 "still firing there. Stop the site's edges first, and wait until \"tocsinctl\n"
@@ -153,7 +136,6 @@ static const struct cli_command commands[] = {
                 "Example:\n"
                 "  tocsinctl sites retire ams1",
         .sets = {CLI_SET(cli_http_options)},
-        .settings = CLI_SETTINGS_OWN,
         .run = cli_site_retire,
     },
     {
@@ -164,7 +146,6 @@ static const struct cli_command commands[] = {
                 "Example:\n"
                 "  tocsinctl teams --global.url https://g1:9193",
         .sets = {CLI_SET(cli_http_options)},
-        .settings = CLI_SETTINGS_OWN,
         .run = run_teams,
     },
 };

@@ -1,5 +1,6 @@
 /* Implements "tocsinctl status", which has the exit statuses of a monitoring plugin. */
 #include "common/base/json/json_fields.h"
+#include "common/cli/lib/am_client.h"
 #include "common/cli/lib/human_output.h"
 #include "common/cli/lib/terminal.h"
 #include "common/core/model/cert_identity.h"
@@ -18,19 +19,11 @@ static const struct state {
               {"critical", "CRITICAL", CLI_RED},
               {"unknown", "UNKNOWN", CLI_YELLOW}};
 
-static struct str text_of(struct json_object *o, const char *key)
-{
-    struct str text = STR_EMPTY;
-
-    (void)!json_get_str(o, key, &text, NULL);
-    return text;
-}
-
 static const struct state *state_of(struct json_object *o)
 {
     size_t i = 0;
 
-    while (i < STATUS_UNKNOWN && !str_eq_c(text_of(o, "state"), states[i].name))
+    while (i < STATUS_UNKNOWN && !str_eq_c(am_text_of(o, "state"), states[i].name))
         i++;
     return &states[i];
 }
@@ -50,21 +43,20 @@ static void print_line(const char *label, enum cli_color color, struct str text)
 static void print_answer(struct json_object *o)
 {
     static const char *const columns[] = {"CHECK", "STATE", "DETAILS"};
-    struct json_object *checks = NULL, *problems = NULL;
+    struct json_object *checks = am_list_of(o, "checks");
     struct table t;
 
-    (void)!JSON_GET(o, NULL, INTO_ARRAY("checks", &checks), INTO_ARRAY("problems", &problems));
-    print_line(state_of(o)->label, state_of(o)->color, text_of(o, "summary"));
-    JSON_EACH (problems, it) {
+    print_line(state_of(o)->label, state_of(o)->color, am_text_of(o, "summary"));
+    JSON_EACH (am_list_of(o, "problems"), it) {
         printf("\n");
-        print_line(state_of(it.o)->label, state_of(it.o)->color, text_of(it.o, "problem"));
-        print_line("  Next", CLI_PLAIN, text_of(it.o, "action"));
+        print_line(state_of(it.o)->label, state_of(it.o)->color, am_text_of(it.o, "problem"));
+        print_line("  Next", CLI_PLAIN, am_text_of(it.o, "action"));
     }
     table_init(&t, columns, ARRAY_SIZE(columns));
     JSON_EACH (checks, it) {
-        table_add(&t, text_of(it.o, "title"));
-        table_add_colored(&t, text_of(it.o, "state"), state_of(it.o)->color);
-        table_add(&t, text_of(it.o, "summary"));
+        table_add(&t, am_text_of(it.o, "title"));
+        table_add_colored(&t, am_text_of(it.o, "state"), state_of(it.o)->color);
+        table_add(&t, am_text_of(it.o, "summary"));
     }
     if (checks != NULL) {
         printf("\n");
@@ -117,28 +109,21 @@ static int make_path(const struct cli_args *a, struct buf *path, struct err *err
 
 static int run_status(const struct cli_args *a)
 {
-    struct cli_response response = {0};
+    struct cli_response response CLEARED_RESPONSE = {0};
     struct buf path CLEARED = BUF_EMPTY;
-    int status = STATUS_UNKNOWN;
     struct cli_http http;
     struct err err;
 
-    if (make_path(a, &path, &err) < 0 || cli_http_open(a, &http, &err) < 0) {
-        print_failure(a, err.text, 0);
+    if (make_path(a, &path, &err) < 0 || cli_http_open(a, &http, &err) < 0 ||
+        cli_http_get(&http, path.p, &response, &err) < 0) {
+        print_failure(a, err.text, response.status);
         return STATUS_UNKNOWN;
     }
-    if (cli_http_get(&http, path.p, &response, &err) < 0) {
-        print_failure(a, err.text, response.status);
-    } else {
-        status = (int)(state_of(response.json) - states);
-        if (http.json)
-            objects_print_json(&response);
-        else
-            print_answer(response.json);
-    }
-    cli_response_clear(&response);
-    cli_http_close(&http);
-    return status;
+    if (http.json)
+        objects_print_json(&response);
+    else
+        print_answer(response.json);
+    return (int)(state_of(response.json) - states);
 }
 
 static const struct cli_option options[] = {
@@ -158,7 +143,6 @@ static const struct cli_command commands[] = {
                 "Each problem is printed with the next thing to do. The exit status is 0 (OK),\n"
                 "1 (warning), 2 (critical) or 3 (unknown), as for a monitoring plugin.",
         .sets = {CLI_SET(options), CLI_SET(cli_http_options)},
-        .settings = CLI_SETTINGS_OWN,
         .usage_status = STATUS_UNKNOWN,
         .run = run_status,
     },

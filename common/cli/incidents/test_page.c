@@ -1,5 +1,6 @@
 /* Implements "tocsinctl test-page". */
 #include "common/base/json/json_fields.h"
+#include "common/cli/lib/am_client.h"
 #include "common/cli/lib/human_output.h"
 
 #include <stdio.h>
@@ -8,12 +9,10 @@
 
 static void add_delay(struct table *t, struct json_object *result, const char *key)
 {
-    struct buf text CLEARED = BUF_EMPTY;
     int64_t ms = -1;
 
-    if (JSON_GET(result, NULL, INTO(key, &ms)) == 0 && ms >= 0)
-        buf_add_fmt(&text, "%.1fs", (double)ms / 1000);
-    table_add(t, buf_str(&text));
+    (void)!json_get_i64(result, key, &ms, NULL);
+    table_add(t, ms >= 0 ? arena_fmt(cli_arena(), "%.1fs", (double)ms / 1000) : STR_EMPTY);
 }
 
 /* Returns how many contact methods failed. Prints a table unless `quiet` is set. */
@@ -58,12 +57,12 @@ static size_t report(struct json_object *results, bool quiet, bool with_delays)
 static int print_response(const struct cli_http *http, const struct cli_response *response,
                           bool is_new)
 {
-    struct json_object *results = NULL;
+    struct json_object *results = am_list_of(response->json, "results");
     size_t failed;
 
     if (response->status != 200)
         return cli_fail("%s", cli_response_error(response));
-    if (json_get_array(response->json, "results", &results, NULL) < 0 || results == NULL)
+    if (results == NULL)
         return cli_fail("the response contains no results; check that the URL is a global node");
     if (http->json)
         objects_print_json(response);
@@ -85,25 +84,18 @@ static int run_test_page(const struct cli_args *a)
     bool only_show = code == NULL && cli_on(a, "results");
     struct buf body CLEARED = BUF_EMPTY;
     struct json_writer w = {.out = &body};
-    struct cli_response response = {0};
+    struct cli_response response CLEARED_RESPONSE = {0};
     struct cli_http http;
     struct err err;
-    int status;
 
-    if (cli_http_open(a, &http, &err) < 0)
-        return cli_fail("%s", err.text);
     json_open_object(&w);
-    if (code != NULL)
-        json_put_str(&w, "code", str_from(code));
+    cli_put_option(&w, "code", a, "confirm");
     json_close_object(&w);
-    if (cli_http_call(&http, only_show ? "GET" : "POST", code != NULL ? PATH "/confirm" : PATH,
+    if (cli_http_open(a, &http, &err) < 0 ||
+        cli_http_call(&http, only_show ? "GET" : "POST", code != NULL ? PATH "/confirm" : PATH,
                       only_show ? NULL : body.p, &response, &err) < 0)
-        status = cli_fail("%s", err.text);
-    else
-        status = print_response(&http, &response, code == NULL && !only_show);
-    cli_response_clear(&response);
-    cli_http_close(&http);
-    return status;
+        return cli_fail("%s", err.text);
+    return print_response(&http, &response, code == NULL && !only_show);
 }
 
 static const struct cli_option options[] = {
@@ -128,7 +120,6 @@ static const struct cli_command commands[] = {
             "  tocsinctl test-page\n"
             "  tocsinctl test-page --confirm 4821",
         .sets = {CLI_SET(options), CLI_SET(cli_http_options)},
-        .settings = CLI_SETTINGS_OWN,
         .run = run_test_page,
     },
 };

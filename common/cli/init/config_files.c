@@ -2,17 +2,14 @@
 
 #include "common/base/ascii_and_encodings.h"
 #include "common/base/json/json.h"
+#include "common/base/text/search.h"
 
 /* Returns whether YAML reads the text as the same string without quotes. */
 static bool is_plain_name(const char *text)
 {
-    static const char *const keywords[] = {"null", "true", "false", "yes", "no",
-                                           "on",   "off",  "y",     "n"};
-
-    for (size_t i = 0; i < ARRAY_SIZE(keywords); i++) {
-        if (strcasecmp(text, keywords[i]) == 0)
-            return false;
-    }
+    if (STR_IS_ONE_OF_NOCASE(str_from(text), "null", "true", "false", "yes", "no", "on", "off", "y",
+                             "n"))
+        return false;
     for (const char *c = text; *c != '\0'; c++) {
         if (!ascii_is_alnum(*c) && strchr("._-@", *c) == NULL)
             return false;
@@ -24,20 +21,12 @@ static bool is_plain_name(const char *text)
 static const char *quoted(const struct plan *p, const char *text)
 {
     struct buf b = BUF_EMPTY;
-    struct json_writer w;
+    struct json_writer w = {.out = &b};
 
     if (is_plain_name(text))
         return text;
-    json_writer_init(&w, &b);
     json_add_str(&w, str_from(text));
     return buf_take(&b, p->arena).p;
-}
-
-/* On this machine the nodes read their certificates from the CA's directory, so that renewing them
- * needs no copying. */
-static const char *pki_prefix(const struct plan *p)
-{
-    return p->local ? "../pki/" : "";
 }
 
 static const char *contact_name(const struct plan *p)
@@ -279,7 +268,9 @@ void init_alertmanager_yml(struct buf *b, const struct plan *p)
 
 void init_federation_yml(struct buf *b, const struct plan *p, const struct plan_node *edge)
 {
-    const char *pki = pki_prefix(p);
+    /* Nodes on this machine read their certificates from the CA's directory, so that renewing them
+     * needs no copying. */
+    const char *pki = p->local ? "../pki/" : "";
 
     buf_add_fmt(b,
                 "# Connects this edge to the global tier.\n"

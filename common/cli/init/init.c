@@ -193,7 +193,6 @@ static const struct cli_command commands[] = {
     {
         .name = "init",
         .args = "[DIRECTORY]",
-        .args_max = 1,
         .summary = "Generate a working setup for one machine or several sites",
         .text =
             "Creates the directory (by default, tocsin) with certificates, secrets, commented\n"

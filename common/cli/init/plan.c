@@ -1,6 +1,7 @@
 #include "common/cli/init/plan.h"
 
 #include "common/base/ascii_and_encodings.h"
+#include "common/base/text/search.h"
 #include "common/core/model/cert_identity.h"
 #include "common/io/sys/host_port.h"
 
@@ -264,18 +265,16 @@ static void assign_ports(struct plan *p, unsigned base)
 
 static int assign_directories(struct plan *p, struct err *err)
 {
-    static const char *const reserved[] = {"pki", "config", "tocsinctl"};
     const struct plan_node *n;
 
     for (size_t i = 0; i < p->globals_n; i++) {
         struct plan_node *g = &p->globals[i];
 
-        g->directory = g->name;
-        for (size_t j = 0; j < ARRAY_SIZE(reserved); j++) {
-            if (strcmp(g->name, reserved[j]) == 0)
-                g->directory = arena_fmt(p->arena, "global.%s", g->name).p;
-        }
         g->certificate = arena_fmt(p->arena, "global.%s", g->name).p;
+        /* These names are taken by other files of the setup. */
+        g->directory = STR_IS_ONE_OF(str_from(g->name), "pki", "config", "tocsinctl")
+                           ? g->certificate
+                           : g->name;
     }
     for (size_t i = 0; i < p->edges_n; i++) {
         struct plan_node *e = &p->edges[i];

@@ -69,7 +69,6 @@ static const struct cli_command commands[] = {
     {
         .name = "receivers listen",
         .args = "[ADDRESS]",
-        .args_max = 1,
         .summary = "Print the notifications that are sent to an address",
         .text =
             "Accepts HTTP requests at ADDRESS (by default, " DEFAULT_ADDRESS ") and prints the\n"

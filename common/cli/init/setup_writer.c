@@ -4,12 +4,12 @@
 #include "common/cli/init/config_files.h"
 #include "common/cli/init/password.h"
 #include "common/cli/init/scripts.h"
+#include "common/cli/lib/temp_directory.h"
 #include "common/io/sys/clock_and_entropy.h"
 #include "common/io/sys/files.h"
 #include "common/io/tls/pki.h"
 
 #include <dirent.h>
-#include <ftw.h>
 #include <libgen.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -168,14 +168,6 @@ static void write_scripts(struct writer *w)
     free(self);
 }
 
-static int remove_entry(const char *path, const struct stat *st, int type, struct FTW *position)
-{
-    (void)st;
-    (void)type;
-    (void)position;
-    return remove(path);
-}
-
 int setup_check_directory(const char *directory, struct err *err)
 {
     DIR *d = opendir(directory);
@@ -240,6 +232,6 @@ int setup_write(const struct plan *p, const char *directory, struct err *err)
     if (w.rc == 0 && rename(w.root, w.target) < 0)
         w.rc = err_set(err, -errno, "cannot create %s: %s", directory, strerror(errno));
     if (w.rc < 0)
-        (void)nftw(w.root, remove_entry, 8, FTW_DEPTH | FTW_PHYS);
+        temp_directory_remove(w.root);
     return w.rc;
 }

@@ -1,6 +1,7 @@
 #include "common/cli/lib/am_client.h"
 
 #include "common/base/json/json.h"
+#include "common/base/text/search.h"
 #include "common/cli/lib/http_config_file.h"
 #include "common/cli/lib/option_defaults.h"
 #include "common/cli/lib/table.h"
@@ -48,23 +49,16 @@ const struct cli_option am_options[AM_OPTIONS_N] = {
 
 int am_features(const char *text, enum matcher_mode *ret, struct err *err)
 {
-    static const char *const others[] = {
-        "alert-names-in-metrics", "receiver-name-in-metrics", "group-key-in-metrics",
-        "auto-gomemlimit",        "event-recorder",
-    };
     struct str rest = str_from(text), word;
     bool classic = false, utf8 = false;
 
     while (rest.n > 0 && str_split(&rest, ',', &word)) {
-        bool known = false;
-
-        for (size_t i = 0; i < ARRAY_SIZE(others); i++)
-            known = known || str_eq_c(word, others[i]);
         if (str_eq_c(word, "classic-mode"))
             classic = true;
         else if (str_eq_c(word, "utf8-strict-mode"))
             utf8 = true;
-        else if (!known)
+        else if (!STR_IS_ONE_OF(word, "alert-names-in-metrics", "receiver-name-in-metrics",
+                                "group-key-in-metrics", "auto-gomemlimit", "event-recorder"))
             return err_set(err, -EINVAL, "unknown option '" STR_FMT "' for --enable-feature",
                            STR_ARG(word));
     }
@@ -90,7 +84,7 @@ static int read_output(const char *text, enum am_output *ret, struct err *err)
 
 int am_open(const struct cli_args *a, struct am *ret, struct err *err)
 {
-    struct am am = {.date_format = str_from(cli_get(a, "date.format"))};
+    struct am am = {.arena = cli_arena(), .date_format = str_from(cli_get(a, "date.format"))};
     int rc = read_output(cli_get(a, "output"), &am.output, err);
 
     if (rc == 0)
@@ -98,23 +92,8 @@ int am_open(const struct cli_args *a, struct am *ret, struct err *err)
     if (rc < 0)
         return rc;
     table_set_extended(am.output == AM_EXTENDED);
-    am.arena = arena_new(0);
     *ret = am;
     return 0;
-}
-
-void am_close(struct am *am)
-{
-    arena_free(am->arena);
-    *am = (struct am){0};
-}
-
-/* Prepends http:// if the URL has no scheme. Unlike amtool, we accept a plain "localhost:9093". */
-static struct str with_scheme(struct arena *a, const char *url)
-{
-    if (strstr(url, "://") != NULL)
-        return str_from(url);
-    return arena_fmt(a, "http://%s", url);
 }
 
 static const char *given_global_url(const struct cli_args *a)
@@ -175,7 +154,10 @@ int am_connect(const struct cli_args *a, struct am *am, bool check_version, stru
                               : "required flag --alertmanager.url not provided");
     h->arena = am->arena;
     h->follow = true;
-    if (cli_http_set_url(h, with_scheme(am->arena, url), err) < 0)
+    /* Unlike amtool, we accept a URL without a scheme, such as "localhost:9093". */
+    if (cli_http_set_url(
+            h, arena_fmt(am->arena, "%s%s", strstr(url, "://") != NULL ? "" : "http://", url),
+            err) < 0)
         return err_wrap(err, "invalid --%s.url \"%s\"", global ? "global" : "alertmanager", url);
     if (cli_http_timeout(cli_get(a, "timeout"), &h->timeout_ms, err) < 0)
         return err->code;
@@ -192,12 +174,11 @@ int am_connect(const struct cli_args *a, struct am *am, bool check_version, stru
         use_global_login(a, h, url != cli_get(a, "alertmanager.url"), err) < 0)
         return err->code;
     if (check_version && cli_on(a, "version-check")) {
-        struct cli_response status;
+        struct cli_response status CLEARED_RESPONSE = {0};
 
         /* If the status request fails, skip the version check and run the command anyway. */
         if (am_get(am, "/status", json_type_object, &status, NULL) == 0)
             am_check_version(a, status.json);
-        cli_response_clear(&status);
     }
     return 0;
 }
@@ -206,12 +187,16 @@ int am_start(const struct cli_args *a, struct am *ret, struct err *err)
 {
     int rc = am_open(a, ret, err);
 
-    if (rc < 0)
-        return rc;
-    rc = am_connect(a, ret, true, err);
-    if (rc < 0)
-        am_close(ret);
-    return rc;
+    return rc < 0 ? rc : am_connect(a, ret, true, err);
+}
+
+int am_get_status(const struct cli_args *a, struct am *am, struct cli_response *ret,
+                  struct err *err)
+{
+    if (am_connect(a, am, false, err) < 0 || am_get(am, "/status", json_type_object, ret, err) < 0)
+        return err->code;
+    am_check_version(a, ret->json);
+    return 0;
 }
 
 static struct str major_minor(struct str version)
@@ -241,12 +226,10 @@ void am_check_version(const struct cli_args *a, struct json_object *status)
  * string, whereas its API framework responds with an object that has a "message". */
 static struct str error_message(const struct cli_response *a)
 {
-    struct str message = STR_EMPTY;
+    struct str message = am_text_of(a->json, "message");
 
-    if (a->json != NULL && json_object_is_type(a->json, json_type_string))
+    if (json_object_is_type(a->json, json_type_string))
         return json_str(a->json);
-    if (json_object_is_type(a->json, json_type_object))
-        message = am_text_of(a->json, "message");
     if (message.n > 0)
         return message;
     if (a->status == 503 && str_eq_c(am_text_of(a->json, "error"), "not_stored"))
@@ -312,19 +295,49 @@ struct go_time am_time_of(struct json_object *o, const char *key)
     return t;
 }
 
-void am_add_date(const struct am *am, struct buf *b, struct go_time t)
-{
-    go_time_format(b, am->date_format, t);
-}
-
 struct str am_text_of(struct json_object *o, const char *key)
 {
-    struct json_object *v = NULL;
+    struct str text = STR_EMPTY;
 
-    if (o == NULL || !json_object_is_type(o, json_type_object) ||
-        !json_object_object_get_ex(o, key, &v) || !json_object_is_type(v, json_type_string))
-        return STR_EMPTY;
-    return json_str(v);
+    return json_get_str(o, key, &text, NULL) == 0 ? text : STR_EMPTY;
+}
+
+struct json_object *am_list_of(struct json_object *o, const char *key)
+{
+    struct json_object *list = NULL;
+
+    return json_get_array(o, key, &list, NULL) == 0 ? list : NULL;
+}
+
+struct json_object *am_object_of(struct json_object *o, const char *key)
+{
+    struct json_object *object = NULL;
+
+    return json_get_object(o, key, &object, NULL) == 0 ? object : NULL;
+}
+
+int64_t am_int_of(struct json_object *o, const char *key)
+{
+    int64_t n = 0;
+
+    return json_get_i64(o, key, &n, NULL) == 0 ? n : 0;
+}
+
+uint64_t am_count_of(struct json_object *o, const char *key)
+{
+    return (uint64_t)max_i64(am_int_of(o, key), 0);
+}
+
+bool am_flag_of(struct json_object *o, const char *key, bool absent)
+{
+    bool flag = absent;
+
+    return json_get_bool(o, key, &flag, NULL) == 0 ? flag : absent;
+}
+
+size_t am_length(struct json_object *list)
+{
+    return json_object_is_type(list, json_type_array) ? json_object_array_length(list) : 0;
 }
 
 void am_put_json(struct json_writer *w, struct json_object *v)

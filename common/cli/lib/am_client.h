@@ -20,15 +20,16 @@ struct am {
     enum matcher_mode mode;
 };
 
-/* Initializes the client from the options without contacting a server. Call am_close only if this
- * succeeds. */
+/* Initializes the client from the options without contacting a server. */
 MUST_CHECK int am_open(const struct cli_args *a, struct am *ret, struct err *err);
-void am_close(struct am *am);
 /* Determines the server URL and credentials, and starts the --timeout deadline. If check_version
  * and --version-check are both set, also requests the server's version. A caller that fetches the
  * status anyway passes false and hands the status to am_check_version. */
 MUST_CHECK int am_connect(const struct cli_args *a, struct am *am, bool check_version,
                           struct err *err);
+/* Calls am_connect, fetches the server's status and checks its version. */
+MUST_CHECK int am_get_status(const struct cli_args *a, struct am *am, struct cli_response *ret,
+                             struct err *err);
 void am_check_version(const struct cli_args *a, struct json_object *status);
 /* Calls am_open and then am_connect. */
 MUST_CHECK int am_start(const struct cli_args *a, struct am *ret, struct err *err);
@@ -42,15 +43,19 @@ MUST_CHECK int am_call(const struct am *am, const char *method, const char *path
 MUST_CHECK int am_get(const struct am *am, const char *path, enum json_type type,
                       struct cli_response *ret, struct err *err);
 
-/* Appends the time, formatted according to --date.format. */
-void am_add_date(const struct am *am, struct buf *b, struct go_time t);
 /* Returns the time stored under `key`, or the zero time if it is missing or invalid. Like Go, it
  * attaches the name of the local time zone if the offset equals the local offset at that time. */
 struct go_time am_time_of(struct json_object *o, const char *key);
-/* Returns the string stored under `key`, or "" if there is none. */
+/* These functions return the value stored under `key`. If it is missing or has another type, they
+ * return "", NULL, 0 or `absent`. */
 struct str am_text_of(struct json_object *o, const char *key);
+struct json_object *am_list_of(struct json_object *o, const char *key);
+struct json_object *am_object_of(struct json_object *o, const char *key);
+int64_t am_int_of(struct json_object *o, const char *key);
+uint64_t am_count_of(struct json_object *o, const char *key);
+bool am_flag_of(struct json_object *o, const char *key, bool absent);
+size_t am_length(struct json_object *list); /* Returns 0 unless `list` is an array. */
 
-struct json_writer; /* Defined in common/base/json/json.h. */
 /* Writes any JSON value, escaping strings in the same way as Go. */
 void am_put_json(struct json_writer *w, struct json_object *v);
 

@@ -8,11 +8,6 @@
 
 #define PADDING 2
 
-void tabbed_init(struct tabbed *t)
-{
-    *t = (struct tabbed){0};
-}
-
 void tabbed_clear(struct tabbed *t)
 {
     VEC_EACH (t, struct tabbed_line, line)

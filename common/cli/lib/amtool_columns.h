@@ -24,7 +24,6 @@ struct tabbed {
     size_t open; /* Number of cells in the unfinished line. */
 };
 
-void tabbed_init(struct tabbed *t);
 void tabbed_clear(struct tabbed *t);
 /* Adds a copy of the cell to the current line. Control characters are replaced with '?', so that a
  * label value cannot control the terminal or break the line. */

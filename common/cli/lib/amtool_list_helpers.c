@@ -18,33 +18,18 @@ static int by_time(const void *a, const void *b)
     return order != 0 ? order : x->at < y->at ? -1 : x->at > y->at;
 }
 
-struct json_object **list_by_time(struct json_object *array, const char *key)
+void list_sort(struct json_object *array, const char *key,
+               struct go_time (*time_of)(struct json_object *o, const char *key))
 {
     size_t n = json_object_array_length(array);
     struct entry *entries = xcalloc(n + 1, sizeof(*entries));
-    /* NOLINTNEXTLINE(bugprone-sizeof-expression): a list of pointers */
-    struct json_object **v = xcalloc(n + 1, sizeof(*v));
 
-    for (size_t i = 0; i < n; i++) {
-        entries[i].o = json_object_array_get_idx(array, i);
-        entries[i].t = am_time_of(entries[i].o, key);
-        entries[i].at = i;
-    }
+    JSON_EACH (array, it)
+        entries[it.i - 1] = (struct entry){json_object_get(it.o), time_of(it.o, key), it.i};
     qsort(entries, n, sizeof(*entries), by_time);
     for (size_t i = 0; i < n; i++)
-        v[i] = entries[i].o;
+        (void)json_object_array_put_idx(array, i, entries[i].o);
     free(entries);
-    return v;
-}
-
-static int by_bytes(const void *a, const void *b)
-{
-    return str_cmp(*(const struct str *)a, *(const struct str *)b);
-}
-
-void list_sort_strs(struct str *v, size_t n)
-{
-    qsort(v, n, sizeof(*v), by_bytes);
 }
 
 void list_print_json(struct json_object *v)
@@ -61,24 +46,22 @@ void list_add_date(const struct am *am, struct tabbed *t, struct json_object *o,
 {
     struct buf b CLEARED = BUF_EMPTY;
 
-    am_add_date(am, &b, am_time_of(o, key));
+    go_time_format(&b, am->date_format, am_time_of(o, key));
     tabbed_add(t, buf_str(&b), CLI_PLAIN);
 }
 
 void list_print_table(const struct am *am, struct json_object *array, const char *time_key,
                       const char *titles, list_add_row_fn add_row)
 {
-    struct json_object **v = list_by_time(array, time_key);
     struct str rest = str_from(titles), title;
-    struct tabbed t;
+    struct tabbed t = {0};
 
-    tabbed_init(&t);
     while (str_split(&rest, ',', &title))
         tabbed_add(&t, title, CLI_PLAIN);
     tabbed_end(&t, STR_EMPTY);
-    for (size_t i = 0; i < json_object_array_length(array); i++)
-        add_row(am, &t, v[i]);
+    list_sort(array, time_key, am_time_of);
+    JSON_EACH (array, it)
+        add_row(am, &t, it.o);
     tabbed_print(&t);
     tabbed_clear(&t);
-    free((void *)v);
 }

@@ -5,11 +5,10 @@
 #include "common/cli/lib/am_client.h"
 #include "common/cli/lib/amtool_columns.h"
 
-/* Returns the objects of the array, sorted stably by the time stored under `key`. The caller frees
- * the list. The objects are borrowed from the array. */
-struct json_object **list_by_time(struct json_object *array, const char *key);
-void list_sort_strs(struct str *v, size_t n); /* Sorts the strings in byte order. */
-void list_print_json(struct json_object *v);  /* Prints the value to stdout as one line of JSON. */
+/* Sorts the objects of the array stably by the time that `time_of` returns for them and `key`. */
+void list_sort(struct json_object *array, const char *key,
+               struct go_time (*time_of)(struct json_object *o, const char *key));
+void list_print_json(struct json_object *v); /* Prints the value to stdout as one line of JSON. */
 /* Adds a cell that shows the time stored under `key`. */
 void list_add_date(const struct am *am, struct tabbed *t, struct json_object *o, const char *key);
 

@@ -22,43 +22,33 @@ static const struct cli_option *find_option(const struct cli_command *c, struct 
     return NULL;
 }
 
-static bool in_group(const struct cli_command *c, const char *group)
+static const struct cli_option *find_in_group(const char *group, struct str name, char letter)
 {
     size_t n = strlen(group);
 
-    return n == 0 || (strncmp(c->name, group, n) == 0 && (c->name[n] == ' ' || c->name[n] == '\0'));
-}
+    VEC_EACH (cli_commands(), const struct cli_command, c) {
+        bool in_group = n == 0 || (strncmp(c->name, group, n) == 0 &&
+                                   (c->name[n] == ' ' || c->name[n] == '\0'));
 
-static const struct cli_option *find_in_group(const struct cli_table *const *tables,
-                                              size_t tables_n, const char *group, struct str name,
-                                              char letter)
-{
-    for (size_t t = 0; t < tables_n; t++) {
-        for (size_t i = 0; i < tables[t]->n; i++) {
-            const struct cli_command *c = &tables[t]->commands[i];
-            const struct cli_option *o = in_group(c, group) ? find_option(c, name, letter) : NULL;
-
-            if (o != NULL)
-                return o;
-        }
+        if (in_group && find_option(c, name, letter) != NULL)
+            return find_option(c, name, letter);
     }
     return NULL;
 }
 
-bool cli_takes_next(const struct cli_table *const *tables, size_t tables_n, const char *group,
-                    const char *text)
+bool cli_takes_next(const char *group, const char *text)
 {
     const struct cli_option *o;
 
     if (text[1] == '-') {
         struct str name = str_from(text + 2);
 
-        o = find_in_group(tables, tables_n, group, name, '\0');
+        o = find_in_group(group, name, '\0');
         /* --name=value matches no option name, so it yields false. */
         return o != NULL && o->value != NULL;
     }
     for (const char *letter = text + 1; *letter != '\0'; letter++) {
-        o = find_in_group(tables, tables_n, group, STR_EMPTY, *letter);
+        o = find_in_group(group, STR_EMPTY, *letter);
         if (o == NULL || o->value != NULL)
             return o != NULL && letter[1] == '\0';
     }
@@ -67,18 +57,14 @@ bool cli_takes_next(const struct cli_table *const *tables, size_t tables_n, cons
 
 /* --- Parsing --- */
 
-static bool add_given(struct cli_args *a, const struct cli_option *o, const char *value)
+static int add_given(struct cli_args *a, const struct cli_option *o, const char *value)
 {
-    if (o->once && cli_get_given(a, o->name) != NULL) {
-        cli_fail("option --%s can be specified only once", o->name);
-        return false;
-    }
-    if (a->given_n == CLI_GIVEN_MAX) {
-        cli_fail("too many options (maximum %d)", CLI_GIVEN_MAX);
-        return false;
-    }
+    if (o->once && cli_get_given(a, o->name) != NULL)
+        return cli_fail("option --%s can be specified only once", o->name);
+    if (a->given_n == CLI_GIVEN_MAX)
+        return cli_fail("too many options (maximum %d)", CLI_GIVEN_MAX);
     a->given[a->given_n++] = (struct cli_given){.option = o, .value = value};
-    return true;
+    return 0;
 }
 
 static const char *find_similar_option(const struct cli_args *a, const char *text)
@@ -99,30 +85,26 @@ static const char *find_similar_option(const struct cli_args *a, const char *tex
     return NULL;
 }
 
-static bool unknown_option(const struct cli_args *a, const char *text)
+static int unknown_option(const struct cli_args *a, const char *text)
 {
     const char *similar = find_similar_option(a, text);
 
     if (similar != NULL)
-        cli_fail("unknown option %s; did you mean --%s?", text, similar);
-    else
-        cli_fail("unknown option %s; see %s %s --help", text, cli_program(), a->command->name);
-    return false;
+        return cli_fail("unknown option %s; did you mean --%s?", text, similar);
+    return cli_fail("unknown option %s; see %s %s --help", text, cli_program(), a->command->name);
 }
 
 /* Records an option with its value. `value` is the text after "=" or after the short option's
  * letter. If it is NULL, the next argument is consumed instead. */
-static bool add_value(struct cli_args *a, const struct cli_option *o, const char *value, int argc,
-                      char *const *argv, int *at)
+static int add_value(struct cli_args *a, const struct cli_option *o, const char *value, int argc,
+                     char *const *argv, int *at)
 {
-    if (value == NULL && *at + 1 >= argc) {
-        cli_fail("option --%s requires a value: --%s %s", o->name, o->name, o->value);
-        return false;
-    }
+    if (value == NULL && *at + 1 >= argc)
+        return cli_fail("option --%s requires a value: --%s %s", o->name, o->name, o->value);
     return add_given(a, o, value != NULL ? value : argv[++*at]);
 }
 
-static bool parse_long(struct cli_args *a, int argc, char *const *argv, int *at)
+static int parse_long(struct cli_args *a, int argc, char *const *argv, int *at)
 {
     struct str name = str_from(argv[*at] + 2);
     size_t eq = str_find_char(name, '=');
@@ -143,12 +125,11 @@ static bool parse_long(struct cli_args *a, int argc, char *const *argv, int *at)
         return add_value(a, o, value, argc, argv, at);
     if (value == NULL)
         return add_given(a, o, "");
-    cli_fail("option --%s does not take a value", o->name);
-    return false;
+    return cli_fail("option --%s does not take a value", o->name);
 }
 
 /* Parses short options such as -q, -sq, -o json and -ojson. */
-static bool parse_letters(struct cli_args *a, int argc, char *const *argv, int *at)
+static int parse_letters(struct cli_args *a, int argc, char *const *argv, int *at)
 {
     const char *text = argv[*at];
 
@@ -159,15 +140,15 @@ static bool parse_letters(struct cli_args *a, int argc, char *const *argv, int *
             return unknown_option(a, text);
         if (o->value != NULL)
             return add_value(a, o, letter[1] != '\0' ? letter + 1 : NULL, argc, argv, at);
-        if (!add_given(a, o, ""))
-            return false;
+        if (add_given(a, o, "") != 0)
+            return 1;
     }
-    return true;
+    return 0;
 }
 
 /* Runs the checks that need the complete command line. Required options must be present, and
  * switches from the settings files must have a boolean value. */
-static bool check_options(const struct cli_args *a)
+static int check_options(const struct cli_args *a)
 {
     for (size_t s = 0; s < CLI_SETS_MAX; s++) {
         for (size_t i = 0; i < a->command->sets[s].n; i++) {
@@ -175,46 +156,60 @@ static bool check_options(const struct cli_args *a)
             const char *value = cli_get(a, o->name);
             bool on;
 
-            if (o->required && value == NULL) {
-                cli_fail("required flag --%s not provided", o->name);
-                return false;
-            }
-            if (o->value == NULL && value != NULL && !settings_parse_bool(value, &on)) {
-                cli_fail("option %s has the invalid value \"%s\" in the config file; expected true "
-                         "or false",
-                         o->name, value);
-                return false;
-            }
+            if (o->required && value == NULL)
+                return cli_fail("required flag --%s not provided", o->name);
+            if (o->value == NULL && value != NULL && !settings_parse_bool(value, &on))
+                return cli_fail("option %s has the invalid value \"%s\" in the config file; "
+                                "expected true or false",
+                                o->name, value);
         }
     }
-    return true;
+    return 0;
 }
 
-bool cli_parse(struct cli_args *a, int argc, char *const *argv)
+struct args_range {
+    size_t min, max;
+};
+
+static struct args_range args_range_of(const struct cli_command *c)
+{
+    struct args_range range = {.min = c->needs_list};
+    struct str rest = str_from(c->args), word;
+
+    while (str_split(&rest, ' ', &word)) {
+        range.min += word.p[0] != '[' && !str_ends(word, STR("..."));
+        range.max++;
+    }
+    if (str_contains(str_from(c->args), STR("...")))
+        range.max = SIZE_MAX;
+    return range;
+}
+
+int cli_parse(struct cli_args *a, int argc, char *const *argv)
 {
     const struct cli_command *c = a->command;
+    struct args_range range = args_range_of(c);
     bool options = true;
 
     for (int i = 0; i < argc; i++) {
         if (options && strcmp(argv[i], "--") == 0) {
             options = false;
         } else if (options && argv[i][0] == '-' && argv[i][1] != '\0') {
-            if (argv[i][1] == '-' ? !parse_long(a, argc, argv, &i)
-                                  : !parse_letters(a, argc, argv, &i))
-                return false;
-        } else if (a->args_n == c->args_max) {
-            cli_fail("unexpected argument \"%s\"; see %s %s --help", argv[i], cli_program(),
-                     c->name);
-            return false;
+            int rc = argv[i][1] == '-' ? parse_long(a, argc, argv, &i)
+                                       : parse_letters(a, argc, argv, &i);
+
+            if (rc != 0)
+                return rc;
+        } else if (a->args_n == range.max) {
+            return cli_fail("unexpected argument \"%s\"; see %s %s --help", argv[i], cli_program(),
+                            c->name);
         } else {
             a->args[a->args_n++] = argv[i];
         }
     }
-    if (a->args_n < c->args_min) {
-        cli_fail("missing argument: \"%s\" requires %s; see %s %s --help", c->name, c->args,
-                 cli_program(), c->name);
-        return false;
-    }
+    if (a->args_n < range.min)
+        return cli_fail("missing argument: \"%s\" requires %s; see %s %s --help", c->name, c->args,
+                        cli_program(), c->name);
     return check_options(a);
 }
 
@@ -240,7 +235,7 @@ static const char *default_of(const struct cli_args *a, const char *name)
 
     assert(o != NULL);
     if (a->settings != NULL)
-        value = settings_find(a->settings, name, a->command->settings);
+        value = settings_find(a->settings, name, cli_settings_of(a->command));
     return value != NULL ? value : o->fallback;
 }
 
@@ -254,6 +249,16 @@ const char *cli_next(const struct cli_args *a, const char *name, size_t *at)
         value = default_of(a, name);
     }
     return value;
+}
+
+const char **cli_get_all(const struct cli_args *a, const char *name, size_t *ret_n)
+{
+    const char **v = ARENA_ARRAY(cli_arena(), const char *, a->given_n + 2);
+    size_t at = 0;
+
+    for (*ret_n = 0; (v[*ret_n] = cli_next(a, name, &at)) != NULL;)
+        ++*ret_n;
+    return v;
 }
 
 const char *cli_get_given(const struct cli_args *a, const char *name)

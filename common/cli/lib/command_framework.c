@@ -1,6 +1,8 @@
 #include "common/cli/lib/command_framework.h"
 
+#include "common/base/text/search.h"
 #include "common/base/text/typo.h"
+#include "common/cli/lib/am_client.h"
 #include "common/cli/lib/option_defaults.h"
 #include "common/cli/lib/table.h"
 #include "common/daemon/version.h"
@@ -16,6 +18,7 @@
 /* Whether the binary was invoked as amtool. If so, the output imitates amtool's because scripts
  * match on it. */
 static bool invoked_as_amtool;
+static struct cli_commands all_commands;
 
 static void set_program_name(const char *path)
 {
@@ -27,6 +30,42 @@ static void set_program_name(const char *path)
 const char *cli_program(void)
 {
     return invoked_as_amtool ? "amtool" : "tocsinctl";
+}
+
+const struct cli_commands *cli_commands(void)
+{
+    return &all_commands;
+}
+
+enum cli_settings cli_settings_of(const struct cli_command *c)
+{
+    for (size_t s = 0; s < CLI_SETS_MAX; s++) {
+        if (c->sets[s].options == am_options)
+            return CLI_SETTINGS_AMTOOL;
+        if (c->sets[s].options == cli_http_options)
+            return CLI_SETTINGS_OWN;
+    }
+    return c->reads_settings ? CLI_SETTINGS_OWN : CLI_SETTINGS_NONE;
+}
+
+struct arena *cli_arena(void)
+{
+    static struct arena *arena;
+
+    if (arena == NULL)
+        arena = arena_new(0);
+    return arena;
+}
+
+const char *cli_text(const char *fmt, ...)
+{
+    struct buf b = BUF_EMPTY;
+    va_list ap;
+
+    va_start(ap, fmt);
+    buf_add_vfmt(&b, fmt, ap);
+    va_end(ap);
+    return buf_take(&b, cli_arena()).p;
 }
 
 int cli_fail(const char *fmt, ...)
@@ -55,6 +94,16 @@ void cli_warn(const char *fmt, ...)
     va_end(ap);
 }
 
+bool cli_confirm(const char *question)
+{
+    char line[16] = "";
+
+    /* Print the output before the prompt, even if the output is redirected. */
+    (void)fflush(stdout);
+    (void)fprintf(stderr, "%s [y/N] ", question);
+    return fgets(line, sizeof(line), stdin) != NULL && (line[0] == 'y' || line[0] == 'Y');
+}
+
 const char *cli_color(enum cli_color c)
 {
     static const char *const codes[] = {
@@ -72,8 +121,6 @@ const char *cli_color(enum cli_color c)
 /* A command line, split into the command name and the remaining arguments. The words of the name
  * can be interleaved with options. */
 struct line {
-    const struct cli_table *const *tables;
-    size_t tables_n;
     /* Words of the command name found so far. They may name only a group. */
     char name[NAME_BYTES_MAX];
     char **rest;
@@ -85,10 +132,10 @@ struct line {
 
 static const struct cli_command *find_exact(const struct line *l)
 {
-    for (size_t t = 0; t < l->tables_n; t++)
-        for (size_t i = 0; i < l->tables[t]->n; i++)
-            if (strcmp(l->tables[t]->commands[i].name, l->name) == 0)
-                return &l->tables[t]->commands[i];
+    VEC_EACH (&all_commands, const struct cli_command, c) {
+        if (strcmp(c->name, l->name) == 0)
+            return c;
+    }
     return NULL;
 }
 
@@ -98,14 +145,10 @@ static const struct cli_command *find_group_default(const struct line *l)
 {
     size_t n = strlen(l->name);
 
-    for (size_t t = 0; t < l->tables_n; t++) {
-        for (size_t i = 0; i < l->tables[t]->n; i++) {
-            const struct cli_command *c = &l->tables[t]->commands[i];
-
-            if (c->is_group_default && n > 0 && strncmp(c->name, l->name, n) == 0 &&
-                c->name[n] == ' ' && strchr(c->name + n + 1, ' ') == NULL)
-                return c;
-        }
+    VEC_EACH (&all_commands, const struct cli_command, c) {
+        if (c->is_group_default && n > 0 && strncmp(c->name, l->name, n) == 0 &&
+            c->name[n] == ' ' && strchr(c->name + n + 1, ' ') == NULL)
+            return c;
     }
     return NULL;
 }
@@ -120,14 +163,10 @@ static bool extend_name(struct line *l, const char *word)
 
     if (n < 0 || (size_t)n >= sizeof(longer) || word[0] == '\0')
         return false;
-    for (size_t t = 0; t < l->tables_n; t++) {
-        for (size_t i = 0; i < l->tables[t]->n; i++) {
-            const char *name = l->tables[t]->commands[i].name;
-
-            if (strncmp(name, longer, (size_t)n) == 0 && (name[n] == '\0' || name[n] == ' ')) {
-                memcpy(l->name, longer, (size_t)n + 1);
-                return true;
-            }
+    VEC_EACH (&all_commands, const struct cli_command, c) {
+        if (strncmp(c->name, longer, (size_t)n) == 0 && (c->name[n] == '\0' || c->name[n] == ' ')) {
+            memcpy(l->name, longer, (size_t)n + 1);
+            return true;
         }
     }
     return false;
@@ -162,7 +201,7 @@ static void split_command_line(struct line *l, int argc, char **argv)
         if (options && strcmp(text, "--") == 0) {
             naming = options = false;
         } else if (options && text[0] == '-' && text[1] != '\0') {
-            if (cli_takes_next(l->tables, l->tables_n, l->name, text) && i + 1 < argc)
+            if (cli_takes_next(l->name, text) && i + 1 < argc)
                 l->rest[l->rest_n++] = argv[i++];
         } else {
             naming = false;
@@ -176,24 +215,16 @@ static void split_command_line(struct line *l, int argc, char **argv)
 static int run_command(const struct cli_command *c, const struct line *l,
                        int (*run)(const struct cli_args *a))
 {
-    static struct cli_args a; /* Static because the struct is large. */
-    struct settings *settings = NULL;
+    struct cli_args a = {.command = c,
+                         .args = ARENA_ARRAY(cli_arena(), const char *, (size_t)l->rest_n + 1)};
     struct err err;
-    int status = c->usage_status != 0 ? c->usage_status : 1;
 
-    a.command = c;
-    a.tables = l->tables;
-    a.tables_n = l->tables_n;
-    if (c->settings != CLI_SETTINGS_NONE && settings_load(c->settings, &settings, &err) < 0) {
+    if (cli_settings_of(c) != CLI_SETTINGS_NONE &&
+        settings_load(cli_settings_of(c), &a.settings, &err) < 0)
         (void)cli_fail("%s", err.text);
-        return status;
-    }
-    a.settings = settings;
-    a.args = xcalloc((size_t)l->rest_n + 1, sizeof(*a.args));
-    status = cli_parse(&a, l->rest_n, l->rest) ? run(&a) : status;
-    settings_free(settings);
-    free(a.args);
-    return status;
+    else if (cli_parse(&a, l->rest_n, l->rest) == 0)
+        return run(&a);
+    return c->usage_status != 0 ? c->usage_status : 1;
 }
 
 /* Suggests a correction for the mistyped l->word. Returns a command or group name up to and
@@ -202,17 +233,15 @@ static struct str find_similar_command(const struct line *l)
 {
     size_t begin = strlen(l->name) + (l->name[0] != '\0');
 
-    for (size_t t = 0; t < l->tables_n; t++) {
-        for (size_t i = 0; i < l->tables[t]->n; i++) {
-            struct str name = str_from(l->tables[t]->commands[i].name), word;
+    VEC_EACH (&all_commands, const struct cli_command, c) {
+        struct str name = str_from(c->name), word;
 
-            if (name.n <= begin || strncmp(name.p, l->name, strlen(l->name)) != 0)
-                continue;
-            word = str_sub(name, begin, name.n);
-            word = str_sub(word, 0, str_find_char(word, ' '));
-            if (word_is_typo(word, str_from(l->word)))
-                return str_sub(name, 0, begin + word.n);
-        }
+        if (name.n <= begin || strncmp(name.p, l->name, strlen(l->name)) != 0)
+            continue;
+        word = str_sub(name, begin, name.n);
+        word = str_sub(word, 0, str_find_char(word, ' '));
+        if (word_is_typo(word, str_from(l->word)))
+            return str_sub(name, 0, begin + word.n);
     }
     return STR_EMPTY;
 }
@@ -234,45 +263,36 @@ static int no_command(const struct line *l)
     bool all = invoked_as_amtool; /* amtool's help lists all of its commands. */
 
     if (l->name[0] != '\0' && (l->word == NULL || l->help))
-        return cli_help_group(l->tables, l->tables_n, l->name) && l->help ? 0 : 1;
+        return cli_help_group(l->name) && l->help ? 0 : 1;
     if (l->word != NULL)
         return unknown_command(l);
     if (l->rest_n > 0 && !l->help)
         return cli_fail("no command specified; see %s --help", cli_program());
     for (int i = 0; i < l->rest_n; i++)
         all |= strcmp(l->rest[i], "--all") == 0;
-    return cli_help_list(l->tables, l->tables_n, all);
-}
-
-static bool is_one_of(const char *word, const char *const *words, size_t n)
-{
-    for (size_t i = 0; i < n; i++) {
-        if (strcmp(word, words[i]) == 0)
-            return true;
-    }
-    return false;
+    return cli_help_list(all);
 }
 
 /* Returns whether l->word, the first argument of the group's default command `c`, was probably
  * meant as a subcommand. */
 static bool looks_like_subcommand(const struct line *l, const struct cli_command *c)
 {
-    static const char *const verbs[] = {"list",   "ls",     "show", "get",    "all",
-                                        "delete", "remove", "rm",   "create", "new"};
-    /* These words are plausible alert names, but not plausible file names. */
-    static const char *const file_verbs[] = {"check",   "help", "info",  "prune",
-                                             "restore", "run",  "start", "status"};
+    struct str word = str_from(l->word);
 
-    return is_one_of(l->word, verbs, ARRAY_SIZE(verbs)) ||
-           (c->creates_file && (is_one_of(l->word, file_verbs, ARRAY_SIZE(file_verbs)) ||
-                                find_similar_command(l).n > 0));
+    if (STR_IS_ONE_OF(word, "list", "ls", "show", "get", "all", "delete", "remove", "rm", "create",
+                      "new"))
+        return true;
+    /* These words are plausible alert names, but not plausible file names. */
+    return c->creates_file && (STR_IS_ONE_OF(word, "check", "help", "info", "prune", "restore",
+                                             "run", "start", "status") ||
+                               find_similar_command(l).n > 0);
 }
 
 /* Runs the default command of a group. As in amtool, "silence list" runs "silence query" with
  * alertname="list". That is rarely what the user wants, so it causes a warning. */
 static int run_group_default(const struct line *l, const struct cli_command *c)
 {
-    if (l->word != NULL && c->args_max == 0)
+    if (l->word != NULL && c->args == NULL)
         return unknown_command(l);
     if (l->word == NULL || !looks_like_subcommand(l, c))
         return run_command(c, l, c->run);
@@ -281,7 +301,7 @@ static int run_group_default(const struct line *l, const struct cli_command *c)
                         "file with that name",
                         l->name, l->word, cli_program(), l->name, c->name, l->word);
     cli_warn("\"%s\" is not a subcommand, so it is used as %s for \"%s\"; see %s %s --help",
-             l->word, c->settings == CLI_SETTINGS_AMTOOL ? "the alert name" : "an argument",
+             l->word, cli_settings_of(c) == CLI_SETTINGS_AMTOOL ? "the alert name" : "an argument",
              c->name, cli_program(), l->name);
     return run_command(c, l, c->run);
 }
@@ -307,12 +327,6 @@ static int run_line(const struct line *l)
     return c != NULL ? run_command(c, l, c->run) : no_command(l);
 }
 
-static int complete_ids(const struct cli_args *a)
-{
-    cli_complete_ids(a);
-    return 0;
-}
-
 /* Prints ID completions if the command takes an ID. The partial word is passed as the ID argument
  * so that parsing succeeds. Errors are discarded because they would disturb the user's typing. */
 static void offer_ids(struct line *l, char *word)
@@ -323,7 +337,7 @@ static void offer_ids(struct line *l, char *word)
         freopen("/dev/null", "w", stderr) == NULL)
         return;
     l->rest[l->rest_n++] = word;
-    (void)run_command(c, l, complete_ids);
+    (void)run_command(c, l, cli_complete_ids);
 }
 
 /* Prints completion candidates. `argv` holds the words up to the cursor. The last word is the one
@@ -333,9 +347,9 @@ static int complete(struct line *l, int argc, char **argv)
     const char *word = argc > 0 ? argv[argc - 1] : "", *before = argc > 1 ? argv[argc - 2] : "";
 
     split_command_line(l, argc - 1, argv);
-    if (before[0] == '-' && cli_takes_next(l->tables, l->tables_n, l->name, before))
+    if (before[0] == '-' && cli_takes_next(l->name, before))
         return 0;
-    cli_complete(l->tables, l->tables_n, l->name, word[0] == '-');
+    cli_complete(l->name, word[0] == '-');
     if (argc > 0)
         offer_ids(l, argv[argc - 1]);
     return 0;
@@ -352,19 +366,20 @@ static int run_special(struct line *l, int argc, char **argv)
     if (str_starts(what, STR("--completion-script-")))
         return cli_completion_script(argv[1] + strlen("--completion-script-"));
     if (str_eq_c(what, "--help-long"))
-        return cli_help_long(l->tables, l->tables_n);
+        return cli_help_long();
     return -1;
 }
 
 int cli_main(const struct cli_table *const *tables, size_t tables_n, const char *commit, int argc,
              char **argv)
 {
-    struct line l = {.tables = tables,
-                     .tables_n = tables_n,
-                     .commit = commit,
-                     .rest = xcalloc((size_t)argc + 1, sizeof(*l.rest))};
+    struct line l = {.commit = commit, .rest = ARENA_ARRAY(cli_arena(), char *, (size_t)argc + 1)};
     int status;
 
+    for (size_t t = 0; t < tables_n; t++) {
+        for (size_t i = 0; i < tables[t]->n; i++)
+            *VEC_PUSH(&all_commands) = tables[t]->commands[i];
+    }
     if (argc > 0)
         set_program_name(argv[0]);
     status = run_special(&l, argc, argv);
@@ -374,7 +389,6 @@ int cli_main(const struct cli_table *const *tables, size_t tables_n, const char 
             split_command_line(&l, argc - 1, argv + 1);
         status = run_line(&l);
     }
-    free(l.rest);
     if ((fflush(stdout) != 0 || ferror(stdout)) && status != 1)
         status = cli_fail("cannot write to standard output");
     return status;

@@ -3,8 +3,10 @@
  * a table in the command's source file, declare it below and list it in common/cli/main.c. */
 #pragma once
 
+#include "common/base/arena.h"
 #include "common/base/err.h"
 #include "common/base/str.h"
+#include "common/base/vec.h"
 
 struct cli_option {
     const char *name;  /* Long name without the dashes. */
@@ -31,7 +33,6 @@ struct cli_option_set {
     }
 #define CLI_SETS_MAX 3
 #define CLI_GIVEN_MAX 256
-#define CLI_ARGS_ANY SIZE_MAX /* Value of args_max that allows any number of arguments. */
 
 /* Paragraphs for the `text` of commands that take matchers or times. */
 #define CLI_HELP_MATCHERS \
@@ -44,15 +45,16 @@ struct cli_option_set {
     "default, a time without a time zone is in local time."
 
 struct cli_args;
-struct cli_table;
 
 /* Selects the files that provide defaults for a command's options. See option_defaults.h. */
 enum cli_settings { CLI_SETTINGS_NONE, CLI_SETTINGS_OWN, CLI_SETTINGS_AMTOOL };
 
 struct cli_command {
     const char *name; /* One to three words, such as "pki issue site". */
-    const char *args; /* Arguments as shown in the help, such as "SITE/NODE", or NULL. */
-    size_t args_min, args_max;
+    /* Arguments as shown in the help, such as "SITE/NODE [FILE]", or NULL. An argument in brackets
+     * is optional, and one with "..." stands for a list. */
+    const char *args;
+    bool needs_list;     /* Whether that list must not be empty. */
     const char *summary; /* One-line description. */
     /* Longer description for --help, or NULL. Lines are wrapped by hand, and indented lines such as
      * examples are preformatted. */
@@ -63,7 +65,7 @@ struct cli_command {
     /* Whether the first argument is a file that the command creates. If the last word of the name
      * is omitted, a new file name that looks like a subcommand is rejected. */
     bool creates_file;
-    enum cli_settings settings;
+    bool reads_settings; /* Only needed without the shared options. See cli_settings_of. */
     struct cli_option_set sets[CLI_SETS_MAX];
     int usage_status; /* The exit status for invalid options or settings, if it is not 1. */
     /* Runs the command and returns the exit status, which is 1 on failure. */
@@ -80,14 +82,17 @@ struct cli_args {
         const char *value;
     } given[CLI_GIVEN_MAX];
     size_t given_n;
-    const struct settings *settings;       /* NULL if the command reads no settings files. */
-    const struct cli_table *const *tables; /* All commands of the program. */
-    size_t tables_n;
+    const struct settings *settings; /* NULL if the command reads no settings files. */
 };
 
 struct cli_table {
     const struct cli_command *commands;
     size_t n;
+};
+
+struct cli_commands {
+    struct cli_command *v;
+    size_t n, cap;
 };
 
 /* The command tables. common/cli/main.c lists them in the order in which --help shows them
@@ -98,6 +103,16 @@ extern const struct cli_table cli_alert, cli_silence, cli_check_config, cli_conf
     cli_schedules, cli_history, cli_explain, cli_export, cli_backup, cli_capacity, cli_init,
     cli_hash_password, cli_receivers_listen, cli_digests, cli_test_page, cli_plan, cli_simulate,
     cli_login, cli_token, cli_import, cli_report, cli_status;
+
+const struct cli_commands *cli_commands(void); /* Returns the commands of all tables. */
+/* A command reads the settings files that belong to its shared options. */
+enum cli_settings cli_settings_of(const struct cli_command *c);
+
+/* Returns the arena of the running command, which lasts until the program exits. Use it only on the
+ * main thread, and not in a loop that has no end. */
+struct arena *cli_arena(void);
+/* Formats a string, such as a path, in that arena. */
+const char *cli_text(const char *fmt, ...) PRINTF_LIKE(1, 2);
 
 /* Returns the effective value of an option, or NULL if it has none. The last occurrence on the
  * command line takes precedence, followed by the settings files and then the default. Asserts that
@@ -113,6 +128,9 @@ bool cli_on(const struct cli_args *a, const char *name);
  * default. */
 const char *cli_next(const struct cli_args *a, const char *name, size_t *at);
 
+/* Returns all values of a repeatable option. */
+const char **cli_get_all(const struct cli_args *a, const char *name, size_t *ret_n);
+
 /* Returns "tocsinctl", or "amtool" if the binary was invoked under that name, because scripts match
  * on amtool's output. */
 const char *cli_program(void);
@@ -121,6 +139,9 @@ const char *cli_program(void);
 int cli_fail(const char *fmt, ...) PRINTF_LIKE(1, 2);
 void cli_warn(const char *fmt, ...) PRINTF_LIKE(1, 2); /* Prints "Warning: …" to stderr. */
 
+/* Prints the question to stderr, and returns whether the user answers yes. */
+bool cli_confirm(const char *question);
+
 /* Terminal colors. cli_color returns the escape sequence, or "" if stdout is not a terminal or
  * NO_COLOR is set. */
 enum cli_color { CLI_PLAIN, CLI_RED, CLI_YELLOW, CLI_GREEN, CLI_BOLD };
@@ -128,31 +149,29 @@ const char *cli_color(enum cli_color c);
 
 /* Prints the usage and lists either all commands or the everyday ones. The help functions are in
  * help.c. */
-int cli_help_list(const struct cli_table *const *tables, size_t tables_n, bool all);
+int cli_help_list(bool all);
 /* Prints the list of commands, the topics that apply to all commands, and the full help of every
  * command. */
-int cli_help_long(const struct cli_table *const *tables, size_t tables_n);
+int cli_help_long(void);
 int cli_help_command(const struct cli_command *c);
 /* Prints the commands of a group such as "silence" or "config routes". Returns false if the group
  * has no commands. */
-bool cli_help_group(const struct cli_table *const *tables, size_t tables_n, const char *group);
+bool cli_help_group(const char *group);
 
 /* Shell completion (completion.c). cli_completion_script prints the completion script for a shell.
  * cli_complete prints the candidates that can follow the partial command `name`, one per line.
  * These are options if `option` is true, and otherwise the next words of command names. */
 int cli_completion_script(const char *shell);
-void cli_complete(const struct cli_table *const *tables, size_t tables_n, const char *name,
-                  bool option);
+void cli_complete(const char *name, bool option);
 /* Prints the silence or incident IDs that the command accepts, one per line (completion_ids.c). */
-void cli_complete_ids(const struct cli_args *a);
+int cli_complete_ids(const struct cli_args *a);
 
 /* Parses the options and arguments that follow the command name (args.c). Prints an error and
- * returns false if they are invalid. */
-bool cli_parse(struct cli_args *a, int argc, char *const *argv);
+ * returns 1 if they are invalid. */
+int cli_parse(struct cli_args *a, int argc, char *const *argv);
 /* Returns whether the option `text`, in any command of the group, consumes the next argument as its
  * value. */
-bool cli_takes_next(const struct cli_table *const *tables, size_t tables_n, const char *group,
-                    const char *text);
+bool cli_takes_next(const char *group, const char *text);
 
 /* Finds the command in the tables, parses its arguments and runs it. Returns the exit status of the
  * program. */

@@ -42,26 +42,22 @@ static void print_options(const struct cli_command *c)
     }
 }
 
-void cli_complete(const struct cli_table *const *tables, size_t tables_n, const char *name,
-                  bool option)
+void cli_complete(const char *name, bool option)
 {
     size_t n = strlen(name);
 
-    for (size_t t = 0; t < tables_n; t++) {
-        for (size_t i = 0; i < tables[t]->n; i++) {
-            const struct cli_command *c = &tables[t]->commands[i];
-            const char *rest;
+    VEC_EACH (cli_commands(), const struct cli_command, c) {
+        const char *rest;
 
-            if (strncmp(c->name, name, n) != 0)
-                continue;
-            rest = c->name + n;
-            if (n > 0 && *rest != ' ' && *rest != '\0')
-                continue;
-            rest += *rest == ' ';
-            if (option)
-                print_options(c);
-            else if (*rest != '\0')
-                printf("%.*s\n", (int)strcspn(rest, " "), rest);
-        }
+        if (strncmp(c->name, name, n) != 0)
+            continue;
+        rest = c->name + n;
+        if (n > 0 && *rest != ' ' && *rest != '\0')
+            continue;
+        rest += *rest == ' ';
+        if (option)
+            print_options(c);
+        else if (*rest != '\0')
+            printf("%.*s\n", (int)strcspn(rest, " "), rest);
     }
 }

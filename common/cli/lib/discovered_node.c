@@ -8,7 +8,7 @@ struct str discovered_node_open(const struct cli_http *first, struct str url, st
     *ret = *first;
     ret->timeout_ms = min_i64(first->timeout_ms, DISCOVERED_TIMEOUT_MS);
     ret->url = arena_str(first->arena, url).p;
-    if (str_starts(str_from(first->url), STR("https://")) && !str_starts(url, STR("https://")))
+    if (!cli_http_is_safe_url(first, url))
         return STR("its URL does not use HTTPS, so credentials cannot be sent to it safely");
     return STR_EMPTY;
 }

@@ -206,61 +206,50 @@ static void help_summary(const struct cli_command *c)
     help_line(left, c->summary);
 }
 
-bool cli_help_group(const struct cli_table *const *tables, size_t tables_n, const char *group)
+bool cli_help_group(const char *group)
 {
     size_t n = strlen(group);
     bool found = false;
 
-    for (size_t t = 0; t < tables_n; t++) {
-        for (size_t i = 0; i < tables[t]->n; i++) {
-            const struct cli_command *c = &tables[t]->commands[i];
-
-            if (strncmp(c->name, group, n) != 0 || c->name[n] != ' ')
-                continue;
-            if (!found)
-                printf("Commands:\n");
-            found = true;
-            help_summary(c);
-        }
+    VEC_EACH (cli_commands(), const struct cli_command, c) {
+        if (strncmp(c->name, group, n) != 0 || c->name[n] != ' ')
+            continue;
+        if (!found)
+            printf("Commands:\n");
+        found = true;
+        help_summary(c);
     }
     if (found)
         printf("\nRun \"%s %s COMMAND --help\" for help with a command.\n", cli_program(), group);
     return found;
 }
 
-static void help_section(const struct cli_table *const *tables, size_t tables_n, size_t section,
-                         bool all)
+static void help_section(size_t section, bool all)
 {
     bool found = false;
 
-    for (size_t t = 0; t < tables_n; t++) {
-        for (size_t i = 0; i < tables[t]->n; i++) {
-            const struct cli_command *c = &tables[t]->commands[i];
-
-            if (section_of(c) != section || !(all || is_listed(everyday, ',', str_from(c->name))))
-                continue;
-            if (!found)
-                printf("\n%s:\n", sections[section].title);
-            found = true;
-            help_summary(c);
-        }
+    VEC_EACH (cli_commands(), const struct cli_command, c) {
+        if (section_of(c) != section || !(all || is_listed(everyday, ',', str_from(c->name))))
+            continue;
+        if (!found)
+            printf("\n%s:\n", sections[section].title);
+        found = true;
+        help_summary(c);
     }
 }
 
-int cli_help_long(const struct cli_table *const *tables, size_t tables_n)
+int cli_help_long(void)
 {
-    cli_help_list(tables, tables_n, true);
+    cli_help_list(true);
     printf("\n%s\n", general_help);
-    for (size_t t = 0; t < tables_n; t++) {
-        for (size_t i = 0; i < tables[t]->n; i++) {
-            printf("\n");
-            cli_help_command(&tables[t]->commands[i]);
-        }
+    VEC_EACH (cli_commands(), const struct cli_command, c) {
+        printf("\n");
+        cli_help_command(c);
     }
     return 0;
 }
 
-int cli_help_list(const struct cli_table *const *tables, size_t tables_n, bool all)
+int cli_help_list(bool all)
 {
     const char *program = cli_program();
 
@@ -268,7 +257,7 @@ int cli_help_list(const struct cli_table *const *tables, size_t tables_n, bool a
            "Command-line client for tocsin-edge, tocsin-global and Alertmanager.\n",
            program);
     for (size_t s = 0; s < ARRAY_SIZE(sections); s++)
-        help_section(tables, tables_n, s, all);
+        help_section(s, all);
     if (!all)
         printf("\nThese are the everyday commands. Run \"%s help --all\" to list all commands.\n",
                program);

@@ -53,6 +53,15 @@ static int read_password(struct arena *arena, const char *file, const char **ret
     return rc;
 }
 
+static const char *unescape(struct arena *a, struct str text)
+{
+    char *decoded = curl_easy_unescape(NULL, arena_str(a, text).p, 0, NULL);
+    const char *copy = arena_str(a, str_from(decoded)).p;
+
+    curl_free(decoded);
+    return copy;
+}
+
 /* Moves USER:PASSWORD@ from the URL into the credentials of *h, decoding percent escapes. This way
  * the credentials are also sent when a response redirects us to another node of the same tier. */
 static void extract_userinfo(struct cli_http *h, struct str *base)
@@ -61,7 +70,6 @@ static void extract_userinfo(struct cli_http *h, struct str *base)
     struct str rest = str_sub(*base, scheme, base->n), user, password = STR_EMPTY;
     struct str authority = str_sub(rest, 0, str_find_char(rest, '/'));
     size_t at = str_find_char(authority, '@'), colon;
-    int n;
 
     if (at == authority.n)
         return;
@@ -70,17 +78,8 @@ static void extract_userinfo(struct cli_http *h, struct str *base)
     if (colon < user.n)
         password = str_sub(user, colon + 1, user.n);
     user = str_sub(user, 0, colon);
-    h->user = arena_str(h->arena, user).p;
-    h->password = arena_str(h->arena, password).p;
-    {
-        char *u = curl_easy_unescape(NULL, h->user, 0, &n);
-        char *p = curl_easy_unescape(NULL, h->password, 0, &n);
-
-        h->user = arena_str(h->arena, str_from(u)).p;
-        h->password = arena_str(h->arena, str_from(p)).p;
-        curl_free(u);
-        curl_free(p);
-    }
+    h->user = unescape(h->arena, user);
+    h->password = unescape(h->arena, password);
     *base = arena_fmt(h->arena, STR_FMT STR_FMT, STR_ARG(str_sub(*base, 0, scheme)),
                       STR_ARG(str_sub(rest, at + 1, rest.n)));
 }
@@ -101,7 +100,7 @@ bool cli_http_is_configured(const struct cli_args *a)
     return find_url(a) != NULL;
 }
 
-static int apply_output(const struct cli_args *a, struct cli_http *h, struct err *err)
+int cli_http_set_output(const struct cli_args *a, struct cli_http *h, struct err *err)
 {
     const char *output = cli_get(a, "output");
 
@@ -190,10 +189,11 @@ static int apply_credentials(const struct cli_args *a, struct cli_http *h, struc
     return 0;
 }
 
-static int apply_options(const struct cli_args *a, struct cli_http *h, struct err *err)
+int cli_http_connect(const struct cli_args *a, struct cli_http *h, struct err *err)
 {
     const char *url = find_url(a), *timeout = cli_get(a, "timeout");
 
+    *h = (struct cli_http){.arena = cli_arena()};
     if (url == NULL)
         return err_set(err, -EINVAL, CLI_HTTP_NO_GLOBAL);
     if (cli_http_set_url(h, str_from(url), err) < 0)
@@ -288,34 +288,16 @@ int cli_http_set_url(struct cli_http *h, struct str url, struct err *err)
     return 0;
 }
 
-int cli_http_connect(const struct cli_args *a, struct cli_http *ret, struct err *err)
+bool cli_http_is_safe_url(const struct cli_http *h, struct str url)
 {
-    struct cli_http h = {.arena = arena_new(0)};
-    int rc = apply_options(a, &h, err);
-
-    if (rc < 0)
-        cli_http_close(&h);
-    else
-        *ret = h;
-    return rc;
+    return !str_starts(str_from(h->url), STR("https://")) || str_starts(url, STR("https://"));
 }
 
 int cli_http_open(const struct cli_args *a, struct cli_http *ret, struct err *err)
 {
     int rc = cli_http_connect(a, ret, err);
 
-    if (rc < 0)
-        return rc;
-    rc = apply_output(a, ret, err);
-    if (rc < 0)
-        cli_http_close(ret);
-    return rc;
-}
-
-void cli_http_close(struct cli_http *h)
-{
-    arena_free(h->arena);
-    *h = (struct cli_http){0};
+    return rc < 0 ? rc : cli_http_set_output(a, ret, err);
 }
 
 /* --- Requests --- */
@@ -481,13 +463,9 @@ static bool has_credentials(const struct cli_http *h)
 /* Returns the "error" field of the response, or NULL. */
 static const char *error_field(const struct cli_response *a)
 {
-    struct json_object *error;
+    struct json_object *error = json_object_object_get(a->json, "error");
 
-    if (a->json != NULL && json_object_is_type(a->json, json_type_object) &&
-        json_object_object_get_ex(a->json, "error", &error) &&
-        json_object_is_type(error, json_type_string))
-        return json_object_get_string(error);
-    return NULL;
+    return json_object_is_type(error, json_type_string) ? json_object_get_string(error) : NULL;
 }
 
 /* The node's general request to authenticate is replaced, because it cannot name our options. */
@@ -595,9 +573,7 @@ static bool find_redirect_url(const struct cli_http *h, const struct cli_respons
 {
     struct str url = STR_EMPTY, rest;
 
-    if ((a->status != 421 && a->status != 503) || a->json == NULL ||
-        !json_object_is_type(a->json, json_type_object) ||
-        json_get_str(a->json, "url", &url, NULL) < 0)
+    if ((a->status != 421 && a->status != 503) || json_get_str(a->json, "url", &url, NULL) < 0)
         return false;
     if (!str_starts(url, STR("https://")) &&
         !(str_starts(url, STR("http://")) && str_starts(str_from(h->url), STR("http://"))))
@@ -723,10 +699,25 @@ void cli_add_json(struct buf *b, struct json_object *v)
     }
 }
 
+const char *cli_escape(struct str text)
+{
+    struct buf b = BUF_EMPTY;
+
+    url_escape(&b, text, "");
+    return buf_take(&b, cli_arena()).p;
+}
+
 void cli_path_add_param(struct buf *path, const char *name, const char *value)
 {
     if (value == NULL)
         return;
     buf_add_fmt(path, "%c%s=", str_contains(buf_str(path), STR("?")) ? '&' : '?', name);
     url_escape(path, str_from(value), "");
+}
+
+void cli_put_option(struct json_writer *w, const char *key, const struct cli_args *a,
+                    const char *option)
+{
+    if (cli_get(a, option) != NULL)
+        json_put_str(w, key, str_from(cli_get(a, option)));
 }

@@ -4,10 +4,9 @@
 
 #include "common/base/arena.h"
 #include "common/base/buf.h"
+#include "common/base/json/json.h"
 #include "common/cli/lib/command_framework.h"
 #include "common/cli/sessions/saved_session.h"
-
-#include <json-c/json.h>
 
 /* Options of every command that calls the global API, for use as an entry of cli_command.sets. */
 #define CLI_HTTP_OPTIONS_N 9
@@ -60,14 +59,18 @@ struct cli_response {
     struct json_object *json; /* Parsed body, or NULL if the body is not JSON. */
 };
 
+/* Clears a response automatically when it goes out of scope. */
+#define CLEARED_RESPONSE __attribute__((cleanup(cli_response_clear)))
+
 /* Sets up a client for the global API. The URL comes from --global.url, TOCSIN_GLOBAL_URL or the
  * settings files, in that order of precedence. */
 MUST_CHECK int cli_http_open(const struct cli_args *a, struct cli_http *ret, struct err *err);
 /* Like cli_http_open, for a command that interprets --output itself. */
-MUST_CHECK int cli_http_connect(const struct cli_args *a, struct cli_http *ret, struct err *err);
+MUST_CHECK int cli_http_connect(const struct cli_args *a, struct cli_http *h, struct err *err);
+/* Validates --output for a command of the global API, and applies it. */
+MUST_CHECK int cli_http_set_output(const struct cli_args *a, struct cli_http *h, struct err *err);
 /* Returns whether the URL of a global node is set in any of these places. */
 bool cli_http_is_configured(const struct cli_args *a);
-void cli_http_close(struct cli_http *h);
 /* Sets up a client for the global API in a command that also calls an edge. Such a command has only
  * the global.url option, so the credentials and TLS files come from the settings files. The client
  * shares the arena and timeouts of `edge`. Returns -ENOENT if no global URL is configured. */
@@ -77,6 +80,9 @@ MUST_CHECK int cli_http_open_with_edge(const struct cli_args *a, const struct cl
 /* Validates the URL and stores it in *h. If it contains USER:PASSWORD@, those become the
  * credentials of *h. */
 MUST_CHECK int cli_http_set_url(struct cli_http *h, struct str url, struct err *err);
+/* Returns whether the credentials of *h can be sent to `url` without switching from https to http.
+ */
+bool cli_http_is_safe_url(const struct cli_http *h, struct str url);
 MUST_CHECK int cli_http_timeout(const char *text, int64_t *ret_ms, struct err *err);
 
 /* Sends a request and reads the whole response, whatever its status. `body` may be NULL. If a 421
@@ -108,5 +114,10 @@ MUST_CHECK int cli_http_use_saved_login(const struct cli_args *a, struct cli_htt
 MUST_CHECK int cli_http_use_login_if_global(const struct cli_args *a, struct cli_http *h,
                                             struct err *err);
 
+/* Returns the text percent-encoded, for use in a path. */
+const char *cli_escape(struct str text);
 /* Appends name=value to the query string of the path, unless `value` is NULL. */
 void cli_path_add_param(struct buf *path, const char *name, const char *value);
+/* Writes the value of an option as the member `key` of a request body, if the option is set. */
+void cli_put_option(struct json_writer *w, const char *key, const struct cli_args *a,
+                    const char *option);

@@ -1,5 +1,6 @@
 #include "common/cli/lib/http_config_file.h"
 
+#include "common/cli/lib/text_input.h"
 #include "common/core/schema/diagnostics.h"
 #include "common/core/schema/http_config.h"
 #include "common/io/sys/files.h"
@@ -175,28 +176,15 @@ int http_file_apply(const struct http_config *f, struct cli_http *h, struct err 
 static int load(const char *path, struct str text, struct arena *a, struct http_config *ret,
                 struct err *err)
 {
-    const char *slash = strrchr(path, '/');
-    struct config_report report;
+    struct config_report report CLEARED_REPORT = {.name = str_from(path)};
     struct config_loader l = {
-        .arena = a,
-        .errors = &report.errors,
-        .directory = str_sub(str_from(path), 0, slash != NULL ? (size_t)(slash - path) + 1 : 0)};
+        .arena = a, .errors = &report.errors, .directory = config_report_directory(&report)};
     struct yaml_node *root;
-    struct buf b;
-    int rc = 0;
 
-    config_report_init(&report, str_from(path));
     if (yaml_parse(text, a, &root, &report.errors) == 0)
         config_load(&l, root, &http_config_section, ret);
     config_report_sort(&report);
-    if (report.errors.n > 0) {
-        buf_init(&b, 0);
-        config_report_add_errors(&b, &report);
-        rc = err_set(err, -EINVAL, STR_FMT, STR_ARG(str_trim(buf_str(&b))));
-        buf_clear(&b);
-    }
-    config_report_clear(&report);
-    return rc;
+    return text_input_check(&report, err);
 }
 
 int http_file_load(const char *path, struct cli_http *h, struct err *err)

@@ -1,26 +1,19 @@
 #include "common/cli/lib/human_output.h"
 
 #include "common/base/json/json.h"
+#include "common/base/text/search.h"
 #include "common/base/vec.h"
+#include "common/cli/lib/am_client.h"
 
 #include <stdio.h>
 
 static enum cli_color color_of(struct str value)
 {
-    static const struct {
-        const char *value;
-        enum cli_color color;
-    } words[] = {
-        {"triggered", CLI_RED},     {"acknowledged", CLI_YELLOW}, {"resolved", CLI_GREEN},
-        {"silent", CLI_RED},        {"stale", CLI_YELLOW},        {"live", CLI_GREEN},
-        {"critical", CLI_RED},      {"warning", CLI_YELLOW},      {"firing", CLI_RED},
-        {"suppressed", CLI_YELLOW},
-    };
-
-    for (size_t i = 0; i < ARRAY_SIZE(words); i++)
-        if (str_eq_c(value, words[i].value))
-            return words[i].color;
-    return CLI_PLAIN;
+    if (STR_IS_ONE_OF(value, "triggered", "silent", "critical", "firing"))
+        return CLI_RED;
+    if (STR_IS_ONE_OF(value, "acknowledged", "stale", "warning", "suppressed"))
+        return CLI_YELLOW;
+    return STR_IS_ONE_OF(value, "resolved", "live") ? CLI_GREEN : CLI_PLAIN;
 }
 
 static void add_cell(struct table *t, struct json_object *o, const char *const keys[2],
@@ -43,11 +36,6 @@ static bool is_object(struct json_object *o)
     return json_object_is_type(o, json_type_object);
 }
 
-static size_t length_of(struct json_object *list)
-{
-    return json_object_is_type(list, json_type_array) ? json_object_array_length(list) : 0;
-}
-
 struct columns {
     struct object_column *v;
     size_t n, cap;
@@ -57,7 +45,7 @@ struct columns {
  * title. */
 static void find_columns(struct json_object *list, struct columns *ret)
 {
-    for (size_t i = 0; i < length_of(list); i++) {
+    for (size_t i = 0; i < am_length(list); i++) {
         struct json_object *o = json_object_array_get_idx(list, i);
 
         if (!is_object(o))
@@ -77,7 +65,7 @@ static void find_columns(struct json_object *list, struct columns *ret)
 void objects_print_table(struct json_object *list, const struct object_column *columns, size_t n,
                          const char *when_empty)
 {
-    size_t length = length_of(list);
+    size_t length = am_length(list);
     const char **titles;
     struct table t;
 
@@ -118,10 +106,9 @@ void objects_print_all_keys(struct json_object *list, const char *const *interna
     VEC_CLEAR(&found);
 }
 
-static bool is_list_of_objects(struct json_object *v)
+bool objects_is_list(struct json_object *v)
 {
-    return json_object_is_type(v, json_type_array) && json_object_array_length(v) > 0 &&
-           is_object(json_object_array_get_idx(v, 0));
+    return am_length(v) > 0 && is_object(json_object_array_get_idx(v, 0));
 }
 
 void objects_print_fields(struct json_object *o)
@@ -134,7 +121,7 @@ void objects_print_fields(struct json_object *o)
     {
         const char *keys[2] = {key, NULL};
 
-        if (strcmp(key, "v") == 0 || value == NULL || is_list_of_objects(value) ||
+        if (strcmp(key, "v") == 0 || value == NULL || objects_is_list(value) ||
             (json_object_is_type(value, json_type_array) && json_object_array_length(value) == 0))
             continue;
         table_add(&t, str_from(key));
@@ -153,9 +140,7 @@ void objects_print_json(const struct cli_response *a)
 
 struct json_object *objects_unwrap(struct json_object *response, const char *key)
 {
-    struct json_object *o = NULL;
-
-    return json_object_object_get_ex(response, key, &o) && is_object(o) ? o : response;
+    return am_object_of(response, key) != NULL ? am_object_of(response, key) : response;
 }
 
 void objects_set_text(struct json_object *o, const char *key, struct str text)
@@ -163,25 +148,36 @@ void objects_set_text(struct json_object *o, const char *key, struct str text)
     (void)json_object_object_add(o, key, json_object_new_string_len(text.p, (int)text.n));
 }
 
+void objects_merge(struct json_object *to, struct json_object *from)
+{
+    if (!is_object(from))
+        return;
+    json_object_object_foreach(from, key, value)
+    {
+        (void)json_object_object_add(to, key, json_object_get(value));
+    }
+}
+
+void objects_warn(struct json_object *o, const char *key)
+{
+    if (am_text_of(o, key).n > 0)
+        cli_warn("%s", am_text_of(o, key).p);
+}
+
 int objects_show(const struct cli_args *a, const char *path, const char *list,
                  void (*print)(struct json_object *o))
 {
+    struct cli_response response CLEARED_RESPONSE = {0};
     struct json_object *found = NULL;
-    struct cli_response response = {0};
     struct cli_http http;
     struct err err;
-    int rc = cli_http_open(a, &http, &err);
 
-    if (rc < 0)
+    if (cli_http_open(a, &http, &err) < 0 || cli_http_get(&http, path, &response, &err) < 0 ||
+        (list != NULL && json_get_array(response.json, list, &found, &err) < 0))
         return cli_fail("%s", err.text);
-    rc = cli_http_get(&http, path, &response, &err);
-    if (rc == 0 && list != NULL)
-        rc = json_get_array(response.json, list, &found, &err);
-    if (rc == 0 && http.json)
+    if (http.json)
         objects_print_json(&response);
-    else if (rc == 0)
+    else
         print(list != NULL ? found : response.json);
-    cli_response_clear(&response);
-    cli_http_close(&http);
-    return rc < 0 ? cli_fail("%s", err.text) : 0;
+    return 0;
 }

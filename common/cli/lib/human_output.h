@@ -26,6 +26,7 @@ void objects_print_all_keys(struct json_object *list, const char *const *interna
  * nulls, empty arrays and arrays of objects. */
 void objects_print_fields(struct json_object *o);
 
+bool objects_is_list(struct json_object *v); /* Returns whether `v` is an array of objects. */
 /* Returns the object under `key` if the response wraps its payload that way, and otherwise the
  * response itself. */
 struct json_object *objects_unwrap(struct json_object *response, const char *key);
@@ -35,6 +36,11 @@ void objects_print_json(const struct cli_response *a);
 
 /* Stores a string in the object, for example to change the text of a table cell. */
 void objects_set_text(struct json_object *o, const char *key, struct str text);
+
+/* Adds the members of `from` to `to`, replacing those with the same keys. `from` may be NULL. */
+void objects_merge(struct json_object *to, struct json_object *from);
+/* Prints the string stored under `key` as a warning, unless it is missing or empty. */
+void objects_warn(struct json_object *o, const char *key);
 
 /* Runs a command that fetches `path` from a global node, and returns its exit status. `print` gets
  * the array named `list`, or the whole response if `list` is NULL. With -o json, the response is

@@ -1,14 +1,14 @@
 #include "common/cli/lib/matcher_args.h"
 
+#include "common/base/arrays.h"
 #include "common/base/text/time_text.h"
-#include "common/base/vec.h"
 #include "common/cli/lib/time_args.h"
 #include "common/core/model/matcher_suggest.h"
 #include "common/io/sys/clock_and_entropy.h"
 
 #define NS_PER_MS INT64_C(1000000)
 
-struct texts { /* A vector of strings. */
+struct texts { /* A vector of strings in the arena. */
     const char **v;
     size_t n, cap;
 };
@@ -65,18 +65,18 @@ static void add_split_matchers(struct texts *t, const char *arg, enum matcher_mo
 
     if (matcher_parse(str_from(arg), mode, a, &one, NULL) == 0) {
         matcher_clear(&one);
-        *VEC_PUSH(t) = arg;
+        *ARENA_PUSH(a, t) = arg;
         return;
     }
     if (!parse_list(str_from(arg), mode, a, &m)) {
         matchers_clear(&m);
-        *VEC_PUSH(t) = arg;
+        *ARENA_PUSH(a, t) = arg;
         return;
     }
     for (size_t i = 0; i < m.n; i++) {
         buf_reset(&b);
         matcher_add_text(&b, &m.v[i]);
-        *VEC_PUSH(t) = arena_str(a, buf_str(&b)).p;
+        *ARENA_PUSH(a, t) = arena_str(a, buf_str(&b)).p;
     }
     matchers_clear(&m);
 }
@@ -85,16 +85,12 @@ const char **args_split_matchers(const char *const *args, size_t *n, enum matche
                                  struct arena *a)
 {
     struct texts t = {0};
-    const char **ret;
 
     for (size_t i = 0; i < *n; i++)
         add_split_matchers(&t, args[i], mode, a);
-    ret = ARENA_ARRAY(a, const char *, t.n + 1);
-    for (size_t i = 0; i < t.n; i++)
-        ret[i] = t.v[i];
     *n = t.n;
-    VEC_CLEAR(&t);
-    return ret;
+    *ARENA_PUSH(a, &t) = NULL;
+    return t.v;
 }
 
 const char *const *args_expand_matchers(const char *const *args, size_t *n, enum matcher_mode mode,

@@ -18,6 +18,8 @@ const char **args_split_matchers(const char *const *args, size_t *n, enum matche
 const char *const *args_expand_matchers(const char *const *args, size_t *n, enum matcher_mode mode,
                                         struct arena *a);
 
+#define CLEARED_MATCHERS __attribute__((cleanup(matchers_clear)))
+
 /* Parses all arguments as matchers. The first argument may be a bare alert name. */
 MUST_CHECK int args_matchers(const char *const *args, size_t n, enum matcher_mode mode,
                              struct arena *a, struct matchers *ret, struct err *err);

@@ -1,7 +1,9 @@
 #include "common/cli/lib/option_defaults.h"
 
+#include "common/base/text/search.h"
 #include "common/base/vec.h"
 #include "common/base/yaml/yaml.h"
+#include "common/cli/lib/text_input.h"
 #include "common/io/sys/files.h"
 
 #define SETTINGS_BYTES_MAX MIB(1)
@@ -22,7 +24,6 @@ static const struct {
 };
 
 struct settings {
-    struct arena *arena;
     struct yaml_node *files[ARRAY_SIZE(locations)]; /* An entry is NULL if its file is missing. */
 };
 
@@ -43,17 +44,15 @@ static int check(const struct yaml_node *map, const char *path, struct err *err)
 
 static int read_file(struct arena *arena, const char *path, struct yaml_node **ret, struct err *err)
 {
-    struct error_list m;
+    struct error_list m CLEARED_ERRORS = {0};
     struct buf text CLEARED = BUF_EMPTY;
     int rc;
 
-    error_list_init(&m);
     rc = file_read(path, SETTINGS_BYTES_MAX, &text, err);
     if (rc == 0 && yaml_parse_standard(arena_str(arena, buf_str(&text)), arena, ret, &m) < 0)
         rc = err_set(err, -EINVAL, "%s:%d: %s", path, m.v[0].line, m.v[0].text);
     else if (rc == 0)
         rc = check(*ret, path, err);
-    error_list_clear(&m);
     return rc == -ENOENT || rc == -ENOTDIR ? 0 : rc;
 }
 
@@ -71,32 +70,18 @@ static const char *path_of(struct arena *arena, size_t location)
     return arena_fmt(arena, "%s%s", base, locations[location].path).p;
 }
 
-int settings_load(enum cli_settings which, struct settings **ret, struct err *err)
+int settings_load(enum cli_settings which, const struct settings **ret, struct err *err)
 {
-    struct settings *s = xcalloc(1, sizeof(*s));
-    int rc = 0;
+    struct settings *s = ARENA_NEW(cli_arena(), struct settings);
 
-    s->arena = arena_new(0);
-    for (size_t i = 0; i < ARRAY_SIZE(locations) && rc == 0; i++) {
-        const char *path = locations[i].from <= which ? path_of(s->arena, i) : NULL;
+    for (size_t i = 0; i < ARRAY_SIZE(locations); i++) {
+        const char *path = locations[i].from <= which ? path_of(cli_arena(), i) : NULL;
 
-        if (path != NULL)
-            rc = read_file(s->arena, path, &s->files[i], err);
-    }
-    if (rc < 0) {
-        settings_free(s);
-        return err_wrap(err, "could not load config file");
+        if (path != NULL && read_file(cli_arena(), path, &s->files[i], err) < 0)
+            return err_wrap(err, "could not load config file");
     }
     *ret = s;
     return 0;
-}
-
-void settings_free(struct settings *s)
-{
-    if (s == NULL)
-        return;
-    arena_free(s->arena);
-    free(s);
 }
 
 /* Looks up an option in one file. amtool's deprecated key comment_required is accepted if the file
@@ -134,21 +119,7 @@ bool settings_amtool_sets(const struct settings *s, const char *option)
 
 bool settings_parse_bool(const char *text, bool *ret_on)
 {
-    static const struct {
-        const char *text;
-        bool on;
-    } words[] = {
-        {"", true},       {"true", true},   {"True", true}, {"TRUE", true}, {"1", true},
-        {"t", true},      {"T", true},      {"yes", true},  {"on", true},   {"false", false},
-        {"False", false}, {"FALSE", false}, {"0", false},   {"f", false},   {"F", false},
-        {"no", false},    {"off", false},
-    };
-
-    for (size_t i = 0; i < ARRAY_SIZE(words); i++) {
-        if (strcmp(words[i].text, text) == 0) {
-            *ret_on = words[i].on;
-            return true;
-        }
-    }
-    return false;
+    *ret_on = STR_IS_ONE_OF(str_from(text), "", "true", "True", "TRUE", "1", "t", "T", "yes", "on");
+    return *ret_on ||
+           STR_IS_ONE_OF(str_from(text), "false", "False", "FALSE", "0", "f", "F", "no", "off");
 }

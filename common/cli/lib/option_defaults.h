@@ -12,8 +12,7 @@ struct settings;
 
 /* Reads the settings files selected by `which`. A missing file is skipped. A file that is
  * unreadable or is not a flat map is an error. */
-MUST_CHECK int settings_load(enum cli_settings which, struct settings **ret, struct err *err);
-void settings_free(struct settings *s); /* Accepts NULL. */
+MUST_CHECK int settings_load(enum cli_settings which, const struct settings **ret, struct err *err);
 
 /* Returns the option's value, borrowed from `s`, or NULL if no file sets it. */
 const char *settings_find(const struct settings *s, const char *option, enum cli_settings which);

@@ -45,9 +45,14 @@ int temp_directory_open(struct temp_directory *w, const char *path, struct err *
     return 0;
 }
 
+void temp_directory_remove(const char *path)
+{
+    remove_contents(path);
+    (void)rmdir(path);
+}
+
 void temp_directory_close(struct temp_directory *w)
 {
-    remove_contents(w->path);
-    (void)rmdir(w->path);
+    temp_directory_remove(w->path);
     close(w->fd);
 }

@@ -13,3 +13,4 @@ struct temp_directory {
  * it. */
 MUST_CHECK int temp_directory_open(struct temp_directory *w, const char *path, struct err *err);
 void temp_directory_close(struct temp_directory *w); /* Removes the directory and its contents. */
+void temp_directory_remove(const char *path); /* Does the same for a directory that is not open. */

@@ -21,3 +21,19 @@ int text_input_read(const char *path, size_t bytes_max, struct arena *a, struct 
     }
     return rc;
 }
+
+int text_input_check(const struct config_report *report, struct err *err)
+{
+    struct buf b CLEARED = BUF_EMPTY;
+
+    config_report_add_errors(&b, report);
+    return b.n > 0 ? err_set(err, -EINVAL, STR_FMT, STR_ARG(str_trim(buf_str(&b)))) : 0;
+}
+
+const struct yaml_node *text_input_peek(struct str text, struct arena *a)
+{
+    struct error_list ignored CLEARED_ERRORS = {0};
+    struct yaml_node *root;
+
+    return yaml_parse_standard(text, a, &root, &ignored) == 0 ? root : NULL;
+}

@@ -1,6 +1,7 @@
 #include "common/cli/lib/time_args.h"
 
 #include "common/base/text/time_text.h"
+#include "common/io/sys/clock_and_entropy.h"
 #include "common/io/sys/zoneinfo.h"
 #include "global/core/config/local_time.h"
 
@@ -143,7 +144,7 @@ static int parse(struct str text, struct parsed_time *ret, struct err *err)
     return 0;
 }
 
-static int64_t wall_ms_of(struct go_time t)
+int64_t time_wall_ms(struct go_time t)
 {
     return t.sec * MS_PER_S + t.nsec / 1000000;
 }
@@ -178,15 +179,14 @@ static int64_t nearest_time_of_day(const struct time_context *c, struct go_time 
 
 static struct go_time place_in_zone(const struct time_context *c, const struct parsed_time *p)
 {
-    struct interval_zones zones = {.offset_s = offset_s, .arg = zoneinfo_new(NULL)};
+    struct interval_zones zones = {.offset_s = offset_s, .arg = cli_zones()};
     struct str zone = str_from(c->zone != NULL ? c->zone : "Local");
-    int64_t ms = p->form == FORM_DATE ? zone_instant_of_local(zone, wall_ms_of(p->t), zones)
+    int64_t ms = p->form == FORM_DATE ? zone_instant_of_local(zone, time_wall_ms(p->t), zones)
                                       : nearest_time_of_day(c, p->t, zone, zones);
     struct go_time t = go_time_from_ms(ms);
 
     t.offset_s = offset_s(zone, ms, zones.arg);
     t.zone = STR_EMPTY;
-    zoneinfo_free(zones.arg);
     return t;
 }
 
@@ -217,6 +217,15 @@ int time_arg(const struct time_context *c, struct str text, struct go_time *ret,
     return 0;
 }
 
+int time_option(const struct cli_args *a, struct time_context c, struct go_time *ret,
+                struct err *err)
+{
+    c.now_wall_ms = clock_wall_ms();
+    if (cli_get(a, c.flag) != NULL && time_arg(&c, str_from(cli_get(a, c.flag)), ret, err) < 0)
+        return err_wrap(err, "--%s", c.flag);
+    return 0;
+}
+
 int time_arg_for_schedule(const struct time_context *c, struct str text, struct buf *ret,
                           bool *ret_has_zone, struct err *err)
 {
@@ -244,6 +253,46 @@ int time_arg_utc(struct str text, int64_t *ret_wall_ms, struct err *err)
     if (parse(text, &p, NULL) < 0 || (p.form != FORM_EXACT && p.form != FORM_DATE))
         return err_set(err, -EINVAL, NOT_A_TIME ", or a Unix timestamp",
                        STR_ARG(str_sub(text, 0, 100)));
-    *ret_wall_ms = wall_ms_of(p.t);
+    *ret_wall_ms = time_wall_ms(p.t);
     return 0;
+}
+
+const char *cli_timestamp(int64_t wall_ms)
+{
+    return time_rfc3339_ms(cli_arena(), wall_ms).p;
+}
+
+const char *cli_rfc3339(struct go_time t)
+{
+    struct buf b = BUF_EMPTY;
+
+    go_time_rfc3339(&b, t);
+    return buf_take(&b, cli_arena()).p;
+}
+
+const char *cli_duration(int64_t ms)
+{
+    struct buf b = BUF_EMPTY;
+
+    duration_add(&b, ms);
+    return buf_take(&b, cli_arena()).p;
+}
+
+struct zoneinfo *cli_zones(void)
+{
+    static struct zoneinfo *zones;
+
+    if (zones == NULL)
+        zones = zoneinfo_new(NULL);
+    return zones;
+}
+
+struct interval_zones cli_interval_zones(void)
+{
+    return (struct interval_zones){.offset_s = zoneinfo_offset_s, .arg = cli_zones()};
+}
+
+struct template_zones cli_template_zones(void)
+{
+    return (struct template_zones){.at = zoneinfo_at, .arg = cli_zones()};
 }

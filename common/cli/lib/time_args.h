@@ -7,7 +7,12 @@
  * The only accepted zone abbreviations are UTC, GMT and those of the local time zone. */
 #pragma once
 
+#include "common/cli/lib/command_framework.h"
 #include "common/core/template/gotime.h"
+#include "common/io/sys/zoneinfo.h"
+
+struct interval_zones;
+struct template_zones;
 
 /* Rules for interpreting a time that has no zone or no date. */
 struct time_context {
@@ -33,3 +38,19 @@ MUST_CHECK int time_arg_for_schedule(const struct time_context *c, struct str te
 
 /* Parses a time for files and certificates. The date is required, and the default zone is UTC. */
 MUST_CHECK int time_arg_utc(struct str text, int64_t *ret_wall_ms, struct err *err);
+
+int64_t time_wall_ms(struct go_time t);
+/* Like time_arg, for the option c.flag and the current time. Leaves *ret unchanged if the option is
+ * not set. */
+MUST_CHECK int time_option(const struct cli_args *a, struct time_context c, struct go_time *ret,
+                           struct err *err);
+
+/* These functions return text in cli_arena. */
+const char *cli_timestamp(int64_t wall_ms);
+const char *cli_rfc3339(struct go_time t);
+const char *cli_duration(int64_t ms);
+
+/* These functions return the time zone database of the main thread. */
+struct zoneinfo *cli_zones(void);
+struct interval_zones cli_interval_zones(void);
+struct template_zones cli_template_zones(void);

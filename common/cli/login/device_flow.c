@@ -21,11 +21,7 @@ struct device_flow {
 
 void session_add_globals(struct saved_session *s, struct json_object *response, struct arena *a)
 {
-    struct json_object *globals = NULL;
-
-    if (json_get_array(response, "globals", &globals, NULL) < 0)
-        return;
-    JSON_EACH (globals, it)
+    JSON_EACH (am_list_of(response, "globals"), it)
         saved_session_add_url(s, am_text_of(it.o, "url"), a);
 }
 
@@ -33,10 +29,8 @@ static void print_instructions(struct json_object *o)
 {
     struct str url = am_text_of(o, "verification_uri_complete");
 
-    if (url.n > 0)
-        table_print_line(stderr, "To log in, open this URL and confirm the code:");
-    else
-        table_print_line(stderr, "To log in, open this URL and enter the code:");
+    table_print_line(stderr,
+                     "To log in, open this URL and %s the code:", url.n > 0 ? "confirm" : "enter");
     table_print_line(stderr, "  URL:  " STR_FMT,
                      STR_ARG(url.n > 0 ? url : am_text_of(o, "verification_uri")));
     table_print_line(stderr, "  Code: " STR_FMT, STR_ARG(am_text_of(o, "user_code")));

@@ -26,7 +26,7 @@ static struct cli_http anonymous(const struct cli_http *h)
 
 static int offers_sso(const struct cli_http *h, bool *ret, struct err *err)
 {
-    struct cli_response r;
+    struct cli_response r CLEARED_RESPONSE = {0};
     bool password = false;
     int rc = cli_http_call(h, "GET", SESSION_PATH, NULL, &r, err);
 
@@ -40,7 +40,6 @@ static int offers_sso(const struct cli_http *h, bool *ret, struct err *err)
                      h->url, r.status);
     else if (rc == 0 && !*ret && !password)
         rc = err_set(err, -ENOTSUP, "%s has neither single sign-on nor local accounts", h->url);
-    cli_response_clear(&r);
     return rc;
 }
 
@@ -84,18 +83,14 @@ static int log_in_with_password(const struct cli_args *a, const struct cli_http 
  * teams. */
 static int discover_nodes(struct cli_http h, struct saved_session *s, struct err *err)
 {
-    struct cli_response r;
-    int rc;
+    struct cli_response teams CLEARED_RESPONSE = {0}, nodes CLEARED_RESPONSE = {0};
 
     h.bearer = s->token.p;
-    rc = cli_http_get(&h, "/api/v1/teams", &r, err);
-    cli_response_clear(&r);
-    if (rc == 0)
-        rc = cli_http_get(&h, "/api/v1/incidents?limit=1", &r, err);
-    if (rc == 0)
-        session_add_globals(s, r.json, h.arena);
-    cli_response_clear(&r);
-    return rc;
+    if (cli_http_get(&h, "/api/v1/teams", &teams, err) < 0 ||
+        cli_http_get(&h, "/api/v1/incidents?limit=1", &nodes, err) < 0)
+        return err->code;
+    session_add_globals(s, nodes.json, h.arena);
+    return 0;
 }
 
 /* `node` is the client that received the response, and `url` is the configured URL. */
@@ -139,7 +134,7 @@ static void warn_if_overridden(const struct cli_args *a, const struct cli_http *
 
 static int run_login(const struct cli_args *a)
 {
-    struct cli_response response = {0};
+    struct cli_response response CLEARED_RESPONSE = {0};
     struct cli_http h, node;
     struct err err;
     bool sso = false;
@@ -157,8 +152,6 @@ static int run_login(const struct cli_args *a)
         rc = save(&node, h.url, response.json, &err);
     if (rc == 0)
         warn_if_overridden(a, &h);
-    cli_response_clear(&response);
-    cli_http_close(&h);
     return rc < 0 ? cli_fail("%s", err.text) : 0;
 }
 
@@ -167,14 +160,13 @@ static int run_login(const struct cli_args *a)
 /* Returns -EACCES if the node rejects the credentials. */
 static int request_logout(const struct cli_http *h, bool all, struct err *err)
 {
-    struct cli_response r;
+    struct cli_response r CLEARED_RESPONSE = {0};
     int rc =
         cli_http_call(h, "DELETE", all ? SESSION_PATH "?all=true" : SESSION_PATH, NULL, &r, err);
 
     if (rc == 0 && r.status != 200)
         rc = err_set(err, r.status == 401 ? -EACCES : -EIO, "%s (status %ld)",
                      cli_response_error(&r), r.status);
-    cli_response_clear(&r);
     return rc;
 }
 
@@ -228,13 +220,10 @@ static int run_logout(const struct cli_args *a)
 {
     struct cli_http h;
     struct err err;
-    int rc = cli_http_connect(a, &h, &err);
 
-    if (rc == 0) {
-        rc = log_out(&h, cli_on(a, "all"), &err);
-        cli_http_close(&h);
-    }
-    return rc < 0 ? cli_fail("%s", err.text) : 0;
+    if (cli_http_connect(a, &h, &err) < 0 || log_out(&h, cli_on(a, "all"), &err) < 0)
+        return cli_fail("%s", err.text);
+    return 0;
 }
 
 /* ---- whoami ---- */
@@ -247,14 +236,13 @@ static void print_field(const char *title, struct str value)
 
 static void print_identity(struct json_object *o)
 {
-    struct json_object *roles = NULL;
+    struct json_object *roles = am_list_of(o, "roles");
     struct buf text CLEARED = BUF_EMPTY;
 
     if (am_text_of(o, "user").n == 0) {
         printf("You are not logged in, and this node does not require a login.\n");
         return;
     }
-    (void)!json_get_array(o, "roles", &roles, NULL);
     JSON_EACH (roles, it) {
         struct str team = am_text_of(it.o, "team");
 
@@ -270,21 +258,7 @@ static void print_identity(struct json_object *o)
 
 static int run_whoami(const struct cli_args *a)
 {
-    struct cli_response r;
-    struct cli_http h;
-    struct err err;
-    int rc;
-
-    if (cli_http_open(a, &h, &err) < 0)
-        return cli_fail("%s", err.text);
-    rc = cli_http_get(&h, LOGIN_PATH, &r, &err);
-    if (rc == 0 && h.json)
-        objects_print_json(&r);
-    else if (rc == 0)
-        print_identity(r.json);
-    cli_response_clear(&r);
-    cli_http_close(&h);
-    return rc < 0 ? cli_fail("%s", err.text) : 0;
+    return objects_show(a, LOGIN_PATH, NULL, print_identity);
 }
 
 static const struct cli_option logout_options[] = {
@@ -301,21 +275,18 @@ static const struct cli_command commands[] = {
                 "The session is saved in ~/.local/state/tocsin/sessions. Other commands use it\n"
                 "at this URL and at the other global nodes, unless you give them a password,\n"
                 "an API token or a client certificate.",
-        .settings = CLI_SETTINGS_OWN,
         .sets = {{cli_http_options, CLI_HTTP_CONNECTION_OPTIONS_N}},
         .run = run_login,
     },
     {
         .name = "logout",
         .summary = "End the saved session and delete it",
-        .settings = CLI_SETTINGS_OWN,
         .sets = {CLI_SET(logout_options), {cli_http_options, CLI_HTTP_CONNECTION_OPTIONS_N}},
         .run = run_logout,
     },
     {
         .name = "whoami",
         .summary = "Show your user name, your roles and when your login expires",
-        .settings = CLI_SETTINGS_OWN,
         .sets = {CLI_SET(cli_http_options)},
         .run = run_whoami,
     },

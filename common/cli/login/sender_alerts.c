@@ -33,40 +33,35 @@ static int print_alerts(const struct cli_response *response, struct err *err)
 
 int sender_alerts_list_run(const struct cli_args *args)
 {
-    struct buf path CLEARED = BUF_EMPTY;
-    struct cli_response response = {0};
+    const char *sender = cli_escape(args->args_n > 0 ? str_from(args->args[0]) : STR_EMPTY);
+    struct cli_response response CLEARED_RESPONSE = {0};
     struct err err;
     struct am am;
-    int rc = am_start(args, &am, &err);
 
-    if (rc < 0)
-        return cli_fail("%s", err.text);
-    buf_add_str(&path, STR(SENDERS_PATH "/alerts?sender="));
-    url_escape(&path, args->args_n > 0 ? str_from(args->args[0]) : STR_EMPTY, "");
-    rc = cli_http_get(&am.http, path.p, &response, &err);
-    if (response.status == 404)
-        rc = err_set(&err, -ENOTSUP,
-                     "this server does not support senders; set --alertmanager.url to an edge");
-    else if (rc == 0 && am.output == AM_JSON)
+    if (am_start(args, &am, &err) < 0 ||
+        cli_http_get(&am.http, cli_text(SENDERS_PATH "/alerts?sender=%s", sender), &response,
+                     &err) < 0)
+        return cli_fail(
+            "%s", response.status == 404
+                      ? "this server does not support senders; set --alertmanager.url to an edge"
+                      : err.text);
+    if (am.output == AM_JSON)
         objects_print_json(&response);
-    else if (rc == 0)
-        rc = print_alerts(&response, &err);
-    cli_response_clear(&response);
-    am_close(&am);
-    return rc < 0 ? cli_fail("%s", err.text) : 0;
+    else if (print_alerts(&response, &err) < 0)
+        return cli_fail("%s", err.text);
+    return 0;
 }
 
 static int post_resolve(const struct am *am, const char *body, uint64_t *ret_resolved,
                         uint64_t *ret_open, struct err *err)
 {
-    struct cli_response response = {0};
+    struct cli_response response CLEARED_RESPONSE = {0};
     int rc = cli_http_call(&am->http, "POST", SENDERS_PATH "/resolve", body, &response, err);
 
     if (rc == 0 && (response.status != 200 || response.json == NULL))
         rc = err_set(err, -EIO, "%s", cli_response_error(&response));
     if (rc == 0)
         rc = JSON_GET(response.json, err, INTO("resolved", ret_resolved), INTO("open", ret_open));
-    cli_response_clear(&response);
     return rc;
 }
 
@@ -94,6 +89,5 @@ int sender_resolve_run(const struct cli_args *args)
         printf("{\"resolved\":%lu}\n", total);
     else if (rc == 0)
         printf("Resolved %lu %s.\n", total, total == 1 ? "alert" : "alerts");
-    am_close(&am);
     return rc < 0 ? cli_fail("%s", err.text) : 0;
 }

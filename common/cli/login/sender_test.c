@@ -2,9 +2,9 @@
 #include "common/base/utf8.h"
 #include "common/cli/config/config_kind.h"
 #include "common/cli/lib/text_input.h"
+#include "common/cli/lib/time_args.h"
 #include "common/cli/login/sender.h"
 #include "common/io/sys/clock_and_entropy.h"
-#include "common/io/sys/zoneinfo.h"
 #include "edge/core/config/federation_load.h"
 #include "edge/core/senders/protocol.h"
 
@@ -36,24 +36,20 @@ static const struct sender_protocol *find_protocol(const char *name)
 /* Loads a federation file or a heartbeats file. The latter leaves ret->forward empty. */
 static int load(const char *path, struct arena *a, struct federation_config *ret, struct err *err)
 {
-    struct buf errors CLEARED = BUF_EMPTY;
-    struct config_report report;
+    struct config_report report CLEARED_REPORT = {.name = str_from(path)};
     struct config_loader l = {.arena = a, .errors = &report.errors};
     struct yaml_node *root;
     struct str text;
 
     if (text_input_read(path, FILE_BYTES_MAX, a, &text, err) < 0)
         return -EIO;
-    config_report_init(&report, str_from(path));
     if (config_report_parse(&report, text, true, a, &root) == 0) {
         if (config_kind_detect(path, text, CONFIG_OF_WATCH) == CONFIG_OF_FEDERATION)
             federation_load(&l, root, NULL, ret);
         else
             config_load(&l, root, &watch_section, &ret->watch);
     }
-    config_report_add_errors(&errors, &report);
-    config_report_clear(&report);
-    return errors.n > 0 ? err_set(err, -EINVAL, STR_FMT, STR_ARG(str_trim(buf_str(&errors)))) : 0;
+    return text_input_check(&report, err);
 }
 
 /* Quotes the value, so that a payload cannot send control characters to the terminal. */
@@ -121,19 +117,15 @@ static int map_sample(const struct cli_args *args, const struct federation_confi
 
 int sender_test_run(const struct cli_args *args)
 {
-    struct arena *a CLEARED_ARENA = arena_new(0);
     struct engine_request http = {.method = STR("POST"), .path = STR("/"), .query = STR_EMPTY};
-    struct zoneinfo *zones = zoneinfo_new(NULL);
-    struct sender_request q = {
-        .http = &http,
-        .env = {.now = clock_now(), .zones = {.at = zoneinfo_at, .arg = zones}},
-        .arena = a};
+    struct sender_request q = {.http = &http,
+                               .env = {.now = clock_now(), .zones = cli_template_zones()},
+                               .arena = cli_arena()};
     struct federation_config config = {0};
-    int rc = load(cli_get(args, "federation.config"), a, &config, &q.err);
+    int rc = load(cli_get(args, "federation.config"), q.arena, &config, &q.err);
 
     if (rc == 0)
         rc = map_sample(args, &config, &q, &http.body);
-    zoneinfo_free(zones);
     matchers_clear(&config.forward);
     monitor_rules_clear(&config.watch.heartbeats);
     return rc < 0 ? cli_fail("%s", q.err.text) : 0;

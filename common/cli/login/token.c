@@ -2,6 +2,7 @@
  * table that it shares with the "sender" commands. */
 #include "common/base/ascii_and_encodings.h"
 #include "common/base/json/json.h"
+#include "common/base/text/search.h"
 #include "common/base/text/time_text.h"
 #include "common/cli/lib/am_client.h"
 #include "common/cli/lib/command_framework.h"
@@ -42,12 +43,11 @@ static int check_options(const struct new_token *t, bool has_heartbeats, struct 
                        NAME_BYTES_MAX);
     if ((t->role == NULL) == (t->purpose == NULL))
         return err_set(err, -EINVAL, "specify either --role or --purpose");
-    if (t->role != NULL && !is(t->role, "viewer") && !is(t->role, "responder") &&
-        !is(t->role, "admin"))
+    if (t->role != NULL && !STR_IS_ONE_OF(str_from(t->role), "viewer", "responder", "admin"))
         return err_set(err, -EINVAL, "invalid --role \"%s\": expected viewer, responder or admin",
                        t->role);
-    if (t->purpose != NULL && !is(t->purpose, "alerts") && !is(t->purpose, "heartbeats") &&
-        !is(t->purpose, "metrics"))
+    if (t->purpose != NULL &&
+        !STR_IS_ONE_OF(str_from(t->purpose), "alerts", "heartbeats", "metrics"))
         return err_set(err, -EINVAL,
                        "invalid --purpose \"%s\": expected alerts, heartbeats or metrics",
                        t->purpose);
@@ -256,8 +256,6 @@ static const struct cli_command commands[] = {
     {
         .name = "token create",
         .args = "NAME",
-        .args_min = 1,
-        .args_max = 1,
         .summary = "Create an API token",
         .text = "Prints a new token and the YAML to add to the configuration, which contains only\n"
                 "the token's hash. The command does not contact a node. To revoke a token,\n"
@@ -273,8 +271,6 @@ static const struct cli_command commands[] = {
     {
         .name = "sender create",
         .args = "NAME",
-        .args_min = 1,
-        .args_max = 1,
         .summary = "Create a key for a monitoring tool",
         .text = "Prints a new key and the YAML to add to the edge's configuration, which contains\n"
                 "only the key's hash. The key works for PagerDuty events, Opsgenie alerts and\n"
@@ -286,8 +282,6 @@ static const struct cli_command commands[] = {
     {
         .name = "sender test",
         .args = "NAME [FILE]",
-        .args_min = 1,
-        .args_max = 2,
         .summary = "Show the alerts that a sample request would produce",
         .text = "Reads a request body from FILE or standard input, and prints its events with\n"
                 "their labels and annotations. The command does not contact a node.\n\n"
@@ -299,26 +293,21 @@ static const struct cli_command commands[] = {
     {
         .name = "sender alerts",
         .args = "[NAME]",
-        .args_max = 1,
         .summary = "List the open alerts of senders",
         .text = "Lists an edge's open alerts from one sender or from all senders, including\n"
                 "senders that have been removed from the configuration.\n\n"
                 "  tocsinctl sender alerts zabbix --alertmanager.url http://edge-1:9093",
         .sets = {CLI_SET(am_options)},
-        .settings = CLI_SETTINGS_AMTOOL,
         .run = sender_alerts_list_run,
     },
     {
         .name = "sender resolve",
         .args = "NAME [DEDUP_KEY]",
-        .args_min = 1,
-        .args_max = 2,
         .summary = "Resolve alerts that a sender has left open",
         .text = "Resolves the alert at all edges of the site, as if the sender had resolved it.\n"
                 "The sender's next trigger opens a new alert.\n\n"
                 "  tocsinctl sender resolve zabbix 4711 --alertmanager.url http://edge-1:9093",
         .sets = {CLI_SET(sender_resolve_options), CLI_SET(am_options)},
-        .settings = CLI_SETTINGS_AMTOOL,
         .run = sender_resolve_run,
     },
 };

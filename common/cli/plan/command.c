@@ -6,7 +6,6 @@
 #include "common/cli/plan/replay.h"
 #include "common/cli/preview/load.h"
 #include "common/io/sys/clock_and_entropy.h"
-#include "common/io/sys/zoneinfo.h"
 
 #include <fcntl.h>
 #include <unistd.h>
@@ -81,10 +80,8 @@ static int parse_duration(const struct cli_args *a, const char *name, int64_t ma
 static int parse_options(const struct cli_args *a, struct request *q, struct comparison *c,
                          struct err *err)
 {
-    struct time_context context = {.flag = "from", .now_wall_ms = q->now_wall_ms};
-    const char *from = cli_get(a, "from");
+    struct go_time from = {0};
     int64_t period_ms = 0;
-    struct go_time t;
 
     if (parse_output(a, q, err) < 0 ||
         parse_duration(a, "for", PERIOD_MS_MAX, &period_ms, err) < 0 ||
@@ -93,9 +90,9 @@ static int parse_options(const struct cli_args *a, struct request *q, struct com
     q->list_pages = cli_on(a, "list-pages");
     if (q->list_pages && q->replay_ms == 0)
         return err_set(err, -EINVAL, "--list-pages requires --replay");
-    if (from != NULL && time_arg(&context, str_from(from), &t, err) < 0)
-        return err_wrap(err, "--from");
-    c->from_wall_ms = from != NULL ? t.sec * MS_PER_S : q->now_wall_ms;
+    if (time_option(a, (struct time_context){.flag = "from"}, &from, err) < 0)
+        return err->code;
+    c->from_wall_ms = cli_get(a, "from") != NULL ? from.sec * MS_PER_S : q->now_wall_ms;
     c->until_wall_ms = c->from_wall_ms + period_ms;
     return 0;
 }
@@ -108,16 +105,14 @@ static int parse_options(const struct cli_args *a, struct request *q, struct com
 static struct global_config *load(const char *path, struct zoneinfo *zones)
 {
     const char *slash = strrchr(path, '/'), *name = slash != NULL ? slash + 1 : path;
-    struct buf directory CLEARED = BUF_EMPTY;
     struct buf errors CLEARED = BUF_EMPTY;
     int previous = open(".", O_PATH | O_CLOEXEC);
     struct global_config *c = NULL;
 
-    buf_add_fmt(&directory, "%.*s.", (int)(name - path), path);
-    if (previous < 0 || chdir(directory.p) < 0)
+    if (previous < 0 || chdir(cli_text("%.*s.", (int)(name - path), path)) < 0)
         buf_add_fmt(&errors, "%s", strerror(errno));
     else
-        c = preview_load_with_templates(name, zones, &errors);
+        c = preview_load_config(name, zones, true, &errors);
     if (previous >= 0 && fchdir(previous) < 0) {
         buf_add_fmt(&errors, "%s", strerror(errno));
         global_config_unref(c);
@@ -203,7 +198,6 @@ static int compare(const struct cli_args *a, const struct request *q, const stru
                    struct err *err)
 {
     struct cli_http h;
-    int rc;
 
     if (!cli_http_is_configured(a) && q->replay_ms == 0) {
         compare_files(c);
@@ -214,21 +208,18 @@ static int compare(const struct cli_args *a, const struct request *q, const stru
     }
     if (cli_http_connect(a, &h, err) < 0)
         return err->code;
-    rc = compare_with_node(&h, q, *c, err);
-    cli_http_close(&h);
-    return rc;
+    return compare_with_node(&h, q, *c, err);
 }
 
 static int run_plan(const struct cli_args *a)
 {
     struct request q = {.now_wall_ms = clock_wall_ms()};
-    struct comparison c = {.zones = {.at = zoneinfo_at}};
+    struct comparison c = {.zones = cli_template_zones()};
     int status = 1;
     struct err err;
 
     if (parse_options(a, &q, &c, &err) < 0)
         return cli_fail("%s", err.text);
-    c.zones.arg = zoneinfo_new(NULL);
     c.report = report_new();
     for (enum side side = 0; side < SIDES; side++)
         c.configs[side] = load(a->args[side], c.zones.arg);
@@ -243,15 +234,12 @@ static int run_plan(const struct cli_args *a)
     global_config_unref(c.configs[SIDE_OLD]);
     global_config_unref(c.configs[SIDE_NEW]);
     report_free(c.report);
-    zoneinfo_free(c.zones.arg);
     return status;
 }
 
 static const struct cli_command commands[] = {
     {.name = "plan",
      .args = "OLD NEW",
-     .args_min = 2,
-     .args_max = 2,
      .summary = "Show how a change to global.yml affects who is paged",
      .text = "Compares two versions of global.yml. Lists the settings that affect paging,\n"
              "the shifts that change and any new gaps in coverage. The command needs no\n"
@@ -266,7 +254,6 @@ static const struct cli_command commands[] = {
              "Examples:\n\n"
              "  tocsinctl plan global.yml new.yml\n"
              "  tocsinctl plan global.yml new.yml --replay 7d -o markdown",
-     .settings = CLI_SETTINGS_OWN,
      .sets = {CLI_SET(options), {cli_http_options, CLI_HTTP_CONNECTION_OPTIONS_N}},
      .run = run_plan},
 };

@@ -1,16 +1,15 @@
 #include "common/cli/plan/live_state.h"
 
-#include "common/base/ascii_and_encodings.h"
 #include "common/base/json/json_fields.h"
 #include "common/base/text/time_text.h"
 #include "common/base/vec.h"
+#include "common/cli/lib/am_client.h"
+#include "common/cli/lib/time_args.h"
 #include "common/core/model/labels_json.h"
 #include "common/core/model/matcher_contradictions.h"
 #include "global/core/incident/incident.h"
 #include "global/core/incident/system_alert.h"
 #include "global/core/silences/silence_teams.h"
-
-#define CLEARED_RESPONSE __attribute__((cleanup(cli_response_clear)))
 
 /* Sends a request and returns the list under `key`, which is borrowed from the response. */
 static int get_list(const struct cli_http *h, const char *path, const char *key,
@@ -23,19 +22,6 @@ static int get_list(const struct cli_http *h, const char *path, const char *key,
     return *ret != NULL ? 0 : err_set(err, -EIO, "the response has no \"%s\" field", key);
 }
 
-/* Returns `prefix` followed by the escaped text of the object's field `key`. */
-static const char *path_of(const struct cli_http *h, const char *prefix, struct json_object *o,
-                           const char *key)
-{
-    struct buf b = BUF_EMPTY;
-    struct str name = STR_EMPTY;
-
-    (void)!json_get_str(o, key, &name, NULL);
-    buf_add_str(&b, str_from(prefix));
-    url_escape(&b, name, "");
-    return buf_take(&b, h->arena).p;
-}
-
 /* ---- overrides ---- */
 
 static int read_schedule(const struct cli_http *h, struct json_object *schedule,
@@ -45,10 +31,8 @@ static int read_schedule(const struct cli_http *h, struct json_object *schedule,
     struct json_object *list;
 
     if (get_list(h,
-                 arena_fmt(h->arena, "%s?from=%s",
-                           path_of(h, "/api/v1/schedules/", schedule, "name"),
-                           time_rfc3339_ms(h->arena, from_wall_ms).p)
-                     .p,
+                 cli_text("/api/v1/schedules/%s?from=%s", cli_escape(am_text_of(schedule, "name")),
+                          cli_timestamp(from_wall_ms)),
                  "overrides", &response, &list, err) < 0)
         return err->code;
     JSON_EACH (list, it) {
@@ -86,10 +70,8 @@ int live_read_overrides(const struct cli_http *h, int64_t from_wall_ms, struct o
 
 static bool read_labels(struct json_object *o, const char *key, struct arena *a, struct labels *ret)
 {
-    struct json_object *labels = NULL;
-
-    return json_get_object(o, key, &labels, NULL) == 0 && labels != NULL &&
-           labels_read_json(labels, a, ret, NULL) == 0;
+    return am_object_of(o, key) != NULL &&
+           labels_read_json(am_object_of(o, key), a, ret, NULL) == 0;
 }
 
 /* Returns the team that owns the incident after a reload, by the rules of incident_expected_owner.
@@ -99,23 +81,17 @@ static const struct team *expected_owner(const struct global_config *c, struct s
 {
     const struct team *current = global_config_find_team(c, team), *all = NULL;
     struct arena *a CLEARED_ARENA = arena_new(0);
-    struct json_object *members = NULL;
-    bool reassigned = false;
     struct labels labels;
 
-    (void)!JSON_GET(incident, NULL, INTO("reassigned", &reassigned),
-                    INTO_ARRAY("members", &members));
-    if (reassigned && current != NULL)
+    if (am_flag_of(incident, "reassigned", false) && current != NULL)
         return current;
     if (read_labels(incident, "alarm_labels", a, &labels) ||
         read_labels(incident, "labels", a, &labels))
         return system_alert_team(c, labels);
-    JSON_EACH (members, it) {
-        bool holds_open = false;
+    JSON_EACH (am_list_of(incident, "members"), it) {
         const struct team *t;
 
-        if (json_get_bool(it.o, "holds_open", &holds_open, NULL) < 0 || !holds_open ||
-            !read_labels(it.o, "labels", a, &labels))
+        if (!am_flag_of(it.o, "holds_open", false) || !read_labels(it.o, "labels", a, &labels))
             continue;
         t = team_owner(c, labels);
         if (t == current)
@@ -135,7 +111,8 @@ static int compare_incident(const struct cli_http *h, const struct comparison *c
     const struct team *owner;
     uint64_t left_out = 0;
 
-    if (cli_http_get(h, path_of(h, "/api/v1/incidents/", listed, "id"), &response, err) < 0 ||
+    if (cli_http_get(h, cli_text("/api/v1/incidents/%s", cli_escape(am_text_of(listed, "id"))),
+                     &response, err) < 0 ||
         JSON_GET(response.json, err, INTO("id", &id), INTO("title", &title), INTO("team", &team),
                  INTO("state", &state), INTO("alerts_left_out", &left_out)) < 0)
         return err->code;

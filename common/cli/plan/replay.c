@@ -3,6 +3,8 @@
 #include "common/base/ascii_and_encodings.h"
 #include "common/base/json/json_fields.h"
 #include "common/base/text/time_text.h"
+#include "common/cli/lib/am_client.h"
+#include "common/cli/lib/time_args.h"
 #include "common/cli/plan/replay_report.h"
 #include "common/io/sys/thread.h"
 #include "common/io/sys/zoneinfo.h"
@@ -42,7 +44,7 @@ static int read_next(struct cli_http h, struct reader *r, struct err *err)
 {
     const struct replay *replay = r->replay;
     struct buf path CLEARED = BUF_EMPTY;
-    struct cli_response response;
+    struct cli_response response CLEARED_RESPONSE = {0};
     int rc;
 
     buf_add_fmt(&path, PATH "?export=%s&limit=1000&since=%s&until=%s%s%s",
@@ -56,7 +58,6 @@ static int read_next(struct cli_http h, struct reader *r, struct err *err)
         rc = err_set(err, -EIO, "%s (status %ld)", cli_response_error(&response), response.status);
     if (rc == 0)
         rc = parse_response(r, buf_str(&response.body), err);
-    cli_response_clear(&response);
     return rc;
 }
 
@@ -90,24 +91,20 @@ static int check_start(const struct cli_http *h, const struct replay *replay,
     const struct comparison *c = replay->comparison;
     int64_t first_ms = replay->until_wall_ms;
     struct json_object *lines = NULL;
-    struct cli_response response;
-    int rc = cli_http_get(h,
-                          arena_fmt(h->arena, PATH "?limit=1&until=%s",
-                                    time_rfc3339_ms(h->arena, replay->from_wall_ms).p)
-                              .p,
-                          &response, err);
+    struct cli_response response CLEARED_RESPONSE = {0};
+    int rc = cli_http_get(
+        h, cli_text(PATH "?limit=1&until=%s", cli_timestamp(replay->from_wall_ms)), &response, err);
 
     if (rc == 0)
         rc = json_get_array(response.json, "lines", &lines, err);
     if (recording->events.n > 0)
         first_ms = clamp_i64(recording->events.v[recording->events.n - 1].wall_ms,
                              replay->from_wall_ms, first_ms);
-    if (rc == 0 && (lines == NULL || json_object_array_length(lines) == 0))
+    if (rc == 0 && am_length(lines) == 0)
         JSON_PUT(report_add(c->report, PART_HISTORY_GAPS,
                             "The node's history has no alerts from before %s.",
                             comparison_time(c, c->configs[SIDE_NEW]->time_zone, first_ms)),
                  KV("kind", "history_starts"), KV_TIME("at", first_ms));
-    cli_response_clear(&response);
     return rc;
 }
 
@@ -119,7 +116,7 @@ static void read_peer(const struct cli_http *h, const struct replay *replay,
     struct err err;
     int rc = cli_http_set_url(&peer, url, &err);
 
-    if (rc == 0 && str_starts(str_from(h->url), STR("https:")) && !str_starts(url, STR("https:")))
+    if (rc == 0 && !cli_http_is_safe_url(h, url))
         rc = err_set(&err, -EPERM, "its URL does not use HTTPS");
     if (rc == 0 && read_node(&peer, replay, recording, false, &err) == 0)
         return;
@@ -135,20 +132,16 @@ static int read_peers(const struct cli_http *h, const struct replay *replay,
                       struct recording *recording, struct err *err)
 {
     struct json_object *nodes = NULL;
-    struct cli_response response;
+    struct cli_response response CLEARED_RESPONSE = {0};
     struct str self = STR_EMPTY;
     int rc = cli_http_get(h, "/api/v1/incidents?state=open&limit=1", &response, err);
 
     if (rc == 0)
         rc = JSON_GET(response.json, err, INTO("node", &self), INTO_ARRAY("globals", &nodes));
     JSON_EACH (nodes, it) {
-        struct str name = STR_EMPTY, url = STR_EMPTY;
-
-        if (JSON_GET(it.o, NULL, INTO("name", &name), INTO("url", &url)) == 0 &&
-            !str_eq(name, self))
-            read_peer(h, replay, recording, name, url);
+        if (!str_eq(am_text_of(it.o, "name"), self))
+            read_peer(h, replay, recording, am_text_of(it.o, "name"), am_text_of(it.o, "url"));
     }
-    cli_response_clear(&response);
     return rc;
 }
 

@@ -1,18 +1,19 @@
 #include "common/cli/preview/load.h"
 
 #include "common/cli/lib/command_framework.h"
+#include "common/cli/lib/text_input.h"
 #include "common/daemon/daemon.h"
 #include "common/io/sys/zoneinfo.h"
 #include "global/io/config_loader.h"
 
-static struct global_config *load(const char *path, struct zoneinfo *zones, bool with_templates,
-                                  struct buf *errors)
+struct global_config *preview_load_config(const char *path, struct zoneinfo *zones,
+                                          bool with_templates, struct buf *errors)
 {
     struct arena *a CLEARED_ARENA = arena_new(0);
     struct global_config *c = NULL;
     const struct config_load_options options = {
         .mode = MATCHER_FALLBACK, .zones = zones, .skip_root_templates = !with_templates};
-    struct config_report report;
+    struct config_report report CLEARED_REPORT = {.name = str_from(path)};
     struct str text;
     struct err err;
 
@@ -20,10 +21,8 @@ static struct global_config *load(const char *path, struct zoneinfo *zones, bool
         buf_add_fmt(errors, "%s\n", err.text);
         return NULL;
     }
-    config_report_init(&report, str_from(path));
     if (global_files_load(text, &options, &c, &report) < 0)
         config_report_add_errors(errors, &report);
-    config_report_clear(&report);
     return c;
 }
 
@@ -34,16 +33,4 @@ void preview_warn_rejected(const struct global_config *c, const char *path)
             cli_warn("a file of %s has errors and is left out: " STR_FMT, path,
                      STR_ARG(c->files[i]->error));
     }
-}
-
-struct global_config *preview_load_config(const char *path, struct zoneinfo *zones,
-                                          struct buf *errors)
-{
-    return load(path, zones, false, errors);
-}
-
-struct global_config *preview_load_with_templates(const char *path, struct zoneinfo *zones,
-                                                  struct buf *errors)
-{
-    return load(path, zones, true, errors);
 }

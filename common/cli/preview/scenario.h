@@ -8,9 +8,6 @@
 #define SCENARIOS_MAX 10000
 #define SCENARIO_PAGES_MAX 1000
 
-/* Returns whether the text is meant to be a scenario file, even if it has errors. */
-bool scenarios_detect(struct str text);
-
 struct scenario_env {
     struct global_config *config; /* If NULL, the file is only validated. */
     struct template_zones zones;

@@ -198,17 +198,3 @@ struct scenarios scenarios_parse(struct str text, int64_t now_wall_ms, struct ar
     config_report_sort(report);
     return ret;
 }
-
-bool scenarios_detect(struct str text)
-{
-    struct arena *a CLEARED_ARENA = arena_new(0);
-    struct yaml_node *root = NULL;
-    struct error_list errors;
-    bool found;
-
-    error_list_init(&errors);
-    found =
-        yaml_parse_standard(text, a, &root, &errors) == 0 && yaml_find(root, "scenarios") != NULL;
-    error_list_clear(&errors);
-    return found;
-}

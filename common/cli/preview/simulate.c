@@ -2,13 +2,13 @@
 #include "common/base/text/time_text.h"
 #include "common/cli/lib/human_output.h"
 #include "common/cli/lib/matcher_args.h"
+#include "common/cli/lib/text_input.h"
 #include "common/cli/lib/time_args.h"
 #include "common/cli/preview/load.h"
 #include "common/cli/preview/scenario.h"
 #include "common/cli/preview/simulate_text.h"
 #include "common/daemon/daemon.h"
 #include "common/io/sys/clock_and_entropy.h"
-#include "common/io/sys/zoneinfo.h"
 #include "global/core/config/config.h"
 #include "global/core/global.h"
 #include "global/core/preview/simulation.h"
@@ -31,7 +31,7 @@ static int read_request(const struct cli_args *args, struct arena *a,
     if (at != NULL) {
         if (time_arg(&when, str_from(at), &t, err) < 0)
             return err_wrap(err, "invalid --at");
-        ret->wall_ms = t.sec * MS_PER_S + t.nsec / 1000000;
+        ret->wall_ms = time_wall_ms(t);
     }
     return simulation_request_complete(ret, a, err);
 }
@@ -56,12 +56,11 @@ static int print_response(const struct cli_http *http, const struct cli_response
 
 static int simulate_on_node(const struct cli_args *args, const struct simulation_request *r)
 {
-    struct cli_response response = {0};
+    struct cli_response response CLEARED_RESPONSE = {0};
     struct json_writer w;
     struct cli_http http;
     struct err err;
-    struct buf body;
-    int status;
+    struct buf body CLEARED = BUF_EMPTY;
 
     if (cli_http_open(args, &http, &err) < 0)
         return cli_fail("%s (to simulate a configuration file, use --global.config)", err.text);
@@ -70,22 +69,18 @@ static int simulate_on_node(const struct cli_args *args, const struct simulation
     if (cli_get(args, "at") != NULL) /* Otherwise the node uses its own clock. */
         json_put_time(&w, "at", r->wall_ms);
     if (cli_http_call(&http, "POST", "/api/v1/simulate", json_end(&w).p, &response, &err) < 0)
-        status = cli_fail("%s", err.text);
-    else
-        status = print_response(&http, &response);
-    buf_clear(&body);
-    cli_response_clear(&response);
-    cli_http_close(&http);
-    return status;
+        return cli_fail("%s", err.text);
+    return print_response(&http, &response);
 }
 
 /* ---- on files ---- */
 
 static int simulate_config(const struct simulation_request *r, struct global_config *c,
-                           struct template_zones zones, bool as_json)
+                           bool as_json)
 {
     struct simulation *s = simulation_new(
-        r, (struct dry_run_options){.new_engine = global_new, .config = c, .zones = zones});
+        r, (struct dry_run_options){
+               .new_engine = global_new, .config = c, .zones = cli_template_zones()});
     const struct config_file *file;
     struct json_object *parsed = NULL;
     struct json_writer w;
@@ -118,23 +113,22 @@ static int simulate_config(const struct simulation_request *r, struct global_con
     return status;
 }
 
-static bool run_test_file(const char *path, struct global_config *c, struct template_zones zones)
+static bool run_test_file(const char *path, struct global_config *c)
 {
     struct arena *a CLEARED_ARENA = arena_new(0);
-    struct scenario_env env = {.config = c, .zones = zones, .now_wall_ms = clock_now().wall_ms};
+    struct scenario_env env = {
+        .config = c, .zones = cli_template_zones(), .now_wall_ms = clock_now().wall_ms};
     struct buf out CLEARED = BUF_EMPTY;
-    struct config_report report;
+    struct config_report report CLEARED_REPORT = {.name = str_from(path)};
     struct str text;
     struct err err;
     int rc;
 
     if (daemon_read_file(path, a, &text, &err) < 0)
         return cli_fail("%s", err.text) == 0;
-    config_report_init(&report, str_from(path));
     rc = scenarios_run(text, &env, &report, &out);
     config_report_add_errors(&out, &report);
     (void)fprintf(rc < 0 ? stderr : stdout, STR_FMT, STR_ARG(buf_str(&out)));
-    config_report_clear(&report);
     return rc == 0;
 }
 
@@ -142,10 +136,9 @@ static bool run_test_file(const char *path, struct global_config *c, struct temp
 static int simulate_on_files(const struct cli_args *args, const struct simulation_request *r,
                              bool as_json)
 {
-    struct template_zones zones = {.at = zoneinfo_at, .arg = zoneinfo_new(NULL)};
     struct buf errors CLEARED = BUF_EMPTY;
     struct global_config *c =
-        preview_load_config(cli_get(args, "global.config"), zones.arg, &errors);
+        preview_load_config(cli_get(args, "global.config"), cli_zones(), false, &errors);
     const char *path;
     int status = 0;
 
@@ -153,13 +146,12 @@ static int simulate_on_files(const struct cli_args *args, const struct simulatio
         status = cli_fail("cannot load the configuration:\n" STR_FMT,
                           STR_ARG(str_trim(buf_str(&errors))));
     else if (r != NULL)
-        status = simulate_config(r, c, zones, as_json);
+        status = simulate_config(r, c, as_json);
     if (c != NULL && status == 0)
         preview_warn_rejected(c, cli_get(args, "global.config"));
     for (size_t at = 0; c != NULL && (path = cli_next(args, "tests", &at)) != NULL;)
-        status |= !run_test_file(path, c, zones);
+        status |= !run_test_file(path, c);
     global_config_unref(c);
-    zoneinfo_free(zones.arg);
     return status;
 }
 
@@ -179,7 +171,7 @@ static int run_tests(const struct cli_args *args)
 static int run_simulate(const struct cli_args *args)
 {
     struct arena *a CLEARED_ARENA = arena_new(0);
-    struct str output = str_from(cli_get(args, "output"));
+    struct cli_http output;
     struct simulation_request r;
     struct err err;
 
@@ -194,11 +186,9 @@ static int run_simulate(const struct cli_args *args)
         return cli_fail("%s", err.text);
     if (cli_get(args, "global.config") == NULL)
         return simulate_on_node(args, &r);
-    if (!str_eq_c(output, "table") && !str_eq_c(output, "simple") &&
-        !str_eq_c(output, "extended") && !str_eq_c(output, "json"))
-        return cli_fail("invalid --output \"%s\": expected table, extended or json", output.p);
-    table_set_extended(str_eq_c(output, "extended"));
-    return simulate_on_files(args, &r, str_eq_c(output, "json"));
+    if (cli_http_set_output(args, &output, &err) < 0)
+        return cli_fail("%s", err.text);
+    return simulate_on_files(args, &r, output.json);
 }
 
 static const struct cli_option options[] = {
@@ -217,7 +207,6 @@ static const struct cli_command commands[] = {
     {
         .name = "simulate",
         .args = "[LABEL=VALUE...]",
-        .args_max = CLI_ARGS_ANY,
         .summary = "Show who would be paged for an alert, or run scenario tests",
         .text = "Shows the team that owns the alert, the rule, the urgency, and who would be\n"
                 "paged if no one acknowledged. Nothing is sent and no incident is opened.\n"
@@ -234,7 +223,6 @@ static const struct cli_command commands[] = {
                 "  tocsinctl simulate DiskFull severity=critical team=storage --at 03:00\n"
                 "  tocsinctl simulate --global.config global.yml --tests scenarios.yml",
         .sets = {CLI_SET(options), CLI_SET(cli_http_options)},
-        .settings = CLI_SETTINGS_OWN,
         .run = run_simulate,
     },
 };

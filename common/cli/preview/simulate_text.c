@@ -1,9 +1,10 @@
 #include "common/cli/preview/simulate_text.h"
 
 #include "common/base/json/json_fields.h"
-#include "common/base/text/time_text.h"
+#include "common/cli/lib/am_client.h"
 #include "common/cli/lib/command_framework.h"
 #include "common/cli/lib/table.h"
+#include "common/cli/lib/time_args.h"
 #include "global/core/preview/simulation.h"
 
 static struct json_object *member(struct json_object *o, const char *key)
@@ -16,43 +17,35 @@ static const char *text(struct json_object *o, const char *key)
     return member(o, key) != NULL ? json_object_get_string(member(o, key)) : "";
 }
 
-static struct json_object *list(struct json_object *o, const char *key)
+static const char *after(struct json_object *o)
 {
-    return json_object_is_type(member(o, key), json_type_array) ? member(o, key) : NULL;
-}
-
-static const char *after(struct json_object *o, struct arena *a)
-{
-    struct buf b CLEARED = BUF_EMPTY;
-
-    duration_add(&b, max_i64(0, json_object_get_int64(member(o, "after_ms"))));
-    return arena_str(a, buf_str(&b)).p;
+    return cli_duration(max_i64(0, am_int_of(o, "after_ms")));
 }
 
 /* Prints a decision, such as the owning team, with its reason. */
-static void print_decision(const char *title, struct json_object *o, struct arena *a)
+static void print_decision(const char *title, struct json_object *o)
 {
     const char *line = text(o, "line"), *file = text(o, "file"), *where = "";
 
     if (file[0] != '\0')
-        where = arena_fmt(a, " (%s:%s)", file, line).p;
+        where = cli_text(" (%s:%s)", file, line);
     else if (line[0] != '\0')
-        where = arena_fmt(a, " (line %s)", line).p;
+        where = cli_text(" (line %s)", line);
     table_print_line(stdout, "%-9s %s%s, because %s", title, text(o, "name"), where,
                      text(o, "why"));
 }
 
-static void print_head(struct json_object *result, struct arena *a)
+static void print_head(struct json_object *result)
 {
     table_print_line(stdout, "Alert:    fires at %s in site %s%s", text(result, "at"),
                      text(result, "site"),
                      strcmp(text(result, "site"), SIMULATION_DEFAULT_SITE) == 0
                          ? " (use --site if your teams or rules match on the site)"
                          : "");
-    print_decision("Team:", member(result, "team"), a);
-    print_decision("Rule:", member(result, "rule"), a);
-    print_decision("Urgency:", member(result, "urgency"), a);
-    JSON_EACH (list(result, "silences"), it)
+    print_decision("Team:", member(result, "team"));
+    print_decision("Rule:", member(result, "rule"));
+    print_decision("Urgency:", member(result, "urgency"));
+    JSON_EACH (am_list_of(result, "silences"), it)
         table_print_line(stdout, "Silence:  %s by %s, from %s until %s", text(it.o, "id"),
                          text(it.o, "created_by"), text(it.o, "starts_at"), text(it.o, "ends_at"));
 }
@@ -63,7 +56,7 @@ static void add_note(struct buf *b, bool applies, const char *note)
         buf_add_fmt(b, "%s%s", b->n > 0 ? ", " : "", note);
 }
 
-static void add_row(struct table *t, struct json_object *e, struct arena *a)
+static void add_row(struct table *t, struct json_object *e)
 {
     struct str reason = str_from(text(e, "reason"));
     struct buf notes CLEARED = BUF_EMPTY;
@@ -74,7 +67,7 @@ static void add_row(struct table *t, struct json_object *e, struct arena *a)
     add_note(&notes, str_contains(reason, STR(":reminder:")), "reminder");
     add_note(&notes, strcmp(text(e, "urgency"), "low") == 0, "low urgency");
     add_note(&notes, member(e, "continues_open_page") != NULL, "updates the open page");
-    table_add(t, str_from(after(e, a)));
+    table_add(t, str_from(after(e)));
     table_add(t, str_from(text(e, "at")));
     table_add(t, member(e, "user") != NULL ? str_from(text(e, "user")) : STR("-"));
     table_add(t, member(e, "method") != NULL ? str_from(text(e, "method")) : STR("-"));
@@ -85,7 +78,7 @@ static void add_row(struct table *t, struct json_object *e, struct arena *a)
     table_add(t, buf_str(&notes));
 }
 
-static void print_timeline(struct json_object *timeline, struct arena *a)
+static void print_timeline(struct json_object *timeline)
 {
     static const char *const columns[] = {"AFTER", "TIME",  "USER", "METHOD", "RECEIVER",
                                           "TEAM",  "ROUND", "STEP", "NOTE"};
@@ -94,7 +87,7 @@ static void print_timeline(struct json_object *timeline, struct arena *a)
     table_init(&t, columns, ARRAY_SIZE(columns));
     t.kinds[1] = TABLE_EVENT_TIME;
     JSON_EACH (timeline, it)
-        add_row(&t, it.o, a);
+        add_row(&t, it.o);
     if (t.n > 0) {
         (void)printf("\nIf no one acknowledges:\n\n");
         table_print(&t, stdout);
@@ -104,7 +97,7 @@ static void print_timeline(struct json_object *timeline, struct arena *a)
     table_clear(&t);
 }
 
-static void print_end(struct json_object *end, struct arena *a)
+static void print_end(struct json_object *end)
 {
     const char *kind = text(end, "kind");
 
@@ -115,28 +108,26 @@ static void print_end(struct json_object *end, struct arena *a)
             "No further steps follow, because %s. Users who come on call later are still paged.",
             text(end, "why"));
     else if (strcmp(kind, "repeats") == 0)
-        table_print_line(stdout, "After %s, %s.", after(end, a), text(end, "why"));
+        table_print_line(stdout, "After %s, %s.", after(end), text(end, "why"));
     else
         table_print_line(stdout, "The timeline stops after %s and is incomplete, because %s.",
-                         after(end, a), text(end, "why"));
+                         after(end), text(end, "why"));
 }
 
 void simulate_print(struct json_object *result)
 {
-    struct arena *a CLEARED_ARENA = arena_new(0);
-
     /* Only the edges know their forward matchers, so compare the alert with the default. */
     if (strcmp(text(member(result, "labels"), "severity"), "critical") != 0)
         cli_warn("by default, edges forward only alerts with severity=\"critical\", so this alert "
                  "pages no one. The following result applies only if it matches forward.matchers "
                  "in your federation file.");
-    print_head(result, a);
-    print_timeline(list(result, "timeline"), a);
-    print_end(member(result, "end"), a);
+    print_head(result);
+    print_timeline(am_list_of(result, "timeline"));
+    print_end(member(result, "end"));
     if (member(result, "node") != NULL)
         table_print_line(stdout, "The schedule overrides and global silences of %s were applied.",
                          text(result, "node"));
     (void)printf("\nNot simulated:\n");
-    JSON_EACH (list(result, "not_simulated"), it)
+    JSON_EACH (am_list_of(result, "not_simulated"), it)
         table_print_line(stdout, "- %s", it.o != NULL ? json_object_get_string(it.o) : "");
 }

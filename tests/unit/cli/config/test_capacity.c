@@ -19,7 +19,7 @@ static int parse_command_line(const char *line, struct capacity_load *ret, struc
         n += words[n][0] != '\0';
     a = (struct cli_args){.command = cli_capacity.commands};
     a.args = xcalloc((size_t)n + 1, sizeof(*a.args));
-    assert_true(cli_parse(&a, n, words));
+    assert_int_equal(cli_parse(&a, n, words), 0);
     n = capacity_read(&a, ret, err);
     free(a.args);
     return n;

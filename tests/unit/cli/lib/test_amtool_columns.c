@@ -17,10 +17,9 @@ struct cells {
 
 static void check(const struct cells *lines, size_t n, const char *want)
 {
-    struct tabbed t;
+    struct tabbed t = {0};
     struct buf out;
 
-    tabbed_init(&t);
     buf_init(&out, 0);
     for (size_t i = 0; i < n; i++) {
         for (size_t c = 0; c < lines[i].n; c++)
