@@ -24,7 +24,7 @@ IGNORED = re.compile(r"""/\*.*?\*/|//[^\n]*|"(?:\\.|[^"\\])*"|'(?:\\.|[^'\\])*'|
 # Calls that release memory are not deleted, because only the sanitizers can detect a leak.
 RELEASES_MEMORY = re.compile(r"(\w+_)?free(_\w+)?|json_object_put|VEC_CLEAR|(buf|arena|target_list)_clear")
 # The number of seeds for each mode of the simulator. These are the first of the seeds in sim/CMakeLists.txt.
-SEEDS = {"oracle": 10, "escalation": 20, "people": 10, "digests": 10, "inhibition": 5, "cuts": 10, "verdicts": 5, "default": 2}
+SEEDS = {"oracle": 10, "escalation": 20, "digests": 10, "inhibition": 5, "cuts": 10, "verdicts": 5, "default": 2}
 MEMORY_LIMIT = 4 << 30
 
 

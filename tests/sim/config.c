@@ -66,12 +66,34 @@ static const char global_head_cuts[] =
     "  - {notify: [{role: secondary}], delay: 5m}\n"
     "globals:\n";
 
+static const char global_head_people[] =
+    "cluster: {secret_file: cluster.key}\n"
+    "reopen_window: 2m\n"
+    "users:\n"
+    "- {name: alice, notify: [{receiver: push}, {receiver: call, after: 1m}]}\n"
+    "- {name: cleo, notify: [{receiver: push}]}\n"
+    "- {name: dan, notify: [{receiver: push}, {receiver: call, after: 1m}]}\n"
+    "- {name: eve, notify: [{receiver: push}]}\n"
+    "schedules:\n"
+    "- name: front\n"
+    "  time_zone: UTC\n"
+    "  layers: [{users: [cleo]}, {users: [dan], start: '2026-01-01 00:05'}]\n"
+    "teams:\n"
+    "- {name: root, escalation_policy: sre, roles: {primary: eve}}\n"
+    "- {name: platform, parent: root, owns: ['team=\"platform\"'], members: [alice],\n"
+    "   escalation_policy: default, roles: {primary: front, secondary: eve}}\n"
+    "escalation_policies:\n"
+    "- {name: sre, steps: [{notify: [{role: primary}], delay: 3m}]}\n"
+    "- name: default\n"
+    "  steps:\n"
+    "  - {notify: [{role: primary}], delay: 2m}\n"
+    "  - {notify: [{role: secondary}], delay: 5m}\n"
+    "globals:\n";
+
 int64_t config_delay_ms(const struct sim *s, const struct h_page *p)
 {
     if (s->nodes[p->node].edge)
         return 4 * MS_PER_MIN; /* The delay in standby_yml. */
-    if (s->o.people)
-        return shifts_delay_ms(p);
     if (strcmp(p->receiver, "sre-pager") == 0)
         return 3 * MS_PER_MIN;
     return (p->step == 0 ? 2 : 5) * MS_PER_MIN;
@@ -113,7 +135,7 @@ void config_make(struct sim *s)
                     "- {name: %s, webhook_configs: [{url: 'http://%s/page', send_resolved: "
                     "false}]}\n",
                     names[i], names[i]);
-    buf_add_str(&b, str_from(s->o.people ? shifts_yml
+    buf_add_str(&b, str_from(s->o.people ? global_head_people
                              : s->o.cuts ? global_head_cuts
                                          : global_head));
     add_globals(&b, s);

@@ -43,7 +43,6 @@ void history_clear(struct history *h)
     VEC_CLEAR(&h->answers);
     VEC_CLEAR(&h->receipts);
     VEC_CLEAR(&h->user_actions);
-    VEC_CLEAR(&h->overrides);
     VEC_CLEAR(&h->standby);
     VEC_CLEAR(&h->faults);
     VEC_CLEAR(&h->lives);
@@ -221,8 +220,7 @@ void history_logs(struct sim *s, const struct sim_node *n, const struct engine_o
          MARK_CLUSTER_LEFT_TO_ANOTHER},
         {"taking over notifications from an unavailable cluster peer", MARK_CLUSTER_TAKEN_OVER},
         {"global node is unreachable from this node and from all edges", MARK_CLUSTER_GLOBAL_GONE},
-        {"acknowledgement confirmed by the paging node", MARK_CLUSTER_ACK_ELSEWHERE},
-        {"no one is on call for the escalation step", MARK_SHIFT_NOBODY}};
+        {"acknowledgement confirmed by the paging node", MARK_CLUSTER_ACK_ELSEWHERE}};
 
     for (size_t i = 0; i < o->logs_n; i++) {
         const struct log_record *r = &o->logs[i];

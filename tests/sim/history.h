@@ -57,7 +57,7 @@ struct h_page {
     bool page;     /* True for a page, whose JSON body has a `tocsin` member. */
     bool cancelled;
     uint64_t send_id;
-    const char *receiver, *incident, *target, *reason, *duplicate, *severity, *sites, *team;
+    const char *receiver, *incident, *target, *reason, *duplicate, *severity, *sites;
     const char *key; /* The dedup key of a page, or the group key of a notification. */
     /* The alerts in the message, as " +aid" for each firing alert and " -aid" for each resolved
      * alert, followed by a space. */
@@ -132,15 +132,6 @@ struct h_action {
     size_t page;      /* Index of the page that the user responded to. Set only with --cuts. */
 };
 
-/* A schedule override, by which a user takes over from the person on call. */
-struct h_override {
-    int64_t asked_at, answered_at; /* answered_at is -1 until the request completes. */
-    int64_t to;                    /* When the override ends, by the requester's clock. */
-    /* status is 0 if no response arrived, in which case the override may or may not apply. */
-    int node, status;
-    const char *schedule, *user;
-};
-
 /* An edge entered or left standby. */
 struct h_standby {
     int64_t t;
@@ -203,7 +194,6 @@ struct history {
     HISTORY(h_answer, answers);
     HISTORY(h_receipt, receipts);
     HISTORY(h_action, user_actions);
-    HISTORY(h_override, overrides);
     HISTORY(h_standby, standby);
     HISTORY(h_fault, faults);
     HISTORY(h_life, lives);

@@ -27,8 +27,7 @@ const char *__asan_default_options(void)
 
 static const char *mode_flag(const struct sim_options *o)
 {
-    return o->people       ? " --people"
-           : o->cuts       ? " --cuts"
+    return o->cuts         ? " --cuts"
            : o->verdicts   ? " --verdicts"
            : o->digests    ? " --digests"
            : o->inhibition ? " --inhibition"
@@ -159,15 +158,10 @@ static void add_failed_checkers(const struct sim *s, char *names, size_t size)
     }
 }
 
-/* Returns whether the bug's checker runs only with --cuts or --people. */
+/* Returns whether the bug's checker runs only with --cuts. */
 static bool needs_cuts_mode(enum bug bug)
 {
-    return strstr("late tiers kept shifts ", bugs[bug].checker) != NULL;
-}
-
-static bool needs_people_mode(enum bug bug)
-{
-    return strcmp("shifts ", bugs[bug].checker) == 0;
+    return strstr("late tiers kept ", bugs[bug].checker) != NULL;
 }
 
 /* Runs seeds with the bug enabled and returns whether its checker detects it. Also prints which
@@ -183,7 +177,6 @@ static bool detect_bug(struct sim_options o, enum bug bug, uint64_t seeds)
     bug_selected = bug;
     o.faults = o.faults && !needs_resolve_workload;
     o.cuts = needs_cuts_mode(bug);
-    o.people = needs_people_mode(bug);
     o.digests = bug >= BUG_interval_ignored;
     o.escalation = bug >= BUG_waits_for_site && !o.digests;
     o.inhibition = bug >= BUG_unreached_source && !o.digests;
@@ -270,7 +263,6 @@ static void marks_of_mode(const struct sim_options *o, int *ret_from, int *ret_t
         int first;
     } modes[] = {{true, 0},
                  {o->cuts, MARK_STANDBY},
-                 {o->people, MARK_SHIFT_OVERRIDE},
                  {o->verdicts, MARK_VERDICT_MUTED},
                  {o->escalation, MARK_ESC_PARTITION},
                  {o->inhibition, MARK_INHIBIT_ESCALATING},
@@ -364,7 +356,7 @@ static int run_seeds(const struct arguments *a)
 static int usage(void)
 {
     printf("usage: sim [--seeds N] [--first N] [--seed N] [--trace] [--twice] [--no-faults]\n"
-           "           [--cuts | --people | --verdicts | --escalation | --inhibition | --digests]\n"
+           "           [--cuts | --verdicts | --escalation | --inhibition | --digests]\n"
            "           [--marks] [--jobs N] [--bugs | --bug NAME]\n"
            "       sim --oracle --help\n");
     return 2;
@@ -372,23 +364,15 @@ static int usage(void)
 
 int main(int argc, char **argv)
 {
-    static const struct option options[] = {{"seeds", required_argument, NULL, 'n'},
-                                            {"first", required_argument, NULL, 'f'},
-                                            {"seed", required_argument, NULL, 's'},
-                                            {"trace", no_argument, NULL, 't'},
-                                            {"twice", no_argument, NULL, '2'},
-                                            {"no-faults", no_argument, NULL, 'c'},
-                                            {"cuts", no_argument, NULL, 'u'},
-                                            {"marks", no_argument, NULL, 'm'},
-                                            {"bugs", no_argument, NULL, 'b'},
-                                            {"bug", required_argument, NULL, 'B'},
-                                            {"jobs", required_argument, NULL, 'j'},
-                                            {"people", no_argument, NULL, 'p'},
-                                            {"verdicts", no_argument, NULL, 'v'},
-                                            {"escalation", no_argument, NULL, 'e'},
-                                            {"inhibition", no_argument, NULL, 'i'},
-                                            {"digests", no_argument, NULL, 'd'},
-                                            {0}};
+    static const struct option options[] = {
+        {"seeds", required_argument, NULL, 'n'}, {"first", required_argument, NULL, 'f'},
+        {"seed", required_argument, NULL, 's'},  {"trace", no_argument, NULL, 't'},
+        {"twice", no_argument, NULL, '2'},       {"no-faults", no_argument, NULL, 'c'},
+        {"cuts", no_argument, NULL, 'u'},        {"marks", no_argument, NULL, 'm'},
+        {"bugs", no_argument, NULL, 'b'},        {"bug", required_argument, NULL, 'B'},
+        {"jobs", required_argument, NULL, 'j'},  {"verdicts", no_argument, NULL, 'v'},
+        {"escalation", no_argument, NULL, 'e'},  {"inhibition", no_argument, NULL, 'i'},
+        {"digests", no_argument, NULL, 'd'},     {0}};
     struct arguments a = {.o = {.faults = true}, .seeds = 10, .first = 1, .jobs = 1};
     /* Some bugs need a rare situation. The search stops early once the bug is detected. */
     uint64_t bug_seeds = 40;
@@ -409,8 +393,7 @@ int main(int argc, char **argv)
         a.o.trace |= c == 't';
         a.o.twice |= c == '2';
         a.o.faults &= c != 'c';
-        a.o.cuts |= c == 'u' || c == 'p';
-        a.o.people |= c == 'p';
+        a.o.cuts |= c == 'u';
         a.o.verdicts |= c == 'v';
         a.o.escalation |= c == 'e' || c == 'i';
         a.o.inhibition |= c == 'i';

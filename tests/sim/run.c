@@ -25,7 +25,7 @@ static void wind_down_alerts(struct sim *s)
 struct sim *sim_run(const struct sim_options *o)
 {
     struct sim *s;
-    int64_t heal = WARM_UP_MS + (o->fault_phase_ms > 0 ? o->fault_phase_ms : FAULT_PHASE_MS);
+    int64_t heal = WARM_UP_MS + FAULT_PHASE_MS;
 
     if (o->cuts)
         return cuts_run(o);

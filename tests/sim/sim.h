@@ -164,8 +164,6 @@ struct sim_options {
     bool trace;
     bool faults;
     bool twice; /* The run is repeated, to check that both runs have the same digest. */
-    /* Length of the fault phase, or 0 for the default. */
-    int64_t fault_phase_ms;
     /* The following options select a scenario or a simulation mode. */
     bool quiet;    /* Generate no random alerts, user actions or faults. */
     bool clusters; /* The edges form clusters even though `quiet` is set. */
@@ -175,8 +173,8 @@ struct sim_options {
     bool heartbeats; /* Each site expects a heartbeat alert named Watchdog. */
     int sites, edges, globals;
     bool standby;                  /* The edges are configured with standby.steps. */
-    bool cuts;                     /* Run workloads/site_partitions.c. */
     bool people;                   /* Escalation steps page the users on call. */
+    bool cuts;                     /* Run workloads/site_partitions.c. */
     bool verdicts;                 /* Run workloads/verdicts.c. */
     bool escalation;               /* Run escalation/world.c. */
     bool inhibition;               /* Add inhibition rules to `escalation`. */
@@ -272,8 +270,7 @@ void node_free(struct sim *s, struct sim_node *n);
 void config_make(struct sim *s);
 struct edge_config *config_edge(const struct sim *s, const struct sim_node *n);
 struct global_config *config_global(const struct sim *s);
-/* Returns the delay from the page to the next escalation step or repeat. Valid only with --cuts or
- * --people. */
+/* Returns the delay from the page to the next escalation step or repeat. Valid only with --cuts. */
 int64_t config_delay_ms(const struct sim *s, const struct h_page *p);
 
 /* ---- HTTP requests (net.c) ---- */
@@ -372,26 +369,6 @@ struct sim *sim_run(const struct sim_options *o);
 struct sim *cuts_run(const struct sim_options *o);
 /* Lets a user read the page and possibly acknowledge it. */
 void cuts_read_page(struct sim *s, size_t page);
-
-/* ---- On-call schedules and overrides (workloads/shifts.c) ---- */
-
-#define SHIFTS_USER_MAX 16
-
-extern const char shifts_yml[];
-/* Returns the name of the schedule that the given step pages for the page's incident. */
-const char *shifts_schedule(const struct h_page *p, unsigned phase, unsigned step);
-/* Returns the time from the page to the end of its escalation step. */
-int64_t shifts_delay_ms(const struct h_page *p);
-/* Returns whether the page comes from a user's later notification rule instead of a new escalation
- * step. */
-bool shifts_is_reminder(const struct h_page *p);
-/* Returns the user who is on call at time t, ignoring overrides, or "" if the schedule has a
- * gap. */
-const char *shifts_planned(const char *schedule, int64_t t);
-/* Returns the login name of the user who receives the page. */
-void shifts_reader(const struct sim *s, const struct h_page *p, char ret[SHIFTS_USER_MAX]);
-/* Lets a user read the page and possibly hand over the shift with an override. */
-void shifts_read_page(struct sim *s, size_t page);
 
 /* ---- Fault injection (faults.c) ---- */
 

@@ -16,8 +16,6 @@ void check_all(struct sim *s)
         check_page_delay(s);
         check_one_tier_pages(s);
         check_standby_acks(s);
-        if (s->o.people)
-            check_on_call_users(s);
         return;
     }
     check_durability(s);

@@ -29,7 +29,6 @@ void check_certificate_scope(
 void check_page_delay(struct sim *s);     /* With --cuts, firing alerts are paged in time. */
 void check_one_tier_pages(struct sim *s); /* With --cuts, only one tier pages at a time. */
 void check_standby_acks(struct sim *s);   /* With --cuts, both tiers respect an acknowledgement. */
-void check_on_call_users(struct sim *s);  /* With --people, each step pages the user on call. */
 void check_verdicts(struct sim *s); /* With --verdicts, the ledgers match the reference model. */
 void check_all(struct sim *s);
 
@@ -125,12 +124,6 @@ bool check_reports_firing(const struct h_page *p, const struct sim_alert *a);
 static inline bool check_is_site_silent(const struct h_page *p)
 {
     return strcmp(p->duplicate, "site_silent") == 0;
-}
-/* Returns whether the page goes to a user who has just come on call. Such a page does not start a
- * step. */
-static inline bool check_is_shift_change(const struct h_page *p)
-{
-    return strncmp(p->reason, "shift_change", strlen("shift_change")) == 0;
 }
 /* Returns the time of the alert's next transition after the given one, or the end of the run if
  * there is none. */

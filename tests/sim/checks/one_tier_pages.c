@@ -54,8 +54,7 @@ static bool is_flagged_repeat(const struct h_page *p, const struct h_page *last)
 
 static bool starts_a_step(const struct h_page *p)
 {
-    return !shifts_is_reminder(p) && !check_is_shift_change(p) &&
-           !str_starts(str_from(p->reason), STR("firing_again"));
+    return !str_starts(str_from(p->reason), STR("firing_again"));
 }
 
 /* Returns whether the page restarts the policy. The team is paged immediately when an

@@ -98,7 +98,6 @@ static void parse_page(struct sim *s, struct h_page *p, struct str body)
         p->reason = text_of(s, t, "reason");
         p->duplicate = text_of(s, t, "possible_duplicate");
         p->severity = text_of(s, t, "severity");
-        p->team = text_of(s, t, "team");
         p->key = text_of(s, t, "dedup_key");
         p->sites = sites_of(s, t);
         p->foreign = find_foreign_alert(s, o);

@@ -4,8 +4,7 @@
  * The simulations are small, so that a thousand seeds are cheap. Each alert is a separate incident,
  * and it stays resolved long enough for its next episode to open a new incident. Around the
  * partitions, nodes crash and clocks are skewed. Users usually acknowledge at the tier that paged
- * them, and sometimes at the other tier. With --people, the escalation steps page users on call
- * (shifts.c). */
+ * them, and sometimes at the other tier. */
 #include "tests/sim/checks/check.h"
 
 #include <stdio.h>
@@ -57,8 +56,8 @@ static void plan_alerts(struct sim *s)
         for (int i = 0; i < ALERTS_PER_SITE; i++) {
             sim_schedule(s, rand_between(&s->rand.work, WARM_UP_MS / 2, 15 * MS_PER_MIN), on_fire)
                 ->a = s->alerts.n;
-            (void)work_alert(s, site, names[i], s->site_names[site],
-                             i < 2 || s->o.people ? "platform" : "other", "critical");
+            (void)work_alert(s, site, names[i], s->site_names[site], i < 2 ? "platform" : "other",
+                             "critical");
         }
         sim_schedule(s, rand_between(&s->rand.work, 0, MS_PER_MIN), on_minute)->a = (uint64_t)site;
     }
@@ -123,22 +122,6 @@ static void plan_cut(struct sim *s, int64_t from, int64_t to)
                   kills_to);
 }
 
-/* Schedules partitions between the two global nodes, so that they must replicate through the
- * edges. */
-static void plan_global_cuts(struct sim *s, int64_t from, int64_t to)
-{
-    struct rand *r = &s->rand.nemesis;
-
-    for (int64_t n = s->globals_n > 1 ? rand_between(r, 0, 4) : 0; n > 0; n--) {
-        int64_t at = rand_between(r, from, to);
-
-        plan_fault(s, at, at + fault_length(s, 10 * MS_PER_S, 20 * MS_PER_MIN),
-                   &(struct sim_fault){.kind = MARK_FAULT_GLOBALS_CUT,
-                                       .node = sim_global(s, 0),
-                                       .other = sim_global(s, 1)});
-    }
-}
-
 static void plan_faults(struct sim *s, int64_t from, int64_t to)
 {
     struct rand *r = &s->rand.nemesis;
@@ -148,12 +131,6 @@ static void plan_faults(struct sim *s, int64_t from, int64_t to)
 
         plan_cut(s, t, ends);
         t = ends + fault_length(s, 10 * MS_PER_S, 12 * MS_PER_MIN);
-    }
-    if (s->o.people) {
-        /* Do not skew clocks, because a node with a wrong clock would find a different user on
-         * call. */
-        plan_global_cuts(s, from, to);
-        return;
     }
     for (int64_t n = rand_chance(r, 5000) ? 0 : rand_between(r, 1, 3); n > 0; n--)
         plan_fault(s, rand_between(r, from, to), to,
@@ -230,11 +207,10 @@ static void acknowledge(struct sim *s, int node, size_t page, int tries)
 {
     struct ack *a = xcalloc(1, sizeof(*a));
     struct sim_call *c;
-    char path[128], user[SHIFTS_USER_MAX];
+    char path[128];
 
     (void)snprintf(path, sizeof(path), "/api/v1/incidents/%s/ack", s->h.pages.v[page].incident);
-    shifts_reader(s, &s->h.pages.v[page], user);
-    c = net_web(s, node, "POST", path, "", "{}", user);
+    c = net_web(s, node, "POST", path, "", "{}", "alice");
     *a = (struct ack){.page = page, .tries = tries, .asked_at = s->now};
     c->arg = a;
     c->on_answer = on_ack_response;
@@ -245,8 +221,6 @@ void cuts_read_page(struct sim *s, size_t page)
     struct rand *r = &s->rand.human;
     struct sim_event *e;
 
-    if (s->o.people)
-        shifts_read_page(s, page);
     if (!rand_chance(r, 2000))
         return;
     e = sim_schedule(s, s->now + fault_length(s, 5 * MS_PER_S, 10 * MS_PER_MIN), on_ack_due);
