@@ -55,7 +55,7 @@ set_tests_properties(sim_unknown_bug PROPERTIES LABELS sim PASS_REGULAR_EXPRESSI
 set_tests_properties(sim_without_jobs PROPERTIES LABELS sim PASS_REGULAR_EXPRESSION "usage: sim")
 
 if(CMAKE_BUILD_TYPE STREQUAL "Release")
-    add_test(NAME sim_bugs COMMAND sim --bugs --seeds 30 --jobs 2)
+    add_test(NAME sim_bugs COMMAND sim --bugs --jobs 2)
     add_test(NAME sim_seeds_optimised COMMAND sim --seeds 64 --jobs 2)
     # Some checks apply only after minutes without a late packet, which is rare in runs with faults.
     add_test(NAME sim_without_faults COMMAND sim --seeds 6 --no-faults --jobs 2)

@@ -7,7 +7,7 @@ enum bug bug_selected;
 enum bug bug_named(const char *name)
 {
     static const char *const names[BUGS] = {
-#define PLANTED(name, checker) [BUG_##name] = #name,
+#define PLANTED(name, ...) [BUG_##name] = #name,
 #include "tests/sim/bugs.def"
 #undef PLANTED
     };

@@ -5,7 +5,7 @@
 
 enum bug {
     BUG_none,
-#define PLANTED(name, checker) BUG_##name,
+#define PLANTED(name, ...) BUG_##name,
 #include "tests/sim/bugs.def"
 #undef PLANTED
     BUGS

@@ -117,7 +117,7 @@ static void add_totals(struct totals *t, const struct totals *one)
         t->marks[i] += one->marks[i];
 }
 
-static void report(const struct sim *s, const char *bug)
+static void report(const struct sim *s)
 {
     size_t shown = 0;
     uint64_t seed = s->o.seed;
@@ -130,109 +130,121 @@ static void report(const struct sim *s, const char *bug)
     if (shown > SHOWN_MAX)
         printf("seed %lu: … and %zu more\n", seed, shown - SHOWN_MAX);
     if (shown > 0)
-        printf("seed %lu: replay: tests/sim/run --seed %lu%s%s%s%s --trace\n", seed, seed,
-               mode_flag(&s->o), s->o.faults ? "" : " --no-faults", bug != NULL ? " --bug " : "",
-               bug != NULL ? bug : "");
+        printf("seed %lu: replay: tests/sim/run --seed %lu%s%s --trace\n", seed, seed,
+               mode_flag(&s->o), s->o.faults ? "" : " --no-faults");
 }
 
 /* ---- Planted bugs ---- */
 
+enum mode {
+    MODE_DEFAULT,
+    MODE_NO_FAULTS,
+    MODE_CUTS,
+    MODE_VERDICTS,
+    MODE_ESCALATION,
+    MODE_INHIBITION,
+    MODE_DIGESTS,
+    MODES
+};
+
+/* The number of seeds that a search for a bug tries. */
+static const uint64_t search_seeds[MODES] = {
+    [MODE_DEFAULT] = 30,    [MODE_NO_FAULTS] = 120,  [MODE_CUTS] = 300,   [MODE_VERDICTS] = 30,
+    [MODE_ESCALATION] = 30, [MODE_INHIBITION] = 120, [MODE_DIGESTS] = 120};
+
 static const struct {
     const char *name, *checker;
+    enum mode mode;
+    uint64_t seed;
 } bugs[BUGS] = {
-#define PLANTED(name, checker) [BUG_##name] = {#name, checker " "},
+#define PLANTED(name, ...) [BUG_##name] = {#name, __VA_ARGS__},
 #include "tests/sim/bugs.def"
 #undef PLANTED
 };
 
-/* Appends the names of the failed checkers to `names`. Each name ends with a space, so that a
- * search for I1 does not match I11. */
-static void add_failed_checkers(const struct sim *s, char *names, size_t size)
+/* Runs one seed with the bug enabled, and returns whether the bug's checker fails. */
+static bool is_detected(enum bug bug, uint64_t seed, bool trace)
 {
-    VEC_EACH (&s->h.violations, const struct violation, v) {
-        char word[16];
+    enum mode mode = bugs[bug].mode;
+    struct sim_options o = {.seed = seed,
+                            .trace = trace,
+                            .faults = mode != MODE_NO_FAULTS,
+                            .cuts = mode == MODE_CUTS,
+                            .verdicts = mode == MODE_VERDICTS,
+                            .escalation = mode == MODE_ESCALATION || mode == MODE_INHIBITION,
+                            .inhibition = mode == MODE_INHIBITION,
+                            .digests = mode == MODE_DIGESTS};
+    bool detected = false;
+    struct sim *s;
 
-        (void)snprintf(word, sizeof(word), "%s ", v->invariant);
-        if (strstr(names, word) == NULL)
-            (void)snprintf(names + strlen(names), size - strlen(names), "%s", word);
-    }
-}
-
-/* Returns whether the bug's checker runs only with --cuts. */
-static bool needs_cuts_mode(enum bug bug)
-{
-    return strstr("late tiers kept ", bugs[bug].checker) != NULL;
-}
-
-/* Runs seeds with the bug enabled and returns whether its checker detects it. Also prints which
- * other checkers detect it. */
-static bool detect_bug(struct sim_options o, enum bug bug, uint64_t seeds)
-{
-    char all[64] = "";
-    uint64_t found = 0;
-    /* This bug appears only with the workload in workloads/resolving_alerts.c, and only without
-     * faults. */
-    bool needs_resolve_workload = bug == BUG_old_end;
-
+    prepare_abort_message(&o);
     bug_selected = bug;
-    o.faults = o.faults && !needs_resolve_workload;
-    o.cuts = needs_cuts_mode(bug);
-    o.digests = bug >= BUG_interval_ignored;
-    o.escalation = bug >= BUG_waits_for_site && !o.digests;
-    o.inhibition = bug >= BUG_unreached_source && !o.digests;
-    o.verdicts = strcmp("verdict ", bugs[bug].checker) == 0;
-    if (o.cuts) /* These seeds are cheap, and one bug needs a rare order of pages. */
-        seeds *= 10;
-    /* Few seeds have a source that stops or reaches no one, or a fault that loses a queued page.
-     * Only every fourth seed has the resolve workload, and the others are skipped. */
-    if (o.inhibition || o.digests || needs_resolve_workload)
-        seeds *= 4;
-    for (uint64_t i = 0; i < seeds && found == 0; i++) {
-        struct sim *s;
-
-        if (needs_resolve_workload && !resolving_alerts_in_seed(i + 1))
-            continue;
-        o.seed = i + 1;
-        prepare_abort_message(&o);
-        s = sim_run(&o);
-        add_failed_checkers(s, all, sizeof(all));
-        if (strstr(all, bugs[bug].checker) != NULL)
-            found = i + 1;
-        sim_free(s);
-    }
+    s = sim_run(&o);
     bug_selected = BUG_none;
-    if (found == 0)
-        printf("%-22s NOT CAUGHT by %sin %lu seeds; by others: %s\n", bugs[bug].name,
-               bugs[bug].checker, seeds, all[0] != '\0' ? all : "-");
-    else
-        printf("%-22s seed %-4lu by %s\n", bugs[bug].name, found, all);
-    (void)fflush(stdout);
-    return found > 0;
+    VEC_EACH (&s->h.violations, const struct violation, v)
+        detected |= strcmp(v->invariant, bugs[bug].checker) == 0;
+    sim_free(s);
+    return detected;
 }
 
 struct bug_search {
-    const struct sim_options *o;
-    const char *name; /* The bug to test, or NULL for all bugs. */
-    uint64_t seeds;
+    enum bug bug;  /* The bug to test, or BUG_none for all bugs. */
+    uint64_t seed; /* The only seed to try, or 0. */
+    bool trace;
 };
+
+/* Returns a seed in which the bug's checker detects it, or 0. A change to the engines can make the
+ * seed in bugs.def miss the bug, so the other seeds are tried next. */
+static uint64_t find_seed(enum bug bug, const struct bug_search *h)
+{
+    uint64_t first = h->seed != 0 ? h->seed : bugs[bug].seed;
+
+    if (is_detected(bug, first, h->trace))
+        return first;
+    for (uint64_t seed = 1; h->seed == 0 && seed <= search_seeds[bugs[bug].mode]; seed++) {
+        if (seed == first || (bug == BUG_old_end && !resolving_alerts_in_seed(seed)))
+            continue;
+        if (is_detected(bug, seed, h->trace))
+            return seed;
+    }
+    return 0;
+}
+
+static bool is_for_oracle(enum bug bug)
+{
+    return strcmp(bugs[bug].checker, "oracle") == 0;
+}
 
 static void detect_bug_task(size_t i, void *row, const void *arg)
 {
     const struct bug_search *h = arg;
     enum bug bug = (enum bug)(BUG_none + 1 + i);
     bool *missed = row;
+    uint64_t seed;
 
-    *missed = (h->name == NULL ? strcmp(bugs[bug].checker, "oracle ") != 0
-                               : strcmp(h->name, bugs[bug].name) == 0) &&
-              !detect_bug(*h->o, bug, h->seeds);
+    if (is_for_oracle(bug) || (h->bug != BUG_none && h->bug != bug))
+        return;
+    seed = find_seed(bug, h);
+    *missed = seed == 0;
+    if (*missed)
+        printf("%-22s NOT CAUGHT by %s\n", bugs[bug].name, bugs[bug].checker);
+    else
+        printf("%-22s seed %-4lu by %s%s\n", bugs[bug].name, seed, bugs[bug].checker,
+               seed != bugs[bug].seed && h->seed == 0 ? " (update the seed in bugs.def)" : "");
+    (void)fflush(stdout);
 }
 
 static int detect_bugs(const struct bug_search *h, size_t jobs)
 {
     size_t n = BUGS - BUG_none - 1;
-    bool *missed = parallel_rows(n, sizeof(*missed));
-    bool ok = parallel_run(jobs, n, detect_bug_task, missed, sizeof(*missed), h);
+    bool *missed, ok;
 
+    if (h->bug != BUG_none && is_for_oracle(h->bug)) {
+        printf("only the oracle detects %s: see tests/sim/oracle/README.md\n", bugs[h->bug].name);
+        return 2;
+    }
+    missed = parallel_rows(n, sizeof(*missed));
+    ok = parallel_run(jobs, n, detect_bug_task, missed, sizeof(*missed), h);
     for (size_t i = 0; i < n; i++)
         ok &= !missed[i];
     parallel_rows_free(missed, n, sizeof(*missed));
@@ -296,7 +308,6 @@ struct arguments {
     struct sim_options o;
     uint64_t seeds, first, jobs;
     bool marks_required, bugs;
-    const char *bug;
 };
 
 struct seed_row {
@@ -316,7 +327,7 @@ static void run_seed(size_t i, void *ret, const void *arg)
     prepare_abort_message(&o);
     s = sim_run(&o);
     digest = s->digest;
-    report(s, a->bug);
+    report(s);
     if (a->seeds <= 4 || s->h.violations.n > 0)
         printf("seed %lu: digest %016lx, %lu events, %zu faults, %lu episodes, %lu pages\n", o.seed,
                digest, s->events, s->h.faults.n, s->h.episodes, s->h.pages_accepted);
@@ -374,8 +385,7 @@ int main(int argc, char **argv)
         {"escalation", no_argument, NULL, 'e'},  {"inhibition", no_argument, NULL, 'i'},
         {"digests", no_argument, NULL, 'd'},     {0}};
     struct arguments a = {.o = {.faults = true}, .seeds = 10, .first = 1, .jobs = 1};
-    /* Some bugs need a rare situation. The search stops early once the bug is detected. */
-    uint64_t bug_seeds = 40;
+    struct bug_search search = {0};
     int c;
 
     if (argc > 1 && strcmp(argv[1], "--oracle") == 0)
@@ -386,10 +396,10 @@ int main(int argc, char **argv)
             (c == 'j' && !str_to_u64(str_from(optarg), &a.jobs)) || c == '?' || a.seeds == 0 ||
             a.jobs == 0)
             return usage();
-        if (c == 's')
+        if (c == 's') {
             a.seeds = 1;
-        if (c == 's' || c == 'n')
-            bug_seeds = a.seeds;
+            search.seed = a.first;
+        }
         a.o.trace |= c == 't';
         a.o.twice |= c == '2';
         a.o.faults &= c != 'c';
@@ -400,13 +410,12 @@ int main(int argc, char **argv)
         a.o.digests |= c == 'd';
         a.marks_required |= c == 'm';
         a.bugs |= c == 'b' || c == 'B';
-        if (c == 'B')
-            a.bug = optarg;
+        if (c == 'B' && (search.bug = bug_named(optarg)) == BUG_none) {
+            printf("no planted bug is called %s: see tests/sim/bugs.def\n", optarg);
+            return 2;
+        }
     }
-    if (a.bug != NULL && bug_named(a.bug) == BUG_none) {
-        printf("no planted bug is called %s: see tests/sim/bugs.def\n", a.bug);
-        return 2;
-    }
+    search.trace = a.o.trace;
     (void)signal(SIGABRT, on_abort);
 #ifndef TOCSIN_BUGS
     if (a.bugs) {
@@ -415,7 +424,6 @@ int main(int argc, char **argv)
     }
 #endif
     if (a.bugs)
-        return detect_bugs(&(struct bug_search){.o = &a.o, .name = a.bug, .seeds = bug_seeds},
-                           a.jobs);
+        return detect_bugs(&search, a.jobs);
     return run_seeds(&a);
 }
