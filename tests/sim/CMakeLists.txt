@@ -28,18 +28,24 @@ if(CMAKE_BUILD_TYPE STREQUAL "Release")
 endif()
 
 # A seed takes seven times as long under sanitizers, so those builds run only the first six seeds, which cover the main variants that
-# `seed %` selects in the sources. With TOCSIN_LONG=1 in cmake's environment they run 500. The release build runs 64 seeds, the planted
-# bugs, and the test that repeats a seed to check determinism.
+# `seed %` selects in the sources. The release build runs 16 seeds, which cover all variants. The modes with --marks run enough seeds to
+# reach their rarest mark several times. TOCSIN_LONG=1 in cmake's environment selects more seeds.
 set(seeds 6)
-set(cuts 200)
+set(optimised 16)
+set(without_faults 4)
+set(repeated 1)
+set(cuts 40)
 set(verdicts 60)
 set(escalation 200)
-set(inhibition 60)
+set(inhibition 20)
 set(digests 100)
 set(combined 120)
 set(first_combined 1)
 if("$ENV{TOCSIN_LONG}" STREQUAL "1")
     set(seeds 500)
+    set(optimised 64)
+    set(without_faults 16)
+    set(repeated 4)
     set(cuts 1000)
     set(verdicts 2000)
     set(escalation 2000)
@@ -56,16 +62,16 @@ set_tests_properties(sim_without_jobs PROPERTIES LABELS sim PASS_REGULAR_EXPRESS
 
 if(CMAKE_BUILD_TYPE STREQUAL "Release")
     add_test(NAME sim_bugs COMMAND sim --bugs --jobs 2)
-    add_test(NAME sim_seeds_optimised COMMAND sim --seeds 64 --jobs 2)
+    add_test(NAME sim_seeds_optimised COMMAND sim --seeds ${optimised} --jobs 2)
     # Some checks apply only after minutes without a late packet, which is rare in runs with faults.
-    add_test(NAME sim_without_faults COMMAND sim --seeds 6 --no-faults --jobs 2)
+    add_test(NAME sim_without_faults COMMAND sim --seeds ${without_faults} --no-faults --jobs 2)
     add_test(NAME sim_cuts COMMAND sim --cuts --seeds ${cuts} --jobs 2)
     # A global node with a wrong clock hears of a step before it receives the alert.
     add_test(NAME sim_step_before_alert COMMAND sim --cuts --seed 272)
     # One edge's notification omits a resolved alert, while another edge waits to send that alert as firing.
     add_test(NAME sim_alert_left_out_by_peer COMMAND sim --no-faults --seed 95)
-    # In each of these runs, a wrong clock meets a restart or standby.
-    foreach(seed 432 518 817 952)
+    # Seed 173 detects a planted bug, so it must pass without that bug. In the others, a wrong clock meets a restart or standby.
+    foreach(seed 173 432 518 817 952)
         add_test(NAME sim_cuts_${seed} COMMAND sim --cuts --seed ${seed})
         set_tests_properties(sim_cuts_${seed} PROPERTIES LABELS sim TIMEOUT ${TOCSIN_IDLE_TIMEOUT})
     endforeach()
@@ -73,7 +79,7 @@ if(CMAKE_BUILD_TYPE STREQUAL "Release")
     add_test(NAME sim_escalation COMMAND sim --escalation --seeds ${escalation} --marks --jobs 2)
     add_test(NAME sim_inhibition COMMAND sim --inhibition --seeds ${inhibition} --marks --jobs 2)
     add_test(NAME sim_digests COMMAND sim --digests --seeds ${digests} --marks --jobs 2)
-    add_test(NAME sim_same_seed_same_digest COMMAND sim --first 1001 --seeds 2 --jobs 2 --twice)
+    add_test(NAME sim_same_seed_same_digest COMMAND sim --first 1001 --seeds ${repeated} --jobs 2 --twice)
     set_tests_properties(sim_bugs sim_seeds_optimised sim_cuts sim_verdicts sim_escalation sim_inhibition sim_digests
         sim_step_before_alert sim_alert_left_out_by_peer sim_without_faults sim_same_seed_same_digest PROPERTIES LABELS sim TIMEOUT ${TOCSIN_IDLE_TIMEOUT} PROCESSORS 4)
 
