@@ -2,7 +2,6 @@
 
 #include "common/base/bytes.h"
 #include "common/base/json/json.h"
-#include "common/base/utf8.h"
 
 #include <errno.h>
 #include <stdlib.h>

@@ -1,5 +1,6 @@
 #include "common/base/log/redactor.h"
 
+#include "common/base/arrays.h"
 #include "common/base/ascii_and_encodings.h"
 #include "common/base/json/json.h"
 
@@ -15,16 +16,7 @@ static void add_form(struct redactor *r, struct str s)
         if (str_eq(r->v[i], s))
             return;
     }
-    if (r->n == r->cap) {
-        struct str *grown;
-
-        r->cap = 2 * r->cap + 8;
-        grown = ARENA_ARRAY(r->arena, struct str, r->cap);
-        if (r->n > 0)
-            memcpy(grown, r->v, r->n * sizeof(*grown));
-        r->v = grown;
-    }
-    r->v[r->n++] = arena_str(r->arena, s);
+    *ARENA_PUSH(r->arena, r) = arena_str(r->arena, s);
 }
 
 static void add_replaced(struct redactor *r, struct str secret, char c, struct str replacement)

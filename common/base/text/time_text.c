@@ -1,6 +1,8 @@
 #include "common/base/text/time_text.h"
 
 #include "common/base/ascii_and_encodings.h"
+#include "common/base/calendar.h"
+#include "common/base/text/search.h"
 
 #include <assert.h>
 #include <errno.h>
@@ -8,21 +10,6 @@
 #define WALL_YEAR_1 INT64_C(-62135596800000) /* Go's zero time, 0001-01-01T00:00:00Z. */
 #define WALL_YEAR_9999_END INT64_C(253402300799999)
 #define NS_PER_MS 1000000
-
-/* ---- Calendar arithmetic (Howard Hinnant, "chrono-compatible low-level date algorithms") ---- */
-
-static int64_t days_from_civil(int64_t y, unsigned m, unsigned d)
-{
-    int64_t era;
-    unsigned yoe, doy, doe;
-
-    y -= m <= 2;
-    era = (y >= 0 ? y : y - 399) / 400;
-    yoe = (unsigned)(y - era * 400);
-    doy = (153 * (m > 2 ? m - 3 : m + 9) + 2) / 5 + d - 1;
-    doe = yoe * 365 + yoe / 4 - yoe / 100 + doy;
-    return era * 146097 + (int64_t)doe - 719468;
-}
 
 void civil_from_days(int64_t days, int64_t *ret_y, unsigned *ret_m, unsigned *ret_d)
 {
@@ -40,45 +27,33 @@ void civil_from_days(int64_t days, int64_t *ret_y, unsigned *ret_m, unsigned *re
     *ret_y = (int64_t)yoe + era * 400 + (*ret_m <= 2);
 }
 
-static unsigned days_in_month(int64_t y, unsigned m)
-{
-    static const uint8_t days[] = {31, 28, 31, 30, 31, 30, 31, 31, 30, 31, 30, 31};
-    bool leap = (y % 4 == 0 && y % 100 != 0) || y % 400 == 0;
-
-    return m == 2 && leap ? 29 : days[m - 1];
-}
-
 /* ---- Parsing timestamps ---- */
 
-struct cursor {
-    struct str left;
-};
-
-static bool consume_char(struct cursor *c, char want)
+static bool consume_char(struct str *c, char want)
 {
-    if (c->left.n == 0 || c->left.p[0] != want)
+    if (c->n == 0 || c->p[0] != want)
         return false;
-    c->left = str_sub(c->left, 1, c->left.n);
+    *c = str_sub(*c, 1, c->n);
     return true;
 }
 
-static bool parse_digits(struct cursor *c, size_t count, unsigned *ret)
+static bool parse_digits(struct str *c, size_t count, unsigned *ret)
 {
     unsigned v = 0;
 
-    if (c->left.n < count)
+    if (c->n < count)
         return false;
     for (size_t i = 0; i < count; i++) {
-        if (c->left.p[i] < '0' || c->left.p[i] > '9')
+        if (c->p[i] < '0' || c->p[i] > '9')
             return false;
-        v = v * 10 + (unsigned)(c->left.p[i] - '0');
+        v = v * 10 + (unsigned)(c->p[i] - '0');
     }
-    c->left = str_sub(c->left, count, c->left.n);
+    *c = str_sub(*c, count, c->n);
     *ret = v;
     return true;
 }
 
-static bool parse_date(struct cursor *c, int64_t *ret_days)
+static bool parse_date(struct str *c, int64_t *ret_days)
 {
     unsigned y, m, d;
 
@@ -92,7 +67,7 @@ static bool parse_date(struct cursor *c, int64_t *ret_days)
 }
 
 /* Parses an optional fraction of a second, such as ".123456". Like Go, it also accepts a comma. */
-static bool parse_fraction(struct cursor *c, int64_t *ret_ms)
+static bool parse_fraction(struct str *c, int64_t *ret_ms)
 {
     int64_t ms = 0, weight = 100;
     size_t digits = 0;
@@ -108,7 +83,7 @@ static bool parse_fraction(struct cursor *c, int64_t *ret_ms)
 }
 
 /* Parses Z, ±hh:mm or ±hhmm. Like Go, it accepts offsets of up to 24 hours and 60 minutes. */
-static bool parse_zone(struct cursor *c, int64_t *ret_ms)
+static bool parse_zone(struct str *c, int64_t *ret_ms)
 {
     unsigned h, m;
     bool west;
@@ -130,7 +105,7 @@ static bool parse_zone(struct cursor *c, int64_t *ret_ms)
 
 /* Parses the part after the date, which is either a T and a time with an optional zone, or a space
  * and a time without a zone. */
-static bool parse_time_of_day(struct cursor *c, int64_t *ret_ms)
+static bool parse_time_of_day(struct str *c, int64_t *ret_ms)
 {
     bool space = consume_char(c, ' ');
     unsigned h, m, s = 0;
@@ -146,9 +121,9 @@ static bool parse_time_of_day(struct cursor *c, int64_t *ret_ms)
     with_seconds = consume_char(c, ':');
     if (with_seconds && (!parse_digits(c, 2, &s) || !parse_fraction(c, &fraction)))
         return false;
-    if (h > 23 || m > 59 || s > 59 || (space && (!with_seconds || c->left.n != 0)))
+    if (h > 23 || m > 59 || s > 59 || (space && (!with_seconds || c->n != 0)))
         return false;
-    if (c->left.n != 0 && (with_seconds ? !parse_zone(c, &zone) : !consume_char(c, 'Z')))
+    if (c->n != 0 && (with_seconds ? !parse_zone(c, &zone) : !consume_char(c, 'Z')))
         return false;
     *ret_ms = h * MS_PER_H + m * MS_PER_MIN + s * MS_PER_S + fraction - zone;
     return true;
@@ -156,14 +131,14 @@ static bool parse_time_of_day(struct cursor *c, int64_t *ret_ms)
 
 int time_parse(struct str text, int64_t *ret_wall_ms, struct err *err)
 {
-    struct cursor c = {.left = text};
+    struct str c = text;
     int64_t days, ms = 0;
 
     if (text.n == 0) {
         *ret_wall_ms = 0;
         return 0;
     }
-    if (!parse_date(&c, &days) || (c.left.n != 0 && !parse_time_of_day(&c, &ms)) || c.left.n != 0)
+    if (!parse_date(&c, &days) || (c.n != 0 && !parse_time_of_day(&c, &ms)) || c.n != 0)
         return err_set(err, -EINVAL, "\"%.*s\" is not a valid RFC 3339 timestamp",
                        (int)(text.n < 64 ? text.n : 64), text.p);
     ms += days * MS_PER_DAY;
@@ -231,19 +206,27 @@ static const struct {
     {"ms", 1, false},
 };
 
+/* Removes the leading digits from *rest and returns them. */
+static struct str take_digits(struct str *rest)
+{
+    struct str all = *rest;
+
+    while (rest->n > 0 && ascii_is_digit(rest->p[0]))
+        *rest = str_sub(*rest, 1, rest->n);
+    return str_sub(all, 0, all.n - rest->n);
+}
+
 /* Splits a number and its unit off the front of *rest. For example, "12h3m" gives "12" and "h", and
  * leaves "3m". */
 static void split_unit(struct str *rest, struct str *ret_number, struct str *ret_unit)
 {
-    size_t i = 0, j;
+    size_t n = 0;
 
-    while (i < rest->n && ascii_is_digit(rest->p[i]))
-        i++;
-    for (j = i; j < rest->n && !ascii_is_digit(rest->p[j]); j++)
-        ;
-    *ret_number = str_sub(*rest, 0, i);
-    *ret_unit = str_sub(*rest, i, j);
-    *rest = str_sub(*rest, j, rest->n);
+    *ret_number = take_digits(rest);
+    while (n < rest->n && !ascii_is_digit(rest->p[n]))
+        n++;
+    *ret_unit = str_sub(*rest, 0, n);
+    *rest = str_sub(*rest, n, rest->n);
 }
 
 /* Truncates user input so that it can be quoted in an error message. */
@@ -252,18 +235,11 @@ static struct str excerpt(struct str text)
     return str_sub(text, 0, 128);
 }
 
-static bool is_number(struct str s)
-{
-    for (size_t i = 0; i < s.n; i++) {
-        if (!ascii_is_digit(s.p[i]))
-            return false;
-    }
-    return s.n > 0;
-}
-
 static int not_a_duration(struct str text, struct err *err)
 {
-    const char *hint = is_number(text) ? "; add a unit such as s, m or h" : "";
+    struct str rest = text;
+    const char *hint =
+        take_digits(&rest).n > 0 && rest.n == 0 ? "; add a unit such as s, m or h" : "";
 
     return err_set(err, -EINVAL, "not a valid duration string: \"" STR_FMT "\"%s",
                    STR_ARG(excerpt(text)), hint);
@@ -339,7 +315,7 @@ void duration_add(struct buf *b, int64_t ms)
     }
 }
 
-static const struct {
+static const struct go_unit {
     const char *name;
     uint64_t ns;
 } go_units[] = {
@@ -363,39 +339,31 @@ static int bad_go_duration(struct str text, struct err *err)
 static int parse_go_component(struct str *rest, struct str text, uint64_t *total_ns,
                               struct err *err)
 {
-    struct str whole, part = STR_EMPTY, unit;
+    struct str whole = take_digits(rest), unit;
+    struct str part = consume_char(rest, '.') ? take_digits(rest) : STR_EMPTY;
     uint64_t v = 0, ns, fraction = 0, scale = 1;
-    size_t i = 0, j;
+    const struct go_unit *known;
+    size_t j = 0;
 
-    while (i < rest->n && ascii_is_digit(rest->p[i]))
-        i++;
-    whole = str_sub(*rest, 0, i);
-    if (i < rest->n && rest->p[i] == '.') {
-        for (j = i + 1; j < rest->n && ascii_is_digit(rest->p[j]); j++)
-            ;
-        part = str_sub(*rest, i + 1, j);
-        i = j;
-    }
     if (whole.n + part.n == 0 || (whole.n != 0 && !str_to_u64(whole, &v)))
         return bad_go_duration(text, err);
-    for (j = i; j < rest->n && rest->p[j] != '.' && !ascii_is_digit(rest->p[j]); j++)
-        ;
-    unit = str_sub(*rest, i, j);
+    while (j < rest->n && rest->p[j] != '.' && !ascii_is_digit(rest->p[j]))
+        j++;
+    unit = str_sub(*rest, 0, j);
     *rest = str_sub(*rest, j, rest->n);
     if (unit.n == 0)
         return err_set(err, -EINVAL, "time: missing unit in duration \"" STR_FMT "\"",
                        STR_ARG(excerpt(text)));
-    for (i = 0; i < ARRAY_SIZE(go_units) && !str_eq_c(unit, go_units[i].name); i++)
-        ;
-    if (i == ARRAY_SIZE(go_units))
+    known = TABLE_FIND(go_units, name, unit);
+    if (known == NULL)
         return err_set(err, -EINVAL,
                        "time: unknown unit \"" STR_FMT "\" in duration \"" STR_FMT "\"",
                        STR_ARG(excerpt(unit)), STR_ARG(excerpt(text)));
-    if (__builtin_mul_overflow(v, go_units[i].ns, &ns))
+    if (__builtin_mul_overflow(v, known->ns, &ns))
         return bad_go_duration(text, err);
     for (j = 0; j < part.n && j < 15; j++, scale *= 10)
         fraction = fraction * 10 + (uint64_t)(part.p[j] - '0');
-    if (__builtin_add_overflow(ns, (uint64_t)((unsigned __int128)fraction * go_units[i].ns / scale),
+    if (__builtin_add_overflow(ns, (uint64_t)((unsigned __int128)fraction * known->ns / scale),
                                &ns))
         return bad_go_duration(text, err);
     if (__builtin_add_overflow(*total_ns, ns, total_ns) || *total_ns > INT64_MAX)
@@ -407,12 +375,10 @@ int go_duration_parse(struct str text, int64_t *ret_ms, struct err *err)
 {
     struct str rest = text;
     uint64_t total_ns = 0;
-    bool negative = false;
+    bool negative = consume_char(&rest, '-');
 
-    if (rest.n != 0 && (rest.p[0] == '-' || rest.p[0] == '+')) {
-        negative = rest.p[0] == '-';
-        rest = str_sub(rest, 1, rest.n);
-    }
+    if (!negative)
+        (void)consume_char(&rest, '+');
     if (str_eq_c(rest, "0")) {
         *ret_ms = 0;
         return 0;
@@ -433,7 +399,7 @@ int go_duration_parse(struct str text, int64_t *ret_ms, struct err *err)
 
 int size_parse(struct str text, uint64_t *ret_bytes, struct err *err)
 {
-    static const struct {
+    static const struct size_unit {
         const char *name;
         uint64_t bytes;
     } units[] = {
@@ -441,22 +407,19 @@ int size_parse(struct str text, uint64_t *ret_bytes, struct err *err)
         {"KiB", KIB(1)}, {"MiB", MIB(1)}, {"GiB", MIB(1024)},
     };
     struct str rest = text, number, unit;
+    const struct size_unit *known;
     uint64_t v;
 
     split_unit(&rest, &number, &unit);
-    if (rest.n == 0 && str_to_u64(number, &v)) {
-        for (size_t i = 0; i < ARRAY_SIZE(units); i++) {
-            if (!str_eq_c(unit, units[i].name))
-                continue;
-            if (__builtin_mul_overflow(v, units[i].bytes, &v))
-                return err_set(err, -ERANGE, "size \"" STR_FMT "\" is out of range",
-                               STR_ARG(excerpt(text)));
-            *ret_bytes = v;
-            return 0;
-        }
-    }
-    return err_set(err, -EINVAL,
-                   "invalid size \"" STR_FMT
-                   "\": expected an integer with an optional unit (B, KB, MB, GB, KiB, MiB or GiB)",
-                   STR_ARG(excerpt(text)));
+    known = TABLE_FIND(units, name, unit);
+    if (rest.n > 0 || known == NULL || !str_to_u64(number, &v))
+        return err_set(err, -EINVAL,
+                       "invalid size \"" STR_FMT "\": expected an integer with an optional unit "
+                       "(B, KB, MB, GB, KiB, MiB or GiB)",
+                       STR_ARG(excerpt(text)));
+    if (__builtin_mul_overflow(v, known->bytes, &v))
+        return err_set(err, -ERANGE, "size \"" STR_FMT "\" is out of range",
+                       STR_ARG(excerpt(text)));
+    *ret_bytes = v;
+    return 0;
 }

@@ -1,6 +1,9 @@
 #include "common/base/text/tzif.h"
 
 #include "common/base/ascii_and_encodings.h"
+#include "common/base/big_endian.h"
+#include "common/base/calendar.h"
+#include "common/base/text/time_text.h"
 
 #include <errno.h>
 
@@ -42,52 +45,17 @@ struct tzif {
 
 /* ---- Calendar arithmetic ---- */
 
-static int64_t floor_div(int64_t a, int64_t b)
-{
-    return a / b - (a % b < 0);
-}
-
-static bool is_leap(int64_t year)
-{
-    return (year % 4 == 0 && year % 100 != 0) || year % 400 == 0;
-}
-
-/* Returns January 1 of the year in days since the epoch. */
-static int64_t days_before_year(int64_t year)
-{
-    int64_t y = year - 1;
-
-    return y * 365 + floor_div(y, 4) - floor_div(y, 100) + floor_div(y, 400) - 719162;
-}
-
-static int64_t year_of(int64_t days)
-{
-    int64_t year = 1970 + floor_div(days * 400, 146097);
-
-    while (days_before_year(year) > days)
-        year--;
-    while (days_before_year(year + 1) <= days)
-        year++;
-    return year;
-}
-
 /* Returns the rule's date in the given year, in days since the epoch. */
 static int64_t rule_date_to_days(const struct rule_date *d, int64_t year)
 {
-    static const int16_t before[] = {0, 31, 59, 90, 120, 151, 181, 212, 243, 273, 304, 334, 365};
-    int64_t first = days_before_year(year), day, weekday;
-    int length;
+    int64_t first = days_from_civil(year, d->kind == RULE_MONTH ? (unsigned)d->month : 1, 1), day;
 
     if (d->kind == RULE_DAY)
         return first + d->day;
     if (d->kind == RULE_JULIAN) /* Julian days do not count February 29. */
-        return first + d->day - 1 + (is_leap(year) && d->day >= 60);
-    length = before[d->month] - before[d->month - 1] + (d->month == 2 && is_leap(year));
-    first += before[d->month - 1] + (d->month > 2 && is_leap(year));
-    /* Compute the weekday of the first day of the month, where 0 is Sunday. */
-    weekday = first + 4 - floor_div(first + 4, 7) * 7;
-    day = (d->day - weekday + 7) % 7 + INT64_C(7) * (d->week - 1);
-    while (day >= length)
+        return first + d->day - 1 + (days_in_month(year, 2) == 29 && d->day >= 60);
+    day = (d->day - weekday_of(first) + 7) % 7 + INT64_C(7) * (d->week - 1);
+    while (day >= days_in_month(year, (unsigned)d->month))
         day -= 7;
     return first + day;
 }
@@ -95,10 +63,11 @@ static int64_t rule_date_to_days(const struct rule_date *d, int64_t year)
 static bool rule_is_summer(const struct rule *r, int64_t t)
 {
     int64_t year, begin, end;
+    unsigned month, day;
 
     if (!r->has_summer)
         return false;
-    year = year_of(floor_div(t + r->standard_s, S_PER_DAY));
+    civil_from_days(floor_div(t + r->standard_s, S_PER_DAY), &year, &month, &day);
     begin = rule_date_to_days(&r->begin, year) * S_PER_DAY + r->begin.time_s - r->standard_s;
     end = rule_date_to_days(&r->end, year) * S_PER_DAY + r->end.time_s - r->summer_s;
     if (begin < end)
@@ -223,30 +192,18 @@ struct counts {
     size_t utc, std, leap, times, types, chars;
 };
 
-static uint32_t be32(const char *p)
-{
-    const uint8_t *b = (const uint8_t *)p;
-
-    return (uint32_t)b[0] << 24 | (uint32_t)b[1] << 16 | (uint32_t)b[2] << 8 | b[3];
-}
-
-static int64_t be64(const char *p)
-{
-    return (int64_t)((uint64_t)be32(p) << 32 | be32(p + 4));
-}
-
 /* Parses a TZif header. The version byte is NUL for version 1, and '2' or higher otherwise. */
 static bool parse_header(struct str *s, char *ret_version, struct counts *ret)
 {
     if (s->n < HEADER_BYTES || !str_starts(*s, STR("TZif")))
         return false;
     *ret_version = s->p[4];
-    *ret = (struct counts){.utc = be32(s->p + 20),
-                           .std = be32(s->p + 24),
-                           .leap = be32(s->p + 28),
-                           .times = be32(s->p + 32),
-                           .types = be32(s->p + 36),
-                           .chars = be32(s->p + 40)};
+    *ret = (struct counts){.utc = get_be(s->p + 20, 4),
+                           .std = get_be(s->p + 24, 4),
+                           .leap = get_be(s->p + 28, 4),
+                           .times = get_be(s->p + 32, 4),
+                           .types = get_be(s->p + 36, 4),
+                           .chars = get_be(s->p + 40, 4)};
     *s = str_sub(*s, HEADER_BYTES, s->n);
     return true;
 }
@@ -269,7 +226,7 @@ static const char *read_time_types(const char *types, const struct counts *c, st
         const char *row = types + i * TYPE_BYTES;
         struct str name = str_sub(chars, (uint8_t)row[5], chars.n);
 
-        kinds[i].offset_s = (int32_t)be32(row);
+        kinds[i].offset_s = (int32_t)get_be(row, 4);
         kinds[i].name = str_sub(name, 0, str_find_char(name, '\0'));
         if (kinds[i].offset_s > OFFSET_S_MAX || kinds[i].offset_s < -OFFSET_S_MAX)
             return "a UTC offset is out of range";
@@ -294,7 +251,7 @@ static const char *read_block(struct str block, const struct counts *c, struct a
     for (size_t i = 0; i < c->times; i++) {
         uint8_t type = (uint8_t)index[i];
 
-        at[i] = be64(block.p + i * 8);
+        at[i] = (int64_t)get_be(block.p + i * 8, 8);
         if (i > 0 && at[i] <= at[i - 1])
             return "the transition times are out of order";
         if (type >= c->types)
