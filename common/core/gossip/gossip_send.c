@@ -5,8 +5,6 @@
 #include "common/core/gossip/timing.h"
 #include "common/core/gossip/wire/packet.h"
 
-#include <assert.h>
-
 #define BUDGET 1400     /* Maximum packet size in bytes, counted as memberlist does. */
 #define PART_OVERHEAD 2 /* Size of the length field that each part adds to a compound message. */
 

@@ -151,6 +151,12 @@ static inline void count(struct gossip_count *c, size_t bytes)
     c->bytes += bytes;
 }
 
+/* Filter for peers_pick that accepts every alive peer other than this node and `except`. */
+static inline bool is_alive_other(const struct peer *m, const void *except)
+{
+    return m->m.state == GOSSIP_ALIVE && !m->m.self && m != except;
+}
+
 static inline struct peer *peer_find(const struct gossip *g, struct str name)
 {
     struct peer *m = NULL;

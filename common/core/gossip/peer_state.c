@@ -298,55 +298,44 @@ void peer_dead(struct gossip *g, struct now now, const struct wire_accusation *d
 
 /* ---- full member lists ---- */
 
-/* Range of versions that all alive nodes support. */
+/* Range of versions that all alive nodes support. Index 0 is the protocol, and 1 the delegate. */
 struct version_range {
-    uint8_t min, max;
+    uint8_t min[2], max[2];
 };
 
 static void narrow(struct version_range *s, const uint8_t *v)
 {
-    if (v[0] > s->min)
-        s->min = v[0];
-    if (v[1] < s->max)
-        s->max = v[1];
+    for (size_t i = 0; i < 2; i++) {
+        s->min[i] = (uint8_t)max_i64(s->min[i], v[3 * i]);
+        s->max[i] = (uint8_t)min_i64(s->max[i], v[3 * i + 1]);
+    }
 }
 
 static bool within(const struct version_range *s, const uint8_t *v)
 {
-    return v[2] >= s->min && v[2] <= s->max;
+    return v[2] >= s->min[0] && v[2] <= s->max[0] && v[5] >= s->min[1] && v[5] <= s->max[1];
 }
 
 /* Returns the reason why a member list must not be merged, or NULL if it can be. As in memberlist,
  * one node with an incompatible version causes the whole list to be rejected. */
 const char *merge_error(const struct gossip *g, const struct wire_record *records, size_t n)
 {
-    struct version_range protocol = {0, UINT8_MAX}, delegate = {0, UINT8_MAX};
+    struct version_range range = {.max = {UINT8_MAX, UINT8_MAX}};
 
     for (size_t i = 0; i < n; i++) {
-        const uint8_t *v = (const uint8_t *)records[i].versions.p;
-
         if (records[i].versions.n != WIRE_VERSIONS)
             return "a node record has an invalid protocol version list";
-        if (records[i].state == GOSSIP_ALIVE) {
-            narrow(&protocol, v);
-            narrow(&delegate, v + 3);
-        }
-    }
-    for (size_t i = 0; i < g->n; i++) {
-        if (g->list[i]->m.state == GOSSIP_ALIVE) {
-            narrow(&protocol, g->list[i]->m.versions);
-            narrow(&delegate, g->list[i]->m.versions + 3);
-        }
-    }
-    for (size_t i = 0; i < n; i++) {
-        const uint8_t *v = (const uint8_t *)records[i].versions.p;
-
-        if (!within(&protocol, v) || !within(&delegate, v + 3))
-            return "a remote node uses a protocol version that some cluster members do not support";
+        if (records[i].state == GOSSIP_ALIVE)
+            narrow(&range, (const uint8_t *)records[i].versions.p);
     }
     for (size_t i = 0; i < g->n; i++)
-        if (!within(&protocol, g->list[i]->m.versions) ||
-            !within(&delegate, g->list[i]->m.versions + 3))
+        if (g->list[i]->m.state == GOSSIP_ALIVE)
+            narrow(&range, g->list[i]->m.versions);
+    for (size_t i = 0; i < n; i++)
+        if (!within(&range, (const uint8_t *)records[i].versions.p))
+            return "a remote node uses a protocol version that some cluster members do not support";
+    for (size_t i = 0; i < g->n; i++)
+        if (!within(&range, g->list[i]->m.versions))
             return "a known node uses a protocol version that some cluster members do not support";
     return NULL;
 }

@@ -91,11 +91,6 @@ static void probe_finish(struct gossip *g, struct now now, struct gossip_output 
     }
 }
 
-static bool can_relay(const struct peer *m, const void *target)
-{
-    return m->m.state == GOSSIP_ALIVE && !m->m.self && m != target;
-}
-
 static void send_indirect_pings(struct gossip *g, struct gossip_output *out)
 {
     const struct gossip_peer *t = &g->probe.target->m;
@@ -103,7 +98,7 @@ static void send_indirect_pings(struct gossip *g, struct gossip_output *out)
     struct peer *helpers[16];
     size_t n = g->timing.indirect_checks;
 
-    n = peers_pick(g, n < ARRAY_SIZE(helpers) ? n : ARRAY_SIZE(helpers), helpers, can_relay,
+    n = peers_pick(g, n < ARRAY_SIZE(helpers) ? n : ARRAY_SIZE(helpers), helpers, is_alive_other,
                    g->probe.target);
     for (size_t i = 0; i < n; i++) {
         struct wire_message ask = {.type = WIRE_INDIRECT_PING,
@@ -231,11 +226,8 @@ static bool reply_address(const struct gossip *g, const struct gossip_address *f
     *ret = *from;
     if (source.n == 0 || port == 0)
         return has_address(g, from, STR_EMPTY);
-    if (!address_read(ret, source, port)) {
-        *ret = *from;
-        return false;
-    }
-    if (gossip_address_eq(ret, from) || has_address(g, ret, name))
+    if (address_read(ret, source, port) &&
+        (gossip_address_eq(ret, from) || has_address(g, ret, name)))
         return true;
     *ret = *from;
     return false;
@@ -288,10 +280,8 @@ static void relay_free(struct gossip *g, struct relay *r)
 
 void relays_clear(struct gossip *g)
 {
-    struct relay *r, *next;
-
-    HASH_ITER (hh, g->relays, r, next)
-        relay_free(g, r);
+    while (g->relays != NULL)
+        relay_free(g, g->relays);
 }
 
 /* Returns how long to wait before sending a nack. The requester's timeout is as long as this node's

@@ -70,10 +70,8 @@ static void conn_free(struct gossip *g, struct conn *s)
 
 void gossip_conns_clear(struct gossip *g)
 {
-    struct conn *s, *next;
-
-    HASH_ITER (hh, g->conns, s, next)
-        conn_free(g, s);
+    while (g->conns != NULL)
+        conn_free(g, g->conns);
     while (!TAILQ_EMPTY(&g->oversize)) {
         struct shared_message *m = TAILQ_FIRST(&g->oversize);
 
@@ -363,10 +361,9 @@ static void handle_reply(struct gossip *g, struct now now, struct conn *s,
 
 static size_t bytes_buffered(const struct gossip *g)
 {
-    struct conn *s, *next;
     size_t n = 0;
 
-    HASH_ITER (hh, g->conns, s, next)
+    for (const struct conn *s = g->conns; s != NULL; s = s->hh.next)
         n += s->reader.in.n;
     return n;
 }
@@ -433,10 +430,9 @@ void gossip_conn_opened(struct gossip *g, struct now now, uint64_t id, struct go
 
 uint64_t gossip_accept(struct gossip *g, struct now now, const struct gossip_address *from)
 {
-    struct conn *s, *next;
     size_t same = 0;
 
-    HASH_ITER (hh, g->conns, s, next)
+    for (const struct conn *s = g->conns; s != NULL; s = s->hh.next)
         if (s->purpose == CONN_ACCEPTED && s->address.n == from->n &&
             memcmp(s->address.bytes, from->bytes, from->n) == 0)
             same++;
@@ -451,11 +447,6 @@ void gossip_join(struct gossip *g, struct now now, const struct gossip_address *
                  struct gossip_output *out)
 {
     (void)conn_dial(g, now, CONN_JOIN, to, STR_EMPTY, now.mono_ms + g->timing.tcp_timeout_ms, out);
-}
-
-static bool is_alive_other(const struct peer *m, const void *except)
-{
-    return m->m.state == GOSSIP_ALIVE && !m->m.self && m != except;
 }
 
 static void exchange_with(struct gossip *g, struct now now, const struct peer *m,
@@ -476,9 +467,7 @@ void exchange_with_another(struct gossip *g, struct now now, const struct peer *
 
 static bool is_exchanging_with(const struct gossip *g, const struct peer *m)
 {
-    struct conn *s, *next;
-
-    HASH_ITER (hh, g->conns, s, next)
+    for (const struct conn *s = g->conns; s != NULL; s = s->hh.next)
         if (s->purpose == CONN_EXCHANGE && str_eq(str_from(s->peer), m->m.name))
             return true;
     return false;

@@ -143,61 +143,33 @@ static int read_type(struct conn_reader *r, const char **why)
     }
 }
 
-static int read_push_pull_head(struct conn_reader *r, const char **why)
-{
-    struct msgpack m = reader_at(r);
-    struct wire_push_pull head;
-    int step;
-
-    wire_read_push_pull(&m, &head);
-    step = advance_past_map(r, &m, why);
-    if (step != STEP_DONE)
-        return step;
-    if (head.nodes > CONN_NODES_MAX)
-        return reject(why, "too many node records");
-    if (head.user_state > CONN_USER_STATE_MAX)
-        return reject(why, "state payload is too large");
-    r->records = head.nodes;
-    r->rest = head.user_state;
-    r->stage = CONN_AT_RECORDS;
-    return STEP_DONE;
-}
-
-static int read_user_head(struct conn_reader *r, const char **why)
-{
-    struct msgpack m = reader_at(r);
-    struct wire_user_head head;
-    int step;
-
-    wire_read_user_head(&m, &head);
-    step = advance_past_map(r, &m, why);
-    if (step != STEP_DONE)
-        return step;
-    if (head.size > CONN_USER_MESSAGE_MAX)
-        return reject(why, "message payload is too large");
-    r->rest = head.size;
-    r->stage = CONN_AT_REST;
-    return STEP_DONE;
-}
-
 static int read_head(struct conn_reader *r, const char **why)
 {
-    struct msgpack m;
+    uint8_t type = (uint8_t)bytes_of(r).p[r->begin];
+    struct msgpack m = reader_at(r);
+    struct wire_push_pull state = {0};
+    struct wire_user_head user = {0};
     int step;
 
-    switch ((uint8_t)bytes_of(r).p[r->begin]) {
-    case WIRE_PUSH_PULL:
-        return read_push_pull_head(r, why);
-    case WIRE_USER:
-        return read_user_head(r, why);
-    default:
-        m = reader_at(r);
+    if (type == WIRE_PUSH_PULL)
+        wire_read_push_pull(&m, &state);
+    else if (type == WIRE_USER)
+        wire_read_user_head(&m, &user);
+    else
         (void)msgpack_skip(&m);
-        step = advance_past_map(r, &m, why);
-        if (step == STEP_DONE)
-            r->stage = CONN_AT_REST;
+    step = advance_past_map(r, &m, why);
+    if (step != STEP_DONE)
         return step;
-    }
+    if (state.nodes > CONN_NODES_MAX)
+        return reject(why, "too many node records");
+    if (state.user_state > CONN_USER_STATE_MAX)
+        return reject(why, "state payload is too large");
+    if (user.size > CONN_USER_MESSAGE_MAX)
+        return reject(why, "message payload is too large");
+    r->records = state.nodes;
+    r->rest = type == WIRE_USER ? user.size : state.user_state;
+    r->stage = CONN_AT_RECORDS;
+    return STEP_DONE;
 }
 
 static int read_records(struct conn_reader *r, const char **why)

@@ -1,5 +1,7 @@
 #include "common/core/gossip/wire/msgpack.h"
 
+#include "common/base/big_endian.h"
+
 #include <assert.h>
 
 struct msgpack msgpack_reader(struct str bytes)
@@ -32,12 +34,9 @@ static const char *consume(struct msgpack *m, size_t n)
 
 static uint64_t consume_number(struct msgpack *m, size_t bytes)
 {
-    const uint8_t *p = (const uint8_t *)consume(m, bytes);
-    uint64_t v = 0;
+    const char *p = consume(m, bytes);
 
-    for (size_t i = 0; p != NULL && i < bytes; i++)
-        v = v << 8 | p[i];
-    return v;
+    return p != NULL ? get_be(p, bytes) : 0;
 }
 
 static void set_raw(struct msgpack *m, struct msgpack_value *v, uint64_t n)
@@ -173,8 +172,7 @@ static void add_head(struct buf *b, uint8_t head, uint64_t v, unsigned bytes)
 {
     char text[9] = {(char)head};
 
-    for (unsigned i = 0; i < bytes; i++)
-        text[1 + i] = (char)(v >> (8 * (bytes - 1 - i)));
+    put_be(text + 1, v, bytes);
     buf_add(b, text, 1 + (size_t)bytes);
 }
 

@@ -1,18 +1,12 @@
 #include "common/core/gossip/wire/packet.h"
 
+#include "common/base/big_endian.h"
 #include "common/base/hash.h"
 #include "common/core/gossip/wire/conn_message.h"
 #include "common/core/gossip/wire/lzw.h"
 
 #include <assert.h>
 #include <errno.h>
-
-static uint32_t load_u32be(const char *p)
-{
-    const uint8_t *u = (const uint8_t *)p;
-
-    return (uint32_t)u[0] << 24 | (uint32_t)u[1] << 16 | (uint32_t)u[2] << 8 | u[3];
-}
 
 static uint8_t type_of(struct str s)
 {
@@ -47,7 +41,7 @@ static int strip_crc(struct str *rest, struct packet *ret, const char **why)
 {
     if (type_of(*rest) != WIRE_CRC || rest->n < 5)
         return 0;
-    if (crc32_ieee(0, rest->p + 5, rest->n - 5) != load_u32be(rest->p + 1))
+    if (crc32_ieee(0, rest->p + 5, rest->n - 5) != get_be(rest->p + 1, 4))
         return reject(why, "checksum mismatch");
     *rest = str_sub(*rest, 5, rest->n);
     ret->checked = true;
@@ -83,7 +77,7 @@ static int split_compound(struct str rest, struct packet *ret, const char **why)
         return reject(why, "compound message has a missing or truncated header");
     ret->compound = true;
     for (size_t i = 0; i < n; i++) {
-        size_t size = (size_t)(uint8_t)rest.p[2 + 2 * i] << 8 | (uint8_t)rest.p[3 + 2 * i];
+        size_t size = get_be(rest.p + 2 + 2 * i, 2);
 
         if (size > rest.n - at) {
             ret->truncated = true;
@@ -131,12 +125,6 @@ int packet_read(struct str datagram, struct str label, struct arena *a, struct p
     return 0;
 }
 
-static void add_u32be(char *p, uint32_t v)
-{
-    for (unsigned i = 0; i < 4; i++)
-        p[i] = (char)(v >> (24 - 8 * i));
-}
-
 void packet_add(struct buf *b, struct str label, bool with_crc, const struct str *messages,
                 size_t n)
 {
@@ -159,5 +147,5 @@ void packet_add(struct buf *b, struct str label, bool with_crc, const struct str
     for (size_t i = 0; i < n; i++)
         buf_add_str(b, messages[i]);
     if (with_crc && !b->overflow)
-        add_u32be(b->p + crc_at + 1, crc32_ieee(0, b->p + crc_at + 5, b->n - crc_at - 5));
+        put_be(b->p + crc_at + 1, crc32_ieee(0, b->p + crc_at + 5, b->n - crc_at - 5), 4);
 }

@@ -5,17 +5,10 @@
 
 #include <errno.h>
 
-#define LENGTH_BYTES 4
+#define LENGTH_BYTES 4 /* The prefix is little-endian, unlike the other gossip length fields. */
 #define VERSION "v0.1.0"
 
 enum { FRAME_VERSION = 1, FRAME_KIND = 2, FRAME_FROM = 3, FRAME_MESSAGE = 4 };
-
-/* Reads the frame's length prefix, which is little-endian, unlike the other gossip length
- * fields. */
-static uint32_t read_length(const char *p)
-{
-    return (uint32_t)get_le(p, LENGTH_BYTES);
-}
 
 int64_t tls_frame_read(struct str bytes, struct tls_frame *ret, struct err *err)
 {
@@ -29,7 +22,7 @@ int64_t tls_frame_read(struct str bytes, struct tls_frame *ret, struct err *err)
 
     if (bytes.n < LENGTH_BYTES)
         return 0;
-    n = read_length(bytes.p);
+    n = (uint32_t)get_le(bytes.p, LENGTH_BYTES);
     if (n == 0 || n > TLS_FRAME_BYTES_MAX)
         return err_set(err, -EINVAL, "invalid frame length: %u bytes", n);
     if (bytes.n - LENGTH_BYTES < n)
