@@ -1,7 +1,6 @@
 #include "common/core/engine/engine.h"
 
 #include "common/base/json/json.h"
-#include "common/base/vec.h"
 
 #include <assert.h>
 
@@ -29,23 +28,11 @@ static void *grow_array(struct arena *a, void *v, size_t n, size_t *cap, size_t 
     return grown;
 }
 
-/* Casts away const. The output's arrays are const for the caller, but this file may modify them
- * during the step. */
-static void *writable(const void *p)
-{
-    union {
-        const void *as_const;
-        void *as_mutable;
-    } u = {p};
-
-    return u.as_mutable;
-}
-
 /* Appends an uninitialized element to one of the output's arrays and returns a pointer to it. */
 #define APPEND(out, type, field) \
-    (((out)->o.field = grow_array((out)->arena, writable((out)->o.field), (out)->o.field##_n, \
+    (((out)->o.field = grow_array((out)->arena, unconst((out)->o.field), (out)->o.field##_n, \
                                   &(out)->field##_cap, sizeof(type))), \
-     (type *)writable(&(out)->o.field[(out)->o.field##_n++]))
+     (type *)unconst(&(out)->o.field[(out)->o.field##_n++]))
 
 const char *login_method_name(enum login_method m)
 {
@@ -67,7 +54,7 @@ struct engine_output engine_step(struct engine *e, const struct engine_input *in
     if (in->kind == ENGINE_HEALTH) {
         struct str names = in->health.logins.names;
 
-        old_names = writable(e->logins.names.p);
+        old_names = unconst(e->logins.names.p);
         copy = *in;
         copy.health.logins.names.p = xstrndup(names.n > 0 ? names.p : "", names.n);
         e->logins = copy.health.logins;
@@ -87,7 +74,7 @@ void engine_free(struct engine *e)
 {
     if (e == NULL)
         return;
-    free(writable(e->logins.names.p));
+    free(unconst(e->logins.names.p));
     e->ops->free(e);
 }
 
@@ -142,7 +129,7 @@ size_t out_take_replies(struct out *out, uint64_t first_id, const struct engine_
 {
     struct engine_reply *removed =
         ARENA_ARRAY(out->arena, struct engine_reply, out->o.replies_n + 1);
-    struct engine_reply *v = writable(out->o.replies);
+    struct engine_reply *v = unconst(out->o.replies);
     size_t n = 0, kept = 0;
 
     for (size_t i = 0; i < out->o.replies_n; i++) {
@@ -264,7 +251,7 @@ void out_audit(struct out *out, const struct audit_entry *entry)
 
 void out_audit_set_user(struct out *out, uint64_t request_id, const struct principal *who)
 {
-    struct audit_entry *v = writable(out->o.audit);
+    struct audit_entry *v = unconst(out->o.audit);
 
     for (size_t i = 0; i < out->o.audit_n; i++) {
         if (v[i].request_id == request_id)

@@ -1,6 +1,7 @@
 #include "common/core/model/ack_link_key.h"
 
 #include "common/base/ascii_and_encodings.h"
+#include "common/base/big_endian.h"
 #include "common/base/ed25519.h"
 #include "common/base/hash.h"
 #include "common/core/model/incident_actions.h"
@@ -47,15 +48,6 @@ struct str ack_link_key(struct arena *a, struct str secret, struct str incident,
     return buf_take(&b, a);
 }
 
-static uint32_t read_hours(struct str bytes)
-{
-    uint32_t hours = 0;
-
-    for (size_t i = 0; i < HOURS_BYTES; i++)
-        hours = hours << 8 | (uint8_t)bytes.p[i];
-    return hours;
-}
-
 enum ack_link_status ack_link_check(struct arena *a, struct str secret, struct str incident,
                                     struct str key, struct now now, struct str *ret_user)
 {
@@ -66,7 +58,7 @@ enum ack_link_status ack_link_check(struct arena *a, struct str secret, struct s
     if (secret.n == 0 || key.n > (size_t)2 * (HOURS_BYTES + ACK_LINK_NAME_MAX + SIGN_BYTES) ||
         base62_read(key, a, &bytes, NULL) < 0 || bytes.n <= HOURS_BYTES + SIGN_BYTES)
         return ACK_LINK_INVALID;
-    hours = read_hours(bytes);
+    hours = (uint32_t)get_be(bytes.p, HOURS_BYTES);
     user = str_sub(bytes, HOURS_BYTES, bytes.n - SIGN_BYTES);
     signature = str_sub(bytes, bytes.n - SIGN_BYTES, bytes.n);
     derive_seed(secret, seed);

@@ -87,6 +87,7 @@ static bool unescape(struct str raw, struct buf *b)
 int matcher_read_classic(struct str text, struct matcher *known, struct arena *a,
                          struct matcher *ret, struct err *err)
 {
+    struct buf value CLEARED = BUF_UP_TO(text.n + 1);
     struct str name, raw;
     enum matcher_op op;
 
@@ -94,18 +95,10 @@ int matcher_read_classic(struct str text, struct matcher *known, struct arena *a
         return err_set(err, -EINVAL, "bad matcher format: " STR_FMT, STR_ARG(text));
     if (!utf8_valid(raw))
         return err_set(err, -EINVAL, "matcher value not valid UTF-8: " STR_FMT, STR_ARG(raw));
-
-    struct buf value;
-    int rc;
-
-    buf_init(&value, raw.n + 1);
-    if (unescape(raw, &value))
-        rc = matcher_make_known(op, name, buf_str(&value), known, a, ret, err);
-    else
-        rc = err_set(err, -EINVAL, "matcher value contains unescaped double quote: " STR_FMT,
-                     STR_ARG(raw));
-    buf_clear(&value);
-    return rc;
+    if (!unescape(raw, &value))
+        return err_set(err, -EINVAL, "matcher value contains unescaped double quote: " STR_FMT,
+                       STR_ARG(raw));
+    return matcher_make_known(op, name, buf_str(&value), known, a, ret, err);
 }
 
 static struct str trim_unicode(struct str s)
@@ -175,10 +168,9 @@ static int read_element(struct str element, struct matchers *known, struct arena
 int matchers_read_classic(struct str text, struct matchers *known, struct arena *a,
                           struct matchers *ret, struct err *err)
 {
-    struct buf repaired;
+    struct buf repaired CLEARED = BUF_UP_TO(3 * text.n + 1);
     int rc = 0;
 
-    buf_init(&repaired, 3 * text.n + 1);
     utf8_add_repaired(&repaired, text);
 
     struct str s = buf_str(&repaired);
@@ -200,6 +192,5 @@ int matchers_read_classic(struct str text, struct matchers *known, struct arena 
             break;
         s = str_sub(s, end + 1, s.n);
     }
-    buf_clear(&repaired);
     return rc;
 }

@@ -35,27 +35,17 @@ static uint32_t peek_rune(struct str s, size_t *ret_n)
 
 static int operator_token(struct str s, struct token *t, struct err *err)
 {
-    t->kind = T_OP;
-    t->op = s.p[0] == '=' ? MATCH_EQ : MATCH_NE;
-    t->to = t->from + 1;
-    t->text = str_sub(s, 0, 1);
+    bool negated = s.p[0] == '!', regex = s.n > 1 && s.p[1] == '~';
 
-    char next = '\0';
-
-    if (s.n > 1)
-        next = s.p[1];
-    if (next == '~') {
-        t->op = s.p[0] == '=' ? MATCH_RE : MATCH_NRE;
-    } else if (s.p[0] == '=') {
-        return 0;
-    } else if (next != '=') {
-        if (s.n < 2)
-            return err_set(err, -EINVAL, "%zu:%zu: unexpected end of input, expected one of '=~'",
-                           t->from, t->to);
+    if (negated && s.n < 2)
+        return err_set(err, -EINVAL, "%zu:%zu: unexpected end of input, expected one of '=~'",
+                       t->from, t->to);
+    if (negated && !regex && s.p[1] != '=')
         return err_set(err, -EINVAL, "%zu:%zu: !: expected one of '=~'", t->from, t->to);
-    }
-    t->to = t->from + 2;
-    t->text = str_sub(s, 0, 2);
+    t->kind = T_OP;
+    t->op = regex ? (negated ? MATCH_NRE : MATCH_RE) : negated ? MATCH_NE : MATCH_EQ;
+    t->text = str_sub(s, 0, negated || regex ? 2 : 1);
+    t->to = t->from + t->text.n;
     return 0;
 }
 
@@ -253,37 +243,24 @@ static int read_text(struct reader *r, const char *expected, struct buf *b)
 
 static int read_matcher(struct reader *r)
 {
+    struct buf name CLEARED = BUF_UP_TO(4 * r->rest.n + 1);
+    struct buf value CLEARED = BUF_UP_TO(4 * r->rest.n + 1);
     struct token t;
     struct matcher m;
-    struct buf name, value;
-
-    buf_init(&name, 4 * r->rest.n + 1);
-    buf_init(&value, 4 * r->rest.n + 1);
-
     int rc = read_text(r, "expected label name", &name);
 
-    if (rc < 0)
-        goto out;
-    rc = peek(r, &t);
-    if (rc < 0)
-        goto out;
-    if (t.kind != T_OP) {
-        rc = unexpected(r, &t, "expected an operator such as '=', '!=', '=~' or '!~'");
-        goto out;
-    }
+    if (rc < 0 || (rc = peek(r, &t)) < 0)
+        return rc;
+    if (t.kind != T_OP)
+        return unexpected(r, &t, "expected an operator such as '=', '!=', '=~' or '!~'");
     consume(r, &t);
     rc = read_text(r, "expected label value", &value);
     if (rc < 0)
-        goto out;
-    rc = matcher_make(t.op, buf_str(&name), buf_str(&value), r->arena, &m, r->err);
-    if (rc < 0)
-        (void)err_wrap(r->err, "failed to create matcher");
-    else
-        matchers_add(r->ret, m, r->arena);
-out:
-    buf_clear(&name);
-    buf_clear(&value);
-    return rc;
+        return rc;
+    if (matcher_make(t.op, buf_str(&name), buf_str(&value), r->arena, &m, r->err) < 0)
+        return err_wrap(r->err, "failed to create matcher");
+    matchers_add(r->ret, m, r->arena);
+    return 0;
 }
 
 /* Parses matchers up to the closing brace or the end of the input. Does not consume the brace. */

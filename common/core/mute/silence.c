@@ -8,7 +8,6 @@
 #include "common/core/mute/silence_check.h"
 #include "common/core/mute/silence_pack.h"
 
-#include <assert.h>
 #include <stdlib.h>
 
 struct stored_silence {

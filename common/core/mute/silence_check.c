@@ -4,8 +4,6 @@
 #include "common/base/text/regex.h"
 #include "common/base/utf8.h"
 
-#include <assert.h>
-
 /* ---- validation ---- */
 
 static int quoted_err(struct err *err, const char *what, struct str text)

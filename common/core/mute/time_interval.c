@@ -1,44 +1,23 @@
 #include "common/core/mute/time_interval.h"
 
+#include "common/base/calendar.h"
+#include "common/base/text/time_text.h"
+
 #include <assert.h>
 
-#define DAYS_PER_WEEK 7
-
-/* ---- calendar arithmetic ---- */
-
 struct civil { /* A local date and time. */
-    int64_t year, month, day, weekday, minute;
+    int64_t year, weekday, minute;
+    unsigned month, day;
 };
 
-static int64_t floor_div(int64_t a, int64_t b)
-{
-    return a / b - (a % b < 0);
-}
-
-/* Converts a timestamp to local time with Howard Hinnant's civil_from_days algorithm, which uses
- * 400-year eras and years that start in March. */
 static struct civil civil_at(int64_t wall_ms, int offset_s)
 {
     int64_t minutes = floor_div(floor_div(wall_ms, MS_PER_S) + offset_s, 60);
-    int64_t days = floor_div(minutes, MS_PER_DAY / MS_PER_MIN), z = days + 719468;
-    int64_t era = floor_div(z, 146097), doe = z - era * 146097;
-    int64_t yoe = (doe - doe / 1460 + doe / 36524 - doe / 146096) / 365;
-    int64_t doy = doe - (365 * yoe + yoe / 4 - yoe / 100), mp = (5 * doy + 2) / 153;
-    int64_t month = mp < 10 ? mp + 3 : mp - 9;
+    int64_t days = floor_div(minutes, MINUTES_PER_DAY);
+    struct civil c = {.weekday = weekday_of(days), .minute = minutes - days * MINUTES_PER_DAY};
 
-    return (struct civil){.year = yoe + era * 400 + (month <= 2),
-                          .month = month,
-                          .day = doy - (153 * mp + 2) / 5 + 1,
-                          .weekday = days + 4 - floor_div(days + 4, DAYS_PER_WEEK) * DAYS_PER_WEEK,
-                          .minute = minutes - days * (MS_PER_DAY / MS_PER_MIN)};
-}
-
-static int64_t days_in_month(int64_t year, int64_t month)
-{
-    static const int8_t days[] = {31, 28, 31, 30, 31, 30, 31, 31, 30, 31, 30, 31};
-    bool leap = (year % 4 == 0 && year % 100 != 0) || year % 400 == 0;
-
-    return days[month - 1] + (month == 2 && leap);
+    civil_from_days(days, &c.year, &c.month, &c.day);
+    return c;
 }
 
 /* ---- matching ---- */
@@ -230,7 +209,7 @@ const struct named_interval *intervals_find(const struct named_intervals *interv
 /* ---- intervals that can never match ---- */
 
 /* Returns whether `days` matches any day of the given month in any year. */
-static bool day_possible(const struct interval_field *days, int64_t month)
+static bool day_possible(const struct interval_field *days, unsigned month)
 {
     for (int64_t year = 2000; year < 2002; year++) { /* Try one leap year and one common year. */
         struct civil c = {.year = year, .month = month};
@@ -249,7 +228,7 @@ bool interval_possible(const struct interval *i)
         if (i->fields[id].present && i->fields[id].n == 0)
             return false;
     }
-    for (int64_t month = 1; month <= 12; month++) {
+    for (unsigned month = 1; month <= 12; month++) {
         struct civil c = {.month = month};
 
         if (field_matches(&i->fields[INTERVAL_MONTHS], INTERVAL_MONTHS, &c) &&

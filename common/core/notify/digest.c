@@ -1,11 +1,10 @@
 #include "common/core/notify/digest.h"
 
+#include "common/base/arrays.h"
 #include "common/base/hash.h"
 #include "common/base/text/time_text.h"
 #include "common/base/utf8.h"
 #include "common/core/integrations/notice_alert_selection.h"
-
-#include <stdlib.h>
 
 #define TITLE_NAMES 3 /* Number of incidents that the title names. */
 #define TITLE_NAME_BYTES_MAX 60
@@ -88,11 +87,6 @@ static struct str duplicate_cause(const struct digest_entry *v, size_t n)
     return cause;
 }
 
-static int by_name(const void *a, const void *b)
-{
-    return str_cmp(*(const struct str *)a, *(const struct str *)b);
-}
-
 static void set_sites(struct notice_page *p, const struct digest_entry *v, size_t n,
                       struct arena *a)
 {
@@ -107,7 +101,7 @@ static void set_sites(struct notice_page *p, const struct digest_entry *v, size_
         for (size_t k = 0; k < v[i].page->affected_sites_n; k++)
             sites[all++] = v[i].page->affected_sites[k];
     }
-    qsort(sites, all, sizeof(*sites), by_name);
+    qsort(sites, all, sizeof(*sites), order_by_str);
     p->affected_sites = sites;
     p->affected_sites_n = 0;
     for (size_t i = 0; i < all; i++) {

@@ -122,20 +122,6 @@ void notification_finish(struct notifier *n, struct notification *t, struct now 
         job_finish(n, j, now);
 }
 
-static const struct nflog_entry *job_entry(const struct notifier *n, const struct job *j,
-                                           const struct receiver *r, size_t i)
-{
-    const struct nflog_entry *entry;
-    struct buf key;
-
-    buf_init(&key, 0);
-    nflog_add_key(&key, group_key(j->flush->group), r->name, r->v[i].integration->name,
-                  r->v[i].index);
-    entry = nflog_find(n->log, buf_str(&key));
-    buf_clear(&key);
-    return entry;
-}
-
 /* Returns true if the fallback receiver was notified of firing alerts, in which case it also needs
  * a resolved notification. */
 static bool fallback_needs_resolved(const struct notifier *n, const struct job *j)
@@ -144,7 +130,7 @@ static bool fallback_needs_resolved(const struct notifier *n, const struct job *
     bool needed = false;
 
     for (size_t i = 0; to != NULL && i < to->n && !needed; i++) {
-        const struct nflog_entry *entry = job_entry(n, j, to, i);
+        const struct nflog_entry *entry = nflog_last(n->log, group_key(j->flush->group), to, i);
 
         needed = entry != NULL && entry->firing_n + entry->left_out_n > 0;
     }
@@ -156,16 +142,14 @@ static bool fallback_needs_resolved(const struct notifier *n, const struct job *
 static void notification_prepare(struct notification *t, struct job *j, const struct receiver *r,
                                  size_t i)
 {
-    struct buf b;
+    struct buf b = BUF_EMPTY;
 
     t->job = j;
     t->receiver = r;
     t->to = &r->v[i];
     t->entry_name = notifier_entry_name(r, i, j->arena);
-    buf_init(&b, 0);
     nflog_add_key(&b, group_key(j->flush->group), r->name, t->to->integration->name, t->to->index);
-    t->log_key = arena_str(j->arena, buf_str(&b));
-    buf_clear(&b);
+    t->log_key = buf_take(&b, j->arena);
 }
 
 /* Returns true if this is the first notification of an incident. An entry without a timestamp only
@@ -327,15 +311,15 @@ static struct turn turn_of(const struct notifier *n, const struct job *j, struct
 static bool is_sent(const struct notifier *n, struct job *j)
 {
     const struct receiver *r = j->receiver;
-    struct arena *a = arena_new(0);
+    struct arena *a CLEARED_ARENA = arena_new(0);
     struct content all;
     bool sent;
 
     content_read(j->flush, a, &all);
     sent = !(all.firing_n == 0 && fallback_needs_resolved(n, j));
     for (size_t i = 0; i < r->n && sent; i++)
-        sent = dedup_is_sent(n, j, &r->v[i], &all, job_entry(n, j, r, i), a);
-    arena_free(a);
+        sent = dedup_is_sent(n, j, &r->v[i], &all,
+                             nflog_last(n->log, group_key(j->flush->group), r, i), a);
     return sent;
 }
 
@@ -468,7 +452,8 @@ void notifier_sent_by_peer(struct notifier *n, struct str group_key, struct str 
     n->sent_by_others++;
     content_read(j->flush, j->arena, &all);
     for (size_t i = 0; i < j->receiver->n; i++) {
-        skipped_add_ledger_rows(j, i, job_entry(n, j, j->receiver, i), true, now, out);
+        skipped_add_ledger_rows(j, i, nflog_last(n->log, group_key, j->receiver, i), true, now,
+                                out);
         content_add_ledger_row(
             &all,
             &(struct ledger_row){.verdict = LEDGER_SENT_BY_PEER,

@@ -5,7 +5,6 @@
 #include "common/base/text/typo.h"
 #include "common/core/route/route_index.h"
 
-#include <assert.h>
 #include <stdlib.h>
 
 struct route_loader {
