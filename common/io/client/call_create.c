@@ -115,15 +115,6 @@ static struct str ascii_host(struct str host, struct arena *a)
     return ret;
 }
 
-static bool is_ascii(struct str s)
-{
-    for (size_t i = 0; i < s.n; i++) {
-        if ((unsigned char)s.p[i] >= 0x80)
-            return false;
-    }
-    return true;
-}
-
 static void copy_mail(struct call *call, const struct engine_mail *from)
 {
     struct arena *a = arena_new(KIB(1));
@@ -136,7 +127,7 @@ static void copy_mail(struct call *call, const struct engine_mail *from)
     m->tls = NULL; /* The TLS settings are kept in the queue's transport. */
     for (size_t i = 0; i < ARRAY_SIZE(strings); i++)
         *strings[i] = arena_str(a, *strings[i]);
-    if (!is_ascii(m->host))
+    if (!client_is_ascii(m->host))
         m->host = ascii_host(m->host, a);
     for (size_t i = 0; i < from->to_n; i++)
         to[i] = arena_str(a, from->to[i]);

@@ -12,7 +12,6 @@
 #include "common/io/sys/files.h"
 
 #include <assert.h>
-#include <openssl/evp.h>
 
 struct client_profile {
     UT_hash_handle hh;                /* Entry in set->all, keyed by `key`. */

@@ -1,6 +1,7 @@
 #include "common/io/client/oauth2.h"
 
 #include "common/base/json/json_fields.h"
+#include "common/base/text/search.h"
 #include "common/core/integrations/message_url.h"
 #include "common/io/client/http_config_key_copy.h"
 #include "common/io/client/http_config_profile.h"
@@ -210,15 +211,9 @@ static int64_t parse_expires_in(struct json_object *o)
     struct json_object *v = json_find_nocase(o, "expires_in");
     int64_t s = 0;
 
-    if (v == NULL)
-        return 0;
-    if (json_object_is_type(v, json_type_string)) {
-        if (!str_to_i64(json_str(v), &s))
-            return 0;
-    } else {
-        s = json_object_get_int64(v);
-    }
-    return clamp_i64(s, 0, INT32_MAX);
+    if (json_object_is_type(v, json_type_string))
+        return str_to_i64(json_str(v), &s) ? s : 0;
+    return json_object_get_int64(v);
 }
 
 static int parse_json_response(struct str body, struct arena *a, struct token *ret, struct err *err)
@@ -240,28 +235,19 @@ static int parse_json_response(struct str body, struct arena *a, struct token *r
     return r < 0 ? err_set(err, -EINVAL, "oauth2: cannot parse the token response") : 0;
 }
 
-static int parse_form_response(struct str body, struct arena *a, struct token *ret)
-{
-    struct str s = form_find(body, STR("expires_in"), a);
-
-    ret->access = form_find(body, STR("access_token"), a);
-    ret->type = form_find(body, STR("token_type"), a);
-    ret->error = form_find(body, STR("error"), a);
-    if (!str_to_i64(s, &ret->expires_in_s))
-        ret->expires_in_s = 0;
-    ret->expires_in_s = clamp_i64(ret->expires_in_s, 0, INT32_MAX);
-    return 0;
-}
-
 static int parse_response(const struct client_result *r, struct arena *a, struct token *ret,
                           struct err *err)
 {
     struct str type = str_trim(str_sub(r->content_type, 0, str_find_char(r->content_type, ';')));
 
-    if (str_eq_nocase(type, STR("application/x-www-form-urlencoded")) ||
-        str_eq_nocase(type, STR("text/plain")))
-        return parse_form_response(r->body, a, ret);
-    return parse_json_response(r->body, a, ret, err);
+    if (!STR_IS_ONE_OF_NOCASE(type, "application/x-www-form-urlencoded", "text/plain"))
+        return parse_json_response(r->body, a, ret, err);
+    ret->access = form_find(r->body, STR("access_token"), a);
+    ret->type = form_find(r->body, STR("token_type"), a);
+    ret->error = form_find(r->body, STR("error"), a);
+    if (!str_to_i64(form_find(r->body, STR("expires_in"), a), &ret->expires_in_s))
+        ret->expires_in_s = 0;
+    return 0;
 }
 
 static struct str normalize_token_type(struct str type)
@@ -286,14 +272,6 @@ static bool is_error_code(struct str s)
     return s.n > 0 && s.n <= 40;
 }
 
-static int rejection_error(const struct client_result *r, const struct token *t, struct err *err)
-{
-    if (is_error_code(t->error))
-        return err_set(err, -EACCES, "oauth2: the token request failed with status %d: " STR_FMT,
-                       r->status, STR_ARG(t->error));
-    return err_set(err, -EACCES, "oauth2: the token request failed with status %d", r->status);
-}
-
 static int store_token(struct oauth2 *o, const struct client_result *r, int64_t now_mono_ms,
                        struct arena *a, struct err *err)
 {
@@ -306,7 +284,9 @@ static int store_token(struct oauth2 *o, const struct client_result *r, int64_t 
         return err_set(err, -EIO, "oauth2: the token request failed: %s", r->error);
     rc = parse_response(r, a, &t, err);
     if (r->status < 200 || r->status > 299 || t.error.n > 0)
-        return rejection_error(r, &t, err);
+        return err_set(err, -EACCES, "oauth2: the token request failed with status %d%s", r->status,
+                       is_error_code(t.error) ? arena_fmt(a, ": " STR_FMT, STR_ARG(t.error)).p
+                                              : "");
     if (rc < 0)
         return rc;
     if (t.access.n == 0)
@@ -320,6 +300,7 @@ static int store_token(struct oauth2 *o, const struct client_result *r, int64_t 
         return err_set(err, -EINVAL, "oauth2: the access token contains control characters");
     buf_reset(&o->token);
     buf_add_str(&o->token, h.value);
+    t.expires_in_s = clamp_i64(t.expires_in_s, 0, INT32_MAX);
     left_ms = max_i64(t.expires_in_s * MS_PER_S - OAUTH2_EXPIRY_MARGIN_MS, OAUTH2_MIN_LIFETIME_MS);
     o->until_mono_ms = t.expires_in_s > 0 ? now_mono_ms + left_ms : TIME_NEVER;
     return 0;

@@ -70,27 +70,17 @@ struct client_transfer {
 TAILQ_HEAD(transfer_list, client_transfer);
 
 struct client_pool {
-    struct loop *loop;
+    struct client_pool_options o; /* `peer` and `user_agent` point to copies that the pool owns. */
     CURLM *multi;
     struct client_sockets *sockets;
     struct loop_timer timer;
     /* Used instead of `timer` for zero timeouts, which saves two system calls. */
     struct event kick;
-    struct tls_client *tls;
-    char *peer;
-    struct client_transport *transport;
-    const struct destinations *destinations;
     uint64_t generation; /* Generation of `tls` or `transport` when the pool was created. */
-    long stall_timeout_s;
-    unsigned unacknowledged_ms;
-    char *user_agent;
     struct transfer_list free, busy;
     size_t busy_n;
     int64_t used_mono_ms;
     uint64_t connections;
-    client_on_end on_end;
-    void (*on_idle)(void *arg);
-    void *arg;
 };
 
 static void dispatch(struct client_pool *p, curl_socket_t fd, int what);
@@ -109,7 +99,7 @@ static void on_kick(evutil_socket_t fd UNUSED, short events UNUSED, void *arg)
 {
     struct client_pool *p = arg;
 
-    loop_enter(p->loop);
+    loop_enter(p->o.loop);
     dispatch(p, CURL_SOCKET_TIMEOUT, 0);
 }
 
@@ -122,7 +112,7 @@ static int on_curl_timer(CURLM *multi UNUSED, long timeout_ms, void *arg)
     if (timeout_ms <= 0)
         loop_timer_cancel(&p->timer);
     else
-        loop_timer_set(&p->timer, loop_now(p->loop).mono_ms + timeout_ms);
+        loop_timer_set(&p->timer, loop_now(p->o.loop).mono_ms + timeout_ms);
     return 0;
 }
 
@@ -146,10 +136,11 @@ static void start_body_timeout(struct client_transfer *t)
     long status = 0;
 
     curl_easy_getinfo(t->easy, CURLINFO_RESPONSE_CODE, &status);
-    if (t->pool->transport == NULL || status < 200)
+    if (t->pool->o.transport == NULL || status < 200)
         return;
     curl_easy_setopt(t->easy, CURLOPT_LOW_SPEED_LIMIT, 1L);
-    curl_easy_setopt(t->easy, CURLOPT_LOW_SPEED_TIME, t->pool->stall_timeout_s);
+    curl_easy_setopt(t->easy, CURLOPT_LOW_SPEED_TIME,
+                     (long)max_i64(t->pool->o.patience_ms / MS_PER_S, 1));
 }
 
 /* Enforces a limit on the response headers. libcurl keeps all of them in memory, so without a limit
@@ -199,15 +190,15 @@ static curl_socket_t on_open_socket(void *arg, curlsocktype purpose UNUSED,
 
     if (!ip_from_sockaddr(&ip, &address->addr))
         return CURL_SOCKET_BAD;
-    if (p->transport != NULL && destinations_check(p->destinations, &ip, &err) < 0) {
+    if (p->o.transport != NULL && destinations_check(p->o.destinations, &ip, &err) < 0) {
         (void)snprintf(t->denied_reason, sizeof(t->denied_reason), "%s", err.text);
         return CURL_SOCKET_BAD;
     }
     fd = socket(address->family, address->socktype | SOCK_CLOEXEC, address->protocol);
     if (fd < 0)
         return CURL_SOCKET_BAD;
-    if (p->transport != NULL)
-        set_tcp_timeouts(fd, t->may_stall, p->unacknowledged_ms);
+    if (p->o.transport != NULL)
+        set_tcp_timeouts(fd, t->may_stall, (unsigned)p->o.unacknowledged_ms);
     client_socket_opened(p->sockets, fd, &t->use);
     return fd;
 }
@@ -238,9 +229,9 @@ static CURLcode on_ssl_ctx(CURL *easy UNUSED, void *ctx, void *arg)
     struct client_transfer *t = arg;
 
     t->check.error[0] = '\0';
-    if (t->pool->transport != NULL)
-        return client_transport_apply(t->pool->transport, ctx) < 0 ? CURLE_SSL_CERTPROBLEM
-                                                                   : CURLE_OK;
+    if (t->pool->o.transport != NULL)
+        return client_transport_apply(t->pool->o.transport, ctx) < 0 ? CURLE_SSL_CERTPROBLEM
+                                                                     : CURLE_OK;
     return tls_client_apply(ctx, &t->check) < 0 ? CURLE_SSL_CERTPROBLEM : CURLE_OK;
 }
 
@@ -269,7 +260,7 @@ static CURLcode set_uplink(struct client_transfer *t)
  * because libcurl can only verify the URL's host. */
 static CURLcode set_transport(struct client_transfer *t)
 {
-    const struct client_transport *tr = t->pool->transport;
+    const struct client_transport *tr = t->pool->o.transport;
     bool verifies = client_transport_verifies(tr);
     bool named = client_transport_server_name(tr).n > 0;
     CURLcode rc = CURLE_OK;
@@ -308,7 +299,7 @@ static CURLcode set_fixed(struct client_transfer *t)
     SET(CURLOPT_OPENSOCKETDATA, t);
     SET(CURLOPT_CLOSESOCKETFUNCTION, client_socket_close);
     SET(CURLOPT_CLOSESOCKETDATA, p->sockets);
-    SET(CURLOPT_USERAGENT, p->user_agent);
+    SET(CURLOPT_USERAGENT, p->o.user_agent);
     SET(CURLOPT_PROTOCOLS_STR, "http,https");
     SET(CURLOPT_FOLLOWLOCATION, 0L);
     SET(CURLOPT_PROXY, "");
@@ -322,11 +313,11 @@ static CURLcode set_fixed(struct client_transfer *t)
     SET(CURLOPT_MAXAGE_CONN, CLIENT_CONNECTION_AGE_S);
     SET(CURLOPT_MAXLIFETIME_CONN, CLIENT_CONNECTION_AGE_S);
     SET(CURLOPT_SSLVERSION, (long)CURL_SSLVERSION_TLSv1_2);
-    if (p->tls != NULL && rc == CURLE_OK)
+    if (p->o.tls != NULL && rc == CURLE_OK)
         rc = set_uplink(t);
-    if (p->transport != NULL && rc == CURLE_OK)
+    if (p->o.transport != NULL && rc == CURLE_OK)
         rc = set_transport(t);
-    if (p->tls != NULL || p->transport != NULL) {
+    if (p->o.tls != NULL || p->o.transport != NULL) {
         /* libcurl's CA cache would replace the configured store with an older one. */
         SET(CURLOPT_CA_CACHE_TIMEOUT, 0L);
         SET(CURLOPT_SSL_CTX_FUNCTION, on_ssl_ctx);
@@ -335,13 +326,10 @@ static CURLcode set_fixed(struct client_transfer *t)
     return rc;
 }
 
+/* A transfer that is not in use has no header lists. */
 static void transfer_free(struct client_transfer *t)
 {
-    curl_slist_free_all(t->headers);
-    curl_slist_free_all(t->proxy_headers);
-    curl_slist_free_all(t->connect_to);
-    if (t->easy != NULL)
-        curl_easy_cleanup(t->easy);
+    curl_easy_cleanup(t->easy);
     buf_clear(&t->body);
     free(t);
 }
@@ -356,8 +344,8 @@ static struct client_transfer *transfer_get(struct client_pool *p)
     }
     t = xcalloc(1, sizeof(*t));
     t->pool = p;
-    t->check.tls = p->tls;
-    t->check.peer = p->peer;
+    t->check.tls = p->o.tls;
+    t->check.peer = p->o.peer.p;
     buf_init(&t->body, 0);
     t->easy = curl_easy_init();
     if (t->easy == NULL || set_fixed(t) != CURLE_OK) {
@@ -395,12 +383,9 @@ static int add_line(struct curl_slist **list, struct str name, struct str value)
     struct buf line CLEARED = BUF_EMPTY;
 
     buf_add_str(&line, name);
-    if (value.n == 0) {
-        buf_add_char(&line, ';'); /* libcurl's syntax for a header with an empty value. */
-    } else {
-        buf_add(&line, ": ", 2);
-        buf_add_str(&line, value);
-    }
+    buf_add_str(&line,
+                value.n > 0 ? STR(": ") : STR(";")); /* libcurl's syntax for an empty value. */
+    buf_add_str(&line, value);
     return add_header(list, line.p);
 }
 
@@ -423,7 +408,7 @@ static int make_headers(struct client_transfer *t, const struct client_call_spec
         rc = add_line(&t->headers, spec->headers[i].name, spec->headers[i].value);
     if (rc == 0 && !has_header(spec, STR("Content-Type")))
         rc = add_header(&t->headers, "Content-Type:");
-    if (rc == 0 && t->pool->transport != NULL && !has_header(spec, STR("Accept")))
+    if (rc == 0 && t->pool->o.transport != NULL && !has_header(spec, STR("Accept")))
         rc = add_header(&t->headers, "Accept:");
     return rc;
 }
@@ -438,7 +423,7 @@ static int make_proxy_headers(struct client_transfer *t, const struct client_cal
 
     if (spec->proxy.url == NULL || strncasecmp(spec->url, "https:", 6) != 0)
         return 0;
-    m = &client_transport_proxy_config(t->pool->transport)->connect_header;
+    m = &client_transport_proxy_config(t->pool->o.transport)->connect_header;
     v = m->v;
     for (size_t i = 0; rc == 0 && i < m->n; i++)
         for (size_t j = 0; rc == 0 && j < v[i].n; j++)
@@ -458,36 +443,24 @@ static int make_connect_to(struct client_transfer *t, const struct client_call_s
     return add_header(&t->connect_to, text);
 }
 
-static bool is_idempotent(const char *method)
-{
-    return STR_IS_ONE_OF(str_from(method), "GET", "HEAD", "PUT", "DELETE", "OPTIONS");
-}
-
 static CURLcode set_method(struct client_transfer *t, const struct client_call_spec *spec)
 {
-    bool body = spec->body.n > 0 || strcmp(spec->method, "POST") == 0 ||
-                strcmp(spec->method, "PUT") == 0 || strcmp(spec->method, "PATCH") == 0;
-    const char *implied = body ? "POST" : "GET";
-    CURLcode rc;
+    bool body = spec->body.n > 0 || STR_IS_ONE_OF(str_from(spec->method), "POST", "PUT", "PATCH");
+    const char *implied = body ? "POST" : strcmp(spec->method, "HEAD") == 0 ? "HEAD" : "GET";
+    CURLcode rc = CURLE_OK;
 
-    t->idempotent = is_idempotent(spec->method);
+    t->idempotent =
+        STR_IS_ONE_OF(str_from(spec->method), "GET", "HEAD", "PUT", "DELETE", "OPTIONS");
     if (body) {
-        rc = curl_easy_setopt(t->easy, CURLOPT_POST, 1L);
-        if (rc == CURLE_OK)
-            rc = curl_easy_setopt(t->easy, CURLOPT_POSTFIELDSIZE_LARGE, (curl_off_t)spec->body.n);
-        if (rc == CURLE_OK)
-            rc =
-                curl_easy_setopt(t->easy, CURLOPT_POSTFIELDS, spec->body.n > 0 ? spec->body.p : "");
+        SET(CURLOPT_POST, 1L);
+        SET(CURLOPT_POSTFIELDSIZE_LARGE, (curl_off_t)spec->body.n);
+        SET(CURLOPT_POSTFIELDS, spec->body.n > 0 ? spec->body.p : "");
     } else {
-        rc = curl_easy_setopt(t->easy, CURLOPT_HTTPGET, 1L); /* This also resets CURLOPT_NOBODY. */
-        if (rc == CURLE_OK && strcmp(spec->method, "HEAD") == 0) {
-            implied = "HEAD";
-            rc = curl_easy_setopt(t->easy, CURLOPT_NOBODY, 1L);
-        }
+        SET(CURLOPT_HTTPGET, 1L); /* This also resets CURLOPT_NOBODY. */
+        if (strcmp(implied, "HEAD") == 0)
+            SET(CURLOPT_NOBODY, 1L);
     }
-    if (rc == CURLE_OK)
-        rc = curl_easy_setopt(t->easy, CURLOPT_CUSTOMREQUEST,
-                              strcmp(spec->method, implied) == 0 ? NULL : spec->method);
+    SET(CURLOPT_CUSTOMREQUEST, strcmp(spec->method, implied) == 0 ? NULL : spec->method);
     return rc;
 }
 
@@ -509,16 +482,16 @@ static CURLcode set_proxy(struct client_transfer *t, const struct proxy *proxy)
  * HTTP/2 response that arrives before the body is fully sent. */
 static CURLcode set_connection(struct client_transfer *t, const struct client_call_spec *spec)
 {
-    bool dedicated = t->pool->transport != NULL && spec->body.n > SMALL_BODY_BYTES;
+    bool dedicated = t->pool->o.transport != NULL && spec->body.n > SMALL_BODY_BYTES;
     CURLcode rc = CURLE_OK;
 
     t->may_stall = dedicated || spec->connect_only;
     t->downgraded = dedicated && spec->conn_mode != CLIENT_CONN_HTTP2 &&
-                    client_transport_http2(t->pool->transport);
+                    client_transport_http2(t->pool->o.transport);
     t->wants_http2 = false;
     SET(CURLOPT_FRESH_CONNECT, dedicated || spec->conn_mode == CLIENT_CONN_FRESH ? 1L : 0L);
     SET(CURLOPT_FORBID_REUSE, dedicated ? 1L : 0L);
-    if (t->pool->transport != NULL && client_transport_http2(t->pool->transport))
+    if (t->pool->o.transport != NULL && client_transport_http2(t->pool->o.transport))
         SET(CURLOPT_HTTP_VERSION,
             (long)(t->downgraded ? CURL_HTTP_VERSION_1_1 : CURL_HTTP_VERSION_2TLS));
     return rc;
@@ -549,7 +522,7 @@ static CURLcode set_request(struct client_transfer *t, const struct client_call_
     SET(CURLOPT_CONNECTTIMEOUT_MS, (long)spec->connect_timeout_ms);
     t->connect_only = spec->connect_only;
     SET(CURLOPT_CONNECT_ONLY, spec->connect_only ? 1L : 0L);
-    if (rc == CURLE_OK && t->pool->transport != NULL)
+    if (rc == CURLE_OK && t->pool->o.transport != NULL)
         rc = set_proxy(t, &spec->proxy);
     if (rc == CURLE_OK)
         rc = set_connection(t, spec);
@@ -579,7 +552,7 @@ int client_pool_start(struct client_pool *p, const struct client_call_spec *spec
     }
     TAILQ_INSERT_TAIL(&p->busy, t, link);
     p->busy_n++;
-    p->used_mono_ms = loop_now(p->loop).mono_ms;
+    p->used_mono_ms = loop_now(p->o.loop).mono_ms;
     *ret = t;
     return 0;
 }
@@ -700,7 +673,7 @@ static void finish(struct client_pool *p, struct client_transfer *t, CURLcode rc
     t->socket = rc == CURLE_OK && t->connect_only ? dup_socket(t) : -1;
     transfer_detach(p,
                     t); /* For connect_only, this also closes libcurl's descriptor of the socket. */
-    p->on_end(t->call_arg, t, &r, p->arg);
+    p->o.on_end(t->call_arg, t, &r, p->o.arg);
     if (t->socket >= 0)
         close(t->socket);
     transfer_put(t);
@@ -778,7 +751,7 @@ static void dispatch(struct client_pool *p, curl_socket_t fd, int what)
     }
     if (client_sockets_take_connect_failed(p->sockets))
         try_next_address(p);
-    p->on_idle(p->arg); /* This may free p. */
+    p->o.on_idle(p->o.arg); /* This may free p. */
 }
 
 bool client_pool_flush(struct client_pool *p)
@@ -800,20 +773,14 @@ int client_pool_new(const struct client_pool_options *opt, struct client_pool **
         return err_set(err, -ENOMEM, "failed to create a libcurl multi handle");
     p = xcalloc(1, sizeof(*p));
     p->multi = multi;
-    p->loop = opt->loop;
-    p->tls = opt->tls != NULL ? tls_client_ref(opt->tls) : NULL;
-    p->transport = opt->transport != NULL ? client_transport_ref(opt->transport) : NULL;
-    p->destinations = opt->destinations;
-    p->unacknowledged_ms = (unsigned)opt->unacknowledged_ms;
-    p->stall_timeout_s = (long)max_i64(opt->patience_ms / MS_PER_S, 1);
+    p->o = *opt;
+    p->o.tls = opt->tls != NULL ? tls_client_ref(opt->tls) : NULL;
+    p->o.transport = opt->transport != NULL ? client_transport_ref(opt->transport) : NULL;
     p->generation = opt->tls != NULL         ? tls_client_generation(opt->tls)
                     : opt->transport != NULL ? client_transport_generation(opt->transport)
                                              : 0;
-    p->peer = xstrndup(opt->peer.n > 0 ? opt->peer.p : "", opt->peer.n);
-    p->user_agent = xstrdup(opt->user_agent);
-    p->on_end = opt->on_end;
-    p->on_idle = opt->on_idle;
-    p->arg = opt->arg;
+    p->o.peer.p = xstrndup(opt->peer.n > 0 ? opt->peer.p : "", opt->peer.n);
+    p->o.user_agent = xstrdup(opt->user_agent);
     p->used_mono_ms = loop_now(opt->loop).mono_ms;
     TAILQ_INIT(&p->free);
     TAILQ_INIT(&p->busy);
@@ -845,25 +812,24 @@ void client_pool_free(struct client_pool *p)
     }
     loop_timer_cancel(&p->timer);
     event_del(&p->kick);
-    if (p->tls != NULL)
-        tls_client_free(p->tls);
-    client_transport_unref(p->transport);
-    free(p->peer);
-    free(p->user_agent);
+    tls_client_free(p->o.tls);
+    client_transport_unref(p->o.transport);
+    free(unconst(p->o.peer.p));
+    free(unconst(p->o.user_agent));
     free(p);
 }
 
 bool client_pool_matches(const struct client_pool *p, const struct tls_client *tls, struct str peer,
                          const struct client_transport *transport)
 {
-    return p->tls == tls && str_eq_c(peer, p->peer) && p->transport == transport;
+    return p->o.tls == tls && str_eq(peer, p->o.peer) && p->o.transport == transport;
 }
 
 bool client_pool_stale(const struct client_pool *p)
 {
-    if (p->transport != NULL)
-        return p->generation != client_transport_generation(p->transport);
-    return p->tls != NULL && p->generation != tls_client_generation(p->tls);
+    if (p->o.transport != NULL)
+        return p->generation != client_transport_generation(p->o.transport);
+    return p->o.tls != NULL && p->generation != tls_client_generation(p->o.tls);
 }
 
 size_t client_pool_busy(const struct client_pool *p)
@@ -874,7 +840,7 @@ size_t client_pool_busy(const struct client_pool *p)
 int64_t client_pool_expiry_mono_ms(const struct client_pool *p)
 {
     return p->used_mono_ms +
-           (p->transport != NULL ? RECEIVER_POOL_MS : CLIENT_CONNECTION_AGE_S * MS_PER_S);
+           (p->o.transport != NULL ? RECEIVER_POOL_MS : CLIENT_CONNECTION_AGE_S * MS_PER_S);
 }
 
 uint64_t client_pool_connections(const struct client_pool *p)

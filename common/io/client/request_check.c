@@ -14,6 +14,15 @@ bool client_has_control(struct str s, unsigned char lowest)
     return false;
 }
 
+bool client_is_ascii(struct str s)
+{
+    for (size_t i = 0; i < s.n; i++) {
+        if ((unsigned char)s.p[i] >= 0x80)
+            return false;
+    }
+    return true;
+}
+
 int client_check_header(const struct client_header *h, struct err *err)
 {
     if (!ascii_is_token(h->name))
@@ -77,8 +86,6 @@ int client_check_url(struct str url, struct client_origin *ret, struct err *err)
         }
     }
     ret->authority = rest;
-    if (rest.n == 0)
-        return err_set(err, -EINVAL, "the URL has no host");
     return split_authority(ret, err);
 }
 

@@ -11,6 +11,7 @@
 MUST_CHECK int client_check_header(const struct client_header *h, struct err *err);
 /* Returns true if s contains DEL, or a byte below `lowest` other than tab. */
 bool client_has_control(struct str s, unsigned char lowest);
+bool client_is_ascii(struct str s);
 
 struct client_origin {
     bool https;

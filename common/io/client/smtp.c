@@ -1,11 +1,12 @@
 #include "common/io/client/smtp.h"
 
+#include "common/base/json/json.h"
+#include "common/base/map.h"
 #include "common/base/queue.h"
 #include "common/core/engine/engine.h"
+#include "common/io/client/request_check.h"
 #include "common/io/client/smtp_auth.h"
 #include "common/io/client/smtp_codec.h"
-#include "common/io/client/smtp_implicit_tls_cache.h"
-#include "common/io/client/smtp_rejections.h"
 #include "common/io/client/smtp_tls_setup.h"
 #include "common/io/sys/ip_networks.h"
 #include "common/io/sys/log_writer.h"
@@ -15,10 +16,11 @@
 #include <event2/bufferevent.h>
 #include <event2/event.h>
 #include <fcntl.h>
-#include <stdlib.h>
 #include <sys/socket.h>
 
 #define LOG_COMPONENT "smtp"
+#define REJECTION_TEXT_BYTES 200      /* Maximum reply text kept for each rejected recipient. */
+#define IMPLICIT_TLS_SERVERS_MAX 1000 /* Further servers are not remembered. */
 
 /* Identifies the server reply that the session is waiting for. */
 enum step {
@@ -56,21 +58,45 @@ struct smtp {
     bool dead;
     char failed[200]; /* Error from smtp_new, to be reported by the timer. */
     int64_t step_ms, end_ms;
-    size_t rcpt;     /* Index of the current recipient in o.mail->to. */
-    size_t accepted; /* Number of recipients accepted so far. */
-    struct smtp_rejections rejections;
+    size_t rcpt;           /* Index of the current recipient in o.mail->to. */
+    size_t accepted;       /* Number of recipients accepted so far. */
+    struct buf rejections; /* JSON report of the rejected recipients. Empty if there are none. */
+    struct json_writer rejections_json;
+    struct buf server; /* Identifies the server as "port:host". */
     struct smtp_answer answer;
     struct smtp_offer offer; /* Extensions from the last EHLO reply. */
     struct smtp_auth auth;
 };
 
+/* A server that turned out to require implicit TLS although it is not configured. It is remembered
+ * so that only the first email has to wait for the greeting to time out. */
+struct implicit_tls_server {
+    UT_hash_handle hh;
+    char key[];
+};
+
 struct smtp_sessions {
     TAILQ_HEAD(, smtp) all;
-    struct smtp_implicit_tls *implicit_tls_servers;
+    struct implicit_tls_server *implicit_tls_servers;
 };
 
 static void on_read(struct bufferevent *bev, void *arg);
 static void on_event(struct bufferevent *bev, short what, void *arg);
+
+static struct implicit_tls_server *find_implicit_tls(const struct smtp *s)
+{
+    struct implicit_tls_server *x;
+
+    HASH_FIND(hh, s->o.sessions->implicit_tls_servers, s->server.p, s->server.n, x);
+    return x;
+}
+
+static void forget_implicit_tls(struct smtp_sessions *all, struct implicit_tls_server *x)
+{
+    if (x != NULL)
+        HASH_DEL(all->implicit_tls_servers, x);
+    free(x);
+}
 
 struct smtp_sessions *smtp_sessions_new(void)
 {
@@ -88,7 +114,8 @@ void smtp_sessions_free(struct smtp_sessions *all)
         return;
     TAILQ_FOREACH_SAFE (s, &all->all, link, next)
         smtp_abort(s);
-    smtp_implicit_tls_free(&all->implicit_tls_servers);
+    while (all->implicit_tls_servers != NULL)
+        forget_implicit_tls(all, all->implicit_tls_servers);
     free(all);
 }
 
@@ -102,7 +129,8 @@ void smtp_abort(struct smtp *s)
         bufferevent_free(s->bev);
     client_transport_unref(s->o.transport);
     smtp_answer_clear(&s->answer);
-    smtp_rejections_clear(&s->rejections);
+    buf_clear(&s->rejections);
+    buf_clear(&s->server);
     free(s);
 }
 
@@ -146,7 +174,7 @@ static void schedule_free(struct smtp *s)
 static void end_session(struct smtp *s, enum client_outcome outcome, const char *error, bool alive)
 {
     struct client_result r = {.outcome = outcome,
-                              .timed_out = false,
+                              .timed_out = outcome == CLIENT_TIMEOUT,
                               .status = s->answer.code,
                               .body = smtp_answer_text(&s->answer),
                               .content_type = STR_EMPTY};
@@ -157,13 +185,14 @@ static void end_session(struct smtp *s, enum client_outcome outcome, const char 
         if (s->message_sent)
             r.outcome = CLIENT_SENT_UNKNOWN;
     } else if (s->rejections.n > 0) {
-        r.body = smtp_rejections_finish(&s->rejections, &s->answer);
+        json_close_array(&s->rejections_json);
+        json_put_str(&s->rejections_json, "answer", smtp_answer_text(&s->answer));
+        r.body = json_end(&s->rejections_json);
         r.content_type = STR("application/json");
     }
     /* The server may no longer need implicit TLS. */
     if (s->tls_remembered && s->step == STEP_GREETING && outcome != CLIENT_OK)
-        smtp_implicit_tls_remove(&s->o.sessions->implicit_tls_servers, s->o.mail);
-    r.timed_out = outcome == CLIENT_TIMEOUT;
+        forget_implicit_tls(s->o.sessions, find_implicit_tls(s));
     (void)snprintf(r.error, sizeof(r.error), "%s", error);
     s->ended = true;
     s->o.on_end(&r, s->o.arg);
@@ -182,23 +211,18 @@ static void end_with_reply(struct smtp *s)
     end_session(s, CLIENT_OK, "", true);
 }
 
-/* Fails the session because of an unexpected 2xx or 3xx reply, which the caller could otherwise
- * mistake for success. */
-static void end_unexpected_reply(struct smtp *s)
+/* Ends the session after a reply other than the expected one. A 2xx or 3xx reply fails the session,
+ * because the caller could otherwise mistake it for success. */
+static void end_unsuccessful(struct smtp *s)
 {
     char text[100];
 
     (void)snprintf(text, sizeof(text), "smtp: unexpected response code %d from the server",
                    s->answer.code);
-    end_session(s, CLIENT_FAILED, text, true);
-}
-
-static void end_unsuccessful(struct smtp *s)
-{
     if (s->answer.code >= 400)
         end_with_reply(s);
     else
-        end_unexpected_reply(s);
+        end_session(s, CLIENT_FAILED, text, true);
 }
 
 static void begin_tls(struct smtp *s);
@@ -219,12 +243,18 @@ static bool try_implicit_tls(struct smtp *s)
 
 static void remember_implicit_tls(struct smtp *s)
 {
-    const struct engine_mail *m = s->o.mail;
+    struct smtp_sessions *all = s->o.sessions;
+    struct implicit_tls_server *x;
 
     log_info("SMTP server expects implicit TLS; set force_implicit_tls to avoid delaying the first "
              "email",
-             KV("host", m->host), KV("port", m->port));
-    smtp_implicit_tls_add(&s->o.sessions->implicit_tls_servers, m);
+             KV("host", s->o.mail->host), KV("port", s->o.mail->port));
+    if (find_implicit_tls(s) != NULL ||
+        HASH_COUNT(all->implicit_tls_servers) >= IMPLICIT_TLS_SERVERS_MAX)
+        return;
+    x = xcalloc(1, sizeof(*x) + s->server.n);
+    memcpy(x->key, s->server.p, s->server.n);
+    HASH_ADD_KEYPTR(hh, all->implicit_tls_servers, x->key, s->server.n, x);
 }
 
 static void end_timeout(struct smtp *s)
@@ -314,18 +344,8 @@ static bool greet_by_address(struct smtp *s)
         return false;
     s->by_address = true;
     s->rcpt = s->accepted = 0;
-    smtp_rejections_clear(&s->rejections);
-    smtp_rejections_init(&s->rejections);
+    buf_clear(&s->rejections);
     send_hello(s, STEP_EHLO);
-    return true;
-}
-
-static bool is_ascii(struct str s)
-{
-    for (size_t i = 0; i < s.n; i++) {
-        if ((unsigned char)s.p[i] >= 0x80)
-            return false;
-    }
     return true;
 }
 
@@ -334,10 +354,10 @@ static bool is_ascii(struct str s)
  * §3.4). */
 static bool needs_utf8(const struct smtp *s)
 {
-    bool ascii = is_ascii(s->o.mail->from) && is_ascii(s->o.body);
+    bool ascii = client_is_ascii(s->o.mail->from) && client_is_ascii(s->o.body);
 
     for (size_t i = 0; i < s->o.mail->to_n; i++)
-        ascii = ascii && is_ascii(s->o.mail->to[i]);
+        ascii = ascii && client_is_ascii(s->o.mail->to[i]);
     return !ascii;
 }
 
@@ -380,6 +400,20 @@ static void send_body(struct smtp *s)
     set_timeout(s, s->step_ms);
 }
 
+/* Adds the current recipient to the report that end_session completes. "to" is the recipient's
+ * index, and "answer" is the text of the last reply:
+ *
+ *     {"refused": [{"to": 1, "code": 550, "text": "..."}], "answer": "..."} */
+static void add_rejection(struct smtp *s)
+{
+    if (s->rejections.n == 0) {
+        json_begin(&s->rejections_json, &s->rejections);
+        json_key_array(&s->rejections_json, "refused");
+    }
+    JSON_OBJECT(&s->rejections_json, KV("to", s->rcpt), KV("code", s->answer.code),
+                KV("text", str_sub(smtp_answer_text(&s->answer), 0, REJECTION_TEXT_BYTES)));
+}
+
 /* Handles the reply to RCPT TO. If a recipient is rejected, the email is still sent to the
  * others. */
 static void on_recipient(struct smtp *s, int code)
@@ -388,12 +422,9 @@ static void on_recipient(struct smtp *s, int code)
      * §4.5.3.1.10). */
     if (code == 552)
         code = s->answer.code = 452;
-    if (code < 400 && code / 10 != 25) {
-        end_unexpected_reply(s);
-        return;
-    }
-    if (code == 421) { /* The server is closing the connection. */
-        end_with_reply(s);
+    /* 421 means that the server is closing the connection. */
+    if ((code < 400 && code / 10 != 25) || code == 421) {
+        end_unsuccessful(s);
         return;
     }
     if (greet_by_address(s))
@@ -401,7 +432,7 @@ static void on_recipient(struct smtp *s, int code)
     if (code < 400)
         s->accepted++;
     else
-        smtp_rejections_add(&s->rejections, s->rcpt, &s->answer);
+        add_rejection(s);
     if (++s->rcpt < s->o.mail->to_n) {
         rcpt_to(s);
     } else if (s->accepted == 0) {
@@ -494,30 +525,6 @@ static void begin_tls(struct smtp *s)
         set_timeout(s, s->step_ms);
 }
 
-static void on_mail_answer(struct smtp *s, int code)
-{
-    switch (s->step) {
-    case STEP_MAIL:
-        if (code == 250)
-            rcpt_to(s);
-        else if (!greet_by_address(s))
-            end_unsuccessful(s);
-        return;
-    case STEP_RCPT:
-        on_recipient(s, code);
-        return;
-    case STEP_DATA:
-        if (code == 354)
-            send_body(s);
-        else
-            end_unsuccessful(s);
-        return;
-    default:
-        end_with_reply(s);
-        return;
-    }
-}
-
 static void on_answer(struct smtp *s)
 {
     int code = s->answer.code;
@@ -560,13 +567,28 @@ static void on_answer(struct smtp *s)
         else
             end_unsuccessful(s);
         return;
+    case STEP_MAIL:
+        if (code == 250)
+            rcpt_to(s);
+        else if (!greet_by_address(s))
+            end_unsuccessful(s);
+        return;
+    case STEP_RCPT:
+        on_recipient(s, code);
+        return;
+    case STEP_DATA:
+        if (code == 354)
+            send_body(s);
+        else
+            end_unsuccessful(s);
+        return;
+    case STEP_END:
+        end_with_reply(s);
+        return;
     case STEP_QUIT:
         schedule_free(s);
         return;
     case STEP_HANDSHAKE:
-        return;
-    default:
-        on_mail_answer(s, code);
         return;
     }
 }
@@ -635,14 +657,15 @@ struct smtp *smtp_new(const struct smtp_options *o)
     s->o = *o;
     client_transport_ref(o->transport);
     smtp_answer_init(&s->answer);
-    smtp_rejections_init(&s->rejections);
+    buf_init(&s->rejections, 0);
+    buf_init(&s->server, 0);
+    buf_add_fmt(&s->server, STR_FMT ":" STR_FMT, STR_ARG(o->mail->port), STR_ARG(o->mail->host));
     s->step_ms = o->mail->step_ms;
     s->end_ms = o->mail->end_ms;
     loop_timer_init(&s->deadline, o->loop, on_deadline, s);
     set_timeout(s, s->step_ms);
     TAILQ_INSERT_TAIL(&o->sessions->all, s, link);
-    s->tls_remembered = !o->mail->implicit_tls &&
-                        smtp_implicit_tls_has(&o->sessions->implicit_tls_servers, o->mail);
+    s->tls_remembered = !o->mail->implicit_tls && find_implicit_tls(s) != NULL;
     s->encrypted = o->mail->implicit_tls || s->tls_remembered;
     s->step = STEP_GREETING;
     s->bev = new_bufferevent(s, o->fd, s->encrypted, &err);

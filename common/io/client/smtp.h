@@ -20,7 +20,7 @@ struct smtp_sessions; /* All sessions of one client, including those still sendi
 
 /* Called once from the loop, unless the session is aborted. r is valid only during the call. With
  * CLIENT_OK, r has the code of the last reply as its status and the reply's text as its body. If
- * recipients were rejected, the body is the JSON report of smtp_rejections.h instead. Other
+ * recipients were rejected, the body is the JSON report described in smtp.c instead. Other
  * outcomes have only an error message. Afterward, the session sends QUIT if the connection is still
  * usable, and frees itself. */
 typedef void (*smtp_on_end)(struct client_result *r, void *arg);

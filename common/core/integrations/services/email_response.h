@@ -1,5 +1,5 @@
 /* Parses the mail server's replies to the message as a whole and to individual rejected recipients.
- * The input is written by common/io/client/smtp_rejections.h. */
+ * The input is written by common/io/client/smtp.c. */
 #pragma once
 
 #include "common/core/engine/engine.h"
