@@ -1,6 +1,7 @@
 #include "common/io/server/http_reader.h"
 
 #include "common/base/ascii_and_encodings.h"
+#include "common/base/text/search.h"
 
 #include <assert.h>
 
@@ -18,11 +19,13 @@ enum chunk_state {
     CHUNK_END_LF,
 };
 
-static void reject(struct http_reader *r, int status, const char *reason)
+/* Puts the reader into the error state. Always returns false. */
+static bool reject(struct http_reader *r, int status, const char *reason)
 {
     r->state = HTTP_READER_ERROR;
     r->status = status;
     r->reason = reason;
+    return false;
 }
 
 void http_reader_init(struct http_reader *r, const struct http_reader_limits *limits)
@@ -46,59 +49,30 @@ void http_reader_clear(struct http_reader *r)
 
 void http_reader_reset(struct http_reader *r)
 {
+    struct http_reader_limits limits = r->limits;
+
     http_reader_clear(r);
-    r->state = HTTP_READER_HEAD;
-    r->status = 0;
-    r->reason = NULL;
-    r->method = r->target = r->path = r->query = (struct str){0};
-    r->headers = NULL;
-    r->headers_n = 0;
-    r->minor = 0;
-    r->keep_alive = r->expect_continue = r->chunked = false;
-    r->content_length = r->body_left = 0;
-    r->scanned = r->line_start = r->line_end = 0;
-    r->chunk_state = CHUNK_SIZE;
-    r->chunk_digits = 0;
-}
-
-struct str http_reader_header(const struct http_reader *r, const char *name)
-{
-    struct str want = str_from(name);
-
-    for (size_t i = 0; i < r->headers_n; i++)
-        if (str_eq_nocase(r->header_table[i].name, want))
-            return r->header_table[i].value;
-    return (struct str){0};
+    http_reader_init(r, &limits);
 }
 
 /* ---- Request line ---- */
 
 static bool method_parse(struct http_reader *r)
 {
-    static const char *const known[] = {"GET", "HEAD", "POST", "PUT", "PATCH", "DELETE", "OPTIONS"};
-
-    if (!ascii_is_token(r->method)) {
-        reject(r, 400, "invalid HTTP method");
-        return false;
-    }
-    for (size_t i = 0; i < ARRAY_SIZE(known); i++)
-        if (str_eq_c(r->method, known[i]))
-            return true;
-    reject(r, 501, "unsupported HTTP method");
-    return false;
+    if (!ascii_is_token(r->method))
+        return reject(r, 400, "invalid HTTP method");
+    if (!STR_IS_ONE_OF(r->method, "GET", "HEAD", "POST", "PUT", "PATCH", "DELETE", "OPTIONS"))
+        return reject(r, 501, "unsupported HTTP method");
+    return true;
 }
 
 static bool version_parse(struct http_reader *r, struct str v)
 {
     if (v.n != 8 || !str_starts(v, STR("HTTP/")) || !ascii_is_digit(v.p[5]) || v.p[6] != '.' ||
-        !ascii_is_digit(v.p[7])) {
-        reject(r, 400, "malformed HTTP version");
-        return false;
-    }
-    if (v.p[5] != '1' || v.p[7] > '1') {
-        reject(r, 505, "unsupported HTTP version; use HTTP/1.0 or HTTP/1.1");
-        return false;
-    }
+        !ascii_is_digit(v.p[7]))
+        return reject(r, 400, "malformed HTTP version");
+    if (v.p[5] != '1' || v.p[7] > '1')
+        return reject(r, 505, "unsupported HTTP version; use HTTP/1.0 or HTTP/1.1");
     r->minor = v.p[7] - '0';
     return true;
 }
@@ -169,26 +143,20 @@ static bool target_parse(struct http_reader *r)
     struct str rest;
     size_t question;
 
-    if (!path_and_query(r->target, &rest)) {
-        reject(r, 400, "the request target must be an absolute path or a URL");
-        return false;
-    }
+    if (!path_and_query(r->target, &rest))
+        return reject(r, 400, "the request target must be an absolute path or a URL");
     for (size_t i = 0; i < r->target.n; i++) {
         unsigned char c = (unsigned char)r->target.p[i];
 
-        if (c <= 0x20 || c == 0x7f || c == '#') {
-            reject(r, 400, "invalid character in the request target");
-            return false;
-        }
+        if (c <= 0x20 || c == 0x7f || c == '#')
+            return reject(r, 400, "invalid character in the request target");
     }
     question = str_find_char(rest, '?');
     if (question < rest.n)
         r->query = str_sub(rest, question + 1, rest.n);
     if (!path_decode(r, question > 0 ? str_sub(rest, 0, question) : STR("/")) ||
-        has_dot_segment(r->path)) {
-        reject(r, 400, "invalid request path");
-        return false;
-    }
+        has_dot_segment(r->path))
+        return reject(r, 400, "invalid request path");
     return true;
 }
 
@@ -199,10 +167,8 @@ static bool request_line_parse(struct http_reader *r)
 
     while (last > first && line.p[last - 1] != ' ')
         last--;
-    if (first == line.n || last <= first + 1) {
-        reject(r, 400, "malformed request line");
-        return false;
-    }
+    if (first == line.n || last <= first + 1)
+        return reject(r, 400, "malformed request line");
     r->method = str_sub(line, 0, first);
     r->target = str_sub(line, first + 1, last - 1);
     return method_parse(r) && version_parse(r, str_sub(line, last, line.n)) && target_parse(r);
@@ -215,15 +181,11 @@ static bool header_parse(struct http_reader *r, struct str line)
     size_t colon = str_find_char(line, ':');
     struct str name = str_sub(line, 0, colon), value;
 
-    if (colon == line.n || !ascii_is_token(name)) {
-        /* This also rejects obsolete line folding and whitespace before the colon. */
-        reject(r, 400, "invalid header name");
-        return false;
-    }
-    if (r->headers_n == r->limits.headers_max) {
-        reject(r, 431, "too many request headers");
-        return false;
-    }
+    /* This also rejects obsolete line folding and whitespace before the colon. */
+    if (colon == line.n || !ascii_is_token(name))
+        return reject(r, 400, "invalid header name");
+    if (r->headers_n == r->limits.headers_max)
+        return reject(r, 431, "too many request headers");
     value = str_sub(line, colon + 1, line.n);
     while (value.n > 0 && (value.p[0] == ' ' || value.p[0] == '\t'))
         value = str_sub(value, 1, value.n);
@@ -232,10 +194,8 @@ static bool header_parse(struct http_reader *r, struct str line)
     for (size_t i = 0; i < value.n; i++) {
         unsigned char c = (unsigned char)value.p[i];
 
-        if ((c < 0x20 && c != '\t') || c == 0x7f) {
-            reject(r, 400, "a header value contains a control character");
-            return false;
-        }
+        if ((c < 0x20 && c != '\t') || c == 0x7f)
+            return reject(r, 400, "a header value contains a control character");
     }
     r->header_table[r->headers_n++] = (struct http_header){name, value};
     return true;
@@ -272,29 +232,21 @@ static bool host_check(struct http_reader *r)
     struct str host = STR_EMPTY;
     size_t count = header_count(r, "Host", &host);
 
-    if (count > 1 || (count == 0 && r->minor == 1) || !host_valid(host)) {
-        reject(r, 400, "the request must have exactly one valid Host header");
-        return false;
-    }
+    if (count > 1 || (count == 0 && r->minor == 1) || !host_valid(host))
+        return reject(r, 400, "the request must have exactly one valid Host header");
     return true;
 }
 
 static bool length_parse(struct http_reader *r, struct str text)
 {
-    if (text.n == 0) {
-        reject(r, 400, "invalid Content-Length header");
-        return false;
-    }
+    if (text.n == 0)
+        return reject(r, 400, "invalid Content-Length header");
     for (size_t i = 0; i < text.n; i++) {
-        if (text.p[i] < '0' || text.p[i] > '9') {
-            reject(r, 400, "invalid Content-Length header");
-            return false;
-        }
+        if (text.p[i] < '0' || text.p[i] > '9')
+            return reject(r, 400, "invalid Content-Length header");
     }
-    if (!str_to_u64(text, &r->content_length) || r->content_length > r->limits.body_bytes_max) {
-        reject(r, 413, "the request body is too large");
-        return false;
-    }
+    if (!str_to_u64(text, &r->content_length) || r->content_length > r->limits.body_bytes_max)
+        return reject(r, 413, "the request body is too large");
     return true;
 }
 
@@ -306,25 +258,21 @@ static bool framing_parse(struct http_reader *r)
     size_t lengths = header_count(r, "Content-Length", &length);
     size_t codings = header_count(r, "Transfer-Encoding", &coding);
 
-    if (lengths > 1 || codings > 1 || (lengths > 0 && codings > 0)) {
-        reject(r, 400, "conflicting or repeated Content-Length and Transfer-Encoding headers");
-        return false;
-    }
+    if (lengths > 1 || codings > 1 || (lengths > 0 && codings > 0))
+        return reject(r, 400,
+                      "conflicting or repeated Content-Length and Transfer-Encoding headers");
     if (codings > 0) {
-        if (r->minor == 0 || !str_eq_nocase(coding, STR("chunked"))) {
-            reject(r, 400,
-                   "unsupported Transfer-Encoding; only \"chunked\" over HTTP/1.1 is supported");
-            return false;
-        }
+        if (r->minor == 0 || !str_eq_nocase(coding, STR("chunked")))
+            return reject(
+                r, 400,
+                "unsupported Transfer-Encoding; only \"chunked\" over HTTP/1.1 is supported");
         r->chunked = true;
     } else if (lengths > 0 && !length_parse(r, length)) {
         return false;
     }
     if ((r->chunked || r->content_length > 0) &&
-        (str_eq_c(r->method, "GET") || str_eq_c(r->method, "HEAD"))) {
-        reject(r, 400, "GET and HEAD requests must not have a body");
-        return false;
-    }
+        (str_eq_c(r->method, "GET") || str_eq_c(r->method, "HEAD")))
+        return reject(r, 400, "GET and HEAD requests must not have a body");
     return true;
 }
 
@@ -344,10 +292,8 @@ static bool expect_parse(struct http_reader *r)
 
     if (header_count(r, "Expect", &expect) == 0 || r->minor == 0)
         return true;
-    if (!str_eq_nocase(expect, STR("100-continue"))) {
-        reject(r, 417, "unsupported Expect header; only \"100-continue\" is supported");
-        return false;
-    }
+    if (!str_eq_nocase(expect, STR("100-continue")))
+        return reject(r, 417, "unsupported Expect header; only \"100-continue\" is supported");
     r->expect_continue = r->chunked || r->content_length > 0;
     return true;
 }
@@ -412,18 +358,12 @@ static void head_reserve(struct http_reader *r, size_t more)
     buf_clear(&old);
 }
 
-static bool head_fits(struct http_reader *r)
+static void check_head_size(struct http_reader *r)
 {
-    if (r->line_end == 0) {
-        if (r->head.n - r->line_start <= r->limits.line_bytes_max + 2)
-            return true;
+    if (r->line_end == 0 && r->head.n - r->line_start > r->limits.line_bytes_max + 2)
         reject(r, 414, "the request line is too long");
-        return false;
-    }
-    if (r->head.n - (r->line_end + 2) <= r->limits.head_bytes_max + 2)
-        return true;
-    reject(r, 431, "the request headers are too large");
-    return false;
+    else if (r->line_end != 0 && r->head.n - (r->line_end + 2) > r->limits.head_bytes_max + 2)
+        reject(r, 431, "the request headers are too large");
 }
 
 static void head_line(struct http_reader *r, size_t end)
@@ -492,7 +432,7 @@ static size_t head_feed(struct http_reader *r, const char *p, size_t n)
     used = head_scan(r);
     if (r->state == HTTP_READER_HEAD) {
         used = r->head.n;
-        head_fits(r);
+        check_head_size(r);
         if (room == 0 && r->state == HTTP_READER_HEAD)
             reject(r, 431, "the request headers are too large");
         return used - before;

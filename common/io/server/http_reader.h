@@ -82,6 +82,3 @@ size_t http_reader_feed(struct http_reader *r, const char *p, size_t n);
  * to 0 if no such body is being read. http_reader_filled records that n bytes were stored there. */
 char *http_reader_space(struct http_reader *r, size_t *ret_n);
 void http_reader_filled(struct http_reader *r, size_t n);
-
-/* Returns the value of the first header with that name. p is NULL if there is none. */
-struct str http_reader_header(const struct http_reader *r, const char *name);

@@ -1,6 +1,5 @@
 #include "common/io/server/web_config_parse.h"
 
-#include "common/base/vec.h"
 #include "common/core/schema/schema.h"
 
 #include <crypt.h>

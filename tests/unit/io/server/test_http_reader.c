@@ -1,6 +1,7 @@
 /* Tests HTTP request framing. Each request must be accepted or rejected in the same way regardless
  * of how its bytes are split into reads. */
 #include "common/io/server/http_reader.h"
+#include "common/io/server/http_server.h"
 
 #include "tests/lib/test.h"
 
@@ -9,6 +10,12 @@
 #define H "Host: h\r\n"
 #define G "GET / HTTP/1.1\r\n"
 #define P "POST / HTTP/1.1\r\n" H
+
+static struct str header_of(const struct http_reader *r, const char *name)
+{
+    return http_request_header(
+        &(struct http_request){.headers = r->headers, .headers_n = r->headers_n}, name);
+}
 
 static const struct http_reader_limits limits = {
     .line_bytes_max = 100, .head_bytes_max = 200, .headers_max = 8, .body_bytes_max = 20};
@@ -296,8 +303,8 @@ static void header_lookup_ignores_case(void **state UNUSED)
     http_reader_init(&r, &limits);
     feed(&r, text, sizeof(text) - 1, 4);
     assert_int_equal(r.headers_n, 3);
-    assert_str_eq(http_reader_header(&r, "X-ONE"), "1");
-    assert_null(http_reader_header(&r, "x-on").p);
+    assert_str_eq(header_of(&r, "X-ONE"), "1");
+    assert_null(header_of(&r, "x-on").p);
     http_reader_clear(&r);
 }
 
@@ -325,10 +332,10 @@ static void long_cookies_are_read_and_short_headers_use_little_memory(void **sta
         assert_str_eq(r.method, "GET");
         assert_str_eq(r.target, "/x?y=z");
         assert_str_eq(r.query, "y=z");
-        assert_str_eq(http_reader_header(&r, "host"), "h");
-        assert_int_equal(http_reader_header(&r, "cookie").n, KIB(48) + 2);
-        assert_true(str_ends(http_reader_header(&r, "cookie"), STR("xyzabcdefghijkl")));
-        assert_str_eq(http_reader_header(&r, "x-last"), "1");
+        assert_str_eq(header_of(&r, "host"), "h");
+        assert_int_equal(header_of(&r, "cookie").n, KIB(48) + 2);
+        assert_true(str_ends(header_of(&r, "cookie"), STR("xyzabcdefghijkl")));
+        assert_str_eq(header_of(&r, "x-last"), "1");
         http_reader_reset(&r);
     }
     feed(&r, G H "\r\n", strlen(G H "\r\n"), 7);
