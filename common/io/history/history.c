@@ -1,5 +1,6 @@
 #include "common/io/history/history.h"
 
+#include "common/core/metrics/metrics_writer.h"
 #include "common/io/history/db.h"
 #include "common/io/history/query.h"
 #include "common/io/sys/clock_and_entropy.h"
@@ -397,21 +398,19 @@ int64_t history_dropping_since(const struct history *h)
 
 /* ---- Metrics ---- */
 
-static void add(struct buf *b, const char *name, const char *type, const char *help, uint64_t v)
-{
-    buf_add_fmt(b, "# HELP %s %s\n# TYPE %s %s\n%s %lu\n", name, help, name, type, name, v);
-}
-
 void history_metrics(const struct history *h, struct buf *b)
 {
-    add(b, "tocsin_history_lines_total", "counter",
-        "Total number of history entries written to disk.", h->count.lines);
-    add(b, "tocsin_history_dropped_total", "counter",
+    struct metrics m = {.out = b};
+
+    metrics_counter(&m, "tocsin_history_lines_total",
+                    "Total number of history entries written to disk.", h->count.lines);
+    metrics_counter(
+        &m, "tocsin_history_dropped_total",
         "Total number of history entries dropped because the disk was full, slow or failing.",
         h->count.dropped);
-    add(b, "tocsin_history_bytes", "gauge", "Size of the history database in bytes.",
-        h->count.bytes);
-    add(b, "tocsin_history_oldest_timestamp_seconds", "gauge",
-        "Unix timestamp of the oldest history entry, or 0 if the history is empty.",
-        (uint64_t)max_i64(h->count.oldest_wall_ms / MS_PER_S, 0));
+    metrics_gauge(&m, "tocsin_history_bytes", "Size of the history database in bytes.",
+                  (int64_t)h->count.bytes);
+    metrics_gauge(&m, "tocsin_history_oldest_timestamp_seconds",
+                  "Unix timestamp of the oldest history entry, or 0 if the history is empty.",
+                  max_i64(h->count.oldest_wall_ms / MS_PER_S, 0));
 }

@@ -7,8 +7,6 @@
 #include "common/io/history/db.h"
 #include "common/io/history/response_format.h"
 
-#include <errno.h>
-
 #define RESPONSE_BYTES_MAX MIB(8)
 #define EXPORT_BYTES_MAX MIB(2)
 #define SILENCED_MAX 100 /* Maximum number of matching alerts that a silence is tested against. */
@@ -19,9 +17,9 @@
 
 struct known_alert { /* An alert that matches the query or is mentioned in the result. */
     uint64_t fp;
-    bool matches;   /* Whether its labels match the query. */
-    bool mentioned; /* Whether a line of the result mentions it. */
-    char *labels;   /* Labels as JSON, or NULL if they have not been found yet. */
+    bool matches;       /* Whether its labels match the query. */
+    bool mentioned;     /* Whether a line of the result mentions it. */
+    const char *labels; /* Labels as JSON, or NULL if they have not been found yet. */
     UT_hash_handle hh;
 };
 
@@ -32,6 +30,7 @@ struct known_incident { /* An incident that has contained a matching alert. */
 
 struct query_state {
     const struct history_query *q;
+    struct arena *arena; /* Memory for `alerts` and `incidents`. */
     struct known_alert *alerts;
     struct known_incident *incidents;
     size_t labels_missing; /* Number of alerts whose labels have not been found yet. */
@@ -58,7 +57,7 @@ static struct known_alert *find_or_add_alert(struct query_state *r, uint64_t fp)
     struct known_alert *k = find_alert(r, fp);
 
     if (k == NULL) {
-        k = xcalloc(1, sizeof(*k));
+        k = ARENA_NEW(r->arena, struct known_alert);
         k->fp = fp;
         HASH_ADD(hh, r->alerts, fp, sizeof(fp), k);
         r->labels_missing++;
@@ -79,6 +78,16 @@ static bool next_line(struct str *rest, struct str *ret)
     return true;
 }
 
+/* Returns the text between `key` and the character `end` at the start of a line, or "". */
+static struct str head_field(struct str line, struct str key, char end)
+{
+    struct str head = str_sub(line, 0, ALERT_HEAD_WITHIN);
+    const char *at = memmem(head.p, head.n, key.p, key.n);
+    struct str rest = at != NULL ? str_sub(line, (size_t)(at - line.p) + key.n, line.n) : STR_EMPTY;
+
+    return str_sub(rest, 0, str_find_char(rest, end));
+}
+
 static bool is_silence(struct str line)
 {
     return str_contains(str_sub(line, 0, ALERT_HEAD_WITHIN), STR(",\"what\":\"silence\""));
@@ -86,11 +95,7 @@ static bool is_silence(struct str line)
 
 static bool is_alert(struct str line, uint64_t *ret_fp)
 {
-    struct str head = str_sub(line, 0, ALERT_HEAD_WITHIN);
-    const char *at = memmem(head.p, head.n, ALERT_HEAD, sizeof(ALERT_HEAD) - 1);
-    size_t from = at != NULL ? (size_t)(at - line.p) + sizeof(ALERT_HEAD) - 1 : 0;
-
-    return at != NULL && str_to_hex_u64(str_sub(line, from, from + 16), ret_fp);
+    return str_to_hex_u64(head_field(line, STR(ALERT_HEAD), '"'), ret_fp);
 }
 
 /* Records the incident named in an alert's line. On a global node, the incident ID directly follows
@@ -108,7 +113,7 @@ static void record_incident(struct query_state *r, struct str line)
     HASH_FIND(hh, r->incidents, at, INCIDENT_ID_N, i);
     if (i != NULL)
         return;
-    i = xcalloc(1, sizeof(*i));
+    i = ARENA_NEW(r->arena, struct known_incident);
     memcpy(i->id, at, INCIDENT_ID_N);
     HASH_ADD(hh, r->incidents, id, INCIDENT_ID_N, i);
 }
@@ -137,6 +142,12 @@ static struct str needle_of(const struct history_query *q)
     return best;
 }
 
+static struct str json_text_of(struct json_object *o)
+{
+    return str_from(
+        json_object_to_json_string_ext(o, JSON_C_TO_STRING_PLAIN | JSON_C_TO_STRING_NOSLASHESCAPE));
+}
+
 static void record_labels(struct query_state *r, struct str line, uint64_t fp)
 {
     struct json_object *o = NULL, *row = NULL, *l = NULL;
@@ -153,8 +164,7 @@ static void record_labels(struct query_state *r, struct str line, uint64_t fp)
         if (k != NULL) {
             k->matches |= matches;
             if (k->labels == NULL) {
-                k->labels = xstrdup(json_object_to_json_string_ext(
-                    l, JSON_C_TO_STRING_PLAIN | JSON_C_TO_STRING_NOSLASHESCAPE));
+                k->labels = arena_str(r->arena, json_text_of(l)).p;
                 r->labels_missing--;
             }
         }
@@ -327,24 +337,13 @@ static void emit_line(struct query_state *r, struct str line, struct history_pos
         goto out;
     }
     mark_mentioned_alerts(r, o);
-    json_add_raw(&r->w, str_from(json_object_to_json_string_ext(
-                            o, JSON_C_TO_STRING_PLAIN | JSON_C_TO_STRING_NOSLASHESCAPE)));
+    json_add_raw(&r->w, json_text_of(o));
     r->lines++;
     r->last = at;
     if (r->first.block == 0)
         r->first = at;
 out:
     json_object_put(o);
-}
-
-/* Returns the text between `key` and the character `end` at the start of a line, or "". */
-static struct str head_field(struct str line, struct str key, char end)
-{
-    struct str head = str_sub(line, 0, ALERT_HEAD_WITHIN);
-    const char *at = memmem(head.p, head.n, key.p, key.n);
-    struct str rest = at != NULL ? str_sub(line, (size_t)(at - line.p) + key.n, line.n) : STR_EMPTY;
-
-    return str_sub(rest, 0, str_find_char(rest, end));
 }
 
 static bool is_exported(const struct history_query *q, struct str line)
@@ -512,9 +511,8 @@ int history_read(const char *directory, const struct history_query *q, struct bu
                                   .until_wall_ms = q->until_wall_ms,
                                   .first = q->after.block,
                                   .last = q->before.block != 0 ? q->before.block : INT64_MAX};
-    struct query_state r = {.q = q};
-    struct known_incident *i, *next_incident;
-    struct known_alert *k, *next;
+    struct arena *a CLEARED_ARENA = arena_new(0);
+    struct query_state r = {.q = q, .arena = a};
     int rc = 0;
 
     json_writer_init(&r.w, ret);
@@ -539,14 +537,7 @@ int history_read(const char *directory, const struct history_query *q, struct bu
     write_alerts(&r);
     put_position(&r.w, "newest", r.newest);
     end_response(&r);
-    HASH_ITER (hh, r.alerts, k, next) {
-        HASH_DELETE(hh, r.alerts, k);
-        free(k->labels);
-        free(k);
-    }
-    HASH_ITER (hh, r.incidents, i, next_incident) {
-        HASH_DELETE(hh, r.incidents, i);
-        free(i);
-    }
+    HASH_CLEAR(hh, r.alerts);
+    HASH_CLEAR(hh, r.incidents);
     return rc;
 }

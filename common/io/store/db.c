@@ -1,5 +1,6 @@
 #include "common/io/store/db_internal.h"
 
+#include "common/base/big_endian.h"
 #include "common/base/little_endian.h"
 #include "common/io/store/store.h"
 #include "common/io/sys/clock_and_entropy.h"
@@ -7,7 +8,6 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <libgen.h>
 #include <pthread.h>
 #include <unistd.h>
 
@@ -16,11 +16,11 @@
 /* Page size of a new database. A commit writes at least one whole page for each kind of row that it
  * changes, and most commits change only one or two rows of each kind. */
 #define PAGE_BYTES "1024"
-#define CACHE_KIB 2048
+#define CACHE_KIB "2048"
 /* Size of a SQLite lookaside slot. Most rows fit, and larger ones are allocated separately. */
 #define LOOKASIDE_SLOT_BYTES 4096
 #define LOOKASIDE_SLOTS 64
-#define WAL_KEEP_BYTES 8388608 /* Maximum size of the WAL file after it has been reset. */
+#define WAL_KEEP_BYTES "8388608" /* Maximum size of the WAL file after it has been reset. */
 
 /* Classifies the errno behind an SQLITE_IOERR. Only -EIO indicates a disk problem. SQLite also
  * reports permission and locking failures as I/O errors, for example EBADF when it locks a file
@@ -145,8 +145,7 @@ static int check_version_in_file(const struct store_db *d, struct err *err)
     if (n != sizeof(head) || memcmp(head, "SQLite format 3", 16) != 0 ||
         memcmp(head + 68, "tocs", 4) != 0)
         return 0;
-    version =
-        (uint32_t)head[60] << 24 | (uint32_t)head[61] << 16 | (uint32_t)head[62] << 8 | head[63];
+    version = (uint32_t)get_be(head + 60, 4);
     return version > STORE_SCHEMA ? newer_schema_error(d, version, err) : 0;
 }
 
@@ -154,15 +153,12 @@ static int check_version_in_file(const struct store_db *d, struct err *err)
  * umask allows. Errors are ignored here, and SQLite reports them when it opens the file. */
 static void create_file(const struct store_db *d)
 {
-    char *copy;
     int fd = open(d->file, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
 
     if (fd < 0)
         return;
     close(fd);
-    copy = xstrdup(d->file);
-    (void)!dir_sync(dirname(copy), NULL);
-    free(copy);
+    (void)!dir_sync_parent(d->file, NULL);
 }
 
 static int on_wal(void *arg, sqlite3 *handle UNUSED, const char *name UNUSED, int pages)
@@ -187,7 +183,6 @@ static int on_busy(void *arg, int times)
 
 static int configure(struct store_db *d, struct err *err)
 {
-    char sql[64];
     int rc;
 
     sqlite3_extended_result_codes(d->handle, 1);
@@ -203,9 +198,8 @@ static int configure(struct store_db *d, struct err *err)
                      err);
     if (rc < 0)
         return rc;
-    (void)snprintf(sql, sizeof(sql), "PRAGMA cache_size=-%d; PRAGMA journal_size_limit=%d;",
-                   CACHE_KIB, WAL_KEEP_BYTES);
-    return store_db_run(d, sql, err);
+    return store_db_run(
+        d, "PRAGMA cache_size=-" CACHE_KIB "; PRAGMA journal_size_limit=" WAL_KEEP_BYTES ";", err);
 }
 
 /* Switches to WAL mode. This may write to the file, so call it only after checking the schema

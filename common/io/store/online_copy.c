@@ -1,6 +1,8 @@
 #include "common/io/store/online_copy.h"
 
 #include "common/io/store/store.h"
+#include "common/io/sys/file_stamp.h"
+#include "common/io/sys/files.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -67,21 +69,15 @@ static int checkpoint_lock_shared(const char *directory, int *ret_fd, struct err
 static int copy_bytes(int from, int to, char *chunk)
 {
     ssize_t n;
+    int rc = 0;
 
-    while ((n = read(from, chunk, CHUNK_BYTES)) != 0) {
-        if (n < 0 && errno == EINTR)
-            continue;
-        if (n < 0)
-            return -errno;
-        for (ssize_t done = 0; done < n;) {
-            ssize_t w = write(to, chunk + done, (size_t)(n - done));
-
-            if (w < 0 && errno != EINTR)
-                return -errno;
-            done += w > 0 ? w : 0;
-        }
+    while (rc == 0 && (n = read(from, chunk, CHUNK_BYTES)) != 0) {
+        if (n > 0)
+            rc = file_write_all(to, (struct str){chunk, (size_t)n});
+        else if (errno != EINTR)
+            rc = -errno;
     }
-    return 0;
+    return rc;
 }
 
 /* Copies a file. If `from` does not exist, removes `to` and succeeds. */
@@ -110,10 +106,7 @@ static int copy_file(const char *from, const char *to, struct err *err)
 
 /* File state that changes when the database file is written or the WAL is reset. */
 struct file_state {
-    dev_t device;
-    ino_t inode;
-    off_t size;
-    struct timespec changed;
+    struct file_stamp stamp;
     uint8_t wal_header[WAL_HEADER_BYTES];
 };
 
@@ -125,8 +118,7 @@ static int read_file_state(const char *file, const char *wal, struct file_state 
 
     if (stat(file, &st) < 0)
         return err_set(err, -errno, "%s: %s", file, strerror(errno));
-    *ret = (struct file_state){
-        .device = st.st_dev, .inode = st.st_ino, .size = st.st_size, .changed = st.st_mtim};
+    *ret = (struct file_state){.stamp = {st.st_dev, st.st_ino, st.st_size, st.st_mtim}};
     fd = open(wal, O_RDONLY | O_CLOEXEC);
     if (fd < 0)
         return errno == ENOENT ? 0 : err_set(err, -errno, "%s: %s", wal, strerror(errno));
@@ -134,13 +126,6 @@ static int read_file_state(const char *file, const char *wal, struct file_state 
         memset(ret->wal_header, 0, WAL_HEADER_BYTES); /* The WAL is empty. */
     close(fd);
     return 0;
-}
-
-static bool file_state_eq(const struct file_state *a, const struct file_state *b)
-{
-    return a->device == b->device && a->inode == b->inode && a->size == b->size &&
-           a->changed.tv_sec == b->changed.tv_sec && a->changed.tv_nsec == b->changed.tv_nsec &&
-           memcmp(a->wal_header, b->wal_header, WAL_HEADER_BYTES) == 0;
 }
 
 /* Copies the database and its WAL, and sets *ret_consistent to true if no checkpoint interfered. A
@@ -160,7 +145,8 @@ static int copy_once(const char *file, const char *to, bool *ret_consistent, str
         rc = copy_file(wal, to_wal, err);
     if (rc == 0)
         rc = read_file_state(file, wal, &after, err);
-    *ret_consistent = rc == 0 && file_state_eq(&before, &after);
+    *ret_consistent = rc == 0 && file_stamp_eq(&before.stamp, &after.stamp) &&
+                      memcmp(before.wal_header, after.wal_header, WAL_HEADER_BYTES) == 0;
     return rc;
 }
 

@@ -3,9 +3,7 @@
 #include "common/io/store/db_internal.h"
 
 #include <errno.h>
-#include <libgen.h>
 #include <sys/stat.h>
-#include <unistd.h>
 
 #include "common/io/sys/files.h"
 
@@ -35,24 +33,10 @@ int store_db_move_bad(struct store_db *d, int64_t place, struct err *err)
     return 0;
 }
 
-static int rename_with_suffix(const char *from, const char *suffix, const char *to, struct err *err)
-{
-    struct buf a CLEARED = BUF_UP_TO(KIB(8));
-    struct buf b CLEARED = BUF_UP_TO(KIB(8));
-    int rc = 0;
-
-    buf_add_fmt(&a, "%s%s", from, suffix);
-    buf_add_fmt(&b, "%s%s", to, suffix);
-    if (rename(a.p, b.p) < 0 && errno != ENOENT)
-        rc = err_set(err, -errno, "cannot rename %s to %s: %s", a.p, b.p, strerror(errno));
-    return rc;
-}
-
 int store_db_set_aside(const char *file, char *ret_name, size_t size, struct err *err)
 {
+    static const char *const suffixes[] = {"-wal", "-shm", "-journal", ""};
     struct stat st;
-    char *copy;
-    int rc;
 
     for (unsigned n = 1;; n++) {
         if (n > ASIDE_MAX)
@@ -68,19 +52,16 @@ int store_db_set_aside(const char *file, char *ret_name, size_t size, struct err
             break;
     }
     /* Rename the WAL first, because a leftover WAL would be applied to the new database. */
-    rc = rename_with_suffix(file, "-wal", ret_name, err);
-    if (rc == 0)
-        rc = rename_with_suffix(file, "-shm", ret_name, err);
-    if (rc == 0)
-        rc = rename_with_suffix(file, "-journal", ret_name, err);
-    if (rc == 0)
-        rc = rename_with_suffix(file, "", ret_name, err);
-    if (rc < 0)
-        return rc;
-    copy = xstrdup(file);
-    rc = dir_sync(dirname(copy), err);
-    free(copy);
-    return rc;
+    for (size_t i = 0; i < ARRAY_SIZE(suffixes); i++) {
+        struct buf from CLEARED = BUF_EMPTY, to CLEARED = BUF_EMPTY;
+
+        buf_add_fmt(&from, "%s%s", file, suffixes[i]);
+        buf_add_fmt(&to, "%s%s", ret_name, suffixes[i]);
+        if (rename(from.p, to.p) < 0 && errno != ENOENT)
+            return err_set(err, -errno, "cannot rename %s to %s: %s", from.p, to.p,
+                           strerror(errno));
+    }
+    return dir_sync_parent(file, err);
 }
 
 /* ---- Reading a damaged database ---- */

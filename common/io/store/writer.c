@@ -1,12 +1,10 @@
 /* The writer's side of the store. Handles group commit, the high-water mark, checkpoints and
  * recovery from errors. */
-#include "common/base/vec.h"
 #include "common/io/store/online_copy.h"
 #include "common/io/store/store_internal.h"
 #include "common/io/sys/clock_and_entropy.h"
 #include "common/io/sys/thread.h"
 
-#include <assert.h>
 #include <errno.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>

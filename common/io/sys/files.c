@@ -232,7 +232,7 @@ int file_read_regular(const char *path, size_t max_bytes, struct buf *ret, struc
     return read_regular(path, path, 0, max_bytes, ret, err);
 }
 
-static int write_all(int fd, struct str content)
+int file_write_all(int fd, struct str content)
 {
     while (content.n > 0) {
         ssize_t put = write(fd, content.p, content.n);
@@ -240,7 +240,7 @@ static int write_all(int fd, struct str content)
         if (put < 0 && errno == EINTR)
             continue;
         if (put < 0)
-            return errno;
+            return -errno;
         content = str_sub(content, (size_t)put, content.n);
     }
     return 0;
@@ -261,7 +261,7 @@ int dir_sync(const char *path, struct err *err)
     return error != 0 ? fail(err, error, "fsync", path) : 0;
 }
 
-static int sync_parent(const char *path, struct err *err)
+int dir_sync_parent(const char *path, struct err *err)
 {
     char *copy = xstrdup(path);
     int rc = dir_sync(dirname(copy), err);
@@ -278,11 +278,9 @@ int file_write_atomic(const char *path, struct str content, mode_t mode, struct 
 
     buf_add_fmt(&temporary, "%s.tmp-XXXXXX", path);
     fd = mkostemp(temporary.p, O_CLOEXEC);
-    if (fd < 0) {
-        error = errno;
-        return fail(err, error, "cannot create a temporary file for", path);
-    }
-    error = write_all(fd, content);
+    if (fd < 0)
+        return fail(err, errno, "cannot create a temporary file for", path);
+    error = -file_write_all(fd, content);
     if (error == 0 && fchmod(fd, mode) < 0)
         error = errno;
     if (error == 0 && fsync(fd) < 0)
@@ -291,11 +289,10 @@ int file_write_atomic(const char *path, struct str content, mode_t mode, struct 
         error = errno;
     if (error == 0 && rename(temporary.p, path) < 0)
         error = errno;
-    if (error != 0)
-        (void)unlink(temporary.p);
-    if (error != 0)
-        return fail(err, error, "write", path);
-    return sync_parent(path, err);
+    if (error == 0)
+        return dir_sync_parent(path, err);
+    (void)unlink(temporary.p);
+    return fail(err, error, "write", path);
 }
 
 static int mkdir_error(const char *path, int error, struct err *err)
@@ -321,7 +318,7 @@ static int make_one_dir(const char *path, mode_t mode, struct err *err)
     struct stat st;
 
     if (mkdir(path, mode) == 0) {
-        int rc = sync_parent(path, err);
+        int rc = dir_sync_parent(path, err);
 
         /* A parent directory without read permission cannot be synced, which is acceptable. */
         return rc == -EACCES ? 0 : rc;

@@ -47,11 +47,14 @@ MUST_CHECK int dir_accessible(const char *path, struct err *err);
 MUST_CHECK int file_write_atomic(const char *path, struct str content, mode_t mode,
                                  struct err *err);
 
+MUST_CHECK int file_write_all(int fd, struct str content); /* Returns 0 or a negative errno. */
+
 /* Works like mkdir -p. New directories get `mode`, and existing ones are not changed. */
 MUST_CHECK int dir_make(const char *path, mode_t mode, struct err *err);
 
 /* Syncs the directory, which makes renames and newly created files in it durable. */
 MUST_CHECK int dir_sync(const char *path, struct err *err);
+MUST_CHECK int dir_sync_parent(const char *path, struct err *err);
 
 /* Acquires an exclusive flock(2) on the file, creating it if necessary, and writes the process ID
  * into it for information. The lock is released when *ret_fd is closed or the process exits.

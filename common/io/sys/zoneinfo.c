@@ -5,7 +5,6 @@
 #include "common/io/sys/files.h"
 #include "common/io/sys/zoneinfo_zip.h"
 
-#include <errno.h>
 #include <stdlib.h>
 
 #define LOCALTIME "/etc/localtime"
@@ -64,34 +63,26 @@ void zoneinfo_replace(struct zoneinfo *z, struct zoneinfo *from)
     zoneinfo_free(from);
 }
 
-static const struct tzif *read_file(struct zoneinfo *z, const char *path)
+/* Reads a TZif file, or the member `name` of a zip file if `name` is not empty. */
+static const struct tzif *read_file(struct zoneinfo *z, const char *path, struct str name)
 {
     struct tzif *data = NULL;
     struct buf b CLEARED = BUF_EMPTY;
-
-    if (file_read(path, TZIF_BYTES_MAX, &b, NULL) < 0 ||
-        tzif_parse(buf_str(&b), z->arena, &data, NULL) < 0)
-        data = NULL;
-    return data;
-}
-
-static const struct tzif *read_zip(struct zoneinfo *z, const char *path, struct str name)
-{
-    struct tzif *data = NULL;
     struct str text;
-    struct buf b CLEARED = BUF_EMPTY;
 
-    if (file_read(path, ZIP_BYTES_MAX, &b, NULL) < 0 ||
-        !zoneinfo_zip_find(buf_str(&b), name, &text) || tzif_parse(text, z->arena, &data, NULL) < 0)
-        data = NULL;
-    return data;
+    if (file_read(path, name.n > 0 ? ZIP_BYTES_MAX : TZIF_BYTES_MAX, &b, NULL) < 0)
+        return NULL;
+    text = buf_str(&b);
+    if (name.n > 0 && !zoneinfo_zip_find(text, name, &text))
+        return NULL;
+    return tzif_parse(text, z->arena, &data, NULL) == 0 ? data : NULL;
 }
 
 static const struct tzif *read_from(struct zoneinfo *z, const char *where, struct str name)
 {
     if (str_ends(str_from(where), STR(".zip")))
-        return read_zip(z, where, name);
-    return read_file(z, arena_fmt(z->arena, "%s/" STR_FMT, where, STR_ARG(name)).p);
+        return read_file(z, where, name);
+    return read_file(z, arena_fmt(z->arena, "%s/" STR_FMT, where, STR_ARG(name)).p, STR_EMPTY);
 }
 
 static const struct tzif *read_named(struct zoneinfo *z, struct str name)
@@ -112,10 +103,10 @@ static const struct tzif *read_local(struct zoneinfo *z)
     struct str tz = str_from(getenv("TZ"));
 
     if (tz.p == NULL)
-        return read_file(z, LOCALTIME);
+        return read_file(z, LOCALTIME, STR_EMPTY);
     if (str_starts(tz, STR(":")))
         tz = str_sub(tz, 1, tz.n);
-    return str_starts(tz, STR("/")) ? read_file(z, tz.p) : read_named(z, tz);
+    return str_starts(tz, STR("/")) ? read_file(z, tz.p, STR_EMPTY) : read_named(z, tz);
 }
 
 static const struct tzif *find(struct zoneinfo *z, struct str name)

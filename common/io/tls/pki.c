@@ -7,40 +7,35 @@
 
 #include <errno.h>
 #include <openssl/crypto.h>
-#include <sys/file.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #define INDEX_BYTES_MAX MIB(64)
 #define INDEX_HEAD "# tocsin pki 1 "
 #define INDEX_COLUMNS "# serial\tstate\tname\tfrom\tuntil\trevoked\tfile\n"
 
-/* Returns the path "dir/file", which the caller must free. */
-static char *path_in(const char *dir, const char *file)
+/* Returns the path "dir/file", which the caller must clear. */
+static struct buf path_in(const char *dir, const char *file)
 {
     struct buf b = BUF_EMPTY;
 
     buf_add_fmt(&b, "%s/%s", dir, file);
-    return b.p;
+    return b;
 }
 
 static int lock_dir(const char *dir, int *ret_fd, struct err *err)
 {
-    char *path = path_in(dir, "lock");
-    int rc = file_lock(path, ret_fd, err);
+    struct buf path CLEARED = path_in(dir, "lock");
+    int rc = file_lock(path.p, ret_fd, err);
 
-    free(path);
     return rc == -EBUSY ? err_wrap(err, "another tocsinctl process is using %s", dir) : rc;
 }
 
 static int write_in(const char *dir, const char *file, const struct buf *content, mode_t mode,
                     struct err *err)
 {
-    char *path = path_in(dir, file);
-    int rc = file_write_atomic(path, buf_str(content), mode, err);
+    struct buf path CLEARED = path_in(dir, file);
 
-    free(path);
-    return rc;
+    return file_write_atomic(path.p, buf_str(content), mode, err);
 }
 
 /* ---- Index ---- */
@@ -124,7 +119,7 @@ static void relocate_file(const char *dir, const char *trust_domain, struct pki_
     const char *slash = strrchr(e->file, '/');
     int dir_len = slash != NULL ? (int)(slash + 1 - e->file) : 0;
     struct buf uri CLEARED = BUF_EMPTY, name CLEARED = BUF_EMPTY, other CLEARED = BUF_EMPTY;
-    char *here;
+    struct buf here CLEARED = BUF_EMPTY;
 
     identity_format(&e->identity, str_from(trust_domain), &uri);
     add_file_name(&name, uri.p, trust_domain);
@@ -133,34 +128,31 @@ static void relocate_file(const char *dir, const char *trust_domain, struct pki_
         return;
     buf_add_fmt(&other, "%.*sindex.tsv", dir_len, e->file);
     here = path_in(dir, name.p);
-    if (access(here, F_OK) == 0 && (access(e->file, F_OK) < 0 || access(other.p, F_OK) == 0)) {
+    if (access(here.p, F_OK) == 0 && (access(e->file, F_OK) < 0 || access(other.p, F_OK) == 0)) {
         free(e->file);
-        e->file = here;
-    } else {
-        free(here);
+        e->file = xstrdup(here.p);
     }
 }
 
 int pki_index_read(const char *dir, struct pki_index *ret, struct err *err)
 {
-    char *path = path_in(dir, "index.tsv");
+    struct buf path CLEARED = path_in(dir, "index.tsv");
     struct pki_index x = {0};
     struct buf text CLEARED = BUF_EMPTY;
-    int rc = file_read(path, INDEX_BYTES_MAX, &text, err);
+    int rc = file_read(path.p, INDEX_BYTES_MAX, &text, err);
 
     if (rc == -ENOENT)
         rc =
             err_set(err, -ENOENT,
                     "no CA found in %s; create one with \"tocsinctl pki init --dir %s\"", dir, dir);
     if (rc == 0 && parse_index(buf_str(&text), &x, err) < 0)
-        rc = err_wrap(err, "%s", path);
+        rc = err_wrap(err, "%s", path.p);
     VEC_EACH (&x, struct pki_entry, e)
         relocate_file(dir, x.trust_domain, e);
     if (rc < 0)
         pki_index_clear(&x);
     else
         *ret = x;
-    free(path);
     return rc;
 }
 
@@ -189,11 +181,9 @@ static int index_write(const char *dir, const struct pki_index *x, struct err *e
 
 static int ca_open(const char *dir, struct pki_ca *ret, struct err *err)
 {
-    char *cert = path_in(dir, "ca.pem"), *key = path_in(dir, "ca.key");
-    int rc = pki_ca_read(cert, key, ret, err);
+    struct buf cert CLEARED = path_in(dir, "ca.pem"), key CLEARED = path_in(dir, "ca.key");
+    int rc = pki_ca_read(cert.p, key.p, ret, err);
 
-    free(cert);
-    free(key);
     return rc < 0 ? err_wrap(err, "cannot load the CA in %s", dir) : 0;
 }
 
@@ -202,18 +192,17 @@ static int crl_write(const char *dir, const struct pki_index *x, int64_t now_wal
 {
     struct pki_validity term = {.from_wall_ms = now_wall_ms - PKI_BACKDATE_MS,
                                 .until_wall_ms = until_wall_ms};
-    char *path = path_in(dir, "ca.crl");
+    struct buf path CLEARED = path_in(dir, "ca.crl");
     struct pki_ca ca;
     struct buf pem CLEARED = BUF_EMPTY;
     int rc = ca_open(dir, &ca, err);
 
     if (rc == 0) {
-        rc = pki_crl_make(&ca, x, pki_crl_number(path) + 1, &term, &pem, err);
+        rc = pki_crl_make(&ca, x, pki_crl_number(path.p) + 1, &term, &pem, err);
         pki_ca_clear(&ca);
     }
     if (rc == 0)
-        rc = file_write_atomic(path, buf_str(&pem), 0644, err);
-    free(path);
+        rc = file_write_atomic(path.p, buf_str(&pem), 0644, err);
     return rc;
 }
 
@@ -267,7 +256,7 @@ int pki_init(const char *dir, struct str trust_domain, const struct pki_validity
              int64_t crl_until_wall_ms, int64_t now_wall_ms, bool force, struct err *err)
 {
     struct pki_index empty = {0};
-    char *ca_file;
+    struct buf ca_file CLEARED = path_in(dir, "ca.pem");
     int fd, rc;
 
     if (!trust_domain_valid(trust_domain) || trust_domain.n > 64)
@@ -283,13 +272,11 @@ int pki_init(const char *dir, struct str trust_domain, const struct pki_validity
     rc = lock_dir(dir, &fd, err);
     if (rc < 0)
         return rc;
-    ca_file = path_in(dir, "ca.pem");
-    if (!force && access(ca_file, F_OK) == 0)
+    if (!force && access(ca_file.p, F_OK) == 0)
         rc = err_set(err, -EEXIST,
                      "%s already exists; use --force to replace the CA, which invalidates all "
                      "certificates that it issued",
-                     ca_file);
-    free(ca_file);
+                     ca_file.p);
     if (rc == 0)
         rc = ca_write(dir, trust_domain, term, err);
     if (rc == 0) {

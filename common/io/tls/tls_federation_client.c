@@ -68,45 +68,16 @@ static int openssl_failed(struct err *err, const char *what, const char *file)
     return err_set(err, -EINVAL, "%s %s: %s", what, file, pem_last_error("unknown OpenSSL error"));
 }
 
-static void close_file(BIO **bio)
+static int load_cert(struct credentials *m, BIO *bio, const char *file, struct err *err)
 {
-    BIO_free(*bio);
-}
-
-static int open_file(const char *what, const char *file, BIO **ret, struct err *err)
-{
-    BIO *bio = BIO_new_file(file, "r");
-
-    if (bio == NULL) {
-        int code = errno;
-
-        ERR_clear_error();
-        return err_set(err, code != 0 ? -code : -EIO, "%s %s: %s", what, file, strerror(code));
-    }
-    *ret = bio;
-    return 0;
-}
-
-static int load_cert(struct credentials *m, const char *file, struct err *err)
-{
-    BIO *bio __attribute__((cleanup(close_file))) = NULL;
-    int rc = open_file("certificate", file, &bio, err);
-
-    if (rc < 0)
-        return rc;
     if (!pem_read_chain(bio, NULL, &m->cert, &m->chain))
         return openssl_failed(err, "certificate", file);
     m->cert_ends_wall_ms = asn1_wall_ms(X509_get0_notAfter(m->cert));
     return 0;
 }
 
-static int load_key(struct credentials *m, const char *file, struct err *err)
+static int load_key(struct credentials *m, BIO *bio, const char *file, struct err *err)
 {
-    BIO *bio __attribute__((cleanup(close_file))) = NULL;
-    int rc = open_file("key", file, &bio, err);
-
-    if (rc < 0)
-        return rc;
     if (file_is_public(file))
         log_warn("the private key file is accessible to all users on this machine; restrict its "
                  "permissions",
@@ -117,15 +88,12 @@ static int load_key(struct credentials *m, const char *file, struct err *err)
     return 0;
 }
 
-static int load_ca(struct credentials *m, const char *file, struct err *err)
+static int load_ca(struct credentials *m, BIO *bio, const char *file, struct err *err)
 {
     size_t n = 0;
-    BIO *bio __attribute__((cleanup(close_file))) = NULL;
     X509 *ca;
-    int rc = open_file("CA", file, &bio, err);
+    int rc = 0;
 
-    if (rc < 0)
-        return rc;
     m->ca_ends_wall_ms = TIME_NEVER;
     for (; (ca = PEM_read_bio_X509(bio, NULL, NULL, NULL)) != NULL; n++) {
         bool is_ca = X509_check_ca(ca) == 1;
@@ -145,15 +113,12 @@ static int load_ca(struct credentials *m, const char *file, struct err *err)
     return n > 0 ? 0 : err_set(err, -EINVAL, "the CA file %s contains no certificates", file);
 }
 
-static int load_crl(struct credentials *m, const char *file, struct err *err)
+static int load_crl(struct credentials *m, BIO *bio, const char *file, struct err *err)
 {
     size_t n = 0;
-    BIO *bio __attribute__((cleanup(close_file))) = NULL;
     X509_CRL *crl;
-    int rc = open_file("CRL", file, &bio, err);
+    int rc = 0;
 
-    if (rc < 0)
-        return rc;
     for (; (crl = PEM_read_bio_X509_CRL(bio, NULL, NULL, NULL)) != NULL; n++) {
         m->crl_ends_wall_ms =
             min_i64(m->crl_ends_wall_ms, asn1_wall_ms(X509_CRL_get0_nextUpdate(crl)));
@@ -171,6 +136,23 @@ static int load_crl(struct credentials *m, const char *file, struct err *err)
     return 0;
 }
 
+static int load_file(struct credentials *m, size_t i, const char *file, struct err *err)
+{
+    static int (*const loaders[FILES])(struct credentials *, BIO *, const char *,
+                                       struct err *) = {load_cert, load_key, load_ca, load_crl};
+    static const char *const names[FILES] = {"certificate", "key", "CA", "CRL"};
+    BIO *bio = BIO_new_file(file, "r");
+    int rc = errno;
+
+    if (bio == NULL) {
+        ERR_clear_error();
+        return err_set(err, rc != 0 ? -rc : -EIO, "%s %s: %s", names[i], file, strerror(rc));
+    }
+    rc = loaders[i](m, bio, file, err);
+    BIO_free(bio);
+    return rc;
+}
+
 static int credentials_load(const struct tls_client *t, bool allow_expired,
                             struct credentials **ret, struct err *err)
 {
@@ -182,14 +164,8 @@ static int credentials_load(const struct tls_client *t, bool allow_expired,
     m->store = X509_STORE_new();
     rc = m->store != NULL ? 0
                           : err_set(err, -ENOMEM, "cannot allocate an OpenSSL certificate store");
-    if (rc == 0)
-        rc = load_cert(m, t->files[FILE_CERT], err);
-    if (rc == 0)
-        rc = load_key(m, t->files[FILE_KEY], err);
-    if (rc == 0)
-        rc = load_ca(m, t->files[FILE_CA], err);
-    if (rc == 0 && t->files[FILE_CRL] != NULL)
-        rc = load_crl(m, t->files[FILE_CRL], err);
+    for (size_t i = 0; rc == 0 && i < FILES && t->files[i] != NULL; i++)
+        rc = load_file(m, i, t->files[i], err);
     if (rc == 0) {
         rc = identity_from_x509(m->cert, str_from(t->trust_domain), &m->identity, err);
         if (rc < 0)

@@ -1,3 +1,4 @@
+#include "common/base/arena.h"
 #include "common/io/sys/clock_and_entropy.h"
 #include "common/io/sys/file_stamp.h"
 #include "common/io/sys/log_writer.h"
@@ -97,65 +98,46 @@ static void on_poll(void *arg)
 
 /* ---- Options ---- */
 
-static const char *strdup_or_null(const char *s)
+/* Copies the options, and returns the arena that holds their strings. */
+static struct arena *options_copy(struct tls_server_options *to, const struct tls_server_options *o)
 {
-    return s != NULL ? xstrdup(s) : NULL;
-}
+    struct arena *a = arena_new(KIB(1));
+    const char **sans = ARENA_ARRAY(a, const char *, o->allowed_sans_n);
+    const char **const strings[] = {&to->trust_domain, &to->cert_file, &to->key_file, &to->ca_file,
+                                    &to->cert_pem,     &to->key_pem,   &to->ca_pem,   &to->crl_file,
+                                    &to->ciphers,      &to->groups};
 
-static void options_copy(struct tls_server_options *to, const struct tls_server_options *o)
-{
-    const char **sans = xcalloc(o->allowed_sans_n + 1, sizeof(sans[0]));
-
-    for (size_t i = 0; i < o->allowed_sans_n; i++)
-        sans[i] = xstrdup(o->allowed_sans[i]);
     *to = *o;
-    to->trust_domain = strdup_or_null(o->trust_domain);
-    to->cert_file = strdup_or_null(o->cert_file);
-    to->key_file = strdup_or_null(o->key_file);
-    to->ca_file = strdup_or_null(o->ca_file);
-    to->cert_pem = strdup_or_null(o->cert_pem);
-    to->key_pem = strdup_or_null(o->key_pem);
-    to->ca_pem = strdup_or_null(o->ca_pem);
-    to->crl_file = strdup_or_null(o->crl_file);
-    to->ciphers = strdup_or_null(o->ciphers);
-    to->groups = strdup_or_null(o->groups);
+    for (size_t i = 0; i < ARRAY_SIZE(strings); i++)
+        *strings[i] = *strings[i] != NULL ? arena_str(a, str_from(*strings[i])).p : NULL;
+    for (size_t i = 0; i < o->allowed_sans_n; i++)
+        sans[i] = arena_str(a, str_from(o->allowed_sans[i])).p;
     to->allowed_sans = sans;
     if (to->trust_domain != NULL)
         to->client_auth = TLS_REQUIRE_AND_VERIFY_CLIENT_CERT;
-}
-
-static void options_clear(struct tls_server_options *o)
-{
-    const char *const strings[] = {o->trust_domain, o->cert_file, o->key_file, o->ca_file,
-                                   o->cert_pem,     o->key_pem,   o->ca_pem,   o->crl_file,
-                                   o->ciphers,      o->groups};
-
-    for (size_t i = 0; i < o->allowed_sans_n; i++)
-        free(unconst(o->allowed_sans[i]));
-    free(unconst(o->allowed_sans));
-    for (size_t i = 0; i < ARRAY_SIZE(strings); i++)
-        free(unconst(strings[i]));
-    *o = (struct tls_server_options){0};
+    return a;
 }
 
 int tls_server_change(struct tls_server *t, const struct tls_server_options *options,
                       struct err *err)
 {
-    struct tls_server_options o, old = t->o, wanted = *options;
+    struct tls_server_options o, wanted = *options;
     struct tls_credentials set;
+    struct arena *a;
     int r;
 
     wanted.trust_domain = t->o.trust_domain;
-    options_copy(&o, &wanted);
+    a = options_copy(&o, &wanted);
     t->info.reloads++;
     r = credentials_load(t, &o, &set, err);
     if (r < 0) {
         t->info.reloads_failed++;
-        options_clear(&o);
+        arena_free(a);
         return r;
     }
     t->o = o;
-    options_clear(&old);
+    arena_free(t->arena);
+    t->arena = a;
     stamps_update(t);
     reload_status_record_success(&t->info.load);
     credentials_activate(t, &set);
@@ -178,7 +160,7 @@ int tls_server_new(struct loop *loop, const struct tls_server_options *options,
     t = xcalloc(1, sizeof(*t));
     t->loop = loop;
     loop_timer_init(&t->timer, loop, on_poll, t);
-    options_copy(&t->o, options);
+    t->arena = options_copy(&t->o, options);
     stamps_update(t);
     r = credentials_load(t, &t->o, &set, err);
     if (r < 0) {
@@ -203,7 +185,7 @@ void tls_server_free(struct tls_server *t)
         return;
     loop_timer_cancel(&t->timer);
     tls_credentials_clear(&t->set);
-    options_clear(&t->o);
+    arena_free(t->arena);
     free(t);
 }
 

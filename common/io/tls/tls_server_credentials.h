@@ -34,6 +34,7 @@ int64_t asn1_wall_ms(const ASN1_TIME *t); /* Returns TIME_NEVER if t is NULL or 
 struct tls_server {
     struct loop *loop;
     struct tls_server_options o; /* The server owns copies of the strings. */
+    struct arena *arena;         /* Memory for the strings in `o`. */
     struct tls_credentials set;
     struct tls_server_info info;
     struct loop_timer timer;
