@@ -510,6 +510,7 @@ int main(int argc, char **argv)
         .rows = rows,
         .rows_n = ARRAY_SIZE(rows)};
     const struct daemon_program program = {.name = "tocsin-edge",
+                                           .commit = tocsin_commit,
                                            .user_agent = "Alertmanager/" ALERTMANAGER_VERSION,
                                            .arg = &settings,
                                            .configure = configure,

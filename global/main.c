@@ -226,6 +226,7 @@ int main(int argc, char **argv)
         .rows = rows,
         .rows_n = ARRAY_SIZE(rows)};
     struct daemon_program program = {.name = "tocsin-global",
+                                     .commit = tocsin_commit,
                                      .user_agent = "tocsin-global/" TOCSIN_VERSION,
                                      .unacknowledged_ms = UNACKNOWLEDGED_MS,
                                      .arg = &s,

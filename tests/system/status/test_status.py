@@ -121,6 +121,14 @@ def test_every_node_gives_the_same_healthy_answer_and_no_one_is_paged(d):
     assert request(d.url(EDGES[0]) + "/api/v2/alerts", user=d.edge_user) == (200, [])
 
 
+def test_the_version_of_every_node_includes_its_commit(d):
+    printed = subprocess.run([d.program("tocsin-global"), "--version"], capture_output=True, text=True, check=True).stdout
+    commit = re.search(r"commit: +(\S+)", printed)[1][:8]
+    answer = json.loads(d.expect(OK, '"state":"ok"', "-o", "json"))
+    nodes = answer["nodes"] + [edge for site in answer["sites"] for edge in site["edges"]]
+    assert {node["version"].partition("+")[2] for node in nodes} == {commit}
+
+
 def test_a_recent_answer_can_be_reused(d):
     first = d.ask("g1", "/api/v1/status")[1]
     assert d.ask("g1", "/api/v1/status?max_age=1h")[1]["checked_at"] == first["checked_at"]
