@@ -1,6 +1,6 @@
 #include "global/core/global.h"
 
-#include "common/base/json/json_fields.h"
+#include "common/base/json/json_output.h"
 #include "common/base/vec.h"
 #include "common/core/engine/deferred_replies.h"
 #include "common/core/integrations/secret_file_table.h"
@@ -48,7 +48,6 @@
 #include "global/core/node/rows.h"
 #include "global/core/node/state.h"
 #include "global/core/node/stored_versions.h"
-#include "global/core/node/table_full_alarm.h"
 #include "global/core/oncall/reload_notices.h"
 #include "global/core/oncall/user_notices.h"
 #include "global/core/paging/ack_links.h"
@@ -87,16 +86,6 @@
 /* If an engine step runs this much later than the requested wake-up, the process was stalled. */
 #define STALL_MS (10 * MS_PER_S)
 #define CATCH_UP_MS (3 * MS_PER_S)
-
-static struct global *from_engine(struct engine *e)
-{
-    return CONTAINER_OF(e, struct global, engine);
-}
-
-static bool is_dry_run(const struct global *g)
-{
-    return g->context.dry_run;
-}
 
 /* ---- inputs ---- */
 
@@ -161,16 +150,14 @@ static void on_restore(struct global *g, const struct row_op *row, struct out *o
 
 static void put_node(struct global *g, const struct engine_start *start, struct out *out)
 {
-    struct buf b;
-    struct json_writer w;
+    struct json_writer *w;
 
     if (g->uuid[0] != '\0')
         return;
     memcpy(g->uuid, start->uuid, sizeof(g->uuid));
-    json_begin(&w, &b);
-    json_put_str(&w, "uuid", str_from(g->uuid));
-    out_put(out, GLOBAL_ROW_META, STR("node"), json_end(&w));
-    buf_clear(&b);
+    w = json_start(out_arena(out));
+    json_put_str(w, "uuid", str_from(g->uuid));
+    out_put(out, GLOBAL_ROW_META, STR("node"), json_finish(w));
 }
 
 static void record_config(const struct global *g, const char *cause, struct out *out)
@@ -199,7 +186,7 @@ static void on_start(struct global *g, const struct engine_start *start, struct 
     incident_start(g, out);
 
     oncall_gaps_start(g);
-    if (!is_dry_run(g)) {
+    if (!g->context.dry_run) {
         file_alarms_on_config(g, NULL, out);
         stored_versions_put(STR_EMPTY, g->context.config->stored_versions, out);
     }
@@ -316,7 +303,8 @@ static int64_t run_background(struct global *g, struct out *out)
         wake = min_i64(wake, shutdown_run(g, out));
     global_cluster_run(g, out);
     wake = min_i64(wake, members_tick(g, out));
-    if (is_dry_run(g)) /* The remaining checks look for failures, which a dry run does not have. */
+    if (g->context
+            .dry_run) /* The remaining checks look for failures, which a dry run does not have. */
         return wake;
     wake = min_i64(wake, unreachable_run(g, out));
     wake = min_i64(wake, pushover_receipts_run(g, out));
@@ -329,7 +317,7 @@ static int64_t run_background(struct global *g, struct out *out)
     wake = min_i64(wake, file_alarms_run(g, out));
     wake = min_i64(wake, status_run(g, out));
     wake = min_i64(wake, alerts_view_run(g, out));
-    return min_i64(wake, table_limits_run(g, out));
+    return min_i64(wake, rejections_run_alarms(g, out));
 }
 
 /* Applies user changes, silences, owner changes and retention. These must take effect before any
@@ -344,7 +332,7 @@ static int64_t run_decisions(struct global *g, struct out *out)
     wake = min_i64(wake, owners_step(g, out));
     wake = min_i64(wake, incidents_purge(g, out));
     wake = min_i64(wake, recovery_step(g, out));
-    if (!is_dry_run(g))
+    if (!g->context.dry_run)
         wake = min_i64(wake, oncall_gaps_run(g, out));
     wake = min_i64(wake, shift_changes_run(g));
     wake = min_i64(wake, shift_notices_run(g, out));
@@ -398,7 +386,7 @@ static int64_t end_step(struct global *g, struct out *out)
  * which claims escalation steps and sends pages, because a page cannot be recalled. */
 static int64_t step(struct engine *e, const struct engine_input *in, struct out *out)
 {
-    struct global *g = from_engine(e);
+    struct global *g = CONTAINER_OF(e, struct global, engine);
     int64_t wake;
 
     begin_step(g, in->now, out);
@@ -448,7 +436,7 @@ static int64_t step(struct engine *e, const struct engine_input *in, struct out 
         global_cluster_input(g, &in->cluster);
         break;
     case ENGINE_TICK:
-        if (is_dry_run(g))
+        if (g->context.dry_run)
             g->dry_run.on_tick(g, g->dry_run.arg, out);
         break;
     case ENGINE_IMPORT: /* Only edges handle this input. */
@@ -497,53 +485,53 @@ static const struct global_events events = {
 
 static void new_modules(struct global *g, const struct global_options *options)
 {
+    struct node_modules *m = &g->modules;
     uint64_t seed = fnv1a_64(FNV1A_64_BASIS, g->context.name, strlen(g->context.name));
 
-    g->table_limits = table_limits_new();
-    g->outboxes = outboxes_new(g, global_message_kinds, seed);
-    g->pending_writes = pending_writes_new();
-    g->rejections = rejections_new();
-    g->streams = streams_new();
-    g->members = members_new();
-    g->clocks = clocks_new();
-    g->mirrors = mirrors_new();
-    g->mirror_kind_states = mirror_kind_states_new(g);
-    g->cluster = global_cluster_new(&options->cluster);
-    g->incidents = incidents_new();
-    g->throttle = throttle_new();
-    g->recovery_buffer = recovery_buffer_new();
-    g->followups = global_followups_new();
-    g->escalate_state = escalate_state_new();
-    g->responders = responders_new();
-    g->shift_changes = shift_changes_new();
-    g->unreachable_sites = unreachable_sites_new();
-    g->opt_outs = opt_outs_new();
-    g->ack_links = ack_links_new();
-    g->inhibitions = inhibitions_new();
-    g->shift_notices = shift_notices_new();
-    g->lifecycle = lifecycle_new();
-    g->retention = retention_new();
-    g->owners = owners_new();
-    g->standby_timeline = standby_timeline_new();
-    g->job_heartbeats = job_heartbeats_new();
-    g->snitch = global_snitch_new();
-    g->oncall_gaps = oncall_gaps_new();
-    g->file_alarms = file_alarms_new();
-    g->self_check = self_check_new();
-    g->status_requests = status_requests_new();
-    g->ingest = ingest_new();
-    g->federation_counts = federation_counts_new();
-    g->pagerduty_lookups = pagerduty_lookups_new();
-    g->pagerduty_acks = pagerduty_acks_new();
-    g->twilio_acks = twilio_acks_new();
-    g->button_presses = button_presses_new();
-    g->pushover_receipts = pushover_receipts_new();
-    g->oidc_exchanges = oidc_exchanges_new();
-    g->bulk_actions = bulk_actions_new();
-    g->alerts_api = alerts_api_new();
-    g->simulations = simulations_new();
-    g->test_pages = test_pages_new();
-    g->alerts_view = alerts_view_new();
+    m->outboxes = outboxes_new(g, global_message_kinds, seed);
+    m->pending_writes = pending_writes_new();
+    m->rejections = rejections_new();
+    m->streams = streams_new();
+    m->members = members_new();
+    m->clocks = clocks_new();
+    m->mirrors = mirrors_new();
+    m->mirror_kind_states = mirror_kind_states_new(g);
+    m->cluster = global_cluster_new(&options->cluster);
+    m->incidents = incidents_new();
+    m->throttle = throttle_new();
+    m->recovery_buffer = recovery_buffer_new();
+    m->followups = global_followups_new();
+    m->escalate_state = escalate_state_new();
+    m->responders = responders_new();
+    m->shift_changes = shift_changes_new();
+    m->unreachable_sites = unreachable_sites_new();
+    m->opt_outs = opt_outs_new();
+    m->ack_links = ack_links_new();
+    m->inhibitions = inhibitions_new();
+    m->shift_notices = shift_notices_new();
+    m->lifecycle = lifecycle_new();
+    m->retention = retention_new();
+    m->owners = owners_new();
+    m->standby_timeline = standby_timeline_new();
+    m->job_heartbeats = job_heartbeats_new();
+    m->snitch = global_snitch_new();
+    m->oncall_gaps = oncall_gaps_new();
+    m->file_alarms = file_alarms_new();
+    m->self_check = self_check_new();
+    m->status_requests = status_requests_new();
+    m->ingest = ingest_new();
+    m->federation_counts = federation_counts_new();
+    m->pagerduty_lookups = pagerduty_lookups_new();
+    m->pagerduty_acks = pagerduty_acks_new();
+    m->twilio_acks = twilio_acks_new();
+    m->button_presses = button_presses_new();
+    m->pushover_receipts = pushover_receipts_new();
+    m->oidc_exchanges = oidc_exchanges_new();
+    m->bulk_actions = bulk_actions_new();
+    m->alerts_api = alerts_api_new();
+    m->simulations = simulations_new();
+    m->test_pages = test_pages_new();
+    m->alerts_view = alerts_view_new();
 }
 
 /* Frees the modules. The order matters, because a module's cleanup may use the modules that are
@@ -597,12 +585,11 @@ static void free_modules(struct global *g)
     rejections_free(g);
     pending_writes_free(g);
     outboxes_free(g);
-    table_limits_free(g);
 }
 
 static void free_global(struct engine *e)
 {
-    struct global *g = from_engine(e);
+    struct global *g = CONTAINER_OF(e, struct global, engine);
 
     free_modules(g);
     deferred_free(g->context.deferred);
@@ -654,7 +641,7 @@ struct engine *global_new(const struct global_options *options)
     g->dry_run = options->dry_run;
     g->context.dry_run = options->dry_run.on_tick != NULL;
     new_modules(g, options);
-    if (is_dry_run(g))
+    if (g->context.dry_run)
         outboxes_set_dry_run(g);
     return &g->engine;
 }

@@ -11,11 +11,6 @@ static uint64_t digest_str(struct str s)
     return fnv1a_64(FNV1A_64_BASIS, s.p, s.n);
 }
 
-static uint64_t digest_labels(struct labels l)
-{
-    return labels_fingerprint(l);
-}
-
 static uint64_t incident_digest(const struct global *g)
 {
     uint64_t sum = 0;
@@ -47,7 +42,7 @@ uint64_t global_digest_alerts(const struct global *g)
         h = hash_mix(hash_mix(h, m->s.epoch), m->s.seq);
         h = hash_mix(h, (uint64_t)m->s.firing | (uint64_t)m->holds_open << 1);
         h = hash_mix(h, digest_str(m->s.suppressed));
-        sum += hash_mix(h, digest_labels(m->s.labels));
+        sum += hash_mix(h, labels_fingerprint(m->s.labels));
     }
     return sum;
 }

@@ -176,8 +176,8 @@ void alerts_view_get(struct global *g, const struct engine_request *r, struct ou
 {
     bool is_completion = str_starts(r->path, STR("/api/tocsin/v1/labels"));
 
-    if (node_alerts_view(g)->overviews == NULL)
-        node_alerts_view(g)->overviews =
+    if (node_modules(g)->alerts_view->overviews == NULL)
+        node_modules(g)->alerts_view->overviews =
             overviews_new(&(struct overview_source){.arg = g,
                                                     .by = STR("alertname"),
                                                     .version = version,
@@ -186,20 +186,20 @@ void alerts_view_get(struct global *g, const struct engine_request *r, struct ou
                                                     .end = end,
                                                     .open_group = open_group,
                                                     .write_alert = write_alert});
-    overviews_request(node_alerts_view(g)->overviews, r, is_completion, MATCHER_FALLBACK,
+    overviews_request(node_modules(g)->alerts_view->overviews, r, is_completion, MATCHER_FALLBACK,
                       str_from(node_context(g)->boot), node_now(g), out);
 }
 
 void alerts_view_client_gone(struct global *g, uint64_t request_id)
 {
-    if (node_alerts_view(g)->overviews != NULL)
-        overviews_gone(node_alerts_view(g)->overviews, request_id);
+    if (node_modules(g)->alerts_view->overviews != NULL)
+        overviews_gone(node_modules(g)->alerts_view->overviews, request_id);
 }
 
 void alerts_view_stop(struct global *g, struct out *out)
 {
-    if (node_alerts_view(g)->overviews != NULL)
-        overviews_stop(node_alerts_view(g)->overviews, out);
+    if (node_modules(g)->alerts_view->overviews != NULL)
+        overviews_stop(node_modules(g)->alerts_view->overviews, out);
 }
 
 struct alerts_view *alerts_view_new(void)
@@ -209,15 +209,15 @@ struct alerts_view *alerts_view_new(void)
 
 void alerts_view_free(struct global *g)
 {
-    overviews_free(node_alerts_view(g)->overviews);
-    free(node_alerts_view(g));
+    overviews_free(node_modules(g)->alerts_view->overviews);
+    free(node_modules(g)->alerts_view);
 }
 
 int64_t alerts_view_run(struct global *g, struct out *out)
 {
-    return node_alerts_view(g)->overviews != NULL
-               ? overviews_run(node_alerts_view(g)->overviews, str_from(node_context(g)->boot),
-                               node_now(g), out)
+    return node_modules(g)->alerts_view->overviews != NULL
+               ? overviews_run(node_modules(g)->alerts_view->overviews,
+                               str_from(node_context(g)->boot), node_now(g), out)
                : TIME_NEVER;
 }
 
@@ -228,6 +228,6 @@ struct str alerts_view_etag(struct global *g, const struct engine_request *r, st
 
 void alerts_view_metrics(const struct global *g, struct metrics *m)
 {
-    if (node_alerts_view(g)->overviews != NULL)
-        overviews_metrics(node_alerts_view(g)->overviews, m);
+    if (node_modules(g)->alerts_view->overviews != NULL)
+        overviews_metrics(node_modules(g)->alerts_view->overviews, m);
 }

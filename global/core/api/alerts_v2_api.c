@@ -33,7 +33,7 @@ static struct listing *listing_find(const struct global *g, uint64_t request_id)
 {
     struct listing *l;
 
-    TAILQ_FOREACH (l, &node_alerts_api(g)->listings, link) {
+    TAILQ_FOREACH (l, &node_modules(g)->alerts_api->listings, link) {
         if (l->request_id == request_id)
             return l;
     }
@@ -44,8 +44,8 @@ static void listing_free(struct global *g, struct listing *l)
 {
     matchers_clear(&l->filters);
     member_cursor_clear(g, &l->at);
-    TAILQ_REMOVE(&node_alerts_api(g)->listings, l, link);
-    node_alerts_api(g)->listings_n--;
+    TAILQ_REMOVE(&node_modules(g)->alerts_api->listings, l, link);
+    node_modules(g)->alerts_api->listings_n--;
     arena_free(l->arena);
     free(l);
 }
@@ -70,10 +70,10 @@ void alerts_api_free(struct global *g)
 {
     struct listing *l;
 
-    while ((l = TAILQ_FIRST(&node_alerts_api(g)->listings)) != NULL)
+    while ((l = TAILQ_FIRST(&node_modules(g)->alerts_api->listings)) != NULL)
         listing_free(g, l);
 
-    free(node_alerts_api(g));
+    free(node_modules(g)->alerts_api);
 }
 
 static void add_silenced_by(struct json_writer *w, const struct global *g, const struct member *m)
@@ -173,7 +173,7 @@ void alerts_list(struct global *g, const struct engine_request *r, struct out *o
     struct listing *l;
     struct err err;
 
-    if (node_alerts_api(g)->listings_n >= LISTINGS_MAX) {
+    if (node_modules(g)->alerts_api->listings_n >= LISTINGS_MAX) {
         out_reply_error(out, r->id, 503,
                         "too many concurrent requests to list alerts (maximum %d); try again later",
                         LISTINGS_MAX);
@@ -183,8 +183,8 @@ void alerts_list(struct global *g, const struct engine_request *r, struct out *o
     l->request_id = r->id;
     l->arena = arena_new(1024);
     member_cursor_init(g, &l->at);
-    TAILQ_INSERT_TAIL(&node_alerts_api(g)->listings, l, link);
-    node_alerts_api(g)->listings_n++;
+    TAILQ_INSERT_TAIL(&node_modules(g)->alerts_api->listings, l, link);
+    node_modules(g)->alerts_api->listings_n++;
     q = http_query_parse(r->query, l->arena);
     if (api_params_matchers(&q, "filter", MATCHER_FALLBACK, l->arena, &l->filters, &err) == 0) {
         reply_slice(g, l, &reply, out);

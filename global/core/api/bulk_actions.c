@@ -37,8 +37,8 @@ static void bulk_request_free(struct global *g, struct bulk_request *m)
     for (size_t n = 0; n < m->n; n++)
         free(m->v[n].response);
     free(m->v);
-    TAILQ_REMOVE(&node_bulk_actions(g)->list, m, link);
-    node_bulk_actions(g)->n--;
+    TAILQ_REMOVE(&node_modules(g)->bulk_actions->list, m, link);
+    node_modules(g)->bulk_actions->n--;
     free(m);
 }
 
@@ -55,16 +55,16 @@ void bulk_actions_free(struct global *g)
 {
     struct bulk_request *m;
 
-    while ((m = TAILQ_FIRST(&node_bulk_actions(g)->list)) != NULL)
+    while ((m = TAILQ_FIRST(&node_modules(g)->bulk_actions->list)) != NULL)
         bulk_request_free(g, m);
-    free(node_bulk_actions(g));
+    free(node_modules(g)->bulk_actions);
 }
 
 void bulk_actions_client_gone(struct global *g, uint64_t request_id)
 {
     struct bulk_request *m;
 
-    TAILQ_FOREACH (m, &node_bulk_actions(g)->list, link) {
+    TAILQ_FOREACH (m, &node_modules(g)->bulk_actions->list, link) {
         if (m->request_id == request_id)
             m->request_id = 0; /* Actions that have already started still complete. */
     }
@@ -72,7 +72,7 @@ void bulk_actions_client_gone(struct global *g, uint64_t request_id)
 
 size_t bulk_actions_count(const struct global *g)
 {
-    return node_bulk_actions(g)->n;
+    return node_modules(g)->bulk_actions->n;
 }
 
 /* ---- Selecting incidents ---- */
@@ -137,13 +137,13 @@ static void send_internal_requests(struct global *g, const struct engine_request
     struct engine_request internal = *r;
 
     *m = (struct bulk_request){.request_id = r->id,
-                               .first_id = node_bulk_actions(g)->next_id,
+                               .first_id = node_modules(g)->bulk_actions->next_id,
                                .v = xcalloc(n + 1, sizeof(*m->v)),
                                .n = n,
                                .waiting = n};
-    node_bulk_actions(g)->next_id += n;
-    node_bulk_actions(g)->n++;
-    TAILQ_INSERT_TAIL(&node_bulk_actions(g)->list, m, link);
+    node_modules(g)->bulk_actions->next_id += n;
+    node_modules(g)->bulk_actions->n++;
+    TAILQ_INSERT_TAIL(&node_modules(g)->bulk_actions->list, m, link);
     internal.body = params->with;
     for (size_t k = 0; k < n; k++) {
         memcpy(m->v[k].incident, v[k]->id, sizeof(m->v[k].incident));
@@ -167,7 +167,7 @@ static void run_bulk_action(struct global *g, const struct engine_request *r,
         out_reply_error(out, r->id, 409, BULK_ERROR_TOO_MANY, n, w->most);
     else if (w->dry_run || n == 0)
         reply_incident_list(g, v, n, r->id, out);
-    else if (node_bulk_actions(g)->n >= BULK_REQUESTS_MAX)
+    else if (node_modules(g)->bulk_actions->n >= BULK_REQUESTS_MAX)
         out_reply_error(out, r->id, 503,
                         "too many concurrent bulk requests (maximum %d); try again later",
                         BULK_REQUESTS_MAX);
@@ -193,7 +193,7 @@ static void record_reply(struct global *g, const struct engine_reply *reply)
 {
     struct bulk_request *m;
 
-    TAILQ_FOREACH (m, &node_bulk_actions(g)->list, link) {
+    TAILQ_FOREACH (m, &node_modules(g)->bulk_actions->list, link) {
         uint64_t at = reply->request_id - m->first_id;
 
         if (reply->request_id < m->first_id || at >= m->n || m->v[at].status != 0)
@@ -233,12 +233,12 @@ void bulk_actions_collect(struct global *g, struct out *out)
     struct bulk_request *m, *next;
     size_t n;
 
-    if (node_bulk_actions(g)->n == 0)
+    if (node_modules(g)->bulk_actions->n == 0)
         return;
     n = out_take_replies(out, BULK_FIRST_REQUEST_ID, &v);
     for (size_t k = 0; k < n; k++)
         record_reply(g, &v[k]);
-    TAILQ_FOREACH_SAFE (m, &node_bulk_actions(g)->list, link, next) {
+    TAILQ_FOREACH_SAFE (m, &node_modules(g)->bulk_actions->list, link, next) {
         if (m->waiting > 0)
             continue;
         if (m->request_id != 0)

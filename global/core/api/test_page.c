@@ -70,7 +70,7 @@ static void remove_test(struct test_pages *all, struct test *t)
 
 void test_pages_free(struct global *g)
 {
-    struct test_pages *all = node_test_pages(g);
+    struct test_pages *all = node_modules(g)->test_pages;
 
     for (struct test *t = TAILQ_FIRST(&all->tests), *next; t != NULL; t = next) {
         next = TAILQ_NEXT(t, link);
@@ -221,7 +221,7 @@ static void end_page(struct global *g, struct message *m, bool accepted, struct 
     m->result->accepted_after_ms = node_now(g).mono_ms - t->began.mono_ms;
     if (!accepted)
         m->result->error = failure_of(g, m);
-    ++*(accepted ? &node_test_pages(g)->accepted : &node_test_pages(g)->failed);
+    ++*(accepted ? &node_modules(g)->test_pages->accepted : &node_modules(g)->test_pages->failed);
     OUT_LOG(out, accepted ? LOG_INFO : LOG_WARN, COMPONENT,
             accepted ? "test page sent" : "failed to send a test page", KV("target", a->entry),
             KV("error", m->result->error));
@@ -275,7 +275,7 @@ static void end_remaining_pages(struct global *g, const struct test *t, struct o
 /* Responds to the requests that have waited too long, and forgets old tests. */
 static int64_t review(void *g, struct now now, struct out *out)
 {
-    struct test_pages *all = node_test_pages(g);
+    struct test_pages *all = node_modules(g)->test_pages;
     int64_t next_ms = TIME_NEVER;
 
     for (struct test *t = TAILQ_FIRST(&all->tests), *next; t != NULL; t = next) {
@@ -297,12 +297,12 @@ static void write_metrics(const void *g, struct metrics *m)
 {
     metrics_counter(m, "tocsin_global_test_pages_total",
                     "Total number of test pages that a receiver accepted.",
-                    node_test_pages(g)->accepted);
+                    node_modules(g)->test_pages->accepted);
     metrics_counter(m, "tocsin_global_test_pages_failed_total",
-                    "Total number of test pages that failed.", node_test_pages(g)->failed);
+                    "Total number of test pages that failed.", node_modules(g)->test_pages->failed);
     metrics_counter(m, "tocsin_global_test_pages_confirmed_total",
                     "Total number of test pages that a user confirmed.",
-                    node_test_pages(g)->confirmed);
+                    node_modules(g)->test_pages->confirmed);
 }
 
 const struct outbox_kind test_page_kind = {.component = COMPONENT,
@@ -363,7 +363,7 @@ static void start_test(struct global *g, const struct person *p, uint64_t reques
                        .request_id = request_id,
                        .began = node_now(g),
                        .results = ARENA_ARRAY(a, struct result, integrations)};
-    TAILQ_INSERT_TAIL(&node_test_pages(g)->tests, t, link);
+    TAILQ_INSERT_TAIL(&node_modules(g)->test_pages->tests, t, link);
     for (size_t i = 0; i < p->rules_n; i++) {
         if (is_first_use(p, i))
             add_pages(g, t, p, p->rules[i].receiver, out);
@@ -383,7 +383,7 @@ static size_t recent_tests(const struct global *g)
     const struct test *t;
     size_t n = 0;
 
-    TAILQ_FOREACH (t, &node_test_pages(g)->tests, link)
+    TAILQ_FOREACH (t, &node_modules(g)->test_pages->tests, link)
         n += is_recent(g, t);
     return n;
 }
@@ -392,7 +392,7 @@ static struct test *find_test(const struct global *g, struct str user)
 {
     struct test *t;
 
-    TAILQ_FOREACH (t, &node_test_pages(g)->tests, link) {
+    TAILQ_FOREACH (t, &node_modules(g)->test_pages->tests, link) {
         if (str_eq(t->user, user))
             return t;
     }
@@ -405,7 +405,7 @@ void test_page_post(struct global *g, const struct engine_request *r, struct out
     struct test *previous = find_test(g, r->who.user);
 
     if (previous != NULL && !is_recent(g, previous) && previous->pending == 0) {
-        remove_test(node_test_pages(g), previous);
+        remove_test(node_modules(g)->test_pages, previous);
         previous = NULL;
     }
     if (p == NULL)
@@ -457,7 +457,7 @@ void test_page_confirm(struct global *g, const struct engine_request *r, struct 
     if (result != NULL && !result->confirmed) {
         result->confirmed = true;
         result->confirmed_after_ms = node_now(g).mono_ms - t->began.mono_ms;
-        node_test_pages(g)->confirmed++;
+        node_modules(g)->test_pages->confirmed++;
     }
     if (t == NULL)
         out_reply_error(out, r->id, 404,

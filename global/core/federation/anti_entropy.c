@@ -1,5 +1,6 @@
 #include "global/core/federation/anti_entropy.h"
 
+#include "common/core/api/response.h"
 #include "global/core/federation/federation_internal.h"
 #include "global/core/node/node.h"
 #include "global/core/sites/federation_codec.h"
@@ -62,11 +63,8 @@ static bool checksums_match(const struct checksums *edge, const uint64_t local[D
 
 static void put_member(struct json_writer *w, const struct member *m)
 {
-    struct buf fp CLEARED = BUF_EMPTY;
-
-    buf_add_hex_u64(&fp, m->fp);
     json_open_array(w);
-    json_add_str(w, buf_str(&fp));
+    json_add_hex(w, m->fp);
     json_add_u64(w, m->s.epoch);
     json_add_u64(w, m->s.seq);
     json_close_array(w);
@@ -103,25 +101,23 @@ static void send_response(struct global *g, const struct engine_request *r, cons
                           bool comparable, const struct checksums *edge, struct out *out)
 {
     uint64_t local_sums[DIGEST_BUCKETS];
-    struct json_writer w;
-    struct buf b;
+    struct json_writer *w = response_begin(out);
 
     sum_buckets(s, local_sums);
-    wire_open(&w, &b);
-    json_key(&w, "match");
+    json_key(w, "match");
     if (comparable && checksums_match(edge, local_sums)) {
         node_federation_counts(g)->digests_matched++;
-        json_add_bool(&w, true);
-        json_put_bool(&w, "totals", true);
+        json_add_bool(w, true);
+        json_put_bool(w, "totals", true);
     } else if (!comparable || edge->only_total) {
         node_federation_counts(g)->digests_deferred++;
-        json_add_null(&w);
+        json_add_null(w);
     } else {
         node_federation_counts(g)->digests_differed++;
-        json_add_bool(&w, false);
-        put_have(&w, s, edge->buckets, local_sums);
+        json_add_bool(w, false);
+        put_have(w, s, edge->buckets, local_sums);
     }
-    out_reply_json(out, r->id, 200, wire_close(&w, &b, out));
+    out_reply_json(out, r->id, 200, json_finish(w));
 }
 
 void digest_request(struct global *g, const struct engine_request *r, struct out *out)

@@ -1,7 +1,7 @@
 /* The counters of the federation endpoints, which only the files in federation/ may access. */
 #pragma once
 
-#include "common/base/base.h"
+#include "global/core/node/node.h"
 
 struct federation_counts {
     uint64_t batches, rows_applied, rows_duplicate, voids;
@@ -13,3 +13,8 @@ struct federation_counts {
     uint64_t digests_matched, digests_differed, digests_deferred;
     uint64_t journals, polls;
 };
+
+static inline struct federation_counts *node_federation_counts(const struct global *g)
+{
+    return node_modules(g)->federation_counts;
+}

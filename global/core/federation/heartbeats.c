@@ -1,5 +1,6 @@
 #include "global/core/federation/heartbeats.h"
 
+#include "common/core/api/response.h"
 #include "global/core/federation/federation_internal.h"
 #include "global/core/federation/ingest.h"
 #include "global/core/federation/orphaned_alerts.h"
@@ -17,7 +18,6 @@
 #include "global/core/standby/resume_after_standby.h"
 
 #include <errno.h>
-#include <stdlib.h>
 
 #define HEARTBEAT_BYTES_MAX KIB(64)
 
@@ -51,10 +51,8 @@ static int read_echo(const struct json_view *o, struct heartbeat *h, struct err 
     h->echo.node = h->echo.boot = STR_EMPTY;
     if (echo == NULL)
         return 0;
-    if (JSON_GET(echo, err, INTO("node", &h->echo.node), INTO("boot", &h->echo.boot),
-                 INTO("mono_ms", &h->echo.mono_ms)) < 0)
-        return -EINVAL;
-    return 0;
+    return JSON_GET(echo, err, INTO("node", &h->echo.node), INTO("boot", &h->echo.boot),
+                    INTO("mono_ms", &h->echo.mono_ms));
 }
 
 /* Parses the list of other global nodes that have responded to the edge. Skips entries that are
@@ -172,27 +170,22 @@ static void put_streams(struct json_writer *w, const struct global *g, const str
 static void send_response(struct global *g, const struct engine_request *r, const struct stream *s,
                           uint64_t epoch, struct out *out)
 {
-    struct json_writer w;
-    struct buf b;
+    struct json_writer *w = response_begin(out);
 
-    wire_open(&w, &b);
-    json_key_object(&w, "token");
-    JSON_PUT(&w, KV("node", node_name(g)), KV("boot", node_context(g)->boot),
-             KV("mono_ms", node_now(g).mono_ms));
-    json_close_object(&w);
-    json_put_i64(&w, "wall_ms", node_now(g).wall_ms - clocks_corrected_ms(g));
-    json_put_i64(&w, "corrected_ms", clocks_corrected_ms(g));
-    wire_put_position(&w, &s->stored);
-    JSON_PUT(&w, KV("taken", s->at.epoch == epoch ? s->at.cursor : 0),
+    json_key(w, "token");
+    JSON_OBJECT(w, KV("node", node_name(g)), KV("boot", node_context(g)->boot),
+                KV("mono_ms", node_now(g).mono_ms));
+    json_put_i64(w, "wall_ms", node_now(g).wall_ms - clocks_corrected_ms(g));
+    json_put_i64(w, "corrected_ms", clocks_corrected_ms(g));
+    wire_put_position(w, &s->stored);
+    JSON_PUT(w, KV("taken", s->at.epoch == epoch ? s->at.cursor : 0),
              KV("released", node_context(g)->handed_over), KV("edges", (uint64_t)stream_count(g)));
-    if (duty_is_vacant(g, s))
-        json_put_bool(&w, "vacant", true);
-    if (duty_offers_short_lease(s))
-        json_put_bool(&w, "short_lease", true);
-    ingest_put_kinds(&w);
-    put_streams(&w, g, s);
-    orphans_ask(g, s, &w);
-    out_reply_json(out, r->id, 200, wire_close(&w, &b, out));
+    json_put_flag(w, "vacant", duty_is_vacant(g, s));
+    json_put_flag(w, "short_lease", duty_offers_short_lease(s));
+    ingest_put_kinds(w);
+    put_streams(w, g, s);
+    orphans_ask(g, s, w);
+    out_reply_json(out, r->id, 200, json_finish(w));
 }
 
 void heartbeat_request(struct global *g, const struct engine_request *r, struct out *out)

@@ -1,6 +1,7 @@
 #include "global/core/federation/ingest.h"
 
 #include "common/base/json/json_fields.h"
+#include "common/core/api/response.h"
 #include "common/core/engine/deferred_replies.h"
 #include "global/core/federation/federation_internal.h"
 #include "global/core/lifecycle/generations.h"
@@ -14,7 +15,6 @@
 #include "global/core/sites/stream_site_tables.h"
 #include "global/core/status/self_check.h"
 
-#include <assert.h>
 #include <errno.h>
 
 /* Maximum number of queued batches, which stay in memory. When the queue is full, a batch is
@@ -303,15 +303,12 @@ static bool has_room_for(const struct global *g, const struct stream *s, const s
 static void send_receipt(struct global *g, const struct engine_request *r,
                          const struct stream_position *at, struct out *out)
 {
-    struct engine_reply reply = {
-        .request_id = r->id, .status = 200, .content_type = "application/json"};
-    struct json_writer w;
-    struct buf b;
+    struct engine_reply reply = response_json(r->id, 200, STR_EMPTY);
+    struct json_writer *w = response_begin(out);
 
-    wire_open(&w, &b);
-    wire_put_position(&w, at);
-    ingest_put_kinds(&w);
-    reply.body = wire_close(&w, &b, out);
+    wire_put_position(w, at);
+    ingest_put_kinds(w);
+    reply.body = json_finish(w);
     global_reply_stored(g, out, &reply);
 }
 
@@ -319,26 +316,22 @@ static void reject_with_position(struct global *g, const struct engine_request *
                                  enum rejection_cause why, uint64_t epoch, uint64_t cursor,
                                  struct out *out)
 {
-    struct json_writer w;
-    struct buf b;
+    struct json_writer *w = response_begin(out);
 
     global_count_rejection(g, out, r, why);
-    wire_open(&w, &b);
-    JSON_PUT(&w, KV("error", rejection_name(why)), KV("epoch", epoch), KV("cursor", cursor));
-    out_reply_json(out, r->id, 409, wire_close(&w, &b, out));
+    JSON_PUT(w, KV("error", rejection_name(why)), KV("epoch", epoch), KV("cursor", cursor));
+    out_reply_json(out, r->id, 409, json_finish(w));
 }
 
 static void reject_unknown_kind(struct global *g, const struct engine_request *r, uint64_t seq,
                                 struct out *out)
 {
-    struct json_writer w;
-    struct buf b;
+    struct json_writer *w = response_begin(out);
 
     global_count_rejection(g, out, r, REJECTED_UNKNOWN_KIND);
-    wire_open(&w, &b);
-    JSON_PUT(&w, KV("error", STR("unknown_kind")), KV("seq", seq));
-    ingest_put_kinds(&w);
-    out_reply_json(out, r->id, 422, wire_close(&w, &b, out));
+    JSON_PUT(w, KV("error", STR("unknown_kind")), KV("seq", seq));
+    ingest_put_kinds(w);
+    out_reply_json(out, r->id, 422, json_finish(w));
 }
 
 /* ---- slices ---- */
@@ -453,14 +446,14 @@ static bool run_job(struct global *g, struct ingest_job *j, size_t rows, struct 
 static bool last_slice_settled(const struct global *g)
 {
     return node_context(g)->failing ||
-           deferred_stored_txn(node_context(g)->deferred) >= node_ingest(g)->txn;
+           deferred_stored_txn(node_context(g)->deferred) >= node_modules(g)->ingest->txn;
 }
 
 /* Each slice waits until the previous one is committed. Applying many rows at once would delay
  * other requests, both during the step and while its transaction is being committed. */
 int64_t ingest_run(struct global *g, struct out *out)
 {
-    struct ingest *t = node_ingest(g);
+    struct ingest *t = node_modules(g)->ingest;
     struct ingest_job *j = TAILQ_FIRST(&t->jobs);
     int64_t took_ms = node_now(g).mono_ms - t->applied_mono_ms;
 
@@ -493,11 +486,11 @@ void ingest_on_client_gone(struct global *g, uint64_t request_id)
 {
     struct ingest_job *j;
 
-    TAILQ_FOREACH (j, &node_ingest(g)->jobs, link) {
+    TAILQ_FOREACH (j, &node_modules(g)->ingest->jobs, link) {
         if (j->request.id != request_id)
             continue;
-        TAILQ_REMOVE(&node_ingest(g)->jobs, j, link);
-        node_ingest(g)->jobs_n--;
+        TAILQ_REMOVE(&node_modules(g)->ingest->jobs, j, link);
+        node_modules(g)->ingest->jobs_n--;
         job_free(j);
         return;
     }
@@ -505,7 +498,7 @@ void ingest_on_client_gone(struct global *g, uint64_t request_id)
 
 size_t ingest_job_count(const struct global *g)
 {
-    return node_ingest(g)->jobs_n;
+    return node_modules(g)->ingest->jobs_n;
 }
 
 struct ingest *ingest_new(void)
@@ -521,9 +514,9 @@ void ingest_free(struct global *g)
 {
     struct ingest_job *j, *next;
 
-    TAILQ_FOREACH_SAFE (j, &node_ingest(g)->jobs, link, next)
+    TAILQ_FOREACH_SAFE (j, &node_modules(g)->ingest->jobs, link, next)
         job_free(j);
-    free(node_ingest(g));
+    free(node_modules(g)->ingest);
 }
 
 /* ---- request handler ---- */
@@ -533,7 +526,7 @@ void ingest_request(struct global *g, const struct engine_request *r, struct out
     const struct json_view *body = NULL;
     struct arena *a = arena_new(KIB(60));
     struct stream *s = wire_request(g, r, BATCH_BYTES_MAX, a, &body, out);
-    struct ingest *t = node_ingest(g);
+    struct ingest *t = node_modules(g)->ingest;
     struct ingest_job *j;
     struct batch *b;
     struct err err;

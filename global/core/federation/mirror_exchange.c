@@ -1,6 +1,7 @@
 #include "global/core/federation/mirror_exchange.h"
 
 #include "common/base/vec.h"
+#include "common/core/api/response.h"
 #include "common/core/engine/deferred_replies.h"
 #include "global/core/federation/federation_internal.h"
 #include "global/core/incident/timeline_mirror.h"
@@ -94,13 +95,11 @@ static void answer_poll(struct global *g, struct stream *s, struct out *out)
     struct mirror *m;
     uint64_t upto = held ? 0 : mirrors_sent_ver(g);
     size_t bytes = 0;
-    struct json_writer w;
-    struct buf b;
+    struct json_writer *w = response_begin(out);
 
-    wire_open(&w, &b);
-    standby_write_key(g, s->site, &w);
-    json_put_u64(&w, "epoch", mirrors_epoch(g));
-    json_key_array(&w, "mirrors");
+    standby_write_key(g, s->site, w);
+    json_put_u64(w, "epoch", mirrors_epoch(g));
+    json_key_array(w, "mirrors");
     if (!held)
         iter = (struct mirror_iter){first_after(&s->site->mirrors, s->poll_since),
                                     first_after(mirrors_for_all_sites(g), s->poll_since)};
@@ -115,21 +114,20 @@ static void answer_poll(struct global *g, struct stream *s, struct out *out)
         if (timeline_mirror_is_empty(m, sent.body))
             continue;
         bytes += sent.body.n;
-        json_open_object(&w);
-        mirror_write_wire(&w, sent);
-        incident_write_hint(g, s, m->incident, &w);
-        json_close_object(&w);
+        json_open_object(w);
+        mirror_write_wire(w, sent);
+        incident_write_hint(g, s, m->incident, w);
+        json_close_object(w);
     }
-    json_close_array(&w);
-    if (node_context(g)->handed_over)
-        json_put_bool(&w, "released", true);
+    json_close_array(w);
+    json_put_flag(w, "released", node_context(g)->handed_over);
     if (s->probe_request != 0) {
-        JSON_PUT(&w, KV_HEX("probe", s->probe_request));
+        JSON_PUT(w, KV_HEX("probe", s->probe_request));
         s->probe_request = 0;
         s->probe_asked_mono_ms = node_now(g).mono_ms;
     }
-    json_put_u64(&w, "upto", upto > s->poll_since ? upto : s->poll_since);
-    out_reply_json(out, s->poll_request, 200, wire_close(&w, &b, out));
+    json_put_u64(w, "upto", upto > s->poll_since ? upto : s->poll_since);
+    out_reply_json(out, s->poll_request, 200, json_finish(w));
     stream_poll_end(g, s);
 
     mirrors_add_step_bytes(g, bytes);
@@ -330,17 +328,11 @@ static bool receive_mirrors(struct global *g, const struct engine_request *r,
     bool room = true;
 
     for (size_t i = 0; i < n; i++) {
-        switch (mirror_receive(g, &v[i], out)) {
-        case MIRROR_NEW:
-        case MIRROR_OLD:
-            break;
-        case MIRROR_FORGED:
+        enum mirror_receive_result result = mirror_receive(g, &v[i], out);
+
+        if (result == MIRROR_FORGED)
             global_count_rejection(g, out, r, REJECTED_MAC);
-            break;
-        case MIRROR_NO_ROOM:
-            room = false;
-            break;
-        }
+        room &= result != MIRROR_NO_ROOM;
     }
     return room;
 }
@@ -394,14 +386,12 @@ static void write_wanted(const struct global *g, const struct json_view *offers,
 
 static struct str receipt(const struct global *g, const struct json_view *offers, struct out *out)
 {
-    struct json_writer w;
-    struct buf b;
+    struct json_writer *w = response_begin(out);
 
-    wire_open(&w, &b);
-    JSON_PUT(&w, kv_bool("receipt", true));
-    write_wanted(g, offers, &w, out_arena(out));
-    JSON_PUT(&w, kv_bool("offer", has_direct_links(g)));
-    return wire_close(&w, &b, out);
+    JSON_PUT(w, kv_bool("receipt", true));
+    write_wanted(g, offers, w, out_arena(out));
+    JSON_PUT(w, kv_bool("offer", has_direct_links(g)));
+    return json_finish(w);
 }
 
 void journal_request(struct global *g, const struct engine_request *r, struct out *out)
@@ -409,6 +399,7 @@ void journal_request(struct global *g, const struct engine_request *r, struct ou
     const struct json_view *body = NULL;
     struct stream *s = wire_request(g, r, JOURNAL_BYTES_MAX, out_arena(out), &body, out);
     struct mirror_wire *v = NULL;
+    struct engine_reply reply;
     size_t n = 0;
     struct err err;
 
@@ -422,11 +413,7 @@ void journal_request(struct global *g, const struct engine_request *r, struct ou
     } else {
         node_federation_counts(g)->journals++;
         standby_apply_acks(g, s->site, out);
-        global_reply_stored(
-            g, out,
-            &(struct engine_reply){.request_id = r->id,
-                                   .status = 200,
-                                   .content_type = "application/json",
-                                   .body = receipt(g, json_view_find(body, STR("offers")), out)});
+        reply = response_json(r->id, 200, receipt(g, json_view_find(body, STR("offers")), out));
+        global_reply_stored(g, out, &reply);
     }
 }

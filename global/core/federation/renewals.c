@@ -1,5 +1,6 @@
 #include "global/core/federation/renewals.h"
 
+#include "common/core/api/response.h"
 #include "global/core/federation/federation_internal.h"
 #include "global/core/incident/incident.h"
 #include "global/core/incident/incident_table.h"
@@ -30,8 +31,7 @@ void renewal_request(struct global *g, const struct engine_request *r, struct ou
     int64_t token_mono_ms = -1;
     uint64_t epoch = 0;
     bool yield = false;
-    struct json_writer w;
-    struct buf b;
+    struct json_writer *w;
     struct err err;
 
     if (s == NULL)
@@ -49,11 +49,11 @@ void renewal_request(struct global *g, const struct engine_request *r, struct ou
         global_reject(g, out, r, REJECTED_ECHO, 409, NULL);
         return;
     }
-    wire_open(&w, &b);
-    json_put_i64(&w, "mono_ms", node_now(g).mono_ms);
+    w = response_begin(out);
+    json_put_i64(w, "mono_ms", node_now(g).mono_ms);
     if (yield && !is_paging_for(g, s->site) && duty_yield(g, s, out)) {
         node_status_took_over(g);
-        json_put_bool(&w, "yielded", true);
+        json_put_bool(w, "yielded", true);
     }
-    out_reply_json(out, r->id, 200, wire_close(&w, &b, out));
+    out_reply_json(out, r->id, 200, json_finish(w));
 }

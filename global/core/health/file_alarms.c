@@ -38,8 +38,8 @@ struct file_alarms *file_alarms_new(void)
 
 void file_alarms_free(struct global *g)
 {
-    VEC_CLEAR(&node_file_alarms(g)->known);
-    free(node_file_alarms(g));
+    VEC_CLEAR(&node_modules(g)->file_alarms->known);
+    free(node_modules(g)->file_alarms);
 }
 
 struct alarm {
@@ -155,7 +155,7 @@ void file_alarms_on_config(struct global *g, const struct global_config *old, st
                    out);
     }
     missing_users_on_config(g, old, out);
-    node_file_alarms(g)->has_reviewed = false;
+    node_modules(g)->file_alarms->has_reviewed = false;
 }
 
 /* ---- files that differ between nodes ---- */
@@ -169,7 +169,7 @@ static const struct alarm *mismatch_of(const struct config_place *p)
 static struct known_difference recall(const struct global *g, const struct config_place *p,
                                       struct arena *a)
 {
-    const struct known_differences *all = &node_file_alarms(g)->known;
+    const struct known_differences *all = &node_modules(g)->file_alarms->known;
     struct str text = key_of(mismatch_of(p), p, a);
     struct known_difference d = {.key = xxh64(text.p, text.n, 0), .since_mono_ms = TIME_NEVER};
     const struct known_difference *found =
@@ -254,7 +254,7 @@ static void check_mismatches(struct global *g, struct file_alarms *t, struct out
 
 int64_t file_alarms_run(struct global *g, struct out *out)
 {
-    struct file_alarms *t = node_file_alarms(g);
+    struct file_alarms *t = node_modules(g)->file_alarms;
 
     if (t->check_mono_ms <= node_now(g).mono_ms) {
         t->check_mono_ms = node_now(g).mono_ms + CHECK_MS;

@@ -76,7 +76,7 @@ struct gap_scan {
 
 static void end_scan(struct global *g)
 {
-    struct gap_scan *l = node_oncall_gaps(g)->scan;
+    struct gap_scan *l = node_modules(g)->oncall_gaps->scan;
 
     if (l == NULL)
         return;
@@ -85,7 +85,7 @@ static void end_scan(struct global *g)
     free(l->gaps);
     VEC_CLEAR(&l->found);
     free(l);
-    node_oncall_gaps(g)->scan = NULL;
+    node_modules(g)->oncall_gaps->scan = NULL;
 }
 
 static struct gap_scan *begin_scan(struct global *g)
@@ -97,7 +97,7 @@ static struct gap_scan *begin_scan(struct global *g)
     l->rescan_ms = node_now(g).wall_ms + RESCAN_MS;
     l->schedules_n = node_config(g)->schedules_n;
     l->gaps = xcalloc(l->schedules_n + 1, sizeof(*l->gaps));
-    node_oncall_gaps(g)->scan = l;
+    node_modules(g)->oncall_gaps->scan = l;
     return l;
 }
 
@@ -268,7 +268,7 @@ static void add_reported(struct oncall_gaps *u, struct str team, struct str day)
  * INCIDENTS_PER_STEP in total. Returns false if more remain. */
 static bool update_incidents(struct global *g, const struct gap_scan *l, struct out *out)
 {
-    struct oncall_gaps *u = node_oncall_gaps(g);
+    struct oncall_gaps *u = node_modules(g)->oncall_gaps;
     size_t n = 0;
 
     for (size_t i = u->reported.n; i-- > 0;) {
@@ -297,11 +297,11 @@ static bool update_incidents(struct global *g, const struct gap_scan *l, struct 
 
 void oncall_gaps_start(struct global *g)
 {
-    node_oncall_gaps(g)->scan_mono_ms = node_now(g).mono_ms + STARTUP_DELAY_MS;
+    node_modules(g)->oncall_gaps->scan_mono_ms = node_now(g).mono_ms + STARTUP_DELAY_MS;
     for (const struct incident *i = incident_first(g); i != NULL; i = incident_next(i)) {
         if (i->system != NULL && !i->system->resolved &&
             str_eq(labels_get(i->system->labels, STR("alertname")), STR(ONCALL_GAP_ALERTNAME)))
-            add_reported(node_oncall_gaps(g), labels_get(i->system->labels, STR("team")),
+            add_reported(node_modules(g)->oncall_gaps, labels_get(i->system->labels, STR("team")),
                          labels_get(i->system->labels, STR("day")));
     }
 }
@@ -314,23 +314,23 @@ struct oncall_gaps *oncall_gaps_new(void)
 void oncall_gaps_free(struct global *g)
 {
     end_scan(g);
-    VEC_EACH (&node_oncall_gaps(g)->reported, struct reported_day, d)
+    VEC_EACH (&node_modules(g)->oncall_gaps->reported, struct reported_day, d)
         free(d->team);
-    VEC_CLEAR(&node_oncall_gaps(g)->reported);
-    free(node_oncall_gaps(g));
+    VEC_CLEAR(&node_modules(g)->oncall_gaps->reported);
+    free(node_modules(g)->oncall_gaps);
 }
 
 void oncall_gaps_rescan(struct global *g)
 {
     end_scan(g);
     if (node_context(g)->started)
-        node_oncall_gaps(g)->scan_mono_ms =
+        node_modules(g)->oncall_gaps->scan_mono_ms =
             max_i64(node_now(g).mono_ms, node_context(g)->started_mono_ms + STARTUP_DELAY_MS);
 }
 
 int64_t oncall_gaps_run(struct global *g, struct out *out)
 {
-    struct oncall_gaps *u = node_oncall_gaps(g);
+    struct oncall_gaps *u = node_modules(g)->oncall_gaps;
     struct gap_scan *l;
 
     if (node_config(g)->schedules_n == 0 && u->reported.n == 0)
@@ -360,5 +360,5 @@ void oncall_gaps_metrics(const struct global *g, struct metrics *m)
     metrics_gauge(
         m, "tocsin_global_nobody_on_call",
         "Number of days with a current or upcoming gap in on-call coverage, summed over all teams.",
-        (int64_t)node_oncall_gaps(g)->reported.n);
+        (int64_t)node_modules(g)->oncall_gaps->reported.n);
 }

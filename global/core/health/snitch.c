@@ -14,7 +14,7 @@ struct snitch *global_snitch_new(void)
 
 void global_snitch_free(struct global *g)
 {
-    free(node_snitch(g));
+    free(node_modules(g)->snitch);
 }
 
 static bool lacks_duty_holder(const struct global *g, const struct site *s)
@@ -49,18 +49,18 @@ int64_t global_snitch_run(struct global *g, struct out *out)
 {
     const struct snitch_config *c = &node_config(g)->snitch;
 
-    if (node_now(g).mono_ms < snitch_next_ms(node_snitch(g), c))
-        return snitch_next_ms(node_snitch(g), c);
-    return snitch_run(node_snitch(g), c, node_config(g)->global.http_config, unhealthy_reason(g),
-                      node_now(g), out);
+    if (node_now(g).mono_ms < snitch_next_ms(node_modules(g)->snitch, c))
+        return snitch_next_ms(node_modules(g)->snitch, c);
+    return snitch_run(node_modules(g)->snitch, c, node_config(g)->global.http_config,
+                      unhealthy_reason(g), node_now(g), out);
 }
 
 bool global_snitch_delivered(struct global *g, const struct engine_delivery *d, struct out *out)
 {
-    return snitch_delivered(node_snitch(g), &node_config(g)->snitch, d, node_now(g), out);
+    return snitch_delivered(node_modules(g)->snitch, &node_config(g)->snitch, d, node_now(g), out);
 }
 
 void global_snitch_metrics(const struct global *g, struct metrics *m)
 {
-    snitch_metrics(node_snitch(g), &node_config(g)->snitch, m);
+    snitch_metrics(node_modules(g)->snitch, &node_config(g)->snitch, m);
 }

@@ -1,5 +1,5 @@
 /* Provides what every module of a global node may use: the context of the current engine step, the
- * database transactions, and an accessor for the module's own state. `struct global` is opaque to
+ * database transactions, and the module's own state. `struct global` is opaque to
  * the modules, and is defined in node/state.h. */
 #pragma once
 
@@ -7,54 +7,7 @@
 #include "common/core/template/template.h"
 #include "global/core/node/limits.h"
 
-struct ack_links;
-struct alerts_api;
-struct alerts_view;
-struct aws_environment;
-struct clocks;
-struct deferred;
-struct escalate_state;
-struct federation_counts;
 struct global;
-struct global_cluster;
-struct global_config;
-struct global_events;
-struct incidents;
-struct ingest;
-struct inhibitions;
-struct lifecycle;
-struct bulk_actions;
-struct members;
-struct mirror_kind;
-struct mirror_kind_states;
-struct mirrors;
-struct monitors;
-struct oidc_exchanges;
-struct opt_outs;
-struct outboxes;
-struct owners;
-struct global_followups;
-struct pagerduty_acks;
-struct pagerduty_lookups;
-struct pending_writes;
-struct twilio_acks;
-struct button_presses;
-struct pushover_receipts;
-struct recovery_buffer;
-struct global_rejections;
-struct responders;
-struct retention;
-struct shift_changes;
-struct shift_notices;
-struct simulations;
-struct snitch;
-struct standby_timeline;
-struct streams;
-struct table_limits;
-struct test_pages;
-struct throttle;
-struct oncall_gaps;
-struct unreachable_sites;
 
 /* The part of the node that all modules may read. Only global.c, shutdown.c and node.c write it. */
 struct node_context {
@@ -103,15 +56,97 @@ struct node_context {
     uint64_t rows_damaged; /* Number of rows that could not be restored at startup. */
 };
 
+/* The state of the modules. Each type is defined by the module that owns it, so only that module
+ * can use its pointer. The pointers are never NULL and do not change while the node exists. */
+struct node_modules {
+    /* node/ */
+    struct outboxes *outboxes;
+    struct pending_writes *pending_writes;
+    struct global_rejections *rejections;
+
+    /* sites/ */
+    struct streams *streams;
+    struct members *members;
+    struct clocks *clocks;
+
+    /* replication/ */
+    struct mirrors *mirrors;
+    struct mirror_kind_states *mirror_kind_states;
+    struct global_cluster *cluster;
+
+    /* incident/ */
+    struct incidents *incidents;
+    struct throttle *throttle;
+    struct recovery_buffer *recovery_buffer;
+
+    /* paging/ */
+    struct global_followups *followups;
+    struct escalate_state *escalate_state;
+    struct responders *responders;
+    struct shift_changes *shift_changes;
+    struct unreachable_sites *unreachable_sites;
+    struct opt_outs *opt_outs;
+    struct ack_links *ack_links;
+
+    /* inhibition/ */
+    struct inhibitions *inhibitions;
+
+    /* handover/ */
+    struct shift_notices *shift_notices;
+
+    /* lifecycle/ */
+    struct lifecycle *lifecycle;
+    struct retention *retention;
+    struct owners *owners;
+
+    /* standby/ */
+    struct standby_timeline *standby_timeline;
+
+    /* health/ */
+    struct monitors *job_heartbeats;
+    struct snitch *snitch;
+    struct oncall_gaps *oncall_gaps;
+    struct file_alarms *file_alarms;
+    struct self_check *self_check;
+    struct status_requests *status_requests;
+
+    /* federation/ */
+    struct ingest *ingest;
+    struct federation_counts *federation_counts;
+
+    /* webhooks/ */
+    struct pagerduty_lookups *pagerduty_lookups;
+    struct pagerduty_acks *pagerduty_acks;
+    struct twilio_acks *twilio_acks;
+    struct button_presses *button_presses;
+    struct pushover_receipts *pushover_receipts;
+
+    /* access/ */
+    struct oidc_exchanges *oidc_exchanges;
+
+    /* api/ */
+    struct bulk_actions *bulk_actions;
+    struct alerts_api *alerts_api;
+    struct simulations *simulations;
+    struct test_pages *test_pages;
+    struct alerts_view *alerts_view;
+};
+
 /* `struct global` starts with these members, which lets the accessors below be inline. */
 struct node_head {
     struct engine engine; /* Must be the first member. */
     struct node_context context;
+    struct node_modules modules;
 };
 
 static inline const struct node_context *node_context(const struct global *g)
 {
     return (const void *)((const char *)g + offsetof(struct node_head, context));
+}
+
+static inline const struct node_modules *node_modules(const struct global *g)
+{
+    return (const void *)((const char *)g + offsetof(struct node_head, modules));
 }
 
 static inline struct now node_now(const struct global *g)
@@ -159,83 +194,119 @@ uint64_t node_next_txn(const struct global *g);
 /* Sets `crashed`. Call it when a mirror shows that this node has lost an earlier database. */
 void node_note_crash(struct global *g);
 
-/* ---- module state ---- */
+/* ---- shorthands for node_modules ---- */
 
-/* Each type is defined by the module that owns it, so only that module can use the result. The
- * pointers are never NULL and do not change while the node exists. */
-#define NODE_STATE __attribute__((pure, returns_nonnull))
+static inline struct streams *node_streams(const struct global *g)
+{
+    return node_modules(g)->streams;
+}
 
-/* node/ */
-NODE_STATE struct table_limits *node_table_limits(const struct global *g);
-NODE_STATE struct outboxes *node_outboxes(const struct global *g);
-NODE_STATE struct pending_writes *node_pending_writes(const struct global *g);
-NODE_STATE struct global_rejections *node_rejections(const struct global *g);
+static inline struct members *node_members(const struct global *g)
+{
+    return node_modules(g)->members;
+}
 
-/* sites/ */
-NODE_STATE struct streams *node_streams(const struct global *g);
-NODE_STATE struct members *node_members(const struct global *g);
-NODE_STATE struct clocks *node_clocks(const struct global *g);
+static inline struct clocks *node_clocks(const struct global *g)
+{
+    return node_modules(g)->clocks;
+}
 
-/* replication/ */
-NODE_STATE struct mirrors *node_mirrors(const struct global *g);
-NODE_STATE struct mirror_kind_states *node_mirror_kind_states(const struct global *g);
-NODE_STATE struct global_cluster *node_cluster(const struct global *g);
+static inline struct mirrors *node_mirrors(const struct global *g)
+{
+    return node_modules(g)->mirrors;
+}
 
-/* incident/ */
-NODE_STATE struct incidents *node_incidents(const struct global *g);
-NODE_STATE struct throttle *node_throttle(const struct global *g);
-NODE_STATE struct recovery_buffer *node_recovery_buffer(const struct global *g);
+static inline struct global_cluster *node_cluster(const struct global *g)
+{
+    return node_modules(g)->cluster;
+}
 
-/* paging/ */
-NODE_STATE struct global_followups *node_followups(const struct global *g);
-NODE_STATE struct escalate_state *node_escalate_state(const struct global *g);
-NODE_STATE struct responders *node_responders(const struct global *g);
-NODE_STATE struct shift_changes *node_shift_changes(const struct global *g);
-NODE_STATE struct unreachable_sites *node_unreachable_sites(const struct global *g);
-NODE_STATE struct opt_outs *node_opt_outs(const struct global *g);
-NODE_STATE struct ack_links *node_ack_links(const struct global *g);
+static inline struct incidents *node_incidents(const struct global *g)
+{
+    return node_modules(g)->incidents;
+}
 
-/* inhibition/ */
-NODE_STATE struct inhibitions *node_inhibitions(const struct global *g);
+static inline struct throttle *node_throttle(const struct global *g)
+{
+    return node_modules(g)->throttle;
+}
 
-/* handover/ */
-NODE_STATE struct shift_notices *node_shift_notices(const struct global *g);
+static inline struct recovery_buffer *node_recovery_buffer(const struct global *g)
+{
+    return node_modules(g)->recovery_buffer;
+}
 
-/* lifecycle/ */
-NODE_STATE struct lifecycle *node_lifecycle(const struct global *g);
-NODE_STATE struct retention *node_retention(const struct global *g);
-NODE_STATE struct owners *node_owners(const struct global *g);
+static inline struct global_followups *node_followups(const struct global *g)
+{
+    return node_modules(g)->followups;
+}
 
-/* standby/ */
-NODE_STATE struct standby_timeline *node_standby_timeline(const struct global *g);
+static inline struct escalate_state *node_escalate_state(const struct global *g)
+{
+    return node_modules(g)->escalate_state;
+}
 
-/* health/ */
-NODE_STATE struct monitors *node_job_heartbeats(const struct global *g);
-NODE_STATE struct snitch *node_snitch(const struct global *g);
-NODE_STATE struct file_alarms *node_file_alarms(const struct global *g);
-NODE_STATE struct oncall_gaps *node_oncall_gaps(const struct global *g);
+static inline struct responders *node_responders(const struct global *g)
+{
+    return node_modules(g)->responders;
+}
 
-/* status/ */
-NODE_STATE struct self_check *node_self_check(const struct global *g);
-NODE_STATE struct status_requests *node_status_requests(const struct global *g);
+static inline struct shift_changes *node_shift_changes(const struct global *g)
+{
+    return node_modules(g)->shift_changes;
+}
 
-/* federation/ */
-NODE_STATE struct ingest *node_ingest(const struct global *g);
-NODE_STATE struct federation_counts *node_federation_counts(const struct global *g);
+static inline struct unreachable_sites *node_unreachable_sites(const struct global *g)
+{
+    return node_modules(g)->unreachable_sites;
+}
 
-/* webhooks/ */
-NODE_STATE struct pagerduty_lookups *node_pagerduty_lookups(const struct global *g);
-NODE_STATE struct pagerduty_acks *node_pagerduty_acks(const struct global *g);
-NODE_STATE struct twilio_acks *node_twilio_acks(const struct global *g);
-NODE_STATE struct button_presses *node_button_presses(const struct global *g);
-NODE_STATE struct pushover_receipts *node_pushover_receipts(const struct global *g);
+static inline struct opt_outs *node_opt_outs(const struct global *g)
+{
+    return node_modules(g)->opt_outs;
+}
 
-/* access/ */
-NODE_STATE struct oidc_exchanges *node_oidc_exchanges(const struct global *g);
+static inline struct ack_links *node_ack_links(const struct global *g)
+{
+    return node_modules(g)->ack_links;
+}
 
-/* api/ */
-NODE_STATE struct bulk_actions *node_bulk_actions(const struct global *g);
-NODE_STATE struct alerts_api *node_alerts_api(const struct global *g);
-NODE_STATE struct simulations *node_simulations(const struct global *g);
-NODE_STATE struct test_pages *node_test_pages(const struct global *g);
-NODE_STATE struct alerts_view *node_alerts_view(const struct global *g);
+static inline struct inhibitions *node_inhibitions(const struct global *g)
+{
+    return node_modules(g)->inhibitions;
+}
+
+static inline struct shift_notices *node_shift_notices(const struct global *g)
+{
+    return node_modules(g)->shift_notices;
+}
+
+static inline struct lifecycle *node_lifecycle(const struct global *g)
+{
+    return node_modules(g)->lifecycle;
+}
+
+static inline struct retention *node_retention(const struct global *g)
+{
+    return node_modules(g)->retention;
+}
+
+static inline struct owners *node_owners(const struct global *g)
+{
+    return node_modules(g)->owners;
+}
+
+static inline struct standby_timeline *node_standby_timeline(const struct global *g)
+{
+    return node_modules(g)->standby_timeline;
+}
+
+static inline struct monitors *node_job_heartbeats(const struct global *g)
+{
+    return node_modules(g)->job_heartbeats;
+}
+
+static inline struct oidc_exchanges *node_oidc_exchanges(const struct global *g)
+{
+    return node_modules(g)->oidc_exchanges;
+}

@@ -56,7 +56,7 @@ static bool is_committing(const void *g, uint64_t txn)
 
 static struct pacer *pacer(const void *g)
 {
-    return &node_outboxes(g)->pacer;
+    return &node_modules(g)->outboxes->pacer;
 }
 
 static const struct outbox_host host = {.current_config = current_config,
@@ -87,7 +87,7 @@ struct outboxes *outboxes_new(struct global *g, const struct outbox_kind *const 
 
 void outboxes_free(struct global *g)
 {
-    struct outboxes *all = node_outboxes(g);
+    struct outboxes *all = node_modules(g)->outboxes;
 
     for (size_t i = 0; i < all->n; i++)
         outbox_clear(&all->v[i].outbox);
@@ -98,12 +98,12 @@ void outboxes_free(struct global *g)
 
 const struct outages *outboxes_outages(const struct global *g)
 {
-    return &node_outboxes(g)->outages;
+    return &node_modules(g)->outboxes->outages;
 }
 
 void outboxes_set_dry_run(struct global *g)
 {
-    struct outboxes *all = node_outboxes(g);
+    struct outboxes *all = node_modules(g)->outboxes;
 
     for (size_t i = 0; i < all->n; i++)
         all->v[i].outbox.attempts.dry_run = true;
@@ -111,7 +111,7 @@ void outboxes_set_dry_run(struct global *g)
 
 struct outbox *outbox_of(const struct global *g, const struct outbox_kind *kind)
 {
-    struct outboxes *all = node_outboxes(g);
+    struct outboxes *all = node_modules(g)->outboxes;
     size_t i = 0;
 
     while (i < all->n && all->v[i].outbox.kind != kind)
@@ -122,7 +122,7 @@ struct outbox *outbox_of(const struct global *g, const struct outbox_kind *kind)
 
 void outboxes_run(struct global *g, struct out *out)
 {
-    struct outboxes *all = node_outboxes(g);
+    struct outboxes *all = node_modules(g)->outboxes;
 
     for (size_t i = 0; i < all->n; i++)
         outbox_run(&all->v[i].outbox, node_now(g), out);
@@ -130,7 +130,7 @@ void outboxes_run(struct global *g, struct out *out)
 
 int64_t outboxes_next_ms(const struct global *g)
 {
-    const struct outboxes *all = node_outboxes(g);
+    const struct outboxes *all = node_modules(g)->outboxes;
     int64_t next = TIME_NEVER;
 
     for (size_t i = 0; i < all->n; i++)
@@ -140,7 +140,7 @@ int64_t outboxes_next_ms(const struct global *g)
 
 void outboxes_delivered(struct global *g, const struct engine_delivery *d, struct out *out)
 {
-    struct outboxes *all = node_outboxes(g);
+    struct outboxes *all = node_modules(g)->outboxes;
 
     for (size_t i = 0; i < all->n; i++) {
         if (all->v[i].outbox.n > STORM_MESSAGES)
@@ -152,7 +152,7 @@ void outboxes_delivered(struct global *g, const struct engine_delivery *d, struc
 
 void outboxes_metrics(const struct global *g, struct metrics *m)
 {
-    const struct outboxes *all = node_outboxes(g);
+    const struct outboxes *all = node_modules(g)->outboxes;
 
     for (size_t i = 0; i < all->n; i++) {
         if (all->v[i].outbox.kind->metrics != NULL)

@@ -18,8 +18,8 @@ struct pending_writes *pending_writes_new(void)
 
 static void drop(struct global *g, struct pending_write *w)
 {
-    TAILQ_REMOVE(&node_pending_writes(g)->list, w, link);
-    node_pending_writes(g)->n--;
+    TAILQ_REMOVE(&node_modules(g)->pending_writes->list, w, link);
+    node_modules(g)->pending_writes->n--;
     free(w);
 }
 
@@ -27,9 +27,9 @@ void pending_writes_free(struct global *g)
 {
     struct pending_write *w, *next;
 
-    TAILQ_FOREACH_SAFE (w, &node_pending_writes(g)->list, link, next)
+    TAILQ_FOREACH_SAFE (w, &node_modules(g)->pending_writes->list, link, next)
         drop(g, w);
-    free(node_pending_writes(g));
+    free(node_modules(g)->pending_writes);
 }
 
 void pending_write_reject(uint64_t request_id, struct out *out)
@@ -48,16 +48,16 @@ bool pending_write_may_begin(struct global *g, const struct engine_request *r, s
 
 void pending_write_add(struct global *g, struct pending_write *w)
 {
-    TAILQ_INSERT_TAIL(&node_pending_writes(g)->list, w, link);
-    node_pending_writes(g)->n++;
+    TAILQ_INSERT_TAIL(&node_modules(g)->pending_writes->list, w, link);
+    node_modules(g)->pending_writes->n++;
 }
 
 struct pending_write *pending_write_next(const struct global *g,
                                          const struct pending_write_ops *ops,
                                          const struct pending_write *after)
 {
-    struct pending_write *w =
-        after != NULL ? TAILQ_NEXT(after, link) : TAILQ_FIRST(&node_pending_writes(g)->list);
+    struct pending_write *w = after != NULL ? TAILQ_NEXT(after, link)
+                                            : TAILQ_FIRST(&node_modules(g)->pending_writes->list);
 
     while (w != NULL && w->ops != ops)
         w = TAILQ_NEXT(w, link);
@@ -66,7 +66,7 @@ struct pending_write *pending_write_next(const struct global *g,
 
 size_t pending_writes_count(const struct global *g)
 {
-    return node_pending_writes(g)->n;
+    return node_modules(g)->pending_writes->n;
 }
 
 static void finish(struct global *g, struct pending_write *w, enum write_outcome outcome,
@@ -81,7 +81,9 @@ static void finish(struct global *g, struct pending_write *w, enum write_outcome
 
 static void fail_uncommitted(struct global *g, struct out *out)
 {
-    struct pending_write *w = TAILQ_LAST(&node_pending_writes(g)->list, pending_write_list), *older;
+    struct pending_write *w =
+                             TAILQ_LAST(&node_modules(g)->pending_writes->list, pending_write_list),
+                         *older;
 
     for (; w != NULL; w = older) {
         older = TAILQ_PREV(w, pending_write_list, link);
@@ -95,7 +97,7 @@ void pending_writes_settle(struct global *g, struct out *out)
     uint64_t stored_txn = deferred_stored_txn(node_context(g)->deferred);
     struct pending_write *w, *next;
 
-    TAILQ_FOREACH_SAFE (w, &node_pending_writes(g)->list, link, next) {
+    TAILQ_FOREACH_SAFE (w, &node_modules(g)->pending_writes->list, link, next) {
         if (w->txn > stored_txn)
             continue;
         w->txn = 0;
@@ -111,7 +113,7 @@ int64_t pending_writes_confirm(struct global *g, struct out *out)
     struct pending_write *w, *next;
     int64_t wake = TIME_NEVER;
 
-    TAILQ_FOREACH_SAFE (w, &node_pending_writes(g)->list, link, next) {
+    TAILQ_FOREACH_SAFE (w, &node_modules(g)->pending_writes->list, link, next) {
         bool late = w->until_mono_ms <= node_now(g).mono_ms;
         enum write_outcome outcome = WRITE_WAITING;
 
@@ -129,7 +131,7 @@ void pending_writes_client_gone(struct global *g, uint64_t request_id)
 {
     struct pending_write *w, *next;
 
-    TAILQ_FOREACH_SAFE (w, &node_pending_writes(g)->list, link, next) {
+    TAILQ_FOREACH_SAFE (w, &node_modules(g)->pending_writes->list, link, next) {
         if (w->request_id != request_id)
             continue;
         if (w->ops->undo != NULL)

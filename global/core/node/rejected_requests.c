@@ -1,13 +1,28 @@
 #include "global/core/node/rejected_requests.h"
 
-#include "common/base/json/json.h"
+#include "common/core/api/response.h"
+#include "global/core/node/events.h"
 #include "global/core/node/node.h"
-#include "global/core/node/table_full_alarm.h"
 
 #include <assert.h>
 
+/* How long rejections must continue before the alarm is raised, because room often frees up within
+ * seconds. */
+#define ALARM_AFTER_MS MS_PER_MIN
+/* How long without rejections before the alarm is cleared. Edges retry every minute. */
+#define CLEAR_AFTER_MS (5 * MS_PER_MIN)
+
+enum limited_table { LIMITED_STREAMS, LIMITED_MEMBERS, LIMITED_TABLES };
+
+struct table_state {
+    /* Times of the first and the latest rejection. since_mono_ms is 0 if the table is not full. */
+    int64_t since_mono_ms, last_mono_ms;
+    bool alarm_raised;
+};
+
 struct global_rejections {
     uint64_t counts[REJECTION_CAUSES];
+    struct table_state tables[LIMITED_TABLES];
 };
 
 struct global_rejections *rejections_new(void)
@@ -17,7 +32,7 @@ struct global_rejections *rejections_new(void)
 
 void rejections_free(struct global *g)
 {
-    free(node_rejections(g));
+    free(node_modules(g)->rejections);
 }
 
 const char *rejection_name(enum rejection_cause why)
@@ -45,7 +60,7 @@ const char *rejection_name(enum rejection_cause why)
 
 uint64_t rejection_count(const struct global *g, enum rejection_cause why)
 {
-    return node_rejections(g)->counts[why];
+    return node_modules(g)->rejections->counts[why];
 }
 
 /* Returns whether the rejection also occurs in normal operation, and therefore does not deserve a
@@ -55,15 +70,23 @@ static bool is_routine(enum rejection_cause why)
     return why == REJECTED_NEED_BASE || why == REJECTED_ECHO || why == REJECTED_LINK;
 }
 
+static void note_full_table(struct global *g, enum limited_table table)
+{
+    struct table_state *f = &node_modules(g)->rejections->tables[table];
+
+    f->last_mono_ms = node_now(g).mono_ms;
+    if (f->since_mono_ms == 0)
+        f->since_mono_ms = node_now(g).mono_ms;
+}
+
 void global_count_rejection(struct global *g, struct out *out, const struct engine_request *r,
                             enum rejection_cause why)
 {
     const struct identity *id = &r->who.identity;
 
-    node_rejections(g)->counts[why]++;
+    node_modules(g)->rejections->counts[why]++;
     if (why == REJECTED_TOO_MANY_STREAMS || why == REJECTED_TOO_MANY_MEMBERS)
-        table_limits_note_rejection(g, why == REJECTED_TOO_MANY_STREAMS ? LIMITED_STREAMS
-                                                                        : LIMITED_MEMBERS);
+        note_full_table(g, why == REJECTED_TOO_MANY_STREAMS ? LIMITED_STREAMS : LIMITED_MEMBERS);
     out_ledger(out, &(struct ledger_row){.verdict = LEDGER_REJECTED,
                                          .site = str_from(id->site),
                                          .node = str_from(id->node),
@@ -76,19 +99,40 @@ void global_count_rejection(struct global *g, struct out *out, const struct engi
 void global_reject(struct global *g, struct out *out, const struct engine_request *r,
                    enum rejection_cause why, int status, const char *detail)
 {
-    struct engine_reply reply = {
-        .request_id = r->id, .status = status, .content_type = "application/json"};
-    struct json_writer w;
-    struct buf b;
+    struct json_writer *w = json_start(out_arena(out));
+    struct engine_reply reply;
 
     global_count_rejection(g, out, r, why);
-    json_begin(&w, &b);
-    json_put_str(&w, "error", str_from(rejection_name(why)));
+    json_put_str(w, "error", str_from(rejection_name(why)));
     if (detail != NULL)
-        json_put_str(&w, "detail", str_from(detail));
-    reply.body = arena_str(out_arena(out), json_end(&w));
-    buf_clear(&b);
+        json_put_str(w, "detail", str_from(detail));
+    reply = response_json(r->id, status, json_finish(w));
     if (status == 503)
-        reply.headers[0] = (struct engine_header){.name = "Retry-After", .value = STR("5")};
+        response_add_header(&reply, "Retry-After", STR("5"));
     out_reply(out, &reply);
+}
+
+int64_t rejections_run_alarms(struct global *g, struct out *out)
+{
+    static const char *const names[] = {
+        [LIMITED_STREAMS] = "streams", [LIMITED_MEMBERS] = "alerts"};
+    int64_t next = TIME_NEVER;
+
+    for (size_t i = 0; i < LIMITED_TABLES; i++) {
+        struct table_state *f = &node_modules(g)->rejections->tables[i];
+        bool cleared = node_now(g).mono_ms - f->last_mono_ms >= CLEAR_AFTER_MS;
+
+        if (f->since_mono_ms == 0)
+            continue;
+        if (cleared ? f->alarm_raised
+                    : !f->alarm_raised && f->last_mono_ms - f->since_mono_ms >= ALARM_AFTER_MS) {
+            node_events(g)->on_table_full(g, names[i], !cleared, out);
+            f->alarm_raised = !cleared;
+        }
+        if (cleared)
+            f->since_mono_ms = 0;
+        else
+            next = min_i64(next, f->last_mono_ms + CLEAR_AFTER_MS);
+    }
+    return next;
 }

@@ -38,3 +38,8 @@ void global_count_rejection(struct global *g, struct out *out, const struct engi
                             enum rejection_cause why);
 const char *rejection_name(enum rejection_cause why);
 uint64_t rejection_count(const struct global *g, enum rejection_cause why);
+
+/* Raises an alarm for each table that stays full, or clears it. While a table is full, edges have
+ * to hold back their alerts, and an affected edge also raises its own alarm. Returns the next
+ * wake-up time on the monotonic clock. */
+int64_t rejections_run_alarms(struct global *g, struct out *out);

@@ -1,7 +1,5 @@
 #include "global/core/oncall/user_notices.h"
 
-#include "common/base/vec.h"
-#include "common/core/integrations/notice_alert_selection.h"
 #include "common/core/metrics/metrics_writer.h"
 #include "common/core/mute/silence.h"
 #include "global/core/config/config.h"

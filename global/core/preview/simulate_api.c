@@ -30,7 +30,7 @@ struct simulations *simulations_new(void)
 
 void simulations_free(struct global *g)
 {
-    struct simulations *t = node_simulations(g);
+    struct simulations *t = node_modules(g)->simulations;
 
     VEC_EACH (t, struct job, j)
         simulation_free(j->simulation);
@@ -134,7 +134,7 @@ void simulate_post(struct global *g, const struct engine_request *r, struct out 
     struct dry_run_options options = {.new_engine = node_events(g)->new_engine,
                                       .config = node_config(g),
                                       .zones = node_context(g)->zones};
-    struct simulations *t = node_simulations(g);
+    struct simulations *t = node_modules(g)->simulations;
     struct arena *a = out_arena(out);
     struct simulation_request request;
     struct err err;
@@ -173,7 +173,7 @@ static void respond(const struct global *g, const struct job *j, struct out *out
 
 int64_t simulations_run(struct global *g, bool busy, struct out *out)
 {
-    struct simulations *t = node_simulations(g);
+    struct simulations *t = node_modules(g)->simulations;
 
     if (t->n > 0 && !busy && !simulation_step(t->v[0].simulation)) {
         respond(g, &t->v[0], out);
@@ -185,7 +185,7 @@ int64_t simulations_run(struct global *g, bool busy, struct out *out)
 
 void simulations_client_gone(struct global *g, uint64_t request_id)
 {
-    struct simulations *t = node_simulations(g);
+    struct simulations *t = node_modules(g)->simulations;
 
     for (size_t n = t->n; n-- > 0;) {
         if (t->v[n].request_id == request_id)
@@ -196,8 +196,8 @@ void simulations_client_gone(struct global *g, uint64_t request_id)
 void simulations_metrics(const struct global *g, struct metrics *m)
 {
     metrics_counter(m, "tocsin_global_simulations_total", "Total number of completed simulations.",
-                    node_simulations(g)->completed);
+                    node_modules(g)->simulations->completed);
     metrics_counter(m, "tocsin_global_simulations_rejected_total",
                     "Total number of simulations that were rejected because a limit was exceeded.",
-                    node_simulations(g)->rejected);
+                    node_modules(g)->simulations->rejected);
 }

@@ -226,7 +226,7 @@ static void dispatch_message(struct global *g, const struct cluster_message *w, 
 
 static void receive_mirrors_part(struct global *g, struct str data, struct out *out)
 {
-    struct arena *a = arena_new(0);
+    struct arena *a CLEARED_ARENA = arena_new(0);
     struct cluster_message w;
     struct err err;
     bool readable = cluster_message_read(data, &w, &err) >= 0;
@@ -239,7 +239,6 @@ static void receive_mirrors_part(struct global *g, struct str data, struct out *
         reject_message(g, CLUSTER_REJECTED_MALFORMED, err.text, out);
     else
         dispatch_message(g, &w, out);
-    arena_free(a);
 }
 
 static void receive_message(struct global *g, struct str bytes, struct out *out)
@@ -315,11 +314,6 @@ int64_t global_cluster_end(struct global *g, struct out *out)
 
 /* ---- setup and teardown ---- */
 
-static char *copy_string(struct str s)
-{
-    return xstrndup(s.n > 0 ? s.p : "", s.n);
-}
-
 void global_cluster_start(struct global *g, const struct engine_start *start, struct out *out)
 {
     struct global_cluster *m = node_cluster(g);
@@ -340,8 +334,8 @@ struct global_cluster *global_cluster_new(const struct cluster_options *options)
 {
     struct global_cluster *t = xcalloc(1, sizeof(*t));
 
-    t->name = copy_string(options->name);
-    t->label = copy_string(options->label);
+    t->name = xstrndup(options->name.p, options->name.n);
+    t->label = xstrndup(options->label.p, options->label.n);
     t->options = *options;
     t->options.name = str_from(t->name);
     t->options.label = str_from(t->label);
@@ -361,45 +355,41 @@ void global_cluster_free(struct global *g)
 
 /* ---- metrics ---- */
 
-static void write_labeled(struct metrics *m, const char *name, const char *label, const char *value,
-                          uint64_t v)
+static void write_directions(struct metrics *m, const char *name, const char *help, uint64_t sent,
+                             uint64_t received)
 {
-    metrics_u64(m, name, &(struct metric_label){.name = label, .value = str_from(value)}, 1, v);
+    metrics_family(m, name, "counter", help);
+    metrics_u64(m, name, &(struct metric_label){"direction", STR("out")}, 1, sent);
+    metrics_u64(m, name, &(struct metric_label){"direction", STR("in")}, 1, received);
 }
 
 void global_cluster_metrics(const struct global *g, struct metrics *m)
 {
     const struct global_cluster *cluster = node_cluster(g);
-    struct arena *a = arena_new(0);
-    const char *name = "tocsin_global_mesh_words_total";
+    struct arena *a CLEARED_ARENA = arena_new(0);
+    const char *name = "tocsin_global_mesh_refused_total";
 
     cluster_metrics(&cluster->base, m, a);
-    arena_free(a);
     if (cluster->base.gossip == NULL)
         return;
-    metrics_family(m, name, "counter",
-                   "Total number of replication messages exchanged directly with other global "
-                   "nodes, by direction.");
-    write_labeled(m, name, "direction", "out", cluster->count.messages_out);
-    write_labeled(m, name, "direction", "in", cluster->count.messages_in);
-    name = "tocsin_global_mesh_questions_total";
-    metrics_family(
-        m, name, "counter",
-        "Total number of requests between global nodes for missed replicated state, by direction.");
-    write_labeled(m, name, "direction", "out", cluster->count.requests_out);
-    write_labeled(m, name, "direction", "in", cluster->count.requests_in);
-    name = "tocsin_global_mesh_mirrors_total";
-    metrics_family(m, name, "counter",
-                   "Total number of replicated state records sent directly to other global nodes "
-                   "(out), or first received directly from them (in).");
-    write_labeled(m, name, "direction", "out", cluster->count.mirrors_sent);
-    write_labeled(m, name, "direction", "in", cluster->count.mirrors_accepted);
-    name = "tocsin_global_mesh_refused_total";
+    write_directions(m, "tocsin_global_mesh_words_total",
+                     "Total number of replication messages exchanged directly with other global "
+                     "nodes, by direction.",
+                     cluster->count.messages_out, cluster->count.messages_in);
+    write_directions(
+        m, "tocsin_global_mesh_questions_total",
+        "Total number of requests between global nodes for missed replicated state, by direction.",
+        cluster->count.requests_out, cluster->count.requests_in);
+    write_directions(m, "tocsin_global_mesh_mirrors_total",
+                     "Total number of replicated state records sent directly to other global nodes "
+                     "(out), or first received directly from them (in).",
+                     cluster->count.mirrors_sent, cluster->count.mirrors_accepted);
     metrics_family(m, name, "counter",
                    "Total number of replication messages and records from other global nodes that "
                    "were rejected, by cause.");
     for (enum cluster_rejection why = 0; why < CLUSTER_REJECTIONS; why++)
-        write_labeled(m, name, "cause", rejection_names[why], cluster->count.rejected[why]);
+        metrics_u64(m, name, &(struct metric_label){"cause", str_from(rejection_names[why])}, 1,
+                    cluster->count.rejected[why]);
     metrics_counter(m, "tocsin_global_mesh_untold_total",
                     "Total number of replication messages that were not sent because the gossip "
                     "queue was full. They are retried later.",

@@ -1,16 +1,14 @@
 #include "global/core/replication/file_hashes.h"
 
 #include "common/base/aead.h"
+#include "common/base/arrays.h"
 #include "common/base/hash.h"
-#include "common/base/json/json.h"
 #include "common/base/json/json_fields.h"
 #include "common/base/utf8.h"
 #include "common/base/vec.h"
 #include "global/core/config/config.h"
 #include "global/core/node/node.h"
 #include "global/core/replication/cluster.h"
-#include "global/core/replication/mirrors.h"
-#include "global/core/replication/node_status.h"
 
 #include <stdio.h>
 
@@ -84,17 +82,10 @@ uint32_t config_file_id(struct str name)
     return (uint32_t)xxh64(name.p, name.n, 0);
 }
 
-static int by_value(const void *a, const void *b)
-{
-    uint64_t x = *(const uint64_t *)a, y = *(const uint64_t *)b;
-
-    return (x > y) - (x < y);
-}
-
 static void sort(struct entries *e)
 {
     if (e->n > 1)
-        qsort(e->v, e->n, sizeof(*e->v), by_value);
+        qsort(e->v, e->n, sizeof(*e->v), order_by_u64);
 }
 
 static struct peer *find_peer(const struct file_hashes *t, struct str name)
@@ -353,7 +344,7 @@ const struct mirror_kind file_hashes_mirror_kind = {
 
 static int by_id(const void *id, const void *entry)
 {
-    return by_value(id, &(uint64_t){*(const uint64_t *)entry >> 32});
+    return order_by_u64(id, &(uint64_t){*(const uint64_t *)entry >> 32});
 }
 
 /* Returns the hash of the file's version, which is 0 if it is not loaded, or
@@ -367,13 +358,12 @@ static uint64_t version_in(const struct entries *e, uint64_t id)
 
 static struct str find_error(const struct peer *p, uint32_t name)
 {
-    for (size_t i = 0; p->rejected != NULL && i < json_object_array_length(p->rejected); i++) {
-        struct json_object *item = json_object_array_get_idx(p->rejected, i);
+    JSON_EACH (p->rejected, it) {
         struct str error = STR_EMPTY;
         uint64_t file = 0;
 
-        if (json_object_is_type(item, json_type_object) &&
-            JSON_GET(item, NULL, INTO("file", &file), INTO("error", &error)) == 0 && file == name)
+        if (json_object_is_type(it.o, json_type_object) &&
+            JSON_GET(it.o, NULL, INTO("file", &file), INTO("error", &error)) == 0 && file == name)
             return error;
     }
     return STR_EMPTY;
@@ -443,7 +433,7 @@ bool file_differs(const struct global *g, struct str name)
     const struct entries *ids = &state_of(g)->differing;
     uint64_t id = config_file_id(name);
 
-    return ids->n > 0 && bsearch(&id, ids->v, ids->n, sizeof(id), by_value) != NULL;
+    return ids->n > 0 && bsearch(&id, ids->v, ids->n, sizeof(id), order_by_u64) != NULL;
 }
 
 bool file_hashes_agree_for(const struct global *g, const struct team *t)

@@ -38,7 +38,7 @@ struct mirror_kind_states *mirror_kind_states_new(const struct global *g)
 
 void mirror_kind_states_free(struct global *g)
 {
-    struct mirror_kind_states *t = node_mirror_kind_states(g);
+    struct mirror_kind_states *t = node_modules(g)->mirror_kind_states;
 
     for (size_t i = 0; i < t->n; i++) {
         if (kind_at(g, i)->free_state != NULL)
@@ -53,7 +53,7 @@ void *mirror_kind_state(const struct global *g, const struct mirror_kind *kind)
 
     for (; kind_at(g, i) != kind; i++)
         assert(kind_at(g, i) != NULL);
-    return node_mirror_kind_states(g)->v[i];
+    return node_modules(g)->mirror_kind_states->v[i];
 }
 
 /* ---- names and bodies ---- */

@@ -127,12 +127,12 @@ static void parse_status(struct node_status *f, struct json_object *o)
 
 /* Records the status of another node. This node's own mirror is ignored, because its status is
  * always derived from the running process. */
-static enum merge_result merge(struct global *g, const struct mirror_update *u, struct out *out)
+static enum merge_result merge(struct global *g, const struct mirror_update *u,
+                               struct out *out UNUSED)
 {
     struct json_object *o = NULL;
     struct node_status *f = find_status(g, u->origin);
 
-    (void)out;
     if (u->own || !identity_name_valid(u->origin) || json_parse_object(u->body, &o, NULL) < 0)
         return MERGE_IGNORED;
     if (f == NULL && state_of(g)->n < CONFIG_NODES_MAX) {
@@ -331,15 +331,6 @@ bool node_status_lost_with_peer(const struct global *g, const struct site *site)
 
 /* ---- detecting silent nodes ---- */
 
-static bool is_configured(const struct global *g, struct str name)
-{
-    for (size_t n = 0; n < node_config(g)->nodes_n; n++) {
-        if (str_eq(node_config(g)->nodes[n].name, name))
-            return true;
-    }
-    return false;
-}
-
 /* Reports when the node becomes silent or comes back. After a restart, nothing is reported until
  * there is contact with the node or silent_after has passed, so an incident from before the restart
  * stays open. */
@@ -350,7 +341,7 @@ static void check_silent(struct global *g, struct node_status *f, struct out *ou
     int64_t heard = peer_heard_mono(g, name);
     bool silent;
 
-    if (life == CLUSTER_NODE_ALIVE || !is_configured(g, name))
+    if (life == CLUSTER_NODE_ALIVE || global_config_find_node(node_config(g), name) == NULL)
         heard = node_now(g).mono_ms;
     if (life == CLUSTER_NODE_UNKNOWN && heard < 0) {
         /* Neither the cluster nor any edge has information about the node. */
@@ -443,14 +434,14 @@ const struct node_status *node_status_next_on_duty(const struct global *g, struc
 
 bool node_status_group_on_duty(const struct global *g, const struct stream *s)
 {
-    char site[IDENTITY_NAME_MAX + 3], group[GROUP_ENTRY_MAX + 3];
+    char group[GROUP_ENTRY_MAX + 1];
     const struct node_status *f = NULL;
 
-    (void)snprintf(site, sizeof(site), "\n%s/", s->site->name);
-    (void)snprintf(group, sizeof(group), "\n%s/%s\n", s->site->name, s->group);
+    (void)snprintf(group, sizeof(group), "%s/%s", s->site->name, s->group);
     while ((f = node_status_next_on_duty(g, str_from(s->site->name), f)) != NULL) {
-        if (strstr(f->group_duty, site) != NULL ? strstr(f->group_duty, group) != NULL
-                                                : strcmp(s->group, IDENTITY_GROUP_DEFAULT) == 0)
+        if (lists(f->group_duty, s->site->name, '/')
+                ? lists(f->group_duty, group, '\n')
+                : strcmp(s->group, IDENTITY_GROUP_DEFAULT) == 0)
             return true;
     }
     return false;

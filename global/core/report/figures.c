@@ -1,5 +1,6 @@
 #include "global/core/report/figures.h"
 
+#include "common/base/arrays.h"
 #include "common/base/hash.h"
 #include "common/base/vec.h"
 #include "global/core/config/local_time.h"
@@ -12,7 +13,7 @@
 #define FIRST_MONDAY_MS (-3 * MS_PER_DAY)
 
 struct sample {
-    int64_t seconds;
+    int64_t seconds; /* The sort key, so it must be the first member. */
     size_t interval, team;
 };
 
@@ -148,13 +149,6 @@ static void count_incident(struct calculation *c, const struct incident_summary 
         row_named(&f->people, s->acknowledged_by, STR_EMPTY)->acknowledged++;
 }
 
-static int by_seconds(const void *pa, const void *pb)
-{
-    const struct sample *a = pa, *b = pb;
-
-    return (a->seconds > b->seconds) - (a->seconds < b->seconds);
-}
-
 /* Applies the nearest-rank method. The samples must arrive in ascending order. */
 static void rank(struct percentiles *p, int64_t seconds)
 {
@@ -170,7 +164,7 @@ static void find_percentiles(struct calculation *c, size_t duration)
     struct samples *samples = &c->samples[duration];
 
     if (samples->n > 0)
-        qsort(samples->v, samples->n, sizeof(*samples->v), by_seconds);
+        qsort(samples->v, samples->n, sizeof(*samples->v), order_by_i64);
     VEC_EACH (samples, const struct sample, s) {
         rank(&c->figures.summary.durations[duration], s->seconds);
         rank(&c->figures.series.v[s->interval].durations[duration], s->seconds);

@@ -39,7 +39,7 @@ struct status_requests *status_requests_new(void)
 
 void status_requests_free(struct global *g)
 {
-    struct status_requests *t = node_status_requests(g);
+    struct status_requests *t = node_modules(g)->status_requests;
 
     VEC_EACH (&t->waiting, struct request, r)
         free(r->expected);
@@ -50,13 +50,14 @@ void status_requests_free(struct global *g)
 
 static void respond(struct global *g, uint64_t id, struct str expected, struct out *out)
 {
-    out_reply_json(out, id, 200,
-                   status_answer(g, &node_status_requests(g)->reports, expected, out_arena(out)));
+    out_reply_json(
+        out, id, 200,
+        status_answer(g, &node_modules(g)->status_requests->reports, expected, out_arena(out)));
 }
 
 void status_get(struct global *g, const struct engine_request *r, struct out *out)
 {
-    struct status_requests *t = node_status_requests(g);
+    struct status_requests *t = node_modules(g)->status_requests;
     struct http_params q = http_query_parse(r->query, out_arena(out));
     struct str max_age = http_param_get(&q, "max_age"), expected = http_param_get(&q, "expect");
     int64_t max_age_ms = 0;
@@ -78,7 +79,7 @@ void status_get(struct global *g, const struct engine_request *r, struct out *ou
 
 void status_on_report(struct global *g, struct str node, uint64_t check, struct str report)
 {
-    struct status_requests *t = node_status_requests(g);
+    struct status_requests *t = node_modules(g)->status_requests;
     struct buf text CLEARED = BUF_EMPTY;
 
     for (size_t i = 0; t->is_running && check == t->check && i < t->reports.n; i++) {
@@ -114,7 +115,7 @@ static void start_check(struct global *g, struct status_requests *t)
 
 int64_t status_run(struct global *g, struct out *out)
 {
-    struct status_requests *t = node_status_requests(g);
+    struct status_requests *t = node_modules(g)->status_requests;
     int64_t now_ms = node_now(g).mono_ms, wake;
 
     if (!t->is_running && t->waiting.n > 0 &&
@@ -140,5 +141,5 @@ void status_metrics(const struct global *g, struct metrics *m)
 {
     metrics_counter(m, "tocsin_global_status_checks_total",
                     "Total number of status checks that this node has started.",
-                    node_status_requests(g)->checks_total);
+                    node_modules(g)->status_requests->checks_total);
 }

@@ -62,8 +62,8 @@ static void end_check(struct self_check *t)
 
 void self_check_free(struct global *g)
 {
-    end_check(node_self_check(g));
-    free(node_self_check(g));
+    end_check(node_modules(g)->self_check);
+    free(node_modules(g)->self_check);
 }
 
 static void ask_edges(struct global *g, struct self_check *t)
@@ -84,7 +84,7 @@ static void ask_edges(struct global *g, struct self_check *t)
 
 void self_check_start(struct global *g, struct str node, uint64_t check)
 {
-    struct self_check *t = node_self_check(g);
+    struct self_check *t = node_modules(g)->self_check;
 
     if (t->arena == NULL)
         ask_edges(g, t);
@@ -173,11 +173,11 @@ static struct str describe_probe(const struct global *g, const struct stream *s,
     struct str version = STR_EMPTY;
     int64_t expires_ms = TIME_NEVER;
     uint64_t peers_missing = 0;
-    struct json_writer *w = json_start(node_self_check(g)->arena);
+    struct json_writer *w = json_start(node_modules(g)->self_check->arena);
 
     (void)!JSON_GET(report, NULL, INTO("version", &version), INTO("expires_ms", &expires_ms),
                     INTO("peers_missing", &peers_missing), INTO_OBJECT("errors", &errors));
-    if (node_self_check(g)->bytes < FINDINGS_BYTES_MAX) {
+    if (node_modules(g)->self_check->bytes < FINDINGS_BYTES_MAX) {
         findings_read(&f, report);
         check_users(g, s, report, &f);
     } else {
@@ -210,7 +210,7 @@ static struct probe *find_probe(const struct self_check *t, const struct stream 
 void self_check_on_probe(struct global *g, const struct stream *s, const struct json_view *report,
                          struct out *out)
 {
-    struct self_check *t = node_self_check(g);
+    struct self_check *t = node_modules(g)->self_check;
     uint64_t id = 0;
     struct probe *p;
 
@@ -234,7 +234,7 @@ void self_check_on_probe(struct global *g, const struct stream *s, const struct 
 
 static void write_edge(const struct global *g, const struct stream *s, struct json_writer *w)
 {
-    const struct self_check *t = node_self_check(g);
+    const struct self_check *t = node_modules(g)->self_check;
     const struct probe *p = find_probe(t, s);
     bool is_heard = s->last_heard_mono_ms >= 0;
     enum edge_contact contact = EDGE_DOWN;
@@ -268,7 +268,7 @@ static void check_node(const struct global *g, size_t firing, struct findings *f
     const char *node = own_name(g, f->arena);
 
     findings_add_health(f, node, &node_context(g)->health, node_now(g).wall_ms, w);
-    if (node_self_check(g)->unstored != NULL && !node_context(g)->health.store_failing)
+    if (node_modules(g)->self_check->unstored != NULL && !node_context(g)->health.store_failing)
         findings_add(f, CHECK_STORAGE, CHECK_WARNING, "Check the latency of the node's disk.",
                      "The database of %s is slow, which delays pages.", node);
     if (firing >= node_context(g)->limits.members_max)
@@ -311,7 +311,7 @@ static struct str write_report(const struct global *g, struct arena *a)
 
 int64_t self_check_run(struct global *g, struct out *out)
 {
-    struct self_check *t = node_self_check(g);
+    struct self_check *t = node_modules(g)->self_check;
     struct buf sealed CLEARED = BUF_EMPTY;
 
     if (t->arena == NULL)

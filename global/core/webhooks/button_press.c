@@ -54,7 +54,7 @@ struct button_presses *button_presses_new(void)
 
 void button_presses_free(struct global *g)
 {
-    struct button_presses *t = node_button_presses(g);
+    struct button_presses *t = node_modules(g)->button_presses;
 
     VEC_EACH (&t->waiting, struct waiting_press, w)
         arena_free(w->arena);
@@ -64,13 +64,13 @@ void button_presses_free(struct global *g)
 
 void button_press_count(struct global *g, enum button_service service, enum press_result result)
 {
-    node_button_presses(g)->counts[service][result]++;
+    node_modules(g)->button_presses->counts[service][result]++;
 }
 
 static void send_answer(struct global *g, const struct press_origin *o, enum press_result result,
                         const struct press_answer *a, struct out *out)
 {
-    struct button_presses *t = node_button_presses(g);
+    struct button_presses *t = node_modules(g)->button_presses;
     uint64_t send_id = o->answer(g, o, a, out);
 
     button_press_count(g, o->service, result);
@@ -98,7 +98,7 @@ static void on_acks_settled(struct global *g UNUSED, uint64_t request_id,
 static void await_confirmation(struct global *g, const struct button_press *p,
                                const struct press_origin *o, const struct press_effect *e)
 {
-    struct button_presses *t = node_button_presses(g);
+    struct button_presses *t = node_modules(g)->button_presses;
     struct waiting_press w = {.arena = arena_new(KIB(1)),
                               .origin = *o,
                               .result = e->result,
@@ -127,7 +127,8 @@ void button_press_handle(struct global *g, const struct button_press *p,
         button_press_reject(g, o, PRESS_FAILED, STR(NOT_STORED), out);
         return;
     }
-    if (!node_context(g)->started || node_button_presses(g)->waiting.n >= BUTTON_PRESSES_MAX) {
+    if (!node_context(g)->started ||
+        node_modules(g)->button_presses->waiting.n >= BUTTON_PRESSES_MAX) {
         OUT_LOG(out, LOG_WARN, COMPONENT, "rejected a button press because the node is busy",
                 KV("user", p->user));
         button_press_reject(g, o, PRESS_FAILED,
@@ -167,7 +168,7 @@ static void finish(struct global *g, const struct waiting_press *w, struct out *
 
 int64_t button_presses_answer(struct global *g, struct out *out)
 {
-    struct button_presses *t = node_button_presses(g);
+    struct button_presses *t = node_modules(g)->button_presses;
     const struct engine_reply *replies;
     size_t replies_n, kept = 0;
 
@@ -195,7 +196,7 @@ int64_t button_presses_answer(struct global *g, struct out *out)
 
 bool button_presses_on_delivered(struct global *g, const struct engine_delivery *d, struct out *out)
 {
-    const struct button_presses *t = node_button_presses(g);
+    const struct button_presses *t = node_modules(g)->button_presses;
 
     for (size_t n = 0; n < t->sends_n && n < ARRAY_SIZE(t->send_ids); n++) {
         if (t->send_ids[n] != d->send_id)
@@ -218,7 +219,8 @@ void button_presses_metrics(const struct global *g, struct metrics *m)
             const struct metric_label labels[] = {{"result", str_from(results[r].name)},
                                                   {"service", str_from(button_service_name(s))}};
 
-            metrics_u64(m, name, labels, ARRAY_SIZE(labels), node_button_presses(g)->counts[s][r]);
+            metrics_u64(m, name, labels, ARRAY_SIZE(labels),
+                        node_modules(g)->button_presses->counts[s][r]);
         }
     }
 }

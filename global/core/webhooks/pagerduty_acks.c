@@ -43,12 +43,12 @@ struct pagerduty_acks *pagerduty_acks_new(void)
 
 void pagerduty_acks_free(struct global *g)
 {
-    free(node_pagerduty_acks(g));
+    free(node_modules(g)->pagerduty_acks);
 }
 
 void pagerduty_count(struct global *g, enum pagerduty_result result)
 {
-    node_pagerduty_acks(g)->results[result]++;
+    node_modules(g)->pagerduty_acks->results[result]++;
 }
 
 /* ---- Applying events to incidents ---- */
@@ -301,17 +301,14 @@ static bool is_signed(const struct pagerduty_acks_config *c, const struct engine
     for (size_t i = 0; i < c->secrets.n; i++) {
         uint8_t mac[SHA256_BYTES];
         char hex[HEX_N + 1];
-        struct str rest = r->pagerduty_signature;
+        struct str rest = r->pagerduty_signature, signature;
 
         hmac_sha256(c->secrets.v[i], r->body, mac);
         hex_text(mac, sizeof(mac), hex);
-        while (rest.n > 0) {
-            size_t comma = str_find_char(rest, ',');
-            struct str signature = str_trim(str_sub(rest, 0, comma));
-
+        while (str_split(&rest, ',', &signature)) {
+            signature = str_trim(signature);
             ret |= signature.n == 3 + HEX_N && str_starts(signature, STR("v1=")) &&
                    bytes_eq_const_time(signature.p + 3, hex, HEX_N);
-            rest = str_sub(rest, comma + 1, rest.n);
         }
     }
     return ret;
@@ -379,7 +376,7 @@ void pagerduty_metrics(const struct global *g, struct metrics *m)
                    "Total number of webhooks received from PagerDuty, by result.");
     for (size_t i = 0; i < PAGERDUTY_RESULTS; i++)
         metrics_u64(m, name, &(struct metric_label){"result", str_from(result_names[i])}, 1,
-                    node_pagerduty_acks(g)->results[i]);
+                    node_modules(g)->pagerduty_acks->results[i]);
     metrics_gauge(
         m, "tocsin_global_pagerduty_webhooks_pending",
         "Number of PagerDuty webhooks that are waiting for a lookup in the PagerDuty REST API.",

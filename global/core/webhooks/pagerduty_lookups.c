@@ -1,6 +1,7 @@
 #include "global/core/webhooks/pagerduty_lookups.h"
 
 #include "common/base/json/json_fields.h"
+#include "common/base/json/json_output.h"
 #include "common/base/vec.h"
 #include "global/core/config/config.h"
 #include "global/core/node/node.h"
@@ -79,10 +80,9 @@ static struct pagerduty_lookup *append(struct pagerduty_lookups *t, uint64_t seq
 
 bool pagerduty_lookup_add(struct global *g, const struct pagerduty_event *event, struct out *out)
 {
-    struct pagerduty_lookups *t = node_pagerduty_lookups(g);
+    struct pagerduty_lookups *t = node_modules(g)->pagerduty_lookups;
     struct pagerduty_lookup *l = NULL;
-    struct json_writer w;
-    struct buf b;
+    struct json_writer *w;
 
     VEC_EACH (&t->lookups, struct pagerduty_lookup, it) {
         /* PagerDuty resent a queued webhook, possibly because storing it failed, so store it
@@ -98,11 +98,10 @@ bool pagerduty_lookup_add(struct global *g, const struct pagerduty_event *event,
     }
     if (l == NULL)
         l = append(t, t->last_seq + 1, event);
-    json_begin(&w, &b);
-    JSON_PUT(&w, KV("action", (unsigned)l->event.action));
-    JSON_PUT_FIELDS(&w, fields, &l->event);
-    out_put(out, GLOBAL_ROW_META, row_key_of(l, out), json_end(&w));
-    buf_clear(&b);
+    w = json_start(out_arena(out));
+    JSON_PUT(w, KV("action", (unsigned)l->event.action));
+    JSON_PUT_FIELDS(w, fields, &l->event);
+    out_put(out, GLOBAL_ROW_META, row_key_of(l, out), json_finish(w));
     return true;
 }
 
@@ -119,18 +118,18 @@ bool pagerduty_lookup_restore(struct global *g, struct str row_key, struct json_
         return false;
     event.action = action;
     /* Rows are loaded in key order, which restores the order of arrival. */
-    (void)append(node_pagerduty_lookups(g), seq, &event);
+    (void)append(node_modules(g)->pagerduty_lookups, seq, &event);
     return true;
 }
 
 size_t pagerduty_lookup_count(const struct global *g)
 {
-    return node_pagerduty_lookups(g)->lookups.n;
+    return node_modules(g)->pagerduty_lookups->lookups.n;
 }
 
 static void finish(struct global *g, struct pagerduty_lookup *l, struct out *out)
 {
-    struct pagerduty_lookups *t = node_pagerduty_lookups(g);
+    struct pagerduty_lookups *t = node_modules(g)->pagerduty_lookups;
 
     for (struct pagerduty_lookup *next = l + 1; next < t->lookups.v + t->lookups.n; next++) {
         if (strcmp(next->event.incident, l->event.incident) == 0) {
@@ -153,7 +152,7 @@ static void request_alerts(struct global *g, struct pagerduty_lookup *l, struct 
 
     while (base.n > 0 && base.p[base.n - 1] == '/')
         base.n--;
-    node_pagerduty_lookups(g)->running++;
+    node_modules(g)->pagerduty_lookups->running++;
     l->send_id =
         out_send(out, &(struct engine_send){
                           .kind = SEND_RECEIVER,
@@ -170,7 +169,7 @@ static void request_alerts(struct global *g, struct pagerduty_lookup *l, struct 
 
 int64_t pagerduty_lookups_step(struct global *g, struct out *out)
 {
-    struct pagerduty_lookups *t = node_pagerduty_lookups(g);
+    struct pagerduty_lookups *t = node_modules(g)->pagerduty_lookups;
 
     /* If a configuration reload has removed the API key, the webhooks stay queued until it is set
      * again. */
@@ -274,8 +273,8 @@ static void retry_later(struct global *g, const struct engine_delivery *d,
     l->retry_ms = clamp_i64(max_i64(2 * l->retry_ms, d->retry_after_ms), MS_PER_S, RETRY_MAX_MS);
     l->due_mono_ms = node_now(g).mono_ms + l->retry_ms;
     if (d->status == 429) /* The rate limit applies to the API key, so pause all lookups. */
-        node_pagerduty_lookups(g)->paused_until_mono_ms =
-            max_i64(node_pagerduty_lookups(g)->paused_until_mono_ms, l->due_mono_ms);
+        node_modules(g)->pagerduty_lookups->paused_until_mono_ms =
+            max_i64(node_modules(g)->pagerduty_lookups->paused_until_mono_ms, l->due_mono_ms);
 }
 
 static void on_response(struct global *g, const struct engine_delivery *d,
@@ -284,8 +283,8 @@ static void on_response(struct global *g, const struct engine_delivery *d,
     enum progress progress = read_alerts(g, d, l, out);
 
     l->send_id = 0;
-    node_pagerduty_lookups(g)->running--;
-    node_pagerduty_lookups(g)->next_start_mono_ms = 0;
+    node_modules(g)->pagerduty_lookups->running--;
+    node_modules(g)->pagerduty_lookups->next_start_mono_ms = 0;
     if (progress == LOOKUP_FAILED) {
         retry_later(g, d, l, out);
         return;
@@ -303,7 +302,7 @@ static void on_response(struct global *g, const struct engine_delivery *d,
 bool pagerduty_lookup_on_response(struct global *g, const struct engine_delivery *d,
                                   struct out *out)
 {
-    VEC_EACH (&node_pagerduty_lookups(g)->lookups, struct pagerduty_lookup, l) {
+    VEC_EACH (&node_modules(g)->pagerduty_lookups->lookups, struct pagerduty_lookup, l) {
         if (l->send_id != 0 && l->send_id == d->send_id) {
             on_response(g, d, l, out);
             return true;
@@ -319,6 +318,6 @@ struct pagerduty_lookups *pagerduty_lookups_new(void)
 
 void pagerduty_lookups_free(struct global *g)
 {
-    VEC_CLEAR(&node_pagerduty_lookups(g)->lookups);
-    free(node_pagerduty_lookups(g));
+    VEC_CLEAR(&node_modules(g)->pagerduty_lookups->lookups);
+    free(node_modules(g)->pagerduty_lookups);
 }

@@ -59,7 +59,7 @@ static void drop(struct pushover_receipts *t, struct receipt *r)
 
 void pushover_receipts_free(struct global *g)
 {
-    struct pushover_receipts *t = node_pushover_receipts(g);
+    struct pushover_receipts *t = node_modules(g)->pushover_receipts;
 
     while (t->by_handle != NULL)
         drop(t, t->by_handle);
@@ -103,14 +103,14 @@ static struct receipt *add(struct global *g, const struct sent_page *p, struct s
         arena_free(a);
         return NULL;
     }
-    HASH_ADD_KEYPTR(hh, node_pushover_receipts(g)->by_handle, r->handle.p, r->handle.n, r);
+    HASH_ADD_KEYPTR(hh, node_modules(g)->pushover_receipts->by_handle, r->handle.p, r->handle.n, r);
     return r;
 }
 
 /* Starts polling for the page's receipt. Returns false if there is no room. */
 static bool watch(struct global *g, const struct incident *i, struct sent_page *p, struct arena *a)
 {
-    struct pushover_receipts *t = node_pushover_receipts(g);
+    struct pushover_receipts *t = node_modules(g)->pushover_receipts;
     struct str handle = service_page_handle(g, p, a);
     struct receipt *r;
 
@@ -172,7 +172,7 @@ static enum receipt_state state_of(const struct global *g, const struct receipt 
 static void retry_later(struct global *g, struct receipt *r, int status, struct str error,
                         struct out *out)
 {
-    node_pushover_receipts(g)->failures++;
+    node_modules(g)->pushover_receipts->failures++;
     if (r->retry_ms == 0)
         OUT_LOG(out, LOG_WARN, COMPONENT, "failed to read a Pushover receipt",
                 KV("incident", r->token.subject), KV("target", str_from(r->page.target)),
@@ -198,13 +198,13 @@ static void send_request(struct global *g, struct receipt *r, struct out *out)
     send.kind = SEND_RECEIVER;
     send.queue = STR(COMPONENT);
     send.timeout_ms = TIMEOUT_MS;
-    node_pushover_receipts(g)->send_id = out_send(out, &send);
-    node_pushover_receipts(g)->in_flight = r;
+    node_modules(g)->pushover_receipts->send_id = out_send(out, &send);
+    node_modules(g)->pushover_receipts->in_flight = r;
 }
 
 static void poll_due(struct global *g, struct out *out)
 {
-    struct pushover_receipts *t = node_pushover_receipts(g);
+    struct pushover_receipts *t = node_modules(g)->pushover_receipts;
     struct receipt *r, *next;
 
     t->poll_mono_ms = TIME_NEVER; /* A response or a scan resets this time. */
@@ -227,7 +227,7 @@ static void poll_due(struct global *g, struct out *out)
 
 int64_t pushover_receipts_run(struct global *g, struct out *out)
 {
-    struct pushover_receipts *t = node_pushover_receipts(g);
+    struct pushover_receipts *t = node_modules(g)->pushover_receipts;
 
     if (t->configs != node_context(g)->configs)
         t->is_enabled = any_reads_receipts(&node_config(g)->receivers);
@@ -303,7 +303,7 @@ static bool handle_response(struct global *g, struct receipt *r, const struct en
 bool pushover_receipts_on_delivered(struct global *g, const struct engine_delivery *d,
                                     struct out *out)
 {
-    struct pushover_receipts *t = node_pushover_receipts(g);
+    struct pushover_receipts *t = node_modules(g)->pushover_receipts;
     struct receipt *r = t->in_flight;
 
     if (r == NULL || d->send_id != t->send_id)
@@ -321,7 +321,7 @@ bool pushover_receipts_on_delivered(struct global *g, const struct engine_delive
 
 void pushover_receipts_metrics(const struct global *g, struct metrics *m)
 {
-    const struct pushover_receipts *t = node_pushover_receipts(g);
+    const struct pushover_receipts *t = node_modules(g)->pushover_receipts;
 
     metrics_gauge(m, "tocsin_global_pushover_receipts",
                   "Number of Pushover receipts that this node is polling.",

@@ -52,12 +52,12 @@ struct twilio_acks *twilio_acks_new(void)
 
 void twilio_acks_free(struct global *g)
 {
-    free(node_twilio_acks(g));
+    free(node_modules(g)->twilio_acks);
 }
 
 void twilio_count_undelivered(struct global *g)
 {
-    node_twilio_acks(g)->undelivered++;
+    node_modules(g)->twilio_acks->undelivered++;
 }
 
 struct twilio_request {
@@ -127,7 +127,7 @@ static PRINTF_LIKE(5, 6) void finish_request(struct global *g, const struct twil
     va_start(ap, fmt);
     buf_add_vfmt(&text, fmt, ap);
     va_end(ap);
-    node_twilio_acks(g)->counts[result]++;
+    node_modules(g)->twilio_acks->counts[result]++;
     reply_text(g, a->request_id, a->call, buf_str(&text), out);
 }
 
@@ -265,7 +265,7 @@ static void reply_to_duplicate(struct global *g, const struct twilio_request *a,
                        title_of(i, out));
         return;
     }
-    node_twilio_acks(g)->counts[PHONE_REPEATED]++;
+    node_modules(g)->twilio_acks->counts[PHONE_REPEATED]++;
     ack_answer_later(g, a->request_id, i, str_from(ack->user),
                      a->call ? reply_call_outcome : reply_message_outcome);
 }
@@ -304,7 +304,7 @@ static void acknowledge(struct global *g, const struct twilio_request *a, struct
     } else {
         struct str comment = comment_of(a, out);
 
-        node_twilio_acks(g)->counts[PHONE_ACKED]++;
+        node_modules(g)->twilio_acks->counts[PHONE_ACKED]++;
         service_audit(out, "twilio", a->snooze_ms > 0 ? "incident.snooze" : "incident.ack", user,
                       incident_id(i));
         incident_answer(g, i, user, comment, a->snooze_ms, scope.seen_wall_ms, out);
@@ -326,7 +326,7 @@ static void acknowledge_digest(struct global *g, const struct twilio_request *a,
         (void)global_txn(g, out);
         answer(g, a->request_id, &(struct ack_counts){0}, WRITE_NOT_STORED, out);
     } else {
-        node_twilio_acks(g)->counts[PHONE_ACKED]++;
+        node_modules(g)->twilio_acks->counts[PHONE_ACKED]++;
         service_audit(out, "twilio", "digest.ack", user, digest_id_text(id, out_arena(out)));
         digest_acknowledge(g, &members, user, comment_of(a, out), a->request_id, answer, out);
     }
@@ -341,7 +341,7 @@ static void ask_again(struct global *g, const struct twilio_request *a, struct o
     struct twiml_voice voice = configured_voice(g);
     struct buf b = BUF_EMPTY;
 
-    node_twilio_acks(g)->counts[PHONE_UNCLEAR]++;
+    node_modules(g)->twilio_acks->counts[PHONE_UNCLEAR]++;
     if (http_param_get(&a->form, "Digits").n == 1)
         phone_record_other_key(g, a->sid, out);
     buf_add_str(&b, STR("<Gather numDigits=\"1\" timeout=\"10\">"));
@@ -511,7 +511,7 @@ static void set_opt_out(struct global *g, const struct recipients *c, bool stopp
 static void handle_opt_out(struct global *g, const struct twilio_request *a,
                            const struct recipients *c, struct out *out)
 {
-    node_twilio_acks(g)->counts[PHONE_OPTED_OUT]++;
+    node_modules(g)->twilio_acks->counts[PHONE_OPTED_OUT]++;
     OUT_LOG(
         out, LOG_ERROR, COMPONENT,
         "recipient replied STOP; Twilio will not deliver SMS pages to them until they reply START",
@@ -535,7 +535,7 @@ static bool was_hinted_recently(const struct twilio_acks *p, uint64_t number, in
 static void reply_hint(struct global *g, const struct twilio_request *a, struct str number,
                        enum phone_result result, struct str text, struct out *out)
 {
-    struct twilio_acks *p = node_twilio_acks(g);
+    struct twilio_acks *p = node_modules(g)->twilio_acks;
     uint64_t hash = xxh64(number.p, number.n, 0);
 
     if (was_hinted_recently(p, hash, node_now(g).mono_ms)) {
@@ -637,7 +637,7 @@ static void handle_text_message(struct global *g, const struct twilio_request *a
     if (is_yes(a) ? has_opted_out(g, &c) : is_keyword(a)) {
         if (opts_in(a) && c.n > 0 && phone_record_reply(g, a->sid, out))
             set_opt_out(g, &c, false, out);
-        node_twilio_acks(g)->counts[PHONE_KEYWORD]++;
+        node_modules(g)->twilio_acks->counts[PHONE_KEYWORD]++;
         reply_twiml(a->request_id, STR_EMPTY, out);
         return;
     }
@@ -742,7 +742,7 @@ void twilio_webhook_post(struct global *g, const struct engine_request *r, struc
     } else if (r->body.n > TWILIO_ANSWER_BYTES_MAX) {
         out_reply_error(out, r->id, 413, "the request body is too large for a Twilio webhook");
     } else if (!is_signed(g, r, out_arena(out), &any)) {
-        node_twilio_acks(g)->counts[PHONE_FORGED] += any;
+        node_modules(g)->twilio_acks->counts[PHONE_FORGED] += any;
         if (any)
             OUT_LOG(out, LOG_WARN, COMPONENT,
                     "rejected a Twilio webhook with an invalid signature; check that answer_url "
@@ -774,10 +774,10 @@ void twilio_acks_metrics(const struct global *g, struct metrics *m)
         struct metric_label label = {"result", str_from(names[i])};
 
         metrics_u64(m, "tocsin_global_phone_answers_total", &label, 1,
-                    node_twilio_acks(g)->counts[i]);
+                    node_modules(g)->twilio_acks->counts[i]);
     }
     metrics_counter(m, "tocsin_global_pages_undelivered_total",
                     "Total number of pages that Twilio accepted but could not deliver, including "
                     "unanswered calls.",
-                    node_twilio_acks(g)->undelivered);
+                    node_modules(g)->twilio_acks->undelivered);
 }
