@@ -209,7 +209,7 @@ static void apply_config(struct edge *e, struct edge_config *config, struct now 
         edge_alarms_resolve_renamed(e, config->federation, now, out);
     e->config = config;
     edge_overview_config(e);
-    edge_metrics_config(e);
+    edge_metrics_config(e, &e->count);
     edge_mute_config(e);
     edge_cluster_sources_config(e);
     edge_suppress_config(e);
@@ -581,7 +581,6 @@ static int64_t edge_step(struct engine *engine, const struct engine_input *input
 
 static void free_modules(struct edge *e)
 {
-    edge_metrics_free(e->metrics);
     edge_silences_free(e->silences);
     edge_routes_free(e->routes);
     sender_alerts_free(e->sender_alerts);
@@ -698,7 +697,6 @@ static void new_modules(struct edge *e)
     e->alert_sharing = alert_sharing_new();
     e->routes = edge_routes_new();
     e->silences = edge_silences_new(e->options.seed);
-    e->metrics = edge_metrics_new();
 }
 
 struct engine *edge_new(const struct edge_options *options)

@@ -35,32 +35,17 @@
 
 #define ONE(name, value) (&(struct metric_label){(name), (value)}), 1
 
-struct edge_metrics {
-    size_t receivers, integrations; /* numbers of receivers and integrations that routes use */
-};
-
-struct edge_metrics *edge_metrics_new(void)
-{
-    return xcalloc(1, sizeof(struct edge_metrics));
-}
-
-void edge_metrics_free(struct edge_metrics *metrics)
-{
-    free(metrics);
-}
-
 /* Only the receivers that some route uses are counted, along with their integrations. */
-void edge_metrics_config(struct edge *e)
+void edge_metrics_config(struct edge *e, struct edge_counts *counts)
 {
-    struct edge_metrics *metrics = edge_metrics_state(e);
     const struct receivers *r = &edge_config(e)->am->receivers;
     bool *used = xcalloc(r->n + 1, sizeof(*used));
 
     route_mark_receivers(edge_config(e)->am->root, used);
-    metrics->receivers = metrics->integrations = 0;
+    counts->receivers = counts->integrations = 0;
     for (size_t i = 0; i < r->n; i++) {
-        metrics->receivers += used[i];
-        metrics->integrations += used[i] ? r->v[i].n : 0;
+        counts->receivers += used[i];
+        counts->integrations += used[i] ? r->v[i].n : 0;
     }
     if (edge_options(e)->receiver_names_in_metrics) {
         edge_config_mark_receivers(edge_config(e), used);
@@ -71,7 +56,6 @@ void edge_metrics_config(struct edge *e)
 
 static void program_metrics(const struct edge *e, struct metrics *m)
 {
-    const struct edge_metrics *metrics = edge_metrics_state(e);
     struct metric_label build[] = {{"branch", STR_EMPTY},
                                    {"goarch", STR_EMPTY},
                                    {"goos", STR("linux")},
@@ -91,9 +75,9 @@ static void program_metrics(const struct edge *e, struct metrics *m)
                   "Hash of the currently loaded Alertmanager configuration file.",
                   (int64_t)edge_config(e)->am_md5);
     metrics_gauge(m, "alertmanager_receivers", "Number of configured receivers.",
-                  (int64_t)metrics->receivers);
+                  (int64_t)edge_counts(e)->receivers);
     metrics_gauge(m, "alertmanager_integrations", "Number of configured integrations.",
-                  (int64_t)metrics->integrations);
+                  (int64_t)edge_counts(e)->integrations);
 }
 
 /* The alert counts for one group key. Groups of different routes can have the same key. */

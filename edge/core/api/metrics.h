@@ -4,14 +4,11 @@
 #include "common/base/now.h"
 
 struct edge;
-struct edge_metrics;
+struct edge_counts;
 struct engine_request;
 struct out;
 
-struct edge_metrics *edge_metrics_new(void);
-void edge_metrics_free(struct edge_metrics *metrics);
-
 /* Updates the receiver counts for the new configuration in edge_config(e). */
-void edge_metrics_config(struct edge *e);
+void edge_metrics_config(struct edge *e, struct edge_counts *counts);
 void edge_get_metrics(const struct edge *e, const struct engine_request *r, struct now now,
                       struct out *out);

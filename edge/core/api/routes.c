@@ -30,12 +30,12 @@
 #include "edge/core/sender_alerts/ingest.h"
 #include "edge/core/sender_alerts/opsgenie_queries.h"
 #include "edge/core/sender_alerts/status_api.h"
+#include "edge/core/senders/protocol.h"
 #include "edge/core/standby_api/bulk_actions.h"
 #include "edge/core/standby_api/incidents_api.h"
 #include "edge/core/standby_api/links.h"
 #include "edge/core/uplink/status.h"
 
-#include <errno.h>
 #include <stdlib.h>
 
 #define NOSNIFF "X-Content-Type-Options"
@@ -583,6 +583,7 @@ static void reply_unknown_path(struct edge *e, const struct engine_request *r, s
 static const struct route_row {
     struct endpoint endpoint;
     void (*handle)(struct edge *e, const struct engine_request *r, struct now now, struct out *out);
+    const struct sender_protocol *protocol; /* Set instead of `handle` for events from senders. */
 } routes[] = {
     /* clang-format off */
     ROUTE("POST", "/api/v2/alerts", SEND_ALERTS, "alerts.send", ENDPOINT_UNAUDITED, serve_v2),
@@ -641,32 +642,32 @@ static const struct route_row {
     ROUTE("GET", "/web/{file}", PUBLIC, "web.show", 0, request_other_path),
     ROUTE("GET", "/robots.txt", PUBLIC, "web.show", 0, request_other_path),
 
-    ROUTE("POST", "/v2/enqueue", PUBLIC, "events.send", BY_SENDER, sender_serve_pagerduty_v2),
-    ROUTE("POST", "/v2/change/enqueue", PUBLIC, "events.send", BY_SENDER, sender_serve_pagerduty_change),
-    ROUTE("POST", "/generic/2010-04-15/create_event.json", PUBLIC, "events.send", BY_SENDER, sender_serve_pagerduty_v1),
-    ROUTE("POST", "/integration/{key}/enqueue", PUBLIC, "events.send", BY_SENDER, sender_serve_pagerduty_url),
+    ROUTE("POST", "/v2/enqueue", PUBLIC, "events.send", BY_SENDER, .protocol = &protocol_pagerduty_v2),
+    ROUTE("POST", "/v2/change/enqueue", PUBLIC, "events.send", BY_SENDER, .protocol = &protocol_pagerduty_change),
+    ROUTE("POST", "/generic/2010-04-15/create_event.json", PUBLIC, "events.send", BY_SENDER, .protocol = &protocol_pagerduty_v1),
+    ROUTE("POST", "/integration/{key}/enqueue", PUBLIC, "events.send", BY_SENDER, .protocol = &protocol_pagerduty_url),
     ROUTE("GET", "/v2/alerts", PUBLIC, "events.show", BY_SENDER, sender_serve_opsgenie_list),
-    ROUTE("POST", "/v2/alerts", PUBLIC, "events.send", BY_SENDER, sender_serve_opsgenie_alerts),
+    ROUTE("POST", "/v2/alerts", PUBLIC, "events.send", BY_SENDER, .protocol = &protocol_opsgenie),
     ROUTE("GET", "/v2/alerts/requests/{id}", PUBLIC, "events.show", BY_SENDER, sender_serve_opsgenie_request),
-    ROUTE("POST", "/v2/alerts/{id}/close", PUBLIC, "events.send", BY_SENDER, sender_serve_opsgenie_alerts),
-    ROUTE("POST", "/v2/alerts/{id}/acknowledge", PUBLIC, "events.send", BY_SENDER, sender_serve_opsgenie_alerts),
-    ROUTE("POST", "/v2/alerts/{id}/unacknowledge", PUBLIC, "events.send", BY_SENDER, sender_serve_opsgenie_alerts),
-    ROUTE("POST", "/v2/alerts/{id}/snooze", PUBLIC, "events.send", BY_SENDER, sender_serve_opsgenie_alerts),
-    ROUTE("POST", "/v2/alerts/{id}/notes", PUBLIC, "events.send", BY_SENDER, sender_serve_opsgenie_alerts),
-    ROUTE("POST", "/v2/alerts/{id}/tags", PUBLIC, "events.send", BY_SENDER, sender_serve_opsgenie_alerts),
-    ROUTE("POST", "/v2/alerts/{id}/details", PUBLIC, "events.send", BY_SENDER, sender_serve_opsgenie_alerts),
-    ROUTE("PUT", "/v2/alerts/{id}/message", PUBLIC, "events.send", BY_SENDER, sender_serve_opsgenie_alerts),
-    ROUTE("PUT", "/v2/alerts/{id}/description", PUBLIC, "events.send", BY_SENDER, sender_serve_opsgenie_alerts),
-    ROUTE("PUT", "/v2/alerts/{id}/priority", PUBLIC, "events.send", BY_SENDER, sender_serve_opsgenie_alerts),
+    ROUTE("POST", "/v2/alerts/{id}/close", PUBLIC, "events.send", BY_SENDER, .protocol = &protocol_opsgenie),
+    ROUTE("POST", "/v2/alerts/{id}/acknowledge", PUBLIC, "events.send", BY_SENDER, .protocol = &protocol_opsgenie),
+    ROUTE("POST", "/v2/alerts/{id}/unacknowledge", PUBLIC, "events.send", BY_SENDER, .protocol = &protocol_opsgenie),
+    ROUTE("POST", "/v2/alerts/{id}/snooze", PUBLIC, "events.send", BY_SENDER, .protocol = &protocol_opsgenie),
+    ROUTE("POST", "/v2/alerts/{id}/notes", PUBLIC, "events.send", BY_SENDER, .protocol = &protocol_opsgenie),
+    ROUTE("POST", "/v2/alerts/{id}/tags", PUBLIC, "events.send", BY_SENDER, .protocol = &protocol_opsgenie),
+    ROUTE("POST", "/v2/alerts/{id}/details", PUBLIC, "events.send", BY_SENDER, .protocol = &protocol_opsgenie),
+    ROUTE("PUT", "/v2/alerts/{id}/message", PUBLIC, "events.send", BY_SENDER, .protocol = &protocol_opsgenie),
+    ROUTE("PUT", "/v2/alerts/{id}/description", PUBLIC, "events.send", BY_SENDER, .protocol = &protocol_opsgenie),
+    ROUTE("PUT", "/v2/alerts/{id}/priority", PUBLIC, "events.send", BY_SENDER, .protocol = &protocol_opsgenie),
     ROUTE("GET", "/v2/alerts/{id}", PUBLIC, "events.show", BY_SENDER, sender_serve_opsgenie_alert),
-    ROUTE("DELETE", "/v2/alerts/{id}", PUBLIC, "events.send", BY_SENDER, sender_serve_opsgenie_alerts),
+    ROUTE("DELETE", "/v2/alerts/{id}", PUBLIC, "events.send", BY_SENDER, .protocol = &protocol_opsgenie),
     ROUTE("GET", "/v2/heartbeats", PUBLIC, "events.show", BY_SENDER, sender_serve_opsgenie_heartbeats),
-    ROUTE("GET", "/v2/heartbeats/{name}/ping", PUBLIC, "events.send", BY_SENDER, sender_serve_opsgenie_ping),
-    ROUTE("POST", "/v2/heartbeats/{name}/ping", PUBLIC, "events.send", BY_SENDER, sender_serve_opsgenie_ping),
-    ROUTE("PUT", "/v2/heartbeats/{name}/ping", PUBLIC, "events.send", BY_SENDER, sender_serve_opsgenie_ping),
-    ROUTE("PATCH", "/v2/heartbeats/{name}/ping", PUBLIC, "events.send", BY_SENDER, sender_serve_opsgenie_ping),
-    ROUTE("POST", "/webhooks/grafana", PUBLIC, "events.send", BY_SENDER, sender_serve_grafana),
-    ROUTE("POST", "/webhooks/json", PUBLIC, "events.send", BY_SENDER, sender_serve_json),
+    ROUTE("GET", "/v2/heartbeats/{name}/ping", PUBLIC, "events.send", BY_SENDER, .protocol = &protocol_opsgenie_ping),
+    ROUTE("POST", "/v2/heartbeats/{name}/ping", PUBLIC, "events.send", BY_SENDER, .protocol = &protocol_opsgenie_ping),
+    ROUTE("PUT", "/v2/heartbeats/{name}/ping", PUBLIC, "events.send", BY_SENDER, .protocol = &protocol_opsgenie_ping),
+    ROUTE("PATCH", "/v2/heartbeats/{name}/ping", PUBLIC, "events.send", BY_SENDER, .protocol = &protocol_opsgenie_ping),
+    ROUTE("POST", "/webhooks/grafana", PUBLIC, "events.send", BY_SENDER, .protocol = &protocol_grafana),
+    ROUTE("POST", "/webhooks/json", PUBLIC, "events.send", BY_SENDER, .protocol = &protocol_json),
     /* clang-format on */
 };
 
@@ -690,6 +691,8 @@ void edge_request(struct edge *e, const struct engine_request *r, struct now now
     if (row != NULL && m.exact == NULL && (row->endpoint.flags & ENDPOINT_SENDER_KEY) != 0)
         sender_reply_not_allowed(r, endpoint_methods(&edge_endpoints, r->path, out_arena(out)),
                                  out);
+    else if (row != NULL && row->protocol != NULL)
+        sender_serve_events(e, row->protocol, &authorized, now, out);
     else if (row != NULL)
         row->handle(e, &authorized, now, out);
     else

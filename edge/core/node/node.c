@@ -209,8 +209,3 @@ struct edge_overview *edge_overview_state(const struct edge *e)
 {
     return e->overview;
 }
-
-struct edge_metrics *edge_metrics_state(const struct edge *e)
-{
-    return e->metrics;
-}

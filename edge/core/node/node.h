@@ -10,6 +10,7 @@ struct edge;
 
 /* Counters that edge.c maintains. */
 struct edge_counts {
+    size_t receivers, integrations; /* numbers of receivers and integrations that routes use */
     uint64_t nflog_sweeps;
     uint64_t rows_bad; /* database rows that could not be restored at startup */
 };
@@ -83,4 +84,3 @@ struct alert_sharing *edge_alert_sharing(const struct edge *e);
 struct edge_routes *edge_routes_state(const struct edge *e);
 struct edge_silences *edge_silences_state(const struct edge *e);
 struct edge_overview *edge_overview_state(const struct edge *e);
-struct edge_metrics *edge_metrics_state(const struct edge *e);

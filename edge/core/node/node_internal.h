@@ -56,5 +56,4 @@ struct edge {
     struct edge_routes *routes;
     struct edge_silences *silences;
     struct edge_overview *overview;
-    struct edge_metrics *metrics;
 };

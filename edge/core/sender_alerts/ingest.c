@@ -263,8 +263,8 @@ static void report_rejection(struct ingest *in, enum sender_outcome outcome)
                             .verdict = LEDGER_REJECTED, .cause = why, .target = in->q.http->from});
 }
 
-static void serve(struct edge *e, const struct sender_protocol *protocol,
-                  const struct engine_request *r, struct now now, struct out *out)
+void sender_serve_events(struct edge *e, const struct sender_protocol *protocol,
+                         const struct engine_request *r, struct now now, struct out *out)
 {
     struct sender_alerts *s = edge_sender_alerts_state(e);
     struct ingest in = {.e = e,
@@ -295,54 +295,6 @@ static void serve(struct edge *e, const struct sender_protocol *protocol,
     report_rejection(&in, outcome);
     reply = sender_error_reply(protocol, r->id, outcome, in.q.err.text, out_arena(out));
     out_reply(out, &reply);
-}
-
-void sender_serve_pagerduty_v2(struct edge *e, const struct engine_request *r, struct now now,
-                               struct out *out)
-{
-    serve(e, &protocol_pagerduty_v2, r, now, out);
-}
-
-void sender_serve_pagerduty_change(struct edge *e, const struct engine_request *r, struct now now,
-                                   struct out *out)
-{
-    serve(e, &protocol_pagerduty_change, r, now, out);
-}
-
-void sender_serve_pagerduty_v1(struct edge *e, const struct engine_request *r, struct now now,
-                               struct out *out)
-{
-    serve(e, &protocol_pagerduty_v1, r, now, out);
-}
-
-void sender_serve_opsgenie_alerts(struct edge *e, const struct engine_request *r, struct now now,
-                                  struct out *out)
-{
-    serve(e, &protocol_opsgenie, r, now, out);
-}
-
-void sender_serve_opsgenie_ping(struct edge *e, const struct engine_request *r, struct now now,
-                                struct out *out)
-{
-    serve(e, &protocol_opsgenie_ping, r, now, out);
-}
-
-void sender_serve_grafana(struct edge *e, const struct engine_request *r, struct now now,
-                          struct out *out)
-{
-    serve(e, &protocol_grafana, r, now, out);
-}
-
-void sender_serve_json(struct edge *e, const struct engine_request *r, struct now now,
-                       struct out *out)
-{
-    serve(e, &protocol_json, r, now, out);
-}
-
-void sender_serve_pagerduty_url(struct edge *e, const struct engine_request *r, struct now now,
-                                struct out *out)
-{
-    serve(e, &protocol_pagerduty_url, r, now, out);
 }
 
 void sender_reply_not_allowed(const struct engine_request *r, struct str allow, struct out *out)

@@ -1,5 +1,6 @@
 #include "edge/core/uplink/anti_entropy.h"
 
+#include "common/base/arrays.h"
 #include "common/base/hash.h"
 #include "edge/core/spool/spool.h"
 #include "edge/core/spool/spool_query.h"
@@ -28,8 +29,7 @@ static void write_total(struct json_writer *w, const uint64_t buckets[DIGEST_BUC
 
     for (size_t i = 0; i < DIGEST_BUCKETS; i++)
         total += buckets[i];
-    json_key(w, "total");
-    json_add_hex(w, total);
+    JSON_PUT(w, KV_HEX("total", total));
 }
 
 static void write_buckets(struct json_writer *w, const uint64_t buckets[DIGEST_BUCKETS])
@@ -73,11 +73,6 @@ int64_t digest_run(struct uplink *u, struct uplink_node *n, struct now now, stru
 
 /* ---- repair ---- */
 
-struct fps {
-    uint64_t *v;
-    size_t n, cap;
-};
-
 /* An alert that the global node considers firing, with the version of the row that it has. */
 struct have {
     uint64_t fp, epoch, seq;
@@ -91,17 +86,10 @@ struct repair {
         size_t n, cap;
     } have;        /* the node's firing alerts in those buckets, sorted by fingerprint */
     uint64_t high; /* the spool's highest sequence number when the digest was sent */
-    struct fps refresh;
-    struct fps suspects;
+    struct uplink_fps refresh;
+    struct uplink_fps suspects;
     size_t overruled;
 };
-
-static int cmp_fp(const void *a, const void *b)
-{
-    uint64_t x = *(const uint64_t *)a, y = *(const uint64_t *)b;
-
-    return x < y ? -1 : x > y;
-}
 
 static bool parse_entry(struct json_object *o, struct have *ret)
 {
@@ -138,9 +126,9 @@ static bool parse_remote_alerts(struct repair *r, struct json_object *have)
             *VEC_PUSH(&r->have) = h;
         }
     }
-    /* cmp_fp works here because `fp` is the first member */
+    /* order_by_u64 works here because `fp` is the first member */
     if (r->have.n > 0)
-        qsort(r->have.v, r->have.n, sizeof(*r->have.v), cmp_fp);
+        qsort(r->have.v, r->have.n, sizeof(*r->have.v), order_by_u64);
     return true;
 }
 
@@ -156,7 +144,8 @@ static void check_local_alert(const struct spool_row *row, void *arg)
     if (!r->differs[row->fp % DIGEST_BUCKETS] || row->seq > r->high ||
         r->refresh.n >= DIGEST_REPAIR_MAX)
         return;
-    h = r->have.n > 0 ? bsearch(&row->fp, r->have.v, r->have.n, sizeof(*r->have.v), cmp_fp) : NULL;
+    h = r->have.n > 0 ? bsearch(&row->fp, r->have.v, r->have.n, sizeof(*r->have.v), order_by_u64)
+                      : NULL;
     if (h == NULL && row->maybe_outdated) {
         *VEC_PUSH(&r->u->overruled) = row->fp;
         r->overruled++;
@@ -189,7 +178,7 @@ static bool should_resolve(const struct uplink *u, const struct uplink_node *n, 
     if (u->is_resolved != NULL && u->is_resolved(fp, u->is_resolved_arg))
         return true;
     return uplink_settled(u, now) && n->suspects.n > 0 &&
-           bsearch(&fp, n->suspects.v, n->suspects.n, sizeof(fp), cmp_fp) != NULL;
+           bsearch(&fp, n->suspects.v, n->suspects.n, sizeof(fp), order_by_u64) != NULL;
 }
 
 /* Repairs the differences, treating this edge as the authority for its stream. Resends the alerts
@@ -209,10 +198,8 @@ static void apply_repair(struct uplink *u, struct uplink_node *n, struct repair 
         denied++;
     }
     VEC_CLEAR(&n->suspects);
-    n->suspects.v = r->suspects.v;
-    n->suspects.n = r->suspects.n;
-    n->suspects.cap = r->suspects.cap;
-    r->suspects = (struct fps){0};
+    n->suspects = r->suspects;
+    r->suspects = (struct uplink_fps){0};
     u->count.refreshed += r->refresh.n;
     u->count.denied += denied;
     OUT_LOG(out, LOG_WARN, "uplink",

@@ -7,70 +7,56 @@
 #include "edge/core/uplink/status.h"
 #include "edge/core/uplink/uplink_internal.h"
 
-struct node_value {
+/* The order must match the values in node_metrics. */
+static const struct {
     const char *name, *type, *help;
-    uint64_t (*value)(const struct uplink *u, size_t i, struct now now);
-};
-
-#define COUNTER_OF(field) \
-    static uint64_t value_##field(const struct uplink *u, size_t i, struct now now) \
-    { \
-        (void)now; \
-        return u->nodes[i]->count.field; \
-    }
-
-COUNTER_OF(batches)
-COUNTER_OF(rows)
-COUNTER_OF(receipts)
-COUNTER_OF(heartbeats_failed)
-COUNTER_OF(grants)
-COUNTER_OF(digests)
-COUNTER_OF(mismatches)
-
-static uint64_t value_reachable(const struct uplink *u, size_t i, struct now now)
-{
-    (void)now;
-    return u->nodes[i]->reachable;
-}
-
-static uint64_t value_cursor(const struct uplink *u, size_t i, struct now now)
-{
-    (void)now;
-    return u->nodes[i]->cursor;
-}
-
-static uint64_t value_holder(const struct uplink *u, size_t i, struct now now)
-{
-    return str_eq_c(uplink_holder(u, now), u->nodes[i]->name);
-}
-
-static const struct node_value node_values[] = {
+} node_families[] = {
     {"tocsin_uplink_reachable", "gauge",
-     "Whether the global node responded to the most recent request.", value_reachable},
+     "Whether the global node responded to the most recent request."},
     {"tocsin_uplink_cursor", "gauge",
-     "Sequence number up to which the global node has stored all alert updates from this edge.",
-     value_cursor},
+     "Sequence number up to which the global node has stored all alert updates from this edge."},
     {"tocsin_uplink_duty_holder", "gauge",
-     "Whether the global node currently has the paging duty lease for this site.", value_holder},
+     "Whether the global node currently has the paging duty lease for this site."},
     {"tocsin_uplink_batches_total", "counter",
-     "Total number of batches of alert updates sent to the global node.", value_batches},
+     "Total number of batches of alert updates sent to the global node."},
     {"tocsin_uplink_rows_total", "counter",
-     "Total number of alert updates sent to the global node, including retries.", value_rows},
+     "Total number of alert updates sent to the global node, including retries."},
     {"tocsin_uplink_receipts_total", "counter",
-     "Total number of responses in which the global node confirmed new alert updates.",
-     value_receipts},
+     "Total number of responses in which the global node confirmed new alert updates."},
     {"tocsin_uplink_heartbeats_failed_total", "counter",
-     "Total number of failed heartbeats to the global node.", value_heartbeats_failed},
+     "Total number of failed heartbeats to the global node."},
     {"tocsin_uplink_grants_total", "counter",
-     "Total number of heartbeats that assigned or renewed paging duty.", value_grants},
+     "Total number of heartbeats that assigned or renewed paging duty."},
     {"tocsin_uplink_digests_total", "counter",
-     "Total number of consistency checks (digests of the firing alerts) sent to the global node.",
-     value_digests},
+     "Total number of consistency checks (digests of the firing alerts) sent to the global node."},
     {"tocsin_uplink_digest_mismatches_total", "counter",
      "Total number of consistency checks in which the global node's firing alerts differed from "
-     "this edge's.",
-     value_mismatches},
+     "this edge's."},
 };
+
+static void node_metrics(const struct uplink *u, struct metrics *m, struct now now)
+{
+    for (size_t k = 0; k < ARRAY_SIZE(node_families); k++) {
+        metrics_family(m, node_families[k].name, node_families[k].type, node_families[k].help);
+        for (size_t i = 0; i < u->nodes_n; i++) {
+            const struct uplink_node *n = u->nodes[i];
+            bool is_holder = str_eq_c(uplink_holder(u, now), n->name);
+            const uint64_t values[ARRAY_SIZE(node_families)] = {n->reachable,
+                                                                n->cursor,
+                                                                is_holder,
+                                                                n->count.batches,
+                                                                n->count.rows,
+                                                                n->count.receipts,
+                                                                n->count.heartbeats_failed,
+                                                                n->count.grants,
+                                                                n->count.digests,
+                                                                n->count.mismatches};
+
+            metrics_u64(m, node_families[k].name, &(struct metric_label){"node", str_from(n->name)},
+                        1, values[k]);
+        }
+    }
+}
 
 static void rejection_metrics(const struct uplink *u, struct metrics *m)
 {
@@ -145,16 +131,7 @@ void uplink_metrics(const struct uplink *u, struct metrics *m, struct now now)
 {
     struct edge_mirrors_stats mirrors = edge_mirrors_stats(u->mirrors);
 
-    for (size_t k = 0; k < ARRAY_SIZE(node_values); k++) {
-        const struct node_value *v = &node_values[k];
-
-        metrics_family(m, v->name, v->type, v->help);
-        for (size_t i = 0; i < u->nodes_n; i++) {
-            struct metric_label label = {"node", str_from(u->nodes[i]->name)};
-
-            metrics_u64(m, v->name, &label, 1, v->value(u, i, now));
-        }
-    }
+    node_metrics(u, m, now);
     rejection_metrics(u, m);
     metrics_gauge(m, "tocsin_uplink_down",
                   "Whether this edge is unable to forward critical alerts to the global tier.",

@@ -273,19 +273,9 @@ void channel_hold(struct channel *c, int64_t ms, struct now now)
 
 void uplink_open_body(const struct uplink *u, struct buf *b, struct json_writer *w)
 {
-    buf_init(b, 0);
-    json_writer_init(w, b);
-    json_open_object(w);
+    json_begin(w, b);
     JSON_PUT(w, KV("v", 1), KV("stream", spool_stream(u->spool)),
              KV("epoch", spool_epoch(u->spool)));
-}
-
-struct str uplink_arena_body(struct buf *b, struct out *out)
-{
-    struct str body = arena_str(out_arena(out), buf_str(b));
-
-    buf_clear(b);
-    return body;
 }
 
 void uplink_send(struct uplink *u, struct uplink_node *n, enum channel_kind kind,
@@ -310,7 +300,7 @@ void uplink_send(struct uplink *u, struct uplink_node *n, enum channel_kind kind
                  .method = method,
                  .url = arena_fmt(a, STR_FMT STR_FMT, STR_ARG(n->url), STR_ARG(path)),
                  .content_type = body != NULL ? "application/json" : NULL,
-                 .body = body != NULL ? uplink_arena_body(body, out) : STR_EMPTY,
+                 .body = body != NULL ? buf_take(body, a) : STR_EMPTY,
                  .timeout_ms = kind == CHANNEL_POLL ? UPLINK_POLL_TIMEOUT_MS : UPLINK_TIMEOUT_MS});
 }
 

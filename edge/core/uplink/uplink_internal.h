@@ -91,6 +91,11 @@ struct channel {
     size_t bytes;  /* size of the request body, or 0 once it is known to have arrived */
 };
 
+struct uplink_fps {
+    uint64_t *v;
+    size_t n, cap;
+};
+
 struct uplink_node {
     char name[IDENTITY_NAME_MAX + 1];
     struct str url; /* borrowed from the configuration */
@@ -165,10 +170,8 @@ struct uplink_node {
     size_t journal_max;
     bool invites_offers;            /* The `offer` field of the node's last journal receipt. */
     char boot[DUTY_BOOT_CHARS + 1]; /* boot ID of the node's process, for detecting restarts */
-    struct {
-        uint64_t *v;
-        size_t n, cap;
-    } suspects; /* sorted fingerprints that only the node had as firing in the last digest */
+    /* sorted fingerprints that only the node had as firing in the last digest */
+    struct uplink_fps suspects;
     struct {
         uint64_t batches, rows, receipts, heartbeats_failed, grants, digests, mismatches;
         uint64_t need_base, fenced, foreign, unknown_kind, bad_request, not_stored, other;
@@ -209,10 +212,8 @@ struct uplink {
      * `mark_high`. */
     int64_t mark_ms;
     uint64_t mark_high;
-    struct {
-        uint64_t *v;
-        size_t n, cap;
-    } overruled; /* restored alerts that a global node knows to have resolved since */
+    struct uplink_fps
+        overruled; /* restored alerts that a global node knows to have resolved since */
     /* The database has rejected rows, so all rows are rewritten when it has room. */
     bool rows_lost;
     bool rewriting; /* the spool is being rewritten in slices, continuing at `rewrite_next_seq` */
@@ -262,4 +263,3 @@ struct json_object *uplink_answer(struct uplink *u, const struct uplink_node *n,
 const struct json_view *uplink_answer_view(struct uplink *u, const struct uplink_node *n,
                                            struct str body, struct out *out);
 size_t uplink_index(const struct uplink *u, const struct uplink_node *n);
-struct str uplink_arena_body(struct buf *b, struct out *out);
