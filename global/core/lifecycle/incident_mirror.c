@@ -94,7 +94,7 @@ static bool resolve_needs_relay(const struct global *g, const struct incident *i
     return false;
 }
 
-void incident_send_mirror(struct global *g, struct incident *i, struct out *out)
+bool incident_send_mirror(struct global *g, struct incident *i, struct out *out)
 {
     struct site **sites;
     size_t n = mirror_sites(g, i, out_arena(out), &sites);
@@ -115,14 +115,14 @@ void incident_send_mirror(struct global *g, struct incident *i, struct out *out)
     if (i->at.step < 0 && i->at.lap == 0 && i->acks.n == 0 && !i->forced && i->owner.n == 0 &&
         !incident_is_manual(i) && i->hold.for_ms == 0 && sent == NULL) {
         i->timeline.omitted_from_mirror = i->known_as.n > 0;
-        return;
+        return true;
     }
     if (i->system != NULL ? system_alert_local(i->system) : n == 0)
-        return;
+        return true;
     /* Wait for the result of the pages, because every node and edge processes each version. */
     if (sent == NULL && !to_all && only_repeats_claim(i) &&
         throttle_postpone(g, i, i->step_received_mono_ms + THROTTLE_PUBLISH_MAX_MS))
-        return;
+        return false;
     for (enum brevity brevity = FULL_BODY; !fits && brevity < BREVITY_LEVELS; brevity++) {
         buf_init(&b, MIRROR_BODY_MAX);
         json_writer_init(&w, &b);
@@ -147,6 +147,7 @@ void incident_send_mirror(struct global *g, struct incident *i, struct out *out)
         buf_clear(&b);
     }
     assert(fits);
+    return true;
 }
 
 /* ---- merging ---- */
@@ -378,8 +379,9 @@ static void merge(struct global *g, struct incident *i, const struct incident *r
         remote->opened_wall_ms > i->opened_wall_ms - MS_PER_DAY) {
         i->opened_wall_ms = remote->opened_wall_ms;
         /* Nodes nearly always open an incident at slightly different times. That alone needs no new
-         * version of this node's mirror, because the other nodes receive `remote` too. */
-        if (!changed && !i->dirty)
+         * version of this node's mirror, because the other nodes receive `remote` too. It needs a
+         * row only for the summary in the history, because a restart merges `remote` again. */
+        if (!changed && !i->dirty && i->resolved)
             incident_put_row(i, out);
     }
     if (changed)

@@ -11,6 +11,7 @@ struct out;
 
 extern const struct mirror_kind incident_mirror_kind;
 
-void incident_send_mirror(struct global *g, struct incident *i, struct out *out);
+/* Returns false if it has postponed a mirror that would only repeat another node's claim. */
+bool incident_send_mirror(struct global *g, struct incident *i, struct out *out);
 /* Merges the mirrors that arrived before the incident existed on this node. */
 void incident_merge_mirrors(struct global *g, struct incident *i, struct out *out);

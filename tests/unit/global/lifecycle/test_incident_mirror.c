@@ -887,6 +887,24 @@ static void an_earlier_opening_time_is_adopted_without_a_new_version(void **stat
     relay_both_ways(&p);
     assert_int_equal(newest(&p.a)->opened_wall_ms, newest(&p.b)->opened_wall_ms);
     assert_int_equal(own_mirror(&p.a)->ver, ver);
+    world_restart(&p.a);
+    assert_int_equal(newest(&p.a)->opened_wall_ms, newest(&p.b)->opened_wall_ms);
+    pair_clear(&p);
+}
+
+static void a_claim_that_is_stored_only_in_its_mirror_survives_a_crash(void **state)
+{
+    struct pair p;
+
+    (void)state;
+    pair_init(&p);
+    BOTH(&p, .seq = 1);
+    relay_both_ways(&p);
+    assert_null(own_mirror(&p.b));
+    world_restart(&p.b);
+    assert_int_equal(newest(&p.b)->at.step, 0);
+    assert_int_equal(newest(&p.b)->claim, CLAIM_OTHER);
+    assert_int_equal(newest(&p.b)->marks.n, 1);
     pair_clear(&p);
 }
 
@@ -947,6 +965,7 @@ int main(void)
         cmocka_unit_test(malformed_mirror_bodies_are_ignored),
         cmocka_unit_test(a_claim_is_repeated_only_after_a_result_an_ack_or_a_timeout),
         cmocka_unit_test(an_earlier_opening_time_is_adopted_without_a_new_version),
+        cmocka_unit_test(a_claim_that_is_stored_only_in_its_mirror_survives_a_crash),
         cmocka_unit_test(a_recovered_incident_replicates_the_end_time_of_its_alerts),
     };
 
