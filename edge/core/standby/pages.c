@@ -70,6 +70,16 @@ void standby_drop_pages(struct edge *e, struct standby *s, struct standby_incide
     }
 }
 
+void standby_mark_step_split(struct standby_incident *i)
+{
+    struct standby_page *p;
+
+    TAILQ_FOREACH (p, &i->pages, link) {
+        if (p->step == i->r.steps && p->outgoing.duplicate_cause[0] == '\0')
+            p->outgoing.duplicate_cause = "dc_split";
+    }
+}
+
 bool standby_step_has_pages(const struct standby_incident *i)
 {
     const struct standby_page *p;

@@ -41,3 +41,5 @@ struct str standby_detail(struct labels labels);
 /* Returns whether a page is in flight whose result the global nodes should learn before they get
  * paging duty. Returns false once standby has been inactive for STANDBY_HAND_OVER_MS. */
 bool standby_is_sending(const struct standby *s, struct now now);
+/* Marks the current step's pages as possible duplicates, because a peer has paged it too. */
+void standby_mark_step_split(struct standby_incident *i);

@@ -152,6 +152,9 @@ bool standby_merge(struct edge *e, struct standby *s, const struct standby_recor
     acked = is_newer_ack(r, i, now);
     covers = covers_more(r, i, now);
     i->r.queued |= r->queued && is_same_step(r, step_ms, i);
+    if (r->paged && r->steps == i->r.steps && r->generation == i->r.generation &&
+        strcmp(r->by, i->r.by) != 0)
+        standby_mark_step_split(i);
     if (!later && !paged && !acked && !covers)
         return false;
     s->reviewed_high = 0; /* Force a review, because an acknowledgement may cover firing alerts. */
