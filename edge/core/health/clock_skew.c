@@ -131,9 +131,13 @@ static void fire_unexpired_alerts(struct edge *e, struct now now, struct out *ou
 {
     for (struct alert *a = alerts_from(edge_alerts(e), 0); a != NULL;
          a = a->fp == UINT64_MAX ? NULL : alerts_from(edge_alerts(e), a->fp + 1)) {
+        /* The alert keeps the later of two past end times, so only the track shows a resolve. */
+        const struct alert_track *t = &a->tracks[0];
+        bool is_repeat =
+            t->key != 0 && !t->resolved && (int32_t)(t->ends_wall_ms - (uint32_t)now.wall_ms) > 0;
         enum alert_change change;
 
-        if (!a->posted || !a->posted_resolved || a->from_peer || !a->is_later ||
+        if (!a->posted || !a->posted_resolved || a->from_peer || !(a->is_later || is_repeat) ||
             a->starts_wall_ms > now.wall_ms || a->ends_wall_ms <= now.wall_ms)
             continue;
         const struct alert_input in = {.labels = alert_labels(a, out_arena(out)),
