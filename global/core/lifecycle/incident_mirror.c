@@ -128,6 +128,8 @@ bool incident_send_mirror(struct global *g, struct incident *i, struct out *out)
         json_writer_init(&w, &b);
         json_open_object(&w);
         incident_write_mirrored(&w, i, brevity);
+        if (brevity == FULL_BODY && !to_all)
+            recovery_write_alert(&w, g, i);
         if (brevity < NO_SITES)
             cleared_streams_write(&w, g, i);
         if (i->firing_sites.n > 0 && i->sites.n > 1 && i->claim != CLAIM_OTHER &&
@@ -541,6 +543,9 @@ static enum merge_result merge_mirror(struct global *g, const struct mirror_upda
         if (JSON_GET(o, NULL, INTO("current_key", &current_key)) == 0 &&
             current_key.n == DEDUP_KEY_N && remote->generation >= d->generation)
             incident_follow_key(g, d, current_key, out);
+        if (i == NULL && node_context(g)->started && d->generation < remote->generation &&
+            d->mirror_generation == remote->generation && d->mirror_open)
+            recovery_apply_alert(g, o, out);
     }
     incident_free(remote);
     return MERGE_CHANGED;

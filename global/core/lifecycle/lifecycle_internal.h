@@ -18,6 +18,7 @@ struct lifecycle {
     } counts;
     size_t lost_n; /* Number of incidents that recovery_step has to check. */
     int64_t lost_check_mono_ms;
+    int64_t relay_review_mono_ms;
     int64_t violation_mono_ms; /* When a violated invariant was last logged. */
 };
 
