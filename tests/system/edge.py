@@ -1,6 +1,7 @@
 """A tocsin-edge on loopback, for tests: start it, wait for its log, ask it, end it."""
 
 import codecs
+import functools
 import http.client
 import os
 import re
@@ -24,14 +25,17 @@ class Answer:
 class Edge:
     def __init__(self, folder, *args, env=None, pass_fds=(), preexec_fn=None, listen=True):
         self.log = ""
-        # A read can end inside a character. So can the whole log, because the edge does not wait for a full pipe when it exits.
-        self.decode = codecs.getincrementaldecoder("utf-8")().decode
         where = ["--web.listen-address=127.0.0.1:0"] if listen else []
         self.process = subprocess.Popen(
             [EDGE, f"--config.file={folder}/am.yml", f"--storage.path={folder}/data",
              *([] if any(a.startswith("--cluster.listen-address") for a in args) else ["--cluster.listen-address="]),
              *where, *args],
             stderr=subprocess.PIPE, env=env, pass_fds=pass_fds, preexec_fn=preexec_fn)
+
+    @functools.cached_property
+    def decode(self):
+        """A read can end inside a character. So can the whole log, because the edge does not wait for a full pipe when it exits."""
+        return codecs.getincrementaldecoder("utf-8")().decode
 
     def wait_log(self, text, after=0, seconds=60):
         """The log once it has the text behind the position; waits for it, not for time."""
