@@ -2,6 +2,7 @@
 once the disk moves again. libcrashvfs.so holds the syncs up while a file exists."""
 import json
 import os
+import random
 import signal
 import time
 
@@ -9,12 +10,16 @@ from edge import GOOD, Edge
 
 POSTS, EACH = 60, 500
 QUEUE = 64 << 20
-SUMMARY = "x" * 2500  # 30 000 rows of it are more than the queue holds
+
+
+def summary(number):
+    """Returns a text that compresses only a little, so that 30,000 of them are more than the queue holds."""
+    return random.Random(number).randbytes(1250).hex() + "x" * 500
 
 
 def alerts(post):
-    return json.dumps([{"labels": {"alertname": f"A{i % 7}", "instance": f"host-{post}-{i}"}, "annotations": {"summary": SUMMARY},
-                        "endsAt": "2100-01-01T00:00:00Z"} for i in range(EACH)])
+    return json.dumps([{"labels": {"alertname": f"A{i % 7}", "instance": f"host-{post}-{i}"},
+                        "annotations": {"summary": summary(post * EACH + i)}, "endsAt": "2100-01-01T00:00:00Z"} for i in range(EACH)])
 
 
 def wait_metric(edge, name, value, seconds=120):
