@@ -592,10 +592,10 @@ static void free_modules(struct edge *e)
     edge_peers_free(e->peers);
     edge_cluster_free(e->cluster);
     edge_import_free(e->import);
-    edge_events_free(e->events);
+    free(e->events);
     edge_suppress_free(e->suppress);
     edge_mute_free(e->mute);
-    edge_senders_free(e->senders);
+    free(e->senders);
     edge_transitions_free(e->transitions);
     store_backlog_free(e->backlog);
     edge_alert_rows_free(e->alert_rows);

@@ -82,6 +82,7 @@
 
 #include <assert.h>
 #include <stdio.h>
+#include <stdlib.h>
 
 /* If an engine step runs this much later than the requested wake-up, the process was stalled. */
 #define STALL_MS (10 * MS_PER_S)
@@ -535,7 +536,7 @@ static void new_modules(struct global *g, const struct global_options *options)
 }
 
 /* Frees the modules. The order matters, because a module's cleanup may use the modules that are
- * freed after it. */
+ * freed after it. A state that owns no other memory needs only free(). */
 static void free_modules(struct global *g)
 {
     incident_free_all(g);
@@ -560,26 +561,26 @@ static void free_modules(struct global *g)
     file_alarms_free(g);
     global_snitch_free(g);
     job_heartbeats_free(g);
-    standby_timeline_free(g);
-    owners_free(g);
-    retention_free(g);
-    lifecycle_free(g);
+    free(node_standby_timeline(g));
+    free(node_owners(g));
+    free(node_retention(g));
+    free(node_lifecycle(g));
     shift_notices_free(g);
     inhibitions_free(g);
-    ack_links_free(g);
-    opt_outs_free(g);
-    unreachable_sites_free(g);
+    free(node_ack_links(g));
+    free(node_opt_outs(g));
+    free(node_unreachable_sites(g));
     shift_changes_free(g);
-    responders_free(g);
-    escalate_state_free(g);
-    global_followups_free(g);
+    free(node_responders(g));
+    free(node_escalate_state(g));
+    free(node_followups(g));
     recovery_buffer_free(g);
     throttle_free(g);
     incidents_free(g);
     global_cluster_free(g);
     mirror_kind_states_free(g);
     mirrors_free(g);
-    clocks_free(g);
+    free(node_clocks(g));
     members_free(g);
     streams_free(g);
     rejections_free(g);

@@ -140,11 +140,6 @@ static bool import_next_record(struct edge *e, enum import_file file, struct imp
 
 /* ---- files ---- */
 
-static void put_row(const struct edge *e, enum import_file file, struct out *out)
-{
-    out_put(out, EDGE_ROW_IMPORT, str_from(file_names[file]), edge_import_state(e)->row[file]);
-}
-
 static void finish(struct edge *e, enum import_file file, size_t bytes, struct now now,
                    struct out *out)
 {
@@ -159,7 +154,7 @@ static void finish(struct edge *e, enum import_file file, size_t bytes, struct n
         json_put_i64(&w, result_names[i], (int64_t)count[i]);
     import->row[file] = arena_str(import->arena, json_end(&w));
     buf_clear(&b);
-    put_row(e, file, out);
+    out_put(out, EDGE_ROW_IMPORT, str_from(file_names[file]), import->row[file]);
     OUT_LOG(out, count[IMPORT_INVALID] > 0 ? LOG_WARN : LOG_INFO, "import",
             "imported an Alertmanager data file", KV("file", file_names[file]), KV("bytes", bytes),
             KV("taken", count[IMPORT_MERGED]), KV("known", count[IMPORT_KNOWN]),
@@ -192,7 +187,7 @@ void edge_import_put_rows(struct edge *e, struct out *out)
 {
     for (unsigned i = 0; i < IMPORT_FILES; i++) {
         if (edge_import_state(e)->row[i].n > 0)
-            put_row(e, (enum import_file)i, out);
+            out_put(out, EDGE_ROW_IMPORT, str_from(file_names[i]), edge_import_state(e)->row[i]);
     }
 }
 

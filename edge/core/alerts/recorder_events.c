@@ -33,11 +33,6 @@ struct edge_events *edge_events_new(void)
     return xcalloc(1, sizeof(struct edge_events));
 }
 
-void edge_events_free(struct edge_events *events)
-{
-    free(events);
-}
-
 /* ---- protojson ---- */
 
 static void put_text(struct json_writer *w, const char *key, struct str text)

@@ -17,7 +17,6 @@ struct out;
 struct silence_change;
 
 struct edge_events *edge_events_new(void);
-void edge_events_free(struct edge_events *events);
 
 /* Prepares for recording events. Must be called at the start of every step. */
 void edge_events_begin(struct edge *e, struct now now, struct out *out);

@@ -27,11 +27,6 @@ struct edge_senders *edge_senders_new(void)
     return xcalloc(1, sizeof(struct edge_senders));
 }
 
-void edge_senders_free(struct edge_senders *senders)
-{
-    free(senders);
-}
-
 void edge_senders_identify(const struct engine_request *r, struct api_post *post)
 {
     bool from_prometheus = str_starts(r->user_agent, STR("Prometheus/"));

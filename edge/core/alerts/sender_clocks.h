@@ -13,7 +13,6 @@ struct metrics;
 struct out;
 
 struct edge_senders *edge_senders_new(void);
-void edge_senders_free(struct edge_senders *senders);
 
 /* Marks the alerts of a POST as coming from Prometheus if its User-Agent says so. alert_read needs
  * this to interpret their timestamps. */

@@ -143,10 +143,9 @@ static bool is_repetition_due(const struct edge *e, const struct flush *f)
 static bool needs_resolved_notification(const struct edge *e, const struct group_alert *m)
 {
     struct arena *scratch CLEARED_ARENA = arena_new(0);
-    bool owed = edge_needs_resolved_notification(e, group_route(m->group),
-                                                 alert_labels(m->alert, scratch), scratch);
 
-    return owed;
+    return edge_needs_resolved_notification(e, group_route(m->group),
+                                            alert_labels(m->alert, scratch), scratch);
 }
 
 void edge_unrefreshed_flush(struct edge *e, struct flush *f)

@@ -36,11 +36,6 @@ static struct edge_duty *duty_of(const struct edge *e)
                                                                    : NULL;
 }
 
-static struct str site_of(const struct edge *e)
-{
-    return edge_config(e)->federation->site;
-}
-
 /* ---- sending ---- */
 
 int64_t edge_cluster_send_duty(struct edge *e, struct now now, struct out *out UNUSED)
@@ -57,7 +52,7 @@ int64_t edge_cluster_send_duty(struct edge *e, struct now now, struct out *out U
         return TIME_NEVER;
     pb_put_bytes(&data, FIELD_PEER, gossip_self(m->base.gossip)->name);
     pb_put_u64(&data, FIELD_SEQ, ++m->message_seq);
-    pb_put_bytes(&data, FIELD_SITE, site_of(e));
+    pb_put_bytes(&data, FIELD_SITE, edge_config(e)->federation->site);
     pb_put_bytes(&data, FIELD_GROUP, edge_options(e)->group);
     pb_put_bytes(&data, FIELD_EDGE, str_from(w.edge));
     pb_put_bytes(&data, FIELD_NODE, str_from(w.node));
@@ -153,8 +148,9 @@ int edge_cluster_receive_duty(struct edge *e, const struct received_part *in,
 
     if (read_duty(in->part.data, &h, &err) < 0)
         return -EINVAL;
-    if (d == NULL || !str_eq(h.site, site_of(e)) || !str_eq(h.group, edge_options(e)->group) ||
-        !is_alive(m, h.peer) || !is_newer(&m->duty, h.peer, h.seq, in->now.mono_ms)) {
+    if (d == NULL || !str_eq(h.site, edge_config(e)->federation->site) ||
+        !str_eq(h.group, edge_options(e)->group) || !is_alive(m, h.peer) ||
+        !is_newer(&m->duty, h.peer, h.seq, in->now.mono_ms)) {
         m->duty.ignored++;
         return 0;
     }

@@ -99,12 +99,13 @@ static size_t groups_with_last_event(const struct edge_cluster *m, enum turn_eve
     return n;
 }
 
-static void send_announcements(struct edge_cluster *m)
+int64_t edge_cluster_send_turns(struct edge *e, struct now now UNUSED, struct out *out UNUSED)
 {
+    struct edge_cluster *m = edge_cluster_state(e);
     uint64_t *groups;
 
     if (m->announcements.n == 0)
-        return;
+        return turns_next_ms(m->turns);
     groups = xcalloc(m->announcements.n, sizeof(*groups));
     qsort(m->announcements.v, m->announcements.n, sizeof(*m->announcements.v),
           compare_announcements);
@@ -116,13 +117,6 @@ static void send_announcements(struct edge_cluster *m)
     }
     m->announcements.n = 0;
     free(groups);
-}
-
-int64_t edge_cluster_send_turns(struct edge *e, struct now now UNUSED, struct out *out UNUSED)
-{
-    struct edge_cluster *m = edge_cluster_state(e);
-
-    send_announcements(m);
     return turns_next_ms(m->turns);
 }
 

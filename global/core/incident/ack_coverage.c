@@ -101,7 +101,7 @@ static bool is_covered_by_ack(const struct incident *i, const struct member *m)
     return incident_has_ack(i) && is_listed_by_ack(i, alert_hash(m));
 }
 
-static void update_uncovered_count(struct global *g, struct incident *i, struct member *m)
+void ack_coverage_update_member(struct global *g, struct incident *i, struct member *m)
 {
     bool new_alerts =
         !m->covered && member_holds_open(g, m) && !member_suppressed(m) && incident_has_ack(i);
@@ -132,7 +132,7 @@ static void cover_at_other_edges(struct global *g, struct incident *i, const str
 
         if (same != NULL && same->incident == i && !same->covered) {
             same->covered = true;
-            update_uncovered_count(g, i, same);
+            ack_coverage_update_member(g, i, same);
         }
     }
 }
@@ -158,7 +158,7 @@ void ack_coverage_join(struct global *g, struct incident *i, struct member *m)
         cover_at_other_edges(g, i, m);
     else
         m->covered = is_covered_at_other_edge(g, i, m);
-    update_uncovered_count(g, i, m);
+    ack_coverage_update_member(g, i, m);
 }
 
 void ack_coverage_note_firing(const struct global *g, struct member *m)
@@ -195,11 +195,6 @@ void ack_coverage_leave(struct member *m)
         i->new_alerts.since_mono_ms = 0;
 }
 
-void ack_coverage_update_member(struct global *g, struct member *m)
-{
-    update_uncovered_count(g, m->incident, m);
-}
-
 void ack_coverage_review(struct global *g, struct incident *i)
 {
     bool acks = incident_has_ack(i);
@@ -210,7 +205,7 @@ void ack_coverage_review(struct global *g, struct incident *i)
     TAILQ_FOREACH (m, &i->members, incident_link) {
         if (m->covered)
             cover_at_other_edges(g, i, m);
-        update_uncovered_count(g, i, m);
+        ack_coverage_update_member(g, i, m);
     }
 }
 

@@ -35,7 +35,7 @@ void ack_coverage_note_firing(const struct global *g, struct member *m);
 void ack_coverage_leave(struct member *m);
 /* Updates the incident's count of uncovered alerts after the member has started or stopped firing,
  * or its suppression has changed. */
-void ack_coverage_update_member(struct global *g, struct member *m);
+void ack_coverage_update_member(struct global *g, struct incident *i, struct member *m);
 /* Recomputes the coverage of all members. Call it when the incident's acks or its rule have
  * changed. */
 void ack_coverage_review(struct global *g, struct incident *i);

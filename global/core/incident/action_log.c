@@ -89,11 +89,6 @@ const struct incident_action *action_find(const struct incident *i, struct str i
     return NULL;
 }
 
-static struct str mirror_name_of(const struct incident *i, struct arena *a)
-{
-    return mirror_name(&action_mirror_kind, incident_id(i), a);
-}
-
 /* ---- the list of actions ---- */
 
 static int compare(const struct incident_action *a, const struct incident_action *b)
@@ -385,7 +380,7 @@ const struct mirror_kind action_mirror_kind = {
 
 void actions_merge_mirrors(struct global *g, struct incident *i, struct out *out)
 {
-    struct str name = mirror_name_of(i, out_arena(out));
+    struct str name = mirror_name(&action_mirror_kind, incident_id(i), out_arena(out));
     const struct mirror *m = mirror_find(g, str_from(node_name(g)), name);
 
     if (m != NULL)
@@ -400,7 +395,7 @@ void actions_merge_mirrors(struct global *g, struct incident *i, struct out *out
 void actions_forget(struct global *g, const struct incident *i, struct out *out)
 {
     if (i->actions.n > 0)
-        mirror_forget(g, mirror_name_of(i, out_arena(out)), out);
+        mirror_forget(g, mirror_name(&action_mirror_kind, incident_id(i), out_arena(out)), out);
 }
 
 bool action_is_stored(const struct global *g, const struct incident *i, struct str id)

@@ -113,7 +113,7 @@ bool incident_send_mirror(struct global *g, struct incident *i, struct out *out)
     /* There is nothing to replicate yet if every node opens the incident independently. If an edge
      * has paged for it on standby, the nodes still exchange their timelines, to agree on them. */
     if (i->at.step < 0 && i->at.lap == 0 && i->acks.n == 0 && !i->forced && i->owner.n == 0 &&
-        !incident_is_manual(i) && i->hold.for_ms == 0 && sent == NULL) {
+        !system_alert_is_manual(i->system) && i->hold.for_ms == 0 && sent == NULL) {
         i->timeline.omitted_from_mirror = i->known_as.n > 0;
         return true;
     }
@@ -137,7 +137,7 @@ bool incident_send_mirror(struct global *g, struct incident *i, struct out *out)
             json_put_bool(&w, "yields", true);
         if (i->owner.linked && any != NULL)
             json_put_str(&w, "current_key", incident_key_of(g, any, out_arena(out)));
-        if (brevity < NO_KNOWN && incident_is_manual(i))
+        if (brevity < NO_KNOWN && system_alert_is_manual(i->system))
             manual_incident_write_mirrored(&w, i);
         json_close_object(&w);
         fits = !b.overflow;

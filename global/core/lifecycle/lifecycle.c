@@ -37,11 +37,6 @@ struct lifecycle *lifecycle_new(void)
     return xcalloc(1, sizeof(struct lifecycle));
 }
 
-void lifecycle_free(struct global *g)
-{
-    free(node_lifecycle(g));
-}
-
 /* ---- opening and resolving ---- */
 
 /* Records a state change in the timeline, the ledger and the log, and marks the incident as
@@ -247,7 +242,7 @@ static void review_coverage(struct global *g, struct member *m, bool joined, str
     if (joined)
         ack_coverage_join(g, i, m);
     else
-        ack_coverage_update_member(g, m);
+        ack_coverage_update_member(g, i, m);
     if (was_acked != incident_acked(i) && !i->resolved) {
         incident_log(g, i, out, was_acked ? "uncovered" : "covered");
         incident_changed(g, i);

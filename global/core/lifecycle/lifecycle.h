@@ -13,7 +13,6 @@ struct out;
 struct system_alert;
 
 struct lifecycle *lifecycle_new(void);
-void lifecycle_free(struct global *g);
 
 /* Adds a resolved member that has no incident to the incident that it would have belonged to, and
  * returns that incident. If there is none, creates one that is already resolved. */

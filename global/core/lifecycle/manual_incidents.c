@@ -16,11 +16,6 @@
 
 #include <stdio.h>
 
-bool incident_is_manual(const struct incident *i)
-{
-    return system_alert_is_manual(i->system);
-}
-
 /* ---- opening ---- */
 
 static struct str creator_of(const struct incident *i)
@@ -55,9 +50,7 @@ static void assign(struct global *g, struct incident *i, struct manual_recipient
 /* Claims the position of the assignment if this node is the one that pages the recipient. */
 static void claim_assignment(const struct global *g, struct incident *i)
 {
-    struct str winner;
-
-    if (i->at.step < 0 || escalate_pager(g, i, &winner) != PAGER_SELF)
+    if (i->at.step < 0 || pager_role(g, i) != PAGER_SELF)
         return;
     i->claim = CLAIM_HERE;
     i->split = pager_may_be_duplicated(g, i);
@@ -143,7 +136,8 @@ struct incident *manual_incident_adopt(struct global *g, struct dedup *d,
     int64_t uptime_ms = node_now(g).mono_ms - node_context(g)->started_mono_ms;
     struct incident *i;
 
-    if (!incident_is_manual(remote) || remote->resolved || d->generation >= remote->generation)
+    if (!system_alert_is_manual(remote->system) || remote->resolved ||
+        d->generation >= remote->generation)
         return NULL;
     i = incident_new(g, d, remote->generation);
     i->opened_wall_ms = remote->opened_wall_ms;
@@ -162,7 +156,7 @@ size_t manual_incidents_open_count(const struct global *g)
     size_t n = 0;
 
     for (const struct incident *i = incident_first(g); i != NULL; i = incident_next(i))
-        n += !i->resolved && incident_is_manual(i);
+        n += !i->resolved && system_alert_is_manual(i->system);
     return n;
 }
 

@@ -26,8 +26,6 @@ struct manual_request;
 struct metrics;
 struct out;
 
-bool incident_is_manual(const struct incident *i);
-
 /* Returns the incident that the same request has created before, or NULL. It may be resolved. */
 struct incident *manual_incident_find(const struct global *g, const struct manual_request *r);
 struct incident *manual_incident_create(struct global *g, const struct manual_request *r,

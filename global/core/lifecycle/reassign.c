@@ -42,11 +42,6 @@ struct owners *owners_new(void)
     return xcalloc(1, sizeof(struct owners));
 }
 
-void owners_free(struct global *g)
-{
-    free(node_owners(g));
-}
-
 /* ---- dedup keys ---- */
 
 static bool may_reopen(const struct global *g, const struct incident *i)
@@ -164,12 +159,10 @@ static void cancel_obsolete_pages(const struct global *g, struct incident *i)
 void owner_review(struct global *g, struct incident *i, struct out *out)
 {
     const struct team *owner;
-    struct str winner;
 
     cancel_obsolete_pages(g, i);
     if (i->resolved || i->owner.config_hash == node_config(g)->ownership_hash ||
-        node_owners(g)->agreed != node_config(g)->ownership_hash ||
-        escalate_pager(g, i, &winner) != PAGER_SELF)
+        node_owners(g)->agreed != node_config(g)->ownership_hash || pager_role(g, i) != PAGER_SELF)
         return;
     owner = incident_expected_owner(g, i);
     if (!file_hashes_agree_for(g, i->team) || !file_hashes_agree_for(g, owner))

@@ -24,7 +24,6 @@ struct out;
 struct owners;
 
 struct owners *owners_new(void);
-void owners_free(struct global *g);
 
 /* Links the dedup keys that the incident's alerts have under the current configuration to the
  * incident. */

@@ -52,11 +52,6 @@ struct retention *retention_new(void)
     return xcalloc(1, sizeof(struct retention));
 }
 
-void retention_free(struct global *g)
-{
-    free(node_retention(g));
-}
-
 void incident_free(struct incident *i)
 {
     marks_clear(i);

@@ -10,7 +10,6 @@ struct out;
 struct retention;
 
 struct retention *retention_new(void);
-void retention_free(struct global *g);
 
 /* Deletes the incident with its rows, members and mirrors, and frees it. */
 void incident_forget(struct global *g, struct incident *i, struct out *out);

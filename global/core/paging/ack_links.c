@@ -19,11 +19,6 @@ struct ack_links *ack_links_new(void)
     return xcalloc(1, sizeof(struct ack_links));
 }
 
-void ack_links_free(struct global *g)
-{
-    free(node_ack_links(g));
-}
-
 struct str link_base(const struct global *g)
 {
     return node_config(g)->web_url.n > 0 ? node_config(g)->web_url

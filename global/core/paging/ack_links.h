@@ -13,7 +13,6 @@ struct out;
 struct person;
 
 struct ack_links *ack_links_new(void);
-void ack_links_free(struct global *g);
 
 /* Returns the base URL of the web interface. This is `web_url`, which is shared by all nodes, or
  * this node's external URL if `web_url` is not set. */

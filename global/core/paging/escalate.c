@@ -41,11 +41,6 @@ struct escalate_state *escalate_state_new(void)
     return xcalloc(1, sizeof(struct escalate_state));
 }
 
-void escalate_state_free(struct global *g)
-{
-    free(node_escalate_state(g));
-}
-
 const struct escalation_counts *escalation_counts(const struct global *g)
 {
     return &node_escalate_state(g)->counts;

@@ -46,7 +46,6 @@ struct escalation_counts {
 };
 
 struct escalate_state *escalate_state_new(void);
-void escalate_state_free(struct global *g);
 const struct escalation_counts *escalation_counts(const struct global *g);
 
 /* Returns the next step and the time at which it is due. For an acknowledged incident, a step is

@@ -61,11 +61,6 @@ struct global_followups *global_followups_new(void)
     return xcalloc(1, sizeof(struct global_followups));
 }
 
-void global_followups_free(struct global *g)
-{
-    free(node_followups(g));
-}
-
 static struct outbox *outbox(const struct global *g)
 {
     return outbox_of(g, &followup_kind);

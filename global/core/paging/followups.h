@@ -74,7 +74,6 @@ struct sent_page {
 extern const struct outbox_kind followup_kind;
 
 struct global_followups *global_followups_new(void);
-void global_followups_free(struct global *g);
 
 /* Records that the integration `to` has accepted a page, or may have accepted it. */
 struct sent_page *sent_pages_add(struct global *g, struct incident *i, struct str target,

@@ -27,11 +27,6 @@ struct opt_outs *opt_outs_new(void)
     return xcalloc(1, sizeof(struct opt_outs));
 }
 
-void opt_outs_free(struct global *g)
-{
-    free(node_opt_outs(g));
-}
-
 static const struct json_field fields[] = {
     JSON_FIELD(struct opt_out, "name", name),
     JSON_FIELD(struct opt_out, "checksum", checksum),

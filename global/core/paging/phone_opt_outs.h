@@ -28,7 +28,6 @@ struct opt_out {
 };
 
 struct opt_outs *opt_outs_new(void);
-void opt_outs_free(struct global *g);
 
 /* Starts or ends the opt-out of every user and receiver whose text messages go to this number. */
 void opt_outs_set(struct global *g, struct str number, bool stopped, struct out *out);

@@ -28,11 +28,6 @@ struct responders *responders_new(void)
     return xcalloc(1, sizeof(struct responders));
 }
 
-void responders_free(struct global *g)
-{
-    free(node_responders(g));
-}
-
 bool is_responder_reason(const char *reason)
 {
     return strncmp(reason, RESPONDER_REASON, strlen(RESPONDER_REASON)) == 0;

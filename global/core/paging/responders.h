@@ -19,7 +19,6 @@ struct out;
 struct responders;
 
 struct responders *responders_new(void);
-void responders_free(struct global *g);
 
 bool is_responder_reason(const char *reason);
 /* Returns whether the action is a responder request that is still unanswered. */

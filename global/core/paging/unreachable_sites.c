@@ -30,11 +30,6 @@ struct unreachable_sites *unreachable_sites_new(void)
     return xcalloc(1, sizeof(struct unreachable_sites));
 }
 
-void unreachable_sites_free(struct global *g)
-{
-    free(node_unreachable_sites(g));
-}
-
 /* ---- detecting unreachable sites ---- */
 
 /* Returns when the stream's group becomes silent, which is the latest deadline of its live streams.

@@ -24,7 +24,6 @@ struct stream;
 struct unreachable_sites;
 
 struct unreachable_sites *unreachable_sites_new(void);
-void unreachable_sites_free(struct global *g);
 
 /* Updates which sites are unreachable. Returns the monotonic time at which to call it again. */
 int64_t unreachable_run(struct global *g, struct out *out);

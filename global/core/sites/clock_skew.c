@@ -27,11 +27,6 @@ struct clocks *clocks_new(void)
     return xcalloc(1, sizeof(struct clocks));
 }
 
-void clocks_free(struct global *g)
-{
-    free(node_clocks(g));
-}
-
 void clocks_on_heartbeat(const struct global *g, struct stream *s, int64_t wall_ms,
                          int64_t corrected_ms)
 {

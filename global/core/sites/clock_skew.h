@@ -20,7 +20,6 @@ struct out;
 struct stream;
 
 struct clocks *clocks_new(void);
-void clocks_free(struct global *g);
 
 /* Records the clock from an edge's heartbeat. `wall_ms` is the time on the edge's machine, and
  * `corrected_ms` is the correction that the edge applies to it. */

@@ -22,11 +22,6 @@ struct standby_timeline *standby_timeline_new(void)
     return xcalloc(1, sizeof(struct standby_timeline));
 }
 
-void standby_timeline_free(struct global *g)
-{
-    free(node_standby_timeline(g));
-}
-
 /* The previous generation is checked too, because the edges upload their records again after a
  * restart, and the entry may have been added before the current generation opened. */
 bool standby_timeline_has(const struct global *g, const struct incident *i, struct str id)

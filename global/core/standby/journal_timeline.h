@@ -17,7 +17,6 @@ struct standby_report;
 struct standby_timeline;
 
 struct standby_timeline *standby_timeline_new(void);
-void standby_timeline_free(struct global *g);
 
 /* Adds the reported pages of each site whose delay has passed to the timelines. Returns the
  * monotonic time at which to call it again. */

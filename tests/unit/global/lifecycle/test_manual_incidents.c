@@ -59,7 +59,7 @@ static struct incident *manual(struct world *w)
 {
     struct incident *i = newest(w);
 
-    while (i != NULL && !incident_is_manual(i))
+    while (i != NULL && !system_alert_is_manual(i->system))
         i = incident_prev(i);
     assert_non_null(i);
     return i;
