@@ -1,6 +1,5 @@
 #include "edge/core/alerts/forward.h"
 
-#include "common/base/hash.h"
 #include "common/base/vec.h"
 #include "common/core/escalation/stale_state.h"
 #include "edge/core/alerts/alarm_kinds.h"

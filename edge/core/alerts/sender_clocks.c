@@ -1,6 +1,5 @@
 #include "edge/core/alerts/sender_clocks.h"
 
-#include "common/base/text/time_text.h"
 #include "common/core/alerts/alert_firing_period.h"
 #include "common/core/alerts/sender_clock_stats.h"
 #include "common/core/api/api_v2_common.h"

@@ -1,6 +1,5 @@
 #include "edge/core/alerts/store_backlog.h"
 
-#include "common/base/vec.h"
 #include "common/core/engine/store_queue_estimate.h"
 #include "common/core/group/groups.h"
 #include "common/core/metrics/metrics_writer.h"

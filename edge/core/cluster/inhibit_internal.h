@@ -97,7 +97,7 @@ struct edge_sources {
         uint64_t unsent_logged;
         uint64_t rejected; /* sources of peers rejected because of a limit */
         uint64_t dropped[SOURCES_DROPPED];
-        uint64_t full_sets_out, full_sets_in, questions, ignored;
+        uint64_t full_sets_out, full_sets_in, ignored;
     } count;
 };
 

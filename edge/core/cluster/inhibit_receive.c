@@ -179,7 +179,6 @@ static void request_full_set(struct edge *e, struct source_origin *o)
     o->question = m.request_id = ++s->questions;
     sources_message_add(&data, &m);
     edge_sources_send(e, str_from(o->name), buf_str(&data));
-    s->count.questions++;
 }
 
 void edge_cluster_sources_joined(struct edge *e, struct str peer)

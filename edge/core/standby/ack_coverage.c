@@ -4,7 +4,6 @@
 #include "common/core/alerts/alert_table.h"
 #include "edge/core/node/node.h"
 #include "edge/core/standby/alert_set.h"
-#include "edge/core/standby/record_store_merge.h"
 #include "edge/core/standby/standby_internal.h"
 
 bool standby_ack_covers(struct standby_incident *i, const struct alert *a, int64_t since_mono_ms)

@@ -6,7 +6,6 @@
 #include "common/core/escalation/position.h"
 #include "common/core/escalation/reopen.h"
 #include "common/core/escalation/shared_incident_json.h"
-#include "common/core/escalation/snooze.h"
 #include "common/core/escalation/stale_state.h"
 #include "edge/core/config/config.h"
 #include "edge/core/node/node.h"
@@ -14,7 +13,6 @@
 #include "edge/core/spool/spool_query.h"
 #include "edge/core/standby/standby_internal.h"
 #include "edge/core/uplink/clock_samples.h"
-#include "edge/core/uplink/mirror_cache.h"
 #include "edge/core/uplink/paging_duty_grant.h"
 #include "edge/core/uplink/uplink.h"
 

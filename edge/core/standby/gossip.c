@@ -126,10 +126,8 @@ static void merge_peer_record(struct edge *e, struct standby *s, struct json_obj
     struct str title;
     bool changed, revoked;
 
-    if (standby_record_read(o, STANDBY_READER_EDGE, now, &r, &title, NULL) < 0) {
-        s->count.records_bad++;
+    if (standby_record_read(o, STANDBY_READER_EDGE, now, &r, &title, NULL) < 0)
         return;
-    }
     /* Ignore an acknowledgement that the global tier has revoked. A peer that is not on standby yet
      * may still send it from the previous network partition. */
     revoked = s->global_state != NULL &&

@@ -2,7 +2,6 @@
 
 #include "common/base/json/json_fields.h"
 #include "edge/core/standby/alert_set.h"
-#include "edge/core/standby/record_store_merge.h"
 #include "edge/core/standby/standby_internal.h"
 
 #include <stdlib.h>
@@ -67,10 +66,8 @@ void standby_merge_deferral(struct standby *s, struct json_object *o, struct now
     if (!json_object_is_type(o, json_type_object) ||
         JSON_GET(o, NULL, INTO("incident", &id), INTO("title", &title), INTO("for_ms", &for_ms)) <
             0 ||
-        !standby_id_valid(id)) {
-        s->count.records_bad++;
+        !standby_id_valid(id))
         return;
-    }
     i = standby_find(s, id);
     if (i == NULL)
         i = standby_add_incident(s, id, title);

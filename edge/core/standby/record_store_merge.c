@@ -211,8 +211,6 @@ bool standby_restore_record(struct edge *e, struct standby *s, const struct row_
             (void)digest_records_read_object(o, &i->digests);
             standby_page_log_restore(i, o);
         }
-    } else {
-        s->count.records_bad++;
     }
     json_object_put(o);
     return ok;

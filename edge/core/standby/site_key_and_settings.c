@@ -69,16 +69,12 @@ bool standby_restore_key(struct standby *s, const struct row_op *row)
     if (str_eq(row->key, STR(ROW_WINDOW))) {
         if (str_to_u64(row->value, &ms) && ms <= WINDOW_MAX_MS)
             s->reopen_ms = (int64_t)ms;
-        else
-            s->count.records_bad++;
         return true;
     }
     if (!str_eq(row->key, STR(ROW_KEY)))
         return false;
     if (is_key(row->value))
         memcpy(s->key, row->value.p, row->value.n);
-    else
-        s->count.records_bad++;
     return true;
 }
 

@@ -181,7 +181,7 @@ struct standby {
     struct pacer pacer;
     struct rand rand;
     struct {
-        uint64_t acks, snoozes, notes, begun, steps, takeovers, records_bad, forged;
+        uint64_t acks, snoozes, notes, begun, steps, takeovers, forged;
         uint64_t links_rejected;
     } count;
 };

@@ -11,8 +11,6 @@
 #include "global/core/replication/mirror_kind.h"
 #include "global/core/replication/mirrors.h"
 
-#include <stdio.h>
-
 struct actions {
     uint64_t last_number;
     uint64_t counts[ACTION_KINDS];

@@ -2,7 +2,6 @@
 
 #include "global/core/config/config.h"
 #include "global/core/config/manual_labels.h"
-#include "global/core/incident/manual_request.h"
 #include "global/core/incident/system_alert.h"
 #include "global/core/node/node.h"
 

@@ -1,6 +1,5 @@
 #include "global/core/incident/incident.h"
 
-#include "common/base/json/json.h"
 #include "common/base/vec.h"
 #include "common/core/escalation/stream_cursor_snapshot.h"
 #include "global/core/config/config.h"

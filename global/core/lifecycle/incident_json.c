@@ -2,12 +2,8 @@
 
 #include "common/base/json/json_fields.h"
 #include "common/base/vec.h"
-#include "common/core/escalation/snooze.h"
-#include "common/core/escalation/stream_cursor_snapshot.h"
 #include "common/core/model/labels_json.h"
 #include "global/core/config/config.h"
-#include "global/core/incident/ack_coverage.h"
-#include "global/core/incident/ack_list.h"
 #include "global/core/incident/force_resolved_alerts.h"
 #include "global/core/incident/incident.h"
 #include "global/core/incident/system_alert.h"

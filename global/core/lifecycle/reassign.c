@@ -14,7 +14,6 @@
 #include "global/core/node/node.h"
 #include "global/core/paging/escalate.h"
 #include "global/core/paging/next_step.h"
-#include "global/core/paging/pages.h"
 #include "global/core/paging/paging_node_selection.h"
 #include "global/core/paging/responders.h"
 #include "global/core/paging/targets.h"

@@ -2,7 +2,6 @@
 
 #include "common/base/json/json_fields.h"
 #include "common/base/vec.h"
-#include "common/core/integrations/notice_alert_selection.h"
 #include "global/core/config/config.h"
 #include "global/core/incident/action_log.h"
 #include "global/core/incident/incident.h"

@@ -2,9 +2,7 @@
 
 #include "common/base/text/time_text.h"
 #include "common/base/vec.h"
-#include "common/core/escalation/stream_cursor_snapshot.h"
 #include "global/core/config/config.h"
-#include "global/core/incident/ack_list.h"
 #include "global/core/incident/action_log.h"
 #include "global/core/incident/incident.h"
 #include "global/core/incident/incident_table.h"

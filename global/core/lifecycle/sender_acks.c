@@ -8,7 +8,6 @@
 #include "global/core/lifecycle/acknowledge.h"
 #include "global/core/paging/ack_revoke.h"
 #include "global/core/sites/reported_alerts.h"
-#include "global/core/sites/site_liveness.h"
 
 static int64_t trigger_wall_ms(const struct member *m)
 {

@@ -6,7 +6,6 @@
 
 struct global;
 struct incident;
-struct incident_action;
 struct out;
 
 /* Revokes the acknowledgements whose ID starts with `prefix` and that were given before

@@ -4,7 +4,6 @@
 #include "common/base/json/json_fields.h"
 #include "common/base/vec.h"
 #include "common/core/integrations/services/registry.h"
-#include "common/core/integrations/services/twilio.h"
 #include "global/core/config/config.h"
 #include "global/core/config/people.h"
 #include "global/core/node/node.h"

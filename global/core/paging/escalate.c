@@ -7,7 +7,6 @@
 #include "global/core/incident/ack_coverage.h"
 #include "global/core/incident/ack_list.h"
 #include "global/core/incident/acks_before_reopen.h"
-#include "global/core/incident/holder.h"
 #include "global/core/incident/incident.h"
 #include "global/core/incident/incident_table.h"
 #include "global/core/incident/page_gate.h"

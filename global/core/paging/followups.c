@@ -4,7 +4,6 @@
 #include "common/base/vec.h"
 #include "common/core/escalation/followup.h"
 #include "common/core/escalation/reopen.h"
-#include "common/core/integrations/notice_alert_selection.h"
 #include "common/core/integrations/pinned_destination.h"
 #include "common/core/metrics/metrics_writer.h"
 #include "global/core/config/config.h"

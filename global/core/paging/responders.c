@@ -1,7 +1,6 @@
 #include "global/core/paging/responders.h"
 
 #include "common/base/vec.h"
-#include "common/core/integrations/notice_alert_selection.h"
 #include "global/core/config/config.h"
 #include "global/core/config/people.h"
 #include "global/core/config/policy_reach.h"

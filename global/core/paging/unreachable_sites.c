@@ -9,7 +9,6 @@
 #include "global/core/node/node.h"
 #include "global/core/replication/cluster.h"
 #include "global/core/replication/node_status.h"
-#include "global/core/sites/paging_duty_lease.h"
 #include "global/core/sites/reported_alerts.h"
 #include "global/core/sites/site_liveness.h"
 #include "global/core/sites/stream_site_tables.h"
