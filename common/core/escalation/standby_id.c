@@ -10,15 +10,13 @@ void standby_make_id(char ret[STANDBY_ID_N + 1], struct str site, struct str ale
 {
     const struct str parts[] = {site, alertname, service};
     char hex[2 * SHA256_BYTES + 1];
-    struct buf b;
+    struct buf b CLEARED = BUF_EMPTY;
 
-    buf_init(&b, 0);
     for (size_t i = 0; i < ARRAY_SIZE(parts); i++) {
         buf_add_str(&b, parts[i]);
         buf_add_char(&b, '\0');
     }
     sha256_hex(b.p, b.n, hex);
-    buf_clear(&b);
     memcpy(ret, hex, STANDBY_ID_N);
     ret[STANDBY_ID_N] = '\0';
 }

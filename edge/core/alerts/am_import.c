@@ -146,14 +146,13 @@ static void finish(struct edge *e, enum import_file file, size_t bytes, struct n
     struct edge_import *import = edge_import_state(e);
     const uint64_t *count = import->count[file];
     struct json_writer w;
-    struct buf b;
+    struct buf b CLEARED = BUF_EMPTY;
 
     json_begin(&w, &b);
     JSON_PUT(&w, KV("at_ms", now.wall_ms), KV("bytes", (int64_t)bytes));
     for (unsigned i = 0; i < IMPORT_RESULTS; i++)
         json_put_i64(&w, result_names[i], (int64_t)count[i]);
     import->row[file] = arena_str(import->arena, json_end(&w));
-    buf_clear(&b);
     out_put(out, EDGE_ROW_IMPORT, str_from(file_names[file]), import->row[file]);
     OUT_LOG(out, count[IMPORT_INVALID] > 0 ? LOG_WARN : LOG_INFO, "import",
             "imported an Alertmanager data file", KV("file", file_names[file]), KV("bytes", bytes),
@@ -164,11 +163,10 @@ static void finish(struct edge *e, enum import_file file, size_t bytes, struct n
 void edge_import(struct edge *e, const struct engine_import *in, struct now now, struct out *out)
 {
     struct import im = {.records = in->records, .base = in->at};
-    struct arena *scratch = arena_new(0);
+    struct arena *scratch CLEARED_ARENA = arena_new(0);
 
     while (import_next_record(e, in->file, &im, now, scratch, out))
         arena_reset(scratch);
-    arena_free(scratch);
     if (in->last)
         finish(e, in->file, in->at + in->records.n, now, out);
 }

@@ -1,5 +1,6 @@
 #include "edge/core/alerts/mute.h"
 
+#include "common/base/arrays.h"
 #include "common/base/hash.h"
 #include "common/base/vec.h"
 #include "common/core/api/alert_status.h"
@@ -402,13 +403,6 @@ static bool is_resolved_and_muted(const struct flush_item *item)
     return item->group_alert != NULL && item->muted && item->resolved;
 }
 
-static int compare_hash(const void *x, const void *y)
-{
-    const uint64_t *a = x, *b = y;
-
-    return *a < *b ? -1 : *a > *b;
-}
-
 /* Sorted notification log hashes of alerts that resolved while muted. Those in `owed` still need a
  * resolved notification, and those in `waived` do not. */
 struct resolved_hashes {
@@ -440,7 +434,7 @@ static void record_muted_resolves(struct edge *e, const struct flush *f)
     const struct receiver *r = group_route(f->group)->receiver;
     const struct fallback *fallback = edge_config_fallback(edge_config(e), r);
     struct resolved_hashes resolved_hashes = {0};
-    struct arena *a;
+    struct arena *a CLEARED_ARENA = NULL;
     size_t n = 0;
 
     for (size_t i = 0; i < f->n; i++)
@@ -460,12 +454,11 @@ static void record_muted_resolves(struct edge *e, const struct flush *f)
             resolved_hashes.waived[resolved_hashes.waived_n++] =
                 alert_xxh64(f->v[i].group_alert->alert, a);
     }
-    qsort(resolved_hashes.owed, resolved_hashes.owed_n, sizeof(uint64_t), compare_hash);
-    qsort(resolved_hashes.waived, resolved_hashes.waived_n, sizeof(uint64_t), compare_hash);
+    qsort(resolved_hashes.owed, resolved_hashes.owed_n, sizeof(uint64_t), order_by_u64);
+    qsort(resolved_hashes.waived, resolved_hashes.waived_n, sizeof(uint64_t), order_by_u64);
     record_resolves(e, group_key(f->group), r, &resolved_hashes);
     if (fallback != NULL)
         record_resolves(e, group_key(f->group), fallback->to, &resolved_hashes);
-    arena_free(a);
 }
 
 /* Returns a hash of the group and the time intervals that mute it, or 0 if none does. The

@@ -1,6 +1,8 @@
 #include "edge/core/alerts/recorder_events.h"
 
+#include "common/base/arrays.h"
 #include "common/base/hash.h"
+#include "common/base/json/json_output.h"
 #include "common/core/group/group_flush_count.h"
 #include "common/core/integrations/integration.h"
 #include "common/core/model/labels_json.h"
@@ -34,12 +36,6 @@ struct edge_events *edge_events_new(void)
 }
 
 /* ---- protojson ---- */
-
-static void put_text(struct json_writer *w, const char *key, struct str text)
-{
-    if (text.n > 0)
-        json_put_str(w, key, text);
-}
 
 static void add_number(struct json_writer *w, uint64_t n)
 {
@@ -98,8 +94,8 @@ static void put_labels(struct event *ev, const char *key, struct labels l)
         json_key_array(w, "labels");
         LABELS_EACH (&l, label) {
             json_open_object(w);
-            put_text(w, "key", label->name);
-            put_text(w, "value", label->value);
+            json_put_nonempty(w, "key", label->name);
+            json_put_nonempty(w, "value", label->value);
             json_close_object(w);
         }
         json_close_array(w);
@@ -123,8 +119,8 @@ static void put_matchers(struct json_writer *w, const char *key, const struct ma
         matcher_add_text(&text, &m->v[i]);
         json_open_object(w);
         json_put_str(w, "type", str_from(types[m->v[i].op]));
-        put_text(w, "name", m->v[i].name);
-        put_text(w, "pattern", m->v[i].value);
+        json_put_nonempty(w, "name", m->v[i].name);
+        json_put_nonempty(w, "pattern", m->v[i].value);
         json_put_str(w, "rendered", buf_str(&text));
         json_close_object(w);
     }
@@ -149,13 +145,12 @@ static void put_alert(struct event *ev, const char *key, const struct notice_ale
 
     json_key_object(w, key);
     put_number(w, "fingerprint", a->fp);
-    put_text(w, "name", labels_get(a->labels, STR("alertname")));
+    json_put_nonempty(w, "name", labels_get(a->labels, STR("alertname")));
     put_labels(ev, "labels", a->labels);
     put_labels(ev, "annotations", a->annotations);
     put_time(w, "startsAt", a->starts_wall_ms);
     put_time(w, "endsAt", a->ends_wall_ms);
-    if (a->resolved)
-        json_put_bool(w, "resolved", true);
+    json_put_flag(w, "resolved", a->resolved);
     json_close_object(w);
 }
 
@@ -203,10 +198,10 @@ static void put_group(struct event *ev, const struct edge *e, const struct group
 
     sha256_hex(group_key(group).p, group_key(group).n, id);
     json_key_object(w, "groupInfo");
-    put_text(w, "groupKey", group_key(group));
+    json_put_nonempty(w, "groupKey", group_key(group));
     put_labels(ev, "groupLabels", group_labels(group));
     json_put_str(w, "groupId", str_from(id));
-    put_text(w, "receiverName", receiver);
+    json_put_nonempty(w, "receiverName", receiver);
     if (detailed) {
         put_matchers(w, "matchers", &group_route(group)->matchers);
         put_uuid(w, "groupUuid", e, group);
@@ -219,15 +214,15 @@ static void put_silence(struct event *ev, const struct silence *s)
     struct json_writer *w = &ev->w;
 
     json_key_object(w, "silence");
-    put_text(w, "id", s->id);
+    json_put_nonempty(w, "id", s->id);
     put_matchers(w, "matchers", &s->sets[0]);
     if (ev->v2)
         put_labels(ev, "annotations", s->annotations);
     put_time(w, "startsAt", s->starts_wall_ms);
     put_time(w, "endsAt", s->ends_wall_ms);
     put_time(w, "updatedAt", s->updated_wall_us / 1000);
-    put_text(w, "createdBy", s->created_by);
-    put_text(w, "comment", s->comment);
+    json_put_nonempty(w, "createdBy", s->created_by);
+    json_put_nonempty(w, "comment", s->comment);
     json_key_array(w, "matcherSets");
     for (size_t i = 0; i < s->sets_n; i++) {
         json_open_object(w);
@@ -248,20 +243,11 @@ static void put_muted(struct event *ev, const struct alert *a, struct arena *scr
     json_close_object(w);
 }
 
-static int compare_strings(const void *x, const void *y)
-{
-    const struct str *a = x, *b = y;
-
-    return str_cmp(*a, *b);
-}
-
 static void add_rule(struct json_writer *w, const struct inhibit_rule *r, struct arena *scratch)
 {
-    struct str *equal = ARENA_ARRAY(scratch, struct str, r->equal_n);
+    struct str *equal = arena_copy(scratch, r->equal, r->equal_n * sizeof(*equal));
 
-    for (size_t i = 0; i < r->equal_n; i++)
-        equal[i] = r->equal[i];
-    qsort(equal, r->equal_n, sizeof(*equal), compare_strings);
+    qsort(equal, r->equal_n, sizeof(*equal), order_by_str);
     json_open_object(w);
     put_matchers(w, "sourceMatchers", &r->source);
     put_matchers(w, "targetMatchers", &r->target);
@@ -271,7 +257,7 @@ static void add_rule(struct json_writer *w, const struct inhibit_rule *r, struct
             json_add_str(w, equal[i]);
         json_close_array(w);
     }
-    put_text(w, "name", r->name);
+    json_put_nonempty(w, "name", r->name);
     json_close_object(w);
 }
 
@@ -291,7 +277,7 @@ static bool event_begin(struct edge *e, struct event *ev, const char *type, cons
     json_begin(&ev->w, &ev->text);
     ev->type = type;
     put_time(&ev->w, "@timestamp", events->now.wall_ms);
-    put_text(&ev->w, "instance", edge_options(e)->host);
+    json_put_nonempty(&ev->w, "instance", edge_options(e)->host);
     json_key_object(&ev->w, "data");
     json_key_object(&ev->w, name);
     return true;
@@ -328,9 +314,10 @@ void edge_events_started(struct edge *e)
     struct event ev = {0};
 
     while (event_begin(e, &ev, "alertmanager_startup_event", "alertmanagerStartupEvent")) {
-        put_text(&ev.w, "version", edge_options(e)->version);
-        put_text(&ev.w, "buildContext",
-                 arena_fmt(a, "(tocsin=" STR_FMT ")", STR_ARG(edge_options(e)->program_version)));
+        json_put_nonempty(&ev.w, "version", edge_options(e)->version);
+        json_put_nonempty(
+            &ev.w, "buildContext",
+            arena_fmt(a, "(tocsin=" STR_FMT ")", STR_ARG(edge_options(e)->program_version)));
         event_end(e, &ev);
     }
 }
@@ -491,7 +478,7 @@ static void put_notification(struct event *ev, const struct edge *e,
     put_reason(w, n->reason);
     put_number(w, "flushId", group_flushes(n->group));
     json_key_object(w, "integration");
-    put_text(w, "name", str_from(n->to->integration->name));
+    json_put_nonempty(w, "name", str_from(n->to->integration->name));
     put_number(w, "index", n->to->index);
     json_close_object(w);
 }

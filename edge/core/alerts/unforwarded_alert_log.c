@@ -1,5 +1,6 @@
 #include "edge/core/alerts/unforwarded_alert_log.h"
 
+#include "common/base/big_endian.h"
 #include "common/base/store_row.h"
 #include "common/base/utf8.h"
 #include "common/base/vec.h"
@@ -31,18 +32,8 @@ struct alert_log_state {
 
 static char *put_u64(char *to, uint64_t v)
 {
-    for (size_t i = 0; i < sizeof(v); i++)
-        to[i] = (char)(v >> (56 - 8 * i));
+    put_be(to, v, sizeof(v));
     return to + sizeof(v);
-}
-
-static uint64_t u64_of(struct str bytes)
-{
-    uint64_t v = 0;
-
-    for (size_t i = 0; i < bytes.n; i++)
-        v = v << 8 | (uint8_t)bytes.p[i];
-    return v;
 }
 
 struct str alert_log_key(uint64_t number, char ret[8])
@@ -52,9 +43,9 @@ struct str alert_log_key(uint64_t number, char ret[8])
 
 bool alert_log_number(struct str key, uint64_t *ret)
 {
-    if (key.n != sizeof(*ret) || ~u64_of(key) > INT64_MAX)
+    if (key.n != sizeof(*ret) || ~get_be(key.p, key.n) > INT64_MAX)
         return false;
-    *ret = ~u64_of(key);
+    *ret = ~get_be(key.p, key.n);
     return true;
 }
 
@@ -251,12 +242,14 @@ static struct alert_log_state read_state(struct bytes_reader *in)
 static void read_record(struct block *b)
 {
     struct record r = {.kind = (enum record_kind)(uint8_t)bytes_take(&b->in, 1).p[0]};
+    struct str fp;
 
     if (r.kind == RECORD_FORM) {
         read_form(b);
         return;
     }
-    r.fp = u64_of(bytes_take(&b->in, FP_BYTES));
+    fp = bytes_take(&b->in, FP_BYTES);
+    r.fp = get_be(fp.p, fp.n);
     if (r.kind == RECORD_ALERT || r.kind == RECORD_STATE)
         r.state = read_state(&b->in);
     else

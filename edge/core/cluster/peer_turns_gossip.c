@@ -129,7 +129,7 @@ void edge_cluster_request_state(void *arg)
     struct now now = m->base.now;
     const struct gossip_peer **v;
     int64_t again_ms = ASK_AGAIN_MS + (int64_t)nflog_count(edge_nflog(e)) / ASK_ENTRIES_PER_MS;
-    struct arena *a;
+    struct arena *a CLEARED_ARENA = NULL;
     size_t n, asked = 0;
 
     if (m->base.gossip == NULL ||
@@ -141,7 +141,6 @@ void edge_cluster_request_state(void *arg)
     for (size_t i = 0; i < n && asked < ASKED_MAX; i++)
         asked += !v[i]->is_tocsin && gossip_exchange(m->base.gossip, now, v[i]->name, &m->base.out);
     m->count.asked += asked;
-    arena_free(a);
 }
 
 int64_t edge_cluster_flush_delay_ms(const struct group *group, struct now now, void *arg)
@@ -242,8 +241,7 @@ static bool update_peers(struct edge_cluster *m)
 {
     const struct gossip_peer **v;
     struct turn_peer *peers;
-    struct arena *a;
-    bool changed;
+    struct arena *a CLEARED_ARENA = NULL;
     size_t n;
 
     if (!m->peers_changed && m->base.now.mono_ms < turns_next_ms(m->turns))
@@ -253,10 +251,8 @@ static bool update_peers(struct edge_cluster *m)
     peers = ARENA_ARRAY(a, struct turn_peer, n);
     for (size_t i = 0; i < n; i++)
         peers[i] = peer_of(v[i]);
-    changed = turns_peers(m->turns, peers, n, m->base.now);
     m->peers_changed = false;
-    arena_free(a);
-    return changed;
+    return turns_peers(m->turns, peers, n, m->base.now);
 }
 
 void edge_cluster_run_turns(struct edge *e, struct now now, struct out *out)

@@ -240,11 +240,9 @@ void edge_cluster_add_state(struct buf *b, const struct gossip_peer *peer, void 
     struct edge_cluster *cluster = edge_cluster_state(e);
 
     for (enum cluster_channel c = 0; c < CLUSTER_CHANNELS; c++) {
-        struct record_list r = {.room = b->max - b->n};
+        struct record_list r = {.data = BUF_EMPTY, .record = BUF_EMPTY, .room = b->max - b->n};
 
         r.room -= r.room < PART_HEAD_MAX ? r.room : PART_HEAD_MAX;
-        buf_init(&r.data, 0);
-        buf_init(&r.record, 0);
         if (c == CLUSTER_SILENCES)
             add_silences(e, &r, peer != NULL && peer->is_tocsin);
         else
@@ -363,7 +361,7 @@ static void merge_records(struct edge *e, enum cluster_channel c, const struct r
     const struct part *p = &in->part;
     bool relay_records = in->in_full_state && edge_cluster_ready(e);
     struct import im = {.records = p->data, .base = p->data_at};
-    struct arena *scratch CLEARED_ARENA = arena_new(0), *ids = arena_new(256);
+    struct arena *scratch CLEARED_ARENA = arena_new(0), *ids CLEARED_ARENA = arena_new(256);
     struct str id = STR_EMPTY; /* the record's ID if the message has exactly one record */
     enum gossip_scope scope = GOSSIP_TO_ALL;
     size_t n = 0, new_records = 0;
@@ -392,7 +390,6 @@ static void merge_records(struct edge *e, enum cluster_channel c, const struct r
     }
     if (new_records > 0 && !in->in_full_state)
         relay_message(cluster, c, scope, id, p->data);
-    arena_free(ids);
 }
 
 int edge_cluster_receive_silences(struct edge *e, const struct received_part *in, struct out *out)

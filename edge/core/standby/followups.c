@@ -80,7 +80,7 @@ void standby_followups_free(struct standby_followups *t)
 void tracked_page_store(const struct tracked_page *p, struct out *out)
 {
     struct json_writer w;
-    struct buf b;
+    struct buf b CLEARED = BUF_EMPTY;
 
     json_begin(&w, &b);
     JSON_PUT_FIELDS(&w, fields, &p->r);
@@ -89,7 +89,6 @@ void tracked_page_store(const struct tracked_page *p, struct out *out)
         json_add_hex(&w, p->alerts[n]);
     json_close_array(&w);
     out_put(out, EDGE_ROW_FOLLOWUP, str_from(p->r.id), json_end(&w));
-    buf_clear(&b);
 }
 
 void tracked_page_mark_sent(struct tracked_page *p, struct out *out)

@@ -83,7 +83,7 @@ static void send_signed(struct edge *e, const struct standby *s, struct str text
 int64_t standby_gossip_send(struct edge *e, struct standby *s, struct now now)
 {
     struct json_writer w;
-    struct buf b;
+    struct buf b CLEARED = BUF_EMPTY;
     size_t n, deferrals;
     struct edge_duty *d = uplink_duty(edge_uplink(e));
     bool asks, pause = d->asks_pause;
@@ -109,7 +109,6 @@ int64_t standby_gossip_send(struct edge *e, struct standby *s, struct now now)
     deferrals = standby_write_deferrals(s, now, &w);
     if (n > 0 || deferrals > 0 || asks || pause)
         send_signed(e, s, json_end(&w));
-    buf_clear(&b);
     s->gossip_pending = n > RECORDS_PER_MESSAGE_MAX || deferrals > RECORDS_PER_MESSAGE_MAX;
     s->resend_mono_ms = n > 0 || deferrals > 0 || asks ? now.mono_ms + RESEND_MS : TIME_NEVER;
     return s->gossip_pending ? now.mono_ms : s->resend_mono_ms;

@@ -41,18 +41,14 @@ void standby_write_incident(struct json_writer *w, const struct standby_incident
 void standby_store_incident(struct standby_incident *i, struct out *out)
 {
     struct json_writer w;
-    struct buf b;
+    struct buf b CLEARED = BUF_EMPTY;
 
-    buf_init(&b, 0);
-    json_writer_init(&w, &b);
-    json_open_object(&w);
+    json_begin(&w, &b);
     write_record(&w, i);
     standby_page_log_write(&w, i);
-    json_close_object(&w);
-    out_put(out, EDGE_ROW_STANDBY, str_from(i->r.id), buf_str(&b));
+    out_put(out, EDGE_ROW_STANDBY, str_from(i->r.id), json_end(&w));
     i->txn = out_txn(out);
     i->receipts = i->in_flight = 0;
-    buf_clear(&b);
 }
 
 void standby_incident_changed(struct standby *s, struct standby_incident *i, struct out *out)

@@ -382,7 +382,7 @@ const struct person *ack_coverage_user_to_page(const struct global *g, const str
 {
     const struct person *p = ack_coverage_last_user(g, i);
     struct reach by = {0};
-    struct arena *a;
+    struct arena *a CLEARED_ARENA = NULL;
     bool shift_ended;
 
     if (p == NULL)
@@ -393,7 +393,6 @@ const struct person *ack_coverage_user_to_page(const struct global *g, const str
     shift_ended = was_on_call(g, &by, p, last_ack(i)->at_wall_ms, a) &&
                   !was_on_call(g, &by, p, node_now(g).wall_ms, a);
     reach_clear(&by);
-    arena_free(a);
     return shift_ended ? NULL : p;
 }
 

@@ -273,18 +273,15 @@ void actions_publish(struct global *g, const struct incident *i, struct out *out
     for (size_t first = 0; !fits; first++) {
         /* Omit the oldest actions until the body fits. Only texts with many escaped characters can
          * overflow it. */
-        struct json_writer w;
-        struct buf b;
+        struct buf b CLEARED = BUF_UP_TO(MIRROR_BODY_MAX);
+        struct json_writer w = {.out = &b};
 
-        buf_init(&b, MIRROR_BODY_MAX);
-        json_writer_init(&w, &b);
         json_open_object(&w);
         write_body(&w, i, first);
         json_close_object(&w);
         fits = !b.overflow;
         if (fits)
             mirror_publish(g, &action_mirror_kind, incident_id(i), buf_str(&b), out);
-        buf_clear(&b);
     }
 }
 

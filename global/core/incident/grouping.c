@@ -31,13 +31,12 @@ struct subject subject_of(const struct global *g, const struct member *m, struct
                               .rule = rule->name,
                               .title = title_with(STR_EMPTY, m, a)};
     char hex[2 * SHA256_BYTES + 1];
-    struct buf b;
+    struct buf b CLEARED = BUF_EMPTY;
 
     if (subject.title.n == 0)
         subject.title = labels_get(m->s.labels, STR("service"));
     if (subject.title.n == 0)
         subject.title = STR("Unnamed alert");
-    buf_init(&b, 0);
     add_key_part(&b, subject.team->name);
     add_key_part(&b, rule->name);
     for (size_t n = 0; n < rule->by_n; n++) {
@@ -49,7 +48,6 @@ struct subject subject_of(const struct global *g, const struct member *m, struct
     if (!rule->dedup)
         buf_add_hex_u64(&b, m->fp);
     sha256_hex(b.p, b.n, hex);
-    buf_clear(&b);
     subject.key = arena_str(a, (struct str){hex, DEDUP_KEY_N});
     return subject;
 }

@@ -1,6 +1,7 @@
 #include "global/core/incident/timeline.h"
 
 #include "common/base/json/json_fields.h"
+#include "common/base/json/json_output.h"
 #include "common/base/text/time_text.h"
 #include "common/base/vec.h"
 #include "global/core/incident/incident.h"
@@ -86,28 +87,22 @@ static void put_row(const struct global *g, const struct incident *i,
 {
     struct timeline_event event;
     struct json_writer w;
-    struct buf b;
+    struct buf b CLEARED = BUF_EMPTY;
 
     if (node_context(g)->dry_run)
         return;
     event = timeline_read_entry(e);
     json_begin(&w, &b);
     JSON_PUT(&w, KV_TIME("at", e->at_wall_ms), KV("what", event.what));
-    if (event.who.n > 0)
-        json_put_str(&w, "who", event.who);
-    if (event.text.n > 0)
-        json_put_str(&w, "text", event.text);
-    if (event.id.n > 0)
-        json_put_str(&w, "id", event.id);
-    if (event.shown_id.n > 0)
-        json_put_str(&w, "incident", event.shown_id);
+    json_put_nonempty(&w, "who", event.who);
+    json_put_nonempty(&w, "text", event.text);
+    json_put_nonempty(&w, "id", event.id);
+    json_put_nonempty(&w, "incident", event.shown_id);
     json_put_str(&w, "node", event.node.n > 0 ? event.node : str_from(node_name(g)));
-    if (event.key.n > 0)
-        json_put_str(&w, "key", event.key);
+    json_put_nonempty(&w, "key", event.key);
     if (e->order_ms != e->at_wall_ms)
         json_put_i64(&w, "order_ms", e->order_ms);
     out_put(out, GLOBAL_ROW_TIMELINE, row_key(out_arena(out), i, e->n), json_end(&w));
-    buf_clear(&b);
 }
 
 /* Inserts an entry in sort order, which is usually at the end. */

@@ -174,8 +174,7 @@ static bool read_system(const struct json_view *o, struct incident *i)
 {
     struct system_alert s = {.summary = STR_EMPTY};
     const struct json_view *labels = NULL;
-    struct arena *a;
-    bool ok;
+    struct arena *a CLEARED_ARENA = NULL;
 
     if (JSON_GET(o, NULL, INTO_OBJECT("system", &labels), INTO("system_summary", &s.summary),
                  INTO("system_over", &s.resolved)) < 0)
@@ -183,13 +182,11 @@ static bool read_system(const struct json_view *o, struct incident *i)
     if (labels == NULL)
         return true;
     a = arena_new(0);
-    ok = labels_read_view(labels, a, &s.labels);
-    if (ok) {
-        i->system = system_alert_new(s.labels, s.summary);
-        i->system->resolved = s.resolved;
-    }
-    arena_free(a);
-    return ok;
+    if (!labels_read_view(labels, a, &s.labels))
+        return false;
+    i->system = system_alert_new(s.labels, s.summary);
+    i->system->resolved = s.resolved;
+    return true;
 }
 
 static bool read_marks(const struct json_view *list, struct incident *i)

@@ -98,8 +98,6 @@ bool incident_send_mirror(struct global *g, struct incident *i, struct out *out)
 {
     struct site **sites;
     size_t n = mirror_sites(g, i, out_arena(out), &sites);
-    struct json_writer w;
-    struct buf b;
     const struct mirror *sent = mirror_find(g, str_from(node_name(g)), incident_id(i));
     /* An edge that has received the mirror once must also learn that the incident is resolved. */
     bool to_all = i->system != NULL || (sent != NULL && sent->all_sites) ||
@@ -124,8 +122,9 @@ bool incident_send_mirror(struct global *g, struct incident *i, struct out *out)
         throttle_postpone(g, i, i->step_received_mono_ms + THROTTLE_PUBLISH_MAX_MS))
         return false;
     for (enum brevity brevity = FULL_BODY; !fits && brevity < BREVITY_LEVELS; brevity++) {
-        buf_init(&b, MIRROR_BODY_MAX);
-        json_writer_init(&w, &b);
+        struct buf b CLEARED = BUF_UP_TO(MIRROR_BODY_MAX);
+        struct json_writer w = {.out = &b};
+
         json_open_object(&w);
         incident_write_mirrored(&w, i, brevity);
         if (brevity == FULL_BODY && !to_all)
@@ -146,7 +145,6 @@ bool incident_send_mirror(struct global *g, struct incident *i, struct out *out)
             mirror_publish_to_sites(g, incident_id(i), sites, to_all ? 0 : n, buf_str(&b), out);
         else
             node_lifecycle(g)->counts.mirrors_cut++;
-        buf_clear(&b);
     }
     assert(fits);
     return true;

@@ -28,7 +28,7 @@ static uint64_t row_hash(struct str row)
 void incident_put_row(struct incident *i, struct out *out)
 {
     struct json_writer w;
-    struct buf b;
+    struct buf b CLEARED = BUF_EMPTY;
     uint64_t hash;
 
     json_begin(&w, &b);
@@ -38,7 +38,6 @@ void incident_put_row(struct incident *i, struct out *out)
     if (hash != i->row_hash)
         out_put(out, GLOBAL_ROW_INCIDENT, incident_id(i), buf_str(&b));
     i->row_hash = hash;
-    buf_clear(&b);
 }
 
 void incident_put(struct global *g, struct incident *i, struct out *out)

@@ -258,8 +258,7 @@ struct str owner_reason(const struct global *g, const struct incident *i, struct
 {
     const struct team *current = global_config_find_team(node_config(g), str_from(i->team_name));
     const struct team *owner = incident_expected_owner(g, i);
-    struct str reason;
-    struct buf b;
+    struct buf b = BUF_EMPTY;
 
     if (incident_assigned_team(g, i) != NULL)
         return STR("the incident was reassigned manually");
@@ -279,10 +278,7 @@ struct str owner_reason(const struct global *g, const struct incident *i, struct
         return STR("no more specific team owns the incident's labels");
     if (current->owns.n == 0)
         return STR("no more specific team owns all of the incident's alerts");
-    buf_init(&b, 0);
     buf_add_str(&b, STR("the team owns alerts that match "));
     matchers_add_text(&b, &current->owns);
-    reason = arena_str(a, buf_str(&b));
-    buf_clear(&b);
-    return reason;
+    return buf_take(&b, a);
 }

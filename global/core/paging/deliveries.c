@@ -2,6 +2,7 @@
 
 #include "common/base/hash.h"
 #include "common/base/json/json_fields.h"
+#include "common/base/json/json_output.h"
 #include "common/base/vec.h"
 #include "common/core/integrations/services/registry.h"
 #include "global/core/config/config.h"
@@ -347,10 +348,8 @@ bool deliveries_round_still_reached(const struct global *g, const struct inciden
 
 void deliveries_write(struct json_writer *w, const struct incident *i, bool with_records)
 {
-    if (has_flag(i, i->deliveries.reached))
-        json_put_bool(w, "reached", true);
-    if (has_flag(i, i->deliveries.reopened))
-        json_put_bool(w, "round_reopened", true);
+    json_put_flag(w, "reached", has_flag(i, i->deliveries.reached));
+    json_put_flag(w, "round_reopened", has_flag(i, i->deliveries.reopened));
     if (!with_records || i->deliveries.n == 0)
         return;
     json_key_array(w, "deliveries");

@@ -111,16 +111,13 @@ void phone_mirror_publish(struct global *g, struct out *out)
     bool fits = false;
 
     for (size_t first = oldest_index(t->undelivered_n, PHONE_UNDELIVERED_MAX); !fits; first++) {
-        struct json_writer w;
-        struct buf b;
+        struct buf b CLEARED = BUF_UP_TO(MIRROR_BODY_MAX);
+        struct json_writer w = {.out = &b};
 
-        buf_init(&b, MIRROR_BODY_MAX);
-        json_writer_init(&w, &b);
         write_body(&w, g, first);
         fits = !b.overflow;
         if (fits)
             mirror_publish(g, &phone_mirror_kind, own_id(g, out_arena(out)), buf_str(&b), out);
-        buf_clear(&b);
     }
 }
 

@@ -51,20 +51,14 @@ void wire_bad_request(struct global *g, const struct engine_request *r, const st
 
 void wire_open(struct json_writer *w, struct buf *b)
 {
-    buf_init(b, 0);
-    json_writer_init(w, b);
-    json_open_object(w);
+    json_begin(w, b);
     json_put_i64(w, "v", 1);
 }
 
 struct str wire_close(struct json_writer *w, struct buf *b, struct out *out)
 {
-    struct str body;
-
     json_close_object(w);
-    body = arena_str(out_arena(out), buf_str(b));
-    buf_clear(b);
-    return body;
+    return buf_take(b, out_arena(out));
 }
 
 void wire_put_position(struct json_writer *w, const struct stream_position *at)

@@ -482,28 +482,20 @@ static struct str row_key(const struct member *m, char *b, size_t size)
 void member_put(const struct global *g, struct member *m, struct out *out)
 {
     char key[MEMBER_KEY_SIZE];
-    struct buf b;
+    struct buf b CLEARED = BUF_EMPTY;
     struct json_writer w;
 
     if (node_context(g)->dry_run)
         return;
-    buf_init(&b, 0);
-    json_writer_init(&w, &b);
-    json_open_object(&w);
+    json_begin(&w, &b);
     json_put_u64(&w, "epoch", m->s.epoch);
     member_row_write(&w, &m->s);
-    json_put_bool(&w, "doubted", m->doubted);
-    json_put_bool(&w, "released", m->s.firing && !m->holds_open);
-    json_put_u64(&w, "order", m->changed_order);
-    json_put_i64(&w, "changed_ms", m->changed_wall_ms);
-    json_put_str(&w, "incident", incident_id_of(m));
-    if (m->joined.episode != m->s.episode || m->joined.epoch != m->s.epoch) {
-        json_put_u64(&w, "joined_epoch", m->joined.epoch);
-        json_put_u64(&w, "joined_episode", m->joined.episode);
-    }
-    json_close_object(&w);
-    out_put(out, GLOBAL_ROW_MEMBER, row_key(m, key, sizeof(key)), buf_str(&b));
-    buf_clear(&b);
+    JSON_PUT(&w, kv_bool("doubted", m->doubted), kv_bool("released", m->s.firing && !m->holds_open),
+             KV("order", m->changed_order), KV("changed_ms", m->changed_wall_ms),
+             KV("incident", incident_id_of(m)));
+    if (m->joined.episode != m->s.episode || m->joined.epoch != m->s.epoch)
+        JSON_PUT(&w, KV("joined_epoch", m->joined.epoch), KV("joined_episode", m->joined.episode));
+    out_put(out, GLOBAL_ROW_MEMBER, row_key(m, key, sizeof(key)), json_end(&w));
 }
 
 /* Deletes the member's row and removes the member from its stream and from the table. */

@@ -92,9 +92,7 @@ static void site_put(const struct site *site, struct out *out)
     struct buf b CLEARED = BUF_EMPTY;
     struct json_writer w = {.out = &b};
 
-    json_open_object(&w);
-    json_put_i64(&w, "heard_ms", site->last_heard_wall_ms);
-    json_close_object(&w);
+    JSON_OBJECT(&w, KV("heard_ms", site->last_heard_wall_ms));
     out_put(out, GLOBAL_ROW_SITE, str_from(site->name), buf_str(&b));
 }
 

@@ -1,6 +1,7 @@
 #include "global/core/sites/stream_site_tables.h"
 
 #include "common/base/json/json_fields.h"
+#include "common/base/json/json_output.h"
 #include "common/core/engine/deferred_replies.h"
 #include "common/core/schema/scalar.h"
 #include "global/core/node/node.h"
@@ -257,7 +258,7 @@ bool stream_set_standby(struct stream *s, bool has_steps, struct str url)
 
 void stream_put(struct stream *s, struct out *out)
 {
-    struct buf b;
+    struct buf b CLEARED = BUF_EMPTY;
     struct json_writer w;
 
     json_begin(&w, &b);
@@ -266,12 +267,10 @@ void stream_put(struct stream *s, struct out *out)
     JSON_PUT(&w, KV("silent", s->silent), KV("silence_order", s->silence_order));
     if (s->lacks_standby)
         json_put_bool(&w, "standby", false);
-    if (s->standby_url[0] != '\0')
-        json_put_str(&w, "standby_url", str_from(s->standby_url));
+    json_put_nonempty(&w, "standby_url", str_from(s->standby_url));
     /* Short leases depend on the edge's configuration, which may change while this node is down. */
     capabilities_write(&w, s->capabilities & ~CAN_SHORT_LEASE);
     out_put(out, GLOBAL_ROW_STREAM, str_from(s->uuid), json_end(&w));
-    buf_clear(&b);
 }
 
 void stream_changed(struct global *g, struct stream *s, struct out *out)

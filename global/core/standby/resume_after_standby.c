@@ -174,7 +174,7 @@ void incident_write_hint(const struct global *g, const struct stream *s, struct 
 {
     const struct incident *i = incident_get(g, incident);
     struct json_writer fields;
-    struct buf b;
+    struct buf b CLEARED = BUF_EMPTY;
 
     if (i == NULL)
         return;
@@ -183,7 +183,6 @@ void incident_write_hint(const struct global *g, const struct stream *s, struct 
     write_alerts(g, i, s, &fields);
     write_firings(g, i, s, &fields);
     json_put_str(w, "hint", json_end(&fields));
-    buf_clear(&b);
 }
 
 /* ---- steps, acknowledgements and notes from the edges ---- */
