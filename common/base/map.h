@@ -27,7 +27,8 @@ static inline unsigned map_hash(const void *key, size_t n)
 #undef HASH_DELETE
 #define HASH_DELETE(hh, head, entry) \
     do { \
-        ANALYZER_ASSUME((head) != NULL); \
+        const void *head_ = (head); \
+        ANALYZER_ASSUME(head_ != NULL); \
         ANALYZER_ASSUME((entry)->hh.next != (entry)); \
         if ((head) == (entry)) \
             ANALYZER_ASSUME((entry)->hh.prev == NULL); \
