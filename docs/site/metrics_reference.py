@@ -31,7 +31,8 @@ STORED_LABELS = dict.fromkeys(("rows.v[i].labels", "r->labels"), ("integration",
 UNUSED_LABELS = {"alertmanager_http_response_size_bytes": {"code"}}
 
 DECLARATION = re.compile(rf"""(?:(?P<call>\w+)\(\s*(?:[&\w]+,\s*){{1,2}}?|\{{)(?P<name>"{NAME}"|\w+),\s*
-    (?P<arguments>(?:(?!"{NAME}")(?:{STRING}|[\w.>-]+),\s*){{0,2}}?)(?P<help>"[A-Z0-9](?:[^"\\\n]|\\.)*\.")""", re.VERBOSE)
+    (?P<arguments>(?:(?!"{NAME}")(?:{STRING}|[\w.>-]+(?:\(\w+\))?),\s*){{0,2}}?)(?P<help>"[A-Z0-9](?:[^"\\\n]|\\.)*\.")""", re.VERBOSE)
+TABLE_WRITER = re.compile(r"(?P<call>metrics_\w+)\([^;]*\.help\b")
 LABEL_STRUCTURE = re.compile(r'\{(?:\.name = )?"(\w+)",')
 LABEL_ARGUMENT = re.compile(r'\bONE\("(\w+)"|[{,](\w+)=\\"|_labeled\([^,]+,[^,]+,\s*"(\w+)"')
 
@@ -80,15 +81,18 @@ def declared_metrics(path: str, text: str) -> dict[str, Metric]:
         if not names:
             continue
         # The entries of a table are written by one loop.
-        start = match.start() if match["call"] else text.index("metrics_family(", text.index("help)", match.end()) - 100)
+        writer = match if match["call"] else TABLE_WRITER.search(text, match.end())
+        if not writer:
+            raise SystemExit(f"{path}: cannot find the loop that writes the metric {names[-1]}")
+        start, call = writer.start(), writer["call"]
         code = text[start:text.index("\n}\n", start)]
         if following := DECLARATION.search(code, max(match.end() - start, 0)):
             code = code[:following.start()]
-        types = re.findall(r"counter|gauge|histogram", f"{match['arguments']} {match['call']} {functions.get(match['call'], '')}")
+        types = re.findall(r"counter|gauge|histogram", f"{match['arguments']} {call} {functions.get(call, '')}")
         if not types:
             raise SystemExit(f"{path}: cannot find the type of the metric {names[-1]}")
         labels = set(re.findall(r'"(\w+)"', match["arguments"])) - set(types)
-        if match["call"] not in ("metrics_counter", "metrics_gauge", "add_metric"):
+        if call not in ("metrics_counter", "metrics_gauge", "add_metric"):
             labels |= labels_in(code, before, helpers) - UNUSED_LABELS.get(names[-1], set())
         metrics[names[-1]] = Metric(types[0], labels, match["help"][1:-1].replace('\\"', '"'),
                                     {"edge", "global"} if node == "common" else {node})
