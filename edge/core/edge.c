@@ -581,24 +581,24 @@ static int64_t edge_step(struct engine *engine, const struct engine_input *input
 
 static void free_modules(struct edge *e)
 {
-    edge_silences_free(e->silences);
-    edge_routes_free(e->routes);
-    sender_alerts_free(e->sender_alerts);
-    alert_sharing_free(e->alert_sharing);
-    edge_snitch_free(e->snitch);
-    edge_monitors_free(e->monitors);
-    edge_receivers_free(e->receivers);
-    edge_clocks_free(e->clocks);
-    edge_peers_free(e->peers);
-    edge_cluster_free(e->cluster);
-    edge_import_free(e->import);
-    free(e->events);
-    edge_suppress_free(e->suppress);
-    edge_mute_free(e->mute);
-    free(e->senders);
-    edge_transitions_free(e->transitions);
-    store_backlog_free(e->backlog);
-    edge_alert_rows_free(e->alert_rows);
+    edge_silences_free(e->modules.silences);
+    edge_routes_free(e->modules.routes);
+    sender_alerts_free(e->modules.sender_alerts);
+    alert_sharing_free(e->modules.alert_sharing);
+    free(e->modules.snitch);
+    edge_monitors_free(e->modules.monitors);
+    free(e->modules.receivers);
+    free(e->modules.clocks);
+    free(e->modules.peers);
+    edge_cluster_free(e->modules.cluster);
+    edge_import_free(e->modules.import);
+    free(e->modules.events);
+    edge_suppress_free(e->modules.suppress);
+    edge_mute_free(e->modules.mute);
+    free(e->modules.senders);
+    edge_transitions_free(e->modules.transitions);
+    store_backlog_free(e->modules.backlog);
+    edge_alert_rows_free(e->modules.alert_rows);
 }
 
 static void edge_free(struct engine *engine)
@@ -609,7 +609,7 @@ static void edge_free(struct engine *engine)
     uplink_free(e->uplink);
     notifier_free(e->notifier);
     groups_free(e->groups);
-    edge_overview_free(e->overview);
+    edge_overview_free(e->modules.overview);
     api_v2_free(e->api);
     alerts_free(e->alerts);
     alert_limit_free(e->limit);
@@ -679,24 +679,24 @@ static struct edge_options options_with_defaults(const struct edge_options *o, s
 /* Creates the state of the modules that depend only on the options. */
 static void new_modules(struct edge *e)
 {
-    e->alert_rows = edge_alert_rows_new();
-    e->backlog = store_backlog_new();
-    e->transitions = edge_transitions_new();
-    e->senders = edge_senders_new();
-    e->mute = edge_mute_new(&e->options);
-    e->suppress = edge_suppress_new(edge_silence_set(e));
-    e->events = edge_events_new();
-    e->import = edge_import_new();
-    e->cluster = edge_cluster_new(&e->options, gossip_parts, ARRAY_SIZE(gossip_parts));
-    e->peers = edge_peers_new();
-    e->clocks = edge_clocks_new();
-    e->receivers = edge_receivers_new();
-    e->monitors = edge_monitors_new();
-    e->snitch = edge_snitch_new();
-    e->sender_alerts = sender_alerts_new();
-    e->alert_sharing = alert_sharing_new();
-    e->routes = edge_routes_new();
-    e->silences = edge_silences_new(e->options.seed);
+    e->modules.alert_rows = edge_alert_rows_new();
+    e->modules.backlog = store_backlog_new();
+    e->modules.transitions = edge_transitions_new();
+    e->modules.senders = edge_senders_new();
+    e->modules.mute = edge_mute_new(&e->options);
+    e->modules.suppress = edge_suppress_new(edge_silence_set(e));
+    e->modules.events = edge_events_new();
+    e->modules.import = edge_import_new();
+    e->modules.cluster = edge_cluster_new(&e->options, gossip_parts, ARRAY_SIZE(gossip_parts));
+    e->modules.peers = edge_peers_new();
+    e->modules.clocks = edge_clocks_new();
+    e->modules.receivers = edge_receivers_new();
+    e->modules.monitors = edge_monitors_new();
+    e->modules.snitch = edge_snitch_new();
+    e->modules.sender_alerts = sender_alerts_new();
+    e->modules.alert_sharing = alert_sharing_new();
+    e->modules.routes = edge_routes_new();
+    e->modules.silences = edge_silences_new(e->options.seed);
 }
 
 struct engine *edge_new(const struct edge_options *options)
@@ -741,7 +741,7 @@ struct engine *edge_new(const struct edge_options *options)
     e->notifier = notifier_new(&notify, e->nflog);
     e->deferred = deferred_new();
     e->api = api_v2_new(e->alerts, e->groups, e->options.external_url, edge_alert_status, e);
-    e->overview = edge_overview_new(e);
+    e->modules.overview = edge_overview_new(e);
     return &e->engine;
 }
 

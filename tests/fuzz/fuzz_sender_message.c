@@ -10,7 +10,7 @@
 
 static size_t open_bytes(const struct driver *d)
 {
-    return edge_sender_alerts_state(edge_of(d->engine))->table.open_bytes;
+    return edge_modules(edge_of(d->engine))->sender_alerts->table.open_bytes;
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)

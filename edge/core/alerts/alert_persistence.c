@@ -77,7 +77,7 @@ void edge_alert_rows_free(struct edge_alert_rows *rows)
 
 void edge_alert_rows_end_step(struct edge *e, struct out *out)
 {
-    struct edge_alert_rows *r = edge_alert_rows_state(e);
+    struct edge_alert_rows *r = edge_modules(e)->alert_rows;
     char key[8];
 
     if (r->block.bytes.n == 0)
@@ -90,7 +90,7 @@ void edge_alert_rows_end_step(struct edge *e, struct out *out)
 
 static struct alert_log_block *block_with_room(struct edge *e, struct out *out)
 {
-    struct edge_alert_rows *rows = edge_alert_rows_state(e);
+    struct edge_alert_rows *rows = edge_modules(e)->alert_rows;
 
     if (rows->block.bytes.n >= BLOCK_BYTES)
         edge_alert_rows_end_step(e, out);
@@ -99,7 +99,7 @@ static struct alert_log_block *block_with_room(struct edge *e, struct out *out)
 
 static void set_postponed(struct edge *e, struct alert *a, bool late)
 {
-    struct edge_alert_rows *rows = edge_alert_rows_state(e);
+    struct edge_alert_rows *rows = edge_modules(e)->alert_rows;
 
     if (late && !a->dirty)
         rows->postponed_n++;
@@ -166,7 +166,7 @@ void edge_delete_alert_row(struct edge *e, struct alert *a, struct out *out)
         delete_stored(e, gone, out);
     /* this list is bounded by the number of alerts in the database */
     else if (gone.own_row || gone.logged)
-        *VEC_PUSH(&edge_alert_rows_state(e)->gone) = gone;
+        *VEC_PUSH(&edge_modules(e)->alert_rows->gone) = gone;
 }
 
 uint64_t edge_alert_txn(const struct edge *e, const struct alert *a, const struct out *out)
@@ -180,7 +180,7 @@ uint64_t edge_alert_txn(const struct edge *e, const struct alert *a, const struc
 
 static bool write_deletions(struct edge *e, struct out *out)
 {
-    struct edge_alert_rows *r = edge_alert_rows_state(e);
+    struct edge_alert_rows *r = edge_modules(e)->alert_rows;
 
     for (size_t n = 0; r->gone.n > 0 && n < ROWS_SLICE; n++)
         delete_stored(e, r->gone.v[--r->gone.n], out);
@@ -192,7 +192,7 @@ static bool write_deletions(struct edge *e, struct out *out)
 
 static bool write_postponed(struct edge *e, struct now now, struct out *out)
 {
-    struct edge_alert_rows *r = edge_alert_rows_state(e);
+    struct edge_alert_rows *r = edge_modules(e)->alert_rows;
     struct alert *a;
 
     for (size_t i = 0, rows = 0; r->postponed_n > 0 && i < SCAN_SLICE && rows < ROWS_SLICE; i++) {
@@ -212,7 +212,7 @@ static bool write_postponed(struct edge *e, struct now now, struct out *out)
 
 static void begin_rewrite(struct edge *e, bool paced, struct out *out)
 {
-    struct edge_alert_rows *r = edge_alert_rows_state(e);
+    struct edge_alert_rows *r = edge_modules(e)->alert_rows;
 
     edge_alert_rows_end_step(e, out);
     r->rewrite.running = true;
@@ -229,7 +229,7 @@ static void begin_rewrite(struct edge *e, bool paced, struct out *out)
  * forms (shared label patterns) of its alerts. */
 static bool needs_rewrite(const struct edge *e)
 {
-    const struct edge_alert_rows *r = edge_alert_rows_state(e);
+    const struct edge_alert_rows *r = edge_modules(e)->alert_rows;
     struct alerts_stats s = alerts_stats(edge_alerts(e));
 
     if (s.count == 0)
@@ -240,7 +240,7 @@ static bool needs_rewrite(const struct edge *e)
 
 static bool is_rewrite_due(struct edge *e)
 {
-    const struct edge_alert_rows *r = edge_alert_rows_state(e);
+    const struct edge_alert_rows *r = edge_modules(e)->alert_rows;
 
     return r->rewrite.running &&
            (!r->rewrite.paced || deferred_stored_txn(edge_deferred_replies(e)) >= r->rewrite.txn);
@@ -248,7 +248,7 @@ static bool is_rewrite_due(struct edge *e)
 
 static void continue_rewrite(struct edge *e, struct now now, struct out *out)
 {
-    struct edge_alert_rows *r = edge_alert_rows_state(e);
+    struct edge_alert_rows *r = edge_modules(e)->alert_rows;
     struct alert *a = NULL;
     size_t found = 1;
 
@@ -272,7 +272,7 @@ static void continue_rewrite(struct edge *e, struct now now, struct out *out)
  * that deletes it. */
 static void remove_old_blocks(struct edge *e, struct out *out)
 {
-    struct edge_alert_rows *r = edge_alert_rows_state(e);
+    struct edge_alert_rows *r = edge_modules(e)->alert_rows;
     char key[8];
 
     if (deferred_stored_txn(edge_deferred_replies(e)) < r->rewrite.txn)
@@ -306,7 +306,7 @@ void edge_alert_rows_touch_all(struct edge *e, struct out *out)
 
 bool edge_alert_rows_write(struct edge *e, struct now now, struct out *out)
 {
-    struct edge_alert_rows *r = edge_alert_rows_state(e);
+    struct edge_alert_rows *r = edge_modules(e)->alert_rows;
     bool done = write_deletions(e, out);
 
     done = write_postponed(e, now, out) && done;
@@ -321,19 +321,19 @@ bool edge_alert_rows_write(struct edge *e, struct now now, struct out *out)
 
 size_t edge_alert_rows_waiting(const struct edge *e)
 {
-    const struct edge_alert_rows *r = edge_alert_rows_state(e);
+    const struct edge_alert_rows *r = edge_modules(e)->alert_rows;
 
     return r->postponed_n + r->gone.n + r->rewrite.running;
 }
 
 size_t edge_alert_rows_block_bytes(const struct edge *e)
 {
-    return edge_alert_rows_state(e)->block.bytes.n;
+    return edge_modules(e)->alert_rows->block.bytes.n;
 }
 
 struct edge_alert_rows_stats edge_alert_rows_stats(const struct edge *e)
 {
-    const struct edge_alert_rows *rows = edge_alert_rows_state(e);
+    const struct edge_alert_rows *rows = edge_modules(e)->alert_rows;
 
     return (struct edge_alert_rows_stats){
         .late = rows->postponed_n, .gone = rows->gone.n, .rewrites = rows->rewrite.times};
@@ -432,7 +432,7 @@ static void restore_logged(uint64_t fp, struct alert_row *row, void *arg)
 int edge_restore_alert_log(struct edge *e, struct str key, struct str value, struct now now,
                            struct err *err)
 {
-    struct edge_alert_rows *rows = edge_alert_rows_state(e);
+    struct edge_alert_rows *rows = edge_modules(e)->alert_rows;
     struct restoring r = {.e = e, .now = now, .err = err};
     uint64_t number;
     int rc;
@@ -451,7 +451,7 @@ int edge_restore_alert_log(struct edge *e, struct str key, struct str value, str
 
 void edge_alert_rows_start(struct edge *e)
 {
-    struct edge_alert_rows *rows = edge_alert_rows_state(e);
+    struct edge_alert_rows *rows = edge_modules(e)->alert_rows;
 
     rows->bytes += rows->reader.bytes;
     alert_log_reader_clear(&rows->reader);
@@ -459,7 +459,7 @@ void edge_alert_rows_start(struct edge *e)
 
 void edge_alert_rows_metrics(const struct edge *e, struct metrics *m)
 {
-    const struct edge_alert_rows *rows = edge_alert_rows_state(e);
+    const struct edge_alert_rows *rows = edge_modules(e)->alert_rows;
 
     metrics_gauge(m, "tocsin_alert_log_blocks",
                   "Number of database blocks in the alert log, which stores the alerts that are "

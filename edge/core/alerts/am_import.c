@@ -57,7 +57,7 @@ struct str edge_import_result_name(enum import_result r)
 
 bool edge_import_is_done(const struct edge *e, enum import_file file)
 {
-    return edge_import_state(e)->row[file].n > 0;
+    return edge_modules(e)->import->row[file].n > 0;
 }
 
 /* ---- records ---- */
@@ -131,7 +131,8 @@ static bool import_next_record(struct edge *e, enum import_file file, struct imp
     }
     if (step == IMPORT_END)
         return false;
-    if (++edge_import_state(e)->count[file][result] <= BAD_LOGGED_MAX && result == IMPORT_INVALID)
+    if (++edge_modules(e)->import->count[file][result] <= BAD_LOGGED_MAX &&
+        result == IMPORT_INVALID)
         OUT_LOG(out, LOG_WARN, "import",
                 "failed to import a record from an Alertmanager data file; skipping it",
                 KV("file", file_names[file]), KV("err", (const char *)err.text));
@@ -143,7 +144,7 @@ static bool import_next_record(struct edge *e, enum import_file file, struct imp
 static void finish(struct edge *e, enum import_file file, size_t bytes, struct now now,
                    struct out *out)
 {
-    struct edge_import *import = edge_import_state(e);
+    struct edge_import *import = edge_modules(e)->import;
     const uint64_t *count = import->count[file];
     struct json_writer w;
     struct buf b CLEARED = BUF_EMPTY;
@@ -173,7 +174,7 @@ void edge_import(struct edge *e, const struct engine_import *in, struct now now,
 
 void edge_import_restore(struct edge *e, struct str key, struct str value)
 {
-    struct edge_import *import = edge_import_state(e);
+    struct edge_import *import = edge_modules(e)->import;
 
     for (unsigned i = 0; i < IMPORT_FILES; i++) {
         if (str_eq_c(key, file_names[i]) && value.n > 0)
@@ -184,8 +185,8 @@ void edge_import_restore(struct edge *e, struct str key, struct str value)
 void edge_import_put_rows(struct edge *e, struct out *out)
 {
     for (unsigned i = 0; i < IMPORT_FILES; i++) {
-        if (edge_import_state(e)->row[i].n > 0)
-            out_put(out, EDGE_ROW_IMPORT, str_from(file_names[i]), edge_import_state(e)->row[i]);
+        if (edge_modules(e)->import->row[i].n > 0)
+            out_put(out, EDGE_ROW_IMPORT, str_from(file_names[i]), edge_modules(e)->import->row[i]);
     }
 }
 
@@ -199,6 +200,6 @@ void edge_import_metrics(const struct edge *e, struct metrics *m)
             metrics_u64(m, "tocsin_import_records_total",
                         (struct metric_label[]){{"file", str_from(file_names[i])},
                                                 {"result", str_from(result_names[k])}},
-                        2, edge_import_state(e)->count[i][k]);
+                        2, edge_modules(e)->import->count[i][k]);
     }
 }

@@ -79,22 +79,22 @@ void edge_mute_free(struct edge_mute *m)
 
 struct silence_set *edge_silence_set(const struct edge *e)
 {
-    return edge_mute_state(e)->silences;
+    return edge_modules(e)->mute->silences;
 }
 
 struct inhibit *edge_inhibit(const struct edge *e)
 {
-    return edge_mute_state(e)->inhibit;
+    return edge_modules(e)->mute->inhibit;
 }
 
 uint64_t edge_mute_version(const struct edge *e)
 {
-    return edge_mute_state(e)->verdicts;
+    return edge_modules(e)->mute->verdicts;
 }
 
 void edge_mute_count_query(struct edge *e)
 {
-    edge_mute_state(e)->queries++;
+    edge_modules(e)->mute->queries++;
 }
 
 /* ---- inhibition ---- */
@@ -102,7 +102,7 @@ void edge_mute_count_query(struct edge *e)
 static bool put_source(struct edge *e, uint64_t origin, uint64_t fp, struct labels l,
                        struct arena *scratch)
 {
-    struct edge_mute *mute = edge_mute_state(e);
+    struct edge_mute *mute = edge_modules(e)->mute;
 
     if (!inhibit_put(mute->inhibit, origin, fp, l))
         return false;
@@ -114,7 +114,7 @@ static bool put_source(struct edge *e, uint64_t origin, uint64_t fp, struct labe
 static bool drop_source(struct edge *e, uint64_t origin, uint64_t fp, struct labels l,
                         struct arena *scratch)
 {
-    struct edge_mute *mute = edge_mute_state(e);
+    struct edge_mute *mute = edge_modules(e)->mute;
 
     edge_suppress_source(e, origin, fp, l, scratch);
     if (!inhibit_drop(mute->inhibit, origin, fp))
@@ -125,7 +125,7 @@ static bool drop_source(struct edge *e, uint64_t origin, uint64_t fp, struct lab
 
 void edge_mute_config(struct edge *e)
 {
-    struct edge_mute *mute = edge_mute_state(e);
+    struct edge_mute *mute = edge_modules(e)->mute;
     const struct am_config *am = edge_config(e)->am;
     struct arena *scratch CLEARED_ARENA = arena_new(0);
 
@@ -171,7 +171,7 @@ void edge_mute_drop_remote_source(struct edge *e, uint64_t origin, uint64_t fp, 
 int edge_mute_restore(struct edge *e, struct str key, struct str value, struct now now,
                       struct err *err)
 {
-    struct edge_mute *mute = edge_mute_state(e);
+    struct edge_mute *mute = edge_modules(e)->mute;
     struct arena *scratch CLEARED_ARENA = arena_new(KIB(1)); /* enough for most silences */
     struct silence s;
     int r;
@@ -195,7 +195,7 @@ int edge_mute_restore(struct edge *e, struct str key, struct str value, struct n
 
 void edge_mute_start(struct edge *e, struct out *out)
 {
-    struct edge_mute *mute = edge_mute_state(e);
+    struct edge_mute *mute = edge_modules(e)->mute;
 
     VEC_EACH (&mute->stale, char *, key)
         out_delete(out, EDGE_ROW_SILENCE, str_from(*key));
@@ -208,12 +208,12 @@ void edge_mute_put_silence(struct edge *e, const struct silence *s, struct out *
 
     silence_row_add(&b, s);
     out_put(out, EDGE_ROW_SILENCE, s->id, buf_str(&b));
-    edge_mute_state(e)->silences_txn = out_txn(out);
+    edge_modules(e)->mute->silences_txn = out_txn(out);
 }
 
 uint64_t edge_mute_silences_txn(const struct edge *e)
 {
-    return edge_mute_state(e)->silences_txn;
+    return edge_modules(e)->mute->silences_txn;
 }
 
 void edge_mute_record_silence(const struct silence *s, const char *change, struct str by,
@@ -228,7 +228,7 @@ void edge_mute_record_silence(const struct silence *s, const char *change, struc
 enum silence_merge edge_mute_merge_silence(struct edge *e, const struct silence *s, struct now now,
                                            struct out *out, struct err *err)
 {
-    struct edge_mute *mute = edge_mute_state(e);
+    struct edge_mute *mute = edge_modules(e)->mute;
     const struct silence *old = silence_set_find(mute->silences, s->id);
     bool existed = old != NULL, was_expired = existed && silence_state(old, now) == SILENCE_EXPIRED;
     enum silence_merge merged = silence_set_merge(mute->silences, s, now, err);
@@ -252,7 +252,7 @@ void edge_mute_touch_all(struct edge *e, struct now now, struct arena *scratch)
 {
     static const struct silence_query all = {.states = BIT(SILENCE_PENDING) | BIT(SILENCE_ACTIVE) |
                                                        BIT(SILENCE_EXPIRED)};
-    struct edge_mute *m = edge_mute_state(e);
+    struct edge_mute *m = edge_modules(e)->mute;
     const struct silence *const *v;
     size_t n = silence_set_query(m->silences, &all, now, scratch, &v);
 
@@ -266,7 +266,7 @@ void edge_mute_touch_all(struct edge *e, struct now now, struct arena *scratch)
 
 bool edge_mute_write(struct edge *e, size_t bytes_max, struct out *out)
 {
-    struct edge_mute *m = edge_mute_state(e);
+    struct edge_mute *m = edge_modules(e)->mute;
     uint64_t end = out_row_bytes(out) + bytes_max;
 
     while (m->unwritten.next < m->unwritten.n) {
@@ -285,7 +285,7 @@ bool edge_mute_write(struct edge *e, size_t bytes_max, struct out *out)
 
 size_t edge_mute_unwritten(const struct edge *e)
 {
-    const struct edge_mute *mute = edge_mute_state(e);
+    const struct edge_mute *mute = edge_modules(e)->mute;
 
     return mute->unwritten.n - mute->unwritten.next;
 }
@@ -299,12 +299,12 @@ static void on_silence_deleted(const struct silence *s, void *arg)
 
 void edge_mute_tick(struct edge *e, struct now now, struct out *out)
 {
-    silence_set_tick(edge_mute_state(e)->silences, now, on_silence_deleted, out);
+    silence_set_tick(edge_modules(e)->mute->silences, now, on_silence_deleted, out);
 }
 
 int64_t edge_mute_next_ms(const struct edge *e, struct now now)
 {
-    int64_t wall = silence_set_next_wall_ms(edge_mute_state(e)->silences);
+    int64_t wall = silence_set_next_wall_ms(edge_modules(e)->mute->silences);
 
     return wall == TIME_NEVER ? TIME_NEVER : now.mono_ms + max_i64(wall - now.wall_ms, 0);
 }
@@ -328,7 +328,7 @@ static void suppress(struct edge *e, struct flush *f, size_t i, enum mute_stage 
                                                                 alert_labels(a, scratch), scratch);
     if (!f->v[i].resolved && stage != MUTE_INHIBITION)
         edge_suppress_muted(e, a, scratch);
-    edge_mute_state(e)->suppressed[stage]++;
+    edge_modules(e)->mute->suppressed[stage]++;
     out_ledger(out, &(struct ledger_row){.verdict = LEDGER_SUPPRESSED,
                                          .fp = a->fp,
                                          .ver = (uint64_t)a->changed_state_mono_ms,
@@ -348,8 +348,8 @@ static size_t inhibition_stage(struct edge *e, struct flush *f, struct out *out)
 
         if (f->v[i].muted)
             continue;
-        if (inhibit_decide(edge_mute_state(e)->inhibit, alert_labels(f->v[i].group_alert->alert, a),
-                           &v))
+        if (inhibit_decide(edge_modules(e)->mute->inhibit,
+                           alert_labels(f->v[i].group_alert->alert, a), &v))
             suppress(e, f, i, MUTE_INHIBITION,
                      arena_fmt(a, "inhibited:%016llx", (unsigned long long)v.source_fp), out);
         else
@@ -360,7 +360,7 @@ static size_t inhibition_stage(struct edge *e, struct flush *f, struct out *out)
 
 static size_t silence_stage(struct edge *e, struct flush *f, struct now now, struct out *out)
 {
-    struct edge_mute *mute = edge_mute_state(e);
+    struct edge_mute *mute = edge_modules(e)->mute;
     struct arena *a = out_arena(out);
     const struct silence *const *by;
     size_t left = 0;
@@ -492,7 +492,7 @@ bool edge_mute_flush(struct edge *e, struct flush *f, struct now now, struct out
                            (struct interval_use){.mute = use->mute, .mute_n = use->mute_n}, out) &&
            silence_stage(e, f, now, out) > 0;
 
-    edge_mute_state(e)->verdicts += muted_digest(f->group) - muted;
+    edge_modules(e)->mute->verdicts += muted_digest(f->group) - muted;
     groups_mark(edge_groups(e), f);
     record_muted_resolves(e, f);
     return left;
@@ -504,7 +504,7 @@ void edge_alert_status(void *arg, const struct alert *a, struct now now, struct 
                        struct alert_status *ret)
 {
     struct edge *e = arg;
-    struct edge_mute *mute = edge_mute_state(e);
+    struct edge_mute *mute = edge_modules(e)->mute;
     struct labels l = alert_labels(a, arena);
     const struct silence *const *by;
     struct inhibit_result v;
@@ -528,7 +528,7 @@ void edge_alert_status(void *arg, const struct alert *a, struct now now, struct 
 
 void edge_mute_metrics(const struct edge *e, struct metrics *m, struct now now)
 {
-    const struct edge_mute *mute = edge_mute_state(e);
+    const struct edge_mute *mute = edge_modules(e)->mute;
     struct silence_stats s = silence_set_stats(mute->silences, now);
     struct inhibit_stats ih = inhibit_stats(mute->inhibit);
     int64_t stored = 0;
@@ -577,7 +577,7 @@ void edge_mute_metrics(const struct edge *e, struct metrics *m, struct now now)
 
 uint64_t edge_mute_digest(const struct edge *e)
 {
-    const struct edge_mute *mute = edge_mute_state(e);
+    const struct edge_mute *mute = edge_modules(e)->mute;
     uint64_t h = silence_set_digest(mute->silences);
 
     return mute->inhibit != NULL ? hash_mix(h, inhibit_digest(mute->inhibit)) : h;

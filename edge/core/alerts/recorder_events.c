@@ -267,7 +267,7 @@ static void add_rule(struct json_writer *w, const struct inhibit_rule *r, struct
  * be zeroed before the first call. `name` is the member of `data` that holds the event. */
 static bool event_begin(struct edge *e, struct event *ev, const char *type, const char *name)
 {
-    struct edge_events *events = edge_events_state(e);
+    struct edge_events *events = edge_modules(e)->events;
 
     if (ev->schemas_done == 0 && !events->wants_v1)
         ev->schemas_done++;
@@ -291,7 +291,7 @@ static void event_end(struct edge *e, struct event *ev)
     json_close_object(&ev->w);
     if (position > 0)
         json_put_u64(&ev->w, "clusterPosition", position);
-    out_add_event(edge_events_state(e)->out, ev->type, ev->v2, json_end(&ev->w));
+    out_add_event(edge_modules(e)->events->out, ev->type, ev->v2, json_end(&ev->w));
     buf_clear(&ev->text);
 }
 
@@ -301,16 +301,16 @@ void edge_events_begin(struct edge *e, struct now now, struct out *out)
                                                 ? edge_config(e)->am->event_recorder
                                                 : NULL;
 
-    *edge_events_state(e) = (struct edge_events){.wanted = event_recorder_has_outputs(c),
-                                                 .wants_v1 = event_recorder_wants(c, false),
-                                                 .wants_v2 = event_recorder_wants(c, true),
-                                                 .out = out,
-                                                 .now = now};
+    *edge_modules(e)->events = (struct edge_events){.wanted = event_recorder_has_outputs(c),
+                                                    .wants_v1 = event_recorder_wants(c, false),
+                                                    .wants_v2 = event_recorder_wants(c, true),
+                                                    .out = out,
+                                                    .now = now};
 }
 
 void edge_events_started(struct edge *e)
 {
-    struct arena *a = out_arena(edge_events_state(e)->out);
+    struct arena *a = out_arena(edge_modules(e)->events->out);
     struct event ev = {0};
 
     while (event_begin(e, &ev, "alertmanager_startup_event", "alertmanagerStartupEvent")) {
@@ -346,7 +346,7 @@ static void emit_grouped(struct edge *e, const struct group *group, const struct
 /* As in Alertmanager, an alert_grouped event is recorded every time the alert is posted. */
 void edge_events_alert(struct edge *e, const struct alert *a, enum alert_change change)
 {
-    struct edge_events *events = edge_events_state(e);
+    struct edge_events *events = edge_modules(e)->events;
     bool created = change == ALERT_NEW || (change == ALERT_QUIET && a->version == 1);
     struct notice_alert now;
     struct event ev = {0};
@@ -364,7 +364,7 @@ void edge_events_alert(struct edge *e, const struct alert *a, enum alert_change 
 
 static void emit_inhibited(struct edge *e, const struct alert *a, const struct inhibit_result *by)
 {
-    struct arena *scratch = out_arena(edge_events_state(e)->out);
+    struct arena *scratch = out_arena(edge_modules(e)->events->out);
     struct event ev = {0};
 
     while (event_begin(e, &ev, "inhibition_muted_alert", "inhibitionMutedAlert")) {
@@ -381,7 +381,7 @@ static void emit_inhibited(struct edge *e, const struct alert *a, const struct i
 
 static void emit_silenced(struct edge *e, const struct alert *a)
 {
-    struct edge_events *events = edge_events_state(e);
+    struct edge_events *events = edge_modules(e)->events;
     struct arena *scratch = out_arena(events->out);
     const struct silence *const *by;
     size_t n =
@@ -402,7 +402,7 @@ static void emit_silenced(struct edge *e, const struct alert *a)
  * then checked for silences, unless a time interval mutes the group. */
 void edge_events_muted(struct edge *e, const struct flush *f)
 {
-    struct edge_events *events = edge_events_state(e);
+    struct edge_events *events = edge_modules(e)->events;
     struct arena *scratch = out_arena(events->out);
     bool *inhibited;
 
@@ -506,7 +506,7 @@ static bool leaves_group(const struct flush_item *item)
 
 void edge_events_flushed(struct edge *e, const struct flush *f)
 {
-    struct edge_events *events = edge_events_state(e);
+    struct edge_events *events = edge_modules(e)->events;
 
     for (size_t i = 0; events->wanted && i < f->n; i++) {
         const struct group_alert *m = f->v[i].group_alert;

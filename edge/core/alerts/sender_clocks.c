@@ -73,7 +73,7 @@ void edge_senders_report(struct edge *e, const struct engine_request *r,
                          const struct alert_input *in, const struct alert *a, struct now now,
                          struct out *out)
 {
-    struct edge_senders *senders = edge_senders_state(e);
+    struct edge_senders *senders = edge_modules(e)->senders;
     enum finding finding = examine(in, a, now);
     bool ahead = finding == STARTS_IN_FUTURE;
     int64_t offset_ms = (ahead ? in->starts_wall_ms : in->ends_wall_ms) - now.wall_ms;
@@ -104,7 +104,7 @@ void edge_senders_report(struct edge *e, const struct engine_request *r,
 
 void edge_senders_metrics(const struct edge *e, struct metrics *m, struct now now)
 {
-    const struct edge_senders *senders = edge_senders_state(e);
+    const struct edge_senders *senders = edge_modules(e)->senders;
     int64_t wrong_n = 0, worst_ms = 0;
 
     metrics_family(m, "tocsin_alerts_received_expired_total", "counter",

@@ -52,7 +52,7 @@ void store_backlog_free(struct store_backlog *backlog)
 
 bool edge_must_postpone_writes(const struct edge *e, const struct out *out)
 {
-    const struct store_backlog *backlog = edge_store_backlog_state(e);
+    const struct store_backlog *backlog = edge_modules(e)->backlog;
 
     return backlog->failing ||
            backlog->queue.bytes + out_row_bytes(out) + edge_alert_rows_block_bytes(e) >
@@ -61,7 +61,7 @@ bool edge_must_postpone_writes(const struct edge *e, const struct out *out)
 
 bool edge_store_queue_is_full(const struct edge *e, size_t bytes, struct now now)
 {
-    const struct store_backlog *backlog = edge_store_backlog_state(e);
+    const struct store_backlog *backlog = edge_modules(e)->backlog;
 
     return !backlog->failing && now.mono_ms - backlog->progress_mono_ms < STUCK_MS &&
            backlog->queue.bytes + bytes > edge_options(e)->store_queue_bytes;
@@ -69,22 +69,22 @@ bool edge_store_queue_is_full(const struct edge *e, size_t bytes, struct now now
 
 bool edge_store_is_failing(const struct edge *e)
 {
-    return edge_store_backlog_state(e)->failing;
+    return edge_modules(e)->backlog->failing;
 }
 
 bool store_backlog_is_behind(const struct edge *e)
 {
-    return edge_store_backlog_state(e)->behind;
+    return edge_modules(e)->backlog->behind;
 }
 
 bool store_backlog_has_lost_rows(const struct edge *e)
 {
-    return edge_store_backlog_state(e)->rows_lost;
+    return edge_modules(e)->backlog->rows_lost;
 }
 
 bool store_backlog_may_have_lost(const struct edge *e, uint64_t txn)
 {
-    const struct store_backlog *backlog = edge_store_backlog_state(e);
+    const struct store_backlog *backlog = edge_modules(e)->backlog;
 
     return backlog->rows_lost && txn >= backlog->lost_txn;
 }
@@ -93,7 +93,7 @@ bool store_backlog_may_have_lost(const struct edge *e, uint64_t txn)
 
 void store_backlog_stored(struct edge *e, uint64_t txn, enum store_result result, struct now now)
 {
-    struct store_backlog *backlog = edge_store_backlog_state(e);
+    struct store_backlog *backlog = edge_modules(e)->backlog;
 
     backlog->failing = result != STORE_OK;
     store_queue_stored(&backlog->queue, txn, result);
@@ -115,7 +115,7 @@ void store_backlog_begin(struct edge *e, const struct out *out)
  * which rows were affected. */
 static void mark_all_for_rewrite(struct edge *e, struct now now, struct out *out)
 {
-    struct store_backlog *backlog = edge_store_backlog_state(e);
+    struct store_backlog *backlog = edge_modules(e)->backlog;
 
     if (!backlog->rows_lost)
         return;
@@ -157,7 +157,7 @@ static size_t rows_waiting(const struct edge *e)
  * warning. */
 static void log_backlog(struct edge *e, struct now now, struct out *out)
 {
-    struct store_backlog *l = edge_store_backlog_state(e);
+    struct store_backlog *l = edge_modules(e)->backlog;
 
     if (l->behind && !l->logged && now.mono_ms >= l->log_mono_ms) {
         OUT_LOG(out, LOG_WARN, "store",
@@ -173,7 +173,7 @@ static void log_backlog(struct edge *e, struct now now, struct out *out)
 
 void store_backlog_count(struct edge *e, struct now now, struct out *out)
 {
-    struct store_backlog *backlog = edge_store_backlog_state(e);
+    struct store_backlog *backlog = edge_modules(e)->backlog;
     bool behind;
 
     if (backlog->queue.bytes == 0)
@@ -190,7 +190,7 @@ void store_backlog_count(struct edge *e, struct now now, struct out *out)
 
 void store_backlog_metrics(const struct edge *e, struct metrics *m)
 {
-    const struct store_backlog *backlog = edge_store_backlog_state(e);
+    const struct store_backlog *backlog = edge_modules(e)->backlog;
     const struct {
         const char *kind;
         size_t n;

@@ -88,7 +88,7 @@ static void collect_timed_routes(struct edge_suppress *s, const struct route *r)
 
 void edge_suppress_config(struct edge *e)
 {
-    struct edge_suppress *suppress = edge_suppress_state(e);
+    struct edge_suppress *suppress = edge_modules(e)->suppress;
 
     suppress->routes.n = 0;
     suppress->minute = -1;
@@ -99,7 +99,7 @@ void edge_suppress_config(struct edge *e)
 
 void edge_suppress_watch(struct edge *e, const struct alert *a, struct arena *scratch)
 {
-    struct edge_suppress *suppress = edge_suppress_state(e);
+    struct edge_suppress *suppress = edge_modules(e)->suppress;
 
     if (a->forwarded)
         suppress_watch(suppress->watched, a->fp, alert_labels(a, scratch));
@@ -127,7 +127,7 @@ static void on_rule(const struct inhibit_rule *rule, void *arg)
         if (value.n > 0)
             equal[n++] = (struct label){.name = rule->equal[i], .value = value};
     }
-    suppress_queue_matching(edge_suppress_state(src->e)->watched, &rule->target, equal, n);
+    suppress_queue_matching(edge_modules(src->e)->suppress->watched, &rule->target, equal, n);
 }
 
 void edge_suppress_source(struct edge *e, uint64_t origin, uint64_t fp, struct labels l,
@@ -135,7 +135,7 @@ void edge_suppress_source(struct edge *e, uint64_t origin, uint64_t fp, struct l
 {
     struct source src = {.e = e, .labels = l, .scratch = scratch};
 
-    if (suppress_watched(edge_suppress_state(e)->watched) > 0)
+    if (suppress_watched(edge_modules(e)->suppress->watched) > 0)
         inhibit_each_rule(edge_inhibit(e), origin, fp, on_rule, &src);
 }
 
@@ -164,7 +164,7 @@ static bool has_changed_route(uint64_t fp, void *arg)
 
     for (const struct group_alert *m = a != NULL ? a->groups : NULL; m != NULL; m = m->next) {
         const struct timed_route *t =
-            find_timed_route(edge_suppress_state(e), group_route(m->group));
+            find_timed_route(edge_modules(e)->suppress, group_route(m->group));
 
         if (t != NULL && t->changed)
             return true;
@@ -176,7 +176,7 @@ static bool has_changed_route(uint64_t fp, void *arg)
  * changed. Runs once per minute, because time intervals start and end on whole minutes. */
 static void evaluate_routes(struct edge *e, struct now now)
 {
-    struct edge_suppress *s = edge_suppress_state(e);
+    struct edge_suppress *s = edge_modules(e)->suppress;
     int64_t minute = now.wall_ms / MS_PER_MIN;
     bool any = false;
 
@@ -246,7 +246,7 @@ struct str edge_suppress_cause(struct edge *e, const struct alert *a, struct str
 
 static int64_t route_muted_until(const struct edge *e, const struct route *r, struct now now)
 {
-    struct timed_route *t = find_timed_route(edge_suppress_state(e), r);
+    struct timed_route *t = find_timed_route(edge_modules(e)->suppress, r);
     int64_t until_ms = now.wall_ms - now.wall_ms % MS_PER_MIN;
 
     if (t == NULL || t->muted_until_wall_ms > now.wall_ms)
@@ -280,7 +280,7 @@ int64_t edge_suppress_until(struct edge *e, const struct alert *a, struct now no
 
 static void recheck_alert(struct edge *e, uint64_t fp, struct now now, struct out *out)
 {
-    struct edge_suppress *suppress = edge_suppress_state(e);
+    struct edge_suppress *suppress = edge_modules(e)->suppress;
     struct alert *a = alerts_find(edge_alerts(e), fp);
     struct str sent, cause;
 
@@ -302,7 +302,7 @@ static void recheck_alert(struct edge *e, uint64_t fp, struct now now, struct ou
 
 void edge_suppress_muted(struct edge *e, const struct alert *a, struct arena *scratch)
 {
-    struct edge_suppress *suppress = edge_suppress_state(e);
+    struct edge_suppress *suppress = edge_modules(e)->suppress;
 
     if (suppress_watched(suppress->muted) < MUTED_MAX)
         suppress_watch(suppress->muted, a->fp, alert_labels(a, scratch));
@@ -310,7 +310,7 @@ void edge_suppress_muted(struct edge *e, const struct alert *a, struct arena *sc
 
 void edge_suppress_ended(struct edge *e, uint64_t fp)
 {
-    suppress_unwatch(edge_suppress_state(e)->muted, fp);
+    suppress_unwatch(edge_modules(e)->suppress->muted, fp);
 }
 
 static void flush_if_unmuted(struct edge *e, uint64_t fp, struct now now, struct arena *scratch)
@@ -335,12 +335,12 @@ static void flush_if_unmuted(struct edge *e, uint64_t fp, struct now now, struct
                                now);
     }
     if (!muted)
-        suppress_unwatch(edge_suppress_state(e)->muted, fp);
+        suppress_unwatch(edge_modules(e)->suppress->muted, fp);
 }
 
 int64_t edge_suppress_run(struct edge *e, struct now now, struct out *out)
 {
-    struct edge_suppress *s = edge_suppress_state(e);
+    struct edge_suppress *s = edge_modules(e)->suppress;
     uint64_t fp;
 
     evaluate_routes(e, now);
@@ -357,5 +357,5 @@ int64_t edge_suppress_run(struct edge *e, struct now now, struct out *out)
 
 struct suppression_counts edge_suppress_counts(const struct edge *e)
 {
-    return edge_suppress_state(e)->count;
+    return edge_modules(e)->suppress->count;
 }

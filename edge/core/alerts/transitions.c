@@ -89,12 +89,12 @@ void edge_unrefreshed_begin(struct edge *e, struct now now)
         for (struct group_alert *m = a->groups; m != NULL; m = m->next)
             m->unrefreshed = m->unrefreshed || is_notified_firing(e, m);
     }
-    edge_transitions_state(e)->unrefreshed_until_mono_ms = now.mono_ms + EDGE_UNREFRESHED_MS;
+    edge_modules(e)->transitions->unrefreshed_until_mono_ms = now.mono_ms + EDGE_UNREFRESHED_MS;
 }
 
 int64_t edge_unrefreshed_next_ms(const struct edge *e)
 {
-    return edge_transitions_state(e)->unrefreshed_until_mono_ms;
+    return edge_modules(e)->transitions->unrefreshed_until_mono_ms;
 }
 
 /* Ends the wait for an alert that has been posted again or has timed out. Groups that were holding
@@ -118,7 +118,7 @@ static void end_wait(struct edge *e, struct now now)
 {
     struct arena *scratch CLEARED_ARENA = arena_new(0);
 
-    edge_transitions_state(e)->unrefreshed_until_mono_ms = TIME_NEVER;
+    edge_modules(e)->transitions->unrefreshed_until_mono_ms = TIME_NEVER;
     for (struct alert *a = alerts_from(edge_alerts(e), 0); a != NULL;
          a = a->fp == UINT64_MAX ? NULL : alerts_from(edge_alerts(e), a->fp + 1)) {
         if (a->firing)
@@ -186,7 +186,7 @@ void edge_unrefreshed_flush(struct edge *e, struct flush *f)
 static void forward(struct edge *e, struct alert *a, enum alert_change change, bool admitted,
                     struct now now, struct out *out)
 {
-    struct edge_transitions *transitions = edge_transitions_state(e);
+    struct edge_transitions *transitions = edge_modules(e)->transitions;
     bool durable;
 
     if (change == ALERT_REFRESH && a->forwarded)
@@ -225,7 +225,7 @@ static void forward(struct edge *e, struct alert *a, enum alert_change change, b
  * are omitted, because they would take up most of its space. */
 static void record_state_change(struct edge *e, const struct alert *a, struct out *out)
 {
-    struct buf *b = &edge_transitions_state(e)->ledger_json;
+    struct buf *b = &edge_modules(e)->transitions->ledger_json;
 
     buf_reset(b);
     buf_add_str(b, STR("{\"labels\":"));
@@ -247,7 +247,7 @@ static void record_state_change(struct edge *e, const struct alert *a, struct ou
 void edge_alert_changed(struct edge *e, struct alert *a, enum alert_change change, bool admitted,
                         struct now now, struct out *out)
 {
-    struct edge_transitions *transitions = edge_transitions_state(e);
+    struct edge_transitions *transitions = edge_modules(e)->transitions;
 
     /* A sender that repeats an alert moves its end time every minute. Only the first such move is
      * stored. A large move (`leapt`) is stored too, because that sender may not repeat the alert
@@ -306,7 +306,7 @@ void edge_expire_alerts(struct edge *e, struct now now, struct out *out)
     VEC_EACH (&lapsed, struct alert *, source)
         edge_mute_alert(e, *source, out_arena(out));
     VEC_CLEAR(&lapsed);
-    if (now.mono_ms >= edge_transitions_state(e)->unrefreshed_until_mono_ms)
+    if (now.mono_ms >= edge_modules(e)->transitions->unrefreshed_until_mono_ms)
         end_wait(e, now);
 }
 
@@ -537,7 +537,7 @@ void edge_regroup(struct edge *e, struct now now, struct out *out)
 
 struct transition_counts edge_transition_counts(const struct edge *e)
 {
-    return edge_transitions_state(e)->count;
+    return edge_modules(e)->transitions->count;
 }
 
 static bool may_be_owed(const struct group_alert *m, const struct edge_config *old)

@@ -59,7 +59,7 @@ void edge_overview_free(struct edge_overview *o)
 
 void edge_overview_config(struct edge *e)
 {
-    edge_overview_state(e)->configs++;
+    edge_modules(e)->overview->configs++;
 }
 
 bool edge_overview_request(struct edge *e, const struct engine_request *r, struct now now,
@@ -70,7 +70,7 @@ bool edge_overview_request(struct edge *e, const struct engine_request *r, struc
     if (!completes && !str_eq_c(r->path, "/api/tocsin/v1/alerts"))
         return false;
     if (str_eq_c(r->method, "GET"))
-        overviews_request(edge_overview_state(e)->overviews, r, completes,
+        overviews_request(edge_modules(e)->overview->overviews, r, completes,
                           edge_options(e)->matchers, str_from(edge_start_info(e)->boot), now, out);
     else
         out_reply_error(out, r->id, 405, "method_not_allowed");
@@ -79,21 +79,21 @@ bool edge_overview_request(struct edge *e, const struct engine_request *r, struc
 
 int64_t edge_overview_run(struct edge *e, struct now now, struct out *out)
 {
-    return overviews_run(edge_overview_state(e)->overviews, str_from(edge_start_info(e)->boot), now,
-                         out);
+    return overviews_run(edge_modules(e)->overview->overviews, str_from(edge_start_info(e)->boot),
+                         now, out);
 }
 
 void edge_overview_gone(struct edge *e, uint64_t request_id)
 {
-    overviews_gone(edge_overview_state(e)->overviews, request_id);
+    overviews_gone(edge_modules(e)->overview->overviews, request_id);
 }
 
 void edge_overview_stop(struct edge *e, struct out *out)
 {
-    overviews_stop(edge_overview_state(e)->overviews, out);
+    overviews_stop(edge_modules(e)->overview->overviews, out);
 }
 
 void edge_overview_metrics(const struct edge *e, struct metrics *m)
 {
-    overviews_metrics(edge_overview_state(e)->overviews, m);
+    overviews_metrics(edge_modules(e)->overview->overviews, m);
 }

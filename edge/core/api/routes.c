@@ -262,7 +262,7 @@ static void answer_post(struct edge *e, const struct engine_request *r, uint64_t
         (edge_store_is_failing(e) && wait > deferred_stored_txn(edge_deferred_replies(e)) &&
          wait != out_txn(out))) {
         /* The transaction that the response depends on has already failed. */
-        edge_routes_state(e)->count.posts_rejected_store++;
+        edge_modules(e)->routes->count.posts_rejected_store++;
         reject_post(r,
                     "\"the alerts were processed but not saved because database writes are "
                     "failing; retry the request\"",
@@ -276,7 +276,7 @@ static void answer_post(struct edge *e, const struct engine_request *r, uint64_t
  * this can last a long time. */
 static void count_truncated(struct edge *e, size_t cut, struct out *out)
 {
-    struct edge_routes *routes = edge_routes_state(e);
+    struct edge_routes *routes = edge_modules(e)->routes;
     uint64_t before = routes->count.alerts_truncated;
 
     routes->count.alerts_truncated += cut;
@@ -288,7 +288,7 @@ static void count_truncated(struct edge *e, size_t cut, struct out *out)
 static void post_alerts(struct edge *e, const struct engine_request *r, struct now now,
                         struct out *out)
 {
-    struct edge_routes *routes = edge_routes_state(e);
+    struct edge_routes *routes = edge_modules(e)->routes;
     struct api_post_rules rules = {.resolve_timeout_ms =
                                        edge_config(e)->am->global.resolve_timeout_ms,
                                    .classic_names = edge_options(e)->matchers == MATCHER_CLASSIC};
@@ -488,7 +488,7 @@ static void request_other_path(struct edge *e, const struct engine_request *r, s
 static void reply_preflight(struct edge *e, const struct engine_request *r, struct now now,
                             struct out *out)
 {
-    struct edge_routes *routes = edge_routes_state(e);
+    struct edge_routes *routes = edge_modules(e)->routes;
     bool writes = edge_options(e)->cors_allow_writes || r->origin_allowed;
 
     if (cors_rejects(r->cors_method, r->origin, r->host, edge_options(e)->external_url, writes) &&
@@ -529,7 +529,7 @@ static void serve_standby(struct edge *e, const struct engine_request *r, struct
 static void serve_login(struct edge *e, const struct engine_request *r, struct now now,
                         struct out *out)
 {
-    edge_login_request(&edge_routes_state(e)->sessions, edge_start_info(e)->boot, r, now, out);
+    edge_login_request(&edge_modules(e)->routes->sessions, edge_start_info(e)->boot, r, now, out);
 }
 
 static void serve_openapi(struct edge *e UNUSED, const struct engine_request *r,
@@ -686,7 +686,7 @@ void edge_request(struct edge *e, const struct engine_request *r, struct now now
             reply_text(out, r, 503, "starting\n");
         return;
     }
-    if (!edge_authorize(&edge_routes_state(e)->sessions, &m, &authorized, now, out))
+    if (!edge_authorize(&edge_modules(e)->routes->sessions, &m, &authorized, now, out))
         return;
     if (row != NULL && m.exact == NULL && (row->endpoint.flags & ENDPOINT_SENDER_KEY) != 0)
         sender_reply_not_allowed(r, endpoint_methods(&edge_endpoints, r->path, out_arena(out)),
@@ -701,5 +701,5 @@ void edge_request(struct edge *e, const struct engine_request *r, struct now now
 
 struct alert_post_counts edge_post_counts(const struct edge *e)
 {
-    return edge_routes_state(e)->count;
+    return edge_modules(e)->routes->count;
 }

@@ -74,7 +74,7 @@ static struct silence_listing *listing_find(const struct edge *e, uint64_t reque
 {
     struct silence_listing *l;
 
-    HASH_FIND(hh, edge_silences_state(e)->listings, &request_id, sizeof(request_id), l);
+    HASH_FIND(hh, edge_modules(e)->silences->listings, &request_id, sizeof(request_id), l);
     return l;
 }
 
@@ -110,7 +110,7 @@ static void reply_slice(struct edge *e, struct silence_listing *l, struct engine
     reply.body = buf_take(&b, out_arena(out));
     out_reply(out, &reply);
     if (!reply.more)
-        listing_drop(edge_silences_state(e), l);
+        listing_drop(edge_modules(e)->silences, l);
 }
 
 static void begin_list(struct edge *e, const struct engine_request *r,
@@ -125,7 +125,7 @@ static void begin_list(struct edge *e, const struct engine_request *r,
     l->ids = ARENA_ARRAY(l->arena, struct str, n);
     for (size_t i = 0; i < n; i++)
         l->ids[i] = arena_str(l->arena, v[i]->id);
-    HASH_ADD(hh, edge_silences_state(e)->listings, request_id, sizeof(l->request_id), l);
+    HASH_ADD(hh, edge_modules(e)->silences->listings, request_id, sizeof(l->request_id), l);
     reply.content_type = "application/json";
     reply_slice(e, l, reply, now, out);
 }
@@ -143,7 +143,7 @@ void edge_silences_gone(struct edge *e, uint64_t request_id)
     struct silence_listing *l = listing_find(e, request_id);
 
     if (l != NULL)
-        listing_drop(edge_silences_state(e), l);
+        listing_drop(edge_modules(e)->silences, l);
 }
 
 static void get_silences(struct edge *e, const struct engine_request *r, enum matcher_mode mode,
@@ -156,7 +156,7 @@ static void get_silences(struct edge *e, const struct engine_request *r, enum ma
     struct err err;
     size_t n;
 
-    if (HASH_COUNT(edge_silences_state(e)->listings) >= API_LISTINGS_MAX) {
+    if (HASH_COUNT(edge_modules(e)->silences->listings) >= API_LISTINGS_MAX) {
         edge_reply_busy(out, r, "\"too many concurrent list requests; retry later\"");
         return;
     }
@@ -201,7 +201,7 @@ static void silence_changed(struct edge *e, const struct silence *s, const char 
 
 static void await_store(struct edge *e, struct str id, const struct out *out)
 {
-    *VEC_PUSH(&edge_silences_state(e)->unanswered) =
+    *VEC_PUSH(&edge_modules(e)->silences->unanswered) =
         (struct unanswered_silence){.txn = out_txn(out), .id = xstrndup(id.p, id.n)};
 }
 
@@ -221,7 +221,7 @@ static void withdraw(struct edge *e, struct str id, struct now now, struct out *
 void edge_silences_stored(struct edge *e, uint64_t txn, enum store_result result, struct now now,
                           struct out *out)
 {
-    struct edge_silences *silences = edge_silences_state(e);
+    struct edge_silences *silences = edge_modules(e)->silences;
     size_t waiting = 0;
 
     VEC_EACH (&silences->unanswered, struct unanswered_silence, u) {
@@ -268,8 +268,8 @@ static void post_silence(struct edge *e, const struct engine_request *r, struct 
                         "retry later\"");
         return;
     }
-    rc =
-        silence_set_put(edge_silence_set(e), &s, now, &edge_silences_state(e)->rand, &change, &err);
+    rc = silence_set_put(edge_silence_set(e), &s, now, &edge_modules(e)->silences->rand, &change,
+                         &err);
     if (rc < 0) {
         api_reply_string(out, r, api_silence_error_status(rc), arena_str(a, str_from(err.text)));
         return;

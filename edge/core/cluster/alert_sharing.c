@@ -143,7 +143,7 @@ static void share(struct alert_sharing *s, uint64_t fp)
 void alert_sharing_on_post(struct edge *e, struct alert *a, enum alert_change change,
                            struct now now, struct out *out)
 {
-    struct alert_sharing *s = edge_alert_sharing(e);
+    struct alert_sharing *s = edge_modules(e)->alert_sharing;
     struct shared_alert *shared = find(s, a->fp);
     bool may_be_copy = a->forwarded && a->firing && (a->from_peer || !a->posted);
 
@@ -160,7 +160,7 @@ void alert_sharing_on_post(struct edge *e, struct alert *a, enum alert_change ch
 
 void alert_sharing_add(struct edge *e, const struct alert *a)
 {
-    struct alert_sharing *s = edge_alert_sharing(e);
+    struct alert_sharing *s = edge_modules(e)->alert_sharing;
 
     if (s->peers.n == 0 || find(s, a->fp) != NULL)
         return;
@@ -173,7 +173,7 @@ void alert_sharing_add(struct edge *e, const struct alert *a)
 /* A backlog that the paging node is working through needs no help. Returns when to check again. */
 static int64_t share_unconfirmed(struct edge *e, struct now now)
 {
-    struct alert_sharing *s = edge_alert_sharing(e);
+    struct alert_sharing *s = edge_modules(e)->alert_sharing;
     const struct spool *spool = uplink_spool(edge_uplink(e));
     uint64_t cursor = uplink_holder_cursor(edge_uplink(e));
     struct spool_row row;
@@ -210,7 +210,7 @@ static void welcome(struct edge *e, struct peer *p)
          a = a->fp == UINT64_MAX ? NULL : alerts_from(edge_alerts(e), a->fp + 1)) {
         if (a->firing ? a->from_peer
                       : a->posted_resolved && edge_forwards(e, alert_labels(a, scratch)))
-            share(edge_alert_sharing(e), a->fp);
+            share(edge_modules(e)->alert_sharing, a->fp);
         arena_reset(scratch);
     }
 }
@@ -233,7 +233,7 @@ static struct peer *find_peer(const struct alert_sharing *s, uint64_t id)
 
 static void update_peers(struct edge *e, struct now now, struct arena *a)
 {
-    struct alert_sharing *s = edge_alert_sharing(e);
+    struct alert_sharing *s = edge_modules(e)->alert_sharing;
     const struct str *names;
     size_t n = gossip_parts_peers(e, a, &names);
 
@@ -264,12 +264,12 @@ static void restore_copy(const struct spool_row *row, void *e)
     if (a != NULL)
         peer_alert_restore_origin(e, a);
     if (a != NULL && a->from_peer)
-        track(edge_alert_sharing(e), a->fp)->received_mono_ms = edge_started_at(e).mono_ms;
+        track(edge_modules(e)->alert_sharing, a->fp)->received_mono_ms = edge_started_at(e).mono_ms;
 }
 
 int64_t alert_sharing_run(struct edge *e, struct now now, struct out *out)
 {
-    struct alert_sharing *s = edge_alert_sharing(e);
+    struct alert_sharing *s = edge_modules(e)->alert_sharing;
     struct shared_alert *shared, *next;
 
     if (!s->restored && edge_is_federated(e))
@@ -320,7 +320,7 @@ static void send_message(struct edge *e, const struct peer *p, uint64_t batch, s
 static uint64_t add_alerts(struct buf *b, struct edge *e, uint64_t after, struct now now,
                            struct arena *scratch)
 {
-    struct alert_sharing *s = edge_alert_sharing(e);
+    struct alert_sharing *s = edge_modules(e)->alert_sharing;
     const struct shared_alert *shared, *next = NULL;
 
     TAILQ_FOREACH_REVERSE(shared, &s->changes, shared_alerts, link)
@@ -347,7 +347,7 @@ static uint64_t add_alerts(struct buf *b, struct edge *e, uint64_t after, struct
  * blocked. */
 static int64_t run_peer(struct edge *e, struct peer *p, struct now now, struct arena *scratch)
 {
-    struct alert_sharing *s = edge_alert_sharing(e);
+    struct alert_sharing *s = edge_modules(e)->alert_sharing;
     struct buf b CLEARED = BUF_EMPTY;
     bool is_retry = p->batch != 0;
 
@@ -364,7 +364,7 @@ static int64_t run_peer(struct edge *e, struct peer *p, struct now now, struct a
 
 int64_t alert_sharing_send(struct edge *e, struct now now, struct out *out)
 {
-    struct alert_sharing *s = edge_alert_sharing(e);
+    struct alert_sharing *s = edge_modules(e)->alert_sharing;
     int64_t wake;
 
     if (!edge_is_federated(e) || !gossip_parts_can_send(e))
@@ -385,7 +385,7 @@ int64_t alert_sharing_send(struct edge *e, struct now now, struct out *out)
 static bool merge_alerts(struct edge *e, const struct peer *p, const struct received_part *in,
                          struct out *out)
 {
-    struct alert_sharing *s = edge_alert_sharing(e);
+    struct alert_sharing *s = edge_modules(e)->alert_sharing;
     struct pb_error fault = {0};
     struct pb_reader r = pb_reader(in->part.data, 0, &fault);
     struct pb_field f;
@@ -417,7 +417,7 @@ int alert_sharing_receive(struct edge *e, const struct received_part *in, struct
 {
     struct pb_error fault = {0};
     struct pb_reader r = pb_reader(in->part.data, 0, &fault);
-    struct alert_sharing *s = edge_alert_sharing(e);
+    struct alert_sharing *s = edge_modules(e)->alert_sharing;
     struct buf reply CLEARED = BUF_EMPTY;
     uint64_t field[FIELD_FROM] = {0};
     struct str from = STR("");
@@ -461,25 +461,25 @@ int alert_sharing_receive(struct edge *e, const struct received_part *in, struct
 
 bool alert_sharing_reaches_peers(const struct edge *e)
 {
-    VEC_EACH (&edge_alert_sharing(e)->peers, const struct peer, p) {
+    VEC_EACH (&edge_modules(e)->alert_sharing->peers, const struct peer, p) {
         if (p->run == 0 || (p->batch != 0 && p->backoff_ms == RETRY_MAX_MS))
             return false;
     }
-    return edge_alert_sharing(e)->peers.n > 0;
+    return edge_modules(e)->alert_sharing->peers.n > 0;
 }
 
 int64_t alert_sharing_peer_replaced_mono(const struct edge *e)
 {
-    return edge_alert_sharing(e)->replaced_mono_ms;
+    return edge_modules(e)->alert_sharing->replaced_mono_ms;
 }
 
 void alert_sharing_metrics(const struct edge *e, struct metrics *m)
 {
     metrics_counter(m, "tocsin_shared_alerts_sent_total",
                     "Total number of critical alert updates that this edge has sent to its peers.",
-                    edge_alert_sharing(e)->sent);
+                    edge_modules(e)->alert_sharing->sent);
     metrics_counter(
         m, "tocsin_shared_alerts_applied_total",
         "Total number of critical alert updates from peers that this edge did not have yet.",
-        edge_alert_sharing(e)->applied);
+        edge_modules(e)->alert_sharing->applied);
 }

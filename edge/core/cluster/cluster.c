@@ -28,7 +28,7 @@ static bool is_about_peers(enum gossip_event_kind kind)
  * them. */
 static void set_had_peers(struct edge *e, bool had, struct out *out)
 {
-    struct edge_cluster *cluster = edge_cluster_state(e);
+    struct edge_cluster *cluster = edge_modules(e)->cluster;
 
     if (had == cluster->had_peers || edge_options(e)->cluster.peers_n > 0)
         return;
@@ -40,7 +40,7 @@ void edge_cluster_put_rows(struct edge *e, struct out *out)
 {
     static const struct str key = STR_INIT("others");
 
-    if (edge_cluster_state(e)->had_peers)
+    if (edge_modules(e)->cluster->had_peers)
         out_put_delayed(out, EDGE_ROW_CLUSTER, key, STR("{}"));
     else
         out_delete(out, EDGE_ROW_CLUSTER, key);
@@ -48,12 +48,12 @@ void edge_cluster_put_rows(struct edge *e, struct out *out)
 
 void edge_cluster_restore(struct edge *e)
 {
-    edge_cluster_state(e)->had_peers = true;
+    edge_modules(e)->cluster->had_peers = true;
 }
 
 static void on_event(struct edge *e, const struct gossip_event *ev, struct out *out)
 {
-    edge_cluster_state(e)->peers_changed |= is_about_peers(ev->kind);
+    edge_modules(e)->cluster->peers_changed |= is_about_peers(ev->kind);
     switch (ev->kind) {
     case GOSSIP_JOINED:
         set_had_peers(e, true, out);
@@ -85,7 +85,7 @@ static void handle_events(struct edge *e, struct out *out)
 {
     struct gossip_event ev;
 
-    while (cluster_next_event(&edge_cluster_state(e)->base, &ev, out))
+    while (cluster_next_event(&edge_modules(e)->cluster->base, &ev, out))
         on_event(e, &ev, out);
 }
 
@@ -93,12 +93,12 @@ static void handle_events(struct edge *e, struct out *out)
 
 void edge_cluster_begin(struct edge *e, struct now now, struct out *out)
 {
-    cluster_begin(&edge_cluster_state(e)->base, now, out);
+    cluster_begin(&edge_modules(e)->cluster->base, now, out);
 }
 
 void edge_cluster_input(struct edge *e, const struct engine_cluster_input *in, struct out *out)
 {
-    struct edge_cluster *cluster = edge_cluster_state(e);
+    struct edge_cluster *cluster = edge_modules(e)->cluster;
 
     if (cluster->base.gossip == NULL)
         return;
@@ -111,7 +111,7 @@ void edge_cluster_input(struct edge *e, const struct engine_cluster_input *in, s
 
 static void log_if_settled(struct edge *e, struct out *out)
 {
-    struct edge_cluster *cluster = edge_cluster_state(e);
+    struct edge_cluster *cluster = edge_modules(e)->cluster;
     const struct gossip *g = cluster->base.gossip;
 
     if (!cluster_has_settled(&cluster->base))
@@ -127,7 +127,7 @@ static void log_if_settled(struct edge *e, struct out *out)
  * it. */
 static bool may_leave(struct edge *e, struct now now)
 {
-    struct edge_cluster *m = edge_cluster_state(e);
+    struct edge_cluster *m = edge_modules(e)->cluster;
 
     if (!edge_is_stopping(e) || notifier_sending(edge_notifier(e)) > 0)
         return false;
@@ -139,7 +139,7 @@ static bool may_leave(struct edge *e, struct now now)
 
 void edge_cluster_run(struct edge *e, struct now now, struct out *out)
 {
-    struct edge_cluster *cluster = edge_cluster_state(e);
+    struct edge_cluster *cluster = edge_modules(e)->cluster;
 
     if (cluster->base.gossip == NULL)
         return;
@@ -155,7 +155,7 @@ void edge_cluster_run(struct edge *e, struct now now, struct out *out)
 
 int64_t edge_cluster_end(struct edge *e, struct out *out)
 {
-    struct edge_cluster *m = edge_cluster_state(e);
+    struct edge_cluster *m = edge_modules(e)->cluster;
     int64_t wake;
 
     if (m->base.gossip == NULL)
@@ -182,7 +182,7 @@ struct edge_cluster *edge_cluster_new(const struct edge_options *o,
 
 void edge_cluster_start(struct edge *e, struct now now, struct out *out)
 {
-    struct edge_cluster *cluster = edge_cluster_state(e);
+    struct edge_cluster *cluster = edge_modules(e)->cluster;
     struct cluster_options o = edge_options(e)->cluster;
 
     o.expected = edge_peers_expected(e);
@@ -221,29 +221,29 @@ void edge_cluster_free(struct edge_cluster *m)
 
 bool edge_cluster_ready(const struct edge *e)
 {
-    return cluster_settled(&edge_cluster_state(e)->base);
+    return cluster_settled(&edge_modules(e)->cluster->base);
 }
 
 struct turns *edge_cluster_turns(const struct edge *e)
 {
-    return edge_cluster_state(e)->turns;
+    return edge_modules(e)->cluster->turns;
 }
 
 bool edge_cluster_found_no_peers(const struct edge *e)
 {
-    return cluster_found_no_peers(&edge_cluster_state(e)->base);
+    return cluster_found_no_peers(&edge_modules(e)->cluster->base);
 }
 
 size_t edge_cluster_position(const struct edge *e)
 {
-    const struct edge_cluster *cluster = edge_cluster_state(e);
+    const struct edge_cluster *cluster = edge_modules(e)->cluster;
 
     return cluster->base.gossip != NULL ? gossip_position(cluster->base.gossip) : 0;
 }
 
 size_t edge_cluster_edge_count(const struct edge *e)
 {
-    const struct edge_cluster *cluster = edge_cluster_state(e);
+    const struct edge_cluster *cluster = edge_modules(e)->cluster;
 
     return cluster->base.gossip != NULL ? gossip_present_tocsin(cluster->base.gossip) : 1;
 }
@@ -267,7 +267,7 @@ size_t edge_peers_missing(const struct edge *e)
 
 void edge_cluster_expect(struct edge *e, size_t edges)
 {
-    struct edge_cluster *cluster = edge_cluster_state(e);
+    struct edge_cluster *cluster = edge_modules(e)->cluster;
 
     if (cluster->base.discovery != NULL)
         discovery_expect(cluster->base.discovery, edges);
@@ -275,7 +275,7 @@ void edge_cluster_expect(struct edge *e, size_t edges)
 
 void edge_cluster_status(const struct edge *e, struct arena *a, struct api_status *ret)
 {
-    cluster_status(&edge_cluster_state(e)->base, a, ret);
+    cluster_status(&edge_modules(e)->cluster->base, a, ret);
 }
 
 static const struct str channels[CLUSTER_CHANNELS] = {
@@ -339,7 +339,7 @@ static void channel_metrics(const struct edge_cluster *cluster, struct metrics *
 
 void edge_cluster_metrics(const struct edge *e, struct metrics *m, struct arena *a)
 {
-    const struct edge_cluster *cluster = edge_cluster_state(e);
+    const struct edge_cluster *cluster = edge_modules(e)->cluster;
 
     cluster_metrics(&cluster->base, m, a);
     if (cluster->base.gossip == NULL)

@@ -6,7 +6,7 @@
 
 static void receive(struct edge *e, const struct part *p, bool in_full_state, struct out *out)
 {
-    struct edge_cluster *m = edge_cluster_state(e);
+    struct edge_cluster *m = edge_modules(e)->cluster;
     struct received_part in = {.part = *p, .in_full_state = in_full_state, .now = m->base.now};
 
     for (size_t i = 0; i < m->parts_n; i++) {
@@ -21,7 +21,7 @@ static void receive(struct edge *e, const struct part *p, bool in_full_state, st
 
 static void bad_part(struct edge *e, const struct err *err, struct out *out)
 {
-    uint64_t n = ++edge_cluster_state(e)->count.bad_parts;
+    uint64_t n = ++edge_modules(e)->cluster->count.bad_parts;
 
     if ((n & (n - 1)) == 0)
         OUT_LOG(out, LOG_WARN, "cluster", "cannot parse a message from a peer; ignoring it",
@@ -54,7 +54,7 @@ void gossip_parts_receive_state(struct edge *e, struct str bytes, struct out *ou
 
 int64_t gossip_parts_send(struct edge *e, struct out *out)
 {
-    const struct edge_cluster *m = edge_cluster_state(e);
+    const struct edge_cluster *m = edge_modules(e)->cluster;
     int64_t wake = TIME_NEVER;
 
     for (size_t i = 0; i < m->parts_n; i++) {
@@ -66,20 +66,20 @@ int64_t gossip_parts_send(struct edge *e, struct out *out)
 
 bool gossip_parts_can_send(const struct edge *e)
 {
-    const struct cluster *c = &edge_cluster_state(e)->base;
+    const struct cluster *c = &edge_modules(e)->cluster->base;
 
     return c->gossip != NULL && !c->leaving;
 }
 
 void gossip_parts_send_to_all(struct edge *e, struct str name, struct str data)
 {
-    (void)cluster_send_all(&edge_cluster_state(e)->base, name, data);
+    (void)cluster_send_all(&edge_modules(e)->cluster->base, name, data);
 }
 
 bool gossip_parts_send_to(struct edge *e, struct str peer, struct str name, struct str data,
                           bool allow_packet)
 {
-    struct cluster *c = &edge_cluster_state(e)->base;
+    struct cluster *c = &edge_modules(e)->cluster->base;
     struct buf part CLEARED = BUF_EMPTY;
 
     part_add(&part, name, data);
@@ -92,7 +92,7 @@ bool gossip_parts_send_to(struct edge *e, struct str peer, struct str name, stru
 size_t gossip_parts_peers(const struct edge *e, struct arena *a, const struct str **ret)
 {
     const struct gossip_peer **peers;
-    size_t all = gossip_peers(edge_cluster_state(e)->base.gossip, false, a, &peers), n = 0;
+    size_t all = gossip_peers(edge_modules(e)->cluster->base.gossip, false, a, &peers), n = 0;
     struct str *names = ARENA_ARRAY(a, struct str, all);
 
     for (size_t i = 0; i < all; i++) {

@@ -54,13 +54,13 @@ static void held_forget(struct edge_sources *s, struct source_origin *o, struct 
 static void held_drop(struct edge *e, struct source_origin *o, struct held_source *h)
 {
     edge_mute_drop_remote_source(e, o->id, h->fp, h->labels);
-    held_forget(edge_cluster_state(e)->sources, o, h);
+    held_forget(edge_modules(e)->cluster->sources, o, h);
 }
 
 /* Adds or refreshes a source of the peer. Returns false if that would exceed a limit. */
 static bool held_put(struct edge *e, struct source_origin *o, struct labels l, uint64_t seq)
 {
-    struct edge_sources *s = edge_cluster_state(e)->sources;
+    struct edge_sources *s = edge_modules(e)->cluster->sources;
     uint64_t fp = labels_fingerprint(l);
     struct held_source *h = held_find(o, fp);
 
@@ -101,7 +101,7 @@ static void drop_with_reason(struct edge *e, struct source_origin *o, enum sourc
 {
     size_t n = drop_all(e, o);
 
-    edge_cluster_state(e)->sources->count.dropped[why] += n;
+    edge_modules(e)->cluster->sources->count.dropped[why] += n;
     if (n > 0)
         OUT_LOG(
             out, LOG_WARN, "cluster",
@@ -114,7 +114,7 @@ static void drop_with_reason(struct edge *e, struct source_origin *o, enum sourc
  * inhibition unpredictable. */
 static void reject_peer(struct edge *e, struct source_origin *o, size_t n, struct out *out)
 {
-    struct edge_cluster *cluster = edge_cluster_state(e);
+    struct edge_cluster *cluster = edge_modules(e)->cluster;
     struct edge_sources *s = cluster->sources;
 
     s->count.rejected += n + drop_all(e, o);
@@ -138,7 +138,7 @@ static struct source_origin *origin_find(const struct edge_sources *s, struct st
  * another tocsin edge that is currently in the cluster. */
 static struct source_origin *origin_of(struct edge *e, struct str name)
 {
-    struct edge_cluster *cluster = edge_cluster_state(e);
+    struct edge_cluster *cluster = edge_modules(e)->cluster;
     struct edge_sources *s = cluster->sources;
     const struct gossip_peer *m = gossip_find(cluster->base.gossip, name);
     struct source_origin *o = origin_find(s, name);
@@ -165,7 +165,7 @@ static void origin_free(struct edge_sources *s, struct source_origin *o)
 
 static void request_full_set(struct edge *e, struct source_origin *o)
 {
-    struct edge_cluster *cluster = edge_cluster_state(e);
+    struct edge_cluster *cluster = edge_modules(e)->cluster;
     struct edge_sources *s = cluster->sources;
     int64_t now = cluster->base.now.mono_ms;
     struct sources_message m = {.peer = gossip_self(cluster->base.gossip)->name,
@@ -183,7 +183,7 @@ static void request_full_set(struct edge *e, struct source_origin *o)
 
 void edge_cluster_sources_joined(struct edge *e, struct str peer)
 {
-    struct edge_cluster *cluster = edge_cluster_state(e);
+    struct edge_cluster *cluster = edge_modules(e)->cluster;
     struct source_origin *o = cluster->sources != NULL ? origin_of(e, peer) : NULL;
 
     if (o == NULL || !edge_has_inhibit_rules(e))
@@ -195,7 +195,7 @@ void edge_cluster_sources_joined(struct edge *e, struct str peer)
 
 void edge_cluster_sources_gone(struct edge *e, struct str peer, struct out *out)
 {
-    struct edge_cluster *cluster = edge_cluster_state(e);
+    struct edge_cluster *cluster = edge_modules(e)->cluster;
     struct source_origin *o = cluster->sources != NULL ? origin_find(cluster->sources, peer) : NULL;
 
     if (o == NULL)
@@ -211,7 +211,7 @@ void edge_cluster_sources_gone(struct edge *e, struct str peer, struct out *out)
 static bool renew_if_matching(struct edge *e, struct source_origin *o,
                               const struct sources_message *m)
 {
-    struct edge_cluster *cluster = edge_cluster_state(e);
+    struct edge_cluster *cluster = edge_modules(e)->cluster;
     struct edge_sources *s = cluster->sources;
 
     if (m->count != HASH_CNT(hh, o->held) || m->digest != o->digest)
@@ -240,7 +240,7 @@ static void apply_removed(struct edge *e, struct source_origin *o, const struct 
 
         if (h == NULL || h->seq >= m->seq)
             continue; /* the source is unknown, or a later message has added it again */
-        edge_cluster_state(e)->sources->count.ended_in++;
+        edge_modules(e)->cluster->sources->count.ended_in++;
         held_drop(e, o, h);
     }
 }
@@ -257,7 +257,7 @@ static void receive_diff(struct edge *e, struct source_origin *o, const struct s
     }
     apply_removed(e, o, m);
     if (m->seq <= o->seq) {
-        edge_cluster_state(e)->sources->count.ignored++;
+        edge_modules(e)->cluster->sources->count.ignored++;
         return;
     }
     o->seq = m->seq;
@@ -276,7 +276,7 @@ static bool is_outdated(const struct source_origin *o, const struct sources_mess
 static void receive_full_set(struct edge *e, struct source_origin *o,
                              const struct sources_message *m, struct out *out)
 {
-    struct edge_sources *s = edge_cluster_state(e)->sources;
+    struct edge_sources *s = edge_modules(e)->cluster->sources;
     struct held_source *h, *next;
 
     if (o->question == 0 || m->request_id != o->question || is_outdated(o, m)) {
@@ -304,7 +304,7 @@ static void receive_full_set(struct edge *e, struct source_origin *o,
 static void receive_request(struct edge *e, struct source_origin *o,
                             const struct sources_message *m)
 {
-    struct edge_cluster *cluster = edge_cluster_state(e);
+    struct edge_cluster *cluster = edge_modules(e)->cluster;
     int64_t now = cluster->base.now.mono_ms;
 
     if (now < o->answer_ms || (!edge_has_inhibit_rules(e) && cluster->sources->sent == NULL))
@@ -328,7 +328,7 @@ static void receive_message(struct edge *e, struct source_origin *o,
 
 int edge_cluster_receive_sources(struct edge *e, const struct received_part *in, struct out *out)
 {
-    struct edge_sources *s = edge_cluster_state(e)->sources;
+    struct edge_sources *s = edge_modules(e)->cluster->sources;
     struct source_origin *o;
     struct sources_message m;
     struct arena *a CLEARED_ARENA = NULL;
@@ -353,7 +353,7 @@ int edge_cluster_receive_sources(struct edge *e, const struct received_part *in,
 
 void edge_cluster_run_sources(struct edge *e, struct out *out)
 {
-    struct edge_cluster *cluster = edge_cluster_state(e);
+    struct edge_cluster *cluster = edge_modules(e)->cluster;
     struct edge_sources *s = cluster->sources;
     int64_t now = cluster->base.now.mono_ms;
 
@@ -370,7 +370,7 @@ void edge_cluster_run_sources(struct edge *e, struct out *out)
 
 void edge_remote_sources_config(struct edge *e)
 {
-    struct edge_sources *s = edge_cluster_state(e)->sources;
+    struct edge_sources *s = edge_modules(e)->cluster->sources;
 
     for (struct source_origin *o = s->origins; o != NULL; o = o->hh.next) {
         if (!edge_has_inhibit_rules(e))

@@ -60,7 +60,7 @@ static void remove_source(struct edge_sources *s, struct sent_source *t)
 
 void edge_cluster_source_begun(struct edge *e, const struct alert *a, struct arena *scratch)
 {
-    struct edge_sources *s = edge_cluster_state(e)->sources;
+    struct edge_sources *s = edge_modules(e)->cluster->sources;
 
     if (s == NULL || a->overdue || is_sent(s, a->fp))
         return;
@@ -69,7 +69,7 @@ void edge_cluster_source_begun(struct edge *e, const struct alert *a, struct are
 
 void edge_cluster_source_ended(struct edge *e, uint64_t fp)
 {
-    struct edge_sources *s = edge_cluster_state(e)->sources;
+    struct edge_sources *s = edge_modules(e)->cluster->sources;
     struct sent_source *t;
 
     if (s == NULL)
@@ -87,7 +87,7 @@ struct sync_context {
 static bool on_source(uint64_t origin, uint64_t fp, void *arg)
 {
     struct sync_context *l = arg;
-    struct edge_sources *s = edge_cluster_state(l->e)->sources;
+    struct edge_sources *s = edge_modules(l->e)->cluster->sources;
     const struct alert *a;
     enum add_result r;
 
@@ -103,7 +103,7 @@ static bool on_source(uint64_t origin, uint64_t fp, void *arg)
  * oldest ones are shared. */
 static void sync_sources(struct edge *e)
 {
-    struct edge_sources *s = edge_cluster_state(e)->sources;
+    struct edge_sources *s = edge_modules(e)->cluster->sources;
     struct sync_context l = {.e = e, .scratch = arena_new(0)};
     struct sent_source *t, *next;
     bool was_full = s->full;
@@ -122,7 +122,7 @@ static void sync_sources(struct edge *e)
 
 static struct sources_message message_header(const struct edge *e, enum sources_kind kind)
 {
-    const struct edge_cluster *cluster = edge_cluster_state(e);
+    const struct edge_cluster *cluster = edge_modules(e)->cluster;
     const struct edge_sources *s = cluster->sources;
 
     return (struct sources_message){.peer = gossip_self(cluster->base.gossip)->name,
@@ -142,7 +142,7 @@ static void add_labels(struct edge *e, struct buf *b, uint64_t fp, struct arena 
 
 static void add_begun(struct edge *e, struct buf *b)
 {
-    struct edge_sources *s = edge_cluster_state(e)->sources;
+    struct edge_sources *s = edge_modules(e)->cluster->sources;
     struct arena *scratch CLEARED_ARENA = arena_new(0);
 
     VEC_EACH (&s->begun, uint64_t, fp) {
@@ -164,7 +164,7 @@ static bool has_changes(const struct edge_sources *s)
 
 static void schedule_next_diff(struct edge *e, bool change)
 {
-    struct edge_cluster *cluster = edge_cluster_state(e);
+    struct edge_cluster *cluster = edge_modules(e)->cluster;
     struct edge_sources *s = cluster->sources;
     int64_t now = cluster->base.now.mono_ms;
 
@@ -181,7 +181,7 @@ static void schedule_next_diff(struct edge *e, bool change)
 /* Sends a diff to all peers, even if nothing has changed. */
 static void send_diff(struct edge *e)
 {
-    struct edge_cluster *cluster = edge_cluster_state(e);
+    struct edge_cluster *cluster = edge_modules(e)->cluster;
     struct edge_sources *s = cluster->sources;
     struct sources_message m = message_header(e, SOURCES_DIFF);
     struct buf ended CLEARED = BUF_EMPTY, data CLEARED = BUF_EMPTY;
@@ -215,7 +215,7 @@ static int64_t next_send_ms(const struct edge_sources *s)
 
 int64_t edge_cluster_send_sources(struct edge *e, struct now now, struct out *out)
 {
-    struct edge_cluster *cluster = edge_cluster_state(e);
+    struct edge_cluster *cluster = edge_modules(e)->cluster;
     struct edge_sources *s = cluster->sources;
 
     if (s == NULL || cluster->base.leaving)
@@ -232,13 +232,13 @@ int64_t edge_cluster_send_sources(struct edge *e, struct now now, struct out *ou
 
 void edge_sources_send(struct edge *e, struct str peer, struct str data)
 {
-    (void)cluster_send(&edge_cluster_state(e)->base, peer, STR(PART_SOURCES),
+    (void)cluster_send(&edge_modules(e)->cluster->base, peer, STR(PART_SOURCES),
                        data); /* A failure is harmless, because the request will be repeated. */
 }
 
 void edge_sources_answer(struct edge *e, struct str peer, uint64_t question)
 {
-    struct edge_sources *s = edge_cluster_state(e)->sources;
+    struct edge_sources *s = edge_modules(e)->cluster->sources;
     struct arena *scratch CLEARED_ARENA = arena_new(0);
     struct sources_message m;
     struct buf data CLEARED = BUF_EMPTY;
@@ -258,7 +258,7 @@ void edge_sources_answer(struct edge *e, struct str peer, uint64_t question)
 
 void edge_cluster_sources_config(struct edge *e)
 {
-    struct edge_cluster *cluster = edge_cluster_state(e);
+    struct edge_cluster *cluster = edge_modules(e)->cluster;
 
     if (cluster->sources == NULL)
         return;
@@ -270,7 +270,7 @@ void edge_cluster_sources_config(struct edge *e)
 
 void edge_cluster_sources_start(struct edge *e)
 {
-    struct edge_cluster *cluster = edge_cluster_state(e);
+    struct edge_cluster *cluster = edge_modules(e)->cluster;
     int64_t now = cluster->base.now.mono_ms;
     struct edge_sources *s;
 

@@ -32,15 +32,15 @@ static struct edge_duty *duty_of(const struct edge *e)
 {
     const struct federation_config *f = edge_config(e) != NULL ? edge_config(e)->federation : NULL;
 
-    return edge_cluster_state(e)->base.gossip != NULL && f != NULL ? uplink_duty(edge_uplink(e))
-                                                                   : NULL;
+    return edge_modules(e)->cluster->base.gossip != NULL && f != NULL ? uplink_duty(edge_uplink(e))
+                                                                      : NULL;
 }
 
 /* ---- sending ---- */
 
 int64_t edge_cluster_send_duty(struct edge *e, struct now now, struct out *out UNUSED)
 {
-    struct edge_cluster *m = edge_cluster_state(e);
+    struct edge_cluster *m = edge_modules(e)->cluster;
     struct edge_duty *d = duty_of(e);
     struct edge_duty_message w;
     struct buf data CLEARED = BUF_EMPTY;
@@ -140,7 +140,7 @@ static bool is_alive(const struct edge_cluster *m, struct str peer)
 int edge_cluster_receive_duty(struct edge *e, const struct received_part *in,
                               struct out *out UNUSED)
 {
-    struct edge_cluster *m = edge_cluster_state(e);
+    struct edge_cluster *m = edge_modules(e)->cluster;
     struct edge_duty *d = duty_of(e);
     struct edge_duty_message w = {0};
     struct received_duty h;
@@ -189,7 +189,7 @@ static int64_t turn_ms(const struct edge_cluster *m)
  * there may be no peers. */
 static void wait_for_peers(struct edge *e, struct edge_duty *d)
 {
-    struct edge_cluster *m = edge_cluster_state(e);
+    struct edge_cluster *m = edge_modules(e)->cluster;
 
     if (edge_cluster_ready(e)) {
         m->duty.listens = false;
@@ -202,7 +202,7 @@ static void wait_for_peers(struct edge *e, struct edge_duty *d)
 
 static void log_granter(struct edge *e, const struct edge_duty *d, struct out *out)
 {
-    struct edge_cluster *cluster = edge_cluster_state(e);
+    struct edge_cluster *cluster = edge_modules(e)->cluster;
     struct edge_cluster_duty *m = &cluster->duty;
     const char *granter = edge_duty_granter(d, cluster->base.now.mono_ms);
 
@@ -217,7 +217,7 @@ static void log_granter(struct edge *e, const struct edge_duty *d, struct out *o
 
 void edge_cluster_run_duty(struct edge *e, struct out *out)
 {
-    struct edge_cluster *m = edge_cluster_state(e);
+    struct edge_cluster *m = edge_modules(e)->cluster;
     struct edge_duty *d = duty_of(e);
 
     if (d == NULL)
@@ -245,7 +245,7 @@ void edge_cluster_run_duty(struct edge *e, struct out *out)
 
 void edge_cluster_duty_metrics(const struct edge *e, struct metrics *m)
 {
-    const struct edge_cluster_duty *s = &edge_cluster_state(e)->duty;
+    const struct edge_cluster_duty *s = &edge_modules(e)->cluster->duty;
     const char *name = "tocsin_gossip_duty_total";
 
     metrics_family(m, name, "counter",

@@ -41,7 +41,7 @@ static const struct str event_texts[TURN_EVENTS] = {[TURN_BEGUN] = STR_INIT("beg
 void edge_cluster_announce(uint64_t turn_group, enum turn_event event, void *arg)
 {
     struct edge *e = arg;
-    struct edge_cluster *cluster = edge_cluster_state(e);
+    struct edge_cluster *cluster = edge_modules(e)->cluster;
     struct queued_announcement announcements = {
         .group = turn_group, .order = cluster->announcements.n, .event = event};
 
@@ -101,7 +101,7 @@ static size_t groups_with_last_event(const struct edge_cluster *m, enum turn_eve
 
 int64_t edge_cluster_send_turns(struct edge *e, struct now now UNUSED, struct out *out UNUSED)
 {
-    struct edge_cluster *m = edge_cluster_state(e);
+    struct edge_cluster *m = edge_modules(e)->cluster;
     uint64_t *groups;
 
     if (m->announcements.n == 0)
@@ -125,7 +125,7 @@ int64_t edge_cluster_send_turns(struct edge *e, struct now now UNUSED, struct ou
 void edge_cluster_request_state(void *arg)
 {
     struct edge *e = arg;
-    struct edge_cluster *m = edge_cluster_state(e);
+    struct edge_cluster *m = edge_modules(e)->cluster;
     struct now now = m->base.now;
     const struct gossip_peer **v;
     int64_t again_ms = ASK_AGAIN_MS + (int64_t)nflog_count(edge_nflog(e)) / ASK_ENTRIES_PER_MS;
@@ -146,7 +146,7 @@ void edge_cluster_request_state(void *arg)
 int64_t edge_cluster_flush_delay_ms(const struct group *group, struct now now, void *arg)
 {
     const struct edge *e = arg;
-    const struct edge_cluster *cluster = edge_cluster_state(e);
+    const struct edge_cluster *cluster = edge_modules(e)->cluster;
     const struct route *r = group_route(group);
     int64_t sent_mono_ms = INT64_MIN, since;
 
@@ -195,7 +195,7 @@ static int read_turns(struct str data, struct received_turns *ret, struct err *e
 
 int edge_cluster_receive_turns(struct edge *e, const struct received_part *in, struct out *out)
 {
-    struct edge_cluster *m = edge_cluster_state(e);
+    struct edge_cluster *m = edge_modules(e)->cluster;
     struct received_turns h;
     struct err err;
 
@@ -257,7 +257,7 @@ static bool update_peers(struct edge_cluster *m)
 
 void edge_cluster_run_turns(struct edge *e, struct now now, struct out *out)
 {
-    struct edge_cluster *m = edge_cluster_state(e);
+    struct edge_cluster *m = edge_modules(e)->cluster;
 
     m->waits_changed |= update_peers(m);
     /* After a process pause, the view of the peers is stale until the cluster has settled again. */

@@ -83,12 +83,12 @@ static int64_t send_bulk(struct edge_cluster *m, enum cluster_channel c, struct 
 
 int64_t edge_cluster_send_bulk_silences(struct edge *e, struct now now, struct out *out UNUSED)
 {
-    return send_bulk(edge_cluster_state(e), CLUSTER_SILENCES, now);
+    return send_bulk(edge_modules(e)->cluster, CLUSTER_SILENCES, now);
 }
 
 int64_t edge_cluster_send_bulk_nflog(struct edge *e, struct now now, struct out *out UNUSED)
 {
-    return send_bulk(edge_cluster_state(e), CLUSTER_NFLOG, now);
+    return send_bulk(edge_modules(e)->cluster, CLUSTER_NFLOG, now);
 }
 
 /* Broadcasts the single record in `data`, or adds it to the next bulk message if the queue is
@@ -118,7 +118,7 @@ static enum gossip_scope scope_of(const struct silence *s)
 
 void edge_cluster_send_silence(struct edge *e, const struct silence *s)
 {
-    struct edge_cluster *cluster = edge_cluster_state(e);
+    struct edge_cluster *cluster = edge_modules(e)->cluster;
     struct buf b CLEARED = BUF_EMPTY;
 
     if (cluster->base.gossip == NULL)
@@ -130,7 +130,7 @@ void edge_cluster_send_silence(struct edge *e, const struct silence *s)
 void edge_cluster_send_entry(struct str key, const struct nflog_entry *entry, void *arg)
 {
     struct edge *e = arg;
-    struct edge_cluster *cluster = edge_cluster_state(e);
+    struct edge_cluster *cluster = edge_modules(e)->cluster;
     struct buf b CLEARED = BUF_EMPTY;
 
     if (cluster->base.gossip == NULL)
@@ -170,7 +170,8 @@ static void add_silences(struct edge *e, struct record_list *r, bool to_tocsin)
                                                        BIT(SILENCE_EXPIRED)};
     struct arena *a CLEARED_ARENA = arena_new(0);
     const struct silence *const *v;
-    size_t n = silence_set_query(edge_silence_set(e), &all, edge_cluster_state(e)->base.now, a, &v);
+    size_t n =
+        silence_set_query(edge_silence_set(e), &all, edge_modules(e)->cluster->base.now, a, &v);
 
     for (size_t i = 0; i < n; i++) {
         if (!to_tocsin && !edge_record_is_portable(v[i]))
@@ -220,7 +221,7 @@ static void add_live_entries(struct record_list *r, const struct live_entries *l
  * because a peer is most likely to have missed those. */
 static void add_entries(struct edge *e, struct record_list *r)
 {
-    struct live_entries live = {.now_mono_ms = edge_cluster_state(e)->base.now.mono_ms};
+    struct live_entries live = {.now_mono_ms = edge_modules(e)->cluster->base.now.mono_ms};
 
     nflog_each(edge_nflog(e), list_live_entry, &live);
     add_live_entries(r, &live);
@@ -237,7 +238,7 @@ static void add_entries(struct edge *e, struct record_list *r)
 void edge_cluster_add_state(struct buf *b, const struct gossip_peer *peer, void *arg)
 {
     struct edge *e = arg;
-    struct edge_cluster *cluster = edge_cluster_state(e);
+    struct edge_cluster *cluster = edge_modules(e)->cluster;
 
     for (enum cluster_channel c = 0; c < CLUSTER_CHANNELS; c++) {
         struct record_list r = {.data = BUF_EMPTY, .record = BUF_EMPTY, .room = b->max - b->n};
@@ -257,7 +258,7 @@ void edge_cluster_add_state(struct buf *b, const struct gossip_peer *peer, void 
 
 void edge_cluster_log_left_out(struct edge *e, struct out *out)
 {
-    struct edge_cluster *cluster = edge_cluster_state(e);
+    struct edge_cluster *cluster = edge_modules(e)->cluster;
     uint64_t *v = cluster->left_out, n;
 
     if (v[CLUSTER_SILENCES] + v[CLUSTER_NFLOG] == 0)
@@ -291,7 +292,7 @@ static void merge_silence(struct edge *e, struct import *im, struct arena *scrat
     t->step = import_silence(im, scratch, &s, &t->err);
     if (t->step != IMPORT_RECORD)
         return;
-    t->result = edge_import_silence(e, &s, edge_cluster_state(e)->base.now, out, &t->err);
+    t->result = edge_import_silence(e, &s, edge_modules(e)->cluster->base.now, out, &t->err);
     t->id = s.id;
     t->scope = scope_of(&s);
 }
@@ -299,7 +300,7 @@ static void merge_silence(struct edge *e, struct import *im, struct arena *scrat
 static void merge_entry(struct edge *e, struct import *im, struct arena *scratch,
                         struct merged_record *t, struct out *out)
 {
-    struct edge_cluster *cluster = edge_cluster_state(e);
+    struct edge_cluster *cluster = edge_modules(e)->cluster;
     struct nflog_record r;
     struct buf key = BUF_EMPTY;
     bool just_now;
@@ -318,7 +319,7 @@ static void merge_entry(struct edge *e, struct import *im, struct arena *scratch
 
 static void log_bad(struct edge *e, enum cluster_channel c, const struct err *err, struct out *out)
 {
-    uint64_t n = edge_cluster_state(e)->count.records[c][IMPORT_INVALID];
+    uint64_t n = edge_modules(e)->cluster->count.records[c][IMPORT_INVALID];
 
     /* Log only when the count is a power of two, because the record may arrive with every
      * exchange. */
@@ -357,7 +358,7 @@ static void relay_message(struct edge_cluster *m, enum cluster_channel c, enum g
 static void merge_records(struct edge *e, enum cluster_channel c, const struct received_part *in,
                           struct out *out)
 {
-    struct edge_cluster *cluster = edge_cluster_state(e);
+    struct edge_cluster *cluster = edge_modules(e)->cluster;
     const struct part *p = &in->part;
     bool relay_records = in->in_full_state && edge_cluster_ready(e);
     struct import im = {.records = p->data, .base = p->data_at};
@@ -420,5 +421,5 @@ void edge_cluster_undelivered(struct edge *e, struct str bytes)
     struct err err;
 
     if (part_read(bytes, &p, &err) == 0 && channel_of(p.key) < CLUSTER_CHANNELS)
-        edge_cluster_state(e)->count.long_failed[channel_of(p.key)]++;
+        edge_modules(e)->cluster->count.long_failed[channel_of(p.key)]++;
 }

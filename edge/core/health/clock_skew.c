@@ -35,15 +35,10 @@ struct edge_clocks *edge_clocks_new(void)
     return xcalloc(1, sizeof(struct edge_clocks));
 }
 
-void edge_clocks_free(struct edge_clocks *clocks)
-{
-    free(clocks);
-}
-
 /* Adds `by_ms` to the clock correction. */
 static void correct(struct edge *e, int64_t by_ms)
 {
-    struct edge_clocks *clocks = edge_clocks_state(e);
+    struct edge_clocks *clocks = edge_modules(e)->clocks;
 
     clocks->corrected_ms += by_ms;
     if (llabs(clocks->corrected_ms) < AGREE_MS) /* the system clock is correct again */
@@ -58,7 +53,7 @@ static size_t global_clocks(const struct edge *e, struct now now, struct uplink_
     size_t n = uplink_clocks(edge_uplink(e), now, ret);
 
     for (size_t i = 0; i < n; i++)
-        ret[i].ahead_ms -= edge_clocks_state(e)->corrected_ms;
+        ret[i].ahead_ms -= edge_modules(e)->clocks->corrected_ms;
     return n;
 }
 
@@ -91,7 +86,7 @@ static int64_t time_ahead_ms(const struct uplink_clock *v, size_t n)
 
 struct now edge_clock_now(struct edge *e, struct now machine)
 {
-    struct edge_clocks *clocks = edge_clocks_state(e);
+    struct edge_clocks *clocks = edge_modules(e)->clocks;
     int64_t offset_ms = machine.wall_ms - machine.mono_ms,
             step_ms = offset_ms - clocks->wall_offset_ms;
     int64_t before_ms = clocks->corrected_ms;
@@ -156,7 +151,7 @@ static void fire_unexpired_alerts(struct edge *e, struct now now, struct out *ou
 
 static void compare(struct edge *e, struct now now, struct out *out)
 {
-    struct edge_clocks *clocks = edge_clocks_state(e);
+    struct edge_clocks *clocks = edge_modules(e)->clocks;
     struct arena *a = out_arena(out);
     struct uplink_clock v[UPLINK_GLOBALS_MAX];
     struct str wrong[UPLINK_GLOBALS_MAX + 1];
@@ -187,7 +182,7 @@ static void compare(struct edge *e, struct now now, struct out *out)
 
 int64_t edge_clocks_run(struct edge *e, struct now now, struct out *out)
 {
-    struct edge_clocks *clocks = edge_clocks_state(e);
+    struct edge_clocks *clocks = edge_modules(e)->clocks;
     bool first = now.mono_ms - edge_started_at(e).mono_ms < SETTLE_MS / 3;
     int64_t settled = edge_started_at(e).mono_ms + SETTLE_MS + 1;
 
@@ -211,5 +206,5 @@ void edge_clocks_metrics(const struct edge *e, struct metrics *m)
     metrics_gauge(m, "tocsin_clock_corrected_seconds",
                   "Correction applied to the system clock, in seconds, when it disagrees with the "
                   "majority of the other nodes. Positive if the system clock is behind.",
-                  edge_clocks_state(e)->corrected_ms / MS_PER_S);
+                  edge_modules(e)->clocks->corrected_ms / MS_PER_S);
 }

@@ -10,7 +10,6 @@ struct metrics;
 struct out;
 
 struct edge_clocks *edge_clocks_new(void);
-void edge_clocks_free(struct edge_clocks *clocks);
 
 /* Returns the time for this step: the machine's time plus the correction. If the machine's clock
  * was stepped, the correction is updated first. */

@@ -95,7 +95,7 @@ static void resolve_orphaned(struct edge *e, struct now now, struct out *out)
 
 static void sync_with_alerts(struct edge *e, struct now now, struct out *out)
 {
-    struct edge_monitors *monitors = edge_monitors_state(e);
+    struct edge_monitors *monitors = edge_modules(e)->monitors;
 
     resolve_orphaned(e, now, out);
     for (size_t i = 0; i < monitors->all.n; i++) {
@@ -110,7 +110,7 @@ static void sync_with_alerts(struct edge *e, struct now now, struct out *out)
 
 void edge_monitors_config(struct edge *e, struct now now, struct out *out)
 {
-    monitors_config(&edge_monitors_state(e)->all, &edge_config(e)->watch.heartbeats, now);
+    monitors_config(&edge_modules(e)->monitors->all, &edge_config(e)->watch.heartbeats, now);
     if (edge_is_started(e))
         sync_with_alerts(e, now, out);
 }
@@ -118,23 +118,23 @@ void edge_monitors_config(struct edge *e, struct now now, struct out *out)
 int edge_monitors_restore(struct edge *e, struct str key, struct str value, struct now now,
                           struct err *err)
 {
-    return monitors_restore(&edge_monitors_state(e)->all, key, value, now, err);
+    return monitors_restore(&edge_modules(e)->monitors->all, key, value, now, err);
 }
 
 void edge_monitors_start(struct edge *e, struct now now, struct out *out)
 {
     sync_with_alerts(e, now, out);
-    edge_monitors_state(e)->all.run_mono_ms = now.mono_ms;
+    edge_modules(e)->monitors->all.run_mono_ms = now.mono_ms;
 }
 
 void edge_monitors_grant_grace(struct edge *e, struct now now)
 {
-    monitors_grant_grace(&edge_monitors_state(e)->all, now);
+    monitors_grant_grace(&edge_modules(e)->monitors->all, now);
 }
 
 bool edge_monitors_refreshed(struct edge *e, struct labels labels, struct now now)
 {
-    struct edge_monitors *monitors = edge_monitors_state(e);
+    struct edge_monitors *monitors = edge_modules(e)->monitors;
     bool matched = false;
 
     for (size_t i = 0; i < monitors->all.n; i++) {
@@ -170,7 +170,7 @@ static bool alert_was_dropped(const struct edge *e, const struct monitor *m, str
 
 int64_t edge_monitors_run(struct edge *e, struct now now, struct out *out)
 {
-    struct edge_monitors *monitors = edge_monitors_state(e);
+    struct edge_monitors *monitors = edge_modules(e)->monitors;
     struct arena *a = out_arena(out);
     int64_t wake = monitors_run(&monitors->all, now);
 
@@ -198,7 +198,7 @@ int64_t edge_monitors_run(struct edge *e, struct now now, struct out *out)
 
 int64_t edge_monitors_send(struct edge *e, struct now now, struct out *out UNUSED)
 {
-    struct edge_monitors *monitors = edge_monitors_state(e);
+    struct edge_monitors *monitors = edge_modules(e)->monitors;
     struct buf data CLEARED = BUF_EMPTY;
 
     if (!gossip_parts_can_send(e))
@@ -213,8 +213,8 @@ int edge_monitors_receive(struct edge *e, const struct received_part *in, struct
 {
     struct err err;
 
-    return monitors_merge_report(&edge_monitors_state(e)->all, site_of(e), in->part.data, in->now,
-                                 &err);
+    return monitors_merge_report(&edge_modules(e)->monitors->all, site_of(e), in->part.data,
+                                 in->now, &err);
 }
 
 /* ---- API and metrics ---- */
@@ -231,12 +231,12 @@ bool edge_monitors_request(struct edge *e, const struct engine_request *r, struc
     }
     w = json_start(out_arena(out));
     json_key(w, "heartbeats");
-    monitors_add_json(&edge_monitors_state(e)->all, w);
+    monitors_add_json(&edge_modules(e)->monitors->all, w);
     out_reply_json(out, r->id, 200, json_finish(w));
     return true;
 }
 
 void edge_monitors_metrics(const struct edge *e, struct metrics *m)
 {
-    monitors_metrics(&edge_monitors_state(e)->all, m);
+    monitors_metrics(&edge_modules(e)->monitors->all, m);
 }

@@ -24,11 +24,6 @@ struct edge_peers *edge_peers_new(void)
     return xcalloc(1, sizeof(struct edge_peers));
 }
 
-void edge_peers_free(struct edge_peers *peers)
-{
-    free(peers);
-}
-
 void edge_peers_config(struct edge *e, struct out *out)
 {
     size_t expected = edge_peers_expected(e);
@@ -43,7 +38,7 @@ void edge_peers_config(struct edge *e, struct out *out)
 
 static void log_missing(struct edge *e, struct out *out)
 {
-    struct edge_peers *p = edge_peers_state(e);
+    struct edge_peers *p = edge_modules(e)->peers;
     size_t expected = edge_peers_expected(e);
 
     p->logged = p->missing;
@@ -57,7 +52,7 @@ static void log_missing(struct edge *e, struct out *out)
 
 int64_t edge_peers_run(struct edge *e, struct now now, struct out *out)
 {
-    struct edge_peers *p = edge_peers_state(e);
+    struct edge_peers *p = edge_modules(e)->peers;
     size_t missing = edge_peers_missing(e);
     bool changed = missing != p->missing, renew, due;
     int64_t wake = TIME_NEVER;

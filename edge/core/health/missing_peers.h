@@ -11,7 +11,6 @@ struct metrics;
 struct out;
 
 struct edge_peers *edge_peers_new(void);
-void edge_peers_free(struct edge_peers *peers);
 
 /* Applies the new configuration in edge_config(e). */
 void edge_peers_config(struct edge *e, struct out *out);

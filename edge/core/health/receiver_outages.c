@@ -28,11 +28,6 @@ struct edge_receivers *edge_receivers_new(void)
     return xcalloc(1, sizeof(struct edge_receivers));
 }
 
-void edge_receivers_free(struct edge_receivers *receivers)
-{
-    free(receivers);
-}
-
 /* Returns whether the integration still exists. A reload may have removed it. */
 static bool is_configured(const struct edge *e, const struct outage *o)
 {
@@ -83,7 +78,7 @@ static void check_outages(struct edge *e, const struct outages *all, struct now 
 
 int64_t edge_receivers_run(struct edge *e, struct now now, struct out *out)
 {
-    struct edge_receivers *receivers = edge_receivers_state(e);
+    struct edge_receivers *receivers = edge_modules(e)->receivers;
     const struct outages *all = notifier_outages(edge_notifier(e));
     bool settled = now.mono_ms - edge_started_at(e).mono_ms >= SETTLE_MS;
 

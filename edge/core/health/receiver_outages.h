@@ -9,7 +9,6 @@ struct edge_receivers;
 struct out;
 
 struct edge_receivers *edge_receivers_new(void);
-void edge_receivers_free(struct edge_receivers *receivers);
 
 /* Raises and resolves the alarms for failing receivers. Returns the time of the next check
  * (monotonic). */

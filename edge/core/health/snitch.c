@@ -16,11 +16,6 @@ struct edge_snitch *edge_snitch_new(void)
     return xcalloc(1, sizeof(struct edge_snitch));
 }
 
-void edge_snitch_free(struct edge_snitch *snitch)
-{
-    free(snitch);
-}
-
 static const char *health_problem(const struct edge *e, struct now now)
 {
     if (edge_is_stopping(e))
@@ -36,7 +31,7 @@ static const char *health_problem(const struct edge *e, struct now now)
 
 int64_t edge_snitch_run(struct edge *e, struct now now, struct out *out)
 {
-    struct edge_snitch *snitch = edge_snitch_state(e);
+    struct edge_snitch *snitch = edge_modules(e)->snitch;
     const struct snitch_config *c = &edge_config(e)->watch.snitch;
 
     if (now.mono_ms < snitch_next_ms(&snitch->base, c))
@@ -48,11 +43,11 @@ int64_t edge_snitch_run(struct edge *e, struct now now, struct out *out)
 bool edge_snitch_delivered(struct edge *e, const struct engine_delivery *d, struct now now,
                            struct out *out)
 {
-    return snitch_delivered(&edge_snitch_state(e)->base, &edge_config(e)->watch.snitch, d, now,
+    return snitch_delivered(&edge_modules(e)->snitch->base, &edge_config(e)->watch.snitch, d, now,
                             out);
 }
 
 void edge_snitch_metrics(const struct edge *e, struct metrics *m)
 {
-    snitch_metrics(&edge_snitch_state(e)->base, &edge_config(e)->watch.snitch, m);
+    snitch_metrics(&edge_modules(e)->snitch->base, &edge_config(e)->watch.snitch, m);
 }

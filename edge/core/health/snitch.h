@@ -11,7 +11,6 @@ struct metrics;
 struct out;
 
 struct edge_snitch *edge_snitch_new(void);
-void edge_snitch_free(struct edge_snitch *snitch);
 
 int64_t edge_snitch_run(struct edge *e, struct now now, struct out *out);
 bool edge_snitch_delivered(struct edge *e, const struct engine_delivery *d, struct now now,

@@ -62,25 +62,28 @@ const struct alert_hooks *edge_alert_hooks(const struct edge *e);
 
 /* ---- private state of the modules ---- */
 
-/* Each type is defined inside its module, which is the only caller of its accessor. To give a new
- * module state, add a pointer to struct edge, an accessor here, and calls to its _new and _free
- * functions in edge.c. */
-struct edge_alert_rows *edge_alert_rows_state(const struct edge *e);
-struct store_backlog *edge_store_backlog_state(const struct edge *e);
-struct edge_transitions *edge_transitions_state(const struct edge *e);
-struct edge_senders *edge_senders_state(const struct edge *e);
-struct edge_mute *edge_mute_state(const struct edge *e);
-struct edge_suppress *edge_suppress_state(const struct edge *e);
-struct edge_events *edge_events_state(const struct edge *e);
-struct edge_import *edge_import_state(const struct edge *e);
-struct edge_cluster *edge_cluster_state(const struct edge *e);
-struct edge_peers *edge_peers_state(const struct edge *e);
-struct edge_clocks *edge_clocks_state(const struct edge *e);
-struct edge_receivers *edge_receivers_state(const struct edge *e);
-struct edge_monitors *edge_monitors_state(const struct edge *e);
-struct edge_snitch *edge_snitch_state(const struct edge *e);
-struct sender_alerts *edge_sender_alerts_state(const struct edge *e);
-struct alert_sharing *edge_alert_sharing(const struct edge *e);
-struct edge_routes *edge_routes_state(const struct edge *e);
-struct edge_silences *edge_silences_state(const struct edge *e);
-struct edge_overview *edge_overview_state(const struct edge *e);
+/* Each type is defined by the module that owns it, so only that module can use its pointer. edge.c
+ * creates and frees the state. */
+struct edge_modules {
+    struct edge_alert_rows *alert_rows;
+    struct store_backlog *backlog;
+    struct edge_transitions *transitions;
+    struct edge_senders *senders;
+    struct edge_mute *mute;
+    struct edge_suppress *suppress;
+    struct edge_events *events;
+    struct edge_import *import;
+    struct edge_cluster *cluster;
+    struct edge_peers *peers;
+    struct edge_clocks *clocks;
+    struct edge_receivers *receivers;
+    struct edge_monitors *monitors;
+    struct edge_snitch *snitch;
+    struct sender_alerts *sender_alerts;
+    struct alert_sharing *alert_sharing;
+    struct edge_routes *routes;
+    struct edge_silences *silences;
+    struct edge_overview *overview;
+};
+
+const struct edge_modules *edge_modules(const struct edge *e);

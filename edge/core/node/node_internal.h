@@ -36,24 +36,5 @@ struct edge {
     struct standby *standby;
     const struct alert_hooks *hooks;
 
-    /* Private state of the modules. */
-    struct edge_alert_rows *alert_rows;
-    struct store_backlog *backlog;
-    struct edge_transitions *transitions;
-    struct edge_senders *senders;
-    struct edge_mute *mute;
-    struct edge_suppress *suppress;
-    struct edge_events *events;
-    struct edge_import *import;
-    struct edge_cluster *cluster;
-    struct edge_peers *peers;
-    struct edge_clocks *clocks;
-    struct edge_receivers *receivers;
-    struct edge_monitors *monitors;
-    struct edge_snitch *snitch;
-    struct sender_alerts *sender_alerts;
-    struct alert_sharing *alert_sharing;
-    struct edge_routes *routes;
-    struct edge_silences *silences;
-    struct edge_overview *overview;
+    struct edge_modules modules;
 };

@@ -105,7 +105,7 @@ static struct sender_history history_of(const struct ingest *in, const struct se
 /* Applies a trigger, or an update of an open alert. */
 static enum sender_outcome trigger(struct ingest *in, const struct sender_event *ev)
 {
-    struct sender_alerts *s = edge_sender_alerts_state(in->e);
+    struct sender_alerts *s = edge_modules(in->e)->sender_alerts;
     struct arena *a CLEARED_ARENA = arena_new(0);
     struct sender_entry *entry = sender_entry_find(in->account, ev->alert_id);
     struct sender_history history = history_of(in, entry, a);
@@ -135,7 +135,7 @@ static enum sender_outcome trigger(struct ingest *in, const struct sender_event 
 static enum sender_outcome resolve(struct ingest *in, const struct sender_event *ev,
                                    const struct sender_entry *open)
 {
-    struct sender_table *t = &edge_sender_alerts_state(in->e)->table;
+    struct sender_table *t = &edge_modules(in->e)->sender_alerts->table;
     enum sender_outcome outcome = check_queue(in, open != NULL ? open->bytes : 0);
 
     if (open != NULL && ev->ends_wall_ms > 0 &&
@@ -163,7 +163,7 @@ static void identify_alert(struct ingest *in, struct sender_event *ev)
     char uuid[37];
 
     if (ev->action == SENDER_TRIGGER && ev->dedup_key.n == 0) {
-        rand_uuid(&edge_sender_alerts_state(in->e)->rand, uuid);
+        rand_uuid(&edge_modules(in->e)->sender_alerts->rand, uuid);
         ev->dedup_key = arena_str(in->q.arena, str_from(uuid));
     }
     if (ev->alert_id.n == 0)
@@ -248,7 +248,7 @@ static enum sender_outcome apply_events(struct ingest *in)
 
 static void report_rejection(struct ingest *in, enum sender_outcome outcome)
 {
-    struct sender_alerts *s = edge_sender_alerts_state(in->e);
+    struct sender_alerts *s = edge_modules(in->e)->sender_alerts;
     struct str why = sender_rejection_reason(&in->q, outcome);
 
     if (s->table.accounts != NULL && !edge_is_stopping(in->e))
@@ -266,7 +266,7 @@ static void report_rejection(struct ingest *in, enum sender_outcome outcome)
 void sender_serve_events(struct edge *e, const struct sender_protocol *protocol,
                          const struct engine_request *r, struct now now, struct out *out)
 {
-    struct sender_alerts *s = edge_sender_alerts_state(e);
+    struct sender_alerts *s = edge_modules(e)->sender_alerts;
     struct ingest in = {.e = e,
                         .now = now,
                         .out = out,

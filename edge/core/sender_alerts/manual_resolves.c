@@ -99,7 +99,7 @@ static void apply_all(struct edge *e, const struct scan *scan, struct now now, s
     struct str site = edge_config(e)->federation->site;
     struct sender_entry *entry, *next;
 
-    TAILQ_FOREACH_SAFE (entry, &edge_sender_alerts_state(e)->table.open, open_link, next) {
+    TAILQ_FOREACH_SAFE (entry, &edge_modules(e)->sender_alerts->table.open, open_link, next) {
         const struct manual_resolve *r = find_resolve(scan, site, &entry->record);
 
         if (r == NULL)
@@ -112,7 +112,7 @@ static void apply_all(struct edge *e, const struct scan *scan, struct now now, s
 
 int64_t sender_manual_resolves_run(struct edge *e, struct now now, struct out *out)
 {
-    struct sender_alerts *s = edge_sender_alerts_state(e);
+    struct sender_alerts *s = edge_modules(e)->sender_alerts;
     uint64_t taken = uplink_mirrors_received(edge_uplink(e));
     struct scan scan = {.arena = out_arena(out)};
 

@@ -14,7 +14,7 @@ static const struct sender_entry *find_entry(const struct edge *e, const struct 
                                              struct str id)
 {
     return sender_entry_find(
-        sender_account_find(&edge_sender_alerts_state(e)->table, q->sender->name), id);
+        sender_account_find(&edge_modules(e)->sender_alerts->table, q->sender->name), id);
 }
 
 static bool write_request(const struct edge *e, struct sender_request *q, struct json_writer *w)
@@ -126,7 +126,7 @@ static bool write_alerts(const struct edge *e, struct sender_request *q, struct 
         limit > LIST_MAX)
         return false;
     id = sender_alert_id(q->sender->name, alias, q->arena);
-    TAILQ_FOREACH_REVERSE(entry, &edge_sender_alerts_state(e)->table.open, sender_entries,
+    TAILQ_FOREACH_REVERSE(entry, &edge_modules(e)->sender_alerts->table.open, sender_entries,
                           open_link)
     {
         if (!str_eq_c(q->sender->name, entry->account->name) ||

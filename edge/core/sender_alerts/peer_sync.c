@@ -87,7 +87,7 @@ static struct sync_peer *find_peer(const struct sender_sync *sync, struct str na
 
 static void update_peers(struct edge *e, struct now now, struct arena *a)
 {
-    struct sender_sync *sync = edge_sender_alerts_state(e)->sync;
+    struct sender_sync *sync = edge_modules(e)->sender_alerts->sync;
     const struct str *names;
     size_t n = gossip_parts_peers(e, a, &names);
 
@@ -137,7 +137,7 @@ enum sender_sync_state sender_sync_state(const struct edge *e, uint64_t change, 
 {
     enum sender_sync_state state = SYNC_CONFIRMED;
 
-    VEC_EACH (edge_sender_alerts_state(e)->sync, const struct sync_peer, p) {
+    VEC_EACH (edge_modules(e)->sender_alerts->sync, const struct sync_peer, p) {
         if (p->confirmed >= change)
             continue;
         if (!is_silent(p, now))
@@ -154,7 +154,7 @@ enum sender_sync_state sender_sync_state(const struct edge *e, uint64_t change, 
 static bool send_message(struct edge *e, const struct sync_peer *p, struct message *m,
                          struct buf *b)
 {
-    m->field[FIELD_RUN] = edge_sender_alerts_state(e)->author.run;
+    m->field[FIELD_RUN] = edge_modules(e)->sender_alerts->author.run;
     for (uint32_t i = FIELD_RUN; i < FIELD_FROM; i++)
         pb_put_u64(b, i, m->field[i]);
     pb_add_bytes(b, FIELD_FROM, edge_options(e)->cluster.name);
@@ -181,7 +181,7 @@ static uint64_t add_records(struct buf *b, const struct sender_table *t, const s
 static void send_batch(struct edge *e, struct sync_peer *p, const struct sender_entry *first,
                        struct now now)
 {
-    const struct sender_table *t = &edge_sender_alerts_state(e)->table;
+    const struct sender_table *t = &edge_modules(e)->sender_alerts->table;
     struct message m = {.field = {[FIELD_AFTER] = p->confirmed,
                                   [FIELD_RETRY] = p->in_flight || p->echo != 0,
                                   [FIELD_SENT] = (uint64_t)now.mono_ms,
@@ -214,7 +214,7 @@ static int64_t run_peer(struct edge *e, struct sync_peer *p, struct now now)
         p->confirmed = 0;
         p->greeted = false;
     }
-    first = first_unconfirmed(&edge_sender_alerts_state(e)->table, p);
+    first = first_unconfirmed(&edge_modules(e)->sender_alerts->table, p);
     if (first == NULL && p->greeted && !p->in_flight && p->echo == 0)
         return p->exchange_mono_ms;
     send_batch(e, p, first, now);
@@ -238,7 +238,7 @@ static bool has_synced_at_startup(const struct sender_sync *sync, struct now now
  * a peer is up and forwards them. */
 static int64_t startup_deadline_ms(const struct edge *e, struct now now)
 {
-    const struct sender_sync *sync = edge_sender_alerts_state(e)->sync;
+    const struct sender_sync *sync = edge_modules(e)->sender_alerts->sync;
 
     if (edge_cluster_ready(e) || has_synced_at_startup(sync, now))
         return now.mono_ms;
@@ -253,7 +253,7 @@ static int64_t startup_deadline_ms(const struct edge *e, struct now now)
 
 int64_t sender_sync_send(struct edge *e, struct now now, struct out *out)
 {
-    struct sender_alerts *s = edge_sender_alerts_state(e);
+    struct sender_alerts *s = edge_modules(e)->sender_alerts;
     int64_t wake = TIME_NEVER;
 
     if (s->table.accounts == NULL)
@@ -270,7 +270,7 @@ int64_t sender_sync_send(struct edge *e, struct now now, struct out *out)
 
 void sender_sync_begin_startup_wait(struct edge *e, struct now now)
 {
-    struct sender_alerts *s = edge_sender_alerts_state(e);
+    struct sender_alerts *s = edge_modules(e)->sender_alerts;
 
     if (edge_cluster_ready(e))
         return;
@@ -281,7 +281,7 @@ void sender_sync_begin_startup_wait(struct edge *e, struct now now)
 
 int64_t sender_sync_startup_wait_ms(const struct edge *e)
 {
-    return edge_sender_alerts_state(e)->sync->startup_mono_ms;
+    return edge_modules(e)->sender_alerts->sync->startup_mono_ms;
 }
 
 /* ---- receiving ---- */
@@ -366,7 +366,7 @@ static void receive_confirmation(const struct sender_alerts *s, struct sync_peer
 
 int sender_sync_receive(struct edge *e, const struct received_part *in, struct out *out)
 {
-    struct sender_alerts *s = edge_sender_alerts_state(e);
+    struct sender_alerts *s = edge_modules(e)->sender_alerts;
     struct buf b CLEARED = BUF_EMPTY;
     struct message m = {0};
     struct sync_peer *p;

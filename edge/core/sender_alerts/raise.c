@@ -87,7 +87,7 @@ static struct sender_entry *entry_of(const struct edge *e, const struct alert *a
     if (a->firing && a->ends_wall_ms < ENDS_WALL_MS / 2)
         return NULL;
     sender = alert_label(a, STR("sender"));
-    return sender_entry_find(sender_account_find(&edge_sender_alerts_state(e)->table, sender),
+    return sender_entry_find(sender_account_find(&edge_modules(e)->sender_alerts->table, sender),
                              sender_alert_id(sender, alert_label(a, STR("dedup_key")), scratch));
 }
 
@@ -101,7 +101,7 @@ void sender_raise_restored(struct edge *e, struct now now, struct out *out)
     struct arena *scratch CLEARED_ARENA = arena_new(0);
     struct sender_entry *entry;
 
-    TAILQ_FOREACH (entry, &edge_sender_alerts_state(e)->table.open, open_link) {
+    TAILQ_FOREACH (entry, &edge_modules(e)->sender_alerts->table.open, open_link) {
         const struct record_trigger *t = record_current(&entry->record);
         const struct alert *a = find_firing(e, t->fp);
 
@@ -143,7 +143,7 @@ void sender_raise_review(struct edge *e, struct now now, struct out *out)
     struct arena *scratch CLEARED_ARENA = arena_new(0);
     struct sender_entry *entry, *next;
 
-    TAILQ_FOREACH_SAFE (entry, &edge_sender_alerts_state(e)->table.open, open_link, next) {
+    TAILQ_FOREACH_SAFE (entry, &edge_modules(e)->sender_alerts->table.open, open_link, next) {
         review(e, entry, scratch, now, out);
         arena_reset(scratch);
     }

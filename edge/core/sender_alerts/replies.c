@@ -44,7 +44,7 @@ void sender_replies_free(struct sender_replies *replies)
 void sender_reply_when_safe(struct edge *e, const struct sender_protocol *protocol,
                             const struct engine_reply *reply, struct now now, struct out *out)
 {
-    struct sender_alerts *s = edge_sender_alerts_state(e);
+    struct sender_alerts *s = edge_modules(e)->sender_alerts;
     struct held_reply *r;
 
     if (!out_has_rows(out)) {
@@ -69,7 +69,7 @@ static bool is_committed(const struct edge *e, const struct held_reply *r)
 
 void sender_replies_stored(struct edge *e, uint64_t txn, enum store_result result, struct out *out)
 {
-    struct sender_replies *replies = edge_sender_alerts_state(e)->replies;
+    struct sender_replies *replies = edge_modules(e)->sender_alerts->replies;
     struct held_reply *r, *next;
 
     if (result == STORE_OK)
@@ -90,7 +90,7 @@ void sender_replies_stored(struct edge *e, uint64_t txn, enum store_result resul
 
 void sender_replies_gone(struct edge *e, uint64_t request_id)
 {
-    struct sender_replies *replies = edge_sender_alerts_state(e)->replies;
+    struct sender_replies *replies = edge_modules(e)->sender_alerts->replies;
     struct held_reply *r, *next;
 
     TAILQ_FOREACH_SAFE (r, &replies->queue, link, next) {
@@ -101,7 +101,7 @@ void sender_replies_gone(struct edge *e, uint64_t request_id)
 
 int64_t sender_replies_run(struct edge *e, struct now now, struct out *out)
 {
-    struct sender_alerts *s = edge_sender_alerts_state(e);
+    struct sender_alerts *s = edge_modules(e)->sender_alerts;
     struct held_reply *r, *next;
 
     TAILQ_FOREACH_SAFE (r, &s->replies->queue, link, next) {

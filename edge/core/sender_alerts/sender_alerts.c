@@ -45,7 +45,7 @@ void sender_alerts_free(struct sender_alerts *s)
 static void publish(struct edge *e, struct sender_entry *entry, int64_t changed_mono_ms,
                     struct now now, struct out *out)
 {
-    struct sender_table *t = &edge_sender_alerts_state(e)->table;
+    struct sender_table *t = &edge_modules(e)->sender_alerts->table;
 
     entry->record.changed_mono_ms = changed_mono_ms;
     sender_entry_changed(t, entry);
@@ -65,7 +65,7 @@ void sender_alerts_resolve(struct edge *e, struct sender_entry *entry, struct no
     entry->record.resolved_mono_ms = entry->record.changed_mono_ms = now.mono_ms;
     if (record_close(&entry->record))
         sender_alerts_publish(e, entry, now, out);
-    sender_entry_write(&edge_sender_alerts_state(e)->table, entry, now, out);
+    sender_entry_write(&edge_modules(e)->sender_alerts->table, entry, now, out);
 }
 
 static void close_expired(struct edge *e, struct sender_entry *entry, int64_t after_ms,
@@ -87,7 +87,7 @@ int64_t sender_alerts_exchange_resolve(struct edge *e, struct labels labels, int
         sender.n == 0
             ? NULL
             : sender_entry_find(
-                  sender_account_find(&edge_sender_alerts_state(e)->table, sender),
+                  sender_account_find(&edge_modules(e)->sender_alerts->table, sender),
                   sender_alert_id(sender, labels_get(labels, STR("dedup_key")), out_arena(out)));
 
     /* In doubt, a trigger counts as later than the resolve. */
@@ -108,7 +108,7 @@ static bool has_room_to_merge(const struct sender_table *t, const struct sender_
 void sender_alerts_merge(struct edge *e, const struct named_record *r, uint64_t from_run,
                          struct now now, struct out *out)
 {
-    struct sender_alerts *s = edge_sender_alerts_state(e);
+    struct sender_alerts *s = edge_modules(e)->sender_alerts;
     struct sender_account *account = sender_account_find(&s->table, r->sender);
     struct sender_entry *entry = sender_entry_find(account, r->id);
     bool is_new = entry == NULL, is_open = record_current(&r->record) != NULL;
@@ -146,7 +146,7 @@ static const struct sender_config *config_of(const struct edge *e,
 void sender_alerts_config(struct edge *e, struct out *out)
 {
     const struct sender_configs *all = &edge_config(e)->watch.senders;
-    struct sender_table *t = &edge_sender_alerts_state(e)->table;
+    struct sender_table *t = &edge_modules(e)->sender_alerts->table;
 
     for (size_t i = 0; i < all->n; i++)
         (void)sender_account_ensure(t, all->v[i].name);
@@ -161,7 +161,7 @@ void sender_alerts_config(struct edge *e, struct out *out)
 
 int sender_alerts_restore(struct edge *e, struct str value, struct now now, struct err *err)
 {
-    struct sender_table *t = &edge_sender_alerts_state(e)->table;
+    struct sender_table *t = &edge_modules(e)->sender_alerts->table;
     struct arena *a CLEARED_ARENA = arena_new(0);
     struct sender_entry *entry;
     struct named_record r;
@@ -179,7 +179,7 @@ int sender_alerts_restore(struct edge *e, struct str value, struct now now, stru
 
 void sender_alerts_start(struct edge *e, struct now now, struct out *out)
 {
-    struct sender_alerts *s = edge_sender_alerts_state(e);
+    struct sender_alerts *s = edge_modules(e)->sender_alerts;
     const char *boot = edge_start_info(e)->boot;
 
     rand_seed(&s->rand,
@@ -197,7 +197,7 @@ void sender_alerts_start(struct edge *e, struct now now, struct out *out)
 
 static void evict_tombstones(struct edge *e, struct now now, struct out *out)
 {
-    struct sender_alerts *s = edge_sender_alerts_state(e);
+    struct sender_alerts *s = edge_modules(e)->sender_alerts;
     bool expire = now.mono_ms >= s->expire_mono_ms;
 
     for (struct sender_account *it = s->table.accounts; it != NULL; it = it->hh.next) {
@@ -219,7 +219,7 @@ static void expire_alerts(struct edge *e, struct now now, struct out *out)
 {
     if (now.mono_ms < sender_sync_startup_wait_ms(e))
         return;
-    for (struct sender_account *it = edge_sender_alerts_state(e)->table.accounts; it != NULL;
+    for (struct sender_account *it = edge_modules(e)->sender_alerts->table.accounts; it != NULL;
          it = it->hh.next) {
         const struct sender_config *config = it->open_n > 0 ? config_of(e, it) : NULL;
 
@@ -233,7 +233,7 @@ static void expire_alerts(struct edge *e, struct now now, struct out *out)
 
 int64_t sender_alerts_run(struct edge *e, struct now now, struct out *out)
 {
-    struct sender_alerts *s = edge_sender_alerts_state(e);
+    struct sender_alerts *s = edge_modules(e)->sender_alerts;
 
     if (s->table.n == 0)
         return TIME_NEVER;
@@ -248,7 +248,7 @@ int64_t sender_alerts_run(struct edge *e, struct now now, struct out *out)
 
 void sender_alerts_write_rows(struct edge *e, struct now now, struct out *out)
 {
-    struct sender_table *t = &edge_sender_alerts_state(e)->table;
+    struct sender_table *t = &edge_modules(e)->sender_alerts->table;
 
     for (size_t n = 0;
          n < ROWS_PER_STEP && !TAILQ_EMPTY(&t->unwritten) && !edge_must_postpone_writes(e, out);
@@ -258,7 +258,7 @@ void sender_alerts_write_rows(struct edge *e, struct now now, struct out *out)
 
 void sender_alerts_rewrite_rows(struct edge *e)
 {
-    struct sender_table *t = &edge_sender_alerts_state(e)->table;
+    struct sender_table *t = &edge_modules(e)->sender_alerts->table;
     struct sender_entry *entry;
 
     TAILQ_FOREACH (entry, &t->by_change, change_link)

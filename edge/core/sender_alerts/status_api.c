@@ -42,7 +42,7 @@ void sender_serve_list(struct edge *e, const struct engine_request *r, struct no
     }
     w = json_start(out_arena(out));
     json_key_array(w, "alerts");
-    TAILQ_FOREACH (entry, &edge_sender_alerts_state(e)->table.open, open_link) {
+    TAILQ_FOREACH (entry, &edge_modules(e)->sender_alerts->table.open, open_link) {
         if ((sender.n == 0 || str_eq_c(sender, entry->account->name)) && total++ < ALERTS_MAX)
             write_alert(e, entry, w);
     }
@@ -58,7 +58,7 @@ static size_t resolve_matching(struct edge *e, const struct sender_account *acco
     struct sender_entry *entry, *next;
     size_t n = 0;
 
-    TAILQ_FOREACH_SAFE (entry, &edge_sender_alerts_state(e)->table.open, open_link, next) {
+    TAILQ_FOREACH_SAFE (entry, &edge_modules(e)->sender_alerts->table.open, open_link, next) {
         if (entry->account != account || (id.n > 0 && !str_eq_c(id, entry->id)))
             continue;
         sender_alerts_resolve(e, entry, now, out);
@@ -92,7 +92,7 @@ void sender_serve_resolve(struct edge *e, const struct engine_request *r, struct
             "send a JSON object with \"sender\" and either \"dedup_key\" or \"all\": true");
         return;
     }
-    account = sender_account_find(&edge_sender_alerts_state(e)->table, sender);
+    account = sender_account_find(&edge_modules(e)->sender_alerts->table, sender);
     n = resolve_matching(e, account, all ? STR_EMPTY : sender_alert_id(sender, key, a), now, out);
     if (account == NULL || (n == 0 && !all)) {
         out_reply_error(out, r->id, 404,
@@ -155,7 +155,7 @@ static void account_metrics(const struct sender_table *t, struct metrics *m)
 
 void sender_alerts_metrics(const struct edge *e, struct metrics *m)
 {
-    const struct sender_alerts *s = edge_sender_alerts_state(e);
+    const struct sender_alerts *s = edge_modules(e)->sender_alerts;
 
     if (s->table.accounts == NULL && s->unidentified == 0)
         return;

@@ -24,7 +24,7 @@ struct oidc_exchanges *oidc_exchanges_new(void)
 
 void oidc_exchanges_free(struct global *g)
 {
-    struct oidc_exchanges *t = node_oidc_exchanges(g);
+    struct oidc_exchanges *t = node_modules(g)->oidc_exchanges;
 
     VEC_EACH (&t->active, struct oidc_exchange *, x)
         arena_free((*x)->arena);
@@ -77,13 +77,13 @@ struct oidc_exchange *oidc_exchange_new(struct global *g, const struct oidc_flow
                                 .arena = a,
                                 .settings_hash = settings_hash(g),
                                 .address = arena_str(a, r->from)};
-    *VEC_PUSH(&node_oidc_exchanges(g)->active) = x;
+    *VEC_PUSH(&node_modules(g)->oidc_exchanges->active) = x;
     return x;
 }
 
 void oidc_exchange_end(struct global *g, struct oidc_exchange *x)
 {
-    struct oidc_exchanges *t = node_oidc_exchanges(g);
+    struct oidc_exchanges *t = node_modules(g)->oidc_exchanges;
     size_t i = 0;
 
     while (t->active.v[i] != x)
@@ -97,7 +97,7 @@ static void record(struct global *g, const struct oidc_exchange *x, const struct
 {
     struct arena *a = out_arena(out);
 
-    node_oidc_exchanges(g)->results[id->failure]++;
+    node_modules(g)->oidc_exchanges->results[id->failure]++;
     out_audit(out, &(struct audit_entry){.request_id = x->request_id,
                                          .action = "login",
                                          .who = {.by = LOGIN_SSO,
@@ -151,7 +151,7 @@ static void use_metadata(struct global *g, struct oidc_exchange *x,
         return;
     }
     if (text.n > 0)
-        cache(g, &node_oidc_exchanges(g)->metadata, text);
+        cache(g, &node_modules(g)->oidc_exchanges->metadata, text);
     x->flow->on_ready(g, x, out);
 }
 
@@ -167,9 +167,9 @@ static bool is_over_limit(const struct oidc_exchanges *t, const struct oidc_exch
 void oidc_exchange_run(struct global *g, struct oidc_exchange *x, struct out *out)
 {
     const struct oidc_config *c = oidc_settings(g);
-    const struct json_view *metadata = cached(g, &node_oidc_exchanges(g)->metadata);
+    const struct json_view *metadata = cached(g, &node_modules(g)->oidc_exchanges->metadata);
 
-    if (is_over_limit(node_oidc_exchanges(g), x))
+    if (is_over_limit(node_modules(g)->oidc_exchanges, x))
         oidc_exchange_fail(g, x, SSO_BUSY, STR("too many logins are waiting for the provider"),
                            out);
     else if (node_config(g)->secret.n == 0)
@@ -227,8 +227,9 @@ static void verify(struct global *g, struct oidc_exchange *x, struct out *out)
                                          .nonce = x->nonce,
                                          .now_s = node_now(g).wall_ms / MS_PER_S};
     const char *why;
-    enum id_token_result result = id_token_verify(
-        x->id_token, cached(g, &node_oidc_exchanges(g)->keys), &rules, x->arena, &x->claims, &why);
+    enum id_token_result result =
+        id_token_verify(x->id_token, cached(g, &node_modules(g)->oidc_exchanges->keys), &rules,
+                        x->arena, &x->claims, &why);
 
     if (result == ID_TOKEN_NO_KEY && x->state != AWAIT_KEYS) {
         x->state = AWAIT_KEYS;
@@ -255,7 +256,7 @@ static void on_answer(struct global *g, struct oidc_exchange *x, const struct en
     } else if (x->state == AWAIT_METADATA) {
         use_metadata(g, x, json, d->body, out);
     } else if (x->state == AWAIT_KEYS) {
-        cache(g, &node_oidc_exchanges(g)->keys, d->body);
+        cache(g, &node_modules(g)->oidc_exchanges->keys, d->body);
         verify(g, x, out);
     } else {
         x->id_token = claim_text(json, "id_token");
@@ -287,7 +288,7 @@ static struct oidc_exchange *find(const struct oidc_exchanges *t, uint64_t send_
 
 bool oidc_on_delivered(struct global *g, const struct engine_delivery *d, struct out *out)
 {
-    struct oidc_exchange *x = find(node_oidc_exchanges(g), d->send_id);
+    struct oidc_exchange *x = find(node_modules(g)->oidc_exchanges, d->send_id);
     const struct json_view *json, *userinfo;
 
     if (x == NULL)
@@ -321,5 +322,5 @@ void oidc_metrics(const struct global *g, struct metrics *m)
         metrics_u64(
             m, name,
             &(struct metric_label){.name = "result", .value = str_from(sso_failure_code(f))}, 1,
-            node_oidc_exchanges(g)->results[f]);
+            node_modules(g)->oidc_exchanges->results[f]);
 }

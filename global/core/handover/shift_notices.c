@@ -87,13 +87,13 @@ struct shift_notices *shift_notices_new(void)
 
 void shift_notices_free(struct global *g)
 {
-    stop_watching(node_shift_notices(g));
-    free(node_shift_notices(g));
+    stop_watching(node_modules(g)->shift_notices);
+    free(node_modules(g)->shift_notices);
 }
 
 bool shift_notices_restore(struct global *g, struct json_object *row)
 {
-    struct shift_notices *t = node_shift_notices(g);
+    struct shift_notices *t = node_modules(g)->shift_notices;
     struct progress stored = {0};
 
     if (JSON_GET_FIELDS(row, progress_fields, &stored, NULL) < 0)
@@ -151,7 +151,7 @@ static void send_reminder(struct global *g, const struct schedule_view *v, const
     struct arena *a = out_arena(out);
     struct str name = v->schedule->name;
 
-    node_shift_notices(g)->reminders++;
+    node_modules(g)->shift_notices->reminders++;
     notify(g, v->schedule, p,
            arena_fmt(a, "Upcoming on-call shift: " STR_FMT ", from " STR_FMT STR_FMT, STR_ARG(name),
                      STR_ARG(format_time(g, v->schedule, p, starts_wall_ms, a)),
@@ -168,7 +168,7 @@ static void send_handover(struct global *g, const struct handover *h, const stru
 {
     struct arena *a = out_arena(out);
 
-    node_shift_notices(g)->handovers++;
+    node_modules(g)->shift_notices->handovers++;
     notify(g, open->schedule, p,
            arena_fmt(a, "You are now on call: " STR_FMT STR_FMT " (" STR_FMT ")",
                      STR_ARG(open->schedule->name),
@@ -252,7 +252,7 @@ static int64_t check_handover(const struct global *g, struct watch *w,
 
 static void report_if_overdue(struct global *g, const struct watch *w, struct out *out)
 {
-    struct shift_notices *t = node_shift_notices(g);
+    struct shift_notices *t = node_modules(g)->shift_notices;
     bool overdue = w->due.at_ms < node_now(g).wall_ms - SHIFT_NOTICE_LATE_MS;
 
     if (overdue && !t->overdue)
@@ -265,7 +265,7 @@ static void report_if_overdue(struct global *g, const struct watch *w, struct ou
 
 static void check(struct global *g, struct watch *w, struct batch *b, struct out *out)
 {
-    struct shift_notices *t = node_shift_notices(g);
+    struct shift_notices *t = node_modules(g)->shift_notices;
     struct schedule_view v = {w->schedule, overrides_of(g, w->schedule, out_arena(out)),
                               zones_of_templates(&node_context(g)->zones)};
     int64_t next = check_handover(g, w, &v, b);
@@ -305,7 +305,7 @@ static void inherit(const struct global *g, struct watch *w, const struct watch 
 /* Watches the schedules of the current configuration. New schedules begin at `start`. */
 static void watch_schedules(struct global *g, struct progress start)
 {
-    struct shift_notices *t = node_shift_notices(g);
+    struct shift_notices *t = node_modules(g)->shift_notices;
     size_t n = node_config(g)->schedules_n;
     struct watch *v = xcalloc(n + 1, sizeof(*v));
 
@@ -346,7 +346,7 @@ static struct progress resume(const struct global *g, struct progress stored)
 
 static void update_watches(struct global *g, struct out *out)
 {
-    struct shift_notices *t = node_shift_notices(g);
+    struct shift_notices *t = node_modules(g)->shift_notices;
     int64_t now = node_now(g).wall_ms;
 
     if (now < t->latest.checked_wall_ms - CLOCK_BACK_MS_MAX) {
@@ -371,7 +371,7 @@ static void update_watches(struct global *g, struct out *out)
 
 void shift_notices_recheck(struct global *g)
 {
-    node_shift_notices(g)->recheck = true;
+    node_modules(g)->shift_notices->recheck = true;
 }
 
 /* Leaves half of the outbox to other notices, which cannot wait. */
@@ -384,7 +384,7 @@ int64_t shift_notices_run(struct global *g, struct out *out)
 {
     const struct shift_notices_config *c = &node_config(g)->shift_notices;
     int64_t peers_known_mono_ms = node_context(g)->started_mono_ms + PEER_ALIVE_MS;
-    struct shift_notices *t = node_shift_notices(g);
+    struct shift_notices *t = node_modules(g)->shift_notices;
     struct now now = node_now(g);
     struct batch *b;
 
@@ -414,7 +414,7 @@ int64_t shift_notices_run(struct global *g, struct out *out)
 
 void shift_notices_metrics(const struct global *g, struct metrics *m)
 {
-    const struct shift_notices *t = node_shift_notices(g);
+    const struct shift_notices *t = node_modules(g)->shift_notices;
 
     metrics_counter(m, "tocsin_global_shift_reminders_total",
                     "Total number of shift reminders that this node created.", t->reminders);

@@ -32,28 +32,29 @@ struct monitors *job_heartbeats_new(void)
 
 void job_heartbeats_free(struct global *g)
 {
-    monitors_clear(node_job_heartbeats(g));
-    free(node_job_heartbeats(g));
+    monitors_clear(node_modules(g)->job_heartbeats);
+    free(node_modules(g)->job_heartbeats);
 }
 
 void job_heartbeats_config(struct global *g)
 {
-    node_job_heartbeats(g)->zones = zones_of_templates(&node_context(g)->zones);
-    monitors_config(node_job_heartbeats(g), &node_config(g)->heartbeats, node_now(g));
+    node_modules(g)->job_heartbeats->zones = zones_of_templates(&node_context(g)->zones);
+    monitors_config(node_modules(g)->job_heartbeats, &node_config(g)->heartbeats, node_now(g));
 }
 
 bool job_heartbeats_restore(struct global *g, const struct row_op *row)
 {
     struct err err;
 
-    return monitors_restore(node_job_heartbeats(g), row->key, row->value, node_now(g), &err) == 0;
+    return monitors_restore(node_modules(g)->job_heartbeats, row->key, row->value, node_now(g),
+                            &err) == 0;
 }
 
 void job_heartbeats_start(struct global *g)
 {
-    monitors_grant_grace(node_job_heartbeats(g), node_now(g));
-    for (size_t i = 0; i < node_job_heartbeats(g)->n; i++) {
-        struct monitor *m = &node_job_heartbeats(g)->v[i];
+    monitors_grant_grace(node_modules(g)->job_heartbeats, node_now(g));
+    for (size_t i = 0; i < node_modules(g)->job_heartbeats->n; i++) {
+        struct monitor *m = &node_modules(g)->job_heartbeats->v[i];
 
         m->raised = m->missing;
         m->raised_failure_ms = RAISED_UNKNOWN;
@@ -62,13 +63,13 @@ void job_heartbeats_start(struct global *g)
 
 void job_heartbeats_restart_timers(struct global *g)
 {
-    monitors_grant_grace(node_job_heartbeats(g), node_now(g));
+    monitors_grant_grace(node_modules(g)->job_heartbeats, node_now(g));
 }
 
 void job_heartbeats_metrics(const struct global *g, struct metrics *m)
 {
     static const char failed[] = "tocsin_heartbeat_failed";
-    const struct monitors *all = node_job_heartbeats(g);
+    const struct monitors *all = node_modules(g)->job_heartbeats;
 
     monitors_metrics(all, m);
     if (all->n == 0)
@@ -93,10 +94,10 @@ static void raise_failure(struct global *g, struct monitor *m, struct out *out)
 
 int64_t job_heartbeats_run(struct global *g, struct out *out)
 {
-    int64_t wake = monitors_run(node_job_heartbeats(g), node_now(g));
+    int64_t wake = monitors_run(node_modules(g)->job_heartbeats, node_now(g));
 
-    for (size_t i = 0; i < node_job_heartbeats(g)->n; i++) {
-        struct monitor *m = &node_job_heartbeats(g)->v[i];
+    for (size_t i = 0; i < node_modules(g)->job_heartbeats->n; i++) {
+        struct monitor *m = &node_modules(g)->job_heartbeats->v[i];
 
         raise_failure(g, m, out);
         if (m->missing == m->raised)
@@ -104,7 +105,7 @@ int64_t job_heartbeats_run(struct global *g, struct out *out)
         m->raised = m->missing;
         incident_on_heartbeat(g, m, out);
     }
-    monitors_put_rows(node_job_heartbeats(g), GLOBAL_ROW_MONITOR, out);
+    monitors_put_rows(node_modules(g)->job_heartbeats, GLOBAL_ROW_MONITOR, out);
     return wake;
 }
 
@@ -121,8 +122,8 @@ static const struct json_field failure_fields[] = {
 static void write_heartbeats(struct global *g, struct json_writer *w, size_t room)
 {
     json_key_object(w, "heartbeats");
-    for (size_t i = 0; i < node_job_heartbeats(g)->n; i++) {
-        struct monitor *m = &node_job_heartbeats(g)->v[i];
+    for (size_t i = 0; i < node_modules(g)->job_heartbeats->n; i++) {
+        struct monitor *m = &node_modules(g)->job_heartbeats->v[i];
 
         if (m->own_mono_ms == TIME_NEVER ||
             !monitor_is_recent(m, node_now(g).mono_ms - m->own_mono_ms) ||
@@ -165,10 +166,10 @@ void job_heartbeats_write(struct global *g, struct json_writer *w, size_t room)
 {
     size_t limit = w->out->n + room;
 
-    if (node_job_heartbeats(g)->n == 0)
+    if (node_modules(g)->job_heartbeats->n == 0)
         return;
     write_heartbeats(g, w, room);
-    write_failures(node_job_heartbeats(g), w, limit);
+    write_failures(node_modules(g)->job_heartbeats, w, limit);
 }
 
 /* With an interval, the heartbeat's age is reduced by CLOCKS_AGREE_MS, because the other node's
@@ -178,7 +179,8 @@ static void merge_heartbeat(struct global *g, struct monitor *m, int64_t at_wall
 {
     int64_t ago_ms = node_now(g).wall_ms - at_wall_ms - (m->every_ms > 0 ? CLOCKS_AGREE_MS : 0);
 
-    monitors_record_peer_heartbeat(node_job_heartbeats(g), m, max_i64(ago_ms, 0), node_now(g));
+    monitors_record_peer_heartbeat(node_modules(g)->job_heartbeats, m, max_i64(ago_ms, 0),
+                                   node_now(g));
 }
 
 static void merge_failure(struct global *g, struct monitor *m, const struct job_failure *other)
@@ -187,7 +189,7 @@ static void merge_failure(struct global *g, struct monitor *m, const struct job_
 
     if (!job_failure_merge(&m->failure, other, CLOCKS_AGREE_MS))
         return;
-    monitors_failure_changed(node_job_heartbeats(g), m, is_new, node_now(g));
+    monitors_failure_changed(node_modules(g)->job_heartbeats, m, is_new, node_now(g));
     node_status_changed(g);
 }
 
@@ -197,8 +199,8 @@ void job_heartbeats_merge(struct global *g, struct json_object *status)
 
     (void)!JSON_GET(status, NULL, INTO_OBJECT("heartbeats", &heartbeats),
                     INTO_OBJECT("failures", &failures));
-    for (size_t i = 0; i < node_job_heartbeats(g)->n; i++) {
-        struct monitor *m = &node_job_heartbeats(g)->v[i];
+    for (size_t i = 0; i < node_modules(g)->job_heartbeats->n; i++) {
+        struct monitor *m = &node_modules(g)->job_heartbeats->v[i];
         struct json_object *failure = NULL;
         struct job_failure other = {0};
 
@@ -255,9 +257,9 @@ void job_heartbeats_list(struct global *g, const struct engine_request *r, struc
     struct json_writer *w = response_begin(out);
 
     json_key_array(w, "heartbeats");
-    for (size_t i = 0; i < node_job_heartbeats(g)->n; i++) {
-        if (node_job_heartbeats(g)->v[i].rule != NULL)
-            add_monitor(w, &node_job_heartbeats(g)->v[i], node_now(g));
+    for (size_t i = 0; i < node_modules(g)->job_heartbeats->n; i++) {
+        if (node_modules(g)->job_heartbeats->v[i].rule != NULL)
+            add_monitor(w, &node_modules(g)->job_heartbeats->v[i], node_now(g));
     }
     json_close_array(w);
     out_reply_json(out, r->id, 200, json_finish(w));
@@ -268,7 +270,7 @@ static struct monitor *find_requested(struct global *g, const struct engine_requ
                                       struct out *out)
 {
     struct str name = http_path_segment(r->path, "/api/v1/heartbeats/");
-    struct monitor *m = monitors_find(node_job_heartbeats(g), name);
+    struct monitor *m = monitors_find(node_modules(g)->job_heartbeats, name);
 
     if (m != NULL && m->rule != NULL)
         return m;
@@ -294,10 +296,10 @@ void job_heartbeats_post(struct global *g, const struct engine_request *r, struc
     if (m == NULL)
         return;
     before = *m;
-    monitors_record_heartbeat(node_job_heartbeats(g), m, node_now(g));
+    monitors_record_heartbeat(node_modules(g)->job_heartbeats, m, node_now(g));
     job_failure_clear(&m->failure, node_now(g).wall_ms);
     if (job_failure_is_active(&before.failure))
-        monitors_failure_changed(node_job_heartbeats(g), m, false, node_now(g));
+        monitors_failure_changed(node_modules(g)->job_heartbeats, m, false, node_now(g));
     schedule_replication(g, m, &before);
     OUT_LOG(out, LOG_DEBUG, "heartbeat", "heard", KV("name", m->rule->name),
             KV("user", r->who.user), KV("from", r->from));
@@ -312,7 +314,7 @@ void job_heartbeats_post_failure(struct global *g, const struct engine_request *
         return;
     before = *m;
     job_failure_report(&m->failure, r->body, node_now(g).wall_ms);
-    monitors_failure_changed(node_job_heartbeats(g), m, true, node_now(g));
+    monitors_failure_changed(node_modules(g)->job_heartbeats, m, true, node_now(g));
     schedule_replication(g, m, &before);
     OUT_LOG(out, LOG_INFO, "heartbeat", "job reported a failure", KV("name", m->rule->name),
             KV("user", r->who.user), KV("from", r->from));

@@ -34,7 +34,7 @@ struct incidents *incidents_new(void)
 
 void incidents_free(struct global *g)
 {
-    struct incidents *t = node_incidents(g);
+    struct incidents *t = node_modules(g)->incidents;
     struct dedup *d, *next;
 
     assert(t->n == 0);
@@ -56,7 +56,7 @@ struct incident *incident_get(const struct global *g, struct str id)
     if (id.n != INCIDENT_ID_N)
         return NULL;
     memcpy(key, id.p, id.n);
-    HASH_FIND(hh, node_incidents(g)->by_id, key, INCIDENT_ID_N, i);
+    HASH_FIND(hh, node_modules(g)->incidents->by_id, key, INCIDENT_ID_N, i);
     return i;
 }
 
@@ -73,7 +73,7 @@ static struct incident *find_known_as(const struct global *g, struct str id)
     struct incident *i, *found = NULL;
     const char *matched = NULL;
 
-    TAILQ_FOREACH_REVERSE(i, &node_incidents(g)->list, incident_list, list_link)
+    TAILQ_FOREACH_REVERSE(i, &node_modules(g)->incidents->list, incident_list, list_link)
     {
         VEC_EACH (&i->known_as, char *const, name) {
             if (!str_starts(str_from(*name), id))
@@ -94,7 +94,7 @@ struct incident *incident_find(const struct global *g, struct str id)
 
     if (found != NULL || id.n < 6)
         return found;
-    TAILQ_FOREACH (i, &node_incidents(g)->list, list_link) {
+    TAILQ_FOREACH (i, &node_modules(g)->incidents->list, list_link) {
         if (!str_starts(str_from(i->id), id))
             continue;
         if (found != NULL)
@@ -106,7 +106,7 @@ struct incident *incident_find(const struct global *g, struct str id)
 
 struct incident *incident_new(struct global *g, struct dedup *d, uint64_t generation)
 {
-    struct incidents *t = node_incidents(g);
+    struct incidents *t = node_modules(g)->incidents;
     struct incident *i = xcalloc(1, sizeof(*i));
 
     memcpy(i->dedup_key, d->key, DEDUP_KEY_N);
@@ -129,7 +129,7 @@ struct incident *incident_new(struct global *g, struct dedup *d, uint64_t genera
 
 void incident_unlink(struct global *g, struct incident *i)
 {
-    struct incidents *t = node_incidents(g);
+    struct incidents *t = node_modules(g)->incidents;
     struct dedup *d = dedup_get(g, str_from(i->dedup_key));
 
     node_events(g)->on_incident_unlink(g, i);
@@ -163,7 +163,7 @@ static int by_age(const void *a, const void *b)
 
 void incidents_sort(struct global *g)
 {
-    struct incidents *t = node_incidents(g);
+    struct incidents *t = node_modules(g)->incidents;
     struct incident **v = xcalloc(t->n + 1, sizeof(struct incident *)), *i;
     size_t n = 0;
 
@@ -179,23 +179,23 @@ void incidents_sort(struct global *g)
 
 void incident_move_last(struct global *g, struct incident *i)
 {
-    TAILQ_REMOVE(&node_incidents(g)->list, i, list_link);
-    TAILQ_INSERT_TAIL(&node_incidents(g)->list, i, list_link);
+    TAILQ_REMOVE(&node_modules(g)->incidents->list, i, list_link);
+    TAILQ_INSERT_TAIL(&node_modules(g)->incidents->list, i, list_link);
 }
 
 size_t incident_count(const struct global *g)
 {
-    return node_incidents(g)->n;
+    return node_modules(g)->incidents->n;
 }
 
 struct incident *incident_first(const struct global *g)
 {
-    return TAILQ_FIRST(&node_incidents(g)->list);
+    return TAILQ_FIRST(&node_modules(g)->incidents->list);
 }
 
 struct incident *incident_last(const struct global *g)
 {
-    return TAILQ_LAST(&node_incidents(g)->list, incident_list);
+    return TAILQ_LAST(&node_modules(g)->incidents->list, incident_list);
 }
 
 /* ---- queues ---- */
@@ -209,25 +209,25 @@ void incident_changed(struct global *g, struct incident *i)
 void incident_alerts_changed(struct global *g, struct incident *i)
 {
     if (i->as_restored && !i->dirty)
-        TAILQ_REMOVE(&node_incidents(g)->restored, i, dirty_link);
+        TAILQ_REMOVE(&node_modules(g)->incidents->restored, i, dirty_link);
     i->as_restored = false;
     if (i->dirty)
         return;
     i->dirty = true;
-    TAILQ_INSERT_TAIL(&node_incidents(g)->dirty, i, dirty_link);
+    TAILQ_INSERT_TAIL(&node_modules(g)->incidents->dirty, i, dirty_link);
 }
 
 void incident_due(struct global *g, struct incident *i, int64_t at_mono_ms)
 {
     if (at_mono_ms == TIME_NEVER)
-        heap_remove(&node_incidents(g)->due, &i->due);
+        heap_remove(&node_modules(g)->incidents->due, &i->due);
     else
-        heap_set(&node_incidents(g)->due, &i->due, at_mono_ms);
+        heap_set(&node_modules(g)->incidents->due, &i->due, at_mono_ms);
 }
 
 struct incident *incident_pop_due(struct global *g)
 {
-    struct heap *due = &node_incidents(g)->due;
+    struct heap *due = &node_modules(g)->incidents->due;
     struct heap_node *n = heap_first(due);
 
     if (n == NULL || n->at_ms > node_now(g).mono_ms)
@@ -238,12 +238,12 @@ struct incident *incident_pop_due(struct global *g)
 
 int64_t incidents_next_due_ms(const struct global *g)
 {
-    return heap_next_ms(&node_incidents(g)->due);
+    return heap_next_ms(&node_modules(g)->incidents->due);
 }
 
 struct incident *incident_pop_dirty(struct global *g)
 {
-    struct incident_list *dirty = &node_incidents(g)->dirty;
+    struct incident_list *dirty = &node_modules(g)->incidents->dirty;
     struct incident *i = TAILQ_FIRST(dirty);
 
     if (i == NULL)
@@ -255,17 +255,17 @@ struct incident *incident_pop_dirty(struct global *g)
 
 bool incidents_have_dirty(const struct global *g)
 {
-    return !TAILQ_EMPTY(&node_incidents(g)->dirty);
+    return !TAILQ_EMPTY(&node_modules(g)->incidents->dirty);
 }
 
 void incident_queue_restored(struct global *g, struct incident *i)
 {
-    TAILQ_INSERT_TAIL(&node_incidents(g)->restored, i, dirty_link);
+    TAILQ_INSERT_TAIL(&node_modules(g)->incidents->restored, i, dirty_link);
 }
 
 struct incident *incident_first_restored(const struct global *g)
 {
-    return TAILQ_FIRST(&node_incidents(g)->restored);
+    return TAILQ_FIRST(&node_modules(g)->incidents->restored);
 }
 
 /* ---- by dedup key ---- */
@@ -277,7 +277,7 @@ struct dedup *dedup_find(const struct global *g, struct str key)
     struct dedup *d;
 
     assert(key.n == DEDUP_KEY_N);
-    HASH_FIND(hh, node_incidents(g)->by_key, key.p, DEDUP_KEY_N, d);
+    HASH_FIND(hh, node_modules(g)->incidents->by_key, key.p, DEDUP_KEY_N, d);
     return d;
 }
 
@@ -290,7 +290,7 @@ struct dedup *dedup_get(struct global *g, struct str key)
     d = xcalloc(1, sizeof(*d));
     memcpy(d->key, key.p, DEDUP_KEY_N);
     d->idle_mono_ms = node_now(g).mono_ms;
-    HASH_ADD(hh, node_incidents(g)->by_key, key, DEDUP_KEY_N, d);
+    HASH_ADD(hh, node_modules(g)->incidents->by_key, key, DEDUP_KEY_N, d);
     return d;
 }
 
@@ -325,15 +325,15 @@ void dedups_purge(struct global *g)
 {
     struct dedup *d, *next;
 
-    HASH_ITER (hh, node_incidents(g)->by_key, d, next) {
+    HASH_ITER (hh, node_modules(g)->incidents->by_key, d, next) {
         if (!is_idle(g, d))
             continue;
-        HASH_DEL(node_incidents(g)->by_key, d);
+        HASH_DEL(node_modules(g)->incidents->by_key, d);
         free(d);
     }
 }
 
 size_t dedup_count(const struct global *g)
 {
-    return HASH_COUNT(node_incidents(g)->by_key);
+    return HASH_COUNT(node_modules(g)->incidents->by_key);
 }

@@ -21,8 +21,8 @@ struct throttle *throttle_new(void)
 
 void throttle_free(struct global *g)
 {
-    heap_clear(&node_throttle(g)->delayed);
-    free(node_throttle(g));
+    heap_clear(&node_modules(g)->throttle->delayed);
+    free(node_modules(g)->throttle);
 }
 
 bool throttle_applies(const struct incident *i)
@@ -51,9 +51,9 @@ struct throttle_decision throttle_decide(struct global *g, struct incident *i)
         p->review_mono_ms = now + min_i64(wait_ms, THROTTLE_REVIEW_MAX_MS);
     if (decision.publish) {
         p->publish_mono_ms = now + min_i64(wait_ms, THROTTLE_PUBLISH_MAX_MS);
-        heap_remove(&node_throttle(g)->delayed, &p->due);
+        heap_remove(&node_modules(g)->throttle->delayed, &p->due);
     } else {
-        heap_set(&node_throttle(g)->delayed, &p->due,
+        heap_set(&node_modules(g)->throttle->delayed, &p->due,
                  decision.review ? p->publish_mono_ms
                                  : min_i64(p->review_mono_ms, p->publish_mono_ms));
     }
@@ -64,13 +64,13 @@ bool throttle_postpone(struct global *g, struct incident *i, int64_t until_mono_
 {
     if (node_context(g)->stopping || node_now(g).mono_ms >= until_mono_ms)
         return false;
-    heap_set(&node_throttle(g)->delayed, &i->throttle.due, until_mono_ms);
+    heap_set(&node_modules(g)->throttle->delayed, &i->throttle.due, until_mono_ms);
     return true;
 }
 
 void throttle_tick(struct global *g)
 {
-    struct heap *delayed = &node_throttle(g)->delayed;
+    struct heap *delayed = &node_modules(g)->throttle->delayed;
     struct heap_node *n;
 
     while ((n = heap_first(delayed)) != NULL &&
@@ -82,10 +82,10 @@ void throttle_tick(struct global *g)
 
 int64_t throttle_next_ms(const struct global *g)
 {
-    return heap_next_ms(&node_throttle(g)->delayed);
+    return heap_next_ms(&node_modules(g)->throttle->delayed);
 }
 
 void throttle_forget(struct global *g, struct incident *i)
 {
-    heap_remove(&node_throttle(g)->delayed, &i->throttle.due);
+    heap_remove(&node_modules(g)->throttle->delayed, &i->throttle.due);
 }

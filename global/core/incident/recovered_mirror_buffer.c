@@ -22,13 +22,13 @@ static struct buffered_mirror *find(const struct global *g, struct str name)
 {
     struct buffered_mirror *f;
 
-    HASH_FIND(hh, node_recovery_buffer(g)->by_name, name.p, name.n, f);
+    HASH_FIND(hh, node_modules(g)->recovery_buffer->by_name, name.p, name.n, f);
     return f;
 }
 
 static void drop(struct global *g, struct buffered_mirror *f)
 {
-    HASH_DEL(node_recovery_buffer(g)->by_name, f);
+    HASH_DEL(node_modules(g)->recovery_buffer->by_name, f);
     free(f->name);
     free(f->body);
     free(f);
@@ -36,8 +36,8 @@ static void drop(struct global *g, struct buffered_mirror *f)
 
 static void drop_all(struct global *g)
 {
-    while (node_recovery_buffer(g)->by_name != NULL)
-        drop(g, node_recovery_buffer(g)->by_name);
+    while (node_modules(g)->recovery_buffer->by_name != NULL)
+        drop(g, node_modules(g)->recovery_buffer->by_name);
 }
 
 struct recovery_buffer *recovery_buffer_new(void)
@@ -48,21 +48,21 @@ struct recovery_buffer *recovery_buffer_new(void)
 void recovery_buffer_free(struct global *g)
 {
     drop_all(g);
-    free(node_recovery_buffer(g));
+    free(node_modules(g)->recovery_buffer);
 }
 
 void recovery_buffer_add(struct global *g, struct str name, struct str body, int64_t version)
 {
     struct buffered_mirror *f = find(g, name);
 
-    if (f != NULL
-            ? version <= f->version && !mirror_abridges(str_from(f->body), body)
-            : HASH_COUNT(node_recovery_buffer(g)->by_name) >= node_context(g)->limits.mirrors_max)
+    if (f != NULL ? version <= f->version && !mirror_abridges(str_from(f->body), body)
+                  : HASH_COUNT(node_modules(g)->recovery_buffer->by_name) >=
+                        node_context(g)->limits.mirrors_max)
         return;
     if (f == NULL) {
         f = xcalloc(1, sizeof(*f));
         f->name = xstrndup(name.p, name.n);
-        HASH_ADD_KEYPTR(hh, node_recovery_buffer(g)->by_name, f->name, name.n, f);
+        HASH_ADD_KEYPTR(hh, node_modules(g)->recovery_buffer->by_name, f->name, name.n, f);
     }
     free(f->body);
     f->body = xstrndup(body.p, body.n);
@@ -83,7 +83,7 @@ static void replay(struct global *g, struct str name, struct out *out)
 
 void recovery_buffer_replay(struct global *g, const struct incident *i, struct out *out)
 {
-    if (node_recovery_buffer(g)->by_name == NULL)
+    if (node_modules(g)->recovery_buffer->by_name == NULL)
         return;
     replay(g, incident_id(i), out);
     replay(g, arena_fmt(out_arena(out), TIMELINE_KEY "%s", i->id), out);
@@ -94,7 +94,8 @@ size_t recovery_buffer_sweep(struct global *g, struct str prefix, recovery_check
 {
     size_t left = 0;
 
-    for (struct buffered_mirror *f = node_recovery_buffer(g)->by_name, *next; f != NULL; f = next) {
+    for (struct buffered_mirror *f = node_modules(g)->recovery_buffer->by_name, *next; f != NULL;
+         f = next) {
         struct str name = str_from(f->name);
         bool done = str_starts(name, prefix) &&
                     is_done(g, str_sub(name, prefix.n, name.n), str_from(f->body), out);

@@ -47,7 +47,7 @@ struct inhibitions *inhibitions_new(void)
 
 void inhibitions_free(struct global *g)
 {
-    struct inhibitions *t = node_inhibitions(g);
+    struct inhibitions *t = node_modules(g)->inhibitions;
 
     rule_index_free(t->index);
     heap_clear(&t->rechecks);
@@ -78,7 +78,7 @@ static void free_entry(struct inhibitions *t, struct inhibition_entry *e)
 
 void inhibition_review(struct global *g, struct incident *i)
 {
-    struct inhibitions *t = node_inhibitions(g);
+    struct inhibitions *t = node_modules(g)->inhibitions;
 
     if (i->inhibition.entry == NULL) {
         /* Without rules, only a decision from the previous configuration is left to revert. */
@@ -92,9 +92,9 @@ void inhibition_review(struct global *g, struct incident *i)
 
 void inhibition_forget(struct global *g, struct incident *i)
 {
-    node_inhibitions(g)->inhibited_n -= i->inhibition.active;
+    node_modules(g)->inhibitions->inhibited_n -= i->inhibition.active;
     if (i->inhibition.entry != NULL)
-        free_entry(node_inhibitions(g), i->inhibition.entry);
+        free_entry(node_modules(g)->inhibitions, i->inhibition.entry);
 }
 
 static bool outlasts_resolve(const struct global *g, const struct incident *i)
@@ -120,7 +120,7 @@ void inhibition_restore(struct global *g, struct incident *i)
 
 void inhibitions_on_config(struct global *g)
 {
-    struct inhibitions *t = node_inhibitions(g);
+    struct inhibitions *t = node_modules(g)->inhibitions;
 
     for (struct incident *i = incident_first(g); i != NULL; i = incident_next(i)) {
         if (i->inhibition.entry != NULL)
@@ -281,7 +281,7 @@ static void decide(struct global *g, const struct inhibition_entry *e, struct ou
 
     if (active != was->active || until != was->wait_until_mono_ms)
         incident_changed(g, i);
-    node_inhibitions(g)->inhibited_n += (size_t)active - was->active;
+    node_modules(g)->inhibitions->inhibited_n += (size_t)active - was->active;
     was->active = active;
     was->wait_until_mono_ms = until;
     was->has_waited = e->index.targets.n > 0 && (was->has_waited || until != 0);
@@ -294,7 +294,7 @@ static void decide(struct global *g, const struct inhibition_entry *e, struct ou
 
 void inhibitions_run(struct global *g, struct out *out)
 {
-    struct inhibitions *t = node_inhibitions(g);
+    struct inhibitions *t = node_modules(g)->inhibitions;
     struct inhibition_entry *e;
     struct heap_node *n;
 
@@ -317,7 +317,7 @@ void inhibitions_run(struct global *g, struct out *out)
 
 int64_t inhibitions_next_ms(const struct global *g)
 {
-    const struct inhibitions *t = node_inhibitions(g);
+    const struct inhibitions *t = node_modules(g)->inhibitions;
 
     return TAILQ_EMPTY(&t->queue) ? heap_next_ms(&t->rechecks) : node_now(g).mono_ms;
 }
@@ -326,7 +326,7 @@ int64_t inhibitions_next_ms(const struct global *g)
 
 size_t inhibited_count(const struct global *g)
 {
-    return node_inhibitions(g)->inhibited_n;
+    return node_modules(g)->inhibitions->inhibited_n;
 }
 
 static int by_id_and_rule(const void *a, const void *b)

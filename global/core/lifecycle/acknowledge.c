@@ -35,9 +35,9 @@ static void apply_new_ack(struct global *g, struct incident *i, const struct ack
     ack_coverage_review(g, i);
     responders_record_answers(g, i);
     confirmation_note_ack(g, i, id, out);
-    node_lifecycle(g)->counts.acks++;
+    node_modules(g)->lifecycle->counts.acks++;
     if (a->snooze_ms > 0) {
-        node_lifecycle(g)->counts.snoozes++;
+        node_modules(g)->lifecycle->counts.snoozes++;
         comment = snooze_describe_utc(out_arena(out), ack_snooze_end_wall_ms(g, a), comment);
     }
     out_ledger(out, &(struct ledger_row){.verdict = LEDGER_ACK,

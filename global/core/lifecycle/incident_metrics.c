@@ -11,7 +11,7 @@
 
 void incident_metrics(const struct global *g, struct metrics *m)
 {
-    const struct lifecycle *t = node_lifecycle(g);
+    const struct lifecycle *t = node_modules(g)->lifecycle;
     const struct escalation_counts *steps = escalation_counts(g);
     const struct {
         const char *name;

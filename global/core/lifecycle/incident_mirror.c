@@ -144,7 +144,7 @@ bool incident_send_mirror(struct global *g, struct incident *i, struct out *out)
         if (fits)
             mirror_publish_to_sites(g, incident_id(i), sites, to_all ? 0 : n, buf_str(&b), out);
         else
-            node_lifecycle(g)->counts.mirrors_cut++;
+            node_modules(g)->lifecycle->counts.mirrors_cut++;
     }
     assert(fits);
     return true;

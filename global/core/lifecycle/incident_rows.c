@@ -88,7 +88,7 @@ static bool restore_incident(struct global *g, const struct row_op *row, struct 
             VEC_EACH (&i->marks, const struct mark, m)
                 notified_add(&i->notified, str_from(m->target), m->done);
             incident_bind(g, i);
-            node_lifecycle(g)->open_n += !i->resolved;
+            node_modules(g)->lifecycle->open_n += !i->resolved;
         } else { /* Firing alerts will open a new incident. The generation number stays used. */
             incident_unlink(g, i);
             incident_free(i);

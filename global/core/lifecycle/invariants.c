@@ -41,7 +41,7 @@ static const char *invariant_violated_by(const struct incident *i)
 
 void invariants_check(struct global *g, const struct incident *i, struct out *out)
 {
-    struct lifecycle *t = node_lifecycle(g);
+    struct lifecycle *t = node_modules(g)->lifecycle;
     const char *violated = invariant_violated_by(i);
 
     if (violated == NULL)

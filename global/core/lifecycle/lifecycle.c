@@ -62,8 +62,8 @@ static struct incident *open_incident(struct global *g, struct dedup *d,
     i->opened_wall_ms = node_now(g).wall_ms;
     i->begun_mono_ms = i->step_mono_ms = i->step_received_mono_ms = node_now(g).mono_ms;
     incident_bind(g, i);
-    node_lifecycle(g)->open_n++;
-    node_lifecycle(g)->counts.opened++;
+    node_modules(g)->lifecycle->open_n++;
+    node_modules(g)->lifecycle->counts.opened++;
     record_change(g, i, "opened", STR_EMPTY, subject->title, out);
     actions_merge_mirrors(g, i, out);
     return i;
@@ -94,8 +94,8 @@ void lifecycle_reopen(struct global *g, struct incident *i, struct out *out)
     i->resolved = i->history_only = false;
     i->resolved_wall_ms = i->reopen_backlog_ms = 0;
     i->begun_mono_ms = i->reopened_mono_ms = node_now(g).mono_ms;
-    node_lifecycle(g)->open_n++;
-    node_lifecycle(g)->counts.reopened++;
+    node_modules(g)->lifecycle->open_n++;
+    node_modules(g)->lifecycle->counts.reopened++;
     if (marks_step_is_untried(i))
         i->resumed_mono_ms = node_now(g).mono_ms;
     VEC_EACH (&i->paged, struct sent_page *, p)
@@ -194,8 +194,8 @@ void lifecycle_resolve(struct global *g, struct incident *i, const char *change,
     i->resolved = true;
     i->resolved_wall_ms = node_now(g).wall_ms;
     i->resolved_mono_ms = node_now(g).mono_ms;
-    node_lifecycle(g)->open_n--;
-    node_lifecycle(g)->counts.resolved++;
+    node_modules(g)->lifecycle->open_n--;
+    node_modules(g)->lifecycle->counts.resolved++;
     record_change(g, i, change, who, str_from(cause), out);
     pages_drop_waiting(g, i, "resolved", out);
 }
@@ -555,7 +555,7 @@ void incident_follow_generation(struct global *g, struct dedup *d, struct out *o
     if (!node_context(g)->started || old == NULL || old->resolved || !d->mirror_open ||
         d->mirror_generation <= old->generation)
         return;
-    node_lifecycle(g)->counts.superseded++;
+    node_modules(g)->lifecycle->counts.superseded++;
     lifecycle_resolve(g, old, "superseded", "a later occurrence of the incident is open", STR_EMPTY,
                       out);
     subject = subject_of_incident(old);

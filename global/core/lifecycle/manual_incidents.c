@@ -69,8 +69,8 @@ static void open_incident(struct global *g, struct incident *i, struct str title
     i->owner.config_hash = node_config(g)->ownership_hash;
     i->step_mono_ms = i->step_received_mono_ms = node_now(g).mono_ms;
     incident_bind(g, i);
-    node_lifecycle(g)->open_n++;
-    node_lifecycle(g)->counts.opened++;
+    node_modules(g)->lifecycle->open_n++;
+    node_modules(g)->lifecycle->counts.opened++;
     incident_add_event(g, i, out,
                        &(struct timeline_event){.at_wall_ms = i->opened_wall_ms,
                                                 .what = STR("opened"),

@@ -161,7 +161,8 @@ void owner_review(struct global *g, struct incident *i, struct out *out)
 
     cancel_obsolete_pages(g, i);
     if (i->resolved || i->owner.config_hash == node_config(g)->ownership_hash ||
-        node_owners(g)->agreed != node_config(g)->ownership_hash || pager_role(g, i) != PAGER_SELF)
+        node_modules(g)->owners->agreed != node_config(g)->ownership_hash ||
+        pager_role(g, i) != PAGER_SELF)
         return;
     owner = incident_expected_owner(g, i);
     if (!file_hashes_agree_for(g, i->team) || !file_hashes_agree_for(g, owner))
@@ -170,7 +171,7 @@ void owner_review(struct global *g, struct incident *i, struct out *out)
     if (owner == NULL || str_eq_c(owner->name, i->team_name) ||
         incident_assigned_team(g, i) != NULL)
         return;
-    node_lifecycle(g)->counts.owners_changed++;
+    node_modules(g)->lifecycle->counts.owners_changed++;
     set_owner(g, i, i->owner.n + 1, owner->name, str_from(node_name(g)), 0, out);
     if (targets_new_owner_needs_restart(g, i))
         escalate_reset_position(g, i, out);
@@ -202,13 +203,13 @@ static int64_t review_slice(struct global *g, struct out *out)
         owner_review(g, i, out);
         reviewed += i->owner.config_hash != before;
     }
-    node_owners(g)->is_reviewing = false;
+    node_modules(g)->owners->is_reviewing = false;
     return TIME_NEVER;
 }
 
 int64_t owners_step(struct global *g, struct out *out)
 {
-    struct owners *t = node_owners(g);
+    struct owners *t = node_modules(g)->owners;
 
     if (t->agreed == node_config(g)->ownership_hash &&
         t->files_generation == file_hashes_generation(g))

@@ -74,7 +74,7 @@ static bool is_in_scope(const struct reload_scope *s, const struct incident *i)
 
 void incident_on_duty_change(struct global *g, struct site *site, struct out *out)
 {
-    uint64_t walk = ++node_lifecycle(g)->walk;
+    uint64_t walk = ++node_modules(g)->lifecycle->walk;
     struct stream *s;
     struct member *m;
 

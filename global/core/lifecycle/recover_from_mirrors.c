@@ -214,7 +214,7 @@ static bool check_lost(struct global *g, struct str id, struct str body, struct 
 void recovery_track_lost(struct global *g, struct str incident, const struct incident *remote,
                          struct str body, struct out *out)
 {
-    struct lifecycle *t = node_lifecycle(g);
+    struct lifecycle *t = node_modules(g)->lifecycle;
 
     if (remote->resolved ||
         node_now(g).wall_ms - remote->opened_wall_ms > node_config(g)->retention_ms ||
@@ -276,9 +276,9 @@ static void review_relays(struct global *g)
 {
     int64_t now_ms = node_now(g).mono_ms;
 
-    if (now_ms < node_lifecycle(g)->relay_review_mono_ms)
+    if (now_ms < node_modules(g)->lifecycle->relay_review_mono_ms)
         return;
-    node_lifecycle(g)->relay_review_mono_ms = now_ms + 2 * MS_PER_S;
+    node_modules(g)->lifecycle->relay_review_mono_ms = now_ms + 2 * MS_PER_S;
     for (const struct stream *s = stream_first(g); s != NULL; s = stream_next(s)) {
         const struct member *m;
 
@@ -299,7 +299,7 @@ static void review_relays(struct global *g)
 
 int64_t recovery_step(struct global *g, struct out *out)
 {
-    struct lifecycle *t = node_lifecycle(g);
+    struct lifecycle *t = node_modules(g)->lifecycle;
 
     review_relays(g);
     if (t->lost_n > 0 && node_now(g).mono_ms >= t->lost_check_mono_ms) {

@@ -125,7 +125,8 @@ static void purge_members(struct global *g, struct out *out)
      * been checked. */
     struct member *m, *kept = NULL;
 
-    if (member_count(g) <= limit || members_version(g) == node_retention(g)->searched_version)
+    if (member_count(g) <= limit ||
+        members_version(g) == node_modules(g)->retention->searched_version)
         return;
     for (size_t k = 0; k < PURGE_MEMBERS_BATCH && member_count(g) > limit; k++) {
         m = member_first_resolved(g);
@@ -141,15 +142,16 @@ static void purge_members(struct global *g, struct out *out)
     }
     if (member_count(g) == count_before)
         streams_evict_superseded(g, out);
-    node_lifecycle(g)->counts.members_forgotten += count_before - member_count(g);
-    node_retention(g)->searched_version = member_count(g) == count_before ? members_version(g) : 0;
+    node_modules(g)->lifecycle->counts.members_forgotten += count_before - member_count(g);
+    node_modules(g)->retention->searched_version =
+        member_count(g) == count_before ? members_version(g) : 0;
 }
 
 /* Incidents are evicted in the order in which they opened, so the node still has every incident
  * that opened after the last evicted one. */
 int64_t incidents_retention_ms(const struct global *g)
 {
-    int64_t evicted_wall_ms = node_retention(g)->evicted_wall_ms;
+    int64_t evicted_wall_ms = node_modules(g)->retention->evicted_wall_ms;
 
     if (evicted_wall_ms == 0)
         return node_config(g)->retention_ms;
@@ -160,7 +162,7 @@ int64_t incidents_retention_ms(const struct global *g)
 static void note_eviction(struct global *g, const struct incident *i, struct out *out)
 {
     struct buf configured CLEARED = BUF_EMPTY, effective CLEARED = BUF_EMPTY;
-    struct retention *t = node_retention(g);
+    struct retention *t = node_modules(g)->retention;
     int64_t effective_ms;
 
     t->evicted_wall_ms = max_i64(t->evicted_wall_ms, i->opened_wall_ms);
@@ -206,11 +208,11 @@ static bool forget_incidents(struct global *g, size_t limit, struct out *out)
  * that fails, it waits until the table has grown by that much. */
 static void make_room(struct global *g, struct out *out)
 {
-    struct retention *t = node_retention(g);
+    struct retention *t = node_modules(g)->retention;
     size_t limit = node_context(g)->limits.incidents_max, batch = limit / 64;
 
     if (incident_count(g) <= limit || incident_count(g) <= t->retry_above_n ||
-        incident_count(g) == node_lifecycle(g)->open_n)
+        incident_count(g) == node_modules(g)->lifecycle->open_n)
         return;
     t->retry_above_n = forget_incidents(g, limit - batch, out) && incident_count(g) > limit
                            ? incident_count(g) + batch
@@ -219,7 +221,7 @@ static void make_room(struct global *g, struct out *out)
 
 int64_t incidents_purge(struct global *g, struct out *out)
 {
-    struct retention *t = node_retention(g);
+    struct retention *t = node_modules(g)->retention;
 
     purge_members(g, out);
     make_room(g, out);
@@ -238,7 +240,7 @@ int64_t incidents_purge(struct global *g, struct out *out)
 
 void incidents_purge_by(struct global *g, int64_t at_mono_ms)
 {
-    struct retention *t = node_retention(g);
+    struct retention *t = node_modules(g)->retention;
 
     t->purge_mono_ms = min_i64(t->purge_mono_ms, at_mono_ms);
 }

@@ -140,7 +140,7 @@ static void answer_ack(struct global *g, const struct pending_write *write,
 {
     const struct incident_write *w = (const struct incident_write *)write;
 
-    node_lifecycle(g)->counts.acks_in_transit += outcome == WRITE_IN_TRANSIT;
+    node_modules(g)->lifecycle->counts.acks_in_transit += outcome == WRITE_IN_TRANSIT;
     if (w->answer != NULL)
         w->answer(g, write->request_id, incident_of(g, write), outcome, out);
     else
@@ -364,7 +364,7 @@ static void answer_acks(struct global *g, const struct pending_write *write,
 {
     const struct acks_write *w = (const struct acks_write *)write;
 
-    node_lifecycle(g)->counts.acks_in_transit += outcome == WRITE_IN_TRANSIT;
+    node_modules(g)->lifecycle->counts.acks_in_transit += outcome == WRITE_IN_TRANSIT;
     w->answer(g, write->request_id, &w->counts, outcome, out);
 }
 

@@ -47,7 +47,8 @@ struct str link_key(const struct engine_request *r)
 
 struct str link_comment(const struct global *g, struct str comment, struct out *out)
 {
-    return node_ack_links(g)->by_link ? ack_link_comment(out_arena(out), comment) : comment;
+    return node_modules(g)->ack_links->by_link ? ack_link_comment(out_arena(out), comment)
+                                               : comment;
 }
 
 static void reply_rate_limited(struct global *g, const struct engine_request *r, int64_t wait_ms,
@@ -82,8 +83,8 @@ static enum ack_link_status check_key(const struct global *g, struct str id, str
 bool link_authenticate(struct global *g, struct engine_request *r, struct str incident,
                        struct out *out)
 {
-    int64_t wait_ms =
-        link_rate_limit_wait_ms(&node_ack_links(g)->tries, r->from, link_key(r), node_now(g));
+    int64_t wait_ms = link_rate_limit_wait_ms(&node_modules(g)->ack_links->tries, r->from,
+                                              link_key(r), node_now(g));
     struct str user = STR_EMPTY;
     enum ack_link_status status;
 
@@ -93,11 +94,11 @@ bool link_authenticate(struct global *g, struct engine_request *r, struct str in
         return false;
     }
     status = check_key(g, incident, link_key(r), &user, out_arena(out));
-    link_rate_limit_record(&node_ack_links(g)->tries, r->from, link_key(r),
+    link_rate_limit_record(&node_modules(g)->ack_links->tries, r->from, link_key(r),
                            status != ACK_LINK_INVALID, node_now(g));
     if (status == ACK_LINK_VALID && global_config_user_with_access(node_config(g), user) != NULL) {
         r->who = (struct principal){.kind = PRINCIPAL_USER, .by = LOGIN_LINK, .user = user};
-        node_ack_links(g)->by_link = true;
+        node_modules(g)->ack_links->by_link = true;
         return true;
     }
     global_count_rejection(g, out, r, REJECTED_LINK);
@@ -115,10 +116,10 @@ bool link_authenticate(struct global *g, struct engine_request *r, struct str in
 
 void link_reset(struct global *g)
 {
-    node_ack_links(g)->by_link = false;
+    node_modules(g)->ack_links->by_link = false;
 }
 
 bool link_authenticated_request(const struct global *g)
 {
-    return node_ack_links(g)->by_link;
+    return node_modules(g)->ack_links->by_link;
 }

@@ -42,7 +42,7 @@ struct escalate_state *escalate_state_new(void)
 
 const struct escalation_counts *escalation_counts(const struct global *g)
 {
-    return &node_escalate_state(g)->counts;
+    return &node_modules(g)->escalate_state->counts;
 }
 
 /* ---- scheduling ---- */
@@ -65,7 +65,7 @@ static void update_terminal(struct global *g, struct incident *i, struct out *ou
     if (next.exists || next.terminal == NULL || i->terminal != NULL)
         return;
     i->terminal = xstrdup(next.terminal);
-    node_escalate_state(g)->counts.terminal++;
+    node_modules(g)->escalate_state->counts.terminal++;
     out_ledger(out, &(struct ledger_row){.verdict = LEDGER_TERMINAL,
                                          .incident = incident_id(i),
                                          .generation = i->generation,
@@ -258,7 +258,7 @@ static void begin_new_alerts_lap(struct global *g, struct incident *i, struct ou
     size_t n = ack_coverage_uncovered_count(g, i);
 
     ack_coverage_begin_lap(g, i);
-    node_escalate_state(g)->counts.new_alerts_laps++;
+    node_modules(g)->escalate_state->counts.new_alerts_laps++;
     incident_log(g, i, out, "uncovered");
     incident_add_entry(g, i, out, "new alerts", STR_EMPTY,
                        arena_fmt(out_arena(out), "%zu not covered by an acknowledgement", n));
@@ -335,7 +335,7 @@ static void record_claim(struct global *g, struct incident *i, struct out *out)
 {
     const struct policy *p = escalate_policy(g, i, i->at.phase);
 
-    node_escalate_state(g)->counts.claims++;
+    node_modules(g)->escalate_state->counts.claims++;
     out_ledger(out, &(struct ledger_row){.verdict = LEDGER_STEP_CLAIMED,
                                          .incident = incident_id(i),
                                          .generation = i->generation,
@@ -353,7 +353,7 @@ static void record_claim(struct global *g, struct incident *i, struct out *out)
     if (i->empty_steps > 0) {
         bool whole_round = escalate_round_found_nobody(i, p);
 
-        node_escalate_state(g)->counts.empty_rounds += whole_round;
+        node_modules(g)->escalate_state->counts.empty_rounds += whole_round;
         incident_add_entry(g, i, out, "nobody", STR_EMPTY,
                            whole_round
                                ? STR("no one is on call for any step of the escalation policy")
@@ -442,7 +442,7 @@ static bool may_claim(struct global *g, struct incident *i, enum pager who, stru
     if (node_events(g)->standby_delays_step(g, i, out))
         return false;
     if (who == PAGER_OTHER) {
-        node_escalate_state(g)->counts.takeovers++;
+        node_modules(g)->escalate_state->counts.takeovers++;
         out_ledger(out, &(struct ledger_row){.verdict = LEDGER_NOT_OWNER,
                                              .incident = incident_id(i),
                                              .node = winner,

@@ -135,7 +135,7 @@ static void evict_record(struct global *g, struct incident *i, struct out *out)
         at++;
     if (at == i->paged.n) {
         at = 0;
-        node_followups(g)->counts.forgotten++;
+        node_modules(g)->followups->counts.forgotten++;
         OUT_LOG(out, LOG_WARN, COMPONENT,
                 "incident has too many recipients; the oldest one will not receive follow-up "
                 "notifications",
@@ -665,7 +665,7 @@ static void on_accepted(struct global *g, struct followup_message *m, struct out
 {
     struct str what = str_from(notice_event_name(m->event));
 
-    node_followups(g)->counts.sent[m->event]++;
+    node_modules(g)->followups->counts.sent[m->event]++;
     service_page_set_handle(g, m->to, m->outgoing.call.handle, out_arena(out));
     OUT_LOG(out, LOG_INFO, COMPONENT, "follow-up notification sent",
             KV("incident", incident_id(m->incident)), KV("target", str_from(m->to->target)),
@@ -681,7 +681,7 @@ static void on_accepted(struct global *g, struct followup_message *m, struct out
 
 static void give_up(struct global *g, struct followup_message *m, struct str why, struct out *out)
 {
-    node_followups(g)->counts.given_up++;
+    node_modules(g)->followups->counts.given_up++;
     incident_add_entry(
         g, m->incident, out, "not told", str_from(m->to->target),
         arena_fmt(out_arena(out), "%s: " STR_FMT, notice_event_name(m->event), STR_ARG(why)));
@@ -859,7 +859,7 @@ static int64_t prepare(void *g, struct outbox_message *outgoing, struct now now,
 
 static void write_metrics(const void *g, struct metrics *m)
 {
-    const struct global_followups *s = node_followups(g);
+    const struct global_followups *s = node_modules(g)->followups;
 
     metrics_family(m, "tocsin_global_paged_told_total", "counter",
                    "Total number of follow-up notifications sent to the recipients of earlier "

@@ -84,7 +84,7 @@ static bool merge(struct opt_outs *t, const struct opt_out *o)
 
 bool opt_outs_merge(struct global *g, struct json_object *list)
 {
-    struct opt_outs *t = node_opt_outs(g);
+    struct opt_outs *t = node_modules(g)->opt_outs;
     bool changed = false;
 
     JSON_EACH (list, it) {
@@ -99,7 +99,7 @@ bool opt_outs_merge(struct global *g, struct json_object *list)
 
 void opt_outs_write(struct json_writer *w, const struct global *g)
 {
-    const struct opt_outs *t = node_opt_outs(g);
+    const struct opt_outs *t = node_modules(g)->opt_outs;
 
     if (t->n == 0)
         return;
@@ -114,7 +114,7 @@ void opt_outs_write(struct json_writer *w, const struct global *g)
 
 bool opt_out_applies(const struct global *g, struct str name, struct str number)
 {
-    const struct opt_outs *t = node_opt_outs(g);
+    const struct opt_outs *t = node_modules(g)->opt_outs;
     size_t i = index_of(t, name, checksum_of(number));
 
     return i < t->n && t->v[i].stopped;
@@ -165,7 +165,7 @@ static bool is_active(const struct global *g, const struct opt_out *o, struct ar
  * reused. */
 static void end_obsolete(struct global *g, struct arena *a)
 {
-    struct opt_outs *t = node_opt_outs(g);
+    struct opt_outs *t = node_modules(g)->opt_outs;
 
     for (size_t i = 0; i < t->n; i++) {
         if (t->v[i].stopped && !is_active(g, &t->v[i], a)) {
@@ -177,7 +177,7 @@ static void end_obsolete(struct global *g, struct arena *a)
 
 static bool set(struct global *g, struct str name, unsigned checksum, bool stopped, struct out *out)
 {
-    struct opt_outs *t = node_opt_outs(g);
+    struct opt_outs *t = node_modules(g)->opt_outs;
     struct opt_out o = {.checksum = checksum, .version = node_now(g).wall_ms, .stopped = stopped};
     size_t i = index_of(t, name, checksum);
 
@@ -217,7 +217,7 @@ void opt_outs_set(struct global *g, struct str number, bool stopped, struct out 
 
 void opt_outs_on_delivery(struct global *g, struct str number, struct out *out)
 {
-    const struct opt_outs *t = node_opt_outs(g);
+    const struct opt_outs *t = node_modules(g)->opt_outs;
 
     for (size_t i = 0; i < t->n; i++) {
         if (t->v[i].stopped && t->v[i].checksum == checksum_of(number)) {
@@ -246,7 +246,7 @@ void opt_outs_on_rejection(struct global *g, const struct page *p, struct out *o
 
 void opt_outs_step(struct global *g, struct out *out)
 {
-    struct opt_outs *t = node_opt_outs(g);
+    struct opt_outs *t = node_modules(g)->opt_outs;
 
     if (t->reviewed_config == node_context(g)->configs)
         return;

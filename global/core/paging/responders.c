@@ -284,13 +284,14 @@ void responders_review(struct global *g, struct incident *i, struct out *out)
         if (own || takeover_mono_ms <= node_now(g).mono_ms)
             add_request_marks(g, i, d, own, out);
         else
-            node_responders(g)->review_mono_ms = min_i64(responders_next_ms(g), takeover_mono_ms);
+            node_modules(g)->responders->review_mono_ms =
+                min_i64(responders_next_ms(g), takeover_mono_ms);
     }
 }
 
 int64_t responders_next_ms(const struct global *g)
 {
-    int64_t at = node_responders(g)->review_mono_ms;
+    int64_t at = node_modules(g)->responders->review_mono_ms;
 
     return at == 0 ? TIME_NEVER : at;
 }
@@ -298,7 +299,7 @@ int64_t responders_next_ms(const struct global *g)
 void responders_review_by(struct global *g, struct incident *i, int64_t mono_ms)
 {
     i->review_later = true;
-    node_responders(g)->review_mono_ms = min_i64(responders_next_ms(g), mono_ms);
+    node_modules(g)->responders->review_mono_ms = min_i64(responders_next_ms(g), mono_ms);
 }
 
 void responders_review_later(struct global *g, struct incident *i)
@@ -311,7 +312,7 @@ void responders_tick(struct global *g)
 {
     if (responders_next_ms(g) > node_now(g).mono_ms)
         return;
-    node_responders(g)->review_mono_ms = 0;
+    node_modules(g)->responders->review_mono_ms = 0;
     for (struct incident *i = incident_first(g); i != NULL; i = incident_next(i)) {
         if ((i->actions.n > 0 || i->review_later) && !i->resolved)
             incident_changed(g, i);

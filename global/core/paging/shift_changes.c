@@ -81,21 +81,21 @@ struct shift_changes *shift_changes_new(void)
 
 void shift_changes_free(struct global *g)
 {
-    clear_changes(node_shift_changes(g));
-    free(node_shift_changes(g));
+    clear_changes(node_modules(g)->shift_changes);
+    free(node_modules(g)->shift_changes);
 }
 
 void shift_changes_recheck(struct global *g)
 {
 
-    node_shift_changes(g)->next_wall_ms = INT64_MIN;
+    node_modules(g)->shift_changes->next_wall_ms = INT64_MIN;
 }
 
 /* ---- watching the schedules ---- */
 
 static struct shift_change *find(const struct global *g, const struct schedule *s)
 {
-    const struct shift_changes *t = node_shift_changes(g);
+    const struct shift_changes *t = node_modules(g)->shift_changes;
     /* Start the search at the schedule's own index, which only changes in a reload. */
     size_t first = (size_t)(s - node_config(g)->schedules);
 
@@ -220,7 +220,7 @@ static bool uses_changed_schedule(const struct global *g, const struct team *tea
     for (; team != NULL; team = team->parent)
         reach_add_policy(&r, team);
     VEC_EACH (&r.schedules, const struct schedule *, s)
-        found |= node_shift_changes(g)->v[*s - node_config(g)->schedules].is_new;
+        found |= node_modules(g)->shift_changes->v[*s - node_config(g)->schedules].is_new;
     reach_clear(&r);
     return found;
 }
@@ -229,7 +229,7 @@ static bool uses_changed_schedule(const struct global *g, const struct team *tea
  * other teams. An action, such as adding a responder, can involve any schedule. */
 static void review_incidents(struct global *g)
 {
-    bool all = root_schedule_has_changed(node_config(g), node_shift_changes(g));
+    bool all = root_schedule_has_changed(node_config(g), node_modules(g)->shift_changes);
 
     for (struct incident *i = incident_first(g); i != NULL; i = incident_next(i)) {
         if (!i->resolved && (all || i->actions.n > 0 || uses_changed_schedule(g, i->team)))
@@ -239,7 +239,7 @@ static void review_incidents(struct global *g)
 
 int64_t shift_changes_run(struct global *g)
 {
-    struct shift_changes *t = node_shift_changes(g);
+    struct shift_changes *t = node_modules(g)->shift_changes;
     /* The first run triggers no review, because all open incidents are reviewed at startup
      * anyway. */
     bool is_start = !t->started;
@@ -475,7 +475,7 @@ void shift_changes_apply_config(struct global *g, struct incident *i, struct out
 void shift_changes_apply(struct global *g, struct incident *i, int64_t since_wall_ms,
                          struct out *out)
 {
-    const struct shift_changes *t = node_shift_changes(g);
+    const struct shift_changes *t = node_modules(g)->shift_changes;
 
     if (t == NULL || t->latest_wall_ms <= i->opened_wall_ms)
         return;

@@ -101,7 +101,7 @@ static void set_pager(struct global *g, const struct stream *of, struct str page
     }
     if (!changed)
         return;
-    node_unreachable_sites(g)->any |= pager.n > 0;
+    node_modules(g)->unreachable_sites->any |= pager.n > 0;
     if (pager.n > 0 && site->has_groups)
         OUT_LOG(out, LOG_WARN, "sites", "edge group is unreachable from all global nodes",
                 KV("site", site->name), KV("group", of->group), KV("paged_by", pager));
@@ -127,7 +127,7 @@ static struct str choose_pager(const struct global *g, const struct stream *of, 
 
 int64_t unreachable_run(struct global *g, struct out *out)
 {
-    struct unreachable_sites *t = node_unreachable_sites(g);
+    struct unreachable_sites *t = node_modules(g)->unreachable_sites;
     struct str fallback;
     bool any = false;
 
@@ -158,7 +158,7 @@ int64_t unreachable_run(struct global *g, struct out *out)
  * no more pages are sent until they grant paging duty. */
 void unreachable_on_contact(struct global *g, const struct stream *s, struct out *out)
 {
-    if (node_unreachable_sites(g)->any)
+    if (node_modules(g)->unreachable_sites->any)
         set_pager(g, s, STR(""), out);
 }
 
@@ -183,7 +183,7 @@ static const struct stream *first_unreachable_group(const struct global *g,
 {
     const struct stream *found = NULL;
 
-    if (!node_unreachable_sites(g)->any)
+    if (!node_modules(g)->unreachable_sites->any)
         return NULL;
     VEC_EACH (&i->firing_sites, const struct firing_site, first) {
         for (const struct member *m = NULL; (m = next_group(first, m)) != NULL;) {

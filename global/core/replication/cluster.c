@@ -22,9 +22,9 @@ static const char *const rejection_names[CLUSTER_REJECTIONS] = {[CLUSTER_REJECTE
 
 static struct cluster_node *node_find(const struct global *g, struct str name)
 {
-    for (size_t i = 0; i < node_cluster(g)->nodes_n; i++) {
-        if (str_eq_c(name, node_cluster(g)->nodes[i].name))
-            return &node_cluster(g)->nodes[i];
+    for (size_t i = 0; i < node_modules(g)->cluster->nodes_n; i++) {
+        if (str_eq_c(name, node_modules(g)->cluster->nodes[i].name))
+            return &node_modules(g)->cluster->nodes[i];
     }
     return NULL;
 }
@@ -33,7 +33,7 @@ static struct cluster_node *node_find(const struct global *g, struct str name)
  * table is full, the sender's cluster name is too long, or the sender uses this node's name. */
 static struct cluster_node *sender_node(struct global *g, const struct cluster_message *w)
 {
-    struct global_cluster *m = node_cluster(g);
+    struct global_cluster *m = node_modules(g)->cluster;
     struct cluster_node *n = node_find(g, w->node);
 
     if (str_eq_c(w->node, node_name(g)) || w->peer.n > CLUSTER_PEER_MAX)
@@ -55,9 +55,9 @@ enum cluster_liveness global_cluster_liveness(const struct global *g, struct str
     const struct cluster_node *n = node_find(g, node);
     const struct gossip_peer *m;
 
-    if (node_cluster(g)->base.gossip == NULL)
+    if (node_modules(g)->cluster->base.gossip == NULL)
         return CLUSTER_NODE_UNKNOWN;
-    m = gossip_find(node_cluster(g)->base.gossip, n != NULL ? str_from(n->peer) : node);
+    m = gossip_find(node_modules(g)->cluster->base.gossip, n != NULL ? str_from(n->peer) : node);
     if (m == NULL) /* Gossip forgets dead peers after a while. */
         return n != NULL ? CLUSTER_NODE_DEAD : CLUSTER_NODE_UNKNOWN;
     if (m->state == GOSSIP_SUSPECT || !m->is_tocsin)
@@ -91,22 +91,22 @@ bool global_node_gone(const struct global *g, struct str node)
 
 bool global_cluster_enabled(const struct global *g)
 {
-    return node_cluster(g)->base.gossip != NULL;
+    return node_modules(g)->cluster->base.gossip != NULL;
 }
 
 size_t global_cluster_node_count(const struct global *g)
 {
-    return node_cluster(g)->nodes_n;
+    return node_modules(g)->cluster->nodes_n;
 }
 
 void global_cluster_status(const struct global *g, struct arena *a, struct api_status *s)
 {
-    cluster_status(&node_cluster(g)->base, a, s);
+    cluster_status(&node_modules(g)->cluster->base, a, s);
 }
 
 static void check_gone_nodes(struct global *g, struct out *out)
 {
-    struct global_cluster *m = node_cluster(g);
+    struct global_cluster *m = node_modules(g)->cluster;
 
     if (node_now(g).mono_ms < m->check_mono_ms)
         return;
@@ -143,9 +143,9 @@ static bool send_to(struct global *g, struct str node, struct cluster_message w)
     if (n == NULL)
         return false;
     w.node = str_from(node_name(g));
-    w.peer = gossip_self(node_cluster(g)->base.gossip)->name;
+    w.peer = gossip_self(node_modules(g)->cluster->base.gossip)->name;
     cluster_message_add(g, &data, &w);
-    return cluster_send(&node_cluster(g)->base, str_from(n->peer), STR(PART_MIRRORS),
+    return cluster_send(&node_modules(g)->cluster->base, str_from(n->peer), STR(PART_MIRRORS),
                         buf_str(&data));
 }
 
@@ -155,8 +155,8 @@ bool global_cluster_ask_ack(struct global *g, struct str incident, struct str ac
         .kind = CLUSTER_MESSAGE_ACK_ASK, .incident = incident, .ack = ack};
     bool asked = false;
 
-    for (size_t i = 0; i < node_cluster(g)->nodes_n; i++)
-        asked |= send_to(g, str_from(node_cluster(g)->nodes[i].name), w);
+    for (size_t i = 0; i < node_modules(g)->cluster->nodes_n; i++)
+        asked |= send_to(g, str_from(node_modules(g)->cluster->nodes[i].name), w);
     return asked;
 }
 
@@ -183,7 +183,7 @@ bool global_cluster_send_status(struct global *g, struct str node, uint64_t chec
 static void reject_message(struct global *g, enum cluster_rejection why, const char *text,
                            struct out *out)
 {
-    uint64_t n = ++node_cluster(g)->count.rejected[why];
+    uint64_t n = ++node_modules(g)->cluster->count.rejected[why];
 
     /* The error may repeat often, so log it only when the count is a power of two. */
     if ((n & (n - 1)) == 0)
@@ -251,22 +251,22 @@ static void receive_message(struct global *g, struct str bytes, struct out *out)
     else if (str_eq_c(p.key, PART_MIRRORS))
         receive_mirrors_part(g, p.data, out);
     else
-        node_cluster(g)->count.unknown_parts++;
+        node_modules(g)->cluster->count.unknown_parts++;
 }
 
 static void process_events(struct global *g, struct out *out)
 {
     struct gossip_event ev;
 
-    while (cluster_next_event(&node_cluster(g)->base, &ev, out)) {
+    while (cluster_next_event(&node_modules(g)->cluster->base, &ev, out)) {
         if (ev.kind == GOSSIP_MESSAGE)
             receive_message(g, ev.bytes, out);
         if (ev.kind == GOSSIP_JOINED && ev.peer.is_tocsin) {
-            node_cluster(g)->announce_mono_ms = node_now(g).mono_ms;
+            node_modules(g)->cluster->announce_mono_ms = node_now(g).mono_ms;
             cluster_mirrors_joined(g, ev.peer.name);
         }
         if (ev.kind == GOSSIP_JOINED || ev.kind == GOSSIP_GONE)
-            node_cluster(g)->check_mono_ms = node_now(g).mono_ms;
+            node_modules(g)->cluster->check_mono_ms = node_now(g).mono_ms;
         if (ev.kind == GOSSIP_PROCESS_PAUSED)
             OUT_LOG(out, LOG_WARN, "cluster", "process was paused for several seconds");
     }
@@ -276,18 +276,18 @@ static void process_events(struct global *g, struct out *out)
 
 void global_cluster_begin(struct global *g, struct out *out)
 {
-    cluster_begin(&node_cluster(g)->base, node_now(g), out);
+    cluster_begin(&node_modules(g)->cluster->base, node_now(g), out);
 }
 
 void global_cluster_input(struct global *g, const struct engine_cluster_input *in)
 {
-    if (node_cluster(g)->base.gossip != NULL)
-        cluster_input(&node_cluster(g)->base, in);
+    if (node_modules(g)->cluster->base.gossip != NULL)
+        cluster_input(&node_modules(g)->cluster->base, in);
 }
 
 void global_cluster_run(struct global *g, struct out *out)
 {
-    struct cluster *m = &node_cluster(g)->base;
+    struct cluster *m = &node_modules(g)->cluster->base;
 
     if (m->gossip == NULL)
         return;
@@ -305,18 +305,18 @@ int64_t global_cluster_end(struct global *g, struct out *out)
 {
     int64_t wake;
 
-    if (node_cluster(g)->base.gossip == NULL)
+    if (node_modules(g)->cluster->base.gossip == NULL)
         return TIME_NEVER;
-    wake = min_i64(cluster_mirrors_send(g), node_cluster(g)->check_mono_ms);
+    wake = min_i64(cluster_mirrors_send(g), node_modules(g)->cluster->check_mono_ms);
     process_events(g, out); /* Handle the events caused by the messages that this step has sent. */
-    return min_i64(wake, cluster_end(&node_cluster(g)->base, out));
+    return min_i64(wake, cluster_end(&node_modules(g)->cluster->base, out));
 }
 
 /* ---- setup and teardown ---- */
 
 void global_cluster_start(struct global *g, const struct engine_start *start, struct out *out)
 {
-    struct global_cluster *m = node_cluster(g);
+    struct global_cluster *m = node_modules(g)->cluster;
     struct cluster_options o = m->options;
 
     o.seed = xxh64(start->boot, strlen(start->boot), 0);
@@ -344,13 +344,13 @@ struct global_cluster *global_cluster_new(const struct cluster_options *options)
 
 void global_cluster_free(struct global *g)
 {
-    struct global_cluster *t = node_cluster(g);
+    struct global_cluster *t = node_modules(g)->cluster;
 
     cluster_clear(&t->base);
     free(t->nodes);
     free(t->name);
     free(t->label);
-    free(node_cluster(g));
+    free(node_modules(g)->cluster);
 }
 
 /* ---- metrics ---- */
@@ -365,7 +365,7 @@ static void write_directions(struct metrics *m, const char *name, const char *he
 
 void global_cluster_metrics(const struct global *g, struct metrics *m)
 {
-    const struct global_cluster *cluster = node_cluster(g);
+    const struct global_cluster *cluster = node_modules(g)->cluster;
     struct arena *a CLEARED_ARENA = arena_new(0);
     const char *name = "tocsin_global_mesh_refused_total";
 

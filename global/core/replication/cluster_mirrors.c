@@ -16,7 +16,8 @@
 static struct cluster_message new_message(const struct global *g, enum cluster_message_kind kind)
 {
     return (struct cluster_message){.node = str_from(node_name(g)),
-                                    .peer = gossip_self(node_cluster(g)->base.gossip)->name,
+                                    .peer =
+                                        gossip_self(node_modules(g)->cluster->base.gossip)->name,
                                     .kind = kind,
                                     .epoch = mirrors_epoch(g),
                                     .last = mirrors_sent_ver(g),
@@ -73,7 +74,7 @@ static bool broadcast(struct global_cluster *m, struct str data)
 
 static void send_changes(struct global *g, bool changed)
 {
-    struct global_cluster *m = node_cluster(g);
+    struct global_cluster *m = node_modules(g)->cluster;
     int64_t now = node_now(g).mono_ms;
     struct cluster_message w;
     struct buf data CLEARED = BUF_EMPTY;
@@ -100,7 +101,7 @@ static void send_changes(struct global *g, bool changed)
 void cluster_mirrors_answer(struct global *g, struct cluster_node *n,
                             const struct cluster_message *w, struct out *out)
 {
-    struct global_cluster *m = node_cluster(g);
+    struct global_cluster *m = node_modules(g)->cluster;
     uint64_t since;
     struct buf data CLEARED = BUF_EMPTY;
 
@@ -131,8 +132,8 @@ static void request_mirrors(struct global *g, struct str peer, uint64_t epoch,
     w.upto = gap.upto;
     w.last = 0;
     cluster_message_add(g, &data, &w);
-    node_cluster(g)->count.requests_out +=
-        cluster_send(&node_cluster(g)->base, peer, STR(PART_MIRRORS), buf_str(&data));
+    node_modules(g)->cluster->count.requests_out +=
+        cluster_send(&node_modules(g)->cluster->base, peer, STR(PART_MIRRORS), buf_str(&data));
 }
 
 /* Returns the first range of missing versions. Its `upto` is 0 if no later version has arrived. */
@@ -153,8 +154,8 @@ static int64_t repeat_requests(struct global *g)
 {
     int64_t now = node_now(g).mono_ms, wake = TIME_NEVER;
 
-    for (size_t i = 0; i < node_cluster(g)->nodes_n; i++) {
-        struct cluster_node *n = &node_cluster(g)->nodes[i];
+    for (size_t i = 0; i < node_modules(g)->cluster->nodes_n; i++) {
+        struct cluster_node *n = &node_modules(g)->cluster->nodes[i];
 
         if (!n->needs_request || global_cluster_liveness(g, str_from(n->name)) == CLUSTER_NODE_DEAD)
             continue;
@@ -169,9 +170,9 @@ static int64_t repeat_requests(struct global *g)
 
 void cluster_mirrors_joined(struct global *g, struct str peer)
 {
-    for (size_t i = 0; i < node_cluster(g)->nodes_n; i++) {
-        if (str_eq_c(peer, node_cluster(g)->nodes[i].peer)) {
-            node_cluster(g)->nodes[i].needs_request = true;
+    for (size_t i = 0; i < node_modules(g)->cluster->nodes_n; i++) {
+        if (str_eq_c(peer, node_modules(g)->cluster->nodes[i].peer)) {
+            node_modules(g)->cluster->nodes[i].needs_request = true;
             return;
         }
     }
@@ -187,14 +188,14 @@ static bool receive_mirrors(struct global *g, const struct cluster_message *w, s
     for (size_t i = 0; i < w->mirrors_n; i++) {
         switch (mirror_receive(g, &w->mirrors[i], out)) {
         case MIRROR_NEW:
-            node_cluster(g)->count.mirrors_accepted++;
+            node_modules(g)->cluster->count.mirrors_accepted++;
             out_delay_rows(out, COMMIT_DELAY_MS);
             break;
         case MIRROR_OLD:
             break;
         /* The mirror may be signed with an older key, so requesting it again would not help. */
         case MIRROR_FORGED:
-            node_cluster(g)->count.rejected[CLUSTER_REJECTED_MAC]++;
+            node_modules(g)->cluster->count.rejected[CLUSTER_REJECTED_MAC]++;
             break;
         case MIRROR_NO_ROOM:
             room = false;
@@ -246,9 +247,9 @@ static void advance_position(struct cluster_node *n, const struct cluster_messag
 void cluster_mirrors_receive(struct global *g, struct cluster_node *n,
                              const struct cluster_message *w, struct out *out)
 {
-    node_cluster(g)->count.messages_in++;
+    node_modules(g)->cluster->count.messages_in++;
     if (!receive_mirrors(g, w, out)) {
-        node_cluster(g)->count.rejected[CLUSTER_REJECTED_FULL]++;
+        node_modules(g)->cluster->count.rejected[CLUSTER_REJECTED_FULL]++;
         n->needs_request = true;
         n->request_mono_ms = node_now(g).mono_ms + CLUSTER_FULL_MS;
         return;
@@ -272,7 +273,7 @@ void cluster_mirrors_receive(struct global *g, struct cluster_node *n,
 
 int64_t cluster_mirrors_send(struct global *g)
 {
-    struct global_cluster *m = node_cluster(g);
+    struct global_cluster *m = node_modules(g)->cluster;
     int64_t now = node_now(g).mono_ms;
     bool changed = mirrors_epoch(g) != m->sent_epoch || mirrors_sent_ver(g) != m->sent_ver;
     bool may_send = m->retry_mono_ms == TIME_NEVER || now >= m->retry_mono_ms;

@@ -71,15 +71,15 @@ void mirrors_free(struct global *g)
     struct mirror_group *group, *next_group;
     struct mirror *m, *next;
 
-    HASH_ITER (hh, node_mirrors(g)->by_key, m, next) {
-        HASH_DEL(node_mirrors(g)->by_key, m);
+    HASH_ITER (hh, node_modules(g)->mirrors->by_key, m, next) {
+        HASH_DEL(node_modules(g)->mirrors->by_key, m);
         mirror_free(m);
     }
-    HASH_ITER (hh, node_mirrors(g)->by_incident, group, next_group) {
-        HASH_DEL(node_mirrors(g)->by_incident, group);
+    HASH_ITER (hh, node_modules(g)->mirrors->by_incident, group, next_group) {
+        HASH_DEL(node_modules(g)->mirrors->by_incident, group);
         free(group);
     }
-    free(node_mirrors(g));
+    free(node_modules(g)->mirrors);
 }
 
 static struct str make_key(char *b, size_t size, struct str origin, struct str incident)
@@ -101,13 +101,13 @@ struct mirror *mirror_find(const struct global *g, struct str origin, struct str
     if (origin.n > IDENTITY_NAME_MAX || incident.n > MIRROR_INCIDENT_MAX)
         return NULL;
     key = make_key(text, sizeof(text), origin, incident);
-    HASH_FIND(hh, node_mirrors(g)->by_key, key.p, key.n, m);
+    HASH_FIND(hh, node_modules(g)->mirrors->by_key, key.p, key.n, m);
     return m;
 }
 
 struct mirror *mirror_first(const struct global *g)
 {
-    return node_mirrors(g)->by_key;
+    return node_modules(g)->mirrors->by_key;
 }
 
 struct mirror *mirror_next(const struct mirror *m)
@@ -117,22 +117,22 @@ struct mirror *mirror_next(const struct mirror *m)
 
 struct mirror *mirror_own_first(const struct global *g)
 {
-    return TAILQ_FIRST(&node_mirrors(g)->own);
+    return TAILQ_FIRST(&node_modules(g)->mirrors->own);
 }
 
 struct mirror *mirror_own_last(const struct global *g)
 {
-    return TAILQ_LAST(&node_mirrors(g)->own, mirror_list);
+    return TAILQ_LAST(&node_modules(g)->mirrors->own, mirror_list);
 }
 
 const struct mirror_links *mirrors_for_all_sites(const struct global *g)
 {
-    return &node_mirrors(g)->everywhere;
+    return &node_modules(g)->mirrors->everywhere;
 }
 
 struct mirror *mirror_other_first(const struct global *g)
 {
-    return TAILQ_FIRST(&node_mirrors(g)->others);
+    return TAILQ_FIRST(&node_modules(g)->mirrors->others);
 }
 
 struct mirror *mirror_other_next(const struct mirror *m)
@@ -144,7 +144,7 @@ struct mirror *mirror_other_of(const struct global *g, struct str incident)
 {
     struct mirror_group *group;
 
-    HASH_FIND(hh, node_mirrors(g)->by_incident, incident.p, incident.n, group);
+    HASH_FIND(hh, node_modules(g)->mirrors->by_incident, incident.p, incident.n, group);
     return group != NULL ? TAILQ_FIRST(&group->list) : NULL;
 }
 
@@ -237,12 +237,12 @@ static struct mirror *mirror_create(struct global *g, struct str origin, struct 
     m->kind = mirror_kind_of(g, incident);
     m->own = str_eq_c(origin, node_name(g));
     if (m->own)
-        link_own(node_mirrors(g), m);
+        link_own(node_modules(g)->mirrors, m);
     else
-        link_other(node_mirrors(g), m);
-    HASH_ADD_KEYPTR(hh, node_mirrors(g)->by_key, m->key, m->key_n, m);
-    node_mirrors(g)->n++;
-    node_mirrors(g)->others_n += !m->own;
+        link_other(node_modules(g)->mirrors, m);
+    HASH_ADD_KEYPTR(hh, node_modules(g)->mirrors->by_key, m->key, m->key_n, m);
+    node_modules(g)->mirrors->n++;
+    node_modules(g)->mirrors->others_n += !m->own;
     return m;
 }
 
@@ -284,7 +284,7 @@ void mirrors_end_step(struct global *g, struct out *out)
 {
     struct buf b CLEARED = BUF_EMPTY;
     struct json_writer w = {.out = &b};
-    struct mirrors *t = node_mirrors(g);
+    struct mirrors *t = node_modules(g)->mirrors;
 
     t->step_bytes = 0;
     if (!t->counters_changed)
@@ -332,7 +332,7 @@ static bool restore_sites(struct global *g, struct mirror *m, const struct json_
     }
     /* If none of the mirror's sites exists anymore, `known` is 0 and the mirror is sent to every
      * edge, which is the safe default. */
-    set_sites(node_mirrors(g), m, sites, known);
+    set_sites(node_modules(g)->mirrors, m, sites, known);
     free((void *)sites);
     return true;
 }
@@ -361,7 +361,7 @@ bool mirror_restore(struct global *g, const struct row_op *row, struct arena *a)
 
 bool mirrors_restore_counters(struct global *g, struct json_object *row)
 {
-    struct mirrors *t = node_mirrors(g);
+    struct mirrors *t = node_modules(g)->mirrors;
     bool ok = JSON_GET(row, NULL, INTO("epoch", &t->epoch), INTO("ver", &t->ver)) == 0;
 
     /* Default for rows from older versions of tocsin, which lack the "told" field. */
@@ -376,7 +376,7 @@ bool mirrors_restore_counters(struct global *g, struct json_object *row)
  * number to be reused for different content, which receivers would ignore as a duplicate. */
 static void issue_version(struct global *g, struct mirror *m, struct out *out)
 {
-    struct mirrors *t = node_mirrors(g);
+    struct mirrors *t = node_modules(g)->mirrors;
 
     m->epoch = t->epoch;
     m->ver = ++t->ver;
@@ -402,10 +402,10 @@ void mirror_publish_to_sites(struct global *g, struct str incident, struct site 
     if (m == NULL)
         m = mirror_create(g, str_from(node_name(g)), incident);
     set_body(m, body);
-    set_sites(node_mirrors(g), m, sites, sites_n);
+    set_sites(node_modules(g)->mirrors, m, sites, sites_n);
     issue_version(g, m, out);
-    node_mirrors(g)->counters_changed = true;
-    node_mirrors(g)->counts.set++;
+    node_modules(g)->mirrors->counters_changed = true;
+    node_modules(g)->mirrors->counts.set++;
 }
 
 bool mirror_for_site(const struct mirror *m, const struct site *site)
@@ -460,12 +460,12 @@ void mirror_drop(struct global *g, struct mirror *m, struct out *out)
 {
     out_delete(out, GLOBAL_ROW_MIRROR, (struct str){.p = m->key, .n = m->key_n});
     if (m->own)
-        unlink_own(node_mirrors(g), m);
+        unlink_own(node_modules(g)->mirrors, m);
     else
-        unlink_other(node_mirrors(g), m);
-    HASH_DEL(node_mirrors(g)->by_key, m);
-    node_mirrors(g)->n--;
-    node_mirrors(g)->others_n -= !m->own;
+        unlink_other(node_modules(g)->mirrors, m);
+    HASH_DEL(node_modules(g)->mirrors->by_key, m);
+    node_modules(g)->mirrors->n--;
+    node_modules(g)->mirrors->others_n -= !m->own;
     mirror_free(m);
 }
 
@@ -485,7 +485,7 @@ void mirror_forget(struct global *g, struct str incident, struct out *out)
  * sent again. */
 static void reissue_after(struct global *g, uint64_t ver, struct out *out)
 {
-    struct mirrors *t = node_mirrors(g);
+    struct mirrors *t = node_modules(g)->mirrors;
     struct mirror *last = TAILQ_LAST(&t->own, mirror_list), *m, *next;
 
     TAILQ_FOREACH_SAFE (m, &t->own, link, next) {
@@ -505,7 +505,7 @@ static void reissue_after(struct global *g, uint64_t ver, struct out *out)
  * higher version numbers. */
 void mirrors_new_epoch(struct global *g, uint64_t epoch, struct out *out)
 {
-    struct mirrors *t = node_mirrors(g);
+    struct mirrors *t = node_modules(g)->mirrors;
 
     t->epoch = epoch;
     t->sent_ver = 0;
@@ -522,7 +522,7 @@ const struct mirror *mirror_own_after(const struct global *g, uint64_t since)
 {
     const struct mirror *m, *first = NULL;
 
-    TAILQ_FOREACH_REVERSE(m, &node_mirrors(g)->own, mirror_list, link)
+    TAILQ_FOREACH_REVERSE(m, &node_modules(g)->mirrors->own, mirror_list, link)
     {
         if (m->ver <= since)
             break;
@@ -534,7 +534,7 @@ const struct mirror *mirror_own_after(const struct global *g, uint64_t since)
 bool mirrors_check_reported_version(struct global *g, uint64_t epoch, uint64_t since,
                                     struct out *out)
 {
-    const struct mirrors *t = node_mirrors(g);
+    const struct mirrors *t = node_modules(g)->mirrors;
 
     if (epoch > t->epoch && epoch - t->epoch > EPOCH_JUMP_MAX)
         return false;
@@ -584,13 +584,13 @@ void mirrors_check_key(struct global *g, struct out *out)
 {
     struct str key = node_config(g) != NULL ? node_config(g)->secret : STR_EMPTY;
     uint64_t hash = fnv1a_64(FNV1A_64_BASIS, key.p, key.n);
-    const struct mirror *m = TAILQ_LAST(&node_mirrors(g)->own, mirror_list);
+    const struct mirror *m = TAILQ_LAST(&node_modules(g)->mirrors->own, mirror_list);
 
-    if (hash == node_mirrors(g)->key_hash)
+    if (hash == node_modules(g)->mirrors->key_hash)
         return;
-    node_mirrors(g)->key_hash = hash;
+    node_modules(g)->mirrors->key_hash = hash;
     if (key.n > 0 && m != NULL && !has_valid_mac(g, m))
-        mirrors_new_epoch(g, node_mirrors(g)->epoch + 1, out);
+        mirrors_new_epoch(g, node_modules(g)->mirrors->epoch + 1, out);
 }
 
 /* Republishes the mirrors that may not have been sent before the restart. If a mirror changes again
@@ -599,7 +599,7 @@ void mirrors_check_key(struct global *g, struct out *out)
  * higher versions of other mirrors would never request it. */
 void mirrors_start(struct global *g, const struct engine_start *start, struct out *out)
 {
-    struct mirrors *t = node_mirrors(g);
+    struct mirrors *t = node_modules(g)->mirrors;
     uint64_t sent = t->sent_ver;
 
     sort_own(t);
@@ -630,7 +630,7 @@ static bool evict_others(struct global *g, bool only_ended, struct out *out)
     size_t limit = node_context(g)->limits.mirrors_max / 16 + 1, n = 0;
     struct mirror *m, *next;
 
-    TAILQ_FOREACH_SAFE (m, &node_mirrors(g)->others, link, next) {
+    TAILQ_FOREACH_SAFE (m, &node_modules(g)->mirrors->others, link, next) {
         if (n == limit)
             break;
         if (!is_evictable(g, m, only_ended))
@@ -638,13 +638,13 @@ static bool evict_others(struct global *g, bool only_ended, struct out *out)
         mirror_drop(g, m, out);
         n++;
     }
-    node_mirrors(g)->counts.dropped += n;
+    node_modules(g)->mirrors->counts.dropped += n;
     return n > 0;
 }
 
 static bool make_room(struct global *g, struct out *out)
 {
-    struct mirrors *t = node_mirrors(g);
+    struct mirrors *t = node_modules(g)->mirrors;
 
     if (t->others_n < node_context(g)->limits.mirrors_max)
         return true;
@@ -692,8 +692,8 @@ static enum mirror_receive_result receive(struct global *g, const struct mirror_
         /* This node published the mirror earlier and has since lost it from its database. Merge its
          * content and republish it under a new version, because only this node may write the
          * mirror. */
-        if (w->epoch > node_mirrors(g)->epoch ||
-            (w->epoch == node_mirrors(g)->epoch && w->ver > node_mirrors(g)->ver))
+        if (w->epoch > node_modules(g)->mirrors->epoch ||
+            (w->epoch == node_modules(g)->mirrors->epoch && w->ver > node_modules(g)->mirrors->ver))
             mirrors_new_epoch(g, w->epoch + 1, out);
         mirror_dispatch(g, w->origin, w->incident, w->body, out);
         return MIRROR_NEW;
@@ -702,8 +702,8 @@ static enum mirror_receive_result receive(struct global *g, const struct mirror_
         return MIRROR_NO_ROOM;
     if (m == NULL)
         m = mirror_create(g, w->origin, w->incident);
-    unlink_other(node_mirrors(g), m);
-    link_other(node_mirrors(g), m);
+    unlink_other(node_modules(g)->mirrors, m);
+    link_other(node_modules(g)->mirrors, m);
     if (m->body.n > 0 && w->epoch > m->epoch && m->kind->on_reset != NULL)
         m->kind->on_reset(g, m, w->body, out);
     m->epoch = w->epoch;
@@ -718,7 +718,7 @@ static enum mirror_receive_result receive(struct global *g, const struct mirror_
 enum mirror_receive_result mirror_receive(struct global *g, const struct mirror_wire *w,
                                           struct out *out)
 {
-    struct mirrors *t = node_mirrors(g);
+    struct mirrors *t = node_modules(g)->mirrors;
     enum mirror_receive_result verdict = receive(g, w, out);
 
     t->counts.received += verdict == MIRROR_NEW;
@@ -730,22 +730,22 @@ enum mirror_receive_result mirror_receive(struct global *g, const struct mirror_
 
 size_t mirror_count(const struct global *g)
 {
-    return node_mirrors(g)->n;
+    return node_modules(g)->mirrors->n;
 }
 
 uint64_t mirrors_epoch(const struct global *g)
 {
-    return node_mirrors(g)->epoch;
+    return node_modules(g)->mirrors->epoch;
 }
 
 uint64_t mirrors_sent_ver(const struct global *g)
 {
-    return node_mirrors(g)->sent_ver;
+    return node_modules(g)->mirrors->sent_ver;
 }
 
 void mirror_note_stored(struct global *g, struct mirror *m)
 {
-    struct mirrors *t = node_mirrors(g);
+    struct mirrors *t = node_modules(g)->mirrors;
 
     m->pending = false;
     if (m->ver > t->sent_ver)
@@ -754,27 +754,27 @@ void mirror_note_stored(struct global *g, struct mirror *m)
 
 void mirrors_add_step_bytes(struct global *g, size_t bytes)
 {
-    node_mirrors(g)->step_bytes += bytes;
+    node_modules(g)->mirrors->step_bytes += bytes;
 }
 
 size_t mirrors_step_bytes(const struct global *g)
 {
-    return node_mirrors(g)->step_bytes;
+    return node_modules(g)->mirrors->step_bytes;
 }
 
 void mirrors_note_bad_body(struct global *g)
 {
-    node_mirrors(g)->counts.bad_bodies++;
+    node_modules(g)->mirrors->counts.bad_bodies++;
 }
 
 uint64_t mirrors_bad_body_count(const struct global *g)
 {
-    return node_mirrors(g)->counts.bad_bodies;
+    return node_modules(g)->mirrors->counts.bad_bodies;
 }
 
 void mirrors_metrics(const struct global *g, struct metrics *m)
 {
-    const struct mirrors *t = node_mirrors(g);
+    const struct mirrors *t = node_modules(g)->mirrors;
 
     metrics_gauge(m, "tocsin_global_mirrors",
                   "Number of replicated state records stored on this node, including its own.",

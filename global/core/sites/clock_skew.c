@@ -30,14 +30,14 @@ struct clocks *clocks_new(void)
 void clocks_on_heartbeat(const struct global *g, struct stream *s, int64_t wall_ms,
                          int64_t corrected_ms)
 {
-    int64_t ahead_ms = wall_ms - (node_now(g).wall_ms - node_clocks(g)->corrected_ms);
+    int64_t ahead_ms = wall_ms - (node_now(g).wall_ms - node_modules(g)->clocks->corrected_ms);
 
     /* The heartbeat may have waited during a stall, which would make the edge's clock look slow. */
     if (node_now(g).mono_ms < node_context(g)->caught_up_mono_ms)
         return;
     s->clock_known = wall_ms > 0;
     s->clock_ahead_ms = ahead_ms;
-    s->time_ahead_ms = ahead_ms + corrected_ms - node_clocks(g)->corrected_ms;
+    s->time_ahead_ms = ahead_ms + corrected_ms - node_modules(g)->clocks->corrected_ms;
 }
 
 int64_t clocks_translate(const struct stream *s, int64_t wall_ms)
@@ -49,7 +49,7 @@ int64_t clocks_translate(const struct stream *s, int64_t wall_ms)
 
 int64_t clocks_corrected_ms(const struct global *g)
 {
-    return node_clocks(g)->corrected_ms;
+    return node_modules(g)->clocks->corrected_ms;
 }
 
 /* For each live edge, how far its machine's clock is ahead of this machine's clock. */
@@ -125,7 +125,7 @@ static void store_correction(const struct global *g, int64_t corrected_ms, struc
     struct json_writer w = {.out = &b};
 
     JSON_OBJECT(&w, KV("corrected_ms", corrected_ms),
-                KV("booted_ms", booted_wall_ms(g, node_clocks(g)->corrected_ms)));
+                KV("booted_ms", booted_wall_ms(g, node_modules(g)->clocks->corrected_ms)));
     out_put(out, GLOBAL_ROW_META, STR("clock"), buf_str(&b));
 }
 
@@ -136,7 +136,7 @@ bool clocks_restore(struct global *g, struct json_object *row)
     if (JSON_GET(row, NULL, INTO("corrected_ms", &corrected_ms), INTO("booted_ms", &booted_ms)) < 0)
         return false;
     if (llabs(booted_wall_ms(g, 0) - booted_ms) < CLOCKS_AGREE_MS)
-        node_clocks(g)->corrected_ms = corrected_ms;
+        node_modules(g)->clocks->corrected_ms = corrected_ms;
     return true;
 }
 
@@ -148,22 +148,22 @@ static void compare_clocks(struct global *g, struct out *out)
 
     if (all.n == 0) /* Without live edges, as after a start, keep the current correction. */
         return;
-    if (ahead != node_clocks(g)->corrected_ms &&
-        (ahead == 0 || llabs(ahead - node_clocks(g)->corrected_ms) >= CLOCKS_AGREE_MS)) {
+    if (ahead != node_modules(g)->clocks->corrected_ms &&
+        (ahead == 0 || llabs(ahead - node_modules(g)->clocks->corrected_ms) >= CLOCKS_AGREE_MS)) {
         OUT_LOG(out, LOG_WARN, "clocks",
                 ahead == 0
                     ? "system clock is correct again"
                     : "system clock disagrees with most other nodes; using their time instead",
                 KV("ahead_ms", -ahead), KV("agree", most), KV("of", all.n + 1));
         store_correction(g, ahead, out);
-        node_clocks(g)->corrected_ms = ahead;
+        node_modules(g)->clocks->corrected_ms = ahead;
     }
-    update_verdict(g, &node_clocks(g)->verdict, STR_EMPTY, str_from(node_name(g)),
-                   -node_clocks(g)->corrected_ms, out);
+    update_verdict(g, &node_modules(g)->clocks->verdict, STR_EMPTY, str_from(node_name(g)),
+                   -node_modules(g)->clocks->corrected_ms, out);
     for (struct stream *s = stream_first(g); s != NULL; s = stream_next(s)) {
         if (s->clock_known && stream_live(s))
             update_verdict(g, &s->clock_verdict, str_from(s->site->name), str_from(s->node),
-                           s->clock_ahead_ms - node_clocks(g)->corrected_ms, out);
+                           s->clock_ahead_ms - node_modules(g)->clocks->corrected_ms, out);
     }
     VEC_CLEAR(&all);
 }
@@ -172,11 +172,11 @@ int64_t clocks_run(struct global *g, struct out *out)
 {
     if (stream_first(g) == NULL)
         return TIME_NEVER;
-    if (node_now(g).mono_ms >= node_clocks(g)->compare_mono_ms) {
+    if (node_now(g).mono_ms >= node_modules(g)->clocks->compare_mono_ms) {
         compare_clocks(g, out);
-        node_clocks(g)->compare_mono_ms = node_now(g).mono_ms + COMPARE_MS;
+        node_modules(g)->clocks->compare_mono_ms = node_now(g).mono_ms + COMPARE_MS;
     }
-    return node_clocks(g)->compare_mono_ms;
+    return node_modules(g)->clocks->compare_mono_ms;
 }
 
 void clocks_metrics(const struct global *g, struct metrics *m)
@@ -195,5 +195,5 @@ void clocks_metrics(const struct global *g, struct metrics *m)
     metrics_gauge(m, "tocsin_clock_corrected_seconds",
                   "Correction applied to the system clock, in seconds, when it disagrees with the "
                   "majority of the other nodes. Positive if the system clock is behind.",
-                  node_clocks(g)->corrected_ms / MS_PER_S);
+                  node_modules(g)->clocks->corrected_ms / MS_PER_S);
 }

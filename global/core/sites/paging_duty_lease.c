@@ -243,7 +243,7 @@ static bool accept_lease(struct global *g, struct stream *s, struct str boot, in
     if (until <= s->duty_until_mono_ms)
         return true; /* A newer echo has already extended the term. */
     s->duty_until_mono_ms = until;
-    heap_set(&node_streams(g)->duty, &s->duty, until);
+    heap_set(&node_modules(g)->streams->duty, &s->duty, until);
     record_term(g, s, until, out);
     report_duty_change(g, s, had_duty, out);
     return true;
@@ -271,7 +271,7 @@ bool duty_yield(struct global *g, struct stream *s, struct out *out)
             return false;
     }
     s->duty_until_mono_ms = s->send_until_mono_ms = 0;
-    heap_remove(&node_streams(g)->duty, &s->duty);
+    heap_remove(&node_modules(g)->streams->duty, &s->duty);
     record_term(g, s, node_now(g).mono_ms, out);
     report_duty_change(g, s, true, out);
     return true;
@@ -280,14 +280,14 @@ bool duty_yield(struct global *g, struct stream *s, struct out *out)
 void duty_make_permanent(struct global *g, struct stream *s)
 {
     s->duty_until_mono_ms = s->send_until_mono_ms = TIME_NEVER;
-    heap_remove(&node_streams(g)->duty, &s->duty);
-    heap_remove(&node_streams(g)->silence, &s->silence);
-    heap_remove(&node_streams(g)->contact, &s->contact_timer);
+    heap_remove(&node_modules(g)->streams->duty, &s->duty);
+    heap_remove(&node_modules(g)->streams->silence, &s->silence);
+    heap_remove(&node_modules(g)->streams->contact, &s->contact_timer);
 }
 
 void duty_tick(struct global *g, struct out *out)
 {
-    struct heap *h = &node_streams(g)->duty;
+    struct heap *h = &node_modules(g)->streams->duty;
     struct heap_node *n;
 
     while ((n = heap_first(h)) != NULL && n->at_ms <= node_now(g).mono_ms) {
@@ -304,7 +304,7 @@ void duty_release(struct global *g, struct out *out)
     for (struct stream *s = stream_first(g); s != NULL; s = stream_next(s)) {
         bool had_duty = s->duty_until_mono_ms > 0;
 
-        heap_remove(&node_streams(g)->duty, &s->duty);
+        heap_remove(&node_modules(g)->streams->duty, &s->duty);
         s->duty_until_mono_ms = 0;
         report_duty_change(g, s, had_duty, out);
     }

@@ -49,9 +49,9 @@ void members_free(struct global *g)
 {
     struct member *m, *next;
 
-    TAILQ_FOREACH_SAFE (m, &node_members(g)->all, link, next)
+    TAILQ_FOREACH_SAFE (m, &node_modules(g)->members->all, link, next)
         member_free(m);
-    free(node_members(g));
+    free(node_modules(g)->members);
 }
 
 struct member *member_find(const struct global *g, const struct stream *s, uint64_t fp)
@@ -64,7 +64,7 @@ struct member *member_find(const struct global *g, const struct stream *s, uint6
 
 struct member *member_first(const struct global *g)
 {
-    return TAILQ_FIRST(&node_members(g)->all);
+    return TAILQ_FIRST(&node_modules(g)->members->all);
 }
 
 struct member *member_next(const struct member *m)
@@ -75,48 +75,48 @@ struct member *member_next(const struct member *m)
 void member_cursor_init(struct global *g, struct member_cursor *c)
 {
     c->next = member_first(g);
-    TAILQ_INSERT_TAIL(&node_members(g)->cursors, c, link);
+    TAILQ_INSERT_TAIL(&node_modules(g)->members->cursors, c, link);
 }
 
 void member_cursor_clear(struct global *g, struct member_cursor *c)
 {
-    TAILQ_REMOVE(&node_members(g)->cursors, c, link);
+    TAILQ_REMOVE(&node_modules(g)->members->cursors, c, link);
 }
 
 size_t member_count(const struct global *g)
 {
-    return node_members(g)->n;
+    return node_modules(g)->members->n;
 }
 
 uint64_t members_version(const struct global *g)
 {
-    return node_members(g)->next_order;
+    return node_modules(g)->members->next_order;
 }
 
 void members_note_change(struct global *g)
 {
-    node_members(g)->next_order++;
+    node_modules(g)->members->next_order++;
 }
 
 struct member *member_first_resolved(const struct global *g)
 {
-    return TAILQ_FIRST(&node_members(g)->ended);
+    return TAILQ_FIRST(&node_modules(g)->members->ended);
 }
 
 void member_requeue_resolved(struct global *g, struct member *m)
 {
-    TAILQ_REMOVE(&node_members(g)->ended, m, ended_link);
-    TAILQ_INSERT_TAIL(&node_members(g)->ended, m, ended_link);
+    TAILQ_REMOVE(&node_modules(g)->members->ended, m, ended_link);
+    TAILQ_INSERT_TAIL(&node_modules(g)->members->ended, m, ended_link);
 }
 
 static void add_to_stream(struct global *g, struct member *m, struct stream *s)
 {
     m->stream = s;
     id_map_add(&s->members_by_fp, m->fp, (uintptr_t)m);
-    TAILQ_INSERT_TAIL(&node_members(g)->all, m, link);
+    TAILQ_INSERT_TAIL(&node_modules(g)->members->all, m, link);
     TAILQ_INSERT_TAIL(&s->members, m, stream_link);
     s->firing_n += m->s.firing;
-    node_members(g)->n++;
+    node_modules(g)->members->n++;
 }
 
 static struct member *member_make(struct global *g, struct stream *s, uint64_t fp)
@@ -384,16 +384,16 @@ static const char *const change_names[] = {
 static void update_eviction_lists(struct global *g, struct member *m)
 {
     if (m->ended)
-        TAILQ_REMOVE(&node_members(g)->ended, m, ended_link);
+        TAILQ_REMOVE(&node_modules(g)->members->ended, m, ended_link);
     m->ended = !m->s.firing;
     if (m->ended)
-        TAILQ_INSERT_TAIL(&node_members(g)->ended, m, ended_link);
+        TAILQ_INSERT_TAIL(&node_modules(g)->members->ended, m, ended_link);
     if (m->orphan_mono_ms >= 0)
-        TAILQ_REMOVE(&node_members(g)->orphans, m, orphan_link);
+        TAILQ_REMOVE(&node_modules(g)->members->orphans, m, orphan_link);
     m->orphan_mono_ms = -1;
     if (m->ended && m->incident == NULL) {
         m->orphan_mono_ms = node_now(g).mono_ms;
-        TAILQ_INSERT_TAIL(&node_members(g)->orphans, m, orphan_link);
+        TAILQ_INSERT_TAIL(&node_modules(g)->members->orphans, m, orphan_link);
     }
 }
 
@@ -409,7 +409,7 @@ static enum member_change apply_row(struct global *g, struct member *m,
     }
     set_state(m, row);
     set_doubt(m, false);
-    m->changed_order = ++node_members(g)->next_order;
+    m->changed_order = ++node_modules(g)->members->next_order;
     m->changed_wall_ms = node_now(g).wall_ms;
     if (change == MEMBER_OPENED)
         m->opened_mono_ms = node_now(g).mono_ms;
@@ -509,20 +509,20 @@ static void remove_from_stream(struct global *g, struct member *m, struct out *o
     m->stream->firing_n -= m->s.firing;
     id_map_drop(&m->stream->members_by_fp, m->fp, (uintptr_t)m);
     TAILQ_REMOVE(&m->stream->members, m, stream_link);
-    TAILQ_FOREACH (c, &node_members(g)->cursors, link) {
+    TAILQ_FOREACH (c, &node_modules(g)->members->cursors, link) {
         if (c->next == m)
             c->next = member_next(m);
     }
-    TAILQ_REMOVE(&node_members(g)->all, m, link);
-    node_members(g)->n--;
+    TAILQ_REMOVE(&node_modules(g)->members->all, m, link);
+    node_modules(g)->members->n--;
 }
 
 void member_delete(struct global *g, struct member *m, struct out *out)
 {
     if (m->orphan_mono_ms >= 0)
-        TAILQ_REMOVE(&node_members(g)->orphans, m, orphan_link);
+        TAILQ_REMOVE(&node_modules(g)->members->orphans, m, orphan_link);
     if (m->ended)
-        TAILQ_REMOVE(&node_members(g)->ended, m, ended_link);
+        TAILQ_REMOVE(&node_modules(g)->members->ended, m, ended_link);
     remove_from_stream(g, m, out);
     member_free(m);
 }
@@ -544,13 +544,13 @@ int64_t members_tick(struct global *g, struct out *out)
 {
     struct member *m, *next;
 
-    TAILQ_FOREACH_SAFE (m, &node_members(g)->orphans, orphan_link, next) {
+    TAILQ_FOREACH_SAFE (m, &node_modules(g)->members->orphans, orphan_link, next) {
         if (m->orphan_mono_ms + MEMBER_ORPHAN_MS > node_now(g).mono_ms)
             return m->orphan_mono_ms + MEMBER_ORPHAN_MS;
         if (m->incident == NULL) {
             member_delete(g, m, out);
         } else { /* The member has joined an incident in the meantime. */
-            TAILQ_REMOVE(&node_members(g)->orphans, m, orphan_link);
+            TAILQ_REMOVE(&node_modules(g)->members->orphans, m, orphan_link);
             m->orphan_mono_ms = -1;
         }
     }
@@ -591,8 +591,8 @@ static bool restore_member(struct global *g, struct stream *s, uint64_t fp,
     m->changed_wall_ms = changed;
     if (incident.n > 0)
         m->restored_incident = xstrndup(incident.p, incident.n);
-    if (order > node_members(g)->next_order)
-        node_members(g)->next_order = order;
+    if (order > node_modules(g)->members->next_order)
+        node_modules(g)->members->next_order = order;
     return true;
 }
 

@@ -100,12 +100,13 @@ static void set_contact(struct global *g, struct stream *s, enum contact_state s
                         int64_t for_ms)
 {
     s->contact = state;
-    heap_set(&node_streams(g)->contact, &s->contact_timer, node_now(g).mono_ms + for_ms);
+    heap_set(&node_modules(g)->streams->contact, &s->contact_timer, node_now(g).mono_ms + for_ms);
 }
 
 void sites_watch(struct global *g, struct stream *s)
 {
-    heap_set(&node_streams(g)->silence, &s->silence, node_now(g).mono_ms + silent_after_ms(g));
+    heap_set(&node_modules(g)->streams->silence, &s->silence,
+             node_now(g).mono_ms + silent_after_ms(g));
     set_contact(g, s, stream_connected(s) ? CONTACT_CONNECTED : CONTACT_LOST,
                 stream_connected(s) ? disconnected_after_ms(g) : 0);
 }
@@ -121,7 +122,7 @@ void stream_probe(struct global *g, struct stream *s)
 void stream_review_by(struct global *g, struct stream *s, int64_t mono_ms)
 {
     if (mono_ms < (heap_has(&s->contact_timer) ? s->contact_timer.at_ms : TIME_NEVER))
-        heap_set(&node_streams(g)->contact, &s->contact_timer, mono_ms);
+        heap_set(&node_modules(g)->streams->contact, &s->contact_timer, mono_ms);
 }
 
 void sites_watch_all(struct global *g)
@@ -137,9 +138,9 @@ static void site_changed(struct global *g, struct site *site, bool silent, struc
     site->silent = silent;
     site->since_wall_ms = node_now(g).wall_ms;
     if (silent)
-        node_streams(g)->silent_sites++;
+        node_modules(g)->streams->silent_sites++;
     else
-        node_streams(g)->silent_sites--;
+        node_modules(g)->streams->silent_sites--;
     out_ledger(out, &(struct ledger_row){.verdict = LEDGER_SITE,
                                          .site = str_from(site->name),
                                          .cause = silent ? STR("silent") : STR("heard")});
@@ -225,13 +226,13 @@ static bool site_has_live_stream(const struct site *site)
 void site_start(struct global *g, struct site *site)
 {
     site->silent = !site_has_live_stream(site);
-    node_streams(g)->silent_sites += site->silent;
+    node_modules(g)->streams->silent_sites += site->silent;
     site->since_wall_ms = site->silent ? site->last_heard_wall_ms : node_now(g).wall_ms;
 }
 
 void site_retire(struct global *g, struct site *site)
 {
-    node_streams(g)->silent_sites--;
+    node_modules(g)->streams->silent_sites--;
     site->silent = false;
     node_events(g)->on_contact_change(g);
 }
@@ -244,7 +245,7 @@ static void on_contact_timer(struct global *g, struct stream *s, struct out *out
         set_contact(g, s, CONTACT_PROBED, PROBE_TIMEOUT_MS);
         return;
     }
-    heap_remove(&node_streams(g)->contact, &s->contact_timer);
+    heap_remove(&node_modules(g)->streams->contact, &s->contact_timer);
     s->contact = CONTACT_LOST;
     members_review_site(g, s->site, out);
     node_events(g)->on_contact_change(g);
@@ -252,10 +253,11 @@ static void on_contact_timer(struct global *g, struct stream *s, struct out *out
 
 void sites_tick(struct global *g, struct out *out)
 {
-    struct heap *h = &node_streams(g)->silence;
+    struct heap *h = &node_modules(g)->streams->silence;
     struct heap_node *n;
 
-    while ((n = heap_first(&node_streams(g)->contact)) != NULL && n->at_ms <= node_now(g).mono_ms)
+    while ((n = heap_first(&node_modules(g)->streams->contact)) != NULL &&
+           n->at_ms <= node_now(g).mono_ms)
         on_contact_timer(g, CONTAINER_OF(n, struct stream, contact_timer), out);
     while ((n = heap_first(h)) != NULL && n->at_ms <= node_now(g).mono_ms) {
         struct stream *s = CONTAINER_OF(n, struct stream, silence);
@@ -263,7 +265,7 @@ void sites_tick(struct global *g, struct out *out)
         heap_remove(h, n);
         if (!s->silent) {
             s->silent = true;
-            s->silence_order = ++node_streams(g)->silences;
+            s->silence_order = ++node_modules(g)->streams->silences;
             stream_put(s, out);
         }
         members_on_silent_stream(g, s, out);

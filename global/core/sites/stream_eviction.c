@@ -120,7 +120,7 @@ static void evict_stream(struct global *g, struct stream *s, struct out *out)
     OUT_LOG(out, LOG_INFO, "federation", "edge limit reached; removed an old edge registration",
             KV("site", s->site->name), KV("node", s->node), KV("stream", s->uuid),
             KV("firing", s->firing_n));
-    node_streams(g)->evicted++;
+    node_modules(g)->streams->evicted++;
     stream_retire(g, s, out);
 }
 

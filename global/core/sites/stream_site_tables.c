@@ -28,7 +28,7 @@ struct streams *streams_new(void)
 
 void streams_free(struct global *g)
 {
-    struct streams *t = node_streams(g);
+    struct streams *t = node_modules(g)->streams;
     struct stream *s, *s_next;
     struct site *site, *site_next_one;
 
@@ -45,14 +45,14 @@ void streams_free(struct global *g)
         HASH_DEL(t->sites, site);
         free(site);
     }
-    free(node_streams(g));
+    free(node_modules(g)->streams);
 }
 
 struct site *site_find(const struct global *g, struct str name)
 {
     struct site *site = NULL;
 
-    HASH_FIND(hh, node_streams(g)->sites, name.p, name.n, site);
+    HASH_FIND(hh, node_modules(g)->streams->sites, name.p, name.n, site);
     return site;
 }
 
@@ -60,13 +60,13 @@ struct stream *stream_find(const struct global *g, struct str uuid)
 {
     struct stream *s = NULL;
 
-    HASH_FIND(hh, node_streams(g)->by_uuid, uuid.p, uuid.n, s);
+    HASH_FIND(hh, node_modules(g)->streams->by_uuid, uuid.p, uuid.n, s);
     return s;
 }
 
 struct site *site_first(const struct global *g)
 {
-    return node_streams(g)->sites;
+    return node_modules(g)->streams->sites;
 }
 
 struct site *site_next(const struct site *s)
@@ -76,27 +76,27 @@ struct site *site_next(const struct site *s)
 
 size_t site_count(const struct global *g)
 {
-    return HASH_COUNT(node_streams(g)->sites);
+    return HASH_COUNT(node_modules(g)->streams->sites);
 }
 
 size_t site_silent_count(const struct global *g)
 {
-    return node_streams(g)->silent_sites;
+    return node_modules(g)->streams->silent_sites;
 }
 
 size_t stream_count(const struct global *g)
 {
-    return HASH_COUNT(node_streams(g)->by_uuid);
+    return HASH_COUNT(node_modules(g)->streams->by_uuid);
 }
 
 uint64_t stream_evicted_count(const struct global *g)
 {
-    return node_streams(g)->evicted;
+    return node_modules(g)->streams->evicted;
 }
 
 struct stream *stream_first(const struct global *g)
 {
-    return node_streams(g)->by_uuid;
+    return node_modules(g)->streams->by_uuid;
 }
 
 bool stream_is_first_of_group(const struct stream *of)
@@ -128,7 +128,7 @@ static struct site *site_make(struct global *g, struct str name)
     TAILQ_INIT(&site->mirrors);
     site->last_heard_mono_ms = -1;
     site->since_wall_ms = node_now(g).wall_ms;
-    HASH_ADD_KEYPTR(hh, node_streams(g)->sites, site->name, name.n, site);
+    HASH_ADD_KEYPTR(hh, node_modules(g)->streams->sites, site->name, name.n, site);
     return site;
 }
 
@@ -143,7 +143,7 @@ static struct stream *stream_make(struct global *g, struct str uuid, struct site
     copy_name(s->node, sizeof(s->node), node);
     s->last_heard_mono_ms = -1;
     TAILQ_INIT(&s->members);
-    HASH_ADD_KEYPTR(hh, node_streams(g)->by_uuid, s->uuid, uuid.n, s);
+    HASH_ADD_KEYPTR(hh, node_modules(g)->streams->by_uuid, s->uuid, uuid.n, s);
     s->number = s->hh.prev != NULL ? ((const struct stream *)s->hh.prev)->number + 1 : 1;
     TAILQ_FOREACH (it, &site->streams, site_link) {
         int order = strcmp(s->node, it->node);
@@ -162,7 +162,7 @@ static struct stream *stream_make(struct global *g, struct str uuid, struct site
 
 void stream_delete(struct global *g, struct stream *s, struct out *out)
 {
-    struct streams *t = node_streams(g);
+    struct streams *t = node_modules(g)->streams;
 
     assert(TAILQ_EMPTY(&s->members));
     out_delete(out, GLOBAL_ROW_STREAM, str_from(s->uuid));
@@ -182,7 +182,7 @@ void stream_delete(struct global *g, struct stream *s, struct out *out)
 void site_forget(struct global *g, struct site *site, struct out *out)
 {
     out_delete(out, GLOBAL_ROW_SITE, str_from(site->name));
-    HASH_DEL(node_streams(g)->sites, site);
+    HASH_DEL(node_modules(g)->streams->sites, site);
     free(site);
 }
 
@@ -279,7 +279,7 @@ void stream_changed(struct global *g, struct stream *s, struct out *out)
 
     stream_put(s, out);
     if (last == 0)
-        TAILQ_INSERT_TAIL(&node_streams(g)->dirty, s, dirty_link);
+        TAILQ_INSERT_TAIL(&node_modules(g)->streams->dirty, s, dirty_link);
     if (last > 0 && s->uncommitted[last - 1].txn == out_txn(out)) {
         s->uncommitted[last - 1].at = s->at;
         return;
@@ -294,7 +294,7 @@ void stream_changed(struct global *g, struct stream *s, struct out *out)
 
 void streams_on_stored(struct global *g)
 {
-    struct streams *t = node_streams(g);
+    struct streams *t = node_modules(g)->streams;
     uint64_t stored = deferred_stored_txn(node_context(g)->deferred);
     struct stream *s, *next;
 
@@ -352,8 +352,8 @@ static bool restore_stream(struct global *g, struct str uuid, struct json_object
     s->capabilities = capabilities_read_object(o);
     (void)stream_set_standby(s, standby, url);
     s->silence_order = silence_order;
-    if (silence_order > node_streams(g)->silences)
-        node_streams(g)->silences = silence_order;
+    if (silence_order > node_modules(g)->streams->silences)
+        node_modules(g)->streams->silences = silence_order;
     return true;
 }
 
@@ -388,7 +388,7 @@ void streams_start(struct global *g)
 {
     for (struct stream *s = stream_first(g); s != NULL; s = stream_next(s))
         sites_watch(g, s);
-    for (struct site *site = node_streams(g)->sites; site != NULL; site = site_next(site))
+    for (struct site *site = node_modules(g)->streams->sites; site != NULL; site = site_next(site))
         site_start(g, site);
 }
 
@@ -396,18 +396,18 @@ void streams_start(struct global *g)
 
 void stream_poll_set_due(struct global *g, struct stream *s, int64_t at_mono_ms)
 {
-    heap_set(&node_streams(g)->poll, &s->poll, at_mono_ms);
+    heap_set(&node_modules(g)->streams->poll, &s->poll, at_mono_ms);
 }
 
 void stream_poll_end(struct global *g, struct stream *s)
 {
     s->poll_request = 0;
-    heap_remove(&node_streams(g)->poll, &s->poll);
+    heap_remove(&node_modules(g)->streams->poll, &s->poll);
 }
 
 struct stream *stream_poll_first_due(const struct global *g)
 {
-    struct heap_node *n = heap_first(&node_streams(g)->poll);
+    struct heap_node *n = heap_first(&node_modules(g)->streams->poll);
 
     return n != NULL && n->at_ms <= node_now(g).mono_ms ? CONTAINER_OF(n, struct stream, poll)
                                                         : NULL;
@@ -415,7 +415,7 @@ struct stream *stream_poll_first_due(const struct global *g)
 
 int64_t streams_next_ms(const struct global *g)
 {
-    const struct streams *t = node_streams(g);
+    const struct streams *t = node_modules(g)->streams;
 
     return min_i64(min_i64(heap_next_ms(&t->silence), heap_next_ms(&t->duty)),
                    min_i64(heap_next_ms(&t->poll), heap_next_ms(&t->contact)));

@@ -171,8 +171,8 @@ int64_t standby_timeline_run(struct global *g, struct out *out)
 {
     int64_t wake = TIME_NEVER;
 
-    if (node_now(g).mono_ms < node_standby_timeline(g)->next_mono_ms)
-        return node_standby_timeline(g)->next_mono_ms;
+    if (node_now(g).mono_ms < node_modules(g)->standby_timeline->next_mono_ms)
+        return node_modules(g)->standby_timeline->next_mono_ms;
     for (struct site *site = site_first(g); site != NULL; site = site_next(site)) {
         if (site->timeline_due_mono_ms == 0)
             continue;
@@ -183,11 +183,11 @@ int64_t standby_timeline_run(struct global *g, struct out *out)
         site->timeline_due_mono_ms = 0;
         add_site_pages(g, site, out);
     }
-    return node_standby_timeline(g)->next_mono_ms = wake;
+    return node_modules(g)->standby_timeline->next_mono_ms = wake;
 }
 
 void standby_timeline_schedule(struct global *g, struct site *site, int64_t at_mono_ms)
 {
     site->timeline_due_mono_ms = at_mono_ms;
-    node_standby_timeline(g)->next_mono_ms = 0;
+    node_modules(g)->standby_timeline->next_mono_ms = 0;
 }

@@ -12,7 +12,7 @@
 
 static struct global_cluster *cluster_of(struct cluster_pair *p, int i)
 {
-    return node_cluster(global_of_world(&p->v[i]));
+    return node_modules(global_of_world(&p->v[i]))->cluster;
 }
 
 /* Returns the number of mirrors on node `i`, excluding the mirrors that describe the nodes. */
