@@ -23,6 +23,11 @@ uint64_t fnv1a_64(uint64_t state, const void *p, size_t n)
     return state;
 }
 
+uint64_t str_hash(struct str s)
+{
+    return fnv1a_64(FNV1A_64_BASIS, s.p, s.n);
+}
+
 void fnv1a_64_of_four(const struct str v[4], uint64_t ret[4])
 {
     uint64_t a = FNV1A_64_BASIS, b = a, c = a, d = a;

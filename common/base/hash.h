@@ -8,6 +8,7 @@
 
 uint64_t fnv1a_64(uint64_t state, const void *p,
                   size_t n); /* Computes FNV-1a, which Prometheus uses for label fingerprints. */
+uint64_t str_hash(struct str s); /* Computes the FNV-1a hash of one string. */
 /* Computes the FNV-1a hashes of four strings, each starting from FNV1A_64_BASIS. This takes about
  * as long as hashing one string, because the CPU can overlap the four chains of multiplications. */
 void fnv1a_64_of_four(const struct str v[4], uint64_t ret[4]);

@@ -2,6 +2,8 @@
 
 #include "common/base/ascii_and_encodings.h"
 
+#include <stdio.h>
+
 static bool is_space(char c)
 {
     return c == ' ' || (c >= '\t' && c <= '\r');
@@ -50,6 +52,35 @@ size_t str_find_char(struct str s, char c)
     const char *at = s.n != 0 ? memchr(s.p, c, s.n) : NULL;
 
     return at != NULL ? (size_t)(at - s.p) : s.n;
+}
+
+size_t str_find_any(struct str s, size_t from, const char *chars)
+{
+    while (from < s.n && (s.p[from] == '\0' || strchr(chars, s.p[from]) == NULL))
+        from++;
+    return from;
+}
+
+bool str_is_among(struct str s, const struct str *v, size_t n)
+{
+    for (size_t i = 0; i < n; i++) {
+        if (str_eq(v[i], s))
+            return true;
+    }
+    return false;
+}
+
+bool str_consume(struct str *s, char c)
+{
+    if (s->n == 0 || s->p[0] != c)
+        return false;
+    *s = str_sub(*s, 1, s->n);
+    return true;
+}
+
+void str_copy(char *to, size_t size, struct str s)
+{
+    (void)snprintf(to, size, STR_FMT, STR_ARG(str_sub(s, 0, size)));
 }
 
 struct str str_trim(struct str s)

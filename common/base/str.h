@@ -55,6 +55,13 @@ bool str_ends(struct str s, struct str suffix);
 bool str_contains(struct str s, struct str needle);
 /* Returns the index of the first c, or s.n if there is none. */
 size_t str_find_char(struct str s, char c);
+/* Returns the index of the first byte at or after `from` that is in `chars`, or s.n. */
+size_t str_find_any(struct str s, size_t from, const char *chars);
+bool str_is_among(struct str s, const struct str *v, size_t n);
+/* Removes the first byte of *s and returns true if that byte is c. */
+bool str_consume(struct str *s, char c);
+/* Copies s to a buffer as a C string, and truncates it if necessary. */
+void str_copy(char *to, size_t size, struct str s);
 struct str str_trim(struct str s); /* Strips ASCII whitespace from both ends. */
 /* Sets *ret_head to the part of *rest before the first `sep`, and advances *rest past the
  * separator. Returns false if there are no parts left (rest->p == NULL). */

@@ -144,7 +144,7 @@ void daemon_on_delivered(const struct client_result *r, void *arg)
     p = queue_input(d, ENGINE_DELIVERED);
     (void)snprintf(p->error, sizeof(p->error), "%s", r->error);
     p->body = xstrndup(r->body.n > 0 ? r->body.p : "", r->body.n);
-    (void)snprintf(p->content_type, sizeof(p->content_type), STR_FMT, STR_ARG(r->content_type));
+    str_copy(p->content_type, sizeof(p->content_type), r->content_type);
     in.delivery.error = str_from(p->error);
     in.delivery.body.p = p->body;
     in.delivery.content_type = str_from(p->content_type);

@@ -31,13 +31,6 @@ static void put_unless_empty(struct json_writer *w, const char *key, struct str 
         put_text(w, str_from(key), shortened(value));
 }
 
-static struct str text_of(const struct json_view *o, const char *key)
-{
-    const struct json_view *v = json_view_find(o, str_from(key));
-
-    return json_view_is(v, JSON_STRING) ? v->text : STR_EMPTY;
-}
-
 /* Writes the fields that describe the request, as a JSON object of strings. `req` may be NULL. */
 static void describe(struct buf *b, const struct audit_entry *entry, const struct http_request *req)
 {
@@ -69,7 +62,7 @@ static bool is_denial(int status)
 
 static const char *outcome_of(const struct json_view *entry, int status)
 {
-    if (is_denial(status) || text_of(entry, "reason").n > 0)
+    if (is_denial(status) || json_view_text(entry, "reason").n > 0)
         return "denied";
     if (status == 0)
         return "unknown";
@@ -98,17 +91,17 @@ static struct str error_in(struct str body, const struct json_view *response)
         return str_trim(body);
     if (response->kind == JSON_STRING)
         return response->text;
-    return text_of(response, text_of(response, "error").n > 0 ? "error" : "message");
+    return json_view_text(response, json_view_text(response, "error").n > 0 ? "error" : "message");
 }
 
 /* Prefers the ID in the response, because the path does not contain the ID of a new object. */
 static struct str object_of(const struct json_view *entry, const struct json_view *response)
 {
-    if (text_of(response, "id").n > 0)
-        return shortened(text_of(response, "id"));
-    if (text_of(response, "silenceID").n > 0)
-        return shortened(text_of(response, "silenceID"));
-    return text_of(entry, "object");
+    if (json_view_text(response, "id").n > 0)
+        return shortened(json_view_text(response, "id"));
+    if (json_view_text(response, "silenceID").n > 0)
+        return shortened(json_view_text(response, "silenceID"));
+    return json_view_text(entry, "object");
 }
 
 /* Writes the result for each incident of a bulk action. */
@@ -125,7 +118,7 @@ static void put_incidents(struct json_writer *w, const struct json_view *respons
 
         if (json_view_is(status, JSON_NUMBER) && json_view_i64(status, &code)) {
             json_open_object(w);
-            put_unless_empty(w, "id", text_of(it, "id"));
+            put_unless_empty(w, "id", json_view_text(it, "id"));
             json_put_i64(w, "status", code);
             json_close_object(w);
         }
@@ -146,14 +139,16 @@ static void log_entry(const struct completed_entry *c)
     const struct json_view *e = c->entry;
 
     if (c->load != NULL)
-        log_info("audit", KV("action", text_of(e, "action")), KV("user", text_of(e, "user")),
-                 KV("by", text_of(e, "by")), KV("from", text_of(e, "from")),
-                 KV("outcome", c->outcome), KV("reason", c->reason),
-                 KV("trigger", c->load->trigger), KV("files", c->load->summary));
+        log_info("audit", KV("action", json_view_text(e, "action")),
+                 KV("user", json_view_text(e, "user")), KV("by", json_view_text(e, "by")),
+                 KV("from", json_view_text(e, "from")), KV("outcome", c->outcome),
+                 KV("reason", c->reason), KV("trigger", c->load->trigger),
+                 KV("files", c->load->summary));
     else
-        log_info("audit", KV("action", text_of(e, "action")), KV("user", text_of(e, "user")),
-                 KV("by", text_of(e, "by")), KV("from", text_of(e, "from")),
-                 KV("object", c->object), KV("outcome", c->outcome), KV("reason", c->reason));
+        log_info("audit", KV("action", json_view_text(e, "action")),
+                 KV("user", json_view_text(e, "user")), KV("by", json_view_text(e, "by")),
+                 KV("from", json_view_text(e, "from")), KV("object", c->object),
+                 KV("outcome", c->outcome), KV("reason", c->reason));
 }
 
 static void store_entry(struct daemon *d, const struct completed_entry *c)
@@ -167,7 +162,7 @@ static void store_entry(struct daemon *d, const struct completed_entry *c)
     }
     put_unless_empty(w, "object", c->object);
     JSON_PUT(w, KV("outcome", c->outcome));
-    if (text_of(c->entry, "method").n > 0)
+    if (json_view_text(c->entry, "method").n > 0)
         json_put_i64(w, "status", c->status);
     put_unless_empty(w, "reason", c->reason);
     put_incidents(w, c->response);
@@ -191,12 +186,12 @@ static void write_entry(struct daemon *d, struct str described, int status, stru
         return;
     c.outcome = outcome_of(c.entry, status);
     if (strcmp(c.outcome, "denied") == 0 &&
-        !admit_denial(&d->audit, text_of(c.entry, "from"), loop_now(d->loop).mono_ms))
+        !admit_denial(&d->audit, json_view_text(c.entry, "from"), loop_now(d->loop).mono_ms))
         return;
     if (body.n > RESPONSE_BYTES_MAX || json_view_parse(body, a, &c.response, NULL) < 0)
         c.response = NULL;
     c.object = object_of(c.entry, c.response);
-    c.reason = text_of(c.entry, "reason");
+    c.reason = json_view_text(c.entry, "reason");
     if (c.reason.n == 0 && status >= 400)
         c.reason = shortened(error_in(body, c.response));
     log_entry(&c);

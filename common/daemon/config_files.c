@@ -45,7 +45,7 @@ void daemon_log_report(const struct config_report *r)
 {
     char file[256];
 
-    (void)snprintf(file, sizeof(file), STR_FMT, STR_ARG(r->name));
+    str_copy(file, sizeof(file), r->name);
     log_each(LOG_ERROR, "configuration error", file, &r->errors);
     log_each(LOG_WARN, "configuration warning", file, &r->warnings);
 }

@@ -65,11 +65,6 @@ void history_feed_free(struct history_feed *n)
     free(n);
 }
 
-static uint64_t hash_of(struct str text)
-{
-    return fnv1a_64(FNV1A_64_BASIS, text.p, text.n);
-}
-
 static bool already_recorded(struct history_feed *n, uint64_t key, uint64_t reason_hash)
 {
     struct recorded *m;
@@ -137,7 +132,8 @@ static void record_muted(struct history_feed *n, const struct ledger_row *r, str
 {
     struct json_writer *w;
 
-    if (already_recorded(n, hash_mix(r->fp, hash_of(r->what)), hash_mix(r->ver, hash_of(r->cause))))
+    if (already_recorded(n, hash_mix(r->fp, str_hash(r->what)),
+                         hash_mix(r->ver, str_hash(r->cause))))
         return;
     w = begin_alert(n, "muted", r->fp, now);
     JSON_PUT(w, KV("group", r->what), KV("by", r->reason), KV("cause", r->cause));
@@ -170,7 +166,7 @@ static void record_not_forwarded(struct history_feed *n, const struct ledger_row
 static void record_rejected(struct history_feed *n, const struct ledger_row *r, struct now now)
 {
     struct str cause = str_sub(r->cause, 0, CAUSE_BYTES_MAX);
-    uint64_t key = hash_mix(r->fp, hash_of(r->target)), reason_hash = hash_of(cause);
+    uint64_t key = hash_mix(r->fp, str_hash(r->target)), reason_hash = str_hash(cause);
     struct json_writer *w;
 
     if (r->what.n == 0)
@@ -253,7 +249,7 @@ static void record_verdict(struct history_feed *n, const struct ledger_row *r,
         record_silence(n, r, o, next_row, now);
         break;
     case LEDGER_CONFIG:
-        (void)snprintf(n->config, sizeof(n->config), STR_FMT, STR_ARG(r->what));
+        str_copy(n->config, sizeof(n->config), r->what);
         record_config(n, str_eq_c(r->cause, "start") ? "start" : "reload", now);
         break;
     case LEDGER_DUTY_HOLDER:

@@ -39,7 +39,7 @@ void rejected_posts_add(struct rejected_posts *r, struct str address, struct str
     if (i == r->n) {
         r->v[r->n++] = (struct rejected_sender){.agent_hash = xxh64(agent.p, agent.n, 0),
                                                 .first_mono_ms = mono_ms};
-        (void)snprintf(r->v[i].address, sizeof(r->v[i].address), STR_FMT, STR_ARG(address));
+        str_copy(r->v[i].address, sizeof(r->v[i].address), address);
     }
     r->v[i].alternates |= r->v[i].accepted;
     r->v[i].accepted = false;

@@ -34,7 +34,7 @@ DECLARATION = re.compile(rf"""(?:(?P<call>\w+)\(\s*(?:[&\w]+,\s*){{1,2}}?|\{{)(?
     (?P<arguments>(?:(?!"{NAME}")(?:{STRING}|[\w.>-]+(?:\(\w+\))?),\s*){{0,2}}?)(?P<help>"[A-Z0-9](?:[^"\\\n]|\\.)*\.")""", re.VERBOSE)
 TABLE_WRITER = re.compile(r"(?P<call>metrics_\w+)\([^;]*\.help\b")
 LABEL_STRUCTURE = re.compile(r'\{(?:\.name = )?"(\w+)",')
-LABEL_ARGUMENT = re.compile(r'\bONE\("(\w+)"|[{,](\w+)=\\"|_labeled\([^,]+,[^,]+,\s*"(\w+)"')
+LABEL_ARGUMENT = re.compile(r'[{,](\w+)=\\"|_labeled\([^,]+,[^,]+,\s*"(\w+)"')
 
 
 @dataclass

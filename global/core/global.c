@@ -487,7 +487,7 @@ static const struct global_events events = {
 static void new_modules(struct global *g, const struct global_options *options)
 {
     struct node_modules *m = &g->modules;
-    uint64_t seed = fnv1a_64(FNV1A_64_BASIS, g->context.name, strlen(g->context.name));
+    uint64_t seed = str_hash(str_from(g->context.name));
 
     m->outboxes = outboxes_new(g, global_message_kinds, seed);
     m->pending_writes = pending_writes_new();

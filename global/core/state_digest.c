@@ -6,11 +6,6 @@
 #include "global/core/sites/reported_alerts.h"
 #include "global/core/sites/stream_site_tables.h"
 
-static uint64_t digest_str(struct str s)
-{
-    return fnv1a_64(FNV1A_64_BASIS, s.p, s.n);
-}
-
 static uint64_t incident_digest(const struct global *g)
 {
     uint64_t sum = 0;
@@ -30,18 +25,18 @@ uint64_t global_digest_alerts(const struct global *g)
     uint64_t sum = 0;
 
     for (const struct stream *s = stream_first(g); s != NULL; s = stream_next(s)) {
-        uint64_t h = digest_str(str_from(s->uuid));
+        uint64_t h = str_hash(str_from(s->uuid));
 
-        h = hash_mix(h, digest_str(str_from(s->node)));
+        h = hash_mix(h, str_hash(str_from(s->node)));
         h = hash_mix(hash_mix(h, s->at.epoch), s->at.cursor);
         sum += hash_mix(hash_mix(h, s->at.live_from), s->at.live_to);
     }
     for (const struct member *m = member_first(g); m != NULL; m = member_next(m)) {
-        uint64_t h = hash_mix(digest_str(str_from(m->stream->uuid)), m->fp);
+        uint64_t h = hash_mix(str_hash(str_from(m->stream->uuid)), m->fp);
 
         h = hash_mix(hash_mix(h, m->s.epoch), m->s.seq);
         h = hash_mix(h, (uint64_t)m->s.firing | (uint64_t)m->holds_open << 1);
-        h = hash_mix(h, digest_str(m->s.suppressed));
+        h = hash_mix(h, str_hash(m->s.suppressed));
         sum += hash_mix(h, labels_fingerprint(m->s.labels));
     }
     return sum;
@@ -52,9 +47,9 @@ uint64_t global_digest(const struct global *g)
     uint64_t sum = global_digest_alerts(g) + incident_digest(g);
 
     for (const struct mirror *m = mirror_first(g); m != NULL; m = mirror_next(m)) {
-        uint64_t h = hash_mix(digest_str(m->incident), digest_str(m->origin));
+        uint64_t h = hash_mix(str_hash(m->incident), str_hash(m->origin));
 
-        sum += hash_mix(hash_mix(hash_mix(h, m->epoch), m->ver), digest_str(m->body));
+        sum += hash_mix(hash_mix(hash_mix(h, m->epoch), m->ver), str_hash(m->body));
     }
     return sum;
 }

@@ -45,7 +45,7 @@ static void check_id_token(struct str token, struct str key_set, struct arena *a
         keys = NULL;
     ERR_clear_error();
     if (id_token_verify(token, keys, &rules, a, &claims, &why) == ID_TOKEN_VALID)
-        assert(keys != NULL && str_eq(claim_text(claims, "iss"), rules.issuer));
+        assert(keys != NULL && str_eq(json_view_text(claims, "iss"), rules.issuer));
     else
         assert(why != NULL);
     assert(ERR_peek_error() == 0);

@@ -303,3 +303,9 @@ bool json_next(struct json_each *it)
     it->o = json_object_array_get_idx(it->list, it->i++);
     return true;
 }
+
+struct str json_plain_text(struct json_object *o)
+{
+    return str_from(
+        json_object_to_json_string_ext(o, JSON_C_TO_STRING_PLAIN | JSON_C_TO_STRING_NOSLASHESCAPE));
+}

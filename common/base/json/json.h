@@ -29,6 +29,8 @@ struct json_opt {
 MUST_CHECK int json_parse(struct str text, struct json_opt opt, struct json_object **ret,
                           struct err *err);
 MUST_CHECK int json_parse_object(struct str text, struct json_object **ret, struct err *err);
+/* Returns the value as compact, NUL-terminated JSON text, which the value owns. */
+struct str json_plain_text(struct json_object *o);
 
 /* These functions let other parsers report the same errors as json_parse. json_check_text validates
  * the length and encoding before parsing, and json_fault converts a reader's fault to an error. */
@@ -89,6 +91,7 @@ void json_key_str(struct json_writer *w, struct str key);
 /* Writes a string, escaped as Go does. Each invalid UTF-8 byte becomes \ufffd, and <, >, &, U+2028
  * and U+2029 are written as \uXXXX escapes. */
 void json_add_str(struct json_writer *w, struct str s);
+void json_quote(struct buf *b, struct str s); /* Works like json_add_str, without a writer. */
 void json_add_i64(struct json_writer *w, int64_t v);
 void json_add_u64(struct json_writer *w, uint64_t v);
 void json_add_hex(struct json_writer *w, uint64_t v); /* Writes a string of 16 hex digits. */

@@ -168,3 +168,10 @@ bool json_view_u64(const struct json_view *v, uint64_t *ret)
     return json_view_is(v, JSON_NUMBER) &&
            str_to_u64(str_eq(v->text, STR("-0")) ? STR("0") : v->text, ret);
 }
+
+struct str json_view_text(const struct json_view *o, const char *name)
+{
+    const struct json_view *v = json_view_find(o, str_from(name));
+
+    return json_view_is(v, JSON_STRING) ? v->text : STR_EMPTY;
+}

@@ -47,6 +47,8 @@ static inline size_t json_view_count(const struct json_view *v)
 /* Returns the last member with this name. Returns NULL if the member is missing or null, or if o is
  * not an object. */
 const struct json_view *json_view_find(const struct json_view *o, struct str name);
+/* Returns the member if it is a string, and otherwise "". `o` may be NULL. */
+struct str json_view_text(const struct json_view *o, const char *name);
 
 /* Returns false if v is not an integer or is out of range. */
 MUST_CHECK bool json_view_i64(const struct json_view *v, int64_t *ret);

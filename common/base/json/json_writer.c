@@ -390,3 +390,10 @@ void json_put_all(struct json_writer *w, const struct kv *kv, size_t n)
         }
     }
 }
+
+void json_quote(struct buf *b, struct str s)
+{
+    struct json_writer w = {.out = b};
+
+    json_add_str(&w, s);
+}

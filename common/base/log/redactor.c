@@ -48,23 +48,15 @@ void redactor_add(struct redactor *r, struct str secret)
     add_replaced(r, secret, '&', STR("&amp;"));
 }
 
-static size_t find_any(struct str s, const char *chars)
-{
-    size_t i = 0;
-
-    while (i < s.n && (s.p[i] == '\0' || strchr(chars, s.p[i]) == NULL))
-        i++;
-    return i;
-}
-
 static void add_tokens(struct redactor *r, struct str text)
 {
     bool in_action = false;
 
     while (text.n > 0) {
-        struct str token = str_sub(text, 0, find_any(text, "/?&=#:@;{}"));
+        struct str token = str_sub(text, 0, str_find_any(text, 0, "/?&=#:@;{}"));
 
-        if (!in_action && (token.n >= TOKEN_BYTES_MIN || find_any(token, "0123456789") < token.n))
+        if (!in_action &&
+            (token.n >= TOKEN_BYTES_MIN || str_find_any(token, 0, "0123456789") < token.n))
             redactor_add(r, token);
         text = str_sub(text, token.n, text.n);
         if (str_starts(text, STR("{{")) || str_starts(text, STR("}}")))
@@ -77,7 +69,7 @@ void redactor_add_parts(struct redactor *r, struct str text)
 {
     if (str_eq_nocase(str_sub(text, 0, 4), STR("http")) && str_contains(text, STR("://"))) {
         struct str rest = str_sub(text, str_find_char(text, ':') + 3, text.n);
-        struct str authority = str_sub(rest, 0, find_any(rest, "/?#{"));
+        struct str authority = str_sub(rest, 0, str_find_any(rest, 0, "/?#{"));
         size_t at = str_find_char(authority, '@'), query;
 
         if (at < authority.n)

@@ -29,14 +29,6 @@ void civil_from_days(int64_t days, int64_t *ret_y, unsigned *ret_m, unsigned *re
 
 /* ---- Parsing timestamps ---- */
 
-static bool consume_char(struct str *c, char want)
-{
-    if (c->n == 0 || c->p[0] != want)
-        return false;
-    *c = str_sub(*c, 1, c->n);
-    return true;
-}
-
 static bool parse_digits(struct str *c, size_t count, unsigned *ret)
 {
     unsigned v = 0;
@@ -57,8 +49,8 @@ static bool parse_date(struct str *c, int64_t *ret_days)
 {
     unsigned y, m, d;
 
-    if (!parse_digits(c, 4, &y) || !consume_char(c, '-') || !parse_digits(c, 2, &m) ||
-        !consume_char(c, '-') || !parse_digits(c, 2, &d))
+    if (!parse_digits(c, 4, &y) || !str_consume(c, '-') || !parse_digits(c, 2, &m) ||
+        !str_consume(c, '-') || !parse_digits(c, 2, &d))
         return false;
     if (m < 1 || m > 12 || d < 1 || d > days_in_month(y, m))
         return false;
@@ -74,7 +66,7 @@ static bool parse_fraction(struct str *c, int64_t *ret_ms)
     unsigned digit;
 
     *ret_ms = 0;
-    if (!consume_char(c, '.') && !consume_char(c, ','))
+    if (!str_consume(c, '.') && !str_consume(c, ','))
         return true;
     for (; parse_digits(c, 1, &digit); digits++, weight /= 10)
         ms += digit * weight;
@@ -89,14 +81,14 @@ static bool parse_zone(struct str *c, int64_t *ret_ms)
     bool west;
 
     *ret_ms = 0;
-    if (consume_char(c, 'Z'))
+    if (str_consume(c, 'Z'))
         return true;
-    west = consume_char(c, '-');
-    if (!west && !consume_char(c, '+'))
+    west = str_consume(c, '-');
+    if (!west && !str_consume(c, '+'))
         return false;
     if (!parse_digits(c, 2, &h))
         return false;
-    (void)consume_char(c, ':');
+    (void)str_consume(c, ':');
     if (!parse_digits(c, 2, &m) || h > 24 || m > 60)
         return false;
     *ret_ms = (west ? -1 : 1) * (h * MS_PER_H + m * MS_PER_MIN);
@@ -107,23 +99,23 @@ static bool parse_zone(struct str *c, int64_t *ret_ms)
  * and a time without a zone. */
 static bool parse_time_of_day(struct str *c, int64_t *ret_ms)
 {
-    bool space = consume_char(c, ' ');
+    bool space = str_consume(c, ' ');
     unsigned h, m, s = 0;
     int64_t fraction = 0, zone = 0;
     bool with_seconds;
 
-    if (!space && !consume_char(c, 'T'))
+    if (!space && !str_consume(c, 'T'))
         return false;
     if (!parse_digits(c, 2, &h) && !parse_digits(c, 1, &h)) /* Go accepts a single-digit hour. */
         return false;
-    if (!consume_char(c, ':') || !parse_digits(c, 2, &m))
+    if (!str_consume(c, ':') || !parse_digits(c, 2, &m))
         return false;
-    with_seconds = consume_char(c, ':');
+    with_seconds = str_consume(c, ':');
     if (with_seconds && (!parse_digits(c, 2, &s) || !parse_fraction(c, &fraction)))
         return false;
     if (h > 23 || m > 59 || s > 59 || (space && (!with_seconds || c->n != 0)))
         return false;
-    if (c->n != 0 && (with_seconds ? !parse_zone(c, &zone) : !consume_char(c, 'Z')))
+    if (c->n != 0 && (with_seconds ? !parse_zone(c, &zone) : !str_consume(c, 'Z')))
         return false;
     *ret_ms = h * MS_PER_H + m * MS_PER_MIN + s * MS_PER_S + fraction - zone;
     return true;
@@ -340,7 +332,7 @@ static int parse_go_component(struct str *rest, struct str text, uint64_t *total
                               struct err *err)
 {
     struct str whole = take_digits(rest), unit;
-    struct str part = consume_char(rest, '.') ? take_digits(rest) : STR_EMPTY;
+    struct str part = str_consume(rest, '.') ? take_digits(rest) : STR_EMPTY;
     uint64_t v = 0, ns, fraction = 0, scale = 1;
     const struct go_unit *known;
     size_t j = 0;
@@ -375,10 +367,10 @@ int go_duration_parse(struct str text, int64_t *ret_ms, struct err *err)
 {
     struct str rest = text;
     uint64_t total_ns = 0;
-    bool negative = consume_char(&rest, '-');
+    bool negative = str_consume(&rest, '-');
 
     if (!negative)
-        (void)consume_char(&rest, '+');
+        (void)str_consume(&rest, '+');
     if (str_eq_c(rest, "0")) {
         *ret_ms = 0;
         return 0;

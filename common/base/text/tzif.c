@@ -77,24 +77,16 @@ static bool rule_is_summer(const struct rule *r, int64_t t)
 
 /* ---- Parsing POSIX TZ rules ---- */
 
-static bool consume_char(struct str *s, char c)
-{
-    if (s->n == 0 || s->p[0] != c)
-        return false;
-    *s = str_sub(*s, 1, s->n);
-    return true;
-}
-
 static bool parse_name(struct str *s, struct str *ret)
 {
-    bool quoted = consume_char(s, '<');
+    bool quoted = str_consume(s, '<');
     size_t n = 0;
 
     while (n < s->n && (quoted ? s->p[n] != '>' : ascii_is_letter(s->p[n])))
         n++;
     *ret = str_sub(*s, 0, n);
     *s = str_sub(*s, n, s->n);
-    return (!quoted || consume_char(s, '>')) && n >= 3;
+    return (!quoted || str_consume(s, '>')) && n >= 3;
 }
 
 static bool parse_number(struct str *s, int min, int max, int *ret)
@@ -115,15 +107,15 @@ static bool parse_number(struct str *s, int min, int max, int *ret)
 static bool parse_time(struct str *s, int hours_max, int *ret)
 {
     int h, m = 0, sec = 0;
-    bool negative = consume_char(s, '-');
+    bool negative = str_consume(s, '-');
 
     if (!negative)
-        (void)consume_char(s, '+');
+        (void)str_consume(s, '+');
     if (!parse_number(s, 0, hours_max, &h))
         return false;
-    if (consume_char(s, ':') && !parse_number(s, 0, 59, &m))
+    if (str_consume(s, ':') && !parse_number(s, 0, 59, &m))
         return false;
-    if (consume_char(s, ':') && !parse_number(s, 0, 59, &sec))
+    if (str_consume(s, ':') && !parse_number(s, 0, 59, &sec))
         return false;
     *ret = (h * S_PER_H + m * 60 + sec) * (negative ? -1 : 1);
     return true;
@@ -132,22 +124,22 @@ static bool parse_time(struct str *s, int hours_max, int *ret)
 static bool parse_date(struct str *s, struct rule_date *ret)
 {
     *ret = (struct rule_date){.kind = RULE_DAY, .time_s = 2 * S_PER_H};
-    if (!consume_char(s, ','))
+    if (!str_consume(s, ','))
         return false;
-    if (consume_char(s, 'M')) {
+    if (str_consume(s, 'M')) {
         ret->kind = RULE_MONTH;
-        if (!parse_number(s, 1, 12, &ret->month) || !consume_char(s, '.') ||
-            !parse_number(s, 1, 5, &ret->week) || !consume_char(s, '.') ||
+        if (!parse_number(s, 1, 12, &ret->month) || !str_consume(s, '.') ||
+            !parse_number(s, 1, 5, &ret->week) || !str_consume(s, '.') ||
             !parse_number(s, 0, 6, &ret->day))
             return false;
-    } else if (consume_char(s, 'J')) {
+    } else if (str_consume(s, 'J')) {
         ret->kind = RULE_JULIAN;
         if (!parse_number(s, 1, 365, &ret->day))
             return false;
     } else if (!parse_number(s, 0, 365, &ret->day)) {
         return false;
     }
-    return !consume_char(s, '/') || parse_time(s, 167, &ret->time_s);
+    return !str_consume(s, '/') || parse_time(s, 167, &ret->time_s);
 }
 
 /* Parses a POSIX TZ rule. The abbreviations in *ret point into s. */

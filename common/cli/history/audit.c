@@ -145,12 +145,6 @@ static int query_nodes(const struct history_sources *w, const char *tier, struct
 
 /* ---- Output ---- */
 
-static struct str json_text(struct json_object *o)
-{
-    return str_from(
-        json_object_to_json_string_ext(o, JSON_C_TO_STRING_PLAIN | JSON_C_TO_STRING_NOSLASHESCAPE));
-}
-
 /* JSON only requires escaping below U+0020, but a terminal also interprets other characters. */
 static void print_escaped(struct str json)
 {
@@ -176,10 +170,10 @@ static void print_json(const struct audit_result *r, struct json_object *failure
 
     json_begin(&w, &b);
     JSON_PUT(&w, KV("v", 1), KV("more", r->more));
-    json_put_raw(&w, "unavailable", json_text(failures));
+    json_put_raw(&w, "unavailable", json_plain_text(failures));
     json_key_array(&w, "entries");
     VEC_EACH (r, const struct audit_row, row)
-        json_add_raw(&w, json_text(row->entry));
+        json_add_raw(&w, json_plain_text(row->entry));
     json_close_array(&w);
     print_escaped(json_end(&w));
     buf_clear(&b);
@@ -189,7 +183,7 @@ static void print_field(const char *key, struct json_object *value)
 {
     if (json_object_is_type(value, json_type_array)) {
         JSON_EACH (value, it)
-            table_print_line(stdout, "%-14s " STR_FMT, key, STR_ARG(json_text(it.o)));
+            table_print_line(stdout, "%-14s " STR_FMT, key, STR_ARG(json_plain_text(it.o)));
     } else if (!json_object_is_type(value, json_type_string) || json_str(value).n > 0) {
         table_print_line(stdout, "%-14s %s", key, value ? json_object_get_string(value) : "");
     }

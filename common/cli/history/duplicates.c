@@ -107,7 +107,7 @@ static struct alert_state *state_of(struct duplicate_search *c, uint64_t fp)
 static struct last_notification *last_notification_of(struct duplicate_search *c, uint64_t fp,
                                                       struct str to)
 {
-    uint64_t key = hash_mix(fp, fnv1a_64(FNV1A_64_BASIS, to.p, to.n));
+    uint64_t key = hash_mix(fp, str_hash(to));
     struct last_notification *h;
 
     HASH_FIND(hh, c->last_notification, &key, sizeof(key), h);

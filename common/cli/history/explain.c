@@ -260,8 +260,7 @@ static void print_json(const struct explain_context *s)
 
     (void)json_object_object_add(o, "lines", json_object_get(s->history->lines));
     (void)json_object_object_add(o, "alerts", json_object_get(s->history->alerts));
-    printf("%s\n", json_object_to_json_string_ext(o, JSON_C_TO_STRING_PLAIN |
-                                                         JSON_C_TO_STRING_NOSLASHESCAPE));
+    printf("%s\n", json_plain_text(o).p);
     json_object_put(o);
 }
 

@@ -188,7 +188,7 @@ static int print_new_lines(const struct am *am, const struct history_request *q,
     once.http.deadline_mono_ms = clock_mono_ms() + am->http.timeout_ms;
     rc = print_since(&once, q, !first, &t, err);
     if (rc == 0)
-        (void)snprintf(cursor, CURSOR_CHARS, STR_FMT, STR_ARG(t.newest));
+        str_copy(cursor, CURSOR_CHARS, t.newest);
     cli_response_clear(&t.response);
     arena_free(once.arena);
     return rc;

@@ -25,7 +25,7 @@ static void add_incident(struct history_events *e, struct history_event *ev, str
     char text[17];
 
     ev->alerts = ARENA_ARRAY(e->arena, uint64_t, 1);
-    ev->alerts[0] = fnv1a_64(FNV1A_64_BASIS, id.p, id.n);
+    ev->alerts[0] = str_hash(id);
     ev->alerts_n = 1;
     (void)snprintf(text, sizeof(text), "%016lx", ev->alerts[0]);
     objects_set_text(labels, "alertname", title);

@@ -33,7 +33,7 @@ static bool is_host(struct str s)
 
     if (s.n > HOST_MAX || !consists_of(s, ".-") || !ascii_is_alnum(s.p[0]))
         return false;
-    (void)snprintf(text, sizeof(text), STR_FMT, STR_ARG(s));
+    str_copy(text, sizeof(text), s);
     return strspn(text, "0123456789.") < s.n || plan_host_is_ip(text);
 }
 

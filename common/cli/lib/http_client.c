@@ -669,8 +669,7 @@ static void add_object(struct buf *b, struct json_object *v)
     json_object_object_foreach(v, key, value)
     {
         buf_add_fmt(b, "%s%s=", sep, key);
-        buf_add_str(b, str_from(json_object_to_json_string_ext(
-                           value, JSON_C_TO_STRING_PLAIN | JSON_C_TO_STRING_NOSLASHESCAPE)));
+        buf_add_str(b, json_plain_text(value));
         sep = ", ";
     }
 }
@@ -694,8 +693,7 @@ void cli_add_json(struct buf *b, struct json_object *v)
         add_object(b, v);
         return;
     default:
-        buf_add_str(b, str_from(json_object_to_json_string_ext(
-                           v, JSON_C_TO_STRING_PLAIN | JSON_C_TO_STRING_NOSLASHESCAPE)));
+        buf_add_str(b, json_plain_text(v));
     }
 }
 

@@ -42,13 +42,6 @@ static char *copy_string(char *to, struct str *s)
     return end;
 }
 
-static void add_quoted(struct buf *b, struct str s)
-{
-    struct json_writer w = {.out = b};
-
-    json_add_str(&w, s);
-}
-
 static bool are_plain(struct labels l)
 {
     LABELS_EACH (&l, it) {
@@ -70,7 +63,7 @@ static struct alert_form *form_new(const struct alert_strings *words)
     f->label_bytes = truncate_pairs(f->v, words->labels, &room);
     f->annotation_bytes = truncate_pairs(f->v + words->labels.n, words->annotations, &room);
     if (!json_plain(f->pattern.generator_url))
-        add_quoted(&url_json, f->pattern.generator_url);
+        json_quote(&url_json, f->pattern.generator_url);
     f->url_json = buf_str(&url_json);
     f->bytes =
         head + f->label_bytes + f->annotation_bytes + f->pattern.generator_url.n + url_json.n;
@@ -421,7 +414,7 @@ struct alert_json alert_text_json(const struct alert_text *text, struct arena *a
         json.generator_url = f->url_json;
     } else if (url.n > 0) {
         buf_reserve(&b, 2 * url.n);
-        add_quoted(&b, url);
+        json_quote(&b, url);
         json.generator_url = buf_take(&b, arena);
     }
     return json;

@@ -34,13 +34,6 @@ static int compare(const void *x, const void *y)
     return c != 0 ? c : a->alert->fp < b->alert->fp ? -1 : 1;
 }
 
-static bool route_passes(const struct api_filter *f, const struct group *group)
-{
-    const struct receiver *r = group_route(group)->receiver;
-
-    return api_filter_receiver_name(f, r) && api_filter_receiver_labels(f, r);
-}
-
 /* Returns true if a time interval mutes the group at the time of the request, regardless of the
  * group's last flush. The names are allocated in the scratch arena. ret_names may be NULL. */
 static bool is_muted(const struct api_v2 *api, const struct group *group, struct now now,
@@ -57,7 +50,7 @@ static bool group_may_pass(const struct api_v2 *api, const struct api_filter *f,
 {
     struct labels labels = group_labels(group);
 
-    if (!route_passes(f, group) || (!f->muted && is_muted(api, group, now, NULL)))
+    if (!api_filter_group_receiver(f, group) || (!f->muted && is_muted(api, group, now, NULL)))
         return false;
     for (size_t i = 0; i < f->labels.n; i++) {
         struct matchers one = {.v = &f->labels.v[i], .n = 1};
@@ -125,7 +118,7 @@ static size_t receivers_of(const struct api_filter *f, const struct alert *a, st
         n++;
     *ret = ARENA_ARRAY(arena, struct str, n);
     for (const struct group_alert *m = a->groups; m != NULL; m = m->next) {
-        if (route_passes(f, m->group))
+        if (api_filter_group_receiver(f, m->group))
             (*ret)[k++] = group_route(m->group)->receiver->name;
     }
     if (k > 1)
@@ -181,7 +174,7 @@ static void close_group(const struct api_v2 *api, struct api_listing *l, const s
     buf_add_str(b, STR("],\"labels\":"));
     api_add_labels(b, group != NULL ? group_labels(group) : l->place.labels);
     buf_add_str(b, STR(",\"receiver\":{\"name\":"));
-    api_add_quoted(b, group != NULL ? group_route(group)->receiver->name : l->place.receiver);
+    json_quote(b, group != NULL ? group_route(group)->receiver->name : l->place.receiver);
     buf_add_str(b, STR("},\"routeLabels\":"));
     if (group != NULL)
         api_add_route_labels(api, b, group, api->scratch, now, cost);

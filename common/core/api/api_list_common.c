@@ -103,13 +103,6 @@ void api_filter_clear(struct api_filter *f)
 
 /* ---- JSON output ---- */
 
-void api_add_quoted(struct buf *b, struct str s)
-{
-    struct json_writer w = {.out = b};
-
-    json_add_str(&w, s);
-}
-
 void api_add_labels(struct buf *b, struct labels l)
 {
     struct json_writer w = {.out = b};
@@ -123,7 +116,7 @@ static void add_quoted_list(struct buf *b, struct str head, const struct str *v,
     for (size_t i = 0; i < n; i++) {
         if (i > 0)
             buf_add_char(b, ',');
-        api_add_quoted(b, v[i]);
+        json_quote(b, v[i]);
     }
 }
 
@@ -144,7 +137,7 @@ static void add_status(struct buf *b, const struct alert_status *s)
 static void add_receiver(struct buf *b, struct str name, bool last)
 {
     buf_add_str(b, STR("{\"name\":"));
-    api_add_quoted(b, name);
+    json_quote(b, name);
     buf_add_str(b, last ? STR("}") : STR("},"));
 }
 
@@ -343,4 +336,11 @@ void api_v2_gone(struct api_v2 *api, uint64_t request_id)
         return;
     HASH_DELETE(hh, api->by_request, l);
     listing_free(l);
+}
+
+bool api_filter_group_receiver(const struct api_filter *f, const struct group *group)
+{
+    const struct receiver *r = group_route(group)->receiver;
+
+    return api_filter_receiver_name(f, r) && api_filter_receiver_labels(f, r);
 }

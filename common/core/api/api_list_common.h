@@ -32,6 +32,7 @@ bool api_filter_alert(const struct api_filter *f, const struct alert *a, struct 
 bool api_filter_status(const struct api_filter *f, const struct alert_status *s);
 bool api_filter_receiver_name(const struct api_filter *f, const struct receiver *r);
 bool api_filter_receiver_labels(const struct api_filter *f, const struct receiver *r);
+bool api_filter_group_receiver(const struct api_filter *f, const struct group *group);
 
 /* Returns true if the labels match all matchers. With an empty value, = and =~ require the label to
  * be absent, and != and !~ require it to be present. */
@@ -41,7 +42,6 @@ bool api_filter_labels(const struct matchers *m, struct labels l);
  * are written, in route order. */
 void api_add_alert(struct buf *b, const struct alert *a, const struct alert_status *status,
                    const struct str *receivers, size_t receivers_n, struct arena *scratch);
-void api_add_quoted(struct buf *b, struct str s);
 void api_add_labels(struct buf *b, struct labels l); /* Appends the labels as a JSON object. */
 
 /* The state of a listing that is being streamed. */

@@ -29,11 +29,6 @@ struct label_filter *label_filter_new(const struct matchers *m)
     return f;
 }
 
-void label_filter_free(struct label_filter *f)
-{
-    free(f);
-}
-
 void label_filter_clear_cache(struct label_filter *f)
 {
     memset(f->cache, 0, cache_bytes(f->matchers));

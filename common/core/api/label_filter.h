@@ -9,8 +9,7 @@
 struct label_filter;
 
 /* Creates a filter. `m` is borrowed until the filter is freed. */
-struct label_filter *label_filter_new(const struct matchers *m);
-void label_filter_free(struct label_filter *f);
+struct label_filter *label_filter_new(const struct matchers *m); /* Release it with free(). */
 /* Clears the cache. Call it if alerts may have changed since the filter was last used. */
 void label_filter_clear_cache(struct label_filter *f);
 bool label_filter_passes(struct label_filter *f, const struct alert *a);

@@ -12,5 +12,5 @@
 
 static inline uint64_t epoch_step(const struct engine_start *start)
 {
-    return 1 + fnv1a_64(FNV1A_64_BASIS, start->boot, strlen(start->boot)) % EPOCH_STEP_MAX;
+    return 1 + str_hash(str_from(start->boot)) % EPOCH_STEP_MAX;
 }

@@ -4,8 +4,8 @@ static void add_by_type(struct metrics *m, const char *name, const char *help, u
                         uint64_t update)
 {
     metrics_family(m, name, "counter", help);
-    metrics_u64(m, name, &(struct metric_label){"msg_type", STR("full_state")}, 1, state);
-    metrics_u64(m, name, &(struct metric_label){"msg_type", STR("update")}, 1, update);
+    metrics_labeled(m, name, "msg_type", "full_state", state);
+    metrics_labeled(m, name, "msg_type", "update", update);
 }
 
 static void add_message_metrics(struct metrics *m, const struct gossip_stats *s)
@@ -118,16 +118,13 @@ static void add_tocsin_metrics(struct metrics *m, const struct gossip *g, const 
 
     metrics_family(m, "tocsin_gossip_nodes", "gauge", "Number of known cluster members, by state.");
     for (enum gossip_state i = GOSSIP_ALIVE; i <= GOSSIP_LEFT; i++)
-        metrics_u64(m, "tocsin_gossip_nodes",
-                    &(struct metric_label){"state", str_from(gossip_state_text(i))}, 1,
-                    s.by_state[i]);
+        metrics_labeled(m, "tocsin_gossip_nodes", "state", gossip_state_text(i), s.by_state[i]);
     metrics_family(
         m, "tocsin_gossip_refused_total", "counter",
         "Total number of gossip messages and connections that were rejected, by reason.");
     for (enum gossip_reject_reason i = 0; i < GOSSIP_REJECT_REASONS; i++)
-        metrics_u64(m, "tocsin_gossip_refused_total",
-                    &(struct metric_label){"reason", str_from(gossip_reject_reason_text(i))}, 1,
-                    s.rejected[i]);
+        metrics_labeled(m, "tocsin_gossip_refused_total", "reason", gossip_reject_reason_text(i),
+                        s.rejected[i]);
     metrics_counter(m, "tocsin_gossip_packets_received_total",
                     "Total number of gossip packets received.", s.packets_in.n);
     metrics_counter(m, "tocsin_gossip_packets_received_bytes_total",

@@ -325,7 +325,7 @@ static bool number_in_json(const struct engine_delivery *d, struct str path, dou
     if (!message_parse_response(d, true, &o))
         return false;
     for (at = o; at != NULL && str_split(&path, '/', &key);) {
-        (void)snprintf(name, sizeof(name), STR_FMT, STR_ARG(key));
+        str_copy(name, sizeof(name), key);
         at = json_find_nocase(at, name);
     }
     found = json_object_is_type(at, json_type_int) || json_object_is_type(at, json_type_double);

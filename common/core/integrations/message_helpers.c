@@ -290,7 +290,7 @@ static void put_digest(struct json_writer *w, const struct notice_digest *d)
     if (d->opener != NULL) {
         json_key_object(w, "earlier");
         JSON_PUT(w, KV("incident", d->opener->incident), KV("title", d->opener->title));
-        message_put_nonempty(w, "detail", d->opener->detail);
+        json_put_nonempty(w, "detail", d->opener->detail);
         json_close_object(w);
     }
     json_key_array(w, "incidents");
@@ -301,7 +301,7 @@ static void put_digest(struct json_writer *w, const struct notice_digest *d)
         JSON_PUT(w, KV("incident", p->incident), KV("event", notice_event_name(p->event)),
                  KV("title", p->title), KV("severity", p->severity), KV("team", p->team),
                  KV("dedup_key", p->dedup_key));
-        message_put_nonempty(w, "detail", p->detail);
+        json_put_nonempty(w, "detail", p->detail);
         put_sites(w, p);
         json_close_object(w);
     }
@@ -322,10 +322,10 @@ static void put_page(struct json_writer *w, const struct notice_page *p)
     put_time(w, "opened_at", p->opened_wall_ms);
     if (p->ended_wall_ms != 0)
         put_time(w, "ended_at", p->ended_wall_ms);
-    message_put_nonempty(w, "by", p->by);
-    message_put_nonempty(w, "comment", p->comment);
-    message_put_nonempty(w, "key", p->key);
-    message_put_nonempty(w, "detail", p->detail);
+    json_put_nonempty(w, "by", p->by);
+    json_put_nonempty(w, "comment", p->comment);
+    json_put_nonempty(w, "key", p->key);
+    json_put_nonempty(w, "detail", p->detail);
     if (p->low_urgency)
         json_put_str(w, "urgency", STR("low"));
     if (p->digest != NULL)
@@ -379,12 +379,6 @@ struct notice message_limit_alerts(const struct notice *n, int64_t max_alerts, s
 }
 
 /* ---- requests ---- */
-
-void message_put_nonempty(struct json_writer *w, const char *key, struct str v)
-{
-    if (v.n > 0)
-        json_put_str(w, key, v);
-}
 
 int message_body(struct buf *b, struct arena *a, struct str *ret, struct err *err)
 {

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "common/base/json/json.h"
+#include "common/base/json/json_output.h"
 #include "common/base/yaml/yaml.h"
 #include "common/core/integrations/notice_alert_selection.h"
 #include "common/core/template/unicode.h"
@@ -74,9 +75,6 @@ void message_put_data(struct json_writer *w, const struct notice *n, size_t aler
  * is 0 or negative. The status and the common labels and annotations are recomputed from the
  * remaining alerts. */
 struct notice message_limit_alerts(const struct notice *n, int64_t max_alerts, struct arena *a);
-
-/* Writes a string member, unless the value is empty. */
-void message_put_nonempty(struct json_writer *w, const char *key, struct str v);
 
 /* Copies the content of `b` into the arena as a request body, and clears `b`. A newline is
  * appended, as Go's JSON encoder does. Returns -E2BIG if the buffer overflowed. */

@@ -48,22 +48,15 @@ struct parts {
     struct str query; /* Includes the leading "?". Empty if there is no query. */
 };
 
-static size_t find_any(struct str s, size_t from, const char *set)
-{
-    while (from < s.n && (s.p[from] == '\0' || strchr(set, s.p[from]) == NULL))
-        from++;
-    return from;
-}
-
 static struct parts split(struct str url)
 {
     size_t scheme = str_find_char(url, ':');
     size_t host = scheme + 3 <= url.n ? scheme + 3 : url.n; /* Skip "://". */
-    size_t path = find_any(url, host, "/?#"), query = find_any(url, path, "?#");
+    size_t path = str_find_any(url, host, "/?#"), query = str_find_any(url, path, "?#");
 
     return (struct parts){.origin = str_sub(url, 0, path),
                           .path = str_sub(url, path, query),
-                          .query = str_sub(url, query, find_any(url, query, "#"))};
+                          .query = str_sub(url, query, str_find_any(url, query, "#"))};
 }
 
 static struct str assemble(struct arena *a, struct str origin, struct str path, struct str query)

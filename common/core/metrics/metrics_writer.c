@@ -62,6 +62,12 @@ void metrics_milli(struct metrics *m, const char *name, const struct metric_labe
     buf_add_fmt(m->out, "%s%" PRIu64 ".%03" PRIu64 "\n", milli < 0 ? "-" : "", v / 1000, v % 1000);
 }
 
+void metrics_labeled(struct metrics *m, const char *name, const char *label, const char *text,
+                     uint64_t value)
+{
+    metrics_u64(m, name, &(struct metric_label){label, str_from(text)}, 1, value);
+}
+
 void metrics_counter(struct metrics *m, const char *name, const char *help, uint64_t value)
 {
     metrics_family(m, name, "counter", help);

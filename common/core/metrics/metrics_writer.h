@@ -24,6 +24,9 @@ void metrics_u64(struct metrics *m, const char *name, const struct metric_label 
                  uint64_t value);
 void metrics_i64(struct metrics *m, const char *name, const struct metric_label *labels, size_t n,
                  int64_t value);
+/* Writes one sample that has one label. */
+void metrics_labeled(struct metrics *m, const char *name, const char *label, const char *text,
+                     uint64_t value);
 /* Writes a value in thousandths as a decimal fraction, so 1500 becomes 1.500. Use it for seconds
  * that are stored as milliseconds. */
 void metrics_milli(struct metrics *m, const char *name, const struct metric_label *labels, size_t n,

@@ -171,6 +171,14 @@ void matcher_add_text(struct buf *b, const struct matcher *m)
         add_openmetrics(b, m->value);
 }
 
+struct str matcher_text(const struct matcher *m, struct arena *a)
+{
+    struct buf b = BUF_UP_TO(KIB(1));
+
+    matcher_add_text(&b, m);
+    return buf_take(&b, a);
+}
+
 void matchers_add_text(struct buf *b, const struct matchers *m)
 {
     buf_add_char(b, '{');

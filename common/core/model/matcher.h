@@ -65,5 +65,6 @@ bool matcher_eq(const struct matcher *a, const struct matcher *b);
 bool matcher_matches(const struct matcher *m, struct labels l);
 bool matchers_match(const struct matchers *m, struct labels l);
 void matcher_add_text(struct buf *b, const struct matcher *m); /* Appends name="value", escaped. */
+struct str matcher_text(const struct matcher *m, struct arena *a); /* At most 1 KiB. */
 const char *matcher_op_text(enum matcher_op op);
 void matchers_add_text(struct buf *b, const struct matchers *m); /* Appends {a="b",c="d"}. */

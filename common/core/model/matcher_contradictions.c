@@ -128,14 +128,6 @@ bool matcher_contradicts(const struct matcher *a, const struct matcher_forms *fa
     return true;
 }
 
-static struct str format_matcher(const struct matcher *m, struct arena *a)
-{
-    struct buf b = BUF_UP_TO(KIB(1));
-
-    matcher_add_text(&b, m);
-    return buf_take(&b, a);
-}
-
 struct str matchers_contradiction(const struct matchers *m, struct arena *a)
 {
     struct matcher_forms *forms = ARENA_ARRAY(a, struct matcher_forms, m->n);
@@ -146,8 +138,8 @@ struct str matchers_contradiction(const struct matchers *m, struct arena *a)
             if (str_eq(m->v[i].name, m->v[k].name) &&
                 matcher_contradicts(&m->v[k], &forms[k], &m->v[i], &forms[i]))
                 return arena_fmt(a, "no alert can match both " STR_FMT " and " STR_FMT,
-                                 STR_ARG(format_matcher(&m->v[k], a)),
-                                 STR_ARG(format_matcher(&m->v[i], a)));
+                                 STR_ARG(matcher_text(&m->v[k], a)),
+                                 STR_ARG(matcher_text(&m->v[i], a)));
         }
     }
     return STR_EMPTY;

@@ -514,8 +514,7 @@ void monitors_metrics(const struct monitors *m, struct metrics *metrics)
     metrics_family(metrics, missing, "gauge",
                    "Whether the heartbeat is missing (1) because it was not received in time.");
     for (size_t i = 0; i < m->n; i++)
-        metrics_u64(metrics, missing, &(struct metric_label){"name", str_from(m->v[i].name)}, 1,
-                    m->v[i].missing);
+        metrics_labeled(metrics, missing, "name", m->v[i].name, m->v[i].missing);
     metrics_family(metrics, last, "gauge", "Unix timestamp of the last heartbeat received.");
     for (size_t i = 0; i < m->n; i++) {
         if (m->v[i].received)

@@ -93,7 +93,7 @@ void snitch_metrics(const struct snitch *s, const struct snitch_config *c, struc
     metrics_family(m, name, "counter",
                    "Total number of pings to the dead man's switch, by result. Pings are withheld "
                    "while the node is unhealthy.");
-    metrics_u64(m, name, &(struct metric_label){"result", STR("accepted")}, 1, s->accepted);
-    metrics_u64(m, name, &(struct metric_label){"result", STR("failed")}, 1, s->failed);
-    metrics_u64(m, name, &(struct metric_label){"result", STR("withheld")}, 1, s->withheld);
+    metrics_labeled(m, name, "result", "accepted", s->accepted);
+    metrics_labeled(m, name, "result", "failed", s->failed);
+    metrics_labeled(m, name, "result", "withheld", s->withheld);
 }

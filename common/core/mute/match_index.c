@@ -76,11 +76,6 @@ struct choice {
     size_t bucket_load; /* Number of entries in the fullest bucket that this matcher would use. */
 };
 
-static uint64_t name_seed(struct str name)
-{
-    return fnv1a_64(FNV1A_64_BASIS, name.p, name.n);
-}
-
 static uint32_t literal_hash(uint64_t seed, const struct literal *l)
 {
     return finish_hash(fnv1a_64(seed, l->text.p, l->text.n), l->exact);
@@ -101,7 +96,7 @@ static void consider_matcher(struct match_index *ix, const struct matcher *m, st
     }
     if (c.n == 0)
         return;
-    seed = name_seed(m->name);
+    seed = str_hash(m->name);
     for (size_t i = 0; i < c.n; i++) {
         size_t bucket_load =
             match_buckets_find(&ix->buckets, literal_hash(seed, &c.literals[i]), &v);
@@ -124,7 +119,7 @@ static struct match_name *name_get(struct match_index *ix, struct str text)
     if (n == NULL) {
         n = xcalloc(1, sizeof(*n));
         n->text = xstrndup(text.n > 0 ? text.p : "", text.n);
-        n->seed = name_seed(text);
+        n->seed = str_hash(text);
         HASH_ADD_KEYPTR(hh, ix->names, n->text, text.n, n);
     }
     return n;

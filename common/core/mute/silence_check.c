@@ -229,7 +229,7 @@ size_t silence_wire_bytes(const struct silence *s)
 
 static uint64_t hash_text(uint64_t h, struct str s)
 {
-    return hash_mix(h, fnv1a_64(FNV1A_64_BASIS, s.p, s.n));
+    return hash_mix(h, str_hash(s));
 }
 
 uint64_t silence_hash(const struct silence *s)

@@ -630,7 +630,7 @@ uint64_t notifier_digest(const struct notifier *n)
 
     TAILQ_FOREACH (j, &n->jobs, link) {
         for (size_t i = 0; i < j->n; i++) {
-            uint64_t h = fnv1a_64(FNV1A_64_BASIS, j->v[i].log_key.p, j->v[i].log_key.n);
+            uint64_t h = str_hash(j->v[i].log_key);
 
             sum +=
                 hash_mix(h, (uint64_t)j->v[i].attempt.tries << 1 | (j->v[i].attempt.send_id != 0));

@@ -134,9 +134,8 @@ void notifier_metrics(const struct notifier *n, struct metrics *m)
                    "Total number of notifications that may be duplicates because a cluster peer, "
                    "or this edge before a crash, may already have sent them, by cause.");
     for (unsigned i = TURN_OURS + 1; i < TURN_CAUSES; i++)
-        metrics_u64(m, "tocsin_notifications_possible_duplicates_total",
-                    &(struct metric_label){"cause", str_from(turn_cause_text(i))}, 1,
-                    n->possible_duplicates[i]);
+        metrics_labeled(m, "tocsin_notifications_possible_duplicates_total", "cause",
+                        turn_cause_text(i), n->possible_duplicates[i]);
     write_counter_family(rows, m, "tocsin_notifications_cut_total",
                          "Total number of notifications that had text truncated or alerts omitted "
                          "to fit a size limit.",

@@ -10,11 +10,6 @@
 #include <assert.h>
 #include <stdlib.h>
 
-static size_t error_count(const struct config_loader *l)
-{
-    return l->errors->n + l->errors->left_out;
-}
-
 static bool bool_setting(const struct integration *kind, const void *config, const char *name,
                          bool otherwise)
 {
@@ -61,12 +56,12 @@ static void load_integration(struct config_loader *l, const struct yaml_node *no
 {
     void *config = arena_alloc(l->arena, kind->section.size);
     struct err err = {0};
-    size_t before = error_count(l);
+    size_t before = config_error_count(l);
 
     l->error_prefix = kind->name;
     config_load(l, node, &kind->section, config);
     config_inherit(&kind->section, config, &am_global_section, l->global);
-    if (error_count(l) == before && kind->complete != NULL &&
+    if (config_error_count(l) == before && kind->complete != NULL &&
         kind->complete(config, l->global, l->arena, &err) < 0 && !l->global_unknown)
         config_error(l, node->line, "%s: %s", kind->name, err.text);
     for (const struct receiver_integration *other = ret - n; other < ret; other++) {
@@ -245,7 +240,7 @@ static const struct receiver *const *sort_names(struct config_loader *l, const s
 
 static void load_receiver(struct config_loader *l, const struct yaml_node *node, struct receiver *r)
 {
-    size_t before = error_count(l);
+    size_t before = config_error_count(l);
 
     if (node->kind != YAML_NULL && !config_is_map(l, node, "receiver"))
         return;
@@ -257,7 +252,7 @@ static void load_receiver(struct config_loader *l, const struct yaml_node *node,
     check_keys(l, node);
     load_labels(l, yaml_find(node, "labels"), r);
     load_integrations(l, node, r);
-    if (error_count(l) == before)
+    if (config_error_count(l) == before)
         r->settings_hash = settings_hash(r);
 }
 

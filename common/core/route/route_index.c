@@ -69,11 +69,6 @@ struct route_index {
     struct route_run always;
 };
 
-static uint64_t name_seed(struct str name)
-{
-    return fnv1a_64(FNV1A_64_BASIS, name.p, name.n);
-}
-
 static uint64_t finish_hash(uint64_t h, enum key_kind kind)
 {
     return hash_mix(h, (uint64_t)kind + 1);
@@ -84,7 +79,7 @@ static uint64_t finish_hash(uint64_t h, enum key_kind kind)
 static void propose_key(struct index_keys *f, enum key_kind kind, uint32_t child,
                         const struct matcher *m, struct str text)
 {
-    uint64_t h = fnv1a_64(name_seed(m->name), text.p, text.n);
+    uint64_t h = fnv1a_64(str_hash(m->name), text.p, text.n);
 
     *VEC_PUSH(f) = (struct index_key){.kind = kind,
                                       .child = child,
@@ -347,7 +342,7 @@ static void add_name(struct route_index *ix, struct index_key *v, size_t n, stru
     size_t regexes = kind_end(v, n, runs, KEY_SUBSTRING);
 
     name->text = v[0].matcher->name;
-    name->seed = name_seed(name->text);
+    name->seed = str_hash(name->text);
     name->exact = prefixes > 0;
     name->prefixes = lengths_of(&v[prefixes], runs - prefixes, a);
     name->runs = lengths_of(&v[runs], regexes - runs, a);

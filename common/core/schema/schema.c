@@ -334,7 +334,7 @@ static void load_keys(struct config_loader *l, const struct yaml_node *node,
     }
 }
 
-static size_t error_count(const struct config_loader *l)
+size_t config_error_count(const struct config_loader *l)
 {
     return l->errors->n + l->errors->left_out;
 }
@@ -364,14 +364,14 @@ void config_load(struct config_loader *l, const struct yaml_node *node,
 {
     const char *whose = l->error_prefix;
     struct err err = {0};
-    size_t before = error_count(l);
+    size_t before = config_error_count(l);
     int r;
 
     l->error_prefix = NULL; /* Do not prefix errors from nested blocks. */
     load_keys(l, node, section, ret);
     if (section->line > 0 && node != NULL)
         *(int *)((char *)ret + section->line) = node->line;
-    if (error_count(l) > before)
+    if (config_error_count(l) > before)
         return;
     r = check_pairs(section, ret, &err);
     if (r == 0 && section->check != NULL)

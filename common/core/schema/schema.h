@@ -260,6 +260,7 @@ bool config_bool(struct config_loader *l, const struct yaml_node *n, const char 
 struct str config_path(struct config_loader *l, struct str written);
 
 void config_error(struct config_loader *l, int line, const char *fmt, ...) PRINTF_LIKE(3, 4);
+size_t config_error_count(const struct config_loader *l);
 void config_warn(struct config_loader *l, int line, const char *fmt, ...) PRINTF_LIKE(3, 4);
 /* Reports advice that does not affect --strict. Use config_warn only if the file produces a wrong
  * result, because a new warning makes `check-config --strict` fail for files that previously

@@ -195,15 +195,6 @@ static bool in_bounds(struct config_loader *l, const struct config_field *f, int
     return false;
 }
 
-static bool has_nonzero_digit(struct str s)
-{
-    for (size_t i = 0; i < s.n; i++) {
-        if (s.p[i] >= '1' && s.p[i] <= '9')
-            return true;
-    }
-    return false;
-}
-
 /* Parses a Go duration into milliseconds. Go treats a bare number as nanoseconds, but "timeout: 10"
  * almost certainly means seconds, and a timeout of 10 ns would resend every notification endlessly.
  * Bare numbers below 1,000,000 are therefore read as seconds. A positive duration below 1 ms is
@@ -220,7 +211,8 @@ static int parse_go_duration(struct config_loader *l, const struct config_field 
                         f->name, (long long)v);
     } else if (go_duration_parse(n->text, ret, err) < 0) {
         return err->code;
-    } else if (*ret == 0 && !str_starts(n->text, STR("-")) && has_nonzero_digit(n->text)) {
+    } else if (*ret == 0 && !str_starts(n->text, STR("-")) &&
+               str_find_any(n->text, 0, "123456789") < n->text.n) {
         *ret = 1;
     }
     return 0;

@@ -29,13 +29,6 @@ void scan_put(struct scanner *s, struct str text)
         put_text(s, text);
 }
 
-size_t scan_find_any(struct str text, size_t from, const char *chars)
-{
-    while (from < text.n && (text.p[from] == '\0' || strchr(chars, text.p[from]) == NULL))
-        from++;
-    return from;
-}
-
 static size_t skip_space(struct str text, size_t i)
 {
     while (i < text.n && ascii_is_space(text.p[i]))
@@ -107,7 +100,7 @@ static bool could_become_special(struct str name)
 static size_t step_text(struct scanner *s, struct str text)
 {
     for (size_t i = 0;;) {
-        size_t lt = scan_find_any(text, i, "<"), name, end;
+        size_t lt = str_find_any(text, i, "<"), name, end;
 
         put_text(s, str_sub(text, i, lt));
         if (lt == text.n)
@@ -138,7 +131,7 @@ static size_t step_text(struct scanner *s, struct str text)
 static size_t step_rcdata(struct scanner *s, struct str text)
 {
     for (size_t i = 0; i < text.n;) {
-        size_t lt = scan_find_any(text, i, "<");
+        size_t lt = str_find_any(text, i, "<");
 
         put_text(s, str_sub(text, i, lt));
         if (lt < text.n)
@@ -163,7 +156,7 @@ static size_t step_comment(struct scanner *s, struct str text)
 
 static size_t attr_name_end(struct scanner *s, struct str text, size_t i)
 {
-    size_t end = scan_find_any(text, i, " \t\n\f\r/=>'\"<");
+    size_t end = str_find_any(text, i, " \t\n\f\r/=>'\"<");
 
     if (end < text.n && strchr("'\"<", text.p[end]) != NULL)
         (void)scan_fail(s, "\"%c\" in attribute name: \"" STR_FMT "\"", text.p[end],
@@ -269,7 +262,7 @@ static size_t step_before_value(struct scanner *s, struct str text)
 
 void scan_url_part(struct html_ctx *c, struct str text)
 {
-    if (scan_find_any(text, 0, "#?") < text.n)
+    if (str_find_any(text, 0, "#?") < text.n)
         c->part = PART_QUERY;
     else if (c->part == PART_NONE && skip_space(text, 0) < text.n)
         c->part = PART_PATH;
@@ -300,7 +293,7 @@ static size_t step_meta(struct scanner *s, struct str text)
 
 static size_t step_meta_url(struct scanner *s, struct str text)
 {
-    size_t i = scan_find_any(text, 0, ";");
+    size_t i = str_find_any(text, 0, ";");
 
     if (i == text.n)
         return i;
@@ -396,12 +389,12 @@ static size_t scan_value(struct scanner *s, struct str text)
                                        [DELIM_DOUBLE] = "\"",
                                        [DELIM_SINGLE] = "'",
                                        [DELIM_SPACE] = " \t\n\f\r>"};
-    size_t end = scan_find_any(text, 0, ends[s->c->delim]);
+    size_t end = str_find_any(text, 0, ends[s->c->delim]);
     struct str value = str_sub(text, 0, end);
     enum html_element element = s->c->element;
 
     if (s->c->delim == DELIM_SPACE) {
-        size_t bad = scan_find_any(value, 0, "\"'<=`");
+        size_t bad = str_find_any(value, 0, "\"'<=`");
 
         if (bad < value.n)
             return scan_fail(s, "\"%c\" in unquoted attr: \"" STR_FMT "\"", value.p[bad],

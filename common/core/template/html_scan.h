@@ -33,6 +33,3 @@ void scan_url_part(struct html_ctx *c, struct str text);
 
 bool scan_is_ident(char ch);
 bool scan_is_css_name(char ch);
-/* Returns the index of the first byte from `from` onward that is in `chars`, or text.n if there is
- * none. */
-size_t scan_find_any(struct str text, size_t from, const char *chars);

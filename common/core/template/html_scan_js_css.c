@@ -112,7 +112,7 @@ static size_t js_brace(struct scanner *s, char brace)
 
 size_t scan_js(struct scanner *s, struct str text)
 {
-    size_t i = scan_find_any(text, 0, "\"'`/{}<-#"), run = 1;
+    size_t i = str_find_any(text, 0, "\"'`/{}<-#"), run = 1;
     struct str rest = str_sub(text, i, text.n);
 
     scan_put(s, str_sub(text, 0, i));
@@ -299,8 +299,8 @@ static size_t css_open_url(struct scanner *s, struct str text, size_t i)
 
 size_t scan_css(struct scanner *s, struct str text)
 {
-    for (size_t i = scan_find_any(text, 0, "(\"'/"); i < text.n;
-         i = scan_find_any(text, i + 1, "(\"'/")) {
+    for (size_t i = str_find_any(text, 0, "(\"'/"); i < text.n;
+         i = str_find_any(text, i + 1, "(\"'/")) {
         char ch = text.p[i], next = (char)(i + 1 < text.n ? text.p[i + 1] : '\0');
         size_t n = i + 1, kept = i + 1;
 
@@ -337,10 +337,10 @@ size_t scan_css_string(struct scanner *s, struct str text)
     const char *ends = state == HTML_CSS_URL                              ? "\\\t\n\f\r )"
                        : state == HTML_CSS_DQ || state == HTML_CSS_DQ_URL ? "\\\""
                                                                           : "\\'";
-    size_t i = scan_find_any(text, 0, ends);
+    size_t i = str_find_any(text, 0, ends);
 
     while (i < text.n && text.p[i] == '\\' && i + 1 < text.n)
-        i = scan_find_any(text, i + 2, ends);
+        i = str_find_any(text, i + 2, ends);
     if (i < text.n && text.p[i] == '\\')
         return scan_fail(s, "unfinished escape sequence in CSS string: \"" STR_FMT "\"",
                          STR_ARG(str_sub(text, 0, 60)));
@@ -357,7 +357,7 @@ size_t scan_css_string(struct scanner *s, struct str text)
 
 size_t scan_css_line(struct scanner *s, struct str text)
 {
-    size_t i = scan_find_any(text, 0, "\n\f\r");
+    size_t i = str_find_any(text, 0, "\n\f\r");
 
     if (i < text.n)
         s->c->state = HTML_CSS;

@@ -63,16 +63,10 @@ static void add(struct buf *b, const char *markup, ...)
     va_end(ap);
 }
 
-static struct str text_of(const struct json_view *o, const char *key)
-{
-    const struct json_view *v = json_view_find(o, str_from(key));
-
-    return json_view_is(v, JSON_STRING) ? v->text : STR_EMPTY;
-}
-
 static void add_title(struct buf *b, const struct json_view *incident)
 {
-    struct str title = text_of(incident, "title"), detail = text_of(incident, "detail");
+    struct str title = json_view_text(incident, "title"),
+               detail = json_view_text(incident, "detail");
 
     add(b, detail.n > 0 ? "$ ($)" : "$", title.n > 0 ? title : STR("(no title)"), detail);
 }
@@ -87,12 +81,13 @@ static uint64_t new_alerts_of(const struct json_view *incident)
 
 static void add_facts(struct buf *b, const struct json_view *incident)
 {
-    struct str suppressed = text_of(incident, "suppressed");
+    struct str suppressed = json_view_text(incident, "suppressed");
     uint64_t new_alerts = new_alerts_of(incident);
     const struct json_view *sites = json_view_find(incident, STR("affected_sites"));
-    struct str severity = text_of(incident, "severity"), team = text_of(incident, "team");
+    struct str severity = json_view_text(incident, "severity"),
+               team = json_view_text(incident, "team");
 
-    add(b, "$", text_of(incident, "state"));
+    add(b, "$", json_view_text(incident, "state"));
     add(b, suppressed.n > 0 ? " · $" : "", suppressed);
     if (new_alerts > 0)
         buf_add_fmt(b, " · %lu new alert%s", new_alerts, new_alerts == 1 ? "" : "s");
@@ -121,7 +116,7 @@ static void add_warnings(struct buf *b, const struct ack_link *link, const struc
             "you respond here. To stop it, use the link in one of its pages.</p>");
     if (unreachable == NULL)
         return;
-    add(b, "<p class=note id=unreachable>$", text_of(unreachable, "message"));
+    add(b, "<p class=note id=unreachable>$", json_view_text(unreachable, "message"));
     JSON_VIEW_EACH (urls, it) {
         if (it->kind == JSON_STRING &&
             (str_starts(it->text, STR("http://")) || str_starts(it->text, STR("https://"))))
@@ -142,14 +137,14 @@ static bool needs_answer(const struct json_view *incident)
     bool called = false;
 
     (void)!JSON_GET(incident, NULL, INTO("called", &called));
-    return str_eq_c(text_of(incident, "state"), "triggered") || called;
+    return str_eq_c(json_view_text(incident, "state"), "triggered") || called;
 }
 
 /* An edge nests the incident's own fields in its response. */
 static void add_incident(struct buf *b, const struct ack_link *link, const struct json_view *o)
 {
     const struct json_view *members = NULL, *i = o;
-    struct str summary = text_of(o, "description");
+    struct str summary = json_view_text(o, "description");
     bool standby = true;
 
     (void)!JSON_GET(o, NULL, INTO_ARRAY("members", &members), INTO_OBJECT("incident", &i),
@@ -157,8 +152,8 @@ static void add_incident(struct buf *b, const struct ack_link *link, const struc
     JSON_VIEW_EACH (members, it) {
         const struct json_view *annotations = json_view_find(it, STR("annotations"));
 
-        summary = summary.n > 0 ? summary : text_of(annotations, "summary");
-        summary = summary.n > 0 ? summary : text_of(annotations, "description");
+        summary = summary.n > 0 ? summary : json_view_text(annotations, "summary");
+        summary = summary.n > 0 ? summary : json_view_text(annotations, "description");
     }
     add(b, "<h1>");
     add_title(b, i);
@@ -176,11 +171,11 @@ static void add_incident(struct buf *b, const struct ack_link *link, const struc
         add_button(b, "Acknowledge all", true);
     } else if (needs_answer(i)) {
         add_button(b, "Acknowledge", false);
-    } else if (text_of(i, "snoozed_until").n > 0) {
-        add(b, "<p><strong>Snoozed by $ until $.</strong></p>", text_of(i, "acked_by"),
-            text_of(i, "snoozed_until"));
-    } else if (text_of(i, "acked_by").n > 0) {
-        add(b, "<p><strong>Acknowledged by $.</strong></p>", text_of(i, "acked_by"));
+    } else if (json_view_text(i, "snoozed_until").n > 0) {
+        add(b, "<p><strong>Snoozed by $ until $.</strong></p>", json_view_text(i, "acked_by"),
+            json_view_text(i, "snoozed_until"));
+    } else if (json_view_text(i, "acked_by").n > 0) {
+        add(b, "<p><strong>Acknowledged by $.</strong></p>", json_view_text(i, "acked_by"));
     }
     add_warnings(b, link, o);
 }
@@ -247,7 +242,7 @@ struct engine_reply link_page_reply(const struct ack_link *link, bool acknowledg
                 "<title>tocsin</title><link rel=icon href=data:,><style>%s</style><main>",
                 style);
     if (api->status >= 300) {
-        struct str error = o != NULL ? text_of(o, "error") : api->body;
+        struct str error = o != NULL ? json_view_text(o, "error") : api->body;
         size_t hint_at = str_find_char(error, ';');
         bool may_force =
             str_starts(str_sub(error, hint_at, error.n), STR("; use the force option"));
@@ -261,7 +256,7 @@ struct engine_reply link_page_reply(const struct ack_link *link, bool acknowledg
             add_button(&b, "Try again", false);
     } else if (acknowledged) {
         add(&b, "<h1>Partly acknowledged</h1><p class=note>Skipped: $.</p>",
-            text_of(o, "skipped_because"));
+            json_view_text(o, "skipped_because"));
     } else {
         (str_eq_c(view, "digests") ? add_digest : add_incident)(&b, link, o);
     }
@@ -270,7 +265,8 @@ struct engine_reply link_page_reply(const struct ack_link *link, bool acknowledg
     else /* The query keeps index.html from returning to this page. */
         add(&b, "<a class=more id=more href='./?full#/$/$?key=$'>Details and more actions</a>",
             view, link->id, link->key);
-    add(&b, text_of(o, "you").n > 0 ? "<p>You are responding as $.</p>" : "", text_of(o, "you"));
+    add(&b, json_view_text(o, "you").n > 0 ? "<p>You are responding as $.</p>" : "",
+        json_view_text(o, "you"));
     add(&b, "</main>");
     return (struct engine_reply){
         .request_id = api->request_id,

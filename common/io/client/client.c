@@ -238,7 +238,7 @@ void client_fail_queued(struct client *c, struct request_queue *l, enum client_o
 
 /* Starts as many queued calls as the limits allow. Queues are served round-robin, so that a
  * receiver with thousands of requests does not delay other receivers. */
-void client_pump(struct client *c)
+static void client_pump(struct client *c)
 {
     struct request_queue *l;
 

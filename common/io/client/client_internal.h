@@ -121,7 +121,6 @@ void client_end_call(struct client *c, struct call *call, struct client_result *
 void client_queue_update(struct client *c, struct request_queue *l);
 void client_fail_queued(struct client *c, struct request_queue *l, enum client_outcome outcome,
                         const char *why);
-void client_pump(struct client *c);
 /* Adds a call to a queue without checking the limits, so internal requests can bypass them. */
 void client_enqueue(struct client *c, struct call *call, struct request_queue *l);
 struct request_queue *client_queue_for(struct client *c, const struct client_request *r,

@@ -57,7 +57,7 @@ static void read_line(struct smtp_offer *ret, struct str line)
     if (!str_eq_nocase(word, STR("AUTH")) || ret->auth_offered)
         return;
     ret->auth_offered = true;
-    (void)snprintf(ret->auth, sizeof(ret->auth), STR_FMT, STR_ARG(rest));
+    str_copy(ret->auth, sizeof(ret->auth), rest);
 }
 
 void smtp_offer_read(struct smtp_offer *ret, struct str ehlo_text)

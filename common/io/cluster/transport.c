@@ -242,7 +242,7 @@ static struct gossip_address sender_of(const struct conn *c, struct str from)
     char text[128];
     struct err err;
 
-    (void)snprintf(text, sizeof(text), STR_FMT, STR_ARG(str_sub(from, 0, sizeof(text) - 1)));
+    str_copy(text, sizeof(text), str_sub(from, 0, sizeof(text) - 1));
     if (net_address_parse(text, &named, &err) == 0)
         a.port = named.port;
     return a;

@@ -87,9 +87,7 @@ void audit_entry_write(struct json_writer *w, struct json_object *entry, struct 
         struct json_object *value = NULL;
 
         if (json_object_object_get_ex(entry, fields[i], &value))
-            json_put_raw(w, fields[i],
-                         str_from(json_object_to_json_string_ext(
-                             value, JSON_C_TO_STRING_PLAIN | JSON_C_TO_STRING_NOSLASHESCAPE)));
+            json_put_raw(w, fields[i], json_plain_text(value));
     }
     json_close_object(w);
 }

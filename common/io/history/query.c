@@ -142,12 +142,6 @@ static struct str needle_of(const struct history_query *q)
     return best;
 }
 
-static struct str json_text_of(struct json_object *o)
-{
-    return str_from(
-        json_object_to_json_string_ext(o, JSON_C_TO_STRING_PLAIN | JSON_C_TO_STRING_NOSLASHESCAPE));
-}
-
 static void record_labels(struct query_state *r, struct str line, uint64_t fp)
 {
     struct json_object *o = NULL, *row = NULL, *l = NULL;
@@ -164,7 +158,7 @@ static void record_labels(struct query_state *r, struct str line, uint64_t fp)
         if (k != NULL) {
             k->matches |= matches;
             if (k->labels == NULL) {
-                k->labels = arena_str(r->arena, json_text_of(l)).p;
+                k->labels = arena_str(r->arena, json_plain_text(l)).p;
                 r->labels_missing--;
             }
         }
@@ -337,7 +331,7 @@ static void emit_line(struct query_state *r, struct str line, struct history_pos
         goto out;
     }
     mark_mentioned_alerts(r, o);
-    json_add_raw(&r->w, json_text_of(o));
+    json_add_raw(&r->w, json_plain_text(o));
     r->lines++;
     r->last = at;
     if (r->first.block == 0)

@@ -5,22 +5,13 @@
 
 #define GZIP_WINDOW_BITS (15 + 16)
 
-static bool has_positive_digit(struct str s)
-{
-    for (size_t i = 0; i < s.n; i++) {
-        if (s.p[i] >= '1' && s.p[i] <= '9')
-            return true;
-    }
-    return false;
-}
-
 static bool accepts_gzip(struct str header)
 {
     struct str item, name;
 
     while (header.n > 0 && str_split(&header, ',', &item)) {
         if (str_split(&item, ';', &name) && str_eq_nocase(str_trim(name), STR("gzip")))
-            return item.n == 0 || has_positive_digit(item); /* q=0 rejects it. */
+            return item.n == 0 || str_find_any(item, 0, "123456789") < item.n; /* q=0 rejects it. */
     }
     return false;
 }

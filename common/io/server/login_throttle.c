@@ -23,7 +23,7 @@ struct throttle_key throttle_key_of(struct str address, struct str user, const u
     uint64_t seed;
 
     memcpy(&seed, salt, sizeof(seed));
-    (void)snprintf(text, sizeof(text), STR_FMT, STR_ARG(address));
+    str_copy(text, sizeof(text), address);
     if (inet_pton(AF_INET6, text, &v6) == 1 && !IN6_IS_ADDR_V4MAPPED(&v6))
         address = (struct str){(const char *)v6.s6_addr, 8};
     key.address = xxh64(address.p, address.n, seed);

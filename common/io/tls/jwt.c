@@ -25,8 +25,7 @@ static struct json_object *json_string(struct str s)
 
 static struct str encode_json(struct json_object *o, struct arena *a)
 {
-    struct str json = str_from(
-        json_object_to_json_string_ext(o, JSON_C_TO_STRING_PLAIN | JSON_C_TO_STRING_NOSLASHESCAPE));
+    struct str json = json_plain_text(o);
     struct str ret = base64url(json.p, json.n, a);
 
     json_object_put(o);

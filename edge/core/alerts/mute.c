@@ -537,15 +537,12 @@ void edge_mute_metrics(const struct edge *e, struct metrics *m, struct now now)
                    "The total number of notifications suppressed for being silenced, inhibited, "
                    "outside of active time intervals or within muted time intervals.");
     for (size_t i = 0; i < MUTE_STAGES; i++)
-        metrics_u64(m, "alertmanager_notifications_suppressed_total",
-                    &(struct metric_label){"reason", str_from(stage_reasons[i])}, 1,
-                    mute->suppressed[i]);
+        metrics_labeled(m, "alertmanager_notifications_suppressed_total", "reason",
+                        stage_reasons[i], mute->suppressed[i]);
     metrics_family(m, "alertmanager_silences", "gauge", "How many silences by state.");
     for (size_t i = 0; i < ARRAY_SIZE(s.by_state); i++)
-        metrics_u64(
-            m, "alertmanager_silences",
-            &(struct metric_label){"state", str_from(silence_state_text((enum silence_state)i))}, 1,
-            s.by_state[i]);
+        metrics_labeled(m, "alertmanager_silences", "state",
+                        silence_state_text((enum silence_state)i), s.by_state[i]);
     for (size_t i = 0; i < ARRAY_SIZE(s.by_state); i++)
         stored += (int64_t)s.by_state[i];
     metrics_gauge(m, "alertmanager_silences_state_size", "Number of silences stored.", stored);

@@ -176,8 +176,7 @@ static void add_hash(struct json_writer *w, uint64_t hash)
 static void put_uuid(struct json_writer *w, const char *key, const struct edge *e,
                      const struct group *group)
 {
-    uint64_t run =
-        fnv1a_64(FNV1A_64_BASIS, edge_start_info(e)->boot, strlen(edge_start_info(e)->boot));
+    uint64_t run = str_hash(str_from(edge_start_info(e)->boot));
     uint64_t a = hash_mix(run, group_serial(group)), b = hash_mix(a, run);
     char text[40];
 

@@ -204,8 +204,7 @@ void store_backlog_metrics(const struct edge *e, struct metrics *m)
         m, "tocsin_rows_late", "gauge",
         "Number of non-urgent database writes that are postponed until the write queue has room.");
     for (size_t i = 0; i < ARRAY_SIZE(rows); i++)
-        metrics_u64(m, "tocsin_rows_late", &(struct metric_label){"kind", str_from(rows[i].kind)},
-                    1, rows[i].n);
+        metrics_labeled(m, "tocsin_rows_late", "kind", rows[i].kind, rows[i].n);
     metrics_gauge(m, "tocsin_store_unconfirmed_bytes",
                   "Number of bytes queued for writing to the database but not yet committed.",
                   (int64_t)backlog->queue.bytes);

@@ -33,8 +33,6 @@
  * empty key. */
 #define GROUP_KEYS_MAX 10000
 
-#define ONE(name, value) (&(struct metric_label){(name), (value)}), 1
-
 /* Only the receivers that some route uses are counted, along with their integrations. */
 void edge_metrics_config(struct edge *e, struct edge_counts *counts)
 {
@@ -70,7 +68,8 @@ static void program_metrics(const struct edge *e, struct metrics *m)
     metrics_u64(m, "alertmanager_build_info", build, ARRAY_SIZE(build), 1);
     metrics_family(m, "tocsin_build_info", "gauge",
                    "A metric with a constant value of 1, labeled with the tocsin version.");
-    metrics_u64(m, "tocsin_build_info", ONE("version", edge_options(e)->program_version), 1);
+    metrics_u64(m, "tocsin_build_info",
+                &(struct metric_label){"version", edge_options(e)->program_version}, 1, 1);
     metrics_gauge(m, "alertmanager_config_hash",
                   "Hash of the currently loaded Alertmanager configuration file.",
                   (int64_t)edge_config(e)->am_md5);
@@ -150,7 +149,7 @@ static void alert_metrics(const struct edge *e, struct metrics *m, struct arena 
     metrics_u64(m, "alertmanager_alerts_received_total", resolved, 2, posts.received_resolved);
     metrics_family(m, "alertmanager_alerts_invalid_total", "counter",
                    "The total number of received alerts that were invalid.");
-    metrics_u64(m, "alertmanager_alerts_invalid_total", ONE("version", STR("v2")), posts.invalid);
+    metrics_labeled(m, "alertmanager_alerts_invalid_total", "version", "v2", posts.invalid);
     metrics_gauge(
         m, "alertmanager_alerts_per_alert_limit",
         "Maximum number of firing alerts with the same alertname, or 0 if there is no limit.",
@@ -198,14 +197,13 @@ static void own_metrics(const struct edge *e, struct metrics *m)
     metrics_family(
         m, "tocsin_posts_refused_total", "counter",
         "Total number of requests to post alerts that were rejected with HTTP 503, by reason.");
-    metrics_u64(m, "tocsin_posts_refused_total", ONE("reason", STR("alerts_max")),
-                posts.posts_rejected_full);
-    metrics_u64(m, "tocsin_posts_refused_total", ONE("reason", STR("spool_full")),
-                posts.posts_rejected_spool);
-    metrics_u64(m, "tocsin_posts_refused_total", ONE("reason", STR("store")),
-                posts.posts_rejected_store);
-    metrics_u64(m, "tocsin_posts_refused_total", ONE("reason", STR("store_queue")),
-                posts.posts_rejected_queue);
+    metrics_labeled(m, "tocsin_posts_refused_total", "reason", "alerts_max",
+                    posts.posts_rejected_full);
+    metrics_labeled(m, "tocsin_posts_refused_total", "reason", "spool_full",
+                    posts.posts_rejected_spool);
+    metrics_labeled(m, "tocsin_posts_refused_total", "reason", "store", posts.posts_rejected_store);
+    metrics_labeled(m, "tocsin_posts_refused_total", "reason", "store_queue",
+                    posts.posts_rejected_queue);
     store_backlog_metrics(e, m);
     edge_overview_metrics(e, m);
     edge_clocks_metrics(e, m);

@@ -324,8 +324,8 @@ static void by_change_and_direction(struct metrics *m, const char *name, const c
 
 static void by_direction(struct metrics *m, const char *name, uint64_t out, uint64_t in)
 {
-    metrics_u64(m, name, &(struct metric_label){"direction", STR("out")}, 1, out);
-    metrics_u64(m, name, &(struct metric_label){"direction", STR("in")}, 1, in);
+    metrics_labeled(m, name, "direction", "out", out);
+    metrics_labeled(m, name, "direction", "in", in);
 }
 
 void edge_cluster_sources_metrics(const struct edge_cluster *cluster, struct metrics *m)
@@ -361,10 +361,8 @@ void edge_cluster_sources_metrics(const struct edge_cluster *cluster, struct met
     metrics_family(m, name, "counter",
                    "Total number of inhibiting alerts from peers that were removed because the "
                    "peer left or stopped renewing them.");
-    metrics_u64(m, name, &(struct metric_label){"reason", STR("gone")}, 1,
-                s->count.dropped[SOURCES_GONE]);
-    metrics_u64(m, name, &(struct metric_label){"reason", STR("lease")}, 1,
-                s->count.dropped[SOURCES_LEASE]);
+    metrics_labeled(m, name, "reason", "gone", s->count.dropped[SOURCES_GONE]);
+    metrics_labeled(m, name, "reason", "lease", s->count.dropped[SOURCES_LEASE]);
     metrics_counter(m, "tocsin_gossip_sources_ignored_total",
                     "Total number of inhibition messages ignored because they were unsolicited, "
                     "outdated or not from a cluster member.",

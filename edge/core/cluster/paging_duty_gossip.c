@@ -251,8 +251,8 @@ void edge_cluster_duty_metrics(const struct edge *e, struct metrics *m)
     metrics_family(m, name, "counter",
                    "Total number of paging duty messages exchanged with the other edges at this "
                    "site, by direction.");
-    metrics_u64(m, name, &(struct metric_label){"direction", STR("out")}, 1, s->sent);
-    metrics_u64(m, name, &(struct metric_label){"direction", STR("in")}, 1, s->received);
+    metrics_labeled(m, name, "direction", "out", s->sent);
+    metrics_labeled(m, name, "direction", "in", s->received);
     metrics_counter(m, "tocsin_gossip_duty_ignored_total",
                     "Total number of paging duty messages ignored because they were outdated, for "
                     "another site or not from a live peer.",

@@ -240,15 +240,6 @@ static struct labels *firing_alarm_labels(struct edge *e, unsigned which, size_t
     return ret;
 }
 
-static bool contains_name(const struct str *v, size_t n, struct str clock)
-{
-    for (size_t i = 0; i < n; i++) {
-        if (str_eq(v[i], clock))
-            return true;
-    }
-    return false;
-}
-
 void edge_alarm_resolve_clocks(struct edge *e, const struct str *wrong, size_t n, struct now now,
                                struct out *out)
 {
@@ -256,7 +247,7 @@ void edge_alarm_resolve_clocks(struct edge *e, const struct str *wrong, size_t n
     struct labels *raised = firing_alarm_labels(e, ALARM_CLOCK, &raised_n, out_arena(out));
 
     for (size_t i = 0; i < raised_n; i++) {
-        if (!contains_name(wrong, n, labels_get(raised[i], STR("clock"))))
+        if (!str_is_among(labels_get(raised[i], STR("clock")), wrong, n))
             set_alarm(e, raised[i], STR("The clock is correct again."), false, now, out);
     }
 }

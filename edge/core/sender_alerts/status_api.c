@@ -147,8 +147,7 @@ static void account_metrics(const struct sender_table *t, struct metrics *m)
             const uint64_t values[] = {it->open_n, it->open_bytes, sender_account_tombstones(it),
                                        it->ignored, it->unmatched_pings};
 
-            metrics_u64(m, families[i].name, &(struct metric_label){"sender", str_from(it->name)},
-                        1, values[i]);
+            metrics_labeled(m, families[i].name, "sender", it->name, values[i]);
         }
     }
 }

@@ -13,8 +13,7 @@ static struct str text_of(struct json_object *v, struct arena *a)
         return STR_EMPTY;
     if (json_object_is_type(v, json_type_string))
         return arena_str(a, json_str(v));
-    return arena_str(a,
-                     str_from(json_object_to_json_string_ext(v, JSON_C_TO_STRING_NOSLASHESCAPE)));
+    return arena_str(a, json_plain_text(v));
 }
 
 struct str sender_json_text(struct json_object *o, const char *key, struct arena *a)

@@ -4,8 +4,8 @@
 
 struct flood_key flood_key_of(struct str team, struct str alertname)
 {
-    uint64_t of_team = fnv1a_64(FNV1A_64_BASIS, team.p, team.n);
-    uint64_t of_name = fnv1a_64(FNV1A_64_BASIS, alertname.p, alertname.n);
+    uint64_t of_team = str_hash(team);
+    uint64_t of_name = str_hash(alertname);
 
     return (struct flood_key){.team = (uint32_t)of_team, .alert = (uint32_t)of_name};
 }

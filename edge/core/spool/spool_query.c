@@ -109,7 +109,7 @@ uint64_t spool_digest(const struct spool *s)
         const struct kept_row *r = s->entries.v[i].row;
 
         if (r != NULL)
-            h = hash_mix(h, hash_mix(r->seq, fnv1a_64(FNV1A_64_BASIS, r->json.p, r->json.n)));
+            h = hash_mix(h, hash_mix(r->seq, str_hash(r->json)));
     }
     return h;
 }

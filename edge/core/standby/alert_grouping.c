@@ -383,14 +383,14 @@ static void adopt_global_ack(const struct edge *e, struct standby_incident *i, s
         if (from->ends_mono_ms != TIME_NEVER)
             to->timeout_ms = from->ends_mono_ms - i->ack_mono_ms;
         to->snoozed = from->snoozed;
-        (void)snprintf(to->id, sizeof(to->id), STR_FMT, STR_ARG(from->id));
-        (void)snprintf(to->by, sizeof(to->by), STR_FMT, STR_ARG(from->by));
-        (void)snprintf(to->comment, sizeof(to->comment), STR_FMT, STR_ARG(from->comment));
+        str_copy(to->id, sizeof(to->id), from->id);
+        str_copy(to->by, sizeof(to->by), from->by);
+        str_copy(to->comment, sizeof(to->comment), from->comment);
         (void)snprintf(to->stream, sizeof(to->stream), STR_FMT,
                        STR_ARG(spool_stream(uplink_spool(edge_uplink(e)))));
     }
     if (i->r.steps == 0)
-        (void)snprintf(i->r.by, sizeof(i->r.by), STR_FMT, STR_ARG(edge_options(e)->node));
+        str_copy(i->r.by, sizeof(i->r.by), edge_options(e)->node);
 }
 
 /* Returns the reopen window for the incident. It is 0 for a restored incident whose alerts were not

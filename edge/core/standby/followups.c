@@ -185,9 +185,8 @@ static struct tracked_page_row new_row(struct standby_followups *t,
     (void)snprintf(row.id, sizeof(row.id), "%016lx", rand_u64(t->rand));
     (void)snprintf(row.incident, sizeof(row.incident), "%s", i->r.id);
     (void)snprintf(row.shown_id, sizeof(row.shown_id), "%s", standby_display_id(i));
-    (void)snprintf(row.title, sizeof(row.title), STR_FMT,
-                   STR_ARG(str_sub(str_from(i->title), 0, sizeof(row.title) - 1)));
-    (void)snprintf(row.receiver, sizeof(row.receiver), STR_FMT, STR_ARG(r->name));
+    str_copy(row.title, sizeof(row.title), str_sub(str_from(i->title), 0, sizeof(row.title) - 1));
+    str_copy(row.receiver, sizeof(row.receiver), r->name);
     (void)snprintf(row.integration, sizeof(row.integration), "%s[%zu]", to->integration->name,
                    to->index);
     return row;
@@ -218,8 +217,8 @@ void standby_followups_track(struct edge *e, struct standby_followups *t,
     struct tracked_page *p, *next;
 
     if (to->integration->keeps_pages)
-        (void)snprintf(row.key, sizeof(row.key), STR_FMT, STR_ARG(message_key(page->call)));
-    (void)snprintf(row.address, sizeof(row.address), STR_FMT, STR_ARG(page->call->address));
+        str_copy(row.key, sizeof(row.key), message_key(page->call));
+    str_copy(row.address, sizeof(row.address), page->call->address);
     row.self_repeating = !to->integration->keeps_pages && page->call->escalates_ms > 0;
     row.open_until_wall_ms = open_ms > 0 ? now.wall_ms + open_ms : 0;
     HASH_FIND_STR(t->by_id, row.incident, incident);
@@ -318,9 +317,8 @@ void standby_followups_metrics(const struct standby_followups *t, struct metrics
         m, "tocsin_standby_told_total", "counter",
         "Total number of follow-up notifications sent to recipients of standby pages, by event.");
     for (enum notice_event e = NOTICE_ACKNOWLEDGED; e <= NOTICE_REOPENED; e++)
-        metrics_u64(m, "tocsin_standby_told_total",
-                    &(struct metric_label){"event", str_from(notice_event_name(e))}, 1,
-                    t->count.sent[e]);
+        metrics_labeled(m, "tocsin_standby_told_total", "event", notice_event_name(e),
+                        t->count.sent[e]);
     metrics_counter(m, "tocsin_standby_not_told_total",
                     "Total number of standby follow-up notifications that were rejected or could "
                     "not be delivered within an hour.",

@@ -504,7 +504,7 @@ uint64_t standby_global_position_hash(const struct standby_global_state *k, cons
 
         /* Add the hashes, so that the order of the incidents does not matter. */
         if (i->shared.at.step >= 0)
-            position += fnv1a_64(fnv1a_64(FNV1A_64_BASIS, i->id.p, i->id.n), at, sizeof(at));
+            position += fnv1a_64(str_hash(i->id), at, sizeof(at));
     }
     return position;
 }

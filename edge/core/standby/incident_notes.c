@@ -43,8 +43,8 @@ void standby_add_note(struct standby *s, struct standby_incident *i, struct str 
     if (i->notes.n > 0) /* Keep the new note last, even if the clocks of the edges disagree. */
         note.at_wall_ms = max_i64(note.at_wall_ms, i->notes.v[i->notes.n - 1].at_wall_ms);
     (void)snprintf(note.id, sizeof(note.id), "%016lx", rand_u64(&s->rand));
-    (void)snprintf(note.by, sizeof(note.by), STR_FMT, STR_ARG(by));
-    (void)snprintf(note.text, sizeof(note.text), STR_FMT, STR_ARG(text));
+    str_copy(note.by, sizeof(note.by), by);
+    str_copy(note.text, sizeof(note.text), text);
     (void)add(i, &note);
 }
 

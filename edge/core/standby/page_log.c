@@ -34,7 +34,7 @@ void standby_page_log_add(struct standby *s, struct standby_incident *i, struct 
     struct standby_sent_page p = {.at_wall_ms = now.wall_ms, .step = step, .rejected = rejected};
 
     (void)snprintf(p.id, sizeof(p.id), "%016lx", rand_u64(&s->rand));
-    (void)snprintf(p.receiver, sizeof(p.receiver), STR_FMT, STR_ARG(to));
+    str_copy(p.receiver, sizeof(p.receiver), to);
     (void)snprintf(p.shown_id, sizeof(p.shown_id), "%s", standby_display_id(i));
     add(i, &p);
 }
@@ -48,11 +48,10 @@ void standby_page_log_add_accepted(struct standby *s, struct standby_incident *i
     standby_page_log_add(s, i, to, step, false, now);
     p = &i->page_log.v[i->page_log.n - 1];
     if (user.n < sizeof(p->user)) /* A longer name is not the name of a user in global.yml. */
-        (void)snprintf(p->user, sizeof(p->user), STR_FMT, STR_ARG(user));
+        str_copy(p->user, sizeof(p->user), user);
     if (!page->to->integration->keeps_pages || page->call->continues_open_page)
         return;
-    (void)snprintf(p->id, sizeof(p->id), STR_FMT,
-                   STR_ARG(str_sub(message_key(page->call), 0, sizeof(p->id) - 1)));
+    str_copy(p->id, sizeof(p->id), str_sub(message_key(page->call), 0, sizeof(p->id) - 1));
 }
 
 void standby_page_log_write(struct json_writer *w, const struct standby_incident *i)

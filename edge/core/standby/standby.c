@@ -211,7 +211,7 @@ static void take_step(struct edge *e, struct standby *s, struct standby_incident
     }
     i->step_seen_mono_ms = now.mono_ms;
     i->r.paged = i->r.queued = i->any_accepted = i->all_rejected = false;
-    (void)snprintf(i->r.by, sizeof(i->r.by), STR_FMT, STR_ARG(edge_options(e)->node));
+    str_copy(i->r.by, sizeof(i->r.by), edge_options(e)->node);
     standby_incident_changed(s, i, out);
     standby_page_all(e, s, i, now, out);
 }
@@ -538,7 +538,6 @@ uint64_t standby_digest(const struct standby *s)
     uint64_t h = s->on;
 
     TAILQ_FOREACH (i, &s->incidents, link)
-        h = hash_mix(h, hash_mix(fnv1a_64(FNV1A_64_BASIS, i->r.id, strlen(i->r.id)),
-                                 hash_mix(i->r.steps, i->r.paged)));
+        h = hash_mix(h, hash_mix(str_hash(str_from(i->r.id)), hash_mix(i->r.steps, i->r.paged)));
     return h;
 }

@@ -21,7 +21,7 @@ static void apply_note(struct edge *e, struct standby *s, struct standby_inciden
                        const struct standby_action *a, struct now now, struct out *out)
 {
     if (!standby_has_record(i))
-        (void)snprintf(i->r.by, sizeof(i->r.by), STR_FMT, STR_ARG(edge_options(e)->node));
+        str_copy(i->r.by, sizeof(i->r.by), edge_options(e)->node);
     standby_add_note(s, i, a->user, a->comment, now);
     s->count.notes++;
     standby_incident_changed(s, i, out);
@@ -45,11 +45,11 @@ static void apply_ack(struct edge *e, struct standby *s, struct standby_incident
 
     (void)snprintf(r->ack.id, sizeof(r->ack.id), "%016lx%016lx", rand_u64(&s->rand),
                    rand_u64(&s->rand));
-    (void)snprintf(r->ack.by, sizeof(r->ack.by), STR_FMT, STR_ARG(a->user));
-    (void)snprintf(r->ack.comment, sizeof(r->ack.comment), STR_FMT, STR_ARG(a->comment));
-    (void)snprintf(r->ack.stream, sizeof(r->ack.stream), STR_FMT, STR_ARG(spool_stream(spool)));
+    str_copy(r->ack.by, sizeof(r->ack.by), a->user);
+    str_copy(r->ack.comment, sizeof(r->ack.comment), a->comment);
+    str_copy(r->ack.stream, sizeof(r->ack.stream), spool_stream(spool));
     if (r->steps == 0)
-        (void)snprintf(r->by, sizeof(r->by), STR_FMT, STR_ARG(edge_options(e)->node));
+        str_copy(r->by, sizeof(r->by), edge_options(e)->node);
     r->ack.by_user = standby_names_user(&edge_config(e)->federation->standby, a->user);
     r->ack.at_wall_ms = now.wall_ms;
     r->ack.snoozed = snooze_ms > 0;

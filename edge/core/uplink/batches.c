@@ -202,7 +202,7 @@ static void learn_kinds(struct uplink *u, struct uplink_node *n, struct json_obj
 
         if (kind.n <= SPOOL_KIND_CHARS && r->kinds_n < SPOOL_KINDS_MAX &&
             !spool_knows_kind(r, kind))
-            (void)snprintf(r->kinds[r->kinds_n++], sizeof(r->kinds[0]), STR_FMT, STR_ARG(kind));
+            str_copy(r->kinds[r->kinds_n++], sizeof(r->kinds[0]), kind);
     }
     for (size_t i = 0; i < r->kinds_n; i++) {
         if (!spool_knows_kind(&before, str_from(r->kinds[i])))

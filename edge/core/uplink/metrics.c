@@ -52,8 +52,7 @@ static void node_metrics(const struct uplink *u, struct metrics *m, struct now n
                                                                 n->count.digests,
                                                                 n->count.mismatches};
 
-            metrics_u64(m, node_families[k].name, &(struct metric_label){"node", str_from(n->name)},
-                        1, values[k]);
+            metrics_labeled(m, node_families[k].name, "node", n->name, values[k]);
         }
     }
 }

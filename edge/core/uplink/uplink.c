@@ -169,7 +169,7 @@ void uplink_start(struct uplink *u, const struct engine_start *start, struct now
         return;
     memcpy(u->boot, start->boot, sizeof(u->boot));
     u->boot[sizeof(u->boot) - 1] = '\0';
-    rand_seed(&u->rand, fnv1a_64(FNV1A_64_BASIS, u->boot, strlen(u->boot)));
+    rand_seed(&u->rand, str_hash(str_from(u->boot)));
     u->started = true;
     u->started_ms = now.mono_ms;
     u->lacks_alerts |= lost || start->fresh;
@@ -414,7 +414,7 @@ static void node_failed(struct uplink_node *n, struct str why, struct now now, s
     char was[UPLINK_ERROR_MAX];
 
     memcpy(was, n->last_error, sizeof(was));
-    (void)snprintf(n->last_error, sizeof(n->last_error), STR_FMT, STR_ARG(why));
+    str_copy(n->last_error, sizeof(n->last_error), why);
     if (is_same_cause(was, n->last_error) && now.mono_ms < n->error_logged_ms + UPLINK_ERROR_LOG_MS)
         return;
     n->error_logged_ms = now.mono_ms;
@@ -693,7 +693,7 @@ static void record_holder(struct uplink *u, struct now now, struct out *out)
 
     if (str_eq_c(holder, u->recorded_holder))
         return;
-    (void)snprintf(u->recorded_holder, sizeof(u->recorded_holder), STR_FMT, STR_ARG(holder));
+    str_copy(u->recorded_holder, sizeof(u->recorded_holder), holder);
     out_ledger(out, &(struct ledger_row){
                         .verdict = LEDGER_DUTY_HOLDER, .site = u->config->site, .node = holder});
 }

@@ -10,18 +10,11 @@
 #define KEY_TEXT_BYTES_MAX 1400 /* Enough for an RSA modulus of 8192 bits. */
 #define RSA_BITS_MIN 2048
 
-struct str claim_text(const struct json_view *o, const char *name)
-{
-    const struct json_view *v = json_view_find(o, str_from(name));
-
-    return json_view_is(v, JSON_STRING) ? v->text : STR_EMPTY;
-}
-
 bool claim_is_true(const struct json_view *o, const char *name)
 {
     const struct json_view *v = json_view_find(o, str_from(name));
 
-    return json_view_is(v, JSON_BOOL) ? v->truth : str_eq_c(claim_text(o, name), "true");
+    return json_view_is(v, JSON_BOOL) ? v->truth : str_eq_c(json_view_text(o, name), "true");
 }
 
 /* ---- the signature ---- */
@@ -38,7 +31,7 @@ static const char *key_type_for(const char *algorithm)
 
 static bool is_absent_or(const struct json_view *key, const char *name, const char *value)
 {
-    return claim_text(key, name).n == 0 || str_eq_c(claim_text(key, name), value);
+    return json_view_text(key, name).n == 0 || str_eq_c(json_view_text(key, name), value);
 }
 
 /* Imports only the public members of the key. Returns NULL if the key is invalid or too weak. */
@@ -51,7 +44,7 @@ static cjose_jwk_t *import_key(const struct json_view *key)
 
     json_open_object(&w);
     for (size_t i = 0; i < ARRAY_SIZE(members); i++) {
-        struct str value = claim_text(key, members[i]);
+        struct str value = json_view_text(key, members[i]);
 
         if (value.n > 0 && value.n <= KEY_TEXT_BYTES_MAX)
             json_put_str(&w, members[i], value);
@@ -76,7 +69,7 @@ static bool is_signed_by(cjose_jws_t *jws, const struct json_view *keys, const c
         cjose_jwk_t *jwk;
         bool verified;
 
-        if (!str_eq_c(claim_text(key, "kty"), key_type_for(algorithm)) ||
+        if (!str_eq_c(json_view_text(key, "kty"), key_type_for(algorithm)) ||
             !is_absent_or(key, "use", "sig") || !is_absent_or(key, "alg", algorithm) ||
             (key_id != NULL && !is_absent_or(key, "kid", key_id)) || tried++ >= KEYS_TRIED_MAX)
             continue;
@@ -106,14 +99,14 @@ static bool read_time(const struct json_view *claims, const char *name, int64_t 
 static bool is_for_client(const struct json_view *claims, struct str client_id)
 {
     const struct json_view *audience = json_view_find(claims, STR("aud"));
-    bool listed = str_eq(claim_text(claims, "aud"), client_id);
+    bool listed = str_eq(json_view_text(claims, "aud"), client_id);
 
     if (json_view_is(audience, JSON_ARRAY)) {
         JSON_VIEW_EACH (audience, it)
             listed = listed || (it->kind == JSON_STRING && str_eq(it->text, client_id));
     }
     if (json_view_count(audience) > 1 || json_view_find(claims, STR("azp")) != NULL)
-        return listed && str_eq(claim_text(claims, "azp"), client_id);
+        return listed && str_eq(json_view_text(claims, "azp"), client_id);
     return listed;
 }
 
@@ -122,15 +115,15 @@ static const char *check_claims(const struct json_view *claims, const struct id_
     int64_t expires_s, issued_s, not_before_s = 0;
 
     /* Google documents both spellings of its issuer. */
-    if (!str_eq(claim_text(claims, "iss"), rules->issuer) &&
+    if (!str_eq(json_view_text(claims, "iss"), rules->issuer) &&
         !(str_eq_c(rules->issuer, "https://accounts.google.com") &&
-          str_eq_c(claim_text(claims, "iss"), "accounts.google.com")))
+          str_eq_c(json_view_text(claims, "iss"), "accounts.google.com")))
         return "the ID token is from another issuer";
     if (!is_for_client(claims, rules->client_id))
         return "the ID token is for another client";
-    if (rules->nonce.n > 0 && !str_eq(claim_text(claims, "nonce"), rules->nonce))
+    if (rules->nonce.n > 0 && !str_eq(json_view_text(claims, "nonce"), rules->nonce))
         return "the ID token has the wrong nonce";
-    if (claim_text(claims, "sub").n == 0 || !read_time(claims, "exp", &expires_s) ||
+    if (json_view_text(claims, "sub").n == 0 || !read_time(claims, "exp", &expires_s) ||
         !read_time(claims, "iat", &issued_s) ||
         (json_view_find(claims, STR("nbf")) != NULL && !read_time(claims, "nbf", &not_before_s)))
         return "the ID token lacks a valid subject, issue time or expiry time";

@@ -25,7 +25,5 @@ enum id_token_result id_token_verify(struct str token, const struct json_view *k
                                      const struct id_token_rules *rules, struct arena *a,
                                      const struct json_view **ret_claims, const char **ret_why);
 
-/* Returns a member of an object if it is a string, and otherwise "". `o` may be NULL. */
-struct str claim_text(const struct json_view *o, const char *name);
 /* Returns whether the member is true. Some providers send the string "true". */
 bool claim_is_true(const struct json_view *o, const char *name);

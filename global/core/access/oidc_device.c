@@ -69,14 +69,14 @@ static void write_nodes(struct json_writer *w, const struct global_config *c)
 static bool on_code(struct global *g, struct oidc_exchange *x, int status,
                     const struct json_view *response, struct out *out)
 {
-    struct str url = claim_text(response, "verification_uri");
-    struct str complete = claim_text(response, "verification_uri_complete");
+    struct str url = json_view_text(response, "verification_uri");
+    struct str complete = json_view_text(response, "verification_uri_complete");
     struct str code = value_seal(node_config(g)->secret, purpose(g, x),
-                                 claim_text(response, "device_code"), x->arena);
+                                 json_view_text(response, "device_code"), x->arena);
     struct json_writer *w;
 
     if (url.n == 0) /* Google uses this name. */
-        url = claim_text(response, "verification_url");
+        url = json_view_text(response, "verification_url");
     if (status != 200 || code.n == 0 || !oidc_url_is_secure(url)) {
         oidc_exchange_fail_with(g, x, status, response, out);
         return true;
@@ -84,7 +84,7 @@ static bool on_code(struct global *g, struct oidc_exchange *x, int status,
     w = json_start(out_arena(out));
     write_nodes(w, node_config(g));
     JSON_PUT(w, KV("v", 1), KV("device_code", code),
-             KV("user_code", claim_text(response, "user_code")), KV("verification_uri", url),
+             KV("user_code", json_view_text(response, "user_code")), KV("verification_uri", url),
              KV("verification_uri_complete", oidc_url_is_secure(complete) ? complete : STR_EMPTY),
              KV("interval", seconds_in(response, "interval", INTERVAL_S_DEFAULT)),
              KV("expires_in", seconds_in(response, "expires_in", LIFETIME_S_DEFAULT)));
@@ -119,9 +119,9 @@ static void poll_provider(struct global *g, struct oidc_exchange *x, struct out 
 static bool on_poll(struct global *g, struct oidc_exchange *x, int status UNUSED,
                     const struct json_view *response, struct out *out)
 {
-    bool slow_down = str_eq_c(claim_text(response, "error"), "slow_down");
+    bool slow_down = str_eq_c(json_view_text(response, "error"), "slow_down");
 
-    if (!slow_down && !str_eq_c(claim_text(response, "error"), "authorization_pending"))
+    if (!slow_down && !str_eq_c(json_view_text(response, "error"), "authorization_pending"))
         return false;
     out_reply_json(out, x->request_id, 202,
                    slow_down ? STR("{\"v\":1,\"status\":\"slow_down\"}")
@@ -150,7 +150,7 @@ void oidc_device_token_post(struct global *g, const struct engine_request *r, st
         return;
     if (r->body.n <= BODY_BYTES_MAX &&
         json_view_parse_object(r->body, x->arena, &body, NULL) == 0 &&
-        value_unseal(node_config(g)->secret, purpose(g, x), claim_text(body, "device_code"),
+        value_unseal(node_config(g)->secret, purpose(g, x), json_view_text(body, "device_code"),
                      x->arena, &x->code))
         oidc_exchange_run(g, x, out);
     else

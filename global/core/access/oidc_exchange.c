@@ -123,8 +123,8 @@ void oidc_exchange_fail(struct global *g, struct oidc_exchange *x, enum sso_fail
 void oidc_exchange_fail_with(struct global *g, struct oidc_exchange *x, int status,
                              const struct json_view *response, struct out *out)
 {
-    struct str error = claim_text(response, "error");
-    struct str details = claim_text(response, "error_description");
+    struct str error = json_view_text(response, "error");
+    struct str details = json_view_text(response, "error_description");
     bool is_declined = str_eq_c(error, "invalid_grant") || str_eq_c(error, "access_denied");
 
     oidc_exchange_fail(
@@ -259,8 +259,8 @@ static void on_answer(struct global *g, struct oidc_exchange *x, const struct en
         cache(g, &node_modules(g)->oidc_exchanges->keys, d->body);
         verify(g, x, out);
     } else {
-        x->id_token = claim_text(json, "id_token");
-        x->access_token = claim_text(json, "access_token");
+        x->id_token = json_view_text(json, "id_token");
+        x->access_token = json_view_text(json, "access_token");
         verify(g, x, out);
     }
 }
@@ -319,8 +319,6 @@ void oidc_metrics(const struct global *g, struct metrics *m)
         return;
     metrics_family(m, name, "counter", "Total number of single sign-on attempts, by result.");
     for (enum sso_failure f = SSO_OK; f < SSO_FAILURES; f++)
-        metrics_u64(
-            m, name,
-            &(struct metric_label){.name = "result", .value = str_from(sso_failure_code(f))}, 1,
-            node_modules(g)->oidc_exchanges->results[f]);
+        metrics_labeled(m, name, "result", sso_failure_code(f),
+                        node_modules(g)->oidc_exchanges->results[f]);
 }

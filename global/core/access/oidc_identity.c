@@ -37,7 +37,7 @@ static const struct json_view *find_claim(const struct json_view *o, struct str 
 
 static bool has_login(const struct oidc_config *oidc, const struct json_view *claims)
 {
-    return claim_text(claims, oidc->login_claim.p).n > 0 &&
+    return json_view_text(claims, oidc->login_claim.p).n > 0 &&
            (!uses_email(oidc) || json_view_find(claims, STR("email_verified")) != NULL);
 }
 
@@ -103,11 +103,11 @@ struct sso_identity sso_identity_of(const struct global_config *c, const struct 
     struct session *s = &ret.session;
     const struct json_view *source;
 
-    if (!str_eq(claim_text(userinfo, "sub"), claim_text(claims, "sub")))
+    if (!str_eq(json_view_text(userinfo, "sub"), json_view_text(claims, "sub")))
         userinfo = NULL;
     /* The address and the statement that it is verified must come from the same place. */
     source = has_login(oidc, claims) || !has_login(oidc, userinfo) ? claims : userinfo;
-    s->login = claim_text(source, oidc->login_claim.p);
+    s->login = json_view_text(source, oidc->login_claim.p);
     if (!login_is_valid(s->login) ||
         (uses_email(oidc) && str_find_char(s->login, '@') == s->login.n))
         return failed(ret, SSO_REJECTED,

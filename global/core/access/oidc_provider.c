@@ -49,14 +49,14 @@ const char *oidc_endpoints_read(const struct oidc_config *c, const struct json_v
                 {"userinfo_endpoint", &ret->userinfo, false},
                 {"device_authorization_endpoint", &ret->device, false}};
 
-    if (!str_eq(claim_text(metadata, "issuer"), c->issuer))
+    if (!str_eq(json_view_text(metadata, "issuer"), c->issuer))
         return arena_fmt(a,
                          "the provider's issuer is \"" STR_FMT
                          "\", which differs from \"issuer\" in global.yml",
-                         STR_ARG(str_sub(claim_text(metadata, "issuer"), 0, 150)))
+                         STR_ARG(str_sub(json_view_text(metadata, "issuer"), 0, 150)))
             .p;
     for (size_t i = 0; i < ARRAY_SIZE(urls); i++) {
-        struct str url = arena_str(a, claim_text(metadata, urls[i].name));
+        struct str url = arena_str(a, json_view_text(metadata, urls[i].name));
 
         if ((url.n > 0 || urls[i].required) &&
             !(oidc_url_is_secure(url) &&

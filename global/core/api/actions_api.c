@@ -19,11 +19,6 @@
 
 #include <stdio.h>
 
-static void copy_str(char *to, size_t size, struct str from)
-{
-    (void)snprintf(to, size, STR_FMT, STR_ARG(from));
-}
-
 /* Parses the comment in the request body into ret->text. See request_read_comment. */
 static bool read_comment(const struct global *g, const struct engine_request *r, size_t min,
                          struct incident_action *ret, struct out *out)
@@ -32,7 +27,7 @@ static bool read_comment(const struct global *g, const struct engine_request *r,
 
     if (!request_read_comment(r->id, r->body, min, ACTION_TEXT_MAX, &comment, out))
         return false;
-    copy_str(ret->text, sizeof(ret->text), link_comment(g, comment, out));
+    str_copy(ret->text, sizeof(ret->text), link_comment(g, comment, out));
     return true;
 }
 
@@ -41,8 +36,8 @@ static struct incident_action init_action(const struct engine_request *r,
 {
     struct incident_action d = {.at_wall_ms = 0};
 
-    copy_str(d.what, sizeof(d.what), str_from(action_kind_name(kind)));
-    copy_str(d.by, sizeof(d.by), r->who.user);
+    str_copy(d.what, sizeof(d.what), str_from(action_kind_name(kind)));
+    str_copy(d.by, sizeof(d.by), r->who.user);
     return d;
 }
 
@@ -108,8 +103,8 @@ static bool read_target(const struct global *g, const struct engine_request *r,
         if (names[n].n == 0)
             continue;
         given++;
-        copy_str(ret->target_kind, sizeof(ret->target_kind), str_from(kinds[n]));
-        copy_str(ret->name, sizeof(ret->name), names[n]);
+        str_copy(ret->target_kind, sizeof(ret->target_kind), str_from(kinds[n]));
+        str_copy(ret->name, sizeof(ret->name), names[n]);
         ok = names[n].n < sizeof(ret->name);
     }
     if (!ok || given != 1) {

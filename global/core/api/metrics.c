@@ -32,12 +32,6 @@
 
 #define NAME(rest) "tocsin_global_" rest
 
-static void add_labeled(struct metrics *m, const char *name, const char *label, const char *value,
-                        uint64_t v)
-{
-    metrics_u64(m, name, &(struct metric_label){.name = label, .value = str_from(value)}, 1, v);
-}
-
 /* Writes the site metrics. The per-site metrics have a site label because alerting rules use them
  * and need to name the site. */
 static void site_metrics(const struct global *g, struct metrics *m)
@@ -49,7 +43,7 @@ static void site_metrics(const struct global *g, struct metrics *m)
         m, NAME("site_silent"), "gauge",
         "Whether the site is unreachable (1) or at least one of its edges is reachable (0).");
     for (const struct site *s = site_first(g); s != NULL; s = site_next(s))
-        add_labeled(m, NAME("site_silent"), "site", s->name, s->silent);
+        metrics_labeled(m, NAME("site_silent"), "site", s->name, s->silent);
     metrics_family(m, NAME("site_duty"), "gauge",
                    "Whether a global node has paging duty for the site.");
     for (const struct site *s = site_first(g); s != NULL; s = site_next(s)) {
@@ -91,8 +85,8 @@ void global_metrics(const struct global *g, struct buf *b)
         firing += s->firing_n;
     }
     metrics_family(&m, NAME("streams"), "gauge", "Number of edges known to this node, by state.");
-    add_labeled(&m, NAME("streams"), "state", "live", live);
-    add_labeled(&m, NAME("streams"), "state", "silent", stream_count(g) - live);
+    metrics_labeled(&m, NAME("streams"), "state", "live", live);
+    metrics_labeled(&m, NAME("streams"), "state", "silent", stream_count(g) - live);
     metrics_counter(&m, NAME("streams_forgotten_total"),
                     "Total number of inactive edges that were evicted to stay within the limit.",
                     stream_evicted_count(g));
@@ -100,8 +94,8 @@ void global_metrics(const struct global *g, struct buf *b)
     metrics_family(&m, NAME("members"), "gauge",
                    "Number of alerts known to this node, by state. An alert counts once for each "
                    "edge that reports it.");
-    add_labeled(&m, NAME("members"), "state", "firing", firing);
-    add_labeled(&m, NAME("members"), "state", "resolved", member_count(g) - firing);
+    metrics_labeled(&m, NAME("members"), "state", "firing", firing);
+    metrics_labeled(&m, NAME("members"), "state", "resolved", member_count(g) - firing);
     metrics_gauge(&m, NAME("members_max"),
                   "Maximum number of alerts that this node keeps (--alerts.max).",
                   (int64_t)node_context(g)->limits.members_max);

@@ -7,14 +7,6 @@
 
 #define SITES_NAMED_MAX 20
 
-static struct str format_matcher(const struct matcher *m, struct arena *a)
-{
-    struct buf b = BUF_UP_TO(KIB(1));
-
-    matcher_add_text(&b, m);
-    return buf_take(&b, a);
-}
-
 /* ---- Site matchers ---- */
 
 static bool matches_site(const struct matchers *m, const struct site *site)
@@ -88,7 +80,7 @@ static struct str unknown_label_warning(const struct global *g, const struct mat
     if (matcher_matches(m, (struct labels){0}))
         return arena_fmt(
             a, "no known alert has the label " STR_FMT ", so " STR_FMT " matches every alert",
-            STR_ARG(m->name), STR_ARG(format_matcher(m, a)));
+            STR_ARG(m->name), STR_ARG(matcher_text(m, a)));
     return arena_fmt(a, "no known alert has the label " STR_FMT, STR_ARG(m->name));
 }
 

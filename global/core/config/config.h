@@ -258,6 +258,8 @@ const struct team *team_owner(const struct global_config *c, struct labels label
 const struct team_role *team_role(const struct team *t, struct str role);
 /* Returns the name of the receiver, user or schedule that holds the role. */
 struct str team_role_holder(const struct team_role *r);
+/* Returns whether t is `ancestor` or one of its descendants. */
+bool team_is_within(const struct team *t, const struct team *ancestor);
 /* Returns the first matching rule, searching from the owning team's file up to global.yml. */
 const struct rule *rule_for(const struct global_config *c, struct labels labels);
 /* Returns the nearest rule with this name that can apply to the team's alerts, or NULL. */

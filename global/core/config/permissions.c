@@ -259,13 +259,6 @@ static bool is_implicit_root_member(const struct global_config *c, struct subjec
     return c->access == NULL && c->root->members.n == 0 && entries_at(c, s, 0).n == 0;
 }
 
-static bool is_within(const struct team *t, const struct team *ancestor)
-{
-    while (t != NULL && t != ancestor)
-        t = t->parent;
-    return t != NULL;
-}
-
 enum role subject_role(const struct global_config *c, struct subject s, const struct team *t)
 {
     enum role best = is_implicit_root_member(c, s) ? ROLE_ADMIN : ROLE_NONE;
@@ -275,7 +268,7 @@ enum role subject_role(const struct global_config *c, struct subject s, const st
         struct range r = entries_at(c, s, index);
 
         for (size_t i = 0; i < r.n; i++) {
-            if (r.v[i].role > best && (t == NULL || is_within(t, r.v[i].team)))
+            if (r.v[i].role > best && (t == NULL || team_is_within(t, r.v[i].team)))
                 best = r.v[i].role;
         }
     }
@@ -317,4 +310,11 @@ const bool *login_authorized_teams(const struct global_config *c, struct subject
             granted[t->index] >= ROLE_RESPONDER || (t->parent != NULL && v[t->parent->index]);
     }
     return v;
+}
+
+bool team_is_within(const struct team *t, const struct team *ancestor)
+{
+    while (t != NULL && t != ancestor)
+        t = t->parent;
+    return t != NULL;
 }

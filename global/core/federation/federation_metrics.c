@@ -19,12 +19,6 @@ void federation_counts_free(struct global *g)
     free(node_federation_counts(g));
 }
 
-static void write_labeled(struct metrics *m, const char *name, const char *label, const char *value,
-                          uint64_t v)
-{
-    metrics_u64(m, name, &(struct metric_label){.name = label, .value = str_from(value)}, 1, v);
-}
-
 static void ingest_metrics(const struct global *g, struct metrics *m)
 {
     const struct federation_counts *c = node_federation_counts(g);
@@ -33,8 +27,8 @@ static void ingest_metrics(const struct global *g, struct metrics *m)
                     "Total number of batches of alert updates accepted from edges.", c->batches);
     metrics_family(m, NAME("rows_total"), "counter",
                    "Total number of alert updates received from edges, by result.");
-    write_labeled(m, NAME("rows_total"), "result", "applied", c->rows_applied);
-    write_labeled(m, NAME("rows_total"), "result", "duplicate", c->rows_duplicate);
+    metrics_labeled(m, NAME("rows_total"), "result", "applied", c->rows_applied);
+    metrics_labeled(m, NAME("rows_total"), "result", "duplicate", c->rows_duplicate);
     metrics_counter(m, NAME("voids_total"),
                     "Total number of skipped sequence number ranges reported by edges, for example "
                     "for superseded alert updates.",
@@ -43,8 +37,8 @@ static void ingest_metrics(const struct global *g, struct metrics *m)
                    "Total number of rejected requests, paging duty assignments and replicated "
                    "state records, by cause.");
     for (enum rejection_cause why = 0; why < REJECTION_CAUSES; why++)
-        write_labeled(m, NAME("refused_total"), "cause", rejection_name(why),
-                      rejection_count(g, why));
+        metrics_labeled(m, NAME("refused_total"), "cause", rejection_name(why),
+                        rejection_count(g, why));
     metrics_counter(
         m, NAME("texts_cut_total"),
         "Total number of labels and annotations that were truncated because they were too long.",
@@ -62,9 +56,9 @@ static void mirror_metrics(const struct global *g, struct metrics *m)
     metrics_family(m, NAME("digests_total"), "counter",
                    "Total number of consistency checks (digests of the firing alerts) received "
                    "from edges, by result.");
-    write_labeled(m, NAME("digests_total"), "result", "match", c->digests_matched);
-    write_labeled(m, NAME("digests_total"), "result", "differ", c->digests_differed);
-    write_labeled(m, NAME("digests_total"), "result", "later", c->digests_deferred);
+    metrics_labeled(m, NAME("digests_total"), "result", "match", c->digests_matched);
+    metrics_labeled(m, NAME("digests_total"), "result", "differ", c->digests_differed);
+    metrics_labeled(m, NAME("digests_total"), "result", "later", c->digests_deferred);
     mirrors_metrics(g, m);
     metrics_counter(
         m, NAME("journals_total"),

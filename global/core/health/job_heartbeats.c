@@ -77,8 +77,8 @@ void job_heartbeats_metrics(const struct global *g, struct metrics *m)
     metrics_family(m, failed, "gauge",
                    "Whether the job has reported a failure (1) since its last success.");
     for (size_t i = 0; i < all->n; i++)
-        metrics_u64(m, failed, &(struct metric_label){"name", str_from(all->v[i].name)}, 1,
-                    job_failure_is_active(&all->v[i].failure));
+        metrics_labeled(m, failed, "name", all->v[i].name,
+                        job_failure_is_active(&all->v[i].failure));
 }
 
 static void raise_failure(struct global *g, struct monitor *m, struct out *out)

@@ -261,7 +261,7 @@ static void add_reported(struct oncall_gaps *u, struct str team, struct str day)
     struct reported_day *d = VEC_PUSH(&u->reported);
 
     d->team = xstrndup(team.p, team.n);
-    (void)snprintf(d->day, sizeof(d->day), STR_FMT, STR_ARG(day));
+    str_copy(d->day, sizeof(d->day), day);
 }
 
 /* Resolves the incidents for gaps that have disappeared and opens incidents for new gaps, up to

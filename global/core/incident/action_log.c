@@ -406,9 +406,8 @@ void actions_metrics(const struct global *g, struct metrics *m)
                    "Total number of notes, manual escalations, responder requests and "
                    "reassignments accepted by this node, by type.");
     for (enum incident_action_kind k = 0; k < ACTION_KINDS; k++)
-        metrics_u64(m, "tocsin_global_acts_total",
-                    &(struct metric_label){"what", str_from(action_kind_name(k))}, 1,
-                    state_of(g)->counts[k]);
+        metrics_labeled(m, "tocsin_global_acts_total", "what", action_kind_name(k),
+                        state_of(g)->counts[k]);
 }
 
 void action_set_position(const struct incident *i, struct incident_action *d)

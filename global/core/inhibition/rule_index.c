@@ -216,13 +216,6 @@ void rule_index_set_rank(struct rule_index *ix, struct index_entry *e, enum sour
 
 /* ---- targets ---- */
 
-static bool is_in_team(const struct team *t, const struct team *ancestor)
-{
-    while (t != NULL && t != ancestor)
-        t = t->parent;
-    return t != NULL;
-}
-
 /* Returns false if no rule can inhibit the alert. The new links are not in their slots' lists yet,
  * because the array may still move. */
 static bool add_target_alert(struct rule_index *ix, struct index_entry *e, struct labels l)
@@ -234,7 +227,7 @@ static bool add_target_alert(struct rule_index *ix, struct index_entry *e, struc
         const struct global_inhibit_rule *r = &ix->config->inhibitions[(*hit)->order];
         struct slot *s;
 
-        if (!is_in_team(e->incident->team, r->team))
+        if (!team_is_within(e->incident->team, r->team))
             continue;
         s = slot_get(ix, (*hit)->order, l, matchers_match(&r->rule->source, l));
         *VEC_PUSH(&e->targets) = (struct target_link){.slot = s, .entry = e};

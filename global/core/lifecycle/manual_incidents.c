@@ -36,11 +36,11 @@ static void assign(struct global *g, struct incident *i, struct manual_recipient
 
     incident_adopt_step(g, i, (struct position){.to_acker = true}, i->opened_wall_ms);
     i->severity_paged = incident_severity(g, i);
-    (void)snprintf(d.id, sizeof(d.id), STR_FMT, STR_ARG(creation_id(i)));
+    str_copy(d.id, sizeof(d.id), creation_id(i));
     (void)snprintf(d.what, sizeof(d.what), "%s", action_kind_name(ACTION_REASSIGNED));
-    (void)snprintf(d.by, sizeof(d.by), STR_FMT, STR_ARG(creator_of(i)));
+    str_copy(d.by, sizeof(d.by), creator_of(i));
     (void)snprintf(d.target_kind, sizeof(d.target_kind), "%s", to.kind);
-    (void)snprintf(d.name, sizeof(d.name), STR_FMT, STR_ARG(to.name));
+    str_copy(d.name, sizeof(d.name), to.name);
     d.received_mono_ms = i->step_mono_ms;
     action_add_derived(i, &d);
     if (strcmp(to.kind, "user") == 0)

@@ -88,7 +88,7 @@ static void set_owner(struct global *g, struct incident *i, uint64_t n, struct s
     free(i->team_name);
     i->team_name = xstrndup(team.p, team.n);
     i->owner.n = n;
-    (void)snprintf(i->owner.by, sizeof(i->owner.by), STR_FMT, STR_ARG(by));
+    str_copy(i->owner.by, sizeof(i->owner.by), by);
     i->owner.lap = lap;
     if (lap > 0) /* The assignee stays if only the configuration has moved the incident. */
         i->owner.user[0] = '\0';
@@ -109,7 +109,7 @@ void owner_reassign_to_user(struct global *g, struct incident *i, struct str use
     struct str team = arena_str(out_arena(out), str_from(i->team_name));
 
     set_owner(g, i, i->owner.n + 1, team, str_from(node_name(g)), i->owner.lap, out);
-    (void)snprintf(i->owner.user, sizeof(i->owner.user), STR_FMT, STR_ARG(user));
+    str_copy(i->owner.user, sizeof(i->owner.user), user);
 }
 
 /* Returns whether the target belongs to the user who requested the escalation. That user's pending

@@ -67,7 +67,7 @@ static void set_recipients(struct incident_action *d, struct planned_pages pages
         }
         buf_add_fmt(&names, "%s" STR_FMT, n > 0 ? ", " : "", STR_ARG(name));
     }
-    (void)snprintf(d->recipients, sizeof(d->recipients), STR_FMT, STR_ARG(buf_str(&names)));
+    str_copy(d->recipients, sizeof(d->recipients), buf_str(&names));
 }
 
 int request_check(const struct global *g, const struct incident *i, struct incident_action *d,
@@ -113,7 +113,7 @@ int request_check_creation(const struct global *g, const struct system_alert *al
     *ret = (struct incident_action){.n = 0};
     (void)snprintf(ret->what, sizeof(ret->what), "%s", action_kind_name(ACTION_REASSIGNED));
     (void)snprintf(ret->target_kind, sizeof(ret->target_kind), "%s", to.kind);
-    (void)snprintf(ret->name, sizeof(ret->name), STR_FMT, STR_ARG(to.name));
+    str_copy(ret->name, sizeof(ret->name), to.name);
     return request_check(g, &planned, ret, err);
 }
 

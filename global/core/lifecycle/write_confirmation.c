@@ -44,11 +44,6 @@ struct incident_write {
 _Static_assert(sizeof(((struct incident_action *)0)->id) <= sizeof(((struct ack *)0)->id),
                "incident_write.id must hold the ID of an action");
 
-static void copy(char *to, size_t size, struct str from)
-{
-    (void)snprintf(to, size, STR_FMT, STR_ARG(from));
-}
-
 static struct incident_write *add(struct global *g, struct pending_write write, struct str incident,
                                   struct str id)
 {
@@ -57,8 +52,8 @@ static struct incident_write *add(struct global *g, struct pending_write write, 
     w->write = write;
     if (write.ops->confirmed != NULL)
         w->write.until_mono_ms = node_now(g).mono_ms + ACK_WAIT_MS;
-    copy(w->incident, sizeof(w->incident), incident);
-    copy(w->id, sizeof(w->id), id);
+    str_copy(w->incident, sizeof(w->incident), incident);
+    str_copy(w->id, sizeof(w->id), id);
     pending_write_add(g, &w->write);
     return w;
 }
@@ -389,8 +384,8 @@ void acks_answer_later(struct global *g, uint64_t request_id, struct incident *c
         const struct ack *a = ack_of(v[k], user);
         struct str winner;
 
-        copy(w->v[k].incident, sizeof(w->v[k].incident), incident_id(v[k]));
-        copy(w->v[k].id, sizeof(w->v[k].id), a != NULL ? str_from(a->id) : STR_EMPTY);
+        str_copy(w->v[k].incident, sizeof(w->v[k].incident), incident_id(v[k]));
+        str_copy(w->v[k].id, sizeof(w->v[k].id), a != NULL ? str_from(a->id) : STR_EMPTY);
         w->v[k].was_paging_node = confirming_node(g, v[k], &winner) == PAGER_SELF;
     }
     pending_write_add(g, &w->write);
@@ -517,7 +512,7 @@ void incident_on_ack_asked(struct global *g, struct str node, struct str inciden
     if (asked >= ACKS_ASKED_MAX || incident.n != INCIDENT_ID_N || ack.n >= sizeof(w->id))
         return;
     w = add(g, (struct pending_write){.ops = &peer_request_ops}, incident, ack);
-    copy(w->asker, sizeof(w->asker), node);
+    str_copy(w->asker, sizeof(w->asker), node);
 }
 
 static void confirm_if_asked(struct incident_write *w, struct str incident, struct str id)

@@ -26,8 +26,7 @@ static struct outbox *outbox(const struct global *g)
 
 void user_notices_start(struct global *g)
 {
-    rand_seed(outbox(g)->attempts.rand,
-              fnv1a_64(FNV1A_64_BASIS, node_context(g)->boot, strlen(node_context(g)->boot)));
+    rand_seed(outbox(g)->attempts.rand, str_hash(str_from(node_context(g)->boot)));
 }
 
 size_t user_notices_pending(const struct global *g)

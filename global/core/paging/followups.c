@@ -78,7 +78,7 @@ static struct sent_page *new_sent_page(struct str target, struct str entry, stru
 
     p->target = xstrndup(target.p, target.n);
     p->integration = xstrndup(entry.p, entry.n);
-    (void)snprintf(p->key, sizeof(p->key), STR_FMT, STR_ARG(key));
+    str_copy(p->key, sizeof(p->key), key);
     return p;
 }
 
@@ -865,9 +865,8 @@ static void write_metrics(const void *g, struct metrics *m)
                    "Total number of follow-up notifications sent to the recipients of earlier "
                    "pages, by event.");
     for (enum notice_event e = NOTICE_ACKNOWLEDGED; e <= NOTICE_REOPENED; e++)
-        metrics_u64(m, "tocsin_global_paged_told_total",
-                    &(struct metric_label){"event", str_from(notice_event_name(e))}, 1,
-                    s->counts.sent[e]);
+        metrics_labeled(m, "tocsin_global_paged_told_total", "event", notice_event_name(e),
+                        s->counts.sent[e]);
     metrics_counter(m, "tocsin_global_paged_not_told_total",
                     "Total number of follow-up notifications that were rejected or could not be "
                     "sent within an hour.",

@@ -175,7 +175,7 @@ void escalate_restart(struct global *g, struct incident *i, struct str skip)
 {
     i->restart.lap = i->at.lap + 1;
     i->restart.mono_ms = node_now(g).mono_ms;
-    (void)snprintf(i->restart.skip, sizeof(i->restart.skip), STR_FMT, STR_ARG(skip));
+    str_copy(i->restart.skip, sizeof(i->restart.skip), skip);
     incident_changed(g, i);
 }
 

@@ -187,7 +187,7 @@ static bool set(struct global *g, struct str name, unsigned checksum, bool stopp
         end_obsolete(g, out_arena(out));
     if (i < t->n)
         o.version = max_i64(o.version, t->v[i].version + 1);
-    (void)snprintf(o.name, sizeof(o.name), STR_FMT, STR_ARG(name));
+    str_copy(o.name, sizeof(o.name), name);
     if (name.n < sizeof(o.name) && merge(t, &o))
         return true;
     if (stopped)

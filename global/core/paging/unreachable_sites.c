@@ -96,7 +96,7 @@ static void set_pager(struct global *g, const struct stream *of, struct str page
     TAILQ_FOREACH (s, &site->streams, site_link) {
         if (!stream_same_group(s, of) || str_eq_c(pager, s->unreachable_pager))
             continue;
-        (void)snprintf(s->unreachable_pager, sizeof(s->unreachable_pager), STR_FMT, STR_ARG(pager));
+        str_copy(s->unreachable_pager, sizeof(s->unreachable_pager), pager);
         changed = true;
     }
     if (!changed)

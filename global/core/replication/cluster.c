@@ -359,8 +359,8 @@ static void write_directions(struct metrics *m, const char *name, const char *he
                              uint64_t received)
 {
     metrics_family(m, name, "counter", help);
-    metrics_u64(m, name, &(struct metric_label){"direction", STR("out")}, 1, sent);
-    metrics_u64(m, name, &(struct metric_label){"direction", STR("in")}, 1, received);
+    metrics_labeled(m, name, "direction", "out", sent);
+    metrics_labeled(m, name, "direction", "in", received);
 }
 
 void global_cluster_metrics(const struct global *g, struct metrics *m)
@@ -388,8 +388,7 @@ void global_cluster_metrics(const struct global *g, struct metrics *m)
                    "Total number of replication messages and records from other global nodes that "
                    "were rejected, by cause.");
     for (enum cluster_rejection why = 0; why < CLUSTER_REJECTIONS; why++)
-        metrics_u64(m, name, &(struct metric_label){"cause", str_from(rejection_names[why])}, 1,
-                    cluster->count.rejected[why]);
+        metrics_labeled(m, name, "cause", rejection_names[why], cluster->count.rejected[why]);
     metrics_counter(m, "tocsin_global_mesh_untold_total",
                     "Total number of replication messages that were not sent because the gossip "
                     "queue was full. They are retried later.",

@@ -583,7 +583,7 @@ static bool has_valid_mac(const struct global *g, const struct mirror *m)
 void mirrors_check_key(struct global *g, struct out *out)
 {
     struct str key = node_config(g) != NULL ? node_config(g)->secret : STR_EMPTY;
-    uint64_t hash = fnv1a_64(FNV1A_64_BASIS, key.p, key.n);
+    uint64_t hash = str_hash(key);
     const struct mirror *m = TAILQ_LAST(&node_modules(g)->mirrors->own, mirror_list);
 
     if (hash == node_modules(g)->mirrors->key_hash)
@@ -789,8 +789,7 @@ void mirrors_metrics(const struct global *g, struct metrics *m)
     metrics_family(
         m, "tocsin_global_mirrors_received_total", "counter",
         "Total number of replicated state records received from other global nodes, by result.");
-    metrics_u64(m, "tocsin_global_mirrors_received_total",
-                &(struct metric_label){"result", STR("new")}, 1, t->counts.received);
-    metrics_u64(m, "tocsin_global_mirrors_received_total",
-                &(struct metric_label){"result", STR("duplicate")}, 1, t->counts.duplicate);
+    metrics_labeled(m, "tocsin_global_mirrors_received_total", "result", "new", t->counts.received);
+    metrics_labeled(m, "tocsin_global_mirrors_received_total", "result", "duplicate",
+                    t->counts.duplicate);
 }

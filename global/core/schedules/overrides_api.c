@@ -55,11 +55,6 @@ static const struct restricting_field restricting[] = {
     {"instead_of", json_type_string, "instead replace replaces replacing for_user original_user"},
 };
 
-static void copy_str(char *to, size_t size, struct str from)
-{
-    (void)snprintf(to, size, STR_FMT, STR_ARG(from));
-}
-
 /* Returns whether the override would change who is on call at any time in its range. An override
  * without `instead_of` always counts as a change. */
 static bool has_effect(const struct global *g, const struct schedule *s, const struct override *o,
@@ -169,11 +164,11 @@ static int read_override(const struct global *g, const struct engine_request *r,
         rc = err_set(err, -EINVAL, "the comment is too long (maximum %zu bytes)",
                      sizeof(o->comment) - 1);
     if (rc == 0) {
-        copy_str(o->schedule, sizeof(o->schedule), s->name);
-        copy_str(o->user, sizeof(o->user), w.user);
-        copy_str(o->instead_of, sizeof(o->instead_of), w.instead_of);
-        copy_str(o->comment, sizeof(o->comment), w.comment);
-        copy_str(o->by, sizeof(o->by), r->who.user);
+        str_copy(o->schedule, sizeof(o->schedule), s->name);
+        str_copy(o->user, sizeof(o->user), w.user);
+        str_copy(o->instead_of, sizeof(o->instead_of), w.instead_of);
+        str_copy(o->comment, sizeof(o->comment), w.comment);
+        str_copy(o->by, sizeof(o->by), r->who.user);
         o->swap = w.swap;
         if (override_find_equivalent(g, o) != NULL)
             *o = *override_find_equivalent(g, o);
@@ -373,7 +368,7 @@ static int read_absence(const struct global *g, struct json_object *json, struct
         return err_set(err, -EINVAL,
                        "\"absence\" requires an existing \"user\", a \"from\" and a later "
                        "\"until\" within a year");
-    copy_str(ret->instead_of, sizeof(ret->instead_of), user);
+    str_copy(ret->instead_of, sizeof(ret->instead_of), user);
     return 0;
 }
 
@@ -568,7 +563,7 @@ void substitutes_list(struct global *g, const struct engine_request *r, struct o
                         STR_ARG(str_sub(user, 0, 100)));
         return;
     }
-    copy_str(absence.instead_of, sizeof(absence.instead_of), user);
+    str_copy(absence.instead_of, sizeof(absence.instead_of), user);
     absence.away_from_wall_ms = p.from;
     absence.away_until_wall_ms = p.until - p.until % MS_PER_S; /* Shifts are shown in seconds. */
     if (!draft_find_shifts(d, &absence, &shifts, &n)) {

@@ -369,8 +369,7 @@ bool draft_find_shifts(struct draft *d, const struct override *absence, struct o
             if (n == first || search.at_wall_ms - v[n - 1].ends_wall_ms >= SHIFT_BREAK_MS) {
                 v[n] = *absence;
                 v[n].starts_wall_ms = search.at_wall_ms;
-                (void)snprintf(v[n++].schedule, sizeof(v->schedule), STR_FMT,
-                               STR_ARG(view->schedule->name));
+                str_copy(v[n++].schedule, sizeof(v->schedule), view->schedule->name);
             }
             (void)user_shift_seek(view, p, false, &search);
             v[n - 1].ends_wall_ms = search.at_wall_ms;
@@ -449,7 +448,7 @@ void draft_suggest(struct draft *d, struct override *shift, const struct candida
 
         if (is_away(d, c->v[i], shift->starts_wall_ms, &until) || until < shift->ends_wall_ms)
             continue;
-        (void)snprintf(shift->user, sizeof(shift->user), STR_FMT, STR_ARG(c->v[i]->user.name));
+        str_copy(shift->user, sizeof(shift->user), c->v[i]->user.name);
         for (size_t k = 0; k < d->added_n; k++)
             rank += strcmp(d->added[k]->user, shift->user) == 0;
         draft_add(d, shift);
@@ -458,7 +457,7 @@ void draft_suggest(struct draft *d, struct override *shift, const struct candida
         best = rank < lowest ? c->v[i]->user.name : best;
         lowest = rank < lowest ? rank : lowest;
     }
-    (void)snprintf(shift->user, sizeof(shift->user), STR_FMT, STR_ARG(best));
+    str_copy(shift->user, sizeof(shift->user), best);
     if (best.n > 0)
         draft_add(d, shift);
 }

@@ -78,15 +78,6 @@ static size_t sets_bytes(const struct matchers *sets, size_t n)
     return json_end(&w).n;
 }
 
-static bool contains_id(const struct str *v, size_t n, struct str id)
-{
-    for (size_t i = 0; i < n; i++) {
-        if (str_eq(v[i], id))
-            return true;
-    }
-    return false;
-}
-
 /* Fills now->gone with the IDs of all earlier copies of the silence that are not among the current
  * `ids`. */
 static void collect_obsolete_ids(struct edge_matchers_entry *now,
@@ -98,7 +89,7 @@ static void collect_obsolete_ids(struct edge_matchers_entry *now,
         struct str old_id = i < old->gone_n ? arena_str(now->a, old->gone[i])
                                             : copy_id(id, &old->sets[i - old->gone_n], now->a);
 
-        if (!contains_id(ids, now->sets_n, old_id))
+        if (!str_is_among(old_id, ids, now->sets_n))
             now->gone[now->gone_n++] = old_id;
     }
 }
@@ -109,7 +100,7 @@ static bool has_same_copies(const struct edge_matchers_entry *old, struct str id
     if (old == NULL || old->sets_n != n)
         return false;
     for (size_t i = 0; i < n; i++) {
-        if (!contains_id(ids, n, copy_id(id, &old->sets[i], a)))
+        if (!str_is_among(copy_id(id, &old->sets[i], a), ids, n))
             return false;
     }
     return true;

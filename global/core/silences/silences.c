@@ -471,7 +471,7 @@ static void start(struct global *g, struct out *out)
     struct global_silences *t = state_of(g);
 
     rand_seed(&t->rand, xxh64(node_context(g)->boot, sizeof(node_context(g)->boot),
-                              fnv1a_64(FNV1A_64_BASIS, node_name(g), strlen(node_name(g)))));
+                              str_hash(str_from(node_name(g)))));
     add_team_records(g, out);
     silence_set_watch(t->set, collect_id, &t->changed);
     for (struct member *a = member_first(g); a != NULL; a = member_next(a))
@@ -657,8 +657,7 @@ void global_silences_metrics(const struct global *g, struct metrics *m)
     s = silence_set_stats(state_of(g)->set, node_now(g));
     metrics_family(m, name, "gauge", "Number of global silences, by state.");
     for (enum silence_state i = SILENCE_PENDING; i <= SILENCE_EXPIRED; i++)
-        metrics_u64(m, name, &(struct metric_label){"state", str_from(silence_state_text(i))}, 1,
-                    s.by_state[i]);
+        metrics_labeled(m, name, "state", silence_state_text(i), s.by_state[i]);
     for (const struct member *a = member_first(g); a != NULL; a = member_next(a))
         silenced += a->silenced && member_holds_open(g, a);
     metrics_gauge(m, "tocsin_global_alerts_silenced",

@@ -195,9 +195,9 @@ static enum press_result escalate(struct global *g, const struct button_press *p
     if (!would_remember_escalation(i, &p->token))
         return PRESS_OUTDATED;
 
-    (void)snprintf(d->id, sizeof(d->id), STR_FMT, STR_ARG(id));
+    str_copy(d->id, sizeof(d->id), id);
     (void)snprintf(d->what, sizeof(d->what), "%s", action_kind_name(ACTION_ESCALATED));
-    (void)snprintf(d->by, sizeof(d->by), STR_FMT, STR_ARG(p->user));
+    str_copy(d->by, sizeof(d->by), p->user);
     (void)snprintf(d->text, sizeof(d->text), "%s", services[p->service].comment);
     if (request_check(g, i, d, &err) < 0) {
         t->obstacle = arena_str(out_arena(out), str_from(err.text));

@@ -375,8 +375,8 @@ void pagerduty_metrics(const struct global *g, struct metrics *m)
     metrics_family(m, name, "counter",
                    "Total number of webhooks received from PagerDuty, by result.");
     for (size_t i = 0; i < PAGERDUTY_RESULTS; i++)
-        metrics_u64(m, name, &(struct metric_label){"result", str_from(result_names[i])}, 1,
-                    node_modules(g)->pagerduty_acks->results[i]);
+        metrics_labeled(m, name, "result", result_names[i],
+                        node_modules(g)->pagerduty_acks->results[i]);
     metrics_gauge(
         m, "tocsin_global_pagerduty_webhooks_pending",
         "Number of PagerDuty webhooks that are waiting for a lookup in the PagerDuty REST API.",

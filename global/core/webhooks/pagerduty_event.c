@@ -66,7 +66,7 @@ static bool copy_id(char ret[PAGERDUTY_ID_MAX + 1], struct str id)
     }
     if (id.n == 0 || id.n > PAGERDUTY_ID_MAX)
         return false;
-    (void)snprintf(ret, PAGERDUTY_ID_MAX + 1, STR_FMT, STR_ARG(id));
+    str_copy(ret, PAGERDUTY_ID_MAX + 1, id);
     return true;
 }
 
@@ -85,8 +85,8 @@ bool pagerduty_event_parse(struct json_object *o, struct pagerduty_event *ret, s
     if (ret->action == PAGERDUTY_NO_ACTION)
         return true;
     ret->by_person = str_eq_c(pagerduty_get_str(agent, "type"), "user_reference");
-    (void)snprintf(ret->who, sizeof(ret->who), STR_FMT,
-                   STR_ARG(str_sub(pagerduty_get_str(agent, "summary"), 0, ACK_USER_MAX)));
+    str_copy(ret->who, sizeof(ret->who),
+             str_sub(pagerduty_get_str(agent, "summary"), 0, ACK_USER_MAX));
     *ret_key = pagerduty_get_str(data, "incident_key");
     return copy_id(ret->id, pagerduty_get_str(event, "id")) &&
            copy_id(ret->incident, pagerduty_get_str(data, "id")) &&

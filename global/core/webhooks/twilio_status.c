@@ -56,11 +56,6 @@ static const char *explain_error(struct str code)
     return "";
 }
 
-static void copy_str(char *ret, size_t size, struct str text)
-{
-    (void)snprintf(ret, size, STR_FMT, STR_ARG(str_sub(text, 0, size - 1)));
-}
-
 static struct str recipient(const struct http_params *form, struct out *out)
 {
     return phone_number(http_param_get(form, "To"), out_arena(out));
@@ -74,10 +69,10 @@ static void record_failure(struct global *g, size_t failure, const struct http_p
     struct undelivered u = {.rang = failure_statuses[failure].rang,
                             .busy = strcmp(failure_statuses[failure].status, "busy") == 0};
 
-    copy_str(u.incident, sizeof(u.incident), http_param_get(query, "incident"));
-    copy_str(u.target, sizeof(u.target), http_param_get(query, "target"));
-    copy_str(u.reason, sizeof(u.reason), http_param_get(query, "reason"));
-    copy_str(u.page, sizeof(u.page), http_param_get(query, TWILIO_REPORT_OF));
+    str_copy(u.incident, sizeof(u.incident), http_param_get(query, "incident"));
+    str_copy(u.target, sizeof(u.target), http_param_get(query, "target"));
+    str_copy(u.reason, sizeof(u.reason), http_param_get(query, "reason"));
+    str_copy(u.page, sizeof(u.page), http_param_get(query, TWILIO_REPORT_OF));
     (void)snprintf(u.why, sizeof(u.why), "%s%s%s%s%.*s%s", failure_statuses[failure].description,
                    description[0] != '\0' ? ": " : "", description,
                    code.n > 0 ? " (Twilio error " : "", (int)min_i64((int64_t)code.n, 8),

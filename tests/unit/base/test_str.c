@@ -134,6 +134,41 @@ static void split_returns_every_part_once(void **state UNUSED)
     }
 }
 
+static void find_any_starts_at_the_offset_and_ignores_nul(void **state UNUSED)
+{
+    assert_int_equal(str_find_any(STR("a/b?c"), 0, "?/"), 1);
+    assert_int_equal(str_find_any(STR("a/b?c"), 2, "?/"), 3);
+    assert_int_equal(str_find_any(STR("a\0b"), 0, "?/"), 3);
+}
+
+static void is_among_compares_whole_strings(void **state UNUSED)
+{
+    const struct str v[] = {STR("fra1"), STR("ams1")};
+
+    assert_true(str_is_among(STR("ams1"), v, 2));
+    assert_false(str_is_among(STR("ams1"), v, 1));
+    assert_false(str_is_among(STR("ams"), v, 2));
+}
+
+static void consume_removes_only_the_given_byte(void **state UNUSED)
+{
+    struct str s = STR("-");
+
+    assert_false(str_consume(&s, '+'));
+    assert_true(str_consume(&s, '-'));
+    assert_false(str_consume(&s, '-'));
+}
+
+static void copy_truncates_and_terminates(void **state UNUSED)
+{
+    char to[4];
+
+    str_copy(to, sizeof(to), STR("abcdef"));
+    assert_string_equal(to, "abc");
+    str_copy(to, sizeof(to), str_sub(STR("xyz"), 0, 1));
+    assert_string_equal(to, "x");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -142,6 +177,10 @@ int main(void)
         cmocka_unit_test(comparison_is_bytewise_with_prefixes_first),
         cmocka_unit_test(searches_handle_empty_strings),
         cmocka_unit_test(split_returns_every_part_once),
+        cmocka_unit_test(find_any_starts_at_the_offset_and_ignores_nul),
+        cmocka_unit_test(is_among_compares_whole_strings),
+        cmocka_unit_test(consume_removes_only_the_given_byte),
+        cmocka_unit_test(copy_truncates_and_terminates),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

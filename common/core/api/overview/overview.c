@@ -43,12 +43,9 @@ void overviews_metrics(const struct overviews *o, struct metrics *m)
     metrics_family(
         m, "tocsin_web_lists_total", "counter",
         "Total number of alert list requests from the web interface, by type of response.");
-    metrics_u64(m, "tocsin_web_lists_total", &(struct metric_label){"answer", STR("list")}, 1,
-                o->responses);
-    metrics_u64(m, "tocsin_web_lists_total", &(struct metric_label){"answer", STR("unchanged")}, 1,
-                o->unchanged);
-    metrics_u64(m, "tocsin_web_lists_total", &(struct metric_label){"answer", STR("refused")}, 1,
-                o->rejected);
+    metrics_labeled(m, "tocsin_web_lists_total", "answer", "list", o->responses);
+    metrics_labeled(m, "tocsin_web_lists_total", "answer", "unchanged", o->unchanged);
+    metrics_labeled(m, "tocsin_web_lists_total", "answer", "refused", o->rejected);
     metrics_counter(m, "tocsin_web_walks_total",
                     "Total number of scans of all alerts that were started for the web interface.",
                     o->walks);

@@ -36,7 +36,7 @@ static void end(void *arg UNUSED, void *walk)
 {
     struct walk *w = walk;
 
-    label_filter_free(w->filter);
+    free(w->filter);
     free(w->fps);
     free(w);
 }
@@ -69,13 +69,6 @@ static size_t next_alerts(const struct alerts *alerts, struct walk *w, bool text
 }
 
 /* ---- counting ---- */
-
-static bool receiver_passes(const struct api_filter *f, const struct group *group)
-{
-    const struct receiver *r = group_route(group)->receiver;
-
-    return api_filter_receiver_name(f, r) && api_filter_receiver_labels(f, r);
-}
 
 static void count_in_group(struct overview_tally *t, const struct overview_query *q,
                            const struct group *group, const struct overview_item *item)
@@ -115,7 +108,7 @@ static void count_alert(struct overview_tally *t, const struct overview_query *q
         bool muted = group_muted_by(m->group).n > 0;
 
         item.active = !suppressed && !muted;
-        if ((!any_receiver && !receiver_passes(f, m->group)) || (muted && !f->muted) ||
+        if ((!any_receiver && !api_filter_group_receiver(f, m->group)) || (muted && !f->muted) ||
             (item.active && !f->active))
             continue;
         listed = true;

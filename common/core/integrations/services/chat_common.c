@@ -91,8 +91,8 @@ void chat_put_fields(struct json_writer *w, struct config_list fields, enum chat
         json_open_object(w);
         if (where == CHAT_SHORT_FIRST)
             put_short(w, &v[i]);
-        message_put_nonempty(w, "title", v[i].title);
-        message_put_nonempty(w, "value", v[i].value);
+        json_put_nonempty(w, "title", v[i].title);
+        json_put_nonempty(w, "value", v[i].value);
         if (where == CHAT_SHORT_LAST)
             put_short(w, &v[i]);
         json_close_object(w);

@@ -56,7 +56,7 @@ static void put_message(struct json_writer *w, const void *config, enum chat_sta
     if (is_valid_username(c->username))
         json_put_str(w, "username", c->username);
     /* Discord rejects the whole message if the URL is invalid. */
-    message_put_nonempty(w, "avatar_url", required_url(c->avatar_url));
+    json_put_nonempty(w, "avatar_url", required_url(c->avatar_url));
     json_close_object(w);
 }
 

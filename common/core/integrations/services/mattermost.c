@@ -212,20 +212,20 @@ static void render(struct message *m, struct mattermost_config *c)
 static void put_attachment(struct json_writer *w, const struct mattermost_attachment *t)
 {
     json_open_object(w);
-    message_put_nonempty(w, "fallback", t->fallback);
-    message_put_nonempty(w, "color", t->color);
-    message_put_nonempty(w, "pretext", t->pretext);
-    message_put_nonempty(w, "text", t->text);
-    message_put_nonempty(w, "author_name", t->author_name);
-    message_put_nonempty(w, "author_link", t->author_link);
-    message_put_nonempty(w, "author_icon", t->author_icon);
-    message_put_nonempty(w, "title", t->title);
-    message_put_nonempty(w, "title_link", t->title_link);
+    json_put_nonempty(w, "fallback", t->fallback);
+    json_put_nonempty(w, "color", t->color);
+    json_put_nonempty(w, "pretext", t->pretext);
+    json_put_nonempty(w, "text", t->text);
+    json_put_nonempty(w, "author_name", t->author_name);
+    json_put_nonempty(w, "author_link", t->author_link);
+    json_put_nonempty(w, "author_icon", t->author_icon);
+    json_put_nonempty(w, "title", t->title);
+    json_put_nonempty(w, "title_link", t->title_link);
     chat_put_fields(w, t->fields, CHAT_SHORT_LAST);
-    message_put_nonempty(w, "thumb_url", t->thumb_url);
-    message_put_nonempty(w, "footer", t->footer);
-    message_put_nonempty(w, "footer_icon", t->footer_icon);
-    message_put_nonempty(w, "image_url", t->image_url);
+    json_put_nonempty(w, "thumb_url", t->thumb_url);
+    json_put_nonempty(w, "footer", t->footer);
+    json_put_nonempty(w, "footer_icon", t->footer_icon);
+    json_put_nonempty(w, "image_url", t->image_url);
     json_close_object(w);
 }
 
@@ -254,16 +254,16 @@ static void put_post(struct json_writer *w, const struct mattermost_config *c)
 {
     json_open_object(w);
     if (c->attachments.n > 0)
-        message_put_nonempty(w, "text", c->own.text);
-    message_put_nonempty(w, "channel", c->channel);
-    message_put_nonempty(w, "username", c->username);
-    message_put_nonempty(w, "icon_url", c->icon_url);
-    message_put_nonempty(w, "icon_emoji", c->icon_emoji);
+        json_put_nonempty(w, "text", c->own.text);
+    json_put_nonempty(w, "channel", c->channel);
+    json_put_nonempty(w, "username", c->username);
+    json_put_nonempty(w, "icon_url", c->icon_url);
+    json_put_nonempty(w, "icon_emoji", c->icon_emoji);
     put_attachments(w, c);
-    message_put_nonempty(w, "type", c->type);
+    json_put_nonempty(w, "type", c->type);
     if (c->props != NULL) {
         json_key_object(w, "props");
-        message_put_nonempty(w, "card", c->props->card);
+        json_put_nonempty(w, "card", c->props->card);
         json_close_object(w);
     }
     if (c->priority != NULL)

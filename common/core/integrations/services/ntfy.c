@@ -130,8 +130,8 @@ static int build_publish(struct message *m, struct str topic, struct engine_send
     json_open_object(&body.w);
     JSON_PUT(&body.w, KV("topic", topic), KV("title", title), KV("message", text),
              KV("priority", priority_of(call)));
-    message_put_nonempty(&body.w, "click", click);
-    message_put_nonempty(&body.w, "sequence_id", sequence_id);
+    json_put_nonempty(&body.w, "click", click);
+    json_put_nonempty(&body.w, "sequence_id", sequence_id);
     put_action(&body.w, call);
     json_close_object(&body.w);
     return message_json_post(&body, call, arena_fmt(call->arena, STR_FMT "/", STR_ARG(c->url)),

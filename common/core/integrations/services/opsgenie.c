@@ -222,9 +222,9 @@ static void put_responders(struct json_writer *w, const struct responder_list *r
     json_key_array(w, "responders");
     for (size_t i = 0; i < responders->n && i < RESPONDERS_MAX; i++) {
         json_open_object(w);
-        message_put_nonempty(w, "id", responders->v[i].id);
-        message_put_nonempty(w, "name", responders->v[i].name);
-        message_put_nonempty(w, "username", responders->v[i].username);
+        json_put_nonempty(w, "id", responders->v[i].id);
+        json_put_nonempty(w, "name", responders->v[i].name);
+        json_put_nonempty(w, "username", responders->v[i].username);
         json_put_str(w, "type", responders->v[i].type);
         json_close_object(w);
     }
@@ -236,14 +236,14 @@ static void put_creation(struct json_writer *w, struct message *m, const struct 
     json_open_object(w);
     json_put_str(w, "alias", alias(m->call));
     json_put_str(w, "message", t->message);
-    message_put_nonempty(w, "description", t->description);
+    json_put_nonempty(w, "description", t->description);
     labels_put_json(w, "details", t->details);
     json_put_str(w, "source", t->source);
     put_responders(w, &t->responders);
     put_items(w, m, "tags", "tag", t->tags, TAGS_MAX);
-    message_put_nonempty(w, "note", t->note);
-    message_put_nonempty(w, "priority", t->priority);
-    message_put_nonempty(w, "entity", t->entity);
+    json_put_nonempty(w, "note", t->note);
+    json_put_nonempty(w, "priority", t->priority);
+    json_put_nonempty(w, "entity", t->entity);
     put_items(w, m, "actions", "action", t->actions, ACTIONS_MAX);
     json_close_object(w);
 }
@@ -301,7 +301,7 @@ static void put_action(struct json_writer *w, struct message *m, struct str sour
     json_put_str(w, "source", source);
     if (p != NULL && p->by.n > 0) {
         json_put_str(w, "user", message_runes(m, p->by, USER_RUNES_MAX));
-        message_put_nonempty(w, "note", service_fit(m, "note", p->comment));
+        json_put_nonempty(w, "note", service_fit(m, "note", p->comment));
     }
     json_close_object(w);
 }
@@ -326,7 +326,7 @@ static int add_requests(struct message *m, struct flow *f, const struct texts *t
         return r;
     json_writer_init(&w, &b);
     json_open_object(&w);
-    message_put_nonempty(&w, "message", t->message);
+    json_put_nonempty(&w, "message", t->message);
     json_close_object(&w);
     r = add_request(call, f, &new_message, key, &b, err);
     if (r < 0 || t->description.n == 0) /* Opsgenie rejects an empty description. */

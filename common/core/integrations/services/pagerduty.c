@@ -190,9 +190,9 @@ static void put_payload(struct json_writer *w, const struct event *e, struct str
     }
     json_open_object(w);
     JSON_PUT(w, KV("summary", e->summary), KV("source", e->source), KV("severity", e->severity));
-    message_put_nonempty(w, "class", e->class);
-    message_put_nonempty(w, "component", e->component);
-    message_put_nonempty(w, "group", e->group);
+    json_put_nonempty(w, "class", e->class);
+    json_put_nonempty(w, "component", e->component);
+    json_put_nonempty(w, "group", e->group);
     json_put_raw(w, "custom_details", details);
     json_close_object(w);
 }
@@ -228,12 +228,12 @@ static void put_event(struct buf *b, const struct event *e, struct str details)
              KV(e->v1 ? "incident_key" : "dedup_key", e->dedup_key));
     if (e->v1) {
         json_put_str(&w, "event_type", what);
-        message_put_nonempty(&w, "description", e->summary);
+        json_put_nonempty(&w, "description", e->summary);
     }
     json_put_str(&w, "event_action", e->v1 ? STR_EMPTY : what);
     put_payload(&w, e, details);
-    message_put_nonempty(&w, "client", e->client);
-    message_put_nonempty(&w, "client_url", e->client_url);
+    json_put_nonempty(&w, "client", e->client);
+    json_put_nonempty(&w, "client_url", e->client_url);
     if (e->v1)
         json_put_raw(&w, "details", details);
     put_images(&w, e);

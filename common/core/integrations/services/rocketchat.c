@@ -188,10 +188,10 @@ static void put_actions(struct json_writer *w, struct config_list actions)
     for (size_t i = 0; i < actions.n; i++) {
         json_open_object(w);
         json_put_str(w, "type", STR("button"));
-        message_put_nonempty(w, "text", v[i].text);
-        message_put_nonempty(w, "url", v[i].url);
+        json_put_nonempty(w, "text", v[i].text);
+        json_put_nonempty(w, "url", v[i].url);
         json_put_bool(w, "is_webview", false);
-        message_put_nonempty(w, "msg", v[i].msg);
+        json_put_nonempty(w, "msg", v[i].msg);
         json_put_bool(w, "msg_in_chat_window", false);
         json_close_object(w);
     }
@@ -201,18 +201,18 @@ static void put_actions(struct json_writer *w, struct config_list actions)
 static void put_message(struct json_writer *w, const struct rocketchat_config *c)
 {
     json_open_object(w);
-    message_put_nonempty(w, "channel", c->channel);
-    message_put_nonempty(w, "text", c->message_text);
-    message_put_nonempty(w, "emoji", c->emoji);
-    message_put_nonempty(w, "avatar", c->icon_url);
+    json_put_nonempty(w, "channel", c->channel);
+    json_put_nonempty(w, "text", c->message_text);
+    json_put_nonempty(w, "emoji", c->emoji);
+    json_put_nonempty(w, "avatar", c->icon_url);
     json_key_array(w, "attachments");
     json_open_object(w);
-    message_put_nonempty(w, "title", c->title);
-    message_put_nonempty(w, "title_link", c->title_link);
-    message_put_nonempty(w, "text", c->text);
-    message_put_nonempty(w, "image_url", c->image_url);
-    message_put_nonempty(w, "thumb_url", c->thumb_url);
-    message_put_nonempty(w, "color", c->color);
+    json_put_nonempty(w, "title", c->title);
+    json_put_nonempty(w, "title_link", c->title_link);
+    json_put_nonempty(w, "text", c->text);
+    json_put_nonempty(w, "image_url", c->image_url);
+    json_put_nonempty(w, "thumb_url", c->thumb_url);
+    json_put_nonempty(w, "color", c->color);
     chat_put_fields(w, c->fields, CHAT_SHORT_FIRST);
     put_actions(w, c->actions);
     json_close_object(w);

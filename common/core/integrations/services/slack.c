@@ -89,18 +89,18 @@ static void put_actions(struct json_writer *w, struct config_list actions)
     json_key_array(w, "actions");
     for (size_t i = 0; i < actions.n; i++) {
         json_open_object(w);
-        message_put_nonempty(w, "type", v[i].type);
-        message_put_nonempty(w, "text", v[i].text);
-        message_put_nonempty(w, "url", v[i].url);
-        message_put_nonempty(w, "style", v[i].style);
-        message_put_nonempty(w, "name", v[i].name);
-        message_put_nonempty(w, "value", v[i].value);
+        json_put_nonempty(w, "type", v[i].type);
+        json_put_nonempty(w, "text", v[i].text);
+        json_put_nonempty(w, "url", v[i].url);
+        json_put_nonempty(w, "style", v[i].style);
+        json_put_nonempty(w, "name", v[i].name);
+        json_put_nonempty(w, "value", v[i].value);
         if (v[i].confirm != NULL) {
             json_key_object(w, "confirm");
-            message_put_nonempty(w, "text", v[i].confirm->text);
-            message_put_nonempty(w, "title", v[i].confirm->title);
-            message_put_nonempty(w, "ok_text", v[i].confirm->ok_text);
-            message_put_nonempty(w, "dismiss_text", v[i].confirm->dismiss_text);
+            json_put_nonempty(w, "text", v[i].confirm->text);
+            json_put_nonempty(w, "title", v[i].confirm->title);
+            json_put_nonempty(w, "ok_text", v[i].confirm->ok_text);
+            json_put_nonempty(w, "dismiss_text", v[i].confirm->dismiss_text);
             json_close_object(w);
         }
         json_close_object(w);
@@ -124,17 +124,17 @@ static void put_markdown_in(struct json_writer *w, struct str_list parts)
 static void put_attachment(struct json_writer *w, const struct slack_config *c)
 {
     json_open_object(w);
-    message_put_nonempty(w, "title", c->title);
-    message_put_nonempty(w, "title_link", c->title_link);
-    message_put_nonempty(w, "pretext", c->pretext);
+    json_put_nonempty(w, "title", c->title);
+    json_put_nonempty(w, "title_link", c->title_link);
+    json_put_nonempty(w, "pretext", c->pretext);
     JSON_PUT(w, KV("text", c->text), KV("fallback", c->fallback),
              KV("callback_id", c->callback_id));
     chat_put_fields(w, c->fields, CHAT_SHORT_LAST);
     put_actions(w, c->actions);
-    message_put_nonempty(w, "image_url", c->image_url);
-    message_put_nonempty(w, "thumb_url", c->thumb_url);
+    json_put_nonempty(w, "image_url", c->image_url);
+    json_put_nonempty(w, "thumb_url", c->thumb_url);
     json_put_str(w, "footer", c->footer);
-    message_put_nonempty(w, "color", c->color);
+    json_put_nonempty(w, "color", c->color);
     put_markdown_in(w, c->mrkdwn_in);
     json_close_object(w);
 }
@@ -173,14 +173,14 @@ static void put_message(struct json_writer *w, const struct integration_call *ca
                         const struct slack_config *c, const char *ts_key, struct str ts)
 {
     json_open_object(w);
-    message_put_nonempty(w, "channel", c->channel);
-    message_put_nonempty(w, ts_key, ts);
-    message_put_nonempty(w, "username", c->username);
-    message_put_nonempty(w, "icon_emoji", c->icon_emoji);
-    message_put_nonempty(w, "icon_url", c->icon_url);
+    json_put_nonempty(w, "channel", c->channel);
+    json_put_nonempty(w, ts_key, ts);
+    json_put_nonempty(w, "username", c->username);
+    json_put_nonempty(w, "icon_emoji", c->icon_emoji);
+    json_put_nonempty(w, "icon_url", c->icon_url);
     if (c->link_names)
         json_put_bool(w, "link_names", true);
-    message_put_nonempty(w, "text", c->message_text);
+    json_put_nonempty(w, "text", c->message_text);
     json_key_array(w, "attachments");
     put_attachment(w, c);
     put_buttons(w, call, c->fallback);

@@ -156,7 +156,7 @@ static void put_message(struct json_writer *w, const struct telegram_config *c,
     if (c->message_thread_id != 0)
         json_put_str(w, "message_thread_id",
                      arena_fmt(call->arena, "%lld", (long long)c->message_thread_id));
-    message_put_nonempty(w, "parse_mode", c->parse_mode);
+    json_put_nonempty(w, "parse_mode", c->parse_mode);
     put_buttons(w, call);
     json_put_str(w, "text", text);
     json_close_object(w);

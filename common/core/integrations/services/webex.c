@@ -60,7 +60,7 @@ static int webex_build(struct integration_call *call, struct engine_send *ret, s
     message_json_init(&body);
     json_open_object(&body.w);
     json_put_str(&body.w, "markdown", markdown);
-    message_put_nonempty(&body.w, "roomId", room);
+    json_put_nonempty(&body.w, "roomId", room);
     json_close_object(&body.w);
     return message_json_post(&body, call, c->api_url, c->http_config, ret, err);
 }

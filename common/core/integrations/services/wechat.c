@@ -160,10 +160,10 @@ static int write_body(struct message *m, struct str *ret, struct err *err)
     json_open_object(&w);
     json_key(&w, "text");
     JSON_OBJECT(&w, KV("content", markdown ? STR_EMPTY : content));
-    message_put_nonempty(&w, "touser", user);
-    message_put_nonempty(&w, "toparty", party);
-    message_put_nonempty(&w, "totag", tag);
-    message_put_nonempty(&w, "agentid", agent);
+    json_put_nonempty(&w, "touser", user);
+    json_put_nonempty(&w, "toparty", party);
+    json_put_nonempty(&w, "totag", tag);
+    json_put_nonempty(&w, "agentid", agent);
     JSON_PUT(&w, KV("safe", STR("0")), KV("msgtype", c->message_type));
     json_key(&w, "markdown");
     JSON_OBJECT(&w, KV("content", markdown ? content : STR_EMPTY));
