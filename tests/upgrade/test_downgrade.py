@@ -68,3 +68,32 @@ def test_there_and_back(tmp_path: Path, release: Release) -> None:
         assert "missing" not in (tmp_path / "site-e.log").read_text()
     finally:
         c.stop()
+
+
+def test_large_alerts_are_converted_for_the_release(tmp_path: Path, release: Release) -> None:
+    c = Cluster(tmp_path, NEW, free_port_base(4), {"site": ["e"]}, [])
+    c.write("am.yml", ALERTMANAGER_YML)
+    lines = [f"{n:02000}" for n in range(200)]
+
+    def start(programs: str) -> None:
+        c.start("site/e", [os.path.join(programs, "tocsin-edge"), "--config.file=am.yml", "--storage.path=data",
+                           f"--web.listen-address={c.address('site/e')}", "--cluster.listen-address="])
+        c.wait_ready("site/e")
+
+    def compressed_blocks() -> int:
+        with contextlib.closing(sqlite3.connect(tmp_path / "data/tocsin.db")) as db:
+            return sum(value[:1] == b"\2" for (value,) in db.execute("SELECT value FROM rows"))
+
+    try:
+        start(NEW)
+        assert c.post_alerts("site", "e", [{"labels": {"alertname": "A", "line": line}, "endsAt": "2100-01-01T00:00:00Z"} for line in lines]) == 200
+        assert c.kill("site/e", signal.SIGTERM) == 0
+        assert compressed_blocks() > 0
+        subprocess.run([c.program("tocsinctl"), "downgrade", "--data", str(tmp_path / "data")], check=True)
+        assert compressed_blocks() == 0
+        for programs in release.programs, NEW:
+            start(programs)
+            assert sorted(a["labels"]["line"] for a in request(c.edge_url("site", "e") + "/api/v2/alerts")[1]) == lines
+            assert c.kill("site/e", signal.SIGTERM) == 0
+    finally:
+        c.stop()
