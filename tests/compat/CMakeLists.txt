@@ -113,4 +113,4 @@ set_tests_properties(compat_prometheus compat_heartbeats compat_import compat_cl
                      compat_receivers_compare compat_senders PROPERTIES COST 500)
 set_tests_properties(compat_amtool PROPERTIES PROCESSORS 2)
 # An Alertmanager repeats a notification if it gets no CPU time for its peer timeout, so no other test may run at the same time.
-set_tests_properties(compat_rolling PROPERTIES RUN_SERIAL TRUE COST 900)
+set_tests_properties(compat_rolling PROPERTIES RUN_SERIAL TRUE LABELS "compat;serial")

@@ -155,10 +155,10 @@ set_tests_properties(system_web_views system_outages system_openapi system_permi
     system_digests system_mesh_netns system_reports PROPERTIES COST 500)
 set_tests_properties(system_mesh_netns system_cuts PROPERTIES TIMEOUT 1800 SKIP_REGULAR_EXPRESSION "network namespaces need root: ")
 
-# These tests measure the timing of daemons under load, so no other test may run at the same time. The high COST schedules them
-# first, while the low-priority background checks of tests/run can use the spare CPU time. The timeout allows for the long variant
-# (TOCSIN_LONG=1).
+# These tests measure the timing of daemons under load, so no other test may run at the same time. tests/run runs the tests with
+# the label `serial` while it builds the other tests at idle priority, so it lists the targets that they need. The timeout allows for the
+# long variant (TOCSIN_LONG=1).
 foreach(stem IN ITEMS kill people power_failure mesh_hierarchy mesh_once mesh_ends)
     tocsin_pytest(${stem})
-    set_tests_properties(system_${stem} PROPERTIES TIMEOUT 5400 RUN_SERIAL TRUE COST 900)
+    set_tests_properties(system_${stem} PROPERTIES TIMEOUT 5400 RUN_SERIAL TRUE LABELS "system;serial")
 endforeach()
