@@ -16,7 +16,7 @@ import sys
 import tempfile
 
 # A commit up to which every changed C file has passed clang-tidy. After a large change, run `clang_changed` and move this forward.
-LINT_BASE = "1a2a6b7b5e230e178320457a957f0d25424ff44d"
+LINT_BASE = "522d22b1c70211e9875185b027d7d12e3e585d21"
 
 PURE_ARCHIVES = ["libbase.a", "libcore.a", "libedge_core.a", "libglobal_core.a"]
 
