@@ -206,10 +206,10 @@ static void release_retired(struct global *g)
     g->retired.n = 0;
 }
 
-static void on_schedules_changed(struct global *g)
+static void on_schedules_changed(struct global *g, int64_t wall_ms)
 {
     oncall_gaps_rescan(g);
-    shift_changes_recheck(g);
+    shift_changes_recheck(g, wall_ms);
     shift_notices_recheck(g);
 }
 
@@ -223,7 +223,7 @@ static void on_config(struct global *g, struct global_config *config, struct out
     reload_notices_send(g, old, out);
     incident_on_config(g, old, out);
     inhibitions_on_config(g);
-    on_schedules_changed(g);
+    on_schedules_changed(g, g->context.now.wall_ms);
     job_heartbeats_config(g);
     if (g->context.started) {
         file_alarms_on_config(g, old, out);

@@ -30,7 +30,8 @@
 /* Users are stored by name, because a reload replaces the configuration. */
 struct shift_user {
     char *name;
-    int64_t since_wall_ms; /* When the user came on call, or 0 if that is not known. */
+    int64_t since_wall_ms; /* When this node saw the user come on call, or 0 if it did not. */
+    int64_t began_wall_ms; /* When the shift began, which is earlier if its override came late. */
 };
 
 struct shift_users {
@@ -55,6 +56,7 @@ struct shift_changes {
     int64_t latest_wall_ms;
     /* Times of the last and the next check. No shift ends between them. */
     int64_t checked_wall_ms, next_wall_ms;
+    int64_t edited_wall_ms; /* When the latest edit that awaits a check took effect, or 0. */
 };
 
 static void clear_users(struct shift_users *users)
@@ -85,10 +87,12 @@ void shift_changes_free(struct global *g)
     free(node_modules(g)->shift_changes);
 }
 
-void shift_changes_recheck(struct global *g)
+void shift_changes_recheck(struct global *g, int64_t edited_wall_ms)
 {
+    struct shift_changes *t = node_modules(g)->shift_changes;
 
-    node_modules(g)->shift_changes->next_wall_ms = INT64_MIN;
+    t->next_wall_ms = INT64_MIN;
+    t->edited_wall_ms = max_i64(t->edited_wall_ms, edited_wall_ms);
 }
 
 /* ---- watching the schedules ---- */
@@ -127,8 +131,12 @@ static bool has_same_users(const struct shift_users *users, const struct people_
 }
 
 /* Records who is on call from `wall_ms`. Returns whether that is a change. */
-static bool observe(struct shift_change *c, const struct people_set *people, int64_t wall_ms)
+static bool observe(struct shift_change *c, const struct people_set *people, int64_t wall_ms,
+                    int64_t edited_wall_ms)
 {
+    bool is_edit = edited_wall_ms > 0 && wall_ms < c->until_wall_ms;
+    int64_t began = is_edit ? min_i64(max_i64(edited_wall_ms, c->wall_ms), wall_ms) : wall_ms;
+
     if (c->observed && has_same_users(&c->on_call, people))
         return false;
     c->wall_ms = c->observed ? wall_ms : 0;
@@ -144,7 +152,8 @@ static bool observe(struct shift_change *c, const struct people_set *people, int
             *VEC_PUSH(&c->on_call) = *stays;
             VEC_REMOVE(&c->outgoing, (size_t)(stays - c->outgoing.v));
         } else {
-            *VEC_PUSH(&c->on_call) = (struct shift_user){xstrndup(name.p, name.n), c->wall_ms};
+            *VEC_PUSH(&c->on_call) =
+                (struct shift_user){xstrndup(name.p, name.n), c->wall_ms, began};
         }
     }
     return c->wall_ms != 0;
@@ -165,7 +174,7 @@ static int64_t update_schedule(const struct global *g, const struct schedule *s,
         struct shift shift =
             schedule_at(s, overrides, at, zones_of_templates(&node_context(g)->zones));
 
-        c->is_new |= observe(c, &shift.people, at);
+        c->is_new |= observe(c, &shift.people, at, node_modules(g)->shift_changes->edited_wall_ms);
         at = shift.until_wall_ms;
     } while (at <= node_now(g).wall_ms);
     c->until_wall_ms = at;
@@ -349,6 +358,8 @@ static void page_incoming(struct global *g, struct incident *i, const struct shi
                           const struct incident_action *request)
 {
     const struct person *p = global_config_find_user(node_config(g), str_from(incoming->name));
+    int64_t known_wall_ms =
+        i->claim == CLAIM_OTHER ? incoming->began_wall_ms : incoming->since_wall_ms;
     char reason[64] = "shift_change";
 
     if (p == NULL)
@@ -365,8 +376,9 @@ static void page_incoming(struct global *g, struct incident *i, const struct shi
             resume_rules(g, i, p, reason);
         return;
     }
-    /* If the change happened before the current step, the person may have been paged already. */
-    if (request == NULL && incoming->since_wall_ms <= i->step_wall_ms &&
+    /* If the change happened before the current step, the person may have been paged already.
+     * Another node that took the step may have known of the change earlier than this one. */
+    if (request == NULL && known_wall_ms <= i->step_wall_ms &&
         notified_has_user(&i->notified, p->user.name))
         return;
     if (request != NULL)

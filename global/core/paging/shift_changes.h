@@ -18,8 +18,8 @@ struct shift_changes *shift_changes_new(void);
 void shift_changes_free(struct global *g);
 
 /* Makes the next shift_changes_run check all schedules. Call it after the overrides or the
- * configuration have changed. */
-void shift_changes_recheck(struct global *g);
+ * configuration have changed, with the time at which that edit took effect. */
+void shift_changes_recheck(struct global *g, int64_t edited_wall_ms);
 /* Detects shift changes, and triggers a review of the open incidents if there are any. Returns the
  * monotonic time at which to call it again. */
 int64_t shift_changes_run(struct global *g);
