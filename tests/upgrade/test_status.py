@@ -19,7 +19,7 @@ def test_older_nodes_are_unknown_and_never_page_for_a_probe(tmp_path, release):
     def names_both():
         answer = status("g2")
         unknown = " ".join(p["problem"] for p in answer["problems"] if p["state"] == "unknown")
-        expected = ["Global node g1", f"Edge {edges[0]} is connected", *(f"paging node of site {site}" for site in c.sites)]
+        expected = ["Global node g1", f"Edge {edges[0]} has not reported", *(f"paging node of site {site}" for site in c.sites)]
         return answer if all(text in unknown for text in expected) else None
     try:
         c.start_all()

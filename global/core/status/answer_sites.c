@@ -159,8 +159,9 @@ static void check_edge(struct answer *t, const struct sighting *s, const struct 
                      "Check the latency of the edge's disk and network.",
                      "Edge %s is connected, but its probe did not arrive within 2s.", id);
     else if (s->contact == EDGE_OLDER)
-        findings_add(&t->f, CHECK_VERSIONS, CHECK_UNKNOWN, "Upgrade the edge.",
-                     "Edge %s is connected, but its release does not support this check.", id);
+        findings_add(&t->f, CHECK_VERSIONS, CHECK_UNKNOWN,
+                     "Upgrade the edge. If it has just connected, check again.",
+                     "Edge %s has not reported that its release supports this check.", id);
     if (s->contact != EDGE_DOWN)
         check_links(t, name, s, end);
     if (JSON_GET(s->probe, NULL, INTO("peers_missing", &missing)) == 0 && missing > p->down)
