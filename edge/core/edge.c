@@ -265,7 +265,8 @@ static void restore_row(struct edge *e, const struct row_op *row, struct now now
         r = edge_mute_restore(e, row->key, row->value, now, &err);
     else if (row->kind == EDGE_ROW_GROUP)
         r = groups_restore(e->groups, row->key, row->value, &err);
-    else if (row->kind == EDGE_ROW_STANDBY || row->kind == EDGE_ROW_FOLLOWUP)
+    else if (row->kind == EDGE_ROW_STANDBY || row->kind == EDGE_ROW_FOLLOWUP ||
+             row->kind == EDGE_ROW_OUTAGE)
         standby_restore(e, e->standby, row, now);
     else if (row->kind >= EDGE_ROW_NODE)
         uplink_restore(e->uplink, row, now); /* The uplink ignores kinds that it does not know. */

@@ -110,6 +110,8 @@ static bool restore_meta(struct global *g, const struct row_op *row)
         ok = shift_notices_restore(g, o);
     } else if (str_starts(row->key, STR(PAGERDUTY_ROW_PREFIX))) {
         ok = pagerduty_lookup_restore(g, row->key, o);
+    } else if (str_starts(row->key, STR(OUTAGE_ROW_PREFIX))) {
+        ok = outages_restore(outboxes_outages(g), row, node_now(g));
     }
     json_object_put(o);
     return ok;

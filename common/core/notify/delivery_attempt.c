@@ -252,26 +252,27 @@ static enum attempt_state handle_failure(struct attempts *m, struct attempt *a, 
 
     slot_release(&m->slots, &a->slot);
     entry_failed(&m->slots, e);
-    outages_failed(m->outages, a->entry, a->error, now);
+    outages_failed(m->outages, a->entry, a->error, now, out);
     a->retry_mono_ms = retry_at_ms(m->rand, a->tries, a->began_mono_ms, now.mono_ms, delay_ms);
     log_failure(m, a, now, out);
     return ATTEMPT_FAILED;
 }
 
-static enum attempt_state handle_accepted(struct attempts *m, struct attempt *a)
+static enum attempt_state handle_accepted(struct attempts *m, struct attempt *a, struct out *out)
 {
     struct entry *e = a->slot.entry;
 
     slot_release(&m->slots, &a->slot);
     entry_accepted(&m->slots, e);
-    outages_recovered(m->outages, a->entry);
+    outages_recovered(m->outages, a->entry, out);
     return ATTEMPT_ACCEPTED;
 }
 
-static enum attempt_state handle_rejected(struct attempts *m, struct attempt *a, struct now now)
+static enum attempt_state handle_rejected(struct attempts *m, struct attempt *a, struct now now,
+                                          struct out *out)
 {
     slot_release(&m->slots, &a->slot);
-    outages_failed(m->outages, a->entry, a->error, now);
+    outages_failed(m->outages, a->entry, a->error, now, out);
     return ATTEMPT_REJECTED;
 }
 
@@ -334,9 +335,9 @@ enum attempt_state attempt_begin(struct attempts *m, struct attempt *a, struct n
         return ATTEMPT_IN_FLIGHT;
     }
     if (r > 0) /* the integration has nothing to send */
-        return handle_accepted(m, a);
+        return handle_accepted(m, a, out);
     set_error(a, "other", str_from(err.text));
-    return r == -EAGAIN ? handle_failure(m, a, 0, now, out) : handle_rejected(m, a, now);
+    return r == -EAGAIN ? handle_failure(m, a, 0, now, out) : handle_rejected(m, a, now, out);
 }
 
 static void clear_in_flight(struct attempts *m, struct attempt *a)
@@ -360,7 +361,7 @@ enum attempt_state attempts_delivered(struct attempts *m, const struct engine_de
     *ret = a;
     clear_in_flight(m, a);
     if (m->dry_run)
-        return handle_accepted(m, a);
+        return handle_accepted(m, a, out);
     a->env->files = m->files; /* the files used to build the request may have been freed */
     j = integration_handle_response(a->to->integration, a->call, d, &next);
     remember_alerts_fit(a);
@@ -372,7 +373,7 @@ enum attempt_state attempts_delivered(struct attempts *m, const struct engine_de
         log_degraded(m, a, &j, out);
         mail_retry_sent(m->mail_retry, mail_retry_key(a->about, a->entry, out), a->entry, &j, &next,
                         now, out);
-        return handle_accepted(m, a);
+        return handle_accepted(m, a, out);
     }
     a->unanswered = d->outcome == SEND_AMBIGUOUS;
     a->maybe_delivered |= a->unanswered;
@@ -380,7 +381,7 @@ enum attempt_state attempts_delivered(struct attempts *m, const struct engine_de
     set_error(a, j.reason, j.error);
     if (j.verdict == VERDICT_RETRY || (a->must_arrive && d->outcome != SEND_ANSWERED))
         return handle_failure(m, a, j.delay_ms, now, out);
-    return handle_rejected(m, a, now);
+    return handle_rejected(m, a, now, out);
 }
 
 bool attempt_stop(struct attempts *m, struct attempt *a, struct out *out)

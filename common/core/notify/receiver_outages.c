@@ -1,18 +1,16 @@
 #include "common/core/notify/receiver_outages.h"
 
+#include "common/base/json/json_fields.h"
+#include "common/base/json/json_output.h"
+
 #include <stdlib.h>
 
-static struct outage *find(const struct outages *o, struct str entry)
+struct outage *outages_find(const struct outages *o, struct str entry)
 {
     struct outage *x;
 
     HASH_FIND(hh, o->all, entry.p, entry.n, x);
     return x;
-}
-
-const struct outage *outages_find(const struct outages *o, struct str entry)
-{
-    return find(o, entry);
 }
 
 struct str outage_recipient(const struct outage *o)
@@ -34,9 +32,9 @@ void outages_clear(struct outages *o)
         drop(o, o->all);
 }
 
-void outages_failed(struct outages *o, struct str entry, const char *error, struct now now)
+static void record(struct outages *o, struct str entry, struct str error, int64_t mono_ms)
 {
-    struct outage *x = find(o, entry);
+    struct outage *x = outages_find(o, entry);
 
     if (x == NULL) {
         char *name;
@@ -45,18 +43,55 @@ void outages_failed(struct outages *o, struct str entry, const char *error, stru
         name = (char *)(x + 1);
         memcpy(name, entry.p, entry.n);
         x->entry = (struct str){.p = name, .n = entry.n};
-        x->first_mono_ms = now.mono_ms;
+        x->first_mono_ms = mono_ms;
         HASH_ADD_KEYPTR(hh, o->all, name, entry.n, x);
     }
     x->n++;
-    x->last_mono_ms = now.mono_ms;
-    (void)snprintf(x->error, sizeof(x->error), "%s", error);
+    x->last_mono_ms = mono_ms;
+    str_copy(x->error, sizeof(x->error), error);
 }
 
-void outages_recovered(struct outages *o, struct str entry)
+static struct str row_key(struct str entry, struct out *out)
 {
-    struct outage *x = find(o, entry);
+    return arena_fmt(out_arena(out), OUTAGE_ROW_PREFIX STR_FMT, STR_ARG(entry));
+}
 
+void outages_failed(struct outages *o, struct str entry, const char *error, struct now now,
+                    struct out *out)
+{
+    const struct outage *x = outages_find(o, entry);
+
+    /* The row is written at most once a minute. */
+    if (o->row_kind != 0 &&
+        (x == NULL || x->last_mono_ms / MS_PER_MIN != now.mono_ms / MS_PER_MIN)) {
+        struct json_writer *w = json_start(out_arena(out));
+
+        JSON_PUT(w, KV("at_ms", now.wall_ms), KV("error", error));
+        out_put_delayed(out, o->row_kind, row_key(entry, out), json_finish(w));
+    }
+    record(o, entry, str_from(error), now.mono_ms);
+}
+
+bool outages_restore(struct outages *o, const struct row_op *row, struct now now)
+{
+    struct arena *a CLEARED_ARENA = arena_new(0);
+    const struct json_view *v = NULL;
+    int64_t at_ms = 0;
+
+    if (json_view_parse_object(row->value, a, &v, NULL) < 0 ||
+        JSON_GET(v, NULL, INTO("at_ms", &at_ms)) < 0)
+        return false;
+    record(o, str_sub(row->key, strlen(OUTAGE_ROW_PREFIX), row->key.n), json_view_text(v, "error"),
+           now.mono_ms - (now.wall_ms - clamp_i64(at_ms, now.wall_ms - MS_PER_DAY, now.wall_ms)));
+    return true;
+}
+
+void outages_recovered(struct outages *o, struct str entry, struct out *out)
+{
+    struct outage *x = outages_find(o, entry);
+
+    if (x != NULL && o->row_kind != 0)
+        out_delete(out, o->row_kind, row_key(entry, out));
     if (x != NULL)
         drop(o, x);
 }

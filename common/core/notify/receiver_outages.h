@@ -1,10 +1,12 @@
 /* Tracks which integrations (such as "team/webhook[0]") are failing, since when, and why. An
- * integration is removed as soon as it accepts a message. */
+ * integration is removed as soon as it accepts a message. The set can be stored, so that the status
+ * check still reports a failure after a restart. */
 #pragma once
 
 #include "common/base/map.h"
-#include "common/base/now.h"
-#include "common/base/str.h"
+#include "common/core/engine/engine.h"
+
+#define OUTAGE_ROW_PREFIX "outage/"
 
 struct outage {
     UT_hash_handle hh; /* in outages.all; iterate with hh.next */
@@ -16,13 +18,16 @@ struct outage {
 
 struct outages { /* A zeroed struct is an empty set. */
     struct outage *all;
+    uint32_t row_kind; /* 0 if the set is not stored. */
 };
 
 void outages_clear(struct outages *o);
-void outages_failed(struct outages *o, struct str entry, const char *error, struct now now);
-void outages_recovered(struct outages *o, struct str entry);
+void outages_failed(struct outages *o, struct str entry, const char *error, struct now now,
+                    struct out *out);
+void outages_recovered(struct outages *o, struct str entry, struct out *out);
+bool outages_restore(struct outages *o, const struct row_op *row, struct now now);
 /* Returns the integration's outage, or NULL if it is not known to be failing. */
-const struct outage *outages_find(const struct outages *o, struct str entry);
+struct outage *outages_find(const struct outages *o, struct str entry);
 
 /* Returns the entry without its integration, such as "team". */
 struct str outage_recipient(const struct outage *o);

@@ -19,11 +19,12 @@ enum edge_row_kind {
     EDGE_ROW_STANDBY = 16, /* escalation steps that the edges ran on standby */
     EDGE_ROW_FOLLOWUP =
         17, /* pages that this edge sent on standby, and the follow-ups sent for them */
-    EDGE_ROW_IMPORT = 20,      /* Alertmanager snapshot files that have been imported */
-    EDGE_ROW_CLUSTER = 21,     /* marks that this edge had peers although none are configured */
-    EDGE_ROW_MONITOR = 22,     /* when each monitored heartbeat was last received */
-    EDGE_ROW_SENDER = 23,      /* written by earlier versions only, and ignored */
-    EDGE_ROW_SENDER_ALERT = 24 /* the triggers and resolves of one deduplication key */
+    EDGE_ROW_IMPORT = 20,       /* Alertmanager snapshot files that have been imported */
+    EDGE_ROW_CLUSTER = 21,      /* marks that this edge had peers although none are configured */
+    EDGE_ROW_MONITOR = 22,      /* when each monitored heartbeat was last received */
+    EDGE_ROW_SENDER = 23,       /* written by earlier versions only, and ignored */
+    EDGE_ROW_SENDER_ALERT = 24, /* the triggers and resolves of one deduplication key */
+    EDGE_ROW_OUTAGE = 25        /* the last failure of a standby receiver */
 };
 
 /* Row kinds whose rows may be restored in any order within the kind. These rows can be numerous and

@@ -34,6 +34,7 @@ struct standby *standby_new(struct edge *e)
     s->reopen_ms = STANDBY_REOPEN_MS;
     TAILQ_INIT(&s->incidents);
     outbox_init(&s->pages, &standby_page_kind, &edge_outbox_host, e, &s->rand);
+    s->pages.attempts.outages->row_kind = EDGE_ROW_OUTAGE;
     s->followups = standby_followups_new(e, &s->rand);
     return s;
 }
@@ -405,6 +406,8 @@ void standby_restore(struct edge *e, struct standby *s, const struct row_op *row
 {
     if (row->kind == EDGE_ROW_FOLLOWUP)
         (void)standby_followups_restore(s->followups, row, now);
+    else if (row->kind == EDGE_ROW_OUTAGE)
+        (void)outages_restore(s->pages.attempts.outages, row, now);
     else
         (void)standby_restore_record(e, s, row, now);
 }

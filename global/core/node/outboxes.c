@@ -2,6 +2,7 @@
 
 #include "global/core/config/config.h"
 #include "global/core/node/node.h"
+#include "global/core/node/rows.h"
 
 #include <assert.h>
 
@@ -77,6 +78,7 @@ struct outboxes *outboxes_new(struct global *g, const struct outbox_kind *const 
         n++;
     all = xcalloc(1, sizeof(*all) + n * sizeof(all->v[0]));
     all->n = n;
+    all->outages.row_kind = GLOBAL_ROW_META;
     for (size_t i = 0; i < n; i++) {
         rand_seed(&all->v[i].rand, seed);
         outbox_init(&all->v[i].outbox, kinds[i], &host, g, &all->v[i].rand);
@@ -96,7 +98,7 @@ void outboxes_free(struct global *g)
     free(all);
 }
 
-const struct outages *outboxes_outages(const struct global *g)
+struct outages *outboxes_outages(const struct global *g)
 {
     return &node_modules(g)->outboxes->outages;
 }

@@ -23,7 +23,7 @@ __attribute__((pure, returns_nonnull)) struct outbox *outbox_of(const struct glo
                                                                 const struct outbox_kind *kind);
 
 /* Returns the integrations whose last message, of any kind, has failed. */
-const struct outages *outboxes_outages(const struct global *g);
+struct outages *outboxes_outages(const struct global *g);
 
 /* Sends the messages that are due in all outboxes. */
 void outboxes_run(struct global *g, struct out *out);

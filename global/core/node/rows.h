@@ -8,7 +8,7 @@
 #include "common/base/store_row.h"
 
 enum global_row {
-    GLOBAL_ROW_META = 1,    /* Node identity, counters, clock correction and PagerDuty lookups. */
+    GLOBAL_ROW_META = 1,    /* Data about the node itself, such as its identity and counters. */
     GLOBAL_ROW_SITE = 2,    /* A site that has contacted this node. */
     GLOBAL_ROW_STREAM = 3,  /* A stream, with its edge, epoch, cursor and live window. */
     GLOBAL_ROW_MEMBER = 4,  /* The state of one alert as one stream reports it. */

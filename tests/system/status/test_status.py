@@ -78,10 +78,10 @@ class Deployment(Cluster):
             self.reload(nodes)
 
 
-@pytest.fixture(scope="module")
-def running(tmp_path_factory):
-    d = Deployment(tmp_path_factory.mktemp("status"), os.environ["PROGRAMS"], free_port_base(40), SITES, GLOBALS)
-    d.mesh, d.federation_extra, d.edge_user = True, FEDERATION, "demo:demo"
+@contextlib.contextmanager
+def deployed(directory, sites, global_nodes, federation):
+    d = Deployment(directory, os.environ["PROGRAMS"], free_port_base(40), sites, global_nodes)
+    d.mesh, d.federation_extra, d.edge_user = True, federation, "demo:demo"
     d.receiver = Receiver(d.port("receiver"), d.path("pages.jsonl"))
     d.make_pki()
     d.write_configs(GLOBAL_YML, ALERTMANAGER_YML)
@@ -93,6 +93,12 @@ def running(tmp_path_factory):
     finally:
         d.stop()
         d.receiver.close()
+
+
+@pytest.fixture(scope="module")
+def running(tmp_path_factory):
+    with deployed(tmp_path_factory.mktemp("status"), SITES, GLOBALS, FEDERATION) as d:
+        yield d
 
 
 @pytest.fixture
@@ -270,3 +276,30 @@ def test_the_paging_node_is_down(d):
     d.kill("g1")
     d.expect(WARNING, r"(?s)Global node g1 is down.*assigned for 2 of 2 sites.*completed for 2 of 2 sites", node="g2")
     d.start_global("g1")
+
+
+def test_failed_pages_are_remembered_until_a_delivery_succeeds(tmp_path):
+    at_global, at_edge = "from global node g1 to ann/push/webhook.* 404", "from edge fra1/e1 to pager/webhook.* 404"
+
+    def fire(name):
+        assert d.post_alerts("fra1", "e1", [{"labels": {"alertname": name, "severity": "critical", "team": "db"}}]) == 200
+
+    def restart():
+        assert d.kill("fra1/e1", signal.SIGTERM) == d.kill("g1", signal.SIGTERM) == 0
+        d.start_global("g1")
+        d.start_edge("fra1", "e1")
+        return d.expect(CRITICAL, at_edge)
+
+    with deployed(tmp_path, {"fra1": ["e1"]}, ["g1"], FEDERATION.replace("expected: 2", "expected: 1")) as d:
+        d.receiver.answer = lambda row: 404
+        d.cut("fra1")
+        fire("Rejected")
+        wait_for("the standby page", 90, lambda: any(row["path"] == "/standby" for row in d.receiver.rows))
+        d.heal("fra1")
+        d.expect(CRITICAL, at_edge)
+        d.expect(CRITICAL, at_global)
+        assert re.search(at_global, restart())
+        d.receiver.answer = None
+        fire("Delivered")
+        d.expect(CRITICAL, f"(?s)^(?!.*{at_global}).*{at_edge}")
+        assert not re.search(at_global, restart())
