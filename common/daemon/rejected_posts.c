@@ -3,8 +3,6 @@
 #include "common/base/hash.h"
 #include "common/base/vec.h"
 
-#include <stdio.h>
-
 static size_t find(const struct rejected_posts *r, struct str address, struct str agent)
 {
     size_t i = 0;

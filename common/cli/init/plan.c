@@ -6,7 +6,6 @@
 #include "common/io/sys/host_port.h"
 
 #include <arpa/inet.h>
-#include <stdio.h>
 
 #define LOOPBACK "127.0.0.1"
 #define EDGE_PORT 9093

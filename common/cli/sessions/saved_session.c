@@ -23,15 +23,6 @@ bool bearer_is_valid(struct str token)
 
 /* ---- URLs ---- */
 
-static bool lists(const struct saved_session *s, struct str url)
-{
-    for (size_t i = 0; i < s->urls_n; i++) {
-        if (str_eq(s->urls[i], url))
-            return true;
-    }
-    return false;
-}
-
 void saved_session_add_url(struct saved_session *s, struct str url, struct arena *a)
 {
     bool needs_tls = s->urls_n > 0 && str_starts(s->urls[0], STR("https://"));
@@ -39,7 +30,7 @@ void saved_session_add_url(struct saved_session *s, struct str url, struct arena
     while (str_ends(url, STR("/")))
         url.n--;
     if ((str_starts(url, STR("https://")) || (!needs_tls && str_starts(url, STR("http://")))) &&
-        !lists(s, url) && s->urls_n < SESSION_URLS_MAX)
+        !str_is_among(url, s->urls, s->urls_n) && s->urls_n < SESSION_URLS_MAX)
         s->urls[s->urls_n++] = arena_str(a, url);
 }
 
@@ -114,7 +105,7 @@ const struct saved_session *saved_session_find(const char *url, struct arena *a)
                 ? read_session(arena_fmt(a, "%s/%s", directory, e->d_name).p, a)
                 : NULL;
 
-        if (s != NULL && lists(s, str_from(url)) &&
+        if (s != NULL && str_is_among(str_from(url), s->urls, s->urls_n) &&
             (best == NULL || rank(s, url) > rank(best, url)))
             best = s;
     }

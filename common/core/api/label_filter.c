@@ -2,8 +2,6 @@
 
 #include "common/base/hash.h"
 
-#include <stdlib.h>
-
 #define CACHE_SLOTS 64 /* cached results per matcher; a power of two */
 
 struct cached_match {

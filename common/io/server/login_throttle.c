@@ -4,7 +4,6 @@
 #include "common/base/map.h"
 
 #include <arpa/inet.h>
-#include <stdio.h>
 
 #define DOUBLINGS_MAX 8
 

@@ -5,8 +5,6 @@
 #include "edge/core/health/alarms.h"
 #include "edge/core/node/node.h"
 
-#include <stdlib.h>
-
 /* The number of missing peers is logged once it has been stable for this long. */
 #define PEERS_HOLD_MS (30 * MS_PER_S)
 /* The alarm fires when peers have been missing this long. */

@@ -8,8 +8,6 @@
 #include "edge/core/health/alarms.h"
 #include "edge/core/node/node.h"
 
-#include <stdlib.h>
-
 #define CHECK_MS MS_PER_MIN
 #define ALARM_AFTER_MS (5 * MS_PER_MIN)
 /* For this long after startup, a restored alarm keeps firing even if no failure has been seen

@@ -5,8 +5,6 @@
 #include "edge/core/node/node.h"
 #include "edge/core/uplink/status.h"
 
-#include <stdlib.h>
-
 struct edge_snitch {
     struct snitch base;
 };

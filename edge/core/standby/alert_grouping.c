@@ -242,7 +242,6 @@ static void apply_hold(const struct review *v, int64_t until_ms, struct candidat
  * continue the same global incident. */
 static bool refired_within_window(const struct review *v, const struct spool_row *row)
 {
-
     return row->refired && row->first_seen_mono_ms - last_contact_mono(v) < v->s->reopen_ms;
 }
 

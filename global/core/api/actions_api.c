@@ -17,8 +17,6 @@
 #include "global/core/paging/ack_links.h"
 #include "global/core/paging/targets.h"
 
-#include <stdio.h>
-
 /* Parses the comment in the request body into ret->text. See request_read_comment. */
 static bool read_comment(const struct global *g, const struct engine_request *r, size_t min,
                          struct incident_action *ret, struct out *out)
@@ -189,7 +187,6 @@ void action_targets_list(struct global *g, const struct engine_request *r, struc
 void actions_put_denied(struct json_writer *w, struct global *g, const struct engine_request *r,
                         const struct incident *i, struct arena *a)
 {
-
     json_key_object(w, "denied");
     for (const struct incident_verb *v = incident_verbs; v->name != NULL; v++) {
         /* The key of a page link takes the place of a missing role. */

@@ -18,7 +18,6 @@
 static bool find_members(const struct global *g, const struct engine_request *r, uint64_t *ret_id,
                          struct digest_members *ret, struct out *out)
 {
-
     *ret = (struct digest_members){.n = 0};
     if (digest_id_parse(http_path_segment(r->path, PREFIX), ret_id))
         *ret = digest_members_find(g, *ret_id, out_arena(out));

@@ -106,14 +106,14 @@ static void send_response(struct global *g, const struct engine_request *r, cons
     sum_buckets(s, local_sums);
     json_key(w, "match");
     if (comparable && checksums_match(edge, local_sums)) {
-        node_federation_counts(g)->digests_matched++;
+        node_modules(g)->federation_counts->digests_matched++;
         json_add_bool(w, true);
         json_put_bool(w, "totals", true);
     } else if (!comparable || edge->only_total) {
-        node_federation_counts(g)->digests_deferred++;
+        node_modules(g)->federation_counts->digests_deferred++;
         json_add_null(w);
     } else {
-        node_federation_counts(g)->digests_differed++;
+        node_modules(g)->federation_counts->digests_differed++;
         json_add_bool(w, false);
         put_have(w, s, edge->buckets, local_sums);
     }

@@ -13,8 +13,3 @@ struct federation_counts {
     uint64_t digests_matched, digests_differed, digests_deferred;
     uint64_t journals, polls;
 };
-
-static inline struct federation_counts *node_federation_counts(const struct global *g)
-{
-    return node_modules(g)->federation_counts;
-}

@@ -16,12 +16,12 @@ struct federation_counts *federation_counts_new(void)
 
 void federation_counts_free(struct global *g)
 {
-    free(node_federation_counts(g));
+    free(node_modules(g)->federation_counts);
 }
 
 static void ingest_metrics(const struct global *g, struct metrics *m)
 {
-    const struct federation_counts *c = node_federation_counts(g);
+    const struct federation_counts *c = node_modules(g)->federation_counts;
 
     metrics_counter(m, NAME("batches_total"),
                     "Total number of batches of alert updates accepted from edges.", c->batches);
@@ -51,7 +51,7 @@ static void ingest_metrics(const struct global *g, struct metrics *m)
 
 static void mirror_metrics(const struct global *g, struct metrics *m)
 {
-    const struct federation_counts *c = node_federation_counts(g);
+    const struct federation_counts *c = node_modules(g)->federation_counts;
 
     metrics_family(m, NAME("digests_total"), "counter",
                    "Total number of consistency checks (digests of the firing alerts) received "
@@ -74,11 +74,11 @@ void federation_metrics(const struct global *g, struct metrics *m)
     ingest_metrics(g, m);
     metrics_counter(m, NAME("heartbeats_total"),
                     "Total number of heartbeats from edges that this node responded to.",
-                    node_federation_counts(g)->heartbeats);
+                    node_modules(g)->federation_counts->heartbeats);
     metrics_counter(m, NAME("grants_total"),
                     "Total number of heartbeats in which an edge assigned or renewed paging duty "
                     "for this node.",
-                    node_federation_counts(g)->grants);
+                    node_modules(g)->federation_counts->grants);
     metrics_gauge(m, NAME("duty_streams"),
                   "Number of edges that currently assign paging duty to this node.",
                   (int64_t)duty_count(g));

@@ -200,7 +200,7 @@ void heartbeat_request(struct global *g, const struct engine_request *r, struct 
     if (read_heartbeat(body, node_now(g), &h, &err) < 0) {
         wire_bad_request(g, r, &err, out);
     } else {
-        node_federation_counts(g)->heartbeats++;
+        node_modules(g)->federation_counts->heartbeats++;
         /* Ignore a heartbeat with an older epoch, because it comes from a copy or backup of the
          * edge's database. The edge detects this from the epoch in the response. */
         if (h.epoch >= s->at.epoch) {
@@ -213,7 +213,7 @@ void heartbeat_request(struct global *g, const struct engine_request *r, struct 
                 stream_put(s, out);
             }
             if (h.echo.present && duty_grant(g, s, h.echo.node, h.echo.boot, h.echo.mono_ms, out))
-                node_federation_counts(g)->grants++;
+                node_modules(g)->federation_counts->grants++;
             else if (h.echo.present && !node_context(g)->stopping)
                 global_count_rejection(g, out, r, REJECTED_ECHO);
             orphans_read_answers(g, s, body, out);

@@ -266,7 +266,7 @@ static bool was_received(const struct stream_position *at, uint64_t seq)
 static void note_duplicate(struct global *g, const struct stream *s, const struct batch_row *row,
                            struct str cause, struct out *out)
 {
-    node_federation_counts(g)->rows_duplicate++;
+    node_modules(g)->federation_counts->rows_duplicate++;
     out_ledger(out, &(struct ledger_row){.verdict = LEDGER_DUPLICATE,
                                          .cause = cause,
                                          .site = str_from(s->site->name),
@@ -406,7 +406,7 @@ static bool apply_slice(struct global *g, const struct engine_request *r, struct
         if (unseen && is_outdated_resend(g, s, row, out_arena(out)))
             note_duplicate(g, s, row, STR("overruled"), out);
         else if (unseen && row->kind->apply(g, s, row, out))
-            node_federation_counts(g)->rows_applied++;
+            node_modules(g)->federation_counts->rows_applied++;
         else
             note_duplicate(g, s, row, STR_EMPTY, out);
     }
@@ -557,10 +557,10 @@ void ingest_request(struct global *g, const struct engine_request *r, struct out
     for (size_t i = 0; i < b->rows_n; i++)
         b->rows[i].state.first_seen_wall_ms =
             clocks_translate(s, b->rows[i].state.first_seen_wall_ms);
-    node_federation_counts(g)->batches++;
-    node_federation_counts(g)->voids += b->voids_n;
-    node_federation_counts(g)->strings_truncated += b->limits.truncated;
-    node_federation_counts(g)->site_overwritten += b->limits.site_overwritten;
+    node_modules(g)->federation_counts->batches++;
+    node_modules(g)->federation_counts->voids += b->voids_n;
+    node_modules(g)->federation_counts->strings_truncated += b->limits.truncated;
+    node_modules(g)->federation_counts->site_overwritten += b->limits.site_overwritten;
     if (b->rows_n > t->rows && t->jobs_n < JOBS_MAX) {
         /* Queue the batch, so that ingest_run applies it in slices. */
         TAILQ_INSERT_TAIL(&t->jobs, j, link);

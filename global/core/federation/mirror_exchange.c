@@ -278,7 +278,7 @@ void directives_request(struct global *g, const struct engine_request *r, struct
                       "the \"epoch\" parameter is too high to be valid for this node");
         return;
     }
-    node_federation_counts(g)->polls++;
+    node_modules(g)->federation_counts->polls++;
     s->names_kinds = names_kinds;
     same_epoch = epoch == mirrors_epoch(g);
     if (s->poll_request != 0)
@@ -411,7 +411,7 @@ void journal_request(struct global *g, const struct engine_request *r, struct ou
     } else if (!receive_mirrors(g, r, v, n, out)) {
         global_reject(g, out, r, REJECTED_TOO_MANY_MIRRORS, 503, NULL);
     } else {
-        node_federation_counts(g)->journals++;
+        node_modules(g)->federation_counts->journals++;
         standby_apply_acks(g, s->site, out);
         reply = response_json(r->id, 200, receipt(g, json_view_find(body, STR("offers")), out));
         global_reply_stored(g, out, &reply);

@@ -44,7 +44,7 @@ void renewal_request(struct global *g, const struct engine_request *r, struct ou
     /* A node that is shutting down responds normally without taking the lease, so that the edge
      * waits for the handover instead of treating the node as failed. */
     if (epoch >= s->at.epoch && duty_grant_short(g, s, boot, token_mono_ms, out)) {
-        node_federation_counts(g)->grants++;
+        node_modules(g)->federation_counts->grants++;
     } else if (!node_context(g)->stopping || !str_eq_c(boot, node_context(g)->boot)) {
         global_reject(g, out, r, REJECTED_ECHO, 409, NULL);
         return;

@@ -23,8 +23,6 @@
 #include "global/core/sites/paging_duty_lease.h"
 #include "global/core/sites/reported_alerts.h"
 
-#include <stdio.h>
-
 /* Interval between checks of whether the other nodes have the same configuration. */
 #define CHECK_INTERVAL_MS MS_PER_S
 /* After a change of ownership, this many incidents are reviewed in each engine step. */

@@ -137,7 +137,6 @@ void incident_on_config(struct global *g, const struct global_config *old, struc
  * over steps from another node, or leave them to that node again. */
 void incident_on_node_gone(struct global *g)
 {
-
     for (struct incident *i = incident_first(g); i != NULL; i = incident_next(i)) {
         if (!i->resolved)
             escalate_schedule(g, i);

@@ -21,8 +21,6 @@
 #include "global/core/sites/paging_duty_lease.h"
 #include "global/core/sites/stream_site_tables.h"
 
-#include <stdio.h>
-
 /* Takes the place of an acknowledgement's ID when a node asks whether another node has stored a
  * manual incident. */
 #define CREATION_ID "created"

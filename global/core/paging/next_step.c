@@ -21,8 +21,6 @@
 #include "global/core/paging/unreachable_sites.h"
 #include "global/core/sites/stream_site_tables.h"
 
-#include <stdio.h>
-
 /* ---- computing the next step ---- */
 
 const struct team *escalate_team(const struct global *g, const struct incident *i, unsigned phase)

@@ -12,8 +12,6 @@
 #include "global/core/paging/phone_events_mirror.h"
 #include "global/core/paging/targets.h"
 
-#include <stdio.h>
-
 struct opt_outs {
     struct opt_out v[OPT_OUTS_MAX];
     size_t n;

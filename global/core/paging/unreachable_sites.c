@@ -13,8 +13,6 @@
 #include "global/core/sites/site_liveness.h"
 #include "global/core/sites/stream_site_tables.h"
 
-#include <stdio.h>
-
 /* While a site is out of contact, the other nodes' paging duty and liveness are checked at this
  * interval. */
 #define RECHECK_MS (2 * MS_PER_S)

@@ -116,7 +116,6 @@ bool global_mac_verify(const struct global *g, struct str text, struct str mac_h
 
 static void add_signed_text(struct buf *b, const struct mirror_wire *w)
 {
-
     buf_add_str(b, w->origin);
     buf_add_char(b, '\n');
     buf_add_u64(b, w->epoch);

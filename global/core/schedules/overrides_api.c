@@ -16,7 +16,6 @@
 #include "global/core/schedules/substitutes.h"
 
 #include <errno.h>
-#include <stdio.h>
 
 #define GROUPS_LISTED_MAX 50
 

@@ -8,8 +8,6 @@
 #include "global/core/node/node.h"
 #include "global/core/oncall/user_shifts.h"
 
-#include <stdio.h>
-
 /* Limits the schedule lookups of one request, so that it does not delay pages. */
 #define LOOKUPS_MAX 20000
 #define WARNINGS_MAX 20

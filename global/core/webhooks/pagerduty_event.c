@@ -5,8 +5,6 @@
 #include "common/base/text/time_text.h"
 #include "global/core/incident/incident.h"
 
-#include <stdio.h>
-
 static struct json_object *get_object(struct json_object *o, const char *name)
 {
     struct json_object *ret = NULL;
