@@ -16,7 +16,7 @@ import sys
 import tempfile
 
 # A commit up to which every changed C file has passed clang-tidy. After a large change, run `clang_changed` and move this forward.
-LINT_BASE = "522d22b1c70211e9875185b027d7d12e3e585d21"
+LINT_BASE = "4acff8e39939931317ff481f4ffc35c5a8836715"
 
 PURE_ARCHIVES = ["libbase.a", "libcore.a", "libedge_core.a", "libglobal_core.a"]
 
