@@ -677,7 +677,8 @@ static void peer_whose_sources_exceed_the_limit_inhibits_nothing(void **state)
 
     (void)state;
     cluster_net_start_all(net);
-    edge_cluster_state(edge_of(cluster_net_node(net, 1)->engine))->sources->held_bytes_max = KIB(1);
+    edge_modules(edge_of(cluster_net_node(net, 1)->engine))->cluster->sources->held_bytes_max =
+        KIB(1);
     post(net, 2, "Root", "critical", "c", FIRING);
     post_source(net, 0);
     post_target(net);
@@ -689,7 +690,8 @@ static void peer_whose_sources_exceed_the_limit_inhibits_nothing(void **state)
     /* Only e2's source remains. */
     assert_metric(net, 1, "tocsin_gossip_sources{direction=\"in\"} 1");
     assert_lacks(get_body(net, 1, "/metrics"), "refused_total{direction=\"in\"} 0");
-    edge_cluster_state(edge_of(cluster_net_node(net, 1)->engine))->sources->held_bytes_max = MIB(1);
+    edge_modules(edge_of(cluster_net_node(net, 1)->engine))->cluster->sources->held_bytes_max =
+        MIB(1);
     cluster_net_advance(net, MS_PER_MIN + RENEWED);
     assert_true(is_inhibited(net, 1));
     cluster_net_free(net);
