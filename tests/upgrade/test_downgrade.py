@@ -86,7 +86,8 @@ def test_large_alerts_are_converted_for_the_release(tmp_path: Path, release: Rel
 
     try:
         start(NEW)
-        assert c.post_alerts("site", "e", [{"labels": {"alertname": "A", "line": line}, "endsAt": "2100-01-01T00:00:00Z"} for line in lines]) == 200
+        alerts = [{"labels": {"alertname": "A", "line": line}, "endsAt": "2100-01-01T00:00:00Z"} for line in lines]
+        assert c.post_alerts("site", "e", alerts) == 200
         assert c.kill("site/e", signal.SIGTERM) == 0
         assert compressed_blocks() > 0
         subprocess.run([c.program("tocsinctl"), "downgrade", "--data", str(tmp_path / "data")], check=True)
