@@ -178,6 +178,7 @@ static void on_start(struct global *g, const struct engine_start *start, struct 
     g->context.started = true;
     g->context.started_mono_ms = g->context.now.mono_ms;
     g->context.fresh = start->fresh;
+    g->context.regressed = start->regressed;
     g->context.crashed = !start->clean && !start->fresh;
     memcpy(g->context.boot, start->boot, sizeof(g->context.boot));
     put_node(g, start, out);

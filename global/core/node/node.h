@@ -38,8 +38,9 @@ struct node_context {
     int64_t caught_up_mono_ms;
     int64_t started_mono_ms;
     bool started, stopping;
-    bool fresh;   /* The process started with an empty database. */
-    bool crashed; /* The previous process did not shut down cleanly, or its database was lost. */
+    bool fresh;     /* The process started with an empty database. */
+    bool regressed; /* The database may be out of date, for example because it is a backup. */
+    bool crashed;   /* The previous process did not shut down cleanly, or its database was lost. */
     /* The node is shutting down and has stopped waiting for responses from receivers. */
     bool drain_expired;
     /* The node is shutting down and has released paging duty to the next node (shutdown.h). */

@@ -550,6 +550,8 @@ static bool pages_for_other_site(const struct global *g, struct str node)
 
 int64_t pager_backlog_mono(const struct global *g, const struct incident *i)
 {
+    bool is_from_backup =
+        node_context(g)->regressed && i->step_received_mono_ms <= node_context(g)->started_mono_ms;
     const struct member *m;
 
     TAILQ_FOREACH (m, &i->holding, holding_link) {
@@ -558,7 +560,7 @@ int64_t pager_backlog_mono(const struct global *g, const struct incident *i)
                            (s->last_heard_mono_ms < 0 ? TAKEOVER_MS : BACKLOG_WAIT_MS);
 
         if (s->site->duty && until_ms > node_now(g).mono_ms &&
-            ((s->high_epoch == s->at.epoch && s->high > s->at.cursor) ||
+            (is_from_backup || (s->high_epoch == s->at.epoch && s->high > s->at.cursor) ||
              member_resolved_elsewhere(g, m) != NULL))
             return until_ms;
     }

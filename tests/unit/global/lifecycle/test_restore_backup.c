@@ -181,6 +181,32 @@ static void a_forced_resolve_survives_the_restore_of_a_global_node(void **state)
     }
 }
 
+/* The backup has a firing alert with an overdue step. The site's second edge grants paging duty
+ * before the first one has reported whether the alert still fires. */
+static void a_step_from_a_backup_waits_for_the_edge_of_its_alert(void **state)
+{
+    (void)state;
+    for (int resolves = 0; resolves < 2; resolves++) {
+        struct world w;
+
+        world_init_config(&w, "g1", ONE_NODE_CONFIG);
+        grant(&w, fra_e1, UUID_A);
+        SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1);
+        deliver_all(&w);
+        engine_free(w.engine);
+        w.now.mono_ms += 130 * MS_PER_S;
+        w.now.wall_ms += 130 * MS_PER_S;
+        world_start(&w, "00000000000000b2", true);
+        grant(&w, fra_e2, UUID_B);
+        advance(&w, 300);
+        if (resolves)
+            SEND_ALERT(&w, fra_e1, UUID_A, .seq = 2, .state = "resolved");
+        advance(&w, 5 * MS_PER_S);
+        assert_int_equal(pages_to(&w, "http://lead/"), !resolves);
+        world_clear(&w);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -189,6 +215,7 @@ int main(void)
         cmocka_unit_test(a_page_after_a_database_loss_is_flagged_as_a_duplicate),
         cmocka_unit_test(a_forced_resolve_survives_the_restore_of_the_edge),
         cmocka_unit_test(a_forced_resolve_survives_the_restore_of_a_global_node),
+        cmocka_unit_test(a_step_from_a_backup_waits_for_the_edge_of_its_alert),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
