@@ -134,7 +134,7 @@ def test_a_directory_with_another_ca_changes_no_node(hosts):
 
 def test_an_unreachable_host_stops_a_rollout_but_not_a_renewal(hosts):
     hosts.machines["g2"].run("systemctl stop ssh")
-    hosts.control.run("rm -f /root/.ansible/cp/*")  # Ansible would reuse an open connection, which outlives the server.
+    hosts.control.run("rm -f ~root/.ansible/cp/*")  # Ansible would reuse an open connection, which outlives the server.
     rollout, renewal = run(hosts, ROLLOUT, fails=True), run(hosts, guide("tls.md", "Renew certificates")[0], fails=True)
     run(hosts, f"{ROLLOUT} --limit '!g2.example.org'")
     hosts.machines["g2"].run("systemctl start ssh")
