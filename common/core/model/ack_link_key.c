@@ -9,6 +9,7 @@
 #define HOURS_BYTES 4
 #define INCIDENT_ID_DIGITS 24 /* Length of an incident ID in hexadecimal digits. */
 #define DIGEST_ID_DIGITS 16
+#define MESSAGE_DIGITS 8
 
 _Static_assert(SIGN_SEED_BYTES == SHA256_BYTES, "the HMAC must be the size of a signing seed");
 
@@ -48,13 +49,44 @@ struct str ack_link_key(struct arena *a, struct str secret, struct str incident,
     return buf_take(&b, a);
 }
 
+struct str ack_link_name_message(struct arena *a, struct str key, int64_t sent_wall_ms)
+{
+    return key.n > 0 ? arena_fmt(a, STR_FMT "-%08x", STR_ARG(key), (uint32_t)sent_wall_ms) : key;
+}
+
+/* Splits off the suffix that names a message. Returns false if the key has no valid suffix. */
+static bool split_message(struct str *key, uint32_t *ret)
+{
+    size_t at = str_find_char(*key, '-');
+
+    *ret = 0;
+    if (at + 1 + MESSAGE_DIGITS != key->n)
+        return false;
+    for (size_t n = at + 1; n < key->n; n++) {
+        if (hex_digit(key->p[n]) < 0)
+            return false;
+        *ret = *ret << 4 | (uint32_t)hex_digit(key->p[n]);
+    }
+    key->n = at;
+    return true;
+}
+
+/* The suffix has only the low 32 bits, which repeat long after the key has expired. */
+int64_t ack_link_message(struct str key, struct now now)
+{
+    uint32_t low;
+
+    return split_message(&key, &low) ? now.wall_ms + (int32_t)(low - (uint32_t)now.wall_ms) : 0;
+}
+
 enum ack_link_status ack_link_check(struct arena *a, struct str secret, struct str incident,
                                     struct str key, struct now now, struct str *ret_user)
 {
     uint8_t seed[SIGN_SEED_BYTES];
     struct str bytes, user, signature;
-    uint32_t hours;
+    uint32_t hours, message;
 
+    (void)split_message(&key, &message);
     if (secret.n == 0 || key.n > (size_t)2 * (HOURS_BYTES + ACK_LINK_NAME_MAX + SIGN_BYTES) ||
         base62_read(key, a, &bytes, NULL) < 0 || bytes.n <= HOURS_BYTES + SIGN_BYTES)
         return ACK_LINK_INVALID;
@@ -121,6 +153,15 @@ static struct str leading_word(struct str text)
     return str_sub(text, 0, n);
 }
 
+static struct str leading_key(struct str text)
+{
+    struct str word = leading_word(text), key = str_sub(text, 0, word.n + 1 + MESSAGE_DIGITS);
+    struct str signed_part = key;
+    uint32_t message;
+
+    return split_message(&signed_part, &message) && signed_part.n == word.n ? key : word;
+}
+
 bool ack_link_parse(struct str path, struct str query, struct ack_link *ret)
 {
     bool is_digest = str_starts(query, STR("d="));
@@ -131,7 +172,7 @@ bool ack_link_parse(struct str path, struct str query, struct ack_link *ret)
     ret->is_pending = str_ends(query, STR(ACK_LINK_PENDING));
     ret->view = is_digest ? "digests" : "incidents";
     ret->id = leading_word(str_sub(query, 2, query.n));
-    ret->key = leading_word(str_sub(query, 3 + ret->id.n, query.n));
+    ret->key = leading_key(str_sub(query, 3 + ret->id.n, query.n));
     return ret->id.n == (is_digest ? DIGEST_ID_DIGITS : INCIDENT_ID_DIGITS) && ret->key.n > 0;
 }
 
