@@ -9,11 +9,14 @@
 
 #include <assert.h>
 
+#define EXPIRED_PER_STEP_MAX 1000
+
 struct spool *spool_new(uint64_t bytes_max)
 {
     struct spool *s = xcalloc(1, sizeof(*s));
 
     s->stats.bytes_max = bytes_max;
+    s->reopen_ms = SPOOL_REOPEN_MS;
     return s;
 }
 
@@ -30,12 +33,18 @@ void spool_free(struct spool *s)
     VEC_CLEAR(&s->failed_deletions);
     VEC_CLEAR(&s->stale);
     VEC_CLEAR(&s->priority);
+    recent_resolves_clear(&s->resolves);
     free(s);
 }
 
 void spool_set_bytes_max(struct spool *s, uint64_t bytes_max)
 {
     s->stats.bytes_max = bytes_max;
+}
+
+void spool_set_reopen_window(struct spool *s, int64_t window_ms)
+{
+    s->reopen_ms = window_ms;
 }
 
 /* ---- row table ---- */
@@ -264,9 +273,54 @@ static uint64_t append(struct spool *s, const struct kept_row *fields, struct st
     return s->high;
 }
 
-uint64_t spool_append(struct spool *s, const struct spool_change *c, struct now now,
-                      struct out *out)
+static void remember_resolve(struct spool *s, const struct kept_row *r, struct out *out)
 {
+    if (r->firing || !str_eq(r->kind, SPOOL_EPISODE))
+        return;
+    recent_resolves_put(&s->resolves,
+                        &(struct spool_resolve){.fp = r->fp,
+                                                .episode = r->episode,
+                                                .transitions = r->transitions,
+                                                .first_seen_wall_ms = r->first_seen_wall_ms,
+                                                .first_seen_mono_ms = r->first_seen_mono_ms,
+                                                .chain = r->chain,
+                                                .end = r->end},
+                        s->epoch, out);
+}
+
+void spool_expire_resolves(struct spool *s, struct now now, struct out *out)
+{
+    recent_resolves_expire(&s->resolves, now.mono_ms - s->reopen_ms, EXPIRED_PER_STEP_MAX, out);
+}
+
+/* Relates the new row `r` to the resolved episode `last`. A repeated resolve does not move the
+ * start of the gap, unless it ends a doubt (M1). */
+static void follow_resolve(struct spool *s, struct kept_row *r, const struct spool_resolve *last,
+                           struct out *out)
+{
+    if (r->firing) {
+        r->chain.gap_ms = r->first_seen_mono_ms - last->end.mono_ms;
+        r->chain.gap_in_doubt = last->end.in_doubt;
+        if (!r->chain.new_firing)
+            r->chain.first_episode = last->chain.first_episode;
+        recent_resolves_remove(&s->resolves, r->fp, out);
+    } else if (last->end.in_doubt) {
+        r->episode = last->episode;
+        r->first_seen_wall_ms = last->first_seen_wall_ms;
+        r->first_seen_mono_ms = last->first_seen_mono_ms;
+        r->transitions = last->transitions + 1;
+        r->chain = last->chain;
+        if (r->end.in_doubt)
+            r->end = last->end;
+        else
+            remember_resolve(s, r, out);
+    }
+}
+
+static uint64_t append_change(struct spool *s, const struct spool_change *c, struct now now,
+                              struct out *out)
+{
+    const struct spool_resolve *last = spool_last_resolve(s, c->fp, now);
     struct kept_row *older = spool_find_newest(s, c->fp);
     struct kept_row fields = {.seq = s->high + 1,
                               .kind = c->kind.n > 0 ? c->kind : SPOOL_EPISODE,
@@ -278,6 +332,12 @@ uint64_t spool_append(struct spool *s, const struct spool_change *c, struct now 
                               .first_seen_mono_ms = now.mono_ms,
                               .kept_mono_ms = now.mono_ms,
                               .transitions = 1,
+                              .chain = {.first_episode = s->high + 1,
+                                        .gap_ms = SPOOL_NO_GAP,
+                                        .new_firing = c->firing && c->new_firing},
+                              .end = {.wall_ms = now.wall_ms,
+                                      .mono_ms = now.mono_ms,
+                                      .in_doubt = !c->firing && c->in_doubt},
                               .flood = flood_key_of(labels_get(c->labels, STR("team")),
                                                     labels_get(c->labels, STR("alertname")))};
     struct buf tail CLEARED = BUF_EMPTY;
@@ -287,6 +347,7 @@ uint64_t spool_append(struct spool *s, const struct spool_change *c, struct now 
         fields.first_seen_wall_ms = older->first_seen_wall_ms;
         fields.first_seen_mono_ms = older->first_seen_mono_ms;
         fields.transitions = older->transitions + 1;
+        fields.chain = older->chain;
         fields.refired = older->refired;
         fields.pause_ms = older->pause_ms;
         if (c->firing) {
@@ -295,17 +356,30 @@ uint64_t spool_append(struct spool *s, const struct spool_change *c, struct now 
             fields.was = older->was;
         }
         fields.kept_mono_ms = spool_is_pending(s, older) ? older->kept_mono_ms : now.mono_ms;
+        remember_resolve(s, &fields, out);
     } else {
         fields.refired = older != NULL && c->firing;
         if (older != NULL)
             fields.pause_ms = older->restored
                                   ? TIME_NEVER
                                   : max_i64(older->pause_ms, now.mono_ms - older->kept_mono_ms);
-        older = NULL; /* A resolved episode keeps its last row until all global nodes have it. */
+        if (last != NULL)
+            follow_resolve(s, &fields, last, out);
+        /* A resolved episode keeps its last row until all global nodes have it. */
+        if (older != NULL && older->episode != fields.episode)
+            older = NULL;
     }
     kept_row_set_reason(&fields, c->reason);
     spool_change_tail(&tail, c);
     return append(s, &fields, buf_str(&tail), older, now, out);
+}
+
+uint64_t spool_append(struct spool *s, const struct spool_change *c, struct now now,
+                      struct out *out)
+{
+    if (c->firing && c->new_firing)
+        (void)spool_close(s, c->fp, "explicit", now, out);
+    return append_change(s, c, now, out);
 }
 
 uint64_t spool_refresh(struct spool *s, uint64_t fp, struct now now, struct out *out)
@@ -401,13 +475,17 @@ uint64_t spool_close(struct spool *s, uint64_t fp, const char *reason, struct no
     fields.was.epoch = fields.was.seq = 0;
     fields.kept_mono_ms = spool_is_pending(s, older) ? older->kept_mono_ms : now.mono_ms;
     fields.transitions++;
+    fields.end = (struct spool_end){.wall_ms = now.wall_ms, .mono_ms = now.mono_ms};
+    remember_resolve(s, &fields, out);
     kept_row_set_reason(&fields, reason);
     return append(s, &fields, kept_row_tail(older), older, now, out);
 }
 
 uint64_t spool_resolve_unknown(struct spool *s, uint64_t fp, struct now now, struct out *out)
 {
+    const struct spool_resolve *last = spool_last_resolve(s, fp, now);
     struct spool_change c = {.fp = fp,
+                             .in_doubt = last != NULL && last->end.in_doubt,
                              .reason = "anti_entropy",
                              .starts_wall_ms = WALL_ABSENT,
                              .ends_wall_ms = now.wall_ms};
@@ -423,6 +501,7 @@ void spool_raise_epoch(struct spool *s, uint64_t above, struct now now, struct o
     uint64_t new_epoch = (above > s->epoch ? above : s->epoch) + 1;
 
     delete_withdrawn(s, out);
+    recent_resolves_expire(&s->resolves, TIME_NEVER, SIZE_MAX, out);
     s->entries.v = NULL;
     s->entries.n = s->entries.cap = s->dropped = 0;
     HASH_CLEAR(hh, s->by_fp);
@@ -453,7 +532,7 @@ void spool_raise_epoch(struct spool *s, uint64_t above, struct now now, struct o
             fields.was.epoch = old_epoch;
             fields.was.seq = r->seq;
         }
-        fields.seq = fields.episode = s->high + 1;
+        fields.seq = fields.episode = fields.chain.first_episode = s->high + 1;
         fields.kept_mono_ms = now.mono_ms;
         if (r->firing)
             kept_row_set_reason(&fields, "refresh");

@@ -1,7 +1,7 @@
 /* The spool holds the alert transitions that this edge still has to send to the global nodes, and
  * the last transition of every forwarded alert that is firing. Rows are numbered 1, 2, 3 and so on
- * (their `seq`) within one stream and epoch. An episode is one firing of an alert, from its start
- * to its resolution.
+ * (their `seq`) within one stream and epoch. An episode lasts from the start of an alert
+ * to its resolution. Episodes with gaps shorter than reopen_window form a chain (M1).
  *
  * A row is kept while it is pending, which means that some configured global node lacks it, or
  * while it is the newest row of a firing episode. The spool therefore also serves as the table of
@@ -33,6 +33,32 @@ struct spool;
 #define SPOOL_ROW_FULL_BYTES KIB(4) /* the spool counts as full if it has less room than this */
 #define SPOOL_ROW_OVERHEAD 160 /* bytes of bookkeeping counted per row, in addition to its JSON */
 #define SPOOL_COMMIT_WAIT_MS (3 * MS_PER_S)
+/* The reopen_window that applies until a global node has sent its value. */
+#define SPOOL_REOPEN_MS (5 * MS_PER_MIN)
+#define SPOOL_NO_GAP (-1)
+
+/* How an episode relates to the earlier episodes of its alert. */
+struct spool_chain {
+    uint64_t first_episode; /* The episode that began the chain, which may be this one. */
+    int64_t gap_ms;    /* How long the alert was resolved before this episode, or SPOOL_NO_GAP. */
+    bool gap_in_doubt; /* The previous resolve was still in doubt when this episode began. */
+    bool new_firing;   /* The episode begins a new firing regardless of the gap. */
+};
+
+/* When an episode resolved. If a certain resolve has ended a doubt, this is the time of the certain
+ * resolve. */
+struct spool_end {
+    int64_t wall_ms, mono_ms;
+    bool in_doubt;
+};
+
+/* The last episode of a resolved alert. */
+struct spool_resolve {
+    uint64_t fp, episode, transitions;
+    int64_t first_seen_wall_ms, first_seen_mono_ms;
+    struct spool_chain chain;
+    struct spool_end end;
+};
 
 /* A view of one row. Its strings are borrowed, and are valid until the spool next changes. */
 struct spool_row {
@@ -45,6 +71,8 @@ struct spool_row {
     int64_t first_seen_wall_ms;
     int64_t first_seen_mono_ms; /* when the episode began, on the monotonic clock */
     uint64_t transitions;
+    struct spool_chain chain;
+    struct spool_end end; /* Only for a resolved row. */
     /* The alert fired again before all global nodes had received its previous resolution. Not
      * preserved across a restart. */
     bool refired;
@@ -55,7 +83,7 @@ struct spool_row {
     /* The row was restored from a database that had lost rows, and no sender has repeated the alert
      * since. It may be out of date. */
     bool maybe_outdated;
-    struct str json; /* the row as it is sent to global nodes */
+    struct str json; /* the row as it is sent to global nodes, without its ages */
 };
 
 /* A transition to append to the spool. All strings are borrowed.
@@ -76,11 +104,14 @@ struct spool_change {
     int64_t suppressed_until_wall_ms;     /* The end of the silence or time interval, or 0. */
     bool is_copy;                         /* The alert came from a peer. */
     struct str report;                    /* For a probe, a JSON object. Otherwise empty. */
+    bool in_doubt;                        /* The resolve is in doubt (M1). */
+    bool new_firing; /* Opens a new episode and a new chain, even if the alert is firing. */
 };
 
 struct spool *spool_new(uint64_t bytes_max);
 void spool_free(struct spool *s);
 void spool_set_bytes_max(struct spool *s, uint64_t bytes_max);
+void spool_set_reopen_window(struct spool *s, int64_t window_ms);
 
 /* ---- modification ---- */
 
@@ -89,7 +120,8 @@ void spool_set_bytes_max(struct spool *s, uint64_t bytes_max);
 bool spool_admits(const struct spool *s, size_t bytes);
 
 /* Appends a row and returns its sequence number. The row continues the firing episode of c->fp if
- * there is one, and opens a new episode otherwise. */
+ * there is one. A resolve also continues an episode whose resolve is still in doubt. Any other row
+ * opens a new episode. */
 uint64_t spool_append(struct spool *s, const struct spool_change *c, struct now now,
                       struct out *out);
 /* Stops sending the probe row with this `fp`, if there is one. */
@@ -131,6 +163,8 @@ void spool_free_to(struct spool *s, uint64_t floor, struct out *out);
  * about `bytes_max` bytes, because the whole spool may not fit into the write queue. Pass 0 as
  * `from` in the first call. Returns the `from` for the next call, or 0 when done. */
 uint64_t spool_put_slice(struct spool *s, uint64_t from, size_t bytes_max, struct out *out);
+/* Forgets some of the alerts that have been resolved for reopen_window. Call it regularly. */
+void spool_expire_resolves(struct spool *s, struct now now, struct out *out);
 /* Handles the result of a transaction. Returns true if more rows may now be sent. */
 bool spool_stored(struct spool *s, uint64_t txn, enum store_result result);
 /* Allows rows to be sent that have waited SPOOL_COMMIT_WAIT_MS for their transaction. Returns when

@@ -1,4 +1,5 @@
-/* Encodes spool rows as JSON. The same text is written to the database and sent to global nodes. */
+/* Encodes spool rows as JSON. The same text is written to the database and sent to global nodes,
+ * except that a batch has ages where the database has the time of the resolve. */
 #include "edge/core/spool/spool_batch.h"
 
 #include "common/base/json/json.h"
@@ -8,6 +9,18 @@
 #include "edge/core/spool/spool_internal.h"
 
 #include <assert.h>
+
+void spool_chain_put_json(struct json_writer *w, const struct spool_chain *c, uint64_t episode)
+{
+    if (c->first_episode != episode)
+        JSON_PUT(w, KV("first_episode", c->first_episode));
+    if (c->gap_ms >= 0)
+        json_put_i64(w, "gap_ms", c->gap_ms);
+    if (c->gap_in_doubt)
+        json_put_bool(w, "gap_in_doubt", true);
+    if (c->new_firing)
+        json_put_bool(w, "new_firing", true);
+}
 
 struct kept_row *kept_row_new(const struct kept_row *fields, struct str tail)
 {
@@ -28,6 +41,9 @@ struct kept_row *kept_row_new(const struct kept_row *fields, struct str tail)
              KV("transitions", fields->transitions));
     if (fields->was.epoch != 0)
         JSON_PUT(&w, KV("was_epoch", fields->was.epoch), KV("was_seq", fields->was.seq));
+    spool_chain_put_json(&w, &fields->chain, fields->episode);
+    if (fields->end.in_doubt)
+        json_put_bool(&w, "in_doubt", true);
     head = b.n;
     buf_add_str(&b, tail);
 
@@ -110,8 +126,14 @@ static struct seq_key seq_key(uint64_t seq)
 void kept_row_put(const struct kept_row *r, struct out *out)
 {
     struct seq_key k = seq_key(r->seq);
+    struct buf b CLEARED = BUF_EMPTY;
 
-    out_put(out, EDGE_ROW_SPOOL, (struct str){k.bytes, sizeof(k.bytes)}, r->json);
+    if (!r->firing) {
+        buf_add_fmt(&b, "{\"resolved_ms\":%ld,", r->end.wall_ms);
+        buf_add_str(&b, str_sub(r->json, 1, r->json.n));
+    }
+    out_put(out, EDGE_ROW_SPOOL, (struct str){k.bytes, sizeof(k.bytes)},
+            r->firing ? r->json : buf_str(&b));
 }
 
 void kept_row_delete(uint64_t seq, struct out *out)
@@ -136,6 +158,20 @@ static void add_void(struct buf *voids, uint64_t from, uint64_t to)
     buf_add_char(voids, ']');
 }
 
+static void add_row(struct buf *rows, const struct kept_row *r, struct now now)
+{
+    buf_add_str(rows, str_sub(r->json, 0, r->tail));
+    if (str_eq(r->kind, SPOOL_EPISODE)) {
+        buf_add_str(rows, STR(",\"age_ms\":"));
+        buf_add_u64(rows, (uint64_t)(now.mono_ms - r->first_seen_mono_ms));
+        if (!r->firing) {
+            buf_add_str(rows, STR(",\"resolved_age_ms\":"));
+            buf_add_u64(rows, (uint64_t)(now.mono_ms - r->end.mono_ms));
+        }
+    }
+    buf_add_str(rows, kept_row_tail(r));
+}
+
 bool spool_is_rejected(const struct spool_rejected *rejected, uint64_t seq)
 {
     for (size_t i = rejected != NULL ? rejected->n : 0; i > 0 && rejected->v[i - 1] >= seq; i--) {
@@ -156,7 +192,7 @@ bool spool_knows_kind(const struct spool_rejected *rejected, struct str kind)
 
 uint64_t spool_write_batch(const struct spool *s, uint64_t from, uint64_t to,
                            const struct spool_rejected *rejected, size_t rows_max, size_t bytes_max,
-                           struct buf *b, size_t *ret_rows)
+                           struct now now, struct buf *b, size_t *ret_rows)
 {
     struct buf rows CLEARED = BUF_EMPTY, voids CLEARED = BUF_EMPTY;
     uint64_t pos = from; /* first sequence number not yet covered by a row or a void */
@@ -176,7 +212,7 @@ uint64_t spool_write_batch(const struct spool *s, uint64_t from, uint64_t to,
         add_void(&voids, pos, r->seq - 1);
         if (n++ > 0)
             buf_add_char(&rows, ',');
-        buf_add_str(&rows, r->json);
+        add_row(&rows, r, now);
         pos = r->seq + 1;
     }
     add_void(&voids, pos, to);

@@ -26,4 +26,4 @@ bool spool_is_rejected(const struct spool_rejected *rejected, uint64_t seq);
  * bytes. Returns T, the last sequence number covered. Requires from <= to <= spool_high. */
 uint64_t spool_write_batch(const struct spool *s, uint64_t from, uint64_t to,
                            const struct spool_rejected *rejected, size_t rows_max, size_t bytes_max,
-                           struct buf *b, size_t *ret_rows);
+                           struct now now, struct buf *b, size_t *ret_rows);

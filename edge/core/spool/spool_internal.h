@@ -5,9 +5,11 @@
 
 #include "common/base/map.h"
 #include "edge/core/spool/priority.h"
+#include "edge/core/spool/recent_resolves.h"
 #include "edge/core/spool/spool.h"
 #include "edge/core/spool/spool_query.h"
 
+struct json_writer;
 struct out;
 
 #define SPOOL_REASON_CHARS 15
@@ -22,6 +24,8 @@ struct kept_row {
     uint64_t seq, fp, episode;
     int64_t first_seen_wall_ms, first_seen_mono_ms, kept_mono_ms;
     uint64_t transitions;
+    struct spool_chain chain;
+    struct spool_end end;
     struct str json;
     struct str kind; /* points into `json` */
     /* Offset of ,"labels" in `json`. The text from there on stays the same when the row is
@@ -95,6 +99,8 @@ struct spool {
         size_t n, cap;
     } priority; /* ascending sequence numbers of priority rows, some of which may be dropped */
     struct floods floods;
+    struct recent_resolves resolves;
+    int64_t reopen_ms;
     struct kept_row *by_fp;
     struct spool_stats stats;
 };
@@ -121,6 +127,14 @@ struct kept_row *kept_row_new(const struct kept_row *fields, struct str tail);
 struct str kept_row_tail(const struct kept_row *r);
 void spool_change_tail(struct buf *b, const struct spool_change *c);
 void kept_row_set_reason(struct kept_row *r, const char *reason);
+void spool_chain_put_json(struct json_writer *w, const struct spool_chain *c, uint64_t episode);
+
+/* Monotonic time does not survive a restart, so it is derived from the wall clock, even though that
+ * may have been changed in the meantime. */
+static inline int64_t spool_restored_mono_ms(int64_t wall_ms, struct now now)
+{
+    return now.mono_ms - max_i64(now.wall_ms - max_i64(wall_ms, 0), 0);
+}
 
 void kept_row_put(const struct kept_row *r, struct out *out);
 void kept_row_delete(uint64_t seq, struct out *out);

@@ -14,6 +14,8 @@ static void row_view(const struct kept_row *r, struct spool_row *ret)
                               .first_seen_wall_ms = r->first_seen_wall_ms,
                               .first_seen_mono_ms = r->first_seen_mono_ms,
                               .transitions = r->transitions,
+                              .chain = r->chain,
+                              .end = r->end,
                               .refired = r->refired,
                               .pause_ms = r->pause_ms,
                               .kept_mono_ms = r->kept_mono_ms,
@@ -28,6 +30,18 @@ bool spool_newest(const struct spool *s, uint64_t fp, struct spool_row *ret)
     if (r != NULL)
         row_view(r, ret);
     return r != NULL;
+}
+
+const struct spool_resolve *spool_last_resolve(const struct spool *s, uint64_t fp, struct now now)
+{
+    const struct spool_resolve *last = recent_resolves_find(&s->resolves, fp);
+    const struct kept_row *r;
+
+    if (last == NULL || now.mono_ms - last->end.mono_ms >= s->reopen_ms)
+        return NULL;
+    /* A restored entry is obsolete if the database had rejected its deletion. */
+    r = spool_find_newest(s, fp);
+    return r != NULL && r->firing ? NULL : last;
 }
 
 bool spool_next(const struct spool *s, uint64_t from, struct spool_row *ret)

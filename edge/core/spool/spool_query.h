@@ -1,9 +1,11 @@
 /* Read-only queries of the spool. */
 #pragma once
 
+#include "common/base/now.h"
 #include "common/base/str.h"
 
 struct spool;
+struct spool_resolve;
 struct spool_row;
 
 struct spool_stats {
@@ -32,6 +34,9 @@ uint64_t spool_floor(const struct spool *s);
 
 /* Stores the newest row of `fp` in *ret. Returns false if the spool has no row for `fp`. */
 bool spool_newest(const struct spool *s, uint64_t fp, struct spool_row *ret);
+/* Returns the last episode of `fp` if the alert has been resolved for less than reopen_window, and
+ * NULL otherwise. The result is valid until the spool next changes. */
+const struct spool_resolve *spool_last_resolve(const struct spool *s, uint64_t fp, struct now now);
 /* Stores the first row with seq >= `from` in *ret. Returns false if there is none. */
 bool spool_next(const struct spool *s, uint64_t from, struct spool_row *ret);
 /* Calls `on_row` with the newest row of every firing alert, in sequence order. */

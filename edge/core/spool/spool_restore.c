@@ -71,6 +71,21 @@ static bool read_member(struct json_reader *r, struct str key, struct arena *a,
         return json_reader_get_u64(r, &row->was.epoch);
     if (str_eq_c(key, "was_seq"))
         return json_reader_get_u64(r, &row->was.seq);
+    if (str_eq_c(key, "first_episode"))
+        return json_reader_get_u64(r, &row->chain.first_episode);
+    if (str_eq_c(key, "gap_ms"))
+        return json_reader_get_i64(r, &row->chain.gap_ms);
+    if (str_eq_c(key, "gap_in_doubt"))
+        return json_reader_get_bool(r, &row->chain.gap_in_doubt);
+    if (str_eq_c(key, "new_firing"))
+        return json_reader_get_bool(r, &row->chain.new_firing);
+    if (str_eq_c(key, "resolved_ms"))
+        return json_reader_get_i64(r, &row->end.wall_ms);
+    if (str_eq_c(key, "in_doubt"))
+        return json_reader_get_bool(r, &row->end.in_doubt);
+    /* Rows of older releases have no resolved_ms. */
+    if (str_eq_c(key, "ends_at_ms") && row->end.wall_ms == 0)
+        return json_reader_get_i64(r, &row->end.wall_ms);
     if (str_eq_c(key, "labels"))
         return read_labels(r, a, strings);
     /* Skipping also validates the value, which is sent to global nodes unchanged. */
@@ -186,8 +201,11 @@ static void table_restore(struct spool *s, struct kept_row *r, struct now now)
 static bool restore_row(struct spool *s, struct str key, struct str value, struct now now)
 {
     struct arena *scratch CLEARED_ARENA = arena_new(256);
-    struct kept_row fields = {
-        .kept_mono_ms = now.mono_ms, .kind = STR_EMPTY, .suppressed = STR_EMPTY, .restored = true};
+    struct kept_row fields = {.kept_mono_ms = now.mono_ms,
+                              .kind = STR_EMPTY,
+                              .suppressed = STR_EMPTY,
+                              .restored = true,
+                              .chain.gap_ms = SPOOL_NO_GAP};
     struct str tail;
     uint64_t seq;
     bool ok = parse_row(value, scratch, &fields) && find_tail(value, &tail);
@@ -195,10 +213,11 @@ static bool restore_row(struct spool *s, struct str key, struct str value, struc
     ok = ok && fields.seq > 0 && fields.seq <= INT64_MAX && parse_key(key, &seq) &&
          seq == fields.seq &&
          (s->entries.n == 0 || s->entries.v[s->entries.n - 1].seq < fields.seq);
-    /* Monotonic time does not survive a restart, so derive it from the wall clock, even though that
-     * may have been changed in the meantime. */
-    fields.first_seen_mono_ms =
-        now.mono_ms - max_i64(now.wall_ms - max_i64(fields.first_seen_wall_ms, 0), 0);
+    fields.first_seen_mono_ms = spool_restored_mono_ms(fields.first_seen_wall_ms, now);
+    fields.end.mono_ms =
+        max_i64(spool_restored_mono_ms(fields.end.wall_ms, now), fields.first_seen_mono_ms);
+    if (fields.chain.first_episode == 0)
+        fields.chain.first_episode = fields.episode;
     if (ok)
         table_restore(s, kept_row_new(&fields, tail), now);
     return ok;
@@ -219,6 +238,8 @@ void spool_restore(struct spool *s, const struct row_op *row, struct now now)
         ok = str_to_u64(row->value, &s->floor) && s->floor <= INT64_MAX;
         s->high = s->floor;
     } else {
+        if (row->kind == EDGE_ROW_RESOLVE)
+            recent_resolves_restore(&s->resolves, row, s->epoch, now);
         return;
     }
     if (!ok)
@@ -232,6 +253,7 @@ void spool_start(struct spool *s, const struct engine_start *start, struct now n
     VEC_EACH (&s->stale, uint64_t, seq)
         spool_delete_row(s, *seq, out);
     VEC_CLEAR(&s->stale);
+    recent_resolves_start(&s->resolves);
     s->sendable = s->high;
     s->start_high = s->high;
     if (s->stream[0] == '\0') {

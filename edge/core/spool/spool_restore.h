@@ -8,9 +8,9 @@ struct out;
 struct row_op;
 struct spool;
 
-/* Restores an EDGE_ROW_SPOOL row, or the EDGE_ROW_NODE row "stream" or "floor". Other rows are
- * ignored. A row that cannot be parsed is dropped and counted as damaged, which makes spool_start
- * raise the epoch. */
+/* Restores an EDGE_ROW_SPOOL or EDGE_ROW_RESOLVE row, or the EDGE_ROW_NODE row "stream" or "floor".
+ * Other rows are ignored. A row that cannot be parsed is dropped and counted as damaged, which
+ * makes spool_start raise the epoch. */
 void spool_restore(struct spool *s, const struct row_op *row, struct now now);
 /* Finishes the restore. Creates the stream if the database has none, and raises the epoch if the
  * database has lost rows. */

@@ -410,6 +410,7 @@ void standby_restore(struct edge *e, struct standby *s, const struct row_op *row
         (void)outages_restore(s->pages.attempts.outages, row, now);
     else
         (void)standby_restore_record(e, s, row, now);
+    spool_set_reopen_window(uplink_spool(edge_uplink(e)), s->reopen_ms);
 }
 
 void standby_start(struct standby *s, uint64_t seed, struct now now)
@@ -466,6 +467,7 @@ int64_t standby_run(struct edge *e, struct standby *s, struct now now, struct ou
 {
     int64_t wake = escalate(e, s, now, out);
 
+    spool_set_reopen_window(uplink_spool(edge_uplink(e)), s->reopen_ms);
     return min_i64(wake, standby_followups_run(e, s->followups, now, out));
 }
 

@@ -6,6 +6,7 @@
 #include "common/core/notify/digest_records.h"
 #include "common/core/notify/outbox.h"
 #include "edge/core/config/config.h"
+#include "edge/core/spool/spool.h"
 #include "edge/core/standby/alert_set.h"
 #include "edge/core/standby/global_incident_snapshot.h"
 #include "edge/core/standby/incident_notes.h"
@@ -42,7 +43,7 @@ struct standby_followups;
 /* Prometheus resends every firing alert within this time. */
 #define STANDBY_ALERT_RESEND_MS (2 * MS_PER_MIN)
 /* The reopen_window that applies until a global node has sent its value. */
-#define STANDBY_REOPEN_MS (5 * MS_PER_MIN)
+#define STANDBY_REOPEN_MS SPOOL_REOPEN_MS
 /* How long records are kept after a global node has regained paging duty. */
 #define STANDBY_RETENTION_MS MS_PER_H
 /* Longest time that a page in flight can delay the grant of paging duty. */

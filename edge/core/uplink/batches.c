@@ -292,7 +292,7 @@ static void send_batch(struct uplink *u, struct uplink_node *n, enum channel_kin
     JSON_PUT(&w, kv_bool("settled", uplink_settled(u, now)),
              KV("lane", kind == CHANNEL_LIVE ? STR("live") : STR("backlog")), KV("start", start));
     buf_add_char(&b, ',');
-    to = spool_write_batch(u->spool, from, to, &n->rejected, n->rows_max, n->bytes_max, &b,
+    to = spool_write_batch(u->spool, from, to, &n->rejected, n->rows_max, n->bytes_max, now, &b,
                            &c->rows);
     json_close_object(&w);
     c->from = from;

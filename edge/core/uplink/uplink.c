@@ -704,6 +704,7 @@ static int64_t run_duty(struct uplink *u, struct now now, struct out *out)
 {
     int64_t wake = spool_check_waits(u->spool, now);
 
+    spool_expire_resolves(u->spool, now, out);
     free_rows(u, now, out);
     choose_holder(u, now, out);
     edge_duty_prepare(&u->duty, now.mono_ms);

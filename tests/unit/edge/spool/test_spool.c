@@ -88,7 +88,7 @@ static void restart(void)
 
 static struct { /* Arguments for the do_append and do_free callbacks. */
     uint64_t fp, floor;
-    bool firing;
+    bool firing, in_doubt, new_firing;
     const char *suppressed;
 } arg;
 
@@ -97,6 +97,8 @@ static void do_append(struct spool *s, struct now now, struct out *out)
     struct label label = {STR("alertname"), STR("a,\"labels\":b")};
     struct spool_change c = {.fp = arg.fp,
                              .firing = arg.firing,
+                             .in_doubt = arg.in_doubt,
+                             .new_firing = arg.new_firing,
                              .reason = arg.firing ? "open" : "explicit",
                              .suppressed = str_from(arg.suppressed),
                              .labels = {.v = &label, .n = 1},
@@ -111,6 +113,7 @@ static void append(uint64_t fp, bool firing)
     arg.fp = fp;
     arg.firing = firing;
     run_in_step(do_append);
+    arg.in_doubt = arg.new_firing = false;
 }
 
 static void do_free(struct spool *s, struct now now, struct out *out)
@@ -181,7 +184,7 @@ static void assert_covers(uint64_t from, uint64_t to, size_t rows_max)
 
     buf_init(&b, 0);
     buf_add_char(&b, '{');
-    end = spool_write_batch(spool(), from, to, NULL, rows_max, MIB(1), &b, &n);
+    end = spool_write_batch(spool(), from, to, NULL, rows_max, MIB(1), d.now, &b, &n);
     buf_add_char(&b, '}');
     assert_true(n <= rows_max && end <= to && end >= from);
     assert_int_equal(json_parse(buf_str(&b), (struct json_opt){0}, &o, NULL), 0);
@@ -311,6 +314,82 @@ static void damaged_row_raises_the_epoch(void **state)
     driver_clear(&d);
 }
 
+/* Returns whether a batch with only the last row contains `text`. */
+static bool last_row_has(const char *text)
+{
+    struct buf b CLEARED = BUF_EMPTY;
+    uint64_t high = spool_high(spool());
+    size_t n;
+
+    (void)spool_write_batch(spool(), high, high, NULL, 1, MIB(1), d.now, &b, &n);
+    return str_contains(buf_str(&b), str_from(text));
+}
+
+static void short_gaps_form_a_chain_across_restarts(void **state)
+{
+    (void)state;
+    setup();
+    append(7, true);
+    assert_false(last_row_has("gap_ms"));
+    for (int n = 0; n < 2; n++) {
+        append(7, false);
+        driver_advance(&d, 3000);
+        append(7, false); /* A repeated resolve does not shorten the gap. */
+        free_to(spool_high(spool()));
+        driver_advance(&d, 1000);
+        restart();
+        append(7, true);
+        driver_advance(&d, 2000);
+        restart();
+        assert_true(last_row_has("\"first_episode\":1,\"gap_ms\":4000,\"age_ms\":2000,"));
+    }
+    append(7, false);
+    driver_advance(&d, SPOOL_REOPEN_MS);
+    run_in_step(spool_expire_resolves);
+    for (size_t i = 0; i < d.rows.n; i++)
+        assert_int_not_equal(d.rows.v[i].kind, EDGE_ROW_RESOLVE);
+    append(7, true);
+    assert_false(last_row_has("first_episode"));
+    driver_clear(&d);
+}
+
+static void certain_resolve_continues_an_episode_in_doubt(void **state)
+{
+    (void)state;
+    for (uint64_t floor = 0; floor <= 2; floor += 2) {
+        setup();
+        append(7, true);
+        arg.in_doubt = true;
+        append(7, false);
+        driver_advance(&d, 9000);
+        assert_true(last_row_has("\"in_doubt\":true,\"age_ms\":9000,\"resolved_age_ms\":9000,"));
+        free_to(floor);
+        restart();
+        append(7, false);
+        assert_true(last_row_has("\"episode\":1,"));
+        assert_true(last_row_has("\"age_ms\":9000,\"resolved_age_ms\":0,"));
+        assert_false(last_row_has("in_doubt"));
+        assert_int_equal(spool_stats(spool()).rows, 1);
+        driver_clear(&d);
+    }
+}
+
+static void new_firing_ends_a_chain(void **state)
+{
+    (void)state;
+    setup();
+    append(7, true);
+    arg.in_doubt = true;
+    append(7, false);
+    append(7, true);
+    assert_true(last_row_has("\"first_episode\":1,\"gap_ms\":0,\"gap_in_doubt\":true"));
+    arg.new_firing = true;
+    append(7, true);
+    assert_true(last_row_has("\"transitions\":1,\"gap_ms\":0,\"new_firing\":true"));
+    assert_conserved();
+    driver_clear(&d);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -319,6 +398,9 @@ int main(void)
         cmocka_unit_test(size_limit_blocks_only_new_episodes),
         cmocka_unit_test(rows_become_sendable_when_their_transaction_completes),
         cmocka_unit_test(damaged_row_raises_the_epoch),
+        cmocka_unit_test(short_gaps_form_a_chain_across_restarts),
+        cmocka_unit_test(certain_resolve_continues_an_episode_in_doubt),
+        cmocka_unit_test(new_firing_ends_a_chain),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
