@@ -76,6 +76,7 @@ static void post_alert(struct sim *s, int incident, int alert)
                                            .alerts = ONE(alert),
                                            .nodes = edges,
                                            .others = site & ~a->edges,
+                                           .starts = a->starts,
                                            .response = edges != 0 ? NO_RESPONSE : REJECTED});
     buf_add_fmt(&b,
                 "%s{\"action\":\"%s\",\"labels\":{\"alertname\":\"P%d\",\"severity\":\"critical\","
@@ -86,7 +87,7 @@ static void post_alert(struct sim *s, int incident, int alert)
                 kind_names[declared->kind], incident, incident, alert, incident);
     add_time(&b, "startsAt", a->starts);
     buf_add_char(&b, ',');
-    add_time(&b, "endsAt", a->firing ? second_of(s) + 4 * RESEND_S : a->ends);
+    add_time(&b, "endsAt", a->firing ? second_of(s) + EXPIRES_S : a->ends);
     buf_add_str(&b, declared->once ? STR("}") : STR("}]"));
     EACH_IN (edges, edge)
         track(event,

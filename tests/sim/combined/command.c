@@ -9,6 +9,7 @@
 static const char usage[] =
     "usage: sim --oracle [--seed N | --seeds N [--first N] | --timeline FILE] [OPTION...]\n"
     "  --no-faults      Generate no faults.\n"
+    "  --promise        Run only the promise checker, whose rule is Named.\n"
     "  --trace, --logs  Print the timeline with all messages, or also with the nodes' logs.\n"
     "  --shrink TEXT    Reduce each failure whose name starts with TEXT, and print its timeline.\n"
     "  --coverage       Also check the excuses' shares and the pairs of features.\n"
@@ -17,7 +18,7 @@ static const char usage[] =
 
 struct command {
     uint64_t first, seeds, jobs;
-    bool faults, coverage;
+    bool faults, coverage, skips_oracle;
     enum detail detail;
     const char *timeline, *shrink;
     enum bug bug;
@@ -115,6 +116,7 @@ static void run_one(size_t index, void *ret, const void *arg)
         timeline = timeline_generate(c->first + index, c->faults);
     else if (!timeline_read(c->timeline, &timeline))
         exit(2);
+    timeline.skips_oracle = c->skips_oracle;
     (void)snprintf(seed, sizeof(seed), "%lu ", c->first + index);
     (void)snprintf(prefix, sizeof(prefix), c->timeline == NULL ? "# seed %lu:" : "#",
                    c->first + index);
@@ -145,22 +147,30 @@ static void run_one(size_t index, void *ret, const void *arg)
     (void)fflush(stdout);
 }
 
+static uint64_t violations(const struct tally *t)
+{
+    return t->obligations[NAMED][0][FAILED] + t->obligations[NAMED][1][FAILED];
+}
+
 static int run_all(const struct command *c)
 {
     struct row *rows = parallel_rows(c->seeds, sizeof(*rows));
     bool ok = parallel_run(c->jobs, c->seeds, run_one, rows, sizeof(*rows), c), within_shares;
     struct tally total = {0};
-    unsigned failures = 0;
+    unsigned failures = 0, broken_runs = 0;
 
     for (size_t i = 0; i < c->seeds; i++) {
         tally_add(&total, &rows[i].tally);
         failures += rows[i].failures;
+        broken_runs += violations(&rows[i].tally) > 0;
         ok &= !rows[i].is_wrong;
     }
     parallel_rows_free(rows, c->seeds, sizeof(*rows));
     within_shares = tally_report(&total);
     if (c->coverage)
         ok &= tally_has_all_pairs(&total) && within_shares;
+    printf("the promise checker found %lu unnamed firings in %u of %lu runs\n", violations(&total),
+           broken_runs, c->seeds);
     printf("%u %s\n", failures,
            c->bug != BUG_none ? "failures are caused by the planted bug" : "failures");
     return !(ok && (failures > 0) == (c->bug != BUG_none));
@@ -170,6 +180,7 @@ static bool parse_option(struct command *c, int option)
 {
     c->faults &= option != 'c';
     c->coverage |= option == 'C';
+    c->skips_oracle |= option == 'p';
     c->detail = option == 't' ? SHOW_MESSAGES : option == 'l' ? SHOW_LOGS : c->detail;
     c->timeline = option == 'T' ? optarg : c->timeline;
     c->shrink = option == 'S' ? optarg : c->shrink;
@@ -184,19 +195,14 @@ static bool parse_option(struct command *c, int option)
 
 int oracle_command(int argc, char **argv)
 {
-    static const struct option options[] = {{"seed", required_argument, NULL, 'f'},
-                                            {"first", required_argument, NULL, 'f'},
-                                            {"seeds", required_argument, NULL, 'n'},
-                                            {"jobs", required_argument, NULL, 'j'},
-                                            {"no-faults", no_argument, NULL, 'c'},
-                                            {"trace", no_argument, NULL, 't'},
-                                            {"logs", no_argument, NULL, 'l'},
-                                            {"timeline", required_argument, NULL, 'T'},
-                                            {"shrink", required_argument, NULL, 'S'},
-                                            {"bug", required_argument, NULL, 'b'},
-                                            {"coverage", no_argument, NULL, 'C'},
-                                            {"help", no_argument, NULL, '?'},
-                                            {0}};
+    static const struct option options[] = {
+        {"seed", required_argument, NULL, 'f'},     {"first", required_argument, NULL, 'f'},
+        {"seeds", required_argument, NULL, 'n'},    {"jobs", required_argument, NULL, 'j'},
+        {"no-faults", no_argument, NULL, 'c'},      {"promise", no_argument, NULL, 'p'},
+        {"trace", no_argument, NULL, 't'},          {"logs", no_argument, NULL, 'l'},
+        {"timeline", required_argument, NULL, 'T'}, {"shrink", required_argument, NULL, 'S'},
+        {"bug", required_argument, NULL, 'b'},      {"coverage", no_argument, NULL, 'C'},
+        {"help", no_argument, NULL, '?'},           {0}};
     struct command c = {.first = 1, .seeds = 1, .jobs = 1, .faults = true};
     static char output[KIB(256)];
     int option;

@@ -182,7 +182,10 @@ void timeline_judge(const struct record *timeline, enum detail detail, struct ve
             e;
     sim_run_until(s, timeline->end * MS_PER_S);
     assert(!s->stuck);
-    oracle_judge(&w.record, ret);
+    memset(ret, 0, sizeof(*ret));
+    named_judge(&w.record, ret);
+    if (!timeline->skips_oracle)
+        oracle_judge(&w.record, ret);
     sim_free(s);
     VEC_EACH (&w.answer_urls, char *, url)
         free(*url);

@@ -24,7 +24,7 @@ bool tally_report(const struct tally *t)
 
         printf("%-12s %8lu %8lu %8lu %17lu %8lu %8lu\n", rule_names[rule], a[MET], sum(a, EXCUSED),
                a[FAILED], b[MET], sum(b, EXCUSED), b[FAILED]);
-        for (int outcome = 0; outcome < OUTCOMES; outcome++)
+        for (int outcome = 0; outcome < OUTCOMES && rule != NAMED; outcome++)
             faulty[outcome] += b[outcome];
     }
     for (int e = EXCUSED; e < OUTCOMES; e++) {

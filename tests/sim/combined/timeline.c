@@ -202,7 +202,8 @@ bool timeline_read(const char *path, struct record *ret)
 
 struct record timeline_copy(const struct record *timeline)
 {
-    struct record copy = {.org = timeline->org, .end = timeline->end};
+    struct record copy = {
+        .org = timeline->org, .end = timeline->end, .skips_oracle = timeline->skips_oracle};
 
     VEC_EACH (&timeline->events, const struct event, e)
         *VEC_PUSH(&copy.events) = *e;

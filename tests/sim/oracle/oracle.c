@@ -4,8 +4,8 @@
 #define ATTEMPTS_MAX 1000
 #define IDLE_MAX 4
 
-const char *const rule_names[RULES] = {"Paged", "Escalates", "RightPerson", "Quiet",
-                                       "Once",  "Ends",      "Bounded",     "True"};
+const char *const rule_names[RULES] = {"Paged", "Escalates", "RightPerson", "Quiet", "Once",
+                                       "Ends",  "Bounded",   "True",        "Named"};
 const char *const node_names[NODES] = {"ams1/e1", "ams1/e2", "fra1/e1", "fra1/e2",
                                        "g1",      "g2",      "g3"};
 const char *const user_names[USERS] = {"",     "ann",  "bob", "cleo", "dan", "eve",
@@ -196,7 +196,6 @@ void oracle_judge(const struct record *r, struct verdict *ret)
     struct source *source = xcalloc(1, sizeof(*source));
     unsigned features[INCIDENTS] = {0}, all = 0;
 
-    memset(ret, 0, sizeof(*ret));
     /* The source of the inhibition comes first, because its targets depend on it. */
     for (int pass = 0; pass < 2; pass++) {
         VEC_EACH (&r->events, const struct event, e) {

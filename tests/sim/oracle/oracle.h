@@ -4,7 +4,8 @@
 
 #include "tests/sim/oracle/record.h"
 
-enum rule { PAGED, ESCALATES, RIGHT_PERSON, QUIET, ONCE, ENDS, BOUNDED, TRUTHFUL, RULES };
+/* NAMED is the rule of the promise checker. */
+enum rule { PAGED, ESCALATES, RIGHT_PERSON, QUIET, ONCE, ENDS, BOUNDED, TRUTHFUL, NAMED, RULES };
 extern const char *const rule_names[RULES];
 
 /* The outcome of an obligation. The values from EXCUSED on select a row of `excuses`. */
@@ -48,4 +49,9 @@ struct verdict {
 };
 
 void tally_add(struct tally *total, const struct tally *t);
+void count(struct verdict *v, enum rule rule, bool on_faulty_path, enum outcome outcome);
+void fail(struct verdict *v, struct failure f, bool on_faulty_path);
+
+/* The oracle and the promise checker each add their outcomes to the verdict. */
 void oracle_judge(const struct record *r, struct verdict *ret);
+void named_judge(const struct record *r, struct verdict *v);

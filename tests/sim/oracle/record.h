@@ -11,6 +11,7 @@
 #define NEVER (2 * RUN_MAX_S)
 #define REOPEN_WINDOW_S 180
 #define SILENT_AFTER_S 90
+#define EXPIRES_S 240 /* An alert from Prometheus expires this long after its last post. */
 
 #define ONE(i) (1U << (i))
 #define HAS(set, i) (((set) >> (i)) & 1U)
@@ -134,10 +135,12 @@ struct event {
      */
     int kind, twin;
     unsigned once;
-    unsigned by_call; /* For ANSWER. */
+    unsigned by_call;  /* For ANSWER. */
+    unsigned replicas; /* The Prometheus replicas that post, or that are affected. */
 
     /* The remaining members are results. After the run, `nodes` has the nodes that were asked. */
     enum response response;
+    int starts;             /* For a post, its startsAt. */
     size_t message;         /* For ANSWER, the index of the answered message. */
     enum shown_state shown; /* For LOOK, the state of the incident. */
     int next_step;          /* For LOOK, the announced time of the next step, or 0. */
@@ -169,6 +172,7 @@ struct message {
 struct record {
     struct organization org;
     int end;
+    bool skips_oracle; /* Only the promise checker judges the run. */
     struct {
         struct event *v;
         size_t n, cap;

@@ -107,8 +107,6 @@ struct watch {
 };
 
 /* oracle.c */
-void count(struct verdict *v, enum rule rule, bool on_faulty_path, enum outcome outcome);
-void fail(struct verdict *v, struct failure f, bool on_faulty_path);
 /* Records an outcome at the current time. A failure is named by `check`. */
 void judge(struct watch *w, enum rule rule, const char *check, int user, enum outcome outcome);
 /* Returns whether to take the second of two possible readings. */

@@ -1,0 +1,343 @@
+/* The promise checker. A firing that lasts must be named by a delivered page within its configured
+ * and documented waits plus two minutes (M2), unless an answer covers it (M3) or it is suppressed.
+ * Time without a working path or provider does not count.
+ *
+ * It follows no policy and shares no state with the oracle, so it judges every firing of a run. */
+#include "tests/sim/oracle/reports.h"
+
+enum {
+    GRACE_S = 120,
+    SETTLE_S = 60, /* A path must have worked for this long, which covers every failover. */
+    MARGIN_S = 3,  /* For rounding and transit. */
+    DIGEST_S = 60,
+    NOTICE_DUE_S = 15,
+    NEW_ALERTS_WAIT_S = 30,
+    NEW_ALERTS_INTERVAL_S = 300,
+    INHIBITION_LINGERS_S = 60,
+    UNCONFIRMED_MAX_S = 600,
+};
+
+enum tier { NO_TIER, GLOBAL_TIER, STANDBY_TIER };
+
+struct firing {
+    int began;        /* 0 if the alert has no firing. */
+    int seen_at;      /* The last second before its gap. */
+    int forwarded_at; /* When it could first reach the global tier, or 0. */
+    int covered_until;
+    int waited; /* The seconds in which it could have been named. */
+    enum tier tier;
+    int tier_since;
+    bool is_waiting; /* The current second counts. */
+    bool is_named, is_forced, has_failed;
+};
+
+/* What an incident remembers until it has been resolved for reopen_window. */
+struct occurrence {
+    unsigned sites;
+    int snoozed_until[ALERTS];
+    int spacing, spaced_at; /* The least time between pages about new alerts, and its start. */
+    bool is_flapping, was_paged, was_answered;
+};
+
+struct checker {
+    const struct record *record;
+    const struct paths *paths;
+    const struct event *declared;
+    const struct reports *reports, *cause;
+    struct verdict *verdict;
+    int now, margin;
+    struct firing firings[ALERTS];
+    struct occurrence is;
+    int firing_at, open_at; /* The last seconds with a firing alert, and with a possible one. */
+    int silenced_until[SITES], inhibited_until[SITES], held_until[SITES], cause_at[SITES];
+    unsigned teams;   /* The teams that have held the incident. */
+    unsigned keyless; /* The edges that have not connected since they lost their databases. */
+    bool is_low;
+};
+
+/* ---- Firings (M1) ---- */
+
+/* Returns whether the resolved notification is certainly due. A fault can hide a resolve. */
+static bool is_notice_due(const struct checker *c)
+{
+    return !c->is.is_flapping && c->now - c->open_at > NOTICE_DUE_S + c->margin &&
+           !is_faulty(c->paths, c->is.sites, c->open_at - EXPIRES_S, c->now);
+}
+
+static void follow_firings(struct checker *c)
+{
+    const struct reported *r = &c->reports->at[c->now];
+
+    if (c->now - c->open_at > REOPEN_WINDOW_S + c->margin &&
+        !is_faulty(c->paths, c->is.sites, c->now - REOPEN_WINDOW_S, c->now))
+        c->is = (struct occurrence){0};
+    c->is.is_flapping |=
+        r->firing != 0 && c->is.sites != 0 && c->now - c->firing_at >= NOTICE_DUE_S - c->margin;
+    for (int a = 0; a < ALERTS; a++) {
+        struct firing *f = &c->firings[a];
+
+        if (c->now - f->seen_at > REOPEN_WINDOW_S + c->margin || is_notice_due(c) ||
+            (HAS(r->started, a) && c->declared->once && f->is_forced))
+            *f = (struct firing){0};
+        if (f->began == 0 && HAS(r->firing, a))
+            *f = (struct firing){.began = c->now, .covered_until = c->is.snoozed_until[a]};
+        if (HAS(r->firing | r->stale, a))
+            f->seen_at = c->now;
+        if (f->forwarded_at == 0 && (r->holders[a] & GLOBALS || ((c->paths->at[c->now].connected |
+                                                                  c->paths->at[c->now].congested) &
+                                                                 sites_of(ONE(a)))))
+            f->forwarded_at = c->now;
+    }
+    c->is.sites |= sites_of(r->firing);
+    c->firing_at = r->firing != 0 ? c->now : c->firing_at;
+    c->open_at = r->firing | r->stale | r->in_doubt ? c->now : c->open_at;
+}
+
+/* ---- Answers (M3) ---- */
+
+/* Returns whether the answer covers a firing that no page has named. */
+static bool covers(const struct checker *c, const struct event *e, const struct firing *f)
+{
+    const struct message *m;
+
+    if (f->began == 0 || f->forwarded_at == 0)
+        return false;
+    if (e->verb != ANSWER)
+        return true;
+    /* A global node adds the firings of the next second to its page. A fault can delay them. */
+    m = &c->record->messages.v[e->message];
+    return m->node >= G1 && f->forwarded_at <= m->t + 1 &&
+           (f->began >= m->t - 1 ||
+            (f->tier_since + SETTLE_S >= m->t && is_faulty(c->paths, c->is.sites, f->began, m->t)));
+}
+
+static void answer(struct checker *c, const struct event *e)
+{
+    int span = e->verb == SNOOZE          ? e->span
+               : e->verb == FORCE_RESOLVE ? 0
+                                          : c->record->org.ack_timeout;
+
+    c->is.was_answered = true;
+    for (int a = 0; a < ALERTS; a++) {
+        struct firing *f = &c->firings[a];
+
+        f->waited = 0; /* The answer ends the run, so an uncovered firing waits for a new one. */
+        if (!covers(c, e, f))
+            continue;
+        f->covered_until = (int)max_i64(f->covered_until, span > 0 ? c->now + span : NEVER);
+        f->is_forced |= e->verb == FORCE_RESOLVE;
+        if (e->verb == SNOOZE)
+            c->is.snoozed_until[a] = c->now + span;
+    }
+}
+
+/* A request ends all acknowledgements and snoozes, unless a fault may have hidden it. */
+static void restart(struct checker *c, const struct event *e)
+{
+    c->teams |= ONE(e->team);
+    for (int a = 0; a < ALERTS; a++) {
+        c->firings[a].waited = 0;
+        if (e->response == ACCEPTED && !c->firings[a].is_forced &&
+            !is_faulty(c->paths, c->is.sites, c->now, c->now))
+            c->firings[a].covered_until = c->is.snoozed_until[a] = 0;
+    }
+}
+
+static void on_event(struct checker *c, const struct event *e)
+{
+    const struct message *m = e->verb == ANSWER ? &c->record->messages.v[e->message] : NULL;
+    bool is_own = m != NULL ? HAS(m->subjects | m->earlier, c->declared->incident)
+                            : e->incident == c->declared->incident;
+
+    if (e->response > ACCEPTED)
+        return;
+    c->is_low |= e->verb == LOWER_URGENCY && c->declared->kind == KIND_NOISY;
+    if (e->verb == SILENCE && (is_own || (e->incident == 0 && e->team == c->declared->team))) {
+        EACH_IN (e->nodes &EDGES ? e->nodes : EDGES, edge)
+            c->silenced_until[edge / 2] = (int)max_i64(c->silenced_until[edge / 2], e->t + e->span);
+    } else if (is_own && ((e->verb >= ACK && e->verb <= SNOOZE) || e->verb == FORCE_RESOLVE)) {
+        answer(c, e);
+    } else if (is_own ? e->verb >= UNACK && e->verb <= REASSIGN
+                      : e->verb == MOVE_WEB && c->declared->team == TEAM_WEB) {
+        restart(c, e);
+    }
+}
+
+/* ---- Pages (M2) ---- */
+
+/* A digest lists no alerts. It counts those of the sites that it names, and a call names no sites.
+ */
+static bool names(const struct checker *c, const struct message *m, int alert)
+{
+    int i = c->declared->incident;
+
+    return HAS(m->alerts[i], alert) || c->declared->verb == CREATE ||
+           (m->is_digest && (m->method == BY_CALL || HAS(m->sites[i], alert / 2)));
+}
+
+/* Returns whether a new firing may follow an answer or a finished run. */
+static bool is_spaced(const struct checker *c)
+{
+    return c->is.was_answered ||
+           (c->is.was_paged && (c->is_low || (c->teams & c->record->org.stops)));
+}
+
+static void on_message(struct checker *c, const struct message *m)
+{
+    bool has_news = false;
+
+    for (int a = 0; a < ALERTS; a++) {
+        struct firing *f = &c->firings[a];
+
+        if (!m->is_page) { /* The resolved notification ends the firings. */
+            c->is.is_flapping |= c->open_at == c->now;
+            if (m->node >= G1 && !f->is_forced && c->now - c->open_at >= NOTICE_DUE_S)
+                *f = (struct firing){0};
+        } else if (f->began != 0 && !f->is_named && names(c, m, a) && m->delivery == DELIVERED) {
+            f->is_named = has_news = true;
+            if (!f->has_failed)
+                count(c->verdict, NAMED, is_faulty(c->paths, c->is.sites, f->began, c->now), MET);
+        } else if (!f->is_waiting || names(c, m, a)) {
+            f->waited = 0; /* This page could not tell anyone of it, so it waits for the next. */
+        }
+    }
+    if (has_news && is_spaced(c)) {
+        c->is.spacing = (int)min_i64(NEVER, max_i64(NEW_ALERTS_INTERVAL_S, 2L * c->is.spacing));
+        c->is.spaced_at = c->now;
+    }
+    c->is.was_paged |= m->is_page;
+}
+
+/* ---- Waiting ---- */
+
+/* M5 and R1: An inhibition outlasts its source, and for longer if it cannot be confirmed. */
+static void follow_inhibition(struct checker *c)
+{
+    const struct reported *r = &c->cause->at[c->now];
+    unsigned connected = c->paths->at[c->now].connected,
+             sources = sites_of(r->firing | r->stale | r->in_doubt);
+
+    for (int site = 0; site < SITES; site++) {
+        if (sources & OF_SITE(site))
+            c->cause_at[site] = c->now;
+        else if (connected & OF_SITE(site))
+            c->cause_at[site] = 0;
+        else if (c->cause_at[site] != 0 && c->now < c->cause_at[site] + UNCONFIRMED_MAX_S)
+            sources |= OF_SITE(site);
+    }
+    for (int site = 0; site < SITES; site++) {
+        if (sources != 0)
+            c->inhibited_until[site] = c->now + INHIBITION_LINGERS_S;
+        if ((connected & OF_SITE(site)) == (c->record->org.nodes & OF_SITE(site)))
+            c->held_until[site] = 0;
+        if (c->now < c->inhibited_until[site] && (connected & OF_SITE(site)))
+            c->held_until[site] = c->now + UNCONFIRMED_MAX_S;
+    }
+}
+
+static bool is_suppressed(const struct checker *c, int site)
+{
+    return c->now < c->silenced_until[site] || c->now < c->inhibited_until[site] ||
+           (c->declared->kind == KIND_OFFICE && c->now < c->record->org.support_begins);
+}
+
+/* Returns the tier that has a working path from the alert to a provider. */
+static enum tier tier_of(const struct checker *c, int alert)
+{
+    const struct second *s = &c->paths->at[c->now];
+    unsigned holders = c->reports->at[c->now].holders[alert] & s->up;
+
+    if (s->no_provider)
+        return NO_TIER;
+    if (holders & (s->connected | GLOBALS))
+        return GLOBAL_TIER;
+    if (c->record->org.standby_user == NOBODY || c->is_low || c->now < c->held_until[alert / 2])
+        return NO_TIER; /* R4 */
+    return holders & ~c->keyless & ~s->congested ? STANDBY_TIER : NO_TIER;
+}
+
+/* Returns the sum of the configured and documented waits. */
+static int allowed_wait(const struct checker *c, enum tier tier)
+{
+    const struct organization *org = &c->record->org;
+    int step = 0;
+
+    EACH_IN (c->is.was_paged ? c->teams : 0, team)
+        step = (int)max_i64(step, max_i64(org->delay[team], org->standby_delay));
+    /* On standby, twins share their steps and the spacing of their pages. */
+    if (tier == STANDBY_TIER && c->declared->twin != 0)
+        step = (int)max_i64(org->standby_delay, NEW_ALERTS_INTERVAL_S);
+    return step + (is_spaced(c) ? NEW_ALERTS_WAIT_S : 0) + (org->digests ? DIGEST_S : 0);
+}
+
+static void judge_firing(struct checker *c, int alert)
+{
+    struct firing *f = &c->firings[alert];
+    enum tier tier = tier_of(c, alert);
+    bool is_owed = c->now >= f->covered_until && !is_suppressed(c, alert / 2);
+
+    if (f->began == 0 || f->is_named || f->has_failed)
+        return;
+    f->tier_since = tier == f->tier ? f->tier_since : c->now;
+    f->tier = tier;
+    f->is_waiting = is_owed && tier != NO_TIER && HAS(c->reports->at[c->now].firing, alert);
+    f->waited =
+        is_owed && c->now >= c->is.spaced_at + c->is.spacing ? f->waited + f->is_waiting : 0;
+    f->has_failed = f->is_waiting && f->waited > allowed_wait(c, tier) + GRACE_S &&
+                    c->now - f->tier_since > SETTLE_S;
+    if (f->has_failed)
+        fail(c->verdict,
+             (struct failure){NAMED,
+                              c->is.was_answered ? "after_answer"
+                              : c->is.was_paged  ? "after_page"
+                                                 : "first_page",
+                              c->now, c->declared->incident, NOBODY},
+             is_faulty(c->paths, c->is.sites, f->began, c->now));
+}
+
+static void judge_incident(struct checker *c)
+{
+    const struct record *r = c->record;
+    size_t event = 0, message = 0;
+
+    c->teams = ONE(TEAM_ROOT) | (c->declared->team == TEAM_WEB ? ONE(TEAM_DB) | ONE(TEAM_NET)
+                                                               : ONE(c->declared->team));
+    c->is_low = c->declared->kind == KIND_LOW || c->declared->kind == KIND_LOW_SYMPTOM;
+    c->margin = MARGIN_S;
+    for (c->now = 1; c->now <= r->end; c->now++) {
+        c->keyless = (c->keyless | c->paths->at[c->now].wiped) & ~c->paths->at[c->now].connected;
+        follow_firings(c);
+        if (c->declared->kind >= KIND_SYMPTOM)
+            follow_inhibition(c);
+        for (; event < r->events.n && r->events.v[event].t <= c->now; event++)
+            on_event(c, &r->events.v[event]);
+        for (; message < r->messages.n && r->messages.v[message].t <= c->now; message++) {
+            if (HAS(r->messages.v[message].incidents, c->declared->incident))
+                on_message(c, &r->messages.v[message]);
+        }
+        for (int alert = 0; alert < ALERTS; alert++)
+            judge_firing(c, alert);
+    }
+}
+
+void named_judge(const struct record *r, struct verdict *v)
+{
+    struct paths *paths = paths_new(r);
+    struct reports *cause = reports_of_cause(paths);
+
+    VEC_EACH (&r->events, const struct event, e) {
+        if (e->verb == DECLARE || e->verb == CREATE) {
+            struct reports *reports = reports_new(paths, e);
+
+            judge_incident(&(struct checker){.record = r,
+                                             .paths = paths,
+                                             .declared = e,
+                                             .reports = reports,
+                                             .cause = cause,
+                                             .verdict = v});
+            free(reports);
+        }
+    }
+    free(cause);
+    free(paths);
+}

@@ -1,0 +1,24 @@
+/* What the senders' posts mean for the alerts of one incident, at each second of a run (M1). */
+#pragma once
+
+#include "tests/sim/oracle/paths.h"
+
+struct reported {
+    /* Sets of alerts. */
+    uint8_t firing;
+    uint8_t stale;    /* The alert has resolved, but an edge that missed the resolve reports it. */
+    uint8_t in_doubt; /* The alert has expired, or only one of its replicas has resolved it. */
+    uint8_t started;  /* The first post with a new startsAt is accepted in this second. */
+    /* For each alert, the nodes that have accepted it and have not lost it. */
+    uint8_t holders[ALERTS];
+};
+
+struct reports {
+    struct reported at[RUN_MAX_S + 1];
+};
+
+/* `declared` is the incident's DECLARE or CREATE event. The caller frees the result. */
+struct reports *reports_new(const struct paths *p, const struct event *declared);
+/* Returns the result of reports_new() for the source of the inhibition. It is empty if there is no
+ * source. */
+struct reports *reports_of_cause(const struct paths *p);
