@@ -196,6 +196,8 @@ struct edge_config *config_edge(const struct sim *s, const struct sim_node *n)
                     ? s->o.setup->group_interval
                     : "1m",
                 n->site, n->site);
+    if (s->o.setup != NULL && s->o.setup->add_alertmanager_yml != NULL)
+        s->o.setup->add_alertmanager_yml(&a, s);
     if (inhibitions_enabled(s))
         buf_add_str(&a, str_from(inhibitions_yml));
     buf_add_fmt(&f,

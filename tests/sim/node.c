@@ -181,17 +181,19 @@ void node_step(struct sim *s, struct sim_node *n, struct engine_input *in)
 
 void node_request(struct sim *s, struct sim_node *n, const struct sim_call *c)
 {
-    struct engine_input in = {.kind = ENGINE_REQUEST,
-                              .request = {.id = c->id,
-                                          .listener = c->listener,
-                                          .who = c->who,
-                                          .method = str_from(c->method),
-                                          .path = str_from(c->path),
-                                          .query = str_from(c->query),
-                                          .content_type = STR("application/json"),
-                                          .signature = str_from(c->signature),
-                                          .user_agent = STR("Prometheus/3.5.0"),
-                                          .body = {c->body, c->body_n}}};
+    struct engine_input in = {
+        .kind = ENGINE_REQUEST,
+        .request = {.id = c->id,
+                    .listener = c->listener,
+                    .who = c->who,
+                    .from = c->address != NULL ? str_from(c->address) : STR_EMPTY,
+                    .method = str_from(c->method),
+                    .path = str_from(c->path),
+                    .query = str_from(c->query),
+                    .content_type = STR("application/json"),
+                    .signature = str_from(c->signature),
+                    .user_agent = STR("Prometheus/3.5.0"),
+                    .body = {c->body, c->body_n}}};
 
     s->h.requests++;
     history_posted(s, n, c);

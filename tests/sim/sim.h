@@ -92,7 +92,8 @@ struct sim_call {
     enum engine_listener listener;
     struct principal who;
     char user[32];
-    char signature[32]; /* Value of the X-Twilio-Signature header. */
+    const char *address; /* The static IP address of an external client, or NULL. */
+    char signature[32];  /* Value of the X-Twilio-Signature header. */
     int64_t sent_at;
     char *answer; /* The response body received so far. */
     size_t answer_n;
@@ -153,6 +154,10 @@ struct sim_setup {
     void (*add_global_yml)(struct buf *b, const struct sim *s);
     /* Adds the standby settings to federation.yml. May be NULL. */
     void (*add_standby_yml)(struct buf *b, const struct sim *s);
+    /* Adds top-level settings to alertmanager.yml. May be NULL. */
+    void (*add_alertmanager_yml)(struct buf *b, const struct sim *s);
+    /* Returns the error of the node's wall clock. May be NULL. */
+    int64_t (*wall_offset_ms)(const struct sim *s, const struct sim_node *n);
     /* Receives each request to a receiver. */
     void (*receive)(struct sim *s, struct sim_node *from, const struct engine_send *send);
     struct template_zones zones; /* The time zones of the global nodes. */

@@ -140,6 +140,8 @@ static struct sim_node *add_node(struct sim *s, bool edge, const char *site, con
     n->drift_ppm = s->o.quiet || s->o.exact ? 0 : rand_between(&s->rand.clock, -500, 500);
     n->wall_offset_ms =
         s->o.quiet || s->o.exact || s->o.verdicts ? 0 : rand_between(&s->rand.clock, -2000, 2000);
+    if (s->o.setup != NULL && s->o.setup->wall_offset_ms != NULL)
+        n->wall_offset_ms = s->o.setup->wall_offset_ms(s, n);
     n->disk_min_ms = 1;
     n->disk_max_ms = s->o.quiet ? 1 : rand_between(&s->rand.topology, 2, 20);
     return n;

@@ -44,81 +44,154 @@ static void on_posted(struct sim *s, struct sim_call *c, enum send_outcome outco
         e->nodes |= world_of(s)->index[node] == c->to ? ONE(node) : 0;
 }
 
-static void post_alert(struct sim *s, int incident, int alert);
+/* Identifies an alert at one replica. */
+struct origin {
+    int incident, alert, replica;
+};
+
+static struct posted_alert *posted(const struct sim *s, struct origin o)
+{
+    return &world_of(s)->incidents[o.incident].alerts[o.alert][o.replica];
+}
+
+static void schedule(struct sim *s, int after, sim_event_fn fn, struct origin o, uint64_t arg)
+{
+    struct sim_event *e = sim_schedule(s, s->now + after * MS_PER_S, fn);
+
+    e->a = ((uint64_t)o.incident * ALERTS + (uint64_t)o.alert) * REPLICAS + (uint64_t)o.replica;
+    e->b = arg;
+}
+
+static struct origin origin_of(const struct sim_event *e)
+{
+    return (struct origin){(int)e->a / REPLICAS / ALERTS, (int)e->a / REPLICAS % ALERTS,
+                           (int)e->a % REPLICAS};
+}
+
+static void post_alert(struct sim *s, struct origin o);
 
 /* e->b is the time of the change that Prometheus repeats. */
 static void on_resend(struct sim *s, struct sim_event *e)
 {
-    int incident = (int)e->a / ALERTS, alert = (int)e->a % ALERTS;
-    const struct posted_alert *a = &world_of(s)->incidents[incident].alerts[alert];
+    const struct posted_alert *a = posted(s, origin_of(e));
 
     if ((int)e->b == (a->firing ? a->starts : a->ends) &&
         (a->firing || second_of(s) < a->ends + RESEND_RESOLVED_S))
-        post_alert(s, incident, alert);
+        post_alert(s, origin_of(e));
 }
 
-static void post_alert(struct sim *s, int incident, int alert)
+static void add_alert(struct buf *b, const struct sim *s, struct origin o)
 {
+    const struct event *declared = &world_of(s)->incidents[o.incident].declared;
+    const struct posted_alert *a = posted(s, o);
+
+    buf_add_fmt(b,
+                "%s{\"action\":\"%s\",\"labels\":{\"alertname\":\"P%d\",\"severity\":\"critical\","
+                "\"team\":\"%s\",\"kind\":\"%s\",\"problem\":\"%d\",\"id\":\"P%d.%d",
+                declared->once ? "" : "[", a->firing ? "trigger" : "resolve",
+                declared->twin != 0 ? declared->twin : o.incident, team_names[declared->team],
+                kind_names[declared->kind], o.incident, o.incident, o.alert);
+    if (declared->churn)
+        buf_add_fmt(b, ".%d", a->starts);
+    buf_add_fmt(b, "\"},\"annotations\":{\"summary\":\"(%d)\"},", o.incident);
+    if (declared->pair)
+        buf_add_fmt(b, "\"generatorURL\":\"http://prometheus-%d:9090/graph\",", o.replica);
+    add_time(b, "startsAt", a->starts);
+    buf_add_char(b, ',');
+    add_time(b, "endsAt", a->firing ? second_of(s) + EXPIRES_S : a->ends);
+    buf_add_str(b, declared->once ? STR("}") : STR("}]"));
+}
+
+static void post_alert(struct sim *s, struct origin o)
+{
+    static const char *const addresses[REPLICAS] = {"192.0.2.1", "192.0.2.2"};
     struct world *w = world_of(s);
-    const struct event *declared = &w->incidents[incident].declared;
-    struct posted_alert *a = &w->incidents[incident].alerts[alert];
-    unsigned site = OF_SITE((alert) / 2) & w->record.org.nodes, edges = running(s, a->edges);
+    const struct event *declared = &w->incidents[o.incident].declared;
+    struct posted_alert *a = posted(s, o);
+    unsigned site = OF_SITE(o.alert / 2) & w->record.org.nodes, edges = running(s, a->edges);
     int one = pick_node(s, a->edges, site);
     struct buf b CLEARED = BUF_EMPTY;
-    struct sim_event *resend;
     size_t event;
 
     if (declared->once)
         edges = one >= 0 ? ONE(one) : 0;
     a->stale = a->firing ? a->edges : a->stale & ~edges;
     event = record_event(s, (struct event){.verb = a->firing ? FIRE : RESOLVE,
-                                           .incident = incident,
-                                           .alerts = ONE(alert),
+                                           .incident = o.incident,
+                                           .alerts = ONE(o.alert),
+                                           .replicas = ONE(o.replica),
                                            .nodes = edges,
                                            .others = site & ~a->edges,
                                            .starts = a->starts,
                                            .response = edges != 0 ? NO_RESPONSE : REJECTED});
-    buf_add_fmt(&b,
-                "%s{\"action\":\"%s\",\"labels\":{\"alertname\":\"P%d\",\"severity\":\"critical\","
-                "\"team\":\"%s\",\"kind\":\"%s\","
-                "\"problem\":\"%d\",\"id\":\"P%d.%d\"},\"annotations\":{\"summary\":\"(%d)\"},",
-                declared->once ? "" : "[", a->firing ? "trigger" : "resolve",
-                declared->twin != 0 ? declared->twin : incident, team_names[declared->team],
-                kind_names[declared->kind], incident, incident, alert, incident);
-    add_time(&b, "startsAt", a->starts);
-    buf_add_char(&b, ',');
-    add_time(&b, "endsAt", a->firing ? second_of(s) + EXPIRES_S : a->ends);
-    buf_add_str(&b, declared->once ? STR("}") : STR("}]"));
-    EACH_IN (edges, edge)
-        track(event,
-              net_web(s, w->index[edge], "POST",
-                      declared->once ? "/webhooks/json" : "/api/v2/alerts",
-                      declared->once ? "apiKey=abc" : "", b.p, NULL),
-              on_posted);
-    if (declared->once)
+    add_alert(&b, s, o);
+    EACH_IN (edges, edge) {
+        struct sim_call *c =
+            net_web(s, w->index[edge], "POST", declared->once ? "/webhooks/json" : "/api/v2/alerts",
+                    declared->once ? "apiKey=abc" : "", b.p, NULL);
+
+        c->address = addresses[o.replica];
+        track(event, c, on_posted);
+    }
+    if (!declared->once)
+        schedule(s, RESEND_S, on_resend, o, (uint64_t)(a->firing ? a->starts : a->ends));
+}
+
+/* Posts the alert if its state at the replica has changed. `edges` selects where it is sent. */
+static void evaluate(struct sim *s, struct origin o, unsigned edges)
+{
+    const struct world *w = world_of(s);
+    struct posted_alert *a = posted(s, o);
+    unsigned site = OF_SITE(o.alert / 2) & w->record.org.nodes;
+    bool once = w->incidents[o.incident].declared.once;
+    bool fires = HAS(w->incidents[o.incident].failing, o.alert) && second_of(s) >= a->blind_until;
+
+    if (site == 0 || (a->firing == fires && !(once && fires)))
         return;
-    resend = sim_schedule(s, s->now + RESEND_S * MS_PER_S, on_resend);
-    resend->a = (uint64_t)incident * ALERTS + (uint64_t)alert;
-    resend->b = (uint64_t)(a->firing ? a->starts : a->ends);
+    a->firing = fires;
+    *(fires ? &a->starts : &a->ends) = second_of(s);
+    /* Prometheus keeps its edges until all of them have received its last resolve. */
+    if (once || (fires && a->stale == 0 && running(s, a->edges) == a->edges))
+        a->edges = site & edges ? site & edges : site;
+    post_alert(s, o);
+}
+
+static void on_evaluate(struct sim *s, struct sim_event *e)
+{
+    evaluate(s, origin_of(e), (unsigned)e->b);
+}
+
+static void disturb(struct sim *s, struct origin o, const struct event *e)
+{
+    struct posted_alert *a = posted(s, o);
+
+    if (e->verb == RESTART_REPLICA) { /* It sends no resolve, and repeats nothing. */
+        a->firing = false;
+        a->ends = 0;
+    }
+    a->blind_until = (int)max_i64(a->blind_until, e->verb == LOSE_TARGET ? NEVER : e->t + e->span);
+    evaluate(s, o, a->edges);
+    schedule(s, e->span, on_evaluate, o, a->edges);
 }
 
 void client_post(struct sim *s, const struct event *e)
 {
-    struct world *w = world_of(s);
-    const struct event *declared = &w->incidents[e->incident].declared;
+    const struct event *declared = &world_of(s)->incidents[e->incident].declared;
+    unsigned *failing = &world_of(s)->incidents[e->incident].failing;
 
+    if (e->verb <= RESOLVE)
+        *failing = e->verb == FIRE ? *failing | e->alerts : *failing & ~e->alerts;
     EACH_IN (declared->incident != 0 ? e->alerts : 0, alert) {
-        struct posted_alert *a = &w->incidents[e->incident].alerts[alert];
-        unsigned site = OF_SITE(((int)alert) / 2) & w->record.org.nodes;
+        for (int replica = 0; replica <= (int)declared->pair; replica++) {
+            struct origin o = {e->incident, (int)alert, replica};
 
-        if (site == 0 || (a->firing == (e->verb == FIRE) && !(declared->once && a->firing)))
-            continue;
-        a->firing = e->verb == FIRE;
-        *(a->firing ? &a->starts : &a->ends) = e->t;
-        /* Prometheus keeps its edges until all of them have received its last resolve. */
-        if (declared->once || (a->firing && a->stale == 0 && running(s, a->edges) == a->edges))
-            a->edges = site & e->nodes ? site & e->nodes : site;
-        post_alert(s, e->incident, (int)alert);
+            if (e->verb <= RESOLVE && replica == 0)
+                evaluate(s, o, e->nodes);
+            else if (e->verb <= RESOLVE)
+                schedule(s, declared->lag, on_evaluate, o, e->nodes);
+            else if (HAS(e->replicas, replica) && !declared->once)
+                disturb(s, o, e);
+        }
     }
 }
 
@@ -312,6 +385,8 @@ void client_act(struct sim *s, const struct event *planned)
                        e.incident);
         world_of(s)->incidents[e.incident].is_manual = true;
         request(s, &e, "/api/v1/incidents", body);
+    } else if (e.direct && e.verb != LOOK && world_of(s)->incidents[e.incident].id[0] != '\0') {
+        act_on(s, &e, str_from(world_of(s)->incidents[e.incident].id));
     } else if (e.incident != 0) {
         look(s, &e);
     } else { /* Every running global node lists every incident. */

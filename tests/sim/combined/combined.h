@@ -20,7 +20,7 @@ bool tally_has_all_pairs(const struct tally *t);
 bool tally_has_excuses(const struct tally *t);
 
 /* generate.c */
-struct record timeline_generate(uint64_t seed, bool faults);
+struct record timeline_generate(uint64_t seed, bool faults, bool is_realistic);
 
 /* timeline.c */
 void organization_print(const struct organization *org);
@@ -39,11 +39,13 @@ void timeline_shrink(struct record *timeline, const struct failure *failure,
 enum detail { SHOW_NOTHING, SHOW_MESSAGES, SHOW_LOGS };
 void timeline_judge(const struct record *timeline, enum detail detail, struct verdict *ret);
 
+/* An alert as one replica sees it. */
 struct posted_alert {
     bool firing;
     int starts, ends;
     unsigned stale; /* The edges that were down at each post of the last resolve. */
     unsigned edges;
+    int blind_until; /* The alert cannot fire before this time. */
 };
 
 /* The state of a run. */
@@ -54,7 +56,9 @@ struct world {
     struct {
         struct event declared;
         bool is_manual;
-        struct posted_alert alerts[ALERTS];
+        char id[40];      /* From the latest page of the global tier. */
+        unsigned failing; /* The alerts whose condition is true. */
+        struct posted_alert alerts[ALERTS][REPLICAS];
     } incidents[INCIDENTS];
     /* For each message, the URL that acknowledges it. */
     struct {
@@ -94,6 +98,7 @@ void client_act(struct sim *s, const struct event *planned);
 
 /* files.c */
 void files_add_global(struct buf *b, const struct sim *s);
+void files_add_alertmanager(struct buf *b, const struct sim *s);
 void files_add_federation(struct buf *b, const struct sim *s);
 
 /* providers.c */

@@ -9,6 +9,7 @@
 static const char usage[] =
     "usage: sim --oracle [--seed N | --seeds N [--first N] | --timeline FILE] [OPTION...]\n"
     "  --no-faults      Generate no faults.\n"
+    "  --realistic      Also generate replicas, changing labels, wait steps and wrong clocks.\n"
     "  --promise        Run only the promise checker, whose rule is Named.\n"
     "  --trace, --logs  Print the timeline with all messages, or also with the nodes' logs.\n"
     "  --shrink TEXT    Reduce each failure whose name starts with TEXT, and print its timeline.\n"
@@ -18,7 +19,7 @@ static const char usage[] =
 
 struct command {
     uint64_t first, seeds, jobs;
-    bool faults, coverage, skips_oracle;
+    bool faults, coverage, skips_oracle, is_realistic;
     enum detail detail;
     const char *timeline, *shrink;
     enum bug bug;
@@ -113,7 +114,7 @@ static void run_one(size_t index, void *ret, const void *arg)
     bool has_faults = false;
 
     if (c->timeline == NULL)
-        timeline = timeline_generate(c->first + index, c->faults);
+        timeline = timeline_generate(c->first + index, c->faults, c->is_realistic);
     else if (!timeline_read(c->timeline, &timeline))
         exit(2);
     timeline.skips_oracle = c->skips_oracle;
@@ -180,6 +181,7 @@ static bool parse_option(struct command *c, int option)
 {
     c->faults &= option != 'c';
     c->coverage |= option == 'C';
+    c->is_realistic |= option == 'r';
     c->skips_oracle |= option == 'p';
     c->detail = option == 't' ? SHOW_MESSAGES : option == 'l' ? SHOW_LOGS : c->detail;
     c->timeline = option == 'T' ? optarg : c->timeline;
@@ -195,14 +197,21 @@ static bool parse_option(struct command *c, int option)
 
 int oracle_command(int argc, char **argv)
 {
-    static const struct option options[] = {
-        {"seed", required_argument, NULL, 'f'},     {"first", required_argument, NULL, 'f'},
-        {"seeds", required_argument, NULL, 'n'},    {"jobs", required_argument, NULL, 'j'},
-        {"no-faults", no_argument, NULL, 'c'},      {"promise", no_argument, NULL, 'p'},
-        {"trace", no_argument, NULL, 't'},          {"logs", no_argument, NULL, 'l'},
-        {"timeline", required_argument, NULL, 'T'}, {"shrink", required_argument, NULL, 'S'},
-        {"bug", required_argument, NULL, 'b'},      {"coverage", no_argument, NULL, 'C'},
-        {"help", no_argument, NULL, '?'},           {0}};
+    static const struct option options[] = {{"seed", required_argument, NULL, 'f'},
+                                            {"first", required_argument, NULL, 'f'},
+                                            {"seeds", required_argument, NULL, 'n'},
+                                            {"jobs", required_argument, NULL, 'j'},
+                                            {"no-faults", no_argument, NULL, 'c'},
+                                            {"promise", no_argument, NULL, 'p'},
+                                            {"realistic", no_argument, NULL, 'r'},
+                                            {"trace", no_argument, NULL, 't'},
+                                            {"logs", no_argument, NULL, 'l'},
+                                            {"timeline", required_argument, NULL, 'T'},
+                                            {"shrink", required_argument, NULL, 'S'},
+                                            {"bug", required_argument, NULL, 'b'},
+                                            {"coverage", no_argument, NULL, 'C'},
+                                            {"help", no_argument, NULL, '?'},
+                                            {0}};
     struct command c = {.first = 1, .seeds = 1, .jobs = 1, .faults = true};
     static char output[KIB(256)];
     int option;

@@ -3,6 +3,10 @@
 
 #include "tests/sim/twilio.h"
 
+static const char inhibition_yml[] = "inhibit_rules:\n"
+                                     "- {name: cause, source_matchers: ['kind=\"cause\"'], "
+                                     "target_matchers: ['kind=~\".*symptom\"']}\n";
+
 static const char *yes_or_no(unsigned value)
 {
     return value ? "true" : "false";
@@ -90,8 +94,10 @@ static void add_team(struct buf *b, const struct world *w, int team)
 
 static void add_policy(struct buf *b, const struct organization *org, int team)
 {
-    buf_add_fmt(b, "- {name: %s, steps: [{notify: [{role: primary}], delay: %ds}", team_names[team],
-                org->delay[team]);
+    buf_add_fmt(b, "- {name: %s, steps: [", team_names[team]);
+    if (org->wait[team] > 0)
+        buf_add_fmt(b, "{wait: true, delay: %ds}, ", org->wait[team]);
+    buf_add_fmt(b, "{notify: [{role: primary}], delay: %ds}", org->delay[team]);
     if (team != TEAM_ROOT)
         buf_add_fmt(b, ", {notify: [{role: secondary}], delay: %ds}", org->delay[team]);
     buf_add_fmt(b, "], repeat: %u%s", HAS(org->repeats, team),
@@ -128,11 +134,16 @@ void files_add_global(struct buf *b, const struct sim *s)
                 "rules:\n"
                 "- {name: low, matchers: ['kind=~\"low.*\"'], urgency: low}\n"
                 "- {name: noisy, matchers: ['kind=\"noisy\"'], urgency: %s}\n"
-                "- {name: office, matchers: ['kind=\"office\"'], outside_support_hours: wait}\n"
-                "inhibit_rules:\n"
-                "- {name: cause, source_matchers: ['kind=\"cause\"'], target_matchers: "
-                "['kind=~\".*symptom\"']}\n",
+                "- {name: office, matchers: ['kind=\"office\"'], outside_support_hours: wait}\n",
                 w->has_low_noise ? "low" : "high");
+    if (!org->edge_inhibition)
+        buf_add_str(b, str_from(inhibition_yml));
+}
+
+void files_add_alertmanager(struct buf *b, const struct sim *s)
+{
+    if (world_of(s)->record.org.edge_inhibition)
+        buf_add_str(b, str_from(inhibition_yml));
 }
 
 /* A reload does not change the edges' files, so a removed user stays in the standby steps. */

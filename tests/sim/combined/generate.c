@@ -21,6 +21,7 @@ struct generator {
     struct rand rand;
     unsigned features;
     int incidents;
+    bool is_realistic;
 };
 
 static int between(struct generator *g, int low, int high)
@@ -36,6 +37,12 @@ static bool chance(struct generator *g, int percent)
 static bool with(struct generator *g, enum feature f, int percent)
 {
     return HAS(g->features, f) && chance(g, percent);
+}
+
+/* Draws no random number in a basic world, so that its seeds keep their timelines. */
+static bool realistically(struct generator *g, int percent)
+{
+    return g->is_realistic && chance(g, percent);
 }
 
 /* Returns a duration on a logarithmic scale, so that short ones are as common as long ones. */
@@ -105,6 +112,14 @@ static void draw_organization(struct generator *g)
         org->standby_user = chance(g, 50) ? ULI : CLEO;
         org->standby_delay = 30 * between(g, 3, 6);
     }
+    for (int team = TEAM_DB; team <= TEAM_NET; team++)
+        org->wait[team] = realistically(g, 30) ? 15 * between(g, 2, 8) : 0;
+    org->edge_inhibition = realistically(g, 50);
+    if (realistically(g, 40)) {
+        org->skew = between(g, 1, 4);
+        org->ahead = (unsigned)rand_below(&g->rand, ONE(NODES)) & org->nodes;
+        org->behind = (unsigned)rand_below(&g->rand, ONE(NODES)) & org->nodes & ~org->ahead;
+    }
 }
 
 /* ---- Stories ---- */
@@ -112,7 +127,7 @@ static void draw_organization(struct generator *g)
 struct story {
     int incident, t, holder;
     unsigned firing, alerts;
-    bool is_manual, uses_one_edge;
+    bool is_manual, uses_one_edge, has_pair, has_churn;
 };
 
 static void change_alerts(struct generator *g, struct story *s, int verb, unsigned alerts)
@@ -228,12 +243,55 @@ static bool draw_action(struct generator *g, struct story *s, struct event *e)
     return true;
 }
 
+static void disturb_replicas(struct generator *g, struct story *s)
+{
+    struct event e = {.t = s->t, .incident = s->incident, .alerts = one_of(g, s->firing)};
+
+    e.verb = chance(g, 50) ? MISS_SCRAPE : chance(g, 40) ? LOSE_TARGET : RESTART_REPLICA;
+    e.replicas = ONE(between(g, 0, REPLICAS - 1));
+    if (e.verb == MISS_SCRAPE) {
+        e.span = duration(g, 15, 320);
+    } else if (e.verb == RESTART_REPLICA) {
+        e.alerts = site_of(e.alerts);
+        e.replicas = chance(g, 60) ? ONE(REPLICAS) - 1 : e.replicas;
+        e.span = between(g, 30, EXPIRES_S + REOPEN_WINDOW_S + 60);
+    }
+    add(g, e);
+}
+
+/* Replaces an alert with the other one of its site several times, with an overlap or a gap. */
+static void change_labels(struct generator *g, struct story *s)
+{
+    for (int n = between(g, 1, 5); n > 0; n--) {
+        unsigned old = one_of(g, s->firing), next = site_of(old) & ~s->firing;
+        bool overlaps = next != 0 && chance(g, 50);
+
+        change_alerts(g, s, overlaps ? FIRE : RESOLVE, overlaps ? next : old);
+        s->t += duration(g, 1, 32);
+        change_alerts(g, s, overlaps ? RESOLVE : FIRE, overlaps || next == 0 ? old : next);
+        s->t += duration(g, 15, 120);
+    }
+}
+
 static void continue_story(struct generator *g, struct story *s)
 {
     struct event e;
 
-    if (s->firing == 0 && !s->is_manual) {
+    if (s->firing == 0 && !s->is_manual && realistically(g, 25)) { /* An answer during a gap. */
+        while (!draw_action(g, s, &e) || e.verb > SNOOZE)
+            continue;
+        e.direct = e.verb != ANSWER;
+        add(g, e);
+    } else if (s->firing == 0 && !s->is_manual) {
         change_alerts(g, s, FIRE, one_of(g, s->alerts));
+    } else if (s->has_pair && chance(g, 30)) {
+        disturb_replicas(g, s);
+    } else if (s->has_churn && chance(g, 30)) {
+        change_labels(g, s);
+    } else if (!s->is_manual && realistically(g, 15)) { /* One host fails or recovers. */
+        unsigned alert = one_of(g, s->alerts);
+
+        change_alerts(g, s, s->firing & alert ? RESOLVE : FIRE, alert);
     } else if (!s->is_manual && chance(g, 22)) {
         change_alerts(g, s, RESOLVE, chance(g, 80) ? s->firing : one_of(g, s->firing));
     } else if (!s->is_manual && s->firing != s->alerts && chance(g, 15)) {
@@ -260,7 +318,9 @@ static void add_story(struct generator *g, struct event declared, int t, unsigne
     struct story s = {.incident = ++g->incidents,
                       .t = t,
                       .holder = declared.team == TEAM_WEB ? TEAM_DB : declared.team,
-                      .is_manual = declared.verb == CREATE};
+                      .is_manual = declared.verb == CREATE,
+                      .has_pair = declared.pair,
+                      .has_churn = declared.churn};
 
     declared.incident = s.incident;
     declared.t = s.is_manual ? t : 0;
@@ -291,6 +351,9 @@ static struct event a_declaration(struct generator *g)
                       .once = with(g, FEATURE_SENDERS, 30)};
 
     e.kind = with(g, FEATURE_URGENCY, 35) ? between(g, KIND_LOW, KIND_OFFICE) : KIND_PLAIN;
+    e.pair = !e.once && realistically(g, 50);
+    e.lag = e.pair ? between(g, 0, 30) : 0;
+    e.churn = !e.once && !e.pair && realistically(g, 40);
     return e;
 }
 
@@ -369,6 +432,8 @@ static struct event a_fault(struct generator *g, unsigned site, unsigned posted_
         {.verb = UNREACHABLE, .user = between(g, ANN, FINN)},
     };
 
+    if (realistically(g, 8))
+        return (struct event){.verb = WIPE, .nodes = global};
     return faults[between(g, 0, ARRAY_SIZE(faults) - 1)];
 }
 
@@ -416,9 +481,9 @@ static void add_faults(struct generator *g)
     timeline_release(&stories);
 }
 
-struct record timeline_generate(uint64_t seed, bool faults)
+struct record timeline_generate(uint64_t seed, bool faults, bool is_realistic)
 {
-    struct generator g = {.r = {.end = END_S}};
+    struct generator g = {.r = {.end = END_S}, .is_realistic = is_realistic};
 
     rand_seed(&g.rand, seed);
     g.features = seed % 10 == 0 ? ONE(FEATURES) - 1 : (unsigned)rand_below(&g.rand, ONE(FEATURES));

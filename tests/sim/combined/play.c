@@ -114,8 +114,7 @@ static void inject(struct sim *s, struct event e)
                  : e.verb == PROVIDER_MUTE ? &w->mute_until
                                            : &w->unreachable_until[e.user];
 
-    e.nodes = e.verb <= WIPE ? running(s, e.nodes & (e.verb == WIPE ? EDGES : ~0U))
-                             : e.nodes & w->record.org.nodes;
+    e.nodes = e.verb <= WIPE ? running(s, e.nodes) : e.nodes & w->record.org.nodes;
     e.others &= w->record.org.nodes;
     if (e.verb >= PROVIDER_DOWN) {
         *until = (int)max_i64(*until, e.t + e.span);
@@ -145,7 +144,7 @@ static void on_event(struct sim *s, struct sim_event *at)
         event_print(e);
     if (e->verb == DECLARE)
         declare(s, e);
-    else if (e->verb <= RESOLVE)
+    else if (e->verb <= RESTART_REPLICA)
         client_post(s, e);
     else if (e->verb <= OVERRIDE)
         client_act(s, e);
@@ -155,11 +154,24 @@ static void on_event(struct sim *s, struct sim_event *at)
         inject(s, *e);
 }
 
+static int64_t wall_offset_ms(const struct sim *s, const struct sim_node *n)
+{
+    const struct organization *org = &world_of(s)->record.org;
+
+    EACH_IN (org->ahead | org->behind, node) {
+        if (strcmp(node_names[node], n->id) == 0)
+            return (HAS(org->ahead, node) ? org->skew : -org->skew) * MS_PER_S;
+    }
+    return 0;
+}
+
 void timeline_judge(const struct record *timeline, enum detail detail, struct verdict *ret)
 {
     static const struct sim_setup setup = {.group_interval = "10s",
                                            .add_global_yml = files_add_global,
                                            .add_standby_yml = files_add_federation,
+                                           .add_alertmanager_yml = files_add_alertmanager,
+                                           .wall_offset_ms = wall_offset_ms,
                                            .receive = provider_receive};
     unsigned nodes = timeline->org.nodes;
     struct world w = {.record = {.org = timeline->org, .end = timeline->end},

@@ -26,11 +26,12 @@ static enum mark mark_named(struct str name)
                                               : MARKED_OTHER;
 }
 
-/* Parses a title such as "P3" or an alert's ID such as "P3.1". Returns the incident, or 0. */
+/* Parses a title such as "P3" or an alert's ID such as "P3.1". If the alert's labels keep changing,
+ * its ID ends with its start, as in "P3.1.420". Returns the incident, or 0. */
 static int add_incident(struct message *m, struct str name, bool is_firing)
 {
     struct str number;
-    uint64_t incident;
+    uint64_t incident, starts;
 
     if (!str_starts(name, STR("P")) || !str_split(&name, '.', &number) ||
         !str_to_u64(str_sub(number, 1, number.n), &incident))
@@ -39,6 +40,11 @@ static int add_incident(struct message *m, struct str name, bool is_firing)
     m->subjects |= ONE(incident);
     if (name.n > 0 && is_firing)
         m->alerts[incident] |= (uint8_t)ONE(name.p[0] - '0');
+    if (name.n > 2 && is_firing && str_to_u64(str_sub(name, 2, name.n), &starts)) {
+        uint16_t *latest = &m->starts[incident][name.p[0] - '0'];
+
+        *latest = (uint16_t)max_i64(*latest, (int64_t)starts);
+    }
     return (int)incident;
 }
 
@@ -96,7 +102,7 @@ static void parse_item(struct message *m, struct json_object *item, struct json_
     }
 }
 
-static char *parse_webhook(struct message *m, const struct engine_send *send)
+static char *parse_webhook(struct world *w, struct message *m, const struct engine_send *send)
 {
     struct json_object *o = NULL, *tocsin, *digest;
     struct str link;
@@ -115,6 +121,9 @@ static char *parse_webhook(struct message *m, const struct engine_send *send)
     m->is_digest = digest != NULL;
     if (digest == NULL) {
         parse_item(m, tocsin, json_object_object_get(o, "alerts"));
+        EACH_IN (m->node >= G1 ? m->incidents : 0, i)
+            (void)snprintf(w->incidents[i].id, sizeof(w->incidents[i].id), STR_FMT,
+                           STR_ARG(text_at(tocsin, "incident")));
     } else {
         JSON_EACH (json_object_object_get(digest, "incidents"), it)
             parse_item(m, it.o, NULL);
@@ -207,7 +216,7 @@ void provider_receive(struct sim *s, struct sim_node *from, const struct engine_
         return;
     while (strcmp(node_names[m.node], from->id) != 0)
         m.node++;
-    *VEC_PUSH(&w->answer_urls) = is_call ? parse_call(&m, &form) : parse_webhook(&m, send);
+    *VEC_PUSH(&w->answer_urls) = is_call ? parse_call(&m, &form) : parse_webhook(w, &m, send);
     assert(m.to != NOBODY && m.to < USERS);
     m.delivery = m.t < w->down_until                ? TO_BE_RETRIED
                  : m.t < w->unreachable_until[m.to] ? UNDELIVERED

@@ -78,11 +78,18 @@ static void try_organization(struct search *s, struct organization org)
 
 static void simplify_organization(struct search *s)
 {
-    static const size_t settings[] = {
-        offsetof(struct organization, digests),      offsetof(struct organization, call_after),
-        offsetof(struct organization, handoff),      offsetof(struct organization, ack_timeout),
-        offsetof(struct organization, repeats),      offsetof(struct organization, stops),
-        offsetof(struct organization, standby_user), offsetof(struct organization, support_begins)};
+    static const size_t settings[] = {offsetof(struct organization, digests),
+                                      offsetof(struct organization, call_after),
+                                      offsetof(struct organization, handoff),
+                                      offsetof(struct organization, ack_timeout),
+                                      offsetof(struct organization, repeats),
+                                      offsetof(struct organization, stops),
+                                      offsetof(struct organization, standby_user),
+                                      offsetof(struct organization, support_begins),
+                                      offsetof(struct organization, wait[TEAM_DB]),
+                                      offsetof(struct organization, wait[TEAM_NET]),
+                                      offsetof(struct organization, edge_inhibition),
+                                      offsetof(struct organization, skew)};
     static const unsigned nodes[] = {ONE(G2) | ONE(G3), ONE(AMS_E2) | ONE(FRA_E2), OF_SITE(1),
                                      ONE(G3)};
 
@@ -94,6 +101,8 @@ static void simplify_organization(struct search *s)
         else
             memset((char *)&org + settings[i - ARRAY_SIZE(nodes)], 0, sizeof(int));
         org.standby_delay = org.standby_user != NOBODY ? org.standby_delay : 0;
+        if (org.skew == 0)
+            org.ahead = org.behind = 0;
         try_organization(s, org);
     }
 }

@@ -6,12 +6,18 @@ const char *const team_names[TEAMS] = {"", "db", "net", "root", "web"};
 const char *const kind_names[KINDS] = {"plain", "low",     "noisy",      "office",
                                        "cause", "symptom", "low-symptom"};
 static const char *const alert_names[ALERTS] = {"ams1-a", "ams1-b", "fra1-a", "fra1-b"};
-static const char *const verb_names[VERBS] = {
-    "declare",  "fire",          "resolve",       "ack",           "answer",        "snooze",
-    "unack",    "escalate",      "reassign",      "responder",     "force_resolve", "create",
-    "look",     "silence",       "override",      "set_primary",   "remove_user",   "lower_urgency",
-    "move_web", "kill",          "stop",          "freeze",        "wipe",          "cut",
-    "congest",  "provider_down", "provider_slow", "provider_mute", "unreachable"};
+static const char *const replica_names[REPLICAS] = {"a", "b"};
+static const char *const verb_names[VERBS] = {"declare",       "fire",          "resolve",
+                                              "miss_scrape",   "lose_target",   "restart_replica",
+                                              "ack",           "answer",        "snooze",
+                                              "unack",         "escalate",      "reassign",
+                                              "responder",     "force_resolve", "create",
+                                              "look",          "silence",       "override",
+                                              "set_primary",   "remove_user",   "lower_urgency",
+                                              "move_web",      "kill",          "stop",
+                                              "freeze",        "wipe",          "cut",
+                                              "congest",       "provider_down", "provider_slow",
+                                              "provider_mute", "unreachable"};
 
 /* An int or unsigned member. Its value is below `limit`, and is a number, a name or a set of
  * names. */
@@ -36,6 +42,11 @@ static const struct setting event_settings[] = {
     {"kind", OF_EVENT(kind), KINDS, kind_names},
     {"twin", OF_EVENT(twin), INCIDENTS},
     {"once", OF_EVENT(once), 2},
+    {"pair", OF_EVENT(pair), 2},
+    {"lag", OF_EVENT(lag), NEVER},
+    {"churn", OF_EVENT(churn), 2},
+    {"replicas", OF_EVENT(replicas), REPLICAS, replica_names, true},
+    {"direct", OF_EVENT(direct), 2},
     {"call", OF_EVENT(by_call), 2},
     {0},
 };
@@ -55,6 +66,12 @@ static const struct setting org_settings[] = {
     {"support_begins", OF_ORG(support_begins), RUN_MAX_S},
     {"standby_user", OF_ORG(standby_user), USERS, user_names},
     {"standby_delay", OF_ORG(standby_delay), NEVER},
+    {"db_wait", OF_ORG(wait[TEAM_DB]), NEVER},
+    {"net_wait", OF_ORG(wait[TEAM_NET]), NEVER},
+    {"edge_inhibition", OF_ORG(edge_inhibition), 2},
+    {"ahead", OF_ORG(ahead), NODES, node_names, true},
+    {"behind", OF_ORG(behind), NODES, node_names, true},
+    {"skew", OF_ORG(skew), 60},
     {0},
 };
 
@@ -139,6 +156,8 @@ static const char *find_problem(const struct record *r)
         declared |= e->verb == DECLARE ? ONE(e->incident) : 0;
         if (e->verb == FIRE && (e->t == 0 || !HAS(declared, e->incident) || e->alerts == 0))
             return "fire needs a time after 0, a declared incident and alerts";
+        if (e->once + e->pair + e->churn > 1)
+            return "once, pair and churn exclude each other";
         if (e->verb == REMOVE_USER && (e->user == CLEO || e->user == FINN || e->user == RITA))
             return "cleo, finn and rita cannot be removed";
     }

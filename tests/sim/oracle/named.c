@@ -23,6 +23,7 @@ struct firing {
     int began;        /* 0 if the alert has no firing. */
     int seen_at;      /* The last second before its gap. */
     int forwarded_at; /* When it could first reach the global tier, or 0. */
+    int starts;       /* The startsAt of its latest post. */
     int covered_until;
     int waited; /* The seconds in which it could have been named. */
     enum tier tier;
@@ -77,7 +78,7 @@ static void follow_firings(struct checker *c)
         struct firing *f = &c->firings[a];
 
         if (c->now - f->seen_at > REOPEN_WINDOW_S + c->margin || is_notice_due(c) ||
-            (HAS(r->started, a) && c->declared->once && f->is_forced))
+            (HAS(r->started, a) && (c->declared->churn || (c->declared->once && f->is_forced))))
             *f = (struct firing){0};
         if (f->began == 0 && HAS(r->firing, a))
             *f = (struct firing){.began = c->now, .covered_until = c->is.snoozed_until[a]};
@@ -126,7 +127,7 @@ static void answer(struct checker *c, const struct event *e)
             continue;
         f->covered_until = (int)max_i64(f->covered_until, span > 0 ? c->now + span : NEVER);
         f->is_forced |= e->verb == FORCE_RESOLVE;
-        if (e->verb == SNOOZE)
+        if (e->verb == SNOOZE && !c->declared->churn)
             c->is.snoozed_until[a] = c->now + span;
     }
 }
@@ -151,6 +152,8 @@ static void on_event(struct checker *c, const struct event *e)
 
     if (e->response > ACCEPTED)
         return;
+    if (is_own && e->verb == FIRE)
+        c->firings[__builtin_ctz(e->alerts)].starts = e->starts;
     c->is_low |= e->verb == LOWER_URGENCY && c->declared->kind == KIND_NOISY;
     if (e->verb == SILENCE && (is_own || (e->incident == 0 && e->team == c->declared->team))) {
         EACH_IN (e->nodes &EDGES ? e->nodes : EDGES, edge)
@@ -171,6 +174,8 @@ static bool names(const struct checker *c, const struct message *m, int alert)
 {
     int i = c->declared->incident;
 
+    if (c->declared->churn && !m->is_digest)
+        return m->starts[i][alert] == c->firings[alert].starts;
     return HAS(m->alerts[i], alert) || c->declared->verb == CREATE ||
            (m->is_digest && (m->method == BY_CALL || HAS(m->sites[i], alert / 2)));
 }
@@ -226,11 +231,12 @@ static void follow_inhibition(struct checker *c)
             sources |= OF_SITE(site);
     }
     for (int site = 0; site < SITES; site++) {
-        if (sources != 0)
+        if (sources & (c->record->org.edge_inhibition ? OF_SITE(site) : EDGES))
             c->inhibited_until[site] = c->now + INHIBITION_LINGERS_S;
         if ((connected & OF_SITE(site)) == (c->record->org.nodes & OF_SITE(site)))
             c->held_until[site] = 0;
-        if (c->now < c->inhibited_until[site] && (connected & OF_SITE(site)))
+        if (c->now < c->inhibited_until[site] && (connected & OF_SITE(site)) &&
+            !c->record->org.edge_inhibition)
             c->held_until[site] = c->now + UNCONFIRMED_MAX_S;
     }
 }
@@ -260,14 +266,16 @@ static enum tier tier_of(const struct checker *c, int alert)
 static int allowed_wait(const struct checker *c, enum tier tier)
 {
     const struct organization *org = &c->record->org;
-    int step = 0;
+    int step = 0, wait = 0;
 
+    EACH_IN (c->teams, team)
+        wait = (int)max_i64(wait, org->wait[team]);
     EACH_IN (c->is.was_paged ? c->teams : 0, team)
         step = (int)max_i64(step, max_i64(org->delay[team], org->standby_delay));
     /* On standby, twins share their steps and the spacing of their pages. */
     if (tier == STANDBY_TIER && c->declared->twin != 0)
         step = (int)max_i64(org->standby_delay, NEW_ALERTS_INTERVAL_S);
-    return step + (is_spaced(c) ? NEW_ALERTS_WAIT_S : 0) + (org->digests ? DIGEST_S : 0);
+    return wait + step + (is_spaced(c) ? NEW_ALERTS_WAIT_S : 0) + (org->digests ? DIGEST_S : 0);
 }
 
 static void judge_firing(struct checker *c, int alert)
@@ -303,7 +311,7 @@ static void judge_incident(struct checker *c)
     c->teams = ONE(TEAM_ROOT) | (c->declared->team == TEAM_WEB ? ONE(TEAM_DB) | ONE(TEAM_NET)
                                                                : ONE(c->declared->team));
     c->is_low = c->declared->kind == KIND_LOW || c->declared->kind == KIND_LOW_SYMPTOM;
-    c->margin = MARGIN_S;
+    c->margin = MARGIN_S + 2 * r->org.skew;
     for (c->now = 1; c->now <= r->end; c->now++) {
         c->keyless = (c->keyless | c->paths->at[c->now].wiped) & ~c->paths->at[c->now].connected;
         follow_firings(c);

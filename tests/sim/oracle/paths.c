@@ -58,6 +58,8 @@ static void apply_fault(struct paths *p, const struct event *e)
             s->links[n] &=
                 ~((HAS(e->nodes, n) ? e->others : 0) | (HAS(e->others, n) ? e->nodes : 0));
     }
+    EACH_IN (e->verb == WIPE ? e->nodes : 0, n)
+        p->wiped_at[n] = e->t;
     if (e->verb == PROVIDER_DOWN) {
         DURING (p, e->t, e->t + e->span + min_i64(e->span, RETRY_MAX_S), s)
             s->no_provider = true;
@@ -194,7 +196,7 @@ static int arrives_at(const struct paths *p, const struct event *e, int node, un
                 knowing |= p->at[t].steady[n];
         }
         first = !HAS(knowing, node) ? NEVER : first == NEVER ? t : first;
-        if (first != NEVER && node >= G1) /* Only edges lose their databases. */
+        if (first != NEVER && node >= G1 && t >= p->wiped_at[node])
             break;
     }
     return first;

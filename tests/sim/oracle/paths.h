@@ -21,6 +21,7 @@ struct second {
 
 struct paths {
     const struct record *record;
+    int wiped_at[NODES]; /* When each node last loses its database, or 0. */
     struct second at[RUN_MAX_S + 1];
 };
 

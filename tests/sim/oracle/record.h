@@ -24,6 +24,7 @@
 enum node { AMS_E1, AMS_E2, FRA_E1, FRA_E2, G1, G2, G3, NODES };
 #define SITES 2
 #define ALERTS 4
+#define REPLICAS 2
 #define OF_SITE(site) (3U << 2 * (site))
 #define EDGES 0x0fU
 #define GLOBALS 0x70U
@@ -79,6 +80,11 @@ struct organization {
     int handoff;             /* When the second user's shift begins in both schedules, or 0. */
     int support_begins;
     int standby_user, standby_delay; /* NOBODY if the sites have no standby steps. */
+    int wait[TEAMS]; /* The delay of the `wait` step that begins the team's policy, or 0. */
+    unsigned
+        edge_inhibition;    /* 1 if the inhibition rule is at the edges instead of in global.yml. */
+    unsigned ahead, behind; /* The nodes whose clocks are wrong by `skew` seconds. */
+    int skew;
 };
 
 enum verb {
@@ -86,6 +92,11 @@ enum verb {
     DECLARE,
     FIRE,
     RESOLVE,
+    /* A replica resolves its alerts for some time or permanently, or forgets them for some time.
+       The record has only the resulting posts. */
+    MISS_SCRAPE,
+    LOSE_TARGET,
+    RESTART_REPLICA,
     /* Users. ANSWER acknowledges a message through its link, or with a key press during a call. */
     ACK,
     ANSWER,
@@ -104,7 +115,7 @@ enum verb {
     REMOVE_USER,
     LOWER_URGENCY,
     MOVE_WEB,
-    /* Faults of nodes and links. WIPE kills an edge and empties its data directory. */
+    /* Faults of nodes and links. WIPE kills a node and empties its data directory. */
     KILL,
     STOP,
     FREEZE,
@@ -135,7 +146,13 @@ struct event {
      */
     int kind, twin;
     unsigned once;
-    unsigned by_call;  /* For ANSWER. */
+    unsigned
+        pair; /* 1 if two replicas send the alerts. The second evaluates `lag` seconds later. */
+    int lag;
+    unsigned churn;   /* 1 if an alert has new labels each time it fires. */
+    unsigned by_call; /* For ANSWER. */
+    unsigned
+        direct; /* 1 if the user takes the ID from a page, instead of listing the open incidents. */
     unsigned replicas; /* The Prometheus replicas that post, or that are affected. */
 
     /* The remaining members are results. After the run, `nodes` has the nodes that were asked. */
@@ -164,6 +181,8 @@ struct message {
     uint8_t alerts[INCIDENTS]; /* The firing alerts that it names. A digest names none. */
     uint8_t sites[INCIDENTS];  /* The affected sites that it names. */
     uint64_t keys[INCIDENTS];  /* The deduplication keys. A call has none. */
+    /* For each alert whose labels keep changing, the start of the latest one that it names. */
+    uint16_t starts[INCIDENTS][ALERTS];
     /* The alarms that it pages for, as the nodes that they report as unreachable. */
     unsigned alarms, missing_edges;
     bool has_other_alarm;
