@@ -398,6 +398,38 @@ static bool is_reopening_hidden(const struct watch *w, unsigned alerts)
     return false;
 }
 
+/* M1: A gap ends a firing after reopen_window, or when the resolved notification is due. */
+static void begin_gap(struct watch *w, int alert)
+{
+    w->firing_ends[alert] = w->now + REOPEN_WINDOW_S;
+    EACH_IN (w->firing == 0 && !w->is_flapping ? EDGES : 0, a)
+        w->firing_ends[a] = (int)min_i64(w->firing_ends[a], w->now + NOTICE_DUE_S);
+}
+
+/* M1: A new firing inherits no answer, except for a snooze of the same alert (M3). */
+static void end_gap(struct watch *w, int alert)
+{
+    int ends = w->firing_ends[alert];
+    bool is_new = w->now >= ends;
+
+    /* An edge that is down receives a post late, so it measures a different gap. */
+    if (w->posts[alert] != NULL &&
+        (abs(w->now - ends) <= EARLY_S ||
+         is_faulty(w->paths, w->path, w->posts[alert]->t - 1, w->now)) &&
+        other_reading(w))
+        is_new = !is_new;
+    if (!is_new && !w->declared.churn)
+        return;
+    w->firing_began[alert] = w->now;
+    w->dismissed &= ~ONE(alert);
+    w->aside.covered &= w->aside.is_snoozed ? ~0U : ~ONE(alert);
+    if (w->is_snoozed && !w->declared.churn)
+        return;
+    w->covered &= ~ONE(alert);
+    w->maybe_covered &= ~ONE(alert);
+    w->covered_on_standby &= ~ONE(alert);
+}
+
 static void post(struct watch *w, const struct event *e)
 {
     unsigned changed = e->alerts & (e->verb == FIRE ? ~w->firing : w->firing);
@@ -417,7 +449,9 @@ static void post(struct watch *w, const struct event *e)
     if (!is_accepted || changed == 0)
         return;
     w->firing ^= changed;
-    w->dismissed &= ~changed;
+    (e->verb == FIRE ? end_gap : begin_gap)(w, __builtin_ctz(changed));
+    if (e->verb == FIRE && (w->dismissed & changed))
+        return;
     if (e->verb == FIRE && w->opened_at > 0 &&
         (!w->is_open || (is_reopening_hidden(w, w->firing & ~changed) && other_reading(w)))) {
         fire_again(w, e);
@@ -455,7 +489,10 @@ static void force_resolve(struct watch *w, const struct event *e)
             other_reading(w))
             unknown |= ONE(a);
     }
-    w->dismissed = w->firing & ~unknown;
+    w->dismissed = (w->dismissed | w->firing) & ~unknown;
+    EACH_IN (w->declared.once ? w->members & ~unknown : 0, a)
+        w->firing_ends[a] = 0;
+    w->dismissed = w->declared.once ? 0 : w->dismissed;
     w->firing = w->declared.once || w->declared.verb == CREATE ? unknown : w->firing;
     resolve(w, e);
     if (unknown == 0)

@@ -171,6 +171,7 @@ static unsigned judge_incident(struct watch start, struct verdict *total)
     struct verdict *v = xmalloc(sizeof(*v));
     struct record own = {
         .org = start.record->org, .end = start.record->end, .messages = start.record->messages};
+    struct reports *reports = reports_new(start.paths, &start.declared);
     struct watch best;
 
     VEC_EACH (&start.record->events, const struct event, e) {
@@ -178,6 +179,7 @@ static unsigned judge_incident(struct watch start, struct verdict *total)
             *VEC_PUSH(&own.events) = *e;
     }
     start.record = &own;
+    start.reports = reports;
     start.readings = best_readings(start, v);
     best = follow(start, v);
     if (start.as_source != NULL)
@@ -186,6 +188,7 @@ static unsigned judge_incident(struct watch start, struct verdict *total)
         total->failures[total->failures_n++] = v->failures[i];
     tally_add(&total->tally, &v->tally);
     VEC_CLEAR(&own.events);
+    free(reports);
     free(v);
     return best.features;
 }

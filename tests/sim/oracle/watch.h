@@ -3,7 +3,7 @@
  * the messages that arrive. */
 #pragma once
 
-#include "tests/sim/oracle/paths.h"
+#include "tests/sim/oracle/reports.h"
 
 enum {
     SLACK_S = 5,
@@ -48,6 +48,7 @@ struct watch {
     const struct record *record;
     const struct paths *paths;
     struct event declared;
+    const struct reports *reports;
     const struct source *source; /* For KIND_SYMPTOM. */
     struct source *as_source;    /* For KIND_CAUSE. */
     struct verdict *verdict;
@@ -63,6 +64,8 @@ struct watch {
     unsigned firing, doubtful, dismissed, audible, members, path;
     unsigned covered, maybe_covered, covered_on_standby;
     const struct event *posts[ALERTS], *end;
+    /* M1: When each alert's firing began, and when it ends if its current gap lasts. */
+    int firing_began[ALERTS], firing_ends[ALERTS];
     int first_firing_at; /* It precedes opened_at if a forced resolve missed an alert. */
     int last_firing_at;  /* The last second at which a sender had a firing alert. */
     bool is_open, is_flapping, is_gap_hidden, is_gap_excused, resolved_while_suppressed;
