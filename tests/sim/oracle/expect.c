@@ -401,7 +401,11 @@ static bool is_reopening_hidden(const struct watch *w, unsigned alerts)
 /* M1: A gap ends a firing after reopen_window, or when the resolved notification is due. */
 static void begin_gap(struct watch *w, int alert)
 {
-    w->firing_ends[alert] = w->now + REOPEN_WINDOW_S;
+    bool has_timed_out = w->declared.pair && w->now > REOPEN_WINDOW_S;
+
+    for (int t = w->now - REOPEN_WINDOW_S; t < w->now && has_timed_out; t++)
+        has_timed_out = HAS(w->reports->at[t].in_doubt, alert);
+    w->firing_ends[alert] = w->now + (has_timed_out ? 0 : REOPEN_WINDOW_S);
     EACH_IN (w->firing == 0 && !w->is_flapping ? EDGES : 0, a)
         w->firing_ends[a] = (int)min_i64(w->firing_ends[a], w->now + NOTICE_DUE_S);
 }
@@ -517,7 +521,8 @@ static void look(struct watch *w, const struct event *e)
                                 : w->ack != NULL && !pages_for_them ? SHOWN_ACKNOWLEDGED
                                                                     : SHOWN_TRIGGERED;
 
-    if (e->t + SLACK_S >= w->record->end && w->doubtful == 0 && w->cause != NULL &&
+    if (e->t + SLACK_S >= w->record->end && w->doubtful == 0 &&
+        !(w->declared.pair && w->reports->at[w->now].in_doubt) && w->cause != NULL &&
         w->step.made + SLACK_S < w->now)
         judge(w, TRUTHFUL, "nodes_disagree", NOBODY,
               e->shown == expected  ? MET

@@ -166,12 +166,40 @@ static void add_other_readings(struct watch start, int readings_n)
     }
 }
 
+/* M1: Returns the record with the posts of each pair of replicas as those of one sender, which
+ * resolves an alert when no doubt is left. The caller clears its events. */
+static struct record merge_replicas(const struct paths *p, struct reports *const *reports)
+{
+    const struct record *r = p->record;
+    struct record merged = {.org = r->org, .end = r->end, .messages = r->messages};
+    const struct event *e = r->events.v, *end = e + r->events.n;
+    unsigned pairs = 0;
+
+    for (int t = 0; t <= r->end; t++) {
+        for (; e < end && e->t <= t; e++) {
+            pairs |= e->pair << e->incident;
+            if (e->verb != RESOLVE || !HAS(pairs, e->incident) ||
+                !(e->alerts & lasting(reports[e->incident], t)))
+                *VEC_PUSH(&merged.events) = *e;
+        }
+        EACH_IN (t > 0 ? pairs : 0, i) {
+            EACH_IN (reports[i]->at[t - 1].in_doubt & ~lasting(reports[i], t), a)
+                *VEC_PUSH(&merged.events) = (struct event){.t = t,
+                                                           .verb = RESOLVE,
+                                                           .incident = (int)i,
+                                                           .alerts = ONE(a),
+                                                           .nodes = reports[i]->at[t].holders[a],
+                                                           .response = ACCEPTED};
+        }
+    }
+    return merged;
+}
+
 static unsigned judge_incident(struct watch start, struct verdict *total)
 {
     struct verdict *v = xmalloc(sizeof(*v));
     struct record own = {
         .org = start.record->org, .end = start.record->end, .messages = start.record->messages};
-    struct reports *reports = reports_new(start.paths, &start.declared);
     struct watch best;
 
     VEC_EACH (&start.record->events, const struct event, e) {
@@ -179,7 +207,7 @@ static unsigned judge_incident(struct watch start, struct verdict *total)
             *VEC_PUSH(&own.events) = *e;
     }
     start.record = &own;
-    start.reports = reports;
+
     start.readings = best_readings(start, v);
     best = follow(start, v);
     if (start.as_source != NULL)
@@ -188,7 +216,6 @@ static unsigned judge_incident(struct watch start, struct verdict *total)
         total->failures[total->failures_n++] = v->failures[i];
     tally_add(&total->tally, &v->tally);
     VEC_CLEAR(&own.events);
-    free(reports);
     free(v);
     return best.features;
 }
@@ -198,6 +225,15 @@ void oracle_judge(const struct record *r, struct verdict *ret)
     struct paths *paths = paths_new(r);
     struct source *source = xcalloc(1, sizeof(*source));
     unsigned features[INCIDENTS] = {0}, all = 0;
+    struct reports *reports[INCIDENTS] = {0};
+    struct record merged;
+
+    VEC_EACH (&r->events, const struct event, e) {
+        if ((e->verb == DECLARE || e->verb == CREATE) && reports[e->incident] == NULL)
+            reports[e->incident] = reports_new(paths, e);
+    }
+    merged = merge_replicas(paths, reports);
+    paths->record = r = &merged;
 
     /* The source of the inhibition comes first, because its targets depend on it. */
     for (int pass = 0; pass < 2; pass++) {
@@ -208,6 +244,7 @@ void oracle_judge(const struct record *r, struct verdict *ret)
                 judge_incident((struct watch){.record = r,
                                               .paths = paths,
                                               .declared = *e,
+                                              .reports = reports[e->incident],
                                               .source = source,
                                               .as_source = pass == 0 ? source : NULL,
                                               .lost_at = NEVER},
@@ -222,6 +259,9 @@ void oracle_judge(const struct record *r, struct verdict *ret)
                 features[i] | (all & ONE(FEATURE_MANUAL)) | (f == FEATURE_MANUAL ? all : 0);
     }
     messages_judge(paths, ret);
+    for (int i = 0; i < INCIDENTS; i++)
+        free(reports[i]);
+    VEC_CLEAR(&merged.events);
     free(source);
     free(paths);
 }

@@ -460,7 +460,7 @@ void pages_judge(struct watch *w, const struct message *m)
         w->paged |= m->method != BY_STANDBY && w->paging != NO ? ONE(m->to) : 0;
     }
     EACH_IN (m->method != BY_STANDBY && m->method != BY_CALL && w->path != 0 && w->lost_at == NEVER
-                 ? w->audible & ~w->doubtful
+                 ? w->audible & ~w->doubtful & ~w->reports->at[w->now].in_doubt
                  : 0,
              a)
         sites |= known_at(w->paths, w->posts[a], m->node) + QUIET_AFTER_S < w->now &&

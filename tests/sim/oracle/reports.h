@@ -17,6 +17,12 @@ struct reports {
     struct reported at[RUN_MAX_S + 1];
 };
 
+/* Returns the alerts that are firing or whose resolve is in doubt. */
+static inline unsigned lasting(const struct reports *r, int t)
+{
+    return r->at[t].firing | r->at[t].in_doubt;
+}
+
 /* `declared` is the incident's DECLARE or CREATE event. The caller frees the result. */
 struct reports *reports_new(const struct paths *p, const struct event *declared);
 /* Returns the result of reports_new() for the source of the inhibition. It is empty if there is no

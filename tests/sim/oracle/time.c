@@ -400,17 +400,17 @@ static bool is_held(struct watch *w, int site)
 
 void expect_second(struct watch *w)
 {
-    unsigned unanswered;
+    unsigned unanswered, in_doubt = w->declared.pair ? w->reports->at[w->now].in_doubt : 0;
     enum answer before = w->paging;
 
     follow_people(w);
     follow_suppression(w);
     follow_acknowledgement(w);
-    w->last_firing_at = w->firing & ~w->doubtful ? w->now : w->last_firing_at;
+    w->last_firing_at = w->firing & ~w->doubtful & ~in_doubt ? w->now : w->last_firing_at;
     unanswered = w->audible & ~w->covered;
-    w->paging = unanswered == 0 || w->suppressed == YES                      ? NO
-                : w->suppressed == MAYBE || (unanswered & ~w->doubtful) == 0 ? MAYBE
-                                                                             : YES;
+    w->paging = unanswered == 0 || w->suppressed == YES                                  ? NO
+                : w->suppressed == MAYBE || (unanswered & ~w->doubtful & ~in_doubt) == 0 ? MAYBE
+                                                                                         : YES;
     if (w->paging != NO)
         w->loud_at[SITES] = w->now;
     for (int site = 0; site < SITES; site++) {
