@@ -52,8 +52,7 @@ void continue_on_standby(struct watch *w)
     w->step.due = (int)max_i64(w->step.due, min_i64(contact, w->next_standby_step));
 }
 
-/* All messages to a user about one incident have the same link, so it may answer a later message
- * than the one that the user took it from. */
+/* M3: A link answers its own message. A key press may answer a later message to the same user. */
 static const struct message *answered_message(struct watch *w, const struct event *e)
 {
     const struct message *m = w->record->messages.v + e->message, *latest = m;
@@ -65,7 +64,7 @@ static const struct message *answered_message(struct watch *w, const struct even
             (o->is_page || o->incidents == 0))
             latest = o;
     }
-    return latest != m && other_reading(w) ? latest : m;
+    return e->by_call && latest != m && other_reading(w) ? latest : m;
 }
 
 /* R5: Returns the alerts that an answer covers in this incident. */
@@ -73,9 +72,7 @@ static unsigned answered_alerts(struct watch *w, const struct message *m)
 {
     const struct message *first = w->record->messages.v;
     const struct message *opener = m;
-    int changed_at = (int)max_i64(
-        w->first_firing_at - 1,
-        max_i64(w->is_gap_hidden && other_reading(w) ? 0 : w->reopened_at, w->reassigned_at));
+    int changed_at = (int)max_i64(w->first_firing_at - 1, w->reassigned_at);
     unsigned alerts = m->alerts[w->declared.incident];
 
     for (const struct message *o = m; opener->is_digest && o-- > first;) {
@@ -93,18 +90,20 @@ static unsigned answered_alerts(struct watch *w, const struct message *m)
         (changed_at >= m->t && changed_at > w->opened_at && other_reading(w)))
         return 0;
     EACH_IN (m->is_digest || !m->is_page || w->declared.verb == CREATE ? w->members : 0, a) {
-        if (received_at(w->paths, w->posts[a], m->node) < m->t ||
+        if ((w->posts[a]->t > m->t && HAS(lasting(w->reports, m->t), a) && !other_reading(w)) ||
+            received_at(w->paths, w->posts[a], m->node) < m->t ||
             (w->posts[a]->t <= m->t && !other_reading(w)) || w->declared.verb == CREATE)
             alerts |= ONE(a);
     }
-    EACH_IN (w->firing & ~alerts, a) /* The alert was on its way while the page was written. */
-        w->maybe_covered |= received_at(w->paths, w->posts[a], m->node) + 1 >= m->t &&
-                                    w->posts[a]->t <= m->t + (m->node < G1 ? EARLY_S + 1 : 0)
-                                ? ONE(a)
-                                : 0;
+    /* M3: Only a global node adds the firings of the next second to its page. */
+    EACH_IN (m->node >= G1 ? w->firing & ~alerts : 0, a)
+        w->maybe_covered |=
+            received_at(w->paths, w->posts[a], m->node) + 1 >= m->t && w->posts[a]->t <= m->t + 1
+                ? ONE(a)
+                : 0;
     /* The message named an earlier firing of the alert. */
-    EACH_IN (alerts & w->firing, a)
-        alerts &= w->posts[a]->t > m->t && alerts != ONE(a) && other_reading(w) ? ~ONE(a) : ~0U;
+    EACH_IN (alerts, a)
+        alerts &= w->firing_began[a] > m->t ? ~ONE(a) : ~0U;
     uses(w, FEATURE_REPLIES);
     return alerts;
 }
@@ -139,7 +138,8 @@ static bool is_overtaken(struct watch *w, const struct event *e)
 static void acknowledge(struct watch *w, const struct event *e)
 {
     const struct message *m = e->verb == ANSWER ? answered_message(w, e) : NULL;
-    unsigned alerts = m != NULL ? answered_alerts(w, m) : (w->firing & ~w->dismissed) | !w->is_open;
+    unsigned alerts =
+        m != NULL ? answered_alerts(w, m) : (w->members & ~w->dismissed) | !w->is_open;
     int timeout = w->record->org.ack_timeout, node = __builtin_ctz(e->nodes);
 
     if (alerts == 0 || (e->response == NO_RESPONSE && other_reading(w)))
@@ -163,9 +163,13 @@ static void acknowledge(struct watch *w, const struct event *e)
         if (!counts_for_team(w, e, m))
             return;
     }
-    /* The rules leave open whether resolved alerts, and those of another site, are covered. */
-    w->maybe_covered |=
-        w->members & ~alerts & (node < G1 ? ~sites_of(e->nodes) | ~w->firing : ~w->firing);
+    /* M3: A snooze may have been given after the firing of a resolved alert had ended. */
+    EACH_IN (alerts & ~w->firing, a) {
+        if (w->now + EARLY_S >= w->firing_ends[a] || is_unaware(w, node)) {
+            w->maybe_covered |= ONE(a);
+            alerts &= ~ONE(a);
+        }
+    }
     EACH_IN (alerts & w->firing, a) {
         if ((w->declared.verb == CREATE ? known_at : received_at)(w->paths, w->posts[a], node) +
                 EARLY_S >
@@ -328,7 +332,6 @@ static void fire_again(struct watch *w, const struct event *e)
 
     EACH_IN (w->record->org.nodes &GLOBALS, node)
         is_hidden |= resolve_known_at(w, (int)node) > w->resolved_at + EARLY_S;
-    w->is_gap_hidden = is_hidden;
     w->is_gap_excused = is_hidden && gap >= notice_due && other_reading(w);
     if (w->is_gap_excused) {
         judge(w, PAGED, "", NOBODY, HIDDEN_GAP);
@@ -533,12 +536,33 @@ static void look(struct watch *w, const struct event *e)
         promise(w, TRUTHFUL, "announced_step", ANYONE, e->next_step);
 }
 
+/* M3: An answer must be accepted while a firing that it is about lasts, also during a gap. */
+static void judge_rejection(struct watch *w, const struct event *e)
+{
+    const struct message *m = e->verb == ANSWER ? &w->record->messages.v[e->message] : NULL;
+    int shown_at = m != NULL ? m->t : w->now;
+
+    if (w->reassigned_at >= shown_at || w->opened_at > shown_at ||
+        (!w->is_open && w->end->verb == FORCE_RESOLVE) ||
+        is_faulty(w->paths, w->path, w->opened_at, w->now))
+        return;
+    EACH_IN ((m != NULL ? m->alerts[w->declared.incident] : w->members) & ~w->dismissed, a) {
+        if (w->firing_began[a] <= shown_at &&
+            (HAS(w->firing, a) || w->now + EARLY_S < w->firing_ends[a])) {
+            judge(w, TRUTHFUL, "answer_rejected", e->by, FAILED);
+            return;
+        }
+    }
+}
+
 void expect_event(struct watch *w, const struct event *e)
 {
     bool is_effective = e->response == ACCEPTED || e->response == NO_RESPONSE;
 
     if (e->verb >= ACK && w->ack != NULL && w->now == w->ack_ends && other_reading(w))
         restart(w, ESCALATES, "acknowledgement_ends");
+    if (e->verb >= ACK && e->verb <= SNOOZE && e->response == CONFLICT && w->opened_at > 0)
+        judge_rejection(w, e);
     if (e->verb == ANSWER && is_effective && w->opened_at > 0)
         acknowledge(w, e);
     if (e->incident != w->declared.incident || (e->verb == LOOK && e->response != ACCEPTED))

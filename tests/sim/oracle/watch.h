@@ -68,7 +68,7 @@ struct watch {
     int firing_began[ALERTS], firing_ends[ALERTS];
     int first_firing_at; /* It precedes opened_at if a forced resolve missed an alert. */
     int last_firing_at;  /* The last second at which a sender had a firing alert. */
-    bool is_open, is_flapping, is_gap_hidden, is_gap_excused, resolved_while_suppressed;
+    bool is_open, is_flapping, is_gap_excused, resolved_while_suppressed;
     int opened_at, moved_at, resolved_at, notified_at, acknowledged_at, reopened_at, reassigned_at;
     const struct event *cause; /* The event that last changed the state. */
 
