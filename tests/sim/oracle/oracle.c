@@ -225,7 +225,7 @@ void oracle_judge(const struct record *r, struct verdict *ret)
     struct paths *paths = paths_new(r);
     struct source *source = xcalloc(1, sizeof(*source));
     unsigned features[INCIDENTS] = {0}, all = 0;
-    struct reports *reports[INCIDENTS] = {0};
+    struct reports *reports[INCIDENTS] = {0}, *cause = reports_of_cause(paths);
     struct record merged;
 
     VEC_EACH (&r->events, const struct event, e) {
@@ -240,15 +240,16 @@ void oracle_judge(const struct record *r, struct verdict *ret)
         VEC_EACH (&r->events, const struct event, e) {
             if ((e->verb != DECLARE && e->verb != CREATE) || (e->kind == KIND_CAUSE) != (pass == 0))
                 continue;
-            features[e->incident] =
-                judge_incident((struct watch){.record = r,
-                                              .paths = paths,
-                                              .declared = *e,
-                                              .reports = reports[e->incident],
-                                              .source = source,
-                                              .as_source = pass == 0 ? source : NULL,
-                                              .lost_at = NEVER},
-                               ret);
+            features[e->incident] = judge_incident(
+                (struct watch){.record = r,
+                               .paths = paths,
+                               .declared = *e,
+                               .reports = reports[e->incident],
+                               .cause_reports = cause,
+                               .source = source,
+                               .as_source = pass == 0 && !r->org.edge_inhibition ? source : NULL,
+                               .lost_at = NEVER},
+                ret);
             all |= features[e->incident];
         }
     }
@@ -262,6 +263,7 @@ void oracle_judge(const struct record *r, struct verdict *ret)
     for (int i = 0; i < INCIDENTS; i++)
         free(reports[i]);
     VEC_CLEAR(&merged.events);
+    free(cause);
     free(source);
     free(paths);
 }

@@ -276,10 +276,34 @@ static void end_suppression(struct watch *w, bool is_certain)
     promise(w, ESCALATES, "suppression_ends", ANYONE, w->now);
 }
 
+/* M5: An edge's inhibition ends 60 s after its source. It is certain only if all edges of the site
+ * have the source. Returns the alerts that are certainly inhibited. */
+static unsigned inhibited_at_edges(const struct watch *w, unsigned *ret_possibly)
+{
+    unsigned certainly = 0;
+
+    for (int t = (int)max_i64(0, w->now - INHIBITION_LINGERS_S - SLACK_S); t <= w->now; t++) {
+        const struct reported *r = &w->cause_reports->at[t];
+
+        *ret_possibly |= sites_of(lasting(w->cause_reports, t) | r->stale);
+        EACH_IN (t<w->now && t> w->now - INHIBITION_LINGERS_S + EARLY_S
+                     ? lasting(w->cause_reports, t)
+                     : 0,
+                 a) {
+            unsigned site = sites_of(ONE(a));
+
+            if (r->holders[a] == (site & w->record->org.nodes))
+                certainly |= site & w->reports->at[t].firing;
+        }
+    }
+    return is_faulty(w->paths, w->path, w->now - DIGEST_S, w->now) ? 0 : certainly;
+}
+
 static void follow_suppression(struct watch *w)
 {
     enum kind kind = w->declared.kind;
     enum answer before = w->suppressed;
+    unsigned possibly = 0;
 
     w->audible =
         w->is_open ? w->firing & ~w->dismissed & (w->outranks ? EDGES : ~silenced_alerts(w)) : 0;
@@ -289,6 +313,10 @@ static void follow_suppression(struct watch *w)
     w->inhibited = kind >= KIND_SYMPTOM && !w->outranks ? w->source->inhibits[w->now] : NO;
     if (w->inhibited == YES && w->source->inhibits[w->now + 1] != YES)
         w->inhibited = MAYBE;
+    if (kind >= KIND_SYMPTOM && !w->outranks && w->record->org.edge_inhibition) {
+        w->audible &= ~inhibited_at_edges(w, &possibly);
+        w->inhibited = w->audible != 0 && !(w->audible & ~possibly) ? MAYBE : NO;
+    }
     w->suppressed =
         w->is_open && (w->audible == 0 || (w->is_waiting && !w->outranks)) ? YES : w->inhibited;
     /* Suppressing a page needs agreement between nodes, and sending one does not. */

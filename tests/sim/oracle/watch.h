@@ -48,7 +48,7 @@ struct watch {
     const struct record *record;
     const struct paths *paths;
     struct event declared;
-    const struct reports *reports;
+    const struct reports *reports, *cause_reports;
     const struct source *source; /* For KIND_SYMPTOM. */
     struct source *as_source;    /* For KIND_CAUSE. */
     struct verdict *verdict;
