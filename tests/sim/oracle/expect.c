@@ -217,7 +217,7 @@ static void escalate(struct watch *w)
     unsigned levels =
         w->level == NO_LEVEL || w->level >= ASSIGNEE
             ? ONE(PRIMARY) | ONE(SECONDARY) | ONE(ROOT)
-            : w->next | (w->begins <= w->now + EARLY_S || w->next == 0 ||
+            : w->next | (w->begins <= w->now + EARLY_S || w->next == 0 || w->begins_run ||
                                  (was_acknowledged &&
                                   (w->goes_to_root || (w->is_low && w->level == ROOT)))
                              ? ONE(PRIMARY) | ONE(SECONDARY) | ONE(ROOT)
@@ -428,6 +428,8 @@ static void end_gap(struct watch *w, int alert)
     if (!is_new && !w->declared.churn)
         return;
     w->firing_began[alert] = w->now;
+    w->named &= ~ONE(alert);
+    w->maybe_named &= ~ONE(alert);
     w->dismissed &= ~ONE(alert);
     w->aside.covered &= w->aside.is_snoozed ? ~0U : ~ONE(alert);
     if (w->is_snoozed && !w->declared.churn)

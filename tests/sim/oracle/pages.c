@@ -159,7 +159,13 @@ static void take_step(struct watch *w, const struct message *m, enum level level
         starts = w->level_at;
     if (!is_repeat)
         promise_kept(w, &w->step);
-    if (w->ack != NULL && !is_repeat) {
+    if (w->begins_run && !is_repeat) {
+        w->policy_level = NO_LEVEL;
+        w->round = 0;
+        w->paged = w->called = 0;
+        w->reached_in_round = false;
+    }
+    if ((w->ack != NULL || w->begins_run) && !is_repeat) {
         w->new_alerts_at = w->now;
         w->new_alerts_interval = (int)max_i64(NEW_ALERTS_INTERVAL_S, 2L * w->new_alerts_interval);
     }
@@ -387,6 +393,17 @@ static void judge_notice(struct watch *w, const struct message *m)
     }
 }
 
+/* A digest counts the alerts that its sender knows, and does not list them. */
+static void note_named(struct watch *w, const struct message *m)
+{
+    unsigned alerts =
+        m->is_digest || w->declared.verb == CREATE ? w->firing : m->alerts[w->declared.incident];
+
+    if (m->node >= G1 && m->delivery == DELIVERED && !(m->is_digest && is_unaware(w, m->node)))
+        w->named |= alerts;
+    w->maybe_named |= alerts;
+}
+
 void pages_judge(struct watch *w, const struct message *m)
 {
     const struct message *first = earlier_copy(w, m);
@@ -411,6 +428,7 @@ void pages_judge(struct watch *w, const struct message *m)
         judge_notice(w, m);
         return;
     }
+    note_named(w, m);
     /* R6: The acknowledgement ends when a node learns of the gap that it could not see. */
     if (w->is_gap_excused && w->is_open && w->ack != NULL && w->ack->t < w->reopened_at &&
         m->node >= G1 && other_reading(w)) {

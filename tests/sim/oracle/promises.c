@@ -37,7 +37,7 @@ void promise_step(struct watch *w, enum rule rule, const char *check, unsigned l
     w->next = levels;
     w->not_before = 0;
     w->begins = w->now;
-    w->may_repeat = w->repeat_restarts_delay = false;
+    w->begins_run = w->may_repeat = w->repeat_restarts_delay = false;
 }
 
 /* Returns the nodes that may send the message. Standby pages only for its own urgent alerts, and it

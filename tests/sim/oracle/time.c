@@ -219,7 +219,8 @@ static void follow_as_source(struct watch *w)
 {
     uint8_t *inhibits = &w->as_source->inhibits[w->now];
     bool is_confirmed = next_contact(w->paths, w->path, w->now) == w->now;
-    bool has_responder = w->ack != NULL || (w->reached_in_round && w->step.check != NULL);
+    bool has_responder =
+        w->ack != NULL || (w->reached_in_round && w->step.check != NULL && !w->begins_run);
     bool is_starting = w->level == NO_LEVEL
                            ? w->now <= max_i64(w->step.made, w->reopened_at) + SOURCE_WAIT_S +
                                            (w->record->org.digests ? DIGEST_S : 0)
@@ -399,6 +400,27 @@ static void follow_acknowledgement(struct watch *w)
     }
 }
 
+/* M2: A firing that no page has named starts a finished policy again. */
+static void follow_unnamed(struct watch *w)
+{
+    if (w->ack != NULL || w->level == NO_LEVEL || (w->step.check != NULL && !w->begins_run))
+        return;
+    EACH_IN (w->audible & w->maybe_named & ~w->named, a)
+        w->named |= other_reading(w) ? 0 : ONE(a);
+    w->maybe_named &= ~w->audible;
+    if (!(w->audible & ~w->named) && w->begins_run) {
+        w->step.check = NULL;
+        w->next = 0;
+        w->begins_run = false;
+    } else if ((w->audible & ~w->named) && !w->begins_run) {
+        promise_step(
+            w, PAGED, "new_firing", ONE(first_level(w)),
+            (int)max_i64(w->now + NEW_ALERTS_WAIT_S, w->new_alerts_at + w->new_alerts_interval));
+        w->step.wait = NEW_ALERTS_WAIT_S;
+        w->begins_run = true;
+    }
+}
+
 /* R4: Returns whether the global tier had the time to tell the site to hold these alerts. */
 static bool is_held(struct watch *w, int site)
 {
@@ -434,6 +456,7 @@ void expect_second(struct watch *w)
     follow_people(w);
     follow_suppression(w);
     follow_acknowledgement(w);
+    follow_unnamed(w);
     w->last_firing_at = w->firing & ~w->doubtful & ~in_doubt ? w->now : w->last_firing_at;
     unanswered = w->audible & ~w->covered;
     w->paging = unanswered == 0 || w->suppressed == YES                                  ? NO

@@ -63,6 +63,7 @@ struct watch {
     /* Sets of alerts. A doubtful alert has resolved, but no edge has accepted that yet. */
     unsigned firing, doubtful, dismissed, audible, members, path;
     unsigned covered, maybe_covered, covered_on_standby;
+    unsigned named, maybe_named; /* The firings that pages of the global tier have named. */
     const struct event *posts[ALERTS], *end;
     /* M1: When each alert's firing began, and when it ends if its current gap lasts. */
     int firing_began[ALERTS], firing_ends[ALERTS];
@@ -103,6 +104,7 @@ struct watch {
     struct promise step, promises[32];
     struct event step_page;                 /* When and where the current level was paged. */
     bool may_repeat, repeat_restarts_delay; /* The current level may be paged again. */
+    bool begins_run; /* M2: The policy has finished, and `step` starts it again. */
     bool reached, reached_in_round, goes_to_root;
     unsigned paged, called; /* The users who were paged since the policy started. */
     const struct message *unconfirmed_notice[USERS];
