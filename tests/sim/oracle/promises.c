@@ -32,7 +32,14 @@ struct promise *promise(struct watch *w, enum rule rule, const char *check, unsi
 
 void promise_step(struct watch *w, enum rule rule, const char *check, unsigned levels, int due)
 {
-    w->step = new_promise(w, rule, check, due);
+    int team = w->team != NO_TEAM ? w->team : w->declared.team;
+    const int *waits = w->record->org.wait;
+    int wait = team == TEAM_WEB ? (int)max_i64(waits[TEAM_DB], waits[TEAM_NET]) : waits[team];
+
+    /* A round may begin with a `wait` step. */
+    wait = HAS(levels, PRIMARY) && rule != TRUTHFUL ? wait : 0;
+    w->step = new_promise(w, rule, check, due + wait);
+    w->step.wait_step = wait;
     w->step.senders |= rule != TRUTHFUL ? EDGES : 0;
     w->next = levels;
     w->not_before = 0;
@@ -166,7 +173,7 @@ static int limit(const struct watch *w, const struct promise *p, enum outcome *r
                 (int)max_i64(informed[1][node], known_at(w->paths, w->reassignment, (int)node));
     }
     *ret_excuse = MET;
-    for (int t = p->due; t <= min_i64(end, w->record->end); t++) {
+    for (int t = p->due - p->wait_step; t <= min_i64(end, w->record->end); t++) {
         enum outcome excuse = obstacle(w, p, t, informed);
 
         if (excuse == MET)
@@ -174,7 +181,7 @@ static int limit(const struct watch *w, const struct promise *p, enum outcome *r
         *ret_excuse = *ret_excuse == MET ? excuse : *ret_excuse;
         while (t < w->record->end && obstacle(w, p, t + 1, informed) != MET)
             t++;
-        end = deadline(w, p, t + 1 + p->wait);
+        end = deadline(w, p, t + 1 + p->wait + p->wait_step);
     }
     return end;
 }
@@ -232,7 +239,7 @@ void promises_check(struct watch *w)
     if (w->paging == NO)
         w->begins = (int)max_i64(w->begins, w->now);
     if (w->step.check != NULL && (w->paging != YES || is_paused(w)))
-        w->step.due = (int)max_i64(w->step.due, w->now + 1);
+        w->step.due = (int)max_i64(w->step.due, w->now + 1 + w->step.wait_step);
     if (w->step.check != NULL)
         check(w, &w->step);
     for (struct promise *p = w->promises; p < w->promises + ARRAY_SIZE(w->promises); p++) {

@@ -30,6 +30,7 @@ struct promise {
     unsigned senders;
     int made, due;
     int wait;          /* A designed wait that begins when the sender knows of the cause. */
+    int wait_step;     /* The delay of a `wait` step that precedes the message. */
     bool is_optional;  /* The message is allowed, but not owed. */
     bool is_requested; /* The message is for an added responder, whom nothing else stops. */
     const struct event *cause;
