@@ -9,6 +9,8 @@
 static const char usage[] =
     "usage: sim --oracle [--seed N | --seeds N [--first N] | --timeline FILE] [OPTION...]\n"
     "  --no-faults      Generate no faults.\n"
+    "  --realistic      Also generate replicas, changing labels, wait steps and wrong clocks.\n"
+    "  --promise        Run only the promise checker, whose rule is Named.\n"
     "  --trace, --logs  Print the timeline with all messages, or also with the nodes' logs.\n"
     "  --shrink TEXT    Reduce each failure whose name starts with TEXT, and print its timeline.\n"
     "  --coverage       Also check the excuses' shares and the pairs of features.\n"
@@ -17,7 +19,7 @@ static const char usage[] =
 
 struct command {
     uint64_t first, seeds, jobs;
-    bool faults, coverage;
+    bool faults, coverage, skips_oracle, is_realistic;
     enum detail detail;
     const char *timeline, *shrink;
     enum bug bug;
@@ -112,9 +114,10 @@ static void run_one(size_t index, void *ret, const void *arg)
     bool has_faults = false;
 
     if (c->timeline == NULL)
-        timeline = timeline_generate(c->first + index, c->faults);
+        timeline = timeline_generate(c->first + index, c->faults, c->is_realistic);
     else if (!timeline_read(c->timeline, &timeline))
         exit(2);
+    timeline.skips_oracle = c->skips_oracle;
     (void)snprintf(seed, sizeof(seed), "%lu ", c->first + index);
     (void)snprintf(prefix, sizeof(prefix), c->timeline == NULL ? "# seed %lu:" : "#",
                    c->first + index);
@@ -145,22 +148,30 @@ static void run_one(size_t index, void *ret, const void *arg)
     (void)fflush(stdout);
 }
 
+static uint64_t violations(const struct tally *t)
+{
+    return t->obligations[NAMED][0][FAILED] + t->obligations[NAMED][1][FAILED];
+}
+
 static int run_all(const struct command *c)
 {
     struct row *rows = parallel_rows(c->seeds, sizeof(*rows));
     bool ok = parallel_run(c->jobs, c->seeds, run_one, rows, sizeof(*rows), c), within_shares;
     struct tally total = {0};
-    unsigned failures = 0;
+    unsigned failures = 0, broken_runs = 0;
 
     for (size_t i = 0; i < c->seeds; i++) {
         tally_add(&total, &rows[i].tally);
         failures += rows[i].failures;
+        broken_runs += violations(&rows[i].tally) > 0;
         ok &= !rows[i].is_wrong;
     }
     parallel_rows_free(rows, c->seeds, sizeof(*rows));
     within_shares = tally_report(&total);
     if (c->coverage)
         ok &= tally_has_all_pairs(&total) && within_shares;
+    printf("the promise checker found %lu unnamed firings in %u of %lu runs\n", violations(&total),
+           broken_runs, c->seeds);
     printf("%u %s\n", failures,
            c->bug != BUG_none ? "failures are caused by the planted bug" : "failures");
     return !(ok && (failures > 0) == (c->bug != BUG_none));
@@ -170,6 +181,8 @@ static bool parse_option(struct command *c, int option)
 {
     c->faults &= option != 'c';
     c->coverage |= option == 'C';
+    c->is_realistic |= option == 'r';
+    c->skips_oracle |= option == 'p';
     c->detail = option == 't' ? SHOW_MESSAGES : option == 'l' ? SHOW_LOGS : c->detail;
     c->timeline = option == 'T' ? optarg : c->timeline;
     c->shrink = option == 'S' ? optarg : c->shrink;
@@ -189,6 +202,8 @@ int oracle_command(int argc, char **argv)
                                             {"seeds", required_argument, NULL, 'n'},
                                             {"jobs", required_argument, NULL, 'j'},
                                             {"no-faults", no_argument, NULL, 'c'},
+                                            {"promise", no_argument, NULL, 'p'},
+                                            {"realistic", no_argument, NULL, 'r'},
                                             {"trace", no_argument, NULL, 't'},
                                             {"logs", no_argument, NULL, 'l'},
                                             {"timeline", required_argument, NULL, 'T'},

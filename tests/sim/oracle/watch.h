@@ -3,7 +3,7 @@
  * the messages that arrive. */
 #pragma once
 
-#include "tests/sim/oracle/paths.h"
+#include "tests/sim/oracle/reports.h"
 
 enum {
     SLACK_S = 5,
@@ -30,6 +30,7 @@ struct promise {
     unsigned senders;
     int made, due;
     int wait;          /* A designed wait that begins when the sender knows of the cause. */
+    int wait_step;     /* The delay of a `wait` step that precedes the message. */
     bool is_optional;  /* The message is allowed, but not owed. */
     bool is_requested; /* The message is for an added responder, whom nothing else stops. */
     const struct event *cause;
@@ -48,6 +49,7 @@ struct watch {
     const struct record *record;
     const struct paths *paths;
     struct event declared;
+    const struct reports *reports, *cause_reports;
     const struct source *source; /* For KIND_SYMPTOM. */
     struct source *as_source;    /* For KIND_CAUSE. */
     struct verdict *verdict;
@@ -62,10 +64,13 @@ struct watch {
     /* Sets of alerts. A doubtful alert has resolved, but no edge has accepted that yet. */
     unsigned firing, doubtful, dismissed, audible, members, path;
     unsigned covered, maybe_covered, covered_on_standby;
+    unsigned named, maybe_named; /* The firings that pages of the global tier have named. */
     const struct event *posts[ALERTS], *end;
+    /* M1: When each alert's firing began, and when it ends if its current gap lasts. */
+    int firing_began[ALERTS], firing_ends[ALERTS];
     int first_firing_at; /* It precedes opened_at if a forced resolve missed an alert. */
     int last_firing_at;  /* The last second at which a sender had a firing alert. */
-    bool is_open, is_flapping, is_gap_hidden, is_gap_excused, resolved_while_suppressed;
+    bool is_open, is_flapping, is_gap_excused, resolved_while_suppressed;
     int opened_at, moved_at, resolved_at, notified_at, acknowledged_at, reopened_at, reassigned_at;
     const struct event *cause; /* The event that last changed the state. */
 
@@ -100,6 +105,7 @@ struct watch {
     struct promise step, promises[32];
     struct event step_page;                 /* When and where the current level was paged. */
     bool may_repeat, repeat_restarts_delay; /* The current level may be paged again. */
+    bool begins_run; /* M2: The policy has finished, and `step` starts it again. */
     bool reached, reached_in_round, goes_to_root;
     unsigned paged, called; /* The users who were paged since the policy started. */
     const struct message *unconfirmed_notice[USERS];
@@ -107,8 +113,6 @@ struct watch {
 };
 
 /* oracle.c */
-void count(struct verdict *v, enum rule rule, bool on_faulty_path, enum outcome outcome);
-void fail(struct verdict *v, struct failure f, bool on_faulty_path);
 /* Records an outcome at the current time. A failure is named by `check`. */
 void judge(struct watch *w, enum rule rule, const char *check, int user, enum outcome outcome);
 /* Returns whether to take the second of two possible readings. */
