@@ -52,13 +52,18 @@ struct alert {
     uint32_t muting_generation;
     uint8_t severity; /* severity rank + 1, cached by the overview; 0 if not computed yet */
     bool silenced : 1, inhibited : 1; /* muting state cached by the overview */
-    bool firing;                      /* the state last reported by alerts_put or alerts_expire */
-    uint8_t counted;   /* state under which groups.c counts the alert; 0 if it is not counted */
-    uint32_t place;    /* position in the alert blocks (alert_blocks.h) */
-    bool grouped;      /* set by groups.c if the alert is in the groups of all its routes */
-    bool forwarded;    /* set by the edge while a forwarded episode of the alert is open */
-    bool timeout : 1;  /* endsAt was derived from resolve_timeout */
-    bool extended : 1; /* kept firing past its endsAt for a slow clock (alert_firing_period.h) */
+    /* These bits are set by the edge, and concern only paging. */
+    bool is_source : 1;   /* The alert is an inhibition source. */
+    bool has_reports : 1; /* The reports of its sender's replicas are tracked. */
+    bool kept_firing : 1; /* Only a repeated resolve has ended it, which paging ignores (M1). */
+    bool in_doubt : 1;    /* Its resolve is in doubt (M1). */
+    bool firing;          /* the state last reported by alerts_put or alerts_expire */
+    uint8_t counted;      /* state under which groups.c counts the alert; 0 if it is not counted */
+    uint32_t place;       /* position in the alert blocks (alert_blocks.h) */
+    bool grouped;         /* set by groups.c if the alert is in the groups of all its routes */
+    bool forwarded;       /* set by the edge while a forwarded episode of the alert is open */
+    bool timeout : 1;     /* endsAt was derived from resolve_timeout */
+    bool extended : 1;    /* kept firing past its endsAt for a slow clock (alert_firing_period.h) */
     bool lapsed : 1;   /* the alert fires only because of the grace period, and inhibits nothing */
     bool leapt : 1;    /* the last put moved endsAt by over ALERT_LEAP_MS, or changed `extended` */
     bool moved : 1;    /* the last put changed the endsAt of a firing alert */
@@ -88,6 +93,12 @@ struct alert {
     uint32_t version;     /* increases when a put is applied or the alert expires */
     uint64_t forward_txn; /* set by the edge to the transaction of the last forwarded transition */
 };
+
+/* `firing` alone is Alertmanager's view, which the edge's own notifications and its API use. */
+static inline bool alert_fires_for_paging(const struct alert *a)
+{
+    return a->firing || a->kept_firing;
+}
 
 /* Prefetches the whole alert and its strings into the CPU cache. */
 static inline void alert_prefetch(const struct alert *a)
