@@ -54,6 +54,13 @@ const struct spool_resolve *recent_resolves_find(const struct recent_resolves *t
     return entry != NULL ? &entry->r : NULL;
 }
 
+void recent_resolves_each(const struct recent_resolves *t,
+                          void (*fn)(const struct spool_resolve *r, void *arg), void *arg)
+{
+    for (const struct recent_resolve *entry = t->by_fp; entry != NULL; entry = entry->hh.next)
+        fn(&entry->r, arg);
+}
+
 void recent_resolves_put(struct recent_resolves *t, const struct spool_resolve *r, uint64_t epoch,
                          struct out *out)
 {
@@ -64,6 +71,7 @@ void recent_resolves_put(struct recent_resolves *t, const struct spool_resolve *
     JSON_PUT(&w, KV("epoch", epoch), KV("episode", r->episode),
              KV("first_seen_ms", r->first_seen_wall_ms), KV("transitions", r->transitions));
     spool_chain_put_json(&w, &r->chain, r->episode);
+    spool_chain_put_stored(&w, &r->chain);
     JSON_PUT(&w, KV("resolved_ms", r->end.wall_ms), kv_bool("in_doubt", r->end.in_doubt));
     json_close_object(&w);
     out_put(out, EDGE_ROW_RESOLVE, row_key(r->fp, out), buf_str(&b));
@@ -98,6 +106,10 @@ void recent_resolves_restore(struct recent_resolves *t, const struct row_op *row
         JSON_GET(o, NULL, INTO("epoch", &stored_epoch), INTO("episode", &r.episode),
                  INTO("first_seen_ms", &r.first_seen_wall_ms), INTO("transitions", &r.transitions),
                  INTO("first_episode", &r.chain.first_episode), INTO("gap_ms", &r.chain.gap_ms),
+                 INTO("steady_episode", &r.chain.steady_episode),
+                 INTO("steady_ms", &r.chain.steady_wall_ms),
+                 INTO("unbroken_episode", &r.chain.unbroken_episode),
+                 INTO("unbroken_starts_ms", &r.chain.unbroken_starts_wall_ms),
                  INTO("gap_in_doubt", &r.chain.gap_in_doubt),
                  INTO("new_firing", &r.chain.new_firing), INTO("resolved_ms", &r.end.wall_ms),
                  INTO("in_doubt", &r.end.in_doubt)) < 0 ||
@@ -107,6 +119,7 @@ void recent_resolves_restore(struct recent_resolves *t, const struct row_op *row
     if (r.chain.first_episode == 0)
         r.chain.first_episode = r.episode;
     r.first_seen_mono_ms = spool_restored_mono_ms(r.first_seen_wall_ms, now);
+    r.chain.steady_mono_ms = spool_restored_mono_ms(r.chain.steady_wall_ms, now);
     r.end.mono_ms = spool_restored_mono_ms(r.end.wall_ms, now);
     add(t, &r);
 }

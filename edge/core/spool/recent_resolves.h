@@ -15,6 +15,8 @@ struct recent_resolves {
 void recent_resolves_clear(struct recent_resolves *t);
 /* Returns the entry of `fp`, or NULL. The entry may be older than reopen_window. */
 const struct spool_resolve *recent_resolves_find(const struct recent_resolves *t, uint64_t fp);
+void recent_resolves_each(const struct recent_resolves *t,
+                          void (*fn)(const struct spool_resolve *r, void *arg), void *arg);
 /* Adds or replaces the entry of r->fp, whose episode numbers belong to `epoch`. */
 void recent_resolves_put(struct recent_resolves *t, const struct spool_resolve *r, uint64_t epoch,
                          struct out *out);

@@ -2,6 +2,7 @@
 
 #include "common/base/text/time_text.h"
 #include "common/base/vec.h"
+#include "common/core/escalation/reopen.h"
 #include "edge/core/node/rows.h"
 #include "edge/core/spool/priority.h"
 #include "edge/core/spool/spool_internal.h"
@@ -293,6 +294,28 @@ void spool_expire_resolves(struct spool *s, struct now now, struct out *out)
     recent_resolves_expire(&s->resolves, now.mono_ms - s->reopen_ms, EXPIRED_PER_STEP_MAX, out);
 }
 
+void kept_row_begin_chain(struct kept_row *r)
+{
+    r->chain.first_episode = r->chain.steady_episode = r->chain.unbroken_episode = r->episode;
+    r->chain.steady_wall_ms = r->first_seen_wall_ms;
+    r->chain.steady_mono_ms = r->first_seen_mono_ms;
+    r->chain.unbroken_starts_wall_ms = r->starts_wall_ms;
+}
+
+static void extend_chain(struct spool_chain *c, const struct spool_chain *before)
+{
+    c->first_episode = before->first_episode;
+    if (c->gap_in_doubt) {
+        c->steady_episode = before->steady_episode;
+        c->steady_wall_ms = before->steady_wall_ms;
+        c->steady_mono_ms = before->steady_mono_ms;
+    }
+    if (c->gap_in_doubt || c->gap_ms < RESOLVED_DELAY_MS) {
+        c->unbroken_episode = before->unbroken_episode;
+        c->unbroken_starts_wall_ms = before->unbroken_starts_wall_ms;
+    }
+}
+
 /* Relates the new row `r` to the resolved episode `last`. A repeated resolve does not move the
  * start of the gap, unless it ends a doubt (M1). */
 static void follow_resolve(struct spool *s, struct kept_row *r, const struct spool_resolve *last,
@@ -302,7 +325,7 @@ static void follow_resolve(struct spool *s, struct kept_row *r, const struct spo
         r->chain.gap_ms = r->first_seen_mono_ms - last->end.mono_ms;
         r->chain.gap_in_doubt = last->end.in_doubt;
         if (!r->chain.new_firing)
-            r->chain.first_episode = last->chain.first_episode;
+            extend_chain(&r->chain, &last->chain);
         recent_resolves_remove(&s->resolves, r->fp, out);
     } else if (last->end.in_doubt) {
         r->episode = last->episode;
@@ -322,24 +345,24 @@ static uint64_t append_change(struct spool *s, const struct spool_change *c, str
 {
     const struct spool_resolve *last = spool_last_resolve(s, c->fp, now);
     struct kept_row *older = spool_find_newest(s, c->fp);
-    struct kept_row fields = {.seq = s->high + 1,
-                              .kind = c->kind.n > 0 ? c->kind : SPOOL_EPISODE,
-                              .fp = c->fp,
-                              .episode = s->high + 1,
-                              .firing = c->firing,
-                              .suppressed = c->suppressed,
-                              .first_seen_wall_ms = now.wall_ms,
-                              .first_seen_mono_ms = now.mono_ms,
-                              .kept_mono_ms = now.mono_ms,
-                              .transitions = 1,
-                              .chain = {.first_episode = s->high + 1,
-                                        .gap_ms = SPOOL_NO_GAP,
-                                        .new_firing = c->firing && c->new_firing},
-                              .end = {.wall_ms = now.wall_ms,
-                                      .mono_ms = now.mono_ms,
-                                      .in_doubt = !c->firing && c->in_doubt},
-                              .flood = flood_key_of(labels_get(c->labels, STR("team")),
-                                                    labels_get(c->labels, STR("alertname")))};
+    struct kept_row fields = {
+        .seq = s->high + 1,
+        .kind = c->kind.n > 0 ? c->kind : SPOOL_EPISODE,
+        .fp = c->fp,
+        .episode = s->high + 1,
+        .firing = c->firing,
+        .suppressed = c->suppressed,
+        .first_seen_wall_ms = now.wall_ms,
+        .first_seen_mono_ms = now.mono_ms,
+        .kept_mono_ms = now.mono_ms,
+        .starts_wall_ms = c->starts_wall_ms == WALL_ABSENT ? 0 : c->starts_wall_ms,
+        .transitions = 1,
+        .chain = {.gap_ms = SPOOL_NO_GAP, .new_firing = c->firing && c->new_firing},
+        .end = {.wall_ms = now.wall_ms,
+                .mono_ms = now.mono_ms,
+                .in_doubt = !c->firing && c->in_doubt},
+        .flood = flood_key_of(labels_get(c->labels, STR("team")),
+                              labels_get(c->labels, STR("alertname")))};
     struct buf tail CLEARED = BUF_EMPTY;
 
     if (older != NULL && older->firing) {
@@ -348,8 +371,6 @@ static uint64_t append_change(struct spool *s, const struct spool_change *c, str
         fields.first_seen_mono_ms = older->first_seen_mono_ms;
         fields.transitions = older->transitions + 1;
         fields.chain = older->chain;
-        fields.refired = older->refired;
-        fields.pause_ms = older->pause_ms;
         if (c->firing) {
             /* Only the suppression has changed, so the sender has not confirmed the alert. */
             fields.restored = older->restored;
@@ -358,11 +379,7 @@ static uint64_t append_change(struct spool *s, const struct spool_change *c, str
         fields.kept_mono_ms = spool_is_pending(s, older) ? older->kept_mono_ms : now.mono_ms;
         remember_resolve(s, &fields, out);
     } else {
-        fields.refired = older != NULL && c->firing;
-        if (older != NULL)
-            fields.pause_ms = older->restored
-                                  ? TIME_NEVER
-                                  : max_i64(older->pause_ms, now.mono_ms - older->kept_mono_ms);
+        kept_row_begin_chain(&fields);
         if (last != NULL)
             follow_resolve(s, &fields, last, out);
         /* A resolved episode keeps its last row until all global nodes have it. */
@@ -532,7 +549,8 @@ void spool_raise_epoch(struct spool *s, uint64_t above, struct now now, struct o
             fields.was.epoch = old_epoch;
             fields.was.seq = r->seq;
         }
-        fields.seq = fields.episode = fields.chain.first_episode = s->high + 1;
+        fields.seq = fields.episode = s->high + 1;
+        kept_row_begin_chain(&fields);
         fields.kept_mono_ms = now.mono_ms;
         if (r->firing)
             kept_row_set_reason(&fields, "refresh");

@@ -43,6 +43,15 @@ struct spool_chain {
     int64_t gap_ms;    /* How long the alert was resolved before this episode, or SPOOL_NO_GAP. */
     bool gap_in_doubt; /* The previous resolve was still in doubt when this episode began. */
     bool new_firing;   /* The episode begins a new firing regardless of the gap. */
+
+    /* The following members are stored, but not sent. Since this episode, which began at these
+     * times, every gap was in doubt. */
+    uint64_t steady_episode;
+    int64_t steady_wall_ms, steady_mono_ms;
+    /* Since this episode, which had this startsAt, no gap could make a resolved notification due.
+     */
+    uint64_t unbroken_episode;
+    int64_t unbroken_starts_wall_ms;
 };
 
 /* When an episode resolved. If a certain resolve has ended a doubt, this is the time of the certain
@@ -70,13 +79,10 @@ struct spool_row {
     struct str suppressed; /* why the alert is suppressed, or "" if it is not */
     int64_t first_seen_wall_ms;
     int64_t first_seen_mono_ms; /* when the episode began, on the monotonic clock */
+    int64_t starts_wall_ms;     /* The startsAt that the global nodes receive. */
     uint64_t transitions;
     struct spool_chain chain;
     struct spool_end end; /* Only for a resolved row. */
-    /* The alert fired again before all global nodes had received its previous resolution. Not
-     * preserved across a restart. */
-    bool refired;
-    int64_t pause_ms; /* With `refired`, an upper limit for the longest gap between the firings. */
     /* When the row was appended or restored. A row that replaces a pending one usually inherits
      * this time. */
     int64_t kept_mono_ms;

@@ -1,5 +1,5 @@
-/* Encodes spool rows as JSON. The same text is written to the database and sent to global nodes,
- * except that a batch has ages where the database has the time of the resolve. */
+/* Encodes spool rows as JSON. The database and the batches each add a few fields to the same text.
+ */
 #include "edge/core/spool/spool_batch.h"
 
 #include "common/base/json/json.h"
@@ -20,6 +20,13 @@ void spool_chain_put_json(struct json_writer *w, const struct spool_chain *c, ui
         json_put_bool(w, "gap_in_doubt", true);
     if (c->new_firing)
         json_put_bool(w, "new_firing", true);
+}
+
+void spool_chain_put_stored(struct json_writer *w, const struct spool_chain *c)
+{
+    JSON_PUT(w, KV("steady_episode", c->steady_episode), KV("steady_ms", c->steady_wall_ms),
+             KV("unbroken_episode", c->unbroken_episode),
+             KV("unbroken_starts_ms", c->unbroken_starts_wall_ms));
 }
 
 struct kept_row *kept_row_new(const struct kept_row *fields, struct str tail)
@@ -127,13 +134,20 @@ void kept_row_put(const struct kept_row *r, struct out *out)
 {
     struct seq_key k = seq_key(r->seq);
     struct buf b CLEARED = BUF_EMPTY;
+    struct json_writer w = {.out = &b};
+    bool is_chained = r->chain.first_episode != r->episode;
 
-    if (!r->firing) {
-        buf_add_fmt(&b, "{\"resolved_ms\":%ld,", r->end.wall_ms);
+    if (!r->firing || is_chained) {
+        json_open_object(&w);
+        if (!r->firing)
+            json_put_i64(&w, "resolved_ms", r->end.wall_ms);
+        if (is_chained)
+            spool_chain_put_stored(&w, &r->chain);
+        buf_add_char(&b, ',');
         buf_add_str(&b, str_sub(r->json, 1, r->json.n));
     }
     out_put(out, EDGE_ROW_SPOOL, (struct str){k.bytes, sizeof(k.bytes)},
-            r->firing ? r->json : buf_str(&b));
+            b.n > 0 ? buf_str(&b) : r->json);
 }
 
 void kept_row_delete(uint64_t seq, struct out *out)

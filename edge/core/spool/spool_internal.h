@@ -22,7 +22,7 @@ struct out;
 /* A row in memory. One allocation holds the struct, the JSON text and the suppression cause. */
 struct kept_row {
     uint64_t seq, fp, episode;
-    int64_t first_seen_wall_ms, first_seen_mono_ms, kept_mono_ms;
+    int64_t first_seen_wall_ms, first_seen_mono_ms, kept_mono_ms, starts_wall_ms;
     uint64_t transitions;
     struct spool_chain chain;
     struct spool_end end;
@@ -44,9 +44,6 @@ struct kept_row {
     struct flood_key flood;
     bool priority; /* a priority row, which is sent ahead of a flood (priority.h) */
     bool promoted; /* already moved by spool_promote_priority */
-    /* The alert fired again before all global nodes had received its previous resolution. */
-    bool refired;
-    int64_t pause_ms;
     UT_hash_handle hh;
 };
 
@@ -127,6 +124,8 @@ struct kept_row *kept_row_new(const struct kept_row *fields, struct str tail);
 struct str kept_row_tail(const struct kept_row *r);
 void spool_change_tail(struct buf *b, const struct spool_change *c);
 void kept_row_set_reason(struct kept_row *r, const char *reason);
+/* Writes the members of the chain that are only stored. */
+void spool_chain_put_stored(struct json_writer *w, const struct spool_chain *c);
 void spool_chain_put_json(struct json_writer *w, const struct spool_chain *c, uint64_t episode);
 
 /* Monotonic time does not survive a restart, so it is derived from the wall clock, even though that
@@ -136,5 +135,7 @@ static inline int64_t spool_restored_mono_ms(int64_t wall_ms, struct now now)
     return now.mono_ms - max_i64(now.wall_ms - max_i64(wall_ms, 0), 0);
 }
 
+/* Makes the row's episode the first of its chain. */
+void kept_row_begin_chain(struct kept_row *r);
 void kept_row_put(const struct kept_row *r, struct out *out);
 void kept_row_delete(uint64_t seq, struct out *out);

@@ -16,8 +16,7 @@ static void row_view(const struct kept_row *r, struct spool_row *ret)
                               .transitions = r->transitions,
                               .chain = r->chain,
                               .end = r->end,
-                              .refired = r->refired,
-                              .pause_ms = r->pause_ms,
+                              .starts_wall_ms = r->starts_wall_ms,
                               .kept_mono_ms = r->kept_mono_ms,
                               .maybe_outdated = r->was.epoch != 0,
                               .json = r->json};
@@ -42,6 +41,12 @@ const struct spool_resolve *spool_last_resolve(const struct spool *s, uint64_t f
     /* A restored entry is obsolete if the database had rejected its deletion. */
     r = spool_find_newest(s, fp);
     return r != NULL && r->firing ? NULL : last;
+}
+
+void spool_each_resolve(const struct spool *s, void (*fn)(const struct spool_resolve *r, void *arg),
+                        void *arg)
+{
+    recent_resolves_each(&s->resolves, fn, arg);
 }
 
 bool spool_next(const struct spool *s, uint64_t from, struct spool_row *ret)

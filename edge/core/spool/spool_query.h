@@ -37,6 +37,9 @@ bool spool_newest(const struct spool *s, uint64_t fp, struct spool_row *ret);
 /* Returns the last episode of `fp` if the alert has been resolved for less than reopen_window, and
  * NULL otherwise. The result is valid until the spool next changes. */
 const struct spool_resolve *spool_last_resolve(const struct spool *s, uint64_t fp, struct now now);
+/* Calls `fn` for each such episode, and possibly for older ones. */
+void spool_each_resolve(const struct spool *s, void (*fn)(const struct spool_resolve *r, void *arg),
+                        void *arg);
 /* Stores the first row with seq >= `from` in *ret. Returns false if there is none. */
 bool spool_next(const struct spool *s, uint64_t from, struct spool_row *ret);
 /* Calls `on_row` with the newest row of every firing alert, in sequence order. */

@@ -46,6 +46,29 @@ static bool read_labels(struct json_reader *r, struct arena *a, struct row_strin
     return r->fault == NULL;
 }
 
+static bool read_chain_member(struct json_reader *r, struct str key, struct spool_chain *c)
+{
+    if (str_eq_c(key, "first_episode"))
+        return json_reader_get_u64(r, &c->first_episode);
+    if (str_eq_c(key, "gap_ms"))
+        return json_reader_get_i64(r, &c->gap_ms);
+    if (str_eq_c(key, "gap_in_doubt"))
+        return json_reader_get_bool(r, &c->gap_in_doubt);
+    if (str_eq_c(key, "new_firing"))
+        return json_reader_get_bool(r, &c->new_firing);
+    if (str_eq_c(key, "steady_episode"))
+        return json_reader_get_u64(r, &c->steady_episode);
+    if (str_eq_c(key, "steady_ms"))
+        return json_reader_get_i64(r, &c->steady_wall_ms);
+    if (str_eq_c(key, "unbroken_episode"))
+        return json_reader_get_u64(r, &c->unbroken_episode);
+    if (str_eq_c(key, "unbroken_starts_ms"))
+        return json_reader_get_i64(r, &c->unbroken_starts_wall_ms);
+    /* Skipping also validates the value, which is sent to global nodes unchanged. */
+    json_reader_skip(r);
+    return true;
+}
+
 static bool read_member(struct json_reader *r, struct str key, struct arena *a,
                         struct kept_row *row, struct row_strings *strings)
 {
@@ -71,14 +94,8 @@ static bool read_member(struct json_reader *r, struct str key, struct arena *a,
         return json_reader_get_u64(r, &row->was.epoch);
     if (str_eq_c(key, "was_seq"))
         return json_reader_get_u64(r, &row->was.seq);
-    if (str_eq_c(key, "first_episode"))
-        return json_reader_get_u64(r, &row->chain.first_episode);
-    if (str_eq_c(key, "gap_ms"))
-        return json_reader_get_i64(r, &row->chain.gap_ms);
-    if (str_eq_c(key, "gap_in_doubt"))
-        return json_reader_get_bool(r, &row->chain.gap_in_doubt);
-    if (str_eq_c(key, "new_firing"))
-        return json_reader_get_bool(r, &row->chain.new_firing);
+    if (str_eq_c(key, "starts_at_ms"))
+        return json_reader_get_i64(r, &row->starts_wall_ms);
     if (str_eq_c(key, "resolved_ms"))
         return json_reader_get_i64(r, &row->end.wall_ms);
     if (str_eq_c(key, "in_doubt"))
@@ -88,9 +105,7 @@ static bool read_member(struct json_reader *r, struct str key, struct arena *a,
         return json_reader_get_i64(r, &row->end.wall_ms);
     if (str_eq_c(key, "labels"))
         return read_labels(r, a, strings);
-    /* Skipping also validates the value, which is sent to global nodes unchanged. */
-    json_reader_skip(r);
-    return true;
+    return read_chain_member(r, key, &row->chain);
 }
 
 static bool is_kind(struct str s)
@@ -216,8 +231,9 @@ static bool restore_row(struct spool *s, struct str key, struct str value, struc
     fields.first_seen_mono_ms = spool_restored_mono_ms(fields.first_seen_wall_ms, now);
     fields.end.mono_ms =
         max_i64(spool_restored_mono_ms(fields.end.wall_ms, now), fields.first_seen_mono_ms);
-    if (fields.chain.first_episode == 0)
-        fields.chain.first_episode = fields.episode;
+    fields.chain.steady_mono_ms = spool_restored_mono_ms(fields.chain.steady_wall_ms, now);
+    if (fields.chain.steady_episode == 0)
+        kept_row_begin_chain(&fields);
     if (ok)
         table_restore(s, kept_row_new(&fields, tail), now);
     return ok;

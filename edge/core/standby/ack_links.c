@@ -18,13 +18,15 @@ struct str standby_receiver_user(const struct standby_config *c, struct str rece
 }
 
 struct str standby_link_url(const struct edge *e, const struct edge_config *c, struct str to,
-                            const char *view, struct str id, struct now now, struct arena *a)
+                            const char *view, struct str id, int64_t sent_wall_ms, struct now now,
+                            struct arena *a)
 {
     const struct federation_config *f = c->federation;
     struct str base = f->web_url.n > 0 ? f->web_url : edge_options(e)->external_url;
     struct str key = ack_link_key(a, str_from(edge_standby(e)->key), id,
                                   standby_receiver_user(&f->standby, to), now);
 
+    key = ack_link_name_message(a, key, sent_wall_ms);
     if (key.n == 0)
         return arena_fmt(a, STR_FMT "/#/%s/" STR_FMT, STR_ARG(base), view, STR_ARG(id));
     return arena_fmt(a, STR_FMT ACK_LINK_PATH_PREFIX "/#/%s/" STR_FMT "?key=" STR_FMT,

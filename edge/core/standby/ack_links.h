@@ -19,7 +19,8 @@ struct standby_config;
 struct str standby_receiver_user(const struct standby_config *c, struct str receiver);
 /* Returns the URL of an incident or a digest, whose `view` is "incidents" or "digests", for a page
  * to the receiver `to`. The URL includes a key if the receiver belongs to a single user and the
- * edge has a site key. */
+ * edge has a site key. The key names the message by `sent_wall_ms`. */
 struct str standby_link_url(const struct edge *e, const struct edge_config *c, struct str to,
-                            const char *view, struct str id, struct now now, struct arena *a);
+                            const char *view, struct str id, int64_t sent_wall_ms, struct now now,
+                            struct arena *a);
 bool standby_names_user(const struct standby_config *c, struct str user);

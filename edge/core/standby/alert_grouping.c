@@ -29,8 +29,9 @@
 struct candidate { /* A firing alert that either needs a page at some point or has been
                       acknowledged. */
     const struct alert *alert;
-    int64_t since_mono_ms; /* When this edge first saw the alert firing. */
-    int64_t due_mono_ms;   /* When a page for the alert is due. May be in the past. */
+    const struct spool_row *row; /* Valid only while the row is being reviewed. */
+    int64_t since_mono_ms;       /* When this edge first saw the alert firing. */
+    int64_t due_mono_ms;         /* When a page for the alert is due. May be in the past. */
     bool suppressed;
     bool paged; /* A global node has already paged for the alert. */
     /* The global tier's acknowledgement that covers the alert, or NULL. */
@@ -49,6 +50,7 @@ struct review {
         struct refired_alert { /* An alert that is firing again after an earlier firing was
                                   acknowledged. */
             struct standby_incident *incident;
+            struct standby_firing *firing;
             struct candidate f;
             int64_t ends_mono_ms; /* When that acknowledgement expires. */
         } * v;
@@ -62,30 +64,49 @@ static void make_id(const struct review *v, const struct alert *a, char ret[STAN
                     alert_label(a, STR("service")));
 }
 
+/* Copies the global tier's acknowledgement into the record. Its `seq` stays 0, so no alert is
+ * covered by row number. */
+static void adopt_global_ack(const struct edge *e, struct standby_incident *i,
+                             const struct standby_global_ack *from, struct now now)
+{
+    const struct spool *spool = uplink_spool(edge_uplink(e));
+    struct standby_ack *to = &i->r.ack;
+
+    standby_ack_renew(i, now);
+    *to = (struct standby_ack){
+        .at_wall_ms = from->at_wall_ms, .epoch = spool_epoch(spool), .snoozed = from->snoozed};
+    i->ack_mono_ms = now.mono_ms - max_i64(now.wall_ms - from->at_wall_ms, 0);
+    if (from->ends_mono_ms != TIME_NEVER)
+        to->timeout_ms = from->ends_mono_ms - i->ack_mono_ms;
+    str_copy(to->id, sizeof(to->id), from->id);
+    str_copy(to->by, sizeof(to->by), from->by);
+    str_copy(to->comment, sizeof(to->comment), from->comment);
+    str_copy(to->stream, sizeof(to->stream), spool_stream(spool));
+    if (i->r.steps == 0)
+        str_copy(i->r.by, sizeof(i->r.by), edge_options(e)->node);
+}
+
 /* Returns whether an acknowledgement from either tier covers the alert, and if so adds the alert to
  * i->covered, which is sent to the peers. They need that list because a restarted edge may lack
  * recent acknowledgements from the global tier, and because the edge that accepted an
  * acknowledgement may not have received the alert yet. */
 static bool is_covered(const struct review *v, struct standby_incident *i,
-                       const struct candidate *f)
+                       struct standby_firing *firing, const struct candidate *f)
 {
-    bool covered = standby_ack_covers(i, f->alert, f->since_mono_ms);
-
-    if (!covered && f->ack == NULL)
-        return false;
-    if (f->ack != NULL)
+    if (f->ack != NULL) {
         v->s->acks_end_mono_ms = min_i64(v->s->acks_end_mono_ms, f->ack->ends_mono_ms);
-    if (standby_alert_set_add(&i->covered, f->alert, v->now) || i->ack_timed_out) {
-        i->coverage_grew = true;
-        i->global_ack = covered ? i->global_ack : f->ack;
+        if (i->r.ack.id[0] == '\0' || i->ack_timed_out)
+            adopt_global_ack(v->e, i, f->ack, v->now);
+        i->coverage_grew |= !firing->covered;
+        firing->covered = true;
+        firing->returned = false;
     }
-    return true;
+    standby_ack_review_firing(v->e, i, firing, f->alert, v->now);
+    return firing->covered && !i->ack_timed_out;
 }
 
-/* Returns whether the incident is still open or can reopen. If so, an acknowledgement or deferral
- * of an alert's earlier firing also applies to its current firing. Returns false after a restart or
- * after a global node has had paging duty, because the edge then does not know for how long the
- * alert was resolved. */
+/* Returns whether the incident is still open or can reopen. If so, a deferral of an alert's earlier
+ * firing also applies to its current firing. */
 static bool is_continuing(const struct review *v, const struct standby_incident *i)
 {
     return !i->restored && !i->resumed &&
@@ -130,11 +151,17 @@ static void add_due(const struct review *v, struct standby_incident *i, const st
         f->alert->starts_wall_ms < v->now.wall_ms - (v->now.mono_ms - last_contact_mono(v));
 }
 
-static struct standby_incident *add_alert(struct review *v, const char *id,
-                                          const struct candidate *f)
+static bool was_notification_due(const struct standby_incident *i)
+{
+    return i->resolved_mono_ms != 0 && !i->has_continued_firing &&
+           i->oldest_mono_ms >= i->ends_mono_ms;
+}
+
+static struct standby_incident *add_alert(struct review *v, const char *id, struct candidate *f)
 {
     struct standby *s = v->s;
     struct standby_incident *i = standby_find(s, str_from(id));
+    struct standby_firing *firing;
     struct str title = monitor_title(i != NULL ? str_from(i->title) : STR_EMPTY,
                                      alert_label(f->alert, STR("alertname")),
                                      alert_label(f->alert, STR("name")), out_arena(v->out));
@@ -146,37 +173,40 @@ static struct standby_incident *add_alert(struct review *v, const char *id,
         free(i->title);
         i->title = xstrndup(title.p, title.n);
     }
+    firing = standby_firing_observe(v->e, i, f->row);
     *VEC_PUSH(&i->firing) = f->alert->fp;
     alert_sharing_add(v->e, f->alert);
-    i->oldest_mono_ms = min_i64(i->oldest_mono_ms, f->since_mono_ms);
-    if (is_covered(v, i, f))
-        i->has_covered_alert = true;
-    else if (!i->ack_timed_out && is_continuing(v, i) &&
-             standby_alert_set_has_any_firing(&i->covered, f->alert))
-        *VEC_PUSH(&v->refired) = (struct refired_alert){.incident = i, .f = *f};
-    else
+    i->oldest_mono_ms = min_i64(i->oldest_mono_ms, firing->since_mono_ms);
+    if (!is_covered(v, i, firing, f)) {
+        /* The resolved notification has ended the acknowledgement. */
+        if (firing->lapsed && !i->ack_timed_out && i->step_mono_ms <= i->ack_mono_ms &&
+            is_continuing(v, i) && was_notification_due(i))
+            f->restart_mono_ms = v->now.mono_ms;
         add_due(v, i, f);
+    } else if (firing->returned) {
+        *VEC_PUSH(&v->refired) = (struct refired_alert){.incident = i, .firing = firing, .f = *f};
+    } else {
+        i->has_covered_alert = true;
+    }
     return i;
 }
 
-static bool was_notification_due(const struct standby *s, const struct standby_incident *i,
-                                 struct now now)
+/* Returns when the incident last reopened after a gap that was not in doubt, or 0. That time is not
+ * stored, so a restart counts as a reopening. */
+static int64_t reopened_mono(const struct standby_incident *i, struct now now)
 {
-    return i->resolved_mono_ms != 0 &&
-           now.mono_ms - i->resolved_mono_ms >= reopen_resolved_delay_ms(i->flapping, s->reopen_ms);
+    return i->has_steady_firing && !i->restored ? i->reopened_mono_ms : now.mono_ms;
 }
 
 /* Returns when acknowledgements from before the incident reopened expire. Returns TIME_NEVER if the
  * incident has not reopened or an acknowledged firing is still active. */
 static int64_t acks_end_mono(const struct review *v, const struct standby_incident *i)
 {
-    int64_t reopened_ms = i->resolved_mono_ms != 0 ? v->now.mono_ms : i->reopened_mono_ms;
+    int64_t reopened_ms = reopened_mono(i, v->now);
 
     if (i->has_covered_alert || reopened_ms == 0 || i->r.ack.snoozed)
         return TIME_NEVER;
-    return was_notification_due(v->s, i, v->now)
-               ? v->now.mono_ms
-               : reopen_ack_ends_mono(reopened_ms, v->s->reopen_ms);
+    return reopen_ack_ends_mono(reopened_ms, v->s->reopen_ms);
 }
 
 /* Decides for each alert that fired again whether its earlier acknowledgement still applies. This
@@ -189,12 +219,12 @@ static void review_refired_alerts(struct review *v)
     VEC_EACH (&v->refired, struct refired_alert, a) {
         if (a->ends_mono_ms > v->now.mono_ms) {
             a->incident->has_covered_alert = true;
-            (void)standby_alert_set_add(&a->incident->refired, a->f.alert, v->now);
+            (void)standby_alert_set_add_id(
+                &a->incident->refired,
+                standby_firing_id(a->firing->fp, a->firing->last_starts_wall_ms), v->now);
             v->s->acks_end_mono_ms = min_i64(v->s->acks_end_mono_ms, a->ends_mono_ms);
         } else {
-            if (was_notification_due(v->s, a->incident, v->now))
-                a->f.restart_mono_ms = v->now.mono_ms;
-            standby_alert_set_drop_any_firing(&a->incident->covered);
+            standby_firing_lapse(a->incident, a->firing);
             add_due(v, a->incident, &a->f);
         }
     }
@@ -242,7 +272,8 @@ static void apply_hold(const struct review *v, int64_t until_ms, struct candidat
  * continue the same global incident. */
 static bool refired_within_window(const struct review *v, const struct spool_row *row)
 {
-    return row->refired && row->first_seen_mono_ms - last_contact_mono(v) < v->s->reopen_ms;
+    return row->chain.first_episode != row->episode &&
+           row->first_seen_mono_ms - last_contact_mono(v) < v->s->reopen_ms;
 }
 
 /* Discards the global tier's acknowledgement of the alert if a snooze on standby has ended since.
@@ -258,30 +289,51 @@ static void drop_ack_ended_by_snooze(const struct review *v, const char *id, str
     f->due_mono_ms = standby_ack_ends_mono(i);
 }
 
+/* Gaps in doubt change nothing that the global tier has decided (M3). */
+static struct spool_row without_gaps_in_doubt(const struct spool_row *row)
+{
+    struct spool_row ret = *row;
+
+    ret.episode = row->chain.steady_episode;
+    ret.first_seen_mono_ms = row->chain.steady_mono_ms;
+    return ret;
+}
+
+static bool was_covered_on_standby(const struct standby *s, const char *id, uint64_t fp)
+{
+    const struct standby_incident *i = standby_find(s, str_from(id));
+    const struct standby_firing *f = i != NULL ? standby_firing_find(i, fp) : NULL;
+
+    return f != NULL && (f->covered || f->lapsed);
+}
+
 /* Reviews one firing alert from the spool. Its page is due when the global tier would page next, or
  * immediately if no global node has received the alert. */
 static void review_spool_row(const struct spool_row *row, void *arg)
 {
     struct review *v = arg;
     struct candidate f = {.alert = alerts_find(edge_alerts(v->e), row->fp),
+                          .row = row,
                           .since_mono_ms = row->first_seen_mono_ms,
                           .due_mono_ms = row->first_seen_mono_ms,
                           .suppressed = row->suppressed.n > 0};
     struct str global_id = STR_EMPTY;
-    struct spool_row at_site = *row;
+    struct spool_row at_site = without_gaps_in_doubt(row);
     bool is_known;
     struct standby_incident *i;
     char id[STANDBY_ID_N + 1];
 
     v->n++;
-    if (f.alert == NULL || !f.alert->firing)
+    if (f.alert == NULL || !alert_fires_for_paging(f.alert))
         return;
     is_known = standby_global_knows_from_peer(v->s->global_state, f.alert, &at_site,
                                               last_contact_mono(v)) ||
-               uplink_row_is_delivered(edge_uplink(v->e), row->episode);
+               uplink_row_is_delivered(edge_uplink(v->e), at_site.episode);
     f.due_mono_ms = at_site.first_seen_mono_ms;
-    if ((f.alert->from_peer || is_known) &&
-        standby_global_is_forced(v->s->global_state, edge_config(v->e)->federation->site, f.alert))
+    if ((f.alert->from_peer || is_known ||
+         uplink_row_is_delivered(edge_uplink(v->e), row->chain.unbroken_episode)) &&
+        standby_global_is_forced(v->s->global_state, edge_config(v->e)->federation->site, f.alert,
+                                 row))
         return;
     if (f.suppressed && is_known)
         f.suppressed = !standby_global_overrides_suppression(
@@ -290,7 +342,7 @@ static void review_spool_row(const struct spool_row *row, void *arg)
     if (is_known)
         standby_global_alert_due(v->s->global_state, id, f.alert, uplink_spool(edge_uplink(v->e)),
                                  &at_site, v->now, &f.due_mono_ms, &f.ack, &global_id);
-    else if (refired_within_window(v, row))
+    else if (refired_within_window(v, &at_site))
         (void)standby_global_refired_due(v->s->global_state, id, &f.due_mono_ms);
     drop_ack_ended_by_snooze(v, id, &f);
     if (alert_label(f.alert, STR("dedup_key")).n > 0)
@@ -300,10 +352,11 @@ static void review_spool_row(const struct spool_row *row, void *arg)
         apply_hold(
             v, standby_global_held_until_mono(v->s->global_state, &at_site, last_contact_mono(v)),
             &f);
-    else if (refired_within_window(v, row) &&
-             row->pause_ms > row->first_seen_mono_ms - v->s->begun_mono_ms)
-        apply_hold(
-            v, standby_global_refired_ack_ends_mono(v->s->global_state, row, v->s->reopen_ms), &f);
+    else if (refired_within_window(v, &at_site) && !was_covered_on_standby(v->s, id, row->fp))
+        apply_hold(v,
+                   standby_global_refired_ack_ends_mono(v->s->global_state, edge_uplink(v->e),
+                                                        &at_site, v->s->reopen_ms),
+                   &f);
     if (f.due_mono_ms == TIME_NEVER && f.ack == NULL)
         return;
     i = add_alert(v, id, &f);
@@ -317,7 +370,16 @@ static void review_overflow_alert(const struct alert *a, int64_t since_mono_ms, 
 {
     struct review *v = arg;
     struct str cause = edge_suppress_cause(v->e, a, STR_EMPTY, v->now, out_arena(v->out));
+    /* The time of arrival takes the place of an episode number. */
+    uint64_t episode = (uint64_t)max_i64(since_mono_ms, 1);
+    const struct spool_row row = {
+        .fp = a->fp,
+        .episode = episode,
+        .first_seen_mono_ms = since_mono_ms,
+        .starts_wall_ms = a->starts_wall_ms,
+        .chain = {.steady_episode = episode, .steady_mono_ms = since_mono_ms}};
     struct candidate f = {.alert = a,
+                          .row = &row,
                           .since_mono_ms = since_mono_ms,
                           .due_mono_ms = since_mono_ms,
                           .suppressed = cause.n > 0};
@@ -365,33 +427,6 @@ static void begin_next_incident(struct standby_incident *i)
         standby_ack_clear(i);
 }
 
-/* Copies the global tier's acknowledgement into the record, unless the record has an active one.
- * The alerts that it covers are identified only by the firing IDs in i->covered. */
-static void adopt_global_ack(const struct edge *e, struct standby_incident *i, struct now now)
-{
-    const struct standby_global_ack *from = i->global_ack;
-    struct standby_ack *to = &i->r.ack;
-
-    if (to->id[0] == '\0' || i->ack_timed_out) {
-        *to = (struct standby_ack){0};
-        i->ack_timed_out = false;
-        to->at_wall_ms = from->at_wall_ms;
-        /* `seq` stays 0, so no alert is covered by row number. */
-        to->epoch = spool_epoch(uplink_spool(edge_uplink(e)));
-        i->ack_mono_ms = now.mono_ms - max_i64(now.wall_ms - from->at_wall_ms, 0);
-        if (from->ends_mono_ms != TIME_NEVER)
-            to->timeout_ms = from->ends_mono_ms - i->ack_mono_ms;
-        to->snoozed = from->snoozed;
-        str_copy(to->id, sizeof(to->id), from->id);
-        str_copy(to->by, sizeof(to->by), from->by);
-        str_copy(to->comment, sizeof(to->comment), from->comment);
-        (void)snprintf(to->stream, sizeof(to->stream), STR_FMT,
-                       STR_ARG(spool_stream(uplink_spool(edge_uplink(e)))));
-    }
-    if (i->r.steps == 0)
-        str_copy(i->r.by, sizeof(i->r.by), edge_options(e)->node);
-}
-
 /* Returns the reopen window for the incident. It is 0 for a restored incident whose alerts were not
  * sent again soon after the restart, because that incident may have resolved long ago. */
 static int64_t reopen_ms(const struct edge *e, const struct standby *s,
@@ -413,29 +448,33 @@ static void update_incident(struct edge *e, struct standby *s, struct standby_in
      * its last step. */
     if (i->unsuppressed == 0 && i->firing.n > 0)
         i->due_since_mono_ms = 0;
-    if (i->firing.n == 0) {
-        if (i->resolved_mono_ms == 0)
-            i->resolved_mono_ms = now.mono_ms;
+    if (i->firing.n == 0)
         return;
-    }
     /* A step of an earlier standby period counts only if a current alert was firing then. */
     if (i->resumed && !i->has_covered_alert)
         begin_next_incident(i);
     i->resumed = false;
-    i->flapping |= was_notification_due(s, i, now);
-    if (i->resolved_mono_ms != 0 &&
+    i->flapping |= was_notification_due(i);
+    if (i->resolved_mono_ms != 0 && !i->has_continued_firing &&
         !reopen_within_window(i->resolved_mono_ms, reopen_ms(e, s, i, now), now))
         begin_next_incident(i);
-    else if (i->resolved_mono_ms != 0)
-        i->reopened_mono_ms = now.mono_ms;
+    else if (i->resolved_mono_ms != 0 || i->refired.n > 0)
+        i->reopened_mono_ms = reopened_mono(i, now);
     i->resolved_mono_ms = 0;
     i->restored = false;
-    if (i->global_ack != NULL)
-        adopt_global_ack(e, i, now);
-    if (i->coverage_grew)
-        standby_incident_changed(s, i, out);
     if (i->unsuppressed > 0 && (i->due_since_mono_ms == 0 || i->due_since_mono_ms > i->due_mono_ms))
         i->due_since_mono_ms = i->due_mono_ms;
+}
+
+/* An answer during a gap counts (M3). */
+static void review_gaps(const struct review *v, struct standby_incident *i)
+{
+    standby_firings_review_gaps(v->e, i, v->now);
+    STANDBY_EACH_FIRING (i, f) {
+        if (!f->seen && !f->ended)
+            standby_ack_review_firing(v->e, i, f, NULL, v->now);
+    }
+    i->covered_at_peers.n = 0;
 }
 
 void standby_review(struct edge *e, struct standby *s, struct now now, struct out *out)
@@ -455,13 +494,21 @@ void standby_review(struct edge *e, struct standby *s, struct now now, struct ou
         i->restart_mono_ms = 0;
         i->has_covered_alert = i->due_before_lapse = i->acked_by_sender = false;
         i->coverage_grew = i->has_global_incident = false;
-        i->global_ack = NULL;
+        i->has_continued_firing = i->has_steady_firing = false;
+        STANDBY_EACH_FIRING (i, f)
+            f->seen = false;
     }
     spool_each_firing(uplink_spool(edge_uplink(e)), review_spool_row, &v);
     standby_overflow_each(e, s, review_overflow_alert, &v);
     review_refired_alerts(&v);
-    TAILQ_FOREACH (i, &s->incidents, link)
+    TAILQ_FOREACH (i, &s->incidents, link) {
+        review_gaps(&v, i);
         update_incident(e, s, i, now, out);
+        if (i->coverage_grew)
+            standby_incident_changed(s, i, out);
+        else if (i->firings_changed && standby_has_record(i))
+            standby_store_incident(i, out);
+    }
     /* An alert that the spool rejected adds no row when it resolves, so keep reviewing for as long
      * as there are such alerts. */
     s->reviewed_high = s->overflow == NULL ? spool_high(uplink_spool(edge_uplink(e))) : 0;

@@ -36,6 +36,20 @@ bool standby_alert_set_add(struct standby_alert_set *l, const struct alert *a, s
     return add(l, standby_firing_id(a->fp, a->starts_wall_ms), false, now.mono_ms);
 }
 
+bool standby_alert_set_add_id(struct standby_alert_set *l, uint64_t firing_id, struct now now)
+{
+    return add(l, firing_id, false, now.mono_ms);
+}
+
+bool standby_alert_set_remove_id(struct standby_alert_set *l, uint64_t firing_id)
+{
+    const struct standby_alert_entry *n = find(l, firing_id, false);
+
+    if (n != NULL)
+        VEC_REMOVE(l, (size_t)(n - l->v));
+    return n != NULL;
+}
+
 /* A sender may reuse the start time when an alert fires again, which gives the same firing ID. Each
  * entry is therefore bound to the first firing that matches it, and does not match later ones. */
 bool standby_alert_set_has(struct standby_alert_set *l, const struct alert *a,
@@ -74,11 +88,17 @@ void standby_alert_set_drop_any_firing(struct standby_alert_set *l)
 void standby_alert_set_write(struct json_writer *w, const char *key,
                              const struct standby_alert_set *l)
 {
+    size_t written = 0;
+
     json_key_array(w, key);
     VEC_EACH (l, struct standby_alert_entry, n) {
         if (!n->any_firing)
             json_add_hex(w, n->id);
+        written += !n->any_firing;
     }
+    /* A global node takes an empty list for that of an old edge, and then compares times. */
+    if (written == 0)
+        json_add_hex(w, 0);
     json_close_array(w);
 }
 

@@ -25,6 +25,8 @@ struct standby_alert_set { /* Alerts of one incident, in the order in which they
 
 /* Adds the alert's current firing. Returns false if it is already in the set or the set is full. */
 bool standby_alert_set_add(struct standby_alert_set *l, const struct alert *a, struct now now);
+bool standby_alert_set_add_id(struct standby_alert_set *l, uint64_t firing_id, struct now now);
+bool standby_alert_set_remove_id(struct standby_alert_set *l, uint64_t firing_id);
 /* Returns whether the alert's current firing is in the set. since_mono_ms is when this edge first
  * saw that firing. */
 bool standby_alert_set_has(struct standby_alert_set *l, const struct alert *a,

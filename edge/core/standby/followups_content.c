@@ -14,16 +14,16 @@ static size_t notice_alerts(const struct edge *e, const struct tracked_page *p, 
     for (size_t k = 0; k < p->alerts_n; k++) {
         const struct alert *from = alerts_find(edge_alerts(e), p->alerts[k]);
 
-        if (from == NULL || (!from->firing && p->event != NOTICE_RESOLVED))
+        if (from == NULL || (!alert_fires_for_paging(from) && p->event != NOTICE_RESOLVED))
             continue;
-        v[n++] =
-            (struct notice_alert){.labels = labels_copy(a, alert_labels(from, a)),
-                                  .annotations = labels_copy(a, alert_annotations(from, a)),
-                                  .starts_wall_ms = from->starts_wall_ms,
-                                  .ends_wall_ms = from->firing ? WALL_ABSENT : from->ends_wall_ms,
-                                  .resolved = !from->firing,
-                                  .generator_url = arena_str(a, alert_generator_url(from, a)),
-                                  .fp = from->fp};
+        v[n++] = (struct notice_alert){
+            .labels = labels_copy(a, alert_labels(from, a)),
+            .annotations = labels_copy(a, alert_annotations(from, a)),
+            .starts_wall_ms = from->starts_wall_ms,
+            .ends_wall_ms = alert_fires_for_paging(from) ? WALL_ABSENT : from->ends_wall_ms,
+            .resolved = !alert_fires_for_paging(from),
+            .generator_url = arena_str(a, alert_generator_url(from, a)),
+            .fp = from->fp};
     }
     for (size_t k = 0; k < n && p->r.forced_wall_ms != 0; k++) {
         if (!v[k].resolved)

@@ -29,17 +29,33 @@ struct scan {
     size_t n;
 };
 
-static void note_firing(struct scan *scan, const struct alert *a, bool suppressed)
+static struct tracked_incident *incident_of(struct scan *scan, const struct alert *a)
 {
     struct tracked_incident *i;
     char id[STANDBY_ID_N + 1];
 
     scan->n++;
-    if (a == NULL || !a->firing)
-        return;
     standby_make_id(id, edge_config(scan->e)->federation->site, alert_label(a, STR("alertname")),
                     alert_label(a, STR("service")));
     HASH_FIND_STR(scan->t->by_id, id, i);
+    return i;
+}
+
+static void scan_resolve(const struct spool_resolve *r, void *arg)
+{
+    struct scan *scan = arg;
+    const struct alert *a = r->end.in_doubt ? alerts_find(edge_alerts(scan->e), r->fp) : NULL;
+    struct tracked_incident *i = a != NULL ? incident_of(scan, a) : NULL;
+
+    if (i != NULL)
+        i->doubt_ends_mono_ms = max_i64(i->doubt_ends_mono_ms, r->end.mono_ms + scan->s->reopen_ms);
+}
+
+static void note_firing(struct scan *scan, const struct alert *a, bool suppressed)
+{
+    struct tracked_incident *i =
+        a != NULL && alert_fires_for_paging(a) ? incident_of(scan, a) : NULL;
+
     if (i != NULL) {
         i->firing = true;
         i->firing_fp = a->fp;
@@ -86,7 +102,7 @@ static bool all_firing_are_listed(const struct scan *scan, const struct tracked_
         const struct alert *a = alerts_find(
             edge_alerts(scan->e), n < p->alerts_n ? p->alerts[n] : p->incident->firing_fp);
 
-        if (a == NULL || !a->firing)
+        if (a == NULL || !alert_fires_for_paging(a))
             continue;
         if (!is_listed(scan, a, ids) ||
             at_mono_ms <= min_i64(p->at_mono_ms, a->changed_state_mono_ms))
@@ -177,7 +193,7 @@ static bool has_firing_alert(const struct edge *e, const struct tracked_page *p)
     for (size_t n = 0; n < p->alerts_n; n++) {
         const struct alert *a = alerts_find(edge_alerts(e), p->alerts[n]);
 
-        if (a != NULL && a->firing)
+        if (a != NULL && alert_fires_for_paging(a))
             return true;
     }
     return false;
@@ -194,8 +210,12 @@ static void scan_firing_alerts(struct edge *e, struct standby *s, struct scan *s
     struct standby_followups *t = scan->t;
     struct tracked_page *p;
 
-    for (struct tracked_incident *i = t->by_id; i != NULL; i = i->hh.next)
+    for (struct tracked_incident *i = t->by_id; i != NULL; i = i->hh.next) {
+        i->was_in_doubt = i->doubt_ends_mono_ms > scan->now.mono_ms;
         i->firing = i->unsuppressed = false;
+        i->doubt_ends_mono_ms = 0;
+    }
+    spool_each_resolve(uplink_spool(edge_uplink(e)), scan_resolve, scan);
     spool_each_firing(uplink_spool(edge_uplink(e)), scan_spool_row, scan);
     standby_overflow_each(e, s, scan_overflow_alert, scan);
     TAILQ_FOREACH (p, &t->pages, age) {
@@ -208,7 +228,7 @@ static void scan_firing_alerts(struct edge *e, struct standby *s, struct scan *s
     for (struct tracked_incident *i = t->by_id; i != NULL; i = i->hh.next) {
         if (i->firing)
             i->resolved_mono_ms = 0;
-        else if (i->resolved_mono_ms == 0)
+        else if (i->resolved_mono_ms == 0 || (i->was_in_doubt && i->doubt_ends_mono_ms == 0))
             i->resolved_mono_ms = scan->now.mono_ms;
     }
     t->high = spool_high(uplink_spool(edge_uplink(e)));
@@ -326,6 +346,8 @@ static enum notice_event next_followup(const struct scan *scan, const struct tra
         .acknowledged = tracked_page_is_acked(p),
         .reopened = needs_reopened_notice(scan, p)});
 
+    if (next.event == NOTICE_RESOLVED && !forced) /* M1 */
+        next.due_mono_ms = max_i64(next.due_mono_ms, i->doubt_ends_mono_ms);
     *ret_due_mono_ms = next.due_mono_ms;
     return next.event;
 }

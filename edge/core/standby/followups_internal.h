@@ -59,6 +59,8 @@ struct tracked_incident {
     bool flapping;     /* The incident has reopened after its resolved notification. */
     /* When a scan first found no firing alerts, or 0 while any alert is firing. */
     int64_t resolved_mono_ms;
+    int64_t doubt_ends_mono_ms; /* Until when a resolve is in doubt, or 0. */
+    bool was_in_doubt; /* If this scan finds no doubt, the last replica has just resolved. */
     int64_t acked_mono_ms;
     int64_t snooze_end_wall_ms; /* 0 if the latest acknowledgement is not a snooze. */
     char by[129], comment[STANDBY_COMMENT_MAX + 1];

@@ -14,6 +14,7 @@
 #include "edge/core/standby/standby_internal.h"
 #include "edge/core/uplink/clock_samples.h"
 #include "edge/core/uplink/paging_duty_grant.h"
+#include "edge/core/uplink/status.h"
 #include "edge/core/uplink/uplink.h"
 
 struct snapshot_ack {
@@ -377,7 +378,7 @@ bool standby_global_knows_from_peer(const struct standby_global_state *k, const 
     const struct snapshot_alert *a = find_firing(k, alert);
 
     /* A sender may use the same start time again, so the firing must have arrived promptly. */
-    if (a == NULL || !a->at_peer || row->refired ||
+    if (a == NULL || !a->at_peer || row->chain.first_episode != row->episode ||
         row->first_seen_mono_ms > contact_mono_ms + STANDBY_ALERT_RESEND_MS)
         return false;
     row->first_seen_mono_ms = min_i64(row->first_seen_mono_ms, a->received_mono_ms);
@@ -529,13 +530,16 @@ bool standby_global_ack_is_revoked(const struct standby_global_state *k, const c
 /* The forced resolve applies only while no later incident lists the alert, because a sender may
  * reuse startsAt and so produce the same firing ID. */
 bool standby_global_is_forced(const struct standby_global_state *k, struct str site,
-                              const struct alert *a)
+                              const struct alert *a, const struct spool_row *row)
 {
     const struct snapshot_alert *listed = find_alert(k, a->fp);
     uint64_t firing_id = standby_site_firing_id(site, a->fp, a->starts_wall_ms);
     const struct snapshot_forced *f;
 
     HASH_FIND(hh, k->forced, &firing_id, sizeof(firing_id), f);
+    firing_id = standby_site_firing_id(site, a->fp, row->chain.unbroken_starts_wall_ms);
+    if (f == NULL)
+        HASH_FIND(hh, k->forced, &firing_id, sizeof(firing_id), f);
     return f != NULL && (listed == NULL || listed->incident->shared.forced);
 }
 
@@ -602,13 +606,15 @@ bool standby_global_refired_due(const struct standby_global_state *k, const char
 }
 
 int64_t standby_global_refired_ack_ends_mono(const struct standby_global_state *k,
-                                             const struct spool_row *row, int64_t window_ms)
+                                             const struct uplink *u, const struct spool_row *row,
+                                             int64_t window_ms)
 {
     const struct snapshot_alert *a = find_alert(k, row->fp);
     const struct snapshot_incident *i = a != NULL && a->covered ? a->incident : NULL;
 
     if (i == NULL || i->acks == NULL || i->shared.forced ||
-        row->pause_ms >= reopen_resolved_delay_ms(i->snooze != NULL, window_ms))
+        !uplink_row_is_delivered(u, i->snooze != NULL ? row->chain.first_episode
+                                                      : row->chain.unbroken_episode))
         return STANDBY_LONG_AGO;
     return min_i64(i->acks->ack.ends_mono_ms,
                    i->snooze != NULL ? TIME_NEVER

@@ -15,6 +15,7 @@ struct spool;
 struct spool_row;
 struct standby_ack;
 struct standby_global_state;
+struct uplink;
 
 struct standby_global_ack {
     struct str id, by, comment;
@@ -45,7 +46,7 @@ void standby_global_alert_due(const struct standby_global_state *k, const char *
 /* Returns whether a user has force-resolved this firing of the alert. The lookup uses the firing
  * ID, so it still works after the edge was restored from a backup. */
 bool standby_global_is_forced(const struct standby_global_state *k, struct str site,
-                              const struct alert *a);
+                              const struct alert *a, const struct spool_row *row);
 /* Postpones *ret_mono_ms until the global tier's next step, for an alert that resolved and fired
  * again without the global nodes knowing. Returns false and changes nothing if a matching incident
  * has an acknowledgement or has not been paged, or if no step follows. */
@@ -53,7 +54,8 @@ bool standby_global_refired_due(const struct standby_global_state *k, const char
                                 int64_t *ret_mono_ms);
 /* Returns until when such an alert stays acknowledged, which may be in the past. */
 int64_t standby_global_refired_ack_ends_mono(const struct standby_global_state *k,
-                                             const struct spool_row *row, int64_t window_ms);
+                                             const struct uplink *u, const struct spool_row *row,
+                                             int64_t window_ms);
 /* Returns the shortest ack_timeout among the policies of the global incidents with this standby ID.
  * Returns 0 if they have none, and -1 if no global node has reported it. */
 int64_t standby_global_ack_timeout_ms(const struct standby_global_state *k, const char *id);

@@ -6,6 +6,7 @@
 #include "edge/core/cluster/cluster.h"
 #include "edge/core/cluster/gossip_dispatch.h"
 #include "edge/core/node/node.h"
+#include "edge/core/standby/ack_coverage.h"
 #include "edge/core/standby/alert_set.h"
 #include "edge/core/standby/global_incident_snapshot.h"
 #include "edge/core/standby/incident_notes.h"
@@ -21,6 +22,7 @@
 #define SEND_TIMES 2
 #define RESEND_MS MS_PER_S
 #define RECORDS_PER_MESSAGE_MAX 500 /* Maximum number of records per message. */
+#define MESSAGE_BYTES MIB(1)        /* Size at which no more records are added to a message. */
 
 static const struct federation_config *federation(const struct edge *e)
 {
@@ -60,8 +62,8 @@ static size_t write_pending_records(struct standby *s, struct now now, struct js
     TAILQ_FOREACH (i, &s->incidents, link) {
         if (i->record_sends >= SEND_TIMES || !standby_has_record(i))
             continue;
-        if (n++ == RECORDS_PER_MESSAGE_MAX)
-            break;
+        if (n++ == RECORDS_PER_MESSAGE_MAX || w->out->n > MESSAGE_BYTES)
+            return RECORDS_PER_MESSAGE_MAX + 1;
         standby_write_incident(w, i, false, now);
         i->record_sends++;
     }
@@ -114,6 +116,29 @@ int64_t standby_gossip_send(struct edge *e, struct standby *s, struct now now)
     return s->gossip_pending ? now.mono_ms : s->resend_mono_ms;
 }
 
+/* Merges the messages of a signed record, and the firings that its acknowledgement covers. An
+ * earlier acknowledgement that has timed out must not pass its firings on to the current one. */
+static bool merge_facts(struct standby *s, struct standby_incident *i, struct json_object *o,
+                        const struct standby_ack *ack, bool is_new_ack, struct now now)
+{
+    struct arena *scratch CLEARED_ARENA = arena_new(0);
+    struct str text = str_from(json_object_to_json_string_ext(o, JSON_C_TO_STRING_PLAIN));
+    bool has_ended = ack->timeout_ms > 0 && ack->at_wall_ms + ack->timeout_ms <= now.wall_ms;
+    const struct json_view *record;
+    bool changed = false;
+
+    if (json_view_parse_object(text, scratch, &record, NULL) < 0)
+        return false;
+    if (ack->id[0] != '\0' && (!has_ended || strcmp(ack->id, i->r.ack.id) == 0)) {
+        changed = standby_alert_set_merge(&i->covered, o, "covered", now);
+        if (standby_ack_merge(i, record, is_new_ack) || changed) {
+            s->reviewed_high = 0;
+            s->review_mono_ms = now.mono_ms;
+        }
+    }
+    return standby_merge_messages(i, record) || changed;
+}
+
 /* Merges a record from a peer. `is_signed` is true if the message was signed with the site key.
  * Only the steps of an unsigned record are accepted, so that edges without a key still take turns
  * paging, but a forged acknowledgement cannot stop the pages. */
@@ -123,7 +148,7 @@ static void merge_peer_record(struct edge *e, struct standby *s, struct json_obj
     struct standby_incident *i;
     struct standby_record r;
     struct str title;
-    bool changed, revoked;
+    bool changed, revoked, knew_ack;
 
     if (standby_record_read(o, STANDBY_READER_EDGE, now, &r, &title, NULL) < 0)
         return;
@@ -138,18 +163,18 @@ static void merge_peer_record(struct edge *e, struct standby *s, struct json_obj
     if (!is_signed || revoked) {
         r.ack = (struct standby_ack){0};
         r.covered_wall_ms = 0;
-        json_object_object_del(o, "covered");
     }
+    i = standby_find(s, str_from(r.id));
+    knew_ack = i != NULL && strcmp(r.ack.id, i->r.ack.id) == 0;
     changed = standby_merge(e, s, &r, title, now, out);
     i = standby_find(s, str_from(r.id));
     if (i != NULL && (changed || r.generation >= i->r.generation)) {
         changed |= standby_merge_notes(i, o);
         changed |= digest_records_read_object(o, &i->digests);
     }
-    if (i != NULL && standby_alert_set_merge(&i->covered, o, "covered", now)) {
-        s->reviewed_high = 0;
-        changed = true;
-    }
+    if (i != NULL && is_signed)
+        changed |=
+            merge_facts(s, i, o, &r.ack, !knew_ack && strcmp(r.ack.id, i->r.ack.id) == 0, now);
     if (i != NULL && changed)
         standby_store_incident(i, out);
 }

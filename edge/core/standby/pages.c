@@ -9,6 +9,7 @@
 #include "edge/core/standby/ack_links.h"
 #include "edge/core/standby/followups.h"
 #include "edge/core/standby/global_incident_snapshot.h"
+#include "edge/core/standby/messages.h"
 #include "edge/core/standby/page_log.h"
 #include "edge/core/standby/record_store_merge.h"
 #include "edge/core/standby/standby_internal.h"
@@ -169,7 +170,7 @@ static size_t notice_alerts(const struct edge *e, const struct standby_incident 
     VEC_EACH (&i->firing, uint64_t, fp) {
         const struct alert *alert = alerts_find(edge_alerts(e), *fp);
 
-        if (alert == NULL || !alert->firing)
+        if (alert == NULL || !alert_fires_for_paging(alert))
             continue;
         if (n == ALERTS_MAX) {
             (*ret_left_out)++;
@@ -194,7 +195,7 @@ static int64_t opened_wall_ms(const struct edge *e, const struct standby_inciden
     VEC_EACH (&i->firing, uint64_t, fp) {
         const struct alert *alert = alerts_find(edge_alerts(e), *fp);
 
-        if (alert != NULL && alert->firing)
+        if (alert != NULL && alert_fires_for_paging(alert))
             first = min_i64(first, alert->starts_wall_ms);
     }
     return first != INT64_MAX ? first : i->r.step_wall_ms;
@@ -257,7 +258,8 @@ static void set_team_and_severity(const struct standby *s, const struct standby_
 }
 
 static const struct notice *notice_of(const struct edge *e, const struct standby *s,
-                                      const struct standby_page *p, struct now now, struct arena *a)
+                                      const struct standby_page *p, int64_t sent_wall_ms,
+                                      struct now now, struct arena *a)
 {
     struct notice_page *page = notice_page(e, p, a);
     const struct standby_incident *i = p->incident;
@@ -281,7 +283,7 @@ static const struct notice *notice_of(const struct edge *e, const struct standby
     set_team_and_severity(s, i, n->common_labels, page, a);
     page->url_may_be_older = edge_config(e)->federation->web_url.n > 0;
     page->url = standby_link_url(e, p->outgoing.config, p->receiver->name, "incidents",
-                                 page->incident, now, a);
+                                 page->incident, sent_wall_ms, now, a);
     if (p->repaged_wall_ms == 0)
         standby_followups_continue_page(s->followups, i, p->receiver, p->outgoing.attempt.to, now,
                                         page, a);
@@ -305,6 +307,16 @@ static struct digest_entry digest_entry_of(const struct edge *e, const struct st
     ret.rank = 2 * ((p->step == 1) + 2 * !i->has_global_incident) +
                str_eq_c(ret.page->severity, "critical");
     return ret;
+}
+
+static struct standby_message_ref message_ref(const struct standby_page *p, struct str digest,
+                                              int64_t sent_wall_ms)
+{
+    const struct edge_config *config = p->outgoing.config;
+    struct str user = standby_receiver_user(&config->federation->standby, p->receiver->name);
+
+    return (struct standby_message_ref){user.n > 0 ? user : p->receiver->name, digest,
+                                        sent_wall_ms};
 }
 
 /* The digest is recorded before it is sent, so that its link works at every edge by the time the
@@ -332,7 +344,8 @@ static const struct notice *build_digest(void *e, struct outbox_message *const *
                         &recipient, &page, a);
     page->target = receiver;
     page->url_may_be_older = edge_config(e)->federation->web_url.n > 0;
-    page->url = standby_link_url(e, v[0]->config, receiver, "digests", page->incident, now, a);
+    page->url =
+        standby_link_url(e, v[0]->config, receiver, "digests", page->incident, now.wall_ms, now, a);
     for (size_t k = 0; k < n + (page->digest->opener != NULL); k++) {
         struct standby_page *p = k < n ? page_of(v[k]) : &opener;
         const struct digest_record record = {.id = page->digest->id,
@@ -342,7 +355,12 @@ static const struct notice *build_digest(void *e, struct outbox_message *const *
                                              .target = unconst(receiver.p),
                                              .reason = none,
                                              .key = none};
+        /* For the page that began the series, the digest names only what that page named. */
+        const struct message_fact *earlier =
+            k < n ? NULL : standby_message_find(first, message_ref(p, STR_EMPTY, 0));
 
+        (void)standby_message_record(e, p->incident, message_ref(p, page->incident, now.wall_ms),
+                                     earlier != NULL ? &earlier->firings : NULL, out);
         p->sent_at = now;
         if (digest_records_add(&p->incident->digests, &record))
             standby_incident_changed(edge_standby(e), p->incident, out);
@@ -456,17 +474,21 @@ static int64_t prepare(void *e, struct outbox_message *m, struct now now, struct
     VEC_EACH (&page_of(m)->incident->firing, const uint64_t, fp) {
         const struct alert *alert = alerts_find(edge_alerts(e), *fp);
 
-        if (alert != NULL && alert->firing)
+        if (alert != NULL && alert_fires_for_paging(alert))
             return now.mono_ms;
     }
     return now.mono_ms + STANDBY_REVIEW_MS;
 }
 
 static const struct notice *build(void *e, struct outbox_message *m, struct now now,
-                                  struct out *out UNUSED)
+                                  struct out *out)
 {
-    page_of(m)->sent_at = now;
-    return notice_of(e, edge_standby(e), page_of(m), now, m->call.arena);
+    struct standby_page *p = page_of(m);
+    int64_t sent_wall_ms =
+        standby_message_record(e, p->incident, message_ref(p, STR_EMPTY, now.wall_ms), NULL, out);
+
+    p->sent_at = now;
+    return notice_of(e, edge_standby(e), p, sent_wall_ms, now, m->call.arena);
 }
 
 const struct outbox_kind standby_page_kind = {.component = COMPONENT,

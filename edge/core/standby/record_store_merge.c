@@ -1,6 +1,7 @@
 #include "edge/core/standby/record_store_merge.h"
 
 #include "edge/core/node/rows.h"
+#include "edge/core/standby/ack_coverage.h"
 #include "edge/core/standby/alert_set.h"
 #include "edge/core/standby/followups.h"
 #include "edge/core/standby/incident_notes.h"
@@ -15,10 +16,16 @@
 static void write_record(struct json_writer *w, const struct standby_incident *i)
 {
     standby_record_write(w, &i->r, str_from(i->title));
-    if (i->covered.n > 0)
+    if (i->r.ack.id[0] != '\0')
         standby_alert_set_write(w, "covered", &i->covered);
     standby_write_notes(w, i);
     digest_records_write(w, &i->digests);
+}
+
+static void write_facts(struct json_writer *w, const struct standby_incident *i)
+{
+    message_facts_write(w, &i->messages);
+    standby_ack_write(w, i);
 }
 
 void standby_write_incident(struct json_writer *w, const struct standby_incident *i,
@@ -28,6 +35,8 @@ void standby_write_incident(struct json_writer *w, const struct standby_incident
     write_record(w, i);
     if (with_pages)
         standby_page_log_write(w, i);
+    else
+        write_facts(w, i);
     if (with_pages && i->refired.n > 0)
         standby_alert_set_write(w, "refired", &i->refired);
     standby_record_write_ages(
@@ -45,8 +54,11 @@ void standby_store_incident(struct standby_incident *i, struct out *out)
 
     json_begin(&w, &b);
     write_record(&w, i);
+    write_facts(&w, i);
+    standby_firings_write(&w, i);
     standby_page_log_write(&w, i);
     out_put(out, EDGE_ROW_STANDBY, str_from(i->r.id), json_end(&w));
+    i->firings_changed = false;
     i->txn = out_txn(out);
     i->receipts = i->in_flight = 0;
 }
@@ -166,16 +178,41 @@ bool standby_merge(struct edge *e, struct standby *s, const struct standby_recor
     if (i->r.paged && (later || paged) && out != NULL)
         standby_followups_yield(e, s->followups, i, out);
     if (acked) {
-        i->reopened_mono_ms = 0;
+        standby_ack_renew(i, now);
         i->r.ack = r->ack;
         i->ack_mono_ms = mono_of(r->ack.at_wall_ms, now);
-        i->ack_timed_out = false;
+        if (i->step_mono_ms <= i->ack_mono_ms) /* Uncovered firings need a page of their own. */
+            i->due_since_mono_ms = 0;
+        s->review_mono_ms = now.mono_ms;
     }
     if (covers) {
         i->r.covered_wall_ms = r->covered_wall_ms;
         i->covered_mono_ms = mono_of(r->covered_wall_ms, now);
     }
     return true;
+}
+
+bool standby_merge_messages(struct standby_incident *i, const struct json_view *record)
+{
+    struct message_facts messages = {0};
+    bool changed;
+
+    message_facts_read(record, &messages);
+    changed = message_facts_merge(&i->messages, &messages);
+    message_facts_clear(&messages);
+    return changed;
+}
+
+static void restore_facts(struct standby_incident *i, struct str text, struct now now)
+{
+    struct arena *scratch CLEARED_ARENA = arena_new(0);
+    const struct json_view *record;
+
+    if (json_view_parse_object(text, scratch, &record, NULL) < 0)
+        return;
+    standby_firings_restore(i, record, now);
+    (void)standby_merge_messages(i, record);
+    (void)standby_ack_merge(i, record, true);
 }
 
 bool standby_restore_record(struct edge *e, struct standby *s, const struct row_op *row,
@@ -206,6 +243,7 @@ bool standby_restore_record(struct edge *e, struct standby *s, const struct row_
             (void)standby_alert_set_merge(&i->covered, o, "covered", now);
             (void)digest_records_read_object(o, &i->digests);
             standby_page_log_restore(i, o);
+            restore_facts(i, row->value, now);
         }
     }
     json_object_put(o);

@@ -13,7 +13,7 @@ struct standby_overflow {
 
 static bool is_firing_without_row(const struct alert *a)
 {
-    return a != NULL && a->firing && !a->forwarded;
+    return a != NULL && alert_fires_for_paging(a) && !a->forwarded;
 }
 
 void standby_overflow_add(const struct edge *e, struct standby *s, const struct alert *a,

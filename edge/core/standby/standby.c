@@ -81,6 +81,10 @@ static void drop_incident(struct edge *e, struct standby *s, struct standby_inci
     HASH_DELETE(hh, s->by_id, i);
     TAILQ_REMOVE(&s->incidents, i, link);
     VEC_CLEAR(&i->firing);
+    standby_firings_clear(i);
+    message_facts_clear(&i->messages);
+    firing_set_clear(&i->answered);
+    VEC_CLEAR(&i->covered_at_peers);
     VEC_CLEAR(&i->notes);
     VEC_CLEAR(&i->covered);
     VEC_CLEAR(&i->refired);

@@ -2,12 +2,14 @@
  * and their tests, include this header. */
 #pragma once
 
+#include "common/core/escalation/facts.h"
 #include "common/core/model/ack_link_rate_limit.h"
 #include "common/core/notify/digest_records.h"
 #include "common/core/notify/outbox.h"
 #include "edge/core/config/config.h"
 #include "edge/core/spool/spool.h"
 #include "edge/core/standby/alert_set.h"
+#include "edge/core/standby/firings.h"
 #include "edge/core/standby/global_incident_snapshot.h"
 #include "edge/core/standby/incident_notes.h"
 #include "edge/core/standby/page_log.h"
@@ -58,7 +60,12 @@ struct standby_incident {
     struct {
         uint64_t *v;
         size_t n, cap;
-    } firing; /* Fingerprints of the firing alerts, as of the last review. */
+    } firing;                       /* Fingerprints of the firing alerts, as of the last review. */
+    struct standby_firing *firings; /* Hash table by fingerprint. */
+    bool firings_changed;           /* The entries have changed since they were stored. */
+    bool has_continued_firing;      /* The last review found a firing that was already known. */
+    bool has_steady_firing;         /* Such a firing has had no gap since then, except in doubt. */
+    struct message_facts messages;
     /* Number of firing alerts that are neither suppressed nor acknowledged. */
     size_t unsuppressed;
     int64_t oldest_mono_ms; /* When this edge first saw the oldest of the firing alerts. */
@@ -69,9 +76,6 @@ struct standby_incident {
     int64_t restart_mono_ms; /* When such an acknowledgement last ended, or 0. */
     /* The last review added acknowledged alerts that the peers have not been sent yet. */
     bool coverage_grew;
-    /* An acknowledgement from the global tier that the last review newly applied to an alert, or
-     * NULL. */
-    const struct standby_global_ack *global_ack;
     /* The incident is from an earlier standby period, and no review has found it firing since a
      * global node had paging duty. */
     bool resumed;
@@ -82,7 +86,15 @@ struct standby_incident {
     bool ack_timed_out;  /* r.ack had timed out at the last review, so it covers no alerts. */
     /* r.covered_wall_ms on the monotonic clock, or STANDBY_LONG_AGO if it is not set. */
     int64_t covered_mono_ms;
-    /* Alerts that are acknowledged, regardless of when this edge received them. */
+    /* An older release gave r.ack or sent its message, so it covers the alerts that arrived until
+     * covered_mono_ms. */
+    bool covers_by_time;
+    struct firing_set answered; /* The firings of the message that r.ack answered. */
+    struct {
+        uint64_t *v;
+        size_t n, cap;
+    } covered_at_peers; /* Sorted fingerprints that peers have listed since the last review. */
+    /* The firing IDs under which any edge of the site knows the covered firings. */
     struct standby_alert_set covered;
     /* Alerts that have fired again, and that the acknowledgement covers for the reopen window. */
     struct standby_alert_set refired;
@@ -104,6 +116,7 @@ struct standby_incident {
     /* The last review found a global incident for one of the firing alerts. */
     bool has_global_incident;
     int64_t resolved_mono_ms; /* When the last alert resolved, or 0 while any alert is firing. */
+    int64_t ends_mono_ms;     /* With resolved_mono_ms, when the resolved notification is due. */
     /* When the incident reopened, or 0 if it has not reopened since the latest acknowledgement. */
     int64_t reopened_mono_ms;
     bool flapping; /* The incident has reopened after its resolved notification was due. */
@@ -139,6 +152,7 @@ struct standby_incident {
 struct standby {
     bool started, on;
     bool by_link; /* The request being handled was authorized by the key in a page's link. */
+    struct str link_digest;            /* The digest to which that key belongs, or "". */
     char key[STANDBY_SIGNATURE_N + 1]; /* The site key, or "" if no global node has sent one. */
     int64_t reopen_ms; /* An alert that fires again within this time reopens its incident. */
     /* A global node has reported that all global nodes and all edges of the site support snoozes.
@@ -199,6 +213,12 @@ static inline const char *standby_display_id(const struct standby_incident *i)
 static inline bool standby_has_record(const struct standby_incident *i)
 {
     return i->r.steps > 0 || i->r.ack.id[0] != '\0' || i->notes.n > 0;
+}
+
+/* Returns whether an alert of the incident is firing or in a gap (M1). */
+static inline bool standby_is_answerable(const struct standby_incident *i, struct now now)
+{
+    return i->resolved_mono_ms == 0 || now.mono_ms < i->ends_mono_ms;
 }
 
 /* Returns the incident with this standby ID, or NULL if there is none. */

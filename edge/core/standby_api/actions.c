@@ -13,6 +13,7 @@
 #include "edge/core/spool/spool_query.h"
 #include "edge/core/standby/ack_coverage.h"
 #include "edge/core/standby/ack_links.h"
+#include "edge/core/standby/alert_grouping.h"
 #include "edge/core/standby/pages.h"
 #include "edge/core/standby/standby_internal.h"
 #include "edge/core/uplink/uplink.h"
@@ -42,7 +43,10 @@ static void apply_ack(struct edge *e, struct standby *s, struct standby_incident
     int64_t snooze_ms = a->snooze_ms > 0 ? a->snooze_ms : snooze_left_ms(i, now);
     const struct spool *spool = uplink_spool(edge_uplink(e));
     struct standby_record *r = &i->r;
+    const struct message_fact *message =
+        a->has_message ? standby_message_find(i, a->message) : NULL;
 
+    standby_ack_renew(i, now);
     (void)snprintf(r->ack.id, sizeof(r->ack.id), "%016lx%016lx", rand_u64(&s->rand),
                    rand_u64(&s->rand));
     str_copy(r->ack.by, sizeof(r->ack.by), a->user);
@@ -55,11 +59,15 @@ static void apply_ack(struct edge *e, struct standby *s, struct standby_incident
     r->ack.snoozed = snooze_ms > 0;
     r->ack.timeout_ms = snooze_ms > 0 ? snooze_ms : standby_ack_timeout_ms(e, s, r->id);
     i->ack_mono_ms = now.mono_ms;
-    i->ack_timed_out = false;
+    i->due_since_mono_ms = 0;
 
     r->ack.epoch = spool_epoch(spool);
-    r->ack.seq =
-        standby_ack_cover(e, i, s->by_link && r->step_wall_ms != 0, now) ? spool_high(spool) : 0;
+    if (message != NULL)
+        standby_ack_cover_named(e, i, &message->firings, now);
+    else if (a->has_message)
+        standby_ack_cover_last_step(e, i, now);
+    else
+        standby_ack_cover_known(e, i, now);
     s->count.acks++;
     s->count.snoozes += a->snooze_ms > 0;
     i->unsuppressed = 0;
@@ -127,10 +135,11 @@ static bool check_state(const struct edge *e, const struct standby_verb *verb,
     return false;
 }
 
-bool standby_action_read(const struct edge *e, const struct standby_verb *verb,
+bool standby_action_read(struct edge *e, const struct standby_verb *verb,
                          const struct engine_request *r, struct str body, struct now now,
                          struct standby_action *ret, struct out *out)
 {
+    struct standby *s = edge_standby(e);
     struct str annotated;
     struct err err;
 
@@ -143,9 +152,28 @@ bool standby_action_read(const struct edge *e, const struct standby_verb *verb,
         return false;
     }
     annotated = ack_link_comment(out_arena(out), ret->comment);
-    if (edge_standby(e)->by_link && annotated.n <= verb->max)
+    if (s->by_link && annotated.n <= verb->max)
         ret->comment = annotated;
-    return check_state(e, verb, r, out);
+    ret->has_message = s->by_link && verb->apply == apply_ack;
+    if (ret->has_message)
+        ret->message = (struct standby_message_ref){ret->user, s->link_digest,
+                                                    ack_link_message(r->query, now)};
+    if (!check_state(e, verb, r, out))
+        return false;
+    if (s->reviewed_high != spool_high(uplink_spool(edge_uplink(e))))
+        standby_review(e, s, now, out);
+    return true;
+}
+
+enum standby_answer_status standby_action_check(const struct edge *e,
+                                                const struct standby_incident *i,
+                                                const struct standby_action *a, struct now now)
+{
+    const struct message_fact *m = a->has_message ? standby_message_find(i, a->message) : NULL;
+
+    if (!standby_is_answerable(i, now) || (m != NULL && standby_message_has_ended(e, i, m)))
+        return STANDBY_ANSWER_ENDED;
+    return m == NULL && a->message.sent_wall_ms != 0 ? STANDBY_ANSWER_UNKNOWN : STANDBY_ANSWER_OK;
 }
 
 void standby_action_apply(struct edge *e, struct standby *s, struct standby_incident *i,

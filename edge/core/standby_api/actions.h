@@ -3,7 +3,7 @@
 #pragma once
 
 #include "common/base/now.h"
-#include "common/base/str.h"
+#include "edge/core/standby/messages.h"
 
 struct edge;
 struct engine_request;
@@ -16,15 +16,26 @@ struct standby_action {
     const struct standby_verb *verb;
     struct str user, comment;
     int64_t snooze_ms; /* The duration of a snooze, or 0 for other actions. */
+    bool has_message;  /* The action answers a page or a digest. */
+    struct standby_message_ref message;
+};
+
+enum standby_answer_status {
+    STANDBY_ANSWER_OK,
+    STANDBY_ANSWER_UNKNOWN, /* This edge has no record of the message. */
+    STANDBY_ANSWER_ENDED    /* All firings that the answer would cover have ended. */
 };
 
 /* Returns the action with this name, such as "ack", or NULL if an edge does not support it. */
 const struct standby_verb *standby_verb_find(struct str name);
 /* Authorizes the request and parses the action's JSON `body`. If the action cannot be accepted,
  * responds with an error and returns false. */
-bool standby_action_read(const struct edge *e, const struct standby_verb *verb,
+bool standby_action_read(struct edge *e, const struct standby_verb *verb,
                          const struct engine_request *r, struct str body, struct now now,
                          struct standby_action *ret, struct out *out);
+enum standby_answer_status standby_action_check(const struct edge *e,
+                                                const struct standby_incident *i,
+                                                const struct standby_action *a, struct now now);
 void standby_action_apply(struct edge *e, struct standby *s, struct standby_incident *i,
                           const struct standby_action *a, struct now now, struct out *out);
 

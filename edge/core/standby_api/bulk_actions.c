@@ -168,27 +168,31 @@ static void show_digest(struct edge *e, const struct engine_request *r,
 static void acknowledge_digest(struct edge *e, const struct engine_request *r,
                                const struct found_digest *d, struct now now, struct out *out)
 {
-    uint64_t acknowledged = 0, resolved = 0, txn = 0;
+    uint64_t acknowledged = 0, resolved = 0, unknown = 0, txn = 0;
     struct standby_action action;
     struct json_writer *w;
 
     if (!standby_action_read(e, standby_verb_find(STR("ack")), r, r->body, now, &action, out))
         return;
+    action.has_message = true;
+    action.message.digest = digest_id_text(d->record.id, out_arena(out));
     for (size_t n = 0; n < d->members.n; n++) {
         struct standby_incident *i = d->members.v[n];
+        enum standby_answer_status status = standby_action_check(e, i, &action, now);
 
-        resolved += i->resolved_mono_ms != 0;
-        if (strcmp(standby_incident_state(i), "triggered") == 0) {
+        resolved += status == STANDBY_ANSWER_ENDED;
+        unknown += status == STANDBY_ANSWER_UNKNOWN;
+        if (status == STANDBY_ANSWER_OK && strcmp(standby_incident_state(i), "acknowledged") != 0) {
             standby_action_apply(e, edge_standby(e), i, &action, now, out);
             acknowledged++;
         }
         txn = i->txn > txn ? i->txn : txn;
     }
     w = response_begin(out);
-    JSON_PUT(w, kv_bool("effective", standby_actions_are_effective(e) && d->missing == 0),
+    JSON_PUT(w, kv_bool("effective", standby_actions_are_effective(e) && d->missing + unknown == 0),
              KV("acknowledged", acknowledged),
-             KV("already_acknowledged", d->members.n - acknowledged - resolved),
-             KV("resolved", resolved), KV("missing", d->missing));
+             KV("already_acknowledged", d->members.n - acknowledged - resolved - unknown),
+             KV("resolved", resolved), KV("missing", d->missing + unknown));
     standby_action_reply(e, r, txn, json_finish(w), out);
 }
 

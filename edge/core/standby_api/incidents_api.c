@@ -23,14 +23,15 @@
 
 /* Returns the open incident whose ID starts with `id`, or NULL if there is no match, the prefix is
  * ambiguous, or it is shorter than PREFIX_MIN. */
-static struct standby_incident *find_by_prefix(const struct standby *s, struct str id)
+static struct standby_incident *find_by_prefix(const struct standby *s, struct str id,
+                                               struct now now)
 {
     struct standby_incident *i, *found = NULL;
 
     if (id.n < PREFIX_MIN)
         return NULL;
     TAILQ_FOREACH (i, &s->incidents, link) {
-        if (i->resolved_mono_ms != 0 || !str_starts(str_from(standby_display_id(i)), id))
+        if (!standby_is_answerable(i, now) || !str_starts(str_from(standby_display_id(i)), id))
             continue;
         if (found != NULL)
             return NULL;
@@ -307,7 +308,7 @@ static void write_members(struct edge *e, const struct standby_incident *i, stru
     VEC_EACH (&i->firing, uint64_t, fp) {
         const struct alert *m = alerts_find(edge_alerts(e), *fp);
 
-        if (m == NULL || !m->firing || shown++ >= MEMBERS_SHOWN_MAX)
+        if (m == NULL || !alert_fires_for_paging(m) || shown++ >= MEMBERS_SHOWN_MAX)
             continue;
         json_open_object(w);
         JSON_PUT(w, KV("site", edge_config(e)->federation->site), KV("state", STR("firing")),
@@ -462,8 +463,22 @@ static void handle_action(struct edge *e, struct standby *s, struct standby_inci
 
     if (!standby_action_read(e, verb, r, r->body, now, &action, out))
         return;
-    standby_action_apply(e, s, i, &action, now, out);
-    standby_action_reply(e, r, i->txn, standby_action_result(e), out);
+    switch (standby_action_check(e, i, &action, now)) {
+    case STANDBY_ANSWER_UNKNOWN:
+        out_reply_error(out, r->id, 409,
+                        "this edge has no record of the notification; try again in a few seconds, "
+                        "use the link in a more recent notification, or log in");
+        break;
+    case STANDBY_ANSWER_ENDED:
+        out_reply_error(out, r->id, 409,
+                        "the alerts in this notification have resolved; use the link in a more "
+                        "recent notification, or log in");
+        break;
+    case STANDBY_ANSWER_OK:
+        standby_action_apply(e, s, i, &action, now, out);
+        standby_action_reply(e, r, i->txn, standby_action_result(e), out);
+        break;
+    }
 }
 
 bool standby_request(struct edge *e, struct standby *s, const struct engine_request *r,
@@ -486,7 +501,7 @@ bool standby_request(struct edge *e, struct standby *s, const struct engine_requ
     rest = str_sub(rest, 1, rest.n);
     slash = str_find_char(rest, '/');
     verb = str_sub(rest, slash, rest.n);
-    i = find_by_prefix(s, str_sub(rest, 0, slash));
+    i = find_by_prefix(s, str_sub(rest, 0, slash), now);
     action = str_eq_c(r->method, "POST") ? standby_verb_find(str_sub(verb, 1, verb.n)) : NULL;
     if (verb.n == 0 ? !get : action == NULL)
         out_reply_error(out, r->id, 405, STANDBY_ACTION_UNSUPPORTED);

@@ -12,12 +12,13 @@
 
 /* Returns the open incident that a link refers to, or NULL. Both the standby ID and the global ID
  * match, because the incident may have been given a global ID after the link was sent. */
-static const struct standby_incident *find_linked_incident(const struct standby *s, struct str id)
+static const struct standby_incident *find_linked_incident(const struct standby *s, struct str id,
+                                                           struct now now)
 {
     const struct standby_incident *i;
 
     TAILQ_FOREACH (i, &s->incidents, link) {
-        if (i->resolved_mono_ms == 0 && (str_eq_c(id, i->r.id) || str_eq_c(id, i->global_id)))
+        if (standby_is_answerable(i, now) && (str_eq_c(id, i->r.id) || str_eq_c(id, i->global_id)))
             return i;
     }
     return NULL;
@@ -30,17 +31,20 @@ static void reject(struct standby *s, const struct engine_request *r, int status
     out_reply_error(out, r->id, status, "%s", why);
 }
 
-/* Checks the key against the ID, and then against each digest that has contained the incident. */
-static enum ack_link_status check_key(const struct standby *s, struct str id, struct str key,
+/* Checks the key against the ID, and then against each digest that has contained the incident. Sets
+ * s->link_digest. */
+static enum ack_link_status check_key(struct standby *s, struct str id, struct str key,
                                       struct now now, struct str *ret_user, struct arena *a)
 {
     enum ack_link_status status = ack_link_check(a, str_from(s->key), id, key, now, ret_user);
     const struct standby_incident *i =
-        status == ACK_LINK_INVALID ? find_linked_incident(s, id) : NULL;
+        status == ACK_LINK_INVALID ? find_linked_incident(s, id, now) : NULL;
 
-    for (size_t n = i != NULL ? i->digests.n : 0; status == ACK_LINK_INVALID && n > 0; n--)
-        status = ack_link_check(a, str_from(s->key), digest_id_text(i->digests.v[n - 1].id, a), key,
-                                now, ret_user);
+    s->link_digest = STR_EMPTY;
+    for (size_t n = i != NULL ? i->digests.n : 0; status == ACK_LINK_INVALID && n > 0; n--) {
+        s->link_digest = digest_id_text(i->digests.v[n - 1].id, a);
+        status = ack_link_check(a, str_from(s->key), s->link_digest, key, now, ret_user);
+    }
     return status;
 }
 
@@ -81,7 +85,7 @@ static void handle_api_request(struct edge *e, struct standby *s, const struct e
     if (!authenticate(s, &by_link, id, now, out))
         return;
     out_audit_set_user(out, r->id, &by_link.who);
-    i = is_incident ? find_linked_incident(s, id) : NULL;
+    i = is_incident ? find_linked_incident(s, id, now) : NULL;
     if (is_incident && i == NULL) {
         reject(s, r, 404,
                "this incident has no firing alerts on this edge; it may already be resolved", out);

@@ -222,3 +222,29 @@ static UNUSED const struct driver_reply *request_as(struct world *w, size_t i, c
 }
 
 #define INCIDENTS "/api/v1/incidents"
+
+#define LINKED \
+    "web_url: https://fra1.example/\n" \
+    "standby:\n  steps:\n" \
+    "  - {notify: [{receiver: sms, user: ann_b}], delay: 5m}\n" \
+    "  - {notify: [{receiver: boss}], delay: 10m}\n"
+
+static UNUSED const struct driver_reply *request_with_key(struct world *w, size_t i,
+                                                          const char *key, const char *method,
+                                                          const char *id, const char *verb)
+{
+    struct driver *d = cluster_net_node(w->net, i);
+    char path[120], query[512];
+    struct engine_input in = {.kind = ENGINE_REQUEST};
+
+    (void)snprintf(path, sizeof(path), "/act" INCIDENTS "/%s%s", id, verb);
+    (void)snprintf(query, sizeof(query), "key=%s", key);
+    in.request = (struct engine_request){.id = ++d->next_request + 100000,
+                                         .listener = LISTENER_WEB,
+                                         .method = str_from(method),
+                                         .path = str_from(path),
+                                         .query = str_from(query)};
+    driver_step(d, &in);
+    run(w, 100);
+    return driver_reply(d, in.request.id);
+}

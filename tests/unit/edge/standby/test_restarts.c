@@ -589,7 +589,7 @@ static void ack_lasts_while_any_alert_keeps_firing(void **state)
     assert_paged(&w, LAPSE_MS, "sms@0 ");
     assert_int_equal(ack_as(&w, "bob"), 200);
     run(&w, MS_PER_MIN);
-    flap(&w, "DiskFull", 10 * MS_PER_MIN);
+    flap(&w, "DiskFull", 4 * MS_PER_MIN);
     assert_paged(&w, 30 * MS_PER_MIN, "");
     teardown(&w);
 }

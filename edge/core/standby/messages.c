@@ -1,0 +1,94 @@
+#include "edge/core/standby/messages.h"
+
+#include "common/core/alerts/alert_table.h"
+#include "edge/core/node/node.h"
+#include "edge/core/spool/spool_query.h"
+#include "edge/core/standby/standby_internal.h"
+#include "edge/core/uplink/uplink.h"
+
+static void add_firing_alerts(const struct edge *e, const struct standby_incident *i,
+                              struct firing_set *set)
+{
+    const struct spool *spool = uplink_spool(edge_uplink(e));
+    struct stream_position at = {.epoch = spool_epoch(spool)};
+    size_t n = 0;
+
+    STANDBY_EACH_FIRING (i, f) {
+        const struct alert *a = f->seen ? alerts_find(edge_alerts(e), f->fp) : NULL;
+
+        if (a == NULL || !alert_fires_for_paging(a))
+            continue;
+        if (n++ < LISTED_EPISODES_MAX) {
+            struct firing firing = standby_firing_identity(e, f);
+
+            (void)firing_set_add(set, &firing);
+        } else if (f->epoch == at.epoch && f->last > at.cursor) {
+            at.cursor = f->last;
+        }
+    }
+    if (at.cursor > 0)
+        stream_cursors_add(&set->rows, spool_stream(spool), &at);
+}
+
+int64_t standby_message_record(struct edge *e, struct standby_incident *i,
+                               struct standby_message_ref ref, const struct firing_set *firings,
+                               struct out *out)
+{
+    const struct message_fact *latest = standby_message_find(
+        i, (struct standby_message_ref){.recipient = ref.recipient, .digest = ref.digest});
+    struct message_fact m = {.recipient = unconst(arena_str(out_arena(out), ref.recipient).p),
+                             .sent_wall_ms = ref.sent_wall_ms};
+
+    str_copy(m.key, sizeof(m.key), ref.digest);
+    if (firings != NULL)
+        (void)firing_set_merge(&m.firings, firings);
+    else
+        add_firing_alerts(e, i, &m.firings);
+    /* Retries and repeats share one record, so that they do not displace other messages. */
+    if (latest != NULL && firing_set_eq(&latest->firings, &m.firings)) {
+        m.sent_wall_ms = latest->sent_wall_ms;
+    } else {
+        message_facts_record(&i->messages, &m);
+        standby_incident_changed(edge_standby(e), i, out);
+    }
+    firing_set_clear(&m.firings);
+    return m.sent_wall_ms;
+}
+
+/* A link has only the low 32 bits of a time. A digest's link has the time of its own try, which may
+ * share the record of an earlier try. */
+static bool matches(const struct message_fact *m, struct standby_message_ref ref)
+{
+    if (!str_eq_c(ref.digest, m->key))
+        return false;
+    if (ref.digest.n > 0)
+        return ref.sent_wall_ms == 0 || m->sent_wall_ms <= ref.sent_wall_ms;
+    return str_eq_c(ref.recipient, m->recipient) &&
+           (ref.sent_wall_ms == 0 || (uint32_t)m->sent_wall_ms == (uint32_t)ref.sent_wall_ms);
+}
+
+const struct message_fact *standby_message_find(const struct standby_incident *i,
+                                                struct standby_message_ref ref)
+{
+    for (size_t n = i->messages.n; n > 0; n--) {
+        if (matches(&i->messages.v[n - 1], ref))
+            return &i->messages.v[n - 1];
+    }
+    return NULL;
+}
+
+bool standby_message_has_ended(const struct edge *e, const struct standby_incident *i,
+                               const struct message_fact *m)
+{
+    size_t ended = 0;
+
+    STANDBY_EACH_FIRING (i, f) {
+        struct firing firing = standby_firing_identity(e, f);
+        bool is_named = firing_set_has(&m->firings, &firing);
+
+        if (is_named && !f->ended)
+            return false;
+        ended += is_named || standby_firing_is_later(e, f, &m->firings);
+    }
+    return ended >= m->firings.listed.n;
+}

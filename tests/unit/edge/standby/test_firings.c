@@ -1,0 +1,291 @@
+/* Tests which firings an answer covers on standby (M1 and M3). */
+#include "tests/unit/edge/standby_world.h"
+
+#include "common/base/text/time_text.h"
+
+#define HOST(name) "DiskFull\",\"instance\":\"" name
+#define KEY_MAX 256
+#define QUIET_MS (20 * MS_PER_MIN)
+
+static const char *incident(void)
+{
+    static char id[STANDBY_ID_N + 1];
+
+    standby_make_id(id, STR("fra1"), STR("DiskFull"), STR_EMPTY);
+    return id;
+}
+
+static void start_standby(struct world *w, const char *federation)
+{
+    static const char *const keys[] = {SITE_KEY("a") ",\"snooze\":true",
+                                       SITE_KEY("a") ",\"snooze\":true"};
+
+    setup_keys(w, 2, federation, keys);
+    set_partitioned(w, true);
+    run(w, LAPSE_MS + 5 * MS_PER_S);
+}
+
+static void await_link(struct world *w, int64_t within_ms, char ret[KEY_MAX])
+{
+    const char *at;
+
+    assert_paged(w, within_ms, "sms@0 ");
+    at = strstr(w->last_body, "?key=");
+    assert_non_null(at);
+    (void)snprintf(ret, KEY_MAX, "%.*s", (int)strcspn(at + 5, "\""), at + 5);
+}
+
+static void page_first_host(struct world *w, char ret[KEY_MAX])
+{
+    start_standby(w, FEDERATION LINKED);
+    fire(w, HOST("a"), true);
+    await_link(w, 300, ret);
+}
+
+static int answer(struct world *w, size_t edge, const char *key)
+{
+    return request_with_key(w, edge, key, "POST", incident(), "/ack")->status;
+}
+
+static void act(struct world *w, const char *verb, const char *body)
+{
+    char path[80];
+
+    (void)snprintf(path, sizeof(path), INCIDENTS "/%s/%s", incident(), verb);
+    assert_int_equal(request_as(w, 1, "bob", "POST", path, body)->status, 200);
+}
+
+static void flap(struct world *w, const char *alert, int64_t gap_ms)
+{
+    fire(w, alert, false);
+    run(w, gap_ms);
+    fire(w, alert, true);
+}
+
+static void restart_all(struct world *w)
+{
+    for (size_t n = 0; n < w->n; n++)
+        cluster_net_kill(w->net, n);
+    for (size_t n = 0; n < w->n; n++)
+        cluster_net_start(w->net, n);
+    run(w, MS_PER_MIN);
+}
+
+/* Posts DiskFull as Prometheus does. The times are relative to now. */
+static void evaluate(struct world *w, size_t edge, int64_t starts_ms, int64_t ends_ms)
+{
+    struct arena *a CLEARED_ARENA = arena_new(0);
+    struct driver *d = cluster_net_node(w->net, edge);
+    struct engine_input in = {.kind = ENGINE_REQUEST};
+
+    in.request = (struct engine_request){
+        .id = ++d->next_request + 100000,
+        .listener = LISTENER_WEB,
+        .method = STR("POST"),
+        .path = STR("/api/v2/alerts"),
+        .content_type = STR("application/json"),
+        .user_agent = STR("Prometheus/3.0.0"),
+        .body = arena_fmt(a,
+                          "[{\"labels\":{\"alertname\":\"DiskFull\",\"severity\":\"critical\"},"
+                          "\"startsAt\":\"%s\",\"endsAt\":\"%s\"}]",
+                          time_rfc3339_ms(a, d->now.wall_ms + starts_ms).p,
+                          time_rfc3339_ms(a, d->now.wall_ms + ends_ms).p)};
+    driver_step(d, &in);
+}
+
+/* The second alert has a startsAt from before the page. */
+static void link_leaves_an_alert_that_arrived_after_its_page(void **state UNUSED)
+{
+    char key[KEY_MAX];
+    struct world w;
+
+    for (size_t n = 0; n < 6; n++) {
+        page_first_host(&w, key);
+        run(&w, n < 2 ? 0 : MS_PER_MIN);
+        fire(&w, HOST("b"), true);
+        run(&w, 5 * MS_PER_S);
+        if (n >= 4)
+            restart_all(&w);
+        assert_int_equal(answer(&w, n % 2, key), 200);
+        assert_paged(&w, 10 * MS_PER_S, "boss@0 ");
+        fire(&w, HOST("b"), false);
+        assert_paged(&w, QUIET_MS, "");
+        teardown(&w);
+    }
+}
+
+static void each_link_answers_its_own_page(void **state UNUSED)
+{
+    char first[KEY_MAX], second[KEY_MAX];
+    struct world w;
+
+    page_first_host(&w, first);
+    fire(&w, HOST("b"), true);
+    assert_paged(&w, 6 * MS_PER_MIN, "boss@0 ");
+    await_link(&w, 10 * MS_PER_MIN, second);
+    assert_int_equal(answer(&w, 1, first), 200);
+    assert_paged(&w, 10 * MS_PER_S, "boss@0 ");
+    memcpy(strchr(first, '-'), "-00000001", sizeof("-00000001"));
+    assert_int_equal(answer(&w, 1, first), 409);
+    assert_int_equal(answer(&w, 1, second), 200);
+    assert_paged(&w, QUIET_MS, "");
+    teardown(&w);
+}
+
+static void link_leaves_an_alert_whose_page_waits_for_a_digest(void **state UNUSED)
+{
+    char key[KEY_MAX];
+    struct world w;
+
+    start_standby(&w, FEDERATION
+                  "receivers: [{name: phone, digest: true, webhook_configs: [{url: "
+                  "'http://sms.example/'}]}]\n"
+                  "standby: {steps: [{notify: [{receiver: phone, user: ann}], delay: 20s}]}\n");
+    fire(&w, HOST("a"), true);
+    await_link(&w, 5 * MS_PER_S, key);
+    fire(&w, "Other", true);
+    fire(&w, HOST("b"), true);
+    assert_paged(&w, 30 * MS_PER_S, "");
+    assert_int_equal(answer(&w, 1, key), 200);
+    await_link(&w, 30 * MS_PER_S, key);
+    assert_contains(w.last_body, "\"count\":2");
+    /* The digest's link in turn leaves an alert that arrived after the digest. */
+    fire(&w, "Other", false);
+    fire(&w, HOST("c"), true);
+    assert_int_equal(answer(&w, 1, key), 200);
+    assert_paged(&w, 65 * MS_PER_S, "sms@0 ");
+    fire(&w, HOST("c"), false);
+    assert_paged(&w, QUIET_MS, "");
+    teardown(&w);
+}
+
+static void link_covers_a_page_about_many_alerts(void **state UNUSED)
+{
+    char key[KEY_MAX], name[64];
+    struct world w;
+
+    for (size_t edge = 0; edge < 2; edge++) {
+        setup(&w, 2, FEDERATION LINKED);
+        set_partitioned(&w, true);
+        for (int n = 0; n < 2 * STANDBY_ALERT_SET_MAX; n++) {
+            (void)snprintf(name, sizeof(name), HOST("%d"), n);
+            fire(&w, name, true);
+        }
+        await_link(&w, MS_PER_MIN, key);
+        assert_int_equal(answer(&w, edge, key), 200);
+        assert_paged(&w, 6 * MS_PER_MIN, "");
+        restart_all(&w);
+        assert_paged(&w, 6 * MS_PER_MIN, "");
+        fire(&w, HOST("new"), true);
+        assert_paged(&w, 5 * MS_PER_S, "boss@0 ");
+        teardown(&w);
+    }
+}
+
+static void link_covers_an_alert_with_another_start_at_each_edge(void **state UNUSED)
+{
+    char key[KEY_MAX];
+    struct world w;
+
+    for (size_t edge = 0; edge < 2; edge++) {
+        start_standby(&w, FEDERATION LINKED);
+        evaluate(&w, 0, 0, MS_PER_H);
+        evaluate(&w, 1, -20 * MS_PER_S, MS_PER_H);
+        await_link(&w, 10 * MS_PER_S, key);
+        assert_int_equal(answer(&w, edge, key), 200);
+        assert_paged(&w, QUIET_MS, "");
+        teardown(&w);
+    }
+}
+
+static void answer_during_or_after_a_gap_counts(void **state UNUSED)
+{
+    char key[KEY_MAX];
+    struct world w;
+
+    for (int during = 0; during < 2; during++) {
+        page_first_host(&w, key);
+        run(&w, 2 * MS_PER_MIN);
+        fire(&w, HOST("a"), false);
+        run(&w, 4 * MS_PER_S);
+        fire(&w, HOST("a"), !during);
+        run(&w, 2 * MS_PER_S);
+        assert_int_equal(answer(&w, 1, key), 200);
+        run(&w, 2 * MS_PER_S);
+        fire(&w, HOST("a"), true);
+        assert_paged(&w, STANDBY_REOPEN_MS - 5 * MS_PER_S, "");
+        assert_paged(&w, MS_PER_MIN, during ? "boss@0 " : "");
+        teardown(&w);
+    }
+}
+
+static void link_is_rejected_after_its_firings_have_ended(void **state UNUSED)
+{
+    char old[KEY_MAX], key[KEY_MAX];
+    struct world w;
+
+    page_first_host(&w, old);
+    flap(&w, HOST("a"), MS_PER_MIN);
+    await_link(&w, 10 * MS_PER_S, key);
+    assert_int_equal(answer(&w, 0, old), 409);
+    assert_int_equal(answer(&w, 1, old), 409);
+    /* The incident is flapping now, so its firing outlasts a longer gap. */
+    fire(&w, HOST("a"), false);
+    run(&w, 2 * MS_PER_MIN);
+    assert_int_equal(answer(&w, 1, key), 200);
+    fire(&w, HOST("a"), true);
+    assert_paged(&w, 4 * MS_PER_MIN, "");
+    teardown(&w);
+}
+
+static void only_a_snooze_covers_a_later_firing_while_other_alerts_fire(void **state UNUSED)
+{
+    char key[KEY_MAX];
+    struct world w;
+
+    for (int snoozed = 0; snoozed < 2; snoozed++) {
+        page_first_host(&w, key);
+        fire(&w, HOST("b"), true);
+        act(&w, snoozed ? "snooze" : "ack", snoozed ? "{\"duration\":\"2h\"}" : "");
+        flap(&w, HOST("a"), STANDBY_REOPEN_MS + 5 * MS_PER_S);
+        assert_paged(&w, 10 * MS_PER_S, snoozed ? "" : "boss@0 ");
+        teardown(&w);
+    }
+}
+
+static void journal_lists_only_the_answered_firings(void **state UNUSED)
+{
+    char key[KEY_MAX];
+    struct world w;
+
+    page_first_host(&w, key);
+    fire(&w, HOST("b"), true);
+    assert_int_equal(answer(&w, 0, key), 200);
+    set_partitioned(&w, false);
+    run(&w, 30 * MS_PER_S);
+    for (size_t n = 0; n < w.n; n++) {
+        const char *list = strstr(w.g[n].journal, "\"covered\":[");
+
+        assert_non_null(list);
+        assert_true(strcspn(list, "]") < strcspn(list, ","));
+        assert_null(strstr(w.g[n].journal, "ack_seq"));
+    }
+    teardown(&w);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(link_leaves_an_alert_that_arrived_after_its_page),
+        cmocka_unit_test(each_link_answers_its_own_page),
+        cmocka_unit_test(link_leaves_an_alert_whose_page_waits_for_a_digest),
+        cmocka_unit_test(link_covers_a_page_about_many_alerts),
+        cmocka_unit_test(link_covers_an_alert_with_another_start_at_each_edge),
+        cmocka_unit_test(answer_during_or_after_a_gap_counts),
+        cmocka_unit_test(link_is_rejected_after_its_firings_have_ended),
+        cmocka_unit_test(only_a_snooze_covers_a_later_firing_while_other_alerts_fire),
+        cmocka_unit_test(journal_lists_only_the_answered_firings),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
