@@ -110,8 +110,10 @@ function noteInput() {
  */
 async function send(i, name, body) {
   const typed = noteInput()?.value || "", comment = edge && name !== "note" ? truncateComment(typed) : typed;
+  // A link answers its own page, so the new alerts that this view shows must be included explicitly.
+  const scope = i.by_link && i.new_alerts && ["ack", "snooze"].includes(name) ? { force: true } : {};
   /** @type {(more?: object) => Promise<unknown>} */
-  const post = more => callApi(`api/v1/incidents/${encodeURIComponent(i.id)}/${name}`, { comment, ...body, ...more });
+  const post = more => callApi(`api/v1/incidents/${encodeURIComponent(i.id)}/${name}`, { comment, ...scope, ...body, ...more });
   lastOutcome = outcome(name, await post().catch(e => {
     const change = e instanceof ApiError && e.status === 409 && /incident (.*) after your page/.exec(e.message);
     if (change && confirm(`This incident ${change[1]} after your page. Stop its escalation anyway?`)) return post({ force: true });
@@ -219,9 +221,9 @@ export function actionForm(i, runAction) {
     if (note.reportValidity()) act(i, "note", runAction);
   });
   const buttons = [
-    (owed || (open && i.acked_by !== i.you)) && action("ack", owed ? "Acknowledge" : "Also acknowledge", "eye", undefined, "y"),
+    (owed || i.may_return || (open && i.acked_by !== i.you)) && action("ack", owed || !open ? "Acknowledge" : "Also acknowledge", "eye", undefined, "y"),
     loggedIn && !edge && action("resolve", "Resolve", "check"),
-    open && action("snooze", "Snooze", "clock", () => snoozeDialog("Snooze incident", fromDialog(i, "snooze"))),
+    (open || i.may_return) && action("snooze", "Snooze", "clock", () => snoozeDialog("Snooze incident", fromDialog(i, "snooze"))),
     open && !edge && action("escalate", "Escalate", "up", () => confirmEscalation(i), "e"),
     loggedIn && !edge && i.state === "acknowledged" && action("unack", "Unacknowledge", "history"),
     loggedIn && !edge && action("reassign", "Reassign", "route", () => reassignDialog("Reassign incident", fromDialog(i, "reassign"), i.urgency === "low", noteInput()?.value)),

@@ -461,7 +461,7 @@ static int64_t step(struct engine *e, const struct engine_input *in, struct out 
 static const struct global_events events = {
     .on_table_full = incident_on_table_full,
     .on_member = incident_on_member,
-    .on_past_end = incident_on_past_end,
+    .on_past_episode = incident_on_past_episode,
     .on_heir = incident_on_heir,
     .drop_member = incident_drop_member,
     .resolved_elsewhere = incident_resolved_elsewhere,

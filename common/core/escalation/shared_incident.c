@@ -62,7 +62,7 @@ bool ack_lists_alert(const struct ack *a, uint64_t hash)
 
 void ack_clear(struct ack *a)
 {
-    stream_cursors_clear(&a->known);
+    firing_set_clear(&a->firings);
     VEC_CLEAR(&a->alerts);
     free(a->comment);
     free(a->user);
@@ -106,8 +106,10 @@ static bool merge_ack(struct ack_list *l, const struct ack *other)
     changed |= RAISE(a->snooze_ms, other->snooze_ms);
     changed |= RAISE(a->lap, other->lap);
     changed |= RAISE(a->bounded, other->bounded);
-    changed |= !stream_cursors_has_all(&a->known, &other->known);
-    stream_cursors_add_all(&a->known, &other->known);
+    changed |= RAISE(a->lists_episodes, other->lists_episodes);
+    changed |= RAISE(a->message_wall_ms, other->message_wall_ms);
+    changed |= RAISE(a->gaps, other->gaps);
+    changed |= firing_set_merge(&a->firings, &other->firings);
     VEC_EACH (&other->alerts, const uint64_t, hash)
         changed |= add_alert(a, *hash) && !a->revoked;
     return changed;
@@ -172,11 +174,22 @@ bool reopenings_merge(struct incident_reopenings *r, struct incident_reopenings 
     return RAISE(r->last_wall_ms, other.last_wall_ms) || changed;
 }
 
+static bool merge_ends(struct incident_ends *e, const struct incident_ends *other)
+{
+    bool changed = RAISE(e->gaps, other->gaps);
+
+    if (changed || (other->gaps == e->gaps && other->at_wall_ms < e->at_wall_ms))
+        e->at_wall_ms = other->at_wall_ms;
+    stream_cursors_add_all(&e->rows, &other->rows);
+    return RAISE(e->notified, other->notified) || changed;
+}
+
 unsigned shared_incident_merge(struct shared_incident *s, const struct shared_incident *other)
 {
     unsigned changes = merge_step(s, other) ? SHARED_STEP : 0;
 
     merge_owner(s, other);
+    changes |= merge_ends(&s->ends, &other->ends) ? SHARED_ENDS : 0;
     changes |= reopenings_merge(&s->reopenings, other->reopenings) ? SHARED_REOPENINGS : 0;
     VEC_EACH (&other->acks, const struct ack, a)
         changes |= merge_ack(&s->acks, a) ? SHARED_ACKS : 0;
@@ -203,5 +216,6 @@ void shared_incident_clear(struct shared_incident *s)
         ack_clear(a);
     VEC_CLEAR(&s->acks);
     stream_cursors_clear(&s->notified_known);
+    stream_cursors_clear(&s->ends.rows);
     set_text(&s->team_name, NULL);
 }

@@ -6,6 +6,7 @@
  * monotonic times. The merge leaves those alone. */
 #pragma once
 
+#include "common/core/escalation/firing_set.h"
 #include "common/core/escalation/position.h"
 #include "common/core/escalation/stream_cursor_snapshot.h"
 #include "common/core/model/cert_identity.h"
@@ -20,6 +21,7 @@
  */
 #define RAISE(to, from) ((from) > (to) ? ((to) = (from), true) : false)
 
+/* An Answer fact. */
 struct ack {
     char id[33];
     char *user;
@@ -32,14 +34,15 @@ struct ack {
     bool outlived; /* The incident has resolved and reopened since the ack was given. */
     bool lapsed;   /* In addition, the resolved notification was due before it reopened. */
     bool by_user;  /* This node has seen `user` among the configured users. */
-    /* The ack covers only the alerts in `known`. If false, for example because an older version
+    /* The ack covers only `firings`. If false, for example because an older version
      * accepted the ack, it covers the whole incident. */
     bool bounded;
-    struct stream_cursors
-        known;    /* The rows that the accepting node had received when the ack was given. */
-    unsigned lap; /* The lap in which the ack was given. */
-    /* Hashes of the site and fingerprint of covered alerts. A node that has lost its database needs
-     * them for alerts that have fired again, because it never receives their rows in `known`. */
+    struct firing_set firings;
+    bool lists_episodes; /* False for the ack of an older release, which has only `firings.rows`. */
+    int64_t message_wall_ms; /* The `sent_wall_ms` of the answered message (facts.h), or 0. */
+    unsigned gaps;           /* The number of the incident's gaps that preceded the ack. */
+    unsigned lap;            /* The lap in which the ack was given. */
+    /* The firing_alert_id of each covered alert. */
     struct {
         uint64_t *v;
         size_t n, cap;
@@ -80,8 +83,16 @@ struct incident_restart {
     int64_t mono_ms;             /* When this node learned of the restart. */
 };
 
-/* The firings that have reopened the incident, each identified by its start time on the sender's
- * clock, or 0. */
+/* The End facts, compacted to what decisions need. A gap is a time in which no alert was firing. */
+struct incident_ends {
+    unsigned gaps;     /* The number of gaps so far, without those that were in doubt. */
+    unsigned notified; /* The last gap during which the resolved notification was due, or 0. */
+    struct stream_cursors rows; /* The rows up to the episodes that followed the gaps. */
+    int64_t at_wall_ms;         /* When the last gap ended, for the timer of rule R6. */
+};
+
+/* The same for older releases: the start times of the alerts that have reopened the incident, on
+ * the senders' clocks, or 0. */
 struct incident_reopenings {
     int64_t last_wall_ms;
     /* The first and the last firing that began after the resolved notification was due. */
@@ -95,6 +106,7 @@ struct incident_reopenings {
     struct ack_list acks; \
     struct incident_new_alerts new_alerts; \
     struct incident_restart restart; \
+    struct incident_ends ends; \
     struct incident_reopenings reopenings; \
     struct position at; \
     int64_t step_wall_ms;   /* When the step was claimed, by the claiming node's clock, or 0. */ \
@@ -119,7 +131,8 @@ enum {
     SHARED_STEP = 4,
     SHARED_ACCEPTED = 8,
     SHARED_FORCED = 16,
-    SHARED_REOPENINGS = 32
+    SHARED_REOPENINGS = 32,
+    SHARED_ENDS = 64
 };
 
 /* Merges another copy into `s`, and returns the changes. It has no other effect. The merge is

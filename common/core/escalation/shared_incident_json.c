@@ -42,6 +42,9 @@ static const struct json_field outcome[] = {
     FIELD("sites_paged", sites_paged),
     FIELD("told", page_accepted),
     FIELD("forced", forced),
+    FIELD("gaps", ends.gaps, .optional = true),
+    FIELD("notified_gap", ends.notified, .optional = true),
+    FIELD("gap_end_ms", ends.at_wall_ms, .optional = true),
     FIELD("reopened_at_ms", reopenings.last_wall_ms, .optional = true),
     FIELD("first_flap_at_ms", reopenings.first_flap_wall_ms, .optional = true),
     FIELD("last_flap_at_ms", reopenings.last_flap_wall_ms, .optional = true),
@@ -60,6 +63,11 @@ static const struct json_field ack_fields[] = {
     JSON_FIELD(struct ack, "by_user", by_user, .optional = true),
 };
 
+static const struct json_field answer_fields[] = {
+    JSON_FIELD(struct ack, "message_at_ms", message_wall_ms, .optional = true),
+    JSON_FIELD(struct ack, "gaps", gaps, .optional = true),
+};
+
 /* ---- writing ---- */
 
 /* Returns whether another active ack covers everything that `a` covers. The coverage of `a` is then
@@ -67,8 +75,9 @@ static const struct json_field ack_fields[] = {
 static bool is_covered_by_other_ack(const struct shared_incident *i, const struct ack *a)
 {
     VEC_EACH (&i->acks, const struct ack, b) {
-        if (b != a && !b->revoked && b->bounded && stream_cursors_has_all(&b->known, &a->known) &&
-            (b > a || !stream_cursors_has_all(&a->known, &b->known)))
+        if (b != a && !b->revoked && b->bounded &&
+            stream_cursors_has_all(&b->firings.rows, &a->firings.rows) &&
+            (b > a || !stream_cursors_has_all(&a->firings.rows, &b->firings.rows)))
             return true;
     }
     return false;
@@ -82,14 +91,16 @@ static void put_coverage(struct json_writer *w, const struct shared_incident *i,
     static const struct stream_cursors nothing;
 
     if (a->bounded)
-        stream_cursors_write(w, "known",
-                             a->revoked || is_covered_by_other_ack(i, a) ? &nothing : &a->known);
+        stream_cursors_write(
+            w, "known", a->revoked || is_covered_by_other_ack(i, a) ? &nothing : &a->firings.rows);
     if (a->lap > 0)
         JSON_PUT(w, KV("lap", a->lap));
 }
 
 static void put_ack_alerts(struct json_writer *w, const struct ack *a)
 {
+    if (a->lists_episodes && !a->revoked)
+        firing_set_write_listed(w, "episodes", &a->firings);
     if (a->revoked || a->alerts.n == 0)
         return;
     json_key_array(w, "alerts");
@@ -105,6 +116,7 @@ static void put_mirror_acks(struct json_writer *w, const struct shared_incident 
     VEC_EACH (&i->acks, const struct ack, a) {
         json_open_object(w);
         JSON_PUT(w, KV("id", a->id), KV("user", a->user), KV("at_ms", a->at_wall_ms));
+        JSON_PUT_FIELDS(w, answer_fields, a);
         if (a->snooze_ms > 0 && !a->revoked)
             JSON_PUT(w, KV("snooze_ms", a->snooze_ms));
         if (brevity < NO_SITES && a->comment != NULL)
@@ -140,6 +152,8 @@ void shared_incident_write_mirror(struct json_writer *w, const struct shared_inc
     JSON_PUT_FIELDS(w, outcome, i);
     if (brevity < NO_NOTIFIED)
         stream_cursors_write(w, "known", &i->notified_known);
+    if (brevity < NO_NOTIFIED && i->ends.rows.n > 0)
+        stream_cursors_write(w, "gap_rows", &i->ends.rows);
     put_mirror_acks(w, i, brevity);
 }
 
@@ -150,6 +164,7 @@ void shared_incident_write_row(struct json_writer *w, const struct shared_incide
     VEC_EACH (&i->acks, const struct ack, a) {
         json_open_object(w);
         JSON_PUT_FIELDS(w, ack_fields, a);
+        JSON_PUT_FIELDS(w, answer_fields, a);
         put_coverage(w, i, a);
         put_ack_alerts(w, a);
         json_close_object(w);
@@ -160,6 +175,8 @@ void shared_incident_write_row(struct json_writer *w, const struct shared_incide
     JSON_PUT_FIELDS(w, position, i);
     JSON_PUT_FIELDS(w, restart, i);
     stream_cursors_write(w, "told_known", &i->notified_known);
+    if (i->ends.rows.n > 0)
+        stream_cursors_write(w, "gap_rows", &i->ends.rows);
     JSON_PUT_FIELDS(w, new_alerts, i);
     JSON_PUT(w, KV("severity_paged", i->severity_paged));
     JSON_PUT_FIELDS(w, outcome, i);
@@ -187,18 +204,22 @@ static bool read_acks(const struct json_view *list, struct shared_incident *i)
     bool all = true;
 
     JSON_VIEW_EACH (list, it) {
-        const struct json_view *known = NULL;
-        struct ack a = {.known = {0}};
+        const struct json_view *known = NULL, *episodes = NULL;
+        struct ack a = {.user = NULL};
 
         if (JSON_GET_FIELDS(it, ack_fields, &a, NULL) < 0 ||
-            JSON_GET(it, NULL, INTO("lap", &a.lap), INTO_OBJECT("known", &known)) < 0) {
+            JSON_GET_FIELDS(it, answer_fields, &a, NULL) < 0 ||
+            JSON_GET(it, NULL, INTO("lap", &a.lap), INTO_OBJECT("known", &known),
+                     INTO_OBJECT("episodes", &episodes)) < 0) {
             ack_clear(&a);
             all = false;
             continue;
         }
         a.snooze_ms = clamp_i64(a.snooze_ms, 0, SNOOZE_MAX_MS);
         a.bounded = known != NULL;
-        stream_cursors_read(known, &a.known);
+        stream_cursors_read(known, &a.firings.rows);
+        a.lists_episodes = episodes != NULL;
+        firing_set_read_listed(episodes, &a.firings);
         read_ack_alerts(it, &a);
         *VEC_PUSH(&i->acks) = a;
     }
@@ -218,6 +239,7 @@ static bool read_members(const struct json_view *o, bool is_row, struct shared_i
         i->at.phase > 1 || i->at.step < -1 || i->at.first_round > i->at.round)
         return false;
     stream_cursors_read(known, &i->notified_known);
+    stream_cursors_read(json_view_find(o, STR("gap_rows")), &i->ends.rows);
     return read_acks(acks, i) || !is_row;
 }
 

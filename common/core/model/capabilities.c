@@ -4,7 +4,7 @@
 
 /* The names are in the order of the bits. */
 static const char *const names[] = {"snooze", "short_lease", "manual_incidents", "outrank",
-                                    "probe",  "link_page",   "abridged_mirrors"};
+                                    "probe",  "link_page",   "abridged_mirrors", "message_links"};
 
 void capabilities_write(struct json_writer *w, unsigned set)
 {

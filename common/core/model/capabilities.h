@@ -10,6 +10,7 @@ enum capability {
     CAN_PROBE = 16,  /* The node takes part in status checks. */
     CAN_LINK_PAGE = 32,
     CAN_ABRIDGED_MIRRORS = 64,
+    CAN_MESSAGE_LINKS = 128, /* The node accepts link keys that name their message. */
 };
 
 struct json_object;

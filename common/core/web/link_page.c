@@ -134,10 +134,10 @@ static void add_button(struct buf *b, const char *text, bool force)
 
 static bool needs_answer(const struct json_view *incident)
 {
-    bool called = false;
+    bool called = false, may_return = false;
 
-    (void)!JSON_GET(incident, NULL, INTO("called", &called));
-    return str_eq_c(json_view_text(incident, "state"), "triggered") || called;
+    (void)!JSON_GET(incident, NULL, INTO("called", &called), INTO("may_return", &may_return));
+    return str_eq_c(json_view_text(incident, "state"), "triggered") || called || may_return;
 }
 
 /* An edge nests the incident's own fields in its response. */

@@ -325,8 +325,9 @@ static void add_acks(struct standby_global_state *k, struct snapshot_incident *i
     if (i->shared.forced) {
         struct ack *a = ARENA_NEW(k->a, struct ack);
 
-        *a = (struct ack){
-            .bounded = i->lists_known, .known = i->shared.notified_known, .lap = i->shared.at.lap};
+        *a = (struct ack){.bounded = i->lists_known,
+                          .firings.rows = i->shared.notified_known,
+                          .lap = i->shared.at.lap};
         add_ack(k, i, a);
     }
     VEC_EACH (&i->shared.acks, const struct ack, a) {
@@ -396,9 +397,9 @@ static bool covers(const struct snapshot_incident *i, const struct snapshot_ack 
 
     if (!a->shared->bounded || (is_listed && (is_earlier || i->snooze != NULL)))
         return true;
-    VEC_EACH (&a->shared->known, const struct stream_cursor, c) {
+    VEC_EACH (&a->shared->firings.rows, const struct stream_cursor, c) {
         if (str_eq_c(spool_stream(spool), c->uuid) && c->epoch == spool_epoch(spool))
-            return stream_cursors_has(&a->shared->known, c->uuid, c->epoch, row->episode);
+            return stream_cursors_has(&a->shared->firings.rows, c->uuid, c->epoch, row->episode);
     }
     return is_listed || (is_earlier && (!i->lists_coverage || a->ack.id.n == 0));
 }

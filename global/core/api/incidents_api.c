@@ -3,6 +3,7 @@
 #include "common/base/json/json_fields.h"
 #include "common/base/vec.h"
 #include "common/core/escalation/snooze.h"
+#include "common/core/model/ack_link_key.h"
 #include "global/core/api/actions_api.h"
 #include "global/core/api/incident_response.h"
 #include "global/core/api/response.h"
@@ -107,6 +108,8 @@ void incident_show(struct global *g, const struct engine_request *r, struct inci
     json_put_str(w, "you", r->who.user);
     json_put_bool(w, "by_link", link_authenticated_request(g));
     json_put_bool(w, "called", responders_await_user(i, r->who.user));
+    if (i->resolved && incident_awaits_ack(g, i, r->who.user))
+        json_put_bool(w, "may_return", true);
     if (!link_authenticated_request(g))
         actions_put_denied(w, g, r, i, out_arena(out));
     out_reply_json(out, r->id, 200, json_finish(w));
@@ -181,7 +184,10 @@ static bool is_ack_retry(const struct global *g, const struct incident *i, struc
 static struct answer_scope scope_of(const struct global *g, const struct engine_request *r,
                                     const struct incident *i, bool force)
 {
-    return link_authenticated_request(g) && !force ? answer_scope(g, i, r->who.user)
+    const struct message_ref ref = {.user = r->who.user,
+                                    .sent_wall_ms = ack_link_message(link_key(r), node_now(g))};
+
+    return link_authenticated_request(g) && !force ? answer_scope(g, i, ref)
                                                    : (struct answer_scope){.outdated = NULL};
 }
 
@@ -193,7 +199,7 @@ static bool check_may_acknowledge(struct global *g, const struct engine_request 
     enum pager who = escalate_pager(g, i, &paging_node);
     const char *outdated = scope_of(g, r, i, force).outdated;
 
-    if (i->resolved) {
+    if (!incident_accepts_answers(g, i)) {
         out_reply_error(out, r->id, 409, "the incident is already resolved");
         return false;
     }
@@ -227,7 +233,7 @@ void incident_post_ack(struct global *g, const struct engine_request *r, struct 
         if (!pending_write_may_begin(g, r, out))
             return;
         incident_answer(g, i, r->who.user, link_comment(g, body.comment, out), 0,
-                        scope_of(g, r, i, body.force).seen_wall_ms, out);
+                        scope_of(g, r, i, body.force), out);
     }
     ack_answer_later(g, r->id, i, r->who.user, NULL);
 }
@@ -254,7 +260,7 @@ void incident_post_snooze(struct global *g, const struct engine_request *r, stru
     if (!pending_write_may_begin(g, r, out))
         return;
     incident_answer(g, i, r->who.user, link_comment(g, body.comment, out), duration_ms,
-                    scope_of(g, r, i, body.force).seen_wall_ms, out);
+                    scope_of(g, r, i, body.force), out);
     ack_answer_later(g, r->id, i, r->who.user, NULL);
 }
 

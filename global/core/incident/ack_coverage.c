@@ -1,8 +1,6 @@
 #include "global/core/incident/ack_coverage.h"
 
 #include "common/base/vec.h"
-#include "common/core/escalation/standby_id.h"
-#include "common/core/escalation/standby_record.h"
 #include "common/core/escalation/stream_cursor_snapshot.h"
 #include "global/core/config/config.h"
 #include "global/core/config/local_time.h"
@@ -14,16 +12,12 @@
 #include "global/core/incident/incident_table.h"
 #include "global/core/node/node.h"
 #include "global/core/oncall/overrides.h"
-#include "global/core/replication/node_status.h"
 #include "global/core/sites/reported_alerts.h"
 
-#include "global/core/incident/firing_by_site.h"
-#include "global/core/incident/refire_gap.h"
-#include "global/core/sites/site_liveness.h"
+#include "global/core/incident/older_releases.h"
 
 /* Alerts from a backlog wait at least this long, because their ack may be in the same backlog. */
 #define CATCH_UP_MS (10 * MS_PER_S)
-#define IN_TRANSIT_MS (3 * MS_PER_S) /* The limit for an alert that had begun before the page. */
 
 /* ---- coverage ---- */
 
@@ -32,80 +26,36 @@ bool ack_coverage_is_total(const struct incident *i, const struct ack *a)
     return !a->bounded || (i->rule != NULL && i->rule->ack_covers_all);
 }
 
-static uint64_t alert_hash(const struct member *m)
+/* M3: a snooze also covers the later firings of its alerts. */
+static bool is_snoozed(const struct ack *a, const struct member *m)
 {
-    return standby_site_firing_id(str_from(m->stream->site->name), m->fp, 0);
+    uint64_t alert = member_firing(m).alert;
+
+    return firing_set_lists_alert(&a->firings, alert) || ack_lists_alert(a, alert) ||
+           stream_cursors_has(&a->firings.rows, m->stream->uuid, m->joined.epoch,
+                              m->joined.episode);
 }
 
-static bool is_listed_by_ack(const struct incident *i, uint64_t hash)
+static bool is_covered(const struct global *g, const struct incident *i, const struct member *m)
 {
     VEC_EACH (&i->acks, const struct ack, a) {
-        if (!a->revoked && ack_lists_alert(a, hash))
+        if (a->revoked)
+            continue;
+        if (ack_coverage_is_total(i, a) || (a->snooze_ms > 0 && is_snoozed(a, m)))
+            return true;
+        if (!a->lapsed && (member_is_in_set(g, m, &a->firings) || older_ack_covers(g, a, m)))
             return true;
     }
     return false;
 }
 
-/* Lists the incident's alerts in `a`, unless another active ack already lists them. With
- * `only_known`, it also skips the alerts that the cursors of `a` do not cover. */
-static void list_alerts(const struct incident *i, struct ack *a, bool only_known)
+static void update_member(struct global *g, struct incident *i, struct member *m)
 {
-    const struct member *m;
-    size_t listed = 0;
+    bool new_alerts;
 
-    VEC_EACH (&i->acks, const struct ack, other)
-        listed += other->revoked ? 0 : other->alerts.n;
-    TAILQ_FOREACH (m, &i->members, incident_link) {
-        /* A resolved alert may have fired again at an edge that this node lags behind. */
-        if (only_known &&
-            (m->refired_elsewhere ||
-             (!m->s.firing &&
-              !(stream_connected(m->stream) && stream_is_fully_received(m->stream))) ||
-             !stream_cursors_has(&a->known, m->stream->uuid, m->joined.epoch, m->joined.episode)))
-            continue;
-        if (listed < ACK_ALERTS_MAX && !is_listed_by_ack(i, alert_hash(m))) {
-            *VEC_PUSH(&a->alerts) = alert_hash(m);
-            listed++;
-        }
-    }
-}
-
-/* In an ack's list of alerts, this hash stands for all alerts that a site had at the time. */
-static uint64_t site_hash(const char *site)
-{
-    return standby_site_firing_id(str_from(site), 0, 0);
-}
-
-void ack_coverage_add_remote_sites(const struct global *g, const struct incident *i, struct ack *a)
-{
-    VEC_EACH (&i->sites, char *const, name) {
-        const struct site *site = site_find(g, str_from(*name));
-
-        if ((site == NULL || (!site->duty && firing_index_first(i, site) == NULL)) &&
-            a->alerts.n < ACK_ALERTS_MAX &&
-            node_status_next_on_duty(g, str_from(*name), NULL) != NULL)
-            *VEC_PUSH(&a->alerts) = site_hash(*name);
-    }
-}
-
-static bool is_covered_by_ack(const struct incident *i, const struct member *m)
-{
-    VEC_EACH (&i->acks, const struct ack, a) {
-        if (!a->revoked &&
-            (ack_coverage_is_total(i, a) ||
-             stream_cursors_has(&a->known, m->stream->uuid, m->joined.epoch, m->joined.episode) ||
-             (m->s.first_seen_wall_ms <= a->at_wall_ms &&
-              ack_lists_alert(a, site_hash(m->stream->site->name)))))
-            return true;
-    }
-    return incident_has_ack(i) && is_listed_by_ack(i, alert_hash(m));
-}
-
-void ack_coverage_update_member(struct global *g, struct incident *i, struct member *m)
-{
-    bool new_alerts =
+    m->covered = is_covered(g, i, m);
+    new_alerts =
         !m->covered && member_holds_open(g, m) && !member_suppressed(m) && incident_has_ack(i);
-
     if (new_alerts == m->new_alerts)
         return;
     m->new_alerts = new_alerts;
@@ -118,68 +68,20 @@ void ack_coverage_update_member(struct global *g, struct incident *i, struct mem
     else if (i->new_alerts.since_mono_ms == 0)
         i->new_alerts.since_mono_ms =
             max_i64(1, node_now(g).mono_ms -
-                           min_i64(member_backlog_ms(g, m), NEW_ALERTS_WAIT_MS - CATCH_UP_MS));
+                           min_i64(member_backlog_ms(m), NEW_ALERTS_WAIT_MS - CATCH_UP_MS));
 }
 
-/* Extends the coverage of `m` to the members that represent the same alert at the site's other
- * edges. */
-static void cover_at_other_edges(struct global *g, struct incident *i, const struct member *m)
+void ack_coverage_update_member(struct global *g, struct incident *i, struct member *m)
 {
-    const struct stream *s;
-
-    TAILQ_FOREACH (s, &m->stream->site->streams, site_link) {
-        struct member *same = s == m->stream ? NULL : member_find(g, s, m->fp);
-
-        if (same != NULL && same->incident == i && !same->covered) {
-            same->covered = true;
-            ack_coverage_update_member(g, i, same);
-        }
+    /* An ack can arrive before the episode that it was given for. */
+    VEC_EACH (&i->acks, struct ack, a) {
+        if (a->outlived && !a->revoked && m->holds_open && member_episode_is_in_set(m, &a->firings))
+            a->outlived = a->lapsed = false;
     }
-}
-
-static bool is_covered_at_other_edge(const struct global *g, const struct incident *i,
-                                     const struct member *m)
-{
-    const struct stream *s;
-
-    TAILQ_FOREACH (s, &m->stream->site->streams, site_link) {
-        const struct member *same = s == m->stream ? NULL : member_find(g, s, m->fp);
-
-        if (same != NULL && same->incident == i && same->covered)
-            return true;
-    }
-    return false;
-}
-
-void ack_coverage_join(struct global *g, struct incident *i, struct member *m)
-{
-    m->covered = is_covered_by_ack(i, m);
-    if (m->covered)
-        cover_at_other_edges(g, i, m);
-    else
-        m->covered = is_covered_at_other_edge(g, i, m);
-    ack_coverage_update_member(g, i, m);
-}
-
-void ack_coverage_note_firing(const struct global *g, struct member *m)
-{
-    const struct stream *s;
-
-    m->refired_elsewhere = false;
-    /* An ack can arrive before a firing that preceded it. */
-    VEC_EACH (&m->incident->acks, const struct ack, a) {
-        if (!a->revoked && (m->joined.episode == m->s.episode || member_backlog_ms(g, m) == 0 ||
-                            a->at_wall_ms <= m->s.first_seen_wall_ms))
-            return;
-    }
-    m->joined.epoch = m->s.epoch;
-    m->joined.episode = m->s.episode;
-    m->covered = is_covered_by_ack(m->incident, m);
-    TAILQ_FOREACH (s, &m->stream->site->streams, site_link) {
-        struct member *same = s == m->stream ? NULL : member_find(g, s, m->fp);
-
-        if (same != NULL && !same->s.firing && same->s.ends_wall_ms < member_start_wall_ms(m))
-            same->refired_elsewhere = true;
+    update_member(g, i, m);
+    for (struct member *p = NULL; (p = member_next_peer(g, m, p)) != NULL;) {
+        if (p->incident == i && !p->covered)
+            update_member(g, i, p);
     }
 }
 
@@ -187,7 +89,7 @@ void ack_coverage_leave(struct member *m)
 {
     struct incident *i = m->incident;
 
-    m->covered = m->refired_elsewhere = false;
+    m->covered = false;
     if (!m->new_alerts)
         return;
     m->new_alerts = false;
@@ -197,83 +99,10 @@ void ack_coverage_leave(struct member *m)
 
 void ack_coverage_review(struct global *g, struct incident *i)
 {
-    bool acks = incident_has_ack(i);
     struct member *m;
 
     TAILQ_FOREACH (m, &i->members, incident_link)
-        m->covered = acks && !m->refired_elsewhere && is_covered_by_ack(i, m);
-    TAILQ_FOREACH (m, &i->members, incident_link) {
-        if (m->covered)
-            cover_at_other_edges(g, i, m);
-        ack_coverage_update_member(g, i, m);
-    }
-}
-
-void ack_coverage_set_paged(const struct incident *i, struct ack *a)
-{
-    a->bounded = i->system == NULL;
-    a->lap = i->at.lap;
-    stream_cursors_add_all(&a->known, &i->notified_known);
-    if (a->known.n >= CURSORS_MAX)
-        a->bounded = false;
-}
-
-void ack_coverage_set_received(const struct incident *i, struct ack *a)
-{
-    incident_snapshot_cursors(i, &a->known);
-    list_alerts(i, a, false);
-    ack_coverage_set_paged(i, a);
-}
-
-static bool joined_after(const struct global *g, const struct incident *i, const struct member *m,
-                         int64_t wall_ms)
-{
-    bool is_first_page =
-        node_now(g).mono_ms - i->begun_mono_ms < node_now(g).wall_ms - wall_ms + CATCH_UP_MS;
-
-    if (i->step_wall_ms <= wall_ms &&
-        stream_cursors_has(&i->notified_known, m->stream->uuid, m->joined.epoch, m->joined.episode))
-        return false;
-    /* The arrival here says nothing about a page that another node had sent before. */
-    if (m->opened_mono_ms == 0 ||
-        (i->sites.n == 1 && i->reopened_mono_ms == 0 &&
-         node_now(g).mono_ms - i->begun_mono_ms + IN_TRANSIT_MS < node_now(g).wall_ms - wall_ms))
-        return m->s.first_seen_wall_ms > wall_ms + SAME_BURST_MS;
-    return node_now(g).mono_ms - m->opened_mono_ms < node_now(g).wall_ms - wall_ms -
-                                                         (m->s.starts_wall_ms <= wall_ms
-                                                              ? IN_TRANSIT_MS
-                                                          : is_first_page ? SAME_BURST_MS
-                                                                          : 0);
-}
-
-bool ack_coverage_set_seen(const struct global *g, const struct incident *i, struct ack *a,
-                           int64_t wall_ms)
-{
-    const struct member *m;
-    bool any = false;
-
-    TAILQ_FOREACH (m, &i->members, incident_link)
-        any |= wall_ms != 0 && joined_after(g, i, m, wall_ms);
-    if (!any)
-        return false;
-    /* An earlier message does not answer the current page about new alerts. */
-    a->lap = i->at.lap - (i->at.lap > 0 && i->new_alerts.n > 0 && i->new_alerts.wall_ms > wall_ms);
-    a->bounded = true;
-    if (i->step_wall_ms <= wall_ms)
-        stream_cursors_add_all(&a->known, &i->notified_known);
-    TAILQ_FOREACH (m, &i->members, incident_link) {
-        /* An edge compares times if the ack does not list its stream at all. */
-        stream_cursors_add(&a->known, str_from(m->stream->uuid),
-                           &(struct stream_position){.epoch = m->joined.epoch});
-        if (joined_after(g, i, m, wall_ms))
-            continue;
-        stream_cursors_add_row(&a->known, str_from(m->stream->uuid), m->joined.epoch,
-                               m->joined.episode);
-        if (m->s.episode != m->joined.episode)
-            stream_cursors_add_row(&a->known, str_from(m->stream->uuid), m->s.epoch, m->s.episode);
-    }
-    list_alerts(i, a, true);
-    return true;
+        update_member(g, i, m);
 }
 
 void incident_on_heir(struct global *g, struct member *m, const struct stream *heir, uint64_t epoch,
@@ -285,18 +114,12 @@ void incident_on_heir(struct global *g, struct member *m, const struct stream *h
     if (i == NULL)
         return;
     VEC_EACH (&i->acks, struct ack, a) {
-        if (stream_cursors_has(&a->known, m->stream->uuid, m->joined.epoch, m->joined.episode))
-            stream_cursors_add_row(&a->known, uuid, epoch, episode);
+        if (member_is_in_set(g, m, &a->firings))
+            stream_cursors_add_row(&a->firings.rows, uuid, epoch, episode);
     }
     if (stream_cursors_has(&i->notified_known, m->stream->uuid, m->joined.epoch, m->joined.episode))
         stream_cursors_add_row(&i->notified_known, uuid, epoch, episode);
     incident_changed(g, i);
-}
-
-void ack_coverage_complete_list(const struct incident *i, struct ack *a)
-{
-    if (a->alerts.n > 0)
-        list_alerts(i, a, true);
 }
 
 /* ---- laps for new alerts ---- */
@@ -314,9 +137,10 @@ static int64_t lap_interval_ms(unsigned rounds)
  * any earlier page. */
 int64_t ack_coverage_lap_due_mono(const struct global *g, const struct incident *i)
 {
-    int64_t due = i->new_alerts.since_mono_ms + NEW_ALERTS_WAIT_MS;
+    int64_t since_ms = incident_acked(i) ? i->new_alerts.since_mono_ms : i->unnamed_since_mono_ms;
+    int64_t due = since_ms + NEW_ALERTS_WAIT_MS;
 
-    if (i->new_alerts.n == 0)
+    if (since_ms == 0)
         return TIME_NEVER;
     if (i->new_alerts.rounds > 0 && incident_severity(g, i) <= i->severity_paged)
         due = max_i64(due, i->new_alerts.mono_ms + lap_interval_ms(i->new_alerts.rounds));

@@ -65,7 +65,7 @@ static bool evict_oldest(struct incident *i, struct str id, int64_t at_wall_ms)
     if (ack_cmp(at_wall_ms, id, &i->acks.v[oldest]) <= 0)
         return false;
     successor = oldest > 0 ? 0 : 1;
-    stream_cursors_add_all(&i->acks.v[successor].known, &i->acks.v[oldest].known);
+    (void)firing_set_merge(&i->acks.v[successor].firings, &i->acks.v[oldest].firings);
     i->acks.v[successor].bounded &= i->acks.v[oldest].bounded;
     ack_clear(&i->acks.v[oldest]);
     VEC_REMOVE(&i->acks, oldest);

@@ -36,6 +36,12 @@ void forced_alerts_record(struct incident *i)
         add(&i->forced_alerts, firing_id(m));
 }
 
+void forced_alerts_add(struct incident *i, const struct member *m)
+{
+    add(&i->forced_alerts, firing_id(m));
+    stream_cursors_add_row(&i->notified_known, str_from(m->stream->uuid), m->s.epoch, m->s.episode);
+}
+
 void forced_alerts_merge(struct forced_alerts *t, const struct forced_alerts *other)
 {
     VEC_EACH (other, const uint64_t, id)

@@ -21,6 +21,8 @@ struct forced_alerts {
 
 /* Records the alerts that currently hold the incident open. */
 void forced_alerts_record(struct incident *i);
+/* Records a further episode of a firing that was resolved by force. */
+void forced_alerts_add(struct incident *i, const struct member *m);
 void forced_alerts_merge(struct forced_alerts *t, const struct forced_alerts *other);
 /* Removes the member's alert from the list if it has really resolved, so that it pages when it
  * fires again. */

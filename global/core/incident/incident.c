@@ -159,6 +159,8 @@ void incident_snapshot_cursors(const struct incident *i, struct stream_cursors *
         last = m->stream;
         if (m->joined.epoch == last->at.epoch && m->joined.episode > last->at.cursor)
             stream_cursors_add_row(k, str_from(last->uuid), m->joined.epoch, m->joined.episode);
+        if (m->s.epoch >= last->at.epoch && m->s.episode > last->at.cursor)
+            stream_cursors_add_row(k, str_from(last->uuid), m->s.epoch, m->s.episode);
     }
 }
 

@@ -31,6 +31,7 @@
 #include "common/base/heap.h"
 #include "common/base/map.h"
 #include "common/base/queue.h"
+#include "common/core/escalation/facts.h"
 #include "common/core/escalation/position.h"
 #include "common/core/escalation/shared_incident.h"
 #include "common/core/escalation/stale_state.h"
@@ -39,6 +40,7 @@
 #include "global/core/incident/action_log.h"
 #include "global/core/incident/delivery.h"
 #include "global/core/incident/force_resolved_alerts.h"
+#include "global/core/incident/gaps.h"
 #include "global/core/incident/multisite_throttle.h"
 #include "global/core/incident/timeline.h"
 
@@ -177,12 +179,16 @@ struct incident {
         size_t n, cap;
     } firing_sites; /* The first member of each site in `holding`, sorted by site name. */
 
-    /* ---- incident/refire_gap.c: when the last alert was resolved ---- */
+    /* ---- incident/gaps.c: when the alerts were firing ---- */
+    struct incident_activity activity;
     /* Site of the alert that resolved last, or NULL if the time of that resolution is unknown. */
     const struct site *ended_site;
     int64_t ended_wall_ms; /* When the last alert resolved, by the clock of that site's senders. */
-    /* Earliest time at which the last alert can have resolved, on this node's clock. */
-    int64_t ended_mono_ms;
+
+    /* ---- incident/ends.c and incident/named_firings.c ---- */
+    int64_t refired_mono_ms; /* `ends.at_wall_ms` on this node's monotonic clock. */
+    struct message_facts messages;
+    int64_t unnamed_since_mono_ms; /* Since when a firing has been in no page, or 0. */
 
     /* ---- incident/timeline.c, incident/action_log.c and incident/multisite_throttle.c ---- */
     struct timeline timeline;
@@ -230,7 +236,6 @@ struct incident {
     struct system_alert *system; /* Owned. Set only for a system incident, which has no members. */
     TAILQ_HEAD(, member) members;
     size_t members_n;
-    int64_t started_wall_ms; /* Latest start time of any member, by its sender's clock. */
     bool resolved;
     int64_t opened_wall_ms, resolved_wall_ms;
     /* Start of the reopen window. It is monotonic so that a jump of the wall clock cannot split an
@@ -239,7 +244,6 @@ struct incident {
     /* When the incident last reopened, or 0 if it has not. Restored incidents use the time of the
      * restart. */
     int64_t reopened_mono_ms;
-    int64_t reopen_backlog_ms; /* How long the alert had been firing at its site by then. */
     bool flapping; /* The incident has reopened after its resolved notification was due. */
     /* When this process opened or reopened the incident, or 0 if that happened before the process
      * started. */

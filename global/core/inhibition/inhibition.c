@@ -1,9 +1,9 @@
 #include "global/core/inhibition/inhibition.h"
 
 #include "common/base/vec.h"
+#include "global/core/incident/gaps.h"
 #include "global/core/incident/incident_table.h"
 #include "global/core/incident/page_gate.h"
-#include "global/core/incident/refire_gap.h"
 #include "global/core/incident/system_alert.h"
 #include "global/core/inhibition/inhibition_timeline.h"
 #include "global/core/inhibition/rule_index.h"
@@ -106,13 +106,15 @@ static bool outlasts_resolve(const struct global *g, const struct incident *i)
 void inhibition_restore(struct global *g, struct incident *i)
 {
     int64_t age_ms = node_now(g).wall_ms - i->resolved_wall_ms;
+    int64_t ended_ms = max_i64(node_now(g).mono_ms - age_ms, incident_doubt_until_mono(g, i));
     struct member *m;
 
-    if (!i->inhibition.was_source || age_ms < 0 || age_ms >= INHIBITION_LINGER_MS)
+    if (!i->inhibition.was_source || age_ms < 0 ||
+        node_now(g).mono_ms - ended_ms >= INHIBITION_LINGER_MS)
         return;
-    i->inhibition.source_mono_ms = node_now(g).mono_ms - age_ms;
+    i->inhibition.source_mono_ms = ended_ms;
     TAILQ_FOREACH (m, &i->members, incident_link) {
-        if (m->changed_wall_ms > node_now(g).wall_ms - INHIBITION_LINGER_MS)
+        if (m->s.in_doubt || m->changed_wall_ms > node_now(g).wall_ms - INHIBITION_LINGER_MS)
             m->stopped_mono_ms = i->inhibition.source_mono_ms;
     }
     inhibition_review(g, i);
@@ -178,7 +180,7 @@ static bool has_ended(const struct global *g, const struct incident *i)
     if (i->resolved || !incident_alerts_suppressed(g, i))
         return i->resolved;
     TAILQ_FOREACH (m, &i->members, incident_link) {
-        if (m->stopped_mono_ms == node_now(g).mono_ms &&
+        if (m->stopped_mono_ms >= node_now(g).mono_ms &&
             node_now(g).wall_ms - m->s.ends_wall_ms < INHIBITION_WAIT_MS)
             return true;
     }
@@ -205,6 +207,11 @@ static void update_entry(struct global *g, struct inhibitions *t, struct inhibit
         i->inhibition.source_mono_ms =
             node_now(g).mono_ms -
             min_i64(incident_end_backlog_ms(i), INHIBITION_LINGER_MS - INHIBITION_WAIT_MS);
+    /* M5: a resolve in doubt counts once the doubt or the firing ends. */
+    if (i->inhibition.source_mono_ms != 0 && !i->forced)
+        i->inhibition.source_mono_ms =
+            max_i64(min_i64(i->inhibition.source_mono_ms, node_now(g).mono_ms),
+                    incident_doubt_until_mono(g, i));
     if (i->inhibition.was_source != (i->inhibition.source_mono_ms != 0)) {
         i->inhibition.was_source = !i->inhibition.was_source;
         incident_changed(g, i);

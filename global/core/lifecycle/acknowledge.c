@@ -5,12 +5,14 @@
 #include "common/core/escalation/snooze.h"
 #include "global/core/incident/ack_coverage.h"
 #include "global/core/incident/ack_list.h"
-#include "global/core/incident/acks_before_reopen.h"
 #include "global/core/incident/action_log.h"
 #include "global/core/incident/digest_members.h"
+#include "global/core/incident/ends.h"
 #include "global/core/incident/grouping.h"
 #include "global/core/incident/incident.h"
 #include "global/core/incident/incident_table.h"
+#include "global/core/incident/named_firings.h"
+#include "global/core/incident/older_releases.h"
 #include "global/core/incident/timeline.h"
 #include "global/core/lifecycle/lifecycle_internal.h"
 #include "global/core/lifecycle/write_confirmation.h"
@@ -20,11 +22,44 @@
 #include "global/core/paging/responders.h"
 #include "global/core/replication/node_status.h"
 #include "global/core/replication/snooze_support.h"
+#include "global/core/sites/reported_alerts.h"
 #include "global/core/sites/stream_site_tables.h"
 
 #include <stdio.h>
 
 #include <errno.h>
+
+static bool covers_new_alerts(const struct global *g, const struct incident *i, const struct ack *a)
+{
+    const struct member *m;
+
+    TAILQ_FOREACH (m, &i->holding, holding_link) {
+        if (m->new_alerts && member_is_in_set(g, m, &a->firings))
+            return true;
+    }
+    return false;
+}
+
+/* Records the firings that a new ack covers (rule M3). */
+static void set_coverage(const struct global *g, const struct incident *i, struct ack *a,
+                         struct answer_scope scope, bool late)
+{
+    if (scope.message != NULL)
+        (void)firing_set_merge(&a->firings, &scope.message->firings);
+    else if (late)
+        stream_cursors_add_all(&a->firings.rows, &i->notified_known);
+    else if (scope.sent_wall_ms != 0)
+        older_message_firings(g, i, scope.sent_wall_ms, &a->firings);
+    else
+        named_add_known(i, &a->firings);
+    a->message_wall_ms = scope.sent_wall_ms;
+    a->gaps = i->ends.gaps;
+    a->bounded = a->lists_episodes = i->system == NULL && a->firings.rows.n < CURSORS_MAX;
+    /* An earlier message does not answer the current page about new alerts. */
+    a->lap = i->at.lap - (i->at.lap > 0 && i->new_alerts.n > 0 && !incident_acked(i) &&
+                          !covers_new_alerts(g, i, a));
+    older_export_ack(g, i, a);
+}
 
 /* Applies the effects of a new ack. `cause` is the origin of the ack, as recorded in the ledger. */
 static void apply_new_ack(struct global *g, struct incident *i, const struct ack *a,
@@ -61,15 +96,12 @@ void incident_acknowledge_external(struct global *g, struct incident *i,
         return;
     a->snooze_ms = f->snooze_ms;
     comment_set(&a->comment, f->comment);
-    if (f->late)
-        ack_coverage_set_paged(i, a);
-    else if (!ack_coverage_set_seen(g, i, a, f->seen_wall_ms))
-        ack_coverage_set_received(i, a);
+    set_coverage(g, i, a, f->scope, f->late);
     apply_new_ack(g, i, a, f->comment, "service", out);
 }
 
 void incident_answer(struct global *g, struct incident *i, struct str user, struct str comment,
-                     int64_t snooze_ms, int64_t seen_wall_ms, struct out *out)
+                     int64_t snooze_ms, struct answer_scope scope, struct out *out)
 {
     char hex[2 * SHA256_BYTES + 1];
     struct str text = arena_fmt(out_arena(out), "%s\n%s\n%s\n%lu", i->id, node_name(g),
@@ -92,24 +124,20 @@ void incident_answer(struct global *g, struct incident *i, struct str user, stru
         return;
     a->snooze_ms = snooze_ms;
     comment_set(&a->comment, comment);
-    if (!ack_coverage_set_seen(g, i, a, seen_wall_ms)) {
-        ack_coverage_set_received(i, a);
-        if (seen_wall_ms == 0 || i->sites.n <= i->sites_paged) /* The user has seen all sites. */
-            ack_coverage_add_remote_sites(g, i, a);
-    }
+    set_coverage(g, i, a, scope, false);
     apply_new_ack(g, i, a, comment, "api", out);
 }
 
 void incident_acknowledge(struct global *g, struct incident *i, struct str user, struct str comment,
                           struct out *out)
 {
-    incident_answer(g, i, user, comment, 0, 0, out);
+    incident_answer(g, i, user, comment, 0, (struct answer_scope){.outdated = NULL}, out);
 }
 
-bool incident_awaits_ack(const struct incident *i, struct str user)
+bool incident_awaits_ack(const struct global *g, const struct incident *i, struct str user)
 {
-    return !i->resolved &&
-           (!incident_acked(i) || responders_await_user(i, user) || ack_reopen_needs_renewal(i));
+    return incident_accepts_answers(g, i) &&
+           (!incident_acked(i) || responders_await_user(i, user) || acks_need_renewal(i));
 }
 
 /* The answer also waits for earlier acknowledgements, so that a retry after status 202 is not
@@ -124,13 +152,15 @@ void digest_acknowledge(struct global *g, const struct digest_members *members, 
 
     for (size_t n = 0; n < members->n; n++) {
         struct incident *i = members->v[n];
-        const char *outdated = answer_to_digest_outdated(g, i, user, members->sent_wall_ms);
+        struct answer_scope scope = answer_scope(
+            g, i, (struct message_ref){.user = user, .sent_wall_ms = members->sent_wall_ms});
+        const char *outdated = scope.outdated;
 
-        if (i->resolved) {
+        if (!incident_accepts_answers(g, i)) {
             counts.resolved++;
             continue;
         }
-        if (incident_awaits_ack(i, user) && outdated != NULL) {
+        if (incident_awaits_ack(g, i, user) && outdated != NULL) {
             if (counts.skipped++ < SKIPPED_NAMES_MAX) {
                 struct str title = incident_full_title(i, out_arena(out));
                 size_t at = strlen(counts.skipped_text);
@@ -143,8 +173,8 @@ void digest_acknowledge(struct global *g, const struct digest_members *members, 
             continue;
         }
         open[open_n++] = i;
-        if (incident_awaits_ack(i, user) || (i->new_alerts.n > 0 && outdated == NULL)) {
-            incident_answer(g, i, user, comment, 0, members->sent_wall_ms, out);
+        if (incident_awaits_ack(g, i, user) || (i->new_alerts.n > 0 && outdated == NULL)) {
+            incident_answer(g, i, user, comment, 0, scope, out);
             counts.acknowledged++;
         } else {
             counts.already_acknowledged++;

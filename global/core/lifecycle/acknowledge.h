@@ -4,6 +4,7 @@
 #include "common/base/err.h"
 #include "common/base/str.h"
 #include "global/core/lifecycle/write_confirmation.h"
+#include "global/core/paging/answers.h"
 
 struct digest_members;
 struct global;
@@ -15,10 +16,10 @@ struct external_ack {
     struct str id, user, comment;
     int64_t at_wall_ms;
     int64_t snooze_ms; /* 0 for a plain ack. */
-    /* The ack is reported late, so it covers only the alerts that people have been paged for, not
-     * all alerts received so far. */
+    /* The ack is reported late, so without a Message fact it covers only the alerts that people
+     * have been paged for, not all alerts received so far. */
     bool late;
-    int64_t seen_wall_ms; /* See struct answer_scope. */
+    struct answer_scope scope;
 };
 
 void incident_acknowledge(struct global *g, struct incident *i, struct str user, struct str comment,
@@ -28,16 +29,16 @@ void incident_acknowledge_external(struct global *g, struct incident *i,
 
 /* Returns whether the user's acknowledgement would stop pages, or renew one from before the
  * incident reopened. */
-bool incident_awaits_ack(const struct incident *i, struct str user);
+bool incident_awaits_ack(const struct global *g, const struct incident *i, struct str user);
 /* Acknowledges the incidents of a digest that await it, and answers the request with `answer`. */
 void digest_acknowledge(struct global *g, const struct digest_members *members, struct str user,
                         struct str comment, uint64_t request_id, acks_answer_fn answer,
                         struct out *out);
 
-/* Acknowledges the alerts that had joined by `seen_wall_ms`, or all alerts if it is 0. If
+/* Acknowledges the firings in the scope. If
  * `snooze_ms` is not 0, call incident_check_snooze_support first. */
 void incident_answer(struct global *g, struct incident *i, struct str user, struct str comment,
-                     int64_t snooze_ms, int64_t seen_wall_ms, struct out *out);
+                     int64_t snooze_ms, struct answer_scope scope, struct out *out);
 /* Fails if a node that may page for the incident would treat a snooze as a plain ack. */
 MUST_CHECK int incident_check_snooze_support(const struct global *g, const struct incident *i,
                                              struct err *err);

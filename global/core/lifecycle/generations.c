@@ -3,10 +3,12 @@
 #include "common/base/vec.h"
 #include "common/core/escalation/reopen.h"
 #include "global/core/config/config.h"
+#include "global/core/incident/ends.h"
 #include "global/core/incident/force_resolved_alerts.h"
+#include "global/core/incident/gaps.h"
 #include "global/core/incident/grouping.h"
 #include "global/core/incident/incident_table.h"
-#include "global/core/incident/refire_gap.h"
+#include "global/core/incident/named_firings.h"
 #include "global/core/node/node.h"
 #include "global/core/paging/paging_node_selection.h"
 #include "global/core/replication/mirrors.h"
@@ -76,6 +78,9 @@ void generation_reuse(struct global *g, struct incident *i)
     i->sites.n = 0;
     i->ended_site = NULL;
     i->flapping = false;
+    i->activity.n = 0;
+    stream_cursors_clear(&i->ends.rows);
+    i->ends = (struct incident_ends){.gaps = 0};
     i->reopenings = (struct incident_reopenings){0};
     i->opened_wall_ms = node_now(g).wall_ms;
     incident_move_last(g, i);
@@ -85,6 +90,7 @@ int64_t generation_resolved_mono(const struct global *g, const struct incident *
                                  const struct member *m)
 {
     if (incident_has_paged_or_acked(last, m) || pager_fires_at_remote_site(g, last) ||
+        ends_include(g, last, m) ||
         (last->reopenings.last_wall_ms > incident_end_wall_ms(last) &&
          is_same_firing(last->reopenings.last_wall_ms, member_start_wall_ms(m))))
         return node_now(g).mono_ms;
@@ -93,8 +99,9 @@ int64_t generation_resolved_mono(const struct global *g, const struct incident *
         m->s.starts_wall_ms >= last->resolved_wall_ms + node_config(g)->reopen_window_ms)
         return last->resolved_mono_ms - node_config(g)->reopen_window_ms;
     /* The time that the alert has spent in a backlog is not part of the gap. */
-    return min_i64(last->resolved_mono_ms + member_backlog_ms(g, m),
-                   node_now(g).mono_ms - incident_pause_ms(g, last, m));
+    return node_now(g).mono_ms -
+           max_i64(0, m->firing.episode.from_mono_ms -
+                          max_i64(incident_idle_since_mono(last), m->firing.previous.to_mono_ms));
 }
 
 bool generation_continues(const struct global *g, const struct dedup *d, const struct member *m)

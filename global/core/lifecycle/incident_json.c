@@ -6,6 +6,7 @@
 #include "global/core/config/config.h"
 #include "global/core/incident/force_resolved_alerts.h"
 #include "global/core/incident/incident.h"
+#include "global/core/incident/older_releases.h"
 #include "global/core/incident/system_alert.h"
 #include "global/core/incident/timeline_mirror.h"
 #include "global/core/paging/deliveries.h"
@@ -108,6 +109,7 @@ void incident_write_row(struct json_writer *w, const struct incident *i)
     notified_write(w, "told_to", &i->notified);
     sent_pages_write(w, &i->paged, false);
     deliveries_write(w, i, true);
+    message_facts_write(w, &i->messages);
     digest_records_write(w, &i->digests);
 }
 
@@ -164,6 +166,8 @@ void incident_write_mirrored(struct json_writer *w, const struct incident *i, en
     deliveries_write(w, i, brevity < NO_PAGES);
     if (brevity < NO_PAGES)
         digest_records_write(w, &i->digests);
+    if (brevity < NO_SITES)
+        message_facts_write(w, &i->messages);
     if (brevity < NO_TIMELINE)
         timeline_write_mirrored(w, i);
 }
@@ -230,6 +234,7 @@ static bool read_common(const struct json_view *o, struct incident *i, bool *ret
 
     forced_alerts_read(o, &i->forced_alerts);
     digest_records_read(o, &i->digests);
+    message_facts_read(o, &i->messages);
     *ret_all = read_marks(marks, i);
     return true;
 }
@@ -251,6 +256,7 @@ bool incident_read_row(const struct json_view *o, struct incident *i)
             *VEC_PUSH(&i->known_as) = xstrdup(it->text.p);
     }
     deliveries_read(o, i);
+    older_import_row(i);
     i->claim = claimed_here ? CLAIM_RESTORED : CLAIM_OTHER;
     /* Rows from older versions have no `sending` field. */
     VEC_EACH (&i->marks, struct mark, m)

@@ -9,11 +9,12 @@
 #include "global/core/incident/ack_coverage.h"
 #include "global/core/incident/ack_list.h"
 #include "global/core/incident/force_resolved_alerts.h"
+#include "global/core/incident/gaps.h"
 #include "global/core/incident/grouping.h"
 #include "global/core/incident/incident.h"
 #include "global/core/incident/incident_table.h"
+#include "global/core/incident/older_releases.h"
 #include "global/core/incident/recovered_mirror_buffer.h"
-#include "global/core/incident/refire_gap.h"
 #include "global/core/incident/system_alert.h"
 #include "global/core/incident/timeline_mirror.h"
 #include "global/core/lifecycle/cleared_streams.h"
@@ -165,6 +166,9 @@ static bool admit_acks(struct global *g, struct incident *i, const struct incide
         if (ack_find(i, id) != NULL || ack_add(g, i, id, user, a->at_wall_ms) == NULL)
             continue;
         any = true;
+        if (!a->lists_episodes && remote->ends.gaps == 0)
+            ack_find(i, id)->gaps =
+                i->system != NULL ? i->ends.gaps : older_gaps_before(i, a->at_wall_ms);
         out_ledger(out, &(struct ledger_row){.verdict = LEDGER_ACK,
                                              .incident = incident_id(i),
                                              .generation = i->generation,
@@ -183,10 +187,6 @@ static bool admit_acks(struct global *g, struct incident *i, const struct incide
 /* Cancels the pages that new acks or revocations have made obsolete. */
 static void follow_acks(struct global *g, struct incident *i, bool was_acked, struct out *out)
 {
-    VEC_EACH (&i->acks, struct ack, a) {
-        if (!a->revoked)
-            ack_coverage_complete_list(i, a);
-    }
     ack_coverage_review(g, i);
     if (!was_acked && incident_acked(i))
         pages_drop(g, i, "acked", out);
@@ -293,7 +293,7 @@ static bool merge_shared(struct global *g, struct incident *i, const struct inci
     struct shared_incident other = remote->shared;
     bool was_acked = incident_acked(i), has_step = follow_owner(g, i, remote, out);
     int order = has_step ? shared_incident_step_cmp(&other, &i->shared) : -1;
-    unsigned changes;
+    unsigned changes, gaps = i->ends.gaps;
 
     /* Two nodes have taken the same step, whose delay starts with the earlier attempt. A greater
      * difference may come from a wrong clock. */
@@ -311,11 +311,16 @@ static bool merge_shared(struct global *g, struct incident *i, const struct inci
     other.owner = i->owner;
     other.forced = false;
     ack_coverage_merge_laps(g, i, other.new_alerts.rounds, other.new_alerts.wall_ms);
+    older_import_mirror(i, &other);
     changes = admit_acks(g, i, remote, &other.acks, out) ? SHARED_ACKS : 0;
     changes |= shared_incident_merge(&i->shared, &other);
     VEC_CLEAR(&other.acks);
     if (changes & SHARED_ACKS)
         follow_acks(g, i, was_acked, out);
+    if (i->ends.gaps > gaps) {
+        changes |= SHARED_ENDS;
+        i->refired_mono_ms = past_wall_to_mono(g, i->ends.at_wall_ms);
+    }
     if (changes & SHARED_RESTART)
         i->restart.mono_ms = node_now(g).mono_ms;
     if (changes & SHARED_STEP) {
@@ -359,7 +364,7 @@ static void merge(struct global *g, struct incident *i, const struct incident *r
     i->timeline.order_ms = max_i64(i->timeline.order_ms, remote->timeline.order_ms);
     changed = merge_shared(g, i, remote, out);
     if (i->resolved && remote->resolved && (i->ended_site != NULL || i->recovered))
-        incident_extend_end(g, i, remote->ended_wall_ms);
+        gaps_note_remote_end(g, i, remote->ended_wall_ms);
     VEC_EACH (&remote->sites, char *, site) {
         /* Pages must list every affected site, even one that this node cannot reach. */
         if (identity_name_valid(str_from(*site)))
@@ -367,6 +372,7 @@ static void merge(struct global *g, struct incident *i, const struct incident *r
     }
     sent_pages_keep_later(g, i, remote);
     changed = sent_pages_merge(i, &remote->paged) || changed;
+    changed = message_facts_merge(&i->messages, &remote->messages) || changed;
     changed = deliveries_merge(i, remote) || changed;
     changed = digest_records_merge(&i->digests, &remote->digests) || changed;
 

@@ -4,14 +4,15 @@
 #include "common/core/escalation/reopen.h"
 #include "global/core/config/config.h"
 #include "global/core/incident/ack_coverage.h"
-#include "global/core/incident/acks_before_reopen.h"
 #include "global/core/incident/action_log.h"
+#include "global/core/incident/ends.h"
 #include "global/core/incident/firing_by_site.h"
 #include "global/core/incident/force_resolved_alerts.h"
+#include "global/core/incident/gaps.h"
 #include "global/core/incident/grouping.h"
 #include "global/core/incident/incident.h"
 #include "global/core/incident/incident_table.h"
-#include "global/core/incident/refire_gap.h"
+#include "global/core/incident/named_firings.h"
 #include "global/core/incident/system_alert.h"
 #include "global/core/incident/timeline.h"
 #include "global/core/incident/urgency.h"
@@ -71,12 +72,13 @@ static struct incident *open_incident(struct global *g, struct dedup *d,
 
 /* Restarts the policy if its last delay had passed when the alert fired again. Otherwise no one
  * would be paged for the reopened incident. */
-static void restart_ended_policy(struct global *g, struct incident *i, struct out *out)
+static void restart_ended_policy(struct global *g, struct incident *i, int64_t backlog_ms,
+                                 struct out *out)
 {
     struct next_step next = escalate_after(g, i);
     /* The monotonic age of a restored or adopted step is limited to its delay. */
     int64_t age_ms = max_i64(node_now(g).mono_ms - i->step_mono_ms,
-                             i->claim < CLAIM_TAKEN_OVER && i->reopen_backlog_ms > 0
+                             i->claim < CLAIM_TAKEN_OVER && backlog_ms >= MS_PER_S
                                  ? node_now(g).wall_ms - i->step_wall_ms
                                  : 0);
 
@@ -85,14 +87,14 @@ static void restart_ended_policy(struct global *g, struct incident *i, struct ou
         if (!a->revoked && a->lap >= i->at.lap)
             return;
     }
-    if (!next.exists && age_ms - i->reopen_backlog_ms >= next.delay_ms)
+    if (!next.exists && age_ms - backlog_ms >= next.delay_ms)
         escalate_begin_lap(g, i, out);
 }
 
 void lifecycle_reopen(struct global *g, struct incident *i, struct out *out)
 {
     i->resolved = i->history_only = false;
-    i->resolved_wall_ms = i->reopen_backlog_ms = 0;
+    i->resolved_wall_ms = 0;
     i->begun_mono_ms = i->reopened_mono_ms = node_now(g).mono_ms;
     node_modules(g)->lifecycle->open_n++;
     node_modules(g)->lifecycle->counts.reopened++;
@@ -120,34 +122,35 @@ static struct incident *next_incident(struct global *g, struct dedup *d,
     return i;
 }
 
-/* Returns for how long the resolved incident had no firing alert before `m`, which may be NULL. */
-static int64_t gap_before(const struct global *g, const struct incident *i, const struct member *m)
+static bool ends_firings(const struct global *g, const struct incident *i, int64_t gap_ms)
 {
-    int64_t gap_ms = node_now(g).mono_ms - i->resolved_mono_ms;
-
-    if (sent_pages_show_resolved(i))
-        return TIME_NEVER;
-    if (m == NULL || i->ended_site != m->stream->site ||
-        member_start_wall_ms(m) <= i->ended_wall_ms)
-        return gap_ms;
-    /* The alert may have been delayed on its way, and its sender may have backdated its start. */
-    return min_i64(gap_ms,
-                   max_i64(member_start_wall_ms(m), m->s.first_seen_wall_ms) - i->ended_wall_ms);
+    return gap_ms >= reopen_resolved_delay_ms(i->flapping, node_config(g)->reopen_window_ms);
 }
 
+/* Reopens the incident for `m`, which is NULL for an alarm. incident_review_gaps records the gap
+ * once the alert has joined, unless the episodes cannot show that it has ended the firings. */
 static void fire_again(struct global *g, struct incident *i, const struct member *m,
                        struct out *out)
 {
+    bool notified = sent_pages_show_resolved(i);
     /* Only this node's part of the incident was resolved. */
-    bool continues = pager_fires_at_remote_site(g, i) && !sent_pages_show_resolved(i);
+    bool continues = pager_fires_at_remote_site(g, i) && !notified;
+    const struct incident_gap gap = {.ended_by = m,
+                                     .to_mono_ms = m != NULL ? m->firing.episode.from_mono_ms
+                                                             : node_now(g).mono_ms};
 
-    if (!continues &&
-        (m == NULL || !incident_end_is_overlapped(g, i, m) || sent_pages_show_resolved(i)))
-        (void)ack_reopen_after(g, i, m, gap_before(g, i, m));
+    if (notified || m == NULL)
+        ends_record(g, i, &gap,
+                    notified || ends_firings(g, i, node_now(g).mono_ms - i->resolved_mono_ms));
+    continues |= !notified && m != NULL && m->firing.previous.to_mono_ms == gap.to_mono_ms &&
+                 m->s.gap_in_doubt;
+    if (notified || continues)
+        gaps_close(i, gap.to_mono_ms);
+    else if (i->activity.n == 0)
+        gaps_close(i, i->resolved_mono_ms - (node_now(g).mono_ms - gap.to_mono_ms));
     lifecycle_reopen(g, i, out);
-    i->reopen_backlog_ms = m != NULL ? member_backlog_ms(g, m) : 0;
     if (!continues)
-        restart_ended_policy(g, i, out);
+        restart_ended_policy(g, i, node_now(g).mono_ms - gap.to_mono_ms, out);
 }
 
 /* Returns the incident that a firing member with this key joins. That is the open incident, a
@@ -181,9 +184,8 @@ static struct incident *incident_for(struct global *g, struct dedup *d,
     if (m != NULL && d->mirror_generation == i->generation && !d->mirror_open &&
         d->mirror_ended_wall_ms > 0 && member_start_wall_ms(m) > d->mirror_ended_wall_ms) {
         i->ended_wall_ms = d->mirror_ended_wall_ms;
-        i->reopen_backlog_ms = member_backlog_ms(g, m);
         i->reopened_mono_ms = node_now(g).mono_ms;
-        (void)ack_reopen_after(g, i, m, member_start_wall_ms(m) - i->ended_wall_ms);
+        gaps_close(i, past_wall_to_mono(g, i->ended_wall_ms));
     }
     return i;
 }
@@ -202,13 +204,6 @@ void lifecycle_resolve(struct global *g, struct incident *i, const char *change,
 
 /* ---- members ---- */
 
-/* Updates the incident's firing index and latest start time after the member has changed. */
-static void index_member(struct incident *i, struct member *m)
-{
-    firing_index_set(i, m, m->holds_open);
-    i->started_wall_ms = max_i64(i->started_wall_ms, member_start_wall_ms(m));
-}
-
 void lifecycle_link_member(struct incident *i, struct member *m)
 {
     assert(m->incident == NULL);
@@ -217,7 +212,7 @@ void lifecycle_link_member(struct incident *i, struct member *m)
     TAILQ_INSERT_TAIL(&i->members, m, incident_link);
     i->members_n++;
     m->was_audible = m->holds_open && !member_suppressed(m);
-    index_member(i, m);
+    firing_index_set(i, m, m->holds_open);
 }
 
 void incident_remove_member(struct member *m)
@@ -234,15 +229,12 @@ void incident_remove_member(struct member *m)
 
 /* Updates the ack coverage for `m` in an incident that has an ack. This can change the incident's
  * state, because an uncovered alert may resolve or fire again after it has been paged. */
-static void review_coverage(struct global *g, struct member *m, bool joined, struct out *out)
+static void review_coverage(struct global *g, struct member *m, struct out *out)
 {
     struct incident *i = m->incident;
     bool was_acked = incident_acked(i);
 
-    if (joined)
-        ack_coverage_join(g, i, m);
-    else
-        ack_coverage_update_member(g, i, m);
+    ack_coverage_update_member(g, i, m);
     if (was_acked != incident_acked(i) && !i->resolved) {
         incident_log(g, i, out, was_acked ? "uncovered" : "covered");
         incident_changed(g, i);
@@ -273,11 +265,16 @@ static void add_member(struct global *g, struct incident *i, struct member *m, s
     }
     m->joined.epoch = m->s.epoch;
     m->joined.episode = m->s.episode;
+    m->gaps = i->ends.gaps;
+    /* The previous episode belongs to an earlier incident, unless this one was already paging. */
+    if (i->at.step < 0 || m->firing.episode.from_mono_ms - m->firing.previous.to_mono_ms >=
+                              node_config(g)->reopen_window_ms)
+        m->firing.previous.from_mono_ms = m->firing.previous.to_mono_ms = LONG_AGO_MS;
     lifecycle_link_member(i, m);
     (void)global_silences_apply(g, m);
     urgency_add_alert(g, i, m);
     if (incident_has_ack(i))
-        review_coverage(g, m, true, out);
+        review_coverage(g, m, out);
     incident_affect_site(g, i, member_site(m), out);
 }
 
@@ -288,7 +285,7 @@ void lifecycle_add_resolved(struct global *g, struct incident *i, struct member 
     if (m->incident != NULL)
         incident_remove_member(m);
     add_member(g, i, m, out);
-    incident_record_end(g, i, m);
+    gaps_note_member(g, i, m);
     member_put(g, m, out);
 }
 
@@ -335,18 +332,60 @@ static void replace_with_next_generation(struct global *g, struct incident *old,
     incident_changed(g, i);
 }
 
-/* Applies the rules for a reopened incident to one that never appeared to be resolved. */
-static void continue_after_pause(struct global *g, struct incident *i, const struct member *m,
-                                 struct out *out)
+/* A node without paging duty may have received only part of a backlog. */
+static bool may_record_gap(const struct global *g, const struct incident *i, const struct member *m)
 {
-    if (incident_pause_ms(g, i, m) >= node_config(g)->reopen_window_ms) {
-        replace_with_next_generation(g, i, out);
-        return;
+    return node_config(g)->nodes_n <= 1 || m->stream->site->duty || ends_include(g, i, m) ||
+           pager_role(g, i) == PAGER_SELF;
+}
+
+static void judge_gap(struct global *g, struct incident *i, const struct incident_gap *gap,
+                      struct out *out)
+{
+    const struct member *m = gap->ended_by;
+    bool is_long = gap->longest_ms >= node_config(g)->reopen_window_ms && !gap->is_partial;
+
+    /* M3: a gap in doubt does not count. Neither does a gap of this node's sites alone. */
+    if (incident_doubt_until_mono(g, i) > gap->to_mono_ms || pager_fires_at_remote_site(g, i)) {
+        gaps_close(i, gap->to_mono_ms);
+    } else if (is_long) {
+        gaps_close(i, gap->to_mono_ms);
+        if (!incident_has_paged_or_acked(i, m) && !ends_include(g, i, m))
+            replace_with_next_generation(g, i, out);
+    } else if (may_record_gap(g, i, m)) {
+        gaps_close(i, gap->to_mono_ms);
+        if (!ends_include(g, i, m))
+            ends_record(g, i, gap, !gap->is_partial && ends_firings(g, i, gap->longest_ms));
+        if (i->reopened_mono_ms < gap->to_mono_ms)
+            i->reopened_mono_ms = node_now(g).mono_ms;
     }
-    (void)ack_reopen_after(g, i, m, incident_pause_ms(g, i, m));
-    i->reopened_mono_ms = node_now(g).mono_ms;
-    i->reopen_backlog_ms = member_backlog_ms(g, m);
-    incident_changed(g, i);
+}
+
+void incident_review_gaps(struct global *g, struct incident *i, struct out *out)
+{
+    struct incident_gap gap =
+        i->resolved ? (struct incident_gap){.ended_by = NULL} : gaps_find(g, i);
+
+    if (gap.longest_ms > 0)
+        judge_gap(g, i, &gap, out);
+    if (ends_apply_to_acks(g, i))
+        ack_coverage_review(g, i);
+}
+
+/* M1: a forced resolve lasts as long as the firing, except for a sender that posts once. */
+static bool continues_forced_firing(const struct global *g, const struct member *m)
+{
+    struct incident *i = m->incident;
+    struct incident_gap gap;
+
+    if (i == NULL || !i->forced || member_is_from_sender(m) ||
+        episode_id_cmp(m->firing.first, m->firing.last) == 0 ||
+        !member_is_in_set(g, m, &(struct firing_set){.rows = i->notified_known}))
+        return false;
+    gaps_note_member(g, i, m);
+    gap = gaps_find(g, i);
+    return gap.longest_ms == 0 || !ends_firings(g, i, gap.longest_ms) ||
+           incident_doubt_until_mono(g, i) > gap.to_mono_ms;
 }
 
 /* Returns the incident in which a user has resolved this firing, as any edge reported it, or
@@ -362,6 +401,10 @@ static struct incident *forced_original(const struct global *g, const struct ded
     char id[INCIDENT_ID_N + 1] = "";
     const struct stream *s;
 
+    if (continues_forced_firing(g, m)) {
+        forced_alerts_add(m->incident, m);
+        return m->incident;
+    }
     if (newest > 1)
         incident_make_id(id, str_from(d->key), newest - 1);
     if (forced_alerts_match_exactly(incident_get(g, str_from(id)), m))
@@ -389,9 +432,7 @@ void lifecycle_join(struct global *g, struct member *m, struct out *out)
     bool stays_resolved = forced != NULL || (over && d->mirror_generation <= last->generation &&
                                              forced_alerts_contain(last, m));
 
-    if (last != NULL && incident_has_hidden_pause(g, last, m))
-        continue_after_pause(g, last, m, out);
-    else if (last != NULL && last->resolved)
+    if (over && !last->forced)
         last->resolved_mono_ms = generation_resolved_mono(g, last, m);
     i = stays_resolved ? last : incident_for(g, d, &subject, m, out);
     ANALYZER_ASSUME(i != NULL);
@@ -410,7 +451,11 @@ void lifecycle_join(struct global *g, struct member *m, struct out *out)
         }
         add_member(g, i, m, out);
     }
-    ack_coverage_note_firing(g, m);
+    /* M1: the incident's resolved notification has been due since the previous episode. */
+    if (m->gaps < i->ends.notified && !m->firing.overtook_resolve)
+        episodes_begin_firing(m);
+    if (!incident_has_ack(i))
+        m->joined = (struct episode_id){m->s.epoch, m->s.episode};
     incident_alerts_changed(g, i);
 }
 
@@ -431,27 +476,20 @@ struct incident *incident_for_resolved_member(struct global *g, struct member *m
     return i;
 }
 
-/* Checks for a pause before the firing alerts began. A long pause starts a new incident, and a
- * short one marks the earlier acks as outlived. */
-static void review_pause(struct global *g, struct incident *i, struct out *out)
-{
-    if (incident_is_new_after_late_end(g, i))
-        replace_with_next_generation(g, i, out);
-    else
-        ack_reopen_review(g, i);
-}
-
-/* Checks, after a member has changed, whether the incident is now resolved or had already been
- * resolved for a while. */
+/* Checks, after a member has changed, whether the incident is now resolved. */
 static void review_end(struct global *g, struct member *m, enum member_change change,
                        struct out *out)
 {
-    if (!m->incident->resolved)
-        incident_record_end(g, m->incident, m);
+    gaps_note_member(g, m->incident, m);
+    if (!m->holds_open)
+        m->gaps = m->incident->ends.gaps;
+    /* The last replica has resolved the alert, so the resolve counts from now. */
+    if (change == MEMBER_REFRESHED && !m->s.firing && m->incident->activity.has_doubts &&
+        m->incident->resolved && !m->incident->forced)
+        m->incident->resolved_mono_ms =
+            max_i64(m->incident->resolved_mono_ms, m->firing.episode.to_mono_ms);
     if (change == MEMBER_RESOLVED)
         forced_alerts_remove_resolved(m->incident, m);
-    if (change == MEMBER_RESOLVED || change == MEMBER_RELEASED)
-        review_pause(g, m->incident, out);
     incident_resolve_if_idle(g, m->incident,
                              change == MEMBER_RELEASED
                                  ? "no reachable edge reports the alerts as firing"
@@ -465,7 +503,7 @@ static void note_missed_firing(struct global *g, struct member *m, struct out *o
 {
     struct dedup *d = generation_key_for(g, incident_key_of(g, m, out_arena(out)), m);
     struct incident *i = d->last;
-    int64_t pause_ms = i != NULL ? incident_pause_ms(g, i, m) : 0;
+    int64_t pause_ms = i != NULL ? m->firing.episode.from_mono_ms - incident_idle_since_mono(i) : 0;
 
     d->missed_fp = m->fp;
     recovery_schedule_missed(g, d);
@@ -473,24 +511,46 @@ static void note_missed_firing(struct global *g, struct member *m, struct out *o
         d->mirror_generation > i->generation || !str_eq_c(m->s.reason, "explicit") ||
         m->s.ends_wall_ms <= i->ended_wall_ms || pause_ms >= node_config(g)->reopen_window_ms)
         return;
-    if (pause_ms > 0)
-        (void)ack_reopen_after(g, i, m, pause_ms);
-    incident_extend_end(g, i, m->s.ends_wall_ms);
+    if (pause_ms > 0 && !m->s.gap_in_doubt && !incident_has_paged_or_acked(i, m) &&
+        may_record_gap(g, i, m))
+        ends_record(
+            g, i,
+            &(struct incident_gap){.ended_by = m, .to_mono_ms = m->firing.episode.from_mono_ms},
+            ends_firings(g, i, pause_ms));
+    gaps_add_episode(i, m->firing.episode);
+    if (ends_include(g, i, m))
+        gaps_close(i, m->firing.episode.to_mono_ms);
+    i->ended_wall_ms = m->s.ends_wall_ms;
+    i->resolved_mono_ms = max_i64(i->resolved_mono_ms, m->firing.episode.to_mono_ms);
     if (d->mirror_open)
         lifecycle_add_resolved(g, i, m, out);
     incident_changed(g, i);
 }
 
-void incident_on_past_end(struct global *g, struct member *m, int64_t ended_wall_ms,
-                          struct out *out)
+void incident_on_past_episode(struct global *g, struct member *m, const struct member_state *row,
+                              struct out *out UNUSED)
 {
-    struct incident *i = m->incident;
+    struct time_span episode = episode_of_row(g, m, row);
 
-    if (i == NULL || i->resolved)
+    if (m->incident == NULL || m->incident->resolved || !m->firing.overtook_resolve)
         return;
-    if (ended_wall_ms > 0)
-        incident_record_end_at(g, i, m->stream->site, ended_wall_ms);
-    review_pause(g, i, out);
+    if (row->gap_in_doubt)
+        episode.from_mono_ms -= row->gap_ms;
+    gaps_add_episode(m->incident, episode);
+    incident_alerts_changed(g, m->incident);
+}
+
+/* M5: a resolve in doubt counts once the doubt or the firing ends. */
+static void note_stop(const struct global *g, struct member *m)
+{
+    int64_t now_ms = node_now(g).mono_ms;
+
+    if (m->holds_open || m->was_audible || m->stopped_mono_ms > now_ms)
+        m->stopped_mono_ms = m->holds_open ? 0 : max_i64(now_ms, member_doubt_until_mono(g, m));
+    for (struct member *p = NULL; (p = member_next_peer(g, m, p)) != NULL;) {
+        if (p->stopped_mono_ms > now_ms)
+            p->stopped_mono_ms = max_i64(now_ms, member_doubt_until_mono(g, p));
+    }
 }
 
 void incident_on_member(struct global *g, struct member *m, enum member_change change,
@@ -499,11 +559,10 @@ void incident_on_member(struct global *g, struct member *m, enum member_change c
     (void)global_silences_apply(g, m);
     if (m->incident != NULL && m->holds_open)
         urgency_add_alert(g, m->incident, m);
-    if (m->holds_open || m->was_audible)
-        m->stopped_mono_ms = m->holds_open ? 0 : node_now(g).mono_ms;
+    note_stop(g, m);
     m->was_audible = m->holds_open && !member_suppressed(m);
     if (m->incident != NULL)
-        index_member(m->incident, m);
+        firing_index_set(m->incident, m, m->holds_open);
     switch (change) {
     case MEMBER_OPENED:
         lifecycle_join(g, m, out);
@@ -528,7 +587,9 @@ void incident_on_member(struct global *g, struct member *m, enum member_change c
     if (m->incident == NULL)
         return;
     if (incident_has_ack(m->incident))
-        review_coverage(g, m, false, out);
+        review_coverage(g, m, out);
+    if (m->holds_open)
+        named_note_member(g, m->incident, m);
     incident_alerts_changed(g, m->incident);
     review_end(g, m, change, out);
     /* Remove a carried-over member once it resolves, so that a later firing counts as a new alert

@@ -48,9 +48,10 @@ void incident_affect_site(struct global *g, struct incident *i, struct str site,
 void incident_on_member(struct global *g, struct member *m, enum member_change change,
                         struct out *out);
 
-/* Handles a late report that the member's alert resolved at `ended_wall_ms`, by its sender's clock,
- * before its current episode began. */
-void incident_on_past_end(struct global *g, struct member *m, int64_t ended_wall_ms,
-                          struct out *out);
+/* Handles the resolved row of an episode that a later episode of the member has overtaken. */
+void incident_on_past_episode(struct global *g, struct member *m, const struct member_state *row,
+                              struct out *out);
+/* Records the gaps that an open incident turns out to have had, and applies them to its acks. */
+void incident_review_gaps(struct global *g, struct incident *i, struct out *out);
 /* Replaces the summary of an open system incident, so that later pages show the new text. */
 void incident_set_system_summary(struct global *g, struct incident *i, struct str summary);

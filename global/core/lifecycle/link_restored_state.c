@@ -1,10 +1,9 @@
 #include "global/core/lifecycle/link_restored_state.h"
 
 #include "global/core/config/config.h"
-#include "global/core/incident/acks_before_reopen.h"
+#include "global/core/incident/gaps.h"
 #include "global/core/incident/incident.h"
 #include "global/core/incident/incident_table.h"
-#include "global/core/incident/refire_gap.h"
 #include "global/core/inhibition/inhibition.h"
 #include "global/core/lifecycle/lifecycle.h"
 #include "global/core/lifecycle/lifecycle_internal.h"
@@ -30,19 +29,24 @@ static void link_members(struct global *g)
     }
 }
 
-/* Derives when an incident ended from its members, provided that all of them have an end time. This
- * includes an incident that is only open because one edge has not yet reported the resolution. An
- * alert that fires long after that time then opens a new incident, however late this node learned
- * of the resolution. */
-static void restore_end_time(const struct global *g, struct incident *i)
+/* Only the last episode of each alert is stored, so the gaps before them count as closed. */
+static void restore_activity(const struct global *g, struct incident *i)
 {
-    const struct member *m;
+    int64_t began_ms = LONG_AGO_MS;
+    struct member *m;
 
     TAILQ_FOREACH (m, &i->members, incident_link) {
-        incident_record_end(g, i, m);
-        if (i->ended_site == NULL)
-            return;
+        gaps_note_member(g, i, m);
+        began_ms = max_i64(began_ms, m->firing.episode.from_mono_ms);
+        m->gaps = i->ends.gaps;
     }
+    gaps_close(i, began_ms);
+    if (i->resolved && !i->forced && incident_idle_since_mono(i) < i->resolved_mono_ms &&
+        i->ended_site == NULL)
+        gaps_close(i, i->resolved_mono_ms);
+    i->refired_mono_ms =
+        i->ends.at_wall_ms > 0 ? past_wall_to_mono(g, i->ends.at_wall_ms) : node_now(g).mono_ms;
+    i->unnamed_since_mono_ms = i->system == NULL ? node_now(g).mono_ms : 0;
 }
 
 /* Opens incidents for firing members whose incident was lost. This may page again, but a duplicate
@@ -73,11 +77,7 @@ void incident_start(struct global *g, struct out *out)
         i->resolved_mono_ms =
             node_now(g).mono_ms - clamp_i64(node_now(g).wall_ms - i->resolved_wall_ms, 0,
                                             node_config(g)->reopen_window_ms);
-        restore_end_time(g, i);
-        if (ack_reopen_needs_renewal(i) &&
-            i->reopenings.last_wall_ms > i->acks.v[i->acks.n - 1].at_wall_ms)
-            i->reopen_backlog_ms = clamp_i64(node_now(g).wall_ms - i->reopenings.last_wall_ms, 0,
-                                             node_config(g)->reopen_window_ms);
+        restore_activity(g, i);
     }
     mirror_kinds_replay_incidents(g, out);
     for (struct incident *i = incident_first(g); i != NULL; i = incident_next(i)) {

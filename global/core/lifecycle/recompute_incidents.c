@@ -1,13 +1,13 @@
 #include "global/core/lifecycle/recompute_incidents.h"
 
 #include "global/core/config/config.h"
-#include "global/core/incident/acks_before_reopen.h"
 #include "global/core/incident/incident.h"
 #include "global/core/incident/incident_table.h"
 #include "global/core/incident/multisite_throttle.h"
 #include "global/core/inhibition/inhibition.h"
 #include "global/core/lifecycle/incident_rows.h"
 #include "global/core/lifecycle/invariants.h"
+#include "global/core/lifecycle/lifecycle.h"
 #include "global/core/lifecycle/lifecycle_internal.h"
 #include "global/core/lifecycle/reassign.h"
 #include "global/core/lifecycle/sender_acks.h"
@@ -92,6 +92,7 @@ void incident_on_duty_change(struct global *g, struct site *site, struct out *ou
                 incident_alerts_changed(g, i);
                 continue;
             }
+            incident_review_gaps(g, i, out);
             owner_review(g, i, out);
             /* Catch up on the pages that no node could send in the meantime. */
             escalate_review(g, i, out);
@@ -172,7 +173,7 @@ void incidents_escalate(struct global *g, struct out *out)
 static void review(struct global *g, struct incident *i, struct out *out)
 {
     sender_acks_review(g, i, out);
-    ack_reopen_apply_reopenings(g, i);
+    incident_review_gaps(g, i, out);
     incident_revoke_outdated_acks(g, i, out);
     if (!i->resolved)
         incident_revoke_removed_users(g, i, out);

@@ -59,6 +59,8 @@ void incident_free(struct incident *i)
     sent_pages_clear(&i->paged);
     deliveries_clear(&i->deliveries);
     digest_records_clear(&i->digests);
+    message_facts_clear(&i->messages);
+    VEC_CLEAR(&i->activity);
     VEC_EACH (&i->sites, char *, s)
         free(*s);
     VEC_CLEAR(&i->sites);

@@ -397,7 +397,7 @@ static bool is_effective_locally(const struct global *g, const struct incident *
     struct str winner;
     enum pager who = confirming_node(g, i, &winner);
 
-    return i->resolved || who == PAGER_SELF || is_alone(g, winner);
+    return (i->resolved && !incident_is_in_gap(g, i)) || who == PAGER_SELF || is_alone(g, winner);
 }
 
 /* An action is stored only in its mirror, and a repeated request writes nothing. The entry

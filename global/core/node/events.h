@@ -17,6 +17,7 @@ struct incident;
 struct json_object;
 struct json_writer;
 struct member;
+struct member_state;
 struct opt_out;
 struct out;
 struct site;
@@ -52,7 +53,8 @@ struct global_events {
     void (*on_member)(struct global *g, struct member *m, enum member_change change,
                       struct out *out);
     /* A late report shows that the alert was resolved before its current episode began. */
-    void (*on_past_end)(struct global *g, struct member *m, int64_t ended_wall_ms, struct out *out);
+    void (*on_past_episode)(struct global *g, struct member *m, const struct member_state *row,
+                            struct out *out);
     /* The member's stream is about to be evicted, and the given episode of stream `heir` continues
      * the same alert. */
     void (*on_heir)(struct global *g, struct member *m, const struct stream *heir, uint64_t epoch,

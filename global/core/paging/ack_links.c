@@ -8,6 +8,7 @@
 #include "global/core/incident/incident_table.h"
 #include "global/core/node/node.h"
 #include "global/core/node/rejected_requests.h"
+#include "global/core/replication/node_status.h"
 
 struct ack_links {
     struct link_rate_limit tries;
@@ -26,7 +27,7 @@ struct str link_base(const struct global *g)
 }
 
 struct str link_url(const struct global *g, const char *view, struct str id,
-                    const struct person *to, struct arena *a)
+                    const struct person *to, bool names_message, struct arena *a)
 {
     struct str key = STR_EMPTY;
 
@@ -34,6 +35,8 @@ struct str link_url(const struct global *g, const char *view, struct str id,
         return STR_EMPTY;
     if (to != NULL)
         key = ack_link_key(a, node_config(g)->secret, id, to->user.name, node_now(g));
+    if (names_message && node_lacking(g, CAN_MESSAGE_LINKS).n == 0)
+        key = ack_link_name_message(a, key, node_now(g).wall_ms);
     return arena_fmt(a, STR_FMT "/#/%s/" STR_FMT "%s" STR_FMT, STR_ARG(link_base(g)), view,
                      STR_ARG(id), key.n > 0 ? "?key=" : "", STR_ARG(key));
 }

@@ -19,9 +19,10 @@ struct ack_links *ack_links_new(void);
 struct str link_base(const struct global *g);
 /* Returns the URL of an incident or a digest, whose `view` is "incidents" or "digests". If `to` is
  * not NULL and a cluster secret is configured, the URL contains a key that lets that person act
- * without logging in, so it must not be sent to anyone else. */
+ * without logging in, so it must not be sent to anyone else. With `names_message`, the key refers
+ * to the Message fact that is recorded in this engine step. */
 struct str link_url(const struct global *g, const char *view, struct str id,
-                    const struct person *to, struct arena *a);
+                    const struct person *to, bool names_message, struct arena *a);
 
 /* Returns the link key from the request's query string, or "" if there is none. */
 struct str link_key(const struct engine_request *r);

@@ -1,102 +1,124 @@
 #include "global/core/paging/answers.h"
 
 #include "common/base/vec.h"
+#include "global/core/incident/ends.h"
+#include "global/core/incident/older_releases.h"
 #include "global/core/node/node.h"
 #include "global/core/paging/followups.h"
-#include "global/core/paging/pages.h"
-#include "global/core/paging/paging_node_selection.h"
 #include "global/core/paging/responders.h"
 #include "global/core/paging/targets.h"
-#include "global/core/sites/reported_alerts.h"
 
 #define FIRED_AGAIN "resolved and fired again"
+#define REASSIGNED "was reassigned"
 
-static const struct sent_page *latest_page(const struct incident *i, struct str user)
+bool incident_accepts_answers(const struct global *g, const struct incident *i)
 {
-    const struct sent_page *latest = NULL;
+    return !i->resolved || (incident_is_in_gap(g, i) && !sent_pages_show_resolved(i));
+}
 
-    VEC_EACH (&i->paged, struct sent_page *, p) {
-        if (!str_eq(target_user((*p)->target), user))
+/* ---- finding the message ---- */
+
+/* Of several matches, the user's own message counts, and otherwise the earliest one. */
+static const struct message_fact *quoted_message(const struct incident *i, struct message_ref ref)
+{
+    const struct message_fact *ret = NULL;
+
+    VEC_EACH (&i->messages, const struct message_fact, m) {
+        if (m->sent_wall_ms - (ref.in_seconds ? m->sent_wall_ms % MS_PER_S : 0) !=
+                ref.sent_wall_ms ||
+            (ref.key.n > 0 && !str_eq_c(ref.key, m->key)))
             continue;
-        if (latest == NULL || (*p)->sent_wall_ms == 0 ||
-            (latest->sent_wall_ms != 0 && (*p)->sent_wall_ms >= latest->sent_wall_ms))
-            latest = *p;
+        if (str_eq(target_user(m->recipient), ref.user))
+            return m;
+        ret = ret != NULL ? ret : m;
     }
-    return latest;
+    return ret;
 }
 
-/* Returns whether this node knows the result of each attempt. The provider has rejected them all,
- * or the page was canceled, which records it as sent. */
-static bool has_known_result(const struct global *g, const struct incident *i, const struct mark *m)
+static const struct message_fact *latest_message(const struct incident *i, struct message_ref ref)
 {
-    bool any = false;
+    for (size_t n = i->messages.n; n > 0; n--) {
+        const struct message_fact *m = &i->messages.v[n - 1];
 
-    for (struct page *p = NULL; (p = mark_next_page(i, m, p)) != NULL;) {
-        if (attempt_may_have_arrived(&p->outgoing.attempt))
-            return false;
-        any = true;
+        if (!m->failed && (ref.key.n > 0 ? str_eq_c(ref.key, m->key)
+                                         : str_eq(target_user(m->recipient), ref.user)))
+            return m;
     }
-    if (m->own)
-        return !(any && m->maybe_sent);
-    /* The page became due only after this node had taken over. */
-    return any && !m->maybe_sent && m->tried_after_ms == 0 &&
-           m->due_mono_ms > i->step_received_mono_ms && i->system == NULL &&
-           pager_role(g, i) == PAGER_SELF && !pager_may_have_missed_claim(g, i, m->due_mono_ms);
+    return NULL;
 }
 
-/* Returns whether a page may have arrived although its provider has not confirmed it. */
-static bool has_unconfirmed_page(const struct global *g, const struct incident *i, struct str user)
+static bool has_fact(const struct incident *i, const struct sent_page *p)
 {
-    VEC_EACH (&i->marks, struct mark, m) {
-        if (!m->done && !m->failed &&
-            (m->tried_after_ms > 0 ||
-             (!m->own && !target_gets_digests(node_config(g), str_from(m->target)))) &&
-            str_eq(target_user(m->target), user) && mark_due_mono(g, m) <= node_now(g).mono_ms &&
-            !has_known_result(g, i, m))
+    VEC_EACH (&i->messages, const struct message_fact, m) {
+        if (strcmp(m->recipient, p->target) == 0 && m->sent_wall_ms >= p->sent_wall_ms)
             return true;
     }
     return false;
 }
 
-/* Both the order of events and the clocks must show that the page is older, because either can be
- * wrong at a node that did not send it. */
-static const char *change_since(const struct global *g, const struct incident *i,
-                                const struct sent_page *p)
+/* Returns when the user's latest page without a Message fact left, or 0. An older release may have
+ * sent it, or a node that has not replicated its outcome. */
+static int64_t unrecorded_page_wall_ms(const struct global *g, const struct incident *i,
+                                       struct str user)
 {
-    int64_t firing_ms = node_now(g).mono_ms - i->reopened_mono_ms + i->reopen_backlog_ms;
+    int64_t ret = 0;
 
+    VEC_EACH (&i->paged, struct sent_page *, p) {
+        if (str_eq(target_user((*p)->target), user) && !has_fact(i, *p))
+            ret = max_i64(ret, (*p)->sent_wall_ms != 0 ? (*p)->sent_wall_ms : node_now(g).wall_ms);
+    }
+    VEC_EACH (&i->marks, struct mark, m) {
+        if (!m->done && !m->failed && !m->own && str_eq(target_user(m->target), user) &&
+            (m->tried_after_ms > 0 || !target_gets_digests(node_config(g), str_from(m->target))) &&
+            mark_due_mono(g, m) <= node_now(g).mono_ms)
+            ret = max_i64(ret, max_i64(i->step_wall_ms, m->due_wall_ms));
+    }
+    return ret;
+}
+
+/* ---- deciding whether the answer applies ---- */
+
+static struct answer_scope scope_of_fact(const struct global *g, const struct incident *i,
+                                         const struct message_fact *m)
+{
+    struct answer_scope ret = {.message = m, .sent_wall_ms = m->sent_wall_ms};
+
+    if (m->owner < i->owner.n && (i->owner.lap > 0 || i->owner.user[0] != '\0'))
+        ret.outdated = REASSIGNED;
+    else if (message_has_ended(g, i, m))
+        ret.outdated = FIRED_AGAIN;
+    return ret;
+}
+
+static struct answer_scope scope_of_time(const struct incident *i, int64_t sent_wall_ms)
+{
+    struct answer_scope ret = {.sent_wall_ms = sent_wall_ms};
+
+    if (older_gaps_before(i, sent_wall_ms) < i->ends.notified)
+        ret.outdated = FIRED_AGAIN;
     VEC_EACH (&i->actions, const struct incident_action, d) {
-        if (action_is(d, ACTION_REASSIGNED) && p->owner < i->owner.n &&
-            d->at_wall_ms >= p->sent_wall_ms)
-            return "was reassigned";
+        if (action_is(d, ACTION_REASSIGNED) && d->at_wall_ms > sent_wall_ms)
+            ret.outdated = REASSIGNED;
     }
-    if (p->before_reopen_n == p->page_count && p->sent_wall_ms < node_now(g).wall_ms - firing_ms)
-        return FIRED_AGAIN;
-    return NULL;
+    return ret;
 }
 
-struct answer_scope answer_scope(const struct global *g, const struct incident *i, struct str user)
+struct answer_scope answer_scope(const struct global *g, const struct incident *i,
+                                 struct message_ref ref)
 {
-    struct str recipient = incident_has_paged(i, user) ? user : STR_EMPTY;
-    const struct sent_page *p = latest_page(i, recipient);
+    const struct message_fact *m;
+    int64_t unrecorded_ms;
 
-    if (p == NULL || has_unconfirmed_page(g, i, recipient))
-        return (struct answer_scope){.outdated = NULL};
-    return (struct answer_scope){.outdated = change_since(g, i, p),
-                                 .seen_wall_ms = p->sent_wall_ms};
-}
-
-const char *answer_to_digest_outdated(const struct global *g, const struct incident *i,
-                                      struct str user, int64_t sent_wall_ms)
-{
-    const struct member *m;
-
-    TAILQ_FOREACH (m, &i->holding, holding_link) {
-        if (m->s.first_seen_wall_ms <= sent_wall_ms)
-            return answer_scope(g, i, user).outdated;
+    if (ref.sent_wall_ms != 0) {
+        m = quoted_message(i, ref);
+        return m != NULL ? scope_of_fact(g, i, m)
+                         : scope_of_time(i, ref.sent_wall_ms + (ref.in_seconds ? MS_PER_S : 0));
     }
-    return sent_wall_ms != 0 && i->begun_mono_ms != 0 && i->begun_mono_ms == i->reopened_mono_ms &&
-                   node_now(g).mono_ms - i->reopened_mono_ms < node_now(g).wall_ms - sent_wall_ms
-               ? FIRED_AGAIN
-               : answer_scope(g, i, user).outdated;
+    if (!incident_has_paged(i, ref.user))
+        ref.user = STR_EMPTY;
+    m = latest_message(i, ref);
+    unrecorded_ms = ref.key.n == 0 ? unrecorded_page_wall_ms(g, i, ref.user) : 0;
+    if (unrecorded_ms > (m != NULL ? m->sent_wall_ms : 0))
+        return scope_of_time(i, unrecorded_ms);
+    return m != NULL ? scope_of_fact(g, i, m) : (struct answer_scope){.outdated = NULL};
 }

@@ -1,19 +1,28 @@
-/* Decides what an answer to a message is about. A link, a reply and a key press do not identify
- * their page, so they count as answers to the latest page that the recipient got for the incident.
+/* Finds the message that an answer is for, and decides whether the answer still applies (rule M3).
  */
 #pragma once
 
 #include "global/core/incident/incident.h"
 
+/* What an answer says about its message. If it says nothing, as a reply or a key press does, it is
+ * for the user's latest page. */
+struct message_ref {
+    struct str user; /* If the user got no personal page, the pages to shared receivers count. */
+    struct str key;  /* The key of the page or the ID of the digest, or "". */
+    int64_t sent_wall_ms; /* The time that the link, button or digest quotes, or 0. */
+    bool in_seconds;      /* That time was rounded down to a full second. */
+};
+
+/* A zeroed scope stands for all firings that this node knows. */
 struct answer_scope {
     /* Why the answer does not apply, such as "was reassigned", or NULL if it applies. */
     const char *outdated;
-    int64_t
-        seen_wall_ms; /* The answer covers the alerts that had joined by then, or all if it is 0. */
+    int64_t sent_wall_ms;
+    /* NULL if only the message's time is known. Valid until the incident's messages change. */
+    const struct message_fact *message;
 };
 
-/* If the user got no personal page, the pages to shared receivers count. */
-struct answer_scope answer_scope(const struct global *g, const struct incident *i, struct str user);
-/* Returns why an answer to a digest does not apply to the incident, or NULL if it does. */
-const char *answer_to_digest_outdated(const struct global *g, const struct incident *i,
-                                      struct str user, int64_t sent_wall_ms);
+struct answer_scope answer_scope(const struct global *g, const struct incident *i,
+                                 struct message_ref ref);
+/* Returns whether the incident is open, or is in a gap during which an answer still counts. */
+bool incident_accepts_answers(const struct global *g, const struct incident *i);

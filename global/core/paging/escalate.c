@@ -6,11 +6,10 @@
 #include "global/core/config/local_time.h"
 #include "global/core/incident/ack_coverage.h"
 #include "global/core/incident/ack_list.h"
-#include "global/core/incident/acks_before_reopen.h"
 #include "global/core/incident/incident.h"
 #include "global/core/incident/incident_table.h"
+#include "global/core/incident/named_firings.h"
 #include "global/core/incident/page_gate.h"
-#include "global/core/incident/refire_gap.h"
 #include "global/core/incident/system_alert.h"
 #include "global/core/incident/timeline.h"
 #include "global/core/incident/urgency.h"
@@ -264,6 +263,14 @@ static void begin_new_alerts_lap(struct global *g, struct incident *i, struct ou
                        arena_fmt(out_arena(out), "%zu not covered by an acknowledgement", n));
 }
 
+static void begin_unnamed_lap(struct global *g, struct incident *i, struct out *out)
+{
+    ack_coverage_begin_lap(g, i);
+    node_modules(g)->escalate_state->counts.new_alerts_laps++;
+    incident_add_entry(g, i, out, "new alerts", STR_EMPTY,
+                       STR("the escalation policy had ended and starts again"));
+}
+
 /* Drops the marks and pages of the current step, and resets the step's start time. Pages for added
  * responders are kept. If the policy continues, so are the pending notification rules of users who
  * have already been paged. */
@@ -301,6 +308,8 @@ static const char *advance_position(struct global *g, struct incident *i, enum p
     /* A later lap that has not taken its first step, for example after the incident has
      * reopened. */
     bool reopened = i->at.step < 0 && i->at.lap > 0;
+    /* The policy had ended, and starts again for firings that no page has named. */
+    bool for_unnamed = new_lap && !restarted && next->reason == NULL && !incident_acked(i);
     bool reassigned = reopened && i->owner.lap == i->at.lap;
     const char *reason = owner_changed || reassigned ? "owner" : reopened ? "reopened" : "step";
 
@@ -308,7 +317,9 @@ static const char *advance_position(struct global *g, struct incident *i, enum p
     i->claim = classify_claim(g, i, who, next->due_mono_ms);
     if (new_lap)
         notified_clear(&i->notified);
-    if (new_lap && !restarted && next->reason == NULL)
+    if (for_unnamed)
+        begin_unnamed_lap(g, i, out);
+    else if (new_lap && !restarted && next->reason == NULL)
         begin_new_alerts_lap(g, i, out);
     if (next->reason != NULL)
         reason = next->reason;
@@ -316,8 +327,8 @@ static const char *advance_position(struct global *g, struct incident *i, enum p
         reason = "ack_ended";
     /* The new-alerts reason applies both to the page to the user who had acknowledged and to the
      * step that follows it. */
-    else if (new_lap || (i->at.to_acker && i->new_alerts.rounds > 0 &&
-                         (!i->at.to_assignee || incident_has_ack(i))))
+    else if ((new_lap && !for_unnamed) || (i->at.to_acker && i->new_alerts.rounds > 0 &&
+                                           (!i->at.to_assignee || incident_has_ack(i))))
         reason = new_alerts_reason(i, out);
     /* A repeated step cancels all pending pages, so a successor among them must be found again. */
     VEC_EACH (&i->marks, const struct mark, m) {
@@ -327,6 +338,7 @@ static const char *advance_position(struct global *g, struct incident *i, enum p
     leave_step(g, i, !new_lap && !owner_changed && next->reason == NULL, out);
     escalate_enter_step(g, i, next->at, owner_changed);
     incident_snapshot_cursors(i, &i->notified_known);
+    i->unnamed_since_mono_ms = 0;
     note_paged_extent(g, i);
     return reason;
 }
@@ -582,52 +594,6 @@ static void watch_suppression(const struct global *g, struct incident *i)
         i->resumed_mono_ms = now_ms;
 }
 
-static bool is_stale(const struct global *g, const struct member *m)
-{
-    return !stream_connected(m->stream) &&
-           node_status_peer_contact_ago(g, m->stream->site, m->stream) == TIME_NEVER;
-}
-
-/* For an alert that is firing at a connected edge, returns the end of its previous firing. */
-static int64_t last_known_firing_wall_ms(const struct global *g, const struct member *m)
-{
-    int64_t heard_ms = m->stream->last_heard_mono_ms;
-
-    if (m->s.firing && is_stale(g, m))
-        return heard_ms < 0 ? 0 : node_now(g).wall_ms - (node_now(g).mono_ms - heard_ms);
-    return m->s.firing ? m->previous_ends_wall_ms : m->s.ends_wall_ms;
-}
-
-/* Returns whether a stopped policy must start again. It must if the oldest unanswered alert began
- * after the policy had ended, and no other such alert is known to have been firing then. The
- * incident may not have appeared resolved, because of a stale report, a backlog, a lost database or
- * an acknowledged alert. */
-static bool fires_after_policy(const struct global *g, const struct incident *i)
-{
-    int64_t ended_ms = i->step_wall_ms + (incident_has_ack(i) ? 0 : escalate_after(g, i).delay_ms);
-    const struct member *m, *first = NULL;
-
-    TAILQ_FOREACH (m, &i->holding, holding_link) {
-        if (m->doubted || is_stale(g, m) || (incident_has_ack(i) && !m->new_alerts))
-            continue;
-        if (m->s.first_seen_wall_ms <= ended_ms || incident_has_paged_or_acked(i, m))
-            return false;
-        first = first == NULL || member_start_wall_ms(m) < member_start_wall_ms(first) ? m : first;
-    }
-    if (first == NULL)
-        return false;
-    TAILQ_FOREACH (m, &i->members, incident_link) {
-        if (max_i64(m->s.first_seen_wall_ms, member_start_wall_ms(first)) <= i->step_wall_ms)
-            return false; /* An edge has only reported an old firing again. */
-        if (!m->covered && !m->doubted &&
-            (m->fp != first->fp || m->stream->site != first->stream->site) &&
-            last_known_firing_wall_ms(g, m) > member_start_wall_ms(first) &&
-            (incident_has_paged_or_acked(i, m) || member_backlog_ms(g, first) == 0))
-            return false;
-    }
-    return true;
-}
-
 /* If the incident has grown since the last page, the recipients are paged again immediately instead
  * of at the next step. Only the paging node does this, or every node would send the page. */
 void escalate_review(struct global *g, struct incident *i, struct out *out)
@@ -643,20 +609,16 @@ void escalate_review(struct global *g, struct incident *i, struct out *out)
     /* No extra page is needed before the first step, which will show the current state anyway. */
     if (i->resolved || i->at.step < 0)
         return;
-    ack_reopen_review_stale(g, i);
     responders_review(g, i, out);
     undelivered_review(g, i, out);
     shift_changes_apply(g, i, i->step_wall_ms, out);
     shift_changes_apply_config(g, i, out);
     /* Runs on every node, because the node that claimed the step may not be the preferred one. */
     update_terminal(g, i, out);
+    if (i->terminal != NULL)
+        named_review(g, i);
     if (incident_acked(i) || i->resumed_mono_ms != 0 || pager_role(g, i) != PAGER_SELF)
         return;
-    if (i->terminal != NULL && fires_after_policy(g, i)) {
-        escalate_begin_lap(g, i, out);
-        incident_changed(g, i);
-        return;
-    }
     severity = incident_severity(g, i);
     if (severity > i->severity_paged) {
         i->severity_paged = severity;

@@ -7,10 +7,11 @@
 #include "common/core/integrations/pinned_destination.h"
 #include "common/core/metrics/metrics_writer.h"
 #include "global/core/config/config.h"
+#include "global/core/incident/gaps.h"
 #include "global/core/incident/grouping.h"
 #include "global/core/incident/incident.h"
 #include "global/core/incident/incident_table.h"
-#include "global/core/incident/refire_gap.h"
+#include "global/core/incident/named_firings.h"
 #include "global/core/incident/timeline.h"
 #include "global/core/node/node.h"
 #include "global/core/node/outboxes.h"
@@ -178,7 +179,7 @@ void sent_pages_add_own(struct global *g, const struct page *page, struct out *o
     struct sent_page *p = sent_pages_add(g, page->incident, str_from(page->target),
                                          page->outgoing.attempt.to, key, out);
 
-    p->sent_wall_ms -= node_now(g).mono_ms - page->outgoing.attempt.began_mono_ms;
+    p->sent_wall_ms = page->sent_wall_ms;
     if (!page->outgoing.call.continues_open_page && page->outgoing.digest_id == 0) {
         service_page_begin(g, page, p);
         p->self_repeating |= p->key[0] == '\0' && (page->outgoing.call.escalates_ms > 0 ||
@@ -409,6 +410,15 @@ static int64_t waited_at_site_ms(const struct global *g, const struct incident *
                    max_i64(0, node_config(g)->reopen_window_ms - RESOLVED_DELAY_MS));
 }
 
+/* M1: the resolved notification waits while a resolve is in doubt. */
+static struct followup after_doubt(const struct global *g, const struct incident *i,
+                                   struct followup f)
+{
+    if (f.event == NOTICE_RESOLVED && !i->forced)
+        f.due_mono_ms = max_i64(f.due_mono_ms, incident_doubt_until_mono(g, i));
+    return f;
+}
+
 static struct followup due_followup(const struct global *g, const struct incident *i,
                                     const struct sent_page *p)
 {
@@ -621,15 +631,17 @@ void followups_review(struct global *g, struct incident *i, struct out *out)
     reopen_pages_review(g, i, out);
     VEC_EACH (&i->paged, struct sent_page *, it) {
         struct sent_page *p = *it;
-        struct followup o = due_followup(g, i, p);
+        struct followup o = after_doubt(g, i, due_followup(g, i, p));
 
         if (p->message != NULL && outbox_is_in_flight(&p->message->outgoing))
             continue; /* Wait for the response before changing this follow-up. */
         if (p->message != NULL &&
-            (o.event != p->message->event || (p->message->outgoing.attempt.tries == 0 &&
-                                              o.due_mono_ms < p->message->due_mono_ms))) {
+            (o.event != p->message->event ||
+             (p->message->outgoing.attempt.tries == 0 &&
+              (o.due_mono_ms < p->message->due_mono_ms ||
+               (o.event == NOTICE_RESOLVED && o.due_mono_ms != p->message->due_mono_ms))))) {
             withdraw(g, p->message, o.event, out);
-            o = due_followup(g, i, p);
+            o = after_doubt(g, i, due_followup(g, i, p));
         }
         if (o.event == NOTICE_PAGE || p->message != NULL)
             continue;
@@ -772,6 +784,8 @@ static const struct notice *build(void *g, struct outbox_message *outgoing, stru
 {
     const struct followup_message *m = message_of(outgoing);
 
+    if (m->event == NOTICE_REOPENED)
+        named_record_message(g, m->incident, m->to->target, str_from(m->to->key));
     return followup_notice(g, m->incident, m->to, m->event, m->outgoing.duplicate_cause,
                            m->to_current_key, m->outgoing.call.arena);
 }

@@ -7,8 +7,8 @@
 #include "global/core/config/policy_reach.h"
 #include "global/core/incident/ack_coverage.h"
 #include "global/core/incident/ack_list.h"
-#include "global/core/incident/acks_before_reopen.h"
 #include "global/core/incident/action_log.h"
+#include "global/core/incident/ends.h"
 #include "global/core/incident/holder.h"
 #include "global/core/incident/incident.h"
 #include "global/core/incident/incident_table.h"
@@ -424,26 +424,39 @@ static void apply_interruption(const struct global *g, const struct incident *i,
     }
 }
 
+static bool has_pages_left(const struct incident *i)
+{
+    VEC_EACH (&i->marks, const struct mark, m) {
+        if (!m->done && !m->failed && !is_responder_reason(m->reason))
+            return true;
+    }
+    return false;
+}
+
 /* The result is recomputed on every call. A due time that was saved when the last step was claimed
  * would still trigger a page after an acknowledgement, and would ignore a delay changed by a
  * reload. */
 struct next_step escalate_next(const struct global *g, const struct incident *i)
 {
-    bool acked = incident_acked(i);
+    bool acked = incident_acked(i), for_unnamed;
     struct next_step next = acked && i->new_alerts.n > 0 ? begin_lap(g, i) : escalate_after(g, i);
 
     if (!acked && !escalate_is_restarting(i)) {
         next.delay_ms = delay_after_actions(g, i, next.delay_ms);
         apply_interruption(g, i, &next);
     }
+    /* M2: a firing that no page has named begins a new run once the policy has ended. */
+    for_unnamed = !acked && !next.exists && i->unnamed_since_mono_ms != 0 && !has_pages_left(i);
+    if (for_unnamed)
+        next = start_over(g, i, i->at.lap + 1, NULL);
     if (!acked && escalate_is_requested(i))
         skip_wait(escalate_policy(g, i, next.at.phase), &next.at);
     next.due_mono_ms = TIME_NEVER;
     if (i->resolved || incident_suppressed(g, i))
         return next;
     if (next.exists)
-        next.due_mono_ms =
-            acked ? ack_coverage_lap_due_mono(g, i) : i->step_mono_ms + next.delay_ms;
+        next.due_mono_ms = acked || for_unnamed ? ack_coverage_lap_due_mono(g, i)
+                                                : i->step_mono_ms + next.delay_ms;
     apply_urgency(g, i, acked, &next);
     if (i->inhibition.wait_until_mono_ms != 0 && !incident_outranks(i))
         next.due_mono_ms = max_i64(next.due_mono_ms, i->inhibition.wait_until_mono_ms);
@@ -476,12 +489,11 @@ int64_t escalate_ack_ends_mono(const struct global *g, const struct incident *i)
 
 int64_t escalate_reopened_ack_expiry_mono(const struct global *g, const struct incident *i)
 {
-    if (ack_reopen_has_lapsed(i))
+    if (acks_have_lapsed(i))
         return i->reopened_mono_ms;
-    if (!ack_reopen_needs_renewal(i) || incident_suppressed(g, i))
+    if (!acks_need_renewal(i) || incident_suppressed(g, i))
         return TIME_NEVER;
-    return reopen_ack_ends_mono(i->reopened_mono_ms - i->reopen_backlog_ms,
-                                node_config(g)->reopen_window_ms);
+    return reopen_ack_ends_mono(i->refired_mono_ms, node_config(g)->reopen_window_ms);
 }
 
 /* ---- rules that predictions share with the engine ---- */

@@ -6,6 +6,7 @@
 #include "global/core/config/config.h"
 #include "global/core/incident/incident.h"
 #include "global/core/incident/incident_table.h"
+#include "global/core/incident/named_firings.h"
 #include "global/core/incident/page_gate.h"
 #include "global/core/incident/timeline.h"
 #include "global/core/incident/urgency.h"
@@ -472,6 +473,8 @@ static void give_up(struct global *g, struct page *p, const char *cause, struct 
     opt_outs_on_rejection(g, p, out);
     if (attempt_may_have_arrived(&p->outgoing.attempt))
         sent_pages_add_own(g, p, out);
+    else
+        named_record_failure(i, p->target, p->sent_wall_ms);
     free_page(g, p, out);
     if (m != NULL && !has_pages(i, m)) {
         m->done = m->done || m->partly_accepted;
@@ -599,6 +602,8 @@ static void on_retrying(void *g, struct outbox_message *m, struct out *out)
 {
     struct page *p = page_of(m);
 
+    if (!attempt_may_have_arrived(&m->attempt))
+        named_record_failure(p->incident, p->target, p->sent_wall_ms);
     if (p->incident->resolved)
         drop_page(g, p, "resolved", out);
     else if (incident_acked(p->incident) ||
@@ -708,10 +713,16 @@ static int64_t prepare(void *g, struct outbox_message *m, struct now now, struct
     return now.mono_ms + (m->is_sending && has_replacement(g, p) ? DUTY_RECHECK_MS : 0);
 }
 
-static const struct notice *build(void *g, struct outbox_message *m, struct now now UNUSED,
+static const struct notice *build(void *g, struct outbox_message *m, struct now now,
                                   struct out *out UNUSED)
 {
-    return page_notice(g, page_of(m), m->call.arena);
+    struct page *p = page_of(m);
+    const struct notice *ret = page_notice(g, p, m->call.arena);
+
+    p->sent_wall_ms = now.wall_ms;
+    named_record_message(g, p->incident, p->target,
+                         ret->page->key.n > 0 ? ret->page->key : ret->page->dedup_key);
+    return ret;
 }
 
 /* Returns the incident whose page began this series of digests if that page still needs an answer,
@@ -724,7 +735,7 @@ static struct incident *unanswered_opener(const struct global *g, const struct p
     if (i == NULL || i->resolved || (incident_acked(i) && !responders_await_user(i, user)) ||
         incident_is_low_urgency(g, i) != incident_is_low_urgency(g, p->incident))
         return NULL;
-    return answer_scope(g, i, user).outdated == NULL ? i : NULL;
+    return answer_scope(g, i, (struct message_ref){.user = user}).outdated == NULL ? i : NULL;
 }
 
 /* The digest is recorded before it is sent, because its recipient may respond before the provider
@@ -755,6 +766,8 @@ static const struct notice *build_digest(void *g, struct outbox_message *const *
                                              .integration = p->integration,
                                              .button_epoch = epoch};
 
+        p->sent_wall_ms = now.wall_ms;
+        named_record_message(g, i, p->target, ret->page->incident);
         if (digest_records_add(&i->digests, &record))
             incident_changed(g, i);
     }

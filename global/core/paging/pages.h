@@ -44,6 +44,7 @@ struct page {
     /* The transaction that stores the claim, which the first attempt waits for. It is 0 until the
      * page is otherwise ready to be sent. */
     uint64_t txn;
+    int64_t sent_wall_ms; /* Identifies the Message fact of the last attempt. */
     struct outbox_message outgoing;
     TAILQ_ENTRY(page) link;
 };

@@ -2,7 +2,7 @@
 
 #include "common/base/vec.h"
 #include "common/core/escalation/reopen.h"
-#include "global/core/incident/acks_before_reopen.h"
+#include "global/core/incident/ends.h"
 #include "global/core/incident/incident.h"
 #include "global/core/incident/incident_table.h"
 #include "global/core/incident/page_gate.h"
@@ -140,7 +140,7 @@ int64_t reopen_notice_due_mono(const struct global *g, const struct incident *i,
                                const struct sent_page *p)
 {
     if (i->resolved || !believes_resolved(g, i, p) || incident_suppressed(g, i) ||
-        ack_reopen_has_lapsed(i))
+        acks_have_lapsed(i))
         return TIME_NEVER;
     if (incident_acked(i))
         return i->reopened_mono_ms;

@@ -323,6 +323,7 @@ static void apply_alert(struct global *g, void *arg, struct out *out)
     s->high = ++s->at.cursor;
     s->stored = s->at;
     row = (struct member_state){
+        .gap_ms = -1,
         .epoch = s->at.epoch,
         .seq = s->at.cursor,
         .episode = was_firing ? m->s.episode : s->at.cursor,

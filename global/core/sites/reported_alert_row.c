@@ -1,6 +1,7 @@
 #include "global/core/sites/reported_alert_row.h"
 
 #include "common/base/json/json_fields.h"
+#include "common/core/escalation/standby_record.h"
 #include "global/core/sites/reported_alerts.h"
 
 #include <errno.h>
@@ -120,7 +121,7 @@ int member_row_read(const struct json_view *o, struct str site, struct arena *ar
                                     annotation_limits = {.n_max = MEMBER_LABELS_MAX,
                                                          .value_max = MEMBER_ANNOTATION_MAX,
                                                          .bytes_max = ANNOTATIONS_BYTES_MAX};
-    struct member_state s = {0};
+    struct member_state s = {.age_ms = -1, .resolved_age_ms = -1, .gap_ms = -1};
 
     if (read_state(o, &s.firing, err) < 0 ||
         JSON_GET(o, err, INTO("seq", &s.seq), INTO("episode", &s.episode),
@@ -129,11 +130,18 @@ int member_row_read(const struct json_view *o, struct str site, struct arena *ar
                  INTO("ends_at_ms", &s.ends_wall_ms), INTO("first_seen_ms", &s.first_seen_wall_ms),
                  INTO("transitions", &s.transitions), INTO("copy", &s.is_copy),
                  INTO("suppressed_until_ms", &s.suppressed_until_wall_ms)) < 0 ||
+        JSON_GET(o, err, INTO("age_ms", &s.age_ms), INTO("resolved_age_ms", &s.resolved_age_ms),
+                 INTO("gap_ms", &s.gap_ms), INTO("first_episode", &s.first_episode),
+                 INTO("in_doubt", &s.in_doubt), INTO("gap_in_doubt", &s.gap_in_doubt),
+                 INTO("new_firing", &s.new_firing)) < 0 ||
         read_labels(o, "labels", arena, label_limits, limits, &s.labels, err) < 0 ||
         read_labels(o, "annotations", arena, annotation_limits, limits, &s.annotations, err) < 0)
         return -EINVAL;
     if (s.seq == 0 || s.episode == 0)
         return err_set(err, -EINVAL, "\"seq\" and \"episode\" must be at least 1");
+    s.age_ms = min_i64(s.age_ms, STANDBY_TIMEOUT_MAX_MS);
+    s.resolved_age_ms = min_i64(s.resolved_age_ms, STANDBY_TIMEOUT_MAX_MS);
+    s.gap_ms = min_i64(s.gap_ms, STANDBY_TIMEOUT_MAX_MS);
     s.labels = with_site(arena, s.labels, site, limits);
     s.reason = cut(arena, s.reason, MEMBER_REASON_MAX, limits);
     s.suppressed = cut(arena, s.suppressed, MEMBER_REASON_MAX, limits);
@@ -152,6 +160,8 @@ void member_row_write(struct json_writer *w, const struct member_state *s)
     JSON_PUT(w, KV("generator_url", s->generator_url), KV("starts_at_ms", s->starts_wall_ms),
              KV("ends_at_ms", s->ends_wall_ms), KV("first_seen_ms", s->first_seen_wall_ms),
              KV("transitions", s->transitions));
+    if (s->in_doubt)
+        json_put_bool(w, "in_doubt", true);
     if (s->is_copy)
         json_put_bool(w, "copy", true);
     if (s->suppressed_until_wall_ms > 0)

@@ -403,6 +403,7 @@ static enum member_change apply_row(struct global *g, struct member *m,
 {
     enum member_change change = classify_change(m, row, known);
 
+    episodes_apply(g, m, row, known, change == MEMBER_OPENED);
     if (known && !m->s.firing && change != MEMBER_REFRESHED && str_eq_c(m->s.reason, "explicit")) {
         m->previous_starts_wall_ms = m->s.starts_wall_ms;
         m->previous_ends_wall_ms = m->s.ends_wall_ms;
@@ -450,7 +451,7 @@ bool member_apply(struct global *g, struct stream *s, uint64_t fp, const struct 
     if (known && !newer(row, &m->s)) {
         if (m->s.firing && !row->firing && row->epoch == m->s.epoch &&
             row->episode < m->s.episode) { /* The live lane delivered a later episode first. */
-            node_events(g)->on_past_end(g, m, row->ends_wall_ms, out);
+            node_events(g)->on_past_episode(g, m, row, out);
             reports_compare(g, m, row, out);
         }
         return false;
@@ -495,6 +496,7 @@ void member_put(const struct global *g, struct member *m, struct out *out)
              KV("incident", incident_id_of(m)));
     if (m->joined.episode != m->s.episode || m->joined.epoch != m->s.epoch)
         JSON_PUT(&w, KV("joined_epoch", m->joined.epoch), KV("joined_episode", m->joined.episode));
+    member_firing_write(&w, g, m);
     out_put(out, GLOBAL_ROW_MEMBER, row_key(m, key, sizeof(key)), json_end(&w));
 }
 
@@ -535,6 +537,7 @@ void member_move(struct global *g, struct member *m, struct stream *to, struct o
     remove_from_stream(g, m, out);
     m->s.epoch = m->joined.epoch = 0;
     m->joined.episode = m->s.episode;
+    m->firing.first = m->firing.last = m->joined;
     add_to_stream(g, m, to);
     set_doubt(m, doubted);
     member_put(g, m, out);
@@ -585,10 +588,11 @@ static bool restore_member(struct global *g, struct stream *s, uint64_t fp,
     set_state(m, &state);
     m->joined.epoch = joined_epoch;
     m->joined.episode = joined_episode;
+    m->changed_wall_ms = changed;
+    member_firing_restore(g, m, o);
     set_doubt(m, doubted && state.firing);
     m->holds_open = state.firing && !released;
     m->changed_order = order;
-    m->changed_wall_ms = changed;
     if (incident.n > 0)
         m->restored_incident = xstrndup(incident.p, incident.n);
     if (order > node_modules(g)->members->next_order)

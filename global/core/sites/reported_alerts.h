@@ -12,6 +12,7 @@
 #include "common/base/map.h"
 #include "common/base/queue.h"
 #include "common/core/model/labels.h"
+#include "global/core/sites/episodes.h"
 #include "global/core/sites/stream_site_tables.h"
 
 #define MEMBER_LABELS_MAX 64
@@ -43,7 +44,14 @@ struct member_state {
     /* When the silence or time interval in `suppressed` ends, or 0 if the edge did not report it.
      */
     int64_t suppressed_until_wall_ms;
-    bool is_copy; /* The edge has received the alert from a peer, not from its sender. */
+    bool is_copy;  /* The edge has received the alert from a peer, not from its sender. */
+    bool in_doubt; /* The resolve is in doubt (rule M1). */
+
+    /* The following members are valid only while the row is being applied. The edge has measured
+     * the times, and each is -1 if the row lacks it. See docs/formats/federation.md. */
+    int64_t age_ms, resolved_age_ms, gap_ms;
+    uint64_t first_episode;
+    bool gap_in_doubt, new_firing;
 };
 
 struct member {
@@ -51,6 +59,7 @@ struct member {
     uint64_t fp;
     struct member_state s;
     char *texts;
+    struct member_firing firing;
     /* Another edge has resolved the alert for any reason, and this edge has sent nothing since. */
     bool doubted;
     /* When this firing ended according to another edge or global node, or 0. It is not stored. */
@@ -79,16 +88,14 @@ struct member {
     /* The edge reports its copy of a global silence, but the incident was reassigned, so the copy
      * may be for the wrong team. */
     bool ignores_copy;
-    struct {
-        uint64_t epoch, episode;
-    } joined;        /* The episode with which the member first joined its incident. */
-    bool covered;    /* An ack of the incident covers this alert. */
-    bool new_alerts; /* The member is counted in its incident's new_alerts.n. */
+    struct episode_id joined; /* The episode with which the member first joined its incident. */
+    bool covered;             /* An ack of the incident covers this alert. */
+    bool new_alerts;          /* The member is counted in its incident's new_alerts.n. */
     /* The member was carried over from the previous incident, and another edge had already reported
      * its alert as resolved. Only the member's own edge has not reported that yet. */
     bool carried_over;
-    /* The alert has resolved, and has fired again at another edge before any acknowledgement. */
-    bool refired_elsewhere;
+    /* The number of the incident's gaps when the alert last stopped firing. It is not stored. */
+    unsigned gaps;
     /* The times of the previous firing if it was resolved explicitly, or 0. They are not stored. */
     int64_t previous_starts_wall_ms, previous_ends_wall_ms;
     TAILQ_ENTRY(member) incident_link; /* Managed by the incident code. */

@@ -8,24 +8,6 @@
 #include "global/core/sites/reported_alerts.h"
 #include "global/core/sites/site_liveness.h"
 
-/* Iterates over the reports of m's alert from the other streams of its edge group. Pass NULL as
- * `after` to start. */
-static struct member *next_peer_report(const struct global *g, const struct member *m,
-                                       const struct member *after)
-{
-    const struct stream *s = after != NULL ? TAILQ_NEXT(after->stream, site_link)
-                                           : TAILQ_FIRST(&m->stream->site->streams);
-
-    for (; s != NULL; s = TAILQ_NEXT(s, site_link)) {
-        struct member *same =
-            s != m->stream && stream_same_group(s, m->stream) ? member_find(g, s, m->fp) : NULL;
-
-        if (same != NULL)
-            return same;
-    }
-    return NULL;
-}
-
 /* ---- whether a report holds its incident open ---- */
 
 /* An edge has one state for each label set, so its replacement also speaks for earlier firings. */
@@ -107,7 +89,7 @@ static const struct member *newest_report(const struct global *g, const struct m
 {
     const struct member *newest = m, *peer = NULL;
 
-    while (follows_peer(newest) && (peer = next_peer_report(g, m, peer)) != NULL) {
+    while (follows_peer(newest) && (peer = member_next_peer(g, m, peer)) != NULL) {
         if (peer->holds_open &&
             (stream_connected(peer->stream) ||
              (!stream_connected(m->stream) && peer->changed_order > newest->changed_order)))
@@ -173,7 +155,7 @@ static void review(struct global *g, struct member *m, struct out *out)
  * happened after the edge first saw this firing. */
 void report_find_resolve(const struct global *g, struct member *m)
 {
-    for (const struct member *peer = NULL; (peer = next_peer_report(g, m, peer)) != NULL;) {
+    for (const struct member *peer = NULL; (peer = member_next_peer(g, m, peer)) != NULL;) {
         if (resolves(g, peer->stream, &peer->s, m) &&
             (peer->changed_order > m->changed_order ||
              m->s.first_seen_wall_ms < peer->s.ends_wall_ms)) {
@@ -211,7 +193,7 @@ void report_ended_elsewhere(struct global *g, struct member *m, int64_t wall_ms,
 void reports_compare(struct global *g, const struct member *m, const struct member_state *row,
                      struct out *out)
 {
-    for (struct member *peer = NULL; (peer = next_peer_report(g, m, peer)) != NULL;) {
+    for (struct member *peer = NULL; (peer = member_next_peer(g, m, peer)) != NULL;) {
         if (peer->s.firing && resolves(g, m->stream, row, peer))
             report_ended_elsewhere(g, peer, row->ends_wall_ms, out);
         else if (peer->holds_open && stream_connected(peer->stream) && follows_peer(peer))

@@ -99,7 +99,8 @@ static void transfer_member(struct global *g, struct member *m, struct out *out)
         return;
     }
     if (same != NULL)
-        node_events(g)->on_heir(g, m, same->stream, same->joined.epoch, same->joined.episode);
+        node_events(g)->on_heir(g, m, same->stream, same->firing.first.epoch,
+                                same->firing.first.episode);
     m->holds_open = false;
     if (only_holder)
         node_events(g)->on_member(g, m, MEMBER_RELEASED, out);

@@ -10,12 +10,12 @@
 #include "global/core/config/config.h"
 #include "global/core/incident/ack_coverage.h"
 #include "global/core/incident/ack_list.h"
-#include "global/core/incident/acks_before_reopen.h"
 #include "global/core/incident/action_log.h"
+#include "global/core/incident/ends.h"
 #include "global/core/incident/firing_by_site.h"
+#include "global/core/incident/gaps.h"
 #include "global/core/incident/incident.h"
 #include "global/core/incident/incident_table.h"
-#include "global/core/incident/refire_gap.h"
 #include "global/core/incident/timeline.h"
 #include "global/core/node/node.h"
 #include "global/core/paging/ack_revoke.h"
@@ -107,13 +107,12 @@ static void write_firings(const struct global *g, const struct incident *i, cons
     }
     json_close_array(w);
     json_put_bool(w, "complete", m == NULL);
-    if (ack_reopen_needs_renewal(i))
+    if (acks_need_renewal(i))
         json_put_i64(w, "acks_left_ms",
-                     ack_reopen_has_lapsed(i)
-                         ? 0
-                         : reopen_ack_ends_mono(i->reopened_mono_ms - i->reopen_backlog_ms,
-                                                node_config(g)->reopen_window_ms) -
-                               node_now(g).mono_ms);
+                     acks_have_lapsed(i) ? 0
+                                         : reopen_ack_ends_mono(i->refired_mono_ms,
+                                                                node_config(g)->reopen_window_ms) -
+                                               node_now(g).mono_ms);
 }
 
 static bool has_sent_page(const struct incident *i)
@@ -298,9 +297,10 @@ static struct ack *add_standby_ack(struct global *g, struct incident *i,
         return NULL;
     comment_set(&a->comment, str_from(d->r.ack.comment));
     a->snooze_ms = d->r.ack.snoozed ? clamp_i64(d->r.ack.timeout_ms, 0, SNOOZE_MAX_MS) : 0;
-    a->bounded = true;
+    a->bounded = a->lists_episodes = true;
+    a->gaps = i->ends.notified;
     a->lap = i->at.lap;
-    stream_cursors_add(&a->known, str_from(d->r.ack.stream), &at);
+    stream_cursors_add(&a->firings.rows, str_from(d->r.ack.stream), &at);
     out_ledger(out, &(struct ledger_row){.verdict = LEDGER_ACK,
                                          .incident = incident_id(i),
                                          .generation = i->generation,
@@ -313,17 +313,6 @@ static struct ack *add_standby_ack(struct global *g, struct incident *i,
     return a;
 }
 
-static bool has_only_refired_alerts(const struct incident *i, const struct standby_report *d)
-{
-    const struct member *m;
-
-    TAILQ_FOREACH (m, &i->holding, holding_link) {
-        if (standby_report_covers(d, m, false))
-            return false;
-    }
-    return d->refired.n > 0;
-}
-
 /* Makes the standby acknowledgement cover member `m`, which may come from another edge of the site.
  * Adds the acknowledgement to the incident first if necessary. Returns false if nothing changed. */
 static bool cover_member(struct global *g, struct incident *i, const struct member *m,
@@ -331,30 +320,24 @@ static bool cover_member(struct global *g, struct incident *i, const struct memb
 {
     struct str uuid = str_from(m->stream->uuid);
     struct ack *a = ack_find(i, str_from(d->r.ack.id));
+    const struct firing f = member_firing(m);
     bool changed = a == NULL;
 
     if (a == NULL && standby_ack_applies(g, m, d, out))
         a = add_standby_ack(g, i, d, out);
     if (a == NULL)
         return false;
-    /* The incident has reopened at the site. A peer's mirror may have brought the ack first. */
-    if (!a->outlived && !a->revoked && has_only_refired_alerts(i, d)) {
-        changed = true;
-        a->outlived = true;
-        i->reopened_mono_ms = node_now(g).mono_ms;
-        i->reopen_backlog_ms = member_backlog_ms(g, m);
-    }
-    if (!a->revoked && m->s.episode != m->joined.episode && standby_report_covers(d, m, false)) {
-        stream_cursors_add_row(&a->known, uuid, m->s.epoch, m->s.episode);
-        /* A backlog can show a gap from before the firing that was acknowledged. */
-        if (m->holds_open && m->s.starts_wall_ms <= a->at_wall_ms &&
-            m->stream->unreachable_pager[0] == '\0')
-            a->outlived = a->lapsed = false;
-    }
-    if (a->revoked || !a->bounded || stream_cursors_is_full(&a->known, uuid) ||
-        stream_cursors_has(&a->known, m->stream->uuid, m->joined.epoch, m->joined.episode))
+    if (a->revoked || !a->bounded)
         return changed;
-    stream_cursors_add_row(&a->known, uuid, m->joined.epoch, m->joined.episode);
+    if (standby_report_covers(d, m, false) || !standby_report_covers(d, m, true)) {
+        changed |= firing_set_add(&a->firings, &f);
+        if (m->holds_open && m->stream->unreachable_pager[0] == '\0')
+            changed |= RAISE(a->gaps, i->ends.gaps);
+    }
+    if (stream_cursors_is_full(&a->firings.rows, uuid) ||
+        stream_cursors_has(&a->firings.rows, f.stream, f.first.epoch, f.first.episode))
+        return changed;
+    stream_cursors_add_row(&a->firings.rows, uuid, f.first.epoch, f.first.episode);
     return true;
 }
 
@@ -496,8 +479,8 @@ static bool acknowledge(struct global *g, struct incident *i, struct out *out)
 {
     if (!apply_reports(g, i, out))
         return false;
+    (void)ends_apply_to_acks(g, i);
     ack_coverage_review(g, i);
-    ack_reopen_review(g, i);
     if (incident_acked(i))
         pages_drop(g, i, "acked", out);
     incident_changed(g, i);

@@ -120,6 +120,15 @@ static bool would_remember_escalation(const struct incident *i, const struct but
     return i->actions.v[n].at_wall_ms < t->sent_wall_ms;
 }
 
+static struct answer_scope scope_of(const struct global *g, const struct button_press *p,
+                                    const struct incident *i)
+{
+    return answer_scope(g, i,
+                        (struct message_ref){.user = p->user,
+                                             .sent_wall_ms = p->token.sent_wall_ms,
+                                             .in_seconds = true});
+}
+
 /* ---- actions ---- */
 
 /* A message escalates only once, even if several users press its button. */
@@ -155,7 +164,7 @@ static enum press_result acknowledge(struct global *g, const struct button_press
                                      .comment = str_from(services[p->service].comment),
                                      .at_wall_ms = node_now(g).wall_ms,
                                      .late = p->late,
-                                     .seen_wall_ms = p->token.sent_wall_ms + MS_PER_S};
+                                     .scope = scope_of(g, p, i)};
     const struct ack *known = ack_find(i, ack.id);
     bool is_paging = !incident_acked(i) || responders_await_user(i, p->user);
     int64_t outlived_wall_ms = outlived_ack_wall_ms(i);
@@ -213,12 +222,11 @@ static enum press_result apply_to(struct global *g, const struct button_press *p
 {
     if (!may_respond(g, p, i))
         return PRESS_DENIED;
-    if (i->resolved)
+    if (p->action == BUTTON_ESCALATE ? i->resolved : !incident_accepts_answers(g, i))
         return PRESS_RESOLVED;
     if (!button_token_is_current(g, &p->token, i) ||
-        (p->action != BUTTON_ESCALATE && answer_scope(g, i, p->user).outdated != NULL &&
-         !is_ahead_of_node(p, i) &&
-         p->token.sent_wall_ms <= answer_scope(g, i, p->user).seen_wall_ms))
+        (p->action != BUTTON_ESCALATE && scope_of(g, p, i).outdated != NULL &&
+         !is_ahead_of_node(p, i)))
         return PRESS_OUTDATED;
     return p->action == BUTTON_ESCALATE ? escalate(g, p, i, t, out) : acknowledge(g, p, i, t, out);
 }

@@ -166,6 +166,7 @@ static enum pagerduty_result apply_ack(struct global *g, struct incident *i, str
                                               ? STR(PAGERDUTY_RESOLVED_COMMENT)
                                               : STR(VIA_PAGERDUTY),
                                .at_wall_ms = min_i64(event->at_wall_ms, node_now(g).wall_ms),
+                               .scope = answer_scope(g, i, (struct message_ref){.key = key}),
                                .late = node_now(g).wall_ms - event->at_wall_ms > LATE_ACK_MS},
         out);
     mark_notified(i, key, event);
@@ -194,7 +195,7 @@ static enum pagerduty_result apply_event(struct global *g, struct incident *i, s
 {
     char id[PAGERDUTY_ACK_PREFIX_N + 17];
 
-    if (i->resolved)
+    if (!incident_accepts_answers(g, i))
         return PAGERDUTY_UNKNOWN;
     if (event->action != PAGERDUTY_UNACK)
         return apply_ack(g, i, key, event, out);

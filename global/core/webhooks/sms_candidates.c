@@ -127,7 +127,7 @@ static bool integration_reached_number(const struct global *g, const struct inci
 static bool is_relieved(const struct global *g, const struct incident *i, const struct sent_page *p,
                         struct str user)
 {
-    if (i->resolved || responders_await_user(i, user))
+    if (!incident_accepts_answers(g, i) || responders_await_user(i, user))
         return false;
     if (i->owner.user[0] != '\0' && (p->owner < i->owner.n || str_eq_c(user, i->owner.user)))
         return !str_eq_c(user, i->owner.user);
@@ -220,7 +220,7 @@ bool is_reply_ambiguous(const struct global *g, const struct incident *meant, ui
         struct last_texts other;
 
         if (i == meant || user.n == 0 ||
-            (!i->resolved && !incident_acked(i) &&
+            (incident_accepts_answers(g, i) && !incident_acked(i) &&
              digest_records_find(&i->digests, digest) != NULL) ||
             (i->resolved && i->resolved_wall_ms < resolved_from_ms))
             continue;
@@ -340,7 +340,7 @@ void find_candidates(struct global *g, const struct recipients *c, struct str id
                            .messages = BUF_EMPTY};
     for (struct incident *i = incident_last(g); i != NULL; i = incident_prev(i)) {
         struct str user = paged_as(i, c);
-        bool open = incident_awaits_ack(i, user), meant;
+        bool open = incident_awaits_ack(g, i, user), meant;
 
         if ((!open && ret->handled != NULL) || !str_starts(incident_id(i), id) || user.n == 0)
             continue;

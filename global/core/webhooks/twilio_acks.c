@@ -260,7 +260,7 @@ static bool reject_if_replayed(struct global *g, const struct twilio_request *a,
 static void reply_to_duplicate(struct global *g, const struct twilio_request *a,
                                const struct incident *i, const struct ack *ack, struct out *out)
 {
-    if (ack->revoked || i->resolved) {
+    if (ack->revoked || !incident_accepts_answers(g, i)) {
         finish_request(g, a, PHONE_REPEATED, out, "%s: this reply has already been processed.",
                        title_of(i, out));
         return;
@@ -281,14 +281,14 @@ static void acknowledge(struct global *g, const struct twilio_request *a, struct
                         struct str user, struct out *out)
 {
     const char *who = "another user";
-    struct answer_scope scope = answer_scope(g, i, user);
+    struct answer_scope scope = answer_scope(g, i, (struct message_ref){.user = user});
 
     VEC_EACH (&i->acks, struct ack, k)
         who = k->revoked ? who : k->user;
-    if (i->resolved) {
+    if (!incident_accepts_answers(g, i)) {
         finish_request(g, a, PHONE_NOTHING_TO_ACK, out,
                        "%s is already resolved. No action is needed.", title_of(i, out));
-    } else if (a->snooze_ms == 0 && !incident_awaits_ack(i, user)) {
+    } else if (a->snooze_ms == 0 && !incident_awaits_ack(g, i, user)) {
         finish_request(g, a, PHONE_NOTHING_TO_ACK, out, "%s was already acknowledged by %s.",
                        title_of(i, out), who);
     } else if (scope.outdated != NULL && !a->names_incident) {
@@ -307,7 +307,7 @@ static void acknowledge(struct global *g, const struct twilio_request *a, struct
         node_modules(g)->twilio_acks->counts[PHONE_ACKED]++;
         service_audit(out, "twilio", a->snooze_ms > 0 ? "incident.snooze" : "incident.ack", user,
                       incident_id(i));
-        incident_answer(g, i, user, comment, a->snooze_ms, scope.seen_wall_ms, out);
+        incident_answer(g, i, user, comment, a->snooze_ms, scope, out);
         ack_answer_later(g, a->request_id, i, user,
                          a->call ? reply_call_outcome : reply_message_outcome);
     }
@@ -438,7 +438,8 @@ static void handle_snooze(struct global *g, const struct twilio_request *a,
     struct candidates open = {.list = BUF_EMPTY};
 
     for (struct incident *i = incident_last(g); i != NULL; i = incident_prev(i)) {
-        if (!i->resolved && str_starts(incident_id(i), s->id) && paged_as(i, c).n > 0)
+        if (incident_accepts_answers(g, i) && str_starts(incident_id(i), s->id) &&
+            paged_as(i, c).n > 0)
             add_candidate(&open, i, arena);
     }
     if (open.n == 0)

@@ -33,7 +33,7 @@ static void add_ack(struct rand *r, struct shared_incident *s, unsigned id)
                     .lap = below(r, 2)};
 
     if (a.bounded)
-        add_rows(r, &a.known);
+        add_rows(r, &a.firings.rows);
     for (uint64_t hash = 1; hash < 150 && a.alerts.n < ACK_ALERTS_MAX && id == 0;
          hash += 1 + below(r, 3))
         *VEC_PUSH(&a.alerts) = hash;
@@ -163,7 +163,7 @@ static void the_merge_loses_no_ack_revocation_or_step(void **state)
             const struct ack *kept = ack_list_find(&all.acks, str_from(a->id));
 
             assert_true(kept != NULL && kept->revoked >= a->revoked &&
-                        stream_cursors_has_all(&kept->known, &a->known));
+                        stream_cursors_has_all(&kept->known, &a->firings.rows));
         }
         shared_incident_clear(&part);
         shared_incident_clear(&all);

@@ -1,0 +1,121 @@
+#include "global/core/incident/ends.h"
+
+#include "common/base/vec.h"
+#include "global/core/config/config.h"
+#include "global/core/incident/ack_list.h"
+#include "global/core/incident/incident_table.h"
+#include "global/core/incident/older_releases.h"
+#include "global/core/node/node.h"
+#include "global/core/sites/reported_alerts.h"
+
+/* A set with an episode that is still firing is newer than every gap, even if its node had not
+ * learned of them. */
+static bool has_firing_episode(const struct global *g, const struct incident *i,
+                               const struct firing_set *s)
+{
+    const struct member *m;
+
+    TAILQ_FOREACH (m, &i->holding, holding_link) {
+        if (member_episode_is_in_set(m, s) && !member_is_contradicted(g, m) &&
+            (m->stream->unreachable_pager[0] == '\0' || i->firing_sites.n == 1))
+            return true;
+    }
+    return false;
+}
+
+bool ends_include(const struct global *g, const struct incident *i, const struct member *m)
+{
+    for (const struct member *p = NULL; (p = member_next_peer(g, m, p)) != NULL;) {
+        if (p->holds_open && p->s.starts_wall_ms == m->s.starts_wall_ms &&
+            p->firing.episode.from_mono_ms > m->firing.previous.to_mono_ms &&
+            stream_cursors_has(&i->ends.rows, p->stream->uuid, p->s.epoch, p->firing.last.episode))
+            return true;
+    }
+    return stream_cursors_has(&i->ends.rows, m->stream->uuid, m->s.epoch, m->firing.last.episode);
+}
+
+static void begin_firings(struct incident *i, int64_t after_mono_ms)
+{
+    struct member *m;
+
+    TAILQ_FOREACH (m, &i->holding, holding_link) {
+        if (m->firing.previous.to_mono_ms < after_mono_ms &&
+            m->firing.episode.from_mono_ms >= after_mono_ms)
+            episodes_begin_firing(m);
+    }
+}
+
+void ends_record(struct global *g, struct incident *i, const struct incident_gap *gap,
+                 bool notified)
+{
+    const struct member *m = gap->ended_by;
+    bool is_known = m != NULL && ends_include(g, i, m);
+
+    if (is_known && (!notified || i->ends.notified == i->ends.gaps))
+        return;
+    i->ends.gaps += !is_known;
+    i->ends.notified = notified ? i->ends.gaps : i->ends.notified;
+    i->ends.at_wall_ms = node_now(g).wall_ms - (node_now(g).mono_ms - gap->to_mono_ms);
+    i->refired_mono_ms = gap->to_mono_ms;
+    i->flapping |= notified;
+    if (notified)
+        begin_firings(i, gap->to_mono_ms);
+    if (m != NULL) {
+        stream_cursors_add(
+            &i->ends.rows, str_from(m->stream->uuid),
+            &(struct stream_position){.epoch = m->s.epoch, .cursor = m->firing.last.episode});
+        older_export_end(i, m, notified);
+    }
+    VEC_EACH (&i->acks, struct ack, a) {
+        if (!a->revoked && has_firing_episode(g, i, &a->firings))
+            a->gaps = i->ends.gaps;
+    }
+    VEC_EACH (&i->messages, struct message_fact, message) {
+        if (notified && has_firing_episode(g, i, &message->firings))
+            message->gaps = i->ends.gaps;
+    }
+    incident_changed(g, i);
+}
+
+bool ends_apply_to_acks(const struct global *g, struct incident *i)
+{
+    bool changed = false;
+
+    i->flapping |= i->ends.notified > 0;
+    VEC_EACH (&i->acks, struct ack, a) {
+        bool outlived = a->gaps < i->ends.gaps, lapsed = a->gaps < i->ends.notified;
+
+        if (a->revoked || (a->outlived == outlived && a->lapsed == lapsed) ||
+            (outlived && has_firing_episode(g, i, &a->firings)))
+            continue;
+        a->outlived = outlived;
+        a->lapsed = lapsed;
+        changed = true;
+    }
+    return changed;
+}
+
+bool message_has_ended(const struct global *g, const struct incident *i,
+                       const struct message_fact *m)
+{
+    return m->gaps < i->ends.notified && !has_firing_episode(g, i, &m->firings);
+}
+
+bool acks_need_renewal(const struct incident *i)
+{
+    VEC_EACH (&i->acks, const struct ack, a) {
+        if (!a->revoked && !a->outlived)
+            return false;
+    }
+    return !i->resolved && incident_has_ack(i) && ack_current_snooze(i) == NULL &&
+           (i->rule == NULL || !i->rule->ack_covers_all);
+}
+
+bool acks_have_lapsed(const struct incident *i)
+{
+    VEC_EACH (&i->acks, const struct ack, a) {
+        if (!a->revoked && !a->lapsed)
+            return false;
+    }
+    return acks_need_renewal(i);
+}

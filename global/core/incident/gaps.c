@@ -1,0 +1,189 @@
+#include "global/core/incident/gaps.h"
+
+#include "common/base/vec.h"
+#include "common/core/escalation/reopen.h"
+#include "global/core/config/config.h"
+#include "global/core/incident/incident.h"
+#include "global/core/incident/incident_table.h"
+#include "global/core/incident/system_alert.h"
+#include "global/core/node/node.h"
+#include "global/core/sites/reported_alerts.h"
+#include "global/core/sites/site_liveness.h"
+
+/* ---- the union of the ended episodes ---- */
+
+static int64_t gap_after(const struct incident_activity *l, size_t n)
+{
+    return l->v[n + 1].from_mono_ms - l->v[n].to_mono_ms;
+}
+
+static void close_shortest(struct incident_activity *l)
+{
+    size_t at = 0;
+
+    for (size_t n = 1; n + 1 < l->n; n++)
+        at = gap_after(l, n) < gap_after(l, at) ? n : at;
+    l->v[at].to_mono_ms = l->v[at + 1].to_mono_ms;
+    VEC_REMOVE(l, at + 1);
+}
+
+void gaps_add_episode(struct incident *i, struct time_span episode)
+{
+    struct incident_activity *l = &i->activity;
+    size_t at = 0;
+
+    if (episode.to_mono_ms == LONG_AGO_MS)
+        return;
+    while (at < l->n && l->v[at].to_mono_ms < episode.from_mono_ms)
+        at++;
+    while (at < l->n && l->v[at].from_mono_ms <= episode.to_mono_ms) {
+        episode.from_mono_ms = min_i64(episode.from_mono_ms, l->v[at].from_mono_ms);
+        episode.to_mono_ms = max_i64(episode.to_mono_ms, l->v[at].to_mono_ms);
+        VEC_REMOVE(l, at);
+    }
+    (void)VEC_PUSH(l);
+    memmove(&l->v[at + 1], &l->v[at], (l->n - 1 - at) * sizeof(episode));
+    l->v[at] = episode;
+    if (l->n > ACTIVE_SPANS_MAX)
+        close_shortest(l);
+}
+
+void gaps_close(struct incident *i, int64_t until_mono_ms)
+{
+    gaps_add_episode(i, (struct time_span){LONG_AGO_MS, until_mono_ms});
+}
+
+void gaps_note_member(const struct global *g, struct incident *i, const struct member *m)
+{
+    int64_t ended_wall_ms = m->s.firing ? m->ended_elsewhere_wall_ms : m->s.ends_wall_ms;
+    struct time_span episode;
+
+    gaps_add_episode(i, m->firing.previous);
+    if (m->holds_open)
+        return;
+    episode = member_ended_episode(g, m);
+    /* At a silent site, only a mirror can have released the member. Pass on that mirror's time. */
+    if (ended_wall_ms == 0 && m->stream->site->silent) {
+        ended_wall_ms = dedup_find(g, str_from(i->dedup_key))->mirror_ended_wall_ms;
+        if (ended_wall_ms > 0)
+            episode.to_mono_ms = max_i64(episode.from_mono_ms, past_wall_to_mono(g, ended_wall_ms));
+    }
+    gaps_add_episode(i, episode);
+    i->activity.has_doubts |= m->s.in_doubt;
+    if (!i->forced && (ended_wall_ms > 0 ? i->ended_site == NULL || ended_wall_ms > i->ended_wall_ms
+                                         : !i->resolved)) {
+        i->ended_site = ended_wall_ms > 0 ? m->stream->site : NULL;
+        i->ended_wall_ms = ended_wall_ms;
+    }
+}
+
+void gaps_note_remote_end(const struct global *g, struct incident *i, int64_t ended_wall_ms)
+{
+    if (ended_wall_ms <= i->ended_wall_ms || ended_wall_ms > node_now(g).wall_ms)
+        return;
+    i->ended_wall_ms = ended_wall_ms;
+    i->resolved_mono_ms = max_i64(i->resolved_mono_ms, past_wall_to_mono(g, ended_wall_ms));
+    gaps_close(i, past_wall_to_mono(g, ended_wall_ms));
+}
+
+/* ---- finding gaps ---- */
+
+static int64_t longest_gap_before(const struct incident_activity *l, int64_t mono_ms)
+{
+    int64_t longest_ms = 0;
+
+    for (size_t n = 0; n < l->n; n++) {
+        int64_t next_ms = n + 1 < l->n ? min_i64(l->v[n + 1].from_mono_ms, mono_ms) : mono_ms;
+
+        longest_ms = max_i64(longest_ms, next_ms - l->v[n].to_mono_ms);
+    }
+    return longest_ms;
+}
+
+/* Returns whether an earlier episode of the member is still in its edge's backlog. */
+static bool awaits_backlog(const struct member *m)
+{
+    return m->firing.overtook_resolve && m->stream->at.epoch == m->s.epoch &&
+           m->stream->at.cursor + 1 < m->s.episode && stream_connected(m->stream);
+}
+
+struct incident_gap gaps_find(const struct global *g, const struct incident *i)
+{
+    const struct incident_activity *l = &i->activity;
+    const struct incident_gap none = {.ended_by = NULL};
+    struct incident_gap gap = {.to_mono_ms = TIME_NEVER};
+    int64_t stale_heard_ms = LONG_AGO_MS;
+    bool is_disputed = false;
+    const struct member *m;
+
+    if (l->n == 0)
+        return none;
+    TAILQ_FOREACH (m, &i->holding, holding_link) {
+        int64_t began_ms = m->firing.episode.from_mono_ms;
+
+        if (member_is_contradicted(g, m)) {
+            is_disputed |= !m->doubted && stream_connected(m->stream);
+        } else if (m->stream->unreachable_pager[0] != '\0' && i->firing_sites.n > 1) {
+            stale_heard_ms = max_i64(stale_heard_ms, m->stream->last_heard_mono_ms);
+        } else if (began_ms <= l->v[0].to_mono_ms || awaits_backlog(m)) {
+            return none;
+        } else if (began_ms < gap.to_mono_ms) {
+            gap.to_mono_ms = began_ms;
+            gap.ended_by = m;
+        }
+    }
+    if (gap.ended_by == NULL || gap.to_mono_ms <= stale_heard_ms)
+        return none;
+    gap.longest_ms = longest_gap_before(l, gap.to_mono_ms);
+    gap.is_partial = stale_heard_ms != LONG_AGO_MS;
+    VEC_EACH (l, const struct time_span, s) {
+        if (s->to_mono_ms >= gap.to_mono_ms)
+            gap.to_mono_ms = min_i64(gap.to_mono_ms, s->from_mono_ms);
+    }
+    /* A connected edge has kept the incident open (R1), and only the alert's own gap ends a firing.
+     */
+    return is_disputed && gap.longest_ms < node_config(g)->reopen_window_ms ? none : gap;
+}
+
+/* ---- resolved incidents ---- */
+
+int64_t incident_idle_since_mono(const struct incident *i)
+{
+    return i->activity.n > 0 && i->system == NULL ? i->activity.v[i->activity.n - 1].to_mono_ms
+                                                  : i->resolved_mono_ms;
+}
+
+int64_t incident_doubt_until_mono(const struct global *g, const struct incident *i)
+{
+    int64_t until_ms = LONG_AGO_MS;
+    const struct member *m;
+
+    if (!i->activity.has_doubts)
+        return until_ms;
+    TAILQ_FOREACH (m, &i->members, incident_link)
+        until_ms = max_i64(until_ms, member_doubt_until_mono(g, m));
+    return until_ms;
+}
+
+bool incident_is_in_gap(const struct global *g, const struct incident *i)
+{
+    int64_t window_ms = node_config(g)->reopen_window_ms;
+    int64_t idle_ms = node_now(g).mono_ms - incident_idle_since_mono(i);
+
+    return i->resolved && !i->forced && idle_ms < window_ms && !system_alert_is_manual(i->system) &&
+           dedup_find(g, str_from(i->dedup_key))->last == i &&
+           (idle_ms < reopen_resolved_delay_ms(i->flapping, window_ms) ||
+            node_now(g).mono_ms < incident_doubt_until_mono(g, i));
+}
+
+int64_t incident_end_wall_ms(const struct incident *i)
+{
+    return i->ended_wall_ms > 0 ? i->ended_wall_ms : i->resolved_wall_ms;
+}
+
+int64_t incident_end_backlog_ms(const struct incident *i)
+{
+    if (i->forced)
+        return i->ended_wall_ms > 0 ? max_i64(0, i->resolved_wall_ms - i->ended_wall_ms) : 0;
+    return i->resolved ? max_i64(0, i->resolved_mono_ms - incident_idle_since_mono(i)) : 0;
+}

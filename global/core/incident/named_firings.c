@@ -1,0 +1,147 @@
+#include "global/core/incident/named_firings.h"
+
+#include "common/base/vec.h"
+#include "global/core/incident/incident_table.h"
+#include "global/core/node/node.h"
+#include "global/core/sites/reported_alerts.h"
+
+static bool list_member(struct firing_set *s, const struct member *m)
+{
+    struct firing f = member_firing(m);
+
+    if (s->listed.n == LISTED_EPISODES_MAX)
+        return false;
+    (void)firing_set_add(s, &f);
+    return true;
+}
+
+/* A failed message does not count, and neither does one whose firings have ended. */
+static bool is_in_effect(const struct incident *i, const struct message_fact *m)
+{
+    return !m->failed && m->gaps >= i->ends.notified;
+}
+
+/* ---- recording messages ---- */
+
+/* The first page of a run can consist of several messages. */
+static int64_t open_until_mono(const struct global *g, const struct incident *i)
+{
+    VEC_EACH (&i->messages, const struct message_fact, m) {
+        if (is_in_effect(i, m) && m->lap == i->at.lap)
+            return m->open_until_mono_ms;
+    }
+    return node_now(g).mono_ms + FIRST_PAGE_OPEN_MS;
+}
+
+void named_record_message(const struct global *g, struct incident *i, const char *recipient,
+                          struct str key)
+{
+    struct message_fact fact = {.recipient = unconst(recipient),
+                                .sent_wall_ms = node_now(g).wall_ms,
+                                .owner = i->owner.n,
+                                .lap = i->at.lap,
+                                .gaps = i->ends.gaps,
+                                .open_until_mono_ms = open_until_mono(g, i)};
+    const struct member *m = TAILQ_FIRST(&i->holding);
+
+    while (m != NULL && list_member(&fact.firings, m))
+        m = TAILQ_NEXT(m, holding_link);
+    if (m != NULL) {
+        fact.firings.listed.n = 0;
+        incident_snapshot_cursors(i, &fact.firings.rows);
+    }
+    str_copy(fact.key, sizeof(fact.key), key);
+    message_facts_record(&i->messages, &fact);
+    firing_set_clear(&fact.firings);
+}
+
+void named_record_failure(struct incident *i, const char *recipient, int64_t sent_wall_ms)
+{
+    VEC_EACH (&i->messages, struct message_fact, m) {
+        if (!m->failed && m->sent_wall_ms == sent_wall_ms && strcmp(m->recipient, recipient) == 0) {
+            m->failed = true;
+            return;
+        }
+    }
+}
+
+void named_add_known(const struct incident *i, struct firing_set *ret)
+{
+    const struct member *m;
+
+    incident_snapshot_cursors(i, &ret->rows);
+    stream_cursors_add_all(&ret->rows, &i->notified_known);
+    TAILQ_FOREACH (m, &i->holding, holding_link) {
+        if (!list_member(ret, m))
+            break;
+    }
+    VEC_EACH (&i->messages, const struct message_fact, message) {
+        if (!is_in_effect(i, message))
+            continue;
+        stream_cursors_add_all(&ret->rows, &message->firings.rows);
+        if (ret->listed.n + message->firings.listed.n <= LISTED_EPISODES_MAX)
+            (void)firing_set_merge(ret, &message->firings);
+    }
+}
+
+/* ---- firings that no page has named ---- */
+
+/* A step counts too, because it may have had no recipient or have been taken by an older release.
+ */
+static bool is_named(const struct global *g, const struct incident *i, const struct member *m)
+{
+    const struct firing_set stepped = {.rows = i->notified_known};
+
+    VEC_EACH (&i->messages, const struct message_fact, message) {
+        if (is_in_effect(i, message) && member_is_in_set(g, m, &message->firings))
+            return true;
+    }
+    return i->messages.n == 0 ? member_is_in_set(g, m, &stepped)
+                              : member_episode_is_in_set(m, &stepped);
+}
+
+static bool awaits_page(const struct global *g, const struct incident *i, const struct member *m)
+{
+    return !m->covered && !member_suppressed(m) && !is_named(g, i, m);
+}
+
+void named_note_member(struct global *g, struct incident *i, const struct member *m)
+{
+    VEC_EACH (&i->messages, struct message_fact, message) {
+        if (node_now(g).mono_ms >= message->open_until_mono_ms ||
+            member_episode_is_in_set(m, &message->firings))
+            continue;
+        if (message->firings.rows.n > 0 || !list_member(&message->firings, m))
+            stream_cursors_add(&message->firings.rows, str_from(m->stream->uuid), &m->stream->at);
+    }
+    if (i->unnamed_since_mono_ms == 0 && awaits_page(g, i, m))
+        i->unnamed_since_mono_ms = node_now(g).mono_ms;
+}
+
+void named_review(const struct global *g, struct incident *i)
+{
+    const struct member *m;
+
+    if (i->unnamed_since_mono_ms == 0)
+        return;
+    TAILQ_FOREACH (m, &i->holding, holding_link) {
+        if (awaits_page(g, i, m))
+            return;
+    }
+    i->unnamed_since_mono_ms = 0;
+}
+
+bool incident_has_paged_or_acked(const struct incident *i, const struct member *m)
+{
+    const struct firing_set stepped = {.rows = i->notified_known};
+
+    VEC_EACH (&i->acks, const struct ack, a) {
+        if (member_episode_is_in_set(m, &a->firings))
+            return true;
+    }
+    VEC_EACH (&i->messages, const struct message_fact, message) {
+        if (member_episode_is_in_set(m, &message->firings))
+            return true;
+    }
+    return member_episode_is_in_set(m, &stepped);
+}

@@ -1,0 +1,23 @@
+/* Records which firings each message names (rule M3), and finds the firings that no page has named
+ * (rule M2). */
+#pragma once
+
+#include "global/core/incident/incident.h"
+
+/* M3: the first page of a run also stands for the firings that arrive within this time. */
+#define FIRST_PAGE_OPEN_MS MS_PER_S
+
+/* Records a message that is sent now, and that lists or counts all firing alerts. */
+void named_record_message(const struct global *g, struct incident *i, const char *recipient,
+                          struct str key);
+/* Records that the recipient's message from `sent_wall_ms` has certainly not arrived. */
+void named_record_failure(struct incident *i, const char *recipient, int64_t sent_wall_ms);
+/* Adds to `ret` every firing that this node has received or knows from a page of another node. */
+void named_add_known(const struct incident *i, struct firing_set *ret);
+
+/* Handles a change of a member that holds its incident open. */
+void named_note_member(struct global *g, struct incident *i, const struct member *m);
+/* Resets `unnamed_since_mono_ms` unless an unanswered, unsuppressed firing has not been named. */
+void named_review(const struct global *g, struct incident *i);
+/* Returns whether a step or an ack of the incident has included the member's last episode. */
+bool incident_has_paged_or_acked(const struct incident *i, const struct member *m);

@@ -1,0 +1,122 @@
+#include "global/core/incident/older_releases.h"
+
+#include "common/base/vec.h"
+#include "global/core/incident/named_firings.h"
+#include "global/core/sites/reported_alerts.h"
+
+/* ---- writing for older releases ---- */
+
+static bool is_listed_by_ack(const struct incident *i, uint64_t alert)
+{
+    VEC_EACH (&i->acks, const struct ack, a) {
+        if (!a->revoked && ack_lists_alert(a, alert))
+            return true;
+    }
+    return false;
+}
+
+void older_export_ack(const struct global *g, const struct incident *i, struct ack *a)
+{
+    const struct member *m;
+    size_t listed = 0;
+
+    VEC_EACH (&i->acks, const struct ack, other)
+        listed += other->revoked ? 0 : other->alerts.n;
+    VEC_EACH (&a->firings.listed, const struct listed_episode, e)
+        stream_cursors_add_row(&a->firings.rows, str_from(e->stream), e->id.epoch, e->id.episode);
+    TAILQ_FOREACH (m, &i->members, incident_link) {
+        /* An edge compares times if the ack does not list its stream at all. */
+        stream_cursors_add(&a->firings.rows, str_from(m->stream->uuid),
+                           &(struct stream_position){.epoch = m->firing.first.epoch});
+        if (listed < ACK_ALERTS_MAX && member_is_in_set(g, m, &a->firings) &&
+            !is_listed_by_ack(i, member_firing(m).alert)) {
+            *VEC_PUSH(&a->alerts) = member_firing(m).alert;
+            listed++;
+        }
+    }
+}
+
+void older_export_end(struct incident *i, const struct member *m, bool notified)
+{
+    int64_t starts_ms = member_start_wall_ms(m), flap_ms = notified ? starts_ms : 0;
+
+    if (starts_ms > incident_end_wall_ms(i))
+        (void)reopenings_merge(&i->reopenings,
+                               (struct incident_reopenings){starts_ms, flap_ms, flap_ms});
+}
+
+/* ---- reading from older releases ---- */
+
+/* The first gap stands for those that ended the firings, and the second for the later ones. */
+void older_import_row(struct incident *i)
+{
+    bool has_gap = i->reopenings.last_wall_ms > 0;
+    unsigned notified = i->flapping || i->reopenings.last_flap_wall_ms > 0;
+
+    if (i->ends.gaps > 0)
+        return;
+    VEC_EACH (&i->acks, const struct ack, a) {
+        has_gap |= a->outlived;
+        notified |= a->lapsed;
+    }
+    i->ends.notified = notified;
+    i->ends.gaps = notified + has_gap;
+    i->ends.at_wall_ms = i->reopenings.last_wall_ms;
+    VEC_EACH (&i->acks, struct ack, a)
+        a->gaps = a->lapsed ? 0 : a->outlived ? notified : i->ends.gaps;
+}
+
+unsigned older_gaps_before(const struct incident *i, int64_t wall_ms)
+{
+    if (wall_ms < i->reopenings.last_flap_wall_ms)
+        return 0;
+    return wall_ms < i->reopenings.last_wall_ms ? i->ends.notified : i->ends.gaps;
+}
+
+void older_import_mirror(struct incident *i, const struct shared_incident *remote)
+{
+    bool has_flap = remote->reopenings.last_flap_wall_ms > i->reopenings.last_flap_wall_ms;
+
+    if (remote->ends.gaps > 0 || !reopenings_merge(&i->reopenings, remote->reopenings))
+        return;
+    if (has_flap)
+        i->ends.notified = ++i->ends.gaps;
+    i->ends.gaps++;
+    i->ends.at_wall_ms = i->reopenings.last_wall_ms;
+    VEC_EACH (&i->acks, struct ack, a)
+        (void)RAISE(a->gaps, older_gaps_before(i, a->at_wall_ms));
+    VEC_EACH (&i->messages, struct message_fact, m)
+        (void)RAISE(m->gaps, older_gaps_before(i, m->sent_wall_ms));
+}
+
+/* The fingerprint 0 stands for all alerts that a site had at the time. */
+bool older_ack_covers(const struct global *g, const struct ack *a, const struct member *m)
+{
+    int64_t at_ms = past_wall_to_mono(g, a->at_wall_ms);
+
+    if (a->lists_episodes)
+        return false;
+    if (ack_lists_alert(a, member_firing(m).alert))
+        return m->firing.earlier_ended_mono_ms == LONG_AGO_MS || m->firing.began_mono_ms <= at_ms;
+    return m->firing.began_mono_ms <= at_ms &&
+           ack_lists_alert(a, firing_alert_id(str_from(m->stream->site->name), 0));
+}
+
+void older_message_firings(const struct global *g, const struct incident *i, int64_t sent_wall_ms,
+                           struct firing_set *ret)
+{
+    int64_t until_ms = past_wall_to_mono(g, sent_wall_ms) + FIRST_PAGE_OPEN_MS;
+    const struct member *m;
+
+    if (i->step_wall_ms <= sent_wall_ms)
+        stream_cursors_add_all(&ret->rows, &i->notified_known);
+    TAILQ_FOREACH (m, &i->members, incident_link) {
+        struct firing f = member_firing(m);
+
+        if (m->firing.began_mono_ms >= until_ms)
+            continue;
+        stream_cursors_add_row(&ret->rows, str_from(f.stream), f.first.epoch, f.first.episode);
+        if (m->firing.episode.from_mono_ms < until_ms)
+            (void)firing_set_add(ret, &f);
+    }
+}

@@ -1,0 +1,69 @@
+/* Joins the episodes that an edge reports into firings (rule M1), and matches the reports of the
+ * edges of one group.
+ *
+ * An edge reports the ages of an episode, which it measures on its monotonic clock. This module
+ * places them on the node's monotonic clock, so a backlog changes the length of no gap. A sender's
+ * times only match reports with each other. If it is unclear whether a firing is new, it is new. */
+#pragma once
+
+#include "common/core/escalation/firing_set.h"
+
+/* A monotonic time before any real one, for an event that is not known. */
+#define LONG_AGO_MS (INT64_MIN / 4)
+
+struct global;
+struct member;
+struct member_state;
+
+struct time_span {
+    int64_t from_mono_ms, to_mono_ms;
+};
+
+/* The current firing of a member. */
+struct member_firing {
+    struct episode_id first, last;
+    int64_t first_starts_wall_ms;
+    int64_t began_mono_ms;
+    /* The last episode, whose end is valid once it has resolved, and the episode before it. A gap
+     * that was in doubt counts as part of the previous episode. */
+    struct time_span episode, previous;
+    /* The last episode has overtaken the resolve of the previous one, whose end is not known. */
+    bool overtook_resolve;
+    /* The last startsAt of the alert's previous firing or 0, and when that firing ended. */
+    int64_t earlier_starts_wall_ms, earlier_ended_mono_ms;
+};
+
+/* Updates the member's firing for a row, before the row replaces its state. `known` is false for a
+ * new member. `opens` is true if the row reports that the alert has begun to fire. */
+void episodes_apply(const struct global *g, struct member *m, const struct member_state *row,
+                    bool known, bool opens);
+/* Makes the member's last episode the first of a new firing. */
+void episodes_begin_firing(struct member *m);
+/* Returns when the episode of a resolved row of m's alert began and ended. */
+struct time_span episode_of_row(const struct global *g, const struct member *m,
+                                const struct member_state *row);
+/* Returns the last episode of a member that is resolved or released. */
+struct time_span member_ended_episode(const struct global *g, const struct member *m);
+
+/* Iterates over the reports of m's alert from the other streams of its edge group. Pass NULL as
+ * `after` to start. */
+struct member *member_next_peer(const struct global *g, const struct member *m,
+                                const struct member *after);
+/* Returns whether another edge has seen the end of the episode that `m` reports as firing. */
+bool member_is_contradicted(const struct global *g, const struct member *m);
+/* Returns until when the member's resolve is in doubt, or LONG_AGO_MS if it is certain. */
+int64_t member_doubt_until_mono(const struct global *g, const struct member *m);
+/* Returns how long the report of the member's last episode took to arrive. */
+int64_t member_backlog_ms(const struct member *m);
+
+struct firing member_firing(const struct member *m);
+/* Returns whether the set has the member's firing, as any edge of its group reports it. */
+bool member_is_in_set(const struct global *g, const struct member *m, const struct firing_set *s);
+/* Returns whether the set has the member's last episode. */
+bool member_episode_is_in_set(const struct member *m, const struct firing_set *s);
+
+/* Converts a stored or replicated time of a past event to the monotonic clock. */
+int64_t past_wall_to_mono(const struct global *g, int64_t wall_ms);
+/* Write and read the firing as fields of the member's database row. */
+void member_firing_write(struct json_writer *w, const struct global *g, const struct member *m);
+void member_firing_restore(const struct global *g, struct member *m, const struct json_view *o);
