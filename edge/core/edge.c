@@ -10,8 +10,10 @@
 #include "common/core/notify/notifier.h"
 #include "edge/core/alerts/alert_persistence.h"
 #include "edge/core/alerts/am_import.h"
+#include "edge/core/alerts/doubt.h"
 #include "edge/core/alerts/forward.h"
 #include "edge/core/alerts/hooks.h"
+#include "edge/core/alerts/lingering_sources.h"
 #include "edge/core/alerts/mute.h"
 #include "edge/core/alerts/recorder_events.h"
 #include "edge/core/alerts/sender_clocks.h"
@@ -142,6 +144,11 @@ static void on_rows_lost(struct edge *e, struct out *out)
     sender_alerts_rewrite_rows(e);
 }
 
+static int64_t reopen_window_ms(const struct edge *e)
+{
+    return standby_reopen_window_ms(e->standby);
+}
+
 static const struct alert_hooks alert_hooks = {
     .on_source_begun = edge_cluster_source_begun,
     .on_source_ended = edge_cluster_source_ended,
@@ -149,6 +156,7 @@ static const struct alert_hooks alert_hooks = {
     .on_rows_lost = on_rows_lost,
     .on_spool_full = on_spool_full,
     .cluster_position = edge_cluster_position,
+    .reopen_window_ms = reopen_window_ms,
 };
 
 /* The kinds of data that edges gossip, each with its receive and send callback. They are sent in
@@ -210,7 +218,7 @@ static void apply_config(struct edge *e, struct edge_config *config, struct now 
     e->config = config;
     edge_overview_config(e);
     edge_metrics_config(e, &e->count);
-    edge_mute_config(e);
+    edge_mute_config(e, now);
     edge_cluster_sources_config(e);
     edge_suppress_config(e);
     forward_config(e, now, out);
@@ -408,6 +416,7 @@ static void detect_suspension(struct edge *e, struct now now, struct out *out)
     OUT_LOG(out, LOG_WARN, "edge",
             "process was paused; giving senders time to resend their alerts before they expire",
             KV("late_ms", now.mono_ms - e->wake_mono_ms));
+    doubt_grant_grace(e, now);
     begin_grace_period(e, now);
 }
 
@@ -432,6 +441,8 @@ static int64_t next_ms(const struct edge *e, struct now now)
     int64_t from = notifies_from_ms(e), wake = alerts_next_ms(e->alerts);
 
     wake = min_i64(wake, edge_unrefreshed_next_ms(e));
+    wake = min_i64(wake, doubt_next_ms(e));
+    wake = min_i64(wake, lingering_next_ms(e));
     wake = min_i64(wake, max_i64(groups_next_ms(e->groups), from));
     if (from != TIME_NEVER)
         wake = min_i64(wake, notifier_next_ms(e->notifier));
@@ -447,6 +458,7 @@ static int64_t run_periodic(struct edge *e, struct now now, struct out *out)
     int64_t wake;
 
     sweep(e, now, out);
+    lingering_expire(e, now);
     wake = edge_suppress_run(e, now, out);
     wake = min_i64(wake, edge_peers_run(e, now, out));
     wake = min_i64(wake, edge_clocks_run(e, now, out));
@@ -595,6 +607,8 @@ static void free_modules(struct edge *e)
     edge_import_free(e->modules.import);
     free(e->modules.events);
     edge_suppress_free(e->modules.suppress);
+    edge_doubts_free(e->modules.doubts);
+    lingering_sources_free(e->modules.lingering);
     edge_mute_free(e->modules.mute);
     free(e->modules.senders);
     edge_transitions_free(e->modules.transitions);
@@ -685,6 +699,8 @@ static void new_modules(struct edge *e)
     e->modules.transitions = edge_transitions_new();
     e->modules.senders = edge_senders_new();
     e->modules.mute = edge_mute_new(&e->options);
+    e->modules.lingering = lingering_sources_new();
+    e->modules.doubts = edge_doubts_new();
     e->modules.suppress = edge_suppress_new(edge_silence_set(e));
     e->modules.events = edge_events_new();
     e->modules.import = edge_import_new();

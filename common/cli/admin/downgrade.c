@@ -35,7 +35,7 @@ static void add_row(uint64_t fp, struct alert_row *row, bool logged, void *arg)
         return;
     a->repeated = row->repeated;
     a->extended = row->extended;
-    alert_row_add(&b, a, (struct now){0}, u->scratch);
+    alert_row_add(&b, a, NULL, (struct now){0}, u->scratch);
     *VEC_PUSH(&u->ops) = (struct row_op){.kind = EDGE_ROW_ALERT,
                                          .key = arena_str(cli_arena(), alert_row_key(fp, key)),
                                          .value = buf_take(&b, cli_arena())};

@@ -4,6 +4,9 @@
 #include "common/base/str.h"
 #include "common/core/escalation/lease_times.h"
 
+/* A resolved alert remains a source for this long, because symptoms outlast their cause (M5). */
+#define INHIBITION_LINGER_MS MS_PER_MIN
+
 /* An inhibition ends this long after it was last confirmed. */
 #define UNCONFIRMED_INHIBITION_MS (10 * MS_PER_MIN)
 

@@ -3,6 +3,7 @@
 #include "common/base/vec.h"
 #include "common/core/engine/deferred_replies.h"
 #include "common/core/metrics/metrics_writer.h"
+#include "edge/core/alerts/doubt.h"
 #include "edge/core/alerts/forwarded_alert_row.h"
 #include "edge/core/alerts/mute.h"
 #include "edge/core/alerts/store_backlog.h"
@@ -108,13 +109,13 @@ static void set_postponed(struct edge *e, struct alert *a, bool late)
     a->dirty = late;
 }
 
-static void put_own_row(struct alert *a, struct now now, struct out *out)
+static void put_own_row(const struct edge *e, struct alert *a, struct now now, struct out *out)
 {
     struct buf b CLEARED = BUF_EMPTY;
     char key[17];
 
     buf_reserve(&b, KIB(2)); /* enough for most alerts */
-    alert_row_add(&b, a, now, out_arena(out));
+    alert_row_add(&b, a, doubt_row(e, a, now, out_arena(out)), now, out_arena(out));
     /* This write may be delayed. If a response depends on it, the same transaction also has a spool
      * row, which is committed without delay. */
     out_put_delayed(out, EDGE_ROW_ALERT, alert_row_key(a->fp, key), buf_str(&b));
@@ -128,8 +129,8 @@ void edge_put_alert_row(struct edge *e, struct alert *a, struct now now, struct 
     set_postponed(e, a, a->forward_txn == 0 && edge_must_postpone_writes(e, out));
     if (a->dirty)
         return;
-    if (a->own_row || a->forwarded || a->forward_txn != 0) {
-        put_own_row(a, now, out);
+    if (a->own_row || a->forwarded || a->forward_txn != 0 || a->kept_firing || a->in_doubt) {
+        put_own_row(e, a, now, out);
         /* Delete the alert from the log every time, because the database may have rejected an
          * earlier deletion. */
         if (a->logged)
@@ -372,9 +373,11 @@ static int restore(struct edge *e, uint64_t fp, struct alert_row *row, struct ar
     a->overdue = row->firing && left == 0;
     if (row->firing)
         alerts_grant_grace(edge_alerts(e), a, row->left_ms, now);
-    a->forwarded = row->forwarded && row->firing;
+    if (row->reports != NULL)
+        doubt_restore(e, a, row->reports, now);
+    a->forwarded = row->forwarded && alert_fires_for_paging(a);
     edge_suppress_watch(e, a, scratch);
-    edge_mute_alert(e, a, scratch);
+    edge_mute_alert(e, a, now, scratch);
     *ret = a;
     return 0;
 }
@@ -416,8 +419,10 @@ static void restore_logged(uint64_t fp, struct alert_row *row, void *arg)
         a->logged = true;
         return;
     }
-    if (own_row)
+    if (own_row) {
+        doubt_forget(r->e, a);
         alerts_remove(edge_alerts(r->e), a);
+    }
     rc = restore(r->e, fp, row, r->scratch, r->now, &a, r->err);
     arena_reset(r->scratch);
     if (rc < 0) {

@@ -1,6 +1,7 @@
 /* Stores alerts in the database and restores them at startup. A forwarded alert has a separate row,
- * which is written in the same transaction as its spool row. All other alerts are stored in the
- * alert log (unforwarded_alert_log.h).
+ * which is written in the same transaction as its spool row. An inhibition source gets such a row
+ * once it is in doubt or kept firing (doubt.h). All other alerts are stored in the alert log
+ * (unforwarded_alert_log.h).
  *
  * The log is rewritten from memory when most of it is obsolete, or when the database has rejected
  * part of it. The rewrite runs in slices, interleaved with normal logging. The old blocks are

@@ -3,6 +3,7 @@
 #include "common/base/vec.h"
 #include "common/core/escalation/stale_state.h"
 #include "edge/core/alerts/alarm_kinds.h"
+#include "edge/core/alerts/doubt.h"
 #include "edge/core/alerts/global_silences.h"
 #include "edge/core/alerts/suppression_changes.h"
 #include "edge/core/node/node.h"
@@ -15,7 +16,7 @@ static bool is_resolved(uint64_t fp, void *arg)
     const struct edge *e = arg;
     const struct alert *a = alerts_find(edge_alerts(e), fp);
 
-    return a != NULL && !a->firing;
+    return a != NULL && !alert_fires_for_paging(a);
 }
 
 void forward_config(struct edge *e, struct now now, struct out *out)
@@ -49,7 +50,7 @@ static int64_t ended_wall_ms(struct edge *e, const struct alert *a, struct now n
     struct spool_row row;
     int64_t lasted_ms, starts_ms;
 
-    if (a->firing)
+    if (alert_fires_for_paging(a))
         return WALL_ABSENT;
     if (!spool_newest(uplink_spool(edge_uplink(e)), a->fp, &row))
         return a->ends_wall_ms;
@@ -65,7 +66,7 @@ static uint64_t append(struct edge *e, const struct alert *a, const char *reason
 {
     struct alert_strings words = alert_strings(a, out_arena(out));
     struct spool_change c = {.fp = a->fp,
-                             .firing = a->firing,
+                             .firing = alert_fires_for_paging(a),
                              .reason = reason,
                              .suppressed = suppressed,
                              .labels = words.labels,
@@ -76,8 +77,12 @@ static uint64_t append(struct edge *e, const struct alert *a, const char *reason
                              .suppressed_until_wall_ms =
                                  suppressed.n > 0 ? edge_suppress_until(e, a, now, out_arena(out))
                                                   : 0,
-                             .is_copy = a->firing && a->from_peer};
+                             .is_copy = alert_fires_for_paging(a) && a->from_peer,
+                             .in_doubt = a->in_doubt};
 
+    /* If the alert was kept firing, its end time is that of the ignored resolve. */
+    if (a->in_doubt && a->changed_state_mono_ms < now.mono_ms)
+        c.ends_wall_ms = max_i64(c.ends_wall_ms, now.wall_ms);
     return spool_append(uplink_spool(edge_uplink(e)), &c, now, out);
 }
 
@@ -102,9 +107,9 @@ bool forward_on_alert(struct edge *e, struct alert *a, enum alert_change change,
     sent = forward_last_sent(e, a, &cause);
     /* The spool already has this state, for example after a restart. The alert's own row still has
      * to be stored. */
-    if (sent == a->firing)
+    if (sent == alert_fires_for_paging(a))
         return sent;
-    if (a->firing)
+    if (alert_fires_for_paging(a))
         (void)append(e, a, "open", edge_suppress_cause(e, a, STR_EMPTY, now, out_arena(out)), now,
                      out);
     else
@@ -173,6 +178,17 @@ void forward_resolved_unseen(struct edge *e, struct alert *a, struct now now, st
     a->forward_txn = out_txn(out);
 }
 
+void forward_doubt_ended(struct edge *e, struct alert *a, struct now now, struct out *out)
+{
+    const struct spool_resolve *last =
+        edge_is_federated(e) ? spool_last_resolve(uplink_spool(edge_uplink(e)), a->fp, now) : NULL;
+
+    if (last == NULL || !last->end.in_doubt)
+        return;
+    (void)append(e, a, "explicit", STR_EMPTY, now, out);
+    a->forward_txn = out_txn(out);
+}
+
 void forward_suppressed(struct edge *e, const struct alert *a, struct str cause, struct now now,
                         struct out *out)
 {
@@ -192,7 +208,7 @@ static void find_orphan(const struct spool_row *row, void *arg)
     struct orphans *o = arg;
     const struct alert *a = alerts_find(edge_alerts(o->e), row->fp);
 
-    if (a == NULL || !a->firing)
+    if (a == NULL || !alert_fires_for_paging(a))
         *VEC_PUSH(o) = row->fp;
 }
 
@@ -215,7 +231,7 @@ static void forward_missing(struct edge *e, struct now now, struct out *out)
 {
     for (struct alert *a = alerts_from(edge_alerts(e), 0); a != NULL;
          a = a->fp == UINT64_MAX ? NULL : alerts_from(edge_alerts(e), a->fp + 1)) {
-        if (a->firing && a->forwarded)
+        if (alert_fires_for_paging(a) && a->forwarded)
             (void)forward_on_alert(e, a, ALERT_NEW, now, out);
     }
 }
@@ -264,9 +280,11 @@ bool forward_end_overruled(struct edge *e, struct now now)
     while (uplink_next_overruled(edge_uplink(e), &fp)) {
         struct alert *a = alerts_find(edge_alerts(e), fp);
 
-        if (a == NULL || !a->firing)
+        if (a == NULL || !alert_fires_for_paging(a))
             continue;
-        alerts_expire_now(edge_alerts(e), a, now);
+        doubt_overrule(e, a, now);
+        if (a->firing)
+            alerts_expire_now(edge_alerts(e), a, now);
         any = true;
     }
     return any;

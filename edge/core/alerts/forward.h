@@ -50,6 +50,8 @@ void forward_no_longer_copy(struct edge *e, const struct alert *a, struct now no
 /* Forwards the resolve of an alert that this edge has not seen firing. Another edge may have
  * reported that firing, or this edge before it lost its database. */
 void forward_resolved_unseen(struct edge *e, struct alert *a, struct now now, struct out *out);
+/* Forwards a certain resolve if the alert's last forwarded resolve is still in doubt. */
+void forward_doubt_ended(struct edge *e, struct alert *a, struct now now, struct out *out);
 /* Forwards a change in the suppression of an already forwarded alert. `cause` is "" if the alert is
  * not suppressed anymore. */
 void forward_suppressed(struct edge *e, const struct alert *a, struct str cause, struct now now,

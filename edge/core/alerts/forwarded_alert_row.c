@@ -28,7 +28,27 @@ static void add_flag(struct buf *b, struct str key, bool v)
     buf_add_str(b, v ? STR("true") : STR("false"));
 }
 
-void alert_row_add(struct buf *b, const struct alert *a, struct now now, struct arena *scratch)
+static void add_reports(struct buf *b, const struct row_reports *row)
+{
+    add_number(b, STR(",\"replicas\":{\"at_ms\":"), row->at_wall_ms);
+    add_number(b, STR(",\"doubt\":"), row->state);
+    add_number(b, STR(",\"left_ms\":"), row->left_ms);
+    buf_add_str(b, STR(",\"reports\":["));
+    for (size_t i = 0; i < row->reports.n; i++) {
+        const struct replica_report *r = &row->reports.v[i];
+
+        add_number(b, i > 0 ? STR(",[") : STR("["), r->sender);
+        add_number(b, STR(","), r->state);
+        add_number(b, STR(","), r->starts_wall_ms);
+        add_number(b, STR(","), r->ends_wall_ms);
+        add_number(b, STR(","), r->until_mono_ms);
+        buf_add_char(b, ']');
+    }
+    buf_add_str(b, STR("]}"));
+}
+
+void alert_row_add(struct buf *b, const struct alert *a, const struct row_reports *reports,
+                   struct now now, struct arena *scratch)
 {
     struct alert_json json = alert_json(a, scratch);
 
@@ -47,10 +67,71 @@ void alert_row_add(struct buf *b, const struct alert *a, struct now now, struct 
     add_flag(b, STR(",\"forwarded\":"), a->forwarded);
     if (a->extended)
         add_flag(b, STR(",\"extended\":"), true);
+    if (reports != NULL)
+        add_reports(b, reports);
     buf_add_char(b, '}');
 }
 
 /* ---- reading ---- */
+
+static int64_t read_clamped(struct json_reader *r, int64_t min, int64_t max)
+{
+    int64_t v = 0;
+
+    if (!json_reader_get_i64(r, &v))
+        json_reader_fail(r, "expected an integer");
+    return clamp_i64(v, min, max);
+}
+
+static bool read_report(struct json_reader *r, struct replica_reports *to)
+{
+    int64_t v[5] = {0};
+
+    if (json_reader_kind(r) != JSON_ARRAY)
+        return false;
+    json_reader_open(r);
+    for (size_t i = 0; json_reader_more(r); i++) {
+        if (i < ARRAY_SIZE(v))
+            v[i] = read_clamped(r, INT64_MIN, INT64_MAX);
+        else
+            json_reader_skip(r);
+    }
+    if (to->n < REPLICA_REPORTS_MAX)
+        to->v[to->n++] = (struct replica_report){
+            .sender = (uint32_t)v[0],
+            .state = (enum replica_state)clamp_i64(v[1], REPLICA_FIRING, REPLICA_RESOLVED),
+            .starts_wall_ms = v[2],
+            .ends_wall_ms = v[3],
+            .until_mono_ms = clamp_i64(v[4], 0, ROW_DURATION_MAX_MS)};
+    return true;
+}
+
+static bool read_replicas(struct json_reader *r, struct arena *a, struct row_reports **ret)
+{
+    struct row_reports *row = *ret = ARENA_NEW(a, struct row_reports);
+    struct str key;
+
+    *row = (struct row_reports){0};
+    if (json_reader_kind(r) != JSON_OBJECT)
+        return false;
+    for (json_reader_open(r); json_reader_key(r, &key);) {
+        if (str_eq_c(key, "at_ms")) {
+            row->at_wall_ms = read_clamped(r, 0, INT64_MAX);
+        } else if (str_eq_c(key, "doubt")) {
+            row->state = (enum doubt_state)read_clamped(r, DOUBT_NONE, DOUBT_KEPT_FIRING);
+        } else if (str_eq_c(key, "left_ms")) {
+            row->left_ms = read_clamped(r, -ROW_DURATION_MAX_MS, ROW_DURATION_MAX_MS);
+        } else if (str_eq_c(key, "reports") && json_reader_kind(r) == JSON_ARRAY) {
+            for (json_reader_open(r); json_reader_more(r);) {
+                if (!read_report(r, &row->reports))
+                    return false;
+            }
+        } else {
+            json_reader_skip(r);
+        }
+    }
+    return true;
+}
 
 static bool read_member(struct json_reader *r, struct str key, struct arena *a,
                         struct alert_row *row)
@@ -78,6 +159,8 @@ static bool read_member(struct json_reader *r, struct str key, struct arena *a,
         return json_reader_get_bool(r, &row->extended);
     if (str_eq_c(key, "forwarded"))
         return json_reader_get_bool(r, &row->forwarded);
+    if (str_eq_c(key, "replicas"))
+        return read_replicas(r, a, &row->reports);
     json_reader_skip(r);
     return true;
 }

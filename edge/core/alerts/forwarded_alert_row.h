@@ -6,14 +6,31 @@
 #include "common/base/buf.h"
 #include "common/base/err.h"
 #include "common/core/alerts/alert_table.h"
+#include "common/core/alerts/replica_reports.h"
+
+#define ROW_DURATION_MAX_MS (365 * MS_PER_DAY)
+
+/* These numbers are stored. */
+enum doubt_state { DOUBT_NONE, DOUBT_OPEN, DOUBT_KEPT_FIRING };
+
+/* The state of doubt.h for one alert. All monotonic times count from the writing of the row. */
+struct row_reports {
+    int64_t at_wall_ms;
+    enum doubt_state state;
+    int64_t left_ms; /* See doubt_ends_mono. */
+    struct replica_reports reports;
+};
 
 struct alert_row {
     struct alert_input in; /* its strings point into the row's value or into the arena */
     int64_t left_ms;
     bool firing, forwarded, repeated, extended;
+    struct row_reports *reports; /* NULL if the row has none. */
 };
 
 struct str alert_row_key(uint64_t fp, char ret[17]);
-void alert_row_add(struct buf *b, const struct alert *a, struct now now, struct arena *scratch);
+/* `reports` may be NULL. */
+void alert_row_add(struct buf *b, const struct alert *a, const struct row_reports *reports,
+                   struct now now, struct arena *scratch);
 MUST_CHECK int alert_row_read(struct str value, struct arena *a, struct alert_row *ret,
                               struct err *err);

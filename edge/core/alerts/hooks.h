@@ -24,4 +24,6 @@ struct alert_hooks {
     void (*on_spool_full)(struct edge *e, const struct alert *a, struct now now);
     /* Returns this edge's position in the cluster, or 0 without a cluster. */
     size_t (*cluster_position)(const struct edge *e);
+    /* Returns the global tier's reopen_window. */
+    int64_t (*reopen_window_ms)(const struct edge *e);
 };

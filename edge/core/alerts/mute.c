@@ -4,12 +4,15 @@
 #include "common/base/hash.h"
 #include "common/base/vec.h"
 #include "common/core/api/alert_status.h"
+#include "common/core/escalation/stale_state.h"
 #include "common/core/group/groups.h"
 #include "common/core/integrations/integration.h"
 #include "common/core/metrics/metrics_writer.h"
 #include "common/core/mute/silence_row.h"
 #include "common/core/notify/nflog.h"
+#include "edge/core/alerts/doubt.h"
 #include "edge/core/alerts/hooks.h"
+#include "edge/core/alerts/lingering_sources.h"
 #include "edge/core/alerts/suppression_changes.h"
 #include "edge/core/alerts/transitions.h"
 #include "edge/core/node/node.h"
@@ -107,7 +110,8 @@ static bool put_source(struct edge *e, uint64_t origin, uint64_t fp, struct labe
     if (!inhibit_put(mute->inhibit, origin, fp, l))
         return false;
     mute->verdicts++;
-    edge_suppress_source(e, origin, fp, l, scratch);
+    lingering_drop(e, origin, fp);
+    edge_suppress_source(e, mute->inhibit, origin, fp, l, scratch);
     return true;
 }
 
@@ -116,14 +120,14 @@ static bool drop_source(struct edge *e, uint64_t origin, uint64_t fp, struct lab
 {
     struct edge_mute *mute = edge_modules(e)->mute;
 
-    edge_suppress_source(e, origin, fp, l, scratch);
+    edge_suppress_source(e, mute->inhibit, origin, fp, l, scratch);
     if (!inhibit_drop(mute->inhibit, origin, fp))
         return false;
     mute->verdicts++;
     return true;
 }
 
-void edge_mute_config(struct edge *e)
+void edge_mute_config(struct edge *e, struct now now)
 {
     struct edge_mute *mute = edge_modules(e)->mute;
     const struct am_config *am = edge_config(e)->am;
@@ -131,23 +135,50 @@ void edge_mute_config(struct edge *e)
 
     inhibit_free(mute->inhibit);
     mute->inhibit = inhibit_new(am->inhibit_rules, am->inhibit_rules_n);
-    for (const struct alert *a = alerts_from(edge_alerts(e), 0); a != NULL;
+    lingering_config(e);
+    for (struct alert *a = alerts_from(edge_alerts(e), 0); a != NULL;
          a = a->fp == UINT64_MAX ? NULL : alerts_from(edge_alerts(e), a->fp + 1)) {
-        edge_mute_alert(e, a, scratch);
+        a->is_source = false;
+        edge_mute_alert(e, a, now, scratch);
         arena_reset(scratch);
     }
 }
 
-void edge_mute_alert(struct edge *e, const struct alert *a, struct arena *scratch)
+/* Returns from when the end of an alert counts for M5, or INT64_MIN if that has not changed. */
+static int64_t source_ends_mono(const struct edge *e, const struct alert *a, struct now now)
+{
+    if (a->has_reports)
+        return doubt_ends_mono(e, a);
+    if (a->is_source)
+        return now.mono_ms;
+    /* After a restart, only the end time shows when the alert resolved. */
+    return !edge_is_started(e) && a->ends_wall_ms <= now.wall_ms
+               ? now.mono_ms - (now.wall_ms - a->ends_wall_ms)
+               : INT64_MIN;
+}
+
+static void end_source(struct edge *e, struct alert *a, struct now now, struct arena *scratch)
+{
+    int64_t until_ms = source_ends_mono(e, a, now) + INHIBITION_LINGER_MS;
+    struct labels l = alert_labels(a, scratch);
+
+    a->is_source = false;
+    if (until_ms > now.mono_ms)
+        lingering_put(e, INHIBIT_ORIGIN_LOCAL, a->fp, l, until_ms);
+    if (drop_source(e, INHIBIT_ORIGIN_LOCAL, a->fp, l, scratch))
+        edge_alert_hooks(e)->on_source_ended(e, a->fp);
+}
+
+void edge_mute_alert(struct edge *e, struct alert *a, struct now now, struct arena *scratch)
 {
     if (!a->firing)
         edge_suppress_ended(e, a->fp);
     if (edge_config(e)->am->inhibit_rules_n == 0)
         return;
     if (!a->firing || a->lapsed) {
-        if (drop_source(e, INHIBIT_ORIGIN_LOCAL, a->fp, alert_labels(a, scratch), scratch))
-            edge_alert_hooks(e)->on_source_ended(e, a->fp);
+        end_source(e, a, now, scratch);
     } else if (put_source(e, INHIBIT_ORIGIN_LOCAL, a->fp, alert_labels(a, scratch), scratch)) {
+        a->is_source = true;
         edge_alert_hooks(e)->on_source_begun(e, a, scratch);
     }
 }
@@ -569,7 +600,7 @@ void edge_mute_metrics(const struct edge *e, struct metrics *m, struct now now)
     metrics_counter(m, "tocsin_inhibition_sources_refused_total",
                     "Total number of alerts that could not inhibit other alerts because the limit "
                     "on inhibiting alerts was reached.",
-                    ih.rejected);
+                    ih.rejected + inhibit_stats(lingering_inhibit(e)).rejected);
 }
 
 uint64_t edge_mute_digest(const struct edge *e)

@@ -35,12 +35,12 @@ void edge_mute_count_query(struct edge *e);
 
 /* Rebuilds the inhibition state from the rules in edge_config(e) and all firing alerts. Call it
  * after a configuration change, before the next flush. */
-void edge_mute_config(struct edge *e);
+void edge_mute_config(struct edge *e, struct now now);
 MUST_CHECK int edge_mute_restore(struct edge *e, struct str key, struct str value, struct now now,
                                  struct err *err);
 void edge_mute_start(struct edge *e, struct out *out);
 /* Updates inhibition after the alert has started or stopped firing. */
-void edge_mute_alert(struct edge *e, const struct alert *a, struct arena *scratch);
+void edge_mute_alert(struct edge *e, struct alert *a, struct now now, struct arena *scratch);
 /* These functions add and remove an inhibition source that a peer has reported. `origin` identifies
  * the peer and must not be INHIBIT_ORIGIN_LOCAL. Such a source only inhibits, and is not added to
  * the alert table. */

@@ -3,6 +3,7 @@
 #include "common/core/escalation/stale_state.h"
 #include "common/core/escalation/standby_record.h"
 #include "common/core/gossip/wire/protobuf.h"
+#include "edge/core/alerts/doubt.h"
 #include "edge/core/alerts/forward.h"
 #include "edge/core/alerts/forwarded_alert_row.h"
 #include "edge/core/alerts/recorder_events.h"
@@ -22,6 +23,19 @@ struct version {
     int64_t
         age_ms; /* The time since the edge first saw the firing, or last received the resolve. */
 };
+
+/* Edges share alerts for paging, so a repeated resolve must not show in what they compare. */
+static struct alert paging_view(const struct edge *e, const struct alert *a, struct now now)
+{
+    struct alert view = *a;
+
+    if (a->kept_firing) {
+        view.firing = true;
+        view.until_mono_ms = doubt_ends_mono(e, a);
+        view.ends_wall_ms = now.wall_ms + view.until_mono_ms - now.mono_ms;
+    }
+    return view;
+}
 
 static struct version version_of(const struct edge *e, const struct alert *a, struct now now)
 {
@@ -50,14 +64,15 @@ void peer_alert_encode(struct buf *b, const struct edge *e, const struct alert *
                        struct arena *scratch)
 {
     size_t opened = pb_open(b, FIELD_ROW);
+    struct alert view = paging_view(e, a, now);
 
-    alert_row_add(b, a, now, scratch);
+    alert_row_add(b, &view, doubt_row(e, a, now, scratch), now, scratch);
     pb_close(b, opened);
     /* The arrival time of a copy says nothing about its firing, so it must not outrank a resolve.
      */
     pb_put_u64(b, FIELD_AGE,
-               (uint64_t)(a->firing && a->from_peer ? STANDBY_TIMEOUT_MAX_MS
-                                                    : version_of(e, a, now).age_ms));
+               (uint64_t)(view.firing && a->from_peer ? STANDBY_TIMEOUT_MAX_MS
+                                                      : version_of(e, &view, now).age_ms));
 }
 
 static bool is_sorted(struct labels l)
@@ -99,7 +114,7 @@ void peer_alert_restore_origin(const struct edge *e, struct alert *a)
 
     if (a->posted || !spool_newest(uplink_spool(edge_uplink(e)), a->fp, &row))
         return;
-    a->from_peer = a->firing && str_contains(row.json, STR(",\"copy\":true"));
+    a->from_peer = alert_fires_for_paging(a) && str_contains(row.json, STR(",\"copy\":true"));
     a->posted_resolved = !a->firing && str_contains(row.json, STR(",\"reason\":\"explicit\""));
 }
 
@@ -109,14 +124,15 @@ static bool is_separate_firing(const struct alert *a, struct version peer)
     return !a->from_peer && !is_same_firing(a->starts_wall_ms, peer.starts_wall_ms);
 }
 
-static bool put(struct edge *e, struct alert_input in, struct now now, struct alert **ret,
-                struct out *out)
+static bool put(struct edge *e, struct alert_input in, const struct row_reports *reports,
+                struct now now, struct alert **ret, struct out *out)
 {
     enum alert_change change;
 
     in.starts_wall_ms = min_i64(in.starts_wall_ms, in.ends_wall_ms);
     if (alerts_put(edge_alerts(e), &in, now, ret, &change) < 0 || change == ALERT_IGNORED)
         return false;
+    doubt_on_peer(e, *ret, change, reports, now);
     (*ret)->posted = (*ret)->from_peer = true;
     (*ret)->posted_resolved = !(*ret)->firing;
     edge_alert_changed(e, *ret, change, forward_admits(e, 1, out), now, out);
@@ -124,12 +140,44 @@ static bool put(struct edge *e, struct alert_input in, struct now now, struct al
     return true;
 }
 
+/* Decides whether the peer's state replaces that of `a`, which is NULL for an unknown alert. */
+static enum peer_alert_result compare(const struct edge *e, const struct alert *a,
+                                      const struct alert_row *row, struct version peer,
+                                      struct now now)
+{
+    struct version own = a != NULL ? version_of(e, a, now) : (struct version){0};
+
+    if (a != NULL && row->firing && !a->firing && a->posted_resolved && ends(own, peer, now))
+        return PEER_ALERT_OUTDATED;
+    /* A copy that returns must not revive an alert whose resolve this edge has forgotten. */
+    if (row->firing && peer.age_ms == STANDBY_TIMEOUT_MAX_MS && (a == NULL || !a->firing) &&
+        !edge_start_info(e)->fresh)
+        return PEER_ALERT_IGNORED;
+    /* A peer that has missed a pause still has the earlier start time, and may be about to apply
+     * the same resolve. Its next repeat shows whether the alert still fires there. */
+    if (a != NULL && row->firing && !a->firing && a->posted_resolved && own.age_ms < TRANSIT_MS &&
+        own.age_ms <= peer.age_ms && peer.starts_wall_ms < own.starts_wall_ms)
+        return PEER_ALERT_IGNORED;
+    if (a != NULL && row->firing && a->firing &&
+        (is_separate_firing(a, peer) ||
+         a->until_mono_ms + TRANSIT_MS >= now.mono_ms + row->left_ms))
+        return PEER_ALERT_IGNORED;
+    /* A copy follows its peer, even if it has missed that the alert fired again in between. */
+    if (a != NULL && !row->firing && (a->firing || peer.starts_wall_ms <= own.ends_wall_ms) &&
+        !(a->firing &&
+          (ends(peer, own, now) || (a->from_peer && own.starts_wall_ms <= peer.starts_wall_ms))))
+        return PEER_ALERT_IGNORED;
+    return PEER_ALERT_APPLIED;
+}
+
 enum peer_alert_result peer_alert_merge(struct edge *e, struct str bytes, struct now now,
                                         struct alert **ret, struct out *out)
 {
     struct alert_row row;
-    struct version peer, own = {0};
-    struct alert *a;
+    struct version peer;
+    enum peer_alert_result result;
+    struct alert view;
+    const struct alert *a = NULL;
 
     *ret = NULL;
     if (!decode(bytes, out_arena(out), &row, &peer))
@@ -137,34 +185,29 @@ enum peer_alert_result peer_alert_merge(struct edge *e, struct str bytes, struct
     if (!edge_forwards(e, row.in.labels) ||
         (!row.firing && peer.ends_wall_ms - RESOLVE_AHEAD_MAX_MS > now.wall_ms - peer.age_ms))
         return PEER_ALERT_IGNORED;
-    *ret = a = alerts_find(edge_alerts(e), labels_fingerprint(row.in.labels));
-    if (a != NULL) {
-        peer_alert_restore_origin(e, a);
-        own = version_of(e, a, now);
+    *ret = alerts_find(edge_alerts(e), labels_fingerprint(row.in.labels));
+    if (*ret != NULL) {
+        peer_alert_restore_origin(e, *ret);
+        view = paging_view(e, *ret, now);
+        a = &view;
     }
-    if (a != NULL && row.firing && !a->firing && a->posted_resolved && ends(own, peer, now))
-        return PEER_ALERT_OUTDATED;
-    /* A copy that returns must not revive an alert whose resolve this edge has forgotten. */
-    if (row.firing && peer.age_ms == STANDBY_TIMEOUT_MAX_MS && (a == NULL || !a->firing) &&
-        !edge_start_info(e)->fresh)
+    if (a != NULL && !row.firing && doubt_is_repeated_resolve(e, a, row.reports, now))
         return PEER_ALERT_IGNORED;
-    /* A peer that has missed a pause still has the earlier start time, and may be about to apply
-     * the same resolve. Its next repeat shows whether the alert still fires there. */
-    if (a != NULL && row.firing && !a->firing && a->posted_resolved && own.age_ms < TRANSIT_MS &&
-        own.age_ms <= peer.age_ms && peer.starts_wall_ms < own.starts_wall_ms)
-        return PEER_ALERT_IGNORED;
-    if (a != NULL && row.firing && a->firing &&
-        (is_separate_firing(a, peer) || a->until_mono_ms + TRANSIT_MS >= now.mono_ms + row.left_ms))
-        return PEER_ALERT_IGNORED;
-    /* A copy follows its peer, even if it has missed that the alert fired again in between. */
-    if (a != NULL && !row.firing && (a->firing || peer.starts_wall_ms <= own.ends_wall_ms) &&
-        !(a->firing &&
-          (ends(peer, own, now) || (a->from_peer && own.starts_wall_ms <= peer.starts_wall_ms))))
-        return PEER_ALERT_IGNORED;
+    if (a != NULL && !row.firing && a->in_doubt && row.reports != NULL) {
+        doubt_on_peer(e, *ret, ALERT_QUIET, row.reports, now);
+        edge_paging_changed(e, *ret, ALERT_QUIET, now, out);
+        return PEER_ALERT_APPLIED;
+    }
+    result = compare(e, a, &row, peer, now);
+    if (result != PEER_ALERT_APPLIED) {
+        if (a != NULL && a->firing)
+            doubt_merge_reports(e, a, row.reports, now);
+        return result;
+    }
     row.in.starts_wall_ms = peer.starts_wall_ms;
     row.in.ends_wall_ms =
         row.firing ? now.wall_ms + row.left_ms : min_i64(peer.ends_wall_ms, now.wall_ms);
-    return put(e, row.in, now, ret, out) ? PEER_ALERT_APPLIED : PEER_ALERT_IGNORED;
+    return put(e, row.in, row.reports, now, ret, out) ? PEER_ALERT_APPLIED : PEER_ALERT_IGNORED;
 }
 
 void peer_alert_extend(struct edge *e, struct alert *a, int64_t for_ms, struct now now,
@@ -172,7 +215,7 @@ void peer_alert_extend(struct edge *e, struct alert *a, int64_t for_ms, struct n
 {
     struct alert_strings text;
 
-    if (a->until_mono_ms >= now.mono_ms + for_ms)
+    if (paging_view(e, a, now).until_mono_ms >= now.mono_ms + for_ms)
         return;
     text = alert_strings_copy(a, out_arena(out));
     (void)put(e,
@@ -182,5 +225,5 @@ void peer_alert_extend(struct edge *e, struct alert *a, int64_t for_ms, struct n
                                    .starts_wall_ms = a->starts_wall_ms,
                                    .ends_wall_ms = now.wall_ms + 2 * for_ms,
                                    .timeout = true},
-              now, &a, out);
+              doubt_row(e, a, now, out_arena(out)), now, &a, out);
 }

@@ -11,6 +11,7 @@
 #include "common/core/api/alert_status.h"
 #include "common/core/group/groups.h"
 #include "edge/core/alerts/forward.h"
+#include "edge/core/alerts/lingering_sources.h"
 #include "edge/core/alerts/mute.h"
 #include "edge/core/alerts/suppression_index.h"
 #include "edge/core/alerts/transitions.h"
@@ -130,13 +131,13 @@ static void on_rule(const struct inhibit_rule *rule, void *arg)
     suppress_queue_matching(edge_modules(src->e)->suppress->watched, &rule->target, equal, n);
 }
 
-void edge_suppress_source(struct edge *e, uint64_t origin, uint64_t fp, struct labels l,
-                          struct arena *scratch)
+void edge_suppress_source(struct edge *e, const struct inhibit *ih, uint64_t origin, uint64_t fp,
+                          struct labels l, struct arena *scratch)
 {
     struct source src = {.e = e, .labels = l, .scratch = scratch};
 
     if (suppress_watched(edge_modules(e)->suppress->watched) > 0)
-        inhibit_each_rule(edge_inhibit(e), origin, fp, on_rule, &src);
+        inhibit_each_rule(ih, origin, fp, on_rule, &src);
 }
 
 /* ---- time intervals ---- */
@@ -169,7 +170,7 @@ static bool has_changed_route(uint64_t fp, void *arg)
         if (t != NULL && t->changed)
             return true;
     }
-    return false;
+    return a != NULL && a->kept_firing; /* Such an alert may have left its groups. */
 }
 
 /* Evaluates the time intervals of all routes, and queues the alerts of the routes whose state has
@@ -200,19 +201,27 @@ static void evaluate_routes(struct edge *e, struct now now)
     suppress_queue_if(s->muted, has_changed_route, e);
 }
 
+/* Returns the routes whose time intervals can suppress the alert. */
+static struct route_list routes_of(const struct edge *e, const struct alert *a, struct arena *arena)
+{
+    if (edge_modules(e)->suppress->routes.n == 0 || !(a->grouped || a->kept_firing))
+        return (struct route_list){0};
+    return route_match(edge_config(e)->am->root, alert_labels(a, arena), arena);
+}
+
 /* Returns whether time intervals mute every route that the alert matches. Only then does the alert
  * count as suppressed. Stores the interval names of the first route in *ret. */
 static bool muted_everywhere(const struct edge *e, const struct alert *a, struct now now,
                              struct arena *arena, struct str_list *ret)
 {
-    if (a->groups == NULL || !a->grouped)
-        return false;
-    for (const struct group_alert *m = a->groups; m != NULL; m = m->next) {
-        if (!interval_mutes(&group_route(m->group)->intervals, now.wall_ms, edge_options(e)->zones,
-                            arena, m == a->groups ? ret : NULL))
+    struct route_list routes = routes_of(e, a, arena);
+
+    for (size_t i = 0; i < routes.n; i++) {
+        if (!interval_mutes(&routes.v[i]->intervals, now.wall_ms, edge_options(e)->zones, arena,
+                            i == 0 ? ret : NULL))
             return false;
     }
-    return true;
+    return routes.n > 0;
 }
 
 /* ---- suppression causes ---- */
@@ -229,6 +238,7 @@ struct str edge_suppress_cause(struct edge *e, const struct alert *a, struct str
 {
     struct alert_status status;
     struct str_list names = {0};
+    struct inhibit_result lingering;
 
     edge_alert_status(e, a, now, arena, &status);
     for (size_t i = 0; i < status.silenced_by_n; i++) {
@@ -239,6 +249,8 @@ struct str edge_suppress_cause(struct edge *e, const struct alert *a, struct str
     }
     if (status.inhibited_by_n > 0)
         return arena_fmt(arena, "inhibited:" STR_FMT, STR_ARG(status.inhibited_by[0]));
+    if (inhibit_decide(lingering_inhibit(e), alert_labels(a, arena), &lingering))
+        return arena_fmt(arena, "inhibited:%016llx", (unsigned long long)lingering.source_fp);
     if (status.silenced_by_n > 0)
         return arena_fmt(arena, "silence:" STR_FMT, STR_ARG(status.silenced_by[0]));
     return muted_everywhere(e, a, now, arena, &names) ? interval_cause(names, arena) : STR_EMPTY;
@@ -271,10 +283,11 @@ int64_t edge_silenced_until(struct edge *e, struct labels labels, struct now now
 int64_t edge_suppress_until(struct edge *e, const struct alert *a, struct now now,
                             struct arena *arena)
 {
-    int64_t until_ms = a->groups != NULL && a->grouped ? TIME_NEVER : 0;
+    struct route_list routes = routes_of(e, a, arena);
+    int64_t until_ms = routes.n > 0 ? TIME_NEVER : 0;
 
-    for (const struct group_alert *m = a->groups; m != NULL; m = m->next)
-        until_ms = min_i64(until_ms, route_muted_until(e, group_route(m->group), now));
+    for (size_t i = 0; i < routes.n; i++)
+        until_ms = min_i64(until_ms, route_muted_until(e, routes.v[i], now));
     return max_i64(until_ms, edge_silenced_until(e, alert_labels(a, arena), now, arena));
 }
 
@@ -284,7 +297,7 @@ static void recheck_alert(struct edge *e, uint64_t fp, struct now now, struct ou
     struct alert *a = alerts_find(edge_alerts(e), fp);
     struct str sent, cause;
 
-    if (a == NULL || !a->firing || !forward_last_sent(e, a, &sent))
+    if (a == NULL || !alert_fires_for_paging(a) || !forward_last_sent(e, a, &sent))
         return;
     sent = arena_str(out_arena(out), sent);
     cause = edge_suppress_cause(e, a, sent, now, out_arena(out));

@@ -9,6 +9,7 @@ struct alert;
 struct arena;
 struct edge;
 struct edge_suppress;
+struct inhibit;
 struct out;
 struct silence_set;
 
@@ -24,9 +25,9 @@ void edge_suppress_config(struct edge *e);
 /* Starts or stops tracking the alert. Call it whenever a->forwarded has changed. */
 void edge_suppress_watch(struct edge *e, const struct alert *a, struct arena *scratch);
 /* Schedules a recheck of the forwarded alerts that this source may inhibit. Call it after an
- * inhibition source is added, and before one is removed. */
-void edge_suppress_source(struct edge *e, uint64_t origin, uint64_t fp, struct labels l,
-                          struct arena *scratch);
+ * inhibition source is added to `ih`, and before one is removed. */
+void edge_suppress_source(struct edge *e, const struct inhibit *ih, uint64_t origin, uint64_t fp,
+                          struct labels l, struct arena *scratch);
 /* Records that a flush has skipped the firing alert because of a silence or a time interval. When
  * the mute ends, its group is flushed early, unless the alert has already been notified as
  * firing. */

@@ -6,6 +6,7 @@
 #include "common/core/integrations/integration.h"
 #include "common/core/notify/notifier.h"
 #include "edge/core/alerts/alert_persistence.h"
+#include "edge/core/alerts/doubt.h"
 #include "edge/core/alerts/forward.h"
 #include "edge/core/alerts/hooks.h"
 #include "edge/core/alerts/mute.h"
@@ -189,8 +190,10 @@ static void forward(struct edge *e, struct alert *a, enum alert_change change, b
     struct edge_transitions *transitions = edge_modules(e)->transitions;
     bool durable;
 
-    if (change == ALERT_REFRESH && a->forwarded)
+    if (a->firing && a->forwarded)
         forward_repeated(e, a, now, out);
+    if (change == ALERT_QUIET && a->has_reports && !a->kept_firing && !a->in_doubt)
+        forward_doubt_ended(e, a, now, out);
     if (change == ALERT_QUIET && a->is_later && a->starts_wall_ms < a->ends_wall_ms &&
         edge_is_federated(e) && edge_forwards(e, alert_labels(a, out_arena(out))))
         forward_resolved_unseen(e, a, now, out);
@@ -205,7 +208,7 @@ static void forward(struct edge *e, struct alert *a, enum alert_change change, b
         durable = forward_on_alert(e, a, change == ALERT_NEW ? ALERT_NEW : ALERT_REFIRED, now, out);
         a->forwarded = true;
         transitions->count.forwarded_opened++;
-    } else if (!a->firing && a->forwarded) {
+    } else if (!alert_fires_for_paging(a) && a->forwarded) {
         durable = forward_on_alert(
             e, a, change == ALERT_TIMED_OUT ? ALERT_TIMED_OUT : ALERT_RESOLVED, now, out);
         a->forwarded = false;
@@ -256,6 +259,8 @@ void edge_alert_changed(struct edge *e, struct alert *a, enum alert_change chang
     bool must_store = change != ALERT_QUIET && (change != ALERT_REFRESH || first_move || a->leapt);
     bool forwarded = a->forwarded;
 
+    if (a->has_reports)
+        must_store |= doubt_on_change(e, a, change, now);
     if (change != ALERT_QUIET && change != ALERT_REFRESH)
         record_state_change(e, a, out);
     if (change == ALERT_NEW || change == ALERT_REFIRED)
@@ -272,7 +277,7 @@ void edge_alert_changed(struct edge *e, struct alert *a, enum alert_change chang
         notifier_alert_refired(a, out);
     /* Update inhibition first, because the alerts that this one inhibits may be flushed in this
      * step. */
-    edge_mute_alert(e, a, out_arena(out));
+    edge_mute_alert(e, a, now, out_arena(out));
     mark_refreshed(e, a, now, out_arena(out));
     if (groups_insert(edge_groups(e), edge_config(e)->am->root, a, now, out_arena(out)) < 0)
         OUT_LOG(out, LOG_ERROR, "group",
@@ -282,6 +287,14 @@ void edge_alert_changed(struct edge *e, struct alert *a, enum alert_change chang
     /* if `forwarded` changed, the row has already been written together with the spool row */
     if (must_store && a->forwarded == forwarded)
         edge_put_alert_row(e, a, now, out);
+}
+
+void edge_paging_changed(struct edge *e, struct alert *a, enum alert_change change, struct now now,
+                         struct out *out)
+{
+    edge_mute_alert(e, a, now, out_arena(out));
+    forward(e, a, change, true, now, out);
+    edge_put_alert_row(e, a, now, out);
 }
 
 void edge_expire_alerts(struct edge *e, struct now now, struct out *out)
@@ -304,8 +317,10 @@ void edge_expire_alerts(struct edge *e, struct now now, struct out *out)
             *VEC_PUSH(&lapsed) = a;
     }
     VEC_EACH (&lapsed, struct alert *, source)
-        edge_mute_alert(e, *source, out_arena(out));
+        edge_mute_alert(e, *source, now, out_arena(out));
     VEC_CLEAR(&lapsed);
+    while ((a = doubt_expire(e, now)) != NULL)
+        edge_paging_changed(e, a, ALERT_TIMED_OUT, now, out);
     if (now.mono_ms >= edge_modules(e)->transitions->unrefreshed_until_mono_ms)
         end_wait(e, now);
 }
@@ -338,9 +353,11 @@ void edge_sweep_alerts(struct edge *e, int64_t reopen_ms, struct now now, struct
     while (a != NULL) {
         uint64_t fp = a->fp;
 
-        if (!a->firing && a->groups == NULL && !has_uncommitted_transition(e, a) &&
+        if (!alert_fires_for_paging(a) && !a->in_doubt && a->groups == NULL &&
+            !has_uncommitted_transition(e, a) &&
             llabs(now.wall_ms - a->updated_wall_ms) >= keep_resolved_ms(a, reopen_ms)) {
             edge_delete_alert_row(e, a, out);
+            doubt_forget(e, a);
             alerts_remove(edge_alerts(e), a);
         }
         a = fp == UINT64_MAX ? NULL : alerts_from(edge_alerts(e), fp + 1);

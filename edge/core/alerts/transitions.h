@@ -28,6 +28,10 @@ void edge_transitions_free(struct edge_transitions *transitions);
  * is true if the spool has room to start forwarding the alert. */
 void edge_alert_changed(struct edge *e, struct alert *a, enum alert_change change, bool admitted,
                         struct now now, struct out *out);
+/* Applies a change that concerns only paging, because the alert is already resolved in
+ * Alertmanager's view (doubt.h). */
+void edge_paging_changed(struct edge *e, struct alert *a, enum alert_change change, struct now now,
+                         struct out *out);
 /* Returns whether an alert with these labels matches forward.matchers in the federation file. */
 bool edge_forwards(const struct edge *e, struct labels labels);
 /* Resolves the alerts that have timed out. Also ends the wait for senders to repeat their alerts

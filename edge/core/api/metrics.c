@@ -9,6 +9,7 @@
 #include "common/core/metrics/metrics_writer.h"
 #include "common/core/notify/notifier.h"
 #include "edge/core/alerts/am_import.h"
+#include "edge/core/alerts/doubt.h"
 #include "edge/core/alerts/mute.h"
 #include "edge/core/alerts/sender_clocks.h"
 #include "edge/core/alerts/store_backlog.h"
@@ -257,6 +258,8 @@ static void write_metrics(const struct edge *e, struct metrics *m, struct now no
     edge_snitch_metrics(e, m);
     own_metrics(e, m);
     edge_senders_metrics(e, m, now);
+    if (edge_is_federated(e))
+        doubt_metrics(e, m);
     if (edge_is_federated(e))
         uplink_metrics(edge_uplink(e), m, now);
     if (edge_is_federated(e) && edge_config(e)->federation->standby.steps_n > 0)

@@ -12,6 +12,7 @@
 #include "common/core/web/assets.h"
 #include "common/core/web/openapi.h"
 #include "edge/core/alerts/alert_persistence.h"
+#include "edge/core/alerts/doubt.h"
 #include "edge/core/alerts/forward.h"
 #include "edge/core/alerts/recorder_events.h"
 #include "edge/core/alerts/sender_clocks.h"
@@ -198,6 +199,29 @@ static void record_already_resolved(struct str from, const struct alert_input *i
     record_rejected_alert(from, in, buf_str(&b), out);
 }
 
+static void handle_posted(struct edge *e, const struct engine_request *r,
+                          const struct alert_input *in, struct alert *a, enum alert_change change,
+                          bool admitted, struct now now, struct out *out)
+{
+    bool tracked =
+        a->has_reports || a->forwarded || (change != ALERT_REFRESH && edge_forwards(e, in->labels));
+    enum alert_change for_paging = tracked ? doubt_on_post(e, a, change, r, in, now) : change;
+
+    if (change == ALERT_IGNORED)
+        return;
+    edge_senders_report(e, r, in, a, now, out);
+    forward_restarted_firing(e, a, in->starts_wall_ms, now, out);
+    if (for_paging != ALERT_IGNORED)
+        alert_sharing_on_post(e, a, for_paging, now, out);
+    edge_alert_changed(e, a, change, admitted, now, out);
+    /* A new alert becomes an inhibition source only in edge_alert_changed. */
+    if (a->is_source && !tracked && edge_is_federated(e))
+        (void)doubt_on_post(e, a, change, r, in, now);
+    edge_events_alert(e, a, change);
+    if (a->firing)
+        (void)edge_monitors_refreshed(e, in->labels, now);
+}
+
 /* Applies the posted alerts. Returns the transaction that the response must wait for, or 0 if there
  * is none. This can be an earlier transaction, because a repeated alert must also wait until its
  * original transition is committed. */
@@ -224,15 +248,7 @@ static uint64_t apply_post(struct edge *e, const struct engine_request *r,
         }
         if (a->version == 1 && !a->firing)
             record_already_resolved(from, &post->v[i], now, out);
-        if (change != ALERT_IGNORED) {
-            edge_senders_report(e, r, &post->v[i], a, now, out);
-            forward_restarted_firing(e, a, post->v[i].starts_wall_ms, now, out);
-            alert_sharing_on_post(e, a, change, now, out);
-            edge_alert_changed(e, a, change, admitted, now, out);
-            edge_events_alert(e, a, change);
-            if (a->firing)
-                (void)edge_monitors_refreshed(e, post->v[i].labels, now);
-        }
+        handle_posted(e, r, &post->v[i], a, change, admitted, now, out);
         if (edge_alert_txn(e, a, out) > wait)
             wait = edge_alert_txn(e, a, out);
     }

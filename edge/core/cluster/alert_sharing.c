@@ -208,8 +208,9 @@ static void welcome(struct edge *e, struct peer *p)
     p->confirmed = p->batch = 0;
     for (struct alert *a = alerts_from(edge_alerts(e), 0); a != NULL;
          a = a->fp == UINT64_MAX ? NULL : alerts_from(edge_alerts(e), a->fp + 1)) {
-        if (a->firing ? a->from_peer
-                      : a->posted_resolved && edge_forwards(e, alert_labels(a, scratch)))
+        if (alert_fires_for_paging(a)
+                ? a->from_peer
+                : a->posted_resolved && edge_forwards(e, alert_labels(a, scratch)))
             share(edge_modules(e)->alert_sharing, a->fp);
         arena_reset(scratch);
     }
@@ -282,7 +283,8 @@ int64_t alert_sharing_run(struct edge *e, struct now now, struct out *out)
 
         if (a == NULL)
             forget(s, shared);
-        else if (a->firing && a->from_peer && find_peer(s, shared->source) == NULL &&
+        else if (alert_fires_for_paging(a) && a->from_peer &&
+                 find_peer(s, shared->source) == NULL &&
                  now.mono_ms < shared->received_mono_ms + ABSENT_PEER_MS)
             peer_alert_extend(e, a, MS_PER_MIN + SWEEP_MS, now, out);
     }
@@ -333,7 +335,8 @@ static uint64_t add_alerts(struct buf *b, struct edge *e, uint64_t after, struct
         const struct alert *a = alerts_find(edge_alerts(e), next->fp);
         size_t opened;
 
-        if (a == NULL || !(a->firing || a->posted_resolved)) /* A copy expires by itself. */
+        if (a == NULL ||
+            !(alert_fires_for_paging(a) || a->posted_resolved)) /* A copy expires by itself. */
             continue;
         opened = pb_open(b, FIELD_ALERT);
         peer_alert_encode(b, e, a, now, scratch);
@@ -403,7 +406,7 @@ static bool merge_alerts(struct edge *e, const struct peer *p, const struct rece
         s->applied += result == PEER_ALERT_APPLIED;
         if (result == PEER_ALERT_OUTDATED) {
             share(s, a->fp);
-        } else if (a != NULL && (a->firing || result == PEER_ALERT_APPLIED)) {
+        } else if (a != NULL && (alert_fires_for_paging(a) || result == PEER_ALERT_APPLIED)) {
             struct shared_alert *shared = track(s, a->fp);
 
             shared->source = p->id;

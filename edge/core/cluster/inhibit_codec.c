@@ -13,7 +13,8 @@ enum {
     FIELD_COUNT = 6,
     FIELD_DIGEST = 7,
     FIELD_ENDED = 8,
-    FIELD_BEGUN = 9
+    FIELD_BEGUN = 9,
+    FIELD_LINGERING = 10
 };
 /* Field number within a label set. The field repeats, alternating between names and values. */
 enum { BEGUN_TEXT = 1 };
@@ -106,6 +107,10 @@ static void read_field(struct pb_reader *r, const struct pb_field *f, struct are
         if (f->type == PB_BYTES)
             read_labels(r, f, a, &ret->begun[ret->begun_n++]);
         break;
+    case FIELD_LINGERING:
+        if (f->type == PB_BYTES)
+            ret->lingering = f->bytes;
+        break;
     default:
         break;
     }
@@ -141,6 +146,7 @@ void sources_message_add(struct buf *b, const struct sources_message *m)
     pb_put_u64(b, FIELD_COUNT, m->count);
     pb_put_u64(b, FIELD_DIGEST, m->digest);
     pb_put_bytes(b, FIELD_ENDED, m->ended);
+    pb_put_bytes(b, FIELD_LINGERING, m->lingering);
 }
 
 void sources_message_add_begun(struct buf *b, struct labels l)
@@ -163,6 +169,24 @@ void source_fp_add(struct buf *b, uint64_t fp)
 {
     for (size_t k = 0; k < SOURCE_FP_BYTES; k++)
         buf_add_char(b, (char)(fp >> 8 * k)); /* little-endian */
+}
+
+struct source_linger source_linger_at(struct str list, size_t i)
+{
+    const char *p = list.p + i * SOURCE_LINGER_BYTES;
+
+    return (struct source_linger){.fp = get_le(p, SOURCE_FP_BYTES),
+                                  .left_ms =
+                                      (int64_t)get_le(p + SOURCE_FP_BYTES, sizeof(uint32_t))};
+}
+
+void source_linger_add(struct buf *b, struct source_linger l)
+{
+    char left[sizeof(uint32_t)];
+
+    put_le(left, (uint64_t)min_i64(l.left_ms, UINT32_MAX), sizeof(left));
+    source_fp_add(b, l.fp);
+    buf_add(b, left, sizeof(left));
 }
 
 uint64_t source_digest(uint64_t fp)

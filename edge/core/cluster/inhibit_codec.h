@@ -31,9 +31,17 @@ struct sources_message {
     struct str ended;
     struct labels *begun; /* labels of the added sources; each has at least one label */
     size_t begun_n;
+    /* The removed sources that still inhibit pages, SOURCE_LINGER_BYTES each. */
+    struct str lingering;
 };
 
 #define SOURCE_FP_BYTES 8
+#define SOURCE_LINGER_BYTES 12
+
+struct source_linger {
+    uint64_t fp;
+    int64_t left_ms;
+};
 
 /* Parses a message. Returns -EINVAL if it is malformed, or exceeds SOURCES_MAX or SOURCE_BYTES_MAX.
  * *ret points into `bytes` and into the arena. */
@@ -46,4 +54,6 @@ void sources_message_add_begun(struct buf *b, struct labels l);
 
 uint64_t source_fp_at(struct str fps, size_t i);
 void source_fp_add(struct buf *b, uint64_t fp);
+struct source_linger source_linger_at(struct str list, size_t i);
+void source_linger_add(struct buf *b, struct source_linger l);
 uint64_t source_digest(uint64_t fp);

@@ -1,5 +1,7 @@
 #include "edge/core/cluster/inhibit_receive.h"
 
+#include "common/core/escalation/stale_state.h"
+#include "edge/core/alerts/lingering_sources.h"
 #include "edge/core/alerts/mute.h"
 #include "edge/core/cluster/cluster_internal.h"
 #include "edge/core/cluster/gossip_dispatch.h"
@@ -55,6 +57,16 @@ static void held_drop(struct edge *e, struct source_origin *o, struct held_sourc
 {
     edge_mute_drop_remote_source(e, o->id, h->fp, h->labels);
     held_forget(edge_modules(e)->cluster->sources, o, h);
+}
+
+/* Removes a source that has resolved at the peer. */
+static void held_end(struct edge *e, struct source_origin *o, struct held_source *h)
+{
+    struct edge_cluster *cluster = edge_modules(e)->cluster;
+
+    cluster->sources->count.ended_in++;
+    lingering_put(e, o->id, h->fp, h->labels, cluster->base.now.mono_ms + INHIBITION_LINGER_MS);
+    held_drop(e, o, h);
 }
 
 /* Adds or refreshes a source of the peer. Returns false if that would exceed a limit. */
@@ -240,8 +252,20 @@ static void apply_removed(struct edge *e, struct source_origin *o, const struct 
 
         if (h == NULL || h->seq >= m->seq)
             continue; /* the source is unknown, or a later message has added it again */
-        edge_modules(e)->cluster->sources->count.ended_in++;
-        held_drop(e, o, h);
+        held_end(e, o, h);
+    }
+}
+
+/* Only the peer knows whether a resolve is in doubt. It must keep confirming a long doubt. */
+static void apply_lingering(struct edge *e, const struct source_origin *o,
+                            const struct sources_message *m)
+{
+    int64_t now = edge_modules(e)->cluster->base.now.mono_ms;
+
+    for (size_t i = 0; i < m->lingering.n / SOURCE_LINGER_BYTES; i++) {
+        struct source_linger l = source_linger_at(m->lingering, i);
+
+        (void)lingering_set_end(e, o->id, l.fp, now + min_i64(l.left_ms, SOURCES_LEASE_MS));
     }
 }
 
@@ -261,6 +285,7 @@ static void receive_diff(struct edge *e, struct source_origin *o, const struct s
         return;
     }
     o->seq = m->seq;
+    apply_lingering(e, o, m);
     if (apply_added(e, o, m, out) && !renew_if_matching(e, o, m))
         request_full_set(e, o);
 }
@@ -294,8 +319,7 @@ static void receive_full_set(struct edge *e, struct source_origin *o,
     HASH_ITER (hh, o->held, h, next) {
         if (h->mark == s->mark)
             continue;
-        s->count.ended_in++;
-        held_drop(e, o, h);
+        held_end(e, o, h);
     }
     if (!renew_if_matching(e, o, m)) /* the full set does not match its own count and digest */
         (void)drop_all(e, o);

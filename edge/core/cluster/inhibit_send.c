@@ -4,6 +4,7 @@
 #include "common/core/alerts/alert_table.h"
 #include "common/core/gossip/wire/state_parts.h"
 #include "common/core/metrics/metrics_writer.h"
+#include "edge/core/alerts/lingering_sources.h"
 #include "edge/core/alerts/mute.h"
 #include "edge/core/cluster/cluster_internal.h"
 #include "edge/core/cluster/inhibit_codec.h"
@@ -178,18 +179,25 @@ static void schedule_next_diff(struct edge *e, bool change)
         s->renew_ms = now < s->quiet_ms ? now + SOURCES_RENEW_MS : TIME_NEVER;
 }
 
+static void add_lingering(uint64_t fp, int64_t left_ms, void *b)
+{
+    source_linger_add(b, (struct source_linger){.fp = fp, .left_ms = left_ms});
+}
+
 /* Sends a diff to all peers, even if nothing has changed. */
 static void send_diff(struct edge *e)
 {
     struct edge_cluster *cluster = edge_modules(e)->cluster;
     struct edge_sources *s = cluster->sources;
     struct sources_message m = message_header(e, SOURCES_DIFF);
-    struct buf ended CLEARED = BUF_EMPTY, data CLEARED = BUF_EMPTY;
+    struct buf ended CLEARED = BUF_EMPTY, lingering CLEARED = BUF_EMPTY, data CLEARED = BUF_EMPTY;
 
     m.seq = ++s->seq;
     VEC_EACH (&s->ended, uint64_t, fp)
         source_fp_add(&ended, *fp);
     m.ended = buf_str(&ended);
+    lingering_each_local(e, SOURCES_MAX, add_lingering, &lingering, cluster->base.now);
+    m.lingering = buf_str(&lingering);
     sources_message_add(&data, &m);
     add_begun(e, &data);
     (void)cluster_send_all(&cluster->base, STR(PART_SOURCES), buf_str(&data));

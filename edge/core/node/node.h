@@ -70,6 +70,8 @@ struct edge_modules {
     struct edge_transitions *transitions;
     struct edge_senders *senders;
     struct edge_mute *mute;
+    struct lingering_sources *lingering;
+    struct edge_doubts *doubts;
     struct edge_suppress *suppress;
     struct edge_events *events;
     struct edge_import *import;

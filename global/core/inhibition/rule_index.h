@@ -9,6 +9,7 @@
  * ranks that a query considers. */
 #pragma once
 
+#include "common/core/escalation/stale_state.h"
 #include "global/core/config/config.h"
 
 /* Rules see this additional label on an incident about tocsin itself, with the value of its `site`
@@ -78,6 +79,3 @@ void rule_index_take_changes(struct rule_index *ix,
 bool rule_index_covers(const struct index_entry *e, unsigned ranks, struct index_matches *ret);
 /* Appends one target for each alert that has the entry as a source. */
 void rule_index_targets(const struct index_entry *e, struct index_matches *ret);
-
-/* A resolved alert remains a source for this long, because symptoms outlast their cause. */
-#define INHIBITION_LINGER_MS MS_PER_MIN

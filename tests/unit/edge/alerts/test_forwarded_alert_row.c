@@ -40,7 +40,7 @@ static void row_survives_a_round_trip(void **state)
     a->repeated = true;
     a->forwarded = true;
     buf_init(&b, 0);
-    alert_row_add(&b, a, now, arena);
+    alert_row_add(&b, a, NULL, now, arena);
     assert_int_equal(alert_row_read(buf_str(&b), arena, &row, &err), 0);
     assert_all_fields(&row);
     assert_int_equal(row.left_ms, 59000);

@@ -169,6 +169,7 @@ static void inhibition_is_reported_regardless_of_the_order_in_a_post(void **stat
     driver_settle(&d);
     assert_transition(&d, "A", "suppressed", cause);
     edge_post(&d, ENDED("Root"));
+    driver_advance(&d, MS_PER_MIN);
     assert_transition(&d, "A", "unsuppressed", "");
     edge_teardown(&d);
 }

@@ -296,6 +296,7 @@ static void remote_inhibition_is_reported_to_the_uplink(void **state)
     assert_true(str_starts(row.suppressed, STR("inhibited:")));
     resolve_source(net, 0);
     cluster_net_advance(net, MS_PER_S);
+    cluster_net_advance(net, MS_PER_MIN);
     assert_true(spool_newest(uplink_spool(edge_uplink(edge_of(d->engine))), fp, &row));
     assert_int_equal(row.suppressed.n, 0);
     cluster_net_free(net);

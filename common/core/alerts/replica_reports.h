@@ -1,0 +1,48 @@
+/* The last report that each replica of a rule evaluator has sent about one alert (M1). Replicas
+ * differ in their client address, generatorURL or startsAt. */
+#pragma once
+
+#include "common/base/now.h"
+#include "common/base/str.h"
+
+/* Enough for three replicas that have all restarted. A further report replaces the least recently
+ * posted one, preferring one that is not firing. */
+#define REPLICA_REPORTS_MAX 6
+
+/* These numbers are stored and sent to peers. */
+enum replica_state {
+    REPLICA_FIRING,
+    REPLICA_EXPIRED,
+    REPLICA_ENDING, /* The replica has resolved the alert, but its clock is slightly ahead. */
+    REPLICA_RESOLVED
+};
+
+struct replica_report {
+    uint32_t sender; /* See replica_sender. */
+    enum replica_state state;
+    int64_t starts_wall_ms, ends_wall_ms;
+    int64_t until_mono_ms; /* When a firing report expires. */
+};
+
+struct replica_reports {
+    struct replica_report v[REPLICA_REPORTS_MAX]; /* The most recently posted report is first. */
+    size_t n;
+};
+
+struct replica_update {
+    bool changed;     /* A report was added or removed, or has changed its state. */
+    bool new_resolve; /* A replica has resolved the alert, and is not just repeating that. */
+};
+
+/* Returns whether the sender is known to repeat its alerts and to resolve them explicitly. */
+bool sender_is_evaluator(struct str user_agent, struct str generator_url);
+uint32_t replica_sender(struct str address, struct str generator_url);
+
+/* Records a post, whose state must be REPLICA_FIRING or REPLICA_RESOLVED. */
+struct replica_update replica_reports_post(struct replica_reports *r, struct replica_report post,
+                                           struct now now);
+/* Adds the reports that another edge has received. */
+struct replica_update replica_reports_merge(struct replica_reports *r,
+                                            const struct replica_reports *peer);
+/* Returns when the last firing report expires, or INT64_MIN if there is none. */
+int64_t replica_reports_until_mono(const struct replica_reports *r);

@@ -1,0 +1,327 @@
+#include "edge/core/alerts/doubt.h"
+
+#include "common/base/map.h"
+#include "common/core/metrics/metrics_writer.h"
+#include "edge/core/alerts/hooks.h"
+#include "edge/core/node/node.h"
+
+#include <assert.h>
+
+struct tracked_alert {
+    struct alert *alert;
+    struct replica_reports reports;
+    int64_t ends_mono_ms;   /* See doubt_ends_mono. Unused while alert->firing is set. */
+    struct heap_node timer; /* Set while the alert is kept firing or in doubt. */
+    bool unsaved;
+    UT_hash_handle hh;
+};
+
+struct edge_doubts {
+    struct tracked_alert *by_fp;
+    struct heap timers;
+    uint64_t expired, contradicted;
+};
+
+struct edge_doubts *edge_doubts_new(void)
+{
+    struct edge_doubts *t = xcalloc(1, sizeof(*t));
+
+    heap_init(&t->timers);
+    return t;
+}
+
+void edge_doubts_free(struct edge_doubts *t)
+{
+    struct tracked_alert *first = t->by_fp, *next;
+
+    heap_clear(&t->timers);
+    HASH_CLEAR(hh, t->by_fp);
+    for (; first != NULL; first = next) {
+        next = first->hh.next;
+        free(first);
+    }
+    free(t);
+}
+
+/* The alert must have reports. */
+static struct tracked_alert *entry_of(const struct edge *e, const struct alert *a)
+{
+    struct tracked_alert *t;
+
+    HASH_FIND(hh, edge_modules(e)->doubts->by_fp, &a->fp, sizeof(a->fp), t);
+    assert(t != NULL);
+    return t;
+}
+
+static struct tracked_alert *track(struct edge *e, struct alert *a, struct now now)
+{
+    struct tracked_alert *t;
+
+    if (a->has_reports)
+        return entry_of(e, a);
+    t = xcalloc(1, sizeof(*t));
+    t->alert = a;
+    t->ends_mono_ms = now.mono_ms - ROW_DURATION_MAX_MS;
+    a->has_reports = true;
+    HASH_ADD_KEYPTR(hh, edge_modules(e)->doubts->by_fp, &a->fp, sizeof(a->fp), t);
+    return t;
+}
+
+void doubt_forget(struct edge *e, struct alert *a)
+{
+    struct edge_doubts *doubts = edge_modules(e)->doubts;
+    struct tracked_alert *t;
+
+    if (!a->has_reports)
+        return;
+    t = entry_of(e, a);
+    heap_remove(&doubts->timers, &t->timer);
+    HASH_DELETE(hh, doubts->by_fp, t);
+    free(t);
+    a->has_reports = false;
+}
+
+/* ---- decisions ---- */
+
+static enum doubt_state state_of(const struct alert *a)
+{
+    return a->kept_firing ? DOUBT_KEPT_FIRING : a->in_doubt ? DOUBT_OPEN : DOUBT_NONE;
+}
+
+static void set_state(struct edge *e, struct tracked_alert *t, enum doubt_state state,
+                      int64_t ends_mono_ms)
+{
+    t->unsaved |= state != state_of(t->alert);
+    t->alert->kept_firing = state == DOUBT_KEPT_FIRING;
+    t->alert->in_doubt = state == DOUBT_OPEN;
+    t->ends_mono_ms = ends_mono_ms;
+    if (state == DOUBT_NONE)
+        heap_remove(&edge_modules(e)->doubts->timers, &t->timer);
+    else
+        heap_set(&edge_modules(e)->doubts->timers, &t->timer, ends_mono_ms);
+}
+
+static void begin_doubt(struct edge *e, struct tracked_alert *t, uint64_t *counter, struct now now)
+{
+    (*counter)++;
+    set_state(e, t, DOUBT_OPEN, now.mono_ms + edge_alert_hooks(e)->reopen_window_ms(e));
+}
+
+static void on_expiry(struct edge *e, struct tracked_alert *t, struct now now)
+{
+    if (replica_reports_until_mono(&t->reports) > now.mono_ms)
+        begin_doubt(e, t, &edge_modules(e)->doubts->contradicted, now);
+    else if (t->reports.n > 0 && t->reports.v[0].state != REPLICA_ENDING)
+        begin_doubt(e, t, &edge_modules(e)->doubts->expired, now);
+    else
+        set_state(e, t, DOUBT_NONE, now.mono_ms);
+}
+
+static enum alert_change on_report(struct edge *e, struct tracked_alert *t,
+                                   enum alert_change change, struct replica_update u,
+                                   struct now now)
+{
+    struct alert *a = t->alert;
+    int64_t until_ms = replica_reports_until_mono(&t->reports);
+    bool contradicted = until_ms > now.mono_ms;
+
+    t->unsaved |= u.changed;
+    if (a->firing)
+        return a->kept_firing ? ALERT_REFRESH : change;
+    a->is_later = a->is_later && u.new_resolve && state_of(a) == DOUBT_NONE;
+    if (change != ALERT_RESOLVED && state_of(a) == DOUBT_NONE)
+        return change;
+    /* A repeat neither ends a doubt nor replaces an expiry that is due in this step. */
+    if (!u.new_resolve && (a->in_doubt || (a->kept_firing && t->ends_mono_ms <= now.mono_ms)))
+        return ALERT_IGNORED;
+    if (!u.new_resolve && contradicted) {
+        set_state(e, t, DOUBT_KEPT_FIRING, until_ms);
+        return ALERT_IGNORED;
+    }
+    if (!contradicted)
+        set_state(e, t, DOUBT_NONE, now.mono_ms);
+    else if (!a->in_doubt)
+        begin_doubt(e, t, &edge_modules(e)->doubts->contradicted, now);
+    return ALERT_RESOLVED;
+}
+
+/* A sender that is not an evaluator, such as amtool, speaks for the whole alert. */
+static enum alert_change on_other_sender(struct edge *e, struct alert *a, enum alert_change change,
+                                         struct now now)
+{
+    struct tracked_alert *t;
+
+    if (!a->has_reports || change == ALERT_IGNORED)
+        return change;
+    t = entry_of(e, a);
+    t->unsaved |= t->reports.n > 0;
+    t->reports.n = 0;
+    return on_report(e, t, change, (struct replica_update){.new_resolve = true}, now);
+}
+
+enum alert_change doubt_on_post(struct edge *e, struct alert *a, enum alert_change change,
+                                const struct engine_request *r, const struct alert_input *in,
+                                struct now now)
+{
+    if (!sender_is_evaluator(r->user_agent, in->generator_url))
+        return on_other_sender(e, a, change, now);
+    struct tracked_alert *t = track(e, a, now);
+    struct replica_report post = {
+        .sender = replica_sender(r->from, in->generator_url),
+        .state = a->firing && change != ALERT_IGNORED ? REPLICA_FIRING : REPLICA_RESOLVED,
+        .starts_wall_ms = in->starts_wall_ms,
+        .ends_wall_ms = in->ends_wall_ms,
+        .until_mono_ms = a->firing && a->extended ? a->until_mono_ms
+                                                  : now.mono_ms + in->ends_wall_ms - now.wall_ms};
+
+    return on_report(e, t, change, replica_reports_post(&t->reports, post, now), now);
+}
+
+bool doubt_on_change(struct edge *e, struct alert *a, enum alert_change change, struct now now)
+{
+    struct tracked_alert *t = entry_of(e, a);
+    bool unsaved;
+
+    if (a->firing)
+        set_state(e, t, DOUBT_NONE, now.mono_ms);
+    else if (change == ALERT_TIMED_OUT)
+        on_expiry(e, t, now);
+    unsaved = t->unsaved;
+    t->unsaved = false;
+    return unsaved && a->own_row;
+}
+
+void doubt_overrule(struct edge *e, const struct alert *a, struct now now)
+{
+    if (a->has_reports)
+        entry_of(e, a)->reports.n = 0;
+    if (a->kept_firing)
+        set_state(e, entry_of(e, a), DOUBT_KEPT_FIRING, now.mono_ms);
+}
+
+/* ---- timers ---- */
+
+struct alert *doubt_expire(struct edge *e, struct now now)
+{
+    while (doubt_next_ms(e) <= now.mono_ms) {
+        struct tracked_alert *t =
+            CONTAINER_OF(heap_first(&edge_modules(e)->doubts->timers), struct tracked_alert, timer);
+
+        if (t->alert->kept_firing) {
+            on_expiry(e, t, now);
+            return t->alert;
+        }
+        set_state(e, t, DOUBT_NONE, t->ends_mono_ms);
+    }
+    return NULL;
+}
+
+int64_t doubt_next_ms(const struct edge *e)
+{
+    return heap_next_ms(&edge_modules(e)->doubts->timers);
+}
+
+int64_t doubt_ends_mono(const struct edge *e, const struct alert *a)
+{
+    return a->firing ? a->until_mono_ms : entry_of(e, a)->ends_mono_ms;
+}
+
+static void grant_grace(struct edge *e, struct tracked_alert *t, struct now now)
+{
+    int64_t until_ms = now.mono_ms + ALERTS_GRACE_MS;
+
+    if (!alert_fires_for_paging(t->alert))
+        return;
+    for (size_t i = 0; i < t->reports.n; i++)
+        t->reports.v[i].until_mono_ms = max_i64(t->reports.v[i].until_mono_ms, until_ms);
+    if (t->alert->kept_firing)
+        set_state(e, t, DOUBT_KEPT_FIRING, max_i64(t->ends_mono_ms, until_ms));
+}
+
+void doubt_grant_grace(struct edge *e, struct now now)
+{
+    for (struct tracked_alert *t = edge_modules(e)->doubts->by_fp; t != NULL; t = t->hh.next)
+        grant_grace(e, t, now);
+}
+
+/* ---- rows, from the database or from a peer ---- */
+
+static struct replica_reports shifted(struct replica_reports r, int64_t by_ms)
+{
+    for (size_t i = 0; i < r.n; i++)
+        r.v[i].until_mono_ms += by_ms;
+    return r;
+}
+
+const struct row_reports *doubt_row(const struct edge *e, const struct alert *a, struct now now,
+                                    struct arena *arena)
+{
+    const struct tracked_alert *t = a->has_reports ? entry_of(e, a) : NULL;
+    struct row_reports *row;
+
+    if (t == NULL || t->reports.n == 0)
+        return NULL;
+    row = ARENA_NEW(arena, struct row_reports);
+    *row = (struct row_reports){.at_wall_ms = now.wall_ms,
+                                .state = state_of(a),
+                                .left_ms = t->ends_mono_ms - now.mono_ms,
+                                .reports = shifted(t->reports, -now.mono_ms)};
+    return row;
+}
+
+void doubt_restore(struct edge *e, struct alert *a, const struct row_reports *row, struct now now)
+{
+    struct tracked_alert *t = track(e, a, now);
+    int64_t at_mono_ms = now.mono_ms - max_i64(now.wall_ms - row->at_wall_ms, 0);
+
+    t->reports = shifted(row->reports, at_mono_ms);
+    set_state(e, t, a->firing ? DOUBT_NONE : row->state, at_mono_ms + row->left_ms);
+    grant_grace(e, t, now);
+}
+
+void doubt_on_peer(struct edge *e, struct alert *a, enum alert_change change,
+                   const struct row_reports *peer, struct now now)
+{
+    if (peer == NULL) {
+        (void)on_other_sender(e, a, change, now);
+        return;
+    }
+    struct tracked_alert *t = track(e, a, now);
+    struct replica_reports reports = shifted(peer->reports, now.mono_ms);
+
+    (void)on_report(e, t, change, replica_reports_merge(&t->reports, &reports), now);
+}
+
+void doubt_merge_reports(struct edge *e, const struct alert *a, const struct row_reports *peer,
+                         struct now now)
+{
+    if (peer == NULL || !a->has_reports)
+        return;
+    struct tracked_alert *t = entry_of(e, a);
+    struct replica_reports reports = shifted(peer->reports, now.mono_ms);
+
+    t->unsaved |= replica_reports_merge(&t->reports, &reports).changed;
+}
+
+bool doubt_is_repeated_resolve(const struct edge *e, const struct alert *a,
+                               const struct row_reports *peer, struct now now)
+{
+    if (peer == NULL || !a->has_reports)
+        return false;
+    struct replica_reports own = entry_of(e, a)->reports;
+    struct replica_reports reports = shifted(peer->reports, now.mono_ms);
+
+    return !replica_reports_merge(&own, &reports).new_resolve &&
+           replica_reports_until_mono(&own) > now.mono_ms;
+}
+
+void doubt_metrics(const struct edge *e, struct metrics *m)
+{
+    const char *name = "tocsin_resolves_in_doubt_total";
+
+    metrics_family(m, name, "counter",
+                   "Total number of times a critical or inhibiting alert from a rule evaluator "
+                   "expired, or was resolved while another replica still reported it as firing.");
+    metrics_labeled(m, name, "reason", "expired", edge_modules(e)->doubts->expired);
+    metrics_labeled(m, name, "reason", "contradicted", edge_modules(e)->doubts->contradicted);
+}

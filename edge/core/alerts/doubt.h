@@ -1,0 +1,60 @@
+/* Decides what the resolve of a rule evaluator's alert means for paging (M1), and maintains the
+ * alert's bits `has_reports`, `kept_firing` and `in_doubt`.
+ *
+ * Only forwarded alerts and inhibition sources are tracked. An entry lives as long as its alert, so
+ * --alerts.max also limits this table. */
+#pragma once
+
+#include "edge/core/alerts/forwarded_alert_row.h"
+
+struct edge;
+struct edge_doubts;
+struct engine_request;
+struct metrics;
+
+struct edge_doubts *edge_doubts_new(void);
+void edge_doubts_free(struct edge_doubts *t);
+
+/* ---- inputs ---- */
+
+/* Records a post that alerts_put has applied with the result `change`. Call it before
+ * edge_alert_changed. Returns what the post means for paging, where the end of a doubt is
+ * ALERT_RESOLVED. */
+enum alert_change doubt_on_post(struct edge *e, struct alert *a, enum alert_change change,
+                                const struct engine_request *r, const struct alert_input *in,
+                                struct now now);
+/* Like doubt_on_post, for an alert from a peer. `peer` is NULL if the peer has sent no reports. */
+void doubt_on_peer(struct edge *e, struct alert *a, enum alert_change change,
+                   const struct row_reports *peer, struct now now);
+/* Adds the reports of a peer whose alert does not replace this edge's firing one. */
+void doubt_merge_reports(struct edge *e, const struct alert *a, const struct row_reports *peer,
+                         struct now now);
+/* Handles any change of an alert that has reports. Returns whether its row must be written. */
+bool doubt_on_change(struct edge *e, struct alert *a, enum alert_change change, struct now now);
+/* Discards the reports, so that the alert's next expiry is certain. If the alert is only kept
+ * firing, it expires immediately. */
+void doubt_overrule(struct edge *e, const struct alert *a, struct now now);
+/* Gives the replicas time to repeat their reports after the edge was suspended. */
+void doubt_grant_grace(struct edge *e, struct now now);
+void doubt_restore(struct edge *e, struct alert *a, const struct row_reports *row, struct now now);
+/* Call this before removing an alert from the alert table. */
+void doubt_forget(struct edge *e, struct alert *a);
+
+/* Ends the doubts that have lasted for reopen_window. Returns the next alert that was kept firing
+ * and has now expired, or NULL. */
+struct alert *doubt_expire(struct edge *e, struct now now);
+int64_t doubt_next_ms(const struct edge *e);
+
+/* ---- queries ---- */
+
+/* Returns whether a peer's resolve only repeats resolves that this edge knows, while another
+ * replica still reports the alert as firing. */
+bool doubt_is_repeated_resolve(const struct edge *e, const struct alert *a,
+                               const struct row_reports *peer, struct now now);
+/* Returns when an alert with reports stops firing for paging or being in doubt, unless it is posted
+ * again. The time may be in the past. */
+int64_t doubt_ends_mono(const struct edge *e, const struct alert *a);
+/* Returns the reports for the alert's row, or NULL if it has none. */
+const struct row_reports *doubt_row(const struct edge *e, const struct alert *a, struct now now,
+                                    struct arena *arena);
+void doubt_metrics(const struct edge *e, struct metrics *m);
