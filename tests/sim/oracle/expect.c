@@ -52,8 +52,7 @@ void continue_on_standby(struct watch *w)
     w->step.due = (int)max_i64(w->step.due, min_i64(contact, w->next_standby_step));
 }
 
-/* All messages to a user about one incident have the same link, so it may answer a later message
- * than the one that the user took it from. */
+/* M3: A link answers its own message. A key press may answer a later message to the same user. */
 static const struct message *answered_message(struct watch *w, const struct event *e)
 {
     const struct message *m = w->record->messages.v + e->message, *latest = m;
@@ -65,7 +64,7 @@ static const struct message *answered_message(struct watch *w, const struct even
             (o->is_page || o->incidents == 0))
             latest = o;
     }
-    return latest != m && other_reading(w) ? latest : m;
+    return e->by_call && latest != m && other_reading(w) ? latest : m;
 }
 
 /* R5: Returns the alerts that an answer covers in this incident. */
@@ -73,9 +72,7 @@ static unsigned answered_alerts(struct watch *w, const struct message *m)
 {
     const struct message *first = w->record->messages.v;
     const struct message *opener = m;
-    int changed_at = (int)max_i64(
-        w->first_firing_at - 1,
-        max_i64(w->is_gap_hidden && other_reading(w) ? 0 : w->reopened_at, w->reassigned_at));
+    int changed_at = (int)max_i64(w->first_firing_at - 1, w->reassigned_at);
     unsigned alerts = m->alerts[w->declared.incident];
 
     for (const struct message *o = m; opener->is_digest && o-- > first;) {
@@ -93,18 +90,20 @@ static unsigned answered_alerts(struct watch *w, const struct message *m)
         (changed_at >= m->t && changed_at > w->opened_at && other_reading(w)))
         return 0;
     EACH_IN (m->is_digest || !m->is_page || w->declared.verb == CREATE ? w->members : 0, a) {
-        if (received_at(w->paths, w->posts[a], m->node) < m->t ||
+        if ((w->posts[a]->t > m->t && HAS(lasting(w->reports, m->t), a) && !other_reading(w)) ||
+            received_at(w->paths, w->posts[a], m->node) < m->t ||
             (w->posts[a]->t <= m->t && !other_reading(w)) || w->declared.verb == CREATE)
             alerts |= ONE(a);
     }
-    EACH_IN (w->firing & ~alerts, a) /* The alert was on its way while the page was written. */
-        w->maybe_covered |= received_at(w->paths, w->posts[a], m->node) + 1 >= m->t &&
-                                    w->posts[a]->t <= m->t + (m->node < G1 ? EARLY_S + 1 : 0)
-                                ? ONE(a)
-                                : 0;
+    /* M3: Only a global node adds the firings of the next second to its page. */
+    EACH_IN (m->node >= G1 ? w->firing & ~alerts : 0, a)
+        w->maybe_covered |=
+            received_at(w->paths, w->posts[a], m->node) + 1 >= m->t && w->posts[a]->t <= m->t + 1
+                ? ONE(a)
+                : 0;
     /* The message named an earlier firing of the alert. */
-    EACH_IN (alerts & w->firing, a)
-        alerts &= w->posts[a]->t > m->t && alerts != ONE(a) && other_reading(w) ? ~ONE(a) : ~0U;
+    EACH_IN (alerts, a)
+        alerts &= w->firing_began[a] > m->t ? ~ONE(a) : ~0U;
     uses(w, FEATURE_REPLIES);
     return alerts;
 }
@@ -139,7 +138,8 @@ static bool is_overtaken(struct watch *w, const struct event *e)
 static void acknowledge(struct watch *w, const struct event *e)
 {
     const struct message *m = e->verb == ANSWER ? answered_message(w, e) : NULL;
-    unsigned alerts = m != NULL ? answered_alerts(w, m) : (w->firing & ~w->dismissed) | !w->is_open;
+    unsigned alerts =
+        m != NULL ? answered_alerts(w, m) : (w->members & ~w->dismissed) | !w->is_open;
     int timeout = w->record->org.ack_timeout, node = __builtin_ctz(e->nodes);
 
     if (alerts == 0 || (e->response == NO_RESPONSE && other_reading(w)))
@@ -163,9 +163,13 @@ static void acknowledge(struct watch *w, const struct event *e)
         if (!counts_for_team(w, e, m))
             return;
     }
-    /* The rules leave open whether resolved alerts, and those of another site, are covered. */
-    w->maybe_covered |=
-        w->members & ~alerts & (node < G1 ? ~sites_of(e->nodes) | ~w->firing : ~w->firing);
+    /* M3: A snooze may have been given after the firing of a resolved alert had ended. */
+    EACH_IN (alerts & ~w->firing, a) {
+        if (w->now + EARLY_S >= w->firing_ends[a] || is_unaware(w, node)) {
+            w->maybe_covered |= ONE(a);
+            alerts &= ~ONE(a);
+        }
+    }
     EACH_IN (alerts & w->firing, a) {
         if ((w->declared.verb == CREATE ? known_at : received_at)(w->paths, w->posts[a], node) +
                 EARLY_S >
@@ -213,7 +217,7 @@ static void escalate(struct watch *w)
     unsigned levels =
         w->level == NO_LEVEL || w->level >= ASSIGNEE
             ? ONE(PRIMARY) | ONE(SECONDARY) | ONE(ROOT)
-            : w->next | (w->begins <= w->now + EARLY_S || w->next == 0 ||
+            : w->next | (w->begins <= w->now + EARLY_S || w->next == 0 || w->begins_run ||
                                  (was_acknowledged &&
                                   (w->goes_to_root || (w->is_low && w->level == ROOT)))
                              ? ONE(PRIMARY) | ONE(SECONDARY) | ONE(ROOT)
@@ -328,7 +332,6 @@ static void fire_again(struct watch *w, const struct event *e)
 
     EACH_IN (w->record->org.nodes &GLOBALS, node)
         is_hidden |= resolve_known_at(w, (int)node) > w->resolved_at + EARLY_S;
-    w->is_gap_hidden = is_hidden;
     w->is_gap_excused = is_hidden && gap >= notice_due && other_reading(w);
     if (w->is_gap_excused) {
         judge(w, PAGED, "", NOBODY, HIDDEN_GAP);
@@ -398,6 +401,44 @@ static bool is_reopening_hidden(const struct watch *w, unsigned alerts)
     return false;
 }
 
+/* M1: A gap ends a firing after reopen_window, or when the resolved notification is due. */
+static void begin_gap(struct watch *w, int alert)
+{
+    bool has_timed_out = w->declared.pair && w->now > REOPEN_WINDOW_S;
+
+    for (int t = w->now - REOPEN_WINDOW_S; t < w->now && has_timed_out; t++)
+        has_timed_out = HAS(w->reports->at[t].in_doubt, alert);
+    w->firing_ends[alert] = w->now + (has_timed_out ? 0 : REOPEN_WINDOW_S);
+    EACH_IN (w->firing == 0 && !w->is_flapping ? EDGES : 0, a)
+        w->firing_ends[a] = (int)min_i64(w->firing_ends[a], w->now + NOTICE_DUE_S);
+}
+
+/* M1: A new firing inherits no answer, except for a snooze of the same alert (M3). */
+static void end_gap(struct watch *w, int alert)
+{
+    int ends = w->firing_ends[alert];
+    bool is_new = w->now >= ends;
+
+    /* An edge that is down receives a post late, so it measures a different gap. */
+    if (w->posts[alert] != NULL &&
+        (abs(w->now - ends) <= EARLY_S ||
+         is_faulty(w->paths, w->path, w->posts[alert]->t - 1, w->now)) &&
+        other_reading(w))
+        is_new = !is_new;
+    if (!is_new && !w->declared.churn)
+        return;
+    w->firing_began[alert] = w->now;
+    w->named &= ~ONE(alert);
+    w->maybe_named &= ~ONE(alert);
+    w->dismissed &= ~ONE(alert);
+    w->aside.covered &= w->aside.is_snoozed ? ~0U : ~ONE(alert);
+    if (w->is_snoozed && !w->declared.churn)
+        return;
+    w->covered &= ~ONE(alert);
+    w->maybe_covered &= ~ONE(alert);
+    w->covered_on_standby &= ~ONE(alert);
+}
+
 static void post(struct watch *w, const struct event *e)
 {
     unsigned changed = e->alerts & (e->verb == FIRE ? ~w->firing : w->firing);
@@ -417,7 +458,9 @@ static void post(struct watch *w, const struct event *e)
     if (!is_accepted || changed == 0)
         return;
     w->firing ^= changed;
-    w->dismissed &= ~changed;
+    (e->verb == FIRE ? end_gap : begin_gap)(w, __builtin_ctz(changed));
+    if (e->verb == FIRE && (w->dismissed & changed))
+        return;
     if (e->verb == FIRE && w->opened_at > 0 &&
         (!w->is_open || (is_reopening_hidden(w, w->firing & ~changed) && other_reading(w)))) {
         fire_again(w, e);
@@ -455,7 +498,10 @@ static void force_resolve(struct watch *w, const struct event *e)
             other_reading(w))
             unknown |= ONE(a);
     }
-    w->dismissed = w->firing & ~unknown;
+    w->dismissed = (w->dismissed | w->firing) & ~unknown;
+    EACH_IN (w->declared.once ? w->members & ~unknown : 0, a)
+        w->firing_ends[a] = 0;
+    w->dismissed = w->declared.once ? 0 : w->dismissed;
     w->firing = w->declared.once || w->declared.verb == CREATE ? unknown : w->firing;
     resolve(w, e);
     if (unknown == 0)
@@ -480,7 +526,8 @@ static void look(struct watch *w, const struct event *e)
                                 : w->ack != NULL && !pages_for_them ? SHOWN_ACKNOWLEDGED
                                                                     : SHOWN_TRIGGERED;
 
-    if (e->t + SLACK_S >= w->record->end && w->doubtful == 0 && w->cause != NULL &&
+    if (e->t + SLACK_S >= w->record->end && w->doubtful == 0 &&
+        !(w->declared.pair && w->reports->at[w->now].in_doubt) && w->cause != NULL &&
         w->step.made + SLACK_S < w->now)
         judge(w, TRUTHFUL, "nodes_disagree", NOBODY,
               e->shown == expected  ? MET
@@ -491,12 +538,33 @@ static void look(struct watch *w, const struct event *e)
         promise(w, TRUTHFUL, "announced_step", ANYONE, e->next_step);
 }
 
+/* M3: An answer must be accepted while a firing that it is about lasts, also during a gap. */
+static void judge_rejection(struct watch *w, const struct event *e)
+{
+    const struct message *m = e->verb == ANSWER ? &w->record->messages.v[e->message] : NULL;
+    int shown_at = m != NULL ? m->t : w->now;
+
+    if (w->reassigned_at >= shown_at || w->opened_at > shown_at ||
+        (!w->is_open && w->end->verb == FORCE_RESOLVE) ||
+        is_faulty(w->paths, w->path, w->opened_at, w->now))
+        return;
+    EACH_IN ((m != NULL ? m->alerts[w->declared.incident] : w->members) & ~w->dismissed, a) {
+        if (w->firing_began[a] <= shown_at &&
+            (HAS(w->firing, a) || w->now + EARLY_S < w->firing_ends[a])) {
+            judge(w, TRUTHFUL, "answer_rejected", e->by, FAILED);
+            return;
+        }
+    }
+}
+
 void expect_event(struct watch *w, const struct event *e)
 {
     bool is_effective = e->response == ACCEPTED || e->response == NO_RESPONSE;
 
     if (e->verb >= ACK && w->ack != NULL && w->now == w->ack_ends && other_reading(w))
         restart(w, ESCALATES, "acknowledgement_ends");
+    if (e->verb >= ACK && e->verb <= SNOOZE && e->response == CONFLICT && w->opened_at > 0)
+        judge_rejection(w, e);
     if (e->verb == ANSWER && is_effective && w->opened_at > 0)
         acknowledge(w, e);
     if (e->incident != w->declared.incident || (e->verb == LOOK && e->response != ACCEPTED))

@@ -4,8 +4,8 @@
 #define ATTEMPTS_MAX 1000
 #define IDLE_MAX 4
 
-const char *const rule_names[RULES] = {"Paged", "Escalates", "RightPerson", "Quiet",
-                                       "Once",  "Ends",      "Bounded",     "True"};
+const char *const rule_names[RULES] = {"Paged", "Escalates", "RightPerson", "Quiet", "Once",
+                                       "Ends",  "Bounded",   "True",        "Named"};
 const char *const node_names[NODES] = {"ams1/e1", "ams1/e2", "fra1/e1", "fra1/e2",
                                        "g1",      "g2",      "g3"};
 const char *const user_names[USERS] = {"",     "ann",  "bob", "cleo", "dan", "eve",
@@ -166,6 +166,35 @@ static void add_other_readings(struct watch start, int readings_n)
     }
 }
 
+/* M1: Returns the record with the posts of each pair of replicas as those of one sender, which
+ * resolves an alert when no doubt is left. The caller clears its events. */
+static struct record merge_replicas(const struct paths *p, struct reports *const *reports)
+{
+    const struct record *r = p->record;
+    struct record merged = {.org = r->org, .end = r->end, .messages = r->messages};
+    const struct event *e = r->events.v, *end = e + r->events.n;
+    unsigned pairs = 0;
+
+    for (int t = 0; t <= r->end; t++) {
+        for (; e < end && e->t <= t; e++) {
+            pairs |= e->pair << e->incident;
+            if (e->verb != RESOLVE || !HAS(pairs, e->incident) ||
+                !(e->alerts & lasting(reports[e->incident], t)))
+                *VEC_PUSH(&merged.events) = *e;
+        }
+        EACH_IN (t > 0 ? pairs : 0, i) {
+            EACH_IN (reports[i]->at[t - 1].in_doubt & ~lasting(reports[i], t), a)
+                *VEC_PUSH(&merged.events) = (struct event){.t = t,
+                                                           .verb = RESOLVE,
+                                                           .incident = (int)i,
+                                                           .alerts = ONE(a),
+                                                           .nodes = reports[i]->at[t].holders[a],
+                                                           .response = ACCEPTED};
+        }
+    }
+    return merged;
+}
+
 static unsigned judge_incident(struct watch start, struct verdict *total)
 {
     struct verdict *v = xmalloc(sizeof(*v));
@@ -178,6 +207,7 @@ static unsigned judge_incident(struct watch start, struct verdict *total)
             *VEC_PUSH(&own.events) = *e;
     }
     start.record = &own;
+
     start.readings = best_readings(start, v);
     best = follow(start, v);
     if (start.as_source != NULL)
@@ -195,21 +225,31 @@ void oracle_judge(const struct record *r, struct verdict *ret)
     struct paths *paths = paths_new(r);
     struct source *source = xcalloc(1, sizeof(*source));
     unsigned features[INCIDENTS] = {0}, all = 0;
+    struct reports *reports[INCIDENTS] = {0}, *cause = reports_of_cause(paths);
+    struct record merged;
 
-    memset(ret, 0, sizeof(*ret));
+    VEC_EACH (&r->events, const struct event, e) {
+        if ((e->verb == DECLARE || e->verb == CREATE) && reports[e->incident] == NULL)
+            reports[e->incident] = reports_new(paths, e);
+    }
+    merged = merge_replicas(paths, reports);
+    paths->record = r = &merged;
+
     /* The source of the inhibition comes first, because its targets depend on it. */
     for (int pass = 0; pass < 2; pass++) {
         VEC_EACH (&r->events, const struct event, e) {
             if ((e->verb != DECLARE && e->verb != CREATE) || (e->kind == KIND_CAUSE) != (pass == 0))
                 continue;
-            features[e->incident] =
-                judge_incident((struct watch){.record = r,
-                                              .paths = paths,
-                                              .declared = *e,
-                                              .source = source,
-                                              .as_source = pass == 0 ? source : NULL,
-                                              .lost_at = NEVER},
-                               ret);
+            features[e->incident] = judge_incident(
+                (struct watch){.record = r,
+                               .paths = paths,
+                               .declared = *e,
+                               .reports = reports[e->incident],
+                               .cause_reports = cause,
+                               .source = source,
+                               .as_source = pass == 0 && !r->org.edge_inhibition ? source : NULL,
+                               .lost_at = NEVER},
+                ret);
             all |= features[e->incident];
         }
     }
@@ -220,6 +260,10 @@ void oracle_judge(const struct record *r, struct verdict *ret)
                 features[i] | (all & ONE(FEATURE_MANUAL)) | (f == FEATURE_MANUAL ? all : 0);
     }
     messages_judge(paths, ret);
+    for (int i = 0; i < INCIDENTS; i++)
+        free(reports[i]);
+    VEC_CLEAR(&merged.events);
+    free(cause);
     free(source);
     free(paths);
 }

@@ -219,7 +219,8 @@ static void follow_as_source(struct watch *w)
 {
     uint8_t *inhibits = &w->as_source->inhibits[w->now];
     bool is_confirmed = next_contact(w->paths, w->path, w->now) == w->now;
-    bool has_responder = w->ack != NULL || (w->reached_in_round && w->step.check != NULL);
+    bool has_responder =
+        w->ack != NULL || (w->reached_in_round && w->step.check != NULL && !w->begins_run);
     bool is_starting = w->level == NO_LEVEL
                            ? w->now <= max_i64(w->step.made, w->reopened_at) + SOURCE_WAIT_S +
                                            (w->record->org.digests ? DIGEST_S : 0)
@@ -276,10 +277,34 @@ static void end_suppression(struct watch *w, bool is_certain)
     promise(w, ESCALATES, "suppression_ends", ANYONE, w->now);
 }
 
+/* M5: An edge's inhibition ends 60 s after its source. It is certain only if all edges of the site
+ * have the source. Returns the alerts that are certainly inhibited. */
+static unsigned inhibited_at_edges(const struct watch *w, unsigned *ret_possibly)
+{
+    unsigned certainly = 0;
+
+    for (int t = (int)max_i64(0, w->now - INHIBITION_LINGERS_S - SLACK_S); t <= w->now; t++) {
+        const struct reported *r = &w->cause_reports->at[t];
+
+        *ret_possibly |= sites_of(lasting(w->cause_reports, t) | r->stale);
+        EACH_IN (t<w->now && t> w->now - INHIBITION_LINGERS_S + EARLY_S
+                     ? lasting(w->cause_reports, t)
+                     : 0,
+                 a) {
+            unsigned site = sites_of(ONE(a));
+
+            if (r->holders[a] == (site & w->record->org.nodes))
+                certainly |= site & w->reports->at[t].firing;
+        }
+    }
+    return is_faulty(w->paths, w->path, w->now - DIGEST_S, w->now) ? 0 : certainly;
+}
+
 static void follow_suppression(struct watch *w)
 {
     enum kind kind = w->declared.kind;
     enum answer before = w->suppressed;
+    unsigned possibly = 0;
 
     w->audible =
         w->is_open ? w->firing & ~w->dismissed & (w->outranks ? EDGES : ~silenced_alerts(w)) : 0;
@@ -289,6 +314,10 @@ static void follow_suppression(struct watch *w)
     w->inhibited = kind >= KIND_SYMPTOM && !w->outranks ? w->source->inhibits[w->now] : NO;
     if (w->inhibited == YES && w->source->inhibits[w->now + 1] != YES)
         w->inhibited = MAYBE;
+    if (kind >= KIND_SYMPTOM && !w->outranks && w->record->org.edge_inhibition) {
+        w->audible &= ~inhibited_at_edges(w, &possibly);
+        w->inhibited = w->audible != 0 && !(w->audible & ~possibly) ? MAYBE : NO;
+    }
     w->suppressed =
         w->is_open && (w->audible == 0 || (w->is_waiting && !w->outranks)) ? YES : w->inhibited;
     /* Suppressing a page needs agreement between nodes, and sending one does not. */
@@ -371,6 +400,27 @@ static void follow_acknowledgement(struct watch *w)
     }
 }
 
+/* M2: A firing that no page has named starts a finished policy again. */
+static void follow_unnamed(struct watch *w)
+{
+    if (w->ack != NULL || w->level == NO_LEVEL || (w->step.check != NULL && !w->begins_run))
+        return;
+    EACH_IN (w->audible & w->maybe_named & ~w->named, a)
+        w->named |= other_reading(w) ? 0 : ONE(a);
+    w->maybe_named &= ~w->audible;
+    if (!(w->audible & ~w->named) && w->begins_run) {
+        w->step.check = NULL;
+        w->next = 0;
+        w->begins_run = false;
+    } else if ((w->audible & ~w->named) && !w->begins_run) {
+        promise_step(
+            w, PAGED, "new_firing", ONE(first_level(w)),
+            (int)max_i64(w->now + NEW_ALERTS_WAIT_S, w->new_alerts_at + w->new_alerts_interval));
+        w->step.wait = NEW_ALERTS_WAIT_S;
+        w->begins_run = true;
+    }
+}
+
 /* R4: Returns whether the global tier had the time to tell the site to hold these alerts. */
 static bool is_held(struct watch *w, int site)
 {
@@ -400,17 +450,18 @@ static bool is_held(struct watch *w, int site)
 
 void expect_second(struct watch *w)
 {
-    unsigned unanswered;
+    unsigned unanswered, in_doubt = w->declared.pair ? w->reports->at[w->now].in_doubt : 0;
     enum answer before = w->paging;
 
     follow_people(w);
     follow_suppression(w);
     follow_acknowledgement(w);
-    w->last_firing_at = w->firing & ~w->doubtful ? w->now : w->last_firing_at;
+    follow_unnamed(w);
+    w->last_firing_at = w->firing & ~w->doubtful & ~in_doubt ? w->now : w->last_firing_at;
     unanswered = w->audible & ~w->covered;
-    w->paging = unanswered == 0 || w->suppressed == YES                      ? NO
-                : w->suppressed == MAYBE || (unanswered & ~w->doubtful) == 0 ? MAYBE
-                                                                             : YES;
+    w->paging = unanswered == 0 || w->suppressed == YES                                  ? NO
+                : w->suppressed == MAYBE || (unanswered & ~w->doubtful & ~in_doubt) == 0 ? MAYBE
+                                                                                         : YES;
     if (w->paging != NO)
         w->loud_at[SITES] = w->now;
     for (int site = 0; site < SITES; site++) {
