@@ -49,6 +49,12 @@ static bool is_covered(const struct global *g, const struct incident *i, const s
     return false;
 }
 
+int64_t new_alert_since_mono(const struct global *g, const struct member *m)
+{
+    return max_i64(1, node_now(g).mono_ms -
+                          min_i64(member_backlog_ms(m), NEW_ALERTS_WAIT_MS - CATCH_UP_MS));
+}
+
 static void update_member(struct global *g, struct incident *i, struct member *m)
 {
     bool new_alerts;
@@ -66,9 +72,7 @@ static void update_member(struct global *g, struct incident *i, struct member *m
     if (i->new_alerts.n == 0)
         i->new_alerts.since_mono_ms = 0;
     else if (i->new_alerts.since_mono_ms == 0)
-        i->new_alerts.since_mono_ms =
-            max_i64(1, node_now(g).mono_ms -
-                           min_i64(member_backlog_ms(m), NEW_ALERTS_WAIT_MS - CATCH_UP_MS));
+        i->new_alerts.since_mono_ms = new_alert_since_mono(g, m);
 }
 
 void ack_coverage_update_member(struct global *g, struct incident *i, struct member *m)

@@ -36,6 +36,8 @@ void ack_coverage_review(struct global *g, struct incident *i);
 /* Returns whether the ack covers every alert of the incident, including alerts that join later. */
 bool ack_coverage_is_total(const struct incident *i, const struct ack *a);
 
+/* Returns when the wait of NEW_ALERTS_WAIT_MS begins for an alert that has just become new. */
+int64_t new_alert_since_mono(const struct global *g, const struct member *m);
 /* Returns when the next lap is due for the uncovered alerts of an acknowledged incident, or else
  * for the firings that no page has named. Returns TIME_NEVER if there are none. */
 int64_t ack_coverage_lap_due_mono(const struct global *g, const struct incident *i);

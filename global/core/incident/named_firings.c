@@ -1,7 +1,7 @@
 #include "global/core/incident/named_firings.h"
 
 #include "common/base/vec.h"
-#include "global/core/incident/incident_table.h"
+#include "global/core/incident/ack_coverage.h"
 #include "global/core/node/node.h"
 #include "global/core/sites/reported_alerts.h"
 
@@ -115,7 +115,7 @@ void named_note_member(struct global *g, struct incident *i, const struct member
             stream_cursors_add(&message->firings.rows, str_from(m->stream->uuid), &m->stream->at);
     }
     if (i->unnamed_since_mono_ms == 0 && awaits_page(g, i, m))
-        i->unnamed_since_mono_ms = node_now(g).mono_ms;
+        i->unnamed_since_mono_ms = new_alert_since_mono(g, m);
 }
 
 void named_review(const struct global *g, struct incident *i)

@@ -22,10 +22,11 @@ static const struct member *next_unreached(const struct global *g, const struct 
 {
     const struct stream *seen = after != NULL ? after->stream : NULL;
     const struct member *m = after != NULL ? after : TAILQ_FIRST(&i->members);
+    bool may_return = incident_is_in_gap(g, i);
 
     for (; m != NULL; m = TAILQ_NEXT(m, incident_link)) {
         if ((seen != NULL && seen->site == m->stream->site && stream_same_group(seen, m->stream)) ||
-            !member_holds_open(g, m) || member_suppressed(m))
+            !(member_holds_open(g, m) || may_return) || member_suppressed(m))
             continue;
         /* Skip further members of this group, because thousands of members come from a few groups.
          */

@@ -86,6 +86,13 @@ void generation_reuse(struct global *g, struct incident *i)
     incident_move_last(g, i);
 }
 
+/* A released report that counts again joins now, and not when its episode began. */
+static int64_t member_joins_mono(const struct global *g, const struct member *m)
+{
+    return m->opened_mono_ms == node_now(g).mono_ms ? m->firing.episode.from_mono_ms
+                                                    : node_now(g).mono_ms;
+}
+
 int64_t generation_resolved_mono(const struct global *g, const struct incident *last,
                                  const struct member *m)
 {
@@ -100,7 +107,7 @@ int64_t generation_resolved_mono(const struct global *g, const struct incident *
         return last->resolved_mono_ms - node_config(g)->reopen_window_ms;
     /* The time that the alert has spent in a backlog is not part of the gap. */
     return node_now(g).mono_ms -
-           max_i64(0, m->firing.episode.from_mono_ms -
+           max_i64(0, member_joins_mono(g, m) -
                           max_i64(incident_idle_since_mono(last), m->firing.previous.to_mono_ms));
 }
 

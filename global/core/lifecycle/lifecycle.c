@@ -132,7 +132,8 @@ static bool ends_firings(const struct global *g, const struct incident *i, int64
 static void fire_again(struct global *g, struct incident *i, const struct member *m,
                        struct out *out)
 {
-    bool notified = sent_pages_show_resolved(i);
+    bool notified =
+        sent_pages_show_resolved(i) && (m == NULL || !incident_has_paged_or_acked(i, m));
     /* Only this node's part of the incident was resolved. */
     bool continues = pager_fires_at_remote_site(g, i) && !notified;
     const struct incident_gap gap = {.ended_by = m,
@@ -592,7 +593,10 @@ void incident_on_member(struct global *g, struct member *m, enum member_change c
         named_note_member(g, m->incident, m);
     incident_alerts_changed(g, m->incident);
     review_end(g, m, change, out);
-    /* Remove a carried-over member once it resolves, so that a later firing counts as a new alert
+    /* A restart would lose a gap that waits for a throttled review. */
+if (throttle_applies(m->incident) && incident_has_ack(m->incident))
+incident_review_gaps(g, m->incident, out);
+/* Remove a carried-over member once it resolves, so that a later firing counts as a new alert
      * that no existing ack covers. */
     if (change == MEMBER_RESOLVED && m->carried_over)
         incident_remove_member(m);

@@ -212,11 +212,14 @@ static bool is_alone(const struct global *g, struct str winner)
 }
 
 /* Returns the node that confirms a write. An incident whose alerts are suppressed has no paging
- * node, so this node confirms the write if it has paging duty for the incident's first site. */
+ * node, so this node confirms the write if it has paging duty for the incident's first site. During
+ * a gap, the site of the last resolve counts. */
 static enum pager confirming_node(const struct global *g, const struct incident *i, struct str *ret)
 {
     enum pager who = escalate_pager(g, i, ret);
 
+    if (incident_is_in_gap(g, i) && i->ended_site != NULL && i->ended_site->duty)
+        return PAGER_SELF;
     return who == PAGER_NONE && i->firing_sites.n > 0 && i->firing_sites.v[0].site->duty &&
                    incident_gate(g, i) == GATE_ALERTS_SUPPRESSED
                ? PAGER_SELF
@@ -397,7 +400,7 @@ static bool is_effective_locally(const struct global *g, const struct incident *
     struct str winner;
     enum pager who = confirming_node(g, i, &winner);
 
-    return (i->resolved && !incident_is_in_gap(g, i)) || who == PAGER_SELF || is_alone(g, winner);
+    return i->resolved || who == PAGER_SELF || is_alone(g, winner);
 }
 
 /* An action is stored only in its mirror, and a repeated request writes nothing. The entry

@@ -338,7 +338,6 @@ static const char *advance_position(struct global *g, struct incident *i, enum p
     leave_step(g, i, !new_lap && !owner_changed && next->reason == NULL, out);
     escalate_enter_step(g, i, next->at, owner_changed);
     incident_snapshot_cursors(i, &i->notified_known);
-    i->unnamed_since_mono_ms = 0;
     note_paged_extent(g, i);
     return reason;
 }

@@ -518,6 +518,7 @@ void escalate_enter_step(const struct global *g, struct incident *i, struct posi
     i->last_silent_round = incident_is_unreachable(g, i) && team == node_config(g)->root &&
                            !at.to_acker && (begins_round || i->last_silent_round);
     i->low_urgency_step = incident_is_low_urgency(g, i);
+    i->unnamed_since_mono_ms = 0;
     i->at = at;
     if (owner_changed && !at.to_assignee)
         i->at.step = (int)targets_first_step(g, i, team);

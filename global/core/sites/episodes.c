@@ -34,14 +34,32 @@ struct member *member_next_peer(const struct global *g, const struct member *m,
 
 /* ---- the times of an episode ---- */
 
-/* An edge of an older release reports no ages. Its wall times count instead, but only within an
- * outage that can have delayed the row. */
+/* The edge's age of an event counts. The event's wall time replaces it only within an outage, in
+ * three cases: the edge runs an older release, the row has waited while this node was paused, or
+ * the edge itself learned of the event late. */
 static int64_t event_mono(const struct global *g, const struct member *m, int64_t age_ms,
                           int64_t wall_ms)
 {
-    if (age_ms >= 0 || wall_ms <= 0)
-        return node_now(g).mono_ms - max_i64(age_ms, 0);
-    return max_i64(past_wall_to_mono(g, wall_ms), site_backlog_since(g, m->stream->site));
+    int64_t measured_ms = node_now(g).mono_ms - max_i64(age_ms, 0);
+    int64_t estimate_ms =
+        max_i64(past_wall_to_mono(g, wall_ms), site_backlog_since(g, m->stream->site));
+    bool is_late =
+        m->stream->catch_up_until_mono_ms != 0 && estimate_ms < measured_ms - RESOLVE_AHEAD_MAX_MS;
+
+    if (wall_ms > 0 &&
+        (age_ms < 0 || node_now(g).mono_ms < node_context(g)->caught_up_mono_ms || is_late))
+        return min_i64(estimate_ms, measured_ms);
+    return measured_ms;
+}
+
+/* Without an age, a start from before the outage comes from a wrong clock. */
+static int64_t began_mono(const struct global *g, const struct member *m,
+                          const struct member_state *row)
+{
+    bool in_outage =
+        past_wall_to_mono(g, row->first_seen_wall_ms) >= site_backlog_since(g, m->stream->site);
+
+    return event_mono(g, m, row->age_ms, in_outage ? row->first_seen_wall_ms : 0);
 }
 
 /* Returns when a peer saw the episode resolve, which this edge may have missed, or TIME_NEVER. */
@@ -144,9 +162,8 @@ static void begin_episode(const struct global *g, struct member *m, const struct
 {
     struct member_firing *f = &m->firing;
     const struct episode_id first = {row->epoch, row->first_episode}, last_known = f->last;
-    int64_t began_ms = id.episode == row->episode
-                           ? event_mono(g, m, row->age_ms, row->first_seen_wall_ms)
-                           : past_wall_to_mono(g, row->starts_wall_ms);
+    int64_t began_ms = id.episode == row->episode ? began_mono(g, m, row)
+                                                  : past_wall_to_mono(g, row->starts_wall_ms);
     bool follows_doubt =
         known && !m->s.firing && m->s.in_doubt
             ? member_doubt_until_mono(g, m) > began_ms && (row->gap_ms < 0 || row->gap_in_doubt)
@@ -154,7 +171,8 @@ static void begin_episode(const struct global *g, struct member *m, const struct
     bool continues;
 
     f->previous = previous_episode(g, m, row, known, began_ms);
-    f->overtook_resolve = known && m->s.firing && id.episode == row->episode;
+    f->overtook_resolve =
+        known && m->s.firing && id.episode == row->episode && row->epoch == m->s.epoch;
     f->episode = (struct time_span){began_ms, began_ms};
     f->last = id;
     continues =
@@ -184,7 +202,7 @@ void episodes_apply(const struct global *g, struct member *m, const struct membe
     bool is_renumbered = known && m->s.firing && row->epoch != m->s.epoch &&
                          (!opens || is_same_firing(row->starts_wall_ms, m->s.starts_wall_ms));
 
-    if (!is_renumbered && (!known || opens || (!row->firing && row->episode != m->s.episode)))
+    if (!is_renumbered && (!known || opens || (!row->firing && episode_id_cmp(id, f->last) > 0)))
         begin_episode(g, m, row, known, id);
     /* The edge was down during a gap that its peer has seen, and corrects the start time. */
     else if (row->firing && m->ended_elsewhere_wall_ms > 0 &&
@@ -278,7 +296,7 @@ void member_firing_write(struct json_writer *w, const struct global *g, const st
     const struct member_firing *f = &m->firing;
     int64_t offset_ms = node_now(g).wall_ms - node_now(g).mono_ms;
 
-    if (episode_id_cmp(f->first, m->joined) != 0 || f->first.episode != m->s.episode)
+    if (episode_id_cmp(f->first, m->joined) != 0 || f->first_starts_wall_ms != m->s.starts_wall_ms)
         JSON_PUT(w, KV("firing_epoch", f->first.epoch), KV("firing_episode", f->first.episode),
                  KV("firing_starts_at_ms", f->first_starts_wall_ms),
                  KV("firing_began_ms", f->began_mono_ms + offset_ms));

@@ -24,6 +24,7 @@
 #include "global/core/paging/reopen_pages.h"
 #include "global/core/paging/targets.h"
 #include "global/core/sites/reported_alerts.h"
+#include "global/core/sites/site_liveness.h"
 #include "global/core/standby/ack_scope.h"
 #include "global/core/standby/journal.h"
 #include "global/core/standby/journal_timeline.h"
@@ -313,6 +314,40 @@ static struct ack *add_standby_ack(struct global *g, struct incident *i,
     return a;
 }
 
+static bool is_refired(const struct standby_report *d, const struct member *m)
+{
+    return !standby_report_covers(d, m, false) && standby_report_covers(d, m, true);
+}
+
+/* Records a gap from before the incident opened here, which only the site's edges have seen. */
+static bool record_gap_at_site(struct global *g, struct incident *i, const struct member *m,
+                               const struct standby_report *d)
+{
+    const struct member *other;
+
+    if (!m->holds_open || i->ends.gaps > i->ends.notified)
+        return false;
+    TAILQ_FOREACH (other, &i->holding, holding_link) {
+        if (!is_refired(d, other))
+            return false;
+    }
+    ends_record(g, i,
+                &(struct incident_gap){.ended_by = m, .to_mono_ms = m->firing.episode.from_mono_ms},
+                false);
+    return i->ends.gaps > i->ends.notified;
+}
+
+/* The ack was given during the member's last episode, so it follows the gaps before that. */
+static bool add_episode(const struct incident *i, struct ack *a, const struct member *m)
+{
+    const struct firing f = member_firing(m);
+    bool changed = firing_set_add(&a->firings, &f);
+
+    if (m->holds_open && stream_connected(m->stream) && stream_is_fully_received(m->stream))
+        changed |= RAISE(a->gaps, i->ends.gaps);
+    return changed;
+}
+
 /* Makes the standby acknowledgement cover member `m`, which may come from another edge of the site.
  * Adds the acknowledgement to the incident first if necessary. Returns false if nothing changed. */
 static bool cover_member(struct global *g, struct incident *i, const struct member *m,
@@ -329,11 +364,11 @@ static bool cover_member(struct global *g, struct incident *i, const struct memb
         return false;
     if (a->revoked || !a->bounded)
         return changed;
-    if (standby_report_covers(d, m, false) || !standby_report_covers(d, m, true)) {
-        changed |= firing_set_add(&a->firings, &f);
-        if (m->holds_open && m->stream->unreachable_pager[0] == '\0')
-            changed |= RAISE(a->gaps, i->ends.gaps);
-    }
+    if (is_refired(d, m))
+        changed |= record_gap_at_site(g, i, m, d);
+    else if (m->firing.episode.from_mono_ms <= d->ack_mono_ms ||
+             episode_id_cmp(f.first, f.last) == 0)
+        changed |= add_episode(i, a, m);
     if (stream_cursors_is_full(&a->firings.rows, uuid) ||
         stream_cursors_has(&a->firings.rows, f.stream, f.first.epoch, f.first.episode))
         return changed;

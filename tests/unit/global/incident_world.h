@@ -64,7 +64,8 @@ struct test_alert {
     const char *name, *team, *severity, *state, *suppressed;
     uint64_t fp, episode, seq;
     int64_t first_seen_ms, starts_ms;
-    bool live; /* Send the row ahead of the backlog. */
+    uint64_t first_episode; /* If set, the episode follows a gap of one second. */
+    bool live;              /* Send the row ahead of the backlog. */
 };
 
 /* Sends one alert row from an edge. Fields that are left unset default to a firing, critical alert
@@ -72,20 +73,23 @@ struct test_alert {
 static inline uint64_t send_alert_row(struct world *w, struct peer peer, const char *uuid,
                                       struct test_alert s)
 {
-    char row[1024];
+    char row[1024], chain[80] = "";
     bool firing = s.state == NULL || strcmp(s.state, "firing") == 0;
 
+    if (s.first_episode != 0)
+        (void)snprintf(chain, sizeof(chain), ",\"age_ms\":0,\"gap_ms\":1000,\"first_episode\":%lu",
+                       s.first_episode);
     (void)snprintf(
         row, sizeof(row),
         "{\"seq\":%lu,\"kind\":\"episode\",\"fp\":\"%016lx\",\"episode\":%lu,"
         "\"state\":\"%s\",\"reason\":\"%s\",\"suppressed\":\"%s\",\"labels\":{"
         "\"alertname\":\"%s\",\"severity\":\"%s\",\"team\":\"%s\"},"
-        "\"annotations\":{},\"starts_at_ms\":%ld,\"first_seen_ms\":%ld,\"transitions\":1}",
+        "\"annotations\":{},\"starts_at_ms\":%ld,\"first_seen_ms\":%ld,\"transitions\":1%s}",
         s.seq, s.fp != 0 ? s.fp : 1, s.episode != 0 ? s.episode : 1, firing ? "firing" : "resolved",
         firing ? "open" : "explicit", s.suppressed != NULL ? s.suppressed : "",
         s.name != NULL ? s.name : "A", s.severity != NULL ? s.severity : "critical",
         s.team != NULL ? s.team : "plat", s.starts_ms != 0 ? s.starts_ms : 1,
-        s.first_seen_ms != 0 ? s.first_seen_ms : 1);
+        s.first_seen_ms != 0 ? s.first_seen_ms : 1, chain);
     return world_batch(w, peer, uuid, 1, s.live ? "live" : "backlog", s.live, s.seq, s.seq, row,
                        "");
 }

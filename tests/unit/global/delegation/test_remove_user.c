@@ -177,7 +177,7 @@ static void check_access(struct plan change, int user, bool by_call)
                arena_fmt(a, "{\"user\":\"%s\"}", name));
     deliver_all(&w);
     person = global_config_find_user(node_config(world_global(&w)), str_from(name));
-    link = query_in(link_url(world_global(&w), "incidents", incident_id(i), person, a).p, a);
+    link = query_in(link_url(world_global(&w), "incidents", incident_id(i), person, false, a).p, a);
     calendar = query_in(
         call(&w, name, "GET", arena_fmt(a, "/api/v1/users/%s/calendar", name), STR(""), STR(""))
             ->body,

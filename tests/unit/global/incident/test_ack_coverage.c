@@ -438,7 +438,7 @@ static void a_refired_alert_stays_covered_after_a_database_loss(void **state)
     deliver_all(&a);
     (void)incident_request(&a, newest(&a), "ack", "");
     SEND_ALERT(&b, fra_e1, UUID_A, .seq = 1, .fp = 9, .state = "resolved");
-    SEND_ALERT(&b, fra_e1, UUID_A, .seq = 2, .episode = 2);
+    SEND_ALERT(&b, fra_e1, UUID_A, .seq = 2, .episode = 2, .first_episode = 1);
     relay_all(&ab, &a, &b);
     assert_true(incident_has_ack(newest(&b)));
     assert_int_equal(newest(&b)->new_alerts.n, 0);

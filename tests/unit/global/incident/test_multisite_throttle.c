@@ -137,7 +137,8 @@ static void the_effect_of_a_refire_on_an_ack_is_stored_immediately(void **state)
 {
     static const char again[] =
         "{\"seq\":2,\"kind\":\"episode\",\"fp\":\"0000000000000001\",\"episode\":1,"
-        "\"state\":\"resolved\",\"starts_at_ms\":1,\"ends_at_ms\":1700000000000},"
+        "\"state\":\"resolved\",\"starts_at_ms\":1,\"ends_at_ms\":1700000000000,\"resolved_age_"
+        "ms\":10000},"
         "{\"seq\":3,\"kind\":\"episode\",\"fp\":\"0000000000000001\",\"episode\":3,"
         "\"state\":\"firing\",\"reason\":\"open\",\"starts_at_ms\":1700000010000,\"labels\":{"
         "\"alertname\":\"A\",\"severity\":\"warning\",\"team\":\"plat\"}}";
@@ -151,6 +152,7 @@ static void the_effect_of_a_refire_on_an_ack_is_stored_immediately(void **state)
         SEND_ALERT(&w, peer_of(site), sites[site].uuid, .seq = 2, .state = "resolved");
     grant(&w, fra_e1, UUID_A);
     (void)incident_request(&w, newest(&w), "ack", "");
+    advance(&w, 10 * MS_PER_S);
     (void)world_batch(&w, fra_e1, UUID_A, 1, "backlog", false, 2, 3, again, "");
     (void)world_batch(&w, fra_e2, UUID_B, 1, "backlog", false, 2, 3, again, "");
     assert_true(newest(&w)->acks.v[0].outlived);

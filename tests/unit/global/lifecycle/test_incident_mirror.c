@@ -767,7 +767,7 @@ static void nodes_agree_that_an_ack_covers_a_resolved_alert(void **state UNUSED)
     advance(&p.b, 40000); /* g2 accepts the ack once it does not know the paging node. */
     (void)incident_request(&p.b, newest(&p.b), "ack", "");
     relay_both_ways(&p);
-    BOTH(&p, .seq = 4, .fp = 2, .episode = 4);
+    BOTH(&p, .seq = 4, .fp = 2, .episode = 4, .first_episode = 2);
     assert_true(incident_acked(newest(&p.a)));
     assert_int_equal(newest(&p.a)->new_alerts.n, 0);
     assert_int_equal(newest(&p.b)->new_alerts.n, 0);

@@ -173,18 +173,20 @@ static void a_batch_that_resolves_and_refires_keeps_the_incident_open(void **sta
 /* Sends one batch in which the alert resolves and fires again `pause_ms` later. */
 static void send_refire_batch(struct world *w, struct peer peer, const char *uuid, int64_t pause_ms)
 {
+    int64_t gap_ms = clamp_i64(pause_ms, 0, MS_PER_H);
     struct buf b;
 
     buf_init(&b, 0);
-    buf_add_fmt(&b,
-                "{\"seq\":2,\"kind\":\"episode\",\"fp\":\"0000000000000001\",\"episode\":1,"
-                "\"state\":\"resolved\",\"starts_at_ms\":1,\"ends_at_ms\":%ld},"
-                "{\"seq\":3,\"kind\":\"episode\",\"fp\":\"0000000000000001\",\"episode\":3,"
-                "\"state\":\"firing\",\"reason\":\"open\",\"starts_at_ms\":%ld,"
-                "\"first_seen_ms\":%ld,\"labels\":{"
-                "\"alertname\":\"A\",\"severity\":\"critical\",\"team\":\"plat\"}}",
-                1699990000000, 1699990000000 + pause_ms,
-                1699990000000 + min_i64(pause_ms, MS_PER_H));
+    buf_add_fmt(
+        &b,
+        "{\"seq\":2,\"kind\":\"episode\",\"fp\":\"0000000000000001\",\"episode\":1,"
+        "\"state\":\"resolved\",\"starts_at_ms\":1,\"ends_at_ms\":%ld,\"resolved_age_ms\":%ld},"
+        "{\"seq\":3,\"kind\":\"episode\",\"fp\":\"0000000000000001\",\"episode\":3,"
+        "\"state\":\"firing\",\"reason\":\"open\",\"starts_at_ms\":%ld,"
+        "\"age_ms\":0,\"first_seen_ms\":%ld,\"labels\":{"
+        "\"alertname\":\"A\",\"severity\":\"critical\",\"team\":\"plat\"}}",
+        1699990000000, gap_ms, 1699990000000 + pause_ms,
+        1699990000000 + min_i64(pause_ms, MS_PER_H));
     assert_answer(w, world_batch(w, peer, uuid, 1, "backlog", false, 2, 3, b.p, ""), 200, "cursor");
     buf_clear(&b);
 }
@@ -251,9 +253,11 @@ static void send_alert_at(struct world *w, struct peer peer, const char *uuid, u
     (void)snprintf(row, sizeof(row),
                    "{\"seq\":%lu,\"kind\":\"episode\",\"fp\":\"0000000000000001\",\"episode\":%lu,"
                    "\"state\":\"%s\",\"reason\":\"%s\",\"starts_at_ms\":%ld,\"ends_at_ms\":%ld,"
+                   "\"%s\":%ld,"
                    "\"labels\":{\"alertname\":\"A\",\"severity\":\"critical\",\"team\":\"plat\"}}",
                    seq, firing ? seq : 1, firing ? "firing" : "resolved",
-                   firing ? "open" : "explicit", firing ? at_ms : 1, firing ? 0 : at_ms);
+                   firing ? "open" : "explicit", firing ? at_ms : 1, firing ? 0 : at_ms,
+                   firing ? "age_ms" : "resolved_age_ms", max_i64(0, w->now.wall_ms - at_ms));
     assert_answer(w, world_batch(w, peer, uuid, 1, "backlog", false, seq, seq, row, ""), 200,
                   "cursor");
 }
@@ -330,11 +334,11 @@ static void the_resolve_time_of_an_open_incident_survives_a_restart(void **state
         send_alert_at(&w, fra_e2, UUID_B, 1, true, 1);
         deliver_all(&w);
         assert_answer(&w, incident_request(&w, newest(&w), "ack", "{}"), 200, "true");
-        send_alert_at(&w, fra_e1, UUID_A, 2, false, 1699990000000);
+        send_alert_at(&w, fra_e1, UUID_A, 2, false, 1699999990000 - cases[n].pause_ms);
         world_restart(&w);
         assert_string_equal(incident_state(newest(&w)), "acknowledged");
         advance_with_duty(&w, fra_e1, UUID_A, 20000);
-        send_alert_at(&w, fra_e1, UUID_A, 3, true, 1699990000000 + cases[n].pause_ms);
+        send_alert_at(&w, fra_e1, UUID_A, 3, true, 1699999990000);
         tick(&w);
         assert_int_equal(count(&w), cases[n].incidents);
         assert_string_equal(incident_state(newest(&w)), n > 0 ? "triggered" : "acknowledged");
@@ -362,6 +366,7 @@ static void an_ack_does_not_cover_a_much_later_alert_at_another_site(void **stat
         bool stale_edge_returns =
             n % 2 == 1; /* A second edge reconnects and does not know of the resolve. */
         const struct incident *i;
+        int64_t ended_ms;
         struct world w;
 
         setup(&w);
@@ -377,11 +382,12 @@ static void an_ack_does_not_cover_a_much_later_alert_at_another_site(void **stat
         }
         if (stale_edge_returns)
             (void)world_heartbeat(&w, fra_e2, UUID_B, 1, "");
-        send_alert_at(&w, fra_e1, UUID_A, 2, false, 1699990000000);
+        ended_ms = w.now.wall_ms - (cases[n / 2].partitioned ? 5 * MS_PER_MIN : 0);
+        send_alert_at(&w, fra_e1, UUID_A, 2, false, ended_ms);
         i = world_member(&w, UUID_A, 1)->incident;
         assert_int_equal(i->resolved, !stale_edge_returns);
         advance_with_duty(&w, ams_e1, UUID_C, 10000);
-        send_alert_at(&w, ams_e1, UUID_C, 1, true, 1699990000000 + cases[n / 2].pause_ms);
+        send_alert_at(&w, ams_e1, UUID_C, 1, true, ended_ms + cases[n / 2].pause_ms);
         tick(&w);
         i = world_member(&w, UUID_C, 1)->incident;
         assert_int_equal(i->generation, want);

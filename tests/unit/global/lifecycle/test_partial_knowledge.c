@@ -7,12 +7,13 @@ static void resolve_at(struct world *w, struct peer peer, const char *uuid, int6
 {
     char row[512];
 
-    (void)snprintf(row, sizeof(row),
-                   "{\"seq\":2,\"kind\":\"episode\",\"fp\":\"0000000000000001\",\"episode\":1,"
-                   "\"state\":\"resolved\",\"reason\":\"explicit\",\"labels\":{\"alertname\":\"A\","
-                   "\"severity\":\"critical\",\"team\":\"plat\"},\"annotations\":{},"
-                   "\"starts_at_ms\":1,\"ends_at_ms\":%ld,\"first_seen_ms\":1}",
-                   ends_ms);
+    (void)snprintf(
+        row, sizeof(row),
+        "{\"seq\":2,\"kind\":\"episode\",\"fp\":\"0000000000000001\",\"episode\":1,"
+        "\"state\":\"resolved\",\"reason\":\"explicit\",\"labels\":{\"alertname\":\"A\","
+        "\"severity\":\"critical\",\"team\":\"plat\"},\"annotations\":{},"
+        "\"starts_at_ms\":1,\"ends_at_ms\":%ld,\"first_seen_ms\":1,\"resolved_age_ms\":%ld}",
+        ends_ms, max_i64(0, w->now.wall_ms - ends_ms));
     assert_int_equal(
         world_status(w, world_batch(w, peer, uuid, 1, "backlog", false, 2, 2, row, "")), 200);
 }
@@ -117,8 +118,9 @@ static void an_ended_policy_from_a_mirror_restarts_for_a_new_firing(void **state
         b.now.wall_ms = a.now.wall_ms;
         relay_mirror(&b, own_mirror(&a));
         SEND_ALERT(&b, fra_e1, UUID_A, .seq = 3, .live = true, .episode = refired ? 3 : 1,
-                   .team = "quiet", .first_seen_ms = refired ? b.now.wall_ms : 1);
-        advance_with_duty(&b, fra_e1, UUID_A, 20 * MS_PER_S);
+                   .team = "quiet", .starts_ms = refired ? b.now.wall_ms : 1,
+                   .first_seen_ms = refired ? b.now.wall_ms : 1);
+        advance_with_duty(&b, fra_e1, UUID_A, 40 * MS_PER_S);
         assert_int_equal(pages_to(&b, "http://one/"), refired);
         world_clear(&a);
         world_clear(&b);

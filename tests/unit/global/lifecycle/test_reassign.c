@@ -391,6 +391,7 @@ static void round_numbers_continue_after_roots_rounds(void **state)
             } else if (lap == 0) {
                 (void)incident_request(&w, newest(&w), "ack", "");
                 SEND_ALERT(&w, fra_e1, UUID_A, .seq = 2, .state = "resolved");
+                advance(&w, MS_PER_S);
                 SEND_ALERT(&w, fra_e1, UUID_A, .seq = 3, .episode = 3);
                 advance_with_duty(&w, fra_e1, UUID_A, 6 * MS_PER_MIN);
             }

@@ -1,5 +1,6 @@
 /* Tests nodes and edges that lose their database or restore an old backup while their peers keep
  * the current state. */
+#include "common/core/escalation/reopen.h"
 #include "tests/unit/global/incident_world.h"
 
 /* Sends a firing row from the edge of fra1, which has been restored from an old backup. `more`
@@ -145,6 +146,7 @@ static void a_forced_resolve_survives_the_restore_of_the_edge(void **state)
         assert_int_equal(pages_to(&w, "http://pager/"), is_same ? 1 : 2);
         if (is_same) { /* After a real resolve, the same startsAt pages again. */
             send_alert(&w, 2, 3, 2, "explicit", 5000);
+            advance(&w, RESOLVED_DELAY_MS);
             send_alert(&w, 3, 1, 1, "open", 5000);
             assert_int_equal(pages_to(&w, "http://pager/"), 2);
         }
@@ -166,6 +168,7 @@ static void a_forced_resolve_survives_the_restore_of_a_global_node(void **state)
         send_alert(&g2, 1, 1, 1, "open", 5000);
         force_resolve(&g2);
         send_alert(&g2, 1, 2, 1, "explicit", 5000);
+        advance(&g2, RESOLVED_DELAY_MS);
         send_alert(&g2, 1, 3, 3, "open", 9000);
         force_resolve(&g2);
         assert_int_equal(newest(&g2)->generation, 2);

@@ -113,7 +113,7 @@ static void invalid_keys_are_rejected(void **state UNUSED)
     setup(&w, PLAIN);
     memcpy(id, newest(&w)->id, sizeof(id));
     read_link(&w, "http://push/", "?key=", good, sizeof(good));
-    for (size_t n = 0; n < strlen(good); n += 7) { /* Try altered and truncated keys. */
+    for (size_t n = 0; n < strcspn(good, "-"); n += 7) { /* Try altered and truncated keys. */
         memcpy(key, good, sizeof(key));
         key[n] = key[n] == '1' ? '2' : '1';
         assert_answer(&w, request_with_key(&w, "POST", id, "/ack", ""), 403,
@@ -155,13 +155,13 @@ static void invalid_keys_are_rate_limited(void **state UNUSED)
     read_link(&w, "http://push/", "?key=", good, sizeof(good));
     memcpy(key, good, sizeof(key));
     assert_answer(&w, request_with_key(&w, "GET", id, "", ""), 200, id);
-    key[strlen(key) - 1] ^= 1;
+    key[strcspn(key, "-") - 1] ^= 1;
     for (int n = 0; n < 100; n++)
         assert_int_equal(world_status(&w, request_with_key(&w, "POST", id, "/ack", "")), 403);
     assert_answer(&w, request_with_key(&w, "POST", id, "/ack", ""), 429, "in a minute");
     memcpy(key, good, sizeof(key));
     assert_answer(&w, request_with_key(&w, "GET", id, "", ""), 200, id);
-    key[strlen(key) - 1] ^= 1;
+    key[strcspn(key, "-") - 1] ^= 1;
     advance(&w, MS_PER_MIN);
     assert_answer(&w, request_with_key(&w, "POST", id, "/ack", ""), 403, "incomplete");
     assert_int_equal(newest(&w)->acks.n, 0);

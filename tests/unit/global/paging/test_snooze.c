@@ -1,6 +1,7 @@
 /* Tests snoozes at the global tier. Tests start at 22:13:20 UTC. */
 #include "tests/unit/global/cluster_pair.h"
 
+#include "common/core/escalation/reopen.h"
 #include "common/core/escalation/standby_id.h"
 
 #define ONE_NODE(policy) \
@@ -117,6 +118,7 @@ static void invalid_requests_are_rejected(void **state)
     assert_false(incident_has_ack(newest(&w)));
     assert_answer(&w, snooze(&w, FOR("7d")), 200, "true");
     SEND_ALERT(&w, fra_e1, UUID_A, .seq = 2, .state = "resolved");
+    advance_with_duty(&w, fra_e1, UUID_A, RESOLVED_DELAY_MS);
     assert_answer(&w, snooze(&w, FOR("1h")), 409, "already resolved");
     world_clear(&w);
 }

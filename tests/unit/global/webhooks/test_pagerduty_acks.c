@@ -533,25 +533,21 @@ static void an_unack_in_pagerduty_keeps_the_existing_page(void **state)
     world_clear(&w);
 }
 
-/* A delayed ack does not cover alerts that joined the incident after the user acknowledged. */
-static void a_late_ack_covers_only_the_paged_alerts(void **state)
+/* M3: whether or not an ack is delayed, it does not cover alerts that joined after its page. */
+static void an_ack_covers_only_the_paged_alerts(void **state UNUSED)
 {
-    char key[DEDUP_KEY_N + 1];
-    struct world w;
+    for (int late = 0; late < 2; late++) {
+        char key[DEDUP_KEY_N + 1];
+        struct world w;
 
-    (void)state;
-    setup(&w, CONFIG HOOKS, key);
-    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 2, .fp = 2, .episode = 2);
-    advance(&w, MS_PER_MIN);
-    (void)HOOK(&w, .type = "acknowledged", .key = key, .ago_ms = 21 * MS_PER_MIN);
-    assert_int_equal(newest(&w)->new_alerts.n, 1);
-    world_clear(&w);
-    setup(&w, CONFIG HOOKS, key);
-    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 2, .fp = 2, .episode = 2);
-    advance(&w, MS_PER_MIN);
-    (void)HOOK(&w, .type = "acknowledged", .key = key);
-    assert_int_equal(newest(&w)->new_alerts.n, 0);
-    world_clear(&w);
+        setup(&w, CONFIG HOOKS, key);
+        advance(&w, MS_PER_S);
+        SEND_ALERT(&w, fra_e1, UUID_A, .seq = 2, .fp = 2, .episode = 2);
+        advance(&w, MS_PER_MIN);
+        (void)HOOK(&w, .type = "acknowledged", .key = key, .ago_ms = late ? 21 * MS_PER_MIN : 0);
+        assert_int_equal(newest(&w)->new_alerts.n, 1);
+        world_clear(&w);
+    }
 }
 
 static void a_late_acknowledgement_does_not_override_a_later_action(void **state)
@@ -688,7 +684,7 @@ int main(void)
         cmocka_unit_test(sixty_simultaneous_acknowledgements_are_all_applied),
         cmocka_unit_test(a_lookup_that_fails_for_an_hour_is_abandoned),
         cmocka_unit_test(an_unack_in_pagerduty_keeps_the_existing_page),
-        cmocka_unit_test(a_late_ack_covers_only_the_paged_alerts),
+        cmocka_unit_test(an_ack_covers_only_the_paged_alerts),
         cmocka_unit_test(a_late_acknowledgement_does_not_override_a_later_action),
         cmocka_unit_test(a_page_with_an_ignored_acknowledgement_is_not_reused),
         cmocka_unit_test(an_acknowledgement_that_arrives_after_its_end_is_ignored),

@@ -3,6 +3,7 @@
 #include "global/core/paging/phone_opt_outs.h"
 #include "tests/unit/global/phone_world.h"
 
+#include "common/core/escalation/reopen.h"
 #include "global/core/webhooks/sms_reply.h"
 
 #define CONFIG(rules) \
@@ -171,6 +172,7 @@ static void a_reply_does_not_apply_to_an_undelivered_message(void **state)
     deliver_all(&w);
     report(&w, 1, "undelivered");
     (void)snprintf(id, sizeof(id), "%s", newest(&w)->id);
+    advance_with_duty(&w, fra_e1, UUID_A, RESOLVED_DELAY_MS);
     world_restart(&w);
     assert_answer(&w, TEXT(&w, ANN, SM("1"), "1"), 200,
                   "A is already resolved. Nothing was acknowledged.");
@@ -292,6 +294,7 @@ static void a_reply_needs_an_id_if_the_latest_message_is_unconfirmed(void **stat
         if (n == CONFIRMED)
             report(&w, 1, "delivered");
         deliver_all(&w);
+        advance_with_duty(&w, fra_e1, UUID_A, RESOLVED_DELAY_MS);
         if (n == UNCONFIRMED)
             assert_id_is_needed(&w);
         else

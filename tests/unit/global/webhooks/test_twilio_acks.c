@@ -3,6 +3,7 @@
 #include "global/core/webhooks/twilio_acks.h"
 #include "tests/unit/global/phone_world.h"
 
+#include "common/core/escalation/reopen.h"
 #include "global/core/paging/responders.h"
 
 static void setup(struct world *w)
@@ -100,6 +101,7 @@ static void the_response_explains_why_nothing_was_acknowledged(void **state)
     assert_answer(&w, TEXT(&w, ANN, SM("3"), "who is this?"), 200, "Reply 1 to acknowledge.");
     assert_false(incident_acked(newest(&w)));
     SEND_ALERT(&w, fra_e1, UUID_A, .seq = 2, .state = "resolved");
+    advance_with_duty(&w, fra_e1, UUID_A, RESOLVED_DELAY_MS);
     assert_answer(&w, TEXT(&w, ANN, SM("4"), "1"), 200, "A is already resolved.");
     world_clear(&w);
 }
@@ -209,6 +211,7 @@ static void a_reply_is_processed_once_across_a_restart(void **state)
     (void)state;
     setup(&w);
     SEND_ALERT(&w, fra_e1, UUID_A, .seq = 2, .state = "resolved");
+    advance_with_duty(&w, fra_e1, UUID_A, RESOLVED_DELAY_MS);
     assert_answer(&w, TEXT(&w, ANN, SM("1"), "1"), 200, "A is already resolved.");
     world_restart(&w);
     grant(&w, fra_e1, UUID_A);

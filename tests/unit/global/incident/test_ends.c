@@ -7,7 +7,8 @@ static void send_refire_batch(struct world *w, struct peer peer, const char *uui
 {
     static const char rows[] =
         "{\"seq\":2,\"kind\":\"episode\",\"fp\":\"0000000000000001\",\"episode\":1,"
-        "\"state\":\"resolved\",\"starts_at_ms\":1,\"ends_at_ms\":1700000000000},"
+        "\"state\":\"resolved\",\"starts_at_ms\":1,\"ends_at_ms\":1700000000000,\"resolved_age_"
+        "ms\":10000},"
         "{\"seq\":3,\"kind\":\"episode\",\"fp\":\"0000000000000001\",\"episode\":3,"
         "\"state\":\"firing\",\"reason\":\"open\",\"starts_at_ms\":1700000010000,\"labels\":{"
         "\"alertname\":\"A\",\"severity\":\"critical\",\"team\":\"plat\"}}";
@@ -59,7 +60,8 @@ static void an_ack_ends_even_if_the_resolve_arrives_late(void **state)
         "\"alertname\":\"A\",\"severity\":\"critical\",\"team\":\"plat\"}}";
     static const char backlog[] =
         "{\"seq\":2,\"kind\":\"episode\",\"fp\":\"0000000000000001\",\"episode\":1,"
-        "\"state\":\"resolved\",\"starts_at_ms\":1,\"ends_at_ms\":1699990000000}";
+        "\"state\":\"resolved\",\"starts_at_ms\":1,\"ends_at_ms\":1699990000000,\"resolved_age_"
+        "ms\":900000}";
     struct world w;
 
     (void)state;
@@ -83,11 +85,12 @@ static void send_episode(struct world *w, struct peer peer, const char *uuid, ui
     (void)snprintf(row, sizeof(row),
                    "{\"seq\":%lu,\"kind\":\"episode\",\"fp\":\"%016x\",\"episode\":%lu,"
                    "\"state\":\"%s\",\"reason\":\"%s\",\"starts_at_ms\":%ld,\"ends_at_ms\":%ld,"
-                   "\"first_seen_ms\":%ld,"
+                   "\"first_seen_ms\":%ld,\"age_ms\":%ld,\"resolved_age_ms\":%ld,"
                    "\"labels\":{\"alertname\":\"A\",\"severity\":\"critical\",\"team\":\"plat\"}}",
                    seq, fp, episode, ends_s > 0 ? "resolved" : "firing",
                    ends_s > 0 ? "explicit" : "open", 1000 * starts_s, 1000 * ends_s,
-                   w->now.wall_ms);
+                   1000 * starts_s, max_i64(0, w->now.wall_ms - 1000 * starts_s),
+                   max_i64(0, w->now.wall_ms - 1000 * ends_s));
     assert_answer(w, world_batch(w, peer, uuid, 1, "backlog", false, seq, seq, row, ""), 200,
                   "cursor");
 }
@@ -123,12 +126,13 @@ static void an_ack_does_not_cover_an_alert_left_open_by_a_stale_edge(void **stat
 /* Both edges report the alert, but only the first one reports that it resolves and fires again. */
 static void refire_at_first_edge(struct world *w, bool second_edge_is_up)
 {
-    const long day = 1700000000;
+    long day;
 
     for (int n = 0; n < 9 && second_edge_is_up; n++) {
         advance_with_duty(w, fra_e1, UUID_A, 10 * MS_PER_S);
         (void)world_heartbeat(w, fra_e2, UUID_B, 1, "");
     }
+    day = w->now.wall_ms / MS_PER_S;
     send_episode(w, fra_e1, UUID_A, 2, 1, 1, 1, day);
     advance_with_duty(w, fra_e1, UUID_A, 10 * MS_PER_S);
     if (second_edge_is_up)
@@ -143,7 +147,11 @@ static void a_failed_edge_does_not_hide_a_refire(void **state UNUSED)
 
         setup(&w, 2);
         refire_at_first_edge(&w, is_up);
-        advance_with_duty(&w, fra_e1, UUID_A, 5 * MS_PER_MIN - MS_PER_S);
+        for (int s = 1; s < 300; s++) {
+            if (is_up)
+                (void)world_heartbeat(&w, fra_e2, UUID_B, 1, "");
+            advance_with_duty(&w, fra_e1, UUID_A, MS_PER_S);
+        }
         assert_int_equal(pages_to(&w, "http://pager/"), 1);
         advance_with_duty(&w, fra_e1, UUID_A, 2 * MS_PER_S);
         assert_int_equal(pages_to(&w, "http://pager/"), is_up ? 1 : 2);
@@ -211,6 +219,7 @@ static void an_outage_does_not_extend_the_ack_of_a_reopened_incident(void **stat
 
     setup(&w, 1);
     SEND_ALERT(&w, fra_e1, UUID_A, .seq = 2, .state = "resolved");
+    advance(&w, 4 * MS_PER_MIN + MS_PER_S);
     world_restart(&w);
     SEND_ALERT(&w, fra_e1, UUID_A, .seq = 3, .episode = 3,
                .first_seen_ms = w.now.wall_ms - 4 * MS_PER_MIN);
