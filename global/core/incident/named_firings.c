@@ -139,9 +139,5 @@ bool incident_has_paged_or_acked(const struct incident *i, const struct member *
         if (member_episode_is_in_set(m, &a->firings))
             return true;
     }
-    VEC_EACH (&i->messages, const struct message_fact, message) {
-        if (member_episode_is_in_set(m, &message->firings))
-            return true;
-    }
     return member_episode_is_in_set(m, &stepped);
 }

@@ -63,7 +63,7 @@ void older_import_row(struct incident *i)
     i->ends.gaps = notified + has_gap;
     i->ends.at_wall_ms = i->reopenings.last_wall_ms;
     VEC_EACH (&i->acks, struct ack, a)
-        a->gaps = a->lapsed ? 0 : a->outlived ? notified : i->ends.gaps;
+        a->gaps = a->lapsed || a->revoked ? 0 : a->outlived ? notified : i->ends.gaps;
 }
 
 unsigned older_gaps_before(const struct incident *i, int64_t wall_ms)

@@ -187,6 +187,8 @@ static struct incident *incident_for(struct global *g, struct dedup *d,
         i->ended_wall_ms = d->mirror_ended_wall_ms;
         i->reopened_mono_ms = node_now(g).mono_ms;
         gaps_close(i, past_wall_to_mono(g, i->ended_wall_ms));
+    } else if (m != NULL && i->at.step < 0) {
+        gaps_close(i, m->firing.episode.from_mono_ms);
     }
     return i;
 }
@@ -316,7 +318,8 @@ static struct subject subject_of_incident(const struct incident *i)
 
 /* Replaces the incident with the next generation, because a late report shows that it was resolved
  * for longer than reopen_window. */
-static void replace_with_next_generation(struct global *g, struct incident *old, struct out *out)
+static void replace_with_next_generation(struct global *g, struct incident *old,
+                                         int64_t began_mono_ms, struct out *out)
 {
     struct subject subject = subject_of_incident(old);
     struct incident *i;
@@ -329,6 +332,7 @@ static void replace_with_next_generation(struct global *g, struct incident *old,
         STR_EMPTY, out);
     old->resolved_mono_ms -= node_config(g)->reopen_window_ms;
     i = incident_for(g, dedup_get(g, subject.key), &subject, NULL, out);
+    gaps_close(i, began_mono_ms);
     move_firing_members(g, i, old, out);
     incident_changed(g, i);
 }
@@ -352,7 +356,7 @@ static void judge_gap(struct global *g, struct incident *i, const struct inciden
     } else if (is_long) {
         gaps_close(i, gap->to_mono_ms);
         if (!incident_has_paged_or_acked(i, m) && !ends_include(g, i, m))
-            replace_with_next_generation(g, i, out);
+            replace_with_next_generation(g, i, gap->to_mono_ms, out);
     } else if (may_record_gap(g, i, m)) {
         gaps_close(i, gap->to_mono_ms);
         if (!ends_include(g, i, m))
@@ -594,9 +598,9 @@ void incident_on_member(struct global *g, struct member *m, enum member_change c
     incident_alerts_changed(g, m->incident);
     review_end(g, m, change, out);
     /* A restart would lose a gap that waits for a throttled review. */
-if (throttle_applies(m->incident) && incident_has_ack(m->incident))
-incident_review_gaps(g, m->incident, out);
-/* Remove a carried-over member once it resolves, so that a later firing counts as a new alert
+    if (throttle_applies(m->incident) && incident_has_ack(m->incident))
+        incident_review_gaps(g, m->incident, out);
+    /* Remove a carried-over member once it resolves, so that a later firing counts as a new alert
      * that no existing ack covers. */
     if (change == MEMBER_RESOLVED && m->carried_over)
         incident_remove_member(m);
@@ -632,6 +636,7 @@ void incident_follow_generation(struct global *g, struct dedup *d, struct out *o
     /* Keep every site that people have already been notified of. */
     for (size_t n = 0; n < old->sites.n; n++)
         (void)incident_add_site(i, str_from(old->sites.v[n]));
+    gaps_close(i, node_now(g).mono_ms);
     move_firing_members(g, i, old, out);
     incident_merge_mirrors(g, i, out);
     incident_changed(g, i);

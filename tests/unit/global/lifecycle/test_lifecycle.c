@@ -173,7 +173,7 @@ static void a_batch_that_resolves_and_refires_keeps_the_incident_open(void **sta
 /* Sends one batch in which the alert resolves and fires again `pause_ms` later. */
 static void send_refire_batch(struct world *w, struct peer peer, const char *uuid, int64_t pause_ms)
 {
-    int64_t gap_ms = clamp_i64(pause_ms, 0, MS_PER_H);
+    int64_t gap_ms = clamp_i64(pause_ms, 0, 5 * MS_PER_MIN);
     struct buf b;
 
     buf_init(&b, 0);
@@ -216,11 +216,11 @@ static void an_ack_does_not_cover_a_much_later_firing(void **state)
             SEND_ALERT(&w, fra_e2, UUID_B, .seq = 1);
         deliver_all(&w);
         assert_answer(&w, incident_request(&w, newest(&w), "ack", "{}"), 200, "true");
-        advance_with_duty(&w, fra_e1, UUID_A, MS_PER_MIN);
+        advance_with_duty(&w, fra_e1, UUID_A, 6 * MS_PER_MIN);
         send_refire_batch(&w, fra_e1, UUID_A, cases[n / 2].pause_ms);
         if (two_edges)
             send_refire_batch(&w, fra_e2, UUID_B, cases[n / 2].pause_ms);
-        tick(&w);
+        advance(&w, 1);
         assert_int_equal(count(&w), want);
         assert_int_equal(w.sent.n, 1 + (cases[n / 2].pause_ms >= RESOLVED_DELAY_MS));
         assert_false(newest(&w)->resolved);
@@ -278,7 +278,7 @@ static void an_ack_ends_when_another_edge_reports_a_long_gap(void **state)
         struct world w;
 
         setup(&w);
-        SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1);
+        send_alert_at(&w, fra_e1, UUID_A, 1, true, 1);
         deliver_all(&w);
         i = newest(&w);
         assert_answer(&w, incident_request(&w, i, "ack", "{}"), 200, "true");
@@ -392,7 +392,7 @@ static void an_ack_does_not_cover_a_much_later_alert_at_another_site(void **stat
         i = world_member(&w, UUID_C, 1)->incident;
         assert_int_equal(i->generation, want);
         /* In the first case, the incident reopens after its resolved notification was due. */
-        assert_int_equal(pages_to(&w, "http://pager/"), n == 0 ? 2 : want);
+        assert_int_equal(pages_to(&w, "http://pager/"), n < 2 ? 2 : want);
         assert_false(i->resolved);
         assert_int_equal(i->sites.n, want == 1 || stale_edge_returns ? 2 : 1);
         world_clear(&w);

@@ -212,6 +212,8 @@ static void a_reply_is_processed_once_across_a_restart(void **state)
     setup(&w);
     SEND_ALERT(&w, fra_e1, UUID_A, .seq = 2, .state = "resolved");
     advance_with_duty(&w, fra_e1, UUID_A, RESOLVED_DELAY_MS);
+    deliver_all(&w);
+    advance(&w, MS_PER_S);
     assert_answer(&w, TEXT(&w, ANN, SM("1"), "1"), 200, "A is already resolved.");
     world_restart(&w);
     grant(&w, fra_e1, UUID_A);
