@@ -175,7 +175,7 @@ static void a_late_ack_does_not_cover_a_firing_after_a_long_pause(void **state U
     world_init_config(&b, "g2", TWO_NODE_CONFIG);
     ends_ms = a.now.wall_ms;
     grant(&a, fra_e1, UUID_A);
-    SEND_ALERT(&a, fra_e1, UUID_A, .seq = 1);
+    SEND_ALERT(&a, fra_e1, UUID_A, .seq = 1, .first_seen_ms = ends_ms - MS_PER_H);
     SEND_ALERT(&b, fra_e1, UUID_A, .seq = 1);
     deliver_all(&a);
     (void)incident_request(&b, newest(&b), "ack", "");

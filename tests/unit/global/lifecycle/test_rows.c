@@ -63,13 +63,14 @@ static const char mirror_body[] =
     "\"told\":true}";
 
 static const char merged_row[] =
-    "{\"v\":1,\"dedup_key\":\"" SECRET "\",\"generation\":2,\"team\":\"plat\",\"owner\":3,"
+    "{\"v\":1,\"dedup_key\":\"" SECRET
+    "\",\"generation\":2,\"gaps\":1,\"team\":\"plat\",\"owner\":3,"
     "\"owner_by\":\"g2\",\"owners\":\"0000000000000000\",\"linked\":false,\"rule\":\"\","
     "\"title\":\"\",\"sites\":[\"ams1\",\"fra1\"],\"resolved\":true,\"forced\":true,"
     "\"forced_by\":\"bob\",\"forced_comment\":\"a test\",\"opened_ms\":0,"
     "\"resolved_ms\":1700000000000,"
     "\"acks\":[{\"id\":\"a1\",\"user\":\"alice\",\"comment\":\"mine\",\"at_ms\":1699999100000,"
-    "\"revoked\":false,\"known\":" ACKS_KNOWN ",\"lap\":1},"
+    "\"revoked\":false,\"outlived\":true,\"known\":" ACKS_KNOWN ",\"lap\":1},"
     "{\"id\":\"a2\",\"user\":\"bob\",\"at_ms\":1699999200000,\"revoked\":true}],"
     "\"lap\":1,\"first_round\":2,\"rounds\":5,\"phase\":1,\"round\":3,\"step\":1,"
     "\"step_at_ms\":1699999300000,\"claimed_here\":false,"
@@ -182,8 +183,8 @@ static void rows_are_written_as_they_were_read(void **state)
     }
     assert_written(&o, GLOBAL_ROW_INCIDENT, one, MINIMAL_ROW("1"));
     /* The outlived ack implies an End fact. */
-assert_written(&o, GLOBAL_ROW_INCIDENT, two, arena_fmt(w.arena, "{\"gaps\":1,%s", full + 1).p);
-/* This incident has no state to replicate yet. */
+    assert_written(&o, GLOBAL_ROW_INCIDENT, two, arena_fmt(w.arena, "{\"gaps\":1,%s", full + 1).p);
+    /* This incident has no state to replicate yet. */
     assert_null(mirror_find(global_of_world(&w), STR("g1"), str_from(one)));
     assert_same_object(mirror_find(global_of_world(&w), STR("g1"), str_from(two))->body,
                        mirror_body);
