@@ -57,6 +57,7 @@ struct alert {
     bool has_reports : 1; /* The reports of its sender's replicas are tracked. */
     bool kept_firing : 1; /* Only a repeated resolve has ended it, which paging ignores (M1). */
     bool in_doubt : 1;    /* Its resolve is in doubt (M1). */
+    bool new_firing : 1;  /* Its next forwarded update begins a new firing (M1). */
     bool firing;          /* the state last reported by alerts_put or alerts_expire */
     uint8_t counted;      /* state under which groups.c counts the alert; 0 if it is not counted */
     uint32_t place;       /* position in the alert blocks (alert_blocks.h) */

@@ -78,7 +78,8 @@ static uint64_t append(struct edge *e, const struct alert *a, const char *reason
                                  suppressed.n > 0 ? edge_suppress_until(e, a, now, out_arena(out))
                                                   : 0,
                              .is_copy = alert_fires_for_paging(a) && a->from_peer,
-                             .in_doubt = a->in_doubt};
+                             .in_doubt = a->in_doubt,
+                             .new_firing = a->new_firing};
 
     /* If the alert was kept firing, its end time is that of the ignored resolve. */
     if (a->in_doubt && a->changed_state_mono_ms < now.mono_ms)

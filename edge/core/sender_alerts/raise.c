@@ -1,9 +1,11 @@
 #include "edge/core/sender_alerts/raise.h"
 
+#include "edge/core/alerts/alert_persistence.h"
 #include "edge/core/alerts/forward.h"
 #include "edge/core/alerts/recorder_events.h"
 #include "edge/core/alerts/transitions.h"
 #include "edge/core/sender_alerts/sender_alerts_internal.h"
+#include "edge/core/senders/event.h"
 
 /* 2200-01-01, which clients can still represent in nanoseconds. */
 #define ENDS_WALL_MS INT64_C(7258118400000)
@@ -53,11 +55,31 @@ static bool is_up_to_date(const struct alert *a, const struct record_trigger *t,
            str_eq_c(record_content_encode(&text, scratch), t->content);
 }
 
+static bool fire(struct edge *e, const struct record_trigger *t, struct now now, struct out *out)
+{
+    struct alert_strings text = record_content(t, out_arena(out));
+    struct alert *a = alerts_find(edge_alerts(e), t->fp);
+    bool has_new_text, fired;
+
+    if (a == NULL)
+        return put(e, text, t->starts_wall_ms, ENDS_WALL_MS, now, out);
+    has_new_text = a->forwarded && !is_up_to_date(a, t, out_arena(out));
+    a->new_firing =
+        sender_alert_is_new_firing(text.annotations, alert_annotations(a, out_arena(out)));
+    fired = put(e, text, t->starts_wall_ms, ENDS_WALL_MS, now, out);
+    if (fired && has_new_text)
+        forward_text_changed(e, a, now, out);
+    /* The stored text must not look like a new firing again after a restart. */
+    if (fired && has_new_text && a->new_firing)
+        edge_put_alert_row(e, a, now, out);
+    a->new_firing = false;
+    return fired;
+}
+
 void sender_raise(struct edge *e, struct sender_entry *entry, struct now now, struct out *out)
 {
     const struct record_trigger *t = record_current(&entry->record);
     const struct alert *old = find_firing(e, entry->raised_fp);
-    bool has_new_text;
 
     if (old != NULL && (t == NULL || old->starts_wall_ms != t->starts_wall_ms)) {
         /* A peer's resolve keeps its time, even if it arrives late. */
@@ -66,13 +88,9 @@ void sender_raise(struct edge *e, struct sender_entry *entry, struct now now, st
     }
     if (old == NULL)
         entry->raised_fp = 0;
-    has_new_text = old != NULL && old->fp == t->fp && !is_up_to_date(old, t, out_arena(out));
-    if (t == NULL ||
-        !put(e, record_content(t, out_arena(out)), t->starts_wall_ms, ENDS_WALL_MS, now, out))
+    if (t == NULL || !fire(e, t, now, out))
         return;
     entry->raised_fp = entry->last_fp = t->fp;
-    if (has_new_text)
-        forward_text_changed(e, old, now, out);
     /* After a change of labels, the old alert resolves last, so that the incident stays open. */
     if (old != NULL && old->fp != t->fp)
         resolve(e, old, 0, now, out);

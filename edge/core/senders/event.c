@@ -175,6 +175,15 @@ bool sender_event_is_new_firing(const struct sender_event *ev, const struct send
     return before_ms > 0 && stated_start_ms(ev, h) > before_ms;
 }
 
+bool sender_alert_is_new_firing(struct labels annotations, struct labels before)
+{
+    int64_t before_ms = annotation_wall_ms(before, STARTS_ANNOTATION);
+
+    return (before_ms > 0 && annotation_wall_ms(annotations, STARTS_ANNOTATION) > before_ms) ||
+           severity_rank(labels_get(annotations, STR("sender_severity"))) >
+               severity_rank(labels_get(before, STR("sender_severity")));
+}
+
 bool sender_event_is_outdated(const struct sender_event *ev, const struct alert_strings *open)
 {
     int64_t starts_ms = annotation_wall_ms(open->annotations, STARTS_ANNOTATION);

@@ -71,6 +71,9 @@ struct alert_strings sender_event_apply(const struct sender_event *ev,
                                         const struct sender_history *h, struct arena *a);
 /* Returns whether a trigger begins a later firing than that of the open alert. */
 bool sender_event_is_new_firing(const struct sender_event *ev, const struct sender_history *h);
+/* Returns whether an alert has a later start or a higher severity than before, according to its
+ * sender. Only the annotations show that if the labels are the same. */
+bool sender_alert_is_new_firing(struct labels annotations, struct labels before);
 /* Returns whether a resolve is about an earlier firing than that of the open alert. */
 bool sender_event_is_outdated(const struct sender_event *ev, const struct alert_strings *open);
 /* Returns a number that orders the alerts of one key by severity. */

@@ -2,6 +2,9 @@
 #include "tests/unit/edge/senders/sender_site.h"
 
 #include "common/core/escalation/standby_id.h"
+#include "edge/core/spool/spool.h"
+#include "edge/core/spool/spool_query.h"
+#include "edge/core/uplink/uplink.h"
 
 static const char *metrics(struct driver *d)
 {
@@ -229,9 +232,66 @@ static void test_a_key_keeps_its_labels_within_the_reopen_window(void **state UN
     edge_teardown(&d);
 }
 
+static uint64_t first_episode(struct driver *d)
+{
+    struct spool_row row;
+
+    assert_true(
+        spool_newest(uplink_spool(edge_uplink(edge_of(d->engine))), firing(d, 1)->fp, &row));
+    return row.chain.first_episode;
+}
+
+static void test_a_higher_priority_begins_one_new_firing(void **state UNUSED)
+{
+    struct driver d;
+    uint64_t raised;
+
+    edge_setup(&d, AM, SITE_WITH(""));
+    (void)trigger_with(&d, 1, "P2", 1);
+    (void)trigger_with(&d, 1, "P3", 2);
+    assert_int_equal(first_episode(&d), 1);
+    (void)trigger_with(&d, 1, "P1", 1);
+    raised = first_episode(&d);
+    assert_true(raised > 1);
+    edge_restart(&d, AM, SITE_WITH(""));
+    (void)trigger_with(&d, 1, "P1", 2);
+    assert_int_equal(first_episode(&d), raised);
+    edge_teardown(&d);
+}
+
+static void notify_as_grafana(struct driver *d, const char *state, int start_hour)
+{
+    char body[200];
+
+    (void)snprintf(body, sizeof(body),
+                   "{\"alerts\":[{\"status\":\"%s\",\"fingerprint\":\"1\",\"labels\":{\"a\":\"b\"},"
+                   "\"startsAt\":\"2025-12-31T%02d:00:00Z\"}]}",
+                   state, start_hour);
+    assert_int_equal(edge_call_api(d, "POST", "/webhooks/grafana", "apiKey=abc", body)->status,
+                     200);
+    driver_advance(d, MS_PER_S);
+}
+
+static void test_a_later_start_after_a_short_gap_begins_a_new_firing(void **state UNUSED)
+{
+    struct driver d;
+
+    edge_setup(&d, AM, SITE_WITH(""));
+    notify_as_grafana(&d, "firing", 1);
+    notify_as_grafana(&d, "resolved", 1);
+    notify_as_grafana(&d, "firing", 1);
+    assert_int_equal(first_episode(&d), 1);
+    notify_as_grafana(&d, "resolved", 1);
+    notify_as_grafana(&d, "firing", 2);
+    assert_true(first_episode(&d) > 1);
+    edge_teardown(&d);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_a_higher_priority_begins_one_new_firing),
+        cmocka_unit_test(test_a_later_start_after_a_short_gap_begins_a_new_firing),
         cmocka_unit_test(test_an_alert_outlives_restarts_and_its_sender),
         cmocka_unit_test(test_the_response_waits_for_the_commit),
         cmocka_unit_test(test_the_rate_limit_recovers_and_exempts_resolves),
