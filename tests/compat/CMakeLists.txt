@@ -12,6 +12,11 @@ add_test(NAME compat_prometheus
 set_tests_properties(compat_prometheus PROPERTIES LABELS compat TIMEOUT 900
     ENVIRONMENT "PROGRAMS=${CMAKE_BINARY_DIR};FETCHED=${CMAKE_BINARY_DIR}/tests/compat/debian")
 
+add_test(NAME compat_prometheus_pair
+    COMMAND python3 -B -m pytest -q -p no:cacheprovider ${CMAKE_CURRENT_SOURCE_DIR}/test_prometheus_pair.py)
+set_tests_properties(compat_prometheus_pair PROPERTIES LABELS compat TIMEOUT 1200 COST 500
+    ENVIRONMENT "PROGRAMS=${CMAKE_BINARY_DIR};FETCHED=${CMAKE_BINARY_DIR}/tests/compat/debian")
+
 add_test(NAME compat_senders
     COMMAND python3 -B -m pytest -q -p no:cacheprovider ${CMAKE_CURRENT_SOURCE_DIR}/senders/test_senders.py)
 set_tests_properties(compat_senders PROPERTIES LABELS compat TIMEOUT 3600
