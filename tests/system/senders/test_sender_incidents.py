@@ -120,6 +120,15 @@ def test_a_later_start_from_grafana_pages_despite_an_acknowledgement(site):
     site.send("e1", "resolve", "f1")
 
 
+def test_a_higher_priority_with_the_same_labels_pages_despite_an_acknowledgement(site):
+    site.post("e1", "/v2/alerts", {"alias": "worse", "message": "Slow", "priority": "P2"})
+    incident = site.wait_for_page("worse")
+    assert site.ask("g1", f"/api/v1/incidents/{incident}/ack", {})[0] in (200, 202)
+    site.post("e2", "/v2/alerts", {"alias": "worse", "message": "Down", "priority": "P1"})
+    assert site.wait_for_page("worse", 2) == incident
+    site.send("e1", "resolve", "worse")
+
+
 def test_a_sender_can_opt_in_to_its_acknowledgements(site):
     site.send("e1", "trigger", "acked", name="acks")
     incident = site.wait_for_page("acked")
