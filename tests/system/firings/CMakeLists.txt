@@ -1,0 +1,6 @@
+# These cases mostly wait for standby or for a notification, so they are split into tests that run in parallel.
+foreach(cases IN ITEMS gap dip host leaves)
+    add_test(NAME system_firings_${cases}
+        COMMAND python3 -B -m pytest -q -p no:cacheprovider ${CMAKE_CURRENT_SOURCE_DIR}/test_firings.py -k _${cases}_)
+    set_tests_properties(system_firings_${cases} PROPERTIES LABELS system TIMEOUT 900 COST 200 ENVIRONMENT "PROGRAMS=${CMAKE_BINARY_DIR}")
+endforeach()
