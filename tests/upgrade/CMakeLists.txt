@@ -23,4 +23,6 @@ tocsin_upgrade_test(manual_incidents test_manual_incidents.py)
 # Most cases of test_digests.py wait for a lease to expire, so they are split into two tests that run in parallel.
 tocsin_upgrade_test(digests test_digests.py -k "not the_release_sends")
 tocsin_upgrade_test(digests_failover test_digests.py -k the_release_sends)
+tocsin_upgrade_test(links test_links.py -k "not rollback")
+tocsin_upgrade_test(links_rollback test_links.py -k rollback)
 tocsin_upgrade_test(nodes test_nodes.py)

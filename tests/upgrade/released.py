@@ -31,7 +31,7 @@ class Release(NamedTuple):
 
 
 RELEASES = [Release("d703e0e", needs_downgrade=True), Release("bb1f43ce", needs_downgrade=False),
-            Release("f9fec7c1", needs_downgrade=False)]
+            Release("f9fec7c1", needs_downgrade=False), Release("dcfee7e4", needs_downgrade=False)]
 # The releases whose programs the tests run. test_stores.py opens the databases of all releases without their programs.
 RUN = RELEASES if os.environ.get("TOCSIN_LONG") == "1" else RELEASES[-1:]
 

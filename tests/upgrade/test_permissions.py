@@ -15,9 +15,10 @@ OLD_CALLERS = [caller for caller in CALLERS if "session" not in caller and calle
 NEW = re.compile(r"/digests/|/session|/auth/|/audit|/openapi|/team-files|/simulate|/fail|/snooze|/shifts|/test-page|/GetStatus"
                  r"|/teams/|/team-tree|/incident-counts|/me$|/targets$|/node$|/report$|/senders/|^edge \w+ /(v2|generic|webhooks)/"
                  r"|^global POST /api/v1/(incidents|ntfy|slack|telegram)$|^edge POST .*/acts$")
-UNRELEASED = {"DELETE /api/v1/edges/{site}/{edge}", "GET /v2/alerts", "POST /v2/alerts/{id}/details", "POST /integration/{key}/enqueue",
-              "GET /api/v1/overrides", "POST /api/v1/overrides", "POST /api/v1/overrides/preview", "GET /api/v1/substitutes",
-              "GET /api/v1/test-page", "POST /api/v1/test-page/confirm", "GET /api/v1/status"}
+# The routes that were added in dcfee7e4.
+LATE_ROUTES = {"DELETE /api/v1/edges/{site}/{edge}", "GET /v2/alerts", "POST /v2/alerts/{id}/details", "POST /integration/{key}/enqueue",
+               "GET /api/v1/overrides", "POST /api/v1/overrides", "POST /api/v1/overrides/preview", "GET /api/v1/substitutes",
+               "GET /api/v1/test-page", "POST /api/v1/test-page/confirm", "GET /api/v1/status"}
 
 
 def statuses(directory: Path, programs: str, release: Release) -> dict[tuple[str, str, str, str], int]:
@@ -25,7 +26,8 @@ def statuses(directory: Path, programs: str, release: Release) -> dict[tuple[str
     with both_tiers(directory, programs=programs, digests=False) as worlds:
         def record(tier: str, setup: str, callers: Iterable[str] = OLD_CALLERS) -> None:
             for method, path in routes(tier):
-                if f"{method} {path}" not in UNRELEASED and (release.commit != "bb1f43ce" or not NEW.search(f"{tier} {method} {path}")):
+                is_missing = release.commit in ("bb1f43ce", "f9fec7c1") and f"{method} {path}" in LATE_ROUTES
+                if not is_missing and (release.commit != "bb1f43ce" or not NEW.search(f"{tier} {method} {path}")):
                     found.update({(setup, method, path, c): worlds[tier].attempt(c, method, path).status for c in callers})
 
         record("global", "root has members")

@@ -1,0 +1,86 @@
+"""The link in a page still acknowledges after an upgrade and after a rollback, in both tiers."""
+
+import signal
+import urllib.request
+from contextlib import closing
+from pathlib import Path
+
+import phones
+import pytest
+from one_phone import PATIENCE_S, SITE, OnePhone
+from released import Release
+
+EDGE, PEER = f"{SITE}/e1", f"{SITE}/e2"
+BOTH_TIERS = pytest.mark.parametrize("nodes", [["g1"], [EDGE, PEER]], ids=["global", "standby"])
+
+
+@pytest.fixture(name="c")
+def make_site(tmp_path: Path, release: Release):
+    if release.commit != "dcfee7e4":
+        pytest.skip("dcfee7e4 is the latest release whose links do not name their message")
+    with closing(OnePhone(tmp_path)) as c:
+        yield c
+
+
+def page_from(c: OnePhone, nodes: list[str]) -> None:
+    c.launch()
+    if EDGE in nodes:
+        c.kill("g1")
+        c.wait_for_standby()
+    c.fire("a")
+    c.page(1)
+    c.text(1)
+
+
+def restart(c: OnePhone, nodes: list[str]) -> None:
+    for node in nodes:
+        assert c.kill(node, signal.SIGTERM) == 0
+        if node in c.globals:
+            c.start_global(node)
+        else:
+            c.start_edge(*node.split("/"))
+        c.wait_ready(node, PATIENCE_S)
+    for node in nodes:
+        c.wait_for_incident(node, alerts=1)
+
+
+def wait_for_acknowledgement(c: OnePhone, nodes: list[str]) -> None:
+    for node in nodes:
+        c.wait_for_incident(node, state="acknowledged", acked_by="ann")
+
+
+@BOTH_TIERS
+def test_a_link_from_before_the_upgrade_acknowledges(c: OnePhone, release: Release, nodes: list[str]) -> None:
+    c.other_programs = dict.fromkeys(["g1", EDGE, PEER], release.programs)
+    page_from(c, nodes)
+    c.other_programs = {}
+    restart(c, nodes)
+    assert c.acknowledge(c.page(1), nodes[-1]) in (200, 202)
+    wait_for_acknowledgement(c, nodes)
+    c.other_programs = dict.fromkeys(nodes, release.programs)
+    restart(c, nodes)
+    wait_for_acknowledgement(c, nodes)
+
+
+@BOTH_TIERS
+def test_the_link_in_a_text_acknowledges_after_a_rollback(c: OnePhone, release: Release, nodes: list[str]) -> None:
+    page_from(c, nodes)
+    link = phones.link_of(c.text(1))
+    assert link[-9] == "-"
+    c.other_programs = dict.fromkeys(nodes, release.programs)
+    restart(c, nodes)
+    with urllib.request.urlopen(f"{c.url(nodes[0])}/{link.split('/', 3)[3]}", data=b"", timeout=PATIENCE_S):
+        wait_for_acknowledgement(c, nodes)
+    c.other_programs = {}
+    restart(c, nodes)
+    wait_for_acknowledgement(c, nodes)
+
+
+@pytest.mark.parametrize("older", [EDGE, PEER], ids=["older_sender", "older_peer"])
+def test_a_standby_link_works_at_an_edge_of_the_other_version(c: OnePhone, release: Release, older: str) -> None:
+    c.other_programs = {older: release.programs}
+    c.federation_extra = f"web_url: {c.url(PEER)}\n"
+    page_from(c, [EDGE])
+    c.wait_for_incident(PEER, steps=1, alerts=1)
+    assert c.acknowledge(c.page(1), PEER) == 200
+    wait_for_acknowledgement(c, [EDGE, PEER])
