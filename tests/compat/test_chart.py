@@ -2,7 +2,6 @@
 Helm, either on the PATH or installed from conda-forge with micromamba, and are skipped without it. TOCSIN_LONG=1 also validates the
 manifests against schemas from PyPI and runs the pods."""
 import base64
-import crypt
 import json
 import os
 import re
@@ -20,6 +19,7 @@ sys.path[:0] = [os.path.join(ROOT, "deploy/lib"), os.path.join(ROOT, "tests/syst
 
 import netns
 from cluster import Receiver, wait_for
+from passwords import bcrypt
 from pods import Objects, Volume, image, probe, scrape
 
 CHART = os.path.join(ROOT, "deploy/kubernetes/tocsin")
@@ -379,7 +379,7 @@ def test_probes_and_scrapes_work_with_client_certificates_and_passwords(helm, tm
     """Applies the example of the guide to each tier, with a password in addition."""
     (example,) = [values for values in guide_values() if "globalTlsConfig" in values.get("serviceMonitor", {})]
     node, key = example["globalNode"], {"edge": "edge", "global": "globalNode"}[tier]
-    node["webConfig"]["basic_auth_users"] = {"prometheus": crypt.crypt("secret", crypt.mksalt(crypt.METHOD_BLOWFISH, rounds=16))}
+    node["webConfig"]["basic_auth_users"] = {"prometheus": bcrypt("secret")}
     monitor = {"enabled": True, f"{tier}TlsConfig": example["serviceMonitor"]["globalTlsConfig"],
                f"{tier}Auth": {field: {"name": "tocsin-scrape", "key": field} for field in ("username", "password")}}
     objects = objects_of(helm, tmp_path, {**HIERARCHY, key: {**HIERARCHY[key], **node, "replicas": 1}, "serviceMonitor": monitor})

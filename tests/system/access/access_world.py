@@ -1,7 +1,6 @@
 """An installation with roles, API tokens and local accounts, and an HTTP client that can use each kind of credential."""
 
 import base64
-import crypt
 import hashlib
 import http.client
 import itertools
@@ -12,6 +11,7 @@ from urllib.parse import urlsplit
 
 import yaml
 from cluster import PASSWORD, USER, Cluster, Receiver, free_port_base, wait_for
+from passwords import bcrypt
 
 PATIENCE_S = 60
 Response = namedtuple("Response", "status body headers")
@@ -34,7 +34,7 @@ def bearer(value):
 
 
 def password_hash(text=PASSWORD):
-    return crypt.crypt(text, crypt.mksalt(crypt.METHOD_BLOWFISH, rounds=16))
+    return bcrypt(text)
 
 
 def call(url, method="GET", headers=None, body=None, source=None):

@@ -2,7 +2,6 @@
 from __future__ import annotations
 
 import contextlib
-import crypt
 import hashlib
 import http.client
 import json
@@ -17,6 +16,7 @@ from pathlib import Path
 
 import pytest
 from cluster import HOST, PASSWORD, USER, Cluster, free_port_base, request, wait_for
+from passwords import bcrypt
 
 from edge import GOOD
 
@@ -152,7 +152,7 @@ def test_prometheus_without_a_password_raises_an_alarm_until_it_follows_the_guid
     with_password = prometheus_example(cluster, "../internals/access.md", "basic_auth:")
     with_token = prometheus_example(cluster, "authentication.md", "authorization:")
     rules = "global: {evaluation_interval: 1s}\nrule_files: [rules.yml]\n"
-    hashed = crypt.crypt("sesame", crypt.mksalt(crypt.METHOD_BLOWFISH, rounds=16))
+    hashed = bcrypt("sesame")
     cluster.write("web.yml", Path(cluster.path("web.yml")).read_text() + f"  prometheus: {hashed}\n")
     cluster.write("password", "sesame\n")
     cluster.write("rules.yml", "groups: [{name: test, rules: [{alert: Drill, expr: vector(1)}]}]\n")

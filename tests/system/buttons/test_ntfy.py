@@ -1,6 +1,5 @@
 """Pages through a real ntfy server, with the test in the role of the phone. The server comes from conda-forge, so these tests are
 skipped without micromamba."""
-import crypt
 import json
 import os
 import shutil
@@ -10,6 +9,7 @@ import browser
 import pytest
 from button_world import CONTACTS, PATIENCE_S, SITE, configuration, running, send
 from cluster import USER, free_port_base, request, wait_for
+from passwords import bcrypt
 
 TOKEN = "tk_" + "a" * 29
 
@@ -24,7 +24,7 @@ def server(tmp_path_factory):
         subprocess.run(["micromamba", "create", "--yes", "--quiet", "--prefix", prefix, "--channel", "conda-forge", "ntfy=2.21.0"],
                        check=True)
     directory, address = tmp_path_factory.mktemp("ntfy"), f"127.0.0.1:{free_port_base(1)}"
-    password = crypt.crypt("unused", crypt.mksalt(crypt.METHOD_BLOWFISH, rounds=1024))
+    password = bcrypt("unused", cost=10)
     (directory / "server.yml").write_text(json.dumps({
         "listen-http": address, "visitor-request-limit-exempt-hosts": "127.0.0.1", "auth-file": str(directory / "auth.db"),
         "auth-default-access": "read-only", "auth-users": [f"tocsin:{password}:admin"], "auth-tokens": [f"tocsin:{TOKEN}"],
