@@ -41,7 +41,7 @@ install_packages() {
     missing=$(echo $(missing_packages "$@"))
     [ -n "$missing" ] || return 0
     if ! command -v apt-get >/dev/null; then
-        echo "apt-get was not found; use Debian 12, or install the equivalents of these packages: $missing" >&2
+        echo "apt-get was not found; use Debian 12 or 13, or install the equivalents of these packages: $missing" >&2
         return 1
     fi
     if [ "$(id -u)" -ne 0 ] && ! command -v sudo >/dev/null; then
@@ -55,7 +55,7 @@ install_packages() {
     if ! quietly as_root apt-get update -qq ||
         ! quietly as_root env DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends $missing; then
         echo "apt-get could not install: $missing" >&2
-        echo "check your APT sources and network connection, then try again (this script is tested on Debian 12)" >&2
+        echo "check your APT sources and network connection, then try again (this script is tested on Debian 12 and 13)" >&2
         return 1
     fi
 }

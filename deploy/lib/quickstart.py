@@ -415,7 +415,7 @@ def check(demo):
 
 def main():
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("mode", choices=["show", "check", "down"])
+    parser.add_argument("mode", choices=["show", "check", "down", "prerequisites"])
     parser.add_argument("--dir", required=True)
     parser.add_argument("--programs", required=True)
     parser.add_argument("--port-base", type=int, required=True)
@@ -431,6 +431,8 @@ def main():
         print(f"FAILED: ports {busy} on {HOST} are already in use; choose other ports with --port-base",
               file=sys.stderr)
         return 1
+    if args.mode == "prerequisites":
+        return 0
     demo = Demo(args)
     try:
         show(demo) if args.mode == "show" else check(demo)
