@@ -7,6 +7,7 @@ add_custom_target(unit_tests)
 set(TOCSIN_IDLE_TIMEOUT 4500)
 
 add_subdirectory(bench)
+add_subdirectory(sim)
 
 # A release build works without cmocka, so that users who only want the binaries need not install it.
 pkg_check_modules(CMOCKA IMPORTED_TARGET cmocka)
@@ -14,7 +15,7 @@ if(NOT CMOCKA_FOUND)
     if(NOT CMAKE_BUILD_TYPE STREQUAL "Release")
         message(FATAL_ERROR "cmocka is missing: install libcmocka-dev, or run tests/run, which does")
     endif()
-    message(STATUS "no cmocka (libcmocka-dev): the tests are left out")
+    message(STATUS "no cmocka (libcmocka-dev): only the simulator and the benchmarks can be built")
     return()
 endif()
 
@@ -56,7 +57,7 @@ target_link_options(unit_global_io_test_postgres_export PRIVATE -Wl,--wrap=write
 tocsin_unit_tests(daemon daemon)
 tocsin_unit_tests(cli cli)
 
-foreach(kind IN ITEMS tidy scenario sim sim/gossip compat fuzz system packages upgrade docs)
+foreach(kind IN ITEMS tidy scenario sim/gossip compat fuzz system packages upgrade docs)
     if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/${kind}/CMakeLists.txt)
         add_subdirectory(${kind})
     endif()
