@@ -52,7 +52,7 @@ def main(commit: str, build: Path) -> None:
     patterns = {*ALWAYS}
     for name in names:
         if not (found := patterns_for(name, tests)):
-            print(f"no test is selected for {name}; run tests/run to test it", file=sys.stderr)
+            print(f"no test is selected for {name}; run tests/run --full to test it", file=sys.stderr)
         patterns.update(found)
     selected = [test for test in tests if re.match("|".join(patterns), test)]
     # Unit tests and fuzz targets are named after their programs. The other kinds of test may need any program.

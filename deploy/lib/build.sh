@@ -22,10 +22,12 @@ build_progress() {
 
 # build_preset PRESET [TARGET…]: Builds the given targets, or all targets if none are given.
 build_preset() {
-    local preset=$1 log=build/$1.log
+    local preset=$1 log=build/$1.log configure=(cmake)
     shift
     mkdir -p build
-    if ! cmake --preset "$preset" >"$log" 2>&1; then
+    # Adding a compiler launcher to an existing build directory would recompile everything.
+    [ ! -f "build/$preset/build.ninja" ] || configure=(env -u CMAKE_C_COMPILER_LAUNCHER -u CMAKE_CXX_COMPILER_LAUNCHER cmake)
+    if ! "${configure[@]}" --preset "$preset" >"$log" 2>&1; then
         tail -n 30 "$log" >&2
     elif (
         set -o pipefail
