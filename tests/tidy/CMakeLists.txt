@@ -21,5 +21,5 @@ set_tests_properties(tidy_can_fail PROPERTIES LABELS tidy TIMEOUT 120 PROCESSORS
 set(tools ${CMAKE_CURRENT_BINARY_DIR}/tools)
 add_test(NAME tidy_tools COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/tools ${tools})
 set_tests_properties(tidy_tools PROPERTIES LABELS tidy TIMEOUT 900 FIXTURES_SETUP tools)
-set_tests_properties(tidy_scripts tidy_can_fail PROPERTIES FIXTURES_REQUIRED tools
+set_tests_properties(tidy_format tidy_scripts tidy_can_fail PROPERTIES FIXTURES_REQUIRED tools
     ENVIRONMENT_MODIFICATION "PATH=path_list_prepend:${tools}/bin")

@@ -50,21 +50,51 @@ def check_new_c_files(tree):
         subprocess.run(["git", "-C", tree, "-c", "user.name=test", "-c", "user.email=test@example.org", *args],
                        check=True, capture_output=True)
 
+    def commit(day):
+        os.environ["GIT_COMMITTER_DATE"] = f"2026-01-{day:02}T12:00:00Z"
+        git("commit", "--allow-empty", "-am", "change")
+
+    def passes(files):
+        out = subprocess.run([sys.executable, TIDY, "clang_changed", "--source", tree, "--build", tree], capture_output=True, text=True)
+        assert out.returncode == 0 and f"checking {files} files" in out.stderr, out
+
+    if not shutil.which("clang-tidy-14"):
+        print("skipped: the checks of clang-tidy, because clang-tidy-14 is not installed")
+        return
     shutil.copy(os.path.join(os.path.dirname(TIDY), "../../.clang-tidy"), tree)
     write(os.path.join(tree, "compile_commands.json"), json.dumps(
         [{"directory": tree, "file": os.path.join(tree, n), "command": f"clang -c {n}"} for n in ("old.c", "tests/new.c")]))
     write(os.path.join(tree, "old.c"), "int OldName;\n")
     git("init")
     git("add", ".")
-    git("commit", "-m", "release")
-    os.environ["TOCSIN_LINT_BASE"] = "HEAD"
-    subprocess.run([sys.executable, TIDY, "clang_changed", "--source", tree, "--build", tree], check=True)
+    commit(day=1)
+    write(os.path.join(tree, "old.c"), "int OldName = 1;\n")
+    commit(day=2)
+    commit(day=3)
+    os.environ.pop("TOCSIN_LINT_BASE", None)
+    os.environ["XDG_CACHE_HOME"] = os.path.join(tree, ".git/first-machine")
+    passes(files=0)
     write(os.path.join(tree, "tests/new.c"), "long NewName = 1;\n")
     git("add", ".")
     expect("a clang-tidy finding in a new test", "clang_changed", tree, tree, "new.c:1:6: error: invalid case style")
     expect("a clang-tidy finding in an unchanged file", "clang", tree, tree, "old.c:1:5: error: invalid case style")
     write(os.path.join(tree, "old.c"), "int OldName = 2;\n")
     expect("a clang-tidy finding in a changed file", "clang_changed", tree, tree, "old.c:1:5: error: invalid case style")
+    git("checkout", "old.c")
+    for _ in range(10):
+        commit(day=5)
+    os.environ["XDG_CACHE_HOME"] = os.path.join(tree, ".git/second-machine")
+    expect("a finding ten commits ago, on a new machine", "clang_changed", tree, tree, "new.c:1:6")
+    commit(day=9)
+    expect("a finding that has left the window", "clang_changed", tree, tree, "new.c:1:6")
+    write(os.path.join(tree, "tests/new.c"), "long new_name = 1;\n")
+    passes(files=1)
+    git("stash")
+    expect("a finding whose fix was not committed", "clang_changed", tree, tree, "new.c:1:6")
+    git("stash", "pop")
+    commit(day=9)
+    passes(files=1)
+    passes(files=0)
 
 
 def main():

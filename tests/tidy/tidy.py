@@ -4,19 +4,26 @@
 usage: tidy.py CHECK --source DIR --build DIR
 CHECK: purity words unbuilt headers format metrics runbooks bugs scripts clang clang_changed
 Prints each offence as `file:line: text`; exits 1 if there was any. clang runs clang-tidy on all C files, which takes
-many minutes. clang_changed runs it on those that differ from LINT_BASE. Both need the build directory of the preset `clang`.
+many minutes. clang_changed runs it on those that differ from the lint base. Both need the build directory of the preset `clang`.
 """
 import argparse
 import concurrent.futures
 import json
 import os
 import re
+import shutil
 import subprocess
 import sys
 import tempfile
 
-# A commit up to which every changed C file has passed clang-tidy. After a large change, run `clang_changed` and move this forward.
-LINT_BASE = "4acff8e39939931317ff481f4ffc35c5a8836715"
+# Each version of clang-tidy has different checks, and the sources follow those of this version.
+CLANG_TIDY = "clang-tidy-14"
+# The commits that have passed clang-tidy, one on each line. All of a user's clones share this file.
+LINTED = os.path.join(os.environ.get("XDG_CACHE_HOME") or os.path.expanduser("~/.cache"), "tocsin/linted-commits")
+# A machine without such a record assumes that CI has checked the commits that are this much older than HEAD.
+LINT_WINDOW_S = 12 * 3600
+# All files passed at this commit, so the lint base is never older. It does not need to be updated.
+OLDEST_LINT_BASE = "4acff8e39939931317ff481f4ffc35c5a8836715"
 
 PURE_ARCHIVES = ["libbase.a", "libcore.a", "libedge_core.a", "libglobal_core.a"]
 
@@ -139,9 +146,9 @@ def check_headers(source, build):
 
 def check_format(source, build):
     names = tracked(source, (".c", ".h", ".cc"))
-    out = subprocess.run(["clang-format-14", "--dry-run", *names], cwd=source, capture_output=True, text=True)
+    out = subprocess.run(["clang-format", "--dry-run", *names], cwd=source, capture_output=True, text=True)
     for name in sorted({line.split(":", 1)[0] for line in out.stderr.splitlines() if ": warning: " in line}):
-        yield f"{name}:1: run clang-format-14 -i"
+        yield f"{name}:1: run {shutil.which('clang-format')} -i"
 
 
 def check_bugs(source, build):
@@ -260,7 +267,7 @@ def check_runbooks(source, build):
 
 def clang_tidy(source: str, build: str, names: list[str]) -> list[str]:
     def findings(name: str) -> list[str]:
-        out = subprocess.run(["clang-tidy-14", "--quiet", "-p", build, name], cwd=source, capture_output=True, text=True, check=False)
+        out = subprocess.run([CLANG_TIDY, "--quiet", "-p", build, name], cwd=source, capture_output=True, text=True, check=False)
         found = [line.removeprefix(source + "/") for line in out.stdout.splitlines() if re.search(r"(warning|error): ", line)]
         return found if found or out.returncode == 0 else [f"{name}:1: clang-tidy failed: {out.stderr.strip()}"]
 
@@ -273,19 +280,44 @@ def check_clang(source: str, build: str) -> list[str]:
     return clang_tidy(source, build, tracked(source, (".c",)))
 
 
-def check_clang_changed(source: str, build: str) -> list[str]:
-    """Runs clang-tidy on the C files that differ from LINT_BASE, including tests and uncommitted files."""
-    def git(*args: str) -> subprocess.CompletedProcess[str]:
-        return subprocess.run(["git", "-C", source, *args], capture_output=True, text=True, check=False)
+def git(source: str, *args: str) -> list[str]:
+    return subprocess.run(["git", "-C", source, *args], stdout=subprocess.PIPE, text=True, check=True).stdout.splitlines()
 
-    for base in (os.environ.get("TOCSIN_LINT_BASE", LINT_BASE), "HEAD~5"):
-        changed = git("diff", "--name-only", "--diff-filter=d", base, "--", "*.c")
-        if changed.returncode == 0:
-            names = changed.stdout.splitlines() + git("ls-files", "--others", "--exclude-standard", "*.c").stdout.splitlines()
-            print(f"checking {len(names)} files that differ from {base}", file=sys.stderr)
-            return clang_tidy(source, build, names)
-    print("skipped: this copy has no Git history, so the changed files cannot be determined", file=sys.stderr)
-    return []
+
+def record_linted(commit: str) -> None:
+    os.makedirs(os.path.dirname(LINTED), exist_ok=True)
+    with open(LINTED, "a", encoding="utf-8") as f:
+        print(commit, file=f)
+
+
+def lint_base(source: str) -> str:
+    """Returns the newest ancestor of HEAD that has passed on this machine, or else the last one before the window."""
+    linted = {line.strip() for _, line in lines(source, LINTED)} if os.path.exists(LINTED) else set()
+    ancestors = git(source, "rev-list", "HEAD")
+    if base := next((commit for commit in ancestors if commit in linted), None):
+        return base
+    start = int(git(source, "log", "-1", "--format=%ct")[0]) - LINT_WINDOW_S
+    candidates = {OLDEST_LINT_BASE, ancestors[-1], *git(source, "rev-list", "-1", "--first-parent", f"--min-age={start}", "HEAD")}
+    base = next(commit for commit in ancestors if commit in candidates)
+    record_linted(base)  # Otherwise, a finding would disappear when its commit leaves the window.
+    return base
+
+
+def check_clang_changed(source: str, build: str) -> list[str]:
+    """Runs clang-tidy on the C files that differ from the lint base, including tests and uncommitted files."""
+    if not os.path.exists(os.path.join(source, ".git")):
+        print("skipped: this copy has no Git history, so the changed files cannot be determined", file=sys.stderr)
+        return []
+    chosen = os.environ.get("TOCSIN_LINT_BASE")
+    base, head = chosen or lint_base(source), git(source, "rev-parse", "HEAD")[0]
+    uncommitted = git(source, "diff", "--name-only", "HEAD", "--", "*.c", "*.h", "*.clang-tidy")
+    names = git(source, "diff", "--name-only", "--diff-filter=d", base, "--", "*.c")
+    names += git(source, "ls-files", "--others", "--exclude-standard", "*.c")
+    print(f"checking {len(names)} files that differ from {base}", file=sys.stderr)
+    found = clang_tidy(source, build, names)
+    if not (found or chosen or uncommitted) and set(names) <= compiled(source, build):
+        record_linted(head)
+    return found
 
 
 CHECKS = {n[len("check_"):]: f for n, f in globals().items() if n.startswith("check_")}
@@ -297,6 +329,9 @@ def main():
     parser.add_argument("--source", required=True)
     parser.add_argument("--build", required=True)
     args = parser.parse_args()
+    if args.check.startswith("clang") and not shutil.which(CLANG_TIDY):
+        print(f"skipped: {CLANG_TIDY} is not installed, and other versions have different checks; use Debian 12", file=sys.stderr)
+        return 0
     offences = 0
     for offence in CHECKS[args.check](os.path.abspath(args.source), os.path.abspath(args.build)):
         print(offence, flush=True)
