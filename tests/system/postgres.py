@@ -3,6 +3,7 @@ from __future__ import annotations
 
 import ctypes
 import os
+import platform
 import pwd
 import shutil
 import signal
@@ -13,13 +14,15 @@ from pathlib import Path
 from cluster import wait_for
 
 ROOT = Path(__file__).resolve().parents[2]
-PROGRAMS = "postgresql-15/usr/lib/postgresql/15/bin"
+VERSION = 15 if platform.freedesktop_os_release().get("VERSION_CODENAME") == "bookworm" else 17
+PACKAGE = f"postgresql-{VERSION}"
+PROGRAMS = f"{PACKAGE}/usr/lib/postgresql/{VERSION}/bin"
 
 
 def fetch() -> str:
     folder = os.path.abspath(os.environ["FETCHED"])
     os.makedirs(folder, exist_ok=True)
-    subprocess.run(["bash", "-ec", '. deploy/lib/packages.sh; fetch_package postgresql-15 "$1"', "fetch", folder], check=True, cwd=ROOT)
+    subprocess.run(["bash", "-ec", f'. deploy/lib/packages.sh; fetch_package {PACKAGE} "$1"', "fetch", folder], check=True, cwd=ROOT)
     return os.path.join(folder, PROGRAMS)
 
 
