@@ -60,6 +60,25 @@ install_packages() {
     fi
 }
 
+is_debian_12() {
+    grep -qsx VERSION_CODENAME=bookworm /etc/os-release
+}
+
+# download_from_debian_12 NAME: Downloads a package into the current directory, without changing the system's APT sources or lists.
+download_from_debian_12() {
+    local mirror apt=(apt-get -qq -o "Dir::Etc::SourceList=$PWD/apt/sources.list" -o Dir::Etc::SourceParts=/dev/null
+        -o "Dir::State::Lists=$PWD/apt/lists" -o "Dir::Cache=$PWD/apt")
+    # shellcheck disable=SC2016 # apt-get expands the field.
+    mirror=$(apt-get indextargets --format '$(REPO_URI)' 'Label: Debian' | head -n 1)
+    if [ -z "$mirror" ]; then
+        echo "cannot download $1 because APT knows no Debian mirror; run apt-get update and try again" >&2
+        return 1
+    fi
+    mkdir -p apt/lists/partial
+    echo "deb [signed-by=/usr/share/keyrings/debian-archive-keyring.gpg] $mirror bookworm main" >apt/sources.list
+    quietly "${apt[@]}" update && quietly "${apt[@]}" download "$1" && rm -r apt
+}
+
 # fetch_package NAME DIR: Unpacks a Debian package into DIR/NAME without installing it, so no service is started or changed.
 fetch_package() {
     mkdir -p "$2" || return 1
@@ -72,7 +91,9 @@ fetch_package_locked() {
     echo "Downloading the Debian package $name"
     rm -rf "$dir" "$new"
     mkdir -p "$new"
-    if ! (cd "$new" && apt-get download -qq "$name" >/dev/null 2>&1); then
+    if [ "$name" = prometheus-alertmanager ] && ! is_debian_12; then # The compatibility tests describe its version 0.25.
+        (cd "$new" && download_from_debian_12 "$name") || return 1
+    elif ! (cd "$new" && apt-get download -qq "$name" >/dev/null 2>&1); then
         quietly as_root apt-get update -qq || return 1
         (cd "$new" && quietly apt-get download -qq "$name") || {
             echo "apt-get could not download the package $name" >&2
