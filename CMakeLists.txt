@@ -64,14 +64,16 @@ if(CMAKE_BUILD_TYPE STREQUAL "Release")
     target_link_options(tocsin_flags INTERFACE -pie -Wl,-z,relro,-z,now)
 endif()
 
-# Use a faster linker for debug builds if one is installed. With hundreds of test executables, GNU ld would account for a third of
-# the build time.
-if(CMAKE_BUILD_TYPE STREQUAL "Debug" AND NOT TOCSIN_FUZZ AND NOT CMAKE_EXE_LINKER_FLAGS MATCHES "-fuse-ld=")
-    find_program(TOCSIN_LINKER NAMES ld.mold ld.gold)
-    if(TOCSIN_LINKER)
-        string(REGEX REPLACE ".*/ld\\." "-fuse-ld=" linker ${TOCSIN_LINKER})
-        add_link_options(${linker})
+# Use a faster linker for debug builds and tests if one is installed. With hundreds of test executables, GNU ld would account for a third
+# of the build time.
+if(NOT TOCSIN_FUZZ AND NOT CMAKE_EXE_LINKER_FLAGS MATCHES "-fuse-ld=")
+    find_program(linker NAMES ld.mold ld.gold NO_CACHE)
+    if(linker)
+        string(REGEX REPLACE ".*/ld\\." "-fuse-ld=" TOCSIN_FAST_LINKER ${linker})
     endif()
+endif()
+if(CMAKE_BUILD_TYPE STREQUAL "Debug")
+    add_link_options(${TOCSIN_FAST_LINKER})
 endif()
 
 # Defines a static library from all source files under the given directories, so new files there are built automatically. The

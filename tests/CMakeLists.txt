@@ -7,6 +7,7 @@ add_custom_target(unit_tests)
 set(TOCSIN_IDLE_TIMEOUT 4500)
 
 add_subdirectory(bench)
+add_link_options(${TOCSIN_FAST_LINKER}) # The benchmarks above are linked like the programs.
 add_subdirectory(sim)
 
 # A release build works without cmocka, so that users who only want the binaries need not install it.
