@@ -23,6 +23,8 @@
  * can buffer while the application is busy. A larger body could close the TCP receive window, and
  * Linux counts that toward the timeout even if the window probes are answered. */
 #define SMALL_BODY_BYTES KIB(32)
+/* Six hours, which is the longest Retry-After delay that libcurl 8.14 reports. */
+#define RETRY_AFTER_LIMIT_S 21600
 #define KEEPALIVE_S 15L
 /* Keepalive probes for connections without the unacknowledged_ms timeout. */
 #define KEEPALIVE_PROBES 2
@@ -668,7 +670,7 @@ static void finish(struct client_pool *p, struct client_transfer *t, CURLcode rc
     r.status = t->begun ? (int)status : 0;
     r.body = buf_str(&t->body);
     r.content_type = type != NULL ? str_from(type) : STR_EMPTY;
-    r.retry_after_ms = clamp_i64(retry_after_s, 0, MS_PER_DAY / MS_PER_S) * MS_PER_S;
+    r.retry_after_ms = clamp_i64(retry_after_s, 0, RETRY_AFTER_LIMIT_S) * MS_PER_S;
     set_error_message(t, rc, &r);
     t->socket = rc == CURLE_OK && t->connect_only ? dup_socket(t) : -1;
     transfer_detach(p,

@@ -164,12 +164,13 @@ static bool reply_with_long_retry_after(struct str request UNUSED, struct buf *r
     return true;
 }
 
-static void retry_after_is_capped_at_one_day(void **state)
+static void retry_after_is_capped_at_six_hours(void **state)
 {
     struct fixture *f = *state;
 
     raw_server_answer(f->server, reply_with_long_retry_after, NULL);
-    assert_int_equal(send_and_wait(f, "/", (struct client_request){0})->retry_after_ms, MS_PER_DAY);
+    assert_int_equal(send_and_wait(f, "/", (struct client_request){0})->retry_after_ms,
+                     MS_PER_DAY / 4);
 }
 
 static void request_has_only_the_given_method_headers_and_body(void **state)
@@ -577,7 +578,7 @@ int main(void)
 #define ONE_CONNECTION(f) cmocka_unit_test_setup_teardown(f, setup_one_connection, teardown)
     const struct CMUnitTest tests[] = {
         TEST(any_response_status_gives_outcome_ok),
-        TEST(retry_after_is_capped_at_one_day),
+        TEST(retry_after_is_capped_at_six_hours),
         ONE_CONNECTION(request_has_only_the_given_method_headers_and_body),
         TEST(proxy_environment_variable_is_ignored),
         TEST(connections_are_reused),
