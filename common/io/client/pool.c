@@ -18,6 +18,7 @@
 
 /* A response buffer up to this size is kept for the next transfer. */
 #define BODY_KEPT_BYTES KIB(64)
+#define HEADERS_TOO_LARGE "the response headers are too large"
 
 /* unacknowledged_ms is applied only to request bodies up to this size, which the receiver's kernel
  * can buffer while the application is busy. A larger body could close the TCP receive window, and
@@ -157,7 +158,7 @@ static size_t on_header(char *data, size_t size, size_t n, void *arg)
         start_body_timeout(t);
     t->header_bytes += size * n;
     if (t->header_bytes > CLIENT_ANSWER_HEADER_BYTES_MAX) {
-        t->too_large = "the response headers are too large";
+        t->too_large = HEADERS_TOO_LARGE;
         return CURL_WRITEFUNC_ERROR;
     }
     return size * n;
@@ -663,6 +664,11 @@ static void finish(struct client_pool *p, struct client_transfer *t, CURLcode rc
     /* The response predates the request, for example a 408 sent on the idle connection. */
     if (rc == CURLE_OK && hit_closed_connection(t))
         rc = CURLE_RECV_ERROR;
+#if CURL_AT_LEAST_VERSION(8, 6, 0)
+    /* libcurl has its own limits for the number of headers and the length of each. */
+    if (rc == CURLE_TOO_LARGE && status != 0)
+        t->too_large = HEADERS_TOO_LARGE;
+#endif
     t->unresolved = rc == CURLE_COULDNT_RESOLVE_HOST;
     r.outcome = classify_outcome(t, rc, sent);
     r.timed_out = rc == CURLE_OPERATION_TIMEDOUT;
