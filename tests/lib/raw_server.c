@@ -80,7 +80,9 @@ static bool respond(struct conn *c, const char *head, size_t n)
         return true;
     if (is_path(head, "/hang"))
         return true;
-    if (is_path(head, "/close") || (is_path(head, "/once") && c->requests > 1)) {
+    /* An HTTP/2 connection starts with "PRI *", and this server supports only HTTP/1.1. */
+    if (is_path(head, "*") || is_path(head, "/close") ||
+        (is_path(head, "/once") && c->requests > 1)) {
         conn_free(c);
         return false;
     }
