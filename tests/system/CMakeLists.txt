@@ -16,8 +16,8 @@ target_link_libraries(quiet_week PRIVATE sim_lib)
 add_executable(copy_history copy_history.c)
 target_link_libraries(copy_history PRIVATE global_io)
 
-# tests/run runs these tests of the web interface, the CLI and the import with the release build. README.md names the tests that cover
-# the same code under sanitizers.
+# Even tests/run --full runs these tests of the web interface, the CLI and the import with the release build. README.md names the tests
+# that cover the same code under sanitizers.
 set(unsanitized
     audit_and_reports digest_web edge_web frame incident list login_view many_alerts schedule_views sso_browser web_files web_links
     web_login web_presence web_proxy web_teams web_views outage_views
