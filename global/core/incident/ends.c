@@ -2,6 +2,7 @@
 
 #include "common/base/vec.h"
 #include "global/core/config/config.h"
+#include "global/core/incident/ack_coverage.h"
 #include "global/core/incident/ack_list.h"
 #include "global/core/incident/incident_table.h"
 #include "global/core/incident/older_releases.h"
@@ -34,7 +35,7 @@ bool ends_include(const struct global *g, const struct incident *i, const struct
     return stream_cursors_has(&i->ends.rows, m->stream->uuid, m->s.epoch, m->firing.last.episode);
 }
 
-static void begin_firings(struct incident *i, int64_t after_mono_ms)
+static void begin_firings(const struct global *g, struct incident *i, int64_t after_mono_ms)
 {
     struct member *m;
 
@@ -42,6 +43,8 @@ static void begin_firings(struct incident *i, int64_t after_mono_ms)
         if (m->firing.previous.to_mono_ms < after_mono_ms &&
             m->firing.episode.from_mono_ms >= after_mono_ms)
             episodes_begin_firing(m);
+        if (i->unnamed_since_mono_ms == 0)
+            i->unnamed_since_mono_ms = new_alert_since_mono(g, m);
     }
 }
 
@@ -59,7 +62,7 @@ void ends_record(struct global *g, struct incident *i, const struct incident_gap
     i->refired_mono_ms = gap->to_mono_ms;
     i->flapping |= notified;
     if (notified)
-        begin_firings(i, gap->to_mono_ms);
+        begin_firings(g, i, gap->to_mono_ms);
     if (m != NULL) {
         stream_cursors_add(
             &i->ends.rows, str_from(m->stream->uuid),

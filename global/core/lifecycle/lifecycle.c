@@ -408,6 +408,7 @@ static struct incident *forced_original(const struct global *g, const struct ded
 
     if (continues_forced_firing(g, m)) {
         forced_alerts_add(m->incident, m);
+        gaps_close(m->incident, m->firing.episode.from_mono_ms);
         return m->incident;
     }
     if (newest > 1)
@@ -598,7 +599,8 @@ void incident_on_member(struct global *g, struct member *m, enum member_change c
     incident_alerts_changed(g, m->incident);
     review_end(g, m, change, out);
     /* A restart would lose a gap that waits for a throttled review. */
-    if (throttle_applies(m->incident) && incident_has_ack(m->incident))
+    if (throttle_applies(m->incident) && m->incident->firing_sites.n == 1 &&
+        incident_has_ack(m->incident))
         incident_review_gaps(g, m->incident, out);
     /* Remove a carried-over member once it resolves, so that a later firing counts as a new alert
      * that no existing ack covers. */

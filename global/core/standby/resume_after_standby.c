@@ -284,6 +284,22 @@ static void revoke_ended_ack(struct global *g, struct incident *i, struct ack *a
         escalate_restart(g, i, STR_EMPTY);
 }
 
+/* Returns the last row up to which the ack covers the incident. An alert with another standby ID
+ * was not in the answered page (M3). */
+static uint64_t covered_cursor(const struct incident *i, const struct standby_report *d)
+{
+    struct report_cache cache = {0};
+    uint64_t cursor = d->r.ack.seq;
+    const struct member *m;
+
+    TAILQ_FOREACH (m, &i->holding, holding_link) {
+        if (m->firing.first.episode <= cursor && m->firing.first.epoch == d->r.ack.epoch &&
+            strcmp(m->stream->uuid, d->r.ack.stream) == 0 && cached_report(&cache, m) != d)
+            cursor = m->firing.first.episode - 1;
+    }
+    return cursor;
+}
+
 /* Adds an acknowledgement from an edge to the incident. It covers the alerts that this edge had
  * reported when it accepted the acknowledgement. Returns NULL if the incident has no room for
  * another acknowledgement. */
@@ -291,7 +307,7 @@ static struct ack *add_standby_ack(struct global *g, struct incident *i,
                                    const struct standby_report *d, struct out *out)
 {
     struct str id = str_from(d->r.ack.id), by = str_from(d->r.ack.by);
-    struct stream_position at = {.epoch = d->r.ack.epoch, .cursor = d->r.ack.seq};
+    struct stream_position at = {.epoch = d->r.ack.epoch, .cursor = covered_cursor(i, d)};
     struct ack *a = ack_add(g, i, id, by, d->r.ack.at_wall_ms);
 
     if (a == NULL)
