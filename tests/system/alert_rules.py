@@ -18,7 +18,7 @@ def prometheus_folder() -> str:
     """Where Debian's Prometheus is unpacked: tests/run has done so for the quickstart, others for themselves."""
     programs, own = os.path.abspath(os.environ["PROGRAMS"]), os.path.abspath(os.environ["FETCHED"])
     for folder in (os.path.join(ROOT, "build/quickstart"), os.path.join(programs, "tests/compat/debian"), own):
-        if os.path.exists(os.path.join(folder, "prometheus/usr/bin/promtool")):
+        if os.path.exists(os.path.join(folder, "prometheus/usr/bin/prometheus")):
             return os.path.join(folder, "prometheus/usr/bin")
     os.makedirs(own, exist_ok=True)
     subprocess.run(["bash", "-ec", '. deploy/lib/packages.sh; fetch_prometheus "$1"', "fetch", own], check=True, cwd=ROOT)
@@ -26,7 +26,12 @@ def prometheus_folder() -> str:
 
 
 def promtool(*args: str) -> subprocess.CompletedProcess[str]:
-    return subprocess.run([os.path.join(prometheus_folder(), "promtool"), *args], capture_output=True, text=True, timeout=1800, check=False)
+    program = os.path.join(prometheus_folder(), "promtool")
+    if not os.path.exists(program):  # Debian 13 packages it separately.
+        own = os.path.abspath(os.environ["FETCHED"])
+        subprocess.run(["bash", "-ec", '. deploy/lib/packages.sh; fetch_package promtool "$1"', "fetch", own], check=True, cwd=ROOT)
+        program = os.path.join(own, "promtool/usr/bin/promtool")
+    return subprocess.run([program, *args], capture_output=True, text=True, timeout=1800, check=False)
 
 
 class Case:
