@@ -706,7 +706,7 @@ static void apply_accept_decision(struct transport *t, uint64_t number, uint64_t
     (void)bufferevent_enable(c->bev, EV_READ | EV_WRITE);
     /* With TLS, data may have arrived together with the first frame. */
     if (evbuffer_get_length(bufferevent_get_input(c->bev)) > 0)
-        bufferevent_trigger(c->bev, EV_READ, BEV_OPT_DEFER_CALLBACKS | BEV_TRIG_IGNORE_WATERMARKS);
+        bufferevent_trigger(c->bev, EV_READ, BEV_TRIG_DEFER_CALLBACKS | BEV_TRIG_IGNORE_WATERMARKS);
 }
 
 static void close_conn(struct conn *c)

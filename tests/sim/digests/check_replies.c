@@ -78,7 +78,7 @@ static void mark_reply(struct sim *s, const struct dig_reply *r)
 {
     const struct dig_message *m = message_of(s, r);
 
-    history_mark(s, MARK_DIGEST_BY_CODE + r->kind);
+    history_mark(s, MARK_DIGEST_BY_CODE + (int)r->kind);
     if (s->nodes[r->node].edge)
         history_mark(s, MARK_DIGEST_AT_EDGE);
     if (r->node != m->node)

@@ -86,7 +86,8 @@ static void mark_digest(struct sim *s, const struct dig_message *m)
     else if (m->class == DIG_NOTICE)
         history_mark(s, MARK_DIGEST_NOTICES);
     else if (m->class == DIG_PAGE)
-        history_mark(s, s->nodes[m->node].edge ? MARK_DIGEST_STANDBY : MARK_DIGEST_SMS + m->method);
+        history_mark(s, s->nodes[m->node].edge ? MARK_DIGEST_STANDBY
+                                               : MARK_DIGEST_SMS + (int)m->method);
 }
 
 static void deliver_page(struct sim *s, size_t index)

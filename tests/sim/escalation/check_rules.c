@@ -165,7 +165,7 @@ static void check_next_method(const struct esc_incident *i, const struct esc_pag
     if (rule == u->rules_n || start == NULL || !rules_continue(i, start, deadline))
         return;
     if (has_page(i, busy ? p : start, rule, deadline))
-        history_mark(i->s, MARK_ESC_REJECTED + p->outcome - ESC_REJECTED);
+        history_mark(i->s, MARK_ESC_REJECTED + (int)(p->outcome - ESC_REJECTED));
     else if (all_failed(i, BIT(p->user), start->t, deadline))
         history_violation(
             i->s, deadline, "reach", "the %s to %s for %s failed at %.1f s, but no %s followed",
