@@ -6,9 +6,15 @@
   when: not ansible_check_mode
   environment: "{{ tocsin_ctl_environment }}"
   block:
-    - name: Keep the configuration for the next plan # noqa: deprecated-command-syntax
-      ansible.builtin.shell:
-        cmd: rm -rf current && cp -a next/files/global current
+    - name: Remove the configuration of the previous rollout
+      ansible.builtin.file:
+        path: "{{ tocsin_root }}/.rollout/current"
+        state: absent
+      changed_when: false
+
+    - name: Keep the configuration for the next plan
+      ansible.builtin.command:
+        cmd: cp -a next/files/global current
         chdir: "{{ tocsin_root }}/.rollout"
       changed_when: false
 
