@@ -252,6 +252,9 @@ def test_a_goodbye_that_leaves_a_message_out_costs_nothing(start):
     assert names(server, 2) == ["B", "B"]
     settle(edge)
     assert server.connections == 2 and server.told.empty()
+    if not subprocess.check_output(["curl-config", "--version"], text=True).startswith("libcurl 7."):
+        edge.wait_log("the connection was closed before a response was received")
+        pytest.skip("libcurl 8 does not distinguish a refused stream from a lost connection, so the first attempt counts as failed")
     assert 'alertmanager_notification_requests_failed_total{integration="webhook"} 0' in edge.ask("GET", "/metrics")[1]
 
 
