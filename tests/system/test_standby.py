@@ -11,6 +11,7 @@ from cluster import PASSWORD, USER, Cluster, Receiver, free_port_base, wait_for
 
 SITE = "fra1"
 GLOBAL_YML = """\
+silent_after: 1h
 receivers:
   - {name: pager, webhook_configs: [{url: "@RECEIVER@/pager"}]}
 teams:
