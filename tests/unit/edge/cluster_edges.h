@@ -7,6 +7,8 @@
 #include "common/core/gossip/wire/nflog_record.h"
 #include "common/core/gossip/wire/state_parts.h"
 
+#include <stdio.h>
+
 #define CONFIG_TO(hooks, group_interval) \
     "route:\n" \
     "  receiver: team\n" \

@@ -11,6 +11,8 @@
 #include "edge/core/standby/standby_internal.h"
 #include "edge/core/uplink/uplink.h"
 
+#include <stdio.h>
+
 #define AM \
     "route: {receiver: team, group_wait: 1s}\n" \
     "receivers:\n" \

@@ -21,6 +21,8 @@
 #include "global/core/sites/site_liveness.h"
 #include "tests/lib/test.h"
 
+#include <stdio.h>
+
 #define UUID_A "11111111-1111-4111-8111-111111111111"
 #define UUID_B "22222222-2222-4222-8222-222222222222"
 #define UUID_C "33333333-3333-4333-8333-333333333333"
