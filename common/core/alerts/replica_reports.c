@@ -10,7 +10,7 @@
 bool sender_is_evaluator(struct str user_agent, struct str generator_url)
 {
     if (str_starts(user_agent, STR("Go-http-client/")))
-        return str_contains(generator_url, STR("/vmalert/alert?")) ||
+        return str_contains(generator_url, STR("/alert?group_id=")) ||
                (str_contains(generator_url, STR("/api/v1/")) &&
                 str_ends(generator_url, STR("/status")));
     return str_starts(user_agent, STR("Prometheus/")) || str_starts(user_agent, STR("Thanos/")) ||

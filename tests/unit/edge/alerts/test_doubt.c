@@ -189,6 +189,7 @@ static void only_the_expiry_of_an_evaluator_is_in_doubt(void **state)
         {"Prometheus/", "", "in doubt"},
         {"Thanos/0.43.0", "", "in doubt"},
         {"Go-http-client/1.1", "http://h/vmalert/alert?group_id=1&alert_id=2", "in doubt"},
+        {"Go-http-client/1.1", "http://h/vmalert/api/v1/alert?group_id=1&alert_id=2", "in doubt"},
         {"Go-http-client/2.0", "http://h/api/v1/1/2/status", "in doubt"},
         {"Go-http-client/1.1", "", "resolved"},
         {"curl/7.88.1", "http://prometheus/graph", "resolved"}};
