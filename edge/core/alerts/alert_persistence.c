@@ -116,9 +116,11 @@ static void put_own_row(const struct edge *e, struct alert *a, struct now now, s
 
     buf_reserve(&b, KIB(2)); /* enough for most alerts */
     alert_row_add(&b, a, doubt_row(e, a, now, out_arena(out)), now, out_arena(out));
-    /* This write may be delayed. If a response depends on it, the same transaction also has a spool
-     * row, which is committed without delay. */
-    out_put_delayed(out, EDGE_ROW_ALERT, alert_row_key(a->fp, key), buf_str(&b));
+    /* The write may be delayed unless a response depends on it. */
+    if (a->forward_txn == out_txn(out))
+        out_put(out, EDGE_ROW_ALERT, alert_row_key(a->fp, key), buf_str(&b));
+    else
+        out_put_delayed(out, EDGE_ROW_ALERT, alert_row_key(a->fp, key), buf_str(&b));
     a->own_row = true;
     if (a->forward_txn == EDGE_TXN_REJECTED)
         a->forward_txn = out_txn(out);

@@ -284,6 +284,9 @@ void edge_alert_changed(struct edge *e, struct alert *a, enum alert_change chang
                 "alert group limit reached; some receivers will not be notified of an alert",
                 KV("groups", groups_count(edge_groups(e))));
     forward(e, a, change, admitted, now, out);
+    /* I1 also covers the changes that a repeated resolve causes, which have no spool row. */
+    if (forwarded && a->forwarded && (change == ALERT_RESOLVED || change == ALERT_REFIRED))
+        a->forward_txn = out_txn(out);
     /* if `forwarded` changed, the row has already been written together with the spool row */
     if (must_store && a->forwarded == forwarded)
         edge_put_alert_row(e, a, now, out);

@@ -141,7 +141,7 @@ static void reject_post(const struct engine_request *r, const char *json, struct
 struct post_count {
     size_t unknown;  /* alerts that are not in the alert table yet */
     size_t episodes; /* alerts that would start being forwarded */
-    size_t ended;    /* forwarded alerts that would resolve */
+    size_t changes;  /* other changes whose commit the response would wait for */
 };
 
 static struct post_count count_post(const struct edge *e, const struct api_post *post,
@@ -156,7 +156,7 @@ static struct post_count count_post(const struct edge *e, const struct api_post 
 
         count.unknown += a == NULL;
         count.episodes += firing && !forwarded && edge_forwards(e, in->labels);
-        count.ended += !firing && forwarded;
+        count.changes += a != NULL && (firing ? a->kept_firing : forwarded || a->in_doubt);
     }
     return count;
 }
@@ -335,7 +335,7 @@ static void post_alerts(struct edge *e, const struct engine_request *r, struct n
         reject_post(r, "\"too many alerts; the edge has reached its --alerts.max limit\"", out);
         return;
     }
-    if (count.episodes + count.ended > 0 &&
+    if (count.episodes + count.changes > 0 &&
         edge_store_queue_is_full(e, FORWARDED_BYTES(r->body.n), now)) {
         routes->count.posts_rejected_queue++;
         reject_post(

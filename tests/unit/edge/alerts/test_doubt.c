@@ -54,7 +54,7 @@ static void repeat(struct driver *d, const struct replica *r)
                                          .user_agent = str_from(r->agent),
                                          .body = buf_str(&b)};
     driver_step(d, &in);
-    assert_int_equal(status(d, in.request.id), 200);
+    assert_int_equal(status(d, in.request.id), d->manual_store ? 0 : 200);
 }
 
 static void fire(struct driver *d, struct replica *r)
@@ -309,6 +309,21 @@ static void a_kept_alert_survives_restart_and_sweep_until_it_expires(void **stat
                             row_of(*state, "Down").fp));
 }
 
+static void the_return_of_a_kept_alert_waits_for_its_commit(void **state)
+{
+    struct driver *d = *state;
+    unsigned delayable;
+    PAIR("Down");
+
+    lose_target(d, &a, &b);
+    delayable = d->txns_delayable;
+    d->manual_store = true;
+    fire(d, &a);
+    assert_int_equal(d->txns_delayable, delayable);
+    driver_stored(d, d->txn, STORE_OK);
+    assert_int_equal(status(d, d->next_request - 1), 200);
+}
+
 static void a_kept_alert_survives_a_suspension(void **state)
 {
     struct driver *d = *state;
@@ -487,6 +502,7 @@ int main(void)
         EDGE_TEST(a_flapping_replica_does_not_displace_a_firing_one),
         EDGE_TEST(a_repeated_resolve_affects_only_the_alertmanager_view),
         EDGE_TEST(a_kept_alert_survives_restart_and_sweep_until_it_expires),
+        EDGE_TEST(the_return_of_a_kept_alert_waits_for_its_commit),
         EDGE_TEST(a_kept_alert_survives_a_suspension),
         EDGE_TEST(silences_and_time_intervals_apply_to_a_kept_alert),
         EDGE_TEST(inhibition_of_pages_outlasts_any_source),
