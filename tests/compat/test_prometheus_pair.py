@@ -14,7 +14,7 @@ import pytest
 ROOT = os.path.join(os.path.dirname(os.path.abspath(__file__)), "../..")
 sys.path.insert(0, os.path.join(ROOT, "deploy/lib"))
 
-from cluster import HOST, Cluster, Receiver, free_port_base, request, wait_for  # noqa: E402
+from cluster import HOST, Cluster, Receiver, free_port_base, request, wait_for
 
 PATIENCE_S = 180
 # Both exceed the 15 seconds after which a certain resolve is notified.
@@ -102,7 +102,7 @@ class Site(Cluster):
 
     def received(self, status):
         text = wait_for("the metrics", PATIENCE_S, lambda: request(self.edge_url("fra1", "e1") + "/metrics")[1])
-        return sum(map(float, re.findall(rf'^alertmanager_alerts_received_total{{.*"{status}".*}} (\S+)$', text, re.M)))
+        return sum(map(float, re.findall(rf'^alertmanager_alerts_received_total{{.*"{status}".*}} (\S+)$', text, re.MULTILINE)))
 
     def wait_for_posts(self, status, rounds=1):
         want = self.received(status) + rounds * len(ALL)
@@ -198,7 +198,8 @@ def test_only_real_changes_cause_messages(site):
     for event in (restart_both_replicas, miss_a_scrape, lose_the_target, recover_causes_before_symptoms):
         before = site.messages()
         event(site)
-        needless[event.__name__] = collections.Counter((name.split("_")[0], status) for name, status in (site.messages() - before).elements())
+        sent = (site.messages() - before).elements()
+        needless[event.__name__] = collections.Counter((name.split("_")[0], status) for name, status in sent)
     assert not any(needless.values()), "\n".join(f"{event}: {dict(counts)}" for event, counts in needless.items())
     wait_for("20 acknowledged incidents at every node", PATIENCE_S, lambda: all(site.acknowledged(g) == ACKED for g in site.globals))
 
