@@ -30,7 +30,7 @@ class OnePhone(Cluster):
         super().start(name, [os.path.join(self.other_programs.get(name, folder), program), *argv[1:]])
 
     def launch(self, policy: dict[str, Any] | None = None, standby_delay: str = "1h", digest: bool = False, **settings: Any) -> None:
-        sms = self.phones.receiver("sms", phones.NUMBERS["ann"], answer_url=self.global_url("g1"))
+        sms = self.phones.receiver("sms", phones.NUMBERS["ann"], answer_url=self.global_url("g1") + "/api/v1/twilio")
         hook = {"digest": digest, "webhook_configs": [{"url": "@RECEIVER@/ann"}]}
         self.federation_extra += as_yaml(
             duty={"lease": "10s", "heartbeat": "1s"}, receivers=[self.phones.receiver("sms", phones.NUMBERS["ann"]) | hook],

@@ -41,7 +41,7 @@ def restart(c: OnePhone, nodes: list[str]) -> None:
             c.start_edge(*node.split("/"))
         c.wait_ready(node, PATIENCE_S)
     for node in nodes:
-        c.wait_for_incident(node, alerts=1)
+        c.wait_for_incident(node, title="DiskFull")
 
 
 def wait_for_acknowledgement(c: OnePhone, nodes: list[str]) -> None:

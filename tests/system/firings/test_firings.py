@@ -1,4 +1,5 @@
 """An answer covers the firings that its message named, through short gaps, and every other firing pages (rules M1 to M3)."""
+import re
 from collections.abc import Iterator
 from contextlib import closing
 from pathlib import Path
@@ -39,7 +40,7 @@ def test_an_answer_during_a_gap_of_a_flapping_alert_counts(c: OnePhone, node: st
     if answer == "link":
         assert c.acknowledge(page, node) == 200
     else:
-        phones.reply(text, answer)
+        assert re.search("Acknowledged|Snoozed", phones.reply(text, answer))
     c.fire("a")
     c.wait_for_incident(node, state="acknowledged", acked_by="ann")
     assert len(c.pages()) == 2
@@ -60,7 +61,7 @@ def test_an_answer_after_a_dip_counts(c: OnePhone, node: str, answer: str) -> No
     if answer == "link":
         assert c.acknowledge(page, node) == 200
     else:
-        phones.reply(text, answer)
+        assert re.search("Acknowledged|Snoozed", phones.reply(text, answer))
     c.wait_for_incident(node, state="acknowledged", acked_by="ann")
     assert len(c.pages()) == 1
 
@@ -84,15 +85,15 @@ def test_a_host_that_fails_again_pages_while_another_is_acknowledged(c: OnePhone
 
 @BOTH_TIERS
 def test_a_new_host_pages_after_the_policy_has_stopped(c: OnePhone, node: str) -> None:
-    c.launch({"steps": [{"notify": [{"user": "ann"}], "delay": "2s"}], "on_exhausted": "stop"})
+    c.launch({"steps": [{"notify": [{"user": "ann"}], "delay": "2s"}] * 2, "on_exhausted": "stop"})
     c.fire("a")
-    c.page(1)
+    c.page(2)
     wait_for("the end of the policy", PATIENCE_S, lambda: c.incidents("g1")[0].get("terminal"))
     c.fire("b")
     path = f"/api/v1/incidents/{c.incidents('g1')[0]['id']}"
     wait_for("both hosts from both edges", PATIENCE_S, lambda: len(c.ask("g1", path)[1]["members"]) == 4)
     hand_paging_to(c, node)
-    assert "b" in hosts_of(c.page(2))
+    assert "b" in hosts_of(c.page(3))
 
 
 @pytest.mark.parametrize("age_s", [0, 600], ids=["just_after", "older_start"])
