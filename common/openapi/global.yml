@@ -1435,7 +1435,6 @@ components:
         you: {type: string, description: The user who made the request.}
         by_link: {<<: *boolean, description: Whether the request used a link key.}
         called: {type: boolean, description: Whether you are an added responder who has not acknowledged yet.}
-        may_return: {type: boolean, description: "True if the incident is resolved, but you can still answer its page in case the alerts return."}
     Simulation:
       type: object
       required: [v, labels, site, at, team, timeline, end]

@@ -778,6 +778,7 @@ components:
         opened_at: *time
         acked_by: {<<: *text, description: The user of the most recent acknowledgement that is still active.}
         snoozed_until: *time
+        may_return: {type: boolean, description: "True if the incident is resolved, but you can still answer its page in case the alerts return."}
         paged_by: {type: string, description: The node that sends the incident's pages.}
     Escalation:
       type: object

@@ -26,7 +26,9 @@ struct str standby_link_url(const struct edge *e, const struct edge_config *c, s
     struct str key = ack_link_key(a, str_from(edge_standby(e)->key), id,
                                   standby_receiver_user(&f->standby, to), now);
 
-    key = ack_link_name_message(a, key, sent_wall_ms);
+    /* A shared URL may lead to an older edge, which would reject the suffix. */
+    if (f->web_url.n == 0 || edge_standby(e)->message_links)
+        key = ack_link_name_message(a, key, sent_wall_ms);
     if (key.n == 0)
         return arena_fmt(a, STR_FMT "/#/%s/" STR_FMT, STR_ARG(base), view, STR_ARG(id));
     return arena_fmt(a, STR_FMT ACK_LINK_PATH_PREFIX "/#/%s/" STR_FMT "?key=" STR_FMT,

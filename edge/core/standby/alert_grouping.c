@@ -307,6 +307,25 @@ static bool was_covered_on_standby(const struct standby *s, const char *id, uint
     return f != NULL && (f->covered || f->lapsed);
 }
 
+/* Applies the global tier's acknowledgement to an alert that has returned during the outage. */
+static void apply_gap_ack(const struct review *v, const char *id, struct candidate *f)
+{
+    bool is_limited = false;
+    const struct standby_global_ack *ack = standby_global_gap_ack(
+        v->s->global_state, uplink_spool(edge_uplink(v->e)), f->row, &is_limited);
+    struct standby_global_ack *copy;
+
+    if (ack == NULL || was_covered_on_standby(v->s, id, f->row->fp))
+        return;
+    copy = ARENA_NEW(out_arena(v->out), struct standby_global_ack);
+    *copy = *ack;
+    if (is_limited)
+        copy->ends_mono_ms = min_i64(
+            ack->ends_mono_ms, reopen_ack_ends_mono(f->row->chain.steady_mono_ms, v->s->reopen_ms));
+    if (copy->ends_mono_ms > v->now.mono_ms)
+        f->ack = copy;
+}
+
 /* Reviews one firing alert from the spool. Its page is due when the global tier would page next, or
  * immediately if no global node has received the alert. */
 static void review_spool_row(const struct spool_row *row, void *arg)
@@ -344,6 +363,8 @@ static void review_spool_row(const struct spool_row *row, void *arg)
                                  &at_site, v->now, &f.due_mono_ms, &f.ack, &global_id);
     else if (refired_within_window(v, &at_site))
         (void)standby_global_refired_due(v->s->global_state, id, &f.due_mono_ms);
+    if (f.ack == NULL && global_id.n == 0)
+        apply_gap_ack(v, id, &f);
     drop_ack_ended_by_snooze(v, id, &f);
     if (alert_label(f.alert, STR("dedup_key")).n > 0)
         apply_sender_ack(v, id, &f);

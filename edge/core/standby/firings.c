@@ -174,10 +174,13 @@ static int64_t unless_reused(const struct standby_firing *f, int64_t starts_wall
 
 struct firing standby_firing_identity(const struct edge *e, const struct standby_firing *f)
 {
+    uint64_t epoch =
+        f->epoch != 0 ? f->epoch : INT64_MAX; /* No cursor includes a rejected alert. */
+
     return (struct firing){.stream = spool_stream(uplink_spool(edge_uplink(e))).p,
                            .alert = firing_alert_id(edge_config(e)->federation->site, f->fp),
-                           .first = {f->epoch, f->first},
-                           .last = {f->epoch, f->last},
+                           .first = {epoch, f->first},
+                           .last = {epoch, f->last},
                            .first_starts_wall_ms = unless_reused(f, f->first_starts_wall_ms),
                            .last_starts_wall_ms = unless_reused(f, f->last_starts_wall_ms)};
 }

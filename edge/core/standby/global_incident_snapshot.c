@@ -26,7 +26,9 @@ struct snapshot_ack {
 struct snapshot_incident {
     struct str id;
     struct shared_incident shared; /* The merge of all nodes' mirrors. */
-    int64_t step_mono_ms;          /* When the latest step was taken. */
+    struct message_facts messages;
+    bool resolved;        /* All mirrors show it as resolved, but its alerts may return. */
+    int64_t step_mono_ms; /* When the latest step was taken. */
     /* step_mono_ms comes from the node that took the step, so it does not depend on wall clocks. */
     bool exact_step_time;
     bool lists_known; /* False if all mirrors were shortened to omit shared.notified_known. */
@@ -70,12 +72,19 @@ struct snapshot_forced { /* An alert that a user has force-resolved. */
     UT_hash_handle hh;
 };
 
+struct snapshot_gap { /* An acknowledged alert of a resolved incident. */
+    uint64_t alert;   /* See firing_alert_id. */
+    const struct snapshot_incident *incident;
+    UT_hash_handle hh;
+};
+
 struct standby_global_state {
     struct snapshot_forced *forced;
     struct arena *a;
     struct snapshot_incident *incidents;
     struct snapshot_key *keys;
     struct snapshot_alert *alerts;
+    struct snapshot_gap *gaps;
 
     /* Some mirror came from an older global node, which does not list an incident's standby IDs. */
     bool has_legacy_mirror;
@@ -88,8 +97,11 @@ void standby_global_state_free(struct standby_global_state *k)
 {
     if (k == NULL)
         return;
-    for (struct snapshot_incident *i = k->incidents; i != NULL; i = i->hh.next)
+    for (struct snapshot_incident *i = k->incidents; i != NULL; i = i->hh.next) {
         shared_incident_clear(&i->shared);
+        message_facts_clear(&i->messages);
+    }
+    HASH_CLEAR(hh, k->gaps);
     HASH_CLEAR(hh, k->incidents);
     HASH_CLEAR(hh, k->keys);
     HASH_CLEAR(hh, k->alerts);
@@ -274,6 +286,7 @@ static void add_mirror(struct standby_global_state *k, struct str incident,
     i->lists_known |= known != NULL;
     add_timing(k, i, mirror, o, received_mono_ms);
     (void)shared_incident_merge(&i->shared, mirror);
+    message_facts_read(o, &i->messages);
     if (mirror->forced)
         add_forced(k, forced);
     JSON_VIEW_EACH (keys, it) {
@@ -295,6 +308,51 @@ static void on_mirror(struct str incident, struct str body, int64_t received_mon
     if (is_incident_key(incident) && json_view_parse_object(body, scratch, &o, NULL) == 0 &&
         shared_incident_read_mirror(o, &mirror))
         add_mirror(arg, incident, &mirror, o, received_mono_ms);
+    shared_incident_clear(&mirror);
+}
+
+static void add_gap(struct standby_global_state *k, const struct snapshot_incident *i,
+                    uint64_t alert)
+{
+    struct snapshot_gap *gap;
+
+    HASH_FIND(hh, k->gaps, &alert, sizeof(alert), gap);
+    if (gap == NULL) {
+        gap = ARENA_NEW(k->a, struct snapshot_gap);
+        *gap = (struct snapshot_gap){.alert = alert, .incident = i};
+        HASH_ADD(hh, k->gaps, alert, sizeof(alert), gap);
+    }
+    if (i->received_mono_ms > gap->incident->received_mono_ms)
+        gap->incident = i;
+}
+
+/* Adds the acknowledged incidents that on_mirror has skipped because they are resolved. */
+static void on_resolved_mirror(struct str incident, struct str body, int64_t received_mono_ms,
+                               void *arg)
+{
+    struct arena *scratch CLEARED_ARENA = arena_new(0);
+    struct standby_global_state *k = arg;
+    struct shared_incident mirror = {0};
+    const struct json_view *o = NULL;
+    struct snapshot_incident *i;
+
+    HASH_FIND(hh, k->incidents, incident.p, incident.n, i);
+    if ((i == NULL || i->resolved) && is_incident_key(incident) &&
+        json_view_parse_object(body, scratch, &o, NULL) == 0 &&
+        shared_incident_read_mirror(o, &mirror) && mirror.acks.n > 0) {
+        i = get_or_add_incident(k, incident);
+        i->resolved = true;
+        i->acks_end_mono_ms = TIME_NEVER;
+        i->received_mono_ms = max_i64(i->received_mono_ms, received_mono_ms);
+        add_timing(k, i, &mirror, o, received_mono_ms);
+        (void)shared_incident_merge(&i->shared, &mirror);
+        VEC_EACH (&mirror.acks, const struct ack, a) {
+            VEC_EACH (&a->firings.listed, const struct listed_episode, episode)
+                add_gap(k, i, episode->alert);
+            VEC_EACH (&a->alerts, const uint64_t, alert)
+                add_gap(k, i, *alert);
+        }
+    }
     shared_incident_clear(&mirror);
 }
 
@@ -356,6 +414,7 @@ struct standby_global_state *standby_global_state_new(const struct edge *e, stru
     k->a = arena_new(0);
     k->site = arena_str(k->a, edge_config(e)->federation->site);
     uplink_each_mirror(edge_uplink(e), INT64_MIN, on_mirror, k);
+    uplink_each_mirror(edge_uplink(e), INT64_MIN, on_resolved_mirror, k);
     for (struct snapshot_incident *i = k->incidents; i != NULL; i = i->hh.next)
         add_acks(k, i);
     return k;
@@ -386,6 +445,22 @@ bool standby_global_knows_from_peer(const struct standby_global_state *k, const 
     return true;
 }
 
+/* Returns whether the set has episode `first` of the row's alert, or a later one. A sender may use
+ * a startsAt again, so only this edge's own reports count. */
+static bool has_episode_since(const struct firing_set *set, struct str site,
+                              const struct spool *spool, const struct spool_row *row,
+                              uint64_t first)
+{
+    /* A cursor of a later epoch would include every row of an edge that was restored from a backup.
+     */
+    if (stream_cursors_has(&set->rows, spool_stream(spool).p, spool_epoch(spool), INT64_MAX))
+        return false;
+    return firing_set_has(set, &(struct firing){.stream = spool_stream(spool).p,
+                                                .alert = firing_alert_id(site, row->fp),
+                                                .first = {spool_epoch(spool), first},
+                                                .last = {spool_epoch(spool), INT64_MAX}});
+}
+
 /* Returns whether the acknowledgement covers an alert that no hint lists as covered, normally by
  * comparing row numbers. If it does not have this stream and epoch, its list of alerts decides.
  * Times are the last resort, for a hint that is truncated or from an older release. */
@@ -395,11 +470,16 @@ static bool covers(const struct snapshot_incident *i, const struct snapshot_ack 
     bool is_listed = ack_lists_alert(a->shared, standby_site_firing_id(site, row->fp, 0));
     bool is_earlier = row->first_seen_mono_ms <= a->ack.at_mono_ms;
 
-    if (!a->shared->bounded || (is_listed && (is_earlier || i->snooze != NULL)))
+    if (!a->shared->bounded || (is_listed && i->snooze != NULL) ||
+        has_episode_since(&a->shared->firings, site, spool, row, row->episode))
+        return true;
+    /* An older release lists no episodes, so its list of alerts stands for their firings. */
+    is_listed &= !a->shared->lists_episodes;
+    if (is_listed && is_earlier)
         return true;
     VEC_EACH (&a->shared->firings.rows, const struct stream_cursor, c) {
         if (str_eq_c(spool_stream(spool), c->uuid) && c->epoch == spool_epoch(spool))
-            return stream_cursors_has(&a->shared->firings.rows, c->uuid, c->epoch, row->episode);
+            return false;
     }
     return is_listed || (is_earlier && (!i->lists_coverage || a->ack.id.n == 0));
 }
@@ -408,7 +488,9 @@ static const struct snapshot_ack *
 find_covering_ack(const struct standby_global_state *k, const struct snapshot_incident *i,
                   const struct alert *alert, const struct spool *spool, const struct spool_row *row)
 {
-    const struct snapshot_alert *hint = find_firing(k, alert);
+    /* After a gap in doubt, the same firing may have another startsAt. */
+    const struct snapshot_alert *hint =
+        row->chain.gap_in_doubt ? find_alert(k, row->fp) : find_firing(k, alert);
     bool is_covered =
         hint != NULL && hint->covered && row->first_seen_mono_ms <= hint->received_mono_ms;
     const struct snapshot_ack *longest = NULL;
@@ -421,15 +503,35 @@ find_covering_ack(const struct standby_global_state *k, const struct snapshot_in
     return longest;
 }
 
-/* Returns whether the alert is new to an acknowledged incident and the global tier has not paged
- * for it yet. Global nodes collect such alerts for a while before they page. */
-static bool is_unpaged_new_alert(const struct snapshot_incident *i, const struct spool_row *row)
+/* Older releases and shortened mirrors have no messages, so the time of the step decides. */
+static bool was_named(const struct standby_global_state *k, const struct snapshot_incident *i,
+                      const struct spool *spool, const struct spool_row *row)
 {
-    bool acked = false;
+    const struct firing firing = {.stream = spool_stream(spool).p,
+                                  .alert = firing_alert_id(k->site, row->fp),
+                                  .first = {spool_epoch(spool), row->chain.unbroken_episode},
+                                  .last = {spool_epoch(spool), INT64_MAX},
+                                  .first_starts_wall_ms = row->chain.unbroken_starts_wall_ms,
+                                  .last_starts_wall_ms = row->starts_wall_ms};
+
+    VEC_EACH (&i->messages, const struct message_fact, m) {
+        if (!m->failed && firing_set_has(&m->firings, &firing))
+            return true;
+    }
+    return i->messages.n == 0 && row->first_seen_mono_ms <= i->step_mono_ms;
+}
+
+/* Returns whether the firing needs a new run, because no page has named it and the incident is
+ * acknowledged or has no step left (M2). */
+static bool is_unpaged_new_alert(const struct standby_global_state *k,
+                                 const struct snapshot_incident *i, const struct spool *spool,
+                                 const struct spool_row *row)
+{
+    bool has_no_run = i->due_mono_ms == TIME_NEVER;
 
     for (const struct snapshot_ack *a = i->acks; a != NULL; a = a->next)
-        acked |= a->shared->lap >= i->shared.at.lap;
-    return acked && i->step_mono_ms < row->first_seen_mono_ms;
+        has_no_run |= a->shared->lap >= i->shared.at.lap;
+    return has_no_run && !was_named(k, i, spool, row);
 }
 
 static struct snapshot_key *keys_of(const struct standby_global_state *k, const char *id)
@@ -576,7 +678,7 @@ void standby_global_alert_due(const struct standby_global_state *k, const char *
             due_ms = min_i64(due_ms, a->ack.ends_mono_ms);
         } else if (key->incident->shared.at.step >= 0) {
             paged = true;
-            due_ms = min_i64(due_ms, is_unpaged_new_alert(key->incident, row)
+            due_ms = min_i64(due_ms, is_unpaged_new_alert(k, key->incident, spool, row)
                                          ? row->first_seen_mono_ms
                                          : key->incident->due_mono_ms);
         }
@@ -620,6 +722,35 @@ int64_t standby_global_refired_ack_ends_mono(const struct standby_global_state *
     return min_i64(i->acks->ack.ends_mono_ms,
                    i->snooze != NULL ? TIME_NEVER
                                      : reopen_ack_ends_mono(row->first_seen_mono_ms, window_ms));
+}
+
+const struct standby_global_ack *standby_global_gap_ack(const struct standby_global_state *k,
+                                                        const struct spool *spool,
+                                                        const struct spool_row *row,
+                                                        bool *ret_is_limited)
+{
+    uint64_t alert = firing_alert_id(k->site, row->fp);
+    const struct snapshot_gap *gap;
+
+    HASH_FIND(hh, k->gaps, &alert, sizeof(alert), gap);
+    if (gap == NULL || row->chain.first_episode == row->episode)
+        return NULL;
+    for (const struct snapshot_ack *a = gap->incident->acks; a != NULL; a = a->next) {
+        bool outlasts_long_gaps =
+            a->ack.snoozed || (gap->incident->shared.ends.notified > 0 && !a->shared->lapsed);
+
+        if ((a->shared->lapsed && !a->ack.snoozed) ||
+            !has_episode_since(&a->shared->firings, k->site, spool, row,
+                               outlasts_long_gaps ? row->chain.first_episode
+                                                  : row->chain.unbroken_episode))
+            continue;
+        *ret_is_limited =
+            !a->ack.snoozed &&
+            (a->shared->outlived || !has_episode_since(&a->shared->firings, k->site, spool, row,
+                                                       row->chain.steady_episode));
+        return &a->ack;
+    }
+    return NULL;
 }
 
 int64_t standby_global_held_until_mono(const struct standby_global_state *k,

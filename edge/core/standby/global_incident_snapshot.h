@@ -56,6 +56,12 @@ bool standby_global_refired_due(const struct standby_global_state *k, const char
 int64_t standby_global_refired_ack_ends_mono(const struct standby_global_state *k,
                                              const struct uplink *u, const struct spool_row *row,
                                              int64_t window_ms);
+/* Returns the acknowledgement of a firing that was in a gap when the global tier last reported its
+ * incident, or NULL. Sets *ret_is_limited if it lasts for only reopen_window after the gap. */
+const struct standby_global_ack *standby_global_gap_ack(const struct standby_global_state *k,
+                                                        const struct spool *spool,
+                                                        const struct spool_row *row,
+                                                        bool *ret_is_limited);
 /* Returns the shortest ack_timeout among the policies of the global incidents with this standby ID.
  * Returns 0 if they have none, and -1 if no global node has reported it. */
 int64_t standby_global_ack_timeout_ms(const struct standby_global_state *k, const char *id);

@@ -7,7 +7,8 @@
 
 #define ROW_KEY "site-key" /* The hyphen keeps these row keys distinct from standby IDs. */
 #define ROW_WINDOW "reopen-window"
-#define ROW_SNOOZE "may-snooze" /* The row exists only while `may_snooze` is set. */
+#define ROW_SNOOZE "may-snooze"
+#define ROW_MESSAGE_LINKS "message-links"
 #define WINDOW_MAX_MS (30 * MS_PER_DAY)
 
 static bool is_key(struct str s)
@@ -31,17 +32,19 @@ static void update_reopen_window(struct standby *s, const struct json_view *resp
     out_put(out, EDGE_ROW_STANDBY, STR(ROW_WINDOW), arena_fmt(out_arena(out), "%ld", ms));
 }
 
-static void update_may_snooze(struct standby *s, const struct json_view *response, struct out *out)
+/* The flag's row exists only while the flag is set. */
+static void update_flag(bool *flag, const char *field, struct str row,
+                        const struct json_view *response, struct out *out)
 {
-    bool may_snooze = false;
+    bool is_set = false;
 
-    if (JSON_GET(response, NULL, INTO("snooze", &may_snooze)) < 0 || may_snooze == s->may_snooze)
+    if (JSON_GET(response, NULL, INTO(field, &is_set)) < 0 || is_set == *flag)
         return;
-    s->may_snooze = may_snooze;
-    if (may_snooze)
-        out_put(out, EDGE_ROW_STANDBY, STR(ROW_SNOOZE), STR("1"));
+    *flag = is_set;
+    if (is_set)
+        out_put(out, EDGE_ROW_STANDBY, row, STR("1"));
     else
-        out_delete(out, EDGE_ROW_STANDBY, STR(ROW_SNOOZE));
+        out_delete(out, EDGE_ROW_STANDBY, row);
 }
 
 void standby_update_key(struct standby *s, const struct json_view *response, struct out *out)
@@ -49,7 +52,8 @@ void standby_update_key(struct standby *s, const struct json_view *response, str
     struct str key = STR_EMPTY;
 
     update_reopen_window(s, response, out);
-    update_may_snooze(s, response, out);
+    update_flag(&s->may_snooze, "snooze", STR(ROW_SNOOZE), response, out);
+    update_flag(&s->message_links, "message_links", STR(ROW_MESSAGE_LINKS), response, out);
     if (JSON_GET(response, NULL, INTO("site_key", &key)) < 0 || !is_key(key) ||
         str_eq_c(key, s->key))
         return;
@@ -64,6 +68,10 @@ bool standby_restore_key(struct standby *s, const struct row_op *row)
 
     if (str_eq(row->key, STR(ROW_SNOOZE))) {
         s->may_snooze = true;
+        return true;
+    }
+    if (str_eq(row->key, STR(ROW_MESSAGE_LINKS))) {
+        s->message_links = true;
         return true;
     }
     if (str_eq(row->key, STR(ROW_WINDOW))) {

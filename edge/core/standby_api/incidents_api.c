@@ -125,6 +125,17 @@ const char *standby_incident_state(const struct standby_incident *i)
                                                                       : "triggered";
 }
 
+static bool awaits_answer_in_gap(const struct standby_incident *i, struct now now)
+{
+    if (i->resolved_mono_ms == 0 || !standby_is_answerable(i, now))
+        return false;
+    STANDBY_EACH_FIRING (i, f) {
+        if (!f->ended && (!f->covered || i->ack_timed_out))
+            return true;
+    }
+    return false;
+}
+
 /* Returns a label of the incident's last alert. */
 static struct str label_of(const struct edge *e, const struct standby_incident *i, struct str name)
 {
@@ -198,6 +209,8 @@ void standby_incident_view(struct edge *e, const struct standby_incident *i, str
     JSON_PUT(w, KV("alerts", (uint64_t)i->firing.n), KV("steps", i->r.steps));
     if (i->unsuppressed > 0)
         json_put_time(w, "next_step_at", now.wall_ms + max_i64(0, due_ms - now.mono_ms));
+    if (awaits_answer_in_gap(i, now))
+        json_put_bool(w, "may_return", true);
     json_put_str(w, "paged_by", str_from(i->r.by));
     write_suppressed(e, i, now, w);
     json_close_object(w);

@@ -41,7 +41,8 @@ static void send_heartbeat(struct uplink *u, struct uplink_node *n, size_t i, st
     JSON_PUT(&w, KV("boot", u->boot), KV("high", spool_high(u->spool)),
              kv_bool("settled", uplink_settled(u, now)),
              KV("firing", spool_stats(u->spool).firing));
-    capabilities_write(&w, CAN_SNOOZE | CAN_PROBE | (u->duty.fast.enabled ? CAN_SHORT_LEASE : 0));
+    capabilities_write(&w, CAN_SNOOZE | CAN_PROBE | CAN_MESSAGE_LINKS |
+                               (u->duty.fast.enabled ? CAN_SHORT_LEASE : 0));
     u->duty.nodes[i].needs_heartbeat = false;
     n->echoed = edge_duty_may_echo(&u->duty, i, now.mono_ms) &&
                 !failover_uses_short_lease(&u->duty, i, now.mono_ms);

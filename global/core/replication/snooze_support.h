@@ -13,3 +13,5 @@ struct stream;
 
 /* Returns an edge of the site that has not reported support, or NULL if there is none. */
 const struct stream *snooze_unsupported_edge(const struct site *site);
+/* Does the same for any capability. */
+const struct stream *edge_lacking(const struct site *site, unsigned capability);

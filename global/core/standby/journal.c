@@ -198,6 +198,8 @@ void standby_write_key(const struct global *g, const struct site *site, struct j
     json_put_i64(w, "reopen_window_ms", node_config(g)->reopen_window_ms);
     if (node_lacking(g, CAN_SNOOZE).n == 0 && snooze_unsupported_edge(site) == NULL)
         json_put_bool(w, "snooze", true);
+    if (edge_lacking(site, CAN_MESSAGE_LINKS) == NULL)
+        json_put_bool(w, "message_links", true);
     if (node_config(g)->secret.n == 0)
         return;
     (void)snprintf(text, sizeof(text), "site key %s", site->name);

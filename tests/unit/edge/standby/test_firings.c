@@ -2,8 +2,10 @@
 #include "tests/unit/edge/standby_world.h"
 
 #include "common/base/text/time_text.h"
+#include "edge/core/spool/spool_query.h"
 
 #define HOST(name) "DiskFull\",\"instance\":\"" name
+#define SETTINGS SITE_KEY("a") ",\"snooze\":true,\"message_links\":true"
 #define KEY_MAX 256
 #define QUIET_MS (20 * MS_PER_MIN)
 
@@ -17,8 +19,7 @@ static const char *incident(void)
 
 static void start_standby(struct world *w, const char *federation)
 {
-    static const char *const keys[] = {SITE_KEY("a") ",\"snooze\":true",
-                                       SITE_KEY("a") ",\"snooze\":true"};
+    static const char *const keys[] = {SETTINGS, SETTINGS};
 
     setup_keys(w, 2, federation, keys);
     set_partitioned(w, true);
@@ -232,6 +233,8 @@ static void link_is_rejected_after_its_firings_have_ended(void **state UNUSED)
     /* The incident is flapping now, so its firing outlasts a longer gap. */
     fire(&w, HOST("a"), false);
     run(&w, 2 * MS_PER_MIN);
+    assert_contains(request_with_key(&w, 1, key, "GET", incident(), "")->body.p,
+                    "\"may_return\":true");
     assert_int_equal(answer(&w, 1, key), 200);
     fire(&w, HOST("a"), true);
     assert_paged(&w, 4 * MS_PER_MIN, "");
@@ -273,6 +276,100 @@ static void journal_lists_only_the_answered_firings(void **state UNUSED)
     teardown(&w);
 }
 
+static void evaluate_at_all(struct world *w, int64_t ends_ms)
+{
+    for (size_t n = 0; n < w->n; n++)
+        evaluate(w, n, 0, ends_ms);
+}
+
+static void gap_in_doubt_sends_no_message(void **state UNUSED)
+{
+    char key[KEY_MAX];
+    struct world w;
+
+    for (int restarts = 0; restarts < 2; restarts++) {
+        start_standby(&w, FEDERATION LINKED);
+        evaluate_at_all(&w, MS_PER_MIN);
+        await_link(&w, 5 * MS_PER_S, key);
+        assert_int_equal(answer(&w, 1, key), 200);
+        run(&w, 3 * MS_PER_MIN);
+        assert_null(strstr(request_as(&w, 0, "bob", "GET", INCIDENTS, "")->body.p, "DiskFull"));
+        if (restarts)
+            restart_all(&w);
+        evaluate_at_all(&w, QUIET_MS);
+        assert_paged(&w, QUIET_MS + STANDBY_REOPEN_MS - 10 * MS_PER_S, "");
+        assert_null(strstr(w.followups, "resolved"));
+        run(&w, MS_PER_MIN);
+        assert_contains(w.followups, "resolved");
+        evaluate_at_all(&w, MS_PER_H);
+        assert_paged(&w, 5 * MS_PER_S, "sms@0 ");
+        teardown(&w);
+    }
+}
+
+/* Sends a mirror with `before` and `after` around a list of the edge's first episode. */
+static void mirror_first_episode(struct world *w, const char *before, const char *after)
+{
+    const struct spool *spool =
+        uplink_spool(edge_uplink(edge_of(cluster_net_node(w->net, 0)->engine)));
+    struct spool_row row;
+    char text[500];
+
+    assert_true(spool_next(spool, 1, &row));
+    (void)snprintf(text, sizeof(text),
+                   "%s\"episodes\":{\"%s\":[\"%016lx\",1,%lu,0]}%s,\"complete\":true,\"forced_"
+                   "alerts\":[\"%016lx\"]%s",
+                   before, spool_stream(spool).p, firing_alert_id(STR("fra1"), row.fp), row.episode,
+                   after, standby_site_firing_id(STR("fra1"), row.fp, row.starts_wall_ms),
+                   standby_member());
+    send_mirror(w, text);
+    run(w, 3 * MS_PER_S);
+}
+
+/* The site loses contact before the gap or during it. */
+static void gap_in_doubt_ends_no_answer_at_the_global_tier(void **state UNUSED)
+{
+    static const char *const mirrors[][2] = {
+        {",\"acks\":[{\"id\":\"a1\",\"known\":{},", "}]"},
+        {",\"state\":\"resolved\",\"acks\":[{\"id\":\"a1\",\"known\":{},", "}]"},
+        {",\"state\":\"resolved\",\"forced\":true,\"known\":{},", ""}};
+    struct world w;
+
+    for (size_t n = 0; n < 2 * ARRAY_SIZE(mirrors); n++) {
+        if (n == 2) /* The incident cannot be resolved before the gap. */
+            continue;
+        setup(&w, 1, FEDERATION STANDBY);
+        evaluate_at_all(&w, MS_PER_MIN);
+        run(&w, 2 * MS_PER_S);
+        mirror_first_episode(&w, mirrors[n / 2][0], mirrors[n / 2][1]);
+        run(&w, n % 2 == 0 ? 0 : MS_PER_MIN);
+        set_partitioned(&w, true);
+        run(&w, 3 * MS_PER_MIN);
+        evaluate_at_all(&w, QUIET_MS);
+        assert_paged(&w, QUIET_MS + STANDBY_REOPEN_MS + MS_PER_MIN, "");
+        evaluate_at_all(&w, MS_PER_H);
+        assert_paged(&w, 5 * MS_PER_S, "sms@0 ");
+        teardown(&w);
+    }
+}
+
+static void unnamed_firing_pages_after_the_global_policy_has_ended(void **state UNUSED)
+{
+    struct world w;
+
+    for (int has_second = 0; has_second < 2; has_second++) {
+        setup(&w, 1, FEDERATION STANDBY);
+        fire(&w, HOST("a"), true);
+        fire(&w, HOST("b"), has_second);
+        run(&w, 2 * MS_PER_S);
+        mirror_first_episode(&w, ",\"next_ms\":-1,\"messages\":[{\"to\":\"ann\",\"clock\":1,",
+                             "}]");
+        set_partitioned(&w, true);
+        assert_paged(&w, MS_PER_MIN, has_second ? "sms@0 " : "");
+        teardown(&w);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -285,6 +382,9 @@ int main(void)
         cmocka_unit_test(link_is_rejected_after_its_firings_have_ended),
         cmocka_unit_test(only_a_snooze_covers_a_later_firing_while_other_alerts_fire),
         cmocka_unit_test(journal_lists_only_the_answered_firings),
+        cmocka_unit_test(gap_in_doubt_sends_no_message),
+        cmocka_unit_test(gap_in_doubt_ends_no_answer_at_the_global_tier),
+        cmocka_unit_test(unnamed_firing_pages_after_the_global_policy_has_ended),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
