@@ -50,7 +50,8 @@ class OnePhone(Cluster):
         self.phones.close()
 
     def wait_for_standby(self) -> None:
-        wait_for("standby", PATIENCE_S, lambda: all(phones.metric(self.edge_url(SITE, e), "tocsin_standby_active") for e in self.sites[SITE]))
+        wait_for("standby", PATIENCE_S,
+                 lambda: all(phones.metric(self.edge_url(SITE, e), "tocsin_standby_active") for e in self.sites[SITE]))
 
     def fire(self, *hosts: str, firing: bool = True, service: str = "db", age_s: int = 0) -> None:
         now = datetime.datetime.now(datetime.UTC)

@@ -1,12 +1,20 @@
 /* Records the firings that each standby page and digest names, and finds the message that an answer
  * refers to (M3). The messages are part of the incident's record, so they are stored and sent to
- * the peers. */
+ * the peers.
+ *
+ * A link leads to a copy of the web interface under a separate path prefix, because "/" may require
+ * a login. As at the global tier, the key in the link lets its holder view and acknowledge one
+ * incident or one digest. The key is derived from the site key, so every edge of the site accepts
+ * it. */
 #pragma once
 
+#include "common/base/now.h"
 #include "common/core/escalation/facts.h"
 
 struct edge;
+struct edge_config;
 struct out;
+struct standby_config;
 struct standby_incident;
 
 struct standby_message_ref {
@@ -26,3 +34,14 @@ const struct message_fact *standby_message_find(const struct standby_incident *i
 /* Returns whether this edge has seen the end of every firing that the message named. */
 bool standby_message_has_ended(const struct edge *e, const struct standby_incident *i,
                                const struct message_fact *m);
+
+/* Returns the user that standby.steps names as the only reader of the receiver, or "" if it names
+ * no user. */
+struct str standby_receiver_user(const struct standby_config *c, struct str receiver);
+/* Returns the URL of an incident or a digest, whose `view` is "incidents" or "digests", for a page
+ * to the receiver `to`. The URL includes a key if the receiver belongs to a single user and the
+ * edge has a site key. The key names the message by `sent_wall_ms`. */
+struct str standby_link_url(const struct edge *e, const struct edge_config *c, struct str to,
+                            const char *view, struct str id, int64_t sent_wall_ms, struct now now,
+                            struct arena *a);
+bool standby_names_user(const struct standby_config *c, struct str user);

@@ -6,7 +6,6 @@
 #include "common/core/integrations/notice_alert_selection.h"
 #include "common/core/notify/digest.h"
 #include "edge/core/node/node.h"
-#include "edge/core/standby/ack_links.h"
 #include "edge/core/standby/followups.h"
 #include "edge/core/standby/global_incident_snapshot.h"
 #include "edge/core/standby/messages.h"

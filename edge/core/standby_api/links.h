@@ -1,4 +1,4 @@
-/* Serves the links in standby pages (standby/ack_links.h). */
+/* Serves the links in standby pages (standby/messages.h). */
 #pragma once
 
 #include "common/base/now.h"
