@@ -372,6 +372,9 @@ static void fire_again(struct watch *w, const struct event *e)
                     w->now ||
                 (w->not_before <= w->now + EARLY_S && other_reading(w)))) {
         restart(w, PAGED, "fires_after_policy");
+        /* M2: To a node that has not learned of the resolve, this is a new alert. */
+        EACH_IN (w->record->org.nodes &GLOBALS, node)
+            w->step.due = resolve_known_at(w, (int)node) > w->now ? new_alerts_due(w) : w->step.due;
     } else if ((gap >= notice_due || w->notified_at >= w->resolved_at) && w->level != NO_LEVEL) {
         w->covered_on_standby = 0;
         w->may_repeat = true;

@@ -352,6 +352,11 @@ static void follow_suppression(struct watch *w)
     w->inhibited_at = w->inhibited != NO ? w->now : w->inhibited_at;
 }
 
+int new_alerts_due(const struct watch *w)
+{
+    return (int)max_i64(w->now + NEW_ALERTS_WAIT_S, w->new_alerts_at + w->new_alerts_interval);
+}
+
 static void follow_acknowledgement(struct watch *w)
 {
     if (w->aside.ack != NULL &&
@@ -384,9 +389,8 @@ static void follow_acknowledgement(struct watch *w)
     } else if (w->step.check == NULL) {
         w->cause = w->posts[__builtin_ctz(w->audible & ~w->covered)];
         w->cause = w->cause > w->ack ? w->cause : w->ack;
-        promise_step(
-            w, PAGED, "new_alerts", ONE(ACKNOWLEDGER) | ONE(first_level(w)),
-            (int)max_i64(w->now + NEW_ALERTS_WAIT_S, w->new_alerts_at + w->new_alerts_interval));
+        promise_step(w, PAGED, "new_alerts", ONE(ACKNOWLEDGER) | ONE(first_level(w)),
+                     new_alerts_due(w));
         w->step.due = (int)max_i64(w->step.due, w->next_standby_step);
         w->step.wait = NEW_ALERTS_WAIT_S;
         if (w->level != NO_LEVEL &&
@@ -413,12 +417,15 @@ static void follow_unnamed(struct watch *w)
         w->next = 0;
         w->begins_run = false;
     } else if ((w->audible & ~w->named) && !w->begins_run) {
-        promise_step(
-            w, PAGED, "new_firing", ONE(first_level(w)),
-            (int)max_i64(w->now + NEW_ALERTS_WAIT_S, w->new_alerts_at + w->new_alerts_interval));
+        promise_step(w, PAGED, "new_firing", ONE(first_level(w)), new_alerts_due(w));
         w->step.wait = NEW_ALERTS_WAIT_S;
+        w->step.senders = GLOBALS;
         w->begins_run = true;
     }
+    /* The wait begins when the global tier can receive the alert. */
+    if (w->begins_run && !(w->paths->at[w->now].connected & sites_of(w->audible & ~w->named)))
+        w->step.due = (int)max_i64(w->step.due, after_failover(w->paths, w->path, true, w->now) +
+                                                    NEW_ALERTS_WAIT_S);
 }
 
 /* R4: Returns whether the global tier had the time to tell the site to hold these alerts. */

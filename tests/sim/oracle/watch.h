@@ -128,6 +128,8 @@ void continue_on_standby(struct watch *w);
 
 /* time.c */
 void expect_second(struct watch *w);
+/* M2: Returns when the page about an alert that is new in this second is due. */
+int new_alerts_due(const struct watch *w);
 unsigned people_at(const struct watch *w, unsigned levels);
 enum level first_level(const struct watch *w);
 bool is_removed(const struct watch *w, int user);
