@@ -13,6 +13,7 @@ enum {
     NOTICE_DUE_S = 15,
     NEW_ALERTS_WAIT_S = 30,
     NEW_ALERTS_INTERVAL_S = 300,
+    NEW_ALERTS_INTERVAL_MAX_S = 3600,
     INHIBITION_LINGERS_S = 60,
     UNCONFIRMED_MAX_S = 600,
 };
@@ -207,7 +208,8 @@ static void on_message(struct checker *c, const struct message *m)
         }
     }
     if (has_news && is_spaced(c)) {
-        c->is.spacing = (int)min_i64(NEVER, max_i64(NEW_ALERTS_INTERVAL_S, 2L * c->is.spacing));
+        c->is.spacing = (int)min_i64(NEW_ALERTS_INTERVAL_MAX_S,
+                                     max_i64(NEW_ALERTS_INTERVAL_S, 2L * c->is.spacing));
         c->is.spaced_at = c->now;
     }
     c->is.was_paged |= m->is_page;

@@ -1,12 +1,16 @@
 #include "tests/sim/oracle/reports.h"
 
+/* After an edge restarts or resumes, senders have this long to repeat their alerts. */
+#define GRACE_PERIOD_S 300
+
 /* The posts of one replica that have the same startsAt. */
 struct report {
     unsigned replica;
-    int starts, expires;
-    unsigned edges;    /* The edges that may have it as firing. */
-    bool is_withdrawn; /* The replica has posted a resolve. */
-    bool is_resolved;  /* An edge has accepted that resolve. */
+    int starts, expires, grace_ends;
+    unsigned interrupted; /* The edges that have been down since they last received it. */
+    unsigned edges;       /* The edges that may have it as firing. */
+    bool is_withdrawn;    /* The replica has posted a resolve. */
+    bool is_resolved;     /* An edge has accepted that resolve. */
 };
 
 struct alert {
@@ -39,6 +43,7 @@ static bool fire(struct alert *a, const struct event *post)
         return false;
     r->expires = a->is_repeated ? post->t + EXPIRES_S : NEVER;
     r->edges |= a->is_repeated ? post->nodes : sites_of(post->nodes);
+    r->interrupted &= ~post->nodes;
     r->is_withdrawn = r->is_resolved = false;
     if (post->response == ACCEPTED) {
         a->holders = (a->ends > post->t ? a->holders : 0) | post->nodes;
@@ -66,6 +71,12 @@ static void describe(struct alert *a, const struct second *s, int t, int index,
 {
     a->holders &= ~s->wiped;
     ret->holders[index] = (uint8_t)a->holders;
+    VEC_EACH (&a->reports, struct report, r) {
+        if ((r->edges & ~s->up) && t < max_i64(r->expires, r->grace_ends)) {
+            r->interrupted |= r->edges & ~s->up;
+            r->grace_ends = t + GRACE_PERIOD_S;
+        }
+    }
     if (t < a->ends) {
         ret->firing |= ONE(index);
         return;
@@ -75,6 +86,8 @@ static void describe(struct alert *a, const struct second *s, int t, int index,
         EACH_IN (a->is_repeated ? 0 : r->edges, edge)
             r->edges &= s->steady[edge] & EDGES & ~r->edges ? ~ONE(edge) : ~0U;
         if (r->is_withdrawn && t < r->expires && (!r->is_resolved || (r->edges & s->up)))
+            ret->stale |= ONE(index);
+        if (!r->is_withdrawn && t < r->grace_ends && (r->interrupted & s->up))
             ret->stale |= ONE(index);
         if (!r->is_withdrawn && r->expires > 0 && r->expires >= a->ends &&
             t < a->ends + REOPEN_WINDOW_S)
