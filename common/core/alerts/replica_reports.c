@@ -95,6 +95,11 @@ struct replica_update replica_reports_post(struct replica_reports *r, struct rep
     size_t at = find(r, &post);
     struct replica_update u = {.new_resolve = is_new_resolve(r, at, &post)};
 
+    /* A resolve changes endsAt. This is a report that a peer has shared as firing, and it looks
+     * resolved here only because this edge's clock is ahead. */
+    if (u.new_resolve && at < r->n && r->v[at].state == REPLICA_FIRING &&
+        r->v[at].ends_wall_ms == post.ends_wall_ms && r->v[at].until_mono_ms > now.mono_ms)
+        return (struct replica_update){0};
     if (post.state == REPLICA_FIRING && at < r->n && is_ending(&r->v[at], &post, now))
         post.state = REPLICA_ENDING;
     u.changed = at == r->n || r->v[at].state != post.state;
