@@ -6,7 +6,7 @@
 #include "global/core/api/silences_api.h"
 #include "global/core/api/timeline_merge.h"
 #include "global/core/config/manual_labels.h"
-#include "global/core/incident/ack_coverage.h"
+#include "global/core/firings/ack_coverage.h"
 #include "global/core/incident/ack_list.h"
 #include "global/core/incident/grouping.h"
 #include "global/core/incident/holder.h"

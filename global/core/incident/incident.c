@@ -3,7 +3,6 @@
 #include "common/base/vec.h"
 #include "common/core/escalation/stream_cursor_snapshot.h"
 #include "global/core/config/config.h"
-#include "global/core/incident/ack_coverage.h"
 #include "global/core/incident/page_gate.h"
 #include "global/core/incident/system_alert.h"
 #include "global/core/incident/urgency.h"
@@ -229,5 +228,4 @@ void incident_bind(struct global *g, struct incident *i)
     urgency_bind(g, i);
     VEC_EACH (&i->acks, struct ack, a)
         a->by_user |= global_config_user_with_access(node_config(g), str_from(a->user)) != NULL;
-    ack_coverage_review(g, i);
 }

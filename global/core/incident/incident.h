@@ -185,7 +185,7 @@ struct incident {
     const struct site *ended_site;
     int64_t ended_wall_ms; /* When the last alert resolved, by the clock of that site's senders. */
 
-    /* ---- incident/ends.c and incident/named_firings.c ---- */
+    /* ---- firings/ends.c and firings/named_firings.c ---- */
     int64_t refired_mono_ms; /* `ends.at_wall_ms` on this node's monotonic clock. */
     struct message_facts messages;
     int64_t unnamed_since_mono_ms; /* Since when a firing has been in no page, or 0. */

@@ -4,7 +4,7 @@
 
 #include "common/base/json/json_fields.h"
 #include "common/base/vec.h"
-#include "global/core/incident/ack_coverage.h"
+#include "global/core/firings/ack_coverage.h"
 #include "global/core/incident/action_log.h"
 #include "global/core/incident/incident.h"
 #include "global/core/incident/incident_table.h"
@@ -87,7 +87,7 @@ static bool restore_incident(struct global *g, const struct row_op *row, struct 
             /* Rows from older versions record the notified receivers only in the marks. */
             VEC_EACH (&i->marks, const struct mark, m)
                 notified_add(&i->notified, str_from(m->target), m->done);
-            incident_bind(g, i);
+            lifecycle_bind(g, i);
             node_modules(g)->lifecycle->open_n += !i->resolved;
         } else { /* Firing alerts will open a new incident. The generation number stays used. */
             incident_unlink(g, i);

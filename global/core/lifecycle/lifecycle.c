@@ -3,16 +3,16 @@
 #include "common/base/vec.h"
 #include "common/core/escalation/reopen.h"
 #include "global/core/config/config.h"
-#include "global/core/incident/ack_coverage.h"
+#include "global/core/firings/ack_coverage.h"
+#include "global/core/firings/ends.h"
+#include "global/core/firings/named_firings.h"
 #include "global/core/incident/action_log.h"
-#include "global/core/incident/ends.h"
 #include "global/core/incident/firing_by_site.h"
 #include "global/core/incident/force_resolved_alerts.h"
 #include "global/core/incident/gaps.h"
 #include "global/core/incident/grouping.h"
 #include "global/core/incident/incident.h"
 #include "global/core/incident/incident_table.h"
-#include "global/core/incident/named_firings.h"
 #include "global/core/incident/system_alert.h"
 #include "global/core/incident/timeline.h"
 #include "global/core/incident/urgency.h"
@@ -36,6 +36,12 @@
 struct lifecycle *lifecycle_new(void)
 {
     return xcalloc(1, sizeof(struct lifecycle));
+}
+
+void lifecycle_bind(struct global *g, struct incident *i)
+{
+    incident_bind(g, i);
+    ack_coverage_review(g, i);
 }
 
 /* ---- opening and resolving ---- */
@@ -62,7 +68,7 @@ static struct incident *open_incident(struct global *g, struct dedup *d,
     i->owner.config_hash = node_config(g)->ownership_hash;
     i->opened_wall_ms = node_now(g).wall_ms;
     i->begun_mono_ms = i->step_mono_ms = i->step_received_mono_ms = node_now(g).mono_ms;
-    incident_bind(g, i);
+    lifecycle_bind(g, i);
     node_modules(g)->lifecycle->open_n++;
     node_modules(g)->lifecycle->counts.opened++;
     record_change(g, i, "opened", STR_EMPTY, subject->title, out);
@@ -172,7 +178,7 @@ static struct incident *incident_for(struct global *g, struct dedup *d,
         if (i->rule_name[0] == '\0') { /* The incident was recovered, and mirrors name no rule. */
             free(i->rule_name);
             i->rule_name = xstrndup(subject->rule.p, subject->rule.n);
-            incident_bind(g, i);
+            lifecycle_bind(g, i);
         }
         fire_again(g, i, m, out);
         return i;

@@ -22,6 +22,8 @@ struct lifecycle {
     int64_t violation_mono_ms; /* When a violated invariant was last logged. */
 };
 
+/* Looks up the incident's team and rule, and updates what its acknowledgements cover. */
+void lifecycle_bind(struct global *g, struct incident *i);
 void lifecycle_reopen(struct global *g, struct incident *i, struct out *out);
 /* Resolves the incident. `change` is the change that the ledger records, either "resolved" or
  * "superseded". */

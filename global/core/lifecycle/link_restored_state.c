@@ -68,7 +68,7 @@ void incident_start(struct global *g, struct out *out)
     for (struct incident *i = incident_first(g); i != NULL; i = incident_next(i)) {
         if (i->owner.lap > 0)
             owner_apply_silences(g, i);
-        incident_bind(g, i);
+        lifecycle_bind(g, i);
         i->reopened_mono_ms = node_now(g).mono_ms;
         if (i->at.step >= 0)
             incident_adopt_step(g, i, i->at, i->step_wall_ms);

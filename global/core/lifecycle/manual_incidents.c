@@ -68,7 +68,7 @@ static void open_incident(struct global *g, struct incident *i, struct str title
     i->title = xstrndup(title.p, title.n);
     i->owner.config_hash = node_config(g)->ownership_hash;
     i->step_mono_ms = i->step_received_mono_ms = node_now(g).mono_ms;
-    incident_bind(g, i);
+    lifecycle_bind(g, i);
     node_modules(g)->lifecycle->open_n++;
     node_modules(g)->lifecycle->counts.opened++;
     incident_add_event(g, i, out,

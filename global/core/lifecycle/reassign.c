@@ -91,7 +91,7 @@ static void set_owner(struct global *g, struct incident *i, uint64_t n, struct s
     if (lap > 0) /* The assignee stays if only the configuration has moved the incident. */
         i->owner.user[0] = '\0';
     owner_apply_silences(g, i);
-    incident_bind(g, i);
+    lifecycle_bind(g, i);
     incident_log(g, i, out, "owner");
     incident_changed(g, i);
 }

@@ -113,7 +113,7 @@ void incident_on_config(struct global *g, const struct global_config *old, struc
     if (old != NULL)
         pages_on_config(g, old);
     for (struct incident *i = incident_first(g); i != NULL; i = incident_next(i)) {
-        incident_bind(g, i);
+        lifecycle_bind(g, i);
         if (owners_changed && is_in_scope(&scope, i))
             owner_link_keys(g, i, out);
         if (node_context(g)->started && !i->resolved) {

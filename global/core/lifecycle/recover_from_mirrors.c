@@ -57,7 +57,7 @@ static struct incident *recover(struct global *g, struct dedup *d, const struct 
     i->ended_wall_ms = remote->ended_wall_ms;
     i->resolved_mono_ms = node_now(g).mono_ms - clamp_i64(node_now(g).wall_ms - resolved_wall_ms, 0,
                                                           node_config(g)->reopen_window_ms);
-    incident_bind(g, i);
+    lifecycle_bind(g, i);
     incident_add_entry(
         g, i, out, "resolved", STR_EMPTY,
         STR("this node had lost the incident and recovered it from the other nodes"));

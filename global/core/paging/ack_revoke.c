@@ -2,7 +2,7 @@
 
 #include "common/base/vec.h"
 #include "global/core/config/config.h"
-#include "global/core/incident/ack_coverage.h"
+#include "global/core/firings/ack_coverage.h"
 #include "global/core/incident/ack_list.h"
 #include "global/core/incident/incident.h"
 #include "global/core/incident/incident_table.h"

@@ -1,8 +1,8 @@
 #include "global/core/paging/answers.h"
 
 #include "common/base/vec.h"
-#include "global/core/incident/ends.h"
-#include "global/core/incident/older_releases.h"
+#include "global/core/firings/ends.h"
+#include "global/core/firings/older_releases.h"
 #include "global/core/node/node.h"
 #include "global/core/paging/followups.h"
 #include "global/core/paging/responders.h"

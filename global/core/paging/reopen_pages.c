@@ -2,7 +2,7 @@
 
 #include "common/base/vec.h"
 #include "common/core/escalation/reopen.h"
-#include "global/core/incident/ends.h"
+#include "global/core/firings/ends.h"
 #include "global/core/incident/incident.h"
 #include "global/core/incident/incident_table.h"
 #include "global/core/incident/page_gate.h"

@@ -5,7 +5,7 @@
 #include "common/core/notify/digest.h"
 #include "global/core/config/config.h"
 #include "global/core/config/people.h"
-#include "global/core/incident/ack_coverage.h"
+#include "global/core/firings/ack_coverage.h"
 #include "global/core/incident/holder.h"
 #include "global/core/incident/incident.h"
 #include "global/core/incident/urgency.h"

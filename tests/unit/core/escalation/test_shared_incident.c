@@ -163,7 +163,7 @@ static void the_merge_loses_no_ack_revocation_or_step(void **state)
             const struct ack *kept = ack_list_find(&all.acks, str_from(a->id));
 
             assert_true(kept != NULL && kept->revoked >= a->revoked &&
-                        stream_cursors_has_all(&kept->known, &a->firings.rows));
+                        stream_cursors_has_all(&kept->firings.rows, &a->firings.rows));
         }
         shared_incident_clear(&part);
         shared_incident_clear(&all);

@@ -181,12 +181,12 @@ static void a_late_ack_does_not_cover_a_firing_after_a_long_pause(void **state U
     (void)incident_request(&b, newest(&b), "ack", "");
     advance_with_duty(&a, fra_e1, UUID_A, 20 * MS_PER_S);
     a.now.wall_ms += MS_PER_H;
-a.now.mono_ms += MS_PER_H;
+    a.now.mono_ms += MS_PER_H;
     SEND_ALERT(&a, fra_e2, UUID_B, .seq = 1, .starts_ms = a.now.wall_ms);
     resolve_at(&a, fra_e1, UUID_A, ends_ms);
     SEND_ALERT(&a, fra_e1, UUID_A, .seq = 3, .episode = 3, .starts_ms = a.now.wall_ms);
     relay_mirror(&a, own_mirror(&b));
-advance_with_duty(&a, fra_e1, UUID_A, 20 * MS_PER_S);
+    advance_with_duty(&a, fra_e1, UUID_A, 20 * MS_PER_S);
     assert_int_equal(world_member(&a, UUID_B, 1)->incident->generation, 2);
     assert_int_equal(pages_to(&a, "http://pager/"), 2);
     world_clear(&a);

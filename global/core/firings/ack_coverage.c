@@ -1,4 +1,4 @@
-#include "global/core/incident/ack_coverage.h"
+#include "global/core/firings/ack_coverage.h"
 
 #include "common/base/vec.h"
 #include "common/core/escalation/stream_cursor_snapshot.h"
@@ -7,14 +7,13 @@
 #include "global/core/config/people.h"
 #include "global/core/config/policy_reach.h"
 #include "global/core/config/schedule.h"
+#include "global/core/firings/older_releases.h"
 #include "global/core/incident/ack_list.h"
 #include "global/core/incident/incident.h"
 #include "global/core/incident/incident_table.h"
 #include "global/core/node/node.h"
 #include "global/core/oncall/overrides.h"
 #include "global/core/sites/reported_alerts.h"
-
-#include "global/core/incident/older_releases.h"
 
 /* Alerts from a backlog wait at least this long, because their ack may be in the same backlog. */
 #define CATCH_UP_MS (10 * MS_PER_S)

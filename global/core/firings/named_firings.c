@@ -1,7 +1,7 @@
-#include "global/core/incident/named_firings.h"
+#include "global/core/firings/named_firings.h"
 
 #include "common/base/vec.h"
-#include "global/core/incident/ack_coverage.h"
+#include "global/core/firings/ack_coverage.h"
 #include "global/core/node/node.h"
 #include "global/core/sites/reported_alerts.h"
 

@@ -1,7 +1,7 @@
-#include "global/core/incident/older_releases.h"
+#include "global/core/firings/older_releases.h"
 
 #include "common/base/vec.h"
-#include "global/core/incident/named_firings.h"
+#include "global/core/firings/named_firings.h"
 #include "global/core/sites/reported_alerts.h"
 
 /* ---- writing for older releases ---- */

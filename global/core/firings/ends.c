@@ -1,11 +1,11 @@
-#include "global/core/incident/ends.h"
+#include "global/core/firings/ends.h"
 
 #include "common/base/vec.h"
 #include "global/core/config/config.h"
-#include "global/core/incident/ack_coverage.h"
+#include "global/core/firings/ack_coverage.h"
+#include "global/core/firings/older_releases.h"
 #include "global/core/incident/ack_list.h"
 #include "global/core/incident/incident_table.h"
-#include "global/core/incident/older_releases.h"
 #include "global/core/node/node.h"
 #include "global/core/sites/reported_alerts.h"
 
