@@ -10,7 +10,7 @@ from cluster import wait_for
 
 TUTORIAL = (Path(__file__).parents[2] / "docs/get-started.md").read_text()
 # The parts of the output that differ on every run.
-VARIABLE = [(r"\d{4}-\d\d-\d\dT[\d:.]+Z", "TIME"), (r"\d+ [A-Z][a-z]{2} \d\d:\d\d", "TIME"), (r"\?i=\w+\.\w+…?", "?i=LINK"),
+VARIABLE = [(r"\d{4}-\d\d-\d\dT[\d:.]+Z", "TIME"), (r"\d+ [A-Z][a-z]{2} \d\d:\d\d", "TIME"), (r"\?i=\w+\.[\w-]+…?", "?i=LINK"),
             (r"\b[0-9a-f]{8,24}\b", "ID")]
 
 

@@ -153,13 +153,15 @@ static struct str leading_word(struct str text)
     return str_sub(text, 0, n);
 }
 
+/* A truncated suffix stays part of the key and invalidates it, because the key alone would answer a
+ * later page. */
 static struct str leading_key(struct str text)
 {
-    struct str word = leading_word(text), key = str_sub(text, 0, word.n + 1 + MESSAGE_DIGITS);
-    struct str signed_part = key;
-    uint32_t message;
+    size_t n = leading_word(text).n;
 
-    return split_message(&signed_part, &message) && signed_part.n == word.n ? key : word;
+    if (n + 1 < text.n && text.p[n] == '-' && hex_digit(text.p[n + 1]) >= 0)
+        n += 1 + leading_word(str_sub(text, n + 1, text.n)).n;
+    return str_sub(text, 0, n);
 }
 
 bool ack_link_parse(struct str path, struct str query, struct ack_link *ret)

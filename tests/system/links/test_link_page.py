@@ -66,7 +66,7 @@ def test_files_are_compressed_and_cached_under_their_hash(world):
 
 def test_the_first_response_has_the_summary_and_changes_nothing(world):
     link = world.link("/page", "?i=")
-    assert re.fullmatch(re.escape(world.url("g1")) + r"/\?i=[0-9a-f]{24}\.\w+", link)
+    assert re.fullmatch(re.escape(world.url("g1")) + r"/\?i=[0-9a-f]{24}\.\w+-[0-9a-f]{8}", link)
     status, headers, body = fetch(link + "&utm_source=mail")
     assert status == 200 and headers["Cache-Control"] == "no-store" and headers["Referrer-Policy"] == "no-referrer"
     assert b"<h1>DiskFull</h1>" in body and b"onerror" in body and b"<button" in body
@@ -86,7 +86,7 @@ def test_a_wrong_key_shows_nothing_and_changes_nothing(world):
 @needs_browser
 def test_the_link_in_a_webhook_keeps_its_form_and_opens_the_quick_page(world, phone):
     link = world.link("/webhook", "/incidents/")
-    assert re.fullmatch(re.escape(world.url("g1")) + r"/#/incidents/[0-9a-f]{24}\?key=\w+", link)
+    assert re.fullmatch(re.escape(world.url("g1")) + r"/#/incidents/[0-9a-f]{24}\?key=\w+-[0-9a-f]{8}", link)
     phone.open(link, quick=True)
     assert HOSTILE in phone.until("Details and more actions")
     check_page(phone)
