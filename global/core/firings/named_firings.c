@@ -55,13 +55,29 @@ void named_record_message(const struct global *g, struct incident *i, const char
     firing_set_clear(&fact.firings);
 }
 
-void named_record_failure(struct incident *i, const char *recipient, int64_t sent_wall_ms)
+static void fail(const struct global *g, struct incident *i, struct message_fact *m)
+{
+    m->failed = true;
+    if (i->unnamed_since_mono_ms == 0)
+        i->unnamed_since_mono_ms = node_now(g).mono_ms;
+}
+
+void named_record_failure(const struct global *g, struct incident *i, const char *recipient,
+                          int64_t sent_wall_ms)
 {
     VEC_EACH (&i->messages, struct message_fact, m) {
         if (!m->failed && m->sent_wall_ms == sent_wall_ms && strcmp(m->recipient, recipient) == 0) {
-            m->failed = true;
+            fail(g, i, m);
             return;
         }
+    }
+}
+
+void named_record_undelivered(const struct global *g, struct incident *i, const char *key)
+{
+    VEC_EACH (&i->messages, struct message_fact, m) {
+        if (strcmp(m->key, key) == 0)
+            fail(g, i, m);
     }
 }
 
@@ -87,17 +103,21 @@ void named_add_known(const struct incident *i, struct firing_set *ret)
 /* ---- firings that no page has named ---- */
 
 /* A step counts too, because it may have had no recipient or have been taken by an older release.
- */
+ * It does not count for a firing that only failed messages have listed. */
 static bool is_named(const struct global *g, const struct incident *i, const struct member *m)
 {
     const struct firing_set stepped = {.rows = i->notified_known};
+    bool has_failed = false;
 
     VEC_EACH (&i->messages, const struct message_fact, message) {
-        if (is_in_effect(i, message) && member_is_in_set(g, m, &message->firings))
+        if (message->gaps < i->ends.notified || !member_is_in_set(g, m, &message->firings))
+            continue;
+        if (!message->failed)
             return true;
+        has_failed = true;
     }
     return i->messages.n == 0 ? member_is_in_set(g, m, &stepped)
-                              : member_episode_is_in_set(m, &stepped);
+                              : !has_failed && member_episode_is_in_set(m, &stepped);
 }
 
 static bool awaits_page(const struct global *g, const struct incident *i, const struct member *m)
@@ -137,6 +157,11 @@ bool incident_has_paged_or_acked(const struct incident *i, const struct member *
 
     VEC_EACH (&i->acks, const struct ack, a) {
         if (member_episode_is_in_set(m, &a->firings))
+            return true;
+    }
+    /* Another node has judged the gap, perhaps from another edge's report of the episode. */
+    VEC_EACH (&i->messages, const struct message_fact, message) {
+        if (message->gaps > 0 && member_episode_is_in_set(m, &message->firings))
             return true;
     }
     return member_episode_is_in_set(m, &stepped);

@@ -11,7 +11,10 @@
 void named_record_message(const struct global *g, struct incident *i, const char *recipient,
                           struct str key);
 /* Records that the recipient's message from `sent_wall_ms` has certainly not arrived. */
-void named_record_failure(struct incident *i, const char *recipient, int64_t sent_wall_ms);
+void named_record_failure(const struct global *g, struct incident *i, const char *recipient,
+                          int64_t sent_wall_ms);
+/* Records a provider's report that the page or digest with this key was not delivered. */
+void named_record_undelivered(const struct global *g, struct incident *i, const char *key);
 /* Adds to `ret` every firing that this node has received or knows from a page of another node. */
 void named_add_known(const struct incident *i, struct firing_set *ret);
 

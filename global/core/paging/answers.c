@@ -35,16 +35,18 @@ static const struct message_fact *quoted_message(const struct incident *i, struc
     return ret;
 }
 
+/* A failed message, such as a missed call, counts only if no other message has arrived. */
 static const struct message_fact *latest_message(const struct incident *i, struct message_ref ref)
 {
-    for (size_t n = i->messages.n; n > 0; n--) {
-        const struct message_fact *m = &i->messages.v[n - 1];
+    const struct message_fact *ret = NULL;
 
-        if (!m->failed && (ref.key.n > 0 ? str_eq_c(ref.key, m->key)
-                                         : str_eq(target_user(m->recipient), ref.user)))
-            return m;
+    VEC_EACH (&i->messages, const struct message_fact, m) {
+        if ((!m->failed || ret == NULL || ret->failed) &&
+            (ref.key.n > 0 ? str_eq_c(ref.key, m->key)
+                           : str_eq(target_user(m->recipient), ref.user)))
+            ret = m;
     }
-    return NULL;
+    return ret;
 }
 
 static bool has_fact(const struct incident *i, const struct sent_page *p)

@@ -474,7 +474,7 @@ static void give_up(struct global *g, struct page *p, const char *cause, struct 
     if (attempt_may_have_arrived(&p->outgoing.attempt))
         sent_pages_add_own(g, p, out);
     else
-        named_record_failure(i, p->target, p->sent_wall_ms);
+        named_record_failure(g, i, p->target, p->sent_wall_ms);
     free_page(g, p, out);
     if (m != NULL && !has_pages(i, m)) {
         m->done = m->done || m->partly_accepted;
@@ -603,7 +603,7 @@ static void on_retrying(void *g, struct outbox_message *m, struct out *out)
     struct page *p = page_of(m);
 
     if (!attempt_may_have_arrived(&m->attempt))
-        named_record_failure(p->incident, p->target, p->sent_wall_ms);
+        named_record_failure(g, p->incident, p->target, p->sent_wall_ms);
     if (p->incident->resolved)
         drop_page(g, p, "resolved", out);
     else if (incident_acked(p->incident) ||

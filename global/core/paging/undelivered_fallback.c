@@ -6,6 +6,7 @@
 #include "global/core/config/config.h"
 #include "global/core/config/people.h"
 #include "global/core/config/policy_reach.h"
+#include "global/core/firings/named_firings.h"
 #include "global/core/incident/digest_members.h"
 #include "global/core/incident/incident.h"
 #include "global/core/incident/incident_table.h"
@@ -291,6 +292,7 @@ static void record_failure(struct global *g, struct incident *i, const struct un
 {
     incident_add_entry_once(g, i, out, "not delivered", str_from(u->target), str_from(u->why),
                             str_from(page));
+    named_record_undelivered(g, i, strcmp(u->incident, i->id) == 0 ? page : u->incident);
     deliveries_fail(i, str_from(page), str_from(u->target), str_from(reason), u->busy);
     incident_changed(g, i);
 }
