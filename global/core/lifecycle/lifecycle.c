@@ -399,6 +399,25 @@ static bool continues_forced_firing(const struct global *g, const struct member 
            incident_doubt_until_mono(g, i) > gap.to_mono_ms;
 }
 
+/* Returns the incident that was resolved by force if its alert has returned at another edge. */
+static struct incident *forced_at_peer(const struct global *g, const struct member *m)
+{
+    int64_t began_ms = m->firing.episode.from_mono_ms;
+
+    if (member_is_from_sender(m))
+        return NULL;
+    for (const struct member *p = NULL; (p = member_next_peer(g, m, p)) != NULL;) {
+        struct incident *i = p->incident;
+
+        if (i != NULL && i->forced && !p->s.firing && member_continues_peer(g, m, p) &&
+            member_is_in_set(g, p, &(struct firing_set){.rows = i->notified_known}) &&
+            (!ends_firings(g, i, began_ms - p->firing.episode.to_mono_ms) ||
+             member_doubt_until_mono(g, p) > began_ms))
+            return i;
+    }
+    return NULL;
+}
+
 /* Returns the incident in which a user has resolved this firing, as any edge reported it, or
  * NULL. */
 static struct incident *forced_original(const struct global *g, const struct dedup *d,
@@ -410,12 +429,13 @@ static struct incident *forced_original(const struct global *g, const struct ded
                             m->previous_ends_wall_ms < m->s.starts_wall_ms);
     uint64_t newest = d->generation > d->mirror_generation ? d->generation : d->mirror_generation;
     char id[INCIDENT_ID_N + 1] = "";
+    struct incident *continued = continues_forced_firing(g, m) ? m->incident : forced_at_peer(g, m);
     const struct stream *s;
 
-    if (continues_forced_firing(g, m)) {
-        forced_alerts_add(m->incident, m);
-        gaps_close(m->incident, m->firing.episode.from_mono_ms);
-        return m->incident;
+    if (continued != NULL) {
+        forced_alerts_add(continued, m);
+        gaps_close(continued, m->firing.episode.from_mono_ms);
+        return continued;
     }
     if (newest > 1)
         incident_make_id(id, str_from(d->key), newest - 1);

@@ -247,9 +247,8 @@ struct firing member_firing(const struct member *m)
                            .last_starts_wall_ms = unique_start(m, m->s.starts_wall_ms)};
 }
 
-/* Returns whether the firing of `m` continues the firing that another edge reports in `peer`. */
-static bool continues_at_peer(const struct global *g, const struct member *m,
-                              const struct member *peer)
+bool member_continues_peer(const struct global *g, const struct member *m,
+                           const struct member *peer)
 {
     int64_t began_ms = m->firing.began_mono_ms;
 
@@ -272,7 +271,7 @@ bool member_is_in_set(const struct global *g, const struct member *m, const stru
         return true;
     for (const struct member *p = NULL; (p = member_next_peer(g, m, p)) != NULL;) {
         f = member_firing(p);
-        if (p->incident == m->incident && firing_set_has(s, &f) && continues_at_peer(g, m, p))
+        if (p->incident == m->incident && firing_set_has(s, &f) && member_continues_peer(g, m, p))
             return true;
     }
     return false;

@@ -51,6 +51,9 @@ struct member *member_next_peer(const struct global *g, const struct member *m,
                                 const struct member *after);
 /* Returns whether another edge has seen the end of the episode that `m` reports as firing. */
 bool member_is_contradicted(const struct global *g, const struct member *m);
+/* Returns whether the firing of `m` continues the firing that another edge reports in `peer`. */
+bool member_continues_peer(const struct global *g, const struct member *m,
+                           const struct member *peer);
 /* Returns until when the member's resolve is in doubt, or LONG_AGO_MS if it is certain. */
 int64_t member_doubt_until_mono(const struct global *g, const struct member *m);
 /* Returns how long the report of the member's last episode took to arrive. */
