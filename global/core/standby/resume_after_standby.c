@@ -347,8 +347,10 @@ static bool record_gap_at_site(struct global *g, struct incident *i, const struc
         if (!is_refired(d, other))
             return false;
     }
+    /* The episode may already stand for an earlier gap, whose end it overtook in the backlog. */
     ends_record(g, i,
-                &(struct incident_gap){.ended_by = m, .to_mono_ms = m->firing.episode.from_mono_ms},
+                &(struct incident_gap){.ended_by = ends_include(g, i, m) ? NULL : m,
+                                       .to_mono_ms = m->firing.episode.from_mono_ms},
                 false);
     return i->ends.gaps > i->ends.notified;
 }
