@@ -243,7 +243,9 @@ def test_the_view_follows_changes_while_a_note_is_typed(world: World, screen: Br
     wait_for("the incident to resolve", 60, lambda: world.ask(path)["state"] == "resolved")
     refresh(screen)
     wait_for("the resolved state", 60, lambda: texts(screen, "#badges .badge")[0] == "Resolved")
-    assert texts(screen, "#response button") == ["Add note"]
+    wait_for("the end of the gap, during which the page can be answered", 60, lambda: not world.ask(path).get("may_return"))
+    refresh(screen)
+    wait_for("the answers to disappear", 60, lambda: texts(screen, "#response button") == ["Add note"])
     assert screen.run("return document.activeElement.value") == "half a sentence"
 
 
