@@ -7,6 +7,8 @@
 
 #include "common/base/base.h"
 
+#define POLICY_STEPS_MAX 50
+
 /* Phase 0 is the policy of the owning team, and phase 1 is the policy of the root team. A new lap
  * begins whenever the escalation restarts. */
 struct position {

@@ -104,10 +104,12 @@ static unsigned severity_shown(const struct global *g, const struct incident *i)
 
 void incident_view_fields(struct json_writer *w, const struct global *g, const struct incident *i)
 {
-    struct next_step next = escalate_next(g, i);
+    const char *paused;
+    struct decision d = escalate_decide(g, i, &paused);
+    struct next_step next = d.next;
     int64_t due =
         next.due_mono_ms != TIME_NEVER ? escalation_forecast_next_wall_ms(g, i) : TIME_NEVER;
-    int64_t ack_ends = escalate_ack_ends_mono(g, i);
+    int64_t ack_ends = d.answers_expire_ms;
     const struct ack *snooze = ack_ends != TIME_NEVER ? ack_current_snooze(i) : NULL;
     struct arena *a CLEARED_ARENA = arena_new(256);
     struct str paging_node = STR_EMPTY;
@@ -145,8 +147,8 @@ void incident_view_fields(struct json_writer *w, const struct global *g, const s
     if (ack_ends != TIME_NEVER)
         json_put_time(w, "ack_ends_at",
                       node_now(g).wall_ms + max_i64(0, ack_ends - node_now(g).mono_ms));
-    else if (next.reason == NULL && (i->terminal != NULL || next.paused != NULL))
-        json_put_str(w, "terminal", str_from(i->terminal != NULL ? i->terminal : next.paused));
+    else if (!cause_interrupts(next.cause) && (i->terminal != NULL || paused != NULL))
+        json_put_str(w, "terminal", str_from(i->terminal != NULL ? i->terminal : paused));
     (void)escalate_pager(g, i, &paging_node);
     json_put_str(w, "paged_by", paging_node);
 }
@@ -263,12 +265,12 @@ static void add_owner(struct json_writer *w, const struct global *g, const struc
  * If the acknowledgement has a timeout, also writes the targets that are paged after it expires. */
 static void add_next(struct json_writer *w, const struct global *g, const struct incident *i)
 {
-    struct next_step next = escalate_next(g, i);
+    struct decision d = escalate_decide(g, i, NULL);
     struct position restart = escalate_restart_position(g, i, STR_EMPTY);
 
-    if (!i->resolved && next.exists)
-        targets_put(w, "next", g, i, &next.at);
-    if (escalate_ack_ends_mono(g, i) != TIME_NEVER)
+    if (!i->resolved && d.next.exists)
+        targets_put(w, "next", g, i, &d.next.at);
+    if (d.answers_expire_ms != TIME_NEVER)
         targets_put(w, "after_ack", g, i, &restart);
 }
 

@@ -10,6 +10,7 @@
 #pragma once
 
 #include "common/core/config/inhibit_load.h"
+#include "common/core/escalation/position.h"
 #include "common/core/model/matcher.h"
 #include "common/core/monitoring/heartbeat_monitors_load.h"
 #include "common/core/monitoring/snitch.h"
@@ -30,7 +31,6 @@
 #define TEAMS_MAX 5000
 #define TEAM_DEPTH_MAX 16
 #define POLICIES_MAX 10000
-#define POLICY_STEPS_MAX 50
 #define POLICY_REPEAT_MAX 100
 #define POLICY_TARGETS_MAX 50
 #define ACK_TIMEOUT_MS_MAX (30 * MS_PER_DAY)

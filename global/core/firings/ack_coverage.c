@@ -127,29 +127,6 @@ void incident_on_heir(struct global *g, struct member *m, const struct stream *h
 
 /* ---- laps for new alerts ---- */
 
-static int64_t lap_interval_ms(unsigned rounds)
-{
-    int64_t ms = NEW_ALERTS_INTERVAL_MS;
-
-    for (unsigned n = 1; n < rounds && ms < NEW_ALERTS_INTERVAL_MAX_MS; n++)
-        ms *= 2;
-    return min_i64(ms, NEW_ALERTS_INTERVAL_MAX_MS);
-}
-
-/* The minimum interval between laps does not apply if the incident has become more severe than in
- * any earlier page. */
-int64_t ack_coverage_lap_due_mono(const struct global *g, const struct incident *i)
-{
-    int64_t since_ms = incident_acked(i) ? i->new_alerts.since_mono_ms : i->unnamed_since_mono_ms;
-    int64_t due = since_ms + NEW_ALERTS_WAIT_MS;
-
-    if (since_ms == 0)
-        return TIME_NEVER;
-    if (i->new_alerts.rounds > 0 && incident_severity(g, i) <= i->severity_paged)
-        due = max_i64(due, i->new_alerts.mono_ms + lap_interval_ms(i->new_alerts.rounds));
-    return due;
-}
-
 void ack_coverage_begin_lap(struct global *g, struct incident *i)
 {
     i->new_alerts.rounds++;
@@ -164,8 +141,9 @@ void ack_coverage_merge_laps(const struct global *g, struct incident *i, uint64_
         return;
     i->new_alerts.rounds = (unsigned)rounds;
     i->new_alerts.wall_ms = wall_ms;
-    i->new_alerts.mono_ms = node_now(g).mono_ms - clamp_i64(node_now(g).wall_ms - wall_ms, 0,
-                                                            lap_interval_ms(i->new_alerts.rounds));
+    i->new_alerts.mono_ms =
+        node_now(g).mono_ms -
+        clamp_i64(node_now(g).wall_ms - wall_ms, 0, decide_spacing_ms(i->new_alerts.rounds));
 }
 
 /* Returns the most recent ack, using an order that is the same on every node. A revoked ack is

@@ -11,12 +11,7 @@
  * an ack from an earlier lap applies again. */
 #pragma once
 
-#include "common/base/base.h"
-
-#define NEW_ALERTS_WAIT_MS (30 * MS_PER_S)
-/* Minimum interval between laps for new alerts. It doubles with each lap. */
-#define NEW_ALERTS_INTERVAL_MS (5 * MS_PER_MIN)
-#define NEW_ALERTS_INTERVAL_MAX_MS (60 * MS_PER_MIN)
+#include "common/core/escalation/decide.h"
 
 struct ack;
 struct global;
@@ -38,9 +33,6 @@ bool ack_coverage_is_total(const struct incident *i, const struct ack *a);
 
 /* Returns when the wait of NEW_ALERTS_WAIT_MS begins for an alert that has just become new. */
 int64_t new_alert_since_mono(const struct global *g, const struct member *m);
-/* Returns when the next lap is due for the uncovered alerts of an acknowledged incident, or else
- * for the firings that no page has named. Returns TIME_NEVER if there are none. */
-int64_t ack_coverage_lap_due_mono(const struct global *g, const struct incident *i);
 /* Records that this node is starting a lap for uncovered alerts. */
 void ack_coverage_begin_lap(struct global *g, struct incident *i);
 /* Merges another node's count of laps for uncovered alerts. `wall_ms` is when the last of these

@@ -4,7 +4,6 @@
 #include "global/core/config/config.h"
 #include "global/core/firings/ack_coverage.h"
 #include "global/core/firings/older_releases.h"
-#include "global/core/incident/ack_list.h"
 #include "global/core/incident/incident_table.h"
 #include "global/core/node/node.h"
 #include "global/core/sites/reported_alerts.h"
@@ -106,19 +105,11 @@ bool message_has_ended(const struct global *g, const struct incident *i,
 
 bool acks_need_renewal(const struct incident *i)
 {
-    VEC_EACH (&i->acks, const struct ack, a) {
-        if (!a->revoked && !a->outlived)
-            return false;
-    }
-    return !i->resolved && incident_has_ack(i) && ack_current_snooze(i) == NULL &&
+    return !i->resolved && answers_precede_gap(&i->shared) &&
            (i->rule == NULL || !i->rule->ack_covers_all);
 }
 
 bool acks_have_lapsed(const struct incident *i)
 {
-    VEC_EACH (&i->acks, const struct ack, a) {
-        if (!a->revoked && !a->lapsed)
-            return false;
-    }
-    return acks_need_renewal(i);
+    return acks_need_renewal(i) && answers_precede_end(&i->shared);
 }

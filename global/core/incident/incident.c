@@ -1,6 +1,7 @@
 #include "global/core/incident/incident.h"
 
 #include "common/base/vec.h"
+#include "common/core/escalation/decide.h"
 #include "common/core/escalation/stream_cursor_snapshot.h"
 #include "global/core/config/config.h"
 #include "global/core/incident/page_gate.h"
@@ -49,20 +50,12 @@ struct str incident_id(const struct incident *i)
 
 bool incident_has_ack(const struct incident *i)
 {
-    VEC_EACH (&i->acks, struct ack, a) {
-        if (!a->revoked)
-            return true;
-    }
-    return false;
+    return answers_exist(&i->shared);
 }
 
 bool incident_acked(const struct incident *i)
 {
-    VEC_EACH (&i->acks, struct ack, a) {
-        if (!a->revoked && (i->new_alerts.n == 0 || a->lap >= i->at.lap))
-            return true;
-    }
-    return false;
+    return answers_stop_run(&i->shared);
 }
 
 const char *incident_state(const struct incident *i)

@@ -278,7 +278,7 @@ static int64_t wait_until(const struct global *g, const struct inhibition_entry 
     return i->inhibition.wait_until_mono_ms;
 }
 
-static void decide(struct global *g, const struct inhibition_entry *e, struct out *out)
+static void update_target(struct global *g, const struct inhibition_entry *e, struct out *out)
 {
     struct incident *i = e->index.incident;
     struct incident_inhibition *was = &i->inhibition;
@@ -316,7 +316,7 @@ void inhibitions_run(struct global *g, struct out *out)
     while ((e = TAILQ_FIRST(&t->queue)) != NULL) {
         TAILQ_REMOVE(&t->queue, e, link);
         e->queued = false;
-        decide(g, e, out);
+        update_target(g, e, out);
         if (e->index.sources.n == 0 && e->index.targets.n == 0)
             free_entry(t, e);
     }

@@ -88,7 +88,7 @@ static enum source_state state_of(const struct global *g, const struct incident 
         /* It is indexed only while its alerts are changing. */
         return i->system == NULL ? SOURCE_STARTING : SOURCE_NONE;
     if (incident_acked(i))
-        return active_unless_overdue(g, escalate_ack_ends_mono(g, i));
+        return active_unless_overdue(g, escalate_decide(g, i, NULL).answers_expire_ms);
     due_mono_ms = escalate_next(g, i).due_mono_ms;
     if (due_mono_ms == TIME_NEVER) /* The policy has stopped or is paused. */
         return SOURCE_NONE;

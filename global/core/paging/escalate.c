@@ -16,7 +16,7 @@
 #include "global/core/node/events.h"
 #include "global/core/node/node.h"
 #include "global/core/paging/ack_revoke.h"
-#include "global/core/paging/next_step.h"
+#include "global/core/paging/decision.h"
 #include "global/core/paging/pages.h"
 #include "global/core/paging/paging_node_selection.h"
 #include "global/core/paging/responders.h"
@@ -61,19 +61,19 @@ static void update_terminal(struct global *g, struct incident *i, struct out *ou
         free(i->terminal);
         i->terminal = NULL;
     }
-    if (next.exists || next.terminal == NULL || i->terminal != NULL)
+    if (next.exists || next.end == RUN_CONTINUES || i->terminal != NULL)
         return;
-    i->terminal = xstrdup(next.terminal);
+    i->terminal = xstrdup(run_end_text(next.end));
     node_modules(g)->escalate_state->counts.terminal++;
     out_ledger(out, &(struct ledger_row){.verdict = LEDGER_TERMINAL,
                                          .incident = incident_id(i),
                                          .generation = i->generation,
-                                         .cause = str_from(next.terminal)});
+                                         .cause = str_from(i->terminal)});
     OUT_LOG(out, LOG_WARN, COMPONENT,
             "escalation policy ended without an acknowledgement; no further steps will be paged",
-            KV("incident", incident_id(i)), KV("reason", next.terminal));
+            KV("incident", incident_id(i)), KV("reason", i->terminal));
     incident_add_entry_once(
-        g, i, out, "exhausted", STR_EMPTY, str_from(next.terminal),
+        g, i, out, "exhausted", STR_EMPTY, str_from(i->terminal),
         arena_fmt(out_arena(out), "%u/%u/%u", i->at.lap, i->at.phase, i->at.round));
 }
 
@@ -100,12 +100,16 @@ static int64_t takeover_mono(const struct global *g, const struct incident *i, i
 
 static int64_t acks_end_mono(const struct global *g, const struct incident *i)
 {
-    return min_i64(escalate_ack_ends_mono(g, i), escalate_reopened_ack_expiry_mono(g, i));
+    struct decision d = escalate_decide(g, i, NULL);
+
+    return min_i64(d.answers_expire_ms, d.answers_outlived_ms);
 }
 
 static int64_t next_due(const struct global *g, const struct incident *i)
 {
-    return min_i64(escalate_next(g, i).due_mono_ms, acks_end_mono(g, i));
+    struct decision d = escalate_decide(g, i, NULL);
+
+    return min_i64(d.next.due_mono_ms, min_i64(d.answers_expire_ms, d.answers_outlived_ms));
 }
 
 /* Returns whether this node would page for the incident if its alerts were not suppressed. */
@@ -245,10 +249,26 @@ static const char *claim_cause(enum claim how)
     return how == CLAIM_TAKEN_OVER ? "takeover" : how == CLAIM_HERE_AGAIN ? "restart" : "";
 }
 
-/* Returns the page reason, "new_alerts:K", of the latest lap that was started by new alerts. */
-static const char *new_alerts_reason(const struct incident *i, struct out *out)
+/* Returns the `reason` that the pages of the next step show. */
+static const char *page_reason(const struct incident *i, enum step_cause cause, bool owner_changed,
+                               struct out *out)
 {
-    return arena_fmt(out_arena(out), "new_alerts:%u", i->new_alerts.rounds).p;
+    static const char *const names[] = {
+        [CAUSE_ANSWER_ENDED] = "ack_ended",        [CAUSE_UNNAMED_FIRING] = "step",
+        [CAUSE_ASSIGNEE_REMOVED] = "shift_change", [CAUSE_URGENCY] = "urgency",
+        [CAUSE_SUPPORT_HOURS] = "support_hours",   [CAUSE_UNTRIED] = "step",
+        [CAUSE_RESUMED] = "suppression_ended"};
+    bool is_later_run = i->at.step < 0 && i->at.lap > 0;
+
+    if (names[cause] != NULL)
+        return names[cause];
+    /* This reason applies to the acknowledger's page, and to the step that follows it. */
+    if (cause == CAUSE_UNCOVERED_FIRING ||
+        (i->at.to_acker && i->new_alerts.rounds > 0 && (!i->at.to_assignee || incident_has_ack(i))))
+        return arena_fmt(out_arena(out), "new_alerts:%u", i->new_alerts.rounds).p;
+    if (owner_changed || (is_later_run && i->owner.lap == i->at.lap))
+        return "owner";
+    return is_later_run ? "reopened" : "step";
 }
 
 /* Records the start of a lap for new alerts that no acknowledgement covers. */
@@ -304,38 +324,23 @@ static const char *advance_position(struct global *g, struct incident *i, enum p
                                     struct out *out)
 {
     bool new_lap = next->at.lap > i->at.lap;
-    bool restarted = escalate_is_restarting(i) && !incident_acked(i);
-    /* A later lap that has not taken its first step, for example after the incident has
-     * reopened. */
-    bool reopened = i->at.step < 0 && i->at.lap > 0;
-    /* The policy had ended, and starts again for firings that no page has named. */
-    bool for_unnamed = new_lap && !restarted && next->reason == NULL && !incident_acked(i);
-    bool reassigned = reopened && i->owner.lap == i->at.lap;
-    const char *reason = owner_changed || reassigned ? "owner" : reopened ? "reopened" : "step";
+    const char *reason;
 
     i->split = pager_may_be_duplicated(g, i) || (i->empty_steps > 0 && i->split);
     i->claim = classify_claim(g, i, who, next->due_mono_ms);
     if (new_lap)
         notified_clear(&i->notified);
-    if (for_unnamed)
+    if (next->cause == CAUSE_UNNAMED_FIRING)
         begin_unnamed_lap(g, i, out);
-    else if (new_lap && !restarted && next->reason == NULL)
+    else if (next->cause == CAUSE_UNCOVERED_FIRING)
         begin_new_alerts_lap(g, i, out);
-    if (next->reason != NULL)
-        reason = next->reason;
-    else if (restarted)
-        reason = "ack_ended";
-    /* The new-alerts reason applies both to the page to the user who had acknowledged and to the
-     * step that follows it. */
-    else if ((new_lap && !for_unnamed) || (i->at.to_acker && i->new_alerts.rounds > 0 &&
-                                           (!i->at.to_assignee || incident_has_ack(i))))
-        reason = new_alerts_reason(i, out);
+    reason = page_reason(i, next->cause, owner_changed, out);
     /* A repeated step cancels all pending pages, so a successor among them must be found again. */
     VEC_EACH (&i->marks, const struct mark, m) {
-        if (next->reason != NULL && !m->failed && !is_responder_reason(m->reason))
+        if (cause_interrupts(next->cause) && !m->failed && !is_responder_reason(m->reason))
             notified_withdraw(&i->notified, str_from(m->target));
     }
-    leave_step(g, i, !new_lap && !owner_changed && next->reason == NULL, out);
+    leave_step(g, i, !new_lap && !owner_changed && !cause_interrupts(next->cause), out);
     escalate_enter_step(g, i, next->at, owner_changed);
     incident_snapshot_cursors(i, &i->notified_known);
     note_paged_extent(g, i);
@@ -391,16 +396,17 @@ static bool must_wait(const struct global *g, const struct incident *i, enum pag
  * now. */
 static bool revoke_expired_acks(struct global *g, struct incident *i, struct out *out)
 {
+    struct decision d = escalate_decide(g, i, NULL);
     bool policy_runs = escalate_policy_runs(i);
 
-    if (escalate_reopened_ack_expiry_mono(g, i) <= node_now(g).mono_ms) {
+    if (d.answers_outlived_ms <= node_now(g).mono_ms) {
         incident_revoke_acks(g, i, STR("reopen_window"),
                              "the incident was resolved but is firing again", out);
         if (!policy_runs)
             escalate_begin_lap(g, i, out);
         return true;
     }
-    if (escalate_ack_ends_mono(g, i) <= node_now(g).mono_ms) {
+    if (d.answers_expire_ms <= node_now(g).mono_ms) {
         if (ack_current_snooze(i) != NULL)
             incident_revoke_acks(g, i, STR(SNOOZE_ACTOR),
                                  "the snooze ended before the incident was resolved", out);
@@ -444,7 +450,7 @@ static bool may_claim(struct global *g, struct incident *i, enum pager who, stru
     int64_t earliest_ms =
         max_i64(pager_first_step_mono(g, i), i->at.step >= 0 ? pager_backlog_mono(g, i) : 0);
 
-    if (!escalate_is_requested(i) && ret->reason == NULL && pages_are_catching_up(g, i))
+    if (!escalate_is_requested(i) && !cause_interrupts(ret->cause) && pages_are_catching_up(g, i))
         earliest_ms = node_now(g).mono_ms + DUTY_RECHECK_MS;
     if (earliest_ms > node_now(g).mono_ms) {
         incident_due(g, i, earliest_ms);

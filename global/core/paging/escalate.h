@@ -12,12 +12,11 @@
  * sites (unreachable_sites.h). */
 #pragma once
 
+#include "common/core/escalation/decide.h"
 #include "global/core/incident/incident.h"
 
 #define TAKEOVER_MS 5000
 #define DUTY_RECHECK_MS 500
-/* Replaces a longer step delay if the step reached no one, because no response can come. */
-#define FAILED_STEP_DELAY_MS (30 * MS_PER_S)
 
 /* Minimum time for which pages are retried after the last step of a policy that stops. The step's
  * delay applies instead if it is longer. */
@@ -28,19 +27,6 @@ struct global;
 struct policy;
 struct team;
 
-struct next_step {
-    bool exists;
-    const char *terminal; /* If `exists` is false, the reason why the policy has ended. */
-    /* Why the step waits for a site to reconnect, or NULL. Set only by escalate_next. */
-    const char *paused;
-    struct position at;
-    /* The reason for the step's pages if the step replaces the regular one, and otherwise NULL. */
-    const char *reason;
-    int64_t delay_ms; /* Time between the current step and this step. */
-    /* When the step is due, or TIME_NEVER if no page is to be sent. Set only by escalate_next. */
-    int64_t due_mono_ms;
-};
-
 struct escalation_counts {
     uint64_t claims, takeovers, terminal, new_alerts_laps, empty_rounds;
 };
@@ -48,6 +34,11 @@ struct escalation_counts {
 struct escalate_state *escalate_state_new(void);
 const struct escalation_counts *escalation_counts(const struct global *g);
 
+/* Returns the result of `decide`, postponed by this node's waits for inhibiting incidents and for
+ * unreachable sites. Unless `ret_paused` is NULL, it is set to why the step waits for a site, or to
+ * NULL. */
+struct decision escalate_decide(const struct global *g, const struct incident *i,
+                                const char **ret_paused);
 /* Returns the next step and the time at which it is due. For an acknowledged incident, a step is
  * due only if there are new alerts that no acknowledgement covers, and that step starts a new
  * lap. */
@@ -62,8 +53,6 @@ void escalate_restart(struct global *g, struct incident *i, struct str skip);
 struct position escalate_restart_position(const struct global *g, const struct incident *i,
                                           struct str skip);
 bool escalate_is_restarting(const struct incident *i);
-/* Returns when the incident's acknowledgements time out, or TIME_NEVER if they do not. */
-int64_t escalate_ack_ends_mono(const struct global *g, const struct incident *i);
 /* Returns whether a person has requested the next step, either by escalating or through another
  * action such as unacknowledging or reassigning. */
 bool escalate_is_requested(const struct incident *i);

@@ -11,9 +11,9 @@
 #include "global/core/incident/urgency.h"
 #include "global/core/node/node.h"
 #include "global/core/oncall/overrides.h"
+#include "global/core/paging/decision.h"
 #include "global/core/paging/deliveries.h"
 #include "global/core/paging/escalate.h"
-#include "global/core/paging/next_step.h"
 #include "global/core/paging/responders.h"
 
 #include <stdio.h>

@@ -5,7 +5,7 @@
 #include "global/core/config/config.h"
 #include "global/core/incident/urgency.h"
 #include "global/core/node/node.h"
-#include "global/core/paging/next_step.h"
+#include "global/core/paging/decision.h"
 #include "global/core/paging/pages.h"
 #include "global/core/paging/targets.h"
 #include "global/core/standby/resume_after_standby.h"
@@ -19,6 +19,7 @@ struct forecast {
     struct incident copy;
     struct arena *arena;
     struct next_step next;
+    const char *paused;
 };
 
 static void assume_delivered(struct forecast *f, struct mark *m)
@@ -96,7 +97,7 @@ static void wait_for_step(struct forecast *f, int64_t until_mono_ms)
     for (int n = 0; n < WAITS_MAX; n++) {
         int64_t due;
 
-        f->next = escalate_next(f->g, &f->copy);
+        f->next = escalate_decide(f->g, &f->copy, &f->paused).next;
         due = min_i64(max_i64(f->next.due_mono_ms, standby_delay_until_mono(f->g, &f->copy)),
                       until_mono_ms);
         if (due == TIME_NEVER || due <= node_now(f->g).mono_ms)
@@ -109,8 +110,8 @@ static void wait_for_step(struct forecast *f, int64_t until_mono_ms)
 static void advance(struct forecast *f)
 {
     struct incident *i = &f->copy;
-    int64_t acks_end =
-        min_i64(escalate_ack_ends_mono(f->g, i), escalate_reopened_ack_expiry_mono(f->g, i));
+    struct decision d = escalate_decide(f->g, i, NULL);
+    int64_t acks_end = min_i64(d.answers_expire_ms, d.answers_outlived_ms);
 
     wait_for_step(f, acks_end);
     if (acks_end > node_now(f->g).mono_ms)
@@ -172,7 +173,7 @@ static void take_step(struct json_writer *w, struct forecast *f)
     add_step(w, f);
     VEC_EACH (&i->marks, struct mark, m)
         assume_delivered(f, m);
-    i->terminal = unconst(escalate_after(f->g, i).terminal);
+    i->terminal = unconst(run_end_text(escalate_after(f->g, i).end));
 }
 
 struct forecast_end {
@@ -186,13 +187,13 @@ static struct forecast_end add_steps(struct json_writer *w, struct forecast *f)
 
     for (size_t n = 0;; n++) {
         advance(f);
-        if (f->next.paused != NULL)
-            return (struct forecast_end){"paused", f->next.paused, TIME_NEVER};
+        if (f->paused != NULL)
+            return (struct forecast_end){"paused", f->paused, TIME_NEVER};
         if (change.wall_ms <= node_now(f->g).wall_ms)
             return (struct forecast_end){
                 change.begins ? "support_hours_begin" : "support_hours_end", NULL, change.wall_ms};
         if (!f->next.exists)
-            return (struct forecast_end){"ended", f->next.terminal, TIME_NEVER};
+            return (struct forecast_end){"ended", run_end_text(f->next.end), TIME_NEVER};
         if (n > 0 && escalate_begins_repetition(f->g, &f->copy, &f->copy.at, &f->next.at))
             return (struct forecast_end){"repeats", NULL, next_wall_ms(f)};
         if (n == STEPS_MAX)

@@ -6,7 +6,7 @@
 #include "global/core/incident/page_gate.h"
 #include "global/core/incident/urgency.h"
 #include "global/core/node/node.h"
-#include "global/core/paging/next_step.h"
+#include "global/core/paging/decision.h"
 #include "global/core/paging/pages.h"
 
 #include <assert.h>

@@ -1,13 +1,13 @@
-/* Computes an incident's next escalation step and its due time. This header has the functions that
- * only escalate.c and preview/ need, and escalate.h has the others. */
+/* Gathers the input of `decide` for an incident. This header has the functions that only escalate.c
+ * and preview/ need, and escalate.h has the others. */
 #pragma once
 
 #include "global/core/paging/escalate.h"
 
 /* Returns whether every step of the round that has just finished had no one to page. */
 bool escalate_round_found_nobody(const struct incident *i, const struct policy *p);
-/* Returns when the acknowledgements from before the incident reopened expire, or TIME_NEVER. */
-int64_t escalate_reopened_ack_expiry_mono(const struct global *g, const struct incident *i);
+/* Returns NULL for RUN_CONTINUES. */
+const char *run_end_text(enum run_end end);
 /* Returns whether the policy is taking steps, or has done so since the incident reopened, so that
  * it needs no restart when those expire. */
 bool escalate_policy_runs(const struct incident *i);
