@@ -366,27 +366,20 @@ static void fire_again(struct watch *w, const struct event *e)
         w->reopened_ack_ends = w->is_snoozed ? NEVER : w->now + REOPEN_WINDOW_S;
     } else if (w->ack != NULL) {
         restart(w, PAGED, "fires_after_acknowledgement");
-    } else if (w->step.check == NULL &&
-               (w->level_at + w->record->org.delay[w->level == ROOT ? TEAM_ROOT : w->team] +
-                        EARLY_S <=
-                    w->now ||
-                (w->not_before <= w->now + EARLY_S && other_reading(w)))) {
-        restart(w, PAGED, "fires_after_policy");
-        /* M2: To a node that has not learned of the resolve, this is a new alert. */
-        EACH_IN (w->record->org.nodes &GLOBALS, node)
-            w->step.due = resolve_known_at(w, (int)node) > w->now ? new_alerts_due(w) : w->step.due;
-    } else if ((gap >= notice_due || w->notified_at >= w->resolved_at) && w->level != NO_LEVEL) {
+    } else if (gap >= notice_due) {
+        /* M4: The run has ended with its firings. */
+        w->aside.ack = w->aside.is_snoozed ? w->aside.ack : NULL;
+        restart(w, PAGED, "fires_again");
+    } else if (w->notified_at >= w->resolved_at && w->level != NO_LEVEL) {
         w->covered_on_standby = 0;
         w->may_repeat = true;
         /* A user who believes that the incident is resolved need not count as reached. */
-        if (w->notified_at >= w->resolved_at && HAS(w->record->org.stops, w->team) &&
-            other_reading(w))
+        if (HAS(w->record->org.stops, w->team) && other_reading(w))
             w->reached_in_round = false;
         allow_page(w, ONE(w->level));
         p = promise(w, PAGED, "fires_again", ANYONE, w->now);
         p->basis = (struct event){.t = w->notified_at, .nodes = w->notified_by & GLOBALS};
-        p->is_optional =
-            w->notified_at < w->resolved_at || !(w->notified_by & (GLOBALS | sites_of(e->alerts)));
+        p->is_optional = !(w->notified_by & (GLOBALS | sites_of(e->alerts)));
     }
 }
 

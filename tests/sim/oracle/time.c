@@ -265,6 +265,12 @@ static void end_suppression(struct watch *w, bool is_certain)
         (w->ack != NULL &&
          (w->level != ACKNOWLEDGER || w->step.check == NULL || w->level_at <= w->acknowledged_at)))
         return;
+    /* M2: A firing does not join a paused run. */
+    if (w->ack == NULL && w->audible != 0 && !(w->audible & w->named) && w->step.check != NULL &&
+        !w->begins_run && ((is_certain && !(w->audible & w->maybe_named)) || other_reading(w))) {
+        restart(w, PAGED, "fires_during_pause");
+        return;
+    }
     w->may_repeat = true;
     allow_page(w, ONE(w->level));
     w->step.due = (int)max_i64(
