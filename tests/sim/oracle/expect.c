@@ -247,8 +247,6 @@ static void request(struct watch *w, const struct event *e)
 {
     const struct event *last =
         w->request == NULL && w->declared.verb == CREATE ? w->posts[0] : w->request;
-    enum level policy_level = w->policy_level;
-    int round = w->round;
     bool is_retry = last != NULL && (last->verb == CREATE ? REASSIGN : last->verb) == e->verb &&
                     last->by == e->by && last->user == e->user && last->team == e->team &&
                     (w->ack == NULL || w->ack < last) &&
@@ -284,14 +282,8 @@ static void request(struct watch *w, const struct event *e)
     w->assignee = e->user;
     w->reassigned_at = w->now;
     w->reassignment = e;
-    /* A round may have begun without a page that the provider has seen. */
-    w->has_diverged |= e->user != NOBODY && w->level == SECONDARY && w->begins <= w->now;
     uses(w, FEATURE_REASSIGNMENT);
     restart(w, TRUTHFUL, "reassign");
-    if (e->user != NOBODY) { /* The policy continues after the assignee. */
-        w->policy_level = policy_level;
-        w->round = round;
-    }
 }
 
 /* ---- Firings ---- */

@@ -135,8 +135,8 @@ unsigned next_levels(const struct watch *w)
 
     if (w->level == ACKNOWLEDGER)
         return ONE(first_level(w));
-    if (w->level == ASSIGNEE) /* The policy starts, or continues where it was. */
-        return ONE(ROOT) | (w->team != TEAM_ROOT ? ONE(PRIMARY) | ONE(SECONDARY) : 0);
+    if (w->level == ASSIGNEE) /* M4 */
+        return ONE(w->team != TEAM_ROOT ? PRIMARY : ROOT);
     if (w->level == PRIMARY)
         return ONE(SECONDARY);
     if (w->level == SECONDARY && w->round < (int)HAS(org->repeats, w->team))
@@ -191,11 +191,6 @@ static void take_step(struct watch *w, const struct message *m, enum level level
     promise_step(w, ESCALATES, "next_step", next_levels(w), w->now + delay);
     w->step.cause = NULL;
     w->not_before = m->delivery == UNDELIVERED ? 0 : keeps_timer ? not_before : starts + delay;
-    if (level ==
-        ASSIGNEE) { /* The assignee gets the delay of the current step, which may be root's. */
-        w->step.due = w->now + (int)max_i64(delay, w->record->org.delay[TEAM_ROOT]);
-        w->not_before = (int)min_i64(w->not_before, w->now + w->record->org.delay[TEAM_ROOT]);
-    }
     w->begins = (int)max_i64(w->now, w->not_before);
     if (!is_reached)
         w->step.due = (int)min_i64(w->step.due, w->now + UNDELIVERED_NEXT_S + REPORT_S +
@@ -230,11 +225,6 @@ static void judge_policy_page(struct watch *w, const struct message *m, bool is_
         is_named = true;
         w->unconfirmed_notice[m->to] = NULL;
     }
-    /* R8: A successor is paged once the policy continues after an assignee. */
-    is_named |= (int)m->to == w->primary && w->assignee != NOBODY &&
-                (w->level != ASSIGNEE || !is_early) && w->level != NO_LEVEL &&
-                !HAS(w->paged, m->to) && w->primary_since > w->opened_at;
-
     if (w->may_repeat && HAS(levels, w->level) && (next == 0 || is_early || other_reading(w))) {
         take_step(w, m, w->level, true);
     } else if (next != 0 && !(is_named && other_reading(w)) &&
