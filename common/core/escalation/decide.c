@@ -61,18 +61,36 @@ static bool has_lost_assignee(const struct decide_input *in)
            in->configured_ms >= in->step.began_ms;
 }
 
+/* R9: when a suppression ends, the current step is paged and its delay starts again. M2: a firing
+ * does not join a paused run. */
+static struct next_step after_interruption(const struct decide_input *in)
+{
+    if (in->step.is_untried)
+        return rule_repeat_step(in, CAUSE_UNTRIED);
+    return in->firings.are_all_new ? rule_new_run(in, CAUSE_FIRING_IN_PAUSE)
+                                   : rule_repeat_step(in, CAUSE_RESUMED);
+}
+
 /* Returns the next step of a run that has begun, or the step that interrupts it. */
 static struct next_step continue_run(const struct decide_input *in)
 {
     struct next_step next = decide_successor(in);
+    int64_t reopened_ms = max_i64(in->firings.reopened_ms, in->step.began_ms);
 
     next.delay_ms = delay_after_request(&in->request, next.delay_ms);
+    if (run_has_lost_firings(in->facts))
+        return due_at(in, rule_new_run(in, CAUSE_FIRED_AGAIN), reopened_ms);
+    if (in->request.raises_urgency && in->facts->low_urgency_step)
+        return due_at(in, rule_new_run(in, CAUSE_URGENCY), in->step.began_ms + next.delay_ms);
     if (has_lost_assignee(in))
         return due_at(in, rule_new_run(in, CAUSE_ASSIGNEE_REMOVED), in->configured_ms);
-    /* R9: when a suppression ends, the current step is paged and its delay starts again. */
-    if (in->firings.resumed_ms != 0 && !in->request.is_open && next.delay_ms > 0)
-        return due_at(in, rule_repeat_step(in, in->step.is_untried ? CAUSE_UNTRIED : CAUSE_RESUMED),
-                      in->firings.resumed_ms);
+    if (in->request.is_open || next.cause == CAUSE_ASSIGNED || next.delay_ms == 0)
+        return next;
+    if (in->firings.resumed_ms != 0)
+        return due_at(in, after_interruption(in), in->firings.resumed_ms);
+    /* M8: the resolved notification was wrong, so its recipient must be paged again. */
+    if (in->step.was_reported_resolved)
+        return due_at(in, rule_repeat_step(in, CAUSE_REPORTED_RESOLVED), reopened_ms);
     return next;
 }
 
@@ -105,7 +123,7 @@ static struct next_step after_urgency(const struct decide_input *in, struct next
         has_finished ? in->urgency.finished_hours_begin_ms : in->urgency.hours_begin_ms;
     enum step_cause cause = CAUSE_SUPPORT_HOURS;
 
-    if (!has_run(in->facts) || in->request.is_open)
+    if (!has_run(in->facts) || in->request.is_open || next.cause == CAUSE_FIRED_AGAIN)
         return next;
     if (begins_ms > in->now_ms && was_low && !in->urgency.is_low) {
         cause = CAUSE_URGENCY;
@@ -115,6 +133,18 @@ static struct next_step after_urgency(const struct decide_input *in, struct next
         return next;
     next = rule_new_run(in, cause);
     next.due_mono_ms = begins_ms;
+    return next;
+}
+
+/* M4: a run that has waited for support hours does not wait again. */
+static struct next_step within_support_hours(const struct decide_input *in, struct next_step next)
+{
+    int64_t due_ms = next.due_mono_ms;
+
+    if (in->urgency.defer != NULL)
+        next.due_mono_ms = in->urgency.defer(in->urgency.calendar, due_ms);
+    if (next.due_mono_ms > due_ms)
+        rule_skip_wait(in, &next.at);
     return next;
 }
 
@@ -130,8 +160,6 @@ struct decision decide(const struct decide_input *in)
         d.next.due_mono_ms = NOT_DUE;
         return d;
     }
-    if (in->urgency.defer != NULL)
-        d.next.due_mono_ms = in->urgency.defer(in->urgency.calendar, d.next.due_mono_ms);
-    d.next = after_urgency(in, d.next);
+    d.next = after_urgency(in, within_support_hours(in, d.next));
     return d;
 }

@@ -49,6 +49,7 @@ struct decide_outcome {
     bool woke_no_one;     /* No one was on call, and the other recipients cannot wake anyone. */
     bool is_abandoned;    /* The step was for one person, who is no longer paged. */
     bool is_untried;
+    bool was_reported_resolved; /* A recipient's last message is the resolved notification. */
     bool has_pages_left;
     bool round_reached, run_reached; /* A page of this round, or of this run, has arrived. */
 };
@@ -57,6 +58,7 @@ struct decide_firings {
     bool is_resolved;
     bool is_suppressed;
     bool severity_rose;
+    bool are_all_new;         /* No page has named any of the unanswered, unsuppressed firings. */
     bool is_one_problem;      /* `ack_covers: incident` */
     int64_t unnamed_since_ms; /* Since when an unanswered firing has been in no page, or 0. */
     int64_t resumed_ms;       /* When an interruption of the current step ended, or 0. */
@@ -66,9 +68,15 @@ struct decide_firings {
 
 /* The request that a user has made during the current step. */
 struct decide_request {
-    enum { REQUEST_NONE, REQUEST_ESCALATION, REQUEST_ASSIGNMENT } kind;
+    enum {
+        REQUEST_NONE,
+        REQUEST_ESCALATION,
+        REQUEST_NEW_ASSIGNEE, /* The assignee's run has not begun. */
+        REQUEST_ASSIGNMENT,   /* The current step waits for the assignee. */
+    } kind;
     int64_t after_ms; /* The time from the beginning of the step until it took effect. */
     bool is_open;     /* No one has answered it. */
+    bool raises_urgency;
     bool has_replaced_recipients;
     bool failed;          /* All pages to the assignee have failed. */
     bool must_reach_root; /* This or an earlier request keeps the policy from stopping (R7). */
@@ -101,18 +109,22 @@ struct decide_input {
 /* ---- the result ---- */
 
 enum step_cause {
-    CAUSE_POLICY, /* The policy begins or continues. */
+    CAUSE_POLICY,   /* The policy begins or continues. */
+    CAUSE_ASSIGNED, /* A run begins with the assignee, whom the request itself pages. */
     /* These causes begin a run after an answer or a finished run. */
     CAUSE_ANSWER_ENDED,
     CAUSE_UNCOVERED_FIRING,
     CAUSE_UNNAMED_FIRING,
     /* These causes replace the current run. */
     CAUSE_ASSIGNEE_REMOVED,
+    CAUSE_FIRED_AGAIN,
+    CAUSE_FIRING_IN_PAUSE,
     CAUSE_URGENCY,
     CAUSE_SUPPORT_HOURS,
     /* These causes repeat the current step. */
     CAUSE_UNTRIED,
     CAUSE_RESUMED,
+    CAUSE_REPORTED_RESOLVED,
 };
 
 enum run_end { RUN_CONTINUES, RUN_STOPS, RUN_STOPS_AT_LOW_URGENCY };
@@ -146,6 +158,12 @@ int64_t decide_spacing_ms(unsigned runs);
 static inline bool cause_interrupts(enum step_cause cause)
 {
     return cause >= CAUSE_ASSIGNEE_REMOVED;
+}
+
+/* M4: a run ends when all its firings have ended. */
+static inline bool run_has_lost_firings(const struct shared_incident *facts)
+{
+    return facts->ends.notified > facts->ends.before_run;
 }
 
 /* Returns whether any answer is in effect. */

@@ -21,6 +21,14 @@ void rule_skip_wait(const struct decide_input *in, struct position *at)
 {
     if (at->step == 0 && at->phase == 0 && !at->to_acker && in->holder.has_leading_wait)
         at->step = 1;
+    at->skips_wait = at->to_acker;
+}
+
+/* M4: only the runs that new firings begin give those firings time to resolve. */
+static bool keeps_wait(enum step_cause cause)
+{
+    return cause == CAUSE_UNCOVERED_FIRING || cause == CAUSE_UNNAMED_FIRING ||
+           cause == CAUSE_FIRED_AGAIN || cause == CAUSE_FIRING_IN_PAUSE;
 }
 
 /* M4: a run begins at the first step. It may page one person first, who is the acknowledger for
@@ -34,6 +42,8 @@ struct next_step rule_new_run(const struct decide_input *in, enum step_cause cau
         next.at.to_acker = true;
     else
         put_assignee_first(&next.at, in->holder.has_assignee);
+    if (!keeps_wait(cause))
+        rule_skip_wait(in, &next.at);
     return next;
 }
 
@@ -48,6 +58,7 @@ struct position decide_restart(const struct decide_input *in, const char *skip)
         put_assignee_first(&at, false);
     if (!at.to_assignee)
         at.step = in->holder.restart_step;
+    rule_skip_wait(in, &at);
     return at;
 }
 
@@ -58,17 +69,35 @@ static void begin_policy(const struct decide_input *in, struct position *at)
                                in->holder.has_assignee && !in->holder.assignee_is_acker);
     at->phase = 0;
     at->round = at->first_round = in->facts->rounds + 1;
+    if (at->skips_wait)
+        rule_skip_wait(in, at);
 }
 
 /* ---- the following steps ---- */
 
-/* The new round number gives the pages new keys, and does not count as a repeat of the policy. */
+/* M4: a reload that adds or removes a `wait` step does not move the run. */
+static struct position current_position(const struct decide_input *in)
+{
+    struct position at = in->facts->at;
+
+    at.step = position_step(&at, in->policy.waits);
+    at.first_paging_step = 0;
+    return at;
+}
+
+/* A new round number gives the pages new keys, and does not count as a repeat of the policy. */
+static void renumber(struct position *at)
+{
+    at->round++;
+    at->first_round++;
+}
+
 struct next_step rule_repeat_step(const struct decide_input *in, enum step_cause cause)
 {
-    struct next_step next = {.exists = true, .cause = cause, .at = in->facts->at};
+    struct next_step next = {.exists = true, .cause = cause, .at = current_position(in)};
 
-    next.at.round++;
-    next.at.first_round++;
+    next.at.step = (int)max_i64(0, next.at.step);
+    renumber(&next.at);
     return next;
 }
 
@@ -86,9 +115,9 @@ static int64_t delay_of_step(const struct decide_input *in)
 {
     const struct decide_policy *p = &in->policy;
     const struct shared_incident *facts = in->facts;
-    int step = facts->at.step;
+    int step = current_position(in).step;
     bool is_last = step + 1 >= p->steps_n;
-    int64_t delay_ms = p->delays_ms[is_last ? p->steps_n - 1 : step];
+    int64_t delay_ms = step < 0 ? 0 : p->delays_ms[is_last ? p->steps_n - 1 : step];
 
     /* At the root team, no one is left to try, and low urgency does not justify fast retries. */
     if (in->request.has_replaced_recipients || (in->urgency.is_low && p->is_root && is_last))
@@ -131,7 +160,7 @@ static enum run_end advance(const struct decide_input *in, bool woke_no_one, str
 struct next_step decide_successor(const struct decide_input *in)
 {
     const struct shared_incident *facts = in->facts;
-    struct next_step next = {.exists = true, .at = facts->at};
+    struct next_step next = {.exists = true, .at = current_position(in)};
     bool woke_no_one =
         in->step.woke_no_one && !in->urgency.is_low && !in->request.has_replaced_recipients;
 
@@ -141,14 +170,24 @@ struct next_step decide_successor(const struct decide_input *in)
         next.delay_ms = max_i64(0, facts->restart.mono_ms - in->step.began_ms);
         return next;
     }
+    if (in->request.kind == REQUEST_NEW_ASSIGNEE) {
+        next = rule_new_run(in, CAUSE_ASSIGNED);
+        next.delay_ms = in->request.after_ms;
+        return next;
+    }
     if (facts->at.step < 0) {
         next.at.step = 0;
         if (!in->holder.assignee_was_paged)
             put_assignee_first(&next.at, in->holder.has_assignee);
+        next.at.skips_wait = false;
+        if (facts->at.lap > 0 && !run_has_lost_firings(facts))
+            rule_skip_wait(in, &next.at);
         return next;
     }
     next.end = advance(in, woke_no_one, &next.at);
     next.exists = next.end == RUN_CONTINUES;
+    if (next.exists && position_cmp(&next.at, &facts->at) <= 0)
+        renumber(&next.at);
     next.delay_ms = delay_of_step(in);
     /* A repeat keeps the full delay, because it would only post to the same chat again. */
     if (woke_no_one && (next.at.step > 0 || next.at.phase > facts->at.phase))

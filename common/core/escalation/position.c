@@ -16,3 +16,10 @@ int position_cmp(const struct position *a, const struct position *b)
         return a->to_acker ? -1 : 1;
     return a->step > b->step ? 1 : a->step < b->step ? -1 : 0;
 }
+
+int position_step(const struct position *at, bool policy_waits)
+{
+    if (at->step < 0 || at->to_acker || at->first_paging_step == 0)
+        return at->step;
+    return at->step + policy_waits - (at->first_paging_step > 1);
+}

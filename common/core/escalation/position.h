@@ -17,7 +17,15 @@ struct position {
     unsigned first_round; /* The first round of this phase in this lap. It does not affect order. */
     bool to_acker;    /* This round pages the user who acknowledged, before the policy starts. */
     bool to_assignee; /* With `to_acker`, the round pages the assignee instead. */
+    bool skips_wait;  /* With `to_acker`, the policy then begins after its `wait` step. */
+    /* The number of the policy's first step with recipients when this step was taken, which is 1
+     * or 2. If it is 0, `step` refers to the current policy. */
+    unsigned first_paging_step;
 };
+
+/* Returns the index of the position's step in a policy that now begins with a `wait` step or not
+ * (M4). It is -1 for a `wait` step that a reload has removed. */
+int position_step(const struct position *at, bool policy_waits);
 
 /* Returns -1, 0 or 1 if `a` is earlier than, equal to or later than `b`. */
 int position_cmp(const struct position *a, const struct position *b);

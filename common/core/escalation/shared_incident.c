@@ -138,6 +138,8 @@ static bool merge_step(struct shared_incident *s, const struct shared_incident *
                           CMP(s->step_wall_ms, other->step_wall_ms),
                           CMP(other->at.first_round, s->at.first_round),
                           CMP(other->at.to_assignee, s->at.to_assignee),
+                          CMP(other->at.skips_wait, s->at.skips_wait),
+                          CMP(other->at.first_paging_step, s->at.first_paging_step),
                           CMP(other->empty_steps, s->empty_steps),
                           CMP(other->last_silent_round, s->last_silent_round),
                           CMP(other->low_urgency_step, s->low_urgency_step)};
@@ -181,6 +183,7 @@ static bool merge_ends(struct incident_ends *e, const struct incident_ends *othe
     if (changed || (other->gaps == e->gaps && other->at_wall_ms < e->at_wall_ms))
         e->at_wall_ms = other->at_wall_ms;
     stream_cursors_add_all(&e->rows, &other->rows);
+    changed |= RAISE(e->before_run, other->before_run);
     return RAISE(e->notified, other->notified) || changed;
 }
 

@@ -85,8 +85,9 @@ struct incident_restart {
 
 /* The End facts, compacted to what decisions need. A gap is a time in which no alert was firing. */
 struct incident_ends {
-    unsigned gaps;     /* The number of gaps so far, without those that were in doubt. */
-    unsigned notified; /* The last gap during which the resolved notification was due, or 0. */
+    unsigned gaps;       /* The number of gaps so far, without those that were in doubt. */
+    unsigned notified;   /* The last gap during which the resolved notification was due, or 0. */
+    unsigned before_run; /* The number of gaps that the latest step or request has followed. */
     struct stream_cursors rows; /* The rows up to the episodes that followed the gaps. */
     int64_t at_wall_ms;         /* When the last gap ended, for the timer of rule R6. */
 };

@@ -36,6 +36,8 @@ static const struct json_field position[] = {
     FIELD("low_urgency_step", low_urgency_step, .optional = true),
     FIELD("to_acker", at.to_acker, .optional = true),
     FIELD("to_assignee", at.to_assignee, .optional = true),
+    FIELD("skips_wait", at.skips_wait, .optional = true),
+    FIELD("first_step", at.first_paging_step, .optional = true),
 };
 
 static const struct json_field outcome[] = {
@@ -44,6 +46,7 @@ static const struct json_field outcome[] = {
     FIELD("forced", forced),
     FIELD("gaps", ends.gaps, .optional = true),
     FIELD("notified_gap", ends.notified, .optional = true),
+    FIELD("run_gaps", ends.before_run, .optional = true),
     FIELD("gap_end_ms", ends.at_wall_ms, .optional = true),
     FIELD("reopened_at_ms", reopenings.last_wall_ms, .optional = true),
     FIELD("first_flap_at_ms", reopenings.first_flap_wall_ms, .optional = true),

@@ -74,8 +74,10 @@ void ends_record(struct global *g, struct incident *i, const struct incident_gap
     }
     VEC_EACH (&i->messages, struct message_fact, message) {
         if (notified && has_firing_episode(g, i, &message->firings))
-            message->gaps = i->ends.gaps;
+            message->gaps = i->ends.before_run = i->ends.gaps;
     }
+    if (has_firing_episode(g, i, &(struct firing_set){.rows = i->notified_known}))
+        i->ends.before_run = i->ends.gaps;
     incident_changed(g, i);
 }
 

@@ -151,6 +151,17 @@ void named_review(const struct global *g, struct incident *i)
     i->unnamed_since_mono_ms = 0;
 }
 
+bool named_all_are_new(const struct global *g, const struct incident *i)
+{
+    const struct member *m;
+
+    TAILQ_FOREACH (m, &i->holding, holding_link) {
+        if (!m->covered && !member_suppressed(m) && is_named(g, i, m))
+            return false;
+    }
+    return i->unnamed_since_mono_ms != 0;
+}
+
 bool incident_has_paged_or_acked(const struct incident *i, const struct member *m)
 {
     const struct firing_set stepped = {.rows = i->notified_known};

@@ -22,5 +22,7 @@ void named_add_known(const struct incident *i, struct firing_set *ret);
 void named_note_member(struct global *g, struct incident *i, const struct member *m);
 /* Resets `unnamed_since_mono_ms` unless an unanswered, unsuppressed firing has not been named. */
 void named_review(const struct global *g, struct incident *i);
+/* Returns whether no page has named any of the unanswered, unsuppressed firings. */
+bool named_all_are_new(const struct global *g, const struct incident *i);
 /* Returns whether a step or an ack of the incident has included the member's last episode. */
 bool incident_has_paged_or_acked(const struct incident *i, const struct member *m);

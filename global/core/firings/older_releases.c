@@ -60,7 +60,7 @@ void older_import_row(struct incident *i)
         notified |= a->lapsed;
     }
     i->ends.notified = notified;
-    i->ends.gaps = notified + has_gap;
+    i->ends.gaps = i->ends.before_run = notified + has_gap;
     i->ends.at_wall_ms = i->reopenings.last_wall_ms;
     VEC_EACH (&i->acks, struct ack, a)
         a->gaps = a->lapsed || a->revoked ? 0 : a->outlived ? notified : i->ends.gaps;
@@ -87,6 +87,14 @@ void older_import_mirror(struct incident *i, const struct shared_incident *remot
         (void)RAISE(a->gaps, older_gaps_before(i, a->at_wall_ms));
     VEC_EACH (&i->messages, struct message_fact, m)
         (void)RAISE(m->gaps, older_gaps_before(i, m->sent_wall_ms));
+}
+
+void older_import_run(struct incident *i, const struct incident *remote, bool has_new_step)
+{
+    if (remote->ends.gaps == 0 && (has_new_step || remote->deliveries.reopened.set) &&
+        remote->reopenings.last_flap_wall_ms > 0 &&
+        remote->reopenings.last_flap_wall_ms == i->reopenings.last_flap_wall_ms)
+        i->ends.before_run = i->ends.gaps;
 }
 
 /* The fingerprint 0 stands for all alerts that a site had at the time. */

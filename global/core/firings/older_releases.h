@@ -14,6 +14,9 @@ void older_export_end(struct incident *i, const struct member *m, bool notified)
 void older_import_row(struct incident *i);
 /* Derives End facts from the reopenings of a mirror that has none, before the mirror is merged. */
 void older_import_mirror(struct incident *i, const struct shared_incident *remote);
+/* An older release continues its run after the firings have ended. If it has paged since then, that
+ * run counts as the new one. */
+void older_import_run(struct incident *i, const struct incident *remote, bool has_new_step);
 /* Returns how many gaps preceded an ack or a message of which only the time is known. */
 unsigned older_gaps_before(const struct incident *i, int64_t wall_ms);
 /* Returns whether an ack that lists no episodes covers the member through its list of alerts. */

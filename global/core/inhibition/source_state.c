@@ -27,7 +27,7 @@ static bool is_person(const struct global *g, const char *target)
 static bool has_reached_person(const struct global *g, const struct incident *i)
 {
     /* A page from before a suppression does not count, because its step is about to be repeated. */
-    if (i->resumed_mono_ms != 0)
+    if (escalate_step_is_interrupted(i))
         return false;
     VEC_EACH (&i->notified, const struct notified_receiver, r) {
         if (r->accepted && is_person(g, r->name) && !deliveries_target_failed(i, str_from(r->name)))

@@ -312,6 +312,7 @@ static bool merge_shared(struct global *g, struct incident *i, const struct inci
     other.forced = false;
     ack_coverage_merge_laps(g, i, other.new_alerts.rounds, other.new_alerts.wall_ms);
     older_import_mirror(i, &other);
+    older_import_run(i, remote, order > 0);
     changes = admit_acks(g, i, remote, &other.acks, out) ? SHARED_ACKS : 0;
     changes |= shared_incident_merge(&i->shared, &other);
     VEC_CLEAR(&other.acks);

@@ -76,27 +76,6 @@ static struct incident *open_incident(struct global *g, struct dedup *d,
     return i;
 }
 
-/* Restarts the policy if its last delay had passed when the alert fired again. Otherwise no one
- * would be paged for the reopened incident. */
-static void restart_ended_policy(struct global *g, struct incident *i, int64_t backlog_ms,
-                                 struct out *out)
-{
-    struct next_step next = escalate_after(g, i);
-    /* The monotonic age of a restored or adopted step is limited to its delay. */
-    int64_t age_ms = max_i64(node_now(g).mono_ms - i->step_mono_ms,
-                             i->claim < CLAIM_TAKEN_OVER && backlog_ms >= MS_PER_S
-                                 ? node_now(g).wall_ms - i->step_wall_ms
-                                 : 0);
-
-    /* An acknowledgement from an earlier lap has not answered this escalation. */
-    VEC_EACH (&i->acks, const struct ack, a) {
-        if (!a->revoked && a->lap >= i->at.lap)
-            return;
-    }
-    if (!next.exists && age_ms - backlog_ms >= next.delay_ms)
-        escalate_begin_lap(g, i, out);
-}
-
 void lifecycle_reopen(struct global *g, struct incident *i, struct out *out)
 {
     i->resolved = i->history_only = false;
@@ -156,8 +135,6 @@ static void fire_again(struct global *g, struct incident *i, const struct member
     else if (i->activity.n == 0)
         gaps_close(i, i->resolved_mono_ms - (node_now(g).mono_ms - gap.to_mono_ms));
     lifecycle_reopen(g, i, out);
-    if (!continues)
-        restart_ended_policy(g, i, node_now(g).mono_ms - gap.to_mono_ms, out);
 }
 
 /* Returns the incident that a firing member with this key joins. That is the open incident, a

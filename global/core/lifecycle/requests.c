@@ -40,7 +40,9 @@ static struct planned_pages first_pages(const struct global *g, const struct inc
     struct next_step next = escalate_after(g, i);
 
     if (action_is(d, ACTION_ESCALATED)) {
-        if (!next.exists)
+        if (d->urgent && i->low_urgency_step)
+            next.at = escalate_restart_position(g, i, STR_EMPTY);
+        else if (!next.exists)
             next.at = incident_has_ack(i) ? escalate_restart_position(g, i, str_from(d->by))
                                           : (struct position){.phase = 1};
         return policy_pages(g, i, next.at, a);
@@ -120,7 +122,8 @@ int request_check_creation(const struct global *g, const struct system_alert *al
 void request_apply(struct global *g, struct incident *i, struct incident_action *d, struct out *out)
 {
     bool is_escalation = action_is(d, ACTION_ESCALATED);
-    bool restarts = is_escalation && incident_has_ack(i) && !escalate_after(g, i).exists;
+    bool restarts = is_escalation && incident_has_ack(i) && !escalate_after(g, i).exists &&
+                    !(d->urgent && i->low_urgency_step);
 
     d->outranks = !action_is(d, ACTION_RESPONDER);
     if (d->outranks)
@@ -128,6 +131,7 @@ void request_apply(struct global *g, struct incident *i, struct incident_action 
     responder_prepare(g, i, d);
     if (!action_record(g, i, d, out) || !d->outranks)
         return;
+    i->ends.before_run = i->ends.gaps; /* The request is about the current firings. */
     if (incident_has_ack(i))
         incident_revoke_acks(
             g, i, str_from(d->by),

@@ -5,6 +5,7 @@
 #include "global/core/config/people.h"
 #include "global/core/config/policy_reach.h"
 #include "global/core/firings/ack_coverage.h"
+#include "global/core/firings/named_firings.h"
 #include "global/core/incident/ack_list.h"
 #include "global/core/incident/action_log.h"
 #include "global/core/incident/holder.h"
@@ -13,6 +14,7 @@
 #include "global/core/incident/page_gate.h"
 #include "global/core/incident/urgency.h"
 #include "global/core/node/node.h"
+#include "global/core/paging/reopen_pages.h"
 #include "global/core/paging/responders.h"
 #include "global/core/paging/targets.h"
 #include "global/core/paging/undelivered_fallback.h"
@@ -34,6 +36,12 @@ const struct policy *escalate_policy(const struct global *g, const struct incide
     return escalate_team(g, i, phase)->policy;
 }
 
+size_t escalate_step_index(const struct global *g, const struct incident *i,
+                           const struct position *at)
+{
+    return (size_t)max_i64(0, position_step(at, escalate_policy(g, i, at->phase)->steps[0].wait));
+}
+
 /* Returns whether the current step's schedules had no one on call, and its remaining targets, such
  * as a chat or a mailbox, cannot wake anyone. */
 static bool woke_nobody(const struct global *g, const struct incident *i, const struct policy *p)
@@ -51,9 +59,10 @@ static bool woke_nobody(const struct global *g, const struct incident *i, const 
             return false;
         any = true;
     }
-    if (!any || i->at.to_acker || (size_t)i->at.step >= p->steps_n)
+    if (!any || i->at.to_acker || escalate_step_index(g, i, &i->at) >= p->steps_n)
         return false;
-    reach_add_step(&r, escalate_team(g, i, i->at.phase), &p->steps[i->at.step]);
+    reach_add_step(&r, escalate_team(g, i, i->at.phase),
+                   &p->steps[escalate_step_index(g, i, &i->at)]);
     any = r.schedules.n > 0;
     reach_clear(&r);
     return any;
@@ -72,19 +81,26 @@ static const struct incident_action *open_override(const struct incident *i)
     return d != NULL && action_is_open(i, d) ? d : NULL;
 }
 
-/* The paging node may have taken a step just before the request reached it. Both clocks must show
- * that, because a restart resets one and the other may be wrong. Only another node's step can
- * arrive late. */
+/* A request names the run in which it was made, so it does not matter if the paging node has taken
+ * a step before the request reached it. The assignee's own run is the next one. */
 const struct incident_action *escalate_assignment(const struct incident *i)
 {
     const struct incident_action *d = open_override(i), *last = actions_last_request(i);
 
-    if (d == NULL && last != NULL && responder_request_waits(i, last) && i->at.step >= 0 &&
-        !i->at.to_acker && i->step_wall_ms < last->at_wall_ms + MS_PER_S &&
-        i->step_received_mono_ms <
-            last->received_mono_ms + (i->claim >= CLAIM_TAKEN_OVER ? 0 : MS_PER_S))
+    if (d == NULL && last != NULL && responder_request_waits(i, last) &&
+        strcmp(last->name, i->owner.user) == 0 &&
+        (last->at.lap == i->at.lap || (last->at.lap + 1 == i->at.lap && i->at.to_assignee)))
         d = last;
     return d != NULL && action_is(d, ACTION_REASSIGNED) ? d : NULL;
+}
+
+/* The request and the new holder are replicated separately, and the run needs both. */
+static bool has_new_assignee(const struct incident *i)
+{
+    const struct incident_action *d = escalate_assignment(i);
+
+    return d != NULL && d->outranks && d->at.lap == i->at.lap &&
+           strcmp(d->name, i->owner.user) == 0;
 }
 
 /* Returns whether a request still needs a step, or an unanswered escalation has ended an
@@ -111,6 +127,11 @@ void escalate_restart(struct global *g, struct incident *i, struct str skip)
     i->restart.mono_ms = node_now(g).mono_ms;
     str_copy(i->restart.skip, sizeof(i->restart.skip), skip);
     incident_changed(g, i);
+}
+
+bool escalate_step_is_interrupted(const struct incident *i)
+{
+    return i->resumed_mono_ms != 0 || run_has_lost_firings(&i->shared);
 }
 
 static bool pages_only_parent(const struct policy_step *step)
@@ -143,7 +164,7 @@ bool escalate_is_requested(const struct incident *i)
 {
     const struct incident_action *request = actions_step_override(i);
 
-    if (request != NULL && action_is(request, ACTION_ESCALATED))
+    if ((request != NULL && action_is(request, ACTION_ESCALATED)) || has_new_assignee(i))
         return true;
     if (escalate_is_restarting(i))
         return i->restart.skip[0] != '\0';
@@ -250,22 +271,24 @@ static struct decide_firings firings_of(const struct global *g, const struct inc
     bool is_spaced =
         i->new_alerts.rounds > 0 && (i->new_alerts.n > 0 || i->unnamed_since_mono_ms != 0);
 
-    return (struct decide_firings){.is_resolved = i->resolved,
-                                   .is_suppressed = !i->resolved && incident_suppressed(g, i),
-                                   .severity_rose =
-                                       is_spaced && incident_severity(g, i) > i->severity_paged,
-                                   .is_one_problem = i->rule != NULL && i->rule->ack_covers_all,
-                                   .unnamed_since_ms = i->unnamed_since_mono_ms,
-                                   .resumed_ms = i->resumed_mono_ms,
-                                   .gap_ended_ms = i->refired_mono_ms,
-                                   .reopened_ms = i->reopened_mono_ms};
+    return (struct decide_firings){
+        .is_resolved = i->resolved,
+        .is_suppressed = !i->resolved && incident_suppressed(g, i),
+        .severity_rose = is_spaced && incident_severity(g, i) > i->severity_paged,
+        .are_all_new = i->resumed_mono_ms != 0 && named_all_are_new(g, i),
+        .is_one_problem = i->rule != NULL && i->rule->ack_covers_all,
+        .unnamed_since_ms = i->unnamed_since_mono_ms,
+        .resumed_ms = i->resumed_mono_ms,
+        .gap_ended_ms = i->refired_mono_ms,
+        .reopened_ms = i->reopened_mono_ms};
 }
 
 /* Returns the time from the beginning of the step to the first attempt to page the assignee. */
 static int64_t assignee_paged_after_ms(const struct global *g, const struct incident *i,
                                        const struct incident_action *d)
 {
-    int64_t from_ms = max_i64(0, d->received_mono_ms - i->step_mono_ms);
+    int64_t from_ms =
+        d->at.lap == i->at.lap ? max_i64(0, d->received_mono_ms - i->step_mono_ms) : 0;
 
     VEC_EACH (&i->marks, const struct mark, m) { /* Another node may have paged much earlier. */
         if (!m->own && m->tried_after_ms > 1 && responder_request(i, m->reason) == d)
@@ -284,12 +307,16 @@ static struct decide_request request_of(const struct global *g, const struct inc
                                  .is_awaited = escalate_is_requested(i)};
 
     d = d != NULL ? d : assignment;
-    if (d != NULL && action_is(d, ACTION_REASSIGNED)) {
+    if (d != NULL && has_new_assignee(i)) {
+        ret.kind = REQUEST_NEW_ASSIGNEE;
+        ret.after_ms = max_i64(0, d->received_mono_ms - i->step_mono_ms);
+    } else if (d != NULL && action_is(d, ACTION_REASSIGNED)) {
         ret.kind = REQUEST_ASSIGNMENT;
         ret.after_ms = assignee_paged_after_ms(g, i, d);
         ret.failed = responder_failed(i, d);
     } else if (d != NULL) {
         ret.kind = REQUEST_ESCALATION;
+        ret.raises_urgency = d->urgent && ret.is_open;
         ret.after_ms = d->received_mono_ms - i->step_received_mono_ms;
     }
     return ret;
@@ -352,6 +379,7 @@ struct decision escalate_decide(const struct global *g, const struct incident *i
 
     gather(&of, g, i);
     of.in.firings = firings_of(g, i);
+    of.in.step.was_reported_resolved = reopen_step_is_misinformed(g, i);
     of.in.urgency.hours_begin_ms = urgency_restart_mono(g, i, false);
     of.in.urgency.finished_hours_begin_ms = urgency_restart_mono(g, i, true);
     d = decide(&of.in);
@@ -406,7 +434,9 @@ void escalate_enter_step(const struct global *g, struct incident *i, struct posi
                            !at.to_acker && (begins_round || i->last_silent_round);
     i->low_urgency_step = incident_is_low_urgency(g, i);
     i->unnamed_since_mono_ms = 0;
+    i->ends.before_run = i->ends.gaps;
     i->at = at;
+    i->at.first_paging_step = 1 + team->policy->steps[0].wait;
     if (owner_changed && !at.to_assignee)
         i->at.step = (int)targets_first_step(g, i, team);
     incident_raise_rounds(i, at.round);

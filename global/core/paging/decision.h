@@ -19,5 +19,5 @@ void escalate_enter_step(const struct global *g, struct incident *i, struct posi
 /* Returns whether the step `to` begins one of the root team's unlimited repetitions. */
 bool escalate_begins_repetition(const struct global *g, const struct incident *i,
                                 const struct position *from, const struct position *to);
-/* Returns the unanswered assignment that was made during the current step, or NULL. */
+/* Returns the unanswered assignment for which the current step waits, or NULL. */
 const struct incident_action *escalate_assignment(const struct incident *i);

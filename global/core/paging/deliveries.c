@@ -208,13 +208,6 @@ bool deliveries_latest_has_ended(const struct global *g, const struct page *p)
     return latest != NULL && (latest->failed || latest->confirmed);
 }
 
-void deliveries_outdate(struct incident *i)
-{
-    i->deliveries.reopened = this_round(i);
-    VEC_EACH (&i->deliveries, struct delivery, d)
-        d->outdated |= !is_responder_reason(d->reason);
-}
-
 /* ---- queries ---- */
 
 static bool is_in_round(const struct incident *i, const struct delivery *d)

@@ -8,8 +8,9 @@
  * order of arrival. Pages to receivers that never send delivery reports need no record, because one
  * flag per round is enough for them.
  *
- * A delivery is outdated if the resolved notification was sent after it, or if its recipient has
- * gone off call. An outdated delivery does not compensate for a later page that fails. */
+ * A delivery is outdated if an older release continued its round after the resolved notification,
+ * or if its recipient has gone off call. An outdated delivery does not compensate for a later page
+ * that fails. */
 #pragma once
 
 #include "common/base/json/json.h"
@@ -30,9 +31,6 @@ void deliveries_fail(struct incident *i, struct str page_key, struct str target,
                      bool busy);
 void deliveries_confirm(struct incident *i, struct str page_key, struct str target,
                         struct str reason);
-/* Marks the deliveries of the policy's pages as outdated. Call it when the incident fires again
- * after its resolved notification. */
-void deliveries_outdate(struct incident *i);
 
 /* Returns whether the mark's page was rejected, or was accepted and then reported as
  * undelivered. */

@@ -1,6 +1,7 @@
 #include "global/core/paging/escalate.h"
 
 #include "common/base/vec.h"
+#include "common/core/escalation/reopen.h"
 #include "common/core/escalation/snooze.h"
 #include "global/core/config/config.h"
 #include "global/core/config/local_time.h"
@@ -19,6 +20,7 @@
 #include "global/core/paging/decision.h"
 #include "global/core/paging/pages.h"
 #include "global/core/paging/paging_node_selection.h"
+#include "global/core/paging/reopen_pages.h"
 #include "global/core/paging/responders.h"
 #include "global/core/paging/shift_changes.h"
 #include "global/core/paging/targets.h"
@@ -137,8 +139,8 @@ void incident_adopt_step(struct global *g, struct incident *i, struct position a
     /* Allow for the step's configured delay. The shorter delay of a step that reached no one stops
      * applying if a later page does reach someone. */
     p = escalate_policy(g, i, at.phase);
-    if (at.step >= 0 && (size_t)at.step < p->steps_n)
-        delay = max_i64(delay, p->steps[at.step].delay_ms);
+    if (at.step >= 0 && escalate_step_index(g, i, &at) < p->steps_n)
+        delay = max_i64(delay, p->steps[escalate_step_index(g, i, &at)].delay_ms);
     VEC_EACH (&i->marks, const struct mark, m)
         wait = max_i64(wait, m->tried_after_ms > 1 ? min_i64(m->tried_after_ms, MS_PER_DAY) : 0);
     age = clamp_i64(node_now(g).wall_ms - step_wall_ms, 0, delay + wait);
@@ -250,16 +252,23 @@ static const char *claim_cause(enum claim how)
 }
 
 /* Returns the `reason` that the pages of the next step show. */
-static const char *page_reason(const struct incident *i, enum step_cause cause, bool owner_changed,
-                               struct out *out)
+static const char *page_reason(const struct global *g, const struct incident *i,
+                               enum step_cause cause, bool owner_changed, struct out *out)
 {
-    static const char *const names[] = {
-        [CAUSE_ANSWER_ENDED] = "ack_ended",        [CAUSE_UNNAMED_FIRING] = "step",
-        [CAUSE_ASSIGNEE_REMOVED] = "shift_change", [CAUSE_URGENCY] = "urgency",
-        [CAUSE_SUPPORT_HOURS] = "support_hours",   [CAUSE_UNTRIED] = "step",
-        [CAUSE_RESUMED] = "suppression_ended"};
+    static const char *const names[] = {[CAUSE_ANSWER_ENDED] = "ack_ended",
+                                        [CAUSE_UNNAMED_FIRING] = "step",
+                                        [CAUSE_ASSIGNEE_REMOVED] = "shift_change",
+                                        [CAUSE_URGENCY] = "urgency",
+                                        [CAUSE_SUPPORT_HOURS] = "support_hours",
+                                        [CAUSE_FIRED_AGAIN] = REASON_FIRING_AGAIN,
+                                        [CAUSE_FIRING_IN_PAUSE] = "step",
+                                        [CAUSE_REPORTED_RESOLVED] = REASON_FIRING_AGAIN,
+                                        [CAUSE_UNTRIED] = "step",
+                                        [CAUSE_RESUMED] = "suppression_ended"};
     bool is_later_run = i->at.step < 0 && i->at.lap > 0;
 
+    if (cause == CAUSE_FIRED_AGAIN && !escalate_step_was_running(g, i, node_now(g).mono_ms))
+        return "reopened";
     if (names[cause] != NULL)
         return names[cause];
     /* This reason applies to the acknowledger's page, and to the step that follows it. */
@@ -334,7 +343,7 @@ static const char *advance_position(struct global *g, struct incident *i, enum p
         begin_unnamed_lap(g, i, out);
     else if (next->cause == CAUSE_UNCOVERED_FIRING)
         begin_new_alerts_lap(g, i, out);
-    reason = page_reason(i, next->cause, owner_changed, out);
+    reason = page_reason(g, i, next->cause, owner_changed, out);
     /* A repeated step cancels all pending pages, so a successor among them must be found again. */
     VEC_EACH (&i->marks, const struct mark, m) {
         if (cause_interrupts(next->cause) && !m->failed && !is_responder_reason(m->reason))
@@ -343,6 +352,7 @@ static const char *advance_position(struct global *g, struct incident *i, enum p
     leave_step(g, i, !new_lap && !owner_changed && !cause_interrupts(next->cause), out);
     escalate_enter_step(g, i, next->at, owner_changed);
     incident_snapshot_cursors(i, &i->notified_known);
+    reopen_note_step(g, i);
     note_paged_extent(g, i);
     return reason;
 }
@@ -485,7 +495,8 @@ void escalate_fire(struct global *g, struct incident *i, struct out *out)
     owner_changed = targets_owner_changed(i, &next.at);
     continues = i->at.step >= 0 && next.at.lap == i->at.lap;
     reason = advance_position(g, i, who, &next, owner_changed, out);
-    if (is_assigned && i->at.to_assignee) /* The request itself pages the assignee. */
+    /* The request itself pages the assignee. */
+    if (is_assigned && i->at.to_assignee && !cause_interrupts(next.cause))
         i->empty_steps = 0;
     else
         targets_bind(g, i, reason, owner_changed);
@@ -576,6 +587,27 @@ static bool is_suppressed_only_here(const struct global *g, const struct inciden
     return pager_fires_at_remote_site(g, i);
 }
 
+/* M4: a run is paused while all its firings are suppressed, even if the alerts of an earlier answer
+ * are not. */
+static bool is_paused(const struct global *g, const struct incident *i)
+{
+    const struct member *m;
+
+    if (incident_suppressed(g, i))
+        return true;
+    if (!incident_acked(i))
+        return false;
+    VEC_EACH (&i->acks, const struct ack, a) {
+        if (!a->revoked && a->lap >= i->at.lap)
+            return false;
+    }
+    TAILQ_FOREACH (m, &i->holding, holding_link) {
+        if (!m->covered)
+            return true;
+    }
+    return false;
+}
+
 /* Notes when a suppression interrupts the current step. Another node's step counts as interrupted
  * only after TAKEOVER_MS, because that node may have seen the suppression end first. */
 static void watch_suppression(const struct global *g, struct incident *i)
@@ -587,7 +619,7 @@ static void watch_suppression(const struct global *g, struct incident *i)
         i->suppressed_mono_ms = 0;
     if (i->resolved || i->at.step < 0)
         return;
-    if (incident_suppressed(g, i)) {
+    if (is_paused(g, i)) {
         if (since_ms == 0 && !is_suppressed_only_here(g, i))
             i->suppressed_mono_ms =
                 i->as_restored && i->claim == CLAIM_RESTORED ? now_ms - TAKEOVER_MS : now_ms;
@@ -622,7 +654,7 @@ void escalate_review(struct global *g, struct incident *i, struct out *out)
     update_terminal(g, i, out);
     if (i->terminal != NULL)
         named_review(g, i);
-    if (incident_acked(i) || i->resumed_mono_ms != 0 || pager_role(g, i) != PAGER_SELF)
+    if (incident_acked(i) || escalate_step_is_interrupted(i) || pager_role(g, i) != PAGER_SELF)
         return;
     severity = incident_severity(g, i);
     if (severity > i->severity_paged) {

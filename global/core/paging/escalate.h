@@ -53,6 +53,11 @@ void escalate_restart(struct global *g, struct incident *i, struct str skip);
 struct position escalate_restart_position(const struct global *g, const struct incident *i,
                                           struct str skip);
 bool escalate_is_restarting(const struct incident *i);
+/* Returns whether the current step is about to be repeated, or its firings have ended. */
+bool escalate_step_is_interrupted(const struct incident *i);
+/* Returns the index of the position's step in the current policy, which may have fewer steps. */
+size_t escalate_step_index(const struct global *g, const struct incident *i,
+                           const struct position *at);
 /* Returns whether a person has requested the next step, either by escalating or through another
  * action such as unacknowledging or reassigning. */
 bool escalate_is_requested(const struct incident *i);

@@ -628,7 +628,6 @@ void followups_review(struct global *g, struct incident *i, struct out *out)
 {
     if (!node_context(g)->started)
         return;
-    reopen_pages_review(g, i, out);
     VEC_EACH (&i->paged, struct sent_page *, it) {
         struct sent_page *p = *it;
         struct followup o = after_doubt(g, i, due_followup(g, i, p));
@@ -848,7 +847,7 @@ static int64_t prepare(void *g, struct outbox_message *outgoing, struct now now,
     /* Call reopen_notice_may_send before checking `at`, because it may page the current step again,
      * and that page must not wait for this node's turn to send follow-ups. */
     if (node_context(g)->stopping ||
-        (m->event == NOTICE_REOPENED && !reopen_notice_may_send(g, m->incident, m->to, out)) ||
+        (m->event == NOTICE_REOPENED && !reopen_notice_may_send(g, m->incident, m->to)) ||
         at > now.mono_ms)
         return max_i64(wake_mono_ms(g, m), now.mono_ms + MS_PER_S);
     if (to == NULL) {

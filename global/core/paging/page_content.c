@@ -262,6 +262,8 @@ static bool is_caused_by(const struct page *p, const struct incident_action *d)
         return responder_request(p->incident, p->reason) == d;
     if (strcmp(p->reason, "owner") == 0)
         return action_is(d, ACTION_REASSIGNED) && strcmp(d->name, p->incident->team_name) == 0;
+    if (strcmp(p->reason, "urgency") == 0)
+        return d->urgent && d->at.lap + 1 == p->at.lap;
     return strcmp(p->reason, "step") == 0 && action_is(d, ACTION_ESCALATED) &&
            is_step_after_action(&p->at, d);
 }

@@ -138,7 +138,7 @@ static bool is_wanted(const struct global *g, const struct incident *i, const ch
         return false;
     if (gate == GATE_SUPPORT_HOURS && !incident_pages_are_deferred(g, i))
         gate = GATE_OPEN;
-    return gate == GATE_OPEN && !escalate_is_restarting(i) && i->resumed_mono_ms == 0
+    return gate == GATE_OPEN && !escalate_is_restarting(i) && !escalate_step_is_interrupted(i)
                ? !responder_is_done(i, reason)
                : responder_waits(i, reason);
 }

@@ -1,24 +1,19 @@
 #include "global/core/paging/reopen_pages.h"
 
 #include "common/base/vec.h"
-#include "common/core/escalation/reopen.h"
 #include "global/core/firings/ends.h"
 #include "global/core/incident/incident.h"
-#include "global/core/incident/incident_table.h"
 #include "global/core/incident/page_gate.h"
 #include "global/core/incident/pagerduty_ack_id.h"
 #include "global/core/node/node.h"
-#include "global/core/paging/deliveries.h"
 #include "global/core/paging/escalate.h"
 #include "global/core/paging/followups.h"
 #include "global/core/paging/paging_node_selection.h"
 #include "global/core/paging/responders.h"
-#include "global/core/paging/targets.h"
 #include "global/core/sites/reported_alerts.h"
 #include "global/core/sites/site_liveness.h"
 
-/* How long NOTICE_REOPENED is delayed, so that the paging node can page the current step
- * instead. */
+/* How long NOTICE_REOPENED is delayed, so that the paging node can send a page instead. */
 #define PAGER_WAIT_MS (30 * MS_PER_S)
 
 /* Returns whether current information from a site shows that the incident is firing. An open
@@ -53,87 +48,55 @@ static bool is_handled(const struct sent_page *p)
     return p->reopened_n >= p->page_count;
 }
 
-/* Returns whether any of the first `marks_n` marks has a pending page for the target that is due by
- * `by_mono_ms`. The retry of an unconfirmed page does not count, because its receiver may drop it
- * as a duplicate. */
-static bool has_pending_page(const struct incident *i, size_t marks_n, const char *target,
-                             int64_t by_mono_ms)
+/* The retry of an unconfirmed page does not count, because its receiver may drop it as a duplicate.
+ */
+static bool has_pending_page(const struct incident *i, const char *target)
 {
-    for (size_t n = 0; n < marks_n; n++) {
-        const struct mark *m = &i->marks.v[n];
-
-        if (!m->done && !m->failed && !m->maybe_sent && m->due_mono_ms <= by_mono_ms &&
-            strcmp(m->target, target) == 0)
+    VEC_EACH (&i->marks, const struct mark, m) {
+        if (!m->done && !m->failed && !m->maybe_sent && strcmp(m->target, target) == 0)
             return true;
     }
     return false;
 }
 
-/* Returns whether the target's latest message is a page for the current firing. */
-static bool was_paged_since_reopen(const struct global *g, const struct incident *i,
-                                   const char *target)
+/* Returns whether a recipient of the current step believes that the incident is resolved. */
+static bool has_misinformed_recipient(const struct global *g, const struct incident *i)
 {
-    int64_t since_wall_ms = node_now(g).wall_ms - (node_now(g).mono_ms - i->reopened_mono_ms);
-    bool any = false;
-
     VEC_EACH (&i->paged, struct sent_page *, p) {
-        if (strcmp((*p)->target, target) != 0)
+        if (is_handled(*p) || !believes_resolved(g, i, *p))
             continue;
-        if (believes_resolved(g, i, *p))
-            return false;
-        any |= (*p)->page_count > (*p)->before_reopen_n && (*p)->sent_wall_ms >= since_wall_ms;
+        VEC_EACH (&i->marks, const struct mark, m) {
+            if ((m->done || m->maybe_sent) && strcmp(m->target, (*p)->target) == 0 &&
+                (i->at.to_assignee || !is_responder_reason(m->reason)))
+                return true;
+        }
     }
-    return any && i->reopened_mono_ms != 0;
-}
-
-/* Pages the targets of the current step again. A target that is about to be paged anyway, for
- * example by the next step, does not get a second page. */
-static void page_step_again(struct global *g, struct incident *i, uint64_t serial, struct out *out)
-{
-    size_t before = i->marks.n;
-
-    targets_page_again(g, i, REASON_FIRING_AGAIN,
-                       arena_fmt(out_arena(out), REASON_FIRING_AGAIN ":%lu", serial).p);
-    for (size_t n = i->marks.n; n-- > before;) {
-        struct mark *m = &i->marks.v[n];
-
-        if (has_pending_page(i, before, m->target, node_now(g).mono_ms) ||
-            was_paged_since_reopen(g, i, m->target))
-            mark_remove(i, n);
-    }
+    return false;
 }
 
 bool reopen_page_is_owed(const struct global *g, const struct incident *i)
 {
-    if (i->resolved || i->at.step < 0 || incident_acked(i))
-        return false;
-    VEC_EACH (&i->paged, struct sent_page *, p) {
-        if (!is_handled(*p) && believes_resolved(g, i, *p))
-            return true;
-    }
-    return false;
+    return !i->resolved && i->at.step >= 0 && !incident_acked(i) &&
+           (run_has_lost_firings(&i->shared) || has_misinformed_recipient(g, i));
 }
 
-void reopen_pages_review(struct global *g, struct incident *i, struct out *out)
+bool reopen_step_is_misinformed(const struct global *g, const struct incident *i)
 {
-    /* Total number of pages so far, which gives each reopening a distinct page reason. */
-    uint64_t serial = 0;
+    return !i->resolved && has_misinformed_recipient(g, i) && is_known_to_fire(g, i);
+}
 
-    if (!reopen_page_is_owed(g, i) || escalate_is_restarting(i) || i->resumed_mono_ms != 0 ||
-        !is_known_to_fire(g, i) || pager_role(g, i) != PAGER_SELF)
-        return;
-    if (pager_first_step_mono(g, i) > node_now(g).mono_ms) {
-        responders_review_by(g, i, pager_first_step_mono(g, i));
-        return;
-    }
+void reopen_note_step(const struct global *g, struct incident *i)
+{
     VEC_EACH (&i->paged, struct sent_page *, p) {
-        serial += (*p)->page_count;
-        if (believes_resolved(g, i, *p))
+        if (believes_resolved(g, i, *p) && is_known_to_fire(g, i))
             (*p)->reopened_n = (*p)->page_count;
     }
-    deliveries_outdate(i);
-    page_step_again(g, i, serial, out);
-    incident_changed(g, i);
+}
+
+/* A notification during the `wait` step would reopen the alert at a service that wakes people. */
+static bool is_waiting(const struct incident *i)
+{
+    return i->at.step == 0 && i->at.first_paging_step > 1 && i->notified.n == 0;
 }
 
 int64_t reopen_notice_due_mono(const struct global *g, const struct incident *i,
@@ -144,16 +107,21 @@ int64_t reopen_notice_due_mono(const struct global *g, const struct incident *i,
         return TIME_NEVER;
     if (incident_acked(i))
         return i->reopened_mono_ms;
-    if (has_pending_page(i, i->marks.n, p->target, TIME_NEVER))
+    if (is_waiting(i) || has_pending_page(i, p->target))
         return TIME_NEVER;
     return is_handled(p) ? i->reopened_mono_ms : node_now(g).mono_ms + PAGER_WAIT_MS;
 }
 
-bool reopen_notice_may_send(struct global *g, struct incident *i, const struct sent_page *p,
-                            struct out *out)
+bool reopen_notice_may_send(struct global *g, struct incident *i, const struct sent_page *p)
 {
-    reopen_pages_review(g, i, out);
-    return is_known_to_fire(g, i) && reopen_notice_due_mono(g, i, p) != TIME_NEVER;
+    if (!is_known_to_fire(g, i))
+        return false;
+    if (pager_role(g, i) == PAGER_SELF && cause_interrupts(escalate_next(g, i).cause) &&
+        reopen_page_is_owed(g, i)) {
+        escalate_schedule(g, i);
+        return false;
+    }
+    return reopen_notice_due_mono(g, i, p) != TIME_NEVER;
 }
 
 bool incident_is_flapping(const struct incident *i)

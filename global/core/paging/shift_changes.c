@@ -419,7 +419,7 @@ static void apply_to_policy(struct global *g, struct incident *i, int64_t since_
         return;
     if (i->at.phase > 0)
         reach_add_policy(&reached, i->team);
-    for (size_t n = 0; n <= (size_t)i->at.step && n < team->policy->steps_n; n++)
+    for (size_t n = 0; n <= escalate_step_index(g, i, &i->at) && n < team->policy->steps_n; n++)
         reach_add_step(&reached, team, &team->policy->steps[n]);
     apply(g, i, &reached, NULL, since_wall_ms, out);
 }

@@ -1,7 +1,6 @@
 #include "global/core/paging/targets.h"
 
 #include "common/base/vec.h"
-#include "common/core/escalation/reopen.h"
 #include "common/core/notify/digest.h"
 #include "global/core/config/config.h"
 #include "global/core/config/people.h"
@@ -289,7 +288,7 @@ static void resolve_position(const struct global *g, const struct incident *i,
     struct holder holder = incident_holder(g, i);
     const struct person *acker = at->to_acker ? ack_coverage_last_user(g, i) : NULL;
     const struct policy *p = team->policy;
-    size_t step = (size_t)max_i64(0, at->step);
+    size_t step = escalate_step_index(g, i, at);
 
     if (at->to_assignee)
         add_recipient(g, NULL, holder.user, holder.schedule, ret);
@@ -367,7 +366,7 @@ bool targets_new_owner_needs_restart(const struct global *g, const struct incide
 {
     const struct policy *p = i->team->policy;
     bool whole = i->at.phase > 0 || i->at.round > i->at.first_round;
-    size_t taken = whole ? p->steps_n : (size_t)(i->at.step + 1);
+    size_t taken = whole ? p->steps_n : escalate_step_index(g, i, &i->at) + 1;
 
     for (size_t step = 0; step < taken && step < p->steps_n; step++) {
         if (step_has_new_target(g, i, i->team, step, false))
@@ -452,7 +451,7 @@ bool marks_may_await_digest(const struct global *g, const struct incident *i)
 /* Returns whether the page was due when its step or request began, and was not skipped. */
 static bool begins_step(const struct mark *m)
 {
-    static const char *const later[] = {"severity", "threshold", REASON_FIRING_AGAIN};
+    static const char *const later[] = {"severity", "threshold"};
 
     for (size_t n = 0; n < ARRAY_SIZE(later); n++) {
         if (str_starts(str_from(m->reason), str_from(later[n])))
@@ -593,8 +592,7 @@ static bool only_waits(const struct global *g, const struct incident *i, const c
            strcmp(reason, "owner") != 0 && i->system == NULL;
 }
 
-/* Removes an unsent page for a reopening or a shift change that the step's own page would repeat.
- */
+/* Removes an unsent page for a shift change that the step's own page would repeat. */
 static void drop_redundant(const struct global *g, struct incident *i,
                            const struct resolved_target *t)
 {
@@ -604,8 +602,7 @@ static void drop_redundant(const struct global *g, struct incident *i,
 
         if (is_untried(m) && m->own && str_eq_c(t->text, m->target) &&
             m->due_mono_ms == (t->after_ms > 0 ? node_now(g).mono_ms + t->after_ms : 0) &&
-            (str_starts(reason, STR(REASON_FIRING_AGAIN)) ||
-             str_starts(reason, STR("shift_change"))))
+            str_starts(reason, STR("shift_change")))
             mark_remove(i, n);
     }
 }
@@ -669,8 +666,9 @@ const struct person *targets_find_successor(const struct global *g, const struct
     for (unsigned phase = 0; phase <= i->at.phase; phase++) {
         const struct team *team = escalate_team(g, i, phase);
 
-        for (size_t n = 0;
-             n < team->policy->steps_n && (phase < i->at.phase || n <= (size_t)i->at.step); n++)
+        for (size_t n = 0; n < team->policy->steps_n &&
+                           (phase < i->at.phase || n <= escalate_step_index(g, i, &i->at));
+             n++)
             add_step_targets(g, team, &team->policy->steps[n], 0, &targets);
     }
     VEC_EACH (&targets, const struct resolved_target, t) {

@@ -1,7 +1,6 @@
 #include "global/core/paging/undelivered_fallback.h"
 
 #include "common/base/vec.h"
-#include "common/core/escalation/reopen.h"
 #include "common/core/notify/digest.h"
 #include "global/core/config/config.h"
 #include "global/core/config/people.h"
@@ -44,18 +43,11 @@ static struct str base_reason(struct str reason)
     return reason;
 }
 
-static bool is_firing_again(struct str reason)
-{
-    return str_starts(reason, STR(REASON_FIRING_AGAIN));
-}
-
-/* Returns whether the mark belongs to the same run of notification rules as a page with `reason`. A
- * "firing_again" page has no delayed rules, so it shares the remaining rules of the policy's
- * page. */
+/* Returns whether the mark belongs to the same run of notification rules as a page with `reason`.
+ */
 static bool shares_rules(struct str reason, const struct mark *m)
 {
-    return str_eq(base_reason(reason), base_reason(str_from(m->reason))) ||
-           (is_firing_again(reason) && !is_responder_reason(m->reason));
+    return str_eq(base_reason(reason), base_reason(str_from(m->reason)));
 }
 
 /* Returns whether the mark is a usable contact method for `who`. It must belong to the same run of
@@ -81,8 +73,8 @@ static void make_due(struct global *g, struct incident *i, struct mark *m)
 }
 
 /* Makes the person's next contact method due, preferring one that can wake them, unless such a
- * method is already due. Returns false if the person has no contact method left. */
-static bool use_next_method(struct global *g, struct incident *i, const struct person *who,
+ * method is already due. */
+static void use_next_method(struct global *g, struct incident *i, const struct person *who,
                             struct str target, struct str reason)
 {
     struct mark *next = NULL;
@@ -93,7 +85,7 @@ static bool use_next_method(struct global *g, struct incident *i, const struct p
             continue;
         if (mark_due_mono(g, m) <= node_now(g).mono_ms) {
             if (wakes)
-                return true;
+                return;
             continue;
         }
         if (next == NULL || wakes > next_wakes ||
@@ -103,10 +95,9 @@ static bool use_next_method(struct global *g, struct incident *i, const struct p
         }
     }
     if (next == NULL)
-        return false;
+        return;
     make_due(g, i, next);
     incident_changed(g, i);
-    return true;
 }
 
 static bool has_low_urgency_rule(const struct person *p)
@@ -145,18 +136,10 @@ void person_use_next_method(struct global *g, struct incident *i, struct str tar
                             struct str reason)
 {
     const struct person *who = NULL;
-    char *base;
 
     (void)target_receiver(node_config(g), target, &who);
-    if (who == NULL || !is_paging_node(g, i) || use_next_method(g, i, who, target, reason) ||
-        !is_firing_again(reason) || mark_find(i, target, reason) == NULL)
-        return;
-    /* The person's notification rules had all run before the resolved notification, so start them
-     * again. */
-    base = xstrndup(reason.p, base_reason(reason).n);
-    targets_bind_person(g, i, who, base);
-    free(base);
-    (void)use_next_method(g, i, who, target, reason);
+    if (who != NULL && is_paging_node(g, i))
+        use_next_method(g, i, who, target, reason);
 }
 
 /* ---- deciding whether a step has failed ---- */

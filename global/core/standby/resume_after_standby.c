@@ -248,7 +248,7 @@ int64_t standby_delay_until_mono(const struct global *g, const struct incident *
      * alerts, so it does not wait either. Neither does a step that a suppression has interrupted.
      */
     if (i->at.step < 0 || incident_acked(i) || escalate_is_restarting(i) ||
-        escalate_is_requested(i) || i->resumed_mono_ms != 0)
+        escalate_is_requested(i) || escalate_step_is_interrupted(i))
         return 0;
     TAILQ_FOREACH (m, &i->members, incident_link) {
         const struct standby_report *d = cached_report(&cache, m);

@@ -189,9 +189,11 @@ static void a_refire_restarts_an_ended_policy_despite_a_failed_edge(void **state
     deliver_all(&w);
     advance_with_duty(&w, fra_e1, UUID_A, MS_PER_MIN);
     assert_int_equal(pages_to(&w, "http://pager/"), 1);
-    refire_at_first_edge(&w, false);
+    send_episode(&w, fra_e1, UUID_A, 2, 1, 1, 1, w.now.wall_ms / MS_PER_S);
+    advance_with_duty(&w, fra_e1, UUID_A, 20 * MS_PER_S); /* This gap ends the firing (M1). */
+    send_episode(&w, fra_e1, UUID_A, 3, 1, 3, w.now.wall_ms / MS_PER_S, 0);
     advance_with_duty(&w, fra_e1, UUID_A, 5 * MS_PER_S);
-    assert_int_equal(pages_to(&w, "http://pager/"), 2);
+    assert_contains(last_to(&w, "http://pager/"), "\"reason\":\"reopened\"");
     world_clear(&w);
 }
 

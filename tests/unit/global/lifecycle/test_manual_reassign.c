@@ -125,8 +125,8 @@ static void a_reassignment_survives_a_restart_and_a_reload(void **state)
     world_clear(&w);
 }
 
-/* The user gets the full delay of the current step to respond. */
-static void an_assigned_user_is_paged_before_the_policy_continues(void **state)
+/* The user gets the full delay of the first step to respond (M4). */
+static void an_assigned_user_is_paged_before_the_first_step(void **state)
 {
     struct cluster_pair *p = paged_pair();
     struct world *g1 = &p->v[0];
@@ -145,7 +145,9 @@ static void an_assigned_user_is_paged_before_the_policy_continues(void **state)
     assert_contains(last_to(g1, "http://pager/"), "\"event\":\"reassigned\"");
     assert_int_equal(pages_to(g1, "http://sre/"), 0);
     run_with_duty(p, 20 * MS_PER_S);
-    assert_int_equal(pages_to(g1, "http://sre/"), 1);
+    assert_int_equal(pages_to(g1, "http://pager/"), 3);
+    assert_contains(last_to(g1, "http://pager/"), "\"reason\":\"step\"");
+    assert_int_equal(pages_to(g1, "http://sre/"), 0);
     assert_int_equal(pages_to(g1, "http://push/"), 1);
     pair_free(p);
 }
@@ -218,7 +220,7 @@ static void an_unreachable_assignee_does_not_delay_the_policy(void **state)
     }
     assert_int_equal(pages_to(&w, "http://call/"), 1);
     assert_contains(last_to(&w, "http://push/"), "\"reason\":\"step\"");
-    assert_contains(last_to(&w, "http://push/"), "\"round\":1");
+    assert_contains(last_to(&w, "http://push/"), "\"round\":2");
     world_clear(&w);
 }
 
@@ -300,7 +302,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_first_step_of_the_new_team_is_due),
         cmocka_unit_test(a_reassignment_survives_a_restart_and_a_reload),
-        cmocka_unit_test(an_assigned_user_is_paged_before_the_policy_continues),
+        cmocka_unit_test(an_assigned_user_is_paged_before_the_first_step),
         cmocka_unit_test(reassignment_cancels_the_previous_recipients_rules),
         cmocka_unit_test(an_unreachable_assignee_does_not_delay_the_policy),
         cmocka_unit_test(a_returning_node_learns_that_the_acker_was_paged),

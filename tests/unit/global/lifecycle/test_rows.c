@@ -46,7 +46,8 @@ static const char full[] =
 
 /* The expected mirror of the incident in `full`. */
 static const char mirror_body[] =
-    "{\"dedup_key\":\"" SECRET "\",\"generation\":2,\"gaps\":1,\"team\":\"plat\",\"owner\":3,"
+    "{\"dedup_key\":\"" SECRET
+    "\",\"generation\":2,\"gaps\":1,\"run_gaps\":1,\"team\":\"plat\",\"owner\":3,"
     "\"owner_by\":\"g2\",\"opened_at_ms\":1699999000000,\"state\":\"resolved\","
     "\"resolved_at_ms\":1699999500000,\"sites\":[\"ams1\",\"fra1\"],\"lap\":1,\"first_round\":2,"
     "\"news\":2,\"news_at_ms\":1699999250000,\"rounds\":5,\"phase\":1,\"round\":3,\"step\":1,"
@@ -64,7 +65,7 @@ static const char mirror_body[] =
 
 static const char merged_row[] =
     "{\"v\":1,\"dedup_key\":\"" SECRET
-    "\",\"generation\":2,\"gaps\":1,\"team\":\"plat\",\"owner\":3,"
+    "\",\"generation\":2,\"gaps\":1,\"run_gaps\":1,\"team\":\"plat\",\"owner\":3,"
     "\"owner_by\":\"g2\",\"owners\":\"0000000000000000\",\"linked\":false,\"rule\":\"\","
     "\"title\":\"\",\"sites\":[\"ams1\",\"fra1\"],\"resolved\":true,\"forced\":true,"
     "\"forced_by\":\"bob\",\"forced_comment\":\"a test\",\"opened_ms\":0,"
@@ -183,7 +184,8 @@ static void rows_are_written_as_they_were_read(void **state)
     }
     assert_written(&o, GLOBAL_ROW_INCIDENT, one, MINIMAL_ROW("1"));
     /* The outlived ack implies an End fact. */
-    assert_written(&o, GLOBAL_ROW_INCIDENT, two, arena_fmt(w.arena, "{\"gaps\":1,%s", full + 1).p);
+    assert_written(&o, GLOBAL_ROW_INCIDENT, two,
+                   arena_fmt(w.arena, "{\"gaps\":1,\"run_gaps\":1,%s", full + 1).p);
     /* This incident has no state to replicate yet. */
     assert_null(mirror_find(global_of_world(&w), STR("g1"), str_from(one)));
     assert_same_object(mirror_find(global_of_world(&w), STR("g1"), str_from(two))->body,

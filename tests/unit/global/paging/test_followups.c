@@ -217,7 +217,7 @@ static void an_acknowledged_incident_that_flaps_is_reported_once(void **state)
     "- name: two\n" \
     "  steps: [{notify: [{receiver: pd}], delay: 1m}, {notify: [{receiver: lead}], delay: 1h}]\n"
 
-static void recipients_of_earlier_steps_learn_that_it_is_firing_again(void **state)
+static void recipients_of_later_steps_learn_that_it_is_firing_again(void **state)
 {
     struct world w;
 
@@ -226,10 +226,12 @@ static void recipients_of_earlier_steps_learn_that_it_is_firing_again(void **sta
     run(&w, 90000);
     resolve_and_notify(&w);
     fire_again(&w);
-    assert_int_equal(count_messages(&w, "http://lead/", EVENT("page")), 2);
+    assert_int_equal(count_messages(&w, "http://lead/", EVENT("page")), 1);
+    assert_int_equal(count_messages(&w, "http://lead/", EVENT("reopened")), 1);
     assert_int_equal(count_messages(&w, "http://pd/", TRIGGER), 2);
     run(&w, 10 * MS_PER_MIN);
-    assert_int_equal(w.sent.n, 6);
+    assert_int_equal(count_messages(&w, "http://lead/", EVENT("page")), 2);
+    assert_int_equal(w.sent.n, 7);
     world_clear(&w);
 }
 
@@ -683,7 +685,7 @@ int main(void)
         cmocka_unit_test(a_gap_of_a_few_seconds_is_not_reported),
         cmocka_unit_test(an_unacknowledged_incident_that_reopens_is_paged_again),
         cmocka_unit_test(an_acknowledged_incident_that_flaps_is_reported_once),
-        cmocka_unit_test(recipients_of_earlier_steps_learn_that_it_is_firing_again),
+        cmocka_unit_test(recipients_of_later_steps_learn_that_it_is_firing_again),
         cmocka_unit_test(a_step_that_is_due_at_the_reopen_pages_only_once),
         cmocka_unit_test(an_unanswered_resolved_notification_counts_as_sent),
         cmocka_unit_test(an_incident_that_reopens_silenced_stays_quiet),

@@ -600,7 +600,8 @@ static void a_deferred_email_is_not_retried_after_the_resolve(void **state)
     assert_int_equal(w.sent.n, 2);
     SEND_ALERT(&w, fra_e1, UUID_A, .seq = 3, .episode = 3);
     assert_int_equal(w.sent.n, 3);
-    assert_int_equal(world_metric(&w, "tocsin_global_possible_duplicates_total"), 1);
+    /* The new firing has its own run, so its page is no copy (M4). */
+    assert_int_equal(world_metric(&w, "tocsin_global_possible_duplicates_total"), 0);
     world_clear(&w);
 }
 
