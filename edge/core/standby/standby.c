@@ -11,6 +11,7 @@
 #include "edge/core/spool/spool_query.h"
 #include "edge/core/standby/ack_coverage.h"
 #include "edge/core/standby/alert_grouping.h"
+#include "edge/core/standby/firings.h"
 #include "edge/core/standby/followups.h"
 #include "edge/core/standby/global_incident_snapshot.h"
 #include "edge/core/standby/gossip.h"
@@ -145,6 +146,17 @@ static int64_t resend_mono(const struct edge *e, const struct standby_incident *
                 : 0);
 }
 
+/* M1: a firing that returns from a gap is not new to the step that has paged for it. */
+static bool only_returned_from_gaps(const struct standby_incident *i)
+{
+    STANDBY_EACH_FIRING (i, f) {
+        if (f->seen && !f->covered &&
+            (f->lapsed || f->first == f->last || f->since_mono_ms > i->step_mono_ms))
+            return false;
+    }
+    return i->step_mono_ms > i->ack_mono_ms;
+}
+
 int64_t standby_next_mono(const struct edge *e, const struct standby_incident *i)
 {
     int64_t delay_ms;
@@ -158,7 +170,8 @@ int64_t standby_next_mono(const struct edge *e, const struct standby_incident *i
          i->due_since_mono_ms >
              i->step_mono_ms + (i->step_mono_ms > i->ack_mono_ms && !is_own_step(e, i)
                                     ? STANDBY_PROPAGATION_MS
-                                    : 0)))
+                                    : 0) &&
+         !only_returned_from_gaps(i)))
         return i->due_since_mono_ms;
     delay_ms = last_step(e, i)->delay_ms;
     delay_ms = i->all_rejected ? min_i64(delay_ms, STANDBY_REJECTED_DELAY_MS) : delay_ms;
