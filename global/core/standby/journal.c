@@ -1,7 +1,10 @@
 #include "global/core/standby/journal.h"
 
 #include "common/base/vec.h"
+#include "common/core/escalation/reopen.h"
 #include "global/core/config/config.h"
+#include "global/core/incident/ack_list.h"
+#include "global/core/incident/incident.h"
 #include "global/core/node/node.h"
 #include "global/core/replication/mirror_codec.h"
 #include "global/core/replication/mirrors.h"
@@ -123,11 +126,31 @@ static void keep_ids(struct firing_ids *ids, struct json_object *o, const char *
     }
 }
 
+/* The edges do not list an episode that begins after standby. It continues a listed firing unless
+ * the resolved notification was due in its gap (M1), which the incident knows once it has the
+ * acknowledgement. A snooze also covers the alert's next firing (M3). */
+static bool continues_listed(const struct standby_report *d, const struct member *m,
+                             bool or_refired)
+{
+    const struct member_firing *f = &m->firing;
+    const struct ack *a = m->incident != NULL ? ack_find(m->incident, str_from(d->r.ack.id)) : NULL;
+    bool is_kept = a != NULL && !a->lapsed;
+    bool is_short = m->s.gap_ms >= 0 && m->s.gap_ms < RESOLVED_DELAY_MS;
+
+    if (or_refired && a != NULL && a->snooze_ms > 0 &&
+        is_listed(&d->covered, standby_firing_id(m->fp, f->earlier_starts_wall_ms)))
+        return true;
+    return episode_id_cmp(f->first, f->last) != 0 &&
+           is_listed(&d->covered, standby_firing_id(m->fp, f->first_starts_wall_ms)) &&
+           (m->s.gap_in_doubt || (or_refired && (is_kept || is_short)));
+}
+
 bool standby_report_covers(const struct standby_report *d, const struct member *m, bool or_refired)
 {
     uint64_t id = standby_firing_id(m->fp, m->s.starts_wall_ms);
 
-    return is_listed(&d->covered, id) || (or_refired && is_listed(&d->refired, id));
+    return is_listed(&d->covered, id) || (or_refired && is_listed(&d->refired, id)) ||
+           continues_listed(d, m, or_refired);
 }
 
 static void add_report(struct site *site, const struct standby_report *report,
