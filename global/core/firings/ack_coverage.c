@@ -54,6 +54,14 @@ int64_t new_alert_since_mono(const struct global *g, const struct member *m)
                           min_i64(member_backlog_ms(m), NEW_ALERTS_WAIT_MS - CATCH_UP_MS));
 }
 
+void new_alert_begin_wait(const struct global *g, const struct member *m, int64_t *firing_ms,
+                          int64_t *incident_ms)
+{
+    if (*firing_ms == 0)
+        *firing_ms = new_alert_since_mono(g, m);
+    *incident_ms = *incident_ms != 0 ? min_i64(*incident_ms, *firing_ms) : *firing_ms;
+}
+
 static void update_member(struct global *g, struct incident *i, struct member *m)
 {
     bool new_alerts;
@@ -61,6 +69,8 @@ static void update_member(struct global *g, struct incident *i, struct member *m
     m->covered = is_covered(g, i, m);
     new_alerts =
         !m->covered && member_holds_open(g, m) && !member_suppressed(m) && incident_has_ack(i);
+    if (m->covered || member_suppressed(m) || !incident_has_ack(i))
+        m->firing.uncovered_mono_ms = 0;
     if (new_alerts == m->new_alerts)
         return;
     m->new_alerts = new_alerts;
@@ -70,8 +80,8 @@ static void update_member(struct global *g, struct incident *i, struct member *m
         i->new_alerts.n--;
     if (i->new_alerts.n == 0)
         i->new_alerts.since_mono_ms = 0;
-    else if (i->new_alerts.since_mono_ms == 0)
-        i->new_alerts.since_mono_ms = new_alert_since_mono(g, m);
+    else if (new_alerts)
+        new_alert_begin_wait(g, m, &m->firing.uncovered_mono_ms, &i->new_alerts.since_mono_ms);
 }
 
 void ack_coverage_update_member(struct global *g, struct incident *i, struct member *m)

@@ -33,6 +33,10 @@ bool ack_coverage_is_total(const struct incident *i, const struct ack *a);
 
 /* Returns when the wait of NEW_ALERTS_WAIT_MS begins for an alert that has just become new. */
 int64_t new_alert_since_mono(const struct global *g, const struct member *m);
+/* Begins or continues that wait for the member's firing, and for its incident, which follows the
+ * firing that has waited longest. */
+void new_alert_begin_wait(const struct global *g, const struct member *m, int64_t *firing_ms,
+                          int64_t *incident_ms);
 /* Records that this node is starting a lap for uncovered alerts. */
 void ack_coverage_begin_lap(struct global *g, struct incident *i);
 /* Merges another node's count of laps for uncovered alerts. `wall_ms` is when the last of these

@@ -125,7 +125,7 @@ static bool awaits_page(const struct global *g, const struct incident *i, const 
     return !m->covered && !member_suppressed(m) && !is_named(g, i, m);
 }
 
-void named_note_member(struct global *g, struct incident *i, const struct member *m)
+void named_note_member(struct global *g, struct incident *i, struct member *m)
 {
     VEC_EACH (&i->messages, struct message_fact, message) {
         if (node_now(g).mono_ms >= message->open_until_mono_ms ||
@@ -134,8 +134,8 @@ void named_note_member(struct global *g, struct incident *i, const struct member
         if (message->firings.rows.n > 0 || !list_member(&message->firings, m))
             stream_cursors_add(&message->firings.rows, str_from(m->stream->uuid), &m->stream->at);
     }
-    if (i->unnamed_since_mono_ms == 0 && awaits_page(g, i, m))
-        i->unnamed_since_mono_ms = new_alert_since_mono(g, m);
+    if ((i->unnamed_since_mono_ms == 0 || i->terminal != NULL) && awaits_page(g, i, m))
+        new_alert_begin_wait(g, m, &m->firing.unnamed_mono_ms, &i->unnamed_since_mono_ms);
 }
 
 void named_review(const struct global *g, struct incident *i)

@@ -19,7 +19,7 @@ void named_record_undelivered(const struct global *g, struct incident *i, const 
 void named_add_known(const struct incident *i, struct firing_set *ret);
 
 /* Handles a change of a member that holds its incident open. */
-void named_note_member(struct global *g, struct incident *i, const struct member *m);
+void named_note_member(struct global *g, struct incident *i, struct member *m);
 /* Resets `unnamed_since_mono_ms` unless an unanswered, unsuppressed firing has not been named. */
 void named_review(const struct global *g, struct incident *i);
 /* Returns whether no page has named any of the unanswered, unsuppressed firings. */

@@ -133,6 +133,7 @@ static void begin_firing(struct member_firing *f, int64_t starts_wall_ms, int64_
     f->first_starts_wall_ms = starts_wall_ms;
     f->began_mono_ms = f->episode.from_mono_ms;
     f->earlier_starts_wall_ms = earlier_wall_ms;
+    f->uncovered_mono_ms = f->unnamed_mono_ms = 0;
     f->earlier_ended_mono_ms = f->previous.to_mono_ms;
 }
 

@@ -31,6 +31,9 @@ struct member_firing {
     bool overtook_resolve;
     /* The last startsAt of the alert's previous firing or 0, and when that firing ended. */
     int64_t earlier_starts_wall_ms, earlier_ended_mono_ms;
+    /* Since when the firing has waited for a page after an answer, or for its first page, or 0. A
+     * gap does not interrupt these waits. */
+    int64_t uncovered_mono_ms, unnamed_mono_ms;
 };
 
 /* Updates the member's firing for a row, before the row replaces its state. `known` is false for a
