@@ -1351,6 +1351,7 @@ components:
         round: {<<: *integer, description: "The most recent round of the policy, counted from 0."}
         step: {type: integer, description: The most recent step counted from 0. The value is -1 before the first step.}
         deferred: {type: boolean, description: True if the incident is waiting for support hours.}
+        wait_step: {type: boolean, description: True if the latest escalation step is a `wait` step.}
         created_by: {type: string, description: The user who created a manual incident.}
         resolved_at: *time
         snoozed_by: *text

@@ -182,9 +182,11 @@ schedules: [{name: disks, time_zone: UTC, layers: [{users: [ann], start: "2026-0
 teams:
   - {name: root, escalation_policy: default}
   - {name: storage, parent: root, owns: ['team="storage"'], escalation_policy: disks}
+  - {name: batch, parent: root, owns: ['team="batch"'], escalation_policy: patient}
 escalation_policies:
   - {name: default, steps: [{notify: [{receiver: pager}], delay: 1h}]}
   - {name: disks, steps: [{notify: [{schedule: disks}], delay: 1h}]}
+  - {name: patient, steps: [{wait: true, delay: 1h}, {notify: [{user: ann}], delay: 1h}]}
 """
 
 
@@ -248,6 +250,21 @@ def test_a_reminder_has_the_reason_of_its_page(paging: Paging) -> None:
     check("ann", "ack_ended", "because the acknowledgement timed out or was removed")
     paging.cluster.tocsinctl("schedule", "override", "disks", "bob", "--for", "1h")
     check("bob", "shift_change", "because the on-call shift changed")
+
+
+def test_a_wait_step_is_named(paging: Paging) -> None:
+    def post(line: str, **more: str) -> None:
+        alert = {"labels": {"alertname": "Lag", "severity": "critical", "team": "batch"}, "startsAt": began, **more}
+        assert paging.cluster.post_alerts(SITE, "e1", [alert]) == 200
+        wait_for(line, 30, lambda: any(x["what"] == line for x in paging.cluster.ask("g1", history)[1]["lines"]))
+
+    began, history = ago(seconds=5), "/api/v1/history?filter=alertname=Lag"
+    post("step")
+    text = paging.cluster.tocsinctl("explain", "Lag").stdout
+    assert re.search(rf"No one was paged\. The incident is in the wait step of its escalation policy, which began at {TIME}\.", text), text
+    assert re.search(r"the next step will page ann\S* at ", text), text
+    post("resolved", endsAt=ago(seconds=1))
+    wait_for("the explanation", 30, lambda: "The alert resolved during the wait step" in paging.explain("Lag", "ann"))
 
 
 class Demo:

@@ -266,6 +266,22 @@ static struct json_object *find_inhibition(const struct firing *f)
     return NULL;
 }
 
+static void get_incident(const struct explain_context *s, const struct firing *f,
+                         struct cli_response *ret)
+{
+    (void)explain_get_from_global(
+        s, arena_fmt(s->arena, "/api/v1/incidents/" STR_FMT, STR_ARG(f->incident)).p, ret);
+}
+
+/* The history does not record the kind of a step, so this reads the incident's current state. */
+static bool is_at_wait_step(const struct explain_context *s, const struct firing *f)
+{
+    struct cli_response response CLEARED_RESPONSE = {0};
+
+    get_incident(s, f, &response);
+    return json_object_object_get_ex(response.json, "wait_step", NULL);
+}
+
 /* Appends the reason why no page was sent. `vacant_site` is the result of site_without_duty. */
 static void add_reason(const struct explain_context *s, const struct firing *f,
                        struct json_object *ack, struct str vacant_site, struct buf *b,
@@ -302,6 +318,10 @@ static void add_reason(const struct explain_context *s, const struct firing *f,
         explain_mute(s, f, muted, b, hint);
     } else if (firing_last(f, "page_refused") != NULL) {
         add_failure(firing_last(f, "page_refused"), b);
+    } else if (firing_last(f, "step") != NULL && is_at_wait_step(s, f)) {
+        buf_add_fmt(b, "The %s the wait step of its escalation policy, which began at %s.",
+                    f->resolved_ms != 0 ? "alert resolved during" : "incident is in",
+                    history_line_time(firing_last(f, "step")).p);
     } else if (firing_last(f, "step") != NULL) {
         buf_add_fmt(b,
                     "An escalation step started at %s, but no receiver has accepted its pages. A "
@@ -436,8 +456,6 @@ bool explain_paged(const struct explain_context *s, const struct firing *f, stru
     if (f->incident.n == 0)
         return explain_partition(s, f, b);
     if (s->now && f->resolved_ms == 0)
-        (void)explain_get_from_global(
-            s, arena_fmt(s->arena, "/api/v1/incidents/" STR_FMT, STR_ARG(f->incident)).p,
-            &response);
+        get_incident(s, f, &response);
     return explain_incident(s, f, response.json, b, hint);
 }

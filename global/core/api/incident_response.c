@@ -124,6 +124,7 @@ void incident_view_fields(struct json_writer *w, const struct global *g, const s
     json_put_nonempty(w, "detail", incident_detail(i, a));
     json_put_str(w, "urgency", str_from(notice_urgency_name(incident_is_low_urgency(g, i))));
     json_put_flag(w, "deferred", due != TIME_NEVER && incident_is_deferred(g, i));
+    json_put_flag(w, "wait_step", incident_is_at_wait_step(i));
     json_key_array(w, "affected_sites");
     for (size_t n = 0; n < i->sites.n; n++)
         json_add_str(w, str_from(i->sites.v[n]));

@@ -65,6 +65,11 @@ bool incident_acked(const struct incident *i)
     return false;
 }
 
+bool incident_is_at_wait_step(const struct incident *i)
+{
+    return i->at.phase == 0 && i->at.step == 0 && !i->at.to_acker && i->team->policy->steps[0].wait;
+}
+
 const char *incident_state(const struct incident *i)
 {
     return i->resolved ? "resolved" : incident_acked(i) ? "acknowledged" : "triggered";

@@ -286,6 +286,8 @@ bool incident_acked(const struct incident *i);
 /* Returns whether the incident has an ack that is not revoked. It may still be paging for alerts
  * that the ack does not cover. */
 bool incident_has_ack(const struct incident *i);
+/* Returns whether the last recorded step is the `wait` step of the team's policy. */
+bool incident_is_at_wait_step(const struct incident *i);
 /* Returns the deepest team that both teams are in or below. */
 const struct team *team_common_ancestor(const struct team *a, const struct team *b);
 /* Returns "triggered", "acknowledged" or "resolved". */
