@@ -22,6 +22,7 @@
 #include "global/core/health/job_heartbeats.h"
 #include "global/core/health/oncall_gaps.h"
 #include "global/core/health/reload_removals.h"
+#include "global/core/health/safety_net.h"
 #include "global/core/health/snitch.h"
 #include "global/core/health/system_incidents.h"
 #include "global/core/incident/holder.h"
@@ -190,6 +191,7 @@ static void on_start(struct global *g, const struct engine_start *start, struct 
     incident_start(g, out);
 
     oncall_gaps_start(g);
+    safety_net_start(g);
     if (!g->context.dry_run) {
         file_alarms_on_config(g, NULL, out);
         stored_versions_put(STR_EMPTY, g->context.config->stored_versions, out);
@@ -319,6 +321,7 @@ static int64_t run_background(struct global *g, struct out *out)
     wake = min_i64(wake, node_status_check_silent(g, out));
     wake = min_i64(wake, clocks_run(g, out));
     wake = min_i64(wake, file_alarms_run(g, out));
+    wake = min_i64(wake, safety_net_run(g, out));
     wake = min_i64(wake, status_run(g, out));
     wake = min_i64(wake, alerts_view_run(g, out));
     return min_i64(wake, rejections_run_alarms(g, out));
@@ -521,6 +524,7 @@ static void new_modules(struct global *g, const struct global_options *options)
     m->snitch = global_snitch_new();
     m->oncall_gaps = oncall_gaps_new();
     m->file_alarms = file_alarms_new();
+    m->safety_net = safety_net_new();
     m->self_check = self_check_new();
     m->status_requests = status_requests_new();
     m->ingest = ingest_new();
@@ -562,6 +566,7 @@ static void free_modules(struct global *g)
     self_check_free(g);
     oncall_gaps_free(g);
     file_alarms_free(g);
+    safety_net_free(g);
     global_snitch_free(g);
     job_heartbeats_free(g);
     free(node_modules(g)->standby_timeline);

@@ -10,6 +10,7 @@
 #include "global/core/health/file_alarms.h"
 #include "global/core/health/job_heartbeats.h"
 #include "global/core/health/oncall_gaps.h"
+#include "global/core/health/safety_net.h"
 #include "global/core/health/snitch.h"
 #include "global/core/incident/action_log.h"
 #include "global/core/lifecycle/incident_metrics.h"
@@ -63,6 +64,7 @@ static void alerting_metrics(const struct global *g, struct metrics *m)
     pushover_receipts_metrics(g, m);
     oncall_gaps_metrics(g, m);
     file_alarms_metrics(g, m);
+    safety_net_metrics(g, m);
     status_metrics(g, m);
     incident_metrics(g, m);
     manual_incidents_metrics(g, m);

@@ -40,5 +40,7 @@ const struct team *system_alert_team(const struct global_config *c, struct label
     const struct team *t =
         names_team ? global_config_find_team(c, labels_get(labels, STR("team"))) : NULL;
 
+    if (str_eq_c(name, NOT_PAGED_ALERTNAME) && !labels_are_manual(labels))
+        return c->root;
     return t != NULL ? t : team_recipient_or_owner(c, labels);
 }

@@ -108,6 +108,7 @@ struct node_modules {
     struct snitch *snitch;
     struct oncall_gaps *oncall_gaps;
     struct file_alarms *file_alarms;
+    struct safety_net *safety_net;
     struct self_check *self_check;
     struct status_requests *status_requests;
 

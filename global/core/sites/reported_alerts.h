@@ -54,12 +54,20 @@ struct member_state {
     bool gap_in_doubt, new_firing;
 };
 
+/* How long a firing has waited for a page. It belongs to health/safety_net.c, and is not stored. */
+struct page_wait {
+    uint64_t cause;       /* A hash of the firing, its incident and the holder. */
+    int64_t step_wall_ms; /* Identifies the incident's step when the wait began. */
+    int64_t waited_ms, allowed_ms;
+};
+
 struct member {
     struct stream *stream; /* Determines the member's site. */
     uint64_t fp;
     struct member_state s;
     char *texts;
     struct member_firing firing;
+    struct page_wait page_wait;
     /* Another edge has resolved the alert for any reason, and this edge has sent nothing since. */
     bool doubted;
     /* When this firing ended according to another edge or global node, or 0. It is not stored. */

@@ -7,6 +7,7 @@
 #include "common/core/monitoring/findings.h"
 #include "global/core/config/config.h"
 #include "global/core/config/logins.h"
+#include "global/core/health/safety_net.h"
 #include "global/core/node/node.h"
 #include "global/core/node/outboxes.h"
 #include "global/core/paging/pages.h"
@@ -283,6 +284,7 @@ static void check_node(const struct global *g, size_t firing, struct findings *f
                          "The file " STR_FMT " was rejected on %s: " STR_FMT,
                          STR_ARG(c->files[i]->name), node, STR_ARG(c->files[i]->error));
     }
+    safety_net_findings(g, f);
     for (const struct outage *o = outboxes_outages(g)->all; o != NULL; o = o->hh.next) {
         if (target_receiver(c, outage_recipient(o), NULL) != NULL)
             findings_add_outage(f, node, o, true, node_now(g).mono_ms);

@@ -214,7 +214,9 @@ static void a_round_with_no_one_on_call_waits_before_repeating(void **state)
     assert_int_equal(newest(&w)->at.round, 1);
     assert_int_equal(w.sent.n, 0);
     advance_with_duty(&w, fra_e1, UUID_A, 7 * MS_PER_MIN); /* Bob's shift has begun. */
-    assert_int_equal(pages_to(&w, "http://lead/"), 1);
+    /* The alert has waited for so long that Bob also receives the alarm about it. */
+    assert_string_equal(newest(&w)->title, "TocsinAlertNotPaged A");
+    assert_int_equal(pages_to(&w, "http://lead/"), 2);
     world_clear(&w);
 }
 
