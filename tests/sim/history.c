@@ -1,3 +1,4 @@
+#include "tests/sim/checks/check.h"
 #include "tests/sim/sim.h"
 
 #include "common/base/json/json.h"
@@ -225,6 +226,7 @@ void history_logs(struct sim *s, const struct sim_node *n, const struct engine_o
     for (size_t i = 0; i < o->logs_n; i++) {
         const struct log_record *r = &o->logs[i];
 
+        check_safety_net(s, n, r);
         if (strcmp(r->component, "standby") == 0)
             record_standby(s, n, r);
         if (strcmp(r->msg, "peer left the cluster or failed") == 0)

@@ -31,6 +31,8 @@ void check_one_tier_pages(struct sim *s); /* With --cuts, only one tier pages at
 void check_standby_acks(struct sim *s);   /* With --cuts, both tiers respect an acknowledgement. */
 void check_verdicts(struct sim *s); /* With --verdicts, the ledgers match the reference model. */
 void check_all(struct sim *s);
+/* Unlike the other checkers, this one is called during the run, with each log record. */
+void check_safety_net(struct sim *s, const struct sim_node *n, const struct log_record *r);
 
 /* ---- Shared helpers ---- */
 

@@ -196,6 +196,7 @@ void timeline_judge(const struct record *timeline, enum detail detail, struct ve
     assert(!s->stuck);
     memset(ret, 0, sizeof(*ret));
     named_judge(&w.record, ret);
+    safety_net_judge(&w.record, ret);
     if (!timeline->skips_oracle)
         oracle_judge(&w.record, ret);
     sim_free(s);

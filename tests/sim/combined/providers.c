@@ -9,6 +9,8 @@
 
 #include <assert.h>
 
+#define NOT_PAGED "TocsinAlertNotPaged"
+
 static struct str text_at(struct json_object *o, const char *key)
 {
     struct str text = STR_EMPTY;
@@ -61,6 +63,11 @@ static void add_alarm(struct message *m, struct str title)
                          ? ONE(G1 + title.p[title.n - 1] - '1')
                          : 0;
 
+    if (str_starts(title, STR(NOT_PAGED " "))) {
+        m->not_paged |= ONE(
+            add_incident(&(struct message){0}, str_sub(title, sizeof(NOT_PAGED), title.n), false));
+        return;
+    }
     EACH_IN (str_starts(title, STR("TocsinEdgeMissing ")) ? EDGES : 0, edge) {
         if (str_ends(title, str_from(node_names[edge]))) {
             m->missing_edges |= ONE(edge);
@@ -161,8 +168,12 @@ static char *parse_call(struct message *m, const struct http_params *form)
     m->is_page = true;
     m->is_digest = kind.n > 0;
     add_earlier(m, rest);
-    while (str_split(&names, ' ', &name))
-        (void)add_incident(m, name, true);
+    while (str_split(&names, ' ', &name)) {
+        if (str_eq_c(name, NOT_PAGED) && str_split(&names, ' ', &name))
+            m->not_paged |= ONE(add_incident(&(struct message){0}, name, false));
+        else
+            (void)add_incident(m, name, true);
+    }
     return twilio_key_press_url(twiml);
 }
 
@@ -185,7 +196,8 @@ static void trace(const struct sim *s, const struct message *m)
     static const char *const deliveries[] = {"", ", undelivered", ", status 503"};
 
     if (!world_of(s)->shows_messages ||
-        (m->incidents == 0 && m->alarms == 0 && m->missing_edges == 0 && !m->has_other_alarm))
+        (m->incidents == 0 && m->alarms == 0 && m->missing_edges == 0 && m->not_paged == 0 &&
+         !m->has_other_alarm))
         return;
     printf("#    %d %s sends %s a %s%s %s", m->t, node_names[m->node], user_names[m->to],
            methods[m->method], m->is_digest ? " digest" : "", m->is_page ? "for" : "that resolves");
@@ -195,6 +207,8 @@ static void trace(const struct sim *s, const struct message *m)
         printf(" alarm:%.*s", node < G1 ? 4 : 2, node_names[node]);
     EACH_IN (m->missing_edges, edge)
         printf(" alarm:%s", node_names[edge]);
+    EACH_IN (m->not_paged, i)
+        printf(" alarm:not_paged:%u", i);
     printf("%s%s%s\n", m->has_other_alarm ? " alarm:other" : "",
            m->mark != UNMARKED ? ", marked" : "", deliveries[m->delivery]);
 }

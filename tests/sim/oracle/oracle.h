@@ -55,3 +55,5 @@ void fail(struct verdict *v, struct failure f, bool on_faulty_path);
 /* The oracle and the promise checker each add their outcomes to the verdict. */
 void oracle_judge(const struct record *r, struct verdict *ret);
 void named_judge(const struct record *r, struct verdict *v);
+/* Fails each alarm of the safety net that no fault explains. */
+void safety_net_judge(const struct record *r, struct verdict *v);

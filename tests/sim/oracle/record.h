@@ -186,6 +186,7 @@ struct message {
     /* The alarms that it pages for, as the nodes that they report as unreachable. */
     unsigned alarms, missing_edges;
     bool has_other_alarm;
+    unsigned not_paged; /* The incidents for which it pages with TocsinAlertNotPaged. */
 };
 
 struct record {
