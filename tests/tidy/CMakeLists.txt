@@ -10,7 +10,8 @@ add_test(NAME tidy_layers_can_fail COMMAND python3 -B -m pytest -q -p no:cachepr
 set_tests_properties(tidy_layers tidy_layers_can_fail PROPERTIES LABELS tidy TIMEOUT 300 PROCESSORS 2)
 add_test(NAME tidy_endpoints COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/endpoints.py ${CMAKE_SOURCE_DIR})
 add_test(NAME tidy_oracle COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/oracle.py ${CMAKE_SOURCE_DIR})
-set_tests_properties(tidy_endpoints tidy_oracle PROPERTIES LABELS tidy TIMEOUT 60)
+add_test(NAME tidy_decide COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/decide.py ${CMAKE_SOURCE_DIR})
+set_tests_properties(tidy_endpoints tidy_oracle tidy_decide PROPERTIES LABELS tidy TIMEOUT 60)
 add_test(NAME tidy_ansible COMMAND ansible-lint --nocolor --strict --project-dir . rollout.yml renew.yml roles/tocsin
     WORKING_DIRECTORY ${CMAKE_SOURCE_DIR}/deploy/ansible)
 set_tests_properties(tidy_ansible PROPERTIES LABELS tidy TIMEOUT 300
