@@ -104,8 +104,8 @@ static const struct config_field fields[] = {
         "incident.",
         .fallback = "true", .min = 1), /* With `min` set, a YAML null also selects the default. */
     KEY_AT(ack_covers, ack_covers_all, WORD,
-           "Scope of an acknowledgement. With `alerts`, it covers only the alerts known at the "
-           "time, so new alerts page again. With `incident`, it also covers alerts that join the "
+           "Scope of an acknowledgement. With `alerts`, it covers only the alerts that your page "
+           "named, so new alerts page again. With `incident`, it also covers alerts that join the "
            "incident later.",
            .fallback = "alerts", .words = {"alerts", "incident"}),
     KEY_AT(on_site_silent, hold_on_site_silent, WORD,
