@@ -115,7 +115,8 @@ static int64_t delay_of_step(const struct decide_input *in)
 {
     const struct decide_policy *p = &in->policy;
     const struct shared_incident *facts = in->facts;
-    int step = current_position(in).step;
+    /* The person who is paged first gets as much time as the first recipients of the policy. */
+    int step = facts->at.to_acker ? p->waits : current_position(in).step;
     bool is_last = step + 1 >= p->steps_n;
     int64_t delay_ms = step < 0 ? 0 : p->delays_ms[is_last ? p->steps_n - 1 : step];
 

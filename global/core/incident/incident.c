@@ -60,7 +60,8 @@ bool incident_acked(const struct incident *i)
 
 bool incident_is_at_wait_step(const struct incident *i)
 {
-    return i->at.phase == 0 && i->at.step == 0 && !i->at.to_acker && i->team->policy->steps[0].wait;
+    return i->at.phase == 0 && position_step(&i->at, true) == 0 && !i->at.to_acker &&
+           i->team->policy->steps[0].wait;
 }
 
 const char *incident_state(const struct incident *i)

@@ -626,7 +626,9 @@ static void watch_suppression(const struct global *g, struct incident *i)
         return;
     }
     i->suppressed_mono_ms = 0;
-    if (since_ms != 0 && now_ms - since_ms >= (i->claim == CLAIM_OTHER ? TAKEOVER_MS : MS_PER_S) &&
+    if (since_ms != 0 &&
+        (now_ms - since_ms >= (i->claim == CLAIM_OTHER ? TAKEOVER_MS : MS_PER_S) ||
+         (i->claim != CLAIM_OTHER && named_all_are_new(g, i))) &&
         escalate_step_was_running(g, i, since_ms) && escalate_assignment(i) == NULL)
         i->resumed_mono_ms = now_ms;
 }

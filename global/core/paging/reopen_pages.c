@@ -96,7 +96,7 @@ void reopen_note_step(const struct global *g, struct incident *i)
 /* A notification during the `wait` step would reopen the alert at a service that wakes people. */
 static bool is_waiting(const struct incident *i)
 {
-    return i->at.step == 0 && i->at.first_paging_step > 1 && i->notified.n == 0;
+    return incident_is_at_wait_step(i) && i->notified.n == 0;
 }
 
 int64_t reopen_notice_due_mono(const struct global *g, const struct incident *i,
