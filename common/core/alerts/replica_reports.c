@@ -95,10 +95,10 @@ struct replica_update replica_reports_post(struct replica_reports *r, struct rep
     size_t at = find(r, &post);
     struct replica_update u = {.new_resolve = is_new_resolve(r, at, &post)};
 
-    /* A resolve changes endsAt. This is a report that a peer has shared as firing, and it looks
-     * resolved here only because this edge's clock is ahead. */
-    if (u.new_resolve && at < r->n && r->v[at].state == REPLICA_FIRING &&
-        r->v[at].ends_wall_ms == post.ends_wall_ms && r->v[at].until_mono_ms > now.mono_ms)
+    /* A resolve moves endsAt backward. This is a report that a peer has shared as firing, and it
+     * looks resolved here only because this edge's clock is ahead. */
+    if (u.new_resolve && at < r->n && r->v[at].state == REPLICA_FIRING && r->v[at].is_from_peer &&
+        r->v[at].ends_wall_ms <= post.ends_wall_ms && r->v[at].until_mono_ms > now.mono_ms)
         return (struct replica_update){0};
     if (post.state == REPLICA_FIRING && at < r->n && is_ending(&r->v[at], &post, now))
         post.state = REPLICA_ENDING;
@@ -137,6 +137,7 @@ struct replica_update replica_reports_merge(struct replica_reports *r,
         u.changed |= at == r->n || r->v[at].state != peer->v[i].state;
         u.new_resolve |= is_new_resolve(r, at, &peer->v[i]);
         put(r, at, peer->v[i]);
+        r->v[0].is_from_peer = true;
     }
     return u;
 }

@@ -22,6 +22,7 @@ struct replica_report {
     enum replica_state state;
     int64_t starts_wall_ms, ends_wall_ms;
     int64_t until_mono_ms; /* When a firing report expires. */
+    bool is_from_peer;     /* A peer has determined that time. This is not stored or sent. */
 };
 
 struct replica_reports {

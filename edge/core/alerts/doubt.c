@@ -232,8 +232,10 @@ static void grant_grace(struct edge *e, struct tracked_alert *t, struct now now)
 
     if (!alert_fires_for_paging(t->alert))
         return;
-    for (size_t i = 0; i < t->reports.n; i++)
+    for (size_t i = 0; i < t->reports.n; i++) {
         t->reports.v[i].until_mono_ms = max_i64(t->reports.v[i].until_mono_ms, until_ms);
+        t->reports.v[i].is_from_peer = false;
+    }
     if (t->alert->kept_firing)
         set_state(e, t, DOUBT_KEPT_FIRING, max_i64(t->ends_mono_ms, until_ms));
 }
