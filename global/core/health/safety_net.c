@@ -11,6 +11,7 @@
 #include "global/core/lifecycle/lifecycle.h"
 #include "global/core/node/node.h"
 #include "global/core/paging/followups.h"
+#include "global/core/replication/mirrors.h"
 #include "global/core/replication/node_status.h"
 #include "global/core/sites/paging_duty_lease.h"
 #include "global/core/sites/reported_alerts.h"
@@ -118,6 +119,20 @@ static bool lacks_facts(const struct incident *i)
     return i->messages.n == 0 || i->messages.v[0].clock > 1;
 }
 
+/* Nodes can disagree on whether a firing has begun a new generation. The paging node then has it in
+ * the previous one, and its own safety net applies. */
+static bool is_in_previous_generation(const struct global *g, const struct member *m)
+{
+    char id[INCIDENT_ID_N + 1];
+    const struct mirror *previous;
+
+    if (duty_for_stream(g, m->stream))
+        return false;
+    incident_make_id(id, str_from(m->incident->dedup_key), m->incident->generation - 1);
+    previous = mirror_find(g, duty_holder(g, m->stream->site), str_from(id));
+    return previous != NULL && previous->ended_wall_ms == 0;
+}
+
 static bool was_named(const struct global *g, const struct member *m)
 {
     const struct incident *i = m->incident;
@@ -125,7 +140,7 @@ static bool was_named(const struct global *g, const struct member *m)
     bool has_cursors = false;
 
     if (!has_accepted_page(i))
-        return false;
+        return is_in_previous_generation(g, m);
     if (!receives_facts(g, m))
         return true;
     for (size_t n = i->messages.n; n-- > 0;) {
