@@ -223,7 +223,8 @@ void episodes_apply(const struct global *g, struct member *m, const struct membe
 bool member_is_contradicted(const struct global *g, const struct member *m)
 {
     for (const struct member *p = NULL; (p = member_next_peer(g, m, p)) != NULL;) {
-        if (p->s.firing && p->previous_ends_wall_ms >= member_start_wall_ms(m) &&
+        if (p->s.firing && !p->s.gap_in_doubt &&
+            p->previous_ends_wall_ms >= member_start_wall_ms(m) &&
             p->firing.previous.to_mono_ms >= m->firing.episode.from_mono_ms &&
             (p->s.starts_wall_ms != m->s.starts_wall_ms ||
              member_start_wall_ms(p) != p->s.starts_wall_ms))

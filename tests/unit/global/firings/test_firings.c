@@ -131,6 +131,22 @@ static void an_alert_is_new_after_the_window_even_across_a_restart(void **state 
     assert_int_equal(messages_with("new_alerts:1"), 1);
 }
 
+/* The first edge keeps the start time of one replica, and the second edge takes the other's. */
+static void a_gap_in_doubt_does_not_contradict_another_edge(void **state UNUSED)
+{
+    const struct member *other;
+
+    run(MS_PER_MIN);
+    SEND_ALERT(&w, fra_e2, UUID_B, .seq = 1);
+    other = world_member(&w, UUID_B, 1);
+    resolve(1, true);
+    run(2 * MS_PER_S);
+    alerts[1].episode = seq + 1;
+    alerts[1].starts_wall_ms = w.now.wall_ms;
+    send_row(1, true, ",\"first_episode\":1,\"gap_ms\":2000,\"gap_in_doubt\":true");
+    assert_false(member_is_contradicted(global_of_world(&w), other));
+}
+
 static void a_link_covers_only_the_firings_of_its_own_page(void **state UNUSED)
 {
     run(MS_PER_S);
@@ -295,6 +311,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(an_alert_is_new_after_the_window_even_across_a_restart),
+        TEST(a_gap_in_doubt_does_not_contradict_another_edge),
         TEST(a_link_covers_only_the_firings_of_its_own_page),
         TEST(a_page_does_not_name_an_alert_in_a_gap),
         TEST(the_first_page_stands_for_a_large_burst),
