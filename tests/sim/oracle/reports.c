@@ -78,7 +78,7 @@ static void describe(struct alert *a, const struct second *s, int t, int index,
         }
     }
     if (t < a->ends) {
-        ret->firing |= ONE(index);
+        ret->firing |= (uint8_t)ONE(index);
         return;
     }
     VEC_EACH (&a->reports, struct report, r) {
@@ -86,12 +86,12 @@ static void describe(struct alert *a, const struct second *s, int t, int index,
         EACH_IN (a->is_repeated ? 0 : r->edges, edge)
             r->edges &= s->steady[edge] & EDGES & ~r->edges ? ~ONE(edge) : ~0U;
         if (r->is_withdrawn && t < r->expires && (!r->is_resolved || (r->edges & s->up)))
-            ret->stale |= ONE(index);
+            ret->stale |= (uint8_t)ONE(index);
         if (!r->is_withdrawn && t < r->grace_ends && (r->interrupted & s->up))
-            ret->stale |= ONE(index);
+            ret->stale |= (uint8_t)ONE(index);
         if (!r->is_withdrawn && r->expires > 0 && r->expires >= a->ends &&
             t < a->ends + REOPEN_WINDOW_S)
-            ret->in_doubt |= ONE(index);
+            ret->in_doubt |= (uint8_t)ONE(index);
     }
 }
 
@@ -111,7 +111,7 @@ struct reports *reports_new(const struct paths *p, const struct event *declared)
                 if (e->verb == RESOLVE)
                     resolve(&a, e);
                 else if (fire(&a, e))
-                    all->at[t].started |= ONE(i);
+                    all->at[t].started |= (uint8_t)ONE(i);
             }
             describe(&a, &p->at[t], t, i, &all->at[t]);
         }
