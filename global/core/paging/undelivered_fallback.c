@@ -275,7 +275,7 @@ static void record_failure(struct global *g, struct incident *i, const struct un
 {
     incident_add_entry_once(g, i, out, "not delivered", str_from(u->target), str_from(u->why),
                             str_from(page));
-    named_record_undelivered(g, i, strcmp(u->incident, i->id) == 0 ? page : u->incident);
+    named_record_undelivered(g, i, str_eq_c(incident_id(i), u->incident) ? page : u->incident);
     deliveries_fail(i, str_from(page), str_from(u->target), str_from(reason), u->busy);
     incident_changed(g, i);
 }
