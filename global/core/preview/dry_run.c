@@ -333,7 +333,10 @@ static void apply_alert(struct global *g, void *arg, struct out *out)
         .starts_wall_ms = was_firing ? m->s.starts_wall_ms : now.wall_ms,
         .ends_wall_ms = a->resolved ? now.wall_ms : 0,
         .first_seen_wall_ms = was_firing ? m->s.first_seen_wall_ms : now.wall_ms,
-        .transitions = was_firing ? m->s.transitions + 1 : 1};
+        .transitions = 1};
+    /* In a conditional expression, gcc 14.2 would read through `m` even if it is NULL. */
+    if (was_firing)
+        row.transitions += m->s.transitions;
     (void)member_apply(g, s, in->fp, &row, out);
 }
 
