@@ -187,6 +187,7 @@ async function act(i, name, runAction) {
 function confirmEscalation(i) {
   const who = i.next ? i.next.join(", ") : i.acked_by ? "the first step of the policy again" : "the root team", urgency = urgencyChoice(i.urgency === "low");
   dialog("Escalate now?", [element("p", {}, who ? `This will page ${who}.` : "No one is on call for the next step, so the step after it follows."),
+    ...(i.urgency === "low" ? [element("p", { class: "soft" }, "If you raise the urgency, the escalation starts again instead.")] : []),
     ...(i.acked_by ? [element("p", { class: "soft" }, "Escalating removes all acknowledgements.")] : []), ...urgency.fields],
   { text: "Escalate", run: () => fromDialog(i, "escalate")(urgency.body()) });
 }

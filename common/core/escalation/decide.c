@@ -71,6 +71,13 @@ static struct next_step after_interruption(const struct decide_input *in)
                                    : rule_repeat_step(in, CAUSE_RESUMED);
 }
 
+/* M4: a request for high urgency begins a run. It skips the user who asked, who needs no page. */
+static struct next_step requested_run(const struct decide_input *in)
+{
+    return (struct next_step){
+        .exists = true, .cause = CAUSE_URGENCY, .at = decide_restart(in, in->request.by)};
+}
+
 /* Returns the next step of a run that has begun, or the step that interrupts it. */
 static struct next_step continue_run(const struct decide_input *in)
 {
@@ -81,7 +88,7 @@ static struct next_step continue_run(const struct decide_input *in)
     if (run_has_lost_firings(in->facts))
         return due_at(in, rule_new_run(in, CAUSE_FIRED_AGAIN), reopened_ms);
     if (in->request.raises_urgency && in->facts->low_urgency_step)
-        return due_at(in, rule_new_run(in, CAUSE_URGENCY), in->step.began_ms + next.delay_ms);
+        return due_at(in, requested_run(in), in->step.began_ms + next.delay_ms);
     if (has_lost_assignee(in))
         return due_at(in, rule_new_run(in, CAUSE_ASSIGNEE_REMOVED), in->configured_ms);
     if (in->request.is_open || next.cause == CAUSE_ASSIGNED || next.delay_ms == 0)

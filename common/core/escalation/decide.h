@@ -32,7 +32,7 @@ struct decide_policy {
 
 struct decide_holder {
     bool has_leading_wait; /* The team's policy has a `wait` step, and a step after it. */
-    /* The first step that does not page only the user who ended the acknowledgement. */
+    /* The first step that does not page only the user who asked for the new run. */
     int restart_step;
     bool has_assignee;
     bool assignee_was_paged; /* That happened before a reload moved the incident to this team. */
@@ -77,6 +77,7 @@ struct decide_request {
     int64_t after_ms; /* The time from the beginning of the step until it took effect. */
     bool is_open;     /* No one has answered it. */
     bool raises_urgency;
+    const char *by; /* The user who raised it. */
     bool has_replaced_recipients;
     bool failed;          /* All pages to the assignee have failed. */
     bool must_reach_root; /* This or an earlier request keeps the policy from stopping (R7). */

@@ -41,7 +41,7 @@ static struct planned_pages first_pages(const struct global *g, const struct inc
 
     if (action_is(d, ACTION_ESCALATED)) {
         if (d->urgent && i->low_urgency_step)
-            next.at = escalate_restart_position(g, i, STR_EMPTY);
+            next.at = escalate_restart_position(g, i, str_from(d->by));
         else if (!next.exists)
             next.at = incident_has_ack(i) ? escalate_restart_position(g, i, str_from(d->by))
                                           : (struct position){.phase = 1};

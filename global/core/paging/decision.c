@@ -317,6 +317,7 @@ static struct decide_request request_of(const struct global *g, const struct inc
     } else if (d != NULL) {
         ret.kind = REQUEST_ESCALATION;
         ret.raises_urgency = d->urgent && ret.is_open;
+        ret.by = d->by;
         ret.after_ms = d->received_mono_ms - i->step_received_mono_ms;
     }
     return ret;
@@ -327,6 +328,15 @@ static int64_t defer(const void *calendar, int64_t mono_ms)
     const struct gathered *of = calendar;
 
     return urgency_defer_mono(of->g, of->i, mono_ms);
+}
+
+static const char *restarting_user(const struct incident *i)
+{
+    const struct incident_action *d = open_override(i);
+
+    if (escalate_is_restarting(i))
+        return i->restart.skip;
+    return d != NULL && d->urgent ? d->by : "";
 }
 
 /* Gathers what the order of steps depends on. */
@@ -340,7 +350,7 @@ static void gather(struct gathered *ret, const struct global *g, const struct in
         .facts = &i->shared,
         .request = request_of(g, i),
         .policy = policy_of(g, i, ret->delays_ms),
-        .holder = holder_of(g, i, escalate_is_restarting(i) ? i->restart.skip : ""),
+        .holder = holder_of(g, i, restarting_user(i)),
         .urgency = {.is_low = incident_is_low_urgency(g, i), .defer = defer, .calendar = ret},
         .reopen_window_ms = node_config(g)->reopen_window_ms,
         .configured_ms = node_context(g)->configured_mono_ms,
