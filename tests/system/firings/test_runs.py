@@ -1,5 +1,4 @@
 """Every restart of an escalation begins at the first step, and only new firings use the wait step (rule M4)."""
-import datetime
 from contextlib import closing
 from pathlib import Path
 
@@ -49,13 +48,6 @@ class Team(OnePhone):
         self.paged(2)
         self.act("escalate")
         assert self.paged(3)[2] == "bob/text step"
-
-    def silence(self, host):
-        now = datetime.datetime.now(datetime.UTC)
-        status, body = self.ask("g1", "/api/v2/silences", {
-            "matchers": [{"name": "host", "value": host, "isRegex": False}], "createdBy": "ann", "comment": "maintenance",
-            "startsAt": now.isoformat(), "endsAt": (now + datetime.timedelta(hours=1)).isoformat()})
-        assert status == 200, body
 
 
 @pytest.fixture(name="c")
