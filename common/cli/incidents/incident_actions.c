@@ -484,7 +484,8 @@ static const struct cli_command commands[] = {
         .text = "Pages the next step of the escalation policy without waiting, and the policy\n"
                 "continues from that step. If the incident was acknowledged, the\n"
                 "acknowledgement is removed. The escalation ignores silences, inhibitions and\n"
-                "support hours until someone acknowledges.\n\n" SELECTION_HELP "\n\n"
+                "support hours until someone acknowledges. If you raise the urgency, the\n"
+                "policy starts again instead.\n\n" SELECTION_HELP "\n\n"
                 "Example:\n"
                 "  tocsinctl incidents escalate 4f1c0a9b -c \"need help from the team lead\"",
         .sets = {CLI_SET(escalate_options), CLI_SET(matching_options), CLI_SET(cli_http_options)},

@@ -50,6 +50,7 @@ static const struct json_field fields[] = {
     JSON_FIELD(struct incident_action, "acks", acks, .optional = true),
     JSON_FIELD(struct incident_action, "outranks", outranks, .optional = true),
     JSON_FIELD(struct incident_action, "urgent", urgent, .optional = true),
+    JSON_FIELD(struct incident_action, "begins_run", begins_run, .optional = true),
 };
 
 static const struct {
@@ -290,6 +291,7 @@ static bool merge_flags(struct incident *i, const struct incident_action *other)
     struct incident_action *d = unconst(action_find(i, str_from(other->id)));
 
     return d != NULL && RAISE(d->answered, other->answered) + RAISE(d->outranks, other->outranks) +
+                                RAISE(d->begins_run, other->begins_run) +
                                 RAISE(d->urgent, other->urgent) + RAISE(d->paged, other->paged) +
                                 RAISE(d->announced, other->announced) >
                             0;

@@ -59,9 +59,10 @@ struct incident_action {
     /* A node other than the paging node has scheduled the pages, so that a paging node that runs an
      * older version receives them in the incident's mirror. */
     bool announced;
-    bool answered;        /* One of the requested people has acknowledged. */
-    bool outranks;        /* The policy ignores suppressions until the request is answered. */
-    bool urgent;          /* The incident has high urgency from now on. */
+    bool answered;   /* One of the requested people has acknowledged. */
+    bool outranks;   /* The policy ignores suppressions until the request is answered. */
+    bool urgent;     /* The incident has high urgency from now on. */
+    bool begins_run; /* False for the assignment of an older release, whose run has continued. */
     char recipients[256]; /* Who is paged first, for the response. It is not replicated. */
     char acks[64 * ACTION_ACK_ID_N + 1];
 };

@@ -126,6 +126,7 @@ void request_apply(struct global *g, struct incident *i, struct incident_action 
                     !(d->urgent && i->low_urgency_step);
 
     d->outranks = !action_is(d, ACTION_RESPONDER);
+    d->begins_run = action_is(d, ACTION_REASSIGNED);
     if (d->outranks)
         action_set_position(i, d);
     responder_prepare(g, i, d);

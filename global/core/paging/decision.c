@@ -87,7 +87,7 @@ const struct incident_action *escalate_assignment(const struct incident *i)
 {
     const struct incident_action *d = open_override(i), *last = actions_last_request(i);
 
-    if (d == NULL && last != NULL && responder_request_waits(i, last) &&
+    if (d == NULL && last != NULL && last->begins_run && responder_request_waits(i, last) &&
         strcmp(last->name, i->owner.user) == 0 &&
         (last->at.lap == i->at.lap || (last->at.lap + 1 == i->at.lap && i->at.to_assignee)))
         d = last;
@@ -99,7 +99,7 @@ static bool has_new_assignee(const struct incident *i)
 {
     const struct incident_action *d = escalate_assignment(i);
 
-    return d != NULL && d->outranks && d->at.lap == i->at.lap &&
+    return d != NULL && d->begins_run && d->at.lap == i->at.lap &&
            strcmp(d->name, i->owner.user) == 0;
 }
 

@@ -1,4 +1,5 @@
 /* Tests manual reassignment of an incident to another team or to a user. */
+#include "global/core/paging/escalate.h"
 #include "tests/unit/global/cluster_pair.h"
 
 #define SOON_MS 20
@@ -199,6 +200,19 @@ static void reassignment_cancels_the_previous_recipients_rules(void **state)
     }
 }
 
+/* The assignee has already been paged, so a new run would only postpone the next step. */
+static void the_assignment_of_an_older_release_begins_no_run(void **state UNUSED)
+{
+    struct cluster_pair *p = paged_pair();
+    struct world *g2 = &p->v[1];
+
+    (void)reassign_as(g2, "bob", "{\"user\":\"bob\"}");
+    assert_int_equal(escalate_next(global_of_world(g2), newest(g2)).cause, CAUSE_ASSIGNED);
+    newest(g2)->actions.v[0].begins_run = false;
+    assert_int_equal(escalate_next(global_of_world(g2), newest(g2)).cause, CAUSE_POLICY);
+    pair_free(p);
+}
+
 /* The policy does not wait for a response from a user whose page was rejected. */
 static void an_unreachable_assignee_does_not_delay_the_policy(void **state)
 {
@@ -304,6 +318,7 @@ int main(void)
         cmocka_unit_test(a_reassignment_survives_a_restart_and_a_reload),
         cmocka_unit_test(an_assigned_user_is_paged_before_the_first_step),
         cmocka_unit_test(reassignment_cancels_the_previous_recipients_rules),
+        cmocka_unit_test(the_assignment_of_an_older_release_begins_no_run),
         cmocka_unit_test(an_unreachable_assignee_does_not_delay_the_policy),
         cmocka_unit_test(a_returning_node_learns_that_the_acker_was_paged),
         cmocka_unit_test(concurrent_reassignments_converge),
