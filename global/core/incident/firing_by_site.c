@@ -78,4 +78,7 @@ void firing_index_set(struct incident *i, struct member *m, bool held)
     if (held != m->held)
         (held ? add_member : remove_member)(i, m, site_index(i, m->stream->site));
     m->held = held;
+    if (held)
+        i->newest_episode_mono_ms =
+            max_i64(i->newest_episode_mono_ms, m->firing.episode.from_mono_ms);
 }

@@ -116,7 +116,7 @@ struct incident_gap gaps_find(const struct global *g, const struct incident *i)
     bool is_disputed = false;
     const struct member *m;
 
-    if (l->n == 0)
+    if (l->n == 0 || i->newest_episode_mono_ms <= l->v[0].to_mono_ms)
         return none;
     TAILQ_FOREACH (m, &i->holding, holding_link) {
         int64_t began_ms = m->firing.episode.from_mono_ms;

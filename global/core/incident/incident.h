@@ -170,7 +170,8 @@ struct incident {
     } sites; /* Sorted names of all sites that have had a member in this generation. */
 
     /* ---- incident/firing_by_site.c: the firing members, indexed by site ---- */
-    TAILQ_HEAD(, member) holding; /* The members that hold the incident open, grouped by site. */
+    TAILQ_HEAD(, member) holding;   /* The members that hold the incident open, grouped by site. */
+    int64_t newest_episode_mono_ms; /* No episode in `holding` began after this time. */
     struct {
         struct firing_site {
             const struct site *site;
