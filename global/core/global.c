@@ -52,11 +52,10 @@
 #include "global/core/oncall/reload_notices.h"
 #include "global/core/oncall/user_notices.h"
 #include "global/core/paging/ack_links.h"
-#include "global/core/paging/escalate.h"
 #include "global/core/paging/followups.h"
 #include "global/core/paging/phone_opt_outs.h"
-#include "global/core/paging/responders.h"
-#include "global/core/paging/shift_changes.h"
+#include "global/core/paging/reconcile.h"
+#include "global/core/paging/shift_watch.h"
 #include "global/core/paging/unreachable_sites.h"
 #include "global/core/preview/simulate_api.h"
 #include "global/core/replication/cluster.h"
@@ -211,10 +210,10 @@ static void release_retired(struct global *g)
     g->retired.n = 0;
 }
 
-static void on_schedules_changed(struct global *g, int64_t wall_ms)
+static void on_schedules_changed(struct global *g)
 {
     oncall_gaps_rescan(g);
-    shift_changes_recheck(g, wall_ms);
+    shift_watch_recheck(g);
     shift_notices_recheck(g);
 }
 
@@ -228,7 +227,7 @@ static void on_config(struct global *g, struct global_config *config, struct out
     reload_notices_send(g, old, out);
     incident_on_config(g, old, out);
     inhibitions_on_config(g);
-    on_schedules_changed(g, g->context.now.wall_ms);
+    on_schedules_changed(g);
     job_heartbeats_config(g);
     if (g->context.started) {
         file_alarms_on_config(g, old, out);
@@ -341,7 +340,7 @@ static int64_t run_decisions(struct global *g, struct out *out)
     wake = min_i64(wake, recovery_step(g, out));
     if (!g->context.dry_run)
         wake = min_i64(wake, oncall_gaps_run(g, out));
-    wake = min_i64(wake, shift_changes_run(g));
+    wake = min_i64(wake, shift_watch_run(g));
     wake = min_i64(wake, shift_notices_run(g, out));
     opt_outs_step(g, out);
     return min_i64(wake, node_status_publish(g, out));
@@ -352,7 +351,7 @@ static int64_t run_incidents(struct global *g, struct out *out)
 {
     int64_t wake = run_decisions(g, out);
 
-    responders_tick(g);
+    reconciler_tick(g);
     throttle_tick(g);
     incidents_escalate(g, out);
     /* Flush before sending pages. Pages wait for this engine step's transaction, so it must contain
@@ -362,7 +361,7 @@ static int64_t run_incidents(struct global *g, struct out *out)
     wake = min_i64(wake, incidents_review_restored(g));
     incidents_flush(g, out); /* Write the changes caused by pages that have just finished. */
     wake = min_i64(wake, pending_writes_confirm(g, out));
-    wake = min_i64(wake, responders_next_ms(g));
+    wake = min_i64(wake, reconciler_next_ms(g));
     wake = min_i64(wake, pagerduty_lookups_step(g, out));
     wake = min_i64(wake, throttle_next_ms(g));
     wake = min_i64(wake, inhibitions_next_ms(g));
@@ -508,9 +507,9 @@ static void new_modules(struct global *g, const struct global_options *options)
     m->throttle = throttle_new();
     m->recovery_buffer = recovery_buffer_new();
     m->followups = global_followups_new();
-    m->escalate_state = escalate_state_new();
-    m->responders = responders_new();
-    m->shift_changes = shift_changes_new();
+    m->escalation_counts = xcalloc(1, sizeof(*m->escalation_counts));
+    m->reconciler = reconciler_new();
+    m->shift_watch = shift_watch_new();
     m->unreachable_sites = unreachable_sites_new();
     m->opt_outs = opt_outs_new();
     m->ack_links = ack_links_new();
@@ -578,9 +577,9 @@ static void free_modules(struct global *g)
     free(node_modules(g)->ack_links);
     free(node_modules(g)->opt_outs);
     free(node_modules(g)->unreachable_sites);
-    shift_changes_free(g);
-    free(node_modules(g)->responders);
-    free(node_modules(g)->escalate_state);
+    shift_watch_free(g);
+    free(node_modules(g)->reconciler);
+    free(node_modules(g)->escalation_counts);
     free(node_modules(g)->followups);
     recovery_buffer_free(g);
     throttle_free(g);

@@ -2,8 +2,8 @@
  * accepted and written, and their echo must add no message. */
 #include "tests/fuzz/fuzz.h"
 
-#include "common/core/escalation/facts.h"
-#include "common/core/escalation/shared_incident_json.h"
+#include "common/core/escalation/facts/messages.h"
+#include "common/core/escalation/facts/shared_incident_json.h"
 
 static void check_echo(const struct shared_incident *i, struct message_facts *messages,
                        struct arena *a)

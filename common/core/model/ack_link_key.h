@@ -25,8 +25,8 @@
 struct str ack_link_key(struct arena *a, struct str secret, struct str incident, struct str user,
                         struct now now);
 
-/* Appends to a key the `sent_wall_ms` of its message (escalation/facts.h). The suffix is not
- * signed, because the holder of a key may answer for the whole incident anyway. */
+/* Appends to a key the `sent_wall_ms` of its message (escalation/facts/messages.h). The suffix is
+ * not signed, because the holder of a key may answer for the whole incident anyway. */
 struct str ack_link_name_message(struct arena *a, struct str key, int64_t sent_wall_ms);
 /* Returns the `sent_wall_ms` of the key's message, or 0 if the key names no message. */
 int64_t ack_link_message(struct str key, struct now now);

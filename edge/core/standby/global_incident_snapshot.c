@@ -3,9 +3,9 @@
 #include "common/base/json/json_fields.h"
 #include "common/base/vec.h"
 #include "common/core/alerts/alert_table.h"
+#include "common/core/escalation/facts/shared_incident_json.h"
 #include "common/core/escalation/position.h"
 #include "common/core/escalation/reopen.h"
-#include "common/core/escalation/shared_incident_json.h"
 #include "common/core/escalation/stale_state.h"
 #include "edge/core/config/config.h"
 #include "edge/core/node/node.h"
@@ -122,7 +122,7 @@ static struct snapshot_incident *get_or_add_incident(struct standby_global_state
         return i;
     i = ARENA_NEW(k->a, struct snapshot_incident);
     i->id = arena_str(k->a, id);
-    i->shared.at.step = -1;
+    shared_incident_init(&i->shared);
     i->ack_timeout_ms = -1;
     i->due_mono_ms = TIME_NEVER;
     i->received_mono_ms = STANDBY_LONG_AGO;

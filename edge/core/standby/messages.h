@@ -9,7 +9,7 @@
 #pragma once
 
 #include "common/base/now.h"
-#include "common/core/escalation/facts.h"
+#include "common/core/escalation/facts/messages.h"
 
 struct edge;
 struct edge_config;

@@ -2,7 +2,7 @@
  * and their tests, include this header. */
 #pragma once
 
-#include "common/core/escalation/facts.h"
+#include "common/core/escalation/facts/messages.h"
 #include "common/core/model/ack_link_rate_limit.h"
 #include "common/core/notify/digest_records.h"
 #include "common/core/notify/outbox.h"

@@ -6,7 +6,6 @@
 #include "global/core/incident/incident_table.h"
 #include "global/core/incident/system_alert.h"
 #include "global/core/node/node.h"
-#include "global/core/paging/responders.h"
 
 #define ADMINS_NAMED_MAX 3
 
@@ -71,7 +70,7 @@ static bool was_paged_for_digest(struct global *g, struct str id, struct str use
     if (digest_id_parse(id, &digest))
         members = digest_members_find(g, digest, a);
     for (size_t n = 0; n < members.n; n++) {
-        if (!incident_has_paged(members.v[n], user))
+        if (!facts_have_paged(&members.v[n]->facts, user))
             return false;
     }
     return members.n > 0;
@@ -89,7 +88,7 @@ static struct need need_of(struct global *g, const struct endpoint_match *m, str
     if (p == PERMISSION_OWN_TEAM && i != NULL && system_alert_is_manual(i->system) &&
         str_ends(path, STR("/resolve")))
         p = PERMISSION_RESPOND;
-    if (p == PERMISSION_RESPOND && ((i != NULL && incident_has_paged(i, user)) ||
+    if (p == PERMISSION_RESPOND && ((i != NULL && facts_have_paged(&i->facts, user)) ||
                                     (str_starts(path, STR("/api/v1/digests/{id}")) &&
                                      was_paged_for_digest(g, m->object, user, a))))
         return (struct need){ROLE_VIEWER, NULL};

@@ -21,10 +21,9 @@
 #include "global/core/lifecycle/reassign.h"
 #include "global/core/node/node.h"
 #include "global/core/paging/ack_links.h"
-#include "global/core/paging/escalate.h"
 #include "global/core/paging/pages.h"
 #include "global/core/paging/paging_node_selection.h"
-#include "global/core/paging/responders.h"
+#include "global/core/paging/reconcile.h"
 #include "global/core/paging/targets.h"
 #include "global/core/preview/escalation_forecast.h"
 #include "global/core/sites/reported_alerts.h"
@@ -36,7 +35,7 @@ static struct str acked_by(const struct incident *i)
 {
     struct str by = STR_EMPTY;
 
-    VEC_EACH (&i->acks, struct ack, a) {
+    VEC_EACH (&i->acks, const struct ack, a) {
         if (!a->revoked)
             by = str_from(a->user);
     }
@@ -104,8 +103,8 @@ static unsigned severity_shown(const struct global *g, const struct incident *i)
 
 void incident_view_fields(struct json_writer *w, const struct global *g, const struct incident *i)
 {
-    const char *paused;
-    struct decision d = escalate_decide(g, i, &paused);
+    struct decision d = decision_of(g, i);
+    const char *paused = run_pause_text(d.pause);
     struct next_step next = d.next;
     int64_t due =
         next.due_mono_ms != TIME_NEVER ? escalation_forecast_next_wall_ms(g, i) : TIME_NEVER;
@@ -240,7 +239,7 @@ static void add_pages(struct json_writer *w, const struct global *g, const struc
     json_key_array(w, "pages");
     VEC_EACH (&i->marks, const struct mark, k) {
         json_open_object(w);
-        JSON_PUT(w, KV("target", k->target), KV("reason", k->reason), KV("accepted", k->done),
+        JSON_PUT(w, KV("target", k->target), KV("reason", k->reason.text), KV("accepted", k->done),
                  KV("refused", k->failed));
         if (k->due_wall_ms > node_now(g).wall_ms && page_is_owed(g, i, k))
             json_put_time(w, "due_at", k->due_wall_ms);
@@ -262,12 +261,42 @@ static void add_owner(struct json_writer *w, const struct global *g, const struc
         json_put_str(w, "given_to", str_from(i->owner.user));
 }
 
+static void responders_view(struct json_writer *w, const struct incident *i)
+{
+    json_key_array(w, "responders");
+    VEC_EACH (&i->actions, const struct incident_action, d) {
+        if (d->n > 0)
+            JSON_OBJECT(w, KV("whom", d->target_kind), KV("name", d->name), KV("by", d->by),
+                        KV_TIME("at", d->at_wall_ms), KV("paged", d->paged),
+                        kv_bool("waits", request_waits(&i->facts, d)));
+    }
+    json_close_array(w);
+}
+
+/* Writes each recipient of the step once, even if several roles resolve to them. */
+static void targets_put(struct json_writer *w, const char *key, const struct global *g,
+                        const struct incident *i, const struct position *at)
+{
+    struct contacts all CLEARED_CONTACTS = decision_recipients(g, i, at);
+
+    json_key_array(w, key);
+    VEC_EACH (&all, const struct contact, c) {
+        const struct contact *first = all.v;
+
+        while (c->user.n > 0 ? !str_eq(first->user, c->user) : !str_eq(first->target, c->target))
+            first++;
+        if (first == c)
+            json_add_str(w, c->user.n > 0 ? c->user : c->target);
+    }
+    json_close_array(w);
+}
+
 /* Writes the targets of the next escalation step, even while the escalation is paused.
  * If the acknowledgement has a timeout, also writes the targets that are paged after it expires. */
 static void add_next(struct json_writer *w, const struct global *g, const struct incident *i)
 {
-    struct decision d = escalate_decide(g, i, NULL);
-    struct position restart = escalate_restart_position(g, i, STR_EMPTY);
+    struct decision d = decision_of(g, i);
+    struct position restart = decision_restart(g, i, "");
 
     if (!i->resolved && d.next.exists)
         targets_put(w, "next", g, i, &d.next.at);

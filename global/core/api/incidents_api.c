@@ -16,11 +16,10 @@
 #include "global/core/listing/incident_list.h"
 #include "global/core/node/node.h"
 #include "global/core/paging/ack_links.h"
-#include "global/core/paging/ack_revoke.h"
 #include "global/core/paging/answers.h"
-#include "global/core/paging/escalate.h"
+#include "global/core/paging/effects.h"
 #include "global/core/paging/paging_node_selection.h"
-#include "global/core/paging/responders.h"
+#include "global/core/paging/reconcile.h"
 #include "global/core/replication/cluster.h"
 #include "global/core/sites/reported_alerts.h"
 
@@ -107,7 +106,7 @@ void incident_show(struct global *g, const struct engine_request *r, struct inci
     incident_view_details(w, g, i);
     json_put_str(w, "you", r->who.user);
     json_put_bool(w, "by_link", link_authenticated_request(g));
-    json_put_bool(w, "called", responders_await_user(i, r->who.user));
+    json_put_bool(w, "called", requests_await_user(&i->facts, r->who.user));
     if (i->resolved && incident_awaits_ack(g, i, r->who.user))
         json_put_bool(w, "may_return", true);
     if (!link_authenticated_request(g))
@@ -169,9 +168,9 @@ bool incident_request_parse(const struct engine_request *r, struct incident_requ
  * responder. */
 static bool is_ack_retry(const struct global *g, const struct incident *i, struct str user)
 {
-    if (i->new_alerts.n > 0 || responders_await_user(i, user))
+    if (i->new_alerts.n > 0 || requests_await_user(&i->facts, user))
         return false;
-    VEC_EACH (&i->acks, struct ack, a) {
+    VEC_EACH (&i->acks, const struct ack, a) {
         if (!a->revoked && !a->outlived &&
             a->at_mono_ms > node_now(g).mono_ms - ACK_RETRY_WINDOW_MS &&
             str_eq_c(str_sub(user, 0, ACK_USER_MAX), a->user))
@@ -298,7 +297,7 @@ void incident_post_unack(struct global *g, const struct engine_request *r, struc
     if (!pending_write_may_begin(g, r, out))
         return;
     incident_revoke_acks(g, i, r->who.user, body.comment.p, out);
-    escalate_restart(g, i, r->who.user);
+    incident_restart_run(g, i, r->who.user);
     confirmation_note_unack(g, i, r->id, out);
 }
 
@@ -329,7 +328,7 @@ void incident_post_resolve(struct global *g, const struct engine_request *r, str
     if (!pending_write_may_begin(g, r, out))
         return;
     /* Record which alerts this node knows, because the manual resolve applies to those alerts. */
-    incident_snapshot_cursors(i, &i->notified_known);
+    incident_record_known_rows(i);
     forced_alerts_record(i);
     incident_force_resolve(g, i, r->who.user, body.comment, out);
     confirmation_note_resolve(g, i, r->id, out);

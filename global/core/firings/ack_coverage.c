@@ -87,9 +87,9 @@ static void update_member(struct global *g, struct incident *i, struct member *m
 void ack_coverage_update_member(struct global *g, struct incident *i, struct member *m)
 {
     /* An ack can arrive before the episode that it was given for. */
-    VEC_EACH (&i->acks, struct ack, a) {
+    VEC_EACH (&i->acks, const struct ack, a) {
         if (a->outlived && !a->revoked && m->holds_open && member_episode_is_in_set(m, &a->firings))
-            a->outlived = a->lapsed = false;
+            facts_age_answer(&i->facts, a, false, false);
     }
     update_member(g, i, m);
     for (struct member *p = NULL; (p = member_next_peer(g, m, p)) != NULL;) {
@@ -122,61 +122,22 @@ void incident_on_heir(struct global *g, struct member *m, const struct stream *h
                       uint64_t episode)
 {
     struct incident *i = m->incident;
-    struct str uuid = str_from(heir->uuid);
+    struct firing_set inherited = {0};
 
     if (i == NULL)
         return;
-    VEC_EACH (&i->acks, struct ack, a) {
+    stream_cursors_add_row(&inherited.rows, str_from(heir->uuid), epoch, episode);
+    VEC_EACH (&i->acks, const struct ack, a) {
         if (member_is_in_set(g, m, &a->firings))
-            stream_cursors_add_row(&a->firings.rows, uuid, epoch, episode);
+            (void)facts_extend_answer(&i->facts, a, &inherited);
     }
     if (stream_cursors_has(&i->notified_known, m->stream->uuid, m->joined.epoch, m->joined.episode))
-        stream_cursors_add_row(&i->notified_known, uuid, epoch, episode);
+        facts_add_known_rows(&i->facts, &inherited.rows);
+    firing_set_clear(&inherited);
     incident_changed(g, i);
 }
 
 /* ---- laps for new alerts ---- */
-
-void ack_coverage_begin_lap(struct global *g, struct incident *i)
-{
-    i->new_alerts.rounds++;
-    i->new_alerts.wall_ms = node_now(g).wall_ms;
-    i->new_alerts.mono_ms = node_now(g).mono_ms;
-}
-
-void ack_coverage_merge_laps(const struct global *g, struct incident *i, uint64_t rounds,
-                             int64_t wall_ms)
-{
-    if (rounds <= i->new_alerts.rounds || rounds > UINT32_MAX)
-        return;
-    i->new_alerts.rounds = (unsigned)rounds;
-    i->new_alerts.wall_ms = wall_ms;
-    i->new_alerts.mono_ms =
-        node_now(g).mono_ms -
-        clamp_i64(node_now(g).wall_ms - wall_ms, 0, decide_spacing_ms(i->new_alerts.rounds));
-}
-
-/* Returns the most recent ack, using an order that is the same on every node. A revoked ack is
- * returned only if no active ack is left, because its user may still be receiving pages. */
-static const struct ack *last_ack(const struct incident *i)
-{
-    const struct ack *last = NULL;
-
-    VEC_EACH (&i->acks, const struct ack, a) {
-        if (last == NULL ||
-            (a->revoked != last->revoked ? last->revoked
-                                         : ack_cmp(a->at_wall_ms, str_from(a->id), last) > 0))
-            last = a;
-    }
-    return last;
-}
-
-const struct person *ack_coverage_last_user(const struct global *g, const struct incident *i)
-{
-    const struct ack *last = last_ack(i);
-
-    return last != NULL ? global_config_find_user(node_config(g), str_from(last->user)) : NULL;
-}
 
 /* Returns whether any of the schedules in `by` has the person on call at `wall_ms`. */
 static bool was_on_call(const struct global *g, const struct reach *by, const struct person *p,
@@ -195,7 +156,9 @@ static bool was_on_call(const struct global *g, const struct reach *by, const st
 
 const struct person *ack_coverage_user_to_page(const struct global *g, const struct incident *i)
 {
-    const struct person *p = ack_coverage_last_user(g, i);
+    const struct ack *last = ack_list_last(&i->acks);
+    const struct person *p =
+        last != NULL ? global_config_find_user(node_config(g), str_from(last->user)) : NULL;
     struct reach by = {0};
     struct arena *a CLEARED_ARENA = NULL;
     bool shift_ended;
@@ -205,7 +168,7 @@ const struct person *ack_coverage_user_to_page(const struct global *g, const str
     a = arena_new(0);
     reach_add_policy(&by, i->team);
     reach_add_policy(&by, node_config(g)->root); /* Root's policy runs after the team's policy. */
-    shift_ended = was_on_call(g, &by, p, last_ack(i)->at_wall_ms, a) &&
+    shift_ended = was_on_call(g, &by, p, last->at_wall_ms, a) &&
                   !was_on_call(g, &by, p, node_now(g).wall_ms, a);
     reach_clear(&by);
     return shift_ended ? NULL : p;

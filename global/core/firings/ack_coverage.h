@@ -5,13 +5,13 @@
  * firings of the same alerts. An ack without such a record covers every alert, and so does any ack
  * if the rule sets `ack_covers: incident`.
  *
- * Alerts that no ack covers are collected for NEW_ALERTS_WAIT_MS. Then paging/escalate.c starts a
+ * Alerts that no ack covers are collected for NEW_ALERTS_WAIT_MS. Then `decide` starts a
  * new lap, unless the previous lap for new alerts was too recent. The first round of that lap pages
  * only the user who acknowledged, and then the policy restarts. Once the new alerts have resolved,
  * an ack from an earlier lap applies again. */
 #pragma once
 
-#include "common/core/escalation/decide.h"
+#include "common/core/escalation/decide/decide.h"
 
 struct ack;
 struct global;
@@ -37,20 +37,11 @@ int64_t new_alert_since_mono(const struct global *g, const struct member *m);
  * firing that has waited longest. */
 void new_alert_begin_wait(const struct global *g, const struct member *m, int64_t *firing_ms,
                           int64_t *incident_ms);
-/* Records that this node is starting a lap for uncovered alerts. */
-void ack_coverage_begin_lap(struct global *g, struct incident *i);
-/* Merges another node's count of laps for uncovered alerts. `wall_ms` is when the last of these
- * laps began, by that node's clock. */
-void ack_coverage_merge_laps(const struct global *g, struct incident *i, uint64_t rounds,
-                             int64_t wall_ms);
 /* Returns the user to page first for new alerts, which is the user who acknowledged last. Returns
  * NULL if the lap should start directly with the policy. That is the case if global.yml has no such
  * user, or if the user was on call when acknowledging and the shift has since ended, so that the
  * current on-call engineer is woken instead. */
 const struct person *ack_coverage_user_to_page(const struct global *g, const struct incident *i);
-/* Returns the user who acknowledged last, or NULL if there is no such user. It ignores shift
- * changes, so use it once the lap for new alerts has begun. */
-const struct person *ack_coverage_last_user(const struct global *g, const struct incident *i);
 /* Returns the number of firing alerts that no ack covers. An alert that several edges of a site
  * report counts once. */
 size_t ack_coverage_uncovered_count(const struct global *g, const struct incident *i);

@@ -52,32 +52,34 @@ void ends_record(struct global *g, struct incident *i, const struct incident_gap
 {
     const struct member *m = gap->ended_by;
     bool is_known = m != NULL && ends_include(g, i, m);
+    struct gap_fact fact = {.is_known = is_known,
+                            .notified = notified,
+                            .ended_wall_ms =
+                                node_now(g).wall_ms - (node_now(g).mono_ms - gap->to_mono_ms)};
 
     if (is_known && (!notified || i->ends.notified == i->ends.gaps))
         return;
-    i->ends.gaps += !is_known;
-    i->ends.notified = notified ? i->ends.gaps : i->ends.notified;
-    i->ends.at_wall_ms = node_now(g).wall_ms - (node_now(g).mono_ms - gap->to_mono_ms);
     i->refired_mono_ms = gap->to_mono_ms;
     i->flapping |= notified;
     if (notified)
         begin_firings(g, i, gap->to_mono_ms);
     if (m != NULL) {
-        stream_cursors_add(
-            &i->ends.rows, str_from(m->stream->uuid),
-            &(struct stream_position){.epoch = m->s.epoch, .cursor = m->firing.last.episode});
-        older_export_end(i, m, notified);
+        fact.stream = str_from(m->stream->uuid);
+        fact.episode = (struct episode_id){m->s.epoch, m->firing.last.episode};
+        if (member_start_wall_ms(m) > incident_end_wall_ms(i))
+            fact.starts_wall_ms = member_start_wall_ms(m);
     }
-    VEC_EACH (&i->acks, struct ack, a) {
+    facts_add_gap(&i->facts, &fact);
+    VEC_EACH (&i->acks, const struct ack, a) {
         if (!a->revoked && has_firing_episode(g, i, &a->firings))
-            a->gaps = i->ends.gaps;
+            (void)facts_answer_follows(&i->facts, a, i->ends.gaps);
     }
-    VEC_EACH (&i->messages, struct message_fact, message) {
+    VEC_EACH (&i->messages, const struct message_fact, message) {
         if (notified && has_firing_episode(g, i, &message->firings))
-            message->gaps = i->ends.before_run = i->ends.gaps;
+            facts_message_follows_gaps(&i->facts, message);
     }
     if (has_firing_episode(g, i, &(struct firing_set){.rows = i->notified_known}))
-        i->ends.before_run = i->ends.gaps;
+        facts_run_follows_gaps(&i->facts);
     incident_changed(g, i);
 }
 
@@ -86,14 +88,13 @@ bool ends_apply_to_acks(const struct global *g, struct incident *i)
     bool changed = false;
 
     i->flapping |= i->ends.notified > 0;
-    VEC_EACH (&i->acks, struct ack, a) {
+    VEC_EACH (&i->acks, const struct ack, a) {
         bool outlived = a->gaps < i->ends.gaps, lapsed = a->gaps < i->ends.notified;
 
         if (a->revoked || (a->outlived == outlived && a->lapsed == lapsed) ||
             (outlived && has_firing_episode(g, i, &a->firings)))
             continue;
-        a->outlived = outlived;
-        a->lapsed = lapsed;
+        facts_age_answer(&i->facts, a, outlived, lapsed);
         changed = true;
     }
     return changed;

@@ -55,9 +55,9 @@ void named_record_message(const struct global *g, struct incident *i, const char
     firing_set_clear(&fact.firings);
 }
 
-static void fail(const struct global *g, struct incident *i, struct message_fact *m)
+static void fail(const struct global *g, struct incident *i, const struct message_fact *m)
 {
-    m->failed = true;
+    message_facts_fail(&i->messages, m);
     if (i->unnamed_since_mono_ms == 0)
         i->unnamed_since_mono_ms = node_now(g).mono_ms;
 }
@@ -65,7 +65,7 @@ static void fail(const struct global *g, struct incident *i, struct message_fact
 void named_record_failure(const struct global *g, struct incident *i, const char *recipient,
                           int64_t sent_wall_ms)
 {
-    VEC_EACH (&i->messages, struct message_fact, m) {
+    VEC_EACH (&i->messages, const struct message_fact, m) {
         if (!m->failed && m->sent_wall_ms == sent_wall_ms && strcmp(m->recipient, recipient) == 0) {
             fail(g, i, m);
             return;
@@ -75,7 +75,7 @@ void named_record_failure(const struct global *g, struct incident *i, const char
 
 void named_record_undelivered(const struct global *g, struct incident *i, const char *key)
 {
-    VEC_EACH (&i->messages, struct message_fact, m) {
+    VEC_EACH (&i->messages, const struct message_fact, m) {
         if (strcmp(m->key, key) == 0)
             fail(g, i, m);
     }
@@ -127,12 +127,18 @@ static bool awaits_page(const struct global *g, const struct incident *i, const 
 
 void named_note_member(struct global *g, struct incident *i, struct member *m)
 {
-    VEC_EACH (&i->messages, struct message_fact, message) {
+    VEC_EACH (&i->messages, const struct message_fact, message) {
+        struct firing_set late = {0};
+
         if (node_now(g).mono_ms >= message->open_until_mono_ms ||
             member_episode_is_in_set(m, &message->firings))
             continue;
-        if (message->firings.rows.n > 0 || !list_member(&message->firings, m))
-            stream_cursors_add(&message->firings.rows, str_from(m->stream->uuid), &m->stream->at);
+        if (message->firings.rows.n > 0 || message->firings.listed.n == LISTED_EPISODES_MAX)
+            stream_cursors_add(&late.rows, str_from(m->stream->uuid), &m->stream->at);
+        else
+            (void)list_member(&late, m);
+        message_facts_extend(&i->messages, message, &late);
+        firing_set_clear(&late);
     }
     if ((i->unnamed_since_mono_ms == 0 || i->terminal != NULL) && awaits_page(g, i, m))
         new_alert_begin_wait(g, m, &m->firing.unnamed_mono_ms, &i->unnamed_since_mono_ms);

@@ -29,6 +29,7 @@ void older_export_ack(const struct global *g, const struct incident *i, struct a
         stream_cursors_add(&a->firings.rows, str_from(m->stream->uuid),
                            &(struct stream_position){.epoch = m->firing.first.epoch});
         if (listed < ACK_ALERTS_MAX && member_is_in_set(g, m, &a->firings) &&
+            !ack_lists_alert(a, member_firing(m).alert) &&
             !is_listed_by_ack(i, member_firing(m).alert)) {
             *VEC_PUSH(&a->alerts) = member_firing(m).alert;
             listed++;
@@ -36,66 +37,7 @@ void older_export_ack(const struct global *g, const struct incident *i, struct a
     }
 }
 
-void older_export_end(struct incident *i, const struct member *m, bool notified)
-{
-    int64_t starts_ms = member_start_wall_ms(m), flap_ms = notified ? starts_ms : 0;
-
-    if (starts_ms > incident_end_wall_ms(i))
-        (void)reopenings_merge(&i->reopenings,
-                               (struct incident_reopenings){starts_ms, flap_ms, flap_ms});
-}
-
 /* ---- reading from older releases ---- */
-
-/* The first gap stands for those that ended the firings, and the second for the later ones. */
-void older_import_row(struct incident *i)
-{
-    bool has_gap = i->reopenings.last_wall_ms > 0;
-    unsigned notified = i->flapping || i->reopenings.last_flap_wall_ms > 0;
-
-    if (i->ends.gaps > 0)
-        return;
-    VEC_EACH (&i->acks, const struct ack, a) {
-        has_gap |= a->outlived;
-        notified |= a->lapsed;
-    }
-    i->ends.notified = notified;
-    i->ends.gaps = i->ends.before_run = notified + has_gap;
-    i->ends.at_wall_ms = i->reopenings.last_wall_ms;
-    VEC_EACH (&i->acks, struct ack, a)
-        a->gaps = a->lapsed || a->revoked ? 0 : a->outlived ? notified : i->ends.gaps;
-}
-
-unsigned older_gaps_before(const struct incident *i, int64_t wall_ms)
-{
-    if (wall_ms < i->reopenings.last_flap_wall_ms)
-        return 0;
-    return wall_ms < i->reopenings.last_wall_ms ? i->ends.notified : i->ends.gaps;
-}
-
-void older_import_mirror(struct incident *i, const struct shared_incident *remote)
-{
-    bool has_flap = remote->reopenings.last_flap_wall_ms > i->reopenings.last_flap_wall_ms;
-
-    if (remote->ends.gaps > 0 || !reopenings_merge(&i->reopenings, remote->reopenings))
-        return;
-    if (has_flap)
-        i->ends.notified = ++i->ends.gaps;
-    i->ends.gaps++;
-    i->ends.at_wall_ms = i->reopenings.last_wall_ms;
-    VEC_EACH (&i->acks, struct ack, a)
-        (void)RAISE(a->gaps, older_gaps_before(i, a->at_wall_ms));
-    VEC_EACH (&i->messages, struct message_fact, m)
-        (void)RAISE(m->gaps, older_gaps_before(i, m->sent_wall_ms));
-}
-
-void older_import_run(struct incident *i, const struct incident *remote, bool has_new_step)
-{
-    if (remote->ends.gaps == 0 && (has_new_step || remote->deliveries.reopened.set) &&
-        remote->reopenings.last_flap_wall_ms > 0 &&
-        remote->reopenings.last_flap_wall_ms == i->reopenings.last_flap_wall_ms)
-        i->ends.before_run = i->ends.gaps;
-}
 
 /* The fingerprint 0 stands for all alerts that a site had at the time. */
 bool older_ack_covers(const struct global *g, const struct ack *a, const struct member *m)

@@ -1,5 +1,5 @@
-/* Maintains an incident's list of acknowledgements. These functions change only the list. The
- * effects on paging are applied by lifecycle/acknowledge.h and paging/ack_revoke.h. */
+/* Helpers for the acknowledgements of an incident. lifecycle/acknowledge.h applies their effects.
+ */
 #pragma once
 
 #include "common/base/str.h"
@@ -8,14 +8,14 @@ struct ack;
 struct global;
 struct incident;
 
-struct ack *ack_find(struct incident *i, struct str id);
-/* Adds an ack to the incident. Returns NULL if the ID is empty or too long, or if the list is full
- * and all of its acks are newer. */
-struct ack *ack_add(const struct global *g, struct incident *i, struct str id, struct str user,
-                    int64_t at_wall_ms);
-/* Compares an ack, given by its time and ID, with `b`. Returns a negative value if it is older than
- * `b` and a positive value if it is newer. The order is the same on all nodes. */
-int ack_cmp(int64_t at_wall_ms, struct str id, const struct ack *b);
+const struct ack *ack_find(const struct incident *i, struct str id);
+/* Returns an ack that is not recorded yet. The caller completes it and passes it to ack_record. */
+struct ack ack_new(struct str id, struct str user, int64_t at_wall_ms, struct str comment);
+/* Records and clears `a`. Returns the recorded ack, or NULL if the ID is invalid, or if the list is
+ * full and all of its acks are newer. */
+const struct ack *ack_record(const struct global *g, struct incident *i, struct ack *a);
+/* Notes which acks come from configured users, so that removing a user can end them. */
+void acks_note_users(const struct global *g, struct incident *i);
 /* Replaces *to with a copy of a user's comment, truncated to MIRROR_COMMENT_MAX bytes, or with NULL
  * if the comment is empty. Frees the previous string. */
 void comment_set(char **to, struct str comment);

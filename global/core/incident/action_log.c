@@ -53,83 +53,15 @@ static const struct json_field fields[] = {
     JSON_FIELD(struct incident_action, "begins_run", begins_run, .optional = true),
 };
 
-static const struct {
-    const char *name;
-    /* Within this time, an identical action by the same user counts as a duplicate. */
-    int64_t duplicate_window_ms;
-} kinds[ACTION_KINDS] = {
-    [ACTION_NOTE] = {"note", 30 * MS_PER_S},
-    [ACTION_ESCALATED] = {"escalated", 10 * MS_PER_S},
-    [ACTION_RESPONDER] = {"responder", 30 * MS_PER_S},
-    [ACTION_REASSIGNED] = {"reassigned", 10 * MS_PER_S},
+/* Within this time, an identical action by the same user counts as a duplicate. */
+static const int64_t duplicate_window_ms[ACTION_KINDS] = {
+    [ACTION_NOTE] = 30 * MS_PER_S,
+    [ACTION_ESCALATED] = 10 * MS_PER_S,
+    [ACTION_RESPONDER] = 30 * MS_PER_S,
+    [ACTION_REASSIGNED] = 10 * MS_PER_S,
 };
 
-const char *action_kind_name(enum incident_action_kind kind)
-{
-    return kinds[kind].name;
-}
-
-/* Returns the action's kind, or ACTION_KINDS for a kind that only a newer version knows. */
-static enum incident_action_kind kind_of(const struct incident_action *d)
-{
-    enum incident_action_kind k = 0;
-
-    while (k < ACTION_KINDS && strcmp(d->what, kinds[k].name) != 0)
-        k++;
-    return k;
-}
-
-const struct incident_action *action_find(const struct incident *i, struct str id)
-{
-    VEC_EACH (&i->actions, const struct incident_action, d) {
-        if (str_eq_c(id, d->id))
-            return d;
-    }
-    return NULL;
-}
-
-/* ---- the list of actions ---- */
-
-static int compare(const struct incident_action *a, const struct incident_action *b)
-{
-    return a->at_wall_ms != b->at_wall_ms ? (a->at_wall_ms > b->at_wall_ms ? 1 : -1)
-                                          : strcmp(a->id, b->id);
-}
-
-/* Returns the index of the action to evict. It prefers the oldest action that pages no one, because
- * evicting a request for responders would also cancel its pages. */
-static size_t eviction_index(const struct incident *i)
-{
-    for (size_t n = 0; n < i->actions.n; n++) {
-        if (i->actions.v[n].n == 0 && !i->actions.v[n].urgent)
-            return n;
-    }
-    return 0;
-}
-
-/* Inserts the action in time order. Returns false if it is already in the list, or if the list is
- * full and the action is too old to keep. */
-static bool insert(struct incident *i, const struct incident_action *d)
-{
-    size_t at = i->actions.n;
-
-    if (action_find(i, str_from(d->id)) != NULL)
-        return false;
-    while (at > 0 && compare(&i->actions.v[at - 1], d) > 0)
-        at--;
-    if (i->actions.n >= INCIDENT_ACTIONS_MAX) {
-        size_t victim = eviction_index(i);
-
-        if (at <= victim && d->n == 0)
-            return false;
-        VEC_REMOVE(&i->actions, victim);
-        at -= victim < at;
-    }
-    (void)VEC_PUSH(&i->actions);
-    memmove(&i->actions.v[at + 1], &i->actions.v[at], (i->actions.n - 1 - at) * sizeof(*d));
-    i->actions.v[at] = *d;
-    return true;
-}
+/* ---- new actions ---- */
 
 struct timeline_event action_timeline_entry(const struct incident_action *d, struct arena *a)
 {
@@ -149,8 +81,8 @@ struct timeline_event action_timeline_entry(const struct incident_action *d, str
 static const struct incident_action *
 find_duplicate(const struct global *g, const struct incident *i, const struct incident_action *d)
 {
-    int64_t since_mono_ms = node_now(g).mono_ms - kinds[kind_of(d)].duplicate_window_ms;
-    int64_t since_wall_ms = node_now(g).wall_ms - kinds[kind_of(d)].duplicate_window_ms;
+    int64_t since_mono_ms = node_now(g).mono_ms - duplicate_window_ms[action_kind(d)];
+    int64_t since_wall_ms = node_now(g).wall_ms - duplicate_window_ms[action_kind(d)];
 
     /* Another node may have reassigned the incident while this node was down. */
     if (action_is(d, ACTION_REASSIGNED) && node_config(g)->nodes_n > 1)
@@ -194,59 +126,14 @@ bool action_record(struct global *g, struct incident *i, struct incident_action 
     if (i->actions.n > 0) /* Sort after all known actions, even if the clocks disagree. */
         d->at_wall_ms = max_i64(d->at_wall_ms, i->actions.v[i->actions.n - 1].at_wall_ms + 1);
     d->received_mono_ms = node_now(g).mono_ms;
-    (void)insert(i, d);
-    state_of(g)->counts[kind_of(d)]++;
+    (void)facts_add_action(&i->facts, d);
+    state_of(g)->counts[action_kind(d)]++;
     event = action_timeline_entry(d, out_arena(out));
     timeline_add(g, i, &event, max_i64(d->at_wall_ms, i->timeline.order_ms + 1), out);
     OUT_LOG(out, LOG_INFO, "incident", "incident action recorded", KV("incident", incident_id(i)),
             KV("what", d->what), KV("by", d->by));
     incident_changed(g, i);
     return true;
-}
-
-void action_add_derived(struct incident *i, const struct incident_action *d)
-{
-    (void)insert(i, d);
-}
-
-bool action_is(const struct incident_action *d, enum incident_action_kind kind)
-{
-    return kind_of(d) == kind;
-}
-
-bool action_is_open(const struct incident *i, const struct incident_action *d)
-{
-    if ((d->n == 0 && !d->outranks) || d->answered || i->resolved)
-        return false;
-    VEC_EACH (&i->actions, const struct incident_action, later) {
-        if (later->at_wall_ms > d->at_wall_ms && action_is(later, ACTION_REASSIGNED) &&
-            !action_is(d, ACTION_RESPONDER))
-            return false;
-    }
-    return true;
-}
-
-const struct incident_action *actions_step_override(const struct incident *i)
-{
-    const struct incident_action *latest = NULL;
-
-    VEC_EACH (&i->actions, const struct incident_action, d) {
-        if (d->at.lap == i->at.lap && d->at.phase == i->at.phase && d->at.round == i->at.round &&
-            d->at.step == i->at.step &&
-            (action_is(d, ACTION_ESCALATED) ||
-             (action_is(d, ACTION_REASSIGNED) && strcmp(d->target_kind, "team") != 0)))
-            latest = d;
-    }
-    return latest;
-}
-
-const struct incident_action *actions_last_request(const struct incident *i)
-{
-    for (size_t n = i->actions.n; n-- > 0;) {
-        if (i->actions.v[n].outranks)
-            return &i->actions.v[n];
-    }
-    return NULL;
 }
 
 /* ---- replication ---- */
@@ -286,17 +173,6 @@ void actions_publish(struct global *g, const struct incident *i, struct out *out
     }
 }
 
-static bool merge_flags(struct incident *i, const struct incident_action *other)
-{
-    struct incident_action *d = unconst(action_find(i, str_from(other->id)));
-
-    return d != NULL && RAISE(d->answered, other->answered) + RAISE(d->outranks, other->outranks) +
-                                RAISE(d->begins_run, other->begins_run) +
-                                RAISE(d->urgent, other->urgent) + RAISE(d->paged, other->paged) +
-                                RAISE(d->announced, other->announced) >
-                            0;
-}
-
 static bool merge_list(struct global *g, struct incident *i, struct json_object *list,
                        bool replayed)
 {
@@ -317,7 +193,7 @@ static bool merge_list(struct global *g, struct incident *i, struct json_object 
                          node_now(g).wall_ms - d.at_wall_ms >
                              node_now(g).mono_ms - node_context(g)->started_mono_ms))
             d.received_mono_ms -= max_i64(0, node_now(g).wall_ms - d.at_wall_ms);
-        changed |= insert(i, &d) || merge_flags(i, &d);
+        changed |= facts_add_action(&i->facts, &d);
     }
     return changed;
 }
@@ -399,7 +275,7 @@ bool action_is_stored(const struct global *g, const struct incident *i, struct s
 {
     const struct mirror *m = mirror_find_own(g, &action_mirror_kind, incident_id(i));
 
-    return action_find(i, id) != NULL && m != NULL && !m->pending;
+    return action_find(&i->facts, id) != NULL && m != NULL && !m->pending;
 }
 
 void actions_metrics(const struct global *g, struct metrics *m)

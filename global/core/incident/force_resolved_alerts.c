@@ -38,8 +38,12 @@ void forced_alerts_record(struct incident *i)
 
 void forced_alerts_add(struct incident *i, const struct member *m)
 {
+    struct stream_cursors row = {0};
+
     add(&i->forced_alerts, firing_id(m));
-    stream_cursors_add_row(&i->notified_known, str_from(m->stream->uuid), m->s.epoch, m->s.episode);
+    stream_cursors_add_row(&row, str_from(m->stream->uuid), m->s.epoch, m->s.episode);
+    facts_add_known_rows(&i->facts, &row);
+    stream_cursors_clear(&row);
 }
 
 void forced_alerts_merge(struct forced_alerts *t, const struct forced_alerts *other)

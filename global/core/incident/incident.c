@@ -1,9 +1,10 @@
 #include "global/core/incident/incident.h"
 
 #include "common/base/vec.h"
-#include "common/core/escalation/decide.h"
+#include "common/core/escalation/decide/decide.h"
 #include "common/core/escalation/stream_cursor_snapshot.h"
 #include "global/core/config/config.h"
+#include "global/core/incident/ack_list.h"
 #include "global/core/incident/page_gate.h"
 #include "global/core/incident/system_alert.h"
 #include "global/core/incident/urgency.h"
@@ -162,6 +163,15 @@ void incident_snapshot_cursors(const struct incident *i, struct stream_cursors *
     }
 }
 
+void incident_record_known_rows(struct incident *i)
+{
+    struct stream_cursors rows = {0};
+
+    incident_snapshot_cursors(i, &rows);
+    facts_add_known_rows(&i->facts, &rows);
+    stream_cursors_clear(&rows);
+}
+
 /* ---- identity and configuration ---- */
 
 void incident_make_id(char ret[INCIDENT_ID_N + 1], struct str dedup_key, uint64_t generation)
@@ -172,12 +182,6 @@ void incident_make_id(char ret[INCIDENT_ID_N + 1], struct str dedup_key, uint64_
     sha256_hex(text, (size_t)n, hex);
     memcpy(ret, hex, INCIDENT_ID_N);
     ret[INCIDENT_ID_N] = '\0';
-}
-
-void incident_raise_rounds(struct incident *i, uint64_t rounds)
-{
-    if (rounds > i->rounds && rounds < UINT32_MAX)
-        i->rounds = (unsigned)rounds;
 }
 
 const struct team *team_common_ancestor(const struct team *a, const struct team *b)
@@ -225,6 +229,5 @@ void incident_bind(struct global *g, struct incident *i)
     if (i->rule == NULL && !TAILQ_EMPTY(&i->holding))
         i->rule = rule_for(node_config(g), TAILQ_FIRST(&i->holding)->s.labels);
     urgency_bind(g, i);
-    VEC_EACH (&i->acks, struct ack, a)
-        a->by_user |= global_config_user_with_access(node_config(g), str_from(a->user)) != NULL;
+    acks_note_users(g, i);
 }

@@ -23,41 +23,32 @@
  * The escalation position (lap, phase, round, step) is the last step that any node has claimed.
  * Phase 0 is the owning team's policy, and phase 1 is root's policy. A new lap begins whenever the
  * policy restarts. Round numbers keep increasing across laps, so that every page has a unique key.
- * The position determines what is due next (paging/escalate.h), and is replicated in the incident's
- * mirror (lifecycle/incident_mirror.c). The marks list the pages of the current step, and whether
- * each was accepted. */
+ * The position determines what is due next (paging/reconcile.h), and is replicated in the
+ * incident's mirror (lifecycle/incident_mirror.c). The marks list the pages of the current step,
+ * and whether each was accepted. */
 #pragma once
 
 #include "common/base/heap.h"
 #include "common/base/map.h"
 #include "common/base/queue.h"
-#include "common/core/escalation/facts.h"
+#include "common/core/escalation/facts/record.h"
 #include "common/core/escalation/position.h"
-#include "common/core/escalation/shared_incident.h"
 #include "common/core/escalation/stale_state.h"
 #include "common/core/escalation/stream_cursor_snapshot.h"
 #include "common/core/notify/digest_records.h"
 #include "global/core/incident/action_log.h"
-#include "global/core/incident/delivery.h"
 #include "global/core/incident/force_resolved_alerts.h"
 #include "global/core/incident/gaps.h"
 #include "global/core/incident/multisite_throttle.h"
 #include "global/core/incident/timeline.h"
 
 #define INCIDENT_ID_N 24
-#define DEDUP_KEY_N 32
-/* Maximum number of acks. At the limit, a revoked ack is dropped, or else the oldest ack. */
-#define INCIDENT_ACKS_MAX 64
-#define INCIDENT_MARKS_MAX 256
-/* Receivers beyond this limit are not recorded, so they may be notified again. */
-#define NOTIFIED_MAX 256
 #define INCIDENT_SITES_MAX 4096
 #define INCIDENT_NAMES_MAX 64
 
 struct global;
 struct inhibition_entry;
 struct member;
-struct sent_page; /* A recipient of a page and the follow-ups sent to it. See paging/followups.h. */
 struct rule;
 struct system_alert;
 struct team;
@@ -68,50 +59,6 @@ enum severity {
     SEVERITY_WARNING,
     SEVERITY_ERROR,
     SEVERITY_CRITICAL
-};
-
-/* Tracks one page that the current escalation step has to send. */
-struct mark {
-    char *target; /* Name of a receiver, or USER/RECEIVER (paging/targets.h). */
-    /* Why the page is sent, for example step, reopened, owner, new_alerts:K, threshold or
-     * severity. */
-    char *reason;
-    bool done;   /* The receiver has accepted the page. */
-    bool failed; /* No integration has accepted the page, and it is not retried. */
-    bool own;    /* This process created the mark and is responsible for sending its page. */
-    /* At least one integration of the receiver has accepted the page from this process. */
-    bool partly_accepted;
-    /* Bit mask of the integrations that have accepted the page. Covers the first 64. */
-    uint64_t accepted_by;
-    /* The page may have arrived already, for example because its request was canceled in flight.
-     * This is sent in the mirror, but not stored in the row. */
-    bool maybe_sent;
-    /* Why a canceled page may have been sent by another node or process, or NULL. */
-    const char *duplicate_cause;
-    /* The previous process of this node was responsible for the page, and may have sent it. */
-    bool interrupted;
-    /* Earliest time to send the page under the user's notification rules, or 0 to send it
-     * immediately. */
-    int64_t due_wall_ms, due_mono_ms;
-    /* Time from the beginning of the step to the first attempt, which is at least 1, or 0 if no
-     * attempt is known. */
-    int64_t tried_after_ms;
-};
-
-/* The receivers that escalation steps have named in the current lap, under any owner, and whether
- * each has accepted a page. After a change of owner, the new team's policy pages only the receivers
- * that have not accepted one. */
-struct notified {
-    struct notified_receiver {
-        char *name;
-        bool accepted;
-    } * v;
-    size_t n, cap;
-};
-
-struct sent_page_list {
-    struct sent_page **v; /* The entries are owned, and sorted by the time of their first page. */
-    size_t n, cap;
 };
 
 /* How the current escalation step was claimed, which determines whether its pending pages may be
@@ -133,14 +80,14 @@ struct incident_inhibition {
     struct inhibition_entry *entry; /* NULL if no rule concerns the incident. */
 };
 
-/* The fields are grouped by the file that maintains them. In addition, the code in lifecycle/
- * writes to most groups when it restores a row or merges a mirror. */
+/* The fields after the facts are this node's own indexes, observations and timers. They are grouped
+ * by the file that maintains them. */
 struct incident {
-    /* ---- the part that is replicated to both tiers ---- */
+    /* ---- the facts, which are read-only here (common/core/escalation/facts/record.h) ---- */
     union {
-        struct shared_incident shared;
+        struct incident_facts facts;
         struct {
-            SHARED_INCIDENT_MEMBERS
+            INCIDENT_FACTS_MEMBERS
         };
     };
 
@@ -187,16 +134,14 @@ struct incident {
     int64_t ended_wall_ms; /* When the last alert resolved, by the clock of that site's senders. */
 
     /* ---- firings/ends.c and firings/named_firings.c ---- */
-    int64_t refired_mono_ms; /* `ends.at_wall_ms` on this node's monotonic clock. */
-    struct message_facts messages;
+    int64_t refired_mono_ms;       /* `ends.at_wall_ms` on this node's monotonic clock. */
     int64_t unnamed_since_mono_ms; /* Since when a firing has been in no page, or 0. */
 
-    /* ---- incident/timeline.c, incident/action_log.c and incident/multisite_throttle.c ---- */
+    /* ---- incident/timeline.c and incident/multisite_throttle.c ---- */
     struct timeline timeline;
-    struct incident_actions actions;
     struct incident_throttle throttle;
 
-    /* ---- paging/escalate.c: the position in the escalation policy ---- */
+    /* ---- paging/reconcile.c and its helpers: the timers and the claim of the step ---- */
     int64_t step_mono_ms; /* `step_wall_ms` converted to this node's monotonic clock. */
     /* When this node learned of the current step. Never derived from a wall clock. */
     int64_t step_received_mono_ms;
@@ -211,23 +156,12 @@ struct incident {
     int64_t suppressed_mono_ms; /* Since when the current step has been suppressed, or 0. */
     int64_t resumed_mono_ms;    /* When an interruption of the current step ended, or 0. */
 
-    /* ---- paging/targets.c: the recipients of the current step and of earlier steps ---- */
-    struct {
-        struct mark *v;
-        size_t n, cap;
-    } marks;
-    struct notified notified;
+    bool review_later;          /* A page is left to another node for now. */
+    int64_t left_since_mono_ms; /* Since when new facts have been left to another node, or 0. */
 
     /* ---- paging/pages.c ---- */
     TAILQ_HEAD(, page) pages;
-
-    /* ---- paging/deliveries.c, paging/followups.c and paging/responders.c ---- */
-    struct deliveries deliveries;
-    struct sent_page_list paged;
     struct digest_records digests;
-    /* A page is left to another node for now, so the incident must be reviewed again. See
-     * responders_review_later. */
-    bool review_later;
 
     /* ---- inhibition/inhibition.c ---- */
     struct incident_inhibition inhibition;
@@ -237,7 +171,6 @@ struct incident {
     struct system_alert *system; /* Owned. Set only for a system incident, which has no members. */
     TAILQ_HEAD(, member) members;
     size_t members_n;
-    bool resolved;
     int64_t opened_wall_ms, resolved_wall_ms;
     /* Start of the reopen window. It is monotonic so that a jump of the wall clock cannot split an
      * incident in two. */
@@ -268,6 +201,7 @@ struct incident {
     uint64_t row_hash;
     /* The ack_timeout in the last mirror, so that a reload that changes it updates the edges. */
     int64_t mirrored_ack_timeout_ms;
+    bool has_relayed;         /* The last mirror has an alert for a node that has lost its site. */
     struct standby_hold hold; /* The hold in the last mirror. */
 
     /* ---- standby/journal_timeline.c ---- */
@@ -306,13 +240,14 @@ bool incident_add_site(struct incident *i, struct str site);
  * and `rule`. */
 void incident_bind(struct global *g, struct incident *i);
 void incident_log(struct global *g, const struct incident *i, struct out *out, const char *cause);
-/* Raises the incident's highest round number to `rounds` if it is lower. */
-void incident_raise_rounds(struct incident *i, uint64_t rounds);
 
 /* Adds to `k` the rows that this node has received from each stream that has a member in the
  * incident. A member's own row is added separately if it has overtaken earlier rows of its
  * stream. */
 void incident_snapshot_cursors(const struct incident *i, struct stream_cursors *k);
+
+/* Records that a step or a forced resolve is about all those rows. */
+void incident_record_known_rows(struct incident *i);
 
 /* Returns the team that should own the incident under the current configuration, or NULL if no
  * alert is firing. The current owner keeps the incident as long as it owns any firing alert.

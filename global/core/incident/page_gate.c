@@ -10,7 +10,7 @@
 bool incident_outranks(const struct incident *i)
 {
     VEC_EACH (&i->actions, const struct incident_action, d) {
-        if (d->outranks && action_is_open(i, d))
+        if (d->outranks && action_is_open(&i->facts, d))
             return true;
     }
     return i->acks.n == 0 && system_alert_is_manual(i->system);
@@ -19,7 +19,7 @@ bool incident_outranks(const struct incident *i)
 bool incident_has_open_request(const struct incident *i)
 {
     VEC_EACH (&i->actions, const struct incident_action, d) {
-        if (action_is_open(i, d))
+        if (action_is_open(&i->facts, d))
             return true;
     }
     return incident_outranks(i);

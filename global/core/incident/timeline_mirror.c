@@ -143,8 +143,14 @@ void timeline_publish(struct global *g, struct incident *i, struct out *out)
 
 bool timeline_mirror_is_empty(const struct mirror *m, struct str body)
 {
-    return m->kind == &timeline_mirror_kind && mirror_is_abridged(body) &&
-           !str_contains(body, STR("\"resolved_at_ms\""));
+    struct arena *a CLEARED_ARENA = NULL;
+    const struct json_view *o = NULL;
+
+    if (m->kind != &timeline_mirror_kind || !mirror_is_abridged(body))
+        return false;
+    a = arena_new(256);
+    return json_view_parse_object(body, a, &o, NULL) == 0 &&
+           json_view_find(o, STR("resolved_at_ms")) == NULL;
 }
 
 /* ---- receiving ---- */

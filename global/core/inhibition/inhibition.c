@@ -9,7 +9,7 @@
 #include "global/core/inhibition/rule_index.h"
 #include "global/core/inhibition/source_state.h"
 #include "global/core/node/node.h"
-#include "global/core/paging/escalate.h"
+#include "global/core/paging/reconcile.h"
 #include "global/core/replication/node_status.h"
 #include "global/core/sites/reported_alerts.h"
 
@@ -274,7 +274,7 @@ static int64_t wait_until(const struct global *g, const struct inhibition_entry 
     if (!rule_index_covers(&e->index, BIT(RANK_ACTIVE) | BIT(RANK_STARTING), NULL))
         return 0;
     if (i->inhibition.active ||
-        ((i->at.step < 0 || escalate_step_is_interrupted(i)) && !i->inhibition.has_waited))
+        ((i->at.step < 0 || incident_step_is_interrupted(i)) && !i->inhibition.has_waited))
         return node_now(g).mono_ms + INHIBITION_WAIT_MS;
     return i->inhibition.wait_until_mono_ms;
 }

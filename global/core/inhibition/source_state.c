@@ -6,8 +6,7 @@
 #include "global/core/incident/page_gate.h"
 #include "global/core/incident/urgency.h"
 #include "global/core/node/node.h"
-#include "global/core/paging/deliveries.h"
-#include "global/core/paging/escalate.h"
+#include "global/core/paging/reconcile.h"
 #include "global/core/paging/targets.h"
 #include "global/core/replication/node_status.h"
 #include "global/core/sites/reported_alerts.h"
@@ -27,10 +26,11 @@ static bool is_person(const struct global *g, const char *target)
 static bool has_reached_person(const struct global *g, const struct incident *i)
 {
     /* A page from before a suppression does not count, because its step is about to be repeated. */
-    if (escalate_step_is_interrupted(i))
+    if (incident_step_is_interrupted(i))
         return false;
     VEC_EACH (&i->notified, const struct notified_receiver, r) {
-        if (r->accepted && is_person(g, r->name) && !deliveries_target_failed(i, str_from(r->name)))
+        if (r->accepted && is_person(g, r->name) &&
+            !deliveries_target_failed(&i->facts, str_from(r->name)))
             return true;
     }
     return false;
@@ -45,7 +45,7 @@ static bool is_page_under_way(const struct global *g, const struct incident *i, 
     const struct person *person;
 
     VEC_EACH (&i->marks, const struct mark, m) {
-        if (mark_reached_nobody(i, m))
+        if (mark_reached_nobody(&i->facts, m))
             return false;
         /* If a reload has just removed the recipient, the paging node is paging the successor. */
         any |= m->done ? is_reloaded &&
@@ -88,8 +88,8 @@ static enum source_state state_of(const struct global *g, const struct incident 
         /* It is indexed only while its alerts are changing. */
         return i->system == NULL ? SOURCE_STARTING : SOURCE_NONE;
     if (incident_acked(i))
-        return active_unless_overdue(g, escalate_decide(g, i, NULL).answers_expire_ms);
-    due_mono_ms = escalate_next(g, i).due_mono_ms;
+        return active_unless_overdue(g, decision_of(g, i).answers_expire_ms);
+    due_mono_ms = decision_of(g, i).next.due_mono_ms;
     if (due_mono_ms == TIME_NEVER) /* The policy has stopped or is paused. */
         return SOURCE_NONE;
     if (has_reached_person(g, i)) /* No step was due during an acknowledgement. */

@@ -19,7 +19,6 @@
 #include "global/core/node/node.h"
 #include "global/core/paging/answers.h"
 #include "global/core/paging/pages.h"
-#include "global/core/paging/responders.h"
 #include "global/core/replication/node_status.h"
 #include "global/core/replication/snooze_support.h"
 #include "global/core/sites/reported_alerts.h"
@@ -61,14 +60,21 @@ static void set_coverage(const struct global *g, const struct incident *i, struc
     older_export_ack(g, i, a);
 }
 
-/* Applies the effects of a new ack. `cause` is the origin of the ack, as recorded in the ledger. */
-static void apply_new_ack(struct global *g, struct incident *i, const struct ack *a,
+/* Records a new ack and applies its effects. `cause` is the origin of the ack, as recorded in the
+ * ledger. */
+static void apply_new_ack(struct global *g, struct incident *i, struct ack *answer,
                           struct str comment, const char *cause, struct out *out)
 {
-    struct str id = str_from(a->id), user = str_from(a->user);
+    const struct ack *a = ack_record(g, i, answer);
+    struct str id, user;
+
+    if (a == NULL)
+        return;
+    id = str_from(a->id);
+    user = str_from(a->user);
 
     ack_coverage_review(g, i);
-    responders_record_answers(g, i);
+    reconcile_facts(g, i, RULE_BIT(RULE_REQUEST_ANSWERED), out);
     confirmation_note_ack(g, i, id, out);
     node_modules(g)->lifecycle->counts.acks++;
     if (a->snooze_ms > 0) {
@@ -90,14 +96,11 @@ static void apply_new_ack(struct global *g, struct incident *i, const struct ack
 void incident_acknowledge_external(struct global *g, struct incident *i,
                                    const struct external_ack *f, struct out *out)
 {
-    struct ack *a = ack_add(g, i, f->id, f->user, f->at_wall_ms);
+    struct ack a = ack_new(f->id, f->user, f->at_wall_ms, f->comment);
 
-    if (a == NULL)
-        return;
-    a->snooze_ms = f->snooze_ms;
-    comment_set(&a->comment, f->comment);
-    set_coverage(g, i, a, f->scope, f->late);
-    apply_new_ack(g, i, a, f->comment, "service", out);
+    a.snooze_ms = f->snooze_ms;
+    set_coverage(g, i, &a, f->scope, f->late);
+    apply_new_ack(g, i, &a, f->comment, "service", out);
 }
 
 void incident_answer(struct global *g, struct incident *i, struct str user, struct str comment,
@@ -107,10 +110,11 @@ void incident_answer(struct global *g, struct incident *i, struct str user, stru
     struct str text = arena_fmt(out_arena(out), "%s\n%s\n%s\n%lu", i->id, node_name(g),
                                 node_context(g)->boot, actions_next_number(g));
     int64_t at_wall_ms = node_now(g).wall_ms;
-    struct ack *a;
+    struct ack a;
 
-    if (actions_last_request(i) != NULL) /* Follow that request even if the clocks disagree. */
-        at_wall_ms = max_i64(at_wall_ms, actions_last_request(i)->at_wall_ms);
+    if (actions_last_request(&i->facts) !=
+        NULL) /* Follow that request even if the clocks disagree. */
+        at_wall_ms = max_i64(at_wall_ms, actions_last_request(&i->facts)->at_wall_ms);
     VEC_EACH (&i->acks, const struct ack, other) {
         /* A full list evicts its oldest ack, and only the newest snooze counts, so make this ack
          * the newest even if the clocks disagree. */
@@ -118,14 +122,10 @@ void incident_answer(struct global *g, struct incident *i, struct str user, stru
             at_wall_ms = max_i64(at_wall_ms, other->at_wall_ms + (other->at_wall_ms < INT64_MAX));
     }
     sha256_hex(text.p, text.n, hex);
-    a = ack_add(g, i, (struct str){hex, 16}, user, at_wall_ms);
-    /* Only possible if the existing acks have timestamps that no real clock produces. */
-    if (a == NULL)
-        return;
-    a->snooze_ms = snooze_ms;
-    comment_set(&a->comment, comment);
-    set_coverage(g, i, a, scope, false);
-    apply_new_ack(g, i, a, comment, "api", out);
+    a = ack_new((struct str){hex, 16}, user, at_wall_ms, comment);
+    a.snooze_ms = snooze_ms;
+    set_coverage(g, i, &a, scope, false);
+    apply_new_ack(g, i, &a, comment, "api", out);
 }
 
 void incident_acknowledge(struct global *g, struct incident *i, struct str user, struct str comment,
@@ -137,7 +137,7 @@ void incident_acknowledge(struct global *g, struct incident *i, struct str user,
 bool incident_awaits_ack(const struct global *g, const struct incident *i, struct str user)
 {
     return incident_accepts_answers(g, i) &&
-           (!incident_acked(i) || responders_await_user(i, user) || acks_need_renewal(i));
+           (!incident_acked(i) || requests_await_user(&i->facts, user) || acks_need_renewal(i));
 }
 
 /* The answer also waits for earlier acknowledgements, so that a retry after status 202 is not

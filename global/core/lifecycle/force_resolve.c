@@ -11,7 +11,7 @@
 void incident_force_resolve(struct global *g, struct incident *i, struct str user,
                             struct str comment, struct out *out)
 {
-    i->forced = true;
+    facts_set_forced(&i->facts, true);
     i->ended_site = NULL;
     i->ended_wall_ms = 0;
     comment_set(&i->forced_by, user);
@@ -87,7 +87,7 @@ void incident_adopt_forced_alerts(struct global *g, struct incident *i, struct i
 
 void incident_undo_force_resolve(struct global *g, struct incident *i, struct out *out)
 {
-    i->forced = false;
+    facts_set_forced(&i->facts, false);
     i->forced_alerts.n = 0;
     incident_changed(g, i);
     if (i->resolved && dedup_get(g, str_from(i->dedup_key))->last == i) {

@@ -79,9 +79,7 @@ void generation_reuse(struct global *g, struct incident *i)
     i->ended_site = NULL;
     i->flapping = false;
     i->activity.n = 0;
-    stream_cursors_clear(&i->ends.rows);
-    i->ends = (struct incident_ends){.gaps = 0};
-    i->reopenings = (struct incident_reopenings){0};
+    facts_forget_gaps(&i->facts);
     i->opened_wall_ms = node_now(g).wall_ms;
     incident_move_last(g, i);
 }

@@ -4,7 +4,7 @@
 
 #include "common/base/json/json.h"
 #include "common/base/json/json_arena_tree.h"
-#include "common/core/escalation/shared_incident_json.h"
+#include "common/core/escalation/facts/facts_json.h"
 
 struct incident;
 
@@ -16,5 +16,5 @@ void incident_write_mirrored(struct json_writer *w, const struct incident *i, en
 /* Parse a row or a mirror body into an empty incident. The caller must set the monotonic times.
  * Both functions return false if the JSON is invalid, and the caller must then still free the
  * partly filled incident. */
-bool incident_read_row(const struct json_view *o, struct incident *i);
+bool incident_read_row(const struct json_view *o, struct incident *i, struct now now);
 bool incident_read_mirrored(const struct json_view *o, struct incident *remote);

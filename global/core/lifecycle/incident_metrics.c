@@ -6,13 +6,13 @@
 #include "global/core/lifecycle/lifecycle_internal.h"
 #include "global/core/lifecycle/retention.h"
 #include "global/core/node/node.h"
-#include "global/core/paging/escalate.h"
+#include "global/core/paging/reconcile.h"
 #include "global/core/replication/mirrors.h"
 
 void incident_metrics(const struct global *g, struct metrics *m)
 {
     const struct lifecycle *t = node_modules(g)->lifecycle;
-    const struct escalation_counts *steps = escalation_counts(g);
+    const struct escalation_counts *steps = node_modules(g)->escalation_counts;
     const struct {
         const char *name;
         uint64_t value;

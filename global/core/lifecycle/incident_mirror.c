@@ -29,12 +29,10 @@
 #include "global/core/lifecycle/retention.h"
 #include "global/core/lifecycle/standby_hold.h"
 #include "global/core/node/node.h"
-#include "global/core/paging/deliveries.h"
-#include "global/core/paging/escalate.h"
 #include "global/core/paging/followups.h"
 #include "global/core/paging/pages.h"
 #include "global/core/paging/paging_node_selection.h"
-#include "global/core/paging/responders.h"
+#include "global/core/paging/reconcile.h"
 #include "global/core/paging/targets.h"
 #include "global/core/paging/unreachable_sites.h"
 #include "global/core/replication/cluster.h"
@@ -107,7 +105,7 @@ bool incident_send_mirror(struct global *g, struct incident *i, struct out *out)
         TAILQ_EMPTY(&i->holding) ? TAILQ_FIRST(&i->members) : TAILQ_FIRST(&i->holding);
     bool fits = false;
 
-    i->mirrored_ack_timeout_ms = escalate_policy(g, i, i->at.phase)->ack_timeout_ms;
+    i->mirrored_ack_timeout_ms = phase_policy(g, i, i->at.phase)->ack_timeout_ms;
     i->hold = standby_hold_of(g, i);
     /* There is nothing to replicate yet if every node opens the incident independently. If an edge
      * has paged for it on standby, the nodes still exchange their timelines, to agree on them. */
@@ -128,8 +126,7 @@ bool incident_send_mirror(struct global *g, struct incident *i, struct out *out)
 
         json_open_object(&w);
         incident_write_mirrored(&w, i, brevity);
-        if (brevity == FULL_BODY && !to_all)
-            recovery_write_alert(&w, g, i);
+        i->has_relayed = brevity == FULL_BODY && !to_all && recovery_write_alert(&w, g, i);
         if (brevity < NO_SITES)
             cleared_streams_write(&w, g, i);
         if (i->firing_sites.n > 0 && i->sites.n > 1 && i->claim != CLAIM_OTHER &&
@@ -153,187 +150,107 @@ bool incident_send_mirror(struct global *g, struct incident *i, struct out *out)
 
 /* ---- merging ---- */
 
-/* Makes room for the acks that this node lacks, and returns whether there were any. *ret borrows
- * the acks that the incident has room for. */
-static bool admit_acks(struct global *g, struct incident *i, const struct incident *remote,
-                       struct ack_list *ret, struct out *out)
+/* Returns the acks that only the other node has. Bit n stands for its ack n. */
+static uint64_t missing_acks(const struct incident *i, const struct incident *remote)
 {
-    bool any = false;
+    uint64_t ret = 0;
 
-    VEC_EACH (&remote->acks, const struct ack, a) {
-        struct str id = str_from(a->id), user = str_from(a->user);
+    for (size_t n = 0; n < remote->acks.n && n < INCIDENT_ACKS_MAX; n++)
+        ret |= (uint64_t)(ack_find(i, str_from(remote->acks.v[n].id)) == NULL) << n;
+    return ret;
+}
 
-        if (ack_find(i, id) != NULL || ack_add(g, i, id, user, a->at_wall_ms) == NULL)
+static void note_new_acks(struct incident *i, const struct incident *remote, uint64_t missing,
+                          struct out *out)
+{
+    for (size_t n = 0; missing != 0; n++, missing >>= 1) {
+        const struct ack *a = ack_find(i, str_from(remote->acks.v[n].id));
+
+        if ((missing & 1) == 0 || a == NULL)
             continue;
-        any = true;
-        if (!a->lists_episodes && remote->ends.gaps == 0)
-            ack_find(i, id)->gaps =
-                i->system != NULL ? i->ends.gaps : older_gaps_before(i, a->at_wall_ms);
+        if (!a->lists_episodes && remote->ends.gaps == 0) /* It comes from an older release. */
+            (void)facts_answer_follows(
+                &i->facts, a,
+                i->system != NULL ? i->ends.gaps : older_gaps_before(&i->facts, a->at_wall_ms));
         out_ledger(out, &(struct ledger_row){.verdict = LEDGER_ACK,
                                              .incident = incident_id(i),
                                              .generation = i->generation,
-                                             .what = id,
-                                             .target = user,
+                                             .what = str_from(a->id),
+                                             .target = str_from(a->user),
                                              .cause = STR("mirror")});
     }
-    *ret = (struct ack_list){0};
-    VEC_EACH (&remote->acks, const struct ack, a) {
-        if (ack_find(i, str_from(a->id)) != NULL)
-            *VEC_PUSH(ret) = *a;
+}
+
+/* Another node has claimed a later step, so this node sends its pages only if no result is reported
+ * within PAGE_TAKEOVER_WAIT_MS. */
+static void follow_step(struct global *g, struct incident *i)
+{
+    const struct dedup *d = dedup_get(g, str_from(i->dedup_key));
+
+    incident_adopt_step(g, i);
+    if (i->at.step < 0)
+        return;
+    i->claim = CLAIM_OTHER;
+    /* The step may have arrived before the alert. It is at least that old, whatever the clocks say.
+     */
+    if (d->mirror_step_mono_ms != 0 && d->mirror_step_wall_ms == i->step_wall_ms)
+        i->step_mono_ms = min_i64(i->step_mono_ms, d->mirror_step_mono_ms);
+}
+
+/* Another node has the same step, which it may have taken `earlier_ms` before this node. */
+static void share_step(struct global *g, struct incident *i, int64_t earlier_ms, bool was_untried)
+{
+    /* The delay starts with the earlier attempt. A greater difference may come from a wrong clock.
+     */
+    if (earlier_ms > TAKEOVER_MS && earlier_ms < MS_PER_MIN) {
+        i->step_mono_ms -= earlier_ms;
+        incident_changed(g, i);
     }
-    return any;
+    /* The step was to be repeated only because its pages had not been tried. */
+    if (was_untried && !run_step_is_untried(&i->facts) && i->resumed_mono_ms == i->reopened_mono_ms)
+        i->resumed_mono_ms = 0;
 }
 
 /* Cancels the pages that new acks or revocations have made obsolete. */
-static void follow_acks(struct global *g, struct incident *i, bool was_acked, struct out *out)
+static void follow_acks(struct global *g, struct incident *i, bool was_acked, bool is_same_step,
+                        struct out *out)
 {
+    acks_note_users(g, i);
     ack_coverage_review(g, i);
     if (!was_acked && incident_acked(i))
         pages_drop(g, i, "acked", out);
-    if (was_acked && !incident_has_ack(i))
-        marks_cancel_pending(i);
+    if (was_acked && !incident_has_ack(i) && is_same_step)
+        facts_cancel_pending_pages(&i->facts);
 }
 
-/* Merges the marks from another node's mirror, and returns whether the incident changed.
- * `responders_only` is set if that node is at an earlier escalation position. Pages for added
- * responders are still merged then, because they belong to no position and that node may be the
- * only one that has them. */
-static bool merge_marks(struct incident *i, const struct incident *remote, bool responders_only)
+/* Merges the facts, and then updates this node's pages and timers. Returns the SHARED_* changes. */
+static unsigned merge_facts(struct global *g, struct incident *i, const struct incident *remote,
+                            struct out *out)
 {
-    bool changed = false;
-
-    VEC_EACH (&remote->marks, const struct mark, remote_mark) {
-        struct mark *m;
-
-        if (remote_mark->target[0] == '\0' ||
-            (responders_only && (!is_responder_reason(remote_mark->reason) ||
-                                 responder_is_done(i, remote_mark->reason))))
-            continue;
-        /* A review must see each new mark, because this node may have canceled it before. */
-        changed |=
-            mark_find(i, str_from(remote_mark->target), str_from(remote_mark->reason)) == NULL;
-        if (!responders_only)
-            notified_add(&i->notified, str_from(remote_mark->target),
-                         remote_mark->done && !remote_mark->failed);
-        m = mark_add(i, str_from(remote_mark->target), remote_mark->reason, false);
-        if (m != NULL && !responders_only && remote_mark->tried_after_ms > 0 &&
-            m->tried_after_ms == 0) {
-            m->tried_after_ms = remote_mark->tried_after_ms;
-            /* The step was to be repeated only because its pages had not been tried. */
-            if (i->resumed_mono_ms == i->reopened_mono_ms && !is_responder_reason(m->reason))
-                i->resumed_mono_ms = 0;
-            changed = true;
-        }
-        if (m == NULL || m->done || m->failed)
-            continue;
-        m->maybe_sent = m->maybe_sent || remote_mark->maybe_sent;
-        if (!m->own && m->due_wall_ms != remote_mark->due_wall_ms) {
-            m->due_wall_ms = remote_mark->due_wall_ms;
-            m->due_mono_ms = 0;
-        }
-        if (!remote_mark->done)
-            continue;
-        if (remote_mark->failed)
-            m->failed = true;
-        else
-            m->done = i->page_accepted = true;
-        changed = true;
-    }
-    return changed;
-}
-
-/* Hands the incident over if the other node has a later owner. Returns whether that node's step
- * then belongs to this incident's policy, and not to an earlier owner or one that has lost a
- * concurrent reassignment. */
-static bool follow_owner(struct global *g, struct incident *i, const struct incident *remote,
-                         struct out *out)
-{
-    if (remote->at.lap > i->at.lap)
-        notified_clear(&i->notified);
-    if (remote->at.lap >= i->at.lap) {
-        VEC_EACH (&remote->notified, const struct notified_receiver, r)
-            notified_add(&i->notified, str_from(r->name), r->accepted);
-    }
-    if (remote->owner.n > 0 && remote->team_name[0] != '\0' && owner_merge(g, i, remote, out)) {
-        i->at = remote->at; /* Discard the position that was reached under the previous owner. */
-        i->at.step = -1;
-    }
-    /* The policy has restarted, but its first step has not been taken yet. */
-    if (remote->at.step < 0 && remote->at.lap > i->at.lap && remote->owner.n == i->owner.n) {
-        escalate_reset_position(g, i, out);
-        i->at = remote->at;
-        incident_changed(g, i);
-    }
-    return remote->at.step >= 0 && remote->owner.n == i->owner.n &&
-           (i->owner.n == 0 || strcmp(remote->team_name, i->team_name) == 0);
-}
-
-/* Cancels the pages of the current step. Another node has claimed a later step, so this node sends
- * that step's pages only if no result is reported within PAGE_TAKEOVER_WAIT_MS. */
-static void give_up_step(struct global *g, struct incident *i, struct out *out)
-{
-    pages_record_interrupted(g, i, out);
-    if (responders_wait(i)) {
-        marks_leave_step(g, i, false);
-        pages_drop_done(g, i, out);
-    } else {
-        pages_drop(g, i, "superseded", out);
-        marks_clear(i);
-    }
-    i->claim = CLAIM_OTHER;
-    i->suppressed_mono_ms = i->resumed_mono_ms = 0;
-}
-
-/* Surrounds the pure merge with its effects on this node's pages and timers. A new owner and a
- * forced resolve are applied separately, because they move alerts. Returns whether the incident
- * changed. */
-static bool merge_shared(struct global *g, struct incident *i, const struct incident *remote,
-                         struct out *out)
-{
-    struct shared_incident other = remote->shared;
-    bool was_acked = incident_acked(i), has_step = follow_owner(g, i, remote, out);
-    int order = has_step ? shared_incident_step_cmp(&other, &i->shared) : -1;
+    struct str team =
+        remote->owner.n > 0 ? arena_str(out_arena(out), str_from(i->team_name)) : STR_EMPTY;
+    bool was_acked = incident_acked(i), was_untried = run_step_is_untried(&i->facts);
+    int order = facts_step_cmp(&remote->facts, &i->facts);
+    uint64_t missing = missing_acks(i, remote);
+    int64_t step_wall_ms = i->step_wall_ms;
     unsigned changes, gaps = i->ends.gaps;
 
-    /* Two nodes have taken the same step, whose delay starts with the earlier attempt. A greater
-     * difference may come from a wrong clock. */
-    if (order == 0 && other.step_wall_ms < i->step_wall_ms - TAKEOVER_MS &&
-        other.step_wall_ms > i->step_wall_ms - MS_PER_MIN) {
-        i->step_mono_ms -= i->step_wall_ms - other.step_wall_ms;
-        i->step_wall_ms = other.step_wall_ms;
-        incident_changed(g, i);
-    }
     if (order > 0)
-        give_up_step(g, i, out);
-    else
-        shared_incident_copy_step(&other, &i->shared);
-    other.team_name = i->team_name;
-    other.owner = i->owner;
-    other.forced = false;
-    ack_coverage_merge_laps(g, i, other.new_alerts.rounds, other.new_alerts.wall_ms);
-    older_import_mirror(i, &other);
-    older_import_run(i, remote, order > 0);
-    changes = admit_acks(g, i, remote, &other.acks, out) ? SHARED_ACKS : 0;
-    changes |= shared_incident_merge(&i->shared, &other);
-    VEC_CLEAR(&other.acks);
+        pages_leave_step(g, i, NULL, out);
+    sent_pages_keep_later(g, i, remote);
+    changes = facts_merge(&i->facts, &remote->facts, node_now(g));
+    note_new_acks(i, remote, missing, out);
+    if (changes & SHARED_OWNER)
+        owner_changed(g, i, team, out);
     if (changes & SHARED_ACKS)
-        follow_acks(g, i, was_acked, out);
-    if (i->ends.gaps > gaps) {
-        changes |= SHARED_ENDS;
+        follow_acks(g, i, was_acked, order <= 0, out);
+    if (i->ends.gaps > gaps)
         i->refired_mono_ms = past_wall_to_mono(g, i->ends.at_wall_ms);
-    }
-    if (changes & SHARED_RESTART)
-        i->restart.mono_ms = node_now(g).mono_ms;
-    if (changes & SHARED_STEP) {
-        const struct dedup *d = dedup_get(g, str_from(i->dedup_key));
-
-        incident_adopt_step(g, i, i->at, i->step_wall_ms);
-        /* The step may have arrived before the alert. It is at least that old, whatever the clocks
-         * say. */
-        if (d->mirror_step_mono_ms != 0 && d->mirror_step_wall_ms == i->step_wall_ms)
-            i->step_mono_ms = min_i64(i->step_mono_ms, d->mirror_step_mono_ms);
-    }
-    return (has_step && merge_marks(i, remote, order < 0)) || changes != 0;
+    if (order > 0)
+        follow_step(g, i);
+    else if (order == 0 && i->at.step >= 0)
+        share_step(g, i, step_wall_ms - i->step_wall_ms, was_untried);
+    return changes;
 }
 
 /* Applies a forced resolve from another node. Alerts that the other node had not received were not
@@ -360,10 +277,11 @@ static void merge_forced(struct global *g, struct incident *i, const struct inci
 static void merge(struct global *g, struct incident *i, const struct incident *remote,
                   struct out *out)
 {
+    unsigned changes;
     bool changed;
 
     i->timeline.order_ms = max_i64(i->timeline.order_ms, remote->timeline.order_ms);
-    changed = merge_shared(g, i, remote, out);
+    changes = merge_facts(g, i, remote, out);
     if (i->resolved && remote->resolved && (i->ended_site != NULL || i->recovered))
         gaps_note_remote_end(g, i, remote->ended_wall_ms);
     VEC_EACH (&remote->sites, char *, site) {
@@ -371,16 +289,9 @@ static void merge(struct global *g, struct incident *i, const struct incident *r
         if (identity_name_valid(str_from(*site)))
             incident_affect_site(g, i, str_from(*site), out);
     }
-    sent_pages_keep_later(g, i, remote);
-    changed = sent_pages_merge(i, &remote->paged) || changed;
-    changed = message_facts_merge(&i->messages, &remote->messages) || changed;
-    changed = deliveries_merge(i, remote) || changed;
-    changed = digest_records_merge(&i->digests, &remote->digests) || changed;
-
-    if (remote->forced && !i->forced) {
+    changed = digest_records_merge(&i->digests, &remote->digests) || changes != 0;
+    if (changes & SHARED_FORCED)
         merge_forced(g, i, remote, out);
-        changed = true;
-    }
     /* A larger difference means that a clock was wrong. */
     if (remote->opened_wall_ms < i->opened_wall_ms &&
         remote->opened_wall_ms > i->opened_wall_ms - MS_PER_DAY) {
@@ -503,6 +414,21 @@ static struct incident *create_missing(struct global *g, const struct mirror_upd
     return i;
 }
 
+/* Keeps what the choice of the paging node needs to know about another node's mirror. */
+static void note_report(const struct mirror_update *u, const struct json_view *o)
+{
+    const struct json_view *cleared = NULL;
+    struct str state = STR_EMPTY;
+    bool yields = false;
+
+    if (u->stored == NULL || JSON_GET(o, NULL, INTO("state", &state), INTO("yields", &yields),
+                                      INTO_OBJECT("cleared", &cleared)) < 0)
+        return;
+    u->stored->is_triggered = str_eq_c(state, "triggered");
+    u->stored->yields = yields;
+    u->stored->has_cleared = cleared != NULL;
+}
+
 /* Merges an incident mirror. Any change marks the incident as changed, so incident_send_mirror
  * publishes the result at the end of the engine step. */
 static enum merge_result merge_mirror(struct global *g, const struct mirror_update *u,
@@ -525,6 +451,7 @@ static enum merge_result merge_mirror(struct global *g, const struct mirror_upda
         struct incident *last = d->last;
         struct str current_key = STR_EMPTY;
 
+        note_report(u, o);
         mirror_note_end(u, remote->resolved ? remote->resolved_wall_ms : 0);
         if (i == NULL) {
             manual_incident_read_mirrored(o, a, remote);

@@ -52,17 +52,6 @@ void incident_put(struct global *g, struct incident *i, struct out *out)
 
 /* ---- reading ---- */
 
-/* Derives the monotonic times, which are not stored, from the wall times in the row. */
-static void read_times(const struct global *g, struct incident *i)
-{
-    unsigned rounds = i->new_alerts.rounds;
-
-    VEC_EACH (&i->acks, struct ack, a)
-        a->at_mono_ms = node_now(g).mono_ms - max_i64(0, node_now(g).wall_ms - a->at_wall_ms);
-    i->new_alerts.rounds = 0;
-    ack_coverage_merge_laps(g, i, rounds, i->new_alerts.wall_ms);
-}
-
 static bool restore_incident(struct global *g, const struct row_op *row, struct arena *a)
 {
     const struct json_view *o = NULL;
@@ -78,15 +67,9 @@ static bool restore_incident(struct global *g, const struct row_op *row, struct 
          incident_get(g, row->key) == NULL;
     if (ok) {
         i = incident_new(g, dedup_get(g, key), generation);
-        ok = incident_read_row(o, i) && str_eq(incident_id(i), row->key);
+        ok = incident_read_row(o, i, node_now(g)) && str_eq(incident_id(i), row->key);
         if (ok) {
             i->row_hash = row_hash(row->value);
-            read_times(g, i);
-            if (i->at.step < 0)
-                marks_clear(i);
-            /* Rows from older versions record the notified receivers only in the marks. */
-            VEC_EACH (&i->marks, const struct mark, m)
-                notified_add(&i->notified, str_from(m->target), m->done);
             lifecycle_bind(g, i);
             node_modules(g)->lifecycle->open_n += !i->resolved;
         } else { /* Firing alerts will open a new incident. The generation number stays used. */

@@ -22,10 +22,10 @@
 #include "global/core/lifecycle/recover_from_mirrors.h"
 #include "global/core/node/events.h"
 #include "global/core/node/node.h"
-#include "global/core/paging/escalate.h"
 #include "global/core/paging/followups.h"
 #include "global/core/paging/pages.h"
 #include "global/core/paging/paging_node_selection.h"
+#include "global/core/paging/reconcile.h"
 #include "global/core/paging/targets.h"
 #include "global/core/silences/silences.h"
 #include "global/core/sites/reported_alerts.h"
@@ -62,7 +62,7 @@ static struct incident *open_incident(struct global *g, struct dedup *d,
     struct incident *i = incident_new(g, d, generation_next(g, d));
 
     i->team = subject->team;
-    i->team_name = xstrndup(subject->team->name.p, subject->team->name.n);
+    facts_set_owner(&i->facts, (struct owner_change){subject->team->name, STR_EMPTY, STR_EMPTY});
     i->rule_name = xstrndup(subject->rule.p, subject->rule.n);
     i->title = xstrndup(subject->title.p, subject->title.n);
     i->owner.config_hash = node_config(g)->ownership_hash;
@@ -78,15 +78,14 @@ static struct incident *open_incident(struct global *g, struct dedup *d,
 
 void lifecycle_reopen(struct global *g, struct incident *i, struct out *out)
 {
-    i->resolved = i->history_only = false;
+    facts_set_resolved(&i->facts, false);
+    i->history_only = false;
     i->resolved_wall_ms = 0;
     i->begun_mono_ms = i->reopened_mono_ms = node_now(g).mono_ms;
     node_modules(g)->lifecycle->open_n++;
     node_modules(g)->lifecycle->counts.reopened++;
-    if (marks_step_is_untried(i))
+    if (run_step_is_untried(&i->facts))
         i->resumed_mono_ms = node_now(g).mono_ms;
-    VEC_EACH (&i->paged, struct sent_page *, p)
-        (*p)->before_reopen_n = (*p)->page_count;
     record_change(g, i, "reopened", STR_EMPTY, STR_EMPTY, out);
 }
 
@@ -118,7 +117,7 @@ static void fire_again(struct global *g, struct incident *i, const struct member
                        struct out *out)
 {
     bool notified =
-        sent_pages_show_resolved(i) && (m == NULL || !incident_has_paged_or_acked(i, m));
+        sent_pages_show_resolved(&i->paged) && (m == NULL || !incident_has_paged_or_acked(i, m));
     /* Only this node's part of the incident was resolved. */
     bool continues = pager_fires_at_remote_site(g, i) && !notified;
     const struct incident_gap gap = {.ended_by = m,
@@ -135,6 +134,28 @@ static void fire_again(struct global *g, struct incident *i, const struct member
     else if (i->activity.n == 0)
         gaps_close(i, i->resolved_mono_ms - (node_now(g).mono_ms - gap.to_mono_ms));
     lifecycle_reopen(g, i, out);
+}
+
+/* Returns the next generation for `m`, which may be NULL. */
+static struct incident *begin_generation(struct global *g, struct dedup *d,
+                                         const struct subject *subject, const struct member *m,
+                                         struct out *out)
+{
+    struct incident *i = next_incident(g, d, subject, out);
+
+    /* Another node may already have paged for this generation or accepted an ack for it. */
+    if (d->mirror_generation >= i->generation)
+        incident_merge_mirrors(g, i, out);
+    /* The other node has seen the incident resolve, so this alert reopens it. */
+    if (m != NULL && d->mirror_generation == i->generation && !d->mirror_open &&
+        d->mirror_ended_wall_ms > 0 && member_start_wall_ms(m) > d->mirror_ended_wall_ms) {
+        i->ended_wall_ms = d->mirror_ended_wall_ms;
+        i->reopened_mono_ms = node_now(g).mono_ms;
+        gaps_close(i, past_wall_to_mono(g, i->ended_wall_ms));
+    } else if (m != NULL && i->at.step < 0) {
+        gaps_close(i, m->firing.episode.from_mono_ms);
+    }
+    return i;
 }
 
 /* Returns the incident that a firing member with this key joins. That is the open incident, a
@@ -160,26 +181,13 @@ static struct incident *incident_for(struct global *g, struct dedup *d,
         fire_again(g, i, m, out);
         return i;
     }
-    i = next_incident(g, d, subject, out);
-    /* Another node may already have paged for this generation or accepted an ack for it. */
-    if (d->mirror_generation >= i->generation)
-        incident_merge_mirrors(g, i, out);
-    /* The other node has seen the incident resolve, so this alert reopens it. */
-    if (m != NULL && d->mirror_generation == i->generation && !d->mirror_open &&
-        d->mirror_ended_wall_ms > 0 && member_start_wall_ms(m) > d->mirror_ended_wall_ms) {
-        i->ended_wall_ms = d->mirror_ended_wall_ms;
-        i->reopened_mono_ms = node_now(g).mono_ms;
-        gaps_close(i, past_wall_to_mono(g, i->ended_wall_ms));
-    } else if (m != NULL && i->at.step < 0) {
-        gaps_close(i, m->firing.episode.from_mono_ms);
-    }
-    return i;
+    return begin_generation(g, d, subject, m, out);
 }
 
 void lifecycle_resolve(struct global *g, struct incident *i, const char *change, const char *cause,
                        struct str who, struct out *out)
 {
-    i->resolved = true;
+    facts_set_resolved(&i->facts, true);
     i->resolved_wall_ms = node_now(g).wall_ms;
     i->resolved_mono_ms = node_now(g).mono_ms;
     node_modules(g)->lifecycle->open_n--;
@@ -302,7 +310,7 @@ static struct subject subject_of_incident(const struct incident *i)
 /* Replaces the incident with the next generation, because a late report shows that it was resolved
  * for longer than reopen_window. */
 static void replace_with_next_generation(struct global *g, struct incident *old,
-                                         int64_t began_mono_ms, struct out *out)
+                                         const struct incident_gap *gap, struct out *out)
 {
     struct subject subject = subject_of_incident(old);
     struct incident *i;
@@ -313,9 +321,9 @@ static void replace_with_next_generation(struct global *g, struct incident *old,
         g, old, "superseded",
         "the alerts had been resolved for longer than reopen_window when they fired again",
         STR_EMPTY, out);
-    old->resolved_mono_ms -= node_config(g)->reopen_window_ms;
-    i = incident_for(g, dedup_get(g, subject.key), &subject, NULL, out);
-    gaps_close(i, began_mono_ms);
+    old->resolved_mono_ms = gap->to_mono_ms - gap->longest_ms;
+    i = begin_generation(g, dedup_get(g, subject.key), &subject, NULL, out);
+    gaps_close(i, gap->to_mono_ms);
     move_firing_members(g, i, old, out);
     incident_changed(g, i);
 }
@@ -339,7 +347,7 @@ static void judge_gap(struct global *g, struct incident *i, const struct inciden
     } else if (is_long) {
         gaps_close(i, gap->to_mono_ms);
         if (!incident_has_paged_or_acked(i, m) && !ends_include(g, i, m))
-            replace_with_next_generation(g, i, gap->to_mono_ms, out);
+            replace_with_next_generation(g, i, gap, out);
     } else if (may_record_gap(g, i, m)) {
         gaps_close(i, gap->to_mono_ms);
         if (!ends_include(g, i, m))

@@ -9,9 +9,9 @@
 #include "global/core/lifecycle/lifecycle_internal.h"
 #include "global/core/lifecycle/reassign.h"
 #include "global/core/node/node.h"
-#include "global/core/paging/escalate.h"
 #include "global/core/paging/followups.h"
 #include "global/core/paging/pages.h"
+#include "global/core/paging/reconcile.h"
 #include "global/core/replication/mirror_kind.h"
 #include "global/core/sites/reported_alerts.h"
 
@@ -70,10 +70,7 @@ void incident_start(struct global *g, struct out *out)
             owner_apply_silences(g, i);
         lifecycle_bind(g, i);
         i->reopened_mono_ms = node_now(g).mono_ms;
-        if (i->at.step >= 0)
-            incident_adopt_step(g, i, i->at, i->step_wall_ms);
-        else
-            i->step_mono_ms = i->step_received_mono_ms = node_now(g).mono_ms;
+        incident_adopt_step(g, i);
         i->resolved_mono_ms =
             node_now(g).mono_ms - clamp_i64(node_now(g).wall_ms - i->resolved_wall_ms, 0,
                                             node_config(g)->reopen_window_ms);

@@ -11,8 +11,8 @@
 #include "global/core/lifecycle/generations.h"
 #include "global/core/lifecycle/lifecycle_internal.h"
 #include "global/core/node/node.h"
-#include "global/core/paging/escalate.h"
 #include "global/core/paging/paging_node_selection.h"
+#include "global/core/paging/reconcile.h"
 
 #include <stdio.h>
 
@@ -34,17 +34,18 @@ static void assign(struct global *g, struct incident *i, struct manual_recipient
 {
     struct incident_action d = {.at_wall_ms = i->opened_wall_ms, .n = 1};
 
-    incident_adopt_step(g, i, (struct position){.to_acker = true}, i->opened_wall_ms);
-    i->severity_paged = incident_severity(g, i);
+    facts_begin_before_policy(&i->facts, i->opened_wall_ms, incident_severity(g, i), 0);
+    incident_adopt_step(g, i);
     str_copy(d.id, sizeof(d.id), creation_id(i));
     (void)snprintf(d.what, sizeof(d.what), "%s", action_kind_name(ACTION_REASSIGNED));
     str_copy(d.by, sizeof(d.by), creator_of(i));
     (void)snprintf(d.target_kind, sizeof(d.target_kind), "%s", to.kind);
     str_copy(d.name, sizeof(d.name), to.name);
     d.received_mono_ms = i->step_mono_ms;
-    action_add_derived(i, &d);
+    (void)facts_add_action(&i->facts, &d);
     if (strcmp(to.kind, "user") == 0)
-        (void)snprintf(i->owner.user, sizeof(i->owner.user), "%s", d.name);
+        facts_set_owner(&i->facts,
+                        (struct owner_change){str_from(i->team_name), to.name, STR_EMPTY});
 }
 
 /* Claims the position of the assignment if this node is the one that pages the recipient. */
@@ -63,7 +64,7 @@ static void open_incident(struct global *g, struct incident *i, struct str title
     const struct team *team = system_alert_team(node_config(g), alert->labels);
 
     i->system = system_alert_new(alert->labels, alert->summary);
-    i->team_name = xstrndup(team->name.p, team->name.n);
+    facts_set_owner(&i->facts, (struct owner_change){team->name, STR_EMPTY, STR_EMPTY});
     i->rule_name = xstrdup("");
     i->title = xstrndup(title.p, title.n);
     i->owner.config_hash = node_config(g)->ownership_hash;

@@ -13,9 +13,8 @@
 #include "global/core/lifecycle/lifecycle_internal.h"
 #include "global/core/node/node.h"
 #include "global/core/paging/decision.h"
-#include "global/core/paging/escalate.h"
 #include "global/core/paging/paging_node_selection.h"
-#include "global/core/paging/responders.h"
+#include "global/core/paging/reconcile.h"
 #include "global/core/paging/targets.h"
 #include "global/core/replication/file_hashes.h"
 #include "global/core/replication/node_status.h"
@@ -73,91 +72,48 @@ void owner_apply_silences(const struct global *g, struct incident *i)
         (void)global_silences_apply(g, m);
 }
 
-static void set_owner(struct global *g, struct incident *i, uint64_t n, struct str team,
-                      struct str by, unsigned lap, struct out *out)
+void owner_changed(struct global *g, struct incident *i, struct str previous_team, struct out *out)
 {
-    if (!str_eq_c(team, i->team_name))
-        incident_add_entry_once(
-            g, i, out, "owner", team,
-            arena_fmt(out_arena(out), "previously owned by %s, %s node " STR_FMT, i->team_name,
-                      lap > 0 ? "reassigned manually on" : "moved by a configuration change on",
-                      STR_ARG(by)),
-            arena_fmt(out_arena(out), "%lu/" STR_FMT, n, STR_ARG(by)));
-    free(i->team_name);
-    i->team_name = xstrndup(team.p, team.n);
-    i->owner.n = n;
-    str_copy(i->owner.by, sizeof(i->owner.by), by);
-    i->owner.lap = lap;
-    if (lap > 0) /* The assignee stays if only the configuration has moved the incident. */
-        i->owner.user[0] = '\0';
+    if (!str_eq_c(previous_team, i->team_name))
+        incident_add_entry_once(g, i, out, "owner", str_from(i->team_name),
+                                arena_fmt(out_arena(out),
+                                          "previously owned by " STR_FMT ", %s node %s",
+                                          STR_ARG(previous_team),
+                                          i->owner.lap > 0 ? "reassigned manually on"
+                                                           : "moved by a configuration change on",
+                                          i->owner.by),
+                                arena_fmt(out_arena(out), "%lu/%s", i->owner.n, i->owner.by));
     owner_apply_silences(g, i);
     lifecycle_bind(g, i);
     incident_log(g, i, out, "owner");
     incident_changed(g, i);
 }
 
+static void set_owner(struct global *g, struct incident *i, struct str team, struct str user,
+                      unsigned lap, struct out *out)
+{
+    struct str previous = arena_str(out_arena(out), str_from(i->team_name));
+
+    facts_set_owner(&i->facts, (struct owner_change){team, user, str_from(node_name(g)), lap});
+    owner_changed(g, i, previous, out);
+}
+
 void owner_reassign_to_team(struct global *g, struct incident *i, struct str team, struct out *out)
 {
-    escalate_begin_lap(g, i, out);
-    set_owner(g, i, i->owner.n + 1, team, str_from(node_name(g)), i->at.lap, out);
+    incident_reset_position(g, i, true, out);
+    set_owner(g, i, team, STR_EMPTY, i->at.lap, out);
 }
 
 void owner_reassign_to_user(struct global *g, struct incident *i, struct str user, struct out *out)
 {
-    struct str team = arena_str(out_arena(out), str_from(i->team_name));
-
-    set_owner(g, i, i->owner.n + 1, team, str_from(node_name(g)), i->owner.lap, out);
-    str_copy(i->owner.user, sizeof(i->owner.user), user);
-}
-
-/* Returns whether the target belongs to the user who requested the escalation. That user's pending
- * pages are not needed, and those of a user who acknowledged are already canceled. */
-static bool is_requester(const struct incident_action *action, const char *target)
-{
-    return str_eq_c(target_user(target), action->by);
-}
-
-/* All nodes must agree on this, or their mirrors would restore a canceled page. */
-static bool is_being_sent(const struct global *g, struct mark *m)
-{
-    return mark_due_mono(g, m) <= node_now(g).mono_ms &&
-           (m->tried_after_ms > 0 ||
-            (m->due_wall_ms == 0 && !target_gets_digests(node_config(g), str_from(m->target))));
-}
-
-/* Cancels the pending pages that a user's action has made obsolete. After a reassignment to a user,
- * it cancels the delayed notification rules of the people whom the current step paged, but keeps
- * pages that are already due, unless they are only waiting for a digest. After an escalation, it
- * cancels the pending pages of the user who escalated. Later steps can page the same people
- * again. */
-static void cancel_obsolete_pages(const struct global *g, struct incident *i)
-{
-    const struct incident_action *action =
-        escalate_assignment(i) != NULL ? escalate_assignment(i) : actions_step_override(i);
-    size_t kept = 0;
-
-    if (action == NULL)
-        return;
-    VEC_EACH (&i->marks, struct mark, m) {
-        if (m->done || m->failed || is_responder_reason(m->reason) ||
-            (action_is(action, ACTION_REASSIGNED) &&
-             str_eq_c(target_user(m->target), action->name) && strcmp(m->reason, "step") != 0) ||
-            (action_is(action, ACTION_ESCALATED) ? !is_requester(action, m->target)
-                                                 : is_being_sent(g, m))) {
-            i->marks.v[kept++] = *m;
-            continue;
-        }
-        free(m->target);
-        free(m->reason);
-    }
-    i->marks.n = kept;
+    set_owner(g, i, str_from(i->team_name), user, i->owner.lap, out);
 }
 
 void owner_review(struct global *g, struct incident *i, struct out *out)
 {
     const struct team *owner;
+    struct gathered of;
 
-    cancel_obsolete_pages(g, i);
     if (i->resolved || i->owner.config_hash == node_config(g)->ownership_hash ||
         node_modules(g)->owners->agreed != node_config(g)->ownership_hash ||
         pager_role(g, i) != PAGER_SELF)
@@ -170,9 +126,10 @@ void owner_review(struct global *g, struct incident *i, struct out *out)
         incident_assigned_team(g, i) != NULL)
         return;
     node_modules(g)->lifecycle->counts.owners_changed++;
-    set_owner(g, i, i->owner.n + 1, owner->name, str_from(node_name(g)), 0, out);
-    if (targets_new_owner_needs_restart(g, i))
-        escalate_reset_position(g, i, out);
+    /* The assignee stays if only the configuration has moved the incident. */
+    set_owner(g, i, owner->name, str_from(i->owner.user), 0, out);
+    if (decide_new_team_restarts(decision_input(&of, g, i, INPUT_POLICY)))
+        incident_reset_position(g, i, false, out);
 }
 
 /* Returns whether all live nodes agree on the ownership configuration. A node that has just started
@@ -230,25 +187,6 @@ int64_t owner_decided_mono(const struct global *g, const struct incident *i)
         i->at.step < 0 || incident_assigned_team(g, i) != NULL)
         return 0;
     return incident_expected_owner(g, i) != i->team ? limit_ms : 0;
-}
-
-bool owner_merge(struct global *g, struct incident *i, const struct incident *remote,
-                 struct out *out)
-{
-    struct str team = str_from(remote->team_name), by = str_from(remote->owner.by);
-    bool same = str_eq_c(team, i->team_name) && strcmp(remote->owner.user, i->owner.user) == 0;
-
-    if (remote->owner.n < i->owner.n ||
-        (remote->owner.n == i->owner.n && (same || str_cmp(by, str_from(i->owner.by)) <= 0)))
-        return false;
-    same = str_eq_c(team, i->team_name) && remote->owner.user[0] != '\0';
-    set_owner(g, i, remote->owner.n, team, by, remote->owner.lap, out);
-    memcpy(i->owner.user, remote->owner.user, sizeof(i->owner.user));
-    if (same)
-        return false;
-    /* Reset the position. The caller then merges the other node's position. */
-    escalate_reset_position(g, i, out);
-    return true;
 }
 
 /* ---- explanation for users ---- */

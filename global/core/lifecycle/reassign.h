@@ -5,11 +5,11 @@
  * position in a merge. After a configuration change, the paging node changes the owner once all
  * live global nodes have the same ownership configuration. An acknowledged incident stays
  * acknowledged. The new team's policy either restarts or continues from the current position (see
- * targets_new_owner_needs_restart).
+ * decide_new_team_restarts).
  *
  * If a user reassigns the incident to another team, it stays with that team for as long as the team
  * exists, and that team's policy starts as if no one had been notified. Reassigning it to a user
- * changes neither the team nor the position.
+ * keeps the team.
  *
  * A new configuration may give the incident's alerts a different dedup key. While the incident is
  * open or can reopen, each node links that key to the incident, starting with its own reload. */
@@ -29,8 +29,7 @@ struct owners *owners_new(void);
  * incident. */
 void owner_link_keys(struct global *g, struct incident *i, struct out *out);
 /* Changes the owner if the configuration assigns the incident to another team. Only the paging node
- * does this, and only once all live nodes agree on the configuration. Also cancels the pending
- * pages that an escalation or a reassignment has made obsolete. */
+ * does this, and only once all live nodes agree on the configuration. */
 void owner_review(struct global *g, struct incident *i, struct out *out);
 /* Runs owner_review for all incidents after a configuration change, once the live nodes agree on
  * the configuration. Returns the next wake-up time. */
@@ -42,11 +41,8 @@ int64_t owner_decided_mono(const struct global *g, const struct incident *i);
  * acks. */
 void owner_reassign_to_team(struct global *g, struct incident *i, struct str team, struct out *out);
 void owner_reassign_to_user(struct global *g, struct incident *i, struct str user, struct out *out);
-/* Merges the owner from another node's mirror. Returns true if the owner changed and the escalation
- * position was reset. Returns false if the owner is not newer, or if the incident was only
- * reassigned to a user. */
-bool owner_merge(struct global *g, struct incident *i, const struct incident *remote,
-                 struct out *out);
+/* Applies the effects of a change of the owner that has been recorded or merged. */
+void owner_changed(struct global *g, struct incident *i, struct str previous_team, struct out *out);
 /* Returns a sentence that explains why the current team owns the incident, or why it should not
  * anymore. The string is static or allocated in the arena. */
 struct str owner_reason(const struct global *g, const struct incident *i, struct arena *a);

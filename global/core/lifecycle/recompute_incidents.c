@@ -13,11 +13,11 @@
 #include "global/core/lifecycle/sender_acks.h"
 #include "global/core/lifecycle/standby_hold.h"
 #include "global/core/node/node.h"
-#include "global/core/paging/ack_revoke.h"
-#include "global/core/paging/escalate.h"
+#include "global/core/paging/effects.h"
 #include "global/core/paging/followups.h"
 #include "global/core/paging/pages.h"
-#include "global/core/paging/shift_changes.h"
+#include "global/core/paging/reconcile.h"
+#include "global/core/paging/targets.h"
 #include "global/core/replication/node_status.h"
 #include "global/core/sites/reported_alerts.h"
 
@@ -95,10 +95,7 @@ void incident_on_duty_change(struct global *g, struct site *site, struct out *ou
             incident_review_gaps(g, i, out);
             owner_review(g, i, out);
             /* Catch up on the pages that no node could send in the meantime. */
-            escalate_review(g, i, out);
-            pages_review(g, i, out);
-            followups_review(g, i, out);
-            escalate_schedule(g, i);
+            reconcile(g, i, out);
             inhibition_review(g, i);
         }
     }
@@ -117,16 +114,15 @@ void incident_on_config(struct global *g, const struct global_config *old, struc
         if (owners_changed && is_in_scope(&scope, i))
             owner_link_keys(g, i, out);
         if (node_context(g)->started && !i->resolved) {
-            incident_revoke_removed_users(g, i, out);
-            shift_changes_apply_config(g, i, out);
+            reconcile_facts(g, i, RULES_AFTER_CHANGE, out);
 
             /* The new policy ends at this step although the old one continued, or the reverse. */
-            if (escalate_after(g, i).exists == (i->terminal != NULL))
+            if (decision_successor(g, i).exists == (i->terminal != NULL))
                 incident_changed(g, i);
-            if (escalate_policy(g, i, i->at.phase)->ack_timeout_ms != i->mirrored_ack_timeout_ms ||
+            if (phase_policy(g, i, i->at.phase)->ack_timeout_ms != i->mirrored_ack_timeout_ms ||
                 standby_hold_has_changed(g, i))
                 incident_changed(g, i);
-            escalate_schedule(g, i);
+            reconcile_schedule(g, i);
         }
     }
     if (owners_changed) /* Incidents move only when all nodes have reported the change. */
@@ -140,7 +136,7 @@ void incident_on_node_gone(struct global *g)
 {
     for (struct incident *i = incident_first(g); i != NULL; i = incident_next(i)) {
         if (!i->resolved)
-            escalate_schedule(g, i);
+            reconcile_schedule(g, i);
     }
 }
 
@@ -164,7 +160,7 @@ void incidents_escalate(struct global *g, struct out *out)
         if (decided_ms != 0)
             incident_due(g, i, decided_ms);
         else
-            escalate_fire(g, i, out);
+            reconcile_wake_up(g, i, out);
     }
 }
 
@@ -174,14 +170,8 @@ static void review(struct global *g, struct incident *i, struct out *out)
 {
     sender_acks_review(g, i, out);
     incident_review_gaps(g, i, out);
-    incident_revoke_outdated_acks(g, i, out);
-    if (!i->resolved)
-        incident_revoke_removed_users(g, i, out);
-    owner_review(g, i, out);     /* Decide whose policy applies. */
-    escalate_review(g, i, out);  /* Add pages that are not part of a step. */
-    pages_review(g, i, out);     /* Queue or cancel the pages. */
-    followups_review(g, i, out); /* Queue follow-ups for earlier recipients. */
-    escalate_schedule(g, i); /* Schedule the next step, which is sooner if no one can be reached. */
+    owner_review(g, i, out);
+    reconcile(g, i, out);
     inhibition_review(g, i);
 }
 

@@ -15,8 +15,8 @@
 #include "global/core/lifecycle/lifecycle_internal.h"
 #include "global/core/lifecycle/retention.h"
 #include "global/core/node/node.h"
-#include "global/core/paging/escalate.h"
 #include "global/core/paging/followups.h"
+#include "global/core/paging/reconcile.h"
 #include "global/core/replication/mirror_kind.h"
 #include "global/core/replication/mirrors.h"
 #include "global/core/replication/node_status.h"
@@ -43,15 +43,15 @@ static struct incident *recover(struct global *g, struct dedup *d, const struct 
     const char *title =
         remote->title != NULL && remote->title[0] != '\0' ? remote->title : "Untitled incident";
 
-    i->team_name = xstrdup(remote->team_name);
+    facts_adopt_owner(&i->facts, &remote->facts);
     i->rule_name = xstrdup("");
     i->title = xstrdup(title);
     if (remote->system != NULL)
         i->system = system_alert_new(remote->system->labels, remote->system->summary);
-    i->owner = remote->owner;
     i->opened_wall_ms = remote->opened_wall_ms;
     i->step_mono_ms = i->step_received_mono_ms = node_now(g).mono_ms;
-    i->resolved = i->recovered = true;
+    facts_set_resolved(&i->facts, true);
+    i->recovered = true;
     i->resolved_wall_ms = resolved_wall_ms;
     /* Without this time, this node's mirror could resolve a later firing at another node. */
     i->ended_wall_ms = remote->ended_wall_ms;
@@ -233,19 +233,20 @@ static bool needs_relay(const struct global *g, const struct member *m)
            stream_connected(m->stream) && node_status_peer_lost(g, m->stream->site);
 }
 
-void recovery_write_alert(struct json_writer *w, const struct global *g, const struct incident *i)
+bool recovery_write_alert(struct json_writer *w, const struct global *g, const struct incident *i)
 {
     const struct member *m = i->sites.n == 1 ? TAILQ_FIRST(&i->holding) : NULL;
 
     while (m != NULL && !(member_may_page(m) && stream_connected(m->stream)))
         m = TAILQ_NEXT(m, holding_link);
     if (m == NULL || !needs_relay(g, m))
-        return;
+        return false;
     json_key_object(w, "relayed");
     JSON_PUT(w, KV("stream", str_from(m->stream->uuid)), KV_HEX("fp", m->fp),
              KV("epoch", m->s.epoch));
     member_row_write(w, &m->s);
     json_close_object(w);
+    return true;
 }
 
 void recovery_apply_alert(struct global *g, const struct json_view *mirror, struct out *out)
@@ -291,7 +292,7 @@ static void review_relays(struct global *g)
                     : NULL;
 
             if (sent != NULL && !sent->all_sites && !m->incident->dirty &&
-                !str_contains(sent->body, STR("\"relayed\":{")))
+                !m->incident->has_relayed)
                 incident_changed(g, m->incident);
         }
     }

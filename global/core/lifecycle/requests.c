@@ -1,5 +1,6 @@
 #include "global/core/lifecycle/requests.h"
 
+#include "common/base/vec.h"
 #include "global/core/config/config.h"
 #include "global/core/config/manual_labels.h"
 #include "global/core/incident/page_gate.h"
@@ -7,9 +8,8 @@
 #include "global/core/incident/urgency.h"
 #include "global/core/lifecycle/reassign.h"
 #include "global/core/node/node.h"
-#include "global/core/paging/ack_revoke.h"
-#include "global/core/paging/escalate.h"
-#include "global/core/paging/responders.h"
+#include "global/core/paging/effects.h"
+#include "global/core/paging/reconcile.h"
 #include "global/core/paging/targets.h"
 #include "global/core/replication/node_status.h"
 
@@ -21,14 +21,13 @@
 static struct planned_pages policy_pages(const struct global *g, const struct incident *i,
                                          struct position at, struct arena *a)
 {
-    struct planned_pages pages = targets_plan(g, i, &at, a);
+    struct planned_pages pages = targets_plan(decision_recipients(g, i, &at), a);
 
     for (int pass = 0; pass < 2 && pages.n == 0; pass++) {
-        at = pass == 0 ? (struct position){.phase = at.phase, .step = at.step}
-                       : (struct position){.phase = 1};
-        for (; pages.n == 0 && (size_t)at.step < escalate_policy(g, i, at.phase)->steps_n;
-             at.step++)
-            pages = targets_plan(g, i, &at, a);
+        at = pass == 0 ? (struct position){.lap = at.lap, .phase = at.phase, .step = at.step}
+                       : (struct position){.lap = at.lap, .phase = 1};
+        for (; pages.n == 0 && (size_t)at.step < phase_policy(g, i, at.phase)->steps_n; at.step++)
+            pages = targets_plan(decision_recipients(g, i, &at), a);
     }
     return pages;
 }
@@ -37,21 +36,22 @@ static struct planned_pages first_pages(const struct global *g, const struct inc
                                         const struct incident_action *d, struct arena *a)
 {
     struct incident copy = *i;
-    struct next_step next = escalate_after(g, i);
+    struct gathered of;
+    struct next_step next = decision_successor(g, i);
 
     if (action_is(d, ACTION_ESCALATED)) {
         if (d->urgent && i->low_urgency_step)
-            next.at = escalate_restart_position(g, i, str_from(d->by));
+            next.at = decision_restart(g, i, d->by);
         else if (!next.exists)
-            next.at = incident_has_ack(i) ? escalate_restart_position(g, i, str_from(d->by))
-                                          : (struct position){.phase = 1};
+            next.at =
+                incident_has_ack(i) ? decision_restart(g, i, d->by) : (struct position){.phase = 1};
         return policy_pages(g, i, next.at, a);
     }
-    if (action_is(d, ACTION_RESPONDER) || strcmp(d->target_kind, "team") != 0)
-        return targets_plan_request(g, i, d->target_kind, str_from(d->name), a);
+    if (action_is(d, ACTION_RESPONDER) || action_target(d) != NAMES_TEAM)
+        return targets_plan(decide_request_recipients(decision_input(&of, g, i, INPUT_POLICY), d),
+                            a);
     copy.team = global_config_find_team(node_config(g), str_from(d->name));
-    copy.notified.n = 0;
-    return policy_pages(g, &copy, (struct position){.step = 0}, a);
+    return policy_pages(g, &copy, (struct position){.lap = i->at.lap + 1}, a);
 }
 
 static void set_recipients(struct incident_action *d, struct planned_pages pages)
@@ -78,7 +78,7 @@ int request_check(const struct global *g, const struct incident *i, struct incid
     struct arena *a CLEARED_ARENA = arena_new(0);
     struct str old_node = node_lacking(g, CAN_OUTRANK);
     bool has_ended =
-        action_is(d, ACTION_ESCALATED) && !escalate_after(g, i).exists && !incident_has_ack(i);
+        action_is(d, ACTION_ESCALATED) && !decision_successor(g, i).exists && !incident_has_ack(i);
 
     if (i->resolved)
         return err_set(err, -EINVAL, "the incident is already resolved");
@@ -119,27 +119,61 @@ int request_check_creation(const struct global *g, const struct system_alert *al
     return request_check(g, &planned, ret, err);
 }
 
+/* Returns the next request number after `last`. The number identifies the request's pages, so it
+ * must be unique. Two nodes can accept requests concurrently, so each node uses a disjoint subset
+ * of the numbers. */
+static unsigned next_number(const struct global *g, unsigned last)
+{
+    unsigned rank = 0, nodes = node_config(g)->nodes_n > 0 ? (unsigned)node_config(g)->nodes_n : 1;
+
+    for (size_t n = 0; n < node_config(g)->nodes_n; n++)
+        rank += str_cmp(node_config(g)->nodes[n].name, str_from(node_name(g))) < 0;
+    return last + 1 + (rank + nodes - last % nodes) % nodes;
+}
+
+/* Assigns the number of a new request, and records the existing answers, which cannot answer it. */
+static void prepare_request(const struct global *g, const struct incident *i,
+                            struct incident_action *d)
+{
+    size_t at = 0;
+
+    VEC_EACH (&i->actions, const struct incident_action, other) {
+        if (other->n > d->n)
+            d->n = other->n;
+    }
+    /* The policy sends the pages for an escalation and for a new team. */
+    d->n =
+        action_is(d, ACTION_RESPONDER) || action_target(d) == NAMES_USER ? next_number(g, d->n) : 0;
+    VEC_EACH (&i->acks, const struct ack, a) {
+        if (a->revoked || strlen(a->id) < ACTION_ACK_ID_N ||
+            at + ACTION_ACK_ID_N >= sizeof(d->acks))
+            continue;
+        memcpy(d->acks + at, a->id, ACTION_ACK_ID_N);
+        at += ACTION_ACK_ID_N;
+    }
+}
+
 void request_apply(struct global *g, struct incident *i, struct incident_action *d, struct out *out)
 {
     bool is_escalation = action_is(d, ACTION_ESCALATED);
-    bool restarts = is_escalation && incident_has_ack(i) && !escalate_after(g, i).exists &&
+    bool restarts = is_escalation && incident_has_ack(i) && !decision_successor(g, i).exists &&
                     !(d->urgent && i->low_urgency_step);
 
     d->outranks = !action_is(d, ACTION_RESPONDER);
     d->begins_run = action_is(d, ACTION_REASSIGNED);
     if (d->outranks)
         action_set_position(i, d);
-    responder_prepare(g, i, d);
+    prepare_request(g, i, d);
     if (!action_record(g, i, d, out) || !d->outranks)
         return;
-    i->ends.before_run = i->ends.gaps; /* The request is about the current firings. */
+    facts_run_follows_gaps(&i->facts); /* The request is about the current firings. */
     if (incident_has_ack(i))
         incident_revoke_acks(
             g, i, str_from(d->by),
             is_escalation ? "the incident was escalated" : "the incident was reassigned", out);
     if (restarts)
-        escalate_restart(g, i, str_from(d->by));
-    else if (strcmp(d->target_kind, "team") == 0)
+        incident_restart_run(g, i, str_from(d->by));
+    else if (action_target(d) == NAMES_TEAM)
         owner_reassign_to_team(g, i, str_from(d->name), out);
     else if (!is_escalation)
         owner_reassign_to_user(g, i, str_from(d->name), out);

@@ -15,7 +15,6 @@
 #include "global/core/node/events.h"
 #include "global/core/node/node.h"
 #include "global/core/node/rows.h"
-#include "global/core/paging/deliveries.h"
 #include "global/core/paging/followups.h"
 #include "global/core/paging/pages.h"
 #include "global/core/paging/targets.h"
@@ -52,14 +51,8 @@ struct retention *retention_new(void)
 
 void incident_free(struct incident *i)
 {
-    marks_clear(i);
-    VEC_CLEAR(&i->marks);
-    shared_incident_clear(&i->shared);
-    notified_clear(&i->notified);
-    sent_pages_clear(&i->paged);
-    deliveries_clear(&i->deliveries);
+    facts_clear(&i->facts);
     digest_records_clear(&i->digests);
-    message_facts_clear(&i->messages);
     VEC_CLEAR(&i->activity);
     VEC_EACH (&i->sites, char *, s)
         free(*s);
@@ -68,7 +61,6 @@ void incident_free(struct incident *i)
         free(*name);
     VEC_CLEAR(&i->known_as);
     timeline_clear(&i->timeline);
-    VEC_CLEAR(&i->actions);
     VEC_CLEAR(&i->firing_sites);
 
     free(i->rule_name);

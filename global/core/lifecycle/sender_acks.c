@@ -6,7 +6,7 @@
 #include "global/core/incident/ack_list.h"
 #include "global/core/incident/incident.h"
 #include "global/core/lifecycle/acknowledge.h"
-#include "global/core/paging/ack_revoke.h"
+#include "global/core/paging/effects.h"
 #include "global/core/sites/reported_alerts.h"
 
 static int64_t trigger_wall_ms(const struct member *m)

@@ -12,7 +12,7 @@
 #include "global/core/lifecycle/force_resolve.h"
 #include "global/core/lifecycle/lifecycle_internal.h"
 #include "global/core/node/node.h"
-#include "global/core/paging/ack_revoke.h"
+#include "global/core/paging/effects.h"
 #include "global/core/paging/paging_node_selection.h"
 #include "global/core/paging/unreachable_sites.h"
 #include "global/core/replication/cluster.h"
@@ -414,7 +414,7 @@ static enum write_outcome action_confirmed(struct global *g, struct pending_writ
     (void)out;
     if (node_context(g)->failing)
         return WRITE_NOT_STORED;
-    if (i != NULL && action_find(i, str_from(w->id)) != NULL &&
+    if (i != NULL && action_find(&i->facts, str_from(w->id)) != NULL &&
         !action_is_stored(g, i, str_from(w->id)))
         return WRITE_WAITING;
     if (i == NULL || w->confirmed || is_effective_locally(g, i))

@@ -95,8 +95,8 @@ struct global_events {
 
     /* ---- from oncall/ and silences/ ---- */
 
-    /* An override was added or canceled, with effect from `wall_ms`. */
-    void (*on_overrides_changed)(struct global *g, int64_t wall_ms);
+    /* An override was added or canceled. */
+    void (*on_overrides_changed)(struct global *g);
     /* The active silences have changed, and on_member has been called for the affected members. */
     void (*on_silences_changed)(struct global *g);
     /* See incident_assigned_team. */

@@ -82,9 +82,9 @@ struct node_modules {
 
     /* paging/ */
     struct global_followups *followups;
-    struct escalate_state *escalate_state;
-    struct responders *responders;
-    struct shift_changes *shift_changes;
+    struct escalation_counts *escalation_counts;
+    struct reconciler *reconciler;
+    struct shift_watch *shift_watch;
     struct unreachable_sites *unreachable_sites;
     struct opt_outs *opt_outs;
     struct ack_links *ack_links;

@@ -123,7 +123,7 @@ static struct override *insert(struct global *g, const struct override *o)
         t->v[at] = t->v[at - 1];
     t->v[at] = *o;
     t->next_wall_ms = 0;
-    node_events(g)->on_overrides_changed(g, max_i64(o->made_wall_ms, o->starts_wall_ms));
+    node_events(g)->on_overrides_changed(g);
     return &t->v[at];
 }
 
@@ -174,7 +174,7 @@ static enum merge_result merge(struct global *g, const struct mirror_update *u,
         (void)insert(g, &received);
     } else if (received.cancelled && !o->cancelled) {
         o->cancelled = true;
-        node_events(g)->on_overrides_changed(g, node_now(g).wall_ms);
+        node_events(g)->on_overrides_changed(g);
     } else {
         return MERGE_UNCHANGED;
     }
@@ -366,7 +366,7 @@ void override_cancel(struct global *g, struct str id, struct out *out)
 
     o->cancelled = true;
     o->group_cancelled = o->group[0] != '\0';
-    node_events(g)->on_overrides_changed(g, node_now(g).wall_ms);
+    node_events(g)->on_overrides_changed(g);
     publish(g, o, out);
     OUT_LOG(out, LOG_INFO, COMPONENT, "override canceled", KV("schedule", o->schedule),
             KV("user", o->user), KV("id", o->id));

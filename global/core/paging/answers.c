@@ -5,7 +5,6 @@
 #include "global/core/firings/older_releases.h"
 #include "global/core/node/node.h"
 #include "global/core/paging/followups.h"
-#include "global/core/paging/responders.h"
 #include "global/core/paging/targets.h"
 
 #define FIRED_AGAIN "resolved and fired again"
@@ -13,7 +12,7 @@
 
 bool incident_accepts_answers(const struct global *g, const struct incident *i)
 {
-    return !i->resolved || (incident_is_in_gap(g, i) && !sent_pages_show_resolved(i));
+    return !i->resolved || (incident_is_in_gap(g, i) && !sent_pages_show_resolved(&i->paged));
 }
 
 /* ---- finding the message ---- */
@@ -72,7 +71,7 @@ static int64_t unrecorded_page_wall_ms(const struct global *g, const struct inci
     VEC_EACH (&i->marks, struct mark, m) {
         if (!m->done && !m->failed && !m->own && str_eq(target_user(m->target), user) &&
             (m->tried_after_ms > 0 || !target_gets_digests(node_config(g), str_from(m->target))) &&
-            mark_due_mono(g, m) <= node_now(g).mono_ms)
+            m->due_mono_ms <= node_now(g).mono_ms)
             ret = max_i64(ret, max_i64(i->step_wall_ms, m->due_wall_ms));
     }
     return ret;
@@ -96,7 +95,7 @@ static struct answer_scope scope_of_time(const struct incident *i, int64_t sent_
 {
     struct answer_scope ret = {.sent_wall_ms = sent_wall_ms};
 
-    if (older_gaps_before(i, sent_wall_ms) < i->ends.notified)
+    if (older_gaps_before(&i->facts, sent_wall_ms) < i->ends.notified)
         ret.outdated = FIRED_AGAIN;
     VEC_EACH (&i->actions, const struct incident_action, d) {
         if (action_is(d, ACTION_REASSIGNED) && d->at_wall_ms > sent_wall_ms)
@@ -116,7 +115,7 @@ struct answer_scope answer_scope(const struct global *g, const struct incident *
         return m != NULL ? scope_of_fact(g, i, m)
                          : scope_of_time(i, ref.sent_wall_ms + (ref.in_seconds ? MS_PER_S : 0));
     }
-    if (!incident_has_paged(i, ref.user))
+    if (!facts_have_paged(&i->facts, ref.user))
         ref.user = STR_EMPTY;
     m = latest_message(i, ref);
     unrecorded_ms = ref.key.n == 0 ? unrecorded_page_wall_ms(g, i, ref.user) : 0;

@@ -16,13 +16,11 @@
 #include "global/core/node/node.h"
 #include "global/core/node/outboxes.h"
 #include "global/core/paging/button_tokens.h"
-#include "global/core/paging/escalate.h"
 #include "global/core/paging/open_service_pages.h"
 #include "global/core/paging/page_content.h"
 #include "global/core/paging/pages.h"
 #include "global/core/paging/paging_node_selection.h"
-#include "global/core/paging/reopen_pages.h"
-#include "global/core/paging/responders.h"
+#include "global/core/paging/reconcile.h"
 #include "global/core/paging/targets.h"
 #include "global/core/replication/cluster.h"
 #include "global/core/replication/mirrors.h"
@@ -30,7 +28,6 @@
 #include "global/core/sites/paging_duty_lease.h"
 #include "global/core/sites/stream_site_tables.h"
 
-#include <assert.h>
 #include <stdio.h>
 
 #define COMPONENT "paged"
@@ -73,45 +70,6 @@ static struct followup_message *message_of(struct outbox_message *outgoing)
 
 /* ---- the list of sent pages ---- */
 
-static struct sent_page *new_sent_page(struct str target, struct str entry, struct str key)
-{
-    struct sent_page *p = xcalloc(1, sizeof(*p));
-
-    p->target = xstrndup(target.p, target.n);
-    p->integration = xstrndup(entry.p, entry.n);
-    str_copy(p->key, sizeof(p->key), key);
-    return p;
-}
-
-static void free_sent_page(struct sent_page *p)
-{
-    assert(p->message == NULL);
-    free(p->target);
-    free(p->integration);
-    free(p->address);
-    free(p);
-}
-
-void sent_pages_clear(struct sent_page_list *l)
-{
-    VEC_EACH (l, struct sent_page *, p)
-        free_sent_page(*p);
-    VEC_CLEAR(l);
-}
-
-static struct sent_page *find(const struct sent_page_list *l, const char *target, const char *entry,
-                              const char *key)
-{
-    VEC_EACH (l, struct sent_page *, it) {
-        struct sent_page *p = *it;
-
-        if (strcmp(p->target, target) == 0 && strcmp(p->integration, entry) == 0 &&
-            strcmp(p->key, key) == 0)
-            return p;
-    }
-    return NULL;
-}
-
 static void free_message(struct global *g, struct followup_message *m, struct out *out)
 {
     outbox_remove(outbox(g), &m->outgoing, out);
@@ -127,324 +85,98 @@ void followups_cancel(struct global *g, struct incident *i, struct out *out)
     }
 }
 
-/* Evicts the oldest record whose page is already closed, or the oldest record if all are open. */
-static void evict_record(struct global *g, struct incident *i, struct out *out)
+static void prepare_eviction(struct global *g, struct incident *i, struct out *out)
 {
-    size_t at = 0;
+    struct sent_page *p = sent_page_to_evict(&i->paged);
 
-    while (at < i->paged.n && i->paged.v[at]->last_sent <= NOTICE_ACKNOWLEDGED)
-        at++;
-    if (at == i->paged.n) {
-        at = 0;
+    if (p != NULL && p->last_sent <= NOTICE_ACKNOWLEDGED) {
         node_modules(g)->followups->counts.forgotten++;
         OUT_LOG(out, LOG_WARN, COMPONENT,
                 "incident has too many recipients; the oldest one will not receive follow-up "
                 "notifications",
-                KV("incident", incident_id(i)), KV("target", str_from(i->paged.v[0]->target)));
+                KV("incident", incident_id(i)), KV("target", str_from(p->target)));
     }
-    if (i->paged.v[at]->message != NULL)
-        free_message(g, i->paged.v[at]->message, out);
-    free_sent_page(i->paged.v[at]);
-    VEC_REMOVE(&i->paged, at);
+    if (p != NULL && p->message != NULL)
+        free_message(g, p->message, out);
+}
+
+/* Completes and records `page`, which has its target and time. */
+static struct sent_page *record_page(struct global *g, struct incident *i,
+                                     struct sent_page_fact page,
+                                     const struct receiver_integration *to, struct str key,
+                                     struct out *out)
+{
+    page.integration = arena_fmt(out_arena(out), "%s[%zu]", to->integration->name, to->index).p;
+    page.key = to->integration->keeps_pages ? arena_str(out_arena(out), key).p : "";
+    page.self_repeating &= page.key[0] == '\0';
+    page.by = node_name(g);
+    if (sent_page_find(&i->paged, page.target, page.integration, page.key) == NULL)
+        prepare_eviction(g, i, out);
+    incident_changed(g, i);
+    return facts_page_sent(&i->facts, &page);
 }
 
 struct sent_page *sent_pages_add(struct global *g, struct incident *i, struct str target,
                                  const struct receiver_integration *to, struct str key,
                                  struct out *out)
 {
-    const char *name = arena_str(out_arena(out), target).p;
-    const char *entry = arena_fmt(out_arena(out), "%s[%zu]", to->integration->name, to->index).p;
-    const char *stored_key = to->integration->keeps_pages ? arena_str(out_arena(out), key).p : "";
-    struct sent_page *p = find(&i->paged, name, entry, stored_key);
+    const struct sent_page_fact page = {.target = arena_str(out_arena(out), target).p,
+                                        .sent_wall_ms = node_now(g).wall_ms};
 
-    if (p == NULL) {
-        if (i->paged.n >= SENT_PAGES_MAX)
-            evict_record(g, i, out);
-        p = new_sent_page(str_from(name), str_from(entry), str_from(stored_key));
-        *VEC_PUSH(&i->paged) = p;
-    }
-    (void)snprintf(p->by, sizeof(p->by), "%s", node_name(g));
-    p->page_count++;
-    p->owner = i->owner.n;
-    p->sent_wall_ms = node_now(g).wall_ms;
-    p->last_sent = NOTICE_PAGE;
-    incident_changed(g, i);
-    return p;
+    return record_page(g, i, page, to, key, out);
 }
 
 void sent_pages_add_own(struct global *g, const struct page *page, struct out *out)
 {
     struct str key = page->outgoing.call.continues_open_page ? page->outgoing.call.notice->page->key
                                                              : str_from(page->dedup_key);
-    struct sent_page *p = sent_pages_add(g, page->incident, str_from(page->target),
-                                         page->outgoing.attempt.to, key, out);
+    bool begins = !page->outgoing.call.continues_open_page && page->outgoing.digest_id == 0;
+    const struct sent_page_fact sent = {
+        .target = page->target,
+        .sent_wall_ms = page->sent_wall_ms,
+        .self_repeating =
+            begins && (page->outgoing.call.escalates_ms > 0 || page->outgoing.call.handle.n > 0)};
+    struct sent_page *p = record_page(g, page->incident, sent, page->outgoing.attempt.to, key, out);
 
-    p->sent_wall_ms = page->sent_wall_ms;
-    if (!page->outgoing.call.continues_open_page && page->outgoing.digest_id == 0) {
+    if (begins)
         service_page_begin(g, page, p);
-        p->self_repeating |= p->key[0] == '\0' && (page->outgoing.call.escalates_ms > 0 ||
-                                                   page->outgoing.call.handle.n > 0);
-    }
     service_page_set_handle(g, p, page->outgoing.call.handle, out_arena(out));
-}
-
-/* ---- serialization and merging ---- */
-
-/* Writes one record as a JSON array: [target, integration, node, page count, last follow-up, owner,
- * key, reopened_n, open_until_s, level, address, triggered_wall_ms, self_repeating, sent_wall_ms].
- * Trailing zeros and empty strings are omitted, so that the mirror fits into one packet. */
-static void write_record(struct json_writer *w, const struct sent_page *p, bool for_mirror)
-{
-    bool address = for_mirror ? service_page_address_is_encrypted(p) : p->address != NULL;
-    bool from_triggered = p->triggered_wall_ms > 0 || p->self_repeating || p->sent_wall_ms > 0;
-    bool from_address = address || from_triggered;
-    bool from_open = p->open_until_s > 0 || from_address;
-    bool from_reopened = p->reopened_n > 0 || from_open;
-    bool from_key = p->key[0] != '\0' || from_reopened;
-    bool from_owner = p->owner > 0 || from_key;
-
-    json_open_array(w);
-    json_add_str(w, str_from(p->target));
-    json_add_str(w, str_from(p->integration));
-    json_add_str(w, str_from(p->by));
-    json_add_u64(w, p->page_count);
-    if (p->last_sent > 0 || from_owner)
-        json_add_u64(w, p->last_sent);
-    if (from_owner)
-        json_add_u64(w, p->owner);
-    if (from_key)
-        json_add_str(w, str_from(p->key));
-    if (from_reopened)
-        json_add_u64(w, p->reopened_n);
-    if (from_open) {
-        json_add_u64(w, p->open_until_s);
-        json_add_u64(w, p->level);
-    }
-    if (from_address)
-        json_add_str(w, address ? str_from(p->address) : STR_EMPTY);
-    if (from_triggered)
-        json_add_u64(w, (uint64_t)p->triggered_wall_ms);
-    if (p->self_repeating || p->sent_wall_ms > 0)
-        json_add_u64(w, p->self_repeating);
-    if (p->sent_wall_ms > 0)
-        json_add_u64(w, (uint64_t)p->sent_wall_ms);
-    json_close_array(w);
-}
-
-void sent_pages_write(struct json_writer *w, const struct sent_page_list *l, bool for_mirror)
-{
-    if (l->n == 0)
-        return;
-    json_key_array(w, "paged");
-    VEC_EACH (l, struct sent_page *, p)
-        write_record(w, *p, for_mirror);
-    json_close_array(w);
-}
-
-static struct str string_at(const struct json_view *list, size_t i, size_t max)
-{
-    return i < list->n && list->v[i].kind == JSON_STRING ? str_sub(list->v[i].text, 0, max)
-                                                         : STR_EMPTY;
-}
-
-static uint64_t number_at(const struct json_view *list, size_t i)
-{
-    uint64_t v;
-
-    return i < list->n && json_view_u64(&list->v[i], &v) ? v : 0;
-}
-
-void sent_pages_read(const struct json_view *list, struct sent_page_list *ret)
-{
-    JSON_VIEW_EACH (list, it) {
-        struct str target, entry, by, address;
-        struct sent_page *p;
-
-        if (ret->n >= SENT_PAGES_MAX || !json_view_is(it, JSON_ARRAY))
-            continue;
-        target = string_at(it, 0, SIZE_MAX);
-        entry = string_at(it, 1, SIZE_MAX);
-        by = string_at(it, 2, IDENTITY_NAME_MAX);
-        if (target.n == 0 || entry.n == 0 || number_at(it, 4) > NOTICE_RESOLVED)
-            continue;
-        p = new_sent_page(target, entry, string_at(it, 6, DEDUP_KEY_N));
-        memcpy(p->by, by.p, by.n);
-        p->page_count = number_at(it, 3);
-        p->last_sent = (unsigned)number_at(it, 4);
-        p->owner = number_at(it, 5);
-        p->reopened_n = number_at(it, 7);
-        p->open_until_s = number_at(it, 8) & INT64_MAX;
-        p->level = number_at(it, 9);
-        address = string_at(it, 10, (size_t)2 * PAGE_ADDRESS_MAX);
-        p->address = address.n > 0 ? xstrndup(address.p, address.n) : NULL;
-        p->triggered_wall_ms = (int64_t)(number_at(it, 11) & INT64_MAX);
-        p->self_repeating = number_at(it, 12) != 0;
-        p->sent_wall_ms = (int64_t)(number_at(it, 13) & (INT64_MAX / 2));
-        *VEC_PUSH(ret) = p;
-    }
-}
-
-/* The record with the higher page count wins, and then the one with the later follow-up in enum
- * notice_event. If two nodes sent the page, the first by name wins, so that only one follows up. */
-static bool supersedes(const struct sent_page *a, const struct sent_page *b)
-{
-    if (a->page_count != b->page_count)
-        return a->page_count > b->page_count;
-    return a->last_sent != b->last_sent ? a->last_sent > b->last_sent : strcmp(a->by, b->by) < 0;
 }
 
 void sent_pages_keep_later(struct global *g, struct incident *i, const struct incident *remote)
 {
     VEC_EACH (&remote->paged, struct sent_page *, it) {
         const struct sent_page *other = *it;
-        struct sent_page *p = find(&i->paged, other->target, other->integration, other->key);
+        struct sent_page *p =
+            sent_page_find(&i->paged, other->target, other->integration, other->key);
 
         if (p != NULL && other->last_sent == NOTICE_RESOLVED && p->last_sent == NOTICE_PAGE &&
             str_eq_c(str_from(p->by), node_name(g)) && strcmp(p->by, other->by) != 0 &&
-            supersedes(other, p) && remote->resolved && p->sent_wall_ms > other->sent_wall_ms &&
+            sent_page_supersedes(other, p) && remote->resolved &&
+            p->sent_wall_ms > other->sent_wall_ms &&
             (p->sent_wall_ms > remote->resolved_wall_ms ||
              other->reopened_n >= other->page_count)) {
-            p->page_count = other->page_count + 1;
+            facts_page_follows(p, other);
             incident_changed(g, i);
         }
     }
 }
 
-bool sent_pages_merge(struct incident *i, const struct sent_page_list *incoming)
+/* ---- scheduling follow-ups ---- */
+
+/* No event reports that this node has caught up with an edge, so the caller must check again. */
+static bool reopen_notice_may_send(struct global *g, struct incident *i, const struct sent_page *p)
 {
-    bool changed = false;
+    struct gathered of;
 
-    VEC_EACH (incoming, struct sent_page *, it) {
-        const struct sent_page *other = *it;
-        struct sent_page *p = find(&i->paged, other->target, other->integration, other->key);
-        bool is_new = p == NULL;
-
-        if (is_new && i->paged.n >= SENT_PAGES_MAX)
-            continue;
-        if (is_new)
-            *VEC_PUSH(&i->paged) = p = new_sent_page(
-                str_from(other->target), str_from(other->integration), str_from(other->key));
-        changed |= RAISE(p->reopened_n, other->reopened_n);
-        changed |= RAISE(p->triggered_wall_ms, other->triggered_wall_ms);
-        if (!is_new && !supersedes(other, p))
-            continue;
-        memcpy(p->by, other->by, sizeof(p->by));
-        if (other->page_count > p->page_count) {
-            /* Older releases do not send these fields, so copy them only for a newer page. */
-            p->open_until_s = other->open_until_s;
-            p->level = other->level;
-            p->sent_wall_ms = other->sent_wall_ms;
-        }
-        if (other->address != NULL && (p->address == NULL || other->page_count > p->page_count)) {
-            free(p->address);
-            p->address = xstrdup(other->address);
-        }
-        p->self_repeating |= other->self_repeating;
-        p->page_count = other->page_count;
-        p->owner = other->owner;
-        p->last_sent = other->last_sent;
-        changed = true;
+    if (!incident_is_known_to_fire(g, i))
+        return false;
+    if (pager_role(g, i) == PAGER_SELF && cause_interrupts(decision_of(g, i).next.cause) &&
+        decision_owes_reopening(g, i)) {
+        reconcile_schedule(g, i);
+        return false;
     }
-    return changed;
-}
-
-/* ---- deciding which follow-up is due ---- */
-
-bool sent_page_is_replaced(const struct incident *i, const struct sent_page *p)
-{
-    bool later = false;
-
-    VEC_EACH (&i->paged, struct sent_page *, it) {
-        const struct sent_page *q = *it;
-
-        if (later && strcmp(q->target, p->target) == 0 &&
-            strcmp(q->integration, p->integration) == 0)
-            return true;
-        later |= q == p;
-    }
-    return false;
-}
-
-static const struct ack *last_ack(const struct incident *i)
-{
-    const struct ack *last = NULL;
-
-    VEC_EACH (&i->acks, const struct ack, a) {
-        if (!a->revoked && (last == NULL || a->at_mono_ms >= last->at_mono_ms))
-            last = a;
-    }
-    return last;
-}
-
-/* Returns whether the recipient gave the acknowledgement, and so need not be notified of it. A
- * service that keeps the page open must be updated anyway. */
-static bool has_given(const struct sent_page *p, const struct ack *a)
-{
-    return p->key[0] == '\0' && a->user[0] != '\0' && str_eq_c(target_user(p->target), a->user);
-}
-
-/* Returns whether the page has an Acknowledge button that a follow-up has to remove. */
-static bool shows_button(const struct global *g, const struct sent_page *p)
-{
-    const struct receiver_integration *to = p->self_repeating ? sent_page_integration(g, p) : NULL;
-
-    return to != NULL && to->has_buttons;
-}
-
-/* Returns whether the recipient is still responsible for the incident after a reassignment. */
-static bool is_still_responsible(const struct global *g, const struct incident *i,
-                                 const struct sent_page *p)
-{
-    struct str user = str_sub(str_from(p->target), 0, str_find_char(str_from(p->target), '/'));
-
-    return i->owner.user[0] != '\0' ? str_eq_c(user, i->owner.user)
-                                    : targets_policy_includes(g, i->team, str_from(p->target));
-}
-
-/* Returns how much of a flapping incident's long wait had passed at a site that was cut off. */
-static int64_t waited_at_site_ms(const struct global *g, const struct incident *i)
-{
-    if (!i->resolved || !incident_is_flapping(i))
-        return 0;
-    return min_i64(incident_end_backlog_ms(i),
-                   max_i64(0, node_config(g)->reopen_window_ms - RESOLVED_DELAY_MS));
-}
-
-/* M1: the resolved notification waits while a resolve is in doubt. */
-static struct followup after_doubt(const struct global *g, const struct incident *i,
-                                   struct followup f)
-{
-    if (f.event == NOTICE_RESOLVED && !i->forced)
-        f.due_mono_ms = max_i64(f.due_mono_ms, incident_doubt_until_mono(g, i));
-    return f;
-}
-
-static struct followup due_followup(const struct global *g, const struct incident *i,
-                                    const struct sent_page *p)
-{
-    const struct ack *ack = incident_acked(i) ? last_ack(i) : NULL;
-    int64_t reopened_mono_ms;
-
-    if (i->history_only)
-        return (struct followup){.event = NOTICE_PAGE};
-    reopened_mono_ms = reopen_notice_due_mono(g, i, p);
-    return followup_next(&(struct followup_state){
-        .last_sent = p->last_sent,
-        .replaced = p->key[0] != '\0' && sent_page_is_replaced(i, p),
-        .reassigned = i->owner.n > p->owner && !is_still_responsible(g, i, p),
-        .follows_to_end =
-            p->key[0] == '\0' && node_now(g).wall_ms - i->resolved_wall_ms < FOLLOWUP_RETRY_MS,
-        .resolved = i->resolved,
-        .resolved_mono_ms = i->resolved_mono_ms - waited_at_site_ms(g, i),
-        .forced = i->forced,
-        .flapping = i->resolved && incident_is_flapping(i),
-        .wants_resolved = i->resolved && sent_page_wants_resolved(g, p),
-        .reopen_window_ms = node_config(g)->reopen_window_ms,
-        .acknowledged = ack != NULL && !responder_target_is_pending(i, p->target) &&
-                        (!has_given(p, ack) || shows_button(g, p)),
-        .acknowledged_mono_ms = ack != NULL ? max_i64(0, ack->at_mono_ms) : 0,
-        .reopened = reopened_mono_ms != TIME_NEVER,
-        .reopened_mono_ms = reopened_mono_ms});
+    return decide_followup(decision_input(&of, g, i, INPUT_FOLLOWUPS), p).event == NOTICE_REOPENED;
 }
 
 static bool was_paged_by_this_node(const struct global *g, const struct sent_page *p)
@@ -569,15 +301,12 @@ static int64_t wake_mono_ms(const struct global *g, const struct followup_messag
 }
 
 /* Records that the recipient's page is open again. A service such as PagerDuty has opened a new
- * alert, so it still needs a separate follow-up for any acknowledgement. The page count is
- * incremented, because sent_pages_merge would otherwise prefer another node's record that still
- * shows the page as resolved. */
+ * alert, so it still needs a separate follow-up for any acknowledgement. */
 static void record_reopened(const struct global *g, const struct incident *i, struct sent_page *p)
 {
-    (void)snprintf(p->by, sizeof(p->by), "%s", node_name(g));
-    p->reopened_n = p->page_count++;
-    p->sent_wall_ms = node_now(g).wall_ms;
-    p->last_sent = followup_after_reopened(incident_acked(i), p->key[0] != '\0');
+    facts_reopening_sent(p, node_name(g),
+                         followup_after_reopened(incident_acked(i), p->key[0] != '\0'),
+                         node_now(g));
     service_page_resume(g, i, p, 0);
 }
 
@@ -611,13 +340,13 @@ static void withdraw(struct global *g, struct followup_message *m, enum notice_e
 
     if (attempt_may_have_arrived(&m->outgoing.attempt) && m->event == NOTICE_RESOLVED &&
         !notice_event_closes(next)) {
-        p->last_sent = m->event;
+        facts_followup_sent(p, m->event);
         incident_changed(g, m->incident);
     } else if (attempt_may_have_arrived(&m->outgoing.attempt) && m->event == NOTICE_REOPENED) {
         record_reopened(g, m->incident, p);
         incident_changed(g, m->incident);
     } else if (m->event == NOTICE_RESOLVED && may_have_notified_elsewhere(g, m)) {
-        p->maybe_resolved_n = p->page_count;
+        facts_resolved_in_doubt(p);
         incident_changed(g, m->incident);
     }
 
@@ -626,11 +355,14 @@ static void withdraw(struct global *g, struct followup_message *m, enum notice_e
 
 void followups_review(struct global *g, struct incident *i, struct out *out)
 {
-    if (!node_context(g)->started)
+    struct gathered of;
+
+    if (!node_context(g)->started || i->paged.n == 0 || i->history_only)
         return;
+    (void)decision_input(&of, g, i, INPUT_FOLLOWUPS);
     VEC_EACH (&i->paged, struct sent_page *, it) {
         struct sent_page *p = *it;
-        struct followup o = after_doubt(g, i, due_followup(g, i, p));
+        struct followup o = decide_followup(&of.in, p);
 
         if (p->message != NULL && outbox_is_in_flight(&p->message->outgoing))
             continue; /* Wait for the response before changing this follow-up. */
@@ -640,7 +372,7 @@ void followups_review(struct global *g, struct incident *i, struct out *out)
               (o.due_mono_ms < p->message->due_mono_ms ||
                (o.event == NOTICE_RESOLVED && o.due_mono_ms != p->message->due_mono_ms))))) {
             withdraw(g, p->message, o.event, out);
-            o = after_doubt(g, i, due_followup(g, i, p));
+            o = decide_followup(&of.in, p);
         }
         if (o.event == NOTICE_PAGE || p->message != NULL)
             continue;
@@ -667,7 +399,7 @@ static void finish(struct global *g, struct followup_message *m, struct out *out
     /* The follow-up does not count if a page was sent since the last try, because that page may
      * have reopened the service's alert. */
     else if (m->to->key[0] == '\0' || m->to->page_count == m->pages_n)
-        m->to->last_sent = m->event;
+        facts_followup_sent(m->to, m->event);
     free_message(g, m, out);
     incident_changed(g, i); /* Triggers a review, which schedules the next follow-up. */
 }
@@ -740,16 +472,7 @@ static void on_finished(void *g, struct outbox_message *outgoing, enum attempt_s
 const struct receiver_integration *sent_page_integration(const struct global *g,
                                                          const struct sent_page *p)
 {
-    const struct receiver *r = target_receiver(node_config(g), str_from(p->target), NULL);
-
-    for (size_t n = 0; r != NULL && n < r->n; n++) {
-        char entry[64];
-
-        (void)snprintf(entry, sizeof(entry), "%s[%zu]", r->v[n].integration->name, r->v[n].index);
-        if (strcmp(entry, p->integration) == 0)
-            return &r->v[n];
-    }
-    return NULL;
+    return target_integration(g, p->target, p->integration);
 }
 
 bool sent_page_wants_resolved(const struct global *g, const struct sent_page *p)
@@ -757,16 +480,6 @@ bool sent_page_wants_resolved(const struct global *g, const struct sent_page *p)
     const struct receiver_integration *to = sent_page_integration(g, p);
 
     return to != NULL && notice_is_wanted(to, NOTICE_RESOLVED);
-}
-
-bool sent_pages_show_resolved(const struct incident *i)
-{
-    VEC_EACH (&i->paged, struct sent_page *, p) {
-        if ((*p)->last_sent == NOTICE_RESOLVED && (*p)->reopened_n < (*p)->page_count &&
-            (*p)->before_reopen_n < (*p)->page_count)
-            return true;
-    }
-    return false;
 }
 
 bool sent_pages_await_resolved(const struct global *g, const struct sent_page_list *l)
@@ -856,7 +569,7 @@ static int64_t prepare(void *g, struct outbox_message *outgoing, struct now now,
     }
     if (!notice_is_wanted(to, m->event) ||
         (next != NULL && next->last != m->incident &&
-         find(&next->last->paged, m->to->target, m->to->integration, "") != NULL)) {
+         sent_page_find(&next->last->paged, m->to->target, m->to->integration, "") != NULL)) {
         finish(g, m, out);
         return TIME_NEVER;
     }

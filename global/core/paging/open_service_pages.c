@@ -2,6 +2,7 @@
 
 #include "common/base/aead.h"
 #include "common/base/vec.h"
+#include "common/core/integrations/pinned_destination.h"
 #include "global/core/config/config.h"
 #include "global/core/node/node.h"
 #include "global/core/paging/followups.h"
@@ -9,11 +10,10 @@
 #include "global/core/paging/targets.h"
 
 #define PURPOSE STR("tocsin page address")
-/* The first character of a stored address indicates how the rest is encoded. */
-#define ENCRYPTED 'e'
-#define PLAIN 'p'
 /* The handle follows the address's last terminator (pinned_destination.c) and this character. */
 #define HANDLE_MARK '\x1e'
+
+_Static_assert(STORED_ADDRESS_MAX == 2 * PAGE_ADDRESS_MAX, "an encrypted address must fit");
 
 /* ---- storing the page's address ---- */
 
@@ -21,32 +21,27 @@ static void set_address(const struct global *g, struct sent_page *p, struct str 
 {
     struct buf b CLEARED = BUF_EMPTY;
 
-    free(p->address);
-    p->address = NULL;
-    if (address.n == 0)
+    if (address.n == 0) {
+        facts_service_address(p, address);
         return;
-    buf_add_char(&b, ENCRYPTED);
+    }
+    buf_add_char(&b, ADDRESS_ENCRYPTED);
     if (node_config(g)->secret.n == 0 ||
         !aead_encrypt(&b, node_config(g)->secret, PURPOSE, address)) {
         buf_reset(&b);
-        buf_add_char(&b, PLAIN);
+        buf_add_char(&b, ADDRESS_PLAIN);
         buf_add_str(&b, address);
     }
-    p->address = xstrndup(b.p, b.n);
-}
-
-bool service_page_address_is_encrypted(const struct sent_page *p)
-{
-    return p->address != NULL && p->address[0] == ENCRYPTED;
+    facts_service_address(p, buf_str(&b));
 }
 
 static struct str stored_text(const struct global *g, const struct sent_page *p, struct arena *a)
 {
     struct buf b CLEARED = BUF_EMPTY;
 
-    if (p->address != NULL && p->address[0] == PLAIN)
+    if (p->address != NULL && p->address[0] == ADDRESS_PLAIN)
         return arena_str(a, str_from(p->address + 1));
-    if (service_page_address_is_encrypted(p) &&
+    if (p->address != NULL && p->address[0] == ADDRESS_ENCRYPTED &&
         aead_decrypt(&b, node_config(g)->secret, PURPOSE, str_from(p->address + 1)))
         return arena_str(a, buf_str(&b));
     return STR_EMPTY;
@@ -108,9 +103,8 @@ static bool is_open(const struct global *g, const struct incident *i, const stru
  * levels to decide whether the service needs a new page. */
 static bool is_plain_repeat(const struct page *page, const struct notice_page *notice)
 {
-    return strstr(page->reason, REMINDER_SUFFIX) != NULL ||
-           strcmp(page->reason, "ack_ended") == 0 ||
-           (strcmp(page->reason, "step") == 0 && notice->by.n == 0);
+    return page->reason.reminder > 0 || reason_is(&page->reason, REASON_ACK_ENDED) ||
+           (reason_is(&page->reason, REASON_STEP) && notice->by.n == 0);
 }
 
 void service_page_continue(const struct global *g, const struct page *page, struct notice_page *ret,
@@ -136,8 +130,8 @@ void service_page_continue(const struct global *g, const struct page *page, stru
 
 static void set_open_period(const struct global *g, struct sent_page *p, int64_t ms, uint64_t level)
 {
-    p->open_until_s = ms > 0 ? (uint64_t)((node_now(g).wall_ms + ms) / MS_PER_S) : 0;
-    p->level = ms > 0 ? level : 0;
+    facts_service_open(p, ms > 0 ? (uint64_t)((node_now(g).wall_ms + ms) / MS_PER_S) : 0,
+                       ms > 0 ? level : 0);
 }
 
 void service_page_begin(const struct global *g, const struct page *page, struct sent_page *p)

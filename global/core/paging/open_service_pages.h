@@ -33,7 +33,6 @@ void service_page_resume(const struct global *g, const struct incident *i, struc
 /* Returns the stored address of the page, or "" if there is none or it was encrypted with a
  * different cluster secret. */
 struct str service_page_address(const struct global *g, const struct sent_page *p, struct arena *a);
-bool service_page_address_is_encrypted(const struct sent_page *p);
 
 /* The handle of the latest message (integration_call.handle) is stored and encrypted together with
  * the address. Setting an empty handle has no effect. */

@@ -20,7 +20,6 @@
 #include "global/core/paging/followups.h"
 #include "global/core/paging/open_service_pages.h"
 #include "global/core/paging/pages.h"
-#include "global/core/paging/responders.h"
 #include "global/core/paging/targets.h"
 #include "global/core/replication/node_status.h"
 #include "global/core/sites/reported_alerts.h"
@@ -236,14 +235,10 @@ static const struct notice *build_notice(const struct global *g, const struct in
 static struct str displayed_reason(const struct page *p, struct arena *a)
 {
     VEC_EACH (&p->incident->actions, const struct incident_action, d) {
-        struct str prefix = arena_fmt(a, "responder:%u", d->n);
-
-        /* The number may be followed by a reminder suffix, but not by more digits. */
-        if (action_is(d, ACTION_REASSIGNED) && str_starts(str_from(p->reason), prefix) &&
-            strspn(p->reason + prefix.n, "0123456789") == 0)
-            return arena_fmt(a, "given:%u%s", d->n, p->reason + prefix.n);
+        if (action_is(d, ACTION_REASSIGNED) && request_has_page(d, &p->reason))
+            return arena_fmt(a, "given:%u%s", d->n, p->reason.text + p->reason.redial_at);
     }
-    return str_from(p->reason);
+    return str_from(p->reason.text);
 }
 
 static bool is_step_after_action(const struct position *at, const struct incident_action *d)
@@ -258,13 +253,13 @@ static bool is_step_after_action(const struct position *at, const struct inciden
 
 static bool is_caused_by(const struct page *p, const struct incident_action *d)
 {
-    if (is_responder_reason(p->reason))
-        return responder_request(p->incident, p->reason) == d;
-    if (strcmp(p->reason, "owner") == 0)
+    if (p->reason.kind == REASON_REQUEST)
+        return request_of_page(&p->incident->facts, &p->reason) == d;
+    if (reason_is(&p->reason, REASON_OWNER))
         return action_is(d, ACTION_REASSIGNED) && strcmp(d->name, p->incident->team_name) == 0;
-    if (strcmp(p->reason, "urgency") == 0)
+    if (reason_is(&p->reason, REASON_URGENCY))
         return d->urgent && d->at.lap + 1 == p->at.lap;
-    return strcmp(p->reason, "step") == 0 && action_is(d, ACTION_ESCALATED) &&
+    return reason_is(&p->reason, REASON_STEP) && action_is(d, ACTION_ESCALATED) &&
            is_step_after_action(&p->at, d);
 }
 
@@ -407,7 +402,7 @@ struct digest_entry page_digest_entry(const struct global *g, const struct page 
     struct digest_entry ret = entry_of(p->incident, page_details(g, p, a));
 
     /* A request from a person must not get lost among the incidents that are only counted. */
-    if (is_responder_reason(p->reason) || system_alert_is_manual(p->incident->system))
+    if (p->reason.kind == REASON_REQUEST || system_alert_is_manual(p->incident->system))
         ret.rank += SEVERITY_CRITICAL;
     return ret;
 }

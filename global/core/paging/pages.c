@@ -14,16 +14,13 @@
 #include "global/core/node/outboxes.h"
 #include "global/core/paging/answers.h"
 #include "global/core/paging/button_tokens.h"
-#include "global/core/paging/deliveries.h"
-#include "global/core/paging/escalate.h"
 #include "global/core/paging/followups.h"
 #include "global/core/paging/page_content.h"
 #include "global/core/paging/page_remarks.h"
 #include "global/core/paging/paging_node_selection.h"
 #include "global/core/paging/phone_opt_outs.h"
-#include "global/core/paging/responders.h"
+#include "global/core/paging/reconcile.h"
 #include "global/core/paging/targets.h"
-#include "global/core/paging/undelivered_fallback.h"
 #include "global/core/paging/unreachable_sites.h"
 #include "global/core/replication/cluster.h"
 #include "global/core/replication/node_status.h"
@@ -42,7 +39,7 @@ static struct page *page_of(struct outbox_message *m)
 
 static struct mark *mark_of(const struct page *p)
 {
-    return mark_find(p->incident, str_from(p->target), str_from(p->reason));
+    return mark_find(&p->incident->marks, str_from(p->target), &p->reason);
 }
 
 /* Frees the page. Unless `out` is NULL, its request is canceled if it is in flight. */
@@ -51,7 +48,6 @@ static void free_page(struct global *g, struct page *p, struct out *out)
     outbox_remove(outbox(g), &p->outgoing, out);
     TAILQ_REMOVE(&p->incident->pages, p, link);
     free(p->target);
-    free(p->reason);
     free(p);
 }
 
@@ -67,7 +63,7 @@ static void add_ledger_row(struct out *out, enum ledger_verdict verdict, const s
                                          .target = str_from(p->target),
                                          .what = p->outgoing.attempt.entry,
                                          .seq = p->outgoing.attempt.tries,
-                                         .reason = str_from(p->reason),
+                                         .reason = str_from(p->reason.text),
                                          .cause = str_from(cause)});
 }
 
@@ -77,7 +73,7 @@ static void drop_page(struct global *g, struct page *p, const char *cause, struc
 
     if (m != NULL &&
         (outbox_is_in_flight(&p->outgoing) || attempt_may_have_arrived(&p->outgoing.attempt)))
-        m->maybe_sent = true;
+        facts_page_in_doubt(m);
     if (m != NULL && p->outgoing.duplicate_cause[0] != '\0')
         m->duplicate_cause = p->outgoing.duplicate_cause;
     if (m != NULL && attempt_may_have_arrived(&p->outgoing.attempt))
@@ -111,8 +107,7 @@ static void reset_marks(const struct global *g, struct incident *i, struct str e
             if (!str_eq(entry_name(m->target, &r->v[n], a), entry))
                 continue;
             m->accepted_by &= ~integration_bit(n);
-            m->done = false;
-            m->maybe_sent = true;
+            facts_page_deferred(m);
         }
     }
 }
@@ -129,23 +124,9 @@ static void cancel_mail_retries(struct global *g, struct incident *i, struct out
         reset_marks(g, i, entry, out_arena(out));
 }
 
-/* Returns whether pages with this reason should still be sent. */
-static bool is_wanted(const struct global *g, const struct incident *i, const char *reason)
-{
-    enum page_gate gate = incident_gate(g, i);
-
-    if (gate == GATE_RESOLVED || i->at.step < 0)
-        return false;
-    if (gate == GATE_SUPPORT_HOURS && !incident_pages_are_deferred(g, i))
-        gate = GATE_OPEN;
-    return gate == GATE_OPEN && !escalate_is_restarting(i) && !escalate_step_is_interrupted(i)
-               ? !responder_is_done(i, reason)
-               : responder_waits(i, reason);
-}
-
 bool page_is_owed(const struct global *g, const struct incident *i, const struct mark *m)
 {
-    return !m->done && !m->failed && is_wanted(g, i, m->reason);
+    return !m->done && !m->failed && decision_owes_page(g, i, &m->reason);
 }
 
 /* Drops the incident's pages and cancels their requests as far as possible. A canceled request may
@@ -159,10 +140,11 @@ void pages_drop(struct global *g, struct incident *i, const char *cause, struct 
     struct page *p, *next;
 
     TAILQ_FOREACH_SAFE (p, &i->pages, link, next) {
-        if (!is_ack || (!responder_waits(i, p->reason) && !outbox_is_in_flight(&p->outgoing)))
+        if (!is_ack ||
+            (request_of_page(&i->facts, &p->reason) == NULL && !outbox_is_in_flight(&p->outgoing)))
             drop_page(g, p, cause, out);
     }
-    if (out != NULL && incident_acked(i) && !responders_wait(i))
+    if (out != NULL && incident_acked(i) && !requests_wait(&i->facts))
         cancel_mail_retries(g, i, out);
 }
 
@@ -171,10 +153,10 @@ void pages_drop_waiting(struct global *g, struct incident *i, const char *cause,
     struct page *p, *next;
 
     TAILQ_FOREACH_SAFE (p, &i->pages, link, next) {
-        if (!outbox_is_in_flight(&p->outgoing) && !is_wanted(g, i, p->reason))
+        if (!outbox_is_in_flight(&p->outgoing) && !decision_owes_page(g, i, &p->reason))
             drop_page(g, p, cause, out);
     }
-    if (!responders_wait(i))
+    if (!requests_wait(&i->facts))
         cancel_mail_retries(g, i, out);
 }
 
@@ -185,7 +167,7 @@ void pages_drop_waiting(struct global *g, struct incident *i, const char *cause,
 static bool was_due_while_resolved(const struct global *g, const struct incident *i, struct mark *m)
 {
     return m->due_wall_ms != 0 && i->begun_mono_ms == node_now(g).mono_ms &&
-           i->reopened_mono_ms == i->begun_mono_ms && mark_due_mono(g, m) > i->resolved_mono_ms &&
+           i->reopened_mono_ms == i->begun_mono_ms && m->due_mono_ms > i->resolved_mono_ms &&
            !pager_may_have_missed_claim(g, i, i->begun_mono_ms);
 }
 
@@ -193,7 +175,7 @@ static bool was_due_while_resolved(const struct global *g, const struct incident
 static const char *duplicate_cause_of(const struct global *g, const struct incident *i,
                                       struct mark *m)
 {
-    if (mark_due_mono(g, m) > node_now(g).mono_ms)
+    if (m->due_mono_ms > node_now(g).mono_ms)
         return "";
     if (m->maybe_sent)
         return "ambiguous_send";
@@ -217,7 +199,7 @@ static void page_key(const struct global *g, const struct incident *i, const str
     char hex[2 * SHA256_BYTES + 1];
     struct str name =
         arena_fmt(a, "%s|%lu|%u|%u|%d|%.200s|%s|%zu", i->id, i->generation, i->at.phase,
-                  i->at.round, i->at.step, m->target, m->reason, integration);
+                  i->at.round, i->at.step, m->target, m->reason.text, integration);
 
     /* Partitioned nodes can use the same round number in different laps. */
     if (i->at.lap > 0 && node_config(g)->nodes_n > 1 && node_lacking(g, CAN_OUTRANK).n == 0)
@@ -231,7 +213,7 @@ static void make_page(struct global *g, struct incident *i, struct mark *m, size
                       struct arena *a)
 {
     struct page *p = xcalloc(1, sizeof(*p));
-    const struct incident_action *request = responder_request(i, m->reason);
+    const struct incident_action *request = request_of_page(&i->facts, &m->reason);
     int64_t known_ms =
         max_i64(i->step_received_mono_ms,
                 request != NULL && i->system != NULL ? request->received_mono_ms : 0);
@@ -240,16 +222,16 @@ static void make_page(struct global *g, struct incident *i, struct mark *m, size
     /* Another node created the mark and is probably sending this page, so wait to avoid a
      * duplicate. */
     if (!m->own && i->claim == CLAIM_OTHER)
-        at = max_i64(at, max_i64(known_ms, mark_due_mono(g, m)) + PAGE_TAKEOVER_WAIT_MS);
+        at = max_i64(at, max_i64(known_ms, m->due_mono_ms) + PAGE_TAKEOVER_WAIT_MS);
     else if (!m->own && !m->interrupted && pager_role(g, i) == PAGER_OTHER)
-        at = max_i64(at, mark_due_mono(g, m)) + PAGE_TAKEOVER_WAIT_MS;
+        at = max_i64(at, m->due_mono_ms) + PAGE_TAKEOVER_WAIT_MS;
     p->incident = i;
     p->generation = i->generation;
     p->at = i->at;
     p->target = xstrdup(m->target);
-    p->reason = xstrdup(m->reason);
+    p->reason = m->reason;
     p->integration = integration;
-    p->due_mono_ms = mark_due_mono(g, m);
+    p->due_mono_ms = m->due_mono_ms;
     outbox_add(outbox(g), &p->outgoing, incident_id(i));
     outbox_bind(outbox(g), &p->outgoing, node_config(g), STR_EMPTY, NULL, a);
     p->outgoing.duplicate_cause = duplicate_cause_of(g, i, m);
@@ -263,7 +245,7 @@ struct page *mark_next_page(const struct incident *i, const struct mark *m,
 {
     struct page *p = after != NULL ? TAILQ_NEXT(after, link) : TAILQ_FIRST(&i->pages);
 
-    while (p != NULL && (strcmp(p->target, m->target) != 0 || strcmp(p->reason, m->reason) != 0))
+    while (p != NULL && (strcmp(p->target, m->target) != 0 || !reason_eq(&p->reason, &m->reason)))
         p = TAILQ_NEXT(p, link);
     return p;
 }
@@ -278,7 +260,7 @@ bool page_is_sent_from_here(const struct incident *i, const struct mark *m)
     return m->interrupted || ((m->own || i->claim != CLAIM_OTHER) && has_pages(i, m));
 }
 
-void pages_drop_done(struct global *g, struct incident *i, struct out *out)
+static void pages_drop_done(struct global *g, struct incident *i, struct out *out)
 {
     struct page *p, *next;
 
@@ -286,7 +268,7 @@ void pages_drop_done(struct global *g, struct incident *i, struct out *out)
         struct mark *m = mark_of(p);
 
         if (m == NULL || m->done || m->failed ||
-            (!incident_acked(i) && responder_is_done(i, p->reason)))
+            (!incident_acked(i) && request_is_done(&i->facts, &p->reason)))
             drop_page(g, p, "superseded", out);
         else if (p->outgoing.queue != NULL && !outbox_is_in_flight(&p->outgoing) &&
                  incident_is_low_urgency(g, i) &&
@@ -295,7 +277,8 @@ void pages_drop_done(struct global *g, struct incident *i, struct out *out)
     }
 }
 
-void page_record_interrupted(struct global *g, struct incident *i, struct mark *m, struct out *out)
+static void page_record_interrupted(struct global *g, struct incident *i, struct mark *m,
+                                    struct out *out)
 {
     const struct receiver *r;
     bool interrupted = m->interrupted && node_context(g)->crashed;
@@ -303,8 +286,7 @@ void page_record_interrupted(struct global *g, struct incident *i, struct mark *
     m->interrupted = false;
     for (struct page *p = NULL; (p = mark_next_page(i, m, p)) != NULL;)
         interrupted &= p->outgoing.attempt.tries == 0;
-    if (!interrupted || m->done || m->failed ||
-        mark_due_mono(g, m) > node_context(g)->started_mono_ms)
+    if (!interrupted || m->done || m->failed || m->due_mono_ms > node_context(g)->started_mono_ms)
         return;
     r = target_receiver(node_config(g), str_from(m->target), NULL);
     for (size_t n = 0; r != NULL && n < r->n; n++) {
@@ -323,6 +305,43 @@ void pages_record_interrupted(struct global *g, struct incident *i, struct out *
         page_record_interrupted(g, i, m, out);
 }
 
+void pages_leave_step(struct global *g, struct incident *i, const bool *carried, struct out *out)
+{
+    struct page *p, *next;
+
+    if (carried == NULL)
+        pages_record_interrupted(g, i, out);
+    TAILQ_FOREACH_SAFE (p, &i->pages, link, next) {
+        const struct mark *m = mark_of(p);
+
+        if (m == NULL ||
+            !(mark_outlasts_steps(&i->facts, m) || (carried != NULL && carried[m - i->marks.v])))
+            drop_page(g, p, "superseded", out);
+    }
+}
+
+void pages_before_fact(struct global *g, struct incident *i, const struct new_fact *fact,
+                       struct out *out)
+{
+    struct mark *m = NULL;
+
+    if (fact->kind == FACT_STEP || fact->kind == FACT_RESET)
+        pages_leave_step(g, i, fact->kind == FACT_STEP ? fact->step.carried : NULL, out);
+    else if (fact->kind == FACT_PAGE_ADVANCED || fact->kind == FACT_PAGE_CANCELED ||
+             fact->kind == FACT_PAGE_FAILED)
+        m = mark_find(&i->marks, fact->page.target, &fact->page.reason);
+    if (m == NULL)
+        return;
+    if (fact->kind != FACT_PAGE_ADVANCED) {
+        page_record_interrupted(g, i, m, out);
+        return;
+    }
+    for (struct page *p = NULL; (p = mark_next_page(i, m, p)) != NULL;) {
+        p->due_mono_ms = node_now(g).mono_ms;
+        outbox_schedule(outbox(g), &p->outgoing, p->due_mono_ms);
+    }
+}
+
 /* Drops the pages that are no longer needed. Returns false if no new pages should be created. */
 static bool drop_unneeded(struct global *g, struct incident *i, struct out *out)
 {
@@ -330,7 +349,7 @@ static bool drop_unneeded(struct global *g, struct incident *i, struct out *out)
     /* During startup, rows that are not restored yet may contain an acknowledgement. */
     if (!node_context(g)->started)
         return false;
-    if (is_wanted(g, i, "step"))
+    if (decision_owes_page(g, i, &(struct reason){.kind = REASON_STEP}))
         return true;
     pages_record_interrupted(g, i, out);
     pages_drop_waiting(g, i,
@@ -338,37 +357,7 @@ static bool drop_unneeded(struct global *g, struct incident *i, struct out *out)
                        : incident_acked(i) ? "acked"
                                            : "suppressed",
                        out);
-    return i->at.step >= 0 && responders_wait(i);
-}
-
-/* Returns the receiver for the mark at index `mark`, or NULL if the receiver has no integrations or
- * is no longer configured, for example because it was renamed. In that case, the paging node pages
- * the step's current targets instead. Other nodes do nothing, because their configuration may
- * differ. */
-static const struct receiver *receiver_of(struct global *g, struct incident *i, size_t mark,
-                                          enum pager who, struct out *out)
-{
-    struct str target = str_from(i->marks.v[mark].target);
-    const struct receiver *r = target_receiver(node_config(g), target, NULL);
-    bool replaced;
-
-    if (r != NULL && r->n > 0)
-        return r;
-    if (who != PAGER_SELF)
-        return NULL;
-    replaced = targets_replace(g, i, target, str_from(i->marks.v[mark].reason));
-    i->marks.v[mark].failed = true;
-    if (replaced)
-        OUT_LOG(out, LOG_WARN, COMPONENT,
-                "recipient was removed from the configuration; paging the step's current "
-                "recipients instead",
-                KV("incident", incident_id(i)), KV("target", target));
-    else
-        OUT_LOG(out, LOG_ERROR, COMPONENT,
-                "cannot page the recipient because it has no integrations configured",
-                KV("incident", incident_id(i)), KV("target", target));
-    incident_changed(g, i);
-    return NULL;
+    return i->at.step >= 0 && requests_wait(&i->facts);
 }
 
 static bool is_too_urgent(const struct global *g, const struct incident *i, const char *target,
@@ -382,8 +371,7 @@ static bool is_too_urgent(const struct global *g, const struct incident *i, cons
  */
 static void skip_calls(struct global *g, struct incident *i, struct mark *m, struct out *out)
 {
-    m->done = m->partly_accepted;
-    m->failed = !m->done;
+    facts_page_finished(m, FAILURE_TOO_URGENT);
     if (m->failed &&
         receiver_only_calls(target_receiver(node_config(g), str_from(m->target), NULL))) {
         incident_add_entry(g, i, out, "page refused", str_from(m->target),
@@ -392,18 +380,16 @@ static void skip_calls(struct global *g, struct incident *i, struct mark *m, str
                 "skipped a phone call because the incident has low urgency",
                 KV("incident", incident_id(i)), KV("target", str_from(m->target)));
     }
-    if (m->failed)
-        person_avoid_call(g, i, str_from(m->target), str_from(m->reason));
     incident_changed(g, i);
 }
 
-static void make_pages(struct global *g, struct incident *i, size_t mark, const struct receiver *r,
-                       enum pager who, struct out *out)
+static void make_pages(struct global *g, struct incident *i, struct mark *m, enum pager who,
+                       struct out *out)
 {
-    struct mark *m = &i->marks.v[mark];
+    const struct receiver *r = target_receiver(node_config(g), str_from(m->target), NULL);
     bool skipped = false;
 
-    for (size_t n = 0; n < r->n; n++) {
+    for (size_t n = 0; r != NULL && n < r->n; n++) {
         if ((m->accepted_by & integration_bit(n)) != 0)
             continue;
         if (is_too_urgent(g, i, m->target, &r->v[n]))
@@ -428,15 +414,9 @@ void pages_review(struct global *g, struct incident *i, struct out *out)
     who = i->claim >= CLAIM_TAKEN_OVER ? PAGER_SELF : pager_role(g, i);
     if (who == PAGER_NONE)
         return;
-    for (size_t k = 0; k < i->marks.n; k++) { /* receiver_of may append marks during the loop. */
-        struct mark *m = &i->marks.v[k];
-        const struct receiver *r;
-
-        if (m->done || m->failed || has_pages(i, m) || !is_wanted(g, i, m->reason))
-            continue;
-        r = receiver_of(g, i, k, who, out);
-        if (r != NULL)
-            make_pages(g, i, k, r, who, out);
+    VEC_EACH (&i->marks, struct mark, m) {
+        if (!has_pages(i, m) && page_is_owed(g, i, m))
+            make_pages(g, i, m, who, out);
     }
 }
 
@@ -476,12 +456,8 @@ static void give_up(struct global *g, struct page *p, const char *cause, struct 
     else
         named_record_failure(g, i, p->target, p->sent_wall_ms);
     free_page(g, p, out);
-    if (m != NULL && !has_pages(i, m)) {
-        m->done = m->done || m->partly_accepted;
-        m->failed = !m->done;
-    }
-    if (m != NULL && m->failed)
-        person_use_next_method(g, i, str_from(m->target), str_from(m->reason));
+    if (m != NULL && !has_pages(i, m))
+        facts_page_finished(m, FAILURE_REJECTED);
     incident_changed(g, i);
 }
 
@@ -506,7 +482,7 @@ void pages_on_config(const struct global *g, const struct global_config *old)
                 same_receiver(old, node_config(g), str_from(m->target)))
                 continue;
             m->accepted_by = 0;
-            m->maybe_sent = true;
+            facts_page_in_doubt(m);
         }
     }
     VEC_CLEAR(&changed);
@@ -557,10 +533,10 @@ static void finish_replaced(struct global *g, const struct page *p, struct out *
             !replaces(p, old, p->outgoing.attempt.began_mono_ms))
             continue;
         drop_page(g, old, "superseded", out);
-        if (m->tried_after_ms == 0)
-            m->tried_after_ms = max_i64(1, p->outgoing.attempt.began_mono_ms - i->step_mono_ms);
+        facts_page_tried(m, p->outgoing.attempt.began_mono_ms - i->step_mono_ms);
         m->partly_accepted = true;
-        m->done = !has_pages(i, m);
+        if (!has_pages(i, m))
+            facts_page_finished(m, FAILURE_NONE);
     }
 }
 
@@ -569,7 +545,7 @@ static void accepted(struct global *g, struct page *p, struct out *out)
     struct incident *i = p->incident;
     struct mark *m = mark_of(p);
     struct str text =
-        arena_fmt(out_arena(out), "%s%s%s%s%s%s", p->reason, digest_remark(p, out_arena(out)),
+        arena_fmt(out_arena(out), "%s%s%s%s%s%s", p->reason.text, digest_remark(p, out_arena(out)),
                   incident_is_low_urgency(g, i) ? PAGE_REMARK_LOW_URGENCY : "",
                   p->outgoing.call.continues_open_page ? PAGE_REMARK_CONTINUES : "",
                   p->outgoing.duplicate_cause[0] != '\0' ? ", possible duplicate: " : "",
@@ -578,22 +554,25 @@ static void accepted(struct global *g, struct page *p, struct out *out)
     add_ledger_row(out, LEDGER_PAGED, p, p->outgoing.duplicate_cause);
     OUT_LOG(out, LOG_INFO, COMPONENT, "paged", KV("incident", incident_id(i)),
             KV("target", str_from(p->target)), KV("step", p->at.step + 1),
-            KV("round", p->at.round + 1), KV("reason", str_from(p->reason)),
+            KV("round", p->at.round + 1), KV("reason", str_from(p->reason.text)),
             KV("possible_duplicate", p->outgoing.duplicate_cause));
     incident_add_entry(g, i, out, "paged", str_from(p->target), text);
-    i->page_accepted = true;
-    deliveries_accept(g, i, p);
-    notified_add(&i->notified, str_from(p->target), true);
+    facts_page_accepted(
+        &i->facts,
+        &(struct page_outcome){str_from(p->dedup_key), p->target, p->reason,
+                               (unsigned)p->integration},
+        target_has_trait(node_config(g), str_from(p->target), TARGET_REPORTS_DELIVERY));
     sent_pages_add_own(g, p, out);
     finish_replaced(g, p, out);
     if (m != NULL && same_receiver(p->outgoing.config, node_config(g), str_from(p->target)))
         m->accepted_by |= integration_bit(p->integration);
     else if (m != NULL)
-        m->maybe_sent = true;
+        facts_page_in_doubt(m);
     free_page(g, p, out);
     if (m != NULL) {
         m->partly_accepted = true;
-        m->done = !has_pages(i, m);
+        if (!has_pages(i, m))
+            facts_page_finished(m, FAILURE_NONE);
     }
     incident_changed(g, i);
 }
@@ -615,7 +594,7 @@ static bool is_expired(void *g, const struct outbox_message *m, struct now now U
 {
     const struct page *p = page_of(unconst(m));
 
-    return escalate_retries_expired(g, p->incident) && !is_responder_reason(p->reason);
+    return incident_retries_expired(g, p->incident) && p->reason.kind != REASON_REQUEST;
 }
 
 static void on_finished(void *g, struct outbox_message *m, enum attempt_state result,
@@ -687,7 +666,7 @@ static int64_t prepare(void *g, struct outbox_message *m, struct now now, struct
     struct page *p = page_of(m);
     int64_t at;
 
-    if (!is_wanted(g, p->incident, p->reason)) {
+    if (!decision_owes_page(g, p->incident, &p->reason)) {
         drop_page(g, p, incident_acked(p->incident) ? "acked" : "no longer due", out);
         return TIME_NEVER;
     }
@@ -708,7 +687,8 @@ static int64_t prepare(void *g, struct outbox_message *m, struct now now, struct
     if (incident_is_unreachable(g, p->incident))
         m->duplicate_cause = SITE_SILENT_CAUSE;
     m->attempt.repeats = p->incident->page_accepted;
-    m->line_is_free = m->attempt.to->is_call && deliveries_latest_has_ended(g, p);
+    m->line_is_free = m->attempt.to->is_call &&
+                      deliveries_latest_has_ended(&p->incident->facts, p->target, p->integration);
     m->digest = digest_group_of(g, p->incident, p->target, m->attempt.to);
     return now.mono_ms + (m->is_sending && has_replacement(g, p) ? DUTY_RECHECK_MS : 0);
 }
@@ -732,7 +712,7 @@ static struct incident *unanswered_opener(const struct global *g, const struct p
     struct str id = outbox_series_opener(&p->outgoing), user = target_user(p->target);
     struct incident *i = id.n > 0 ? incident_get(g, id) : NULL;
 
-    if (i == NULL || i->resolved || (incident_acked(i) && !responders_await_user(i, user)) ||
+    if (i == NULL || i->resolved || (incident_acked(i) && !requests_await_user(&i->facts, user)) ||
         incident_is_low_urgency(g, i) != incident_is_low_urgency(g, p->incident))
         return NULL;
     return answer_scope(g, i, (struct message_ref){.user = user}).outdated == NULL ? i : NULL;
@@ -761,7 +741,7 @@ static const struct notice *build_digest(void *g, struct outbox_message *const *
                                              .count = ret->page->digest->count + has_opener,
                                              .at_wall_ms = now.wall_ms,
                                              .target = p->target,
-                                             .reason = k < n ? p->reason : none,
+                                             .reason = k < n ? p->reason.text : none,
                                              .key = k < n ? p->dedup_key : none,
                                              .integration = p->integration,
                                              .button_epoch = epoch};
@@ -787,12 +767,12 @@ static void on_sent(void *g, struct outbox_message *m, struct out *out)
     int64_t after_ms = node_now(g).mono_ms - p->incident->step_mono_ms;
 
     /* The usual wait for the commit does not count, so that steps keep their configured times. */
-    if (mark != NULL && mark->tried_after_ms == 0)
-        mark->tried_after_ms =
-            after_ms >= MS_PER_S &&
-                    (mark->own || is_responder_reason(p->reason) || m->digest != DIGEST_GROUP_NONE)
-                ? max_i64(1, after_ms + mark_time_offset_ms(g, p->incident, mark))
-                : 1;
+    if (after_ms >= MS_PER_S && p->reason.kind == REASON_REQUEST)
+        after_ms += incident_request_offset_ms(g, p->incident);
+    else if (after_ms < MS_PER_S || (mark != NULL && !mark->own && m->digest == DIGEST_GROUP_NONE))
+        after_ms = 1;
+    if (mark != NULL)
+        facts_page_tried(mark, after_ms);
     add_ledger_row(out, LEDGER_PAGE_SENT, p, m->duplicate_cause);
 }
 
@@ -810,16 +790,10 @@ static int64_t review_shutdown(void *g, struct now now UNUSED, struct out *out U
 
         if (!outbox_is_in_flight(sent) || m == NULL || m->maybe_sent)
             continue;
-        m->maybe_sent = true;
+        facts_page_in_doubt(m);
         incident_changed(g, p->incident);
     }
     return TIME_NEVER;
-}
-
-void page_make_due(struct global *g, struct page *p)
-{
-    p->due_mono_ms = node_now(g).mono_ms;
-    outbox_schedule(outbox(g), &p->outgoing, node_now(g).mono_ms);
 }
 
 bool pages_are_catching_up(const struct global *g, const struct incident *i)
@@ -830,8 +804,7 @@ bool pages_are_catching_up(const struct global *g, const struct incident *i)
         const struct mark *m = mark_of(p);
 
         if (m != NULL && m->own && m->due_wall_ms == 0 && p->held_mono_ms != 0 &&
-            mark_awaits_first_try(g, m) &&
-            node_now(g).mono_ms - p->held_mono_ms < DIGEST_INTERVAL_MS + TAKEOVER_MS)
+            mark_is_untried(m) && node_now(g).mono_ms - p->held_mono_ms < FIRST_TRY_MAX_MS)
             return true;
     }
     return false;

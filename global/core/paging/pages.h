@@ -1,4 +1,4 @@
-/* Sends this node's pages. For each pending mark (targets.h), this module creates and owns one
+/* Sends this node's pages. For each pending mark, this module creates and owns one
  * struct page per integration of the mark's receiver.
  *
  *   owed ──▶ due ──▶ waiting ──▶ in flight ──▶ accepted    the mark is done
@@ -12,7 +12,7 @@
  *   in flight  the request has been sent, and the response determines the next state
  *
  * A page is dropped in any state if the incident is acknowledged, resolved or suppressed, or if
- * the next step supersedes it. Pages for unanswered responder requests (responders.h) survive an
+ * the next step supersedes it. Pages for unanswered responder requests survive an
  * acknowledgement.
  *
  * Pages are not stored. After a restart, they are recreated from the marks. A page that may have
@@ -22,7 +22,7 @@
 
 #include "common/core/notify/outbox.h"
 #include "global/core/incident/incident.h"
-#include "global/core/paging/escalate.h"
+#include "global/core/paging/reconcile.h"
 
 /* If another node claimed the step, this node waits this long after learning of the step before it
  * sends a page that is still outstanding. */
@@ -35,7 +35,8 @@ struct page {
     struct incident *incident;
     uint64_t generation;
     struct position at;
-    char *target, *reason;
+    char *target;
+    struct reason reason;
     size_t integration; /* Index of the integration in the receiver. */
     char dedup_key[DEDUP_KEY_N + 1];
     /* Earliest send time under the user's notification rules, or 0 to send immediately. */
@@ -60,8 +61,11 @@ void pages_review(struct global *g, struct incident *i, struct out *out);
  * of its integrations have accepted the page. */
 void pages_on_config(const struct global *g, const struct global_config *old);
 void pages_drop(struct global *g, struct incident *i, const char *cause, struct out *out);
-/* Drops the pages whose mark is done, has failed or has been removed. */
-void pages_drop_done(struct global *g, struct incident *i, struct out *out);
+/* Updates the pages for a fact that is about to be recorded. */
+void pages_before_fact(struct global *g, struct incident *i, const struct new_fact *fact,
+                       struct out *out);
+/* Drops the pages that end with the current step. `carried` is as in struct step_fact. */
+void pages_leave_step(struct global *g, struct incident *i, const bool *carried, struct out *out);
 /* Drops the pages that are no longer wanted, except for those in flight. Their responses determine
  * whether they must be sent again if the incident reopens, so canceling them could cause a needless
  * duplicate. */
@@ -73,17 +77,13 @@ struct page *mark_next_page(const struct incident *i, const struct mark *m,
 bool page_is_owed(const struct global *g, const struct incident *i, const struct mark *m);
 /* Returns whether this node may be sending the mark's page, so that a crash would interrupt it. */
 bool page_is_sent_from_here(const struct incident *i, const struct mark *m);
-/* Call this when a mark's page is no longer needed. If a crash interrupted the page, it may have
- * been delivered, so it is recorded as sent and its recipient gets the follow-ups. */
-void page_record_interrupted(struct global *g, struct incident *i, struct mark *m, struct out *out);
-/* Does the same for all marks of the incident. */
+/* Call this when the pages are no longer needed. If a crash interrupted a page, it may have been
+ * delivered, so it is recorded as sent and its recipient gets the follow-ups. */
 void pages_record_interrupted(struct global *g, struct incident *i, struct out *out);
 
 /* Returns with which other messages the incident's messages to this integration are combined. */
 enum digest_group digest_group_of(const struct global *g, const struct incident *i,
                                   const char *target, const struct receiver_integration *to);
-/* Makes a page due immediately, ignoring the delay in its recipient's notification rules. */
-void page_make_due(struct global *g, struct page *p);
 /* Returns whether any page has been sent and is still waiting for the receiver's response. */
 bool pages_in_flight(const struct global *g);
 /* Returns whether an outage has kept a page of the step from its first attempt, and that page is

@@ -9,7 +9,7 @@
 #include "global/core/incident/system_alert.h"
 #include "global/core/incident/urgency.h"
 #include "global/core/node/node.h"
-#include "global/core/paging/escalate.h"
+#include "global/core/paging/reconcile.h"
 #include "global/core/paging/unreachable_sites.h"
 #include "global/core/replication/cluster.h"
 #include "global/core/replication/mirrors.h"
@@ -112,8 +112,7 @@ static bool reports_cleared(const struct mirror *m, const struct site *site)
     const struct json_view *o = NULL, *cleared = NULL;
     const struct stream *s;
 
-    if (site == NULL || !str_contains(m->body, STR("\"cleared\"")) ||
-        json_view_parse_object(m->body, a, &o, NULL) < 0 ||
+    if (site == NULL || !m->has_cleared || json_view_parse_object(m->body, a, &o, NULL) < 0 ||
         JSON_GET(o, NULL, INTO_OBJECT("cleared", &cleared)) < 0 || cleared == NULL)
         return false;
     TAILQ_FOREACH (s, &site->streams, site_link) {
@@ -524,16 +523,14 @@ bool pager_escalates_elsewhere(const struct global *g, const struct incident *i)
     }
     if (incident_acked(i) && !i->at.to_acker)
         add_remote_site_candidates(g, i, &c);
-    return c.winner.n > 0 && str_contains(mirror_find(g, c.winner, incident_id(i))->body,
-                                          STR("\"state\":\"triggered\""));
+    return c.winner.n > 0 && mirror_find(g, c.winner, incident_id(i))->is_triggered;
 }
 
 bool pager_is_absent(const struct global *g, const struct incident *i, struct str winner)
 {
     const struct mirror *m = mirror_find(g, winner, incident_id(i));
 
-    return global_node_gone(g, winner) ||
-           (m != NULL && str_contains(m->body, STR("\"yields\":true")));
+    return global_node_gone(g, winner) || (m != NULL && m->yields);
 }
 
 /* The edges are asked too, because a node's status is outdated just after a partition. */

@@ -4,8 +4,8 @@
 #include "common/base/json/json_fields.h"
 #include "global/core/config/config.h"
 #include "global/core/node/node.h"
+#include "global/core/paging/delivery_reports.h"
 #include "global/core/paging/phone_opt_outs.h"
-#include "global/core/paging/undelivered_fallback.h"
 #include "global/core/replication/mirror_kind.h"
 #include "global/core/replication/mirrors.h"
 

@@ -9,9 +9,9 @@
 #include "global/core/lifecycle/force_resolve.h"
 #include "global/core/node/node.h"
 #include "global/core/node/options.h"
-#include "global/core/paging/ack_revoke.h"
-#include "global/core/paging/escalate.h"
+#include "global/core/paging/effects.h"
 #include "global/core/paging/pages.h"
+#include "global/core/paging/reconcile.h"
 #include "global/core/paging/targets.h"
 #include "global/core/silences/silences.h"
 #include "global/core/sites/paging_duty_lease.h"
@@ -51,8 +51,8 @@ struct dry_run {
 static struct dry_run_position position_of(const struct global *g, const struct incident *i,
                                            const struct position *at)
 {
-    return (struct dry_run_position){.team = escalate_team(g, i, at->phase),
-                                     .policy = escalate_policy(g, i, at->phase),
+    return (struct dry_run_position){.team = phase_team(g, i, at->phase),
+                                     .policy = phase_policy(g, i, at->phase),
                                      .round = at->round - at->first_round + 1,
                                      .step = (unsigned)at->step + 1};
 }
@@ -71,7 +71,7 @@ static const struct page *find_sent_page(const struct global *g, const struct le
         return NULL;
     TAILQ_FOREACH (p, &i->pages, link) {
         if (outbox_is_in_flight(&p->outgoing) && str_eq(p->outgoing.attempt.entry, row->what) &&
-            str_eq_c(row->reason, p->reason))
+            str_eq_c(row->reason, p->reason.text))
             return p;
     }
     return NULL;
@@ -388,7 +388,7 @@ static void unacknowledge(struct global *g, struct incident *i, struct str user,
     if (!incident_acked(i))
         return;
     incident_revoke_acks(g, i, user, comment.p, out);
-    escalate_restart(g, i, user);
+    incident_restart_run(g, i, user);
 }
 
 bool dry_run_unacknowledge(struct dry_run *d, struct str incident_id, struct str user)

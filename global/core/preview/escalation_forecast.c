@@ -15,7 +15,7 @@
 
 struct forecast {
     const struct global *g; /* The node at the time that the forecast has reached. */
-    /* A shallow copy. It owns `marks`, `notified`, and the arrays of `acks` and `deliveries`. */
+    /* It owns its facts, and shares everything else with the incident. */
     struct incident copy;
     struct arena *arena;
     struct next_step next;
@@ -24,18 +24,16 @@ struct forecast {
 
 static void assume_delivered(struct forecast *f, struct mark *m)
 {
-    const struct position *at = &f->copy.at;
+    facts_page_finished(m, FAILURE_NONE);
+    facts_page_accepted(&f->copy.facts,
+                        &(struct page_outcome){str_from(m->target), m->target, m->reason}, true);
+}
 
-    m->done = true;
-    notified_add(&f->copy.notified, str_from(m->target), true);
-    *VEC_PUSH(&f->copy.deliveries) =
-        (struct delivery){.target = unconst(arena_fmt(f->arena, "%s", m->target).p),
-                          .reason = unconst(arena_fmt(f->arena, "%s", m->reason).p),
-                          .lap = at->lap,
-                          .phase = at->phase,
-                          .round = at->round,
-                          .step = at->step,
-                          .accepted = true};
+static void record(struct forecast *f, struct new_facts facts)
+{
+    VEC_EACH (&facts, const struct new_fact, fact)
+        (void)facts_add(&f->copy.facts, fact, node_now(f->g));
+    new_facts_clear(&facts);
 }
 
 /* Only the node that sends a page knows how long it waits for a digest or a rate limit. */
@@ -49,44 +47,28 @@ static int64_t first_try_mono(const struct global *g, const struct incident *i,
     return max_i64(at != TIME_NEVER ? at : 0, node_now(g).mono_ms);
 }
 
-static void forecast_init(struct forecast *f, const struct global *g, const struct incident *i)
+static struct forecast *forecast_new(const struct global *g, const struct incident *i)
 {
-    struct incident *copy = &f->copy;
+    struct arena *a = arena_new(0);
+    struct forecast *f = ARENA_NEW(a, struct forecast);
 
-    *f = (struct forecast){.g = g, .copy = *i, .arena = arena_new(0)};
-    memset(&copy->marks, 0, sizeof(copy->marks));
-    copy->acks = (struct ack_list){0};
-    copy->notified = (struct notified){0};
-    copy->deliveries =
-        (struct deliveries){.reached = i->deliveries.reached, .reopened = i->deliveries.reopened};
-    VEC_EACH (&i->acks, const struct ack, a)
-        *VEC_PUSH(&copy->acks) = *a;
-    VEC_EACH (&i->notified, const struct notified_receiver, r)
-        notified_add(&copy->notified, str_from(r->name), r->accepted);
-    VEC_EACH (&i->deliveries, const struct delivery, d)
-        *VEC_PUSH(&copy->deliveries) = *d;
-    VEC_EACH (&i->marks, const struct mark, from) {
-        struct mark *m = VEC_PUSH(&copy->marks);
-
-        *m = *from;
-        m->target = xstrdup(m->target);
-        m->reason = xstrdup(m->reason);
-        if (m->due_wall_ms == 0 && mark_awaits_first_try(g, m) && page_is_owed(g, i, m)) {
-            m->tried_after_ms = first_try_mono(g, i, m) - i->step_mono_ms;
+    memcpy(f, &(struct forecast){.g = g, .copy = *i, .arena = a}, sizeof(*f));
+    facts_copy(&f->copy.facts, &i->facts);
+    VEC_EACH (&f->copy.marks, struct mark, m) {
+        if (!mark_is_delayed(m) && mark_is_untried(m) && page_is_owed(g, i, m) &&
+            (m->own || target_gets_digests(node_config(g), str_from(m->target)))) {
+            facts_page_tried(m, first_try_mono(g, i, m) - i->step_mono_ms);
             assume_delivered(f, m);
         }
     }
-    if (i->suppressed_mono_ms != 0 && escalate_step_was_running(g, i, i->suppressed_mono_ms))
-        copy->resumed_mono_ms = node_now(g).mono_ms;
+    if (i->suppressed_mono_ms != 0 && decision_step_was_running(g, i, i->suppressed_mono_ms))
+        f->copy.resumed_mono_ms = node_now(g).mono_ms;
+    return f;
 }
 
-static void forecast_clear(struct forecast *f)
+static void forecast_free(struct forecast *f)
 {
-    marks_clear(&f->copy);
-    notified_clear(&f->copy.notified);
-    VEC_CLEAR(&f->copy.marks);
-    VEC_CLEAR(&f->copy.acks);
-    VEC_CLEAR(&f->copy.deliveries);
+    facts_clear(&f->copy.facts);
     arena_free(f->arena);
 }
 
@@ -95,9 +77,11 @@ static void forecast_clear(struct forecast *f)
 static void wait_for_step(struct forecast *f, int64_t until_mono_ms)
 {
     for (int n = 0; n < WAITS_MAX; n++) {
+        const struct decision d = decision_of(f->g, &f->copy);
         int64_t due;
 
-        f->next = escalate_decide(f->g, &f->copy, &f->paused).next;
+        f->next = d.next;
+        f->paused = run_pause_text(d.pause);
         due = min_i64(max_i64(f->next.due_mono_ms, standby_delay_until_mono(f->g, &f->copy)),
                       until_mono_ms);
         if (due == TIME_NEVER || due <= node_now(f->g).mono_ms)
@@ -110,16 +94,14 @@ static void wait_for_step(struct forecast *f, int64_t until_mono_ms)
 static void advance(struct forecast *f)
 {
     struct incident *i = &f->copy;
-    struct decision d = escalate_decide(f->g, i, NULL);
+    struct decision d = decision_of(f->g, i);
     int64_t acks_end = min_i64(d.answers_expire_ms, d.answers_outlived_ms);
+    struct gathered of;
 
     wait_for_step(f, acks_end);
     if (acks_end > node_now(f->g).mono_ms)
         return;
-    if (!escalate_policy_runs(i))
-        i->restart = (struct incident_restart){.lap = i->at.lap + 1, .mono_ms = acks_end};
-    VEC_EACH (&i->acks, struct ack, a)
-        a->revoked = true;
+    record(f, decide_facts(decision_input(&of, f->g, i, INPUT_WAKE_UP), RULES_AT_WAKE_UP));
     wait_for_step(f, TIME_NEVER);
 }
 
@@ -131,7 +113,7 @@ static int64_t next_wall_ms(const struct forecast *f)
 static void add_step(struct json_writer *w, const struct forecast *f)
 {
     const struct position *at = &f->copy.at;
-    const struct team *team = escalate_team(f->g, &f->copy, at->phase);
+    const struct team *team = phase_team(f->g, &f->copy, at->phase);
 
     json_open_object(w);
     JSON_PUT(w, KV("team", team->name), KV("policy", team->policy->name),
@@ -144,7 +126,7 @@ static void add_step(struct json_writer *w, const struct forecast *f)
         const struct person *p;
         const struct receiver *to = target_receiver(node_config(f->g), str_from(m->target), &p);
 
-        if (m->done || to == NULL)
+        if (m->done || to == NULL || (mark_is_requested(m) && !at->to_assignee))
             continue;
         json_open_object(w);
         if (p != NULL)
@@ -161,19 +143,16 @@ static void add_step(struct json_writer *w, const struct forecast *f)
 static void take_step(struct json_writer *w, struct forecast *f)
 {
     struct incident *i = &f->copy;
-    bool owner_changed = targets_owner_changed(i, &f->next.at);
+    struct gathered of;
 
-    if (f->next.at.lap > i->at.lap)
-        notified_clear(&i->notified);
-    marks_clear(i);
+    facts_cancel_pending_pages(&i->facts);
+    record(f, decide_step(decision_input(&of, f->g, i, INPUT_WAKE_UP), &f->next));
     i->step_mono_ms = i->step_received_mono_ms = node_now(f->g).mono_ms;
-    i->resumed_mono_ms = 0;
-    escalate_enter_step(f->g, i, f->next.at, owner_changed);
-    targets_bind(f->g, i, "step", owner_changed);
+    i->resumed_mono_ms = i->unnamed_since_mono_ms = 0;
     add_step(w, f);
     VEC_EACH (&i->marks, struct mark, m)
         assume_delivered(f, m);
-    i->terminal = unconst(run_end_text(escalate_after(f->g, i).end));
+    i->terminal = unconst(run_end_text(decision_successor(f->g, i).end));
 }
 
 struct forecast_end {
@@ -194,7 +173,7 @@ static struct forecast_end add_steps(struct json_writer *w, struct forecast *f)
                 change.begins ? "support_hours_begin" : "support_hours_end", NULL, change.wall_ms};
         if (!f->next.exists)
             return (struct forecast_end){"ended", run_end_text(f->next.end), TIME_NEVER};
-        if (n > 0 && escalate_begins_repetition(f->g, &f->copy, &f->copy.at, &f->next.at))
+        if (n > 0 && step_begins_repetition(f->g, &f->copy, &f->copy.at, &f->next.at))
             return (struct forecast_end){"repeats", NULL, next_wall_ms(f)};
         if (n == STEPS_MAX)
             return (struct forecast_end){"limit", NULL, TIME_NEVER};
@@ -205,13 +184,13 @@ static struct forecast_end add_steps(struct json_writer *w, struct forecast *f)
 
 int64_t escalation_forecast_next_wall_ms(const struct global *g, const struct incident *i)
 {
-    struct forecast f;
+    struct forecast *f;
     int64_t wall_ms;
 
-    forecast_init(&f, g, i);
-    wait_for_step(&f, TIME_NEVER);
-    wall_ms = next_wall_ms(&f);
-    forecast_clear(&f);
+    f = forecast_new(g, i);
+    wait_for_step(f, TIME_NEVER);
+    wall_ms = next_wall_ms(f);
+    forecast_free(f);
     return wall_ms;
 }
 
@@ -219,14 +198,14 @@ void escalation_forecast_put(struct json_writer *w, const struct global *g,
                              const struct incident *i)
 {
     struct forecast_end end;
-    struct forecast f;
+    struct forecast *f;
 
     if (i->resolved)
         return;
-    forecast_init(&f, g, i);
+    f = forecast_new(g, i);
     json_key_object(w, "escalation");
     json_key_array(w, "steps");
-    end = add_steps(w, &f);
+    end = add_steps(w, f);
     json_close_array(w);
     json_key_object(w, "end");
     json_put_str(w, "kind", str_from(end.kind));
@@ -235,5 +214,5 @@ void escalation_forecast_put(struct json_writer *w, const struct global *g,
     json_put_finite_time(w, "at", end.wall_ms);
     json_close_object(w);
     json_close_object(w);
-    forecast_clear(&f);
+    forecast_free(f);
 }

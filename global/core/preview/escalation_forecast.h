@@ -1,5 +1,5 @@
 /* Predicts the remaining steps of an incident's escalation, assuming that no one responds and that
- * every page is delivered. The engine's own rules (paging/escalate.h) are applied to a copy of the
+ * every page is delivered. The engine's own rules (paging/reconcile.h) are applied to a copy of the
  * incident, at the time when each step is due. */
 #pragma once
 

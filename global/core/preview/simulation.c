@@ -70,7 +70,7 @@ static const char *why_repeats(const struct global *g, const struct incident *i,
     /* The first restart can differ from the steps before it, which ran outside support hours. */
     if (i->at.lap > previous->lap)
         return previous->lap > 0 ? "the escalation restarts whenever support hours begin" : NULL;
-    if (!escalate_begins_repetition(g, i, previous, &i->at))
+    if (!step_begins_repetition(g, i, previous, &i->at))
         return NULL;
     return "the root team's policy repeats until someone acknowledges";
 }
@@ -118,7 +118,7 @@ bool simulation_step(struct simulation *s)
     if (is_idle && s->repeat_reason != NULL)
         finish(s, SIMULATION_REPEATS, s->repeat_reason);
     else if (is_idle && i->terminal != NULL && !incident_suppressed(g, i) &&
-             escalate_next(g, i).due_mono_ms == TIME_NEVER)
+             decision_of(g, i).next.due_mono_ms == TIME_NEVER)
         finish(s, SIMULATION_ENDED, i->terminal);
     else if (++s->timers > SIMULATION_TIMERS_MAX)
         finish(s, SIMULATION_LIMIT, "the simulation needs too many calculations");

@@ -69,6 +69,7 @@ struct mirror {
     /* True if the kind's `recover` callback has finished with this mirror. Only used for other
      * nodes' mirrors. */
     bool recovery_done;
+    bool is_triggered, yields, has_cleared; /* From the body of another node's incident. */
     bool may_have_ended; /* The mirror is open, but `recover` must check it too. */
     bool all_sites;      /* True if this node's own mirror is sent to every edge. */
     /* The sites that receive the mirror. An entry is NULL if its site was deleted. */

@@ -62,7 +62,7 @@ static const char *objection(const struct global *g, const struct member *m,
 {
     struct str user = login_owner(node_config(g), str_from(d->r.ack.by), a);
     const struct team *team = m->incident->team;
-    const struct incident_action *request = actions_last_request(m->incident);
+    const struct incident_action *request = actions_last_request(&m->incident->facts);
 
     /* An answer to a page from before a reassignment does not speak for the new holder. */
     if (request != NULL && (request->at_wall_ms > d->r.ack.at_wall_ms ||
@@ -89,14 +89,14 @@ bool standby_ack_applies(struct global *g, const struct member *m, const struct 
 {
     struct str key = arena_fmt(out_arena(out), IGNORED_KEY "%s", d->r.ack.id);
     const char *why = objection(g, m, d, out_arena(out));
-    struct ack *a;
+    struct ack a;
 
     if (why == NULL)
         return true;
     /* The revoked entry makes the other nodes and the next standby period ignore it too. */
-    a = ack_add(g, m->incident, str_from(d->r.ack.id), str_from(d->r.ack.by), d->r.ack.at_wall_ms);
-    if (a != NULL)
-        a->revoked = true;
+    a = ack_new(str_from(d->r.ack.id), str_from(d->r.ack.by), d->r.ack.at_wall_ms, STR_EMPTY);
+    a.revoked = true;
+    (void)ack_record(g, m->incident, &a);
     incident_add_entry_once(g, m->incident, out, "standby acknowledgement", str_from(d->r.ack.by),
                             arena_fmt(out_arena(out), "the escalation continues because %s", why),
                             key);

@@ -18,10 +18,9 @@
 #include "global/core/incident/incident_table.h"
 #include "global/core/incident/timeline.h"
 #include "global/core/node/node.h"
-#include "global/core/paging/ack_revoke.h"
-#include "global/core/paging/escalate.h"
+#include "global/core/paging/effects.h"
 #include "global/core/paging/pages.h"
-#include "global/core/paging/reopen_pages.h"
+#include "global/core/paging/reconcile.h"
 #include "global/core/paging/targets.h"
 #include "global/core/sites/reported_alerts.h"
 #include "global/core/sites/site_liveness.h"
@@ -125,15 +124,26 @@ static bool has_sent_page(const struct incident *i)
     return false;
 }
 
+static bool marks_may_await_digest(const struct global *g, const struct incident *i)
+{
+    VEC_EACH (&i->marks, struct mark, m) {
+        if (mark_is_pending(m) && m->due_mono_ms <= node_now(g).mono_ms &&
+            m->reason.kind != REASON_REQUEST &&
+            target_gets_digests(node_config(g), str_from(m->target)))
+            return true;
+    }
+    return false;
+}
+
 /* Returns the time from the last step until the edges must page on standby, or -1 if they need not.
  * If the step's pages are all waiting for a digest, the edges wait only until that digest is due,
  * because it is lost if the global tier fails. */
 static int64_t standby_wait_ms(const struct global *g, const struct incident *i)
 {
-    struct next_step next = escalate_after(g, i);
+    struct next_step next = decision_successor(g, i);
     int64_t digest_ms = DIGEST_INTERVAL_MS + TAKEOVER_MS;
 
-    if (reopen_page_is_owed(g, i))
+    if (decision_owes_reopening(g, i))
         return 0;
     if (!has_sent_page(i) && !incident_acked(i) && marks_may_await_digest(g, i))
         return next.exists ? min_i64(next.delay_ms, digest_ms) : digest_ms;
@@ -148,7 +158,7 @@ static void write_hint_fields(const struct global *g, const struct incident *i,
     size_t n = 0;
 
     json_put_i64(w, "next_ms", standby_wait_ms(g, i));
-    json_put_i64(w, "ack_timeout_ms", escalate_policy(g, i, i->at.phase)->ack_timeout_ms);
+    json_put_i64(w, "ack_timeout_ms", phase_policy(g, i, i->at.phase)->ack_timeout_ms);
     /* This node took the step, so it knows the step's age without using wall clocks. */
     if (i->at.step >= 0 && i->claim >= CLAIM_TAKEN_OVER)
         json_put_i64(w, "step_ago_ms", node_now(g).mono_ms - i->step_mono_ms);
@@ -247,8 +257,8 @@ int64_t standby_delay_until_mono(const struct global *g, const struct incident *
      * receivers. For an acknowledged incident, the next step is the team's first page for new
      * alerts, so it does not wait either. Neither does a step that a suppression has interrupted.
      */
-    if (i->at.step < 0 || incident_acked(i) || escalate_is_restarting(i) ||
-        escalate_is_requested(i) || escalate_step_is_interrupted(i))
+    if (i->at.step < 0 || incident_acked(i) || restart_is_pending(&i->shared) ||
+        run_step_is_requested(&i->facts) || incident_step_is_interrupted(i))
         return 0;
     TAILQ_FOREACH (m, &i->members, incident_link) {
         const struct standby_report *d = cached_report(&cache, m);
@@ -266,14 +276,15 @@ int64_t standby_delay_until_mono(const struct global *g, const struct incident *
 
 /* Revokes an acknowledgement that had already ended when the edge reported it. The end of the
  * current snooze also ends the incident's other acknowledgements. */
-static void revoke_ended_ack(struct global *g, struct incident *i, struct ack *a, struct out *out)
+static void revoke_ended_ack(struct global *g, struct incident *i, const struct ack *a,
+                             struct out *out)
 {
     static const char snooze_ended[] = "the snooze ended while the site was on standby";
 
     if (a == ack_current_snooze(i)) {
         incident_revoke_acks(g, i, STR(SNOOZE_ACTOR), snooze_ended, out);
     } else {
-        a->revoked = true;
+        facts_end_answer(&i->facts, a);
         incident_add_entry_once(
             g, i, out, "unacknowledged", a->snooze_ms > 0 ? STR(SNOOZE_ACTOR) : STR("ack_timeout"),
             a->snooze_ms > 0 ? str_from(snooze_ended)
@@ -281,7 +292,7 @@ static void revoke_ended_ack(struct global *g, struct incident *i, struct ack *a
             str_from(a->id));
     }
     if (!incident_has_ack(i) && i->at.step >= 0)
-        escalate_restart(g, i, STR_EMPTY);
+        incident_restart_run(g, i, STR_EMPTY);
 }
 
 /* Returns the last row up to which the ack covers the incident. An alert with another standby ID
@@ -303,21 +314,22 @@ static uint64_t covered_cursor(const struct incident *i, const struct standby_re
 /* Adds an acknowledgement from an edge to the incident. It covers the alerts that this edge had
  * reported when it accepted the acknowledgement. Returns NULL if the incident has no room for
  * another acknowledgement. */
-static struct ack *add_standby_ack(struct global *g, struct incident *i,
-                                   const struct standby_report *d, struct out *out)
+static const struct ack *add_standby_ack(struct global *g, struct incident *i,
+                                         const struct standby_report *d, struct out *out)
 {
     struct str id = str_from(d->r.ack.id), by = str_from(d->r.ack.by);
     struct stream_position at = {.epoch = d->r.ack.epoch, .cursor = covered_cursor(i, d)};
-    struct ack *a = ack_add(g, i, id, by, d->r.ack.at_wall_ms);
+    struct ack answer = ack_new(id, by, d->r.ack.at_wall_ms, str_from(d->r.ack.comment));
+    const struct ack *a;
 
+    answer.snooze_ms = d->r.ack.snoozed ? clamp_i64(d->r.ack.timeout_ms, 0, SNOOZE_MAX_MS) : 0;
+    answer.bounded = answer.lists_episodes = true;
+    answer.gaps = i->ends.notified;
+    answer.lap = i->at.lap;
+    stream_cursors_add(&answer.firings.rows, str_from(d->r.ack.stream), &at);
+    a = ack_record(g, i, &answer);
     if (a == NULL)
         return NULL;
-    comment_set(&a->comment, str_from(d->r.ack.comment));
-    a->snooze_ms = d->r.ack.snoozed ? clamp_i64(d->r.ack.timeout_ms, 0, SNOOZE_MAX_MS) : 0;
-    a->bounded = a->lists_episodes = true;
-    a->gaps = i->ends.notified;
-    a->lap = i->at.lap;
-    stream_cursors_add(&a->firings.rows, str_from(d->r.ack.stream), &at);
     out_ledger(out, &(struct ledger_row){.verdict = LEDGER_ACK,
                                          .incident = incident_id(i),
                                          .generation = i->generation,
@@ -356,13 +368,16 @@ static bool record_gap_at_site(struct global *g, struct incident *i, const struc
 }
 
 /* The ack was given during the member's last episode, so it follows the gaps before that. */
-static bool add_episode(const struct incident *i, struct ack *a, const struct member *m)
+static bool add_episode(struct incident *i, const struct ack *a, const struct member *m)
 {
     const struct firing f = member_firing(m);
-    bool changed = firing_set_add(&a->firings, &f);
+    struct firing_set episode = {0};
+    bool changed = firing_set_add(&episode, &f) && facts_extend_answer(&i->facts, a, &episode);
+
+    firing_set_clear(&episode);
 
     if (m->holds_open && stream_connected(m->stream) && stream_is_fully_received(m->stream))
-        changed |= RAISE(a->gaps, i->ends.gaps);
+        changed |= facts_answer_follows(&i->facts, a, i->ends.gaps);
     return changed;
 }
 
@@ -372,8 +387,9 @@ static bool cover_member(struct global *g, struct incident *i, const struct memb
                          const struct standby_report *d, struct out *out)
 {
     struct str uuid = str_from(m->stream->uuid);
-    struct ack *a = ack_find(i, str_from(d->r.ack.id));
+    const struct ack *a = ack_find(i, str_from(d->r.ack.id));
     const struct firing f = member_firing(m);
+    struct firing_set row = {0};
     bool changed = a == NULL;
 
     if (a == NULL && standby_ack_applies(g, m, d, out))
@@ -390,7 +406,9 @@ static bool cover_member(struct global *g, struct incident *i, const struct memb
     if (stream_cursors_is_full(&a->firings.rows, uuid) ||
         stream_cursors_has(&a->firings.rows, f.stream, f.first.epoch, f.first.episode))
         return changed;
-    stream_cursors_add_row(&a->firings.rows, uuid, f.first.epoch, f.first.episode);
+    stream_cursors_add_row(&row.rows, uuid, f.first.epoch, f.first.episode);
+    (void)facts_extend_answer(&i->facts, a, &row);
+    firing_set_clear(&row);
     return true;
 }
 

@@ -12,7 +12,6 @@
 #include "global/core/lifecycle/requests.h"
 #include "global/core/node/node.h"
 #include "global/core/paging/answers.h"
-#include "global/core/paging/responders.h"
 #include "global/core/webhooks/service_audit.h"
 
 #include <stdio.h>
@@ -90,7 +89,8 @@ static bool is_ahead_of_node(const struct button_press *p, const struct incident
 static bool may_respond(const struct global *g, const struct button_press *p,
                         const struct incident *i)
 {
-    return p->is_recipient || node_config(g)->access == NULL || incident_has_paged(i, p->user) ||
+    return p->is_recipient || node_config(g)->access == NULL ||
+           facts_have_paged(&i->facts, p->user) ||
            subject_role(node_config(g), (struct subject){.name = p->user}, NULL) >= ROLE_RESPONDER;
 }
 
@@ -166,7 +166,7 @@ static enum press_result acknowledge(struct global *g, const struct button_press
                                      .late = p->late,
                                      .scope = scope_of(g, p, i)};
     const struct ack *known = ack_find(i, ack.id);
-    bool is_paging = !incident_acked(i) || responders_await_user(i, p->user);
+    bool is_paging = !incident_acked(i) || requests_await_user(&i->facts, p->user);
     int64_t outlived_wall_ms = outlived_ack_wall_ms(i);
     struct err err;
 
@@ -196,7 +196,7 @@ static enum press_result escalate(struct global *g, const struct button_press *p
     struct str id = record_id(p, i, out_arena(out));
     struct err err;
 
-    t->escalation = action_find(i, id);
+    t->escalation = action_find(&i->facts, id);
     if (t->escalation != NULL)
         return PRESS_REPEATED;
     if (is_ahead_of_node(p, i))

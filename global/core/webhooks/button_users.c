@@ -1,7 +1,6 @@
 #include "global/core/webhooks/button_users.h"
 
 #include "global/core/incident/incident.h"
-#include "global/core/paging/responders.h"
 
 enum precedence { USER_OF_OTHER_TEAM, USER_IN_SCOPE, USER_PAGED };
 
@@ -26,7 +25,7 @@ static enum precedence precedence_of(const struct global_config *c, const struct
     enum precedence ret = USER_OF_OTHER_TEAM;
 
     for (size_t n = 0; n < incidents.n; n++) {
-        if (incident_has_paged(incidents.v[n], p->user.name))
+        if (facts_have_paged(&incidents.v[n]->facts, p->user.name))
             return USER_PAGED;
         if (f == NULL || team_common_ancestor(f->team, incidents.v[n]->team) == f->team)
             ret = USER_IN_SCOPE;

@@ -13,7 +13,7 @@
 #include "global/core/incident/timeline_mirror.h"
 #include "global/core/lifecycle/acknowledge.h"
 #include "global/core/node/node.h"
-#include "global/core/paging/ack_revoke.h"
+#include "global/core/paging/effects.h"
 #include "global/core/paging/followups.h"
 #include "global/core/paging/open_service_pages.h"
 #include "global/core/paging/pages.h"
@@ -78,7 +78,7 @@ static void mark_notified(struct incident *i, struct str key, const struct pager
 
     VEC_EACH (&i->paged, struct sent_page *, p) {
         if (page_has_key(*p, key) && (*p)->last_sent < notice)
-            (*p)->last_sent = notice;
+            facts_followup_sent(*p, notice);
     }
 }
 
@@ -118,10 +118,8 @@ static void record_ack_end(struct global *g, struct incident *i, struct str key,
 {
     at_wall_ms = min_i64(at_wall_ms, node_now(g).wall_ms);
     VEC_EACH (&i->paged, struct sent_page *, p) {
-        if (!page_has_key(*p, key) || at_wall_ms <= (*p)->triggered_wall_ms)
-            continue;
-        (*p)->triggered_wall_ms = at_wall_ms;
-        incident_changed(g, i);
+        if (page_has_key(*p, key) && facts_service_triggered(*p, at_wall_ms))
+            incident_changed(g, i);
     }
 }
 
@@ -134,8 +132,8 @@ static void stop_reusing_page(struct global *g, struct incident *i, struct str k
 
         if (!str_eq_c(key, p->key) || p->last_sent != NOTICE_PAGE || p->open_until_s == 0)
             continue;
-        p->page_count++; /* The higher count makes this record win when other nodes merge it. */
-        p->open_until_s = 0;
+        facts_page_follows(p, p);
+        facts_service_open(p, 0, p->level);
         incident_changed(g, i);
     }
 }
@@ -182,10 +180,9 @@ static void record_retriggered(const struct global *g, struct incident *i, struc
     VEC_EACH (&i->paged, struct sent_page *, it) {
         struct sent_page *p = *it;
 
-        if (!str_eq_c(key, p->key) || sent_page_is_replaced(i, p))
+        if (!str_eq_c(key, p->key) || sent_page_is_replaced(&i->paged, p))
             continue;
-        p->page_count++;
-        p->last_sent = NOTICE_PAGE;
+        facts_page_follows(p, p);
         service_page_resume(g, i, p, 1);
     }
 }

@@ -8,7 +8,6 @@
 #include "global/core/node/node.h"
 #include "global/core/paging/followups.h"
 #include "global/core/paging/open_service_pages.h"
-#include "global/core/paging/responders.h"
 #include "global/core/paging/targets.h"
 #include "global/core/webhooks/button_press.h"
 #include "global/core/webhooks/button_users.h"
@@ -24,7 +23,7 @@
 struct receipt {
     struct arena *arena; /* Holds this struct and its strings. */
     struct str handle;
-    struct sent_page page; /* Only `target` and `integration` are set. */
+    const char *target, *integration; /* As in struct sent_page. */
     struct button_token token;
     struct {
         struct str *v;
@@ -86,7 +85,7 @@ static bool any_reads_receipts(const struct receivers *all)
 
 static bool awaits_ack(const struct incident *i, const char *target)
 {
-    return !i->resolved && (!incident_acked(i) || responder_target_is_pending(i, target));
+    return !i->resolved && (!incident_acked(i) || requests_await_target(&i->facts, target));
 }
 
 /* Returns NULL if the handle has no valid token. */
@@ -97,8 +96,8 @@ static struct receipt *add(struct global *g, const struct sent_page *p, struct s
 
     r->arena = a;
     r->handle = arena_str(a, handle);
-    r->page.target = unconst(arena_str(a, str_from(p->target)).p);
-    r->page.integration = unconst(arena_str(a, str_from(p->integration)).p);
+    r->target = arena_str(a, str_from(p->target)).p;
+    r->integration = arena_str(a, str_from(p->integration)).p;
     if (!button_token_read(g, pushover_handle_token(r->handle), STR_EMPTY, a, &r->token)) {
         arena_free(a);
         return NULL;
@@ -153,14 +152,14 @@ static enum receipt_state state_of(const struct global *g, const struct receipt 
     enum receipt_state ret = RECEIPT_OBSOLETE;
 
     if (node_now(g).wall_ms - r->token.sent_wall_ms > AGE_MAX_MS ||
-        !reads_receipts(sent_page_integration(g, &r->page)))
+        !reads_receipts(target_integration(g, r->target, r->integration)))
         return ret;
     VEC_EACH (&r->incidents, const struct str, id) {
         const struct incident *i = incident_get(g, *id);
 
         if (i == NULL || !button_token_is_current(g, &r->token, i))
             continue;
-        if (awaits_ack(i, r->page.target))
+        if (awaits_ack(i, r->target))
             return RECEIPT_WANTED;
         if (i->resolved &&
             node_now(g).mono_ms - i->resolved_mono_ms < node_config(g)->reopen_window_ms)
@@ -175,7 +174,7 @@ static void retry_later(struct global *g, struct receipt *r, int status, struct 
     node_modules(g)->pushover_receipts->failures++;
     if (r->retry_ms == 0)
         OUT_LOG(out, LOG_WARN, COMPONENT, "failed to read a Pushover receipt",
-                KV("incident", r->token.subject), KV("target", str_from(r->page.target)),
+                KV("incident", r->token.subject), KV("target", str_from(r->target)),
                 KV("status", status), KV("err", error));
     r->retry_ms = clamp_i64(2 * r->retry_ms, PUSHOVER_POLL_MS, RETRY_MAX_MS);
     r->due_mono_ms = node_now(g).mono_ms + r->retry_ms;
@@ -184,10 +183,11 @@ static void retry_later(struct global *g, struct receipt *r, int status, struct 
 static void send_request(struct global *g, struct receipt *r, struct out *out)
 {
     const struct integration_env env = {.files = node_context(g)->files};
-    const struct integration_call call = {.config = sent_page_integration(g, &r->page)->config,
-                                          .env = &env,
-                                          .arena = out_arena(out),
-                                          .handle = r->handle};
+    const struct integration_call call = {
+        .config = target_integration(g, r->target, r->integration)->config,
+        .env = &env,
+        .arena = out_arena(out),
+        .handle = r->handle};
     struct engine_send send;
     struct err err;
 
@@ -253,12 +253,12 @@ static struct str user_of(const struct global *g, const struct receipt *r, struc
 {
     const struct person *person;
 
-    (void)target_receiver(node_config(g), str_from(r->page.target), &person);
+    (void)target_receiver(node_config(g), str_from(r->target), &person);
     if (person != NULL ||
         button_users_find(node_config(g), button_incidents(g, r->token.subject, a), STR("pushover"),
                           user_key, &person) == 1)
         return person->user.name;
-    return arena_fmt(a, "a recipient of %s", r->page.target);
+    return arena_fmt(a, "a recipient of %s", r->target);
 }
 
 static void acknowledge(struct global *g, const struct receipt *r,
@@ -272,7 +272,7 @@ static void acknowledge(struct global *g, const struct receipt *r,
                                    .late = node_now(g).wall_ms - state->acknowledged_wall_ms >
                                            LATE_ACK_MS};
     const struct person *person;
-    bool is_removed = target_receiver(node_config(g), str_from(r->page.target), &person) == NULL ||
+    bool is_removed = target_receiver(node_config(g), str_from(r->target), &person) == NULL ||
                       (person != NULL && person->is_locked_out);
 
     button_press_count(g, p.service,

@@ -11,10 +11,8 @@
 #include "global/core/lifecycle/acknowledge.h"
 #include "global/core/node/node.h"
 #include "global/core/paging/contact_validation.h"
-#include "global/core/paging/deliveries.h"
 #include "global/core/paging/followups.h"
 #include "global/core/paging/pages.h"
-#include "global/core/paging/responders.h"
 #include "global/core/paging/targets.h"
 
 /* How long after a text message a reply to it is expected. */
@@ -119,7 +117,7 @@ static bool integration_reached_number(const struct global *g, const struct inci
                                        struct arena *a)
 {
     return integration_texts_number(g, target, entry, c, a) &&
-           !deliveries_integration_failed(i, target, entry);
+           !deliveries_integration_failed(&i->facts, target, entry);
 }
 
 /* Returns whether the recipient of page `p` is relieved of the incident, because it has since been
@@ -127,11 +125,11 @@ static bool integration_reached_number(const struct global *g, const struct inci
 static bool is_relieved(const struct global *g, const struct incident *i, const struct sent_page *p,
                         struct str user)
 {
-    if (!incident_accepts_answers(g, i) || responders_await_user(i, user))
+    if (!incident_accepts_answers(g, i) || requests_await_user(&i->facts, user))
         return false;
     if (i->owner.user[0] != '\0' && (p->owner < i->owner.n || str_eq_c(user, i->owner.user)))
         return !str_eq_c(user, i->owner.user);
-    return !target_is_in_policy(g, i, str_from(p->target));
+    return !decision_policy_includes(g, i, p->target);
 }
 
 bool was_texted(const struct global *g, const struct incident *i, const struct recipients *c,

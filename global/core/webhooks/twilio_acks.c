@@ -233,10 +233,11 @@ static bool is_sid(struct str sid)
 /* Returns the incident that this call or message has already acknowledged and sets *ret to the
  * acknowledgement, or returns NULL. Duplicates occur when Twilio retries a request or an attacker
  * replays one. */
-static struct incident *find_ack_by_sid(const struct global *g, struct str sid, struct ack **ret)
+static struct incident *find_ack_by_sid(const struct global *g, struct str sid,
+                                        const struct ack **ret)
 {
     for (struct incident *i = incident_first(g); i != NULL; i = incident_next(i)) {
-        VEC_EACH (&i->acks, struct ack, a) {
+        VEC_EACH (&i->acks, const struct ack, a) {
             if (a->comment != NULL && str_contains(str_from(a->comment), sid)) {
                 *ret = a;
                 return i;
@@ -283,7 +284,7 @@ static void acknowledge(struct global *g, const struct twilio_request *a, struct
     const char *who = "another user";
     struct answer_scope scope = answer_scope(g, i, (struct message_ref){.user = user});
 
-    VEC_EACH (&i->acks, struct ack, k)
+    VEC_EACH (&i->acks, const struct ack, k)
         who = k->revoked ? who : k->user;
     if (!incident_accepts_answers(g, i)) {
         finish_request(g, a, PHONE_NOTHING_TO_ACK, out,
@@ -713,7 +714,7 @@ static void handle_phone_input(struct global *g, const struct engine_request *r,
                                const struct http_params *query, struct twilio_request *a,
                                struct out *out)
 {
-    struct ack *before = NULL;
+    const struct ack *before = NULL;
     struct incident *i;
 
     a->sid = http_param_get(&a->form, "CallSid");

@@ -9,10 +9,9 @@
 #include "common/core/notify/digest.h"
 #include "global/core/incident/digest_members.h"
 #include "global/core/incident/incident_table.h"
-#include "global/core/paging/deliveries.h"
+#include "global/core/paging/delivery_reports.h"
 #include "global/core/paging/phone_events_mirror.h"
 #include "global/core/paging/phone_opt_outs.h"
-#include "global/core/paging/undelivered_fallback.h"
 #include "global/core/webhooks/twilio_acks.h"
 
 #include <stdio.h>
@@ -96,8 +95,7 @@ static void record_digest_delivery(struct global *g, uint64_t id, struct out *ou
 
         if (i->resolved || r->key[0] == '\0')
             continue;
-        deliveries_confirm(i, str_from(r->key), str_from(r->target), str_from(r->reason));
-        incident_changed(g, i);
+        delivered_record(g, i, str_from(r->key), str_from(r->target), str_from(r->reason));
     }
 }
 
@@ -112,9 +110,8 @@ static void record_delivery(struct global *g, const struct http_params *query,
         record_digest_delivery(g, digest, out);
     if (i == NULL || i->resolved)
         return;
-    deliveries_confirm(i, http_param_get(query, TWILIO_REPORT_OF), http_param_get(query, "target"),
-                       http_param_get(query, "reason"));
-    incident_changed(g, i);
+    delivered_record(g, i, http_param_get(query, TWILIO_REPORT_OF), http_param_get(query, "target"),
+                     http_param_get(query, "reason"));
 }
 
 bool twilio_status_handle(struct global *g, const struct engine_request *r,

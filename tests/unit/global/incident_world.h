@@ -6,8 +6,8 @@
 #define FIXTURE_INCIDENTS
 #include "global/core/incident/incident.h"
 #include "global/core/incident/incident_table.h"
-#include "global/core/paging/escalate.h"
 #include "global/core/paging/pages.h"
+#include "global/core/paging/reconcile.h"
 #include "global/core/replication/mirror_codec.h"
 #include "tests/unit/global/fixture.h"
 

@@ -1,5 +1,5 @@
 /* Tests the decision about the next step and the end of answers. */
-#include "common/core/escalation/decide.h"
+#include "common/core/escalation/decide/run_state.h"
 
 #include "tests/lib/test.h"
 
@@ -9,7 +9,7 @@ enum { ONE_PERSON = -1, WAIT, PRIMARY, BACKUP };
 
 static const int64_t delays_ms[] = {WAIT_MS, DELAY_MS, DELAY_MS};
 
-static struct decide_input input(const struct shared_incident *facts, struct decide_input in)
+static struct run_state input(const struct shared_incident *facts, struct run_state in)
 {
     in.facts = facts;
     in.step.began_ms = BEGAN;
@@ -33,7 +33,7 @@ static struct ack plain_ack = {.at_mono_ms = BEGAN};
 static const struct situation {
     const char *name;
     struct shared_incident facts;
-    struct decide_input in;
+    struct run_state in;
     struct {
         enum step_cause cause;
         unsigned run;
@@ -92,7 +92,7 @@ static const struct situation {
      {CAUSE_UNCOVERED_FIRING, 1, ONE_PERSON, BEGAN + 2 * NEW_ALERTS_INTERVAL_MS}},
     {"a more severe firing",
      {.acks = {&plain_ack, 1}, .new_alerts = {1, LATER, 2, .mono_ms = BEGAN}},
-     {.firings.severity_rose = true},
+     {.severity_rose = true},
      {CAUSE_UNCOVERED_FIRING, 1, WAIT, LATER + NEW_ALERTS_WAIT_MS}},
     {"the end of an answer",
      {.restart = {.lap = 1, .mono_ms = LATER}},
@@ -132,8 +132,8 @@ static const struct situation {
 static void each_situation_has_its_next_step(void **state UNUSED)
 {
     for (const struct situation *s = situations; s < situations + ARRAY_SIZE(situations); s++) {
-        const struct decide_input in = input(&s->facts, s->in);
-        struct next_step next = decide(&in).next;
+        const struct run_state in = input(&s->facts, s->in);
+        struct next_step next = rule_next(&in).next;
         int step = next.at.to_acker ? ONE_PERSON : next.at.step;
 
         if (!next.exists || next.cause != s->next.cause || next.at.lap != s->next.run ||
@@ -149,12 +149,12 @@ static void removing_the_wait_step_does_not_move_the_run(void **state UNUSED)
 {
     for (int step = WAIT; step <= PRIMARY; step++) {
         const struct shared_incident facts = {.at = {.step = step, .first_paging_step = 2}};
-        struct decide_input in = input(&facts, (struct decide_input){0});
+        struct run_state in = input(&facts, (struct run_state){0});
         struct next_step next;
 
         in.policy = (struct decide_policy){.steps_n = 2, .delays_ms = delays_ms + 1};
         in.holder.has_leading_wait = false;
-        next = decide(&in).next;
+        next = rule_next(&in).next;
         assert_int_equal(next.at.step, step);
         assert_int_equal(next.due_mono_ms, step == WAIT ? BEGAN : BEGAN + DELAY_MS);
         assert_int_equal(next.at.round, next.at.first_round);
@@ -179,12 +179,12 @@ static void answers_end_by_time_or_after_a_gap(void **state UNUSED)
 
     for (size_t n = 0; n < ARRAY_SIZE(cases); n++) {
         const struct shared_incident facts = {.acks = {&cases[n].ack, 1}};
-        const struct decide_input in = input(
-            &facts, (struct decide_input){.firings = {.gap_ended_ms = LATER, .reopened_ms = LATER},
-                                          .policy.ack_timeout_ms = MS_PER_H});
+        const struct run_state in = input(
+            &facts, (struct run_state){.firings = {.gap_ended_ms = LATER, .reopened_ms = LATER},
+                                       .policy.ack_timeout_ms = MS_PER_H});
 
-        assert_int_equal(decide(&in).answers_expire_ms, cases[n].expire_ms);
-        assert_int_equal(decide(&in).answers_outlived_ms, cases[n].outlived_ms);
+        assert_int_equal(rule_next(&in).answers_expire_ms, cases[n].expire_ms);
+        assert_int_equal(rule_next(&in).answers_outlived_ms, cases[n].outlived_ms);
     }
 }
 

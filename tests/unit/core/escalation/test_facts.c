@@ -1,5 +1,6 @@
 /* Tests the sets of firings and the Message facts. */
-#include "common/core/escalation/facts.h"
+#define WRITES_FACTS
+#include "common/core/escalation/facts/messages.h"
 
 #include "common/base/rand.h"
 #include "common/core/model/ack_link_key.h"

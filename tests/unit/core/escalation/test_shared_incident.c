@@ -1,5 +1,6 @@
 /* Property tests of the merge and the codec for the shared part of an incident. */
-#include "common/core/escalation/shared_incident_json.h"
+#define WRITES_FACTS
+#include "common/core/escalation/facts/shared_incident_json.h"
 
 #include "common/base/rand.h"
 #include "common/base/vec.h"

@@ -1,5 +1,6 @@
 /* Tests which alerts an acknowledgement covers, and who is paged for the alerts that it does not
  * cover. */
+#define WRITES_FACTS
 #include "tests/unit/global/incident_world.h"
 
 /* Starts g1 with paging duty for two sites. An alert fires in fra1 and is paged and

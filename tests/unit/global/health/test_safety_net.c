@@ -1,5 +1,6 @@
 /* Tests the alarm for alerts that no one was paged for. Most tests withhold paging duty or remove a
  * fact, because the escalation code would otherwise page. */
+#define WRITES_FACTS
 #include "common/core/monitoring/findings.h"
 #include "global/core/health/safety_net.h"
 #include "global/core/incident/system_alert.h"
@@ -15,9 +16,9 @@
 #define PAGER(delay) "{notify: [{receiver: pager}], delay: " delay "}"
 #define ONE_PAGE CONFIG("steps: [" PAGER("2m") "], on_exhausted: stop")
 
-enum contact { SILENT, NO_DUTY, DUTY };
+enum site_contact { SILENT, NO_DUTY, DUTY };
 
-static void run(struct world *w, enum contact contact, int minutes)
+static void run(struct world *w, enum site_contact contact, int minutes)
 {
     for (int n = 0; n < 6 * minutes; n++) {
         if (contact == DUTY)
@@ -98,7 +99,7 @@ static void configured_waits_raise_no_alarm(void **state UNUSED)
 {
     static const struct {
         const char *config;
-        enum contact contact;
+        enum site_contact contact;
     } cases[] = {
         {ONE_PAGE, DUTY},
         {CONFIG("steps: [{wait: true, delay: 1h}, " PAGER("1m") "]"), DUTY},

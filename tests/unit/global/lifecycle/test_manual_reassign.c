@@ -1,5 +1,6 @@
 /* Tests manual reassignment of an incident to another team or to a user. */
-#include "global/core/paging/escalate.h"
+#define WRITES_FACTS
+#include "global/core/paging/reconcile.h"
 #include "tests/unit/global/cluster_pair.h"
 
 #define SOON_MS 20
@@ -207,9 +208,9 @@ static void the_assignment_of_an_older_release_begins_no_run(void **state UNUSED
     struct world *g2 = &p->v[1];
 
     (void)reassign_as(g2, "bob", "{\"user\":\"bob\"}");
-    assert_int_equal(escalate_next(global_of_world(g2), newest(g2)).cause, CAUSE_ASSIGNED);
+    assert_int_equal(decision_of(global_of_world(g2), newest(g2)).next.cause, CAUSE_ASSIGNED);
     newest(g2)->actions.v[0].begins_run = false;
-    assert_int_equal(escalate_next(global_of_world(g2), newest(g2)).cause, CAUSE_POLICY);
+    assert_int_equal(decision_of(global_of_world(g2), newest(g2)).next.cause, CAUSE_POLICY);
     pair_free(p);
 }
 

@@ -261,9 +261,9 @@ static void a_pending_page_follows_a_changed_receiver(void **state)
         grant(&w, fra_e1, UUID_A);
         SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1);
         deliver(&w, 0, SEND_NOT_SENT, 0);
-        reload(&w, fixed[n % 2]);
         if (n >= 2)
             world_restart(&w);
+        reload(&w, fixed[n % 2]);
         advance_with_duty(&w, fra_e1, UUID_A, 2 * MS_PER_MIN);
         assert_int_equal(pages_to(&w, "http://new/"), 1);
         assert_int_equal(pages_to(&w, "http://two/"), n % 2);

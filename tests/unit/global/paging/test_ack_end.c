@@ -233,14 +233,14 @@ static void a_second_shift_change_cancels_the_rules_of_the_first_person(void **s
 {
     struct cluster_pair *p = setup(CONFIG("steps: [" ROTA "]"));
     struct world *w = &p->v[0];
-    struct mark *m;
 
     (void)state;
     /* A late mirror has added a rule of a user who was on call before Mia. */
     run(p, 6 * MS_PER_MIN);
-    m = mark_add(newest(w), STR("zoe/lead"), "step", true);
-    m->due_wall_ms = node_now(global_of_world(w)).wall_ms + 2 * MS_PER_MIN;
-    m->due_mono_ms = node_now(global_of_world(w)).mono_ms + 2 * MS_PER_MIN;
+    (void)facts_add(&newest(w)->facts,
+                    &(struct new_fact){FACT_PAGE, .page = {STR("zoe/lead"), reason_of(REASON_STEP),
+                                                           2 * MS_PER_MIN}},
+                    w->now);
     run(p, 5 * MS_PER_MIN);
     assert_int_equal(pages_to(w, "http://noah-sms/"), 1);
     assert_int_equal(pages_to(w, "http://lead/"), 0);

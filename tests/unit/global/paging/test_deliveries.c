@@ -1,6 +1,5 @@
 /* Tests how delivery reports affect escalation. A person counts as reached unless the provider
  * reports a failure. */
-#include "global/core/paging/deliveries.h"
 #include "tests/unit/global/cluster_pair.h"
 #include "tests/unit/global/phone_world.h"
 
@@ -516,7 +515,10 @@ static void the_number_of_delivery_records_is_limited(void **state)
         char key[16];
 
         (void)snprintf(key, sizeof(key), "%d", n);
-        deliveries_fail(newest(&w), str_from(key), STR("bob/sms"), STR("step"), false);
+        facts_page_reported(
+            &newest(&w)->facts,
+            &(struct page_outcome){str_from(key), "bob/sms", reason_of(REASON_STEP)},
+            REPORTED_UNDELIVERED, w.now);
     }
     assert_int_equal(newest(&w)->deliveries.n, DELIVERIES_MAX);
     assert_int_equal(newest(&w)->deliveries.v[0].order, 2);

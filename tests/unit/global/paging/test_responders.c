@@ -1,7 +1,6 @@
 /* Tests responders, who are paged for an incident at the request of a user. */
 #include "tests/unit/global/cluster_pair.h"
 
-#include "global/core/paging/responders.h"
 #include "global/core/paging/targets.h"
 
 #define SOON_MS 20
@@ -105,11 +104,11 @@ static void a_responder_who_already_acked_can_answer_the_request(void **state)
         /* Bob had already acknowledged, so this does not answer the request. */
         (void)incident_action_as(&p->v[1], "bob", "ack");
         pair_run(p, SOON_MS);
-        assert_true(responders_wait(newest(g1)));
+        assert_true(requests_wait(&newest(g1)->facts));
         (void)incident_action_as(&p->v[1], "ann", "ack");
         run_with_duty(p, 6 * MS_PER_MIN);
         assert_int_equal(pages_to(g1, "http://call/"), 0);
-        assert_false(responders_wait(newest(g1)));
+        assert_false(requests_wait(&newest(g1)->facts));
         pair_free(p);
     }
 }
@@ -195,9 +194,9 @@ static void a_request_is_replicated_as_a_pending_page(void **state)
     p->partitioned = true;
     (void)incident_request(&p->v[1], i, "responders", "{\"team\":\"storage\"}");
     pair_run(p, 4 * MS_PER_S);
-    assert_null(mark_find(i, STR("ann/push"), STR("responder:2")));
+    assert_null(mark_find(&i->marks, STR("ann/push"), &(struct reason){.text = "responder:2"}));
     pair_run(p, 2 * MS_PER_S);
-    assert_non_null(mark_find(i, STR("ann/push"), STR("responder:2")));
+    assert_non_null(mark_find(&i->marks, STR("ann/push"), &(struct reason){.text = "responder:2"}));
     assert_int_equal(p->v[1].sent.n, 0);
     p->partitioned = false;
     run_with_duty(p, MS_PER_MIN);
@@ -217,7 +216,11 @@ static void a_pending_page_may_arrive_before_its_request(void **state)
     grant(&w, fra_e1, UUID_A);
     SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1);
     deliver_all(&w);
-    (void)mark_add(newest(&w), STR("ann/push"), "responder:1", false);
+    (void)facts_add(&newest(&w)->facts,
+                    &(struct new_fact){FACT_PAGE, .page = {STR("ann/push"),
+                                                           reason_with_number(REASON_REQUEST, 1),
+                                                           .is_announcement = true}},
+                    w.now);
     SEND_ALERT(&w, fra_e1, UUID_A, .seq = 2, .severity = "warning");
     advance_with_duty(&w, fra_e1, UUID_A, MS_PER_MIN);
     assert_int_equal(pages_to(&w, "http://push/"), 1);

@@ -1,5 +1,5 @@
 /* Tests that clock differences between nodes and edges do not affect paging. */
-#include "global/core/paging/escalate.h"
+#include "global/core/paging/reconcile.h"
 #include "global/core/sites/clock_skew.h"
 #include "tests/unit/global/cluster_pair.h"
 

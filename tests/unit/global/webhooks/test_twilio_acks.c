@@ -4,7 +4,6 @@
 #include "tests/unit/global/phone_world.h"
 
 #include "common/core/escalation/reopen.h"
-#include "global/core/paging/responders.h"
 
 static void setup(struct world *w)
 {
@@ -76,13 +75,13 @@ static void a_responder_can_acknowledge_by_call_or_text(void **state)
         (void)incident_request(&w, newest(&w), "ack", "");
         (void)incident_request(&w, newest(&w), "responders", "{\"user\":\"ann\"}");
         deliver_all(&w);
-        assert_true(responders_wait(newest(&w)));
+        assert_true(requests_wait(&newest(&w)->facts));
         (void)snprintf(query, sizeof(query), "incident=%s&user=ann", newest(&w)->id);
         assert_answer(&w,
                       by_call ? POST(&w, query, {"CallSid", CA("1"), "Digits", "1", NULL})
                               : TEXT(&w, ANN, SM("1"), "1"),
                       200, "Acknowledged: A.");
-        assert_false(responders_wait(newest(&w)));
+        assert_false(requests_wait(&newest(&w)->facts));
         assert_answer(&w, TEXT(&w, ANN, SM("2"), "1"), 200, "was already acknowledged");
         world_clear(&w);
     }

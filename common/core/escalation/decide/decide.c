@@ -1,0 +1,105 @@
+#include "common/core/escalation/decide/rules.h"
+
+static struct run_state run_state_of(const struct decide_input *in, const char *skip)
+{
+    return (struct run_state){.facts = &in->facts->shared,
+                              .step = outcome_of(in),
+                              .firings = in->firings,
+                              .request = request_of(in),
+                              .policy = in->policies[in->facts->at.phase],
+                              .holder = holder_of(in, skip),
+                              .urgency = in->urgency,
+                              .reopen_window_ms = in->reopen_window_ms,
+                              .configured_ms = in->configured_ms,
+                              .now_ms = in->now_ms};
+}
+
+/* R1: stale alerts escalate through one round of the root team's policy. */
+static enum run_pause pause_at_unreachable_sites(const struct decide_input *in,
+                                                 const struct position *next)
+{
+    const struct incident_facts *f = in->facts;
+
+    if (in->sites.hold)
+        return PAUSED_BY_RULE;
+    if (!in->sites.were_heard && f->last_silent_round && f->at.step >= 0 &&
+        next->lap == f->at.lap && next->round != f->at.round)
+        return PAUSED_AFTER_ROOT_ROUND;
+    return NOT_PAUSED;
+}
+
+struct decision decide(const struct decide_input *in)
+{
+    const struct incident_facts *f = in->facts;
+    struct run_state run = run_state_of(in, restarting_user(f));
+    bool is_spaced =
+        f->new_alerts.rounds > 0 && (f->new_alerts.n > 0 || in->firings.unnamed_since_ms != 0);
+    struct decision d;
+
+    run.severity_rose =
+        is_spaced && in->lookups->severity(in->of, f->severity_paged) > f->severity_paged;
+    run.step.was_reported_resolved = step_is_misinformed(in) && in->lookups->is_confirmed(in->of);
+    d = rule_next(&run);
+    if (in->firings.inhibited_until_ms != 0)
+        d.next.due_mono_ms = max_i64(d.next.due_mono_ms, in->firings.inhibited_until_ms);
+    if (d.next.due_mono_ms != NOT_DUE && in->sites.are_unreachable &&
+        (is_answered(in) || !run.request.is_awaited)) {
+        d.pause = pause_at_unreachable_sites(in, &d.next.at);
+        d.next.due_mono_ms =
+            d.pause != NOT_PAUSED ? NOT_DUE : max_i64(d.next.due_mono_ms, in->sites.silent_ms);
+    }
+    d.wake_ms = min_i64(d.next.due_mono_ms, min_i64(d.answers_expire_ms, d.answers_outlived_ms));
+    return d;
+}
+
+struct next_step decide_successor(const struct decide_input *in)
+{
+    const struct run_state run = run_state_of(in, restarting_user(in->facts));
+
+    return rule_successor(&run);
+}
+
+struct position decide_restart(const struct decide_input *in, const char *skip)
+{
+    const struct run_state run = run_state_of(in, skip);
+
+    return rule_restart(&run, skip);
+}
+
+bool decide_step_was_running(const struct decide_input *in, int64_t ms)
+{
+    return !in->run_has_finished || ms < in->step_began_ms + decide_successor(in).delay_ms;
+}
+
+struct new_facts decide_facts(const struct decide_input *in, unsigned rules)
+{
+    static fact_rule *const all[RULE_STEP] = {
+        [RULE_MISSED_ANSWER] = rule_missed_answer,
+        [RULE_REMOVED_USER] = rule_removed_user,
+        [RULE_ANSWERS_OUTLIVED] = rule_end_outlived_answers,
+        [RULE_ANSWERS_EXPIRED] = rule_end_expired_answers,
+        [RULE_REQUEST_ANSWERED] = rule_request_answered,
+        [RULE_REQUEST_CANCELS] = rule_request_cancels,
+        [RULE_REQUEST_PAGES] = rule_request_pages,
+        [RULE_REMINDERS] = rule_reminders,
+        [RULE_REJECTED_PAGE] = rule_rejected_page,
+        [RULE_UNDELIVERED_PAGE] = rule_undelivered_page,
+        [RULE_SUCCESSORS] = rule_successors,
+        [RULE_REPLACED_RECIPIENT] = rule_replaced_recipient,
+        [RULE_OFF_CALL] = rule_off_call,
+        [RULE_REMOVED_RECEIVER] = rule_removed_receiver,
+        [RULE_SEVERITY] = rule_severity,
+        [RULE_THRESHOLD] = rule_threshold,
+    };
+    struct new_facts ret = {.n = 0};
+
+    /* M4: a run sends nothing during a gap. Before the first step, no extra page is needed. */
+    if (in->facts->resolved || in->facts->at.step < 0)
+        rules &= ~(RULES_THAT_PAGE | RULE_BIT(RULE_REMINDERS));
+    for (enum decide_rule rule = 0; rule < RULE_STEP && ret.n == 0; rule++) {
+        ret.rule = rule;
+        if ((rules & RULE_BIT(rule)) != 0)
+            all[rule](in, &ret);
+    }
+    return ret;
+}

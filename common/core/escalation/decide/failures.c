@@ -1,0 +1,145 @@
+/* The rules for pages that did not reach their recipient. */
+#include "common/core/escalation/decide/rules.h"
+
+#include "common/base/vec.h"
+
+/* A rejected page takes its later reminders with it. Of several reminders that are due together,
+ * only the last is sent. */
+void rule_reminders(const struct decide_input *in, struct new_facts *ret)
+{
+    VEC_EACH (&in->facts->marks, const struct mark, later) {
+        if (later->reason.reminder == 0 || later->failed)
+            continue;
+        VEC_EACH (&in->facts->marks, const struct mark, m) {
+            if (strcmp(m->target, later->target) != 0 ||
+                !reason_is_later_reminder(&later->reason, &m->reason))
+                continue;
+            if (m->failed && !later->done)
+                (void)change_page(ret, FACT_PAGE_FAILED, later);
+            else if (mark_is_pending(m) && is_due(in, m) && is_due(in, later))
+                (void)change_page(ret, FACT_PAGE_CANCELED, m);
+        }
+    }
+}
+
+/* ---- the next contact method ---- */
+
+static bool is_alternative(const struct decide_input *in, const struct mark *m, const char *target,
+                           const struct reason *reason)
+{
+    return strcmp(m->target, target) != 0 && str_eq(target_user(m->target), target_user(target)) &&
+           reasons_share_rules(&m->reason, reason) &&
+           target_is(in, m->target, TARGET_IS_PERSONAL) &&
+           target_is(in, m->target, TARGET_EXISTS) && !mark_reached_nobody(in->facts, m) &&
+           !mark_is_outdated(in, m);
+}
+
+/* Makes the user's next contact method due, and prefers one that can wake them. None is needed if
+ * such a method is already due. */
+static void use_next_method(const struct decide_input *in, const char *target,
+                            const struct reason *reason, bool must_wake, struct new_facts *ret)
+{
+    const struct mark *next = NULL;
+    bool next_wakes = false;
+
+    VEC_EACH (&in->facts->marks, const struct mark, m) {
+        bool wakes;
+
+        if (!is_alternative(in, m, target, reason))
+            continue;
+        wakes = target_is(in, m->target, TARGET_WAKES);
+        if (wakes && is_due(in, m))
+            return;
+        if (!is_due(in, m) &&
+            (next == NULL || (wakes != next_wakes ? wakes : m->due_mono_ms < next->due_mono_ms))) {
+            next = m;
+            next_wakes = wakes;
+        }
+    }
+    if (next != NULL && (next_wakes || !must_wake))
+        (void)change_page(ret, FACT_PAGE_ADVANCED, next);
+}
+
+/* The urgency has dropped, so the user is notified in another way. A delayed rule needs no
+ * replacement if an earlier one has reached the user. */
+static void avoid_call(const struct decide_input *in, const struct mark *m, struct new_facts *ret)
+{
+    struct contacts rules CLEARED_CONTACTS = no_contacts(in);
+    struct str user = target_user(m->target);
+
+    VEC_EACH (&in->facts->notified, const struct notified_receiver, r) {
+        if (mark_is_delayed(m) && str_eq(target_user(r->name), user) &&
+            deliveries_target_reached(in->facts, str_from(r->name)))
+            return;
+    }
+    if (user_is(in, user, USER_HAS_LOW_URGENCY_RULE))
+        add_recipients(in, (struct addressee){.kind = TO_USER, .user = user}, &rules);
+    else
+        use_next_method(in, m->target, &m->reason, false, ret);
+    VEC_EACH (&rules, const struct contact, c)
+        (void)add_contact(ret, c, &m->reason);
+}
+
+void rule_rejected_page(const struct decide_input *in, struct new_facts *ret)
+{
+    VEC_EACH (&in->facts->marks, const struct mark, m) {
+        if (m->failure == FAILURE_NONE)
+            continue;
+        (void)change_page(ret, FACT_FAILURE_HANDLED, m);
+        if (m->failure == FAILURE_TOO_URGENT)
+            avoid_call(in, m, ret);
+        else
+            use_next_method(in, m->target, &m->reason, false, ret);
+        return;
+    }
+}
+
+/* ---- delivery reports ---- */
+
+/* Calls a busy line once more, through the same integration only. */
+static void redial(const struct decide_input *in, const struct delivery *d, struct new_facts *ret)
+{
+    struct reason reason = reason_of_redial(&d->reason, d->integration, false);
+    const struct mark *m = mark_find(&in->facts->marks, str_from(d->target), &reason);
+    struct page_fact *page;
+
+    if (m != NULL && m->done) /* That was the redial of the previous step. */
+        reason = reason_of_redial(&d->reason, d->integration, true);
+    page = add_page(ret, str_from(d->target), reason);
+    page->is_delayed = true;
+    page->after_ms = max_i64(0, d->known_mono_ms + REDIAL_AFTER_MS - in->now_ms);
+    if (d->accepted && d->integration < 64)
+        page->skipped_integrations = ~((uint64_t)1 << d->integration);
+}
+
+static bool still_matters(const struct decide_input *in, const struct delivery *d)
+{
+    if (d->reason.kind == REASON_REQUEST)
+        return request_of_page(in->facts, &d->reason) != NULL;
+    return !is_answered(in) && d->lap == in->facts->at.lap;
+}
+
+static void react(const struct decide_input *in, const struct delivery *d, struct new_facts *ret)
+{
+    const struct mark *m = mark_find(&in->facts->marks, str_from(d->target), &d->reason);
+
+    /* M8: the first reaction may have relied on a method whose failure was not known yet. */
+    if (d->handled && m != NULL && mark_reached_nobody(in->facts, m) && still_matters(in, d))
+        use_next_method(in, d->target, &d->reason, true, ret);
+    if (d->handled || (!d->accepted && m == NULL)) /* The report can precede its page. */
+        return;
+    add_indexed(ret, FACT_DELIVERY_HANDLED, (size_t)(d - in->facts->deliveries.v));
+    if (!still_matters(in, d))
+        return;
+    use_next_method(in, d->target, &d->reason, false, ret);
+    if (d->busy && !d->reason.is_redial)
+        redial(in, d, ret);
+}
+
+void rule_undelivered_page(const struct decide_input *in, struct new_facts *ret)
+{
+    VEC_EACH (&in->facts->deliveries, const struct delivery, d) {
+        if (ret->n == 0 && d->failed)
+            react(in, d, ret);
+    }
+}

@@ -1,0 +1,147 @@
+/* The rules for the follow-ups to earlier recipients.
+ *
+ * If an incident reopens after its resolved notification, the recipients believe that the problem
+ * is gone. An unanswered incident pages again, and each recipient who gets no such page gets
+ * NOTICE_REOPENED. */
+#include "common/core/escalation/decide/rules.h"
+
+#include "common/base/vec.h"
+
+static bool sent_page_is(const struct decide_input *in, const struct sent_page *p,
+                         enum sent_page_trait trait)
+{
+    return in->lookups->sent_page_is(in->of, p, trait);
+}
+
+/* ---- reopening ---- */
+
+bool believes_resolved(const struct decide_input *in, const struct sent_page *p)
+{
+    return !in->facts->resolved &&
+           (p->last_sent == NOTICE_RESOLVED || p->maybe_resolved_n == p->page_count) &&
+           !sent_page_is_replaced(&in->facts->paged, p) &&
+           sent_page_is(in, p, SENT_PAGE_WANTS_RESOLVED) &&
+           !sent_page_is(in, p, SENT_PAGE_WAS_CLOSED);
+}
+
+static bool step_has_followed(const struct sent_page *p)
+{
+    return p->reopened_n >= p->page_count;
+}
+
+bool step_is_misinformed(const struct decide_input *in)
+{
+    VEC_EACH (&in->facts->paged, struct sent_page *, p) {
+        if (step_has_followed(*p) || !believes_resolved(in, *p))
+            continue;
+        VEC_EACH (&in->facts->marks, const struct mark, m) {
+            if ((m->done || m->maybe_sent) && strcmp(m->target, (*p)->target) == 0 &&
+                (in->facts->at.to_assignee || !mark_is_requested(m)))
+                return true;
+        }
+    }
+    return false;
+}
+
+bool decide_owes_reopening(const struct decide_input *in)
+{
+    return !in->facts->resolved && in->facts->at.step >= 0 && !is_answered(in) &&
+           (run_has_lost_firings(&in->facts->shared) || step_is_misinformed(in));
+}
+
+/* The retry of an unconfirmed page does not count, because its receiver may drop it as a duplicate.
+ */
+static bool has_pending_page(const struct incident_facts *f, const char *target)
+{
+    VEC_EACH (&f->marks, const struct mark, m) {
+        if (mark_is_pending(m) && !m->maybe_sent && strcmp(m->target, target) == 0)
+            return true;
+    }
+    return false;
+}
+
+/* A notification during the `wait` step would reopen the alert at a service that wakes people. */
+static bool is_waiting(const struct decide_input *in)
+{
+    const struct position *at = &in->facts->at;
+
+    return in->policies[0].waits && at->phase == 0 && position_step(at, true) == 0 &&
+           !at->to_acker && in->facts->notified.n == 0;
+}
+
+static int64_t reopened_notice_ms(const struct decide_input *in, const struct sent_page *p)
+{
+    if (!believes_resolved(in, p) || in->firings.is_suppressed ||
+        (!in->firings.is_one_problem && answers_precede_end(&in->facts->shared)))
+        return NOT_DUE;
+    if (is_answered(in))
+        return in->firings.reopened_ms;
+    if (is_waiting(in) || has_pending_page(in->facts, p->target))
+        return NOT_DUE;
+    return step_has_followed(p) ? in->firings.reopened_ms : in->now_ms + REOPENED_NOTICE_WAIT_MS;
+}
+
+/* ---- answers, reassignments and resolves ---- */
+
+/* A requested responder must still respond. The user who answered needs no notification, unless
+ * their page stays open in a service or still has its button. */
+static bool must_learn_of(const struct decide_input *in, const struct sent_page *p,
+                          const struct ack *a)
+{
+    bool has_answered =
+        p->key[0] == '\0' && a->user[0] != '\0' && str_eq_c(target_user(p->target), a->user);
+
+    return !requests_await_target(in->facts, p->target) &&
+           (!has_answered || sent_page_is(in, p, SENT_PAGE_SHOWS_BUTTON));
+}
+
+static bool was_relieved(const struct decide_input *in, const struct sent_page *p)
+{
+    const struct incident_owner *owner = &in->facts->owner;
+    struct contacts team CLEARED_CONTACTS = {.rules = CONTACTS_ALL};
+    struct str target = str_from(p->target);
+
+    if (owner->n <= p->owner)
+        return false;
+    if (owner->user[0] != '\0')
+        return !str_eq_c(str_sub(target, 0, str_find_char(target, '/')), owner->user);
+    add_steps(in, 0, POLICY_STEPS_MAX, &team);
+    return !contacts_have(&team, p->target);
+}
+
+static bool is_flapping(const struct decide_input *in)
+{
+    VEC_EACH (&in->facts->paged, struct sent_page *, p) {
+        if ((*p)->reopened_n > 0)
+            return true;
+    }
+    return in->resolve.is_flapping;
+}
+
+struct followup decide_followup(const struct decide_input *in, const struct sent_page *p)
+{
+    const struct incident_facts *f = in->facts;
+    const struct ack *a = is_answered(in) ? ack_list_last(&f->acks) : NULL;
+    int64_t reopened_ms = reopened_notice_ms(in, p);
+    bool flapping = f->resolved && is_flapping(in);
+    struct followup ret = followup_next(&(struct followup_state){
+        .last_sent = p->last_sent,
+        .replaced = p->key[0] != '\0' && sent_page_is_replaced(&f->paged, p),
+        .reassigned = was_relieved(in, p),
+        .follows_to_end = p->key[0] == '\0' && in->resolve.is_recent,
+        .resolved = f->resolved,
+        .resolved_mono_ms = in->resolve.at_ms - (flapping ? in->resolve.backlog_ms : 0),
+        .forced = f->forced,
+        .flapping = flapping,
+        .wants_resolved = f->resolved && sent_page_is(in, p, SENT_PAGE_WANTS_RESOLVED),
+        .reopen_window_ms = in->reopen_window_ms,
+        .acknowledged = a != NULL && must_learn_of(in, p, a),
+        .acknowledged_mono_ms = a != NULL ? max_i64(0, a->at_mono_ms) : 0,
+        .reopened = reopened_ms != NOT_DUE,
+        .reopened_mono_ms = reopened_ms});
+
+    /* M1: the resolved notification waits while a resolve is in doubt. */
+    if (ret.event == NOTICE_RESOLVED && !f->forced)
+        ret.due_mono_ms = max_i64(ret.due_mono_ms, in->resolve.doubt_until_ms);
+    return ret;
+}

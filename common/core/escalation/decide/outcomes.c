@@ -1,0 +1,197 @@
+/* Derives what has become of the current step from the outcomes of its pages. */
+#include "common/core/escalation/decide/rules.h"
+
+#include "common/base/vec.h"
+
+/* ---- the first attempt (R9) ---- */
+
+/* Returns whether the page was due when its step or request began, and was not skipped. */
+static bool begins_step(const struct mark *m)
+{
+    return m->reason.kind != REASON_SEVERITY && m->reason.kind != REASON_THRESHOLD &&
+           !mark_is_delayed(m) && (!m->failed || m->tried_after_ms > 0);
+}
+
+bool run_step_is_untried(const struct incident_facts *f)
+{
+    bool any = false;
+
+    VEC_EACH (&f->marks, const struct mark, m) {
+        if (mark_is_requested(m) || !begins_step(m))
+            continue;
+        if (!mark_is_untried(m) || !m->own)
+            return false;
+        any = true;
+    }
+    return any;
+}
+
+static bool is_for_assignee(const struct incident_facts *f, const struct mark *m)
+{
+    const struct incident_action *request = request_of_page(f, &m->reason);
+
+    return request != NULL && action_is(request, ACTION_REASSIGNED);
+}
+
+/* A page whose attempts are not known counts as tried, unless it may be waiting for a digest. */
+static int64_t tried_after_ms(const struct decide_input *in, const struct mark *m)
+{
+    if (m->tried_after_ms > 1)
+        return m->tried_after_ms - (mark_is_requested(m) ? in->request_offset_ms : 0);
+    return mark_is_untried(m) && (m->own || target_is(in, m->target, TARGET_GETS_DIGESTS))
+               ? in->now_ms - in->step_began_ms
+               : 0;
+}
+
+int64_t first_try_ms(const struct decide_input *in, bool of_assignee, int64_t from_ms)
+{
+    int64_t last_ms = INT64_MIN, successor_ms = INT64_MAX;
+
+    VEC_EACH (&in->facts->marks, const struct mark, m) {
+        if (!begins_step(m) ||
+            (mark_is_requested(m) && !(of_assignee && is_for_assignee(in->facts, m))))
+            continue;
+        if (m->reason.kind == REASON_SHIFT_CHANGE)
+            successor_ms = min_i64(successor_ms, tried_after_ms(in, m));
+        else
+            last_ms = max_i64(last_ms, tried_after_ms(in, m));
+    }
+    /* A successor's page counts only if it has replaced all pages of the step. */
+    if (last_ms == INT64_MIN && successor_ms != INT64_MAX)
+        last_ms = successor_ms;
+    /* No page can be sent while the incident is resolved. */
+    return clamp_i64(last_ms, from_ms,
+                     max_i64(from_ms, in->firings.reopened_ms - in->step_began_ms) +
+                         FIRST_TRY_MAX_MS);
+}
+
+int64_t decide_first_try_ms(const struct decide_input *in)
+{
+    return first_try_ms(in, true, 0);
+}
+
+/* ---- who has been reached ---- */
+
+static bool has_left(const struct decide_input *in, const char *target)
+{
+    return target_is(in, target, TARGET_IS_PERSONAL) && !decide_policy_includes(in, target);
+}
+
+bool mark_is_outdated(const struct decide_input *in, const struct mark *m)
+{
+    const struct incident_facts *f = in->facts;
+
+    if (!m->done || mark_is_requested(m))
+        return false;
+    if (has_left(in, m->target))
+        return true;
+    VEC_EACH (&f->deliveries, const struct delivery, d) {
+        if (!d->outdated && delivery_is_for_mark(f, d, m))
+            return false;
+    }
+    return round_has_flag(f, f->deliveries.reopened);
+}
+
+/* Of the pages that are not due yet, only a redial and a user's first rule delay the next step. */
+static bool may_reach_someone(const struct decide_input *in, const struct mark *m)
+{
+    if (mark_is_requested(m) || mark_reached_nobody(in->facts, m) || mark_is_outdated(in, m) ||
+        mark_precedes_step(in->facts, m))
+        return false;
+    return m->done || is_due(in, m) || m->reason.is_redial ||
+           (m->reason.reminder == 0 && target_is(in, m->target, TARGET_IS_FIRST_RULE));
+}
+
+static bool step_has_failed(const struct decide_input *in)
+{
+    bool any = false;
+
+    VEC_EACH (&in->facts->marks, const struct mark, m)
+        any |= !mark_is_requested(m) && mark_reached_nobody(in->facts, m);
+    VEC_EACH (&in->facts->marks, const struct mark, m)
+        any = any && !may_reach_someone(in, m);
+    return any;
+}
+
+/* Works like deliveries_round_reached, but ignores outdated deliveries. */
+static bool round_is_still_reached(const struct decide_input *in)
+{
+    const struct incident_facts *f = in->facts;
+
+    VEC_EACH (&f->deliveries, const struct delivery, d) {
+        if (d->accepted && !d->failed && !d->outdated && delivery_is_in_round(f, d) &&
+            d->reason.kind != REASON_REQUEST && !has_left(in, d->target))
+            return true;
+    }
+    if (!round_has_flag(f, f->deliveries.reached) || round_has_flag(f, f->deliveries.reopened))
+        return false;
+    /* The flag does not say who was reached, so any recipient who could have set it counts. */
+    VEC_EACH (&f->notified, const struct notified_receiver, r) {
+        if (r->accepted && !target_is(in, r->name, TARGET_REPORTS_DELIVERY) &&
+            !has_left(in, r->name))
+            return true;
+    }
+    return false;
+}
+
+/* Returns whether the step's schedules had no one on call, and its other targets, such as a chat or
+ * a mailbox, cannot wake anyone. */
+static bool woke_no_one(const struct decide_input *in)
+{
+    const struct position *at = &in->facts->at;
+    struct contacts all CLEARED_CONTACTS = {.rules = CONTACTS_ALL};
+    bool any = false;
+
+    VEC_EACH (&in->facts->marks, const struct mark, m) {
+        if (mark_is_requested(m))
+            continue;
+        if (target_is(in, m->target, TARGET_WAKES) ||
+            target_is(in, m->target, TARGET_IS_PERSONAL) ||
+            !target_is(in, m->target, TARGET_EXISTS))
+            return false;
+        any = true;
+    }
+    if (any && !at->to_acker && step_index(in, at) < in->policies[at->phase].steps_n)
+        add_position(in, at, &all);
+    return all.shifts.n > 0;
+}
+
+/* Returns whether the position before the policy exists only for added responders, or its user has
+ * gone off call before the page was sent. */
+static bool is_abandoned(const struct decide_input *in)
+{
+    const struct incident_facts *f = in->facts;
+
+    if (!f->at.to_acker || f->at.to_assignee)
+        return false;
+    /* The answer ended just as this run began. */
+    if (f->at.lap > 0 && f->acks.n > 0 && !answers_exist(&f->shared))
+        return true;
+    VEC_EACH (&f->marks, const struct mark, m) {
+        if (!mark_is_requested(m))
+            return false;
+    }
+    return f->acks.n > 0 ? !is_answered(in) : !in->has_assignee;
+}
+
+struct decide_outcome outcome_of(const struct decide_input *in)
+{
+    const struct incident_facts *f = in->facts;
+    struct decide_outcome ret = {.began_ms = in->step_began_ms};
+
+    if (f->at.step < 0)
+        return ret;
+    ret.first_try_ms = first_try_ms(in, f->at.to_assignee, 0);
+    ret.failed = step_has_failed(in);
+    ret.woke_no_one = woke_no_one(in);
+    ret.is_abandoned = is_abandoned(in);
+    ret.is_untried = run_step_is_untried(f);
+    VEC_EACH (&f->marks, const struct mark, m)
+        ret.has_pages_left |= mark_is_pending(m) && !mark_is_requested(m);
+    /* An outdated delivery counts until the step fails, so that its replacement can arrive. */
+    if (in->policies[f->at.phase].stops)
+        ret.round_reached = f->empty_steps > 0 || ret.failed ? round_is_still_reached(in)
+                                                             : deliveries_round_reached(f);
+    ret.run_reached = in->urgency.is_low && deliveries_run_reached(f);
+    return ret;
+}

@@ -1,0 +1,228 @@
+/* The rules for the requests to escalate, to reassign and to add a responder (R7). */
+#include "common/core/escalation/decide/rules.h"
+
+#include "common/base/vec.h"
+
+/* ---- the effect on the next step ---- */
+
+/* Returns the unanswered request that was made during the current step, or NULL. */
+static const struct incident_action *open_override(const struct incident_facts *f)
+{
+    const struct incident_action *d = actions_step_override(f);
+
+    return d != NULL && action_is_open(f, d) ? d : NULL;
+}
+
+/* A request names the run in which it was made, so it does not matter if the paging node has taken
+ * a step before the request reached it. The assignee's own run is the next one. */
+const struct incident_action *run_assignment(const struct incident_facts *f)
+{
+    const struct incident_action *d = open_override(f), *last = actions_last_request(f);
+
+    if (d == NULL && last != NULL && last->begins_run && request_waits(f, last) &&
+        strcmp(last->name, f->owner.user) == 0 &&
+        (last->at.lap == f->at.lap || (last->at.lap + 1 == f->at.lap && f->at.to_assignee)))
+        d = last;
+    return d != NULL && action_is(d, ACTION_REASSIGNED) ? d : NULL;
+}
+
+/* The request and the new holder are replicated separately, and the run needs both. */
+static bool has_new_assignee(const struct incident_facts *f)
+{
+    const struct incident_action *d = run_assignment(f);
+
+    return d != NULL && d->begins_run && d->at.lap == f->at.lap &&
+           strcmp(d->name, f->owner.user) == 0;
+}
+
+/* Returns whether a request still needs a step, or an unanswered escalation has ended an
+ * acknowledgement. Older releases do not record which acknowledgements a request has ended. */
+static bool must_reach_root(const struct incident_facts *f)
+{
+    VEC_EACH (&f->actions, const struct incident_action, d) {
+        if (action_is(d, ACTION_ESCALATED) &&
+            (d->outranks ? d->acks[0] != '\0' && action_is_open(f, d)
+                         : d->at.lap == f->at.lap && f->acks.n > 0))
+            return true;
+    }
+    return open_override(f) != NULL;
+}
+
+bool run_step_is_requested(const struct incident_facts *f)
+{
+    const struct incident_action *request = actions_step_override(f);
+
+    if ((request != NULL && action_is(request, ACTION_ESCALATED)) || has_new_assignee(f))
+        return true;
+    if (restart_is_pending(&f->shared))
+        return f->restart.skip[0] != '\0';
+    return f->at.step < 0 && (requests_wait(f) || (f->at.lap > 0 && f->owner.lap == f->at.lap));
+}
+
+const char *restarting_user(const struct incident_facts *f)
+{
+    const struct incident_action *d = open_override(f);
+
+    if (restart_is_pending(&f->shared))
+        return f->restart.skip;
+    return d != NULL && d->urgent ? d->by : "";
+}
+
+/* Returns the time from the beginning of the step to the first attempt to page the assignee. */
+static int64_t assignee_paged_after_ms(const struct decide_input *in,
+                                       const struct incident_action *d)
+{
+    const struct incident_facts *f = in->facts;
+    int64_t from_ms =
+        d->at.lap == f->at.lap ? max_i64(0, d->received_mono_ms - in->step_began_ms) : 0;
+
+    VEC_EACH (&f->marks, const struct mark, m) { /* The request may be much older than it seems. */
+        if (m->tried_after_ms > 1 && request_of_page(f, &m->reason) == d)
+            from_ms = clamp_i64(m->tried_after_ms - in->request_offset_ms, 0, from_ms);
+    }
+    return first_try_ms(in, true, from_ms);
+}
+
+static bool has_failed(const struct incident_facts *f, const struct incident_action *d)
+{
+    VEC_EACH (&f->marks, const struct mark, m) {
+        if (request_has_page(d, &m->reason) && !mark_reached_nobody(f, m))
+            return false;
+    }
+    return d->paged;
+}
+
+struct decide_request request_of(const struct decide_input *in)
+{
+    const struct incident_facts *f = in->facts;
+    const struct incident_action *d = actions_step_override(f), *assignment = run_assignment(f);
+    struct decide_request ret = {.is_open = open_override(f) != NULL,
+                                 .has_replaced_recipients = assignment != NULL,
+                                 .must_reach_root = must_reach_root(f),
+                                 .is_awaited = run_step_is_requested(f)};
+
+    d = d != NULL ? d : assignment;
+    if (d != NULL && has_new_assignee(f)) {
+        ret.kind = REQUEST_NEW_ASSIGNEE;
+        ret.after_ms = max_i64(0, d->received_mono_ms - in->step_began_ms);
+    } else if (d != NULL && action_is(d, ACTION_REASSIGNED)) {
+        ret.kind = REQUEST_ASSIGNMENT;
+        ret.after_ms = assignee_paged_after_ms(in, d);
+        ret.failed = has_failed(f, d);
+    } else if (d != NULL) {
+        ret.kind = REQUEST_ESCALATION;
+        ret.raises_urgency = d->urgent && ret.is_open;
+        ret.by = d->by;
+        ret.after_ms = d->received_mono_ms - in->step_known_ms;
+    }
+    return ret;
+}
+
+/* ---- answers ---- */
+
+/* Returns whether the acknowledgement answers the request. It must be newer than the request. A
+ * person who was paged for the request can always answer it. Other members of the team or schedule
+ * can too, unless they had acknowledged before the request, because they then bring no additional
+ * help. Anyone can answer a reassignment or an escalation. */
+static bool answers_request(const struct decide_input *in, const struct incident_action *d,
+                            const struct ack *a)
+{
+    if (request_knew_answer(d, a))
+        return false;
+    if (!action_is(d, ACTION_RESPONDER) || request_pages_user(in->facts, d, str_from(a->user)))
+        return true;
+    VEC_EACH (&in->facts->acks, const struct ack, b) {
+        if (request_knew_answer(d, b) && strcmp(a->user, b->user) == 0)
+            return false;
+    }
+    return in->lookups->is_in_group(in->of, d, str_from(a->user));
+}
+
+static void change_request(const struct decide_input *in, enum fact_kind kind,
+                           const struct incident_action *d, struct new_facts *ret)
+{
+    add_indexed(ret, kind, (size_t)(d - in->facts->actions.v));
+}
+
+void rule_request_answered(const struct decide_input *in, struct new_facts *ret)
+{
+    VEC_EACH (&in->facts->actions, const struct incident_action, d) {
+        VEC_EACH (&in->facts->acks, const struct ack, a) {
+            if ((d->n > 0 || d->outranks) && !d->answered && !a->revoked &&
+                answers_request(in, d, a))
+                change_request(in, FACT_REQUEST_ANSWERED, d, ret);
+        }
+    }
+}
+
+struct new_facts decide_lost_answer(const struct decide_input *in, const struct ack *a)
+{
+    struct new_facts ret = {.rule = RULE_REQUEST_ANSWERED};
+
+    VEC_EACH (&in->facts->actions, const struct incident_action, d) {
+        if (d->answered && answers_request(in, d, a))
+            change_request(in, FACT_REQUEST_UNANSWERED, d, &ret);
+    }
+    add_indexed(&ret, FACT_ANSWER_ENDED, (size_t)(a - in->facts->acks.v));
+    return ret;
+}
+
+/* ---- pages ---- */
+
+static void page_request(const struct decide_input *in, enum fact_kind kind,
+                         const struct incident_action *d, struct new_facts *ret)
+{
+    struct contacts all CLEARED_CONTACTS = decide_request_recipients(in, d);
+    const struct reason reason = reason_with_number(REASON_REQUEST, d->n);
+
+    change_request(in, kind, d, ret);
+    VEC_EACH (&all, const struct contact, c)
+        add_contact(ret, c, &reason)->is_announcement = kind == FACT_REQUEST_ANNOUNCED;
+}
+
+void rule_request_pages(const struct decide_input *in, struct new_facts *ret)
+{
+    VEC_EACH (&in->facts->actions, const struct incident_action, d) {
+        if (ret->n == 0 && !d->paged && request_waits(in->facts, d))
+            page_request(in, FACT_REQUEST_PAGED, d, ret);
+    }
+}
+
+struct new_facts decide_announcement(const struct decide_input *in,
+                                     const struct incident_action *request)
+{
+    struct new_facts ret = {.rule = RULE_REQUEST_PAGES};
+
+    page_request(in, FACT_REQUEST_ANNOUNCED, request, &ret);
+    return ret;
+}
+
+static bool is_being_sent(const struct decide_input *in, const struct mark *m)
+{
+    return is_due(in, m) &&
+           (m->tried_after_ms > 0 ||
+            (!mark_is_delayed(m) && !target_is(in, m->target, TARGET_GETS_DIGESTS)));
+}
+
+/* An escalation cancels the pages of its author. An assignment cancels the step's pages that are
+ * not being sent yet. Later steps can page the same people again. */
+static bool cancels(const struct decide_input *in, const struct incident_action *d,
+                    const struct mark *m)
+{
+    if (action_is(d, ACTION_ESCALATED))
+        return str_eq_c(target_user(m->target), d->by);
+    return !is_being_sent(in, m) &&
+           (reason_is(&m->reason, REASON_STEP) || !str_eq_c(target_user(m->target), d->name));
+}
+
+void rule_request_cancels(const struct decide_input *in, struct new_facts *ret)
+{
+    const struct incident_action *d = run_assignment(in->facts);
+
+    if (d == NULL)
+        d = actions_step_override(in->facts);
+    VEC_EACH (&in->facts->marks, const struct mark, m) {
+        if (d != NULL && mark_is_pending(m) && !mark_is_requested(m) && cancels(in, d, m))
+            (void)change_page(ret, FACT_PAGE_CANCELED, m);
+    }
+}

@@ -1,0 +1,172 @@
+/* The rules that begin, interrupt and postpone runs. */
+#include "common/core/escalation/decide/run_state.h"
+
+int64_t decide_spacing_ms(unsigned runs)
+{
+    int64_t ms = NEW_ALERTS_INTERVAL_MS;
+
+    for (unsigned n = 1; n < runs && ms < NEW_ALERTS_INTERVAL_MAX_MS; n++)
+        ms *= 2;
+    return min_i64(ms, NEW_ALERTS_INTERVAL_MAX_MS);
+}
+
+/* M2: after an answer or a finished run, the runs for new firings are spaced, unless the severity
+ * rose. */
+static struct next_step spaced_run(const struct run_state *in, enum step_cause cause,
+                                   int64_t since_ms)
+{
+    const struct incident_new_alerts *last = &in->facts->new_alerts;
+    struct next_step next = rule_new_run(in, cause);
+
+    next.due_mono_ms = since_ms + NEW_ALERTS_WAIT_MS;
+    if (last->rounds > 0 && !in->severity_rose)
+        next.due_mono_ms =
+            max_i64(next.due_mono_ms, last->mono_ms + decide_spacing_ms(last->rounds));
+    return next;
+}
+
+/* M4: the firings that an answer leaves uncovered begin a new run. */
+static struct next_step after_answer(const struct run_state *in)
+{
+    struct next_step next;
+
+    if (in->facts->new_alerts.n > 0)
+        return spaced_run(in, CAUSE_UNCOVERED_FIRING, in->facts->new_alerts.since_mono_ms);
+    next = rule_successor(in);
+    next.due_mono_ms = NOT_DUE;
+    return next;
+}
+
+/* R7: an escalation makes the next step due. An assignee gets the step's whole delay. */
+static int64_t delay_after_request(const struct decide_request *r, int64_t delay_ms)
+{
+    if (r->kind == REQUEST_ESCALATION)
+        return clamp_i64(r->after_ms, 0, delay_ms);
+    if (r->kind == REQUEST_ASSIGNMENT)
+        return r->after_ms + (r->failed ? min_i64(delay_ms, FAILED_STEP_DELAY_MS) : delay_ms);
+    return delay_ms;
+}
+
+static struct next_step due_at(const struct run_state *in, struct next_step next, int64_t ms)
+{
+    next.delay_ms = ms - in->step.began_ms;
+    return next;
+}
+
+/* R8: the team takes over from an assignee whom a reload has removed. */
+static bool has_lost_assignee(const struct run_state *in)
+{
+    return (in->facts->at.to_assignee || in->request.has_replaced_recipients) &&
+           !in->holder.has_assignee && in->facts->owner.user[0] != '\0' &&
+           in->configured_ms >= in->step.began_ms;
+}
+
+/* R9: when a suppression ends, the current step is paged and its delay starts again. M2: a firing
+ * does not join a paused run. */
+static struct next_step after_interruption(const struct run_state *in)
+{
+    if (in->step.is_untried)
+        return rule_repeat_step(in, CAUSE_UNTRIED);
+    return in->firings.are_all_new ? rule_new_run(in, CAUSE_FIRING_IN_PAUSE)
+                                   : rule_repeat_step(in, CAUSE_RESUMED);
+}
+
+/* M4: a request for high urgency begins a run. It skips the user who asked, who needs no page. */
+static struct next_step requested_run(const struct run_state *in)
+{
+    return (struct next_step){
+        .exists = true, .cause = CAUSE_URGENCY, .at = rule_restart(in, in->request.by)};
+}
+
+/* Returns the next step of a run that has begun, or the step that interrupts it. */
+static struct next_step continue_run(const struct run_state *in)
+{
+    struct next_step next = rule_successor(in);
+    int64_t reopened_ms = max_i64(in->firings.reopened_ms, in->step.began_ms);
+
+    next.delay_ms = delay_after_request(&in->request, next.delay_ms);
+    if (run_has_lost_firings(in->facts))
+        return due_at(in, rule_new_run(in, CAUSE_FIRED_AGAIN), reopened_ms);
+    if (in->request.raises_urgency && in->facts->low_urgency_step)
+        return due_at(in, requested_run(in), in->step.began_ms + next.delay_ms);
+    if (has_lost_assignee(in))
+        return due_at(in, rule_new_run(in, CAUSE_ASSIGNEE_REMOVED), in->configured_ms);
+    if (in->request.is_open || next.cause == CAUSE_ASSIGNED || next.delay_ms == 0)
+        return next;
+    if (in->firings.resumed_ms != 0)
+        return due_at(in, after_interruption(in), in->firings.resumed_ms);
+    /* M8: the resolved notification was wrong, so its recipient must be paged again. */
+    if (in->step.was_reported_resolved)
+        return due_at(in, rule_repeat_step(in, CAUSE_REPORTED_RESOLVED), reopened_ms);
+    return next;
+}
+
+static bool has_run(const struct shared_incident *facts)
+{
+    return facts->at.step >= 0 && !restart_is_pending(facts) && !answers_stop_run(facts);
+}
+
+static struct next_step without_answer(const struct run_state *in)
+{
+    struct next_step next = has_run(in->facts) ? continue_run(in) : rule_successor(in);
+
+    next.due_mono_ms = next.exists ? in->step.began_ms + next.delay_ms : NOT_DUE;
+    /* M2: a firing cannot join a run that has no page left to send. */
+    if (!next.exists && in->firings.unnamed_since_ms != 0 && !in->step.has_pages_left)
+        next = spaced_run(in, CAUSE_UNNAMED_FIRING, in->firings.unnamed_since_ms);
+    if (in->request.is_awaited)
+        rule_skip_wait(in, &next.at);
+    return next;
+}
+
+/* M4: a rise in urgency and the start of support hours begin a new run, because the steps so far
+ * may have woken no one. Returns that run if it comes before `next`. */
+static struct next_step after_urgency(const struct run_state *in, struct next_step next)
+{
+    bool was_low = in->facts->low_urgency_step;
+    /* A run that lacks a next step only because the urgency has dropped has not finished. */
+    bool has_finished = !next.exists && (was_low || rule_may_stop(in));
+    int64_t begins_ms =
+        has_finished ? in->urgency.finished_hours_begin_ms : in->urgency.hours_begin_ms;
+    enum step_cause cause = CAUSE_SUPPORT_HOURS;
+
+    if (!has_run(in->facts) || in->request.is_open || next.cause == CAUSE_FIRED_AGAIN)
+        return next;
+    if (begins_ms > in->now_ms && was_low && !in->urgency.is_low) {
+        cause = CAUSE_URGENCY;
+        begins_ms = max_i64(in->configured_ms, in->step.began_ms);
+    }
+    if (begins_ms == NOT_DUE || begins_ms > max_i64(next.due_mono_ms, in->now_ms))
+        return next;
+    next = rule_new_run(in, cause);
+    next.due_mono_ms = begins_ms;
+    return next;
+}
+
+/* M4: a run that has waited for support hours does not wait again. */
+static struct next_step within_support_hours(const struct run_state *in, struct next_step next)
+{
+    int64_t due_ms = next.due_mono_ms;
+
+    if (in->urgency.defer != NULL)
+        next.due_mono_ms = in->urgency.defer(in->urgency.calendar, due_ms);
+    if (next.due_mono_ms > due_ms)
+        rule_skip_wait(in, &next.at);
+    return next;
+}
+
+struct decision rule_next(const struct run_state *in)
+{
+    struct decision d = {.next =
+                             answers_stop_run(in->facts) ? after_answer(in) : without_answer(in),
+                         .answers_expire_ms = rule_answers_expire(in),
+                         .answers_outlived_ms = rule_answers_outlived(in)};
+
+    /* M4: a run takes no step during a gap or a suppression. */
+    if (in->firings.is_resolved || in->firings.is_suppressed) {
+        d.next.due_mono_ms = NOT_DUE;
+        return d;
+    }
+    d.next = after_urgency(in, within_support_hours(in, d.next));
+    return d;
+}

@@ -1,0 +1,213 @@
+/* R8: if the people behind a step or a request change, their successors are paged. These rules
+ * compare the recorded recipients with the current ones, so it does not matter whether a rotation,
+ * an override or a reload has caused the change, or when.
+ *
+ * In this file, `request` is NULL for the pages of the policy. */
+#include "common/core/escalation/decide/rules.h"
+
+#include "common/base/vec.h"
+
+/* Returns whether the people behind the policy's steps are expected to answer. Otherwise the next
+ * step looks them up itself. */
+static bool policy_awaits_answer(const struct decide_input *in)
+{
+    const struct incident_facts *f = in->facts;
+
+    return !f->resolved && !is_answered(in) && !restart_is_pending(&f->shared) &&
+           actions_step_override(f) == NULL && f->empty_steps == 0 && !in->lacks_team;
+}
+
+/* ---- people who come on call ---- */
+
+static bool has_come_on_call(const struct incident_facts *f, const struct contact *c)
+{
+    const struct shift_fact *known = shift_find(&f->shifts, c->schedule);
+
+    return known != NULL && known->changes < SHIFT_CHANGES_MAX && !shift_has_user(known, c->user);
+}
+
+/* Returns the user's first page in this step or for this request that still counts, or NULL. */
+static const struct mark *current_page(const struct decide_input *in, struct str user,
+                                       const struct incident_action *request)
+{
+    VEC_EACH (&in->facts->marks, const struct mark, m) {
+        if (!m->failed && str_eq(target_user(m->target), user) &&
+            (request != NULL ? request_has_page(request, &m->reason) : !mark_is_requested(m)) &&
+            !mark_is_outdated(in, m))
+            return m;
+    }
+    return NULL;
+}
+
+static void page_successor(const struct decide_input *in, const struct contact *c,
+                           const struct incident_action *request, struct new_facts *ret)
+{
+    bool is_new = has_come_on_call(in->facts, c);
+    const struct mark *m;
+
+    if (c->user.n == 0 || (!is_new && run_knows_user(in, c->user)))
+        return;
+    m = current_page(in, c->user, request);
+    if (m == NULL) {
+        const struct reason reason = request != NULL
+                                         ? reason_with_number(REASON_REQUEST, request->n)
+                                         : reason_of(REASON_SHIFT_CHANGE);
+
+        (void)add_contact(ret, c, &reason);
+    } else if (is_new && m->done && reason_is(&m->reason, m->reason.kind) &&
+               !contact_has_mark(in, c, &m->reason)) {
+        /* The user has returned, so only their canceled notification rules start again. */
+        add_contact(ret, c, &m->reason)->is_delayed = true;
+    }
+}
+
+static void record_shift(const struct incident_facts *f, const struct current_shift *now,
+                         struct new_facts *ret)
+{
+    const struct shift_fact *known = shift_find(&f->shifts, now->schedule);
+    struct new_fact *fact;
+
+    if (known == NULL ? f->shifts.n >= SHIFTS_MAX
+                      : known->changes >= SHIFT_CHANGES_MAX || str_eq_c(now->users, known->users))
+        return;
+    fact = add_fact(ret, FACT_SHIFT);
+    fact->shift.schedule = now->schedule;
+    fact->shift.users = arena_str(new_facts_arena(ret), now->users);
+    fact->shift.changes = 0;
+    if (known != NULL)
+        fact->shift.changes = known->changes + 1;
+}
+
+static void page_successors(const struct decide_input *in, const struct incident_action *request,
+                            struct new_facts *ret)
+{
+    const struct position *at = &in->facts->at;
+    struct contacts all CLEARED_CONTACTS =
+        request != NULL ? decide_request_recipients(in, request) : no_contacts(in);
+
+    for (unsigned phase = 0; request == NULL && phase <= at->phase; phase++)
+        add_steps(in, phase, phase < at->phase ? POLICY_STEPS_MAX : step_index(in, at) + 1, &all);
+    VEC_EACH (&all, const struct contact, c)
+        page_successor(in, c, request, ret);
+    VEC_EACH (&all.shifts, const struct current_shift, now)
+        record_shift(in->facts, now, ret);
+}
+
+void rule_successors(const struct decide_input *in, struct new_facts *ret)
+{
+    if (policy_awaits_answer(in) && !in->facts->at.to_acker && !is_interrupted(in))
+        page_successors(in, NULL, ret);
+    VEC_EACH (&in->facts->actions, const struct incident_action, d) {
+        if (d->paged && request_waits(in->facts, d) && action_target(d) != NAMES_USER)
+            page_successors(in, d, ret);
+    }
+}
+
+/* ---- people who go off call ---- */
+
+/* Returns whether the page's user is no longer among `ret`, which receives the possible recipients.
+ */
+static bool is_no_longer_named(const struct decide_input *in, const struct mark *m,
+                               struct contacts *ret)
+{
+    const struct incident_action *request = request_of_page(in->facts, &m->reason);
+    struct str user = target_user(m->target);
+
+    if (!mark_is_pending(m) || user.n == 0 ||
+        (mark_is_requested(m) ? request == NULL : !policy_awaits_answer(in)))
+        return false;
+    if (request != NULL) {
+        add_recipients(in, (struct addressee){.kind = TO_REQUEST, .request = request}, ret);
+    } else {
+        add_recipients(in, (struct addressee){.kind = TO_ASSIGNEE}, ret);
+        add_policies(in, ret);
+    }
+    VEC_EACH (ret, const struct contact, c) {
+        if (str_eq(c->user, user) || str_eq_c(c->target, m->target))
+            return false;
+    }
+    /* The acknowledger is paged for new alerts without being in the policy. */
+    return !(request == NULL && (in->facts->at.to_acker || m->reason.kind == REASON_NEW_ALERTS) &&
+             str_eq(user, last_acker(in)) && in->lookups->acker_is_on_call(in->of));
+}
+
+/* A user who was not in a schedule keeps their pages until they have a successor. */
+static bool is_off_call(const struct decide_input *in, const struct mark *m)
+{
+    struct contacts all CLEARED_CONTACTS = {.rules = CONTACTS_ALL};
+
+    if (!is_no_longer_named(in, m, &all))
+        return false;
+    VEC_EACH (&in->facts->marks, const struct mark, other) {
+        if (other->reason.kind == REASON_SHIFT_CHANGE && !mark_is_requested(m))
+            return true;
+    }
+    return all.shifts.n > 0;
+}
+
+void rule_off_call(const struct decide_input *in, struct new_facts *ret)
+{
+    VEC_EACH (&in->facts->marks, const struct mark, m) {
+        if (is_off_call(in, m))
+            change_page(ret, FACT_PAGE_CANCELED, m)->leaves_run = true;
+    }
+}
+
+/* ---- unsent pages whose recipient is gone ---- */
+
+/* Pages the current recipients who have no such page. */
+static void replace(const struct decide_input *in, const struct mark *gone, struct new_facts *ret)
+{
+    const struct incident_facts *f = in->facts;
+    const struct incident_action *request = request_of_page(f, &gone->reason);
+    const struct reason successor = reason_of(REASON_SHIFT_CHANGE);
+    struct contacts all CLEARED_CONTACTS =
+        request != NULL ? decide_request_recipients(in, request) : decide_recipients(in, &f->at);
+
+    VEC_EACH (&all, const struct contact, c) {
+        if (!contact_has_mark(in, c, &gone->reason) && !contact_has_mark(in, c, &successor))
+            add_contact(ret, c, &gone->reason)->maybe_sent = gone->maybe_sent;
+    }
+}
+
+static void cancel_rules_of(const struct decide_input *in, const struct mark *first,
+                            struct new_facts *ret)
+{
+    VEC_EACH (&in->facts->marks, const struct mark, m) {
+        /* R9: a page that was tried stays as a failed one, because it has started the delay. */
+        bool has_begun_step = m->tried_after_ms > 0 && !mark_is_delayed(m);
+
+        if (mark_is_pending(m) && !mark_is_requested(m) &&
+            str_eq(target_user(m->target), target_user(first->target)))
+            change_page(ret, has_begun_step ? FACT_PAGE_FAILED : FACT_PAGE_CANCELED, m)
+                ->leaves_run = true;
+    }
+}
+
+void rule_replaced_recipient(const struct decide_input *in, struct new_facts *ret)
+{
+    VEC_EACH (&in->facts->marks, const struct mark, m) {
+        struct contacts all CLEARED_CONTACTS = {.rules = CONTACTS_ALL};
+
+        if (ret->n > 0 || in->facts->at.to_acker || mark_is_delayed(m) || mark_is_requested(m) ||
+            m->reason.kind == REASON_SHIFT_CHANGE || !is_no_longer_named(in, m, &all))
+            continue;
+        if (m->reason.kind != REASON_SEVERITY && m->reason.kind != REASON_THRESHOLD)
+            replace(in, m, ret);
+        if (ret->n > 0 || is_off_call(in, m))
+            cancel_rules_of(in, m, ret);
+    }
+}
+
+void rule_removed_receiver(const struct decide_input *in, struct new_facts *ret)
+{
+    VEC_EACH (&in->facts->marks, const struct mark, m) {
+        if (!mark_is_pending(m) || target_is(in, m->target, TARGET_EXISTS) ||
+            !decide_owes_page(in->facts, &m->reason,
+                              in->firings.is_suppressed || is_interrupted(in)))
+            continue;
+        (void)change_page(ret, FACT_PAGE_FAILED, m);
+        replace(in, m, ret);
+        return;
+    }
+}

@@ -1,0 +1,40 @@
+/* The recorded facts of an incident, from which `decide` derives every page. This header has only
+ * the types and the queries. See docs/decisions/paging-facts.md. */
+#pragma once
+
+#include "common/core/escalation/facts/deliveries.h"
+#include "common/core/escalation/facts/marks.h"
+#include "common/core/escalation/facts/messages.h"
+#include "common/core/escalation/facts/requests.h"
+#include "common/core/escalation/facts/sent_pages.h"
+#include "common/core/escalation/facts/shared_incident.h"
+
+/* This is a macro so that struct incident can have these members under their own names. */
+#define INCIDENT_FACTS_MEMBERS \
+    union { \
+        struct shared_incident shared; \
+        struct { \
+            SHARED_INCIDENT_MEMBERS \
+        }; \
+    }; \
+    struct marks marks; \
+    struct notified notified; \
+    struct shift_facts shifts; \
+    struct incident_actions actions; \
+    struct message_facts messages; \
+    struct deliveries deliveries; \
+    struct sent_page_list paged; \
+    FACT bool resolved; /* It follows from this node's episodes, so it is not merged. */
+
+struct incident_facts {
+    INCIDENT_FACTS_MEMBERS
+};
+
+/* Returns a positive number if the step of `a` replaces that of `b` in a merge, and 0 for the same
+ * step. */
+int facts_step_cmp(const struct incident_facts *a, const struct incident_facts *b);
+/* Returns whether the user was paged for the incident, which lets them respond without a role. */
+bool facts_have_paged(const struct incident_facts *f, struct str user);
+/* Returns the number of gaps before a time on the senders' clocks, for the facts of an older
+ * release. */
+unsigned older_gaps_before(const struct incident_facts *f, int64_t wall_ms);

@@ -1,0 +1,199 @@
+#define WRITES_FACTS
+#include "common/core/escalation/facts/internal.h"
+
+#include "common/base/json/json_fields.h"
+#include "common/base/vec.h"
+
+static const struct json_field mark_fields[] = {
+    JSON_FIELD(struct mark, "target", target),
+    JSON_FIELD(struct mark, "reason", reason.text),
+    JSON_FIELD(struct mark, "done", done),
+    JSON_FIELD(struct mark, "due_at_ms", due_wall_ms, .optional = true),
+    JSON_FIELD(struct mark, "tried_ms", tried_after_ms, .optional = true),
+};
+/* Fields of a mark that appear only in the mirror. A rejected page is also sent as `done`, so older
+ * nodes that ignore `refused` do not retry it. */
+static const struct json_field mirror_mark_fields[] = {
+    JSON_FIELD(struct mark, "refused", failed, .optional = true),
+    JSON_FIELD(struct mark, "unsure", maybe_sent, .optional = true),
+};
+
+static const struct json_field shift_fields[] = {
+    JSON_FIELD(struct shift_fact, "schedule", schedule),
+    JSON_FIELD(struct shift_fact, "users", users),
+    JSON_FIELD(struct shift_fact, "changes", changes, .optional = true),
+};
+
+/* ---- writing ---- */
+
+void notified_write(struct json_writer *w, const char *key, const struct notified *t)
+{
+    if (t->n == 0)
+        return;
+    json_key_object(w, key);
+    VEC_EACH (t, const struct notified_receiver, r)
+        json_put_bool(w, r->name, r->accepted);
+    json_close_object(w);
+}
+
+static void put_shifts(struct json_writer *w, const struct shift_facts *l)
+{
+    if (l->n == 0)
+        return;
+    json_key_array(w, "shifts");
+    VEC_EACH (l, const struct shift_fact, s) {
+        json_open_object(w);
+        JSON_PUT_FIELDS(w, shift_fields, s);
+        json_close_object(w);
+    }
+    json_close_array(w);
+}
+
+void facts_write_row(struct json_writer *w, const struct incident_facts *f,
+                     bool (*is_sending)(const struct incident_facts *f, const struct mark *m))
+{
+    shared_incident_write_row(w, &f->shared);
+    JSON_PUT(w, KV("resolved", f->resolved));
+    json_key_array(w, "pages");
+    VEC_EACH (&f->marks, const struct mark, m) {
+        json_open_object(w);
+        JSON_PUT_FIELDS(w, mark_fields, m);
+        JSON_PUT(w, KV("failed", m->failed));
+        if (mark_is_pending(m) && is_sending(f, m))
+            JSON_PUT(w, kv_bool("sending", true));
+        json_close_object(w);
+    }
+    json_close_array(w);
+    notified_write(w, "told_to", &f->notified);
+    sent_pages_write(w, &f->paged, false);
+    deliveries_write(w, f, true);
+    message_facts_write(w, &f->messages);
+    put_shifts(w, &f->shifts);
+}
+
+static void put_mirror_pages(struct json_writer *w, const struct incident_facts *f)
+{
+    json_key_array(w, "pages");
+    VEC_EACH (&f->marks, const struct mark, m) {
+        struct mark sent = *m;
+
+        sent.done = m->done || m->failed;
+        sent.maybe_sent = m->maybe_sent && !m->done;
+        sent.tried_after_ms = sent.done && m->tried_after_ms == 1 ? 0 : m->tried_after_ms;
+        json_open_object(w);
+        JSON_PUT_FIELDS(w, mark_fields, &sent);
+        JSON_PUT_FIELDS(w, mirror_mark_fields, &sent);
+        json_close_object(w);
+    }
+    json_close_array(w);
+}
+
+void facts_write_mirror(struct json_writer *w, const struct incident_facts *f, enum brevity brevity)
+{
+    shared_incident_write_mirror(w, &f->shared, brevity);
+    if (brevity < NO_PAGES)
+        put_mirror_pages(w, f);
+    if (brevity < NO_PAGED)
+        sent_pages_write(w, &f->paged, true);
+    if (brevity < NO_NOTIFIED)
+        notified_write(w, "told_to", &f->notified);
+    deliveries_write(w, f, brevity < NO_PAGES);
+    if (brevity < NO_SITES) {
+        message_facts_write(w, &f->messages);
+        put_shifts(w, &f->shifts);
+    }
+}
+
+/* ---- reading ---- */
+
+static void notified_read(const struct json_view *o, struct notified *t)
+{
+    JSON_VIEW_EACH (o, it) {
+        if (o->kind == JSON_OBJECT && it->kind == JSON_BOOL)
+            (void)notified_add(t, it->key, it->truth);
+    }
+}
+
+static bool read_marks(const struct json_view *list, struct incident_facts *f)
+{
+    bool all = true;
+
+    JSON_VIEW_EACH (list, it) {
+        struct mark m = {.target = NULL};
+
+        if (JSON_GET_FIELDS(it, mark_fields, &m, NULL) == 0 &&
+            JSON_GET_FIELDS(it, mirror_mark_fields, &m, NULL) == 0 &&
+            JSON_GET(it, NULL, INTO("failed", &m.failed), INTO("sending", &m.interrupted)) == 0) {
+            m.reason = reason_parse(str_from(m.reason.text));
+            m.done = m.done && !m.failed;
+            *VEC_PUSH(&f->marks) = m;
+            continue;
+        }
+        free(m.target);
+        all = false;
+    }
+    return all;
+}
+
+static void read_shifts(const struct json_view *list, struct shift_facts *l)
+{
+    JSON_VIEW_EACH (list, it) {
+        struct shift_fact s = {.schedule = NULL};
+
+        if (JSON_GET_FIELDS(it, shift_fields, &s, NULL) == 0)
+            (void)shifts_add(l, str_from(s.schedule), str_from(s.users), s.changes);
+        free(s.schedule);
+        free(s.users);
+    }
+}
+
+static bool read_pages(const struct json_view *o, struct incident_facts *f, bool is_row)
+{
+    const struct json_view *marks = NULL, *notified = NULL, *sent_pages = NULL, *shifts = NULL;
+
+    if (JSON_GET(o, NULL, INTO_ARRAY("pages", &marks), INTO_ARRAY("paged", &sent_pages),
+                 INTO_OBJECT("told_to", &notified), INTO_ARRAY("shifts", &shifts)) < 0 ||
+        f->at.step >= POLICY_STEPS_MAX || (!read_marks(marks, f) && is_row))
+        return false;
+    notified_read(notified, &f->notified);
+    read_shifts(shifts, &f->shifts);
+    sent_pages_read(sent_pages, &f->paged);
+    message_facts_read(o, &f->messages);
+    deliveries_read(o, f);
+    return true;
+}
+
+bool facts_read_row(const struct json_view *o, struct incident_facts *f, struct now now)
+{
+    bool flapping = false;
+
+    if (!shared_incident_read_row(o, &f->shared) || !read_pages(o, f, true) ||
+        JSON_GET(o, NULL, INTO("resolved", &f->resolved), INTO("flapping", &flapping)) < 0)
+        return false;
+    older_import_row(f, flapping);
+    if (f->at.step < 0)
+        facts_leave_step(f, NULL);
+    else
+        facts_raise_rounds(f, f->at.round);
+    /* Rows from older versions record the notified receivers only in the marks. */
+    VEC_EACH (&f->marks, const struct mark, m) {
+        if (!mark_is_requested(m))
+            (void)notified_add(&f->notified, str_from(m->target), m->done);
+    }
+    VEC_EACH (&f->acks, struct ack, a)
+        a->at_mono_ms = now.mono_ms - max_i64(0, now.wall_ms - a->at_wall_ms);
+    facts_start_spacing(f, now);
+    facts_start_timers(f, now);
+    return true;
+}
+
+bool facts_read_mirror(const struct json_view *o, struct incident_facts *f)
+{
+    struct str state = STR_EMPTY;
+
+    if (!shared_incident_read_mirror(o, &f->shared) || !read_pages(o, f, false) ||
+        JSON_GET(o, NULL, INTO("state", &state)) < 0)
+        return false;
+    f->resolved = str_eq_c(state, "resolved");
+    return f->owner.n == 0 || f->team_name[0] != '\0';
+}

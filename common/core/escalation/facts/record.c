@@ -1,0 +1,191 @@
+/* Records the holders, the steps, and the other facts that `decide` derives. */
+#define WRITES_FACTS
+#include "common/core/escalation/facts/internal.h"
+
+#include "common/base/vec.h"
+
+/* ---- holders and steps ---- */
+
+void facts_set_owner(struct incident_facts *f, struct owner_change change)
+{
+    char *team = xstrndup(change.team.p, change.team.n);
+
+    free(f->team_name);
+    f->team_name = team;
+    f->owner.n += change.by.n > 0;
+    f->owner.lap = change.lap;
+    str_copy(f->owner.by, sizeof(f->owner.by), change.by);
+    if (!str_eq_c(change.user, f->owner.user))
+        str_copy(f->owner.user, sizeof(f->owner.user), change.user);
+}
+
+void facts_adopt_owner(struct incident_facts *f, const struct incident_facts *other)
+{
+    fact_set_text(&f->team_name, other->team_name);
+    f->owner = other->owner;
+}
+
+void facts_raise_rounds(struct incident_facts *f, uint64_t rounds)
+{
+    if (rounds > f->rounds && rounds < UINT32_MAX)
+        f->rounds = (unsigned)rounds;
+}
+
+void facts_add_known_rows(struct incident_facts *f, const struct stream_cursors *rows)
+{
+    stream_cursors_add_all(&f->notified_known, rows);
+}
+
+void facts_begin_before_policy(struct incident_facts *f, int64_t wall_ms, unsigned severity,
+                               uint64_t sites)
+{
+    f->at.step = 0;
+    f->at.to_acker = true;
+    f->step_wall_ms = wall_ms;
+    (void)RAISE(f->severity_paged, severity);
+    (void)RAISE(f->sites_paged, sites);
+}
+
+void facts_leave_step(struct incident_facts *f, const bool *carried)
+{
+    for (size_t n = f->marks.n; n-- > 0;) {
+        struct mark *m = &f->marks.v[n];
+
+        m->tried_after_ms = m->tried_after_ms > 0;
+        if (mark_outlasts_steps(f, m))
+            continue;
+        if (carried == NULL || !carried[n])
+            marks_remove(&f->marks, m);
+        else if (!mark_is_delayed(m))
+            m->due_wall_ms = f->step_wall_ms;
+    }
+    shifts_clear(&f->shifts);
+}
+
+static void add_step(struct incident_facts *f, const struct step_fact *step, struct now now)
+{
+    if (step->at.lap > f->at.lap)
+        notified_clear(&f->notified);
+    facts_leave_step(f, step->carried);
+    facts_start_timers(f, now);
+    facts_run_follows_gaps(f);
+    facts_raise_rounds(f, step->at.round);
+    f->at = step->at;
+    f->step_wall_ms = now.wall_ms;
+    f->empty_steps = step->empty_steps;
+    f->low_urgency_step = step->is_low_urgency;
+    f->last_silent_round = step->is_last_silent_round;
+    if (step->is_spaced) {
+        f->new_alerts.rounds++;
+        f->new_alerts.wall_ms = now.wall_ms;
+        f->new_alerts.mono_ms = now.mono_ms;
+    }
+}
+
+static void reset_position(struct incident_facts *f, bool begins_run)
+{
+    unsigned round = f->at.step >= 0 ? f->rounds + 1 : f->at.round;
+
+    if (begins_run)
+        notified_clear(&f->notified);
+    facts_leave_step(f, NULL);
+    f->at = (struct position){
+        .lap = f->at.lap + begins_run, .round = round, .first_round = round, .step = -1};
+}
+
+/* ---- pages ---- */
+
+static void set_due(struct mark *m, int64_t after_ms, struct now now)
+{
+    m->due_mono_ms = now.mono_ms + after_ms;
+    m->due_wall_ms = now.wall_ms + after_ms;
+}
+
+/* A page that is still pending from an earlier step keeps its time, unless the new one has no
+ * delay. */
+static bool add_page(struct incident_facts *f, const struct page_fact *page, struct now now)
+{
+    struct mark *m = mark_find(&f->marks, page->target, &page->reason);
+    bool is_delayed = page->is_delayed || page->after_ms > 0;
+    bool changed = notified_add(&f->notified, page->target, false);
+
+    if (m != NULL && !is_delayed)
+        m->due_mono_ms = m->due_wall_ms = 0;
+    if (m != NULL || (m = marks_add(&f->marks, page->target, &page->reason)) == NULL)
+        return changed;
+    m->own = !page->is_announcement;
+    m->done = page->done;
+    m->maybe_sent = page->maybe_sent;
+    m->accepted_by = page->skipped_integrations;
+    if (is_delayed)
+        set_due(m, page->after_ms, now);
+    return true;
+}
+
+static bool change_page(struct incident_facts *f, const struct new_fact *fact, struct now now)
+{
+    struct mark *m = mark_find(&f->marks, fact->page.target, &fact->page.reason);
+
+    if (m == NULL)
+        return false;
+    if (fact->page.leaves_run)
+        notified_withdraw(&f->notified, fact->page.target);
+    if (fact->kind == FACT_PAGE_ADVANCED)
+        set_due(m, 0, now);
+    else if (fact->kind == FACT_PAGE_FAILED)
+        m->failed = true;
+    else if (fact->kind == FACT_FAILURE_HANDLED)
+        m->failure = FAILURE_NONE;
+    else
+        marks_remove(&f->marks, m);
+    return true;
+}
+
+bool facts_add(struct incident_facts *f, const struct new_fact *fact, struct now now)
+{
+    switch (fact->kind) {
+    case FACT_PAGE:
+        return add_page(f, &fact->page, now);
+    case FACT_PAGE_ADVANCED:
+    case FACT_PAGE_CANCELED:
+    case FACT_PAGE_FAILED:
+    case FACT_FAILURE_HANDLED:
+        return change_page(f, fact, now);
+    case FACT_DELIVERY_HANDLED:
+        f->deliveries.v[fact->index].handled = true;
+        break;
+    case FACT_REQUEST_PAGED:
+        f->actions.v[fact->index].paged = true;
+        break;
+    case FACT_REQUEST_ANNOUNCED:
+        f->actions.v[fact->index].announced = true;
+        break;
+    case FACT_REQUEST_ANSWERED:
+    case FACT_REQUEST_UNANSWERED:
+        f->actions.v[fact->index].answered = fact->kind == FACT_REQUEST_ANSWERED;
+        break;
+    case FACT_ANSWER_ENDED:
+        facts_end_answer(f, &f->acks.v[fact->index]);
+        break;
+    case FACT_SENT_PAGE_REOPENED:
+        f->paged.v[fact->index]->reopened_n = f->paged.v[fact->index]->page_count;
+        break;
+    case FACT_STEP:
+        add_step(f, &fact->step, now);
+        break;
+    case FACT_SHIFT:
+        return shifts_add(&f->shifts, fact->shift.schedule, fact->shift.users, fact->shift.changes);
+    case FACT_EXTENT:
+        return RAISE(f->severity_paged, fact->extent.severity) +
+                   RAISE(f->sites_paged, fact->extent.sites) >
+               0;
+    case FACT_RESTART:
+        f->restart = (struct incident_restart){.lap = f->at.lap + 1, .mono_ms = now.mono_ms};
+        str_copy(f->restart.skip, sizeof(f->restart.skip), fact->restart.skip);
+        break;
+    case FACT_RESET:
+        reset_position(f, fact->reset.begins_run);
+        break;
+    }
+    return true;
+}

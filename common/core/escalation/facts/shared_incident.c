@@ -1,0 +1,253 @@
+#define WRITES_FACTS
+#include "common/core/escalation/facts/internal.h"
+
+#include "common/base/vec.h"
+
+static int first_difference(const int *orders, size_t n)
+{
+    for (size_t i = 0; i < n; i++) {
+        if (orders[i] != 0)
+            return orders[i];
+    }
+    return 0;
+}
+
+void fact_set_text(char **to, const char *text)
+{
+    free(*to);
+    *to = text != NULL ? xstrdup(text) : NULL;
+}
+
+/* ---- acknowledgements ---- */
+
+struct ack *ack_list_find(const struct ack_list *l, struct str id)
+{
+    VEC_EACH (l, struct ack, a) {
+        if (str_eq_c(id, a->id))
+            return a;
+    }
+    return NULL;
+}
+
+const struct ack *ack_list_snooze(const struct ack_list *l)
+{
+    const struct ack *snooze = NULL;
+    int64_t newest_wall_ms = INT64_MIN;
+
+    VEC_EACH (l, const struct ack, a) {
+        if (a->revoked)
+            continue;
+        newest_wall_ms = max_i64(newest_wall_ms, a->at_wall_ms);
+        if (a->snooze_ms > 0 &&
+            (snooze == NULL || a->at_wall_ms > snooze->at_wall_ms ||
+             (a->at_wall_ms == snooze->at_wall_ms && strcmp(a->id, snooze->id) > 0)))
+            snooze = a;
+    }
+    /* The difference is unsigned so that it cannot overflow. */
+    return snooze != NULL && (uint64_t)newest_wall_ms - (uint64_t)snooze->at_wall_ms <
+                                 (uint64_t)snooze->snooze_ms
+               ? snooze
+               : NULL;
+}
+
+int ack_cmp(const struct ack *a, const struct ack *b)
+{
+    return a->at_wall_ms != b->at_wall_ms ? CMP(a->at_wall_ms, b->at_wall_ms)
+                                          : strcmp(a->id, b->id);
+}
+
+const struct ack *ack_list_last(const struct ack_list *l)
+{
+    const struct ack *last = NULL;
+
+    VEC_EACH (l, const struct ack, a) {
+        if (last == NULL || (a->revoked != last->revoked ? last->revoked : ack_cmp(a, last) > 0))
+            last = a;
+    }
+    return last;
+}
+
+bool ack_lists_alert(const struct ack *a, uint64_t hash)
+{
+    VEC_EACH (&a->alerts, const uint64_t, listed) {
+        if (*listed == hash)
+            return true;
+    }
+    return false;
+}
+
+void ack_clear(struct ack *a)
+{
+    firing_set_clear(&a->firings);
+    VEC_CLEAR(&a->alerts);
+    free(a->comment);
+    free(a->user);
+}
+
+/* A full list keeps the lowest hashes, so that all nodes keep the same ones. */
+static bool add_alert(struct ack *a, uint64_t hash)
+{
+    size_t highest = 0;
+
+    if (ack_lists_alert(a, hash))
+        return false;
+    if (a->alerts.n < ACK_ALERTS_MAX) {
+        *VEC_PUSH(&a->alerts) = hash;
+        return true;
+    }
+    for (size_t n = 1; n < a->alerts.n; n++)
+        highest = a->alerts.v[n] > a->alerts.v[highest] ? n : highest;
+    if (hash > a->alerts.v[highest])
+        return false;
+    a->alerts.v[highest] = hash;
+    return true;
+}
+
+/* The ID determines the user and the time. A copy may lack the rest, because its mirror was
+ * shortened or came from an older release. */
+bool ack_list_merge(struct ack_list *l, const struct ack *other)
+{
+    struct ack *a = ack_list_find(l, str_from(other->id));
+    bool changed = a == NULL;
+
+    if (a == NULL) {
+        a = VEC_PUSH(l);
+        *a = (struct ack){.at_wall_ms = other->at_wall_ms};
+        memcpy(a->id, other->id, sizeof(a->id));
+        fact_set_text(&a->user, other->user);
+    }
+    if (a->comment == NULL)
+        fact_set_text(&a->comment, other->comment);
+    changed |= RAISE(a->revoked, other->revoked);
+    changed |= RAISE(a->snooze_ms, other->snooze_ms);
+    changed |= RAISE(a->lap, other->lap);
+    changed |= RAISE(a->bounded, other->bounded);
+    changed |= RAISE(a->lists_episodes, other->lists_episodes);
+    changed |= RAISE(a->message_wall_ms, other->message_wall_ms);
+    changed |= RAISE(a->gaps, other->gaps);
+    changed |= firing_set_merge(&a->firings, &other->firings);
+    VEC_EACH (&other->alerts, const uint64_t, hash)
+        changed |= add_alert(a, *hash) && !a->revoked;
+    return changed;
+}
+
+/* ---- the owner and the step ---- */
+
+int shared_incident_step_cmp(const struct shared_incident *a, const struct shared_incident *b)
+{
+    return a->owner.n != b->owner.n ? CMP(a->owner.n, b->owner.n) : position_cmp(&a->at, &b->at);
+}
+
+static void copy_step(struct shared_incident *to, const struct shared_incident *from)
+{
+    to->at = from->at;
+    to->step_wall_ms = from->step_wall_ms;
+    to->empty_steps = from->empty_steps;
+    to->last_silent_round = from->last_silent_round;
+    to->low_urgency_step = from->low_urgency_step;
+}
+
+/* If two nodes have claimed the same step, the earlier claim wins. */
+unsigned shared_incident_merge_step(struct shared_incident *s, const struct shared_incident *other,
+                                    int order)
+{
+    const int orders[] = {order,
+                          CMP(s->step_wall_ms, other->step_wall_ms),
+                          CMP(other->at.first_round, s->at.first_round),
+                          CMP(other->at.to_assignee, s->at.to_assignee),
+                          CMP(other->at.skips_wait, s->at.skips_wait),
+                          CMP(other->at.first_paging_step, s->at.first_paging_step),
+                          CMP(other->empty_steps, s->empty_steps),
+                          CMP(other->last_silent_round, s->last_silent_round),
+                          CMP(other->low_urgency_step, s->low_urgency_step)};
+
+    if (first_difference(orders, ARRAY_SIZE(orders)) > 0)
+        copy_step(s, other);
+    return order > 0 ? SHARED_STEP : 0;
+}
+
+void shared_incident_merge_owner(struct shared_incident *s, const struct shared_incident *other)
+{
+    const int orders[] = {CMP(other->owner.n, s->owner.n), strcmp(other->owner.by, s->owner.by),
+                          str_cmp(str_from(other->team_name), str_from(s->team_name)),
+                          strcmp(other->owner.user, s->owner.user),
+                          CMP(other->owner.lap, s->owner.lap)};
+
+    if (first_difference(orders, ARRAY_SIZE(orders)) <= 0)
+        return;
+    fact_set_text(&s->team_name, other->team_name);
+    s->owner.n = other->owner.n;
+    s->owner.lap = other->owner.lap;
+    memcpy(s->owner.by, other->owner.by, sizeof(s->owner.by));
+    memcpy(s->owner.user, other->owner.user, sizeof(s->owner.user));
+}
+
+bool reopenings_merge(struct incident_reopenings *r, struct incident_reopenings other)
+{
+    bool changed = other.first_flap_wall_ms > 0 &&
+                   (r->first_flap_wall_ms <= 0 || other.first_flap_wall_ms < r->first_flap_wall_ms);
+
+    if (changed)
+        r->first_flap_wall_ms = other.first_flap_wall_ms;
+    changed |= RAISE(r->last_flap_wall_ms, other.last_flap_wall_ms);
+    return RAISE(r->last_wall_ms, other.last_wall_ms) || changed;
+}
+
+static bool merge_ends(struct incident_ends *e, const struct incident_ends *other)
+{
+    bool changed = RAISE(e->gaps, other->gaps);
+
+    if (changed || (other->gaps == e->gaps && other->at_wall_ms < e->at_wall_ms))
+        e->at_wall_ms = other->at_wall_ms;
+    stream_cursors_add_all(&e->rows, &other->rows);
+    changed |= RAISE(e->before_run, other->before_run);
+    return RAISE(e->notified, other->notified) || changed;
+}
+
+unsigned shared_incident_merge_progress(struct shared_incident *s,
+                                        const struct shared_incident *other)
+{
+    unsigned changes = merge_ends(&s->ends, &other->ends) ? SHARED_ENDS : 0;
+
+    changes |= reopenings_merge(&s->reopenings, other->reopenings) ? SHARED_REOPENINGS : 0;
+    changes |= RAISE(s->restart.lap, other->restart.lap) ? SHARED_RESTART : 0;
+    if ((changes & SHARED_RESTART) ||
+        (other->restart.lap == s->restart.lap && strcmp(other->restart.skip, s->restart.skip) > 0))
+        memcpy(s->restart.skip, other->restart.skip, sizeof(s->restart.skip));
+    if (RAISE(s->new_alerts.rounds, other->new_alerts.rounds) ||
+        (other->new_alerts.rounds == s->new_alerts.rounds &&
+         other->new_alerts.wall_ms < s->new_alerts.wall_ms))
+        s->new_alerts.wall_ms = other->new_alerts.wall_ms;
+    stream_cursors_add_all(&s->notified_known, &other->notified_known);
+    if (other->rounds < UINT32_MAX) /* The next round must still have a number. */
+        (void)RAISE(s->rounds, other->rounds);
+    (void)RAISE(s->severity_paged, other->severity_paged);
+    (void)RAISE(s->sites_paged, other->sites_paged);
+    changes |= RAISE(s->page_accepted, other->page_accepted) ? SHARED_ACCEPTED : 0;
+    return changes | (RAISE(s->forced, other->forced) ? SHARED_FORCED : 0);
+}
+
+unsigned shared_incident_merge(struct shared_incident *s, const struct shared_incident *other)
+{
+    unsigned changes = shared_incident_merge_step(s, other, shared_incident_step_cmp(other, s));
+
+    shared_incident_merge_owner(s, other);
+    VEC_EACH (&other->acks, const struct ack, a)
+        changes |= ack_list_merge(&s->acks, a) ? SHARED_ACKS : 0;
+    return changes | shared_incident_merge_progress(s, other);
+}
+
+void shared_incident_init(struct shared_incident *s)
+{
+    s->at.step = -1;
+}
+
+void shared_incident_clear(struct shared_incident *s)
+{
+    VEC_EACH (&s->acks, struct ack, a)
+        ack_clear(a);
+    VEC_CLEAR(&s->acks);
+    stream_cursors_clear(&s->notified_known);
+    stream_cursors_clear(&s->ends.rows);
+    fact_set_text(&s->team_name, NULL);
+}

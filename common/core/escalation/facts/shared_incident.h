@@ -1,0 +1,162 @@
+/* The part of an incident that global nodes replicate to each other and to the edges: its owner,
+ * its acknowledgements and the progress of its escalation. The records of individual pages are not
+ * part of it, because only global nodes use them.
+ *
+ * The nested structures also have a few members that each node derives for itself, such as
+ * monotonic times. The merge leaves those alone. */
+#pragma once
+
+#include "common/core/escalation/facts/fact.h"
+#include "common/core/escalation/firing_set.h"
+#include "common/core/escalation/position.h"
+#include "common/core/escalation/stream_cursor_snapshot.h"
+#include "common/core/model/cert_identity.h"
+
+#define ACK_USER_MAX 128
+/* At this limit, a revoked ack is dropped, or else the oldest ack. */
+#define INCIDENT_ACKS_MAX 64
+#define MIRROR_COMMENT_MAX 200 /* Maximum bytes in a comment that is replicated to other nodes. */
+/* Limit on the alerts that an incident's active acks list by hash. Further alerts may page again
+ * after a database loss. */
+#define ACK_ALERTS_MAX 100
+
+/* Raises a counter or a flag to the value of the other copy, and evaluates to whether it has risen.
+ */
+#define RAISE(to, from) ((from) > (to) ? ((to) = (from), true) : false)
+
+/* An Answer fact. */
+struct ack {
+    char id[33];
+    char *user;
+    char *comment; /* NULL if there is no comment. */
+    int64_t at_wall_ms;
+    int64_t at_mono_ms; /* Estimate of at_wall_ms on this node's monotonic clock. */
+    /* Duration of a snooze, counted from the time of the ack, or 0 for a plain ack. */
+    int64_t snooze_ms;
+    bool revoked;
+    bool outlived; /* The incident has resolved and reopened since the ack was given. */
+    bool lapsed;   /* In addition, the resolved notification was due before it reopened. */
+    bool by_user;  /* This node has seen `user` among the configured users. */
+    /* The ack covers only `firings`. If false, for example because an older version
+     * accepted the ack, it covers the whole incident. */
+    bool bounded;
+    struct firing_set firings;
+    bool lists_episodes; /* False for the ack of an older release, which has only `firings.rows`. */
+    int64_t message_wall_ms; /* The `sent_wall_ms` of the answered message (messages.h), or 0. */
+    unsigned gaps;           /* The number of the incident's gaps that preceded the ack. */
+    unsigned lap;            /* The lap in which the ack was given. */
+    /* The firing_alert_id of each covered alert. */
+    struct {
+        uint64_t *v;
+        size_t n, cap;
+    } alerts;
+};
+
+struct ack_list {
+    FACT_LIST(FACT struct ack);
+};
+
+struct incident_owner {
+    FACT uint64_t n; /* Number of owner changes. In a merge, the higher count wins. */
+    FACT char by[IDENTITY_NAME_MAX + 1]; /* The node that made the last change. */
+    /* The lap that began when a user reassigned the incident to the team, or 0 if the
+     * configuration chose the team. */
+    FACT unsigned lap;
+    /* The assigned user after a reassignment within the team, or "". */
+    FACT char user[129];
+    /* The global_config.ownership_hash under which the owner was last determined. */
+    uint64_t config_hash;
+    bool linked; /* Other dedup keys are linked to this incident (see dedup_link). */
+};
+
+struct incident_new_alerts {
+    size_t n; /* Number of firing members that no ack covers. 0 if the incident has no ack. */
+    int64_t since_mono_ms; /* When `n` became nonzero, or 0 if there are no uncovered alerts. */
+    FACT unsigned rounds;  /* Number of laps that were started for uncovered alerts. */
+    /* When the last lap for uncovered alerts began, by the claiming node's clock. */
+    FACT int64_t wall_ms;
+    FACT int64_t mono_ms; /* `wall_ms` converted to this node's monotonic clock. */
+};
+
+/* An acknowledgement has ended, so the policy must start again. */
+struct incident_restart {
+    unsigned lap;                /* The restart is pending until `at.lap` reaches this lap. */
+    char skip[ACK_USER_MAX + 1]; /* The user who unacknowledged, or "" after a timeout. */
+    int64_t mono_ms;             /* When this node learned of the restart. */
+};
+
+/* The End facts, compacted to what decisions need. A gap is a time in which no alert was firing. */
+struct incident_ends {
+    unsigned gaps;       /* The number of gaps so far, without those that were in doubt. */
+    unsigned notified;   /* The last gap during which the resolved notification was due, or 0. */
+    unsigned before_run; /* The number of gaps that the latest step or request has followed. */
+    struct stream_cursors rows; /* The rows up to the episodes that followed the gaps. */
+    int64_t at_wall_ms;         /* When the last gap ended, for the timer of rule R6. */
+};
+
+/* The same for older releases: the start times of the alerts that have reopened the incident, on
+ * the senders' clocks, or 0. */
+struct incident_reopenings {
+    int64_t last_wall_ms;
+    /* The first and the last firing that began after the resolved notification was due. */
+    int64_t first_flap_wall_ms, last_flap_wall_ms;
+};
+
+/* This is a macro so that struct incident can have these members under their own names. */
+#define SHARED_INCIDENT_MEMBERS \
+    FACT char *FACT team_name; \
+    struct incident_owner owner; \
+    struct ack_list acks; \
+    struct incident_new_alerts new_alerts; \
+    FACT struct incident_restart restart; \
+    FACT struct incident_ends ends; \
+    FACT struct incident_reopenings reopenings; \
+    FACT struct position at; \
+    FACT int64_t \
+        step_wall_ms; /* When the step was claimed, by the claiming node's clock, or 0. */ \
+    FACT unsigned empty_steps;   /* Consecutive steps up to this one that found no one on call. */ \
+    FACT bool last_silent_round; /* This round of root's policy began at unreachable sites. */ \
+    FACT bool low_urgency_step;  /* The step began while the incident had low urgency. */ \
+    FACT unsigned rounds;        /* The highest round number so far, in either phase. */ \
+    FACT struct stream_cursors notified_known; /* The rows for which people have been paged. */ \
+    FACT unsigned severity_paged;              /* The highest severity that has been paged. */ \
+    FACT uint64_t sites_paged; \
+    FACT bool page_accepted; /* A receiver has accepted a page for this generation. */ \
+    FACT bool forced;        /* A user has resolved the incident while it was firing. */
+
+struct shared_incident {
+    SHARED_INCIDENT_MEMBERS
+};
+
+/* The changes that may need an action from the caller of the merge. */
+enum {
+    SHARED_ACKS = 1,
+    SHARED_RESTART = 2,
+    SHARED_STEP = 4,
+    SHARED_ACCEPTED = 8,
+    SHARED_FORCED = 16,
+    SHARED_REOPENINGS = 32,
+    SHARED_ENDS = 64,
+    SHARED_OWNER = 128,
+    SHARED_PAGES = 256
+};
+
+/* Merges another copy into `s`, and returns the changes. It has no other effect. The merge is
+ * commutative, associative and idempotent, apart from the order within lists. */
+unsigned shared_incident_merge(struct shared_incident *s, const struct shared_incident *other);
+/* Compares the steps of two copies. Every step under a later owner counts as later. */
+int shared_incident_step_cmp(const struct shared_incident *a, const struct shared_incident *b);
+/* Initializes a zeroed structure. */
+void shared_incident_init(struct shared_incident *s);
+void shared_incident_clear(struct shared_incident *s);
+
+/* Compares two acks by age, in the same way on all nodes. */
+int ack_cmp(const struct ack *a, const struct ack *b);
+/* Returns the newest ack, or NULL. A revoked ack counts only if no active ack is left. */
+const struct ack *ack_list_last(const struct ack_list *l);
+FACT struct ack *ack_list_find(const struct ack_list *l, struct str id);
+/* Returns the snooze that determines when the acknowledgements end, or NULL. That is the newest
+ * active snooze, unless an acknowledgement was given after its end. */
+const struct ack *ack_list_snooze(const struct ack_list *l);
+bool ack_lists_alert(const struct ack *a, uint64_t hash);
+void ack_clear(struct ack *a);

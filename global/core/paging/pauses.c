@@ -1,0 +1,74 @@
+#include "global/core/paging/pauses.h"
+
+#include "common/base/vec.h"
+#include "global/core/firings/named_firings.h"
+#include "global/core/incident/page_gate.h"
+#include "global/core/node/node.h"
+#include "global/core/paging/paging_node_selection.h"
+#include "global/core/paging/reconcile.h"
+#include "global/core/sites/reported_alerts.h"
+
+/* Returns whether the incident is suppressed only as far as this node knows. An edge's silence says
+ * nothing about the sites that only another node reaches, or about a step that began after its end.
+ */
+static bool is_suppressed_only_here(const struct global *g, const struct incident *i)
+{
+    const struct member *m;
+
+    if (i->inhibition.active)
+        return false;
+    TAILQ_FOREACH (m, &i->holding, holding_link) {
+        if (m->silenced)
+            return false;
+        if (!str_starts(m->s.suppressed, STR("inhibited:")) && m->s.suppressed_until_wall_ms > 0 &&
+            m->s.suppressed_until_wall_ms <= i->step_wall_ms)
+            return true;
+    }
+    return pager_fires_at_remote_site(g, i);
+}
+
+/* M4: a run is paused while all its firings are suppressed, even if the alerts of an earlier answer
+ * are not. */
+static bool is_paused(const struct global *g, const struct incident *i)
+{
+    const struct member *m;
+
+    if (incident_suppressed(g, i))
+        return true;
+    if (!incident_acked(i))
+        return false;
+    VEC_EACH (&i->acks, const struct ack, a) {
+        if (!a->revoked && a->lap >= i->at.lap)
+            return false;
+    }
+    TAILQ_FOREACH (m, &i->holding, holding_link) {
+        if (!m->covered)
+            return true;
+    }
+    return false;
+}
+
+/* Notes when a suppression interrupts the current step. Another node's step counts as interrupted
+ * only after TAKEOVER_MS, because that node may have seen the suppression end first. */
+void pauses_observe(const struct global *g, struct incident *i)
+{
+    int64_t now_ms = node_now(g).mono_ms, since_ms = i->suppressed_mono_ms;
+
+    /* The suppressed alerts were only the last ones to resolve. */
+    if (i->resolved && i->resolved_mono_ms - since_ms < MS_PER_S)
+        i->suppressed_mono_ms = 0;
+    if (i->resolved || i->at.step < 0)
+        return;
+    if (is_paused(g, i)) {
+        if (since_ms == 0 && !is_suppressed_only_here(g, i))
+            i->suppressed_mono_ms =
+                i->as_restored && i->claim == CLAIM_RESTORED ? now_ms - TAKEOVER_MS : now_ms;
+        return;
+    }
+    i->suppressed_mono_ms = 0;
+    if (since_ms != 0 &&
+        (now_ms - since_ms >= (i->claim == CLAIM_OTHER ? TAKEOVER_MS : MS_PER_S) ||
+         (i->claim != CLAIM_OTHER && named_all_are_new(g, i))) &&
+        decision_step_was_running(g, i, since_ms) && run_assignment(&i->facts) == NULL)
+        i->resumed_mono_ms = now_ms;
+}

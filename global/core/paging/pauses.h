@@ -1,0 +1,7 @@
+/* Observes when a suppression pauses and resumes a run, which is an input of `decide` (R9). */
+#pragma once
+
+struct global;
+struct incident;
+
+void pauses_observe(const struct global *g, struct incident *i);

@@ -1,0 +1,384 @@
+#include "global/core/paging/reconcile.h"
+
+#include "common/base/vec.h"
+#include "global/core/config/config.h"
+#include "global/core/config/local_time.h"
+#include "global/core/firings/named_firings.h"
+#include "global/core/incident/ack_list.h"
+#include "global/core/incident/incident_table.h"
+#include "global/core/incident/page_gate.h"
+#include "global/core/incident/urgency.h"
+#include "global/core/node/events.h"
+#include "global/core/node/node.h"
+#include "global/core/paging/claims.h"
+#include "global/core/paging/followups.h"
+#include "global/core/paging/pages.h"
+#include "global/core/paging/pauses.h"
+#include "global/core/paging/targets.h"
+#include "global/core/replication/cluster.h"
+#include "global/core/replication/node_status.h"
+#include "global/core/sites/reported_alerts.h"
+#include "global/core/sites/site_liveness.h"
+
+#define COMPONENT "escalate"
+
+struct reconciler {
+    int64_t review_mono_ms; /* When to review the incidents that have `review_later`. */
+};
+
+struct reconciler *reconciler_new(void)
+{
+    struct reconciler *ret = xcalloc(1, sizeof(*ret));
+
+    ret->review_mono_ms = TIME_NEVER;
+    return ret;
+}
+
+/* ---- scheduling ---- */
+
+bool incident_retries_expired(const struct global *g, const struct incident *i)
+{
+    return i->terminal != NULL && node_now(g).mono_ms - i->step_mono_ms >=
+                                      max_i64(FINAL_RETRY_MS, decision_successor(g, i).delay_ms);
+}
+
+/* Returns when this node takes over the step from `winner`, the preferred node. If that node is
+ * known to be gone, this is as soon as the step is due. Otherwise it is TAKEOVER_MS later, plus
+ * the same time for each node whose turn comes first.
+ *
+ * The step's delay is measured from when this node learned of the previous step, so wall clocks
+ * play no part. If a due time in the past becomes relevant again, for example because a silence has
+ * expired, TAKEOVER_MS is counted from that moment, because `winner` also sees the change and needs
+ * time to act. */
+static int64_t takeover_mono(const struct global *g, const struct incident *i, int64_t due,
+                             struct str winner)
+{
+    struct gathered of;
+    const struct decide_input *in = decision_input(&of, g, i, INPUT_WAKE_UP);
+
+    if (i->at.step >= 0)
+        due = max_i64(
+            due, i->step_received_mono_ms + decide(in).next.delay_ms -
+                     min_i64(decide_first_try_ms(in), i->step_received_mono_ms - i->step_mono_ms));
+    if (global_node_gone(g, winner))
+        return due;
+    return max_i64(due, i->other_since_mono_ms) +
+           (int64_t)(1 + pager_takeover_rank(g, i)) * TAKEOVER_MS;
+}
+
+/* Returns whether this node would page for the incident if its alerts were not suppressed. */
+static bool has_duty_while_suppressed(const struct global *g, const struct incident *i)
+{
+    return i->firing_sites.n > 0 && i->firing_sites.v[0].site->duty && incident_suppressed(g, i);
+}
+
+/* The step's age is computed from wall clocks, so it is clamped to the step's delay. A wrong clock
+ * can therefore make the next step early or late by at most that delay, but cannot prevent it. */
+void incident_adopt_step(struct global *g, struct incident *i)
+{
+    const struct policy *p = phase_policy(g, i, i->at.phase);
+    size_t step = (size_t)max_i64(0, position_step(&i->at, p->steps[0].wait));
+    int64_t delay, wait = 0;
+
+    incident_start_timers(g, i);
+    if (i->at.step < 0)
+        return;
+    /* Count the owning team's rounds too, because older releases do not report them. */
+    if (i->at.phase > 0)
+        facts_raise_rounds(&i->facts, i->team->policy->repeat);
+    delay = decision_successor(g, i).delay_ms;
+    /* The shorter delay of a step that reached no one ends if a later page does reach someone. */
+    if (step < p->steps_n)
+        delay = max_i64(delay, p->steps[step].delay_ms);
+    VEC_EACH (&i->marks, const struct mark, m)
+        wait = max_i64(wait, m->tried_after_ms > 1 ? min_i64(m->tried_after_ms, MS_PER_DAY) : 0);
+    i->step_mono_ms -= clamp_i64(node_now(g).wall_ms - i->step_wall_ms, 0, delay + wait);
+}
+
+/* Sets the timer for the next check of the incident. The timer carries no decision.
+ * reconcile_wake_up checks all conditions again, because the incident may be acknowledged or
+ * resolved in the meantime. */
+void reconcile_schedule(struct global *g, struct incident *i)
+{
+    const struct decision d = decision_of(g, i);
+    int64_t due = d.wake_ms;
+    struct str winner;
+    enum pager who;
+
+    who = due == TIME_NEVER ? PAGER_NONE : escalate_pager(g, i, &winner);
+    /* Nodes that have started together all hold back an alarm, so the preferred one is not late. */
+    if (who != PAGER_OTHER || due > node_now(g).mono_ms ||
+        (i->system != NULL && !escalate_may_send(g, i)))
+        i->other_since_mono_ms = 0;
+    else if (i->other_since_mono_ms == 0)
+        i->other_since_mono_ms = node_now(g).mono_ms;
+    /* The incident is rescheduled when paging duty changes, but the paging node may lack its alerts
+     * or be rolled back.
+     */
+    if (who == PAGER_NONE && due != TIME_NEVER && pager_has_only_stale_alerts(i))
+        due = max_i64(due, node_now(g).mono_ms + TAKEOVER_MS);
+    else if (who == PAGER_NONE)
+        due =
+            ack_current_snooze(i) != NULL || (due != TIME_NEVER && has_duty_while_suppressed(g, i))
+                ? max_i64(min_i64(d.answers_expire_ms, d.answers_outlived_ms),
+                          node_now(g).mono_ms + TAKEOVER_MS)
+                : TIME_NEVER;
+    /* Check again within TAKEOVER_MS, because the preferred node may lose paging duty without any
+     * event reporting it. */
+    else if (who == PAGER_OTHER)
+        due = due > node_now(g).mono_ms
+                  ? due
+                  : min_i64(takeover_mono(g, i, due, winner), node_now(g).mono_ms + TAKEOVER_MS);
+    /* Too little of the paging duty term is left. It will soon be renewed or expire. */
+    if (due <= node_now(g).mono_ms && !escalate_may_send(g, i))
+        due = node_now(g).mono_ms + DUTY_RECHECK_MS;
+    /* Support hours follow the wall clock, which may be corrected during a long wait. */
+    if (due != TIME_NEVER && due > node_now(g).mono_ms + MS_PER_H && incident_is_low_urgency(g, i))
+        due = node_now(g).mono_ms + MS_PER_H;
+    incident_due(g, i, due);
+}
+
+/* ---- wake-ups ---- */
+
+/* Returns whether another node is preferred and still has time to claim the step. */
+static bool must_wait(const struct global *g, const struct incident *i, enum pager who,
+                      struct str winner)
+{
+    if (who != PAGER_OTHER)
+        return false;
+    return (i->other_since_mono_ms == 0 && !global_node_gone(g, winner)) ||
+           takeover_mono(g, i, decision_of(g, i).wake_ms, winner) > node_now(g).mono_ms;
+}
+
+static bool end_expired_answers(struct global *g, struct incident *i, struct out *out)
+{
+    struct new_facts facts CLEARED_FACTS = {.n = 0};
+    struct gathered of;
+
+    if (incident_has_ack(i))
+        facts = decide_facts(decision_input(&of, g, i, INPUT_WAKE_UP), RULES_AT_WAKE_UP);
+    return incident_record(g, i, &facts, out);
+}
+
+/* Returns whether this node may claim a step now, and stores that step in *ret. If it returns
+ * false, the incident is checked again when the obstacle may be gone.
+ *
+ * The order of the checks matters. First, wait for a preferred node, because anything done here in
+ * the meantime would be done twice. Second, revoke expired acknowledgements, because a claim must
+ * not depend on them. Finally, check that the step is still due, because the incident may have been
+ * acknowledged or resolved since the timer was set. */
+static bool may_claim(struct global *g, struct incident *i, enum pager who, struct str winner,
+                      struct next_step *ret, struct out *out)
+{
+    if (must_wait(g, i, who, winner)) {
+        reconcile_schedule(g, i);
+        return false;
+    }
+    if (pager_escalates_elsewhere(g, i)) {
+        incident_due(g, i, node_now(g).mono_ms + TAKEOVER_MS);
+        return false;
+    }
+    if ((who != PAGER_NONE || has_duty_while_suppressed(g, i) ||
+         (ack_current_snooze(i) != NULL && pager_ignores_snoozes(g, winner))) &&
+        end_expired_answers(g, i, out))
+        return false;
+    *ret = decision_of(g, i).next;
+    if (ret->due_mono_ms > node_now(g).mono_ms || who == PAGER_NONE || !escalate_may_send(g, i)) {
+        reconcile_schedule(g, i);
+        return false;
+    }
+    int64_t earliest_ms =
+        max_i64(pager_first_step_mono(g, i), i->at.step >= 0 ? pager_backlog_mono(g, i) : 0);
+
+    if (!run_step_is_requested(&i->facts) && !cause_interrupts(ret->cause) &&
+        pages_are_catching_up(g, i))
+        earliest_ms = node_now(g).mono_ms + DUTY_RECHECK_MS;
+    if (earliest_ms > node_now(g).mono_ms) {
+        incident_due(g, i, earliest_ms);
+        return false;
+    }
+    if (node_events(g)->standby_delays_step(g, i, out))
+        return false;
+    if (who == PAGER_OTHER) {
+        node_modules(g)->escalation_counts->takeovers++;
+        out_ledger(out, &(struct ledger_row){.verdict = LEDGER_NOT_OWNER,
+                                             .incident = incident_id(i),
+                                             .node = winner,
+                                             .cause = STR("takeover")});
+    }
+    return true;
+}
+
+/* The pages normally wait until the incident's row is stored, so a node that crashes in between
+ * knows that it may have paged. */
+void reconcile_wake_up(struct global *g, struct incident *i, struct out *out)
+{
+    struct str winner = STR_EMPTY;
+    enum pager who = escalate_pager(g, i, &winner);
+    struct new_facts facts CLEARED_FACTS = {.n = 0};
+    struct next_step next;
+    struct gathered of;
+
+    if (!may_claim(g, i, who, winner, &next, out))
+        return;
+    claim_next_step(g, i, who, next.due_mono_ms);
+    facts = decide_step(decision_input(&of, g, i, INPUT_WAKE_UP), &next);
+    (void)incident_record(g, i, &facts, out);
+}
+
+/* ---- facts between steps ---- */
+
+int64_t reconciler_next_ms(const struct global *g)
+{
+    return node_modules(g)->reconciler->review_mono_ms;
+}
+
+static void review_at(struct global *g, struct incident *i, int64_t mono_ms)
+{
+    i->review_later = true;
+    node_modules(g)->reconciler->review_mono_ms = min_i64(reconciler_next_ms(g), mono_ms);
+}
+
+/* Such reviews are rare, so scanning all incidents is acceptable. */
+void reconciler_tick(struct global *g)
+{
+    if (reconciler_next_ms(g) > node_now(g).mono_ms)
+        return;
+    node_modules(g)->reconciler->review_mono_ms = TIME_NEVER;
+    for (struct incident *i = incident_first(g); i != NULL; i = incident_next(i)) {
+        if (i->review_later && !i->resolved)
+            incident_changed(g, i);
+        i->review_later = false;
+    }
+}
+
+/* Returns whether this node may record the facts. Like a step, they are left to the preferred node
+ * for TAKEOVER_MS, and then the node that has claimed the step takes over. `since_mono_ms` is when
+ * that wait began. */
+static bool may_record(struct global *g, struct incident *i, const struct new_facts *facts,
+                       int64_t since_mono_ms)
+{
+    int64_t now_ms = node_now(g).mono_ms, takeover_ms = since_mono_ms + TAKEOVER_MS;
+    struct str winner;
+    enum pager who;
+
+    if ((RULE_BIT(facts->rule) & RULES_THAT_PAGE) == 0)
+        return true;
+    who = escalate_pager(g, i, &winner);
+    if (who != PAGER_OTHER)
+        return who == PAGER_SELF;
+    if (facts->rule == RULE_SUCCESSORS && !new_facts_have(facts, FACT_PAGE))
+        return i->claim >= CLAIM_TAKEN_OVER;
+    if (pager_is_absent(g, i, winner) || (i->claim >= CLAIM_TAKEN_OVER && takeover_ms <= now_ms))
+        return true;
+    i->left_since_mono_ms = since_mono_ms;
+    /* No event reports that the preferred node has failed, so keep checking. */
+    review_at(g, i, takeover_ms > now_ms ? takeover_ms : now_ms + TAKEOVER_MS);
+    return false;
+}
+
+void reconcile_facts(struct global *g, struct incident *i, unsigned rules, struct out *out)
+{
+    int64_t since_ms = i->left_since_mono_ms != 0 ? i->left_since_mono_ms : node_now(g).mono_ms;
+
+    i->left_since_mono_ms = 0;
+    for (;;) {
+        struct gathered of;
+        struct new_facts facts CLEARED_FACTS =
+            decide_facts(decision_input(&of, g, i, INPUT_PAGES), rules);
+
+        if (facts.n == 0)
+            return;
+        if (!may_record(g, i, &facts, since_ms) || !incident_record(g, i, &facts, out))
+            rules &= ~RULE_BIT(facts.rule);
+    }
+}
+
+/* The paging node may run an older release, which learns of a request only through its marks. */
+static void announce_requests(struct global *g, struct incident *i, struct out *out)
+{
+    VEC_EACH (&i->actions, const struct incident_action, d) {
+        struct new_facts facts CLEARED_FACTS = {.n = 0};
+        struct gathered of;
+
+        if (d->paged || d->announced || !request_waits(&i->facts, d))
+            continue;
+        if (d->received_mono_ms + TAKEOVER_MS > node_now(g).mono_ms)
+            review_at(g, i, d->received_mono_ms + TAKEOVER_MS);
+        else
+            facts = decide_announcement(decision_input(&of, g, i, INPUT_POLICY), d);
+        (void)incident_record(g, i, &facts, out);
+    }
+}
+
+/* Every page needs a position, but an incident can be acknowledged or suppressed before its first
+ * step. The pages of added responders then use the position before the policy. */
+static void claim_for_responders(struct global *g, struct incident *i)
+{
+    if (i->at.step >= 0 || !requests_wait(&i->facts) || run_assignment(&i->facts) != NULL ||
+        incident_gate(g, i) == GATE_OPEN || pager_role(g, i) != PAGER_SELF)
+        return;
+    facts_begin_before_policy(&i->facts, node_now(g).wall_ms, incident_severity(g, i), i->sites.n);
+    i->claim = CLAIM_HERE;
+    incident_start_timers(g, i);
+    incident_changed(g, i);
+}
+
+/* ---- reviews ---- */
+
+/* Records once for each wait that the incident's next step waits for support hours. */
+static void record_deferral(struct global *g, struct incident *i, struct out *out)
+{
+    int64_t until_ms = urgency_defer_mono(g, i, node_now(g).mono_ms) - node_now(g).mono_ms;
+    struct str until, key;
+
+    if (until_ms == 0 || decision_of(g, i).next.due_mono_ms == TIME_NEVER)
+        return;
+    until = zone_format_readable(out_arena(out), node_config(g)->time_zone,
+                                 node_now(g).wall_ms + until_ms, &node_context(g)->zones);
+    key = arena_fmt(out_arena(out), "deferred/%ld", node_now(g).wall_ms + until_ms);
+    if (!timeline_has(i, key))
+        incident_add_entry_once(g, i, out, "deferred", STR_EMPTY, until, key);
+}
+
+static void update_terminal(struct global *g, struct incident *i, struct out *out)
+{
+    struct next_step next = decision_successor(g, i);
+
+    if (next.exists && i->terminal != NULL) {
+        /* The policy has a next step again, for example after a reload. */
+        free(i->terminal);
+        i->terminal = NULL;
+    }
+    if (next.exists || next.end == RUN_CONTINUES || i->terminal != NULL)
+        return;
+    i->terminal = xstrdup(run_end_text(next.end));
+    node_modules(g)->escalation_counts->terminal++;
+    out_ledger(out, &(struct ledger_row){.verdict = LEDGER_TERMINAL,
+                                         .incident = incident_id(i),
+                                         .generation = i->generation,
+                                         .cause = str_from(i->terminal)});
+    OUT_LOG(out, LOG_WARN, COMPONENT,
+            "escalation policy ended without an acknowledgement; no further steps will be paged",
+            KV("incident", incident_id(i)), KV("reason", i->terminal));
+    incident_add_entry_once(
+        g, i, out, "exhausted", STR_EMPTY, str_from(i->terminal),
+        arena_fmt(out_arena(out), "%u/%u/%u", i->at.lap, i->at.phase, i->at.round));
+}
+
+void reconcile(struct global *g, struct incident *i, struct out *out)
+{
+    pauses_observe(g, i);
+    claim_for_responders(g, i);
+    reconcile_facts(g, i, RULES_AFTER_CHANGE, out);
+    record_deferral(g, i, out);
+    if (!i->resolved && i->at.step >= 0) {
+        announce_requests(g, i, out);
+        update_terminal(g, i, out);
+        if (i->terminal != NULL)
+            named_review(g, i);
+    }
+    pages_review(g, i, out);
+    followups_review(g, i, out);
+    reconcile_schedule(g, i);
+}
