@@ -324,6 +324,10 @@ static void answer(struct sim *s, struct event e)
                        .message = (size_t)(m - w->record.messages.v)};
     url = w->answer_urls.v[e.message];
     if (e.by_call) {
+        VEC_EACH (&w->record.events, const struct event, earlier) {
+            if (earlier->verb == ANSWER && earlier->message == e.message)
+                return; /* The call has ended with the first key press. */
+        }
         (void)snprintf(text, sizeof(text), "CallSid=CA%032zu&Digits=1&To=%%2B141555501%u",
                        e.message, 10 + m->to);
         track(record_event(s, e), twilio_post(s, w->index[node], url, text), on_response);

@@ -9,6 +9,7 @@
 static const char usage[] =
     "usage: sim --oracle [--seed N | --seeds N [--first N] | --timeline FILE] [OPTION...]\n"
     "  --no-faults      Generate no faults.\n"
+    "  --small          Use one global node and one edge per site, which is much faster.\n"
     "  --realistic      Also generate replicas, changing labels, wait steps and wrong clocks.\n"
     "  --promise        Run only the promise checker, whose rule is Named.\n"
     "  --trace, --logs  Print the timeline with all messages, or also with the nodes' logs.\n"
@@ -19,7 +20,7 @@ static const char usage[] =
 
 struct command {
     uint64_t first, seeds, jobs;
-    bool faults, coverage, skips_oracle, is_realistic;
+    bool faults, coverage, skips_oracle, is_realistic, is_small;
     enum detail detail;
     const char *timeline, *shrink;
     enum bug bug;
@@ -117,6 +118,8 @@ static void run_one(size_t index, void *ret, const void *arg)
         timeline = timeline_generate(c->first + index, c->faults, c->is_realistic);
     else if (!timeline_read(c->timeline, &timeline))
         exit(2);
+    if (c->is_small)
+        timeline.org.nodes &= ONE(AMS_E1) | ONE(FRA_E1) | ONE(G1);
     timeline.skips_oracle = c->skips_oracle;
     (void)snprintf(seed, sizeof(seed), "%lu ", c->first + index);
     (void)snprintf(prefix, sizeof(prefix), c->timeline == NULL ? "# seed %lu:" : "#",
@@ -181,6 +184,7 @@ static bool parse_option(struct command *c, int option)
 {
     c->faults &= option != 'c';
     c->coverage |= option == 'C';
+    c->is_small |= option == 'm';
     c->is_realistic |= option == 'r';
     c->skips_oracle |= option == 'p';
     c->detail = option == 't' ? SHOW_MESSAGES : option == 'l' ? SHOW_LOGS : c->detail;
@@ -197,21 +201,15 @@ static bool parse_option(struct command *c, int option)
 
 int oracle_command(int argc, char **argv)
 {
-    static const struct option options[] = {{"seed", required_argument, NULL, 'f'},
-                                            {"first", required_argument, NULL, 'f'},
-                                            {"seeds", required_argument, NULL, 'n'},
-                                            {"jobs", required_argument, NULL, 'j'},
-                                            {"no-faults", no_argument, NULL, 'c'},
-                                            {"promise", no_argument, NULL, 'p'},
-                                            {"realistic", no_argument, NULL, 'r'},
-                                            {"trace", no_argument, NULL, 't'},
-                                            {"logs", no_argument, NULL, 'l'},
-                                            {"timeline", required_argument, NULL, 'T'},
-                                            {"shrink", required_argument, NULL, 'S'},
-                                            {"bug", required_argument, NULL, 'b'},
-                                            {"coverage", no_argument, NULL, 'C'},
-                                            {"help", no_argument, NULL, '?'},
-                                            {0}};
+    static const struct option options[] = {
+        {"seed", required_argument, NULL, 'f'},     {"first", required_argument, NULL, 'f'},
+        {"seeds", required_argument, NULL, 'n'},    {"jobs", required_argument, NULL, 'j'},
+        {"no-faults", no_argument, NULL, 'c'},      {"promise", no_argument, NULL, 'p'},
+        {"small", no_argument, NULL, 'm'},          {"realistic", no_argument, NULL, 'r'},
+        {"trace", no_argument, NULL, 't'},          {"logs", no_argument, NULL, 'l'},
+        {"timeline", required_argument, NULL, 'T'}, {"shrink", required_argument, NULL, 'S'},
+        {"bug", required_argument, NULL, 'b'},      {"coverage", no_argument, NULL, 'C'},
+        {"help", no_argument, NULL, '?'},           {0}};
     struct command c = {.first = 1, .seeds = 1, .jobs = 1, .faults = true};
     static char output[KIB(256)];
     int option;
