@@ -73,7 +73,7 @@ static unsigned answered_alerts(struct watch *w, const struct message *m)
     const struct message *first = w->record->messages.v;
     const struct message *opener = m;
     int changed_at = (int)max_i64(w->first_firing_at - 1, w->reassigned_at);
-    unsigned alerts = m->alerts[w->declared.incident];
+    unsigned alerts;
 
     for (const struct message *o = m; opener->is_digest && o-- > first;) {
         if (o->to == m->to && o->method == m->method && o->node == m->node && o->is_page &&
@@ -82,14 +82,19 @@ static unsigned answered_alerts(struct watch *w, const struct message *m)
     }
     if (!HAS(m->subjects | m->earlier, w->declared.incident)) {
         if (!w->is_open || opener->is_digest || !HAS(opener->incidents, w->declared.incident) ||
-            w->acknowledged_at >= opener->t)
+            w->acknowledged_at >= opener->t || (w->high_at < m->t && m->method != BY_MAIL))
             return 0;
-        changed_at += m->t - opener->t; /* The opener counts only if it is still current. */
+        changed_at += m->node < G1 ? m->t - opener->t
+                                   : 0; /* The opener counts only if it is still current. */
     }
-    if (changed_at > m->t + 1 ||
+    m = page_behind(w->record, m, w->declared.incident);
+    alerts = m->alerts[w->declared.incident];
+    if (changed_at > m->t + 1 || (w->renewed_at > m->t && !is_unaware(w, m->node)) ||
         (changed_at >= m->t && changed_at > w->opened_at && other_reading(w)))
         return 0;
     EACH_IN (m->is_digest || !m->is_page || w->declared.verb == CREATE ? w->members : 0, a) {
+        if (w->posts[a]->verb == RESOLVE && w->posts[a]->t < m->t && other_reading(w))
+            continue; /* A digest counts only the firing alerts. */
         if ((w->posts[a]->t > m->t && HAS(lasting(w->reports, m->t), a) && !other_reading(w)) ||
             received_at(w->paths, w->posts[a], m->node) < m->t ||
             (w->posts[a]->t <= m->t && !other_reading(w)) || w->declared.verb == CREATE)
@@ -97,10 +102,10 @@ static unsigned answered_alerts(struct watch *w, const struct message *m)
     }
     /* M3: Only a global node adds the firings of the next second to its page. */
     EACH_IN (m->node >= G1 ? w->firing & ~alerts : 0, a)
-        w->maybe_covered |=
-            received_at(w->paths, w->posts[a], m->node) + 1 >= m->t && w->posts[a]->t <= m->t + 1
-                ? ONE(a)
-                : 0;
+        w->maybe_covered |= received_at(w->paths, w->posts[a], m->node) + 1 >= m->t &&
+                                    w->firing_began[a] <= m->t + 1
+                                ? ONE(a)
+                                : 0;
     /* The message named an earlier firing of the alert. */
     EACH_IN (alerts, a)
         alerts &= w->firing_began[a] > m->t ? ~ONE(a) : ~0U;
@@ -183,6 +188,9 @@ static void acknowledge(struct watch *w, const struct event *e)
     else if (w->ack == NULL ||
              (!w->is_snoozed && timeout > 0 && other_reading(w) == (e->verb == ANSWER)))
         w->ack_ends = timeout > 0 ? w->now + timeout : NEVER;
+    if (!w->is_snoozed && !(w->aside.ack != NULL && w->aside.is_snoozed))
+        w->snoozed = 0;
+    w->snoozed |= e->verb == SNOOZE ? alerts | w->maybe_covered : 0;
     w->is_snoozed |= e->verb == SNOOZE;
     w->features |= e->verb == SNOOZE ? ONE(FEATURE_SNOOZES) : 0;
     if (w->ack == NULL) {
@@ -213,15 +221,17 @@ static void acknowledge(struct watch *w, const struct event *e)
 static void escalate(struct watch *w)
 {
     bool was_acknowledged = w->ack != NULL;
+    bool is_at_start = w->level == NO_LEVEL || w->moved_at > w->level_at; /* M4: A new holder. */
     /* A step may have begun without a page that the provider has seen. */
     unsigned levels =
-        w->level == NO_LEVEL || w->level >= ASSIGNEE
+        is_at_start || w->level >= ASSIGNEE
             ? ONE(PRIMARY) | ONE(SECONDARY) | ONE(ROOT)
-            : w->next | (w->begins <= w->now + EARLY_S || w->next == 0 || w->begins_run ||
-                                 (was_acknowledged &&
-                                  (w->goes_to_root || (w->is_low && w->level == ROOT)))
-                             ? ONE(PRIMARY) | ONE(SECONDARY) | ONE(ROOT)
-                             : 0);
+            : w->next |
+                  (w->begins <= w->now + EARLY_S || w->next == 0 || w->begins_run ||
+                           (was_acknowledged &&
+                            (w->goes_to_root || ((w->is_low || w->is_waiting) && w->level == ROOT)))
+                       ? ONE(PRIMARY) | ONE(SECONDARY) | ONE(ROOT)
+                       : 0);
 
     if (w->step.check != NULL && w->begins <= w->now + EARLY_S)
         allow_page(w, w->next);
@@ -348,7 +358,13 @@ static void fire_again(struct watch *w, const struct event *e)
     }
     w->is_open = true;
     w->reopened_at = w->now;
-    w->is_flapping |= gap >= notice_due;
+    w->renewed_at = gap >= notice_due ? w->now : w->renewed_at;
+    w->is_flapping |=
+        gap >= notice_due || (w->notified_at >= w->resolved_at && (w->notified_by & GLOBALS));
+    /* M1: The resolved notification has not become due, so the other gaps keep their full length.
+     */
+    EACH_IN (gap < notice_due ? EDGES : 0, a)
+        w->firing_ends[a] = w->gap_ends[a];
     w->covered_on_standby = gap >= notice_due && w->ack == NULL ? 0 : w->covered_on_standby;
     w->cause = e;
     if (w->has_new_primary && w->level != NO_LEVEL)
@@ -392,12 +408,16 @@ static bool is_reopening_hidden(const struct watch *w, unsigned alerts)
 /* M1: A gap ends a firing after reopen_window, or when the resolved notification is due. */
 static void begin_gap(struct watch *w, int alert)
 {
+    unsigned peers = EDGES & (HAS(w->dismissed, alert) ? w->dismissed : ~w->dismissed);
+    bool is_flapping = HAS(w->dismissed, alert) ? w->dismissed_while_flapping : w->is_flapping;
     bool has_timed_out = w->declared.pair && w->now > REOPEN_WINDOW_S;
 
     for (int t = w->now - REOPEN_WINDOW_S; t < w->now && has_timed_out; t++)
         has_timed_out = HAS(w->reports->at[t].in_doubt, alert);
-    w->firing_ends[alert] = w->now + (has_timed_out ? 0 : REOPEN_WINDOW_S);
-    EACH_IN (w->firing == 0 && !w->is_flapping ? EDGES : 0, a)
+    for (int a = 0; a < ALERTS; a++)
+        w->gap_ends[a] = w->firing_ends[a];
+    w->gap_ends[alert] = w->firing_ends[alert] = w->now + (has_timed_out ? 0 : REOPEN_WINDOW_S);
+    EACH_IN ((w->firing & peers) == 0 && !is_flapping ? peers : 0, a)
         w->firing_ends[a] = (int)min_i64(w->firing_ends[a], w->now + NOTICE_DUE_S);
 }
 
@@ -417,10 +437,10 @@ static void end_gap(struct watch *w, int alert)
         return;
     w->firing_began[alert] = w->now;
     w->named &= ~ONE(alert);
-    w->maybe_named &= ~ONE(alert);
+    w->maybe_named = (w->maybe_named & ~ONE(alert)) | (w->now <= w->named_at + 1 ? ONE(alert) : 0);
     w->dismissed &= ~ONE(alert);
     w->aside.covered &= w->aside.is_snoozed ? ~0U : ~ONE(alert);
-    if (w->is_snoozed && !w->declared.churn)
+    if (w->is_snoozed && HAS(w->snoozed, alert) && !w->declared.churn)
         return;
     w->covered &= ~ONE(alert);
     w->maybe_covered &= ~ONE(alert);
@@ -486,7 +506,9 @@ static void force_resolve(struct watch *w, const struct event *e)
             other_reading(w))
             unknown |= ONE(a);
     }
-    w->dismissed = (w->dismissed | w->firing) & ~unknown;
+    w->dismissed_while_flapping = w->is_flapping;
+    /* M3: It also covers the firings that are in a gap. */
+    w->dismissed = (w->dismissed | w->firing | w->members) & ~unknown;
     EACH_IN (w->declared.once ? w->members & ~unknown : 0, a)
         w->firing_ends[a] = 0;
     w->dismissed = w->declared.once ? 0 : w->dismissed;

@@ -107,7 +107,7 @@ static bool covers(const struct checker *c, const struct event *e, const struct 
     if (e->verb != ANSWER)
         return true;
     /* A global node adds the firings of the next second to its page. A fault can delay them. */
-    m = &c->record->messages.v[e->message];
+    m = page_behind(c->record, &c->record->messages.v[e->message], c->declared->incident);
     return m->node >= G1 && f->forwarded_at <= m->t + 1 &&
            (f->began >= m->t - 1 ||
             (f->tier_since + SETTLE_S >= m->t && is_faulty(c->paths, c->is.sites, f->began, m->t)));
@@ -124,7 +124,8 @@ static void answer(struct checker *c, const struct event *e)
         struct firing *f = &c->firings[a];
 
         f->waited = 0; /* The answer ends the run, so an uncovered firing waits for a new one. */
-        if (!covers(c, e, f))
+                       /* R6: ack_timeout counts from the newest answer. */
+        if (!covers(c, e, f) && f->covered_until <= c->now)
             continue;
         f->covered_until = (int)max_i64(f->covered_until, span > 0 ? c->now + span : NEVER);
         f->is_forced |= e->verb == FORCE_RESOLVE;

@@ -45,6 +45,17 @@ void judge(struct watch *w, enum rule rule, const char *check, int user, enum ou
         count(w->verdict, rule, on_faulty_path, outcome);
 }
 
+const struct message *page_behind(const struct record *r, const struct message *m, int incident)
+{
+    for (const struct message *o = m;
+         m->node >= G1 && !HAS(m->subjects, incident) && o-- > r->messages.v;) {
+        if (o->to == m->to && o->method == m->method && HAS(o->subjects, incident) &&
+            (o->is_page || (o->incidents == 0 && HAS(m->earlier, incident))))
+            return o;
+    }
+    return m;
+}
+
 bool other_reading(struct watch *w)
 {
     return w->verdict->failures_n == 0 && w->readings_n < 64 &&

@@ -221,11 +221,14 @@ static void judge_policy_page(struct watch *w, const struct message *m, bool is_
     const struct message *last = w->last_page[0][m->to];
 
     if (last != NULL && w->unconfirmed_notice[m->to] != NULL &&
-        last->t - w->unconfirmed_notice[m->to]->t <= SEND_TIMEOUT_S) {
+        last->t - w->unconfirmed_notice[m->to]->t <=
+            (w->unconfirmed_notice[m->to]->is_unconfirmed ? SEND_TIMEOUT_S : 0)) {
         is_named = true;
         w->unconfirmed_notice[m->to] = NULL;
     }
-    if (w->may_repeat && HAS(levels, w->level) && (next == 0 || is_early || other_reading(w))) {
+    /* R8: A successor's page does not repeat the step. */
+    if (w->may_repeat && HAS(levels, w->level) && (next == 0 || is_early || other_reading(w)) &&
+        !(w->level == PRIMARY && w->primary_since > w->level_at && is_named && other_reading(w))) {
         take_step(w, m, w->level, true);
     } else if (next != 0 && !(is_named && other_reading(w)) &&
                !(is_early && (is_named || (HAS(next, w->level) && m->mark != UNMARKED)))) {
@@ -368,11 +371,14 @@ static void judge_notice(struct watch *w, const struct message *m)
         m->node >= G1 || !(w->paths->at[w->now].connected & w->path) ? w->now : w->notified_at;
     w->notified_by |= ONE(m->node);
     /* A node that lacks one site's alerts has seen the incident resolve. */
-    w->is_flapping |= w->is_open && m->node >= G1 &&
-                      (is_unaware(w, m->node) || !(w->firing & ~w->doubtful)) && other_reading(w);
+    w->is_flapping |=
+        w->is_open && m->node >= G1 &&
+        (is_unaware(w, m->node) || !(w->firing & ~w->doubtful) || w->reopened_at == w->now) &&
+        other_reading(w);
     w->last_page[m->method == BY_STANDBY][m->to] = NULL;
-    /* A notification without a response may arrive after the next page, which is then repeated. */
-    w->unconfirmed_notice[m->to] = m->is_unconfirmed ? m : NULL;
+    /* A notification that has had no response yet may arrive after the next page, which is then
+     * repeated. */
+    w->unconfirmed_notice[m->to] = m->is_unconfirmed || w->reopened_at == w->now ? m : NULL;
     /* A user who was wrongly notified may be paged again. */
     w->may_repeat |= w->is_open && m->node >= G1 && HAS(levels_of(w, m), w->level);
     EACH_IN (w->is_open ? w->firing & ~w->doubtful & ~w->dismissed &own : 0, a) {
@@ -389,9 +395,17 @@ static void note_named(struct watch *w, const struct message *m)
     unsigned alerts =
         m->is_digest || w->declared.verb == CREATE ? w->firing : m->alerts[w->declared.incident];
 
-    if (m->node >= G1 && m->delivery == DELIVERED && !(m->is_digest && is_unaware(w, m->node)))
+    /* The call of a new run can overtake its text. */
+    if (m->node >= G1 && m->delivery == DELIVERED && !(m->method == BY_CALL && w->begins_run) &&
+        !(m->is_digest && is_unaware(w, m->node)))
         w->named |= alerts;
     w->maybe_named |= alerts;
+    if (m->node < G1)
+        return;
+    /* M3: The page may also stand for the firings that arrive within a second. */
+    w->named_at = w->now;
+    EACH_IN (w->firing, a)
+        w->maybe_named |= w->firing_began[a] + 1 >= w->now ? ONE(a) : 0;
 }
 
 void pages_judge(struct watch *w, const struct message *m)
@@ -465,6 +479,7 @@ void pages_judge(struct watch *w, const struct message *m)
         if (m->delivery == TO_BE_RETRIED)
             promise(w, PAGED, "retry", ANYONE, w->now);
         promise_call(w, m, is_requested, began);
+        w->called |= is_requested && m->delivery == DELIVERED ? ONE(m->to) : 0;
         w->paged |= m->method != BY_STANDBY && w->paging != NO ? ONE(m->to) : 0;
     }
     EACH_IN (m->method != BY_STANDBY && m->method != BY_CALL && w->path != 0 && w->lost_at == NEVER

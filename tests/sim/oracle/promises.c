@@ -23,6 +23,8 @@ struct promise *promise(struct watch *w, enum rule rule, const char *check, unsi
 
     while (p->check != NULL && p + 1 < w->promises + ARRAY_SIZE(w->promises))
         p++;
+    while (p->check != NULL && !p->is_optional && p > w->promises)
+        p--;
     assert(p->check == NULL || p->is_optional);
     *p = new_promise(w, rule, check, due);
     p->people = people;
@@ -44,7 +46,7 @@ void promise_step(struct watch *w, enum rule rule, const char *check, unsigned l
     w->next = levels;
     w->not_before = 0;
     w->begins = w->now;
-    w->begins_run = w->may_repeat = w->repeat_restarts_delay = false;
+    w->begins_run = w->run_has_begun = w->may_repeat = w->repeat_restarts_delay = false;
 }
 
 /* Returns the nodes that may send the message. Standby pages only for its own urgent alerts, and it
@@ -250,6 +252,8 @@ void promises_check(struct watch *w)
 
         if (p->check == NULL)
             continue;
+        /* An incident has low urgency outside support hours, so it makes no call. */
+        p->is_optional |= p->what == A_CALL && w->is_waiting && !w->outranks;
         if (!is_owed || (p->people != ANYONE && is_removed(w, __builtin_ctz(p->people))) ||
             (p->what != A_NOTICE && !p->is_requested &&
              (p->made < max_i64(w->reassigned_at, w->moved_at) ||
@@ -258,6 +262,9 @@ void promises_check(struct watch *w)
                             !(senders_of(w, p) & w->paths->at[w->now].up))))
             p->is_optional = true;
         check(w, p);
+        /* R9: A page waits for the end of a suppression. */
+        if (p->is_optional && p->what == A_PAGE && w->suppressed != NO)
+            p->due = (int)max_i64(p->due, w->now);
         if (p->is_optional &&
             (p->people == ANYONE || p->what == A_NOTICE || w->now > p->due + 5 * 60))
             p->check = NULL;

@@ -46,6 +46,16 @@ static int find_primary(const struct watch *w, const struct event **ret_cause)
     return is_removed(w, user) ? 2 * first + 1 - user : user;
 }
 
+static int schedule_changes(const struct watch *w)
+{
+    int n = w->now == w->record->org.handoff;
+
+    VEC_EACH (&w->record->events, const struct event, e)
+        n += e->verb == OVERRIDE && e->team == w->team &&
+             (e->t == w->now || e->t + e->span == w->now);
+    return n;
+}
+
 unsigned people_at(const struct watch *w, unsigned levels)
 {
     int people[LEVELS] = {[PRIMARY] = w->primary,
@@ -137,9 +147,9 @@ static void follow_people(struct watch *w)
         w->step.senders = GLOBALS;                          /* R4: Standby knows no teams. */
     }
     primary = w->team != TEAM_ROOT ? find_primary(w, &cause) : NOBODY;
-    /* The shift may have changed just before the override was created. */
-    if (cause != NULL && cause->t == w->now && w->now == w->record->org.handoff) {
-        EACH_IN (ONE(primary) | ONE(FIRST_MEMBER(w->team) + 1), user)
+    /* Either user may have been on call between two changes in the same second. */
+    if (w->team != TEAM_ROOT && schedule_changes(w) > 1) {
+        EACH_IN (ONE(primary) | 3U << FIRST_MEMBER(w->team), user)
             promise(w, ESCALATES, "", ONE(user), w->now)->is_optional = true;
     }
     if (primary == w->primary)
@@ -162,11 +172,16 @@ static void follow_people(struct watch *w)
     uses(w, cause != NULL                      ? FEATURE_OVERRIDES
             : w->now == w->record->org.handoff ? FEATURE_SCHEDULES
                                                : FEATURE_RELOADS);
-    if (w->ack == NULL && w->level != NO_LEVEL && w->is_open) {
+    /* R8: A request may have left a first step behind whose page was never sent. */
+    if (w->ack == NULL && (w->level != NO_LEVEL || w->has_diverged) && w->is_open) {
         struct promise *p = promise(w, ESCALATES, "successor", ONE(primary), w->now);
 
-        p->is_optional = HAS(w->paged | w->called, primary) || !HAS(w->paged, w->former_primary) ||
-                         w->step.check == NULL || w->assignee != NOBODY || w->reopened_at == w->now;
+        p->is_optional =
+            HAS(w->paged | w->called, primary) || !HAS(w->paged, w->former_primary) ||
+            w->step.check == NULL || w->assignee != NOBODY || w->reopened_at == w->now ||
+            (w->request != NULL && w->request->verb == ESCALATE && w->request->by == primary) ||
+            (reload(w, SET_PRIMARY, 0, w->team) != NULL && w->last_page[0][primary] != NULL &&
+             w->goes_to_root);
         p->cause = cause;
     }
 }
@@ -185,8 +200,8 @@ static unsigned silenced_alerts(struct watch *w)
             continue;
         if (e->t == w->now && w->now == max_i64(w->opened_at, w->reopened_at))
             continue; /* The alert may have come first. */
-        if (e->t == w->now && w->suppressed == YES && other_reading(w))
-            continue; /* The previous silence may have ended first. */
+        if (e->t == w->now && w->is_open && other_reading(w))
+            continue; /* A page, or the end of the previous silence, may have come first. */
         if (e->nodes & EDGES)
             alerts |= w->declared.verb != CREATE ? sites_of(e->nodes) : 0;
         else if (e->team == w->team || e->team == TEAM_ROOT)
@@ -225,10 +240,11 @@ static void follow_as_source(struct watch *w)
                            ? w->now <= max_i64(w->step.made, w->reopened_at) + SOURCE_WAIT_S +
                                            (w->record->org.digests ? DIGEST_S : 0)
                            : w->now <= w->level_at + SOURCE_WAIT_S;
-    enum answer answer = w->audible == 0                                        ? NO
-                         : has_responder                                        ? YES
-                         : is_starting || (w->reached && w->step.check != NULL) ? MAYBE
-                                                                                : NO;
+    enum answer answer = w->audible == 0 ? NO
+                         : has_responder ? YES
+                         : is_starting || ((w->reached || w->called != 0) && w->step.check != NULL)
+                             ? MAYBE
+                             : NO;
 
     if (w->lost_at != NEVER || w->doubtful != 0 ||
         (answer == YES && !(w->audible & ~silenced_alerts(w))) ||
@@ -236,7 +252,12 @@ static void follow_as_source(struct watch *w)
         answer = MAYBE;
     /* The last step of a policy that stops may have begun without a page that was sent. */
     if (answer == YES && w->ack == NULL && HAS(w->record->org.stops, w->team) &&
-        w->begins <= w->now)
+        w->begins <= w->now + 1)
+        answer = MAYBE;
+    /* A silence may have ended just before the resolve. */
+    if (answer == NO && inhibits[-1] == NO && w->now == w->resolved_at &&
+        w->resolved_while_suppressed && (w->members & ~silenced_alerts(w)) &&
+        (w->reached || w->ack != NULL))
         answer = MAYBE;
     /* R1: A resolve that has not arrived leaves the inhibition unconfirmed. */
     if (answer == NO && inhibits[-1] != NO && is_resolve_under_way(w))
@@ -247,7 +268,8 @@ static void follow_as_source(struct watch *w)
         return;
     *inhibits = (uint8_t)max_i64(*inhibits, answer);
     /* A source that has reached no one only delays its targets while its own page is under way. */
-    if ((answer == NO && w->now != w->resolved_at) || (!w->reached && w->ack == NULL))
+    if ((answer == NO && w->now != w->resolved_at) ||
+        (!w->reached && w->called == 0 && w->ack == NULL))
         return;
     /* An inhibition outlasts its source. It may also outlast any other reason to end. */
     for (int t = 1; t < INHIBITION_LINGERS_S + SLACK_S && w->now + t <= RUN_MAX_S; t++)
@@ -265,9 +287,12 @@ static void end_suppression(struct watch *w, bool is_certain)
         (w->ack != NULL &&
          (w->level != ACKNOWLEDGER || w->step.check == NULL || w->level_at <= w->acknowledged_at)))
         return;
-    /* M2: A firing does not join a paused run. */
+    /* M2: A firing does not join a paused run. A step whose page was not sent may have included it.
+     */
     if (w->ack == NULL && w->audible != 0 && !(w->audible & w->named) && w->step.check != NULL &&
-        !w->begins_run && ((is_certain && !(w->audible & w->maybe_named)) || other_reading(w))) {
+        !w->begins_run &&
+        ((is_certain && !(w->audible & w->maybe_named) && w->not_before > w->loud_at[SITES]) ||
+         other_reading(w))) {
         restart(w, PAGED, "fires_during_pause");
         return;
     }
@@ -280,6 +305,7 @@ static void end_suppression(struct watch *w, bool is_certain)
     w->repeat_restarts_delay = true;
     /* The next step may have begun before the suppression, without a page that was sent. */
     w->not_before = w->not_before <= w->loud_at[SITES] + 1 ? 0 : w->step.due;
+    w->step.due += w->record->org.digests ? DIGEST_S : 0; /* The page itself starts the delay. */
     promise(w, ESCALATES, "suppression_ends", ANYONE, w->now);
 }
 
@@ -380,7 +406,9 @@ static void follow_acknowledgement(struct watch *w)
     EACH_IN (w->audible & w->maybe_covered & ~w->covered, a)
         w->covered |= other_reading(w) ? 0 : ONE(a);
     w->maybe_covered &= ~w->audible;
-    if (w->ack != NULL && w->now >= min_i64(w->ack_ends, w->reopened_ack_ends)) {
+    if (w->ack != NULL &&
+        w->now >= min_i64(w->ack_ends,
+                          w->suppressed == YES && !w->is_waiting ? NEVER : w->reopened_ack_ends)) {
         if (w->step.check != NULL && w->step.due <= w->now)
             allow_page(w, w->next);
         w->cause = w->ack;
@@ -400,10 +428,11 @@ static void follow_acknowledgement(struct watch *w)
         w->step.due = (int)max_i64(w->step.due, w->next_standby_step);
         w->step.wait = NEW_ALERTS_WAIT_S;
         if (w->level != NO_LEVEL &&
-            w->level_at > w->ack->t) /* An unanswered escalation may continue. */
-            w->next |= next_levels(w);
+            w->level_at > w->ack->t) /* An unanswered escalation may continue, or resume (R9). */
+            w->next |= next_levels(w) | ONE(w->level);
         w->step.cause = w->ack;
-    } else if (w->level == ACKNOWLEDGER && w->level_at >= w->step.made && w->now >= w->step.due) {
+    } else if (w->level == ACKNOWLEDGER && w->level_at >= w->step.made && w->now >= w->step.due &&
+               w->suppressed == NO) {
         set_acknowledgement_aside(w);
         restart(w, ESCALATES, "new_alerts_unanswered");
         w->paged = ONE(w->aside.ack->by);
@@ -413,23 +442,37 @@ static void follow_acknowledgement(struct watch *w)
 /* M2: A firing that no page has named starts a finished policy again. */
 static void follow_unnamed(struct watch *w)
 {
+    unsigned alerts = w->audible & ~(w->outranks ? silenced_alerts(w) : 0);
+
     if (w->ack != NULL || w->level == NO_LEVEL || (w->step.check != NULL && !w->begins_run))
         return;
-    EACH_IN (w->audible & w->maybe_named & ~w->named, a)
+    /* The step is about to be repeated after a wrong resolved notification. */
+    if (((w->may_repeat && w->notified_at >= w->resolved_at) || w->now == w->reopened_at) &&
+        w->now <= w->reopened_at + DIGEST_S + SLACK_S && w->renewed_at < w->reopened_at)
+        return;
+    EACH_IN (alerts & w->maybe_named & ~w->named, a)
         w->named |= other_reading(w) ? 0 : ONE(a);
-    w->maybe_named &= ~w->audible;
-    if (!(w->audible & ~w->named) && w->begins_run) {
+    w->maybe_named &= ~alerts;
+    if (!(alerts & ~w->named) && w->begins_run && !w->run_has_begun && w->record->org.digests)
+        w->run_has_begun = other_reading(w);
+    if (!(alerts & ~w->named) && w->begins_run && !w->run_has_begun) {
         w->step.check = NULL;
         w->next = 0;
         w->begins_run = false;
-    } else if ((w->audible & ~w->named) && !w->begins_run) {
+    } else if ((alerts & ~w->named) && !w->begins_run) {
         promise_step(w, PAGED, "new_firing", ONE(first_level(w)), new_alerts_due(w));
         w->step.wait = NEW_ALERTS_WAIT_S;
         w->step.senders = GLOBALS;
         w->begins_run = true;
     }
+    /* The run still has a call to make, which names the firing. */
+    for (const struct promise *p = w->promises; p < w->promises + ARRAY_SIZE(w->promises); p++) {
+        if (w->begins_run && p->check != NULL && p->what == A_CALL && !p->is_counted &&
+            !p->is_requested && w->now <= p->due + DIGEST_S)
+            w->step.due = (int)max_i64(w->step.due, w->now);
+    }
     /* The wait begins when the global tier can receive the alert. */
-    if (w->begins_run && !(w->paths->at[w->now].connected & sites_of(w->audible & ~w->named)))
+    if (w->begins_run && !(w->paths->at[w->now].connected & sites_of(alerts & ~w->named)))
         w->step.due = (int)max_i64(w->step.due, after_failover(w->paths, w->path, true, w->now) +
                                                     NEW_ALERTS_WAIT_S);
 }

@@ -68,6 +68,12 @@ struct watch {
     const struct event *posts[ALERTS], *end;
     /* M1: When each alert's firing began, and when it ends if its current gap lasts. */
     int firing_began[ALERTS], firing_ends[ALERTS];
+    int gap_ends[ALERTS]; /* `firing_ends` if the resolved notification does not become due. */
+    bool dismissed_while_flapping;
+    unsigned snoozed;    /* The alerts whose later firings a snooze covers. */
+    bool run_has_begun;  /* With `begins_run`, only the page is still waiting for its digest. */
+    int renewed_at;      /* When the incident last reopened with new firings. */
+    int named_at;        /* The last page of the global tier. */
     int first_firing_at; /* It precedes opened_at if a forced resolve missed an alert. */
     int last_firing_at;  /* The last second at which a sender had a firing alert. */
     bool is_open, is_flapping, is_gap_excused, resolved_while_suppressed;
@@ -107,7 +113,9 @@ struct watch {
     bool may_repeat, repeat_restarts_delay; /* The current level may be paged again. */
     bool begins_run; /* M2: The policy has finished, and `step` starts it again. */
     bool reached, reached_in_round, goes_to_root;
-    unsigned paged, called; /* The users who were paged since the policy started. */
+    /* The users who were paged since the policy started, and those whom a call or a request has
+     * reached. */
+    unsigned paged, called;
     const struct message *unconfirmed_notice[USERS];
     const struct message *last_page[2][USERS]; /* Unresolved pages, global and on standby. */
 };
