@@ -42,12 +42,12 @@ void incident_put_row(struct incident *i, struct out *out)
 
 void incident_put(struct global *g, struct incident *i, struct out *out)
 {
+    actions_publish(g, i, out); /* A request comes before the new holder that it explains. */
     /* Another node's claim is already stored in that node's mirror, which a restart merges again.
      */
     if (incident_send_mirror(g, i, out) || i->row_hash == 0)
         incident_put_row(i, out);
     timeline_publish(g, i, out);
-    actions_publish(g, i, out);
 }
 
 /* ---- reading ---- */

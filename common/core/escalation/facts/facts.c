@@ -71,12 +71,12 @@ static int holder_cmp(const struct incident_facts *a, const struct incident_fact
                : strcmp(a->owner.by, b->owner.by);
 }
 
-/* A change of team discards the position, but an assignment within the team does not. */
+/* M4: a new holder begins a new run, so the steps under an earlier holder do not count. */
 int facts_step_cmp(const struct incident_facts *a, const struct incident_facts *b)
 {
     int order = holder_cmp(a, b);
 
-    if (order != 0 && !(has_same_team(a, b) && (order > 0 ? a : b)->owner.user[0] != '\0'))
+    if (order != 0)
         return order;
     if (a->at.lap == b->at.lap && (a->at.step < 0) != (b->at.step < 0))
         return a->at.step < 0 ? -1 : 1;
