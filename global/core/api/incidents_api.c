@@ -8,6 +8,7 @@
 #include "global/core/api/incident_response.h"
 #include "global/core/api/response.h"
 #include "global/core/config/config.h"
+#include "global/core/firings/ack_coverage.h"
 #include "global/core/incident/force_resolved_alerts.h"
 #include "global/core/incident/incident.h"
 #include "global/core/lifecycle/acknowledge.h"
@@ -168,7 +169,7 @@ bool incident_request_parse(const struct engine_request *r, struct incident_requ
  * responder. */
 static bool is_ack_retry(const struct global *g, const struct incident *i, struct str user)
 {
-    if (i->new_alerts.n > 0 || requests_await_user(&i->facts, user))
+    if (!ack_coverage_is_complete(i) || requests_await_user(&i->facts, user))
         return false;
     VEC_EACH (&i->acks, const struct ack, a) {
         if (!a->revoked && !a->outlived &&

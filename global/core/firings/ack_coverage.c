@@ -29,10 +29,12 @@ bool ack_coverage_is_total(const struct incident *i, const struct ack *a)
 static bool is_snoozed(const struct ack *a, const struct member *m)
 {
     uint64_t alert = member_firing(m).alert;
+    bool lists_all = a->firings.listed.n > 0 && a->firings.listed.n < LISTED_EPISODES_MAX &&
+                     a->firings.listed.n >= a->alerts.n;
 
     return firing_set_lists_alert(&a->firings, alert) || ack_lists_alert(a, alert) ||
-           stream_cursors_has(&a->firings.rows, m->stream->uuid, m->joined.epoch,
-                              m->joined.episode);
+           (!lists_all && stream_cursors_has(&a->firings.rows, m->stream->uuid, m->joined.epoch,
+                                             m->joined.episode));
 }
 
 static bool is_covered(const struct global *g, const struct incident *i, const struct member *m)
@@ -172,6 +174,17 @@ const struct person *ack_coverage_user_to_page(const struct global *g, const str
                   !was_on_call(g, &by, p, node_now(g).wall_ms, a);
     reach_clear(&by);
     return shift_ended ? NULL : p;
+}
+
+bool ack_coverage_is_complete(const struct incident *i)
+{
+    const struct member *m;
+
+    TAILQ_FOREACH (m, &i->holding, holding_link) {
+        if (!m->covered)
+            return false;
+    }
+    return true;
 }
 
 size_t ack_coverage_uncovered_count(const struct global *g, const struct incident *i)

@@ -55,6 +55,24 @@ void named_record_message(const struct global *g, struct incident *i, const char
     firing_set_clear(&fact.firings);
 }
 
+void named_record_reminder(const struct global *g, struct incident *i, const char *recipient,
+                           struct str key)
+{
+    struct message_fact fact = {.recipient = unconst(recipient),
+                                .owner = i->owner.n,
+                                .lap = i->at.lap,
+                                .gaps = i->ends.gaps};
+
+    VEC_EACH (&i->messages, const struct message_fact, m) {
+        if (strcmp(m->recipient, recipient) == 0)
+            fact = *m;
+    }
+    fact.sent_wall_ms = node_now(g).wall_ms;
+    fact.failed = false;
+    str_copy(fact.key, sizeof(fact.key), key);
+    message_facts_record(&i->messages, &fact);
+}
+
 static void fail(const struct global *g, struct incident *i, const struct message_fact *m)
 {
     message_facts_fail(&i->messages, m);
@@ -157,12 +175,19 @@ void named_review(const struct global *g, struct incident *i)
     i->unnamed_since_mono_ms = 0;
 }
 
+/* R1: a silence ends on time, although the sites report its end one after another. */
+static bool stays_suppressed(const struct global *g, const struct member *m)
+{
+    return member_suppressed(m) && (m->silenced || m->s.suppressed_until_wall_ms == 0 ||
+                                    m->s.suppressed_until_wall_ms > node_now(g).wall_ms);
+}
+
 bool named_all_are_new(const struct global *g, const struct incident *i)
 {
     const struct member *m;
 
     TAILQ_FOREACH (m, &i->holding, holding_link) {
-        if (!m->covered && !member_suppressed(m) && is_named(g, i, m))
+        if (!m->covered && !stays_suppressed(g, m) && is_named(g, i, m))
             return false;
     }
     return i->unnamed_since_mono_ms != 0;

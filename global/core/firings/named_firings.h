@@ -10,6 +10,10 @@
 /* Records a message that is sent now, and that lists or counts all firing alerts. */
 void named_record_message(const struct global *g, struct incident *i, const char *recipient,
                           struct str key);
+/* Records a digest that only reminds the recipient of their last page, and so names the same
+ * firings. */
+void named_record_reminder(const struct global *g, struct incident *i, const char *recipient,
+                           struct str key);
 /* Records that the recipient's message from `sent_wall_ms` has certainly not arrived. */
 void named_record_failure(const struct global *g, struct incident *i, const char *recipient,
                           int64_t sent_wall_ms);

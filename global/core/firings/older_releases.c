@@ -28,8 +28,8 @@ void older_export_ack(const struct global *g, const struct incident *i, struct a
         /* An edge compares times if the ack does not list its stream at all. */
         stream_cursors_add(&a->firings.rows, str_from(m->stream->uuid),
                            &(struct stream_position){.epoch = m->firing.first.epoch});
-        if (listed < ACK_ALERTS_MAX && member_is_in_set(g, m, &a->firings) &&
-            !ack_lists_alert(a, member_firing(m).alert) &&
+        if (listed < ACK_ALERTS_MAX && (m->holds_open || m->gaps >= i->ends.notified) &&
+            member_is_in_set(g, m, &a->firings) && !ack_lists_alert(a, member_firing(m).alert) &&
             !is_listed_by_ack(i, member_firing(m).alert)) {
             *VEC_PUSH(&a->alerts) = member_firing(m).alert;
             listed++;

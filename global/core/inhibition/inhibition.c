@@ -199,8 +199,9 @@ static void update_entry(struct global *g, struct inhibitions *t, struct inhibit
         i->inhibition.acked_mono_ms = node_now(g).mono_ms;
     if (before != SOURCE_STARTING)
         e->active_mono_ms = before == SOURCE_ACTIVE ? node_now(g).mono_ms : 0;
-    /* A source that is starting again keeps its minute, and gets one if it was just active. */
-    if (!ended && !(outlasts_resolve(g, i) && source_state_of(g, i) == SOURCE_STARTING))
+    /* A source that fires again keeps its minute until it is active, and gets one if it was just
+     * active. */
+    if (!ended && !(outlasts_resolve(g, i) && source_state_of(g, i) != SOURCE_ACTIVE))
         i->inhibition.source_mono_ms = 0;
     else if (e->active_mono_ms != 0 &&
              node_now(g).mono_ms - e->active_mono_ms < INHIBITION_WAIT_MS &&
@@ -219,8 +220,7 @@ static void update_entry(struct global *g, struct inhibitions *t, struct inhibit
     }
     if (i->resolved && !outlasts_resolve(g, i))
         rule_index_remove(t->index, &e->index);
-    /* The alerts of a source that was resolved manually keep firing, and may be silenced next. */
-    else if (!i->forced || e->index.sources.n == 0 || e->index.targets.n > 0)
+    else
         rule_index_update(g, t->index, &e->index, !i->resolved && may_be_inhibited(g, i));
     is_source = e->index.sources.n > 0;
     e->state = !is_source || t->suspended ? SOURCE_NONE

@@ -294,9 +294,9 @@ void rule_index_update(const struct global *g, struct rule_index *ix, struct ind
     }
     TAILQ_FOREACH (m, &e->incident->members, incident_link) {
         /* Targets also wait for a source whose edge has yet to report the end of a silence. */
-        if (m->holds_open ? !has_audible && m->silenced_by_copy && !m->silenced
-                          : m->stopped_mono_ms != 0 &&
-                                node_now(g).mono_ms - m->stopped_mono_ms < INHIBITION_LINGER_MS)
+        if ((m->holds_open && !has_audible && m->silenced_by_copy && !m->silenced) ||
+            (m->stopped_mono_ms != 0 &&
+             node_now(g).mono_ms - m->stopped_mono_ms < INHIBITION_LINGER_MS))
             add_source_alert(ix, e, m->s.labels);
     }
     end_sources(ix, e);

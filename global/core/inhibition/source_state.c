@@ -2,6 +2,7 @@
 
 #include "common/base/vec.h"
 #include "global/core/config/policy_reach.h"
+#include "global/core/firings/ends.h"
 #include "global/core/incident/incident.h"
 #include "global/core/incident/page_gate.h"
 #include "global/core/incident/urgency.h"
@@ -87,8 +88,11 @@ static enum source_state state_of(const struct global *g, const struct incident 
     if (incident_suppressed(g, i))
         /* It is indexed only while its alerts are changing. */
         return i->system == NULL ? SOURCE_STARTING : SOURCE_NONE;
-    if (incident_acked(i))
-        return active_unless_overdue(g, decision_of(g, i).answers_expire_ms);
+    if (acks_have_lapsed(i)) /* A new run is about to begin. */
+        return SOURCE_STARTING;
+    if (incident_acked(i)) /* No answer can expire during a gap. */
+        return active_unless_overdue(
+            g, max_i64(decision_of(g, i).answers_expire_ms, i->begun_mono_ms));
     due_mono_ms = decision_of(g, i).next.due_mono_ms;
     if (due_mono_ms == TIME_NEVER) /* The policy has stopped or is paused. */
         return SOURCE_NONE;

@@ -128,6 +128,10 @@ struct dedup *generation_key_for(struct global *g, struct str key, const struct 
 {
     struct dedup *d = dedup_get(g, key), *to = dedup_linked(g, d);
 
+    /* The alert has been in a later incident than the linked one. */
+    if (to != NULL && to->last != NULL && to->last->resolved && m->incident != NULL &&
+        m->incident == d->last)
+        return d;
     return to != NULL && (d->last == NULL || d->last->resolved) && generation_continues(g, to, m)
                ? to
                : d;

@@ -108,7 +108,8 @@ static struct incident *next_incident(struct global *g, struct dedup *d,
 
 static bool ends_firings(const struct global *g, const struct incident *i, int64_t gap_ms)
 {
-    return gap_ms >= reopen_resolved_delay_ms(i->flapping, node_config(g)->reopen_window_ms);
+    return gap_ms >= reopen_resolved_delay_ms(i->flapping || sent_pages_have_reopened(&i->paged),
+                                              node_config(g)->reopen_window_ms);
 }
 
 /* Reopens the incident for `m`, which is NULL for an alarm. incident_review_gaps records the gap
@@ -368,15 +369,24 @@ void incident_review_gaps(struct global *g, struct incident *i, struct out *out)
         ack_coverage_review(g, i);
 }
 
+/* Returns whether a forced resolve has covered the member's last firing. A firing that had ended
+ * with an earlier resolved notification is not covered (M3). */
+static bool was_forced(const struct global *g, const struct member *m)
+{
+    const struct incident *i = m->incident;
+
+    return i != NULL && i->forced && m->gaps >= i->ends.notified &&
+           member_is_in_set(g, m, &(struct firing_set){.rows = i->notified_known});
+}
+
 /* M1: a forced resolve lasts as long as the firing, except for a sender that posts once. */
 static bool continues_forced_firing(const struct global *g, const struct member *m)
 {
     struct incident *i = m->incident;
     struct incident_gap gap;
 
-    if (i == NULL || !i->forced || member_is_from_sender(m) ||
-        episode_id_cmp(m->firing.first, m->firing.last) == 0 ||
-        !member_is_in_set(g, m, &(struct firing_set){.rows = i->notified_known}))
+    if (!was_forced(g, m) || member_is_from_sender(m) ||
+        episode_id_cmp(m->firing.first, m->firing.last) == 0)
         return false;
     gaps_note_member(g, i, m);
     gap = gaps_find(g, i);
@@ -394,8 +404,7 @@ static struct incident *forced_at_peer(const struct global *g, const struct memb
     for (const struct member *p = NULL; (p = member_next_peer(g, m, p)) != NULL;) {
         struct incident *i = p->incident;
 
-        if (i != NULL && i->forced && !p->s.firing && member_continues_peer(g, m, p) &&
-            member_is_in_set(g, p, &(struct firing_set){.rows = i->notified_known}) &&
+        if (was_forced(g, p) && !p->s.firing && member_continues_peer(g, m, p) &&
             (!ends_firings(g, i, began_ms - p->firing.episode.to_mono_ms) ||
              member_doubt_until_mono(g, p) > began_ms))
             return i;
@@ -460,6 +469,9 @@ void lifecycle_join(struct global *g, struct member *m, struct out *out)
         (stays_resolved || !incident_has_site(i, member_site(m)) || m->carried_over))
         incident_remove_member(m);
     old = m->incident;
+    /* M1: a firing does not outlast its incident. */
+    if (old != NULL && old != i && old->resolved && !stays_resolved)
+        episodes_begin_firing(m);
     if (old != i) {
         if (old != NULL) {
             incident_remove_member(m);
@@ -557,12 +569,15 @@ void incident_on_past_episode(struct global *g, struct member *m, const struct m
     incident_alerts_changed(g, m->incident);
 }
 
-/* M5: a resolve in doubt counts once the doubt or the firing ends. */
+/* M5: a resolve in doubt counts once the doubt or the firing ends. An alert that returns under a
+ * suppression keeps the time of its resolve, and so does one that a person has resolved. */
 static void note_stop(const struct global *g, struct member *m)
 {
     int64_t now_ms = node_now(g).mono_ms;
 
-    if (m->holds_open || m->was_audible || m->stopped_mono_ms > now_ms)
+    if (m->incident != NULL && m->incident->forced && m->was_audible)
+        m->stopped_mono_ms = m->incident->resolved_mono_ms;
+    else if (m->holds_open ? !member_suppressed(m) : m->was_audible || m->stopped_mono_ms > now_ms)
         m->stopped_mono_ms = m->holds_open ? 0 : max_i64(now_ms, member_doubt_until_mono(g, m));
     for (struct member *p = NULL; (p = member_next_peer(g, m, p)) != NULL;) {
         if (p->stopped_mono_ms > now_ms)

@@ -220,7 +220,8 @@ const struct decide_input *decision_input(struct gathered *ret, const struct glo
                     .is_suppressed =
                         scope != INPUT_POLICY && !i->resolved && incident_suppressed(g, i),
                     .is_one_problem = i->rule != NULL && i->rule->ack_covers_all,
-                    .unnamed_since_ms = i->unnamed_since_mono_ms,
+                    /* It is kept up to date only once the run has finished. */
+                    .unnamed_since_ms = i->terminal != NULL ? i->unnamed_since_mono_ms : 0,
                     .resumed_ms = i->resumed_mono_ms,
                     .gap_ended_ms = i->refired_mono_ms,
                     .reopened_ms = i->reopened_mono_ms},

@@ -268,7 +268,7 @@ static void pages_drop_done(struct global *g, struct incident *i, struct out *ou
         struct mark *m = mark_of(p);
 
         if (m == NULL || m->done || m->failed ||
-            (!incident_acked(i) && request_is_done(&i->facts, &p->reason)))
+            (!incident_acked(i) && !i->resolved && request_is_done(&i->facts, &p->reason)))
             drop_page(g, p, "superseded", out);
         else if (p->outgoing.queue != NULL && !outbox_is_in_flight(&p->outgoing) &&
                  incident_is_low_urgency(g, i) &&
@@ -747,7 +747,8 @@ static const struct notice *build_digest(void *g, struct outbox_message *const *
                                              .button_epoch = epoch};
 
         p->sent_wall_ms = now.wall_ms;
-        named_record_message(g, i, p->target, ret->page->incident);
+        (k < n ? named_record_message : named_record_reminder)(g, i, p->target,
+                                                               ret->page->incident);
         if (digest_records_add(&i->digests, &record))
             incident_changed(g, i);
     }

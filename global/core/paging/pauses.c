@@ -1,6 +1,7 @@
 #include "global/core/paging/pauses.h"
 
 #include "common/base/vec.h"
+#include "global/core/firings/ack_coverage.h"
 #include "global/core/firings/named_firings.h"
 #include "global/core/incident/page_gate.h"
 #include "global/core/node/node.h"
@@ -31,8 +32,6 @@ static bool is_suppressed_only_here(const struct global *g, const struct inciden
  * are not. */
 static bool is_paused(const struct global *g, const struct incident *i)
 {
-    const struct member *m;
-
     if (incident_suppressed(g, i))
         return true;
     if (!incident_acked(i))
@@ -41,11 +40,7 @@ static bool is_paused(const struct global *g, const struct incident *i)
         if (!a->revoked && a->lap >= i->at.lap)
             return false;
     }
-    TAILQ_FOREACH (m, &i->holding, holding_link) {
-        if (!m->covered)
-            return true;
-    }
-    return false;
+    return !ack_coverage_is_complete(i);
 }
 
 /* Notes when a suppression interrupts the current step. Another node's step counts as interrupted

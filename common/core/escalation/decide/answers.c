@@ -137,7 +137,7 @@ void rule_end_outlived_answers(const struct decide_input *in, struct new_facts *
         return;
     end_all_answers(in, ret);
     if (is_answered(in) || (at->to_acker && !at->to_assignee) ||
-        (in->run_has_finished && in->step_began_ms <= in->firings.reopened_ms))
+        (in->run_has_finished && in->step_began_ms < in->firings.reopened_ms))
         add_fact(ret, FACT_RESET)->reset.begins_run = true;
 }
 

@@ -109,21 +109,12 @@ static bool was_relieved(const struct decide_input *in, const struct sent_page *
     return !contacts_have(&team, p->target);
 }
 
-static bool is_flapping(const struct decide_input *in)
-{
-    VEC_EACH (&in->facts->paged, struct sent_page *, p) {
-        if ((*p)->reopened_n > 0)
-            return true;
-    }
-    return in->resolve.is_flapping;
-}
-
 struct followup decide_followup(const struct decide_input *in, const struct sent_page *p)
 {
     const struct incident_facts *f = in->facts;
     const struct ack *a = is_answered(in) ? ack_list_last(&f->acks) : NULL;
     int64_t reopened_ms = reopened_notice_ms(in, p);
-    bool flapping = f->resolved && is_flapping(in);
+    bool flapping = f->resolved && (in->resolve.is_flapping || sent_pages_have_reopened(&f->paged));
     struct followup ret = followup_next(&(struct followup_state){
         .last_sent = p->last_sent,
         .replaced = p->key[0] != '\0' && sent_page_is_replaced(&f->paged, p),

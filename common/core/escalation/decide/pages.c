@@ -110,6 +110,20 @@ static void add_extent(struct new_facts *l, unsigned severity, uint64_t sites)
     fact->extent.sites = sites;
 }
 
+/* A request pages the assignee for its own run, and for a later run if its page has not left yet.
+ */
+static bool request_pages_assignee(const struct incident_facts *f, enum step_cause cause)
+{
+    const struct incident_action *d = run_assignment(f);
+
+    VEC_EACH (&f->marks, const struct mark, m) {
+        if (d != NULL && request_has_page(d, &m->reason) && mark_is_untried(m) &&
+            !mark_is_delayed(m))
+            return true;
+    }
+    return d != NULL && !cause_interrupts(cause);
+}
+
 static void finish_step(const struct decide_input *in, enum step_cause cause, struct new_facts *ret)
 {
     const struct incident_facts *f = in->facts;
@@ -133,8 +147,7 @@ struct new_facts decide_step(const struct decide_input *in, const struct next_st
     struct step_fact step = step_for(in, next);
     struct contacts all CLEARED_CONTACTS = decide_recipients(in, &step.at);
 
-    /* The request itself pages the assignee. */
-    if (run_assignment(f) != NULL && step.at.to_assignee && !cause_interrupts(next->cause))
+    if (step.at.to_assignee && request_pages_assignee(f, next->cause))
         all.n = 0;
     else if (all.n == 0 && !waits(in, &step.at, &reason))
         step.empty_steps = f->empty_steps + 1;

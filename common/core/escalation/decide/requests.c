@@ -35,13 +35,20 @@ static bool has_new_assignee(const struct incident_facts *f)
            strcmp(d->name, f->owner.user) == 0;
 }
 
+/* Returns whether the request was made in the current run, or has begun it. */
+static bool is_in_run(const struct incident_facts *f, const struct incident_action *d)
+{
+    return d->at.lap >= f->at.lap ||
+           (d->at.lap + 1 == f->at.lap && (d->urgent || f->restart.lap == f->at.lap));
+}
+
 /* Returns whether a request still needs a step, or an unanswered escalation has ended an
  * acknowledgement. Older releases do not record which acknowledgements a request has ended. */
 static bool must_reach_root(const struct incident_facts *f)
 {
     VEC_EACH (&f->actions, const struct incident_action, d) {
         if (action_is(d, ACTION_ESCALATED) &&
-            (d->outranks ? d->acks[0] != '\0' && action_is_open(f, d)
+            (d->outranks ? d->acks[0] != '\0' && action_is_open(f, d) && is_in_run(f, d)
                          : d->at.lap == f->at.lap && f->acks.n > 0))
             return true;
     }

@@ -65,10 +65,11 @@ static bool has_lost_assignee(const struct run_state *in)
  * does not join a paused run. */
 static struct next_step after_interruption(const struct run_state *in)
 {
-    if (in->step.is_untried)
-        return rule_repeat_step(in, CAUSE_UNTRIED);
-    return in->firings.are_all_new ? rule_new_run(in, CAUSE_FIRING_IN_PAUSE)
-                                   : rule_repeat_step(in, CAUSE_RESUMED);
+    bool was_paused = !in->step.is_untried || in->firings.resumed_ms != in->firings.reopened_ms;
+
+    if (was_paused && in->firings.are_all_new)
+        return rule_new_run(in, CAUSE_FIRING_IN_PAUSE);
+    return rule_repeat_step(in, in->step.is_untried ? CAUSE_UNTRIED : CAUSE_RESUMED);
 }
 
 /* M4: a request for high urgency begins a run. It skips the user who asked, who needs no page. */

@@ -127,8 +127,10 @@ static bool is_no_longer_named(const struct decide_input *in, const struct mark 
             return false;
     }
     /* The acknowledger is paged for new alerts without being in the policy. */
-    return !(request == NULL && (in->facts->at.to_acker || m->reason.kind == REASON_NEW_ALERTS) &&
-             str_eq(user, last_acker(in)) && in->lookups->acker_is_on_call(in->of));
+    return !(
+        request == NULL &&
+        (in->facts->at.to_acker || (m->reason.kind == REASON_NEW_ALERTS && mark_is_delayed(m))) &&
+        str_eq(user, last_acker(in)) && in->lookups->acker_is_on_call(in->of));
 }
 
 /* A user who was not in a schedule keeps their pages until they have a successor. */

@@ -69,6 +69,15 @@ bool sent_pages_show_resolved(const struct sent_page_list *l)
     return false;
 }
 
+bool sent_pages_have_reopened(const struct sent_page_list *l)
+{
+    VEC_EACH (l, struct sent_page *, p) {
+        if ((*p)->reopened_n > 0)
+            return true;
+    }
+    return false;
+}
+
 static size_t eviction_index(const struct sent_page_list *l)
 {
     for (size_t n = 0; n < l->n; n++) {

@@ -68,5 +68,8 @@ struct sent_page *sent_page_to_evict(const struct sent_page_list *l);
 bool sent_page_is_replaced(const struct sent_page_list *l, const struct sent_page *p);
 /* Returns whether a recipient of the latest firing's pages has been notified of its resolve. */
 bool sent_pages_show_resolved(const struct sent_page_list *l);
+/* Returns whether the incident has reopened after a resolved notification, which makes it flapping.
+ */
+bool sent_pages_have_reopened(const struct sent_page_list *l);
 /* Returns whether `a` wins in a merge with `b`. */
 bool sent_page_supersedes(const struct sent_page *a, const struct sent_page *b);
