@@ -337,6 +337,20 @@ static void transfer_free(struct client_transfer *t)
     free(t);
 }
 
+/* libcurl 8.14 leaks the host name if a handle is reused after a failed lookup. */
+static void replace_handle(struct client_transfer *t)
+{
+    CURL *used = t->easy;
+
+    t->easy = curl_easy_init();
+    if (t->easy != NULL && set_fixed(t) == CURLE_OK) {
+        curl_easy_cleanup(used);
+        return;
+    }
+    curl_easy_cleanup(t->easy);
+    t->easy = used;
+}
+
 static struct client_transfer *transfer_get(struct client_pool *p)
 {
     struct client_transfer *t = TAILQ_FIRST(&p->free);
@@ -362,6 +376,8 @@ static struct client_transfer *transfer_get(struct client_pool *p)
  * handle. */
 static void transfer_put(struct client_transfer *t)
 {
+    if (t->unresolved)
+        replace_handle(t);
     curl_slist_free_all(t->headers);
     curl_slist_free_all(t->proxy_headers);
     curl_slist_free_all(t->connect_to);
