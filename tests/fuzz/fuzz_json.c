@@ -66,6 +66,26 @@ static bool json_c_misreads(struct str text)
     return false;
 }
 
+static bool has_long_number(struct str text)
+{
+    size_t digits = 0;
+
+    for (size_t i = 0; i < text.n && digits < 19; i++)
+        digits = ascii_is_digit(text.p[i]) ? digits + 1 : 0;
+    return digits == 19;
+}
+
+static struct json_object *parse_with_json_c(struct json_tokener *tok, struct str text, int flags)
+{
+    struct json_object *ret;
+
+    json_tokener_reset(tok);
+    json_tokener_set_flags(tok, flags);
+    ret = json_tokener_parse_ex(tok, text.p, (int)text.n);
+    return json_tokener_get_error(tok) == json_tokener_continue ? json_tokener_parse_ex(tok, "", 1)
+                                                                : ret;
+}
+
 /* Checks that json-c accepts any input that tocsin's parser accepts, and produces the same
  * value. */
 static void check_against_json_c(struct str text)
@@ -76,11 +96,11 @@ static void check_against_json_c(struct str text)
     if (json_c_misreads(text) || str_starts(text, STR("\xEF\xBB\xBF")))
         return; /* json-c also rejects a byte order mark. */
     tok = json_tokener_new_ex(JSON_DEPTH_MAX + 2);
-    json_tokener_set_flags(tok, JSON_TOKENER_STRICT);
     if (json_parse(text, (struct json_opt){0}, &ours, NULL) == 0) {
-        theirs = json_tokener_parse_ex(tok, text.p, (int)text.n);
-        if (json_tokener_get_error(tok) == json_tokener_continue)
-            theirs = json_tokener_parse_ex(tok, "", 1);
+        theirs = parse_with_json_c(tok, text, JSON_TOKENER_STRICT);
+        /* Since version 0.17, strict mode rejects an integer that does not fit into 64 bits. */
+        if (json_tokener_get_error(tok) == json_tokener_error_parse_number && has_long_number(text))
+            theirs = parse_with_json_c(tok, text, 0);
         assert(json_tokener_get_error(tok) == json_tokener_success);
         assert(json_object_equal(ours, theirs));
         json_object_put(theirs);

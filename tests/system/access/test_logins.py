@@ -12,6 +12,7 @@ import ssl
 import subprocess
 import textwrap
 from collections.abc import Iterator
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 import pytest
@@ -51,7 +52,15 @@ def connect(cluster: Cluster, node: str, certificate: str | None) -> http.client
 
 
 def is_admitted(connection: http.client.HTTPSConnection) -> bool:
-    """Uses the open connection if there is one. After a failure, the next call opens a new one."""
+    """Uses the open connection if there is one. After a failure, the next call opens a new one.
+
+    Each call has its own thread, because Python 3.13 leaves a failed write in the thread's OpenSSL error queue, and then reports it for
+    another connection."""
+    with ThreadPoolExecutor(1) as thread:
+        return thread.submit(request_succeeds, connection).result()
+
+
+def request_succeeds(connection: http.client.HTTPSConnection) -> bool:
     try:
         connection.request("GET", "/api/v2/silences")
         answer = connection.getresponse()
