@@ -1,46 +1,47 @@
-/* Fuzzes the facts in an incident's mirror. A node must be able to read the facts that it has
- * accepted and written, and their echo must add no message. */
+/* Fuzzes the facts in an incident's mirror. A node must be able to merge the facts that it has
+ * accepted, and to read what it then writes. That echo must add no message and move no step. */
 #include "tests/fuzz/fuzz.h"
 
-#include "common/core/escalation/facts/messages.h"
-#include "common/core/escalation/facts/shared_incident_json.h"
+#include "common/core/escalation/facts/facts_json.h"
+#include "common/core/escalation/facts/record.h"
 
-static void check_echo(const struct shared_incident *i, struct message_facts *messages,
-                       struct arena *a)
+static const struct now now = {.mono_ms = 1000000, .wall_ms = INT64_C(1700000000000)};
+
+static void check_echo(struct incident_facts *f, struct arena *a)
 {
-    struct message_facts echoed = {0};
-    struct shared_incident again = {0};
+    struct incident_facts *again = ARENA_NEW(a, struct incident_facts);
     const struct json_view *o = NULL;
     struct json_writer w;
     struct buf b;
 
     json_begin(&w, &b);
-    shared_incident_write_mirror(&w, i, FULL_BODY);
-    message_facts_write(&w, messages);
+    facts_write_mirror(&w, f, FULL_BODY);
     assert(json_view_parse_object(json_end(&w), a, &o, NULL) == 0);
-    assert(shared_incident_read_mirror(o, &again));
-    assert(again.acks.n == i->acks.n && again.ends.gaps == i->ends.gaps);
-    message_facts_read(o, &echoed);
-    assert(!message_facts_merge(messages, &echoed));
-    message_facts_clear(&echoed);
-    shared_incident_clear(&again);
+    assert(facts_read_mirror(o, again));
+    assert(again->acks.n == f->acks.n && again->ends.gaps == f->ends.gaps);
+    assert(!message_facts_merge(&f->messages, &again->messages));
+    assert((facts_merge(f, again, now) & (SHARED_STEP | SHARED_OWNER)) == 0);
+    facts_clear(again);
     buf_clear(&b);
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     struct arena *a CLEARED_ARENA = arena_new(0);
-    struct message_facts messages = {0};
-    struct shared_incident i = {0};
+    struct incident_facts *remote = ARENA_NEW(a, struct incident_facts),
+                          *own = ARENA_NEW(a, struct incident_facts);
     const struct json_view *o = NULL;
 
     if (json_view_parse_object(fuzz_text(data, size), a, &o, NULL) < 0)
         return 0;
-    message_facts_read(o, &messages);
-    assert(messages.n <= MESSAGE_FACTS_MAX);
-    if (shared_incident_read_mirror(o, &i))
-        check_echo(&i, &messages, a);
-    message_facts_clear(&messages);
-    shared_incident_clear(&i);
+    shared_incident_init(&own->shared);
+    facts_set_owner(own, (struct owner_change){STR("root"), STR_EMPTY, STR_EMPTY});
+    if (facts_read_mirror(o, remote)) {
+        (void)facts_merge(own, remote, now);
+        assert(own->messages.n <= MESSAGE_FACTS_MAX && own->shifts.n <= SHIFTS_MAX);
+        check_echo(own, a);
+    }
+    facts_clear(remote);
+    facts_clear(own);
     return 0;
 }

@@ -85,7 +85,9 @@ if(CMAKE_BUILD_TYPE STREQUAL "Release")
 
     add_test(NAME sim_oracle COMMAND sim --oracle --first ${first_combined} --seeds ${combined} --jobs 2 --coverage)
     add_test(NAME sim_oracle_realistic COMMAND sim --oracle --realistic --promise --first ${first_combined} --seeds ${combined} --jobs 2)
-    set_tests_properties(sim_oracle sim_oracle_realistic PROPERTIES LABELS sim TIMEOUT ${TOCSIN_IDLE_TIMEOUT} PROCESSORS 4)
+    add_test(NAME sim_small_worlds COMMAND sim --oracle --no-faults --small --seeds 200 --jobs 2)
+    set_tests_properties(sim_oracle sim_oracle_realistic sim_small_worlds PROPERTIES
+        LABELS sim TIMEOUT ${TOCSIN_IDLE_TIMEOUT} PROCESSORS 4)
     add_test(NAME sim_safety_net_pages COMMAND sim --oracle --promise --trace --bug first_page_dropped
         --timeline ${CMAKE_CURRENT_SOURCE_DIR}/oracle/bugs/first_page_dropped.txt)
     set_tests_properties(sim_safety_net_pages PROPERTIES LABELS sim TIMEOUT ${TOCSIN_IDLE_TIMEOUT}

@@ -47,12 +47,12 @@ class OnePhone(Cluster):
         for _ in range(2):
             self.silence("unused")
 
-    def silence(self, host: str) -> None:
+    def silence(self, host: str, seconds: int = 3600) -> None:
         """Silences the host at the global node, and waits until the edges have the silence."""
         now = datetime.datetime.now(datetime.UTC)
         status, body = self.ask("g1", "/api/v2/silences", {
             "matchers": [{"name": "host", "value": host, "isRegex": False}], "createdBy": "ann", "comment": now.isoformat(),
-            "startsAt": now.isoformat(), "endsAt": (now + datetime.timedelta(hours=1)).isoformat()})
+            "startsAt": now.isoformat(), "endsAt": (now + datetime.timedelta(seconds=seconds)).isoformat()})
         assert status == 200, body
         wait_for("the silence at both edges", PATIENCE_S,
                  lambda: all(now.isoformat() in str(phones.ask(f"{self.edge_url(SITE, e)}/api/v2/silences")[1]) for e in self.sites[SITE]))

@@ -1,4 +1,5 @@
 """Every restart of an escalation begins at the first step, and only new firings use the wait step (rule M4)."""
+import datetime
 from contextlib import closing
 from pathlib import Path
 
@@ -13,7 +14,7 @@ STEPS = [{"notify": [{"user": name}], "delay": "1h"} for name in ("ann", "bob")]
 class Team(OnePhone):
     """ann and then bob are paged through webhooks. ann's second rule stands for a call."""
 
-    def configure(self, steps, **settings):
+    def configure(self, steps, team=None, **settings):
         path = Path(self.path("global.yml"))
         url = f"http://{self.address('receiver')}/"
         path.write_text(as_yaml(
@@ -21,7 +22,8 @@ class Team(OnePhone):
             receivers=[{"name": name, "webhook_configs": [{"url": url + name}]} for name in ("text", "call")],
             users=[{"name": "ann", "notify": [{"receiver": "text"}, {"receiver": "call", "after": "1s"}]},
                    {"name": "bob", "notify": [{"receiver": "text"}]}],
-            teams=[{"name": "root", "escalation_policy": "default"}, {"name": "db", "owns": ['service="db"'], "escalation_policy": "db"}],
+            teams=[{"name": "root", "escalation_policy": "default"},
+                   {"name": "db", "owns": ['service="db"'], "escalation_policy": "db", **(team or {})}],
             escalation_policies=[{"name": "default", "steps": [{"notify": [{"receiver": "call"}]}]}, {"name": "db", "steps": steps}],
             **settings))
         status, body = self.ask("g1", "/-/reload", {})
@@ -107,3 +109,24 @@ def test_a_run_keeps_its_place_if_the_wait_step_changes(c, before, after):
     assert c.incident()["next"] == ["bob"]
     c.act("escalate")
     assert c.paged(3)[2:] == ["bob/text step"]
+
+
+def test_the_wait_step_is_skipped_when_support_hours_begin(c):
+    begins = datetime.datetime.now(datetime.UTC) + datetime.timedelta(seconds=75)
+    hours = [{"days_of_month": [str(begins.day)], "times": [{"start_time": begins.strftime("%H:%M"), "end_time": "24:00"}]},
+             {"days_of_month": [str((begins + datetime.timedelta(days=1)).day)]}]
+    c.configure([WAIT, *STEPS], team={"support_hours": {"time_zone": "UTC", "time_intervals": hours}},
+                rules=[{"name": "disks", "matchers": ['alertname="DiskFull"'], "outside_support_hours": "wait"}])
+    c.fire("a")
+    assert "ann" in c.paged(1)[0]
+
+
+def test_a_silence_of_the_new_alerts_pauses_their_run(c):
+    c.configure(STEPS)
+    c.fire("a")
+    c.paged(2)
+    c.act("ack")
+    c.fire("b")
+    c.paged(4)
+    c.silence("b", seconds=15)
+    assert sorted(c.paged(6)[4:]) == ["ann/call suppression_ended", "ann/text suppression_ended"]
