@@ -7,7 +7,7 @@
  * resolution.
  *
  * An incident for a user or a schedule starts at the position before the first step, with an action
- * that assigns it to the recipient (paging/responders.h). The owning team's policy follows after
+ * that assigns it to the recipient. The owning team's policy follows after
  * the delay of its first step. Every node derives the same position and the same action, so it does
  * not matter how many nodes accept a repeated request. */
 #pragma once
