@@ -101,7 +101,7 @@ static unsigned answered_alerts(struct watch *w, const struct message *m)
             alerts |= ONE(a);
     }
     /* M3: Only a global node adds the firings of the next second to its page. */
-    EACH_IN (m->node >= G1 ? w->firing & ~alerts : 0, a)
+    EACH_IN (m->node >= G1 ? (w->firing | w->members) & ~alerts : 0, a)
         w->maybe_covered |= received_at(w->paths, w->posts[a], m->node) + 1 >= m->t &&
                                     w->firing_began[a] <= m->t + 1
                                 ? ONE(a)
@@ -206,6 +206,10 @@ static void acknowledge(struct watch *w, const struct event *e)
         alerts == 0 && !w->is_snoozed && w->reopened_at > w->opened_at && other_reading(w)
             ? w->reopened_at + REOPEN_WINDOW_S
             : NEVER;
+    /* M2: A run counts for the spacing even if its page was still waiting for a digest. */
+    if (w->step.check != NULL && w->step.wait > 0 && w->step.due <= w->now &&
+        w->record->org.digests && other_reading(w))
+        count_spaced_run(w);
     w->outranks = false;
     w->step.check = NULL;
     w->paged = 0;
@@ -433,6 +437,8 @@ static void end_gap(struct watch *w, int alert)
          is_faulty(w->paths, w->path, w->posts[alert]->t - 1, w->now)) &&
         other_reading(w))
         is_new = !is_new;
+    EACH_IN (!is_new && HAS(w->dismissed, alert) ? w->dismissed : 0, a)
+        w->firing_ends[a] = w->gap_ends[a];
     if (!is_new && !w->declared.churn)
         return;
     w->firing_began[alert] = w->now;

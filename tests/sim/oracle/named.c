@@ -120,6 +120,9 @@ static void answer(struct checker *c, const struct event *e)
                                           : c->record->org.ack_timeout;
 
     c->is.was_answered = true;
+    /* R6: The end of a snooze replaces ack_timeout. */
+    for (int a = 0; a < ALERTS && span > 0 && e->verb != SNOOZE; a++)
+        span = (int)max_i64(span, c->is.snoozed_until[a] - c->now);
     for (int a = 0; a < ALERTS; a++) {
         struct firing *f = &c->firings[a];
 

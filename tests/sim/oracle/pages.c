@@ -144,6 +144,12 @@ unsigned next_levels(const struct watch *w)
     return stops && (w->level == SECONDARY || w->is_low) ? 0 : ONE(ROOT);
 }
 
+void count_spaced_run(struct watch *w)
+{
+    w->new_alerts_at = w->now;
+    w->new_alerts_interval = (int)max_i64(NEW_ALERTS_INTERVAL_S, 2L * w->new_alerts_interval);
+}
+
 /* R9: The delay of a step starts at the first attempt to send its page, and at most 65 s after the
  * step begins. */
 static void take_step(struct watch *w, const struct message *m, enum level level, bool is_repeat)
@@ -165,10 +171,8 @@ static void take_step(struct watch *w, const struct message *m, enum level level
         w->paged = w->called = 0;
         w->reached_in_round = false;
     }
-    if ((w->ack != NULL || w->begins_run) && !is_repeat) {
-        w->new_alerts_at = w->now;
-        w->new_alerts_interval = (int)max_i64(NEW_ALERTS_INTERVAL_S, 2L * w->new_alerts_interval);
-    }
+    if ((w->ack != NULL || w->begins_run) && !is_repeat)
+        count_spaced_run(w);
     if (w->ack != NULL &&
         level != ACKNOWLEDGER) { /* The acknowledger is off call, so the policy has restarted. */
         set_acknowledgement_aside(w);

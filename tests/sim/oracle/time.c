@@ -271,10 +271,12 @@ static void follow_as_source(struct watch *w)
     if ((answer == NO && w->now != w->resolved_at) ||
         (!w->reached && w->called == 0 && w->ack == NULL))
         return;
+    /* A silence may have begun just before the resolve. */
+    bool is_certain = answer == NO && inhibits[-1] == YES && (w->members & ~silenced_alerts(w));
+
     /* An inhibition outlasts its source. It may also outlast any other reason to end. */
     for (int t = 1; t < INHIBITION_LINGERS_S + SLACK_S && w->now + t <= RUN_MAX_S; t++)
-        inhibits[t] =
-            answer == NO && inhibits[-1] == YES && t < INHIBITION_LINGERS_S - EARLY_S ? YES : MAYBE;
+        inhibits[t] = is_certain && t < INHIBITION_LINGERS_S - EARLY_S ? YES : MAYBE;
     w->as_source->path |= w->path;
     w->as_source->features |= w->features;
 }
@@ -380,6 +382,9 @@ static void follow_suppression(struct watch *w)
             allow_page(w, w->next);
         w->step.check = NULL;
         w->next = 0;
+        /* R8: The announced step was under the previous configuration. */
+        for (struct promise *p = w->promises; p < w->promises + ARRAY_SIZE(w->promises); p++)
+            p->is_optional |= p->rule == TRUTHFUL && p->people == ANYONE;
     }
     w->inhibited_at = w->inhibited != NO ? w->now : w->inhibited_at;
 }
@@ -409,7 +414,13 @@ static void follow_acknowledgement(struct watch *w)
     if (w->ack != NULL &&
         w->now >= min_i64(w->ack_ends,
                           w->suppressed == YES && !w->is_waiting ? NEVER : w->reopened_ack_ends)) {
-        if (w->step.check != NULL && w->step.due <= w->now)
+        unsigned waited = 0; /* M2: The wait counts from the start of a firing. */
+
+        EACH_IN (w->audible & ~w->covered, a)
+            waited |= w->firing_began[a] + NEW_ALERTS_WAIT_S <= w->now;
+        if (w->step.check != NULL &&
+            (w->step.due <= w->now ||
+             (waited && w->new_alerts_at + w->new_alerts_interval <= w->now)))
             allow_page(w, w->next);
         w->cause = w->ack;
         restart(w, ESCALATES, w->is_snoozed ? "snooze_ends" : "acknowledgement_ends");
@@ -447,7 +458,8 @@ static void follow_unnamed(struct watch *w)
     if (w->ack != NULL || w->level == NO_LEVEL || (w->step.check != NULL && !w->begins_run))
         return;
     /* The step is about to be repeated after a wrong resolved notification. */
-    if (((w->may_repeat && w->notified_at >= w->resolved_at) || w->now == w->reopened_at) &&
+    if (((w->may_repeat && w->notified_at >= w->resolved_at) ||
+         (w->now == w->reopened_at && w->now == w->resolved_at + NOTICE_DUE_S)) &&
         w->now <= w->reopened_at + DIGEST_S + SLACK_S && w->renewed_at < w->reopened_at)
         return;
     EACH_IN (alerts & w->maybe_named & ~w->named, a)

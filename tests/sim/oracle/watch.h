@@ -155,6 +155,7 @@ bool is_unaware(const struct watch *w, int node);
 
 /* pages.c */
 unsigned next_levels(const struct watch *w);
+void count_spaced_run(struct watch *w);
 void pages_judge(struct watch *w, const struct message *m);
 
 /* messages.c */
