@@ -266,7 +266,9 @@ static void add_member(struct global *g, struct incident *i, struct member *m, s
                               node_config(g)->reopen_window_ms)
         m->firing.previous.from_mono_ms = m->firing.previous.to_mono_ms = LONG_AGO_MS;
     lifecycle_link_member(i, m);
+    /* Which silences apply depends on the holder of the incident. */
     (void)global_silences_apply(g, m);
+    m->was_audible = m->holds_open && !member_suppressed(m);
     urgency_add_alert(g, i, m);
     if (incident_has_ack(i))
         review_coverage(g, m, out);

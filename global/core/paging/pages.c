@@ -236,6 +236,12 @@ static void make_page(struct global *g, struct incident *i, struct mark *m, size
     outbox_bind(outbox(g), &p->outgoing, node_config(g), STR_EMPTY, NULL, a);
     p->outgoing.duplicate_cause = duplicate_cause_of(g, i, m);
     page_key(g, i, m, integration, a, p->dedup_key);
+    /* M8: the same page was canceled in flight, together with its mark. */
+    VEC_EACH (&i->messages, const struct message_fact, sent) {
+        if (p->outgoing.duplicate_cause[0] == '\0' && mark_is_untried(m) && !sent->failed &&
+            strcmp(sent->key, p->dedup_key) == 0)
+            p->outgoing.duplicate_cause = "ambiguous_send";
+    }
     TAILQ_INSERT_TAIL(&i->pages, p, link);
     outbox_schedule(outbox(g), &p->outgoing, max_i64(at, p->due_mono_ms));
 }

@@ -70,6 +70,16 @@ int64_t rule_answers_outlived(const struct run_state *in)
     return in->firings.is_suppressed ? NOT_DUE : in->firings.gap_ended_ms + in->reopen_window_ms;
 }
 
+/* A run for uncovered firings may have begun at the same time, and does not replace the restart. */
+bool restart_is_pending(const struct shared_incident *facts)
+{
+    const struct position *at = &facts->at;
+
+    if (facts->restart.lap != at->lap)
+        return facts->restart.lap > at->lap;
+    return at->lap > 0 && at->to_acker && !at->to_assignee && !answers_exist(facts);
+}
+
 bool answers_leave_no_run(const struct shared_incident *facts, bool had_stopped)
 {
     return had_stopped ? !answers_stop_run(facts)

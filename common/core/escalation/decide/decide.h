@@ -167,11 +167,6 @@ bool run_step_is_requested(const struct incident_facts *f);
 /* Returns whether the step's pages are known to have had no attempt. */
 bool run_step_is_untried(const struct incident_facts *f);
 
-static inline bool restart_is_pending(const struct shared_incident *facts)
-{
-    return facts->restart.lap > facts->at.lap;
-}
-
 /* Returns whether a step with this cause cuts the current step short. */
 static inline bool cause_interrupts(enum step_cause cause)
 {
@@ -184,6 +179,8 @@ static inline bool run_has_lost_firings(const struct shared_incident *facts)
     return facts->ends.notified > facts->ends.before_run;
 }
 
+/* Returns whether the answers have ended, and the next run has not begun yet. */
+bool restart_is_pending(const struct shared_incident *facts);
 /* Returns whether any answer is in effect. */
 bool answers_exist(const struct shared_incident *facts);
 /* Returns whether an answer has ended the current run, or covers everything that is firing. */

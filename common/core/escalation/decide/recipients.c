@@ -193,6 +193,7 @@ struct decide_holder holder_of(const struct decide_input *in, const char *skip)
     return (struct decide_holder){
         .has_leading_wait = in->policies[0].steps_n > 1 && in->policies[0].waits,
         .restart_step = first_step_without(in, str_from(skip)),
+        .inherits_run = follows_team_change(f, &f->at),
         .has_assignee = in->has_assignee,
         .assignee_was_paged =
             follows_team_change(f, &f->at) && facts_have_paged(f, str_from(f->owner.user)),

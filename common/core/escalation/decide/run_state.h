@@ -8,6 +8,7 @@ struct decide_holder {
     bool has_leading_wait; /* The team's policy has a `wait` step, and a step after it. */
     /* The first step that does not page only the user who asked for the new run. */
     int restart_step;
+    bool inherits_run; /* A reload has moved a run that has already paged to this team. */
     bool has_assignee;
     bool assignee_was_paged; /* That happened before a reload moved the incident to this team. */
     bool assignee_is_acker;

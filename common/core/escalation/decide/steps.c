@@ -165,10 +165,10 @@ struct next_step rule_successor(const struct run_state *in)
     bool woke_no_one =
         in->step.woke_no_one && !in->urgency.is_low && !in->request.has_replaced_recipients;
 
-    /* M1: new firings inherit nothing from the restart of earlier ones. */
-    if (restart_is_pending(facts) && run_has_lost_firings(facts)) {
+    /* M1: new firings inherit nothing from the restart or the move of earlier ones. */
+    if ((restart_is_pending(facts) || in->holder.inherits_run) && run_has_lost_firings(facts)) {
         next = rule_new_run(in, CAUSE_FIRED_AGAIN);
-        next.at.lap = facts->restart.lap;
+        (void)RAISE(next.at.lap, facts->restart.lap);
         next.delay_ms = max_i64(0, in->firings.reopened_ms - in->step.began_ms);
         return next;
     }
