@@ -366,6 +366,16 @@ static void update_terminal(struct global *g, struct incident *i, struct out *ou
         arena_fmt(out_arena(out), "%u/%u/%u", i->at.lap, i->at.phase, i->at.round));
 }
 
+/* A page without a receiver is not in the outbox, so nothing else notices when it is due. */
+static void watch_removed_receivers(struct global *g, struct incident *i)
+{
+    VEC_EACH (&i->marks, const struct mark, m) {
+        if (mark_is_pending(m) && m->due_mono_ms > node_now(g).mono_ms &&
+            !target_has_trait(node_config(g), str_from(m->target), TARGET_EXISTS))
+            review_at(g, i, m->due_mono_ms);
+    }
+}
+
 void reconcile(struct global *g, struct incident *i, struct out *out)
 {
     pauses_observe(g, i);
@@ -374,6 +384,7 @@ void reconcile(struct global *g, struct incident *i, struct out *out)
     record_deferral(g, i, out);
     if (!i->resolved && i->at.step >= 0) {
         announce_requests(g, i, out);
+        watch_removed_receivers(g, i);
         update_terminal(g, i, out);
         if (i->terminal != NULL)
             named_review(g, i);

@@ -14,7 +14,7 @@ void rule_reminders(const struct decide_input *in, struct new_facts *ret)
             if (strcmp(m->target, later->target) != 0 ||
                 !reason_is_later_reminder(&later->reason, &m->reason))
                 continue;
-            if (m->failed && !later->done)
+            if (m->failed && !later->done && target_is(in, m->target, TARGET_EXISTS))
                 (void)change_page(ret, FACT_PAGE_FAILED, later);
             else if (mark_is_pending(m) && is_due(in, m) && is_due(in, later))
                 (void)change_page(ret, FACT_PAGE_CANCELED, m);
@@ -24,13 +24,14 @@ void rule_reminders(const struct decide_input *in, struct new_facts *ret)
 
 /* ---- the next contact method ---- */
 
+/* The page for an incident that has grown has no later rules, so it uses those of the step. */
 static bool is_alternative(const struct decide_input *in, const struct mark *m, const char *target,
                            const struct reason *reason)
 {
     return strcmp(m->target, target) != 0 && str_eq(target_user(m->target), target_user(target)) &&
-           reasons_share_rules(&m->reason, reason) &&
-           target_is(in, m->target, TARGET_IS_PERSONAL) &&
-           target_is(in, m->target, TARGET_EXISTS) && !mark_reached_nobody(in->facts, m) &&
+           (reasons_share_rules(&m->reason, reason) ||
+            (reason_is_growth(reason) && mark_is_pending(m))) &&
+           target_is(in, m->target, TARGET_IS_PERSONAL) && !mark_reached_nobody(in->facts, m) &&
            !mark_is_outdated(in, m);
 }
 

@@ -8,8 +8,8 @@
 /* Returns whether the page was due when its step or request began, and was not skipped. */
 static bool begins_step(const struct mark *m)
 {
-    return m->reason.kind != REASON_SEVERITY && m->reason.kind != REASON_THRESHOLD &&
-           !mark_is_delayed(m) && (!m->failed || m->tried_after_ms > 0);
+    return !reason_is_growth(&m->reason) && !mark_is_delayed(m) &&
+           (!m->failed || m->tried_after_ms > 0);
 }
 
 bool run_step_is_untried(const struct incident_facts *f)

@@ -194,22 +194,46 @@ void rule_replaced_recipient(const struct decide_input *in, struct new_facts *re
         if (ret->n > 0 || in->facts->at.to_acker || mark_is_delayed(m) || mark_is_requested(m) ||
             m->reason.kind == REASON_SHIFT_CHANGE || !is_no_longer_named(in, m, &all))
             continue;
-        if (m->reason.kind != REASON_SEVERITY && m->reason.kind != REASON_THRESHOLD)
+        if (!reason_is_growth(&m->reason))
             replace(in, m, ret);
         if (ret->n > 0 || is_off_call(in, m))
             cancel_rules_of(in, m, ret);
     }
 }
 
+/* A later notification rule is replaced by the user's corresponding new rule, and keeps its time.
+ */
+static void replace_rule(const struct decide_input *in, const struct mark *gone,
+                         struct new_facts *ret)
+{
+    struct contacts rules CLEARED_CONTACTS = no_contacts(in);
+    const struct contact *found = NULL; /* An immediate rule only if there is no later one. */
+
+    add_recipients(in, (struct addressee){.kind = TO_USER, .user = target_user(gone->target)},
+                   &rules);
+    VEC_EACH (&rules, const struct contact, c) {
+        if (c->reminder == gone->reason.reminder && !contact_has_mark(in, c, &gone->reason) &&
+            (c->reminder > 0 || notified_find(&in->facts->notified, c->target) == NULL) &&
+            (found == NULL || found->after_ms == 0))
+            found = c;
+    }
+    if (found != NULL)
+        add_page(ret, found->target, gone->reason)->is_delayed = true;
+}
+
+/* It applies only once the page is due, because another reload may bring the receiver back. */
 void rule_removed_receiver(const struct decide_input *in, struct new_facts *ret)
 {
     VEC_EACH (&in->facts->marks, const struct mark, m) {
-        if (!mark_is_pending(m) || target_is(in, m->target, TARGET_EXISTS) ||
+        if (!mark_is_pending(m) || !is_due(in, m) || target_is(in, m->target, TARGET_EXISTS) ||
             !decide_owes_page(in->facts, &m->reason,
                               in->firings.is_suppressed || is_interrupted(in)))
             continue;
         (void)change_page(ret, FACT_PAGE_FAILED, m);
-        replace(in, m, ret);
+        if (mark_is_delayed(m) && target_user(m->target).n > 0)
+            replace_rule(in, m, ret);
+        else
+            replace(in, m, ret);
         return;
     }
 }

@@ -107,6 +107,11 @@ bool reason_is(const struct reason *r, enum reason_kind kind)
     return r->kind == kind && r->reminder == 0 && !r->is_redial;
 }
 
+bool reason_is_growth(const struct reason *r)
+{
+    return r->kind == REASON_SEVERITY || r->kind == REASON_THRESHOLD;
+}
+
 bool reasons_share_rules(const struct reason *a, const struct reason *b)
 {
     return a->redial_at == b->redial_at && memcmp(a->text, b->text, a->redial_at) == 0;

@@ -45,6 +45,8 @@ struct reason reason_of_redial(const struct reason *r, unsigned integration, boo
 bool reason_eq(const struct reason *a, const struct reason *b);
 /* Returns whether the reason has this kind, and is neither a reminder nor a redial. */
 bool reason_is(const struct reason *r, enum reason_kind kind);
+/* Returns whether the page reports a higher severity or more sites. */
+bool reason_is_growth(const struct reason *r);
 /* Returns whether both pages belong to the same series of notification rules. */
 bool reasons_share_rules(const struct reason *a, const struct reason *b);
 bool reason_is_later_reminder(const struct reason *later, const struct reason *earlier);

@@ -21,14 +21,20 @@ struct small_team {
     char node[3];
 };
 
-static inline void team_add_user(struct str user, struct str schedule, struct contacts *ret)
+static inline const char *team_receiver(const struct small_team *t, const char *name)
+{
+    return str_eq_c(str_from(t->removed), name) ? "renamed" : name;
+}
+
+static inline void team_add_user(const struct small_team *t, struct str user, struct str schedule,
+                                 struct contacts *ret)
 {
     if (ret->strings == NULL)
         ret->strings = arena_new(256);
     for (int n = 0; user.n > 0 && n < 3; n++)
-        *VEC_PUSH(ret) = (struct contact){
-            arena_fmt(ret->strings, STR_FMT "/%s", STR_ARG(user), n == 1 ? "call" : "text"), user,
-            schedule, n * MS_PER_MIN, n == 2};
+        *VEC_PUSH(ret) = (struct contact){arena_fmt(ret->strings, STR_FMT "/%s", STR_ARG(user),
+                                                    team_receiver(t, n == 1 ? "call" : "text")),
+                                          user, schedule, n * MS_PER_MIN, n == 2};
 }
 
 static inline void team_add_contacts(const void *of, struct addressee who, struct contacts *ret)
@@ -36,14 +42,14 @@ static inline void team_add_contacts(const void *of, struct addressee who, struc
     const struct small_team *t = of;
 
     if (who.kind == TO_USER || who.kind == TO_ASSIGNEE) {
-        team_add_user(who.kind == TO_USER ? who.user : str_from(t->facts->owner.user), STR_EMPTY,
+        team_add_user(t, who.kind == TO_USER ? who.user : str_from(t->facts->owner.user), STR_EMPTY,
                       ret);
     } else if (who.kind == TO_REQUEST && action_target(who.request) == NAMES_USER) {
-        team_add_user(str_from(who.request->name), STR_EMPTY, ret);
+        team_add_user(t, str_from(who.request->name), STR_EMPTY, ret);
     } else if (who.phase > 0 || who.step > 0) {
-        team_add_user(who.phase > 0 ? STR("rita") : STR("bob"), STR_EMPTY, ret);
+        team_add_user(t, who.phase > 0 ? STR("rita") : STR("bob"), STR_EMPTY, ret);
     } else {
-        team_add_user(str_from(t->primary), STR("primary"), ret);
+        team_add_user(t, str_from(t->primary), STR("primary"), ret);
         *VEC_PUSH(&ret->shifts) = (struct current_shift){STR("primary"), str_from(t->primary)};
     }
 }

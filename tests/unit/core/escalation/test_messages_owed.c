@@ -20,7 +20,8 @@ enum event {
     ADD_SCHEDULE,
     ESCALATE,
     ASSIGN_SAM,
-    REMOVE_CALLS,
+    RENAME_CALLS,
+    RENAME_TEXTS,
     REMOVE_SAM,
     WORSEN,
     SPREAD,
@@ -61,7 +62,16 @@ static const struct {
      {STEP, SEND, EVE_ON_CALL, SEND, STEP, SEND, ANN_ON_CALL},
      "ann/call shift_change +60, ann/text shift_change, bob/call step +60"},
     {"a shift change after an answer", {STEP, SEND, ANN_ANSWERS, EVE_ON_CALL}, ""},
-    {"a removed receiver", {STEP, SEND, REMOVE_CALLS}, ""},
+    {"a renamed first rule", {STEP, RENAME_TEXTS}, "ann/call step +60, ann/renamed step"},
+    {"a renamed later rule",
+     {STEP, SEND, RENAME_CALLS, MINUTE},
+     "ann/renamed step, ann/text step:reminder:1 +60"},
+    {"a renamed reminder",
+     {STEP, SEND, RENAME_TEXTS, MINUTE, SEND, MINUTE},
+     "ann/renamed step:reminder:1"},
+    {"a reverted name", {STEP, SEND, RENAME_CALLS, REMOVE_SAM}, "ann/call step +60"},
+    {"a renamed fallback", {STEP, RENAME_CALLS, LOSE}, "ann/renamed step"},
+    {"a rejected page for a higher severity", {STEP, SEND, WORSEN, REJECT}, "ann/call step"},
     {"an answer by someone else", {STEP, SEND, SAM_ANSWERS}, "ann/text is acknowledged"},
     {"an expired answer",
      {STEP, SEND, ANN_ANSWERS, HOUR, STEP},
@@ -97,7 +107,8 @@ static void apply(struct small_team *t, enum event e)
         [ANN_ON_CALL] = "ann", [EVE_ON_CALL] = "eve",      [NO_ONE_ON_CALL] = "",
         [ANN_ANSWERS] = "ann", [SAM_ANSWERS] = "sam",      [EARLIER_ANSWER] = "sam",
         [ADD_SAM] = "sam",     [ADD_SCHEDULE] = "primary", [ESCALATE] = "",
-        [ASSIGN_SAM] = "sam",  [REMOVE_CALLS] = "call",    [REMOVE_SAM] = "sam"};
+        [ASSIGN_SAM] = "sam",  [RENAME_CALLS] = "call",    [RENAME_TEXTS] = "text",
+        [REMOVE_SAM] = "sam"};
 
     if (e <= BUSY)
         team_send(t, (enum page_fate)(e - SEND));
