@@ -10,7 +10,8 @@ void *vec_grow(void *v, size_t n, size_t *cap, size_t size)
         return v;
     if (*cap > SIZE_MAX / 2)
         abort();
-    *cap = *cap < 4 ? 4 : *cap + *cap / 2;
+    /* Most vectors of large elements have only one or two. */
+    *cap = *cap >= 4 ? *cap + *cap / 2 : size > 64 && *cap < 2 ? *cap + 1 : 4;
     return xrealloc(v, *cap, size);
 }
 

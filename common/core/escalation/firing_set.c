@@ -124,38 +124,53 @@ bool firing_set_eq(const struct firing_set *a, const struct firing_set *b)
 
 void firing_set_write_listed(struct json_writer *w, const char *key, const struct firing_set *s)
 {
-    json_key_object(w, key);
+    if (key != NULL)
+        json_key_object(w, key);
+    else
+        json_open_object(w);
     for (size_t n = 0; n < s->listed.n;) {
         const char *stream = s->listed.v[n].stream;
 
         json_key_array(w, stream);
         for (; n < s->listed.n && strcmp(s->listed.v[n].stream, stream) == 0; n++) {
-            const struct listed_episode *e = &s->listed.v[n];
+            const struct listed_episode *e = &s->listed.v[n], *same = s->listed.v;
 
-            json_add_hex(w, e->alert);
+            while (same->alert != e->alert || same->starts_wall_ms != e->starts_wall_ms)
+                same++;
+            if (same == e)
+                json_add_hex(w, e->alert);
+            else
+                json_add_u64(w, (uint64_t)(same - s->listed.v));
             json_add_u64(w, e->id.epoch);
             json_add_u64(w, e->id.episode);
-            json_add_u64(w, (uint64_t)e->starts_wall_ms);
+            json_add_u64(w, same == e ? (uint64_t)e->starts_wall_ms : 0);
         }
         json_close_array(w);
     }
     json_close_object(w);
 }
 
-static bool read_episode(const struct json_view v[VALUES_PER_EPISODE], struct listed_episode *e)
+static bool read_episode(const struct json_view v[VALUES_PER_EPISODE],
+                         const struct firing_set *earlier, struct listed_episode *e)
 {
-    uint64_t starts_wall_ms;
+    uint64_t starts_wall_ms, index;
 
-    if (!json_view_is(&v[0], JSON_STRING) || !str_to_hex_u64(v[0].text, &e->alert) ||
-        !json_view_u64(&v[1], &e->id.epoch) || !json_view_u64(&v[2], &e->id.episode) ||
+    if (!json_view_u64(&v[1], &e->id.epoch) || !json_view_u64(&v[2], &e->id.episode) ||
         !json_view_u64(&v[3], &starts_wall_ms))
         return false;
+    if (json_view_u64(&v[0], &index) && index < earlier->listed.n) {
+        e->alert = earlier->listed.v[index].alert;
+        e->starts_wall_ms = earlier->listed.v[index].starts_wall_ms;
+        return true;
+    }
     e->starts_wall_ms = standby_clamp_time((int64_t)(starts_wall_ms & INT64_MAX));
-    return true;
+    return json_view_is(&v[0], JSON_STRING) && str_to_hex_u64(v[0].text, &e->alert);
 }
 
 void firing_set_read_listed(const struct json_view *o, struct firing_set *s)
 {
+    struct firing_set read = {0};
+
     if (!json_view_is(o, JSON_OBJECT))
         return;
     JSON_VIEW_EACH (o, it) {
@@ -165,8 +180,10 @@ void firing_set_read_listed(const struct json_view *o, struct firing_set *s)
             continue;
         str_copy(e.stream, sizeof(e.stream), it->key);
         for (size_t n = 0; n + VALUES_PER_EPISODE <= it->n; n += VALUES_PER_EPISODE) {
-            if (read_episode(&it->v[n], &e))
-                (void)add_listed(s, &e);
+            if (read_episode(&it->v[n], &read, &e))
+                (void)add_listed(&read, &e);
         }
     }
+    (void)firing_set_merge(s, &read);
+    firing_set_clear(&read);
 }

@@ -108,33 +108,74 @@ void message_facts_clear(struct message_facts *l)
 
 /* ---- JSON ---- */
 
-static const struct json_field fields[] = {
-    JSON_FIELD(struct message_fact, "to", recipient, .max = RECIPIENT_MAX),
-    JSON_FIELD(struct message_fact, "key", key, .optional = true),
-    JSON_FIELD(struct message_fact, "at_ms", sent_wall_ms),
-    JSON_FIELD(struct message_fact, "clock", clock),
+/* A message is an array, because every mirror has one for each page. Its last two elements are
+ * optional. */
+enum { AT_RECIPIENT, AT_KEY, AT_TIME, AT_CLOCK, AT_EPISODES, AT_DETAILS };
+
+static const struct json_field details[] = {
     JSON_FIELD(struct message_fact, "owner", owner, .optional = true),
     JSON_FIELD(struct message_fact, "lap", lap, .optional = true),
     JSON_FIELD(struct message_fact, "gaps", gaps, .optional = true),
     JSON_FIELD(struct message_fact, "failed", failed, .optional = true),
 };
 
+static void write_message(struct json_writer *w, const struct message_fact *m, bool with_firings)
+{
+    bool with_rows = with_firings && m->firings.rows.n > 0;
+    bool with_details = with_rows || m->owner > 0 || m->lap > 0 || m->gaps > 0 || m->failed;
+
+    json_open_array(w);
+    json_add_str(w, str_from(m->recipient));
+    json_add_str(w, str_from(m->key));
+    json_add_u64(w, (uint64_t)m->sent_wall_ms);
+    json_add_u64(w, m->clock);
+    if (with_firings)
+        firing_set_write_listed(w, NULL, &m->firings);
+    else if (with_details)
+        json_add_u64(w, 0);
+    if (with_details) {
+        json_open_object(w);
+        JSON_PUT_FIELDS(w, details, m);
+        if (with_rows)
+            stream_cursors_write(w, "rows", &m->firings.rows);
+        json_close_object(w);
+    }
+    json_close_array(w);
+}
+
 void message_facts_write(struct json_writer *w, const struct message_facts *l)
 {
     if (l->n == 0)
         return;
     json_key_array(w, "messages");
-    VEC_EACH (l, const struct message_fact, m) {
-        json_open_object(w);
-        JSON_PUT_FIELDS(w, fields, m);
-        if (m == l->v || !firing_set_eq(&m->firings, &m[-1].firings)) {
-            firing_set_write_listed(w, "episodes", &m->firings);
-            if (m->firings.rows.n > 0)
-                stream_cursors_write(w, "rows", &m->firings.rows);
-        }
-        json_close_object(w);
-    }
+    VEC_EACH (l, const struct message_fact, m)
+        write_message(w, m, m == l->v || !firing_set_eq(&m->firings, &m[-1].firings));
     json_close_array(w);
+}
+
+static const struct json_view *element(const struct json_view *message, size_t n,
+                                       enum json_kind kind)
+{
+    return message->kind == JSON_ARRAY && n < message->n && message->v[n].kind == kind
+               ? &message->v[n]
+               : NULL;
+}
+
+static bool read_message(const struct json_view *message, struct message_fact *m)
+{
+    const struct json_view *to = element(message, AT_RECIPIENT, JSON_STRING),
+                           *key = element(message, AT_KEY, JSON_STRING),
+                           *rest = element(message, AT_DETAILS, JSON_OBJECT);
+
+    if (to == NULL || to->text.n > RECIPIENT_MAX || key == NULL || message->n <= AT_CLOCK ||
+        !json_view_i64(&message->v[AT_TIME], &m->sent_wall_ms) ||
+        !json_view_u64(&message->v[AT_CLOCK], &m->clock) ||
+        (rest != NULL && JSON_GET_FIELDS(rest, details, m, NULL) < 0))
+        return false;
+    m->recipient = unconst(to->text.p);
+    m->sent_wall_ms = standby_clamp_time(m->sent_wall_ms);
+    str_copy(m->key, sizeof(m->key), key->text);
+    return key->text.n < sizeof(m->key) && m->clock > 0 && m->clock < INT64_MAX;
 }
 
 void message_facts_read(const struct json_view *o, struct message_facts *l)
@@ -145,23 +186,20 @@ void message_facts_read(const struct json_view *o, struct message_facts *l)
     if (JSON_GET(o, NULL, INTO_ARRAY("messages", &list)) < 0)
         return;
     JSON_VIEW_EACH (list, it) {
-        const struct json_view *episodes = NULL, *rows = NULL;
+        const struct json_view *episodes = element(it, AT_EPISODES, JSON_OBJECT),
+                               *rest = element(it, AT_DETAILS, JSON_OBJECT);
         struct message_fact m = {.recipient = NULL};
+        bool is_valid = read_message(it, &m);
 
-        if (JSON_GET(it, NULL, INTO_OBJECT("episodes", &episodes), INTO_OBJECT("rows", &rows)) <
-                0 ||
-            episodes != NULL) {
+        if (!is_valid || episodes != NULL) {
             firing_set_clear(&firings);
             firing_set_read_listed(episodes, &firings);
-            stream_cursors_read(rows, &firings.rows);
+            stream_cursors_read(rest != NULL ? json_view_find(rest, STR("rows")) : NULL,
+                                &firings.rows);
         }
-        if (JSON_GET_FIELDS(it, fields, &m, NULL) == 0 && m.recipient != NULL && m.clock > 0 &&
-            m.clock < INT64_MAX) {
-            m.sent_wall_ms = standby_clamp_time(m.sent_wall_ms);
-            m.firings = firings;
+        m.firings = firings;
+        if (is_valid)
             (void)add(l, &m);
-        }
-        free(m.recipient);
     }
     firing_set_clear(&firings);
 }

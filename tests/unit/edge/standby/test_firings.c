@@ -317,7 +317,7 @@ static void mirror_first_episode(struct world *w, const char *before, const char
 
     assert_true(spool_next(spool, 1, &row));
     (void)snprintf(text, sizeof(text),
-                   "%s\"episodes\":{\"%s\":[\"%016lx\",1,%lu,0]}%s,\"complete\":true,\"forced_"
+                   "%s{\"%s\":[\"%016lx\",1,%lu,0]}%s,\"complete\":true,\"forced_"
                    "alerts\":[\"%016lx\"]%s",
                    before, spool_stream(spool).p, firing_alert_id(STR("fra1"), row.fp), row.episode,
                    after, standby_site_firing_id(STR("fra1"), row.fp, row.starts_wall_ms),
@@ -341,7 +341,10 @@ static void gap_in_doubt_ends_no_answer_at_the_global_tier(void **state UNUSED)
         setup(&w, 1, FEDERATION STANDBY);
         evaluate_at_all(&w, MS_PER_MIN);
         run(&w, 2 * MS_PER_S);
-        mirror_first_episode(&w, mirrors[n / 2][0], mirrors[n / 2][1]);
+        char before[200];
+
+        (void)snprintf(before, sizeof(before), "%s\"episodes\":", mirrors[n / 2][0]);
+        mirror_first_episode(&w, before, mirrors[n / 2][1]);
         run(&w, n % 2 == 0 ? 0 : MS_PER_MIN);
         set_partitioned(&w, true);
         run(&w, 3 * MS_PER_MIN);
@@ -362,8 +365,7 @@ static void unnamed_firing_pages_after_the_global_policy_has_ended(void **state 
         fire(&w, HOST("a"), true);
         fire(&w, HOST("b"), has_second);
         run(&w, 2 * MS_PER_S);
-        mirror_first_episode(&w, ",\"next_ms\":-1,\"messages\":[{\"to\":\"ann\",\"clock\":1,",
-                             "}]");
+        mirror_first_episode(&w, ",\"next_ms\":-1,\"messages\":[[\"ann\",\"\",0,1,", "]]");
         set_partitioned(&w, true);
         assert_paged(&w, MS_PER_MIN, has_second ? "sms@0 " : "");
         teardown(&w);
