@@ -2,6 +2,7 @@
  * json-c. */
 #include "tests/fuzz/fuzz.h"
 
+#include "common/base/ascii_and_encodings.h"
 #include "common/base/json/json.h"
 #include "common/base/json/json_arena_tree.h"
 #include "common/base/utf8.h"
