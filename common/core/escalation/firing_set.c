@@ -135,7 +135,7 @@ void firing_set_write_listed(struct json_writer *w, const char *key, const struc
         for (; n < s->listed.n && strcmp(s->listed.v[n].stream, stream) == 0; n++) {
             const struct listed_episode *e = &s->listed.v[n], *same = s->listed.v;
 
-            while (same->alert != e->alert || same->starts_wall_ms != e->starts_wall_ms)
+            while (same->alert != e->alert)
                 same++;
             if (same == e)
                 json_add_hex(w, e->alert);
@@ -143,7 +143,7 @@ void firing_set_write_listed(struct json_writer *w, const char *key, const struc
                 json_add_u64(w, (uint64_t)(same - s->listed.v));
             json_add_u64(w, e->id.epoch);
             json_add_u64(w, e->id.episode);
-            json_add_u64(w, same == e ? (uint64_t)e->starts_wall_ms : 0);
+            json_add_i64(w, e->starts_wall_ms - (same != e ? same->starts_wall_ms : 0));
         }
         json_close_array(w);
     }
@@ -153,17 +153,19 @@ void firing_set_write_listed(struct json_writer *w, const char *key, const struc
 static bool read_episode(const struct json_view v[VALUES_PER_EPISODE],
                          const struct firing_set *earlier, struct listed_episode *e)
 {
-    uint64_t starts_wall_ms, index;
+    int64_t starts_wall_ms;
+    uint64_t index;
 
     if (!json_view_u64(&v[1], &e->id.epoch) || !json_view_u64(&v[2], &e->id.episode) ||
-        !json_view_u64(&v[3], &starts_wall_ms))
+        !json_view_i64(&v[3], &starts_wall_ms))
         return false;
     if (json_view_u64(&v[0], &index) && index < earlier->listed.n) {
         e->alert = earlier->listed.v[index].alert;
-        e->starts_wall_ms = earlier->listed.v[index].starts_wall_ms;
+        e->starts_wall_ms = standby_clamp_time(earlier->listed.v[index].starts_wall_ms +
+                                               min_i64(starts_wall_ms, INT64_MAX / 2));
         return true;
     }
-    e->starts_wall_ms = standby_clamp_time((int64_t)(starts_wall_ms & INT64_MAX));
+    e->starts_wall_ms = standby_clamp_time(starts_wall_ms);
     return json_view_is(&v[0], JSON_STRING) && str_to_hex_u64(v[0].text, &e->alert);
 }
 

@@ -55,7 +55,7 @@ bool firing_set_lists_alert(const struct firing_set *s, uint64_t alert);
 bool firing_set_eq(const struct firing_set *a, const struct firing_set *b);
 
 /* Writes and reads the listed episodes as {"<stream>":["<alert>",epoch,episode,startsAt,…]}.
- * An index in place of the alert repeats the alert and the startsAt of an earlier episode. Without
- * a key, the object is an element of an array. Reading skips malformed entries. */
+ * An index in place of the alert refers to an earlier episode, from whose startsAt the time then
+ * counts. Without a key, the object is an element of an array. Reading skips malformed entries. */
 void firing_set_write_listed(struct json_writer *w, const char *key, const struct firing_set *s);
 void firing_set_read_listed(const struct json_view *o, struct firing_set *s);

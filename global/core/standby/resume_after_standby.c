@@ -92,20 +92,24 @@ static void write_firings(const struct global *g, const struct incident *i, cons
                           struct json_writer *w)
 {
     const struct member *m = firing_index_first(i, s->site);
+    size_t listed = 0;
 
-    json_key_array(w, "firings");
     for (size_t n = 0; m != NULL && n < HINT_IDS_MAX; m = firing_index_next(m)) {
         const struct member *own = member_find(g, s, m->fp);
 
         if (own != m && ((own != NULL && own->holds_open) || !stream_same_group(m->stream, s)))
             continue;
         n++;
-        if (own != m || m->covered)
-            JSON_OBJECT(w, KV_HEX("fp", m->fp),
-                        KV_HEX("id", standby_firing_id(m->fp, m->s.starts_wall_ms)),
-                        kv_bool("peer", own != m), kv_bool("covered", m->covered));
+        if (own == m && !m->covered)
+            continue;
+        if (listed++ == 0)
+            json_key_array(w, "firings");
+        JSON_OBJECT(w, KV_HEX("fp", m->fp),
+                    KV_HEX("id", standby_firing_id(m->fp, m->s.starts_wall_ms)),
+                    kv_bool("peer", own != m), kv_bool("covered", m->covered));
     }
-    json_close_array(w);
+    if (listed > 0)
+        json_close_array(w);
     json_put_bool(w, "complete", m == NULL);
     if (acks_need_renewal(i))
         json_put_i64(w, "acks_left_ms",

@@ -50,7 +50,8 @@ static struct message_facts draw(struct rand *r)
                                  .failed = rand_below(r, 4) == 0};
 
         for (uint64_t k = rand_below(r, 3); k > 0; k--) {
-            struct firing f = firing(rand_below(r, 2) ? "e1" : "e2", k, k, k, START);
+            struct firing f =
+                rand_below(r, 2) ? firing("e1", k, k, k, START) : firing("e2", k, k, k, START - 3);
 
             (void)firing_set_add(&m.firings, &f);
         }
