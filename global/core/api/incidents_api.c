@@ -1,7 +1,6 @@
 #include "global/core/api/incidents_api.h"
 
 #include "common/base/json/json_fields.h"
-#include "common/base/vec.h"
 #include "common/core/escalation/snooze.h"
 #include "common/core/model/ack_link_key.h"
 #include "global/core/api/actions_api.h"
@@ -166,18 +165,16 @@ bool incident_request_parse(const struct engine_request *r, struct incident_requ
  * After ACK_RETRY_WINDOW_MS, a request counts as a new acknowledgement, because another node may
  * have revoked the first one without this node knowing yet. It also counts as new if the incident
  * has alerts that are not covered, has resolved and reopened, or has since requested the user as a
- * responder. */
+ * responder, or if someone else has acknowledged in between. */
 static bool is_ack_retry(const struct global *g, const struct incident *i, struct str user)
 {
-    if (!ack_coverage_is_complete(i) || requests_await_user(&i->facts, user))
+    const struct ack *last = ack_list_last(&i->acks);
+
+    if (last == NULL || !ack_coverage_is_complete(i) || requests_await_user(&i->facts, user))
         return false;
-    VEC_EACH (&i->acks, const struct ack, a) {
-        if (!a->revoked && !a->outlived &&
-            a->at_mono_ms > node_now(g).mono_ms - ACK_RETRY_WINDOW_MS &&
-            str_eq_c(str_sub(user, 0, ACK_USER_MAX), a->user))
-            return true;
-    }
-    return false;
+    return !last->revoked && !last->outlived &&
+           last->at_mono_ms > node_now(g).mono_ms - ACK_RETRY_WINDOW_MS &&
+           str_eq_c(str_sub(user, 0, ACK_USER_MAX), last->user);
 }
 
 /* A request through a link answers a page, unless the user insists on the current state. */
