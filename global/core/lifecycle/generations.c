@@ -128,9 +128,9 @@ struct dedup *generation_key_for(struct global *g, struct str key, const struct 
 {
     struct dedup *d = dedup_get(g, key), *to = dedup_linked(g, d);
 
-    /* The alert has been in a later incident than the linked one. */
-    if (to != NULL && to->last != NULL && to->last->resolved && m->incident != NULL &&
-        m->incident == d->last)
+    /* The alert has been in a later incident than the linked key's newest one on any node. */
+    if (to != NULL && to->last != NULL && to->last->resolved &&
+        to->mirror_generation <= to->generation && m->incident != NULL && m->incident == d->last)
         return d;
     return to != NULL && (d->last == NULL || d->last->resolved) && generation_continues(g, to, m)
                ? to
