@@ -21,6 +21,7 @@
 
 _Static_assert(NOT_DUE - TIME_NEVER == 0, "decide and the timers must agree");
 _Static_assert(FIRST_TRY_MAX_MS > DIGEST_INTERVAL_MS, "a step must wait for its digest");
+/* NOLINTNEXTLINE(misc-redundant-expression): the two modules define their limits separately. */
 _Static_assert(PAGE_DELAY_MAX_MS - USER_AFTER_MS_MAX == 0, "a restart must keep every delay");
 
 /* ---- observations ---- */
