@@ -30,7 +30,7 @@
 
 enum step_cause {
     CAUSE_POLICY,   /* The policy begins or continues. */
-    CAUSE_ASSIGNED, /* A run begins with the assignee, whom the request itself pages. */
+    CAUSE_ASSIGNED, /* A run begins with the assignee. The request sends that page. */
     /* These causes begin a run after an answer or a finished run. */
     CAUSE_ANSWER_ENDED,
     CAUSE_UNCOVERED_FIRING,
@@ -150,7 +150,7 @@ struct followup decide_followup(const struct decide_input *in, const struct sent
 /* Returns whether the incident is unacknowledged, has reopened after its resolved notification, and
  * has not paged for that yet. */
 bool decide_owes_reopening(const struct decide_input *in);
-/* Return whom a step or a request would page now. */
+/* These functions return the current recipients of a step or a request. */
 struct contacts decide_recipients(const struct decide_input *in, const struct position *at);
 struct contacts decide_request_recipients(const struct decide_input *in,
                                           const struct incident_action *request);

@@ -24,7 +24,7 @@ void rule_reminders(const struct decide_input *in, struct new_facts *ret)
 
 /* ---- the next contact method ---- */
 
-/* The page for an incident that has grown has no later rules, so it uses those of the step. */
+/* A page about new sites or a higher severity falls back to the step's notification rules. */
 static bool is_alternative(const struct decide_input *in, const struct mark *m, const char *target,
                            const struct reason *reason)
 {

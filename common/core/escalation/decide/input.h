@@ -27,7 +27,7 @@ struct decide_urgency {
     const void *calendar;
 };
 
-/* Describes whom to look up. */
+/* The input of a recipient lookup. */
 struct addressee {
     enum { TO_STEP, TO_ASSIGNEE, TO_USER, TO_REQUEST } kind;
     unsigned phase;

@@ -1,4 +1,4 @@
-/* Derives what has become of the current step from the outcomes of its pages. */
+/* Derives the delivery status of the current step from the outcomes of its pages. */
 #include "common/core/escalation/decide/rules.h"
 
 #include "common/base/vec.h"

@@ -16,7 +16,7 @@ struct decide_holder {
     bool acker_is_on_call;
 };
 
-/* What has become of the messages of the current step. */
+/* The delivery status of the current step. */
 struct decide_outcome {
     int64_t began_ms;
     int64_t first_try_ms; /* The time from `began_ms` to the first attempt (R9). */

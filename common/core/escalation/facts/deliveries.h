@@ -19,7 +19,7 @@
 
 struct delivery {
     uint64_t page; /* Hash of the page's key. */
-    /* Sort key. It is higher than that of every record that the node knew before. */
+    /* Sort key. A new record sorts after all records that its node already has. */
     uint64_t order;
     FACT char *target;
     struct reason reason;

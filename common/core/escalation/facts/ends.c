@@ -54,7 +54,7 @@ void facts_set_forced(struct incident_facts *f, bool forced)
 
 /* ---- older releases ---- */
 
-/* The first gap stands for those that ended the firings, and the second for the later ones. */
+/* Imports at most two gaps: one that ended the firings, and a later one that did not. */
 void older_import_row(struct incident_facts *f, bool flapping)
 {
     bool has_gap = f->reopenings.last_wall_ms > 0;

@@ -30,7 +30,7 @@ struct incident_facts {
     INCIDENT_FACTS_MEMBERS
 };
 
-/* Returns a positive number if the step of `a` replaces that of `b` in a merge, and 0 for the same
+/* Returns a positive number if a merge keeps the step of `a`, and 0 if `a` and `b` have the same
  * step. */
 int facts_step_cmp(const struct incident_facts *a, const struct incident_facts *b);
 /* Returns whether the user was paged for the incident, which lets them respond without a role. */

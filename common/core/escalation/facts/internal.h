@@ -19,7 +19,7 @@ void facts_leave_step(struct incident_facts *f, const bool *carried);
 void fact_set_text(char **to, const char *text);
 bool ack_list_merge(struct ack_list *l, const struct ack *other);
 bool reopenings_merge(struct incident_reopenings *r, struct incident_reopenings other);
-/* `order` compares the other step with that of `s`. */
+/* `order` is positive if `other` has the later step, and 0 if both have the same step. */
 unsigned shared_incident_merge_step(struct shared_incident *s, const struct shared_incident *other,
                                     int order);
 void shared_incident_merge_owner(struct shared_incident *s, const struct shared_incident *other);

@@ -1,5 +1,5 @@
 /* Adds facts to an incident. These functions change only the facts, and make no paging decision.
- * Those that return a bool return whether anything has changed. */
+ * A bool result is true if the facts have changed. */
 #pragma once
 
 #include "common/base/now.h"
@@ -97,7 +97,7 @@ void facts_page_reported(struct incident_facts *f, const struct page_outcome *pa
 
 /* ---- what each recipient has received ---- */
 
-/* The members are those of struct sent_page. */
+/* See struct sent_page for the meaning of each field. */
 struct sent_page_fact {
     const char *target, *integration, *key, *by;
     int64_t sent_wall_ms;
