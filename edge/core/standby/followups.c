@@ -45,20 +45,9 @@ void tracked_page_drop(struct standby_followups *t, struct followup_message *p, 
     outbox_remove(&t->outbox, &p->outgoing, out);
     if (out != NULL)
         out_delete(out, EDGE_ROW_FOLLOWUP, str_from(p->r.id));
-    TAILQ_REMOVE(&t->pages, p, age);
-    t->n--;
     p->fact->message = NULL;
     facts_forget_sent_page(&p->incident->facts, p->fact);
     free(p);
-}
-
-void standby_followups_clear(struct standby_followups *t)
-{
-    struct followup_message *p;
-
-    while ((p = TAILQ_FIRST(&t->pages)) != NULL)
-        tracked_page_drop(t, p, NULL);
-    outbox_clear(&t->outbox);
 }
 
 void tracked_page_store(const struct followup_message *p, struct out *out)
@@ -104,9 +93,9 @@ static struct followup_message *add_page(struct standby_followups *t, struct sta
     struct followup_message *p = xcalloc(1, sizeof(*p));
 
     if (old == NULL) {
-        old = t->n >= PAGES_MAX && sent_page_to_evict(&i->facts.paged) == NULL
-                  ? TAILQ_FIRST(&t->pages)->fact
-                  : sent_page_to_evict(&i->facts.paged);
+        old = sent_page_to_evict(&i->facts.paged);
+        if (old == NULL && t->outbox.n >= PAGES_MAX)
+            old = page_of(TAILQ_FIRST(&t->outbox.messages))->fact;
         t->count.forgotten += old != NULL;
     }
     if (old != NULL)
@@ -122,8 +111,6 @@ static struct followup_message *add_page(struct standby_followups *t, struct sta
     facts_followup_sent(p->fact, r->last_sent);
     outbox_add(&t->outbox, &p->outgoing, str_from(p->r.shown_id));
     p->outgoing.attempt.repeats = true;
-    TAILQ_INSERT_TAIL(&t->pages, p, age);
-    t->n++;
     return p;
 }
 
@@ -256,7 +243,7 @@ static void yield_receiver(struct edge *e, struct standby_incident *i, const str
         if (str_eq_c(r->name, p->target) && (p->key[0] == '\0' || p->last_sent == NOTICE_RESOLVED))
             tracked_page_drop(t, p->message, out);
     }
-    for (size_t n = 0; n < r->n && t->n < PAGES_MAX / 2; n++) {
+    for (size_t n = 0; n < r->n && t->outbox.n < PAGES_MAX / 2; n++) {
         struct tracked_page_row row;
         struct followup_message *p;
 

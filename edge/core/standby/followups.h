@@ -21,9 +21,7 @@ struct standby;
 struct standby_incident;
 
 struct standby_followups {
-    TAILQ_HEAD(, followup_message) pages; /* All tracked pages, oldest first. */
-    size_t n;
-    struct outbox outbox;
+    struct outbox outbox; /* It has one message for each tracked page, oldest first. */
     struct {
         uint64_t sent[NOTICE_REOPENED + 1], forgotten;
     } count;
@@ -31,7 +29,6 @@ struct standby_followups {
 
 extern const struct outbox_kind standby_followup_kind;
 
-void standby_followups_clear(struct standby_followups *t);
 bool standby_followups_restore(struct standby *s, const struct row_op *row, struct now now);
 /* Makes a new page continue an earlier page of the incident, if the service is still escalating
  * that page. In that case, fills in `key`, `address` and `repeats_open` in *ret (see

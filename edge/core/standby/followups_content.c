@@ -105,7 +105,7 @@ const struct notice *tracked_pages_digest(const struct edge *e, struct outbox_me
     struct notice_page *page;
 
     for (size_t k = 0; k < n; k++) {
-        const struct followup_message *p = CONTAINER_OF(v[k], struct followup_message, outgoing);
+        const struct followup_message *p = page_of(v[k]);
         const struct alert *first =
             p->alerts_n > 0 ? alerts_find(edge_alerts(e), p->alerts[0]) : NULL;
 

@@ -65,8 +65,12 @@ struct followup_message {
     enum notice_event event;
     int64_t due_mono_ms;
     struct outbox_message outgoing;
-    TAILQ_ENTRY(followup_message) age;
 };
+
+static inline struct followup_message *page_of(struct outbox_message *m)
+{
+    return CONTAINER_OF(m, struct followup_message, outgoing);
+}
 
 /* ---- followups.c ---- */
 

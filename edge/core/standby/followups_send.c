@@ -12,11 +12,6 @@
 #define PEER_WAIT_MS (20 * MS_PER_S)
 #define RETRY_PERIOD_MS MS_PER_H /* How long a follow-up is retried before the edge gives up. */
 
-static struct followup_message *page_of(struct outbox_message *m)
-{
-    return CONTAINER_OF(m, struct followup_message, outgoing);
-}
-
 /* Completes the page's current follow-up, whether it was delivered, failed or was skipped. */
 static void complete_followup(struct standby *s, struct followup_message *p, struct now now,
                               struct out *out)
@@ -134,6 +129,11 @@ static void on_retrying(void *e, struct outbox_message *m, struct out *out UNUSE
     standby_reconcile_soon(edge_standby(e), page_of(m)->incident, (struct now){0});
 }
 
+static void discard(void *e, struct outbox_message *m)
+{
+    tracked_page_drop(&edge_standby(e)->followups, page_of(m), NULL);
+}
+
 const struct outbox_kind standby_followup_kind = {.component = COMPONENT,
                                                   .about_key = "incident",
                                                   .prepare = prepare,
@@ -141,7 +141,8 @@ const struct outbox_kind standby_followup_kind = {.component = COMPONENT,
                                                   .build_digest = build_digest,
                                                   .is_expired = is_expired,
                                                   .retrying = on_retrying,
-                                                  .finished = on_finished};
+                                                  .finished = on_finished,
+                                                  .discard = discard};
 
 /* ---- the follow-ups owed ---- */
 

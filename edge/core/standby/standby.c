@@ -84,7 +84,6 @@ struct standby *standby_new(struct edge *e)
     TAILQ_INIT(&s->incidents);
     outbox_init(&s->pages, &standby_page_kind, &edge_outbox_host, e, &s->rand);
     s->pages.attempts.outages->row_kind = EDGE_ROW_OUTAGE;
-    TAILQ_INIT(&s->followups.pages);
     outbox_init(&s->followups.outbox, &standby_followup_kind, &edge_outbox_host, e, &s->rand);
     return s;
 }
@@ -152,7 +151,7 @@ void standby_free(struct edge *e, struct standby *s)
 {
     if (s == NULL)
         return;
-    standby_followups_clear(&s->followups);
+    outbox_clear(&s->followups.outbox);
     while (!TAILQ_EMPTY(&s->incidents))
         drop_incident(e, s, TAILQ_FIRST(&s->incidents), NULL);
     standby_global_state_free(s->global_state);
