@@ -5,7 +5,7 @@
 #include "common/core/alerts/alert_table.h"
 #include "edge/core/node/node.h"
 #include "edge/core/spool/spool_query.h"
-#include "edge/core/standby/alert_set.h"
+#include "edge/core/standby/messages.h"
 #include "edge/core/standby/standby_internal.h"
 #include "edge/core/uplink/uplink.h"
 
@@ -73,24 +73,32 @@ void standby_answer_record(const struct edge *e, struct standby_incident *i,
     edge_standby(e)->acks_end_mono_ms = edge_standby(e)->review_mono_ms = now.mono_ms;
 }
 
+/* Records an answer that no other edge has put into the record. */
+static void record_own(const struct edge *e, struct standby_incident *i, struct standby_ack *ack,
+                       struct now now)
+{
+    const struct spool *spool = uplink_spool(edge_uplink(e));
+
+    ack->epoch = spool_epoch(spool);
+    str_copy(ack->stream, sizeof(ack->stream), spool_stream(spool));
+    if (i->r.steps == 0)
+        str_copy(i->r.by, sizeof(i->r.by), edge_options(e)->node);
+    standby_answer_record(e, i, ack, now);
+}
+
 /* Copies the global tier's answer into the record, because a peer may have missed it. Its `seq`
  * stays 0, so no alert is covered by row number. */
 static void adopt(const struct edge *e, struct standby_incident *i,
                   const struct standby_verdict *from, struct now now)
 {
-    const struct spool *spool = uplink_spool(edge_uplink(e));
     const struct ack *a = ack_list_find(&i->facts.acks, str_from(from->ack->id));
     struct standby_ack ack = {.at_wall_ms = now.wall_ms - (now.mono_ms - a->at_mono_ms),
-                              .timeout_ms = from->ack_timeout_ms,
-                              .epoch = spool_epoch(spool)};
+                              .timeout_ms = from->ack_timeout_ms};
 
     memcpy(ack.id, a->id, sizeof(ack.id));
     str_copy(ack.by, sizeof(ack.by), str_from(a->user));
     str_copy(ack.comment, sizeof(ack.comment), str_from(a->comment));
-    str_copy(ack.stream, sizeof(ack.stream), spool_stream(spool));
-    if (i->r.steps == 0)
-        str_copy(i->r.by, sizeof(i->r.by), edge_options(e)->node);
-    standby_answer_record(e, i, &ack, now);
+    record_own(e, i, &ack, now);
 }
 
 bool standby_answers_import(const struct edge *e, struct standby_incident *i,
@@ -135,29 +143,27 @@ static void summarize(const struct edge *e, struct standby_incident *i, struct n
     }
 }
 
-void standby_ack_cover_named(const struct edge *e, struct standby_incident *i,
-                             const struct firing_set *named, struct now now)
+void standby_answer_accept(const struct edge *e, struct standby_incident *i,
+                           struct standby_ack *ack, const struct standby_message_ref *message,
+                           struct now now)
 {
-    (void)firing_set_merge(&i->answered, named);
-    summarize(e, i, now);
-}
+    const struct message_fact *named = message != NULL ? standby_message_find(i, *message) : NULL;
 
-void standby_ack_cover_known(const struct edge *e, struct standby_incident *i, struct now now)
-{
-    STANDBY_EACH_FIRING (i, f)
-        f->covered |= !f->ended;
-    /* The edge may know the firings only from a peer's page. */
-    if (i->firing.n == 0 && i->facts.messages.n > 0)
-        (void)firing_set_merge(&i->answered, &i->facts.messages.v[i->facts.messages.n - 1].firings);
-    summarize(e, i, now);
-}
-
-void standby_ack_cover_last_step(const struct edge *e, struct standby_incident *i, struct now now)
-{
-    i->covers_by_time = true;
-    i->covered_mono_ms =
-        i->r.steps > 0 ? min_i64(i->step_mono_ms + SAME_BURST_MS, now.mono_ms) : now.mono_ms;
-    i->r.covered_wall_ms = now.wall_ms - (now.mono_ms - i->covered_mono_ms);
+    record_own(e, i, ack, now);
+    if (message == NULL) {
+        STANDBY_EACH_FIRING (i, f)
+            f->covered |= !f->ended;
+        /* The edge may know the firings only from a peer's page. */
+        if (i->firing.n == 0 && i->facts.messages.n > 0)
+            named = &i->facts.messages.v[i->facts.messages.n - 1];
+    } else if (named == NULL) { /* An older release sent the message. */
+        i->covers_by_time = true;
+        i->covered_mono_ms =
+            i->r.steps > 0 ? min_i64(i->step_mono_ms + SAME_BURST_MS, now.mono_ms) : now.mono_ms;
+        i->r.covered_wall_ms = now.wall_ms - (now.mono_ms - i->covered_mono_ms);
+    }
+    if (named != NULL)
+        (void)firing_set_merge(&i->answered, &named->firings);
     summarize(e, i, now);
 }
 

@@ -10,13 +10,13 @@
 
 struct alert;
 struct edge;
-struct firing_set;
 struct json_view;
 struct json_writer;
 struct standby_ack;
 struct standby_verdict;
 struct standby_firing;
 struct standby_incident;
+struct standby_message_ref;
 
 /* Records an answer, and makes it the record's acknowledgement. Its time is on this edge's clock.
  */
@@ -27,12 +27,10 @@ bool standby_answers_import(const struct edge *e, struct standby_incident *i,
                             const struct standby_verdict *from, struct now now);
 /* Ends the answers that the global tier has ended. */
 void standby_answers_import_ends(const struct edge *e, struct standby_incident *i);
-/* Each of these sets the firings that a new answer at this edge covers. The last one is for a
- * message that an older release sent. */
-void standby_ack_cover_named(const struct edge *e, struct standby_incident *i,
-                             const struct firing_set *named, struct now now);
-void standby_ack_cover_known(const struct edge *e, struct standby_incident *i, struct now now);
-void standby_ack_cover_last_step(const struct edge *e, struct standby_incident *i, struct now now);
+/* Records a user's answer at this edge and the firings that it covers. `message` may be NULL. */
+void standby_answer_accept(const struct edge *e, struct standby_incident *i,
+                           struct standby_ack *ack, const struct standby_message_ref *message,
+                           struct now now);
 /* Updates f->covered from what the peers have sent, and the firing IDs that they are sent. `a` is
  * NULL during a gap. */
 void standby_ack_review_firing(const struct edge *e, struct standby_incident *i,

@@ -10,13 +10,11 @@
 #include "edge/core/cluster/cluster.h"
 #include "edge/core/config/config.h"
 #include "edge/core/node/node.h"
-#include "edge/core/spool/spool_query.h"
 #include "edge/core/standby/answers.h"
 #include "edge/core/standby/messages.h"
 #include "edge/core/standby/pages.h"
 #include "edge/core/standby/reconcile.h"
 #include "edge/core/standby/standby_internal.h"
-#include "edge/core/uplink/uplink.h"
 
 static void apply_note(struct edge *e, struct standby *s, struct standby_incident *i,
                        const struct standby_action *a, struct now now, struct out *out)
@@ -31,29 +29,16 @@ static void apply_note(struct edge *e, struct standby *s, struct standby_inciden
 static void apply_ack(struct edge *e, struct standby *s, struct standby_incident *i,
                       const struct standby_action *a, struct now now, struct out *out)
 {
-    const struct spool *spool = uplink_spool(edge_uplink(e));
     struct standby_ack ack = {
         .by_user = standby_names_user(&edge_config(e)->federation->standby, a->user),
         .at_wall_ms = now.wall_ms,
         .timeout_ms = a->snooze_ms > 0 ? a->snooze_ms : standby_ack_timeout_ms(e, i->r.id),
-        .snoozed = a->snooze_ms > 0,
-        .epoch = spool_epoch(spool)};
-    const struct message_fact *message =
-        a->has_message ? standby_message_find(i, a->message) : NULL;
+        .snoozed = a->snooze_ms > 0};
 
     (void)snprintf(ack.id, sizeof(ack.id), "%016lx%016lx", rand_u64(&s->rand), rand_u64(&s->rand));
     str_copy(ack.by, sizeof(ack.by), a->user);
     str_copy(ack.comment, sizeof(ack.comment), a->comment);
-    str_copy(ack.stream, sizeof(ack.stream), spool_stream(spool));
-    if (i->r.steps == 0)
-        str_copy(i->r.by, sizeof(i->r.by), edge_options(e)->node);
-    standby_answer_record(e, i, &ack, now);
-    if (message != NULL)
-        standby_ack_cover_named(e, i, &message->firings, now);
-    else if (a->has_message)
-        standby_ack_cover_last_step(e, i, now);
-    else
-        standby_ack_cover_known(e, i, now);
+    standby_answer_accept(e, i, &ack, a->has_message ? &a->message : NULL, now);
     s->count.acks++;
     s->count.snoozes += a->snooze_ms > 0;
     i->seen.pageable = 0;
